@@ -9,7 +9,7 @@ import { defineConfig } from 'electron-vite'
 import type { Plugin } from 'vite'
 import { manualPlugin } from './scripts/manual.ts'
 
-const at = (path: string) => resolve(import.meta.dirname, path)
+const fromRoot = (path: string) => resolve(import.meta.dirname, path)
 
 /** Routes are nested (`/c/prod/nodes`), so asset URLs must be absolute. */
 const baseAtRoot = { name: 'base-at-root', config: () => ({ base: '/' }) }
@@ -18,7 +18,7 @@ const baseAtRoot = { name: 'base-at-root', config: () => ({ base: '/' }) }
  * A `*::before` rule makes Chromium compute two extra styles for every element, which is a third of the time to
  * render a table row. This limits the rule in Mantine's reset to Mantine's elements.
  */
-const pseudoElementsOfMantine = {
+const scopeMantineReset = {
   name: 'pseudo-elements-of-mantine',
   enforce: 'pre' as const,
   transform: (css: string, id: string) =>
@@ -46,7 +46,7 @@ const windowIcon: Plugin = {
     this.emitFile({
       type: 'asset',
       fileName: 'icon.png',
-      source: readFileSync(at('build/icons/256x256.png')),
+      source: readFileSync(fromRoot('build/icons/256x256.png')),
     })
   },
 }
@@ -54,15 +54,15 @@ const windowIcon: Plugin = {
 /** Also served by `npm run dev`. */
 export const renderer = {
   root: 'src/renderer',
-  plugins: [react(), baseAtRoot, pseudoElementsOfMantine, windowIcon, manualPlugin(at('.'))],
-  resolve: { alias: [{ find: /^zod$/, replacement: at('src/renderer/api/withoutEval.ts') }] },
+  plugins: [react(), baseAtRoot, scopeMantineReset, windowIcon, manualPlugin(fromRoot('.'))],
+  resolve: { alias: [{ find: /^zod$/, replacement: fromRoot('src/renderer/api/withoutEval.ts') }] },
   build: {
     minify: true,
     license: { fileName: 'licenses.md' },
-    outDir: at('out/renderer'),
+    outDir: fromRoot('out/renderer'),
     emptyOutDir: true,
     rollupOptions: {
-      input: at('src/renderer/index.html'),
+      input: fromRoot('src/renderer/index.html'),
       // Everything that the first page needs is one file instead of 50: each request occupies the main process during startup.
       output: { codeSplitting: { groups: [{ name: 'startup', tags: ['$initial' as const] }] } },
     },
@@ -70,9 +70,9 @@ export const renderer = {
 }
 
 export const threads = {
-  historyWorker: at('src/main/features/metrics/history/worker.ts'),
-  loadWorker: at('src/main/core/compose/loadWorker.ts'),
-  ageWorker: at('src/main/features/backups/ageWorker.ts'),
+  historyWorker: fromRoot('src/main/features/metrics/history/worker.ts'),
+  loadWorker: fromRoot('src/main/core/compose/loadWorker.ts'),
+  ageWorker: fromRoot('src/main/features/backups/ageWorker.ts'),
 }
 
 export default defineConfig({
@@ -88,9 +88,9 @@ export default defineConfig({
         // ssh2's native addons are optional.
         external: [/\.node$/],
         input: {
-          cli: at('src/cli/index.ts'),
-          index: at('src/main/index.ts'),
-          headless: at('src/main/headless.ts'),
+          cli: fromRoot('src/cli/index.ts'),
+          index: fromRoot('src/main/index.ts'),
+          headless: fromRoot('src/main/headless.ts'),
           ...threads,
         },
         output: { format: 'es', entryFileNames: '[name].js', chunkFileNames: 'chunks/[name]-[hash].js' },
@@ -102,7 +102,7 @@ export default defineConfig({
       minify: true,
       outDir: 'out/preload',
       rollupOptions: {
-        input: { index: at('src/preload/index.ts') },
+        input: { index: fromRoot('src/preload/index.ts') },
         output: { format: 'cjs', entryFileNames: '[name].cjs' },
       },
     },

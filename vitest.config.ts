@@ -18,7 +18,7 @@ const posixOnly = [
 ]
 
 /** For tests on real Docker: a swarm leader can take 90 seconds for an operation that is usually instant. */
-const patient = { testTimeout: 300_000, hookTimeout: 300_000 }
+const labTimeouts = { testTimeout: 300_000, hookTimeout: 300_000 }
 
 export default defineConfig({
   plugins: [react()],
@@ -73,7 +73,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'lab',
-          ...patient,
+          ...labTimeouts,
           environment: 'node',
           include: ['src/**/*.lab.ts'],
           setupFiles: ['src/testing/lab/wholeSwarm.ts'],
@@ -85,7 +85,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: 'vm',
-          ...patient,
+          ...labTimeouts,
           environment: 'node',
           include: ['src/**/*.vm.ts'],
           fileParallelism: false,
@@ -94,7 +94,7 @@ export default defineConfig({
       {
         // Needs a lab that can reach the public registries: `npm run test:templates`.
         extends: true,
-        test: { name: 'templates', ...patient, environment: 'node', include: ['e2e/templates/*.test.ts'] },
+        test: { name: 'templates', ...labTimeouts, environment: 'node', include: ['e2e/templates/*.test.ts'] },
       },
     ],
   },

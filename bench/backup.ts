@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { LabApp } from '../src/testing/lab/labApp.ts'
 import { connectedApp } from './parts/connectedApp.ts'
-import { findLab, type LabInUse } from './parts/findLab.ts'
-import { figuresOf, table } from './parts/figures.ts'
+import { findLab, type BenchLab } from './parts/findLab.ts'
+import { computeStats, formatTable } from './parts/figures.ts'
 
 const volume = 'bench-backup'
 const volumePath = `/var/lib/docker/volumes/${volume}/_data`
@@ -106,9 +106,9 @@ async function measure(methods: readonly Method[], rounds: number): Promise<stri
       result.times.push(performance.now() - start)
       result.stored = sizeOf(folder)
     }
-  const baseline = figuresOf(results[0]!.times).median
+  const baseline = computeStats(results[0]!.times).median
   const rows = results.map(({ method, times, stored, memory }) => {
-    const { median } = figuresOf(times)
+    const { median } = computeStats(times)
     return [
       method.name,
       `${(median / 1000).toFixed(1)} s`,
@@ -118,7 +118,7 @@ async function measure(methods: readonly Method[], rounds: number): Promise<stri
       method.isApp ? `${(memory / 1e6).toFixed(0)} MB` : '',
     ]
   })
-  return table(['', 'time', 'ratio', 'speed', 'stored', 'memory'], rows)
+  return formatTable(['', 'time', 'ratio', 'speed', 'stored', 'memory'], rows)
 }
 
 const sizeOf = (folder: string): number =>
@@ -144,7 +144,7 @@ async function appMethod(
     isApp: true,
     async backUp() {
       const sources = [{ kind: 'volume', volume, node: 'node1' } as const]
-      const { state, detail } = await connected.ended(
+      const { state, detail } = await connected.runToEnd(
         { kind: 'backup.create', sources, destination },
         900_000,
       )
@@ -153,7 +153,7 @@ async function appMethod(
   }
 }
 
-function sshMethod(name: string, command: string, lab: LabInUse, parent: string): Method {
+function sshMethod(name: string, command: string, lab: BenchLab, parent: string): Method {
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
   const ssh = `ssh -i ${lab.folder}/id_ed25519 ${options.map((each) => `-o ${each}`).join(' ')} root@${lab.net}.11`
   const folder = join(parent, 'ssh')

@@ -10,15 +10,15 @@ import { createInterface } from 'node:readline'
 import { setTimeout as pause } from 'node:timers/promises'
 import { z } from 'zod'
 import { findLab } from './parts/findLab.ts'
-import { figuresOf, milliseconds, table, type Figures } from './parts/figures.ts'
-import { appWay, commandWay, dockerodeWay, type Target, type Way } from './parts/sshWays.ts'
+import { computeStats, formatMs, formatTable, type Stats } from './parts/figures.ts'
+import { appMethod, cliMethod, dockerodeMethod, type Target, type Method } from './parts/sshWays.ts'
 
-const addedMs = 50
-const services = 6
+const ADDED_LATENCY_MS = 50
+const SERVICE_COUNT = 6
 /** A pause before each sample, so that the previous method's connections and processes can close. */
-const settleMs = 100
+const SETTLE_MS = 100
 /** Consecutive requests show the latency without the cold start of a single request. */
-const inARow = 5
+const BACK_TO_BACK_REQUESTS = 5
 const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
 
 /** @param rounds requests per method and node (default 20) */
@@ -26,12 +26,12 @@ export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void>
   // Only managers can list services.
   process.env['MANAGERS'] ??= '3'
   const lab = await findLab()
-  const exec = (...words: string[]): string =>
-    execFileSync(script, ['exec', ...words], {
+  const exec = (...args: string[]): string =>
+    execFileSync(script, ['exec', ...args], {
       env: { ...process.env, LAB: lab.folder },
       encoding: 'utf8',
     }).trim()
-  const names = Array.from({ length: services }, (_, index) => `bench-link-${index + 1}`)
+  const names = Array.from({ length: SERVICE_COUNT }, (_, index) => `bench-link-${index + 1}`)
   try {
     for (const name of names)
       exec(
@@ -57,10 +57,10 @@ export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void>
       port: 22,
       hostKey: readFileSync(join(lab.folder, node, 'host_key.pub'), 'utf8'),
     }))
-    const near = await measure(targets, key, rounds, null)
-    const proxy = await startDelay(targets)
-    const far = await measure(proxy.targets, key, rounds, proxy.echoPort).finally(proxy.stop)
-    const text = report({ near, far, rounds, managers, exec })
+    const direct = await measure(targets, key, rounds, null)
+    const proxy = await startDelayProxy(targets)
+    const delayed = await measure(proxy.targets, key, rounds, proxy.echoPort).finally(proxy.stop)
+    const text = report({ direct, delayed, rounds, managers, exec })
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -74,12 +74,12 @@ export async function bench({ rounds = 20 }: { rounds?: number }): Promise<void>
   }
 }
 
-interface Measured {
-  readonly ways: ReadonlyArray<{ readonly name: string; readonly figures: Figures }>
+interface Measurement {
+  readonly methods: ReadonlyArray<{ readonly name: string; readonly stats: Stats }>
   /** Swarmdeck with no pause between requests. */
-  readonly inARow: Figures
+  readonly backToBack: Stats
   /** A raw TCP round trip through the delay proxy. Null without the proxy. */
-  readonly roundTrip: Figures | null
+  readonly roundTrip: Stats | null
 }
 
 async function measure(
@@ -87,51 +87,51 @@ async function measure(
   key: string,
   rounds: number,
   echoPort: number | null,
-): Promise<Measured> {
-  const ways: Way[] = [await appWay(targets, key), dockerodeWay(targets, key), commandWay(targets, key)]
-  const samples = ways.map((): number[] => [])
-  const row: number[] = []
+): Promise<Measurement> {
+  const methods: Method[] = [await appMethod(targets, key), dockerodeMethod(targets, key), cliMethod(targets, key)]
+  const samples = methods.map((): number[] => [])
+  const backToBackSamples: number[] = []
   const trips: number[] = []
   const echo = echoPort === null ? null : await openEcho(echoPort)
   try {
     // The first round warms caches and compilers and is not counted.
     for (let round = 0; round <= rounds; round++) {
       for (const target of targets.keys()) {
-        for (const turn of ways.keys()) {
-          const which = (turn + round) % ways.length
-          await pause(settleMs)
+        for (const turn of methods.keys()) {
+          const methodIndex = (turn + round) % methods.length
+          await pause(SETTLE_MS)
           const start = performance.now()
-          const found = await ways[which]!.list(target)
-          const took = performance.now() - start
-          if (found < services)
-            throw new Error(`${ways[which]!.name} found ${found} services, not ${services}`)
-          if (round > 0) samples[which]!.push(took)
+          const found = await methods[methodIndex]!.list(target)
+          const elapsedMs = performance.now() - start
+          if (found < SERVICE_COUNT)
+            throw new Error(`${methods[methodIndex]!.name} found ${found} services, not ${SERVICE_COUNT}`)
+          if (round > 0) samples[methodIndex]!.push(elapsedMs)
         }
-        for (let again = 0; again < inARow; again++) {
+        for (let repeat = 0; repeat < BACK_TO_BACK_REQUESTS; repeat++) {
           const start = performance.now()
-          await ways[0]!.list(target)
-          if (round > 0) row.push(performance.now() - start)
+          await methods[0]!.list(target)
+          if (round > 0) backToBackSamples.push(performance.now() - start)
         }
         if (echo && round > 0) trips.push(await echo.trip())
       }
     }
   } finally {
     echo?.close()
-    for (const way of ways) await way.close()
+    for (const method of methods) await method.close()
   }
   return {
-    ways: ways.map(({ name }, index) => ({ name, figures: figuresOf(samples[index] ?? []) })),
-    inARow: figuresOf(row),
-    roundTrip: trips.length > 0 ? figuresOf(trips) : null,
+    methods: methods.map(({ name }, index) => ({ name, figures: computeStats(samples[index] ?? []) })),
+    backToBack: computeStats(backToBackSamples),
+    roundTrip: trips.length > 0 ? computeStats(trips) : null,
   }
 }
 
 /** The lab's kernel may lack netem, so a proxy in front of each sshd adds half the delay in each direction. */
-async function startDelay(
+async function startDelayProxy(
   targets: readonly Target[],
 ): Promise<{ targets: Target[]; echoPort: number; stop: () => void }> {
-  const words = [String(addedMs / 2), ...targets.map(({ host, port }) => `${host}:${port}`), 'echo']
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'parts', 'delayProxy.ts'), ...words], {
+  const args = [String(ADDED_LATENCY_MS / 2), ...targets.map(({ host, port }) => `${host}:${port}`), 'echo']
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'parts', 'delayProxy.ts'), ...args], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const [line]: unknown[] = await once(createInterface(child.stdout), 'line')
@@ -157,51 +157,51 @@ async function openEcho(port: number): Promise<{ trip(): Promise<number>; close(
   }
 }
 
-function report(facts: {
-  near: Measured
-  far: Measured
+function report(results: {
+  direct: Measurement
+  delayed: Measurement
   rounds: number
   managers: readonly string[]
-  exec: (...words: string[]) => string
+  exec: (...args: string[]) => string
 }): string {
-  const { near, far, rounds, managers, exec } = facts
-  const app = near.ways[0]!.figures.median
-  const farApp = far.ways[0]!.figures.median
-  const trip = far.roundTrip!.median
-  const rows = near.ways.map(({ name, figures }, index) => {
-    const away = far.ways[index]!.figures
+  const { direct, delayed, rounds, managers, exec } = results
+  const app = direct.methods[0]!.stats.median
+  const delayedApp = delayed.methods[0]!.stats.median
+  const trip = delayed.roundTrip!.median
+  const rows = direct.methods.map(({ name, stats }, index) => {
+    const delayedStats = delayed.methods[index]!.stats
     return [
       name,
-      milliseconds(figures.median),
-      milliseconds(figures.p95),
-      index === 0 ? '1' : `${(figures.median / app).toFixed(0)} ×`,
-      milliseconds(away.median),
-      milliseconds(away.p95),
-      index === 0 ? '1' : `${(away.median / farApp).toFixed(1)} ×`,
+      formatMs(stats.median),
+      formatMs(stats.p95),
+      index === 0 ? '1' : `${(stats.median / app).toFixed(0)} ×`,
+      formatMs(delayedStats.median),
+      formatMs(delayedStats.p95),
+      index === 0 ? '1' : `${(delayedStats.median / delayedApp).toFixed(1)} ×`,
     ]
   })
   rows.splice(1, 0, [
     'Swarmdeck, back to back',
-    milliseconds(near.inARow.median),
-    milliseconds(near.inARow.p95),
+    formatMs(direct.backToBack.median),
+    formatMs(direct.backToBack.p95),
     '',
-    milliseconds(far.inARow.median),
-    milliseconds(far.inARow.p95),
+    formatMs(delayed.backToBack.median),
+    formatMs(delayed.backToBack.p95),
     '',
   ])
-  rows.push(['raw round trip', '', '', '', milliseconds(trip), milliseconds(far.roundTrip!.p95), ''])
+  rows.push(['raw round trip', '', '', '', formatMs(trip), formatMs(delayed.roundTrip!.p95), ''])
   const engine = exec('node1', 'docker', 'version', '--format', '{{.Server.Version}}')
   const sshd = execFileSync('sh', ['-c', 'ssh -V 2>&1'], { encoding: 'utf8' }).trim().split(',')[0] ?? ''
   const cli = execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()
   return `# Listing services over SSH
 
-${table(['method', 'median', 'p95', 'ratio', `median +${addedMs} ms`, `p95 +${addedMs} ms`, 'ratio'], rows)}
+${formatTable(['method', 'median', 'p95', 'ratio', `median +${ADDED_LATENCY_MS} ms`, `p95 +${ADDED_LATENCY_MS} ms`, 'ratio'], rows)}
 
-- Without added latency: ${near.ways[1]!.name} takes ${(near.ways[1]!.figures.median / app).toFixed(0)} times as long as Swarmdeck (target: at least 100).
-- With ${addedMs} ms of added latency: Swarmdeck takes ${((farApp / trip - 1) * 100).toFixed(1)}% longer than a raw round trip (target: at most 10%).
+- Without added latency: ${direct.methods[1]!.name} takes ${(direct.methods[1]!.stats.median / app).toFixed(0)} times as long as Swarmdeck (target: at least 100).
+- With ${ADDED_LATENCY_MS} ms of added latency: Swarmdeck takes ${((delayedApp / trip - 1) * 100).toFixed(1)}% longer than a raw round trip (target: at most 10%).
 
-${near.ways[0]!.figures.count} samples per method: ${rounds} rounds, on ${managers.join(', ')} in turn (every manager of a three-node swarm), \`GET /services?status=true\`
-with ${services} services. The methods alternate in one run, with a ${settleMs} ms pause before each sample. The delay is a proxy in front of each sshd, ${addedMs / 2} ms each way.
+${direct.methods[0]!.stats.count} samples per method: ${rounds} rounds, on ${managers.join(', ')} in turn (every manager of a three-node swarm), \`GET /services?status=true\`
+with ${SERVICE_COUNT} services. The methods alternate in one run, with a ${SETTLE_MS} ms pause before each sample. The delay is a proxy in front of each sshd, ${ADDED_LATENCY_MS / 2} ms each way.
 
 Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.versions.node}, Engine ${engine},
 ${sshd}, ${cli}; load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.

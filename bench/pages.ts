@@ -7,11 +7,11 @@ import { chromium } from '@playwright/test'
 import { chromiumFlags, findChromium } from '../e2e/chromium.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
 import { token } from '../src/testing/server/webHostFixture.ts'
-import { openWebSocketWire } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { table } from './parts/figures.ts'
-import { machine, servicesPerNode, sizes, startLargeSwarm } from './parts/largeSwarm.ts'
+import { formatTable } from './parts/figures.ts'
+import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './parts/largeSwarm.ts'
 import { timePages, type StepTimes } from './parts/pageTimes.ts'
 
 const viewport = { width: 1440, height: 900 } as const
@@ -21,28 +21,28 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
   const executablePath = findChromium()
   if (executablePath === null) throw new Error('Chromium was not found. Set CHROMIUM_PATH to its executable.')
   await ensureBuilt()
-  const wanted = process.env['PAGES_SERVICES']
-  const measured = new Map<number, ReadonlyMap<string, StepTimes>>()
+  const requestedSize = process.env['PAGES_SERVICES']
+  const results = new Map<number, ReadonlyMap<string, StepTimes>>()
   const browser = await chromium.launch({ executablePath, args: chromiumFlags })
   const version = browser.version()
   try {
-    for (const services of wanted === undefined ? sizes : [Number(wanted)]) {
+    for (const services of requestedSize === undefined ? SERVICE_COUNTS : [Number(requestedSize)]) {
       const page = await browser.newPage({ viewport, reducedMotion: 'reduce' })
       const pages = join(import.meta.dirname, '..', 'out', 'renderer')
       const swarm = await startLargeSwarm({ services, pages })
-      const ending = new AbortController()
+      const controller = new AbortController()
       try {
-        const wire = await openWebSocketWire(token, ending.signal, swarm.address)
-        const client = createClient(contract, wire)
-        const { id } = await client.connections.openDemo({ nodes: services / servicesPerNode, services })
+        const transport = await openWebSocketTransport(token, controller.signal, swarm.address)
+        const client = createClient(contract, transport)
+        const { id } = await client.connections.openDemo({ nodes: services / SERVICES_PER_NODE, services })
         await page.goto(`${swarm.address}#token=${token}`)
         const profiles = process.env['PAGES_PROFILES'] ?? null
-        measured.set(
+        results.set(
           services,
-          await timePages(page, { cluster: `${swarm.address}#/c/${id}`, rounds, profiles }),
+          await timePages(page, { clusterUrl: `${swarm.address}#/c/${id}`, rounds, profileDir: profiles }),
         )
       } finally {
-        ending.abort()
+        controller.abort()
         await page.close()
         await swarm.close()
       }
@@ -50,25 +50,25 @@ export async function bench({ rounds = 7 }: { rounds?: number }): Promise<void> 
   } finally {
     await browser.close()
   }
-  const text = report(measured, rounds, version)
+  const text = report(results, rounds, version)
   console.log(text)
-  if (wanted !== undefined) return
+  if (requestedSize !== undefined) return
   const folder = join(import.meta.dirname, 'results')
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'pages.md'), text)
 }
 
 function report(
-  measured: ReadonlyMap<number, ReadonlyMap<string, StepTimes>>,
+  results: ReadonlyMap<number, ReadonlyMap<string, StepTimes>>,
   rounds: number,
   version: string,
 ): string {
-  const all = [...measured]
+  const all = [...results]
   const head = ['', ...all.flatMap(([services]) => [`${services} services`, 'p95', 'first'])]
   const rows = [...(all[0]?.[1].keys() ?? [])].map((step) => [
     step,
-    ...all.flatMap(([, figures]) => {
-      const { median = NaN, p95 = NaN, first } = figures.get(step) ?? {}
+    ...all.flatMap(([, times]) => {
+      const { median = NaN, p95 = NaN, first } = times.get(step) ?? {}
       return [
         `${median.toFixed(0)} ms`,
         `${p95.toFixed(0)} ms`,
@@ -78,10 +78,10 @@ function report(
   ])
   return `# Page response times in a large swarm
 
-${table(head, rows)}
+${formatTable(head, rows)}
 
-Time from a click or key press to the frame that shows the result: median and 95th percentile of ${rounds} rounds. "First" is an earlier round in which nothing is cached or compiled yet. Scrolling rows show the time between frames at 1,000 and 4,000 pixels per second, alternating with a page of plain text. The demo engine (one node per ${servicesPerNode} services, lowest priority), the browser host and Chromium without a GPU run on the same machine.
+Time from a click or key press to the frame that shows the result: median and 95th percentile of ${rounds} rounds. "First" is an earlier round in which nothing is cached or compiled yet. Scrolling rows show the time between frames at 1,000 and 4,000 pixels per second, alternating with a page of plain text. The demo engine (one node per ${SERVICES_PER_NODE} services, lowest priority), the browser host and Chromium without a GPU run on the same machine.
 
-Command: \`npm run bench -- pages --rounds ${rounds}\`. ${machine(`, Chromium ${version}`)}
+Command: \`npm run bench -- pages --rounds ${rounds}\`. ${describeMachine(`, Chromium ${version}`)}
 `
 }

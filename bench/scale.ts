@@ -7,24 +7,24 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { z } from 'zod'
 import { token } from '../src/testing/server/webHostFixture.ts'
-import { openWebSocketWire } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
 import { contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { figuresOf, table } from './parts/figures.ts'
-import { machine, servicesPerNode, sizes, startLargeSwarm } from './parts/largeSwarm.ts'
-import { lookOn } from './parts/lookOn.ts'
-import { spentBy } from './parts/measured.ts'
+import { computeStats, formatTable } from './parts/figures.ts'
+import { describeMachine, SERVICES_PER_NODE, SERVICE_COUNTS, startLargeSwarm } from './parts/largeSwarm.ts'
+import { simulateViewer } from './parts/lookOn.ts'
+import { getResourceUsage } from './parts/measured.ts'
 
 /** The wait after the first sync, and the measured period, which spans two metrics polls of the largest swarm. */
-const settleMs = 30_000
-const watchMs = 125_000
+const SETTLE_MS = 30_000
+const MEASURE_MS = 125_000
 const run = promisify(execFile)
 
-interface Measured {
+interface Measurement {
   /** Milliseconds since the request to connect. */
-  readonly firstPicture: number
+  readonly firstSync: number
   readonly firstList: number
-  readonly listAgain: number
+  readonly repeatedList: number
   /** Null without a docker CLI. */
   readonly dockerList: number | null
   /** Percent of one core. */
@@ -34,84 +34,84 @@ interface Measured {
 
 /** @param rounds repeated list requests (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
-  const wanted = process.env['SCALE_SERVICES']
-  const measured = new Map<number, Measured>()
-  for (const services of wanted === undefined ? sizes : [Number(wanted)])
-    measured.set(services, await measure(services, rounds))
-  const text = report(measured, rounds)
+  const requestedSize = process.env['SCALE_SERVICES']
+  const results = new Map<number, Measurement>()
+  for (const services of requestedSize === undefined ? SERVICE_COUNTS : [Number(requestedSize)])
+    results.set(services, await measure(services, rounds))
+  const text = report(results, rounds)
   console.log(text)
-  if (wanted !== undefined) return
+  if (requestedSize !== undefined) return
   const folder = join(import.meta.dirname, 'results')
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'scale.md'), text)
 }
 
-async function measure(services: number, rounds: number): Promise<Measured> {
-  const nodes = services / servicesPerNode
+async function measure(services: number, rounds: number): Promise<Measurement> {
+  const nodes = services / SERVICES_PER_NODE
   const execArgv = process.env['SCALE_NODE_OPTIONS']?.split(' ') ?? []
   const { socket, app, address, close } = await startLargeSwarm({ services, execArgv })
-  const ending = new AbortController()
-  const { signal } = ending
+  const controller = new AbortController()
+  const { signal } = controller
   try {
-    const client = createClient(contract, await openWebSocketWire(token, signal, address))
-    const began = performance.now()
+    const client = createClient(contract, await openWebSocketTransport(token, signal, address))
+    const startedAt = performance.now()
     const { id } = await client.connections.openDemo({ nodes, services })
     const list = async (): Promise<void> => {
-      const answer = await fetch(new URL(`/api/swarm/services?connection=${id}`, address), {
+      const response = await fetch(new URL(`/api/swarm/services?connection=${id}`, address), {
         headers: { authorization: `Bearer ${token}` },
       })
-      if (!answer.ok) throw new Error(await answer.text())
-      const { count } = z.object({ count: z.number() }).parse(await answer.json())
+      if (!response.ok) throw new Error(await response.text())
+      const { count } = z.object({ count: z.number() }).parse(await response.json())
       if (count !== services) throw new Error(`${count} services were listed, not ${services}`)
     }
     await list()
-    const firstList = performance.now() - began
-    await lookOn(client, id, signal)
-    const firstPicture = performance.now() - began
-    await pause(settleMs)
-    const before = await spentBy(app)
-    await pause(watchMs)
-    const after = await spentBy(app)
-    const again = await timed(rounds, list)
+    const firstList = performance.now() - startedAt
+    await simulateViewer(client, id, signal)
+    const firstSync = performance.now() - startedAt
+    await pause(SETTLE_MS)
+    const before = await getResourceUsage(app)
+    await pause(MEASURE_MS)
+    const after = await getResourceUsage(app)
+    const repeatedList = await measureMedianMs(rounds, list)
     return {
-      firstPicture,
+      firstSync,
       firstList,
-      listAgain: again,
-      dockerList: await timed(rounds, () =>
+      repeatedList,
+      dockerList: await measureMedianMs(rounds, () =>
         run('docker', ['-H', `unix://${socket}`, 'service', 'ls', '--quiet'], { maxBuffer: 64 * 2 ** 20 }),
       ).catch(() => null),
-      idleCpu: (100 * (after.cpu - before.cpu)) / watchMs,
+      idleCpu: (100 * (after.cpu - before.cpu)) / MEASURE_MS,
       memoryBytes: after.memoryBytes,
     }
   } finally {
-    ending.abort()
+    controller.abort()
     await close()
   }
 }
 
-async function timed(rounds: number, ask: () => Promise<unknown>): Promise<number> {
+async function measureMedianMs(rounds: number, request: () => Promise<unknown>): Promise<number> {
   const samples: number[] = []
   for (let round = 0; round < rounds; round++) {
     const start = performance.now()
-    await ask()
+    await request()
     samples.push(performance.now() - start)
   }
-  return figuresOf(samples).median
+  return computeStats(samples).median
 }
 
-function report(measured: ReadonlyMap<number, Measured>, rounds: number): string {
-  const all = [...measured.values()]
+function report(results: ReadonlyMap<number, Measurement>, rounds: number): string {
+  const all = [...results.values()]
   const [small, large] = [all[0]!, all.at(-1)!]
-  const row = (name: string, of: (each: Measured) => number | null, say: (value: number) => string) => {
-    const [one, other] = [of(small), of(large)]
-    const ratio = one === null || other === null || one === 0 ? '' : `${(other / one).toFixed(1)} ×`
-    return [name, ...all.map((each) => (of(each) === null ? '' : say(of(each)!))), ratio]
+  const row = (name: string, getValue: (each: Measurement) => number | null, format: (value: number) => string) => {
+    const [smallValue, largeValue] = [getValue(small), getValue(large)]
+    const ratio = smallValue === null || largeValue === null || smallValue === 0 ? '' : `${(largeValue / smallValue).toFixed(1)} ×`
+    return [name, ...all.map((each) => (getValue(each) === null ? '' : format(getValue(each)!))), ratio]
   }
   const seconds = (value: number): string => `${(value / 1000).toFixed(2)} s`
   const rows = [
-    row('from connect to full sync', (each) => each.firstPicture, seconds),
+    row('from connect to full sync', (each) => each.firstSync, seconds),
     row('from connect to first REST list', (each) => each.firstList, seconds),
-    row('repeated list', (each) => each.listAgain, seconds),
+    row('repeated list', (each) => each.repeatedList, seconds),
     row('`docker service ls`', (each) => each.dockerList, seconds),
     row(
       'idle CPU with a viewer (of one core)',
@@ -124,16 +124,16 @@ function report(measured: ReadonlyMap<number, Measured>, rounds: number): string
       (value) => `${Math.round(value / 2 ** 20)} MiB`,
     ),
   ]
-  const beside =
+  const comparison =
     large.dockerList === null
       ? ''
-      : `\nAt ${[...measured.keys()].at(-1)} services, \`docker service ls\` takes ${(large.dockerList / large.listAgain).toFixed(1)} times as long as the same list from Swarmdeck.\n`
+      : `\nAt ${[...results.keys()].at(-1)} services, \`docker service ls\` takes ${(large.dockerList / large.repeatedList).toFixed(1)} times as long as the same list from Swarmdeck.\n`
   return `# A large swarm
 
-${table(['', ...[...measured.keys()].map((services) => `${services} services`), 'ratio'], rows)}
-${beside}
-The demo engine has one node per ${servicesPerNode} services and runs in a separate process. Repeated lists show the median of ${rounds} requests. After the first list, a viewer makes the same requests as the overview page, including metrics. Idle CPU is measured after ${settleMs / 1000} s, for ${watchMs / 1000} s.
+${formatTable(['', ...[...results.keys()].map((services) => `${services} services`), 'ratio'], rows)}
+${comparison}
+The demo engine has one node per ${SERVICES_PER_NODE} services and runs in a separate process. Repeated lists show the median of ${rounds} requests. After the first list, a viewer makes the same requests as the overview page, including metrics. Idle CPU is measured after ${SETTLE_MS / 1000} s, for ${MEASURE_MS / 1000} s.
 
-${machine(large.dockerList === null ? '' : `, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
+${describeMachine(large.dockerList === null ? '' : `, ${execFileSync('docker', ['--version'], { encoding: 'utf8' }).trim()}`)}
 `
 }

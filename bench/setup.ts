@@ -11,44 +11,44 @@ import { whyNoLab } from '../scripts/labControl.ts'
 import type { App } from '../src/main/app.ts'
 import { testApp } from '../src/testing/appFixture.ts'
 import type { Setup } from '../src/shared/model/setup.ts'
-import { figuresOf, milliseconds, table } from './parts/figures.ts'
+import { computeStats, formatMs, formatTable } from './parts/figures.ts'
 
 const execute = promisify(execFile)
-const managers = 3
+const MANAGER_COUNT = 3
 const names = ['node1', 'node2', 'node3', 'node4', 'node5']
 const image = 'registry.lab:5000/web:1.0'
 
 /** @param rounds setups per method (default 5) */
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
-  const lacking = await installMissing()
-  const obstacle = await whyNoLab()
-  if (obstacle !== null)
-    throw new Error(`Cannot start a lab: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.`)
+  const installError = await installMissing()
+  const reason = await whyNoLab()
+  if (reason !== null)
+    throw new Error(`Cannot start a lab: ${reason}${installError === null ? '' : ` (${installError})`}.`)
   const lab = await freshLab({ hosts: names.length })
-  const control = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
+  const controlDir = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   try {
     const plain = `ssh -i ${lab.key} -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR`
-    const shared = `${plain} -o ControlMaster=auto -o ControlPath=${control}/%C -o ControlPersist=600`
-    const ways = [
-      { name: 'Swarmdeck', go: () => bySwarmdeck(lab) },
-      { name: 'shell script, ssh', go: () => byHand(lab, plain) },
-      { name: 'shell script, ssh with a shared connection', go: () => byHand(lab, shared) },
+    const shared = `${plain} -o ControlMaster=auto -o ControlPath=${controlDir}/%C -o ControlPersist=600`
+    const methods = [
+      { name: 'Swarmdeck', go: () => timeSwarmdeck(lab) },
+      { name: 'shell script, ssh', go: () => timeScript(lab, plain) },
+      { name: 'shell script, ssh with a shared connection', go: () => timeScript(lab, shared) },
     ]
-    const samples = ways.map((): number[] => [])
+    const samples = methods.map((): number[] => [])
     // The first round pulls the image and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
-      for (const turn of ways.keys()) {
-        const which = (turn + round) % ways.length
-        const took = await ways[which]!.go()
+      for (const turn of methods.keys()) {
+        const methodIndex = (turn + round) % methods.length
+        const elapsedMs = await methods[methodIndex]!.go()
         await checkSwarm(lab)
         await lab.lab('reset')
-        console.log(`round ${round}: ${ways[which]!.name} ${(took / 1000).toFixed(1)} s`)
-        if (round > 0) samples[which]!.push(took)
+        console.log(`round ${round}: ${methods[methodIndex]!.name} ${(elapsedMs / 1000).toFixed(1)} s`)
+        if (round > 0) samples[methodIndex]!.push(elapsedMs)
       }
     }
-    const figures = samples.map((each) => figuresOf(each))
+    const stats = samples.map((each) => computeStats(each))
     const text = report(
-      ways.map(({ name }, index) => ({ name, figures: figures[index]! })),
+      methods.map(({ name }, index) => ({ name, figures: stats[index]! })),
       rounds,
       (await lab.exec('node1', 'docker', 'version', '--format', '{{.Server.Version}}')).trim(),
     )
@@ -57,12 +57,12 @@ export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> 
     writeFileSync(join(import.meta.dirname, 'results', 'setup.md'), text)
   } finally {
     await lab.down()
-    rmSync(control, { recursive: true, force: true })
+    rmSync(controlDir, { recursive: true, force: true })
   }
 }
 
 /** Returns the milliseconds from "Run" to done. The server checks are not timed, because the script has none. */
-async function bySwarmdeck(lab: FreshLab): Promise<number> {
+async function timeSwarmdeck(lab: FreshLab): Promise<number> {
   const app = await testApp({ env: {} })
   try {
     const { context, handlers } = app
@@ -78,7 +78,7 @@ async function bySwarmdeck(lab: FreshLab): Promise<number> {
             names.map((node, index) => [
               node,
               {
-                role: index < managers ? ('manager' as const) : ('worker' as const),
+                role: index < MANAGER_COUNT ? ('manager' as const) : ('worker' as const),
                 advertise: lab.address(node),
               },
             ]),
@@ -89,36 +89,36 @@ async function bySwarmdeck(lab: FreshLab): Promise<number> {
       context,
     )
     await setup.check({ id }, context)
-    await until(app, id, ({ notReady }) => notReady === null)
+    await waitForSetup(app, id, ({ notReady }) => notReady === null)
     const start = performance.now()
     await setup.run({ id }, context)
-    const { state } = await until(app, id, (each) => each.state !== 'running')
-    const took = performance.now() - start
+    const { state } = await waitForSetup(app, id, (each) => each.state !== 'running')
+    const elapsedMs = performance.now() - start
     if (state !== 'done') throw new Error(`The setup ended in state ${state}. See its operation for details.`)
-    return took
+    return elapsedMs
   } finally {
     await app.close()
   }
 }
 
-async function until(app: App, id: string, holds: (setup: Setup) => boolean): Promise<Setup> {
+async function waitForSetup(app: App, id: string, predicate: (setup: Setup) => boolean): Promise<Setup> {
   const stopped = new AbortController()
-  const late = AbortSignal.timeout(180_000)
-  const signal = AbortSignal.any([stopped.signal, late])
+  const timeout = AbortSignal.timeout(180_000)
+  const signal = AbortSignal.any([stopped.signal, timeout])
   try {
     const caller = { via: 'browser', user: 'bench' } as const
     for await (const setup of app.handlers.setup.watch({ id }, { signal, caller }))
-      if (holds(setup)) return setup
+      if (predicate(setup)) return setup
   } finally {
     stopped.abort()
   }
   throw new Error('The setup did not reach the expected state within 3 minutes.')
 }
 
-async function byHand(lab: FreshLab, ssh: string): Promise<number> {
+async function timeScript(lab: FreshLab, ssh: string): Promise<number> {
   const start = performance.now()
   const hosts = names.map((node) => lab.address(node))
-  await execute(join(import.meta.dirname, 'parts', 'setupByHand.sh'), [String(managers), image, ...hosts], {
+  await execute(join(import.meta.dirname, 'parts', 'setupByHand.sh'), [String(MANAGER_COUNT), image, ...hosts], {
     env: { ...process.env, SSH_COMMAND: ssh },
     timeout: 180_000,
   })
@@ -129,30 +129,30 @@ async function byHand(lab: FreshLab, ssh: string): Promise<number> {
 async function checkSwarm(lab: FreshLab): Promise<void> {
   const nodes = await lab.exec('node1', 'docker', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
   const lines = nodes.trim().split('\n')
-  const leading = lines.filter((line) => /^Ready (?:Leader|Reachable)$/.test(line)).length
+  const readyManagers = lines.filter((line) => /^Ready (?:Leader|Reachable)$/.test(line)).length
   if (
     lines.length !== names.length ||
-    leading !== managers ||
+    readyManagers !== MANAGER_COUNT ||
     !lines.every((line) => line.startsWith('Ready'))
   )
     throw new Error(`The swarm does not have the expected nodes:\n${nodes}`)
 }
 
-type Row = { readonly name: string; readonly figures: ReturnType<typeof figuresOf> }
+type Row = { readonly name: string; readonly stats: ReturnType<typeof computeStats> }
 
 function report(rows: readonly Row[], rounds: number, engine: string): string {
-  const app = rows[0]!.figures.median
-  const cells = rows.map(({ name, figures }, index) => [
+  const app = rows[0]!.stats.median
+  const cells = rows.map(({ name, stats }, index) => [
     name,
-    milliseconds(figures.median),
-    milliseconds(figures.p95),
-    index === 0 ? '1' : `${(figures.median / app).toFixed(1)} ×`,
+    formatMs(stats.median),
+    formatMs(stats.p95),
+    index === 0 ? '1' : `${(stats.median / app).toFixed(1)} ×`,
   ])
   return `# From "Run" to a verified five-node swarm
 
-${table(['method', 'median', 'p95', 'ratio'], cells)}
+${formatTable(['method', 'median', 'p95', 'ratio'], cells)}
 
-- ${rows[1]!.name}: ${(rows[1]!.figures.median / app).toFixed(1)} times as long as Swarmdeck (target: Swarmdeck is faster).
+- ${rows[1]!.name}: ${(rows[1]!.stats.median / app).toFixed(1)} times as long as Swarmdeck (target: Swarmdeck is faster).
 
 ${rounds} samples per method, alternating in one run on the same five hosts, which are reset each time. Three managers join one at a time and two
 workers in parallel. Each method waits until every node is ready, tests the overlay network between every pair of nodes and cleans up. Swarmdeck's

@@ -8,19 +8,19 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { action } from '../src/shared/actions/index.ts'
 import { connectedApp } from './parts/connectedApp.ts'
-import { findLab, type LabInUse } from './parts/findLab.ts'
-import { figuresOf, milliseconds, table, type Figures } from './parts/figures.ts'
-import { labDocker } from './parts/labDocker.ts'
+import { findLab, type BenchLab } from './parts/findLab.ts'
+import { computeStats, formatMs, formatTable, type Stats } from './parts/figures.ts'
+import { createLabDocker } from './parts/labDocker.ts'
 
 const execute = promisify(execFile)
 const stack = 'benchst'
-const servicesOf = Number(process.env['BENCH_SERVICES'] ?? 20)
+const SERVICE_COUNT = Number(process.env['BENCH_SERVICES'] ?? 20)
 
 /** A typical stack on two networks. It has no replicas, so that the nodes' work is not timed. */
 const compose = (version: string): string => `version: "3.8"
 services:
 ${Array.from(
-  { length: servicesOf },
+  { length: SERVICE_COUNT },
   (_, index) => `  part${index}:
     image: registry.lab:5000/${index % 2 === 0 ? 'web:1.0' : 'chatty:1.0'}
     environment: { VERSION: "${version}", PART: "${index}" }
@@ -36,7 +36,7 @@ ${Array.from(
   back: { driver: overlay }
 `
 
-interface Way {
+interface Method {
   readonly name: string
   /** Resolves when Docker has accepted all services. */
   deploy(text: string): Promise<void>
@@ -47,49 +47,49 @@ interface Way {
 export async function bench({ rounds = 5 }: { rounds?: number }): Promise<void> {
   const lab = await findLab()
   const { folder } = lab
-  const node = async (...words: string[]): Promise<void> => {
+  const onNode1 = async (...args: string[]): Promise<void> => {
     const script = join(import.meta.dirname, '..', 'e2e', 'lab', 'lab.sh')
-    await execute(script, ['exec', 'node1', ...words], { env: { ...process.env, LAB: folder } })
+    await execute(script, ['exec', 'node1', ...args], { env: { ...process.env, LAB: folder } })
   }
   const clean = async (): Promise<void> => {
-    await node('docker', 'stack', 'rm', stack)
+    await onNode1('docker', 'stack', 'rm', stack)
     await pause(1000)
   }
-  const ways = [await appWay(lab), commandWay(lab)]
-  const created = ways.map((): number[] => [])
-  const updated = ways.map((): number[] => [])
+  const methods = [await appMethod(lab), cliMethod(lab)]
+  const created = methods.map((): number[] => [])
+  const updated = methods.map((): number[] => [])
   try {
     // The first round warms caches and compilers and is not counted.
     for (let round = 0; round <= rounds; round += 1) {
-      for (const turn of ways.keys()) {
-        const which = (turn + round) % ways.length
+      for (const turn of methods.keys()) {
+        const index = (turn + round) % methods.length
         await clean()
         for (const [samples, version] of [
           [created, '1'],
           [updated, '2'],
         ] as const) {
           const start = performance.now()
-          await ways[which]!.deploy(compose(version))
-          if (round > 0) samples[which]!.push(performance.now() - start)
+          await methods[index]!.deploy(compose(version))
+          if (round > 0) samples[index]!.push(performance.now() - start)
           await pause(200)
         }
       }
     }
-    const text = report(ways, created.map(figuresOf), updated.map(figuresOf), rounds)
+    const text = report(methods, created.map(computeStats), updated.map(computeStats), rounds)
     console.log(text)
     const results = join(import.meta.dirname, 'results')
     mkdirSync(results, { recursive: true })
-    if (servicesOf === 20) writeFileSync(join(results, 'stack.md'), text)
+    if (SERVICE_COUNT === 20) writeFileSync(join(results, 'stack.md'), text)
   } finally {
     await clean().catch(() => {})
-    for (const way of ways) await way.close()
+    for (const method of methods) await method.close()
     lab.down()
   }
 }
 
-async function appWay(lab: LabInUse): Promise<Way> {
-  const { app: program, context, connectionId } = await connectedApp(lab)
-  const { handlers } = program
+async function appMethod(lab: BenchLab): Promise<Method> {
+  const { app, context, connectionId } = await connectedApp(lab)
+  const { handlers } = app
   return {
     name: 'Swarmdeck, plan and deploy',
     async deploy(text) {
@@ -99,8 +99,8 @@ async function appWay(lab: LabInUse): Promise<Way> {
         { connectionId, stack, source, prune: false, resolveImage: 'always' },
         context,
       )
-      const wish = action.parse({ kind: 'stack.deploy', stack, plan: plan.id })
-      const { id: operationId } = await handlers.actions.run({ connectionId, action: wish }, context)
+      const deployAction = action.parse({ kind: 'stack.deploy', stack, plan: plan.id })
+      const { id: operationId } = await handlers.actions.run({ connectionId, action: deployAction }, context)
       for (;;) {
         const { steps, state, detail } = await handlers.actions.get({ operationId }, context)
         if (state !== 'running' && state !== 'converged') throw new Error(`${state}: ${detail}`)
@@ -108,12 +108,12 @@ async function appWay(lab: LabInUse): Promise<Way> {
         await pause(2)
       }
     },
-    close: () => program.close(),
+    close: () => app.close(),
   }
 }
 
-function commandWay(lab: LabInUse): Way {
-  const { home, env, close } = labDocker(lab)
+function cliMethod(lab: BenchLab): Method {
+  const { home, env, close } = createLabDocker(lab)
   const file = join(home, 'docker-compose.yml')
   return {
     name: 'docker -H ssh:// stack deploy',
@@ -128,25 +128,25 @@ function commandWay(lab: LabInUse): Way {
 }
 
 function report(
-  ways: readonly Way[],
-  created: readonly Figures[],
-  updated: readonly Figures[],
+  methods: readonly Method[],
+  created: readonly Stats[],
+  updated: readonly Stats[],
   rounds: number,
 ): string {
-  const rows = ways.map(({ name }, index) => [
+  const rows = methods.map(({ name }, index) => [
     name,
-    milliseconds(created[index]!.median),
+    formatMs(created[index]!.median),
     `${(created[index]!.median / created[0]!.median).toFixed(1)} ×`,
-    milliseconds(updated[index]!.median),
+    formatMs(updated[index]!.median),
     `${(updated[index]!.median / updated[0]!.median).toFixed(1)} ×`,
   ])
   return [
-    `# Planning and deploying a stack of ${servicesOf} services over SSH`,
+    `# Planning and deploying a stack of ${SERVICE_COUNT} services over SSH`,
     '',
     `Medians of ${rounds} rounds, until every service is accepted; images are looked up in their registry each time.`,
     `${cpus().length} CPUs (${cpus()[0]?.model ?? 'unknown'}), load ${loadavg()[0]?.toFixed(1) ?? '?'}.`,
     '',
-    table(['', 'all new', 'ratio', 'all updated', 'ratio'], rows),
+    formatTable(['', 'all new', 'ratio', 'all updated', 'ratio'], rows),
     '',
   ].join('\n')
 }

@@ -5,10 +5,10 @@ import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
-import { type Folders, freshFolders, stop } from '../e2e/fixtures/host.ts'
+import { type Folders, createTempFolders, stop } from '../e2e/fixtures/host.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
-import { figuresOf, table } from './parts/figures.ts'
-import { machine } from './parts/largeSwarm.ts'
+import { computeStats, formatTable } from './parts/figures.ts'
+import { describeMachine } from './parts/largeSwarm.ts'
 
 /** Memory is measured this long after the paint, when the work that the start has triggered is done. */
 const SETTLE_MS = 5000
@@ -68,7 +68,7 @@ async function withProfile(
   session: DesktopSession,
   run: (folders: Folders) => Promise<unknown>,
 ): Promise<void> {
-  const folders = freshFolders()
+  const folders = createTempFolders()
   try {
     session.giveToUser(dirname(folders.home))
     await run(folders)
@@ -143,13 +143,13 @@ function report(empty: Program, swarmdeck: Program, electronVersion: string): st
     const [baseline, measured] = [samplesOf(empty), samplesOf(swarmdeck)]
     if ([...baseline, ...measured].some(Number.isNaN)) return [name, 'needs root', 'needs root', '']
     const cell = (samples: number[]): string =>
-      `${format(figuresOf(samples).median)} (${format(Math.min(...samples))} to ${format(Math.max(...samples))})`
-    const ratio = figuresOf(measured).median / figuresOf(baseline).median
+      `${format(computeStats(samples).median)} (${format(Math.min(...samples))} to ${format(Math.max(...samples))})`
+    const ratio = computeStats(measured).median / computeStats(baseline).median
     return [name, cell(baseline), cell(measured), ratio.toFixed(2)]
   }
   return `# Starting the desktop app
 
-${table(
+${formatTable(
   ['', 'empty Electron window', 'Swarmdeck', 'ratio'],
   [
     row('first start', 'first', 'wallMs'),
@@ -163,6 +163,6 @@ ${table(
 
 \`npm run bench -- start\`: median and range of ${empty.first.length} rounds that alternate between both programs, with the sandbox on and without a GPU. Times run from launch to the first paint of the empty window, and to the paint of the demo's overview with its health, nodes, tasks and events. CPU and memory gauges fill in afterward. A first start has a new data folder without caches; a later start is the third one on that folder, when all code caches are in use. CPU time and memory cover all processes. Memory is the proportional set size (PSS) ${SETTLE_MS / 1000} s after the paint.
 
-${machine(`, Electron ${electronVersion}`)}
+${describeMachine(`, Electron ${electronVersion}`)}
 `
 }

@@ -5,41 +5,41 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Page } from '@playwright/test'
 import { z } from 'zod'
-import { freshFolders, startBrowserHost } from '../e2e/fixtures/host.ts'
+import { createTempFolders, startBrowserHost } from '../e2e/fixtures/host.ts'
 import { ensureBuilt } from '../scripts/ensureBuilt.ts'
-import { openWebSocketWire } from '../src/renderer/api/webSocketWire.ts'
+import { openWebSocketTransport } from '../src/renderer/api/webSocketWire.ts'
 import { contract, type Client } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { figuresOf, table, type Figures } from './parts/figures.ts'
-import { machine } from './parts/largeSwarm.ts'
+import { computeStats, formatTable, type Stats } from './parts/figures.ts'
+import { describeMachine } from './parts/largeSwarm.ts'
 import { openPage, recordTasks } from './parts/page.ts'
 
-const sizes = [10_000, 990_000]
-const keyMs = 120
+const FILE_SIZES_BYTES = [10_000, 990_000]
+const KEY_INTERVAL_MS = 120
 
-interface Typed {
+interface TypingResult {
   /** Milliseconds from a key press to the next frame. */
-  readonly keys: Figures
+  readonly keys: Stats
   readonly longestTask: number
   /** The slowest response to a small request during typing, in milliseconds. */
-  readonly answer: number
+  readonly slowestResponse: number
 }
 
 /** @param rounds key presses per file, in multiples of 20 (default 3) */
 export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> {
   await ensureBuilt()
-  const folders = freshFolders()
+  const folders = createTempFolders()
   const host = await startBrowserHost(folders)
   const page = await openPage(host)
   try {
     const client = createClient(
       contract,
-      await openWebSocketWire(host.token, new AbortController().signal, host.origin),
+      await openWebSocketTransport(host.token, new AbortController().signal, host.origin),
     )
     const { id } = await client.connections.openDemo({})
-    const typed = new Map<number, Typed>()
-    for (const size of sizes) typed.set(size, await typeInto(page, client, id, size, rounds * 20))
-    const text = report(typed, rounds)
+    const results = new Map<number, TypingResult>()
+    for (const size of FILE_SIZES_BYTES) results.set(size, await typeInto(page, client, id, size, rounds * 20))
+    const text = report(results, rounds)
     console.log(text)
     const folder = join(import.meta.dirname, 'results')
     mkdirSync(folder, { recursive: true })
@@ -51,12 +51,12 @@ export async function bench({ rounds = 3 }: { rounds?: number }): Promise<void> 
   }
 }
 
-async function typeInto(page: Page, client: Client, id: string, size: number, keys: number): Promise<Typed> {
+async function typeInto(page: Page, client: Client, id: string, size: number, keys: number): Promise<TypingResult> {
   await page.evaluate((hash) => void (location.hash = hash), `/c/${id}/stacks/+new`)
   await page
     .locator('input[type=file]')
     .first()
-    .setInputFiles({ name: 'compose.yml', mimeType: 'text/plain', buffer: Buffer.from(composeOf(size)) })
+    .setInputFiles({ name: 'compose.yml', mimeType: 'text/plain', buffer: Buffer.from(generateCompose(size)) })
   const code = page.getByRole('textbox', { name: 'compose.yml' })
   await code.getByText('web-3:').click()
   await page.keyboard.press('End')
@@ -64,11 +64,11 @@ async function typeInto(page: Page, client: Client, id: string, size: number, ke
   await pause(5000)
   await page.evaluate(watchKeys)
   const typing = new AbortController()
-  const answer = longestAnswer(client, typing.signal)
+  const slowestResponse = measureSlowestResponse(client, typing.signal)
   const { tasks } = await recordTasks(page, async () => {
     for (let key = 0; key < keys; key++) {
       // Occasional pauses make the page and the main process validate the whole file.
-      await pause(key % 20 === 19 ? 4000 : keyMs)
+      await pause(key % 20 === 19 ? 4000 : KEY_INTERVAL_MS)
       await page.keyboard.press(key % 20 === 0 ? 'Enter' : 'x')
     }
     await pause(4000)
@@ -77,23 +77,23 @@ async function typeInto(page: Page, client: Client, id: string, size: number, ke
   const samples = z.array(z.number()).parse(await page.evaluate('keyTimes'))
   await page.getByRole('button', { name: 'Draft' }).click()
   await page.getByRole('menuitem', { name: 'Discard and start over' }).click()
-  return { keys: figuresOf(samples), longestTask: Math.max(...tasks), answer: await answer }
+  return { keys: computeStats(samples), longestTask: Math.max(...tasks), slowestResponse: await slowestResponse }
 }
 
 /** Runs in the page. */
 function watchKeys(): void {
   const times: number[] = []
   Reflect.set(window, 'keyTimes', times)
-  const note = ({ timeStamp }: KeyboardEvent): void => {
+  const recordKey = ({ timeStamp }: KeyboardEvent): void => {
     requestAnimationFrame(() => {
       // Runs after the frame is painted.
       setTimeout(() => times.push(performance.now() - timeStamp))
     })
   }
-  document.addEventListener('keydown', note, { capture: true })
+  document.addEventListener('keydown', recordKey, { capture: true })
 }
 
-async function longestAnswer(client: Client, signal: AbortSignal): Promise<number> {
+async function measureSlowestResponse(client: Client, signal: AbortSignal): Promise<number> {
   let longest = 0
   while (!signal.aborted) {
     const start = performance.now()
@@ -104,7 +104,7 @@ async function longestAnswer(client: Client, signal: AbortSignal): Promise<numbe
   return longest
 }
 
-function composeOf(size: number): string {
+function generateCompose(size: number): string {
   const services: string[] = []
   for (let index = 1, length = 0; length < size - 100; index++) {
     const service = `  web-${index}:
@@ -124,24 +124,24 @@ function composeOf(size: number): string {
   return `services:\n${services.join('')}networks:\n  back: {}\n`
 }
 
-function report(typed: ReadonlyMap<number, Typed>, rounds: number): string {
-  const all = [...typed.values()]
-  const row = (name: string, of: (each: Typed) => number): string[] => [
+function report(results: ReadonlyMap<number, TypingResult>, rounds: number): string {
+  const all = [...results.values()]
+  const row = (name: string, getValue: (each: TypingResult) => number): string[] => [
     name,
-    ...all.map((each) => `${of(each).toFixed(0)} ms`),
+    ...all.map((each) => `${getValue(each).toFixed(0)} ms`),
   ]
   const rows = [
     row('key press to frame, median', ({ keys }) => keys.median),
     row('p95', ({ keys }) => keys.p95),
     row('longest page task (CPU time)', ({ longestTask }) => longestTask),
-    row('slowest response from the main process', ({ answer }) => answer),
+    row('slowest response from the main process', ({ slowestResponse }) => slowestResponse),
   ]
   return `# Typing in a stack file
 
-${table(['', ...[...typed.keys()].map((size) => `${size / 1000} kB`)], rows)}
+${formatTable(['', ...[...results.keys()].map((size) => `${size / 1000} kB`)], rows)}
 
-\`npm run bench -- typing\`: ${rounds * 20} keys per file, one every ${keyMs} ms, with a 4 s pause after every 20 keys, during which the file is validated.
+\`npm run bench -- typing\`: ${rounds * 20} keys per file, one every ${KEY_INTERVAL_MS} ms, with a 4 s pause after every 20 keys, during which the file is validated.
 
-${machine()}
+${describeMachine()}
 `
 }

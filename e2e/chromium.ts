@@ -1,7 +1,7 @@
 // Finds the system's Chromium for the browser specs, because Playwright's download may be unavailable.
 import { existsSync } from 'node:fs'
 
-const places = [
+const candidatePaths = [
   // The headless shell uses a third less CPU, which matters on two cores.
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
@@ -15,7 +15,7 @@ const places = [
 /** Returns the path of the executable, or null. CHROMIUM_PATH overrides the search. */
 export function findChromium(env: NodeJS.ProcessEnv = process.env): string | null {
   if (env.CHROMIUM_PATH !== undefined) return existsSync(env.CHROMIUM_PATH) ? env.CHROMIUM_PATH : null
-  return places.find((each) => existsSync(each)) ?? null
+  return candidatePaths.find((each) => existsSync(each)) ?? null
 }
 
 /** Turns off background network traffic. The sandbox is disabled only for root, which cannot use it. */

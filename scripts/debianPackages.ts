@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { type Ended, run } from './processes.ts'
+import { type ProcessResult, run } from './processes.ts'
 
 /** Each package with the programs or shared libraries that show it is installed. One of them is enough, from any source. */
-export type Needs = Readonly<Record<string, readonly string[]>>
+export type RequiredPackages = Readonly<Record<string, readonly string[]>>
 
-export const labPackages: Needs = {
+export const labPackages: RequiredPackages = {
   'docker.io': ['dockerd'],
   'docker-registry': ['docker-registry'],
   'openssh-server': ['sshd'],
@@ -23,16 +23,16 @@ export const labPackages: Needs = {
 }
 
 /** For labs with hosts of other Debian releases. */
-export const labBasePackages: Needs = { ...labPackages, debootstrap: ['debootstrap'] }
+export const labBasePackages: RequiredPackages = { ...labPackages, debootstrap: ['debootstrap'] }
 
-export const vmPackages: Needs = {
+export const vmPackages: RequiredPackages = {
   'user-mode-linux': ['linux.uml'],
   debootstrap: ['debootstrap'],
   e2fsprogs: ['mke2fs'],
 }
 
 /** Resolves to null once everything is installed, or to a message that lists the missing packages. */
-export async function installMissing(wanted: Needs = labPackages): Promise<string | null> {
+export async function installMissing(wanted: RequiredPackages = labPackages): Promise<string | null> {
   const missing = missingPackages(wanted, (name) => (/\.so\b/.test(name) ? hasLibrary(name) : isOnPath(name)))
   if (missing.length === 0) return null
   const why = whyNoApt()
@@ -46,17 +46,17 @@ export async function installMissing(wanted: Needs = labPackages): Promise<strin
   })
 }
 
-export function missingPackages(wanted: Needs, isThere: (program: string) => boolean): string[] {
+export function missingPackages(wanted: RequiredPackages, isInstalled: (program: string) => boolean): string[] {
   return Object.entries(wanted)
-    .filter(([, programs]) => !programs.some(isThere))
+    .filter(([, programs]) => !programs.some(isInstalled))
     .map(([name]) => name)
 }
 
 // --no-remove keeps apt from removing a Docker installation from another source.
-const install = (names: readonly string[]): Promise<Ended> =>
+const install = (names: readonly string[]): Promise<ProcessResult> =>
   apt('install', '-q', '-y', '--no-install-recommends', '--no-remove', ...names)
 
-const apt = (...args: string[]): Promise<Ended> =>
+const apt = (...args: string[]): Promise<ProcessResult> =>
   run('apt-get', ['-o', 'DPkg::Lock::Timeout=300', ...args], {
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
   })
@@ -85,11 +85,11 @@ export function isOnPath(program: string): boolean {
 async function withServicesStopped<T>(work: () => Promise<T>): Promise<T> {
   const policy = '/usr/sbin/policy-rc.d'
   const mark = '# Swarmdeck’s tests, while they install packages'
-  const foreign = existsSync(policy) && !readFileSync(policy, 'utf8').includes(mark)
-  if (!foreign) writeFileSync(policy, `#!/bin/sh\n${mark}\nexit 101\n`, { mode: 0o755 })
+  const hasOtherPolicy = existsSync(policy) && !readFileSync(policy, 'utf8').includes(mark)
+  if (!hasOtherPolicy) writeFileSync(policy, `#!/bin/sh\n${mark}\nexit 101\n`, { mode: 0o755 })
   try {
     return await work()
   } finally {
-    if (!foreign) rmSync(policy, { force: true })
+    if (!hasOtherPolicy) rmSync(policy, { force: true })
   }
 }

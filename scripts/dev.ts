@@ -21,7 +21,7 @@ const { values } = parseArgs({
 const loopback = '127.0.0.1'
 const token = randomBytes(32).toString('base64url')
 const nonce = randomBytes(16).toString('base64')
-const hostPort = await freePort()
+const hostPort = await findFreePort()
 const host = `http://${loopback}:${hostPort}`
 
 /** Vite's inline script needs a nonce. The rest of the content security policy is the same as in production. */
@@ -29,7 +29,7 @@ const allowNonce: Plugin = {
   name: 'allow-nonce',
   transformIndexHtml: (html) => html.replace("script-src 'self'", `script-src 'self' 'nonce-${nonce}'`),
 }
-const pages = await createServer({
+const viteServer = await createServer({
   ...renderer,
   configFile: false,
   root: join(root, 'src', 'renderer'),
@@ -46,11 +46,11 @@ const pages = await createServer({
     },
   },
 })
-await pages.listen()
-const address = pages.httpServer?.address()
+await viteServer.listen()
+const address = viteServer.httpServer?.address()
 const pagePort = typeof address === 'object' ? address?.port : undefined
 
-const program = spawn(
+const hostProcess = spawn(
   process.execPath,
   [
     '--watch',
@@ -64,28 +64,28 @@ const program = spawn(
   { env: { ...process.env, ...endingWithParent }, stdio: ['ignore', 'pipe', 'inherit'] },
 )
 let starts = 0
-createInterface({ input: program.stdout }).on('line', (line) => {
+createInterface({ input: hostProcess.stdout }).on('line', (line) => {
   if (!line.startsWith('Swarmdeck is ready at')) return
   starts += 1
   if (starts > 1) console.log('The host has restarted.')
-  else void tellAddress()
+  else void printUrl()
 })
 
 /** The host's redirect gives the start page. */
-async function tellAddress(): Promise<void> {
+async function printUrl(): Promise<void> {
   const { headers } = await fetch(host, { redirect: 'manual' })
-  const place = headers.get('location') ?? '/'
-  console.log(`Swarmdeck is ready at http://${loopback}:${pagePort}${place}#token=${token}`)
+  const route = headers.get('location') ?? '/'
+  console.log(`Swarmdeck is ready at http://${loopback}:${pagePort}${route}#token=${token}`)
 }
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.on(signal, () => {
-    program.kill('SIGTERM')
-    void pages.close()
+    hostProcess.kill('SIGTERM')
+    void viteServer.close()
   })
 }
-program.on('exit', (code) => process.exit(code ?? 0))
+hostProcess.on('exit', (code) => process.exit(code ?? 0))
 
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const server = createSocketServer().listen(0, loopback)
   await new Promise((resolve) => server.once('listening', resolve))
   const bound = server.address()

@@ -7,7 +7,7 @@ import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
 import { run } from './processes.ts'
 
-const products = [
+const outputFiles = [
   'out/main/cli.js',
   'out/main/index.js',
   'out/main/headless.js',
@@ -18,10 +18,10 @@ const stamp = 'out/.sources'
 
 /** Resolves to true if a build was needed. Rejects with the build output if it fails. */
 export async function ensureBuilt(): Promise<boolean> {
-  return await alone(async () => {
+  return await withBuildLock(async () => {
     const sources = fingerprint(root)
     if (isFresh(root, sources)) return false
-    const progress = tellProgress()
+    const progress = showProgress()
     rmSync(join(root, stamp), { force: true })
     const builder = join(root, 'node_modules', 'electron-vite', 'bin', 'electron-vite.js')
     const { code, output } = await run(process.execPath, [builder, 'build'], {
@@ -36,23 +36,23 @@ export async function ensureBuilt(): Promise<boolean> {
 }
 
 /** Prints the current bundle and, on a terminal, the elapsed seconds. */
-function tellProgress(): { read: (text: string) => void; end: () => void } {
+function showProgress(): { read: (text: string) => void; end: () => void } {
   const bundles = ['main process', 'preload script', 'user interface']
-  const begun = Date.now()
+  const startedAt = Date.now()
   const { isTTY } = process.stderr
   let built = 0
-  const tell = (): void => {
+  const print = (): void => {
     const step = `Building Swarmdeck, ${built + 1} of ${bundles.length}: ${bundles[built] ?? ''} …`
-    const seconds = Math.round((Date.now() - begun) / 1000)
+    const seconds = Math.round((Date.now() - startedAt) / 1000)
     process.stderr.write(isTTY ? `\r\x1b[K${step} ${seconds} s` : `${step}\n`)
   }
-  tell()
-  const clock = isTTY ? setInterval(tell, 1000) : undefined
+  print()
+  const clock = isTTY ? setInterval(print, 1000) : undefined
   return {
     read: (text) => {
       if (!text.includes('built in') || built === bundles.length - 1) return
       built += 1
-      tell()
+      print()
     },
     end: () => {
       clearInterval(clock)
@@ -62,7 +62,7 @@ function tellProgress(): { read: (text: string) => void; end: () => void } {
 }
 
 /** Like `ensureBuilt`, but prints the error and exits with code 1. */
-export async function builtOrExit(): Promise<void> {
+export async function buildOrExit(): Promise<void> {
   try {
     await ensureBuilt()
   } catch (error) {
@@ -73,7 +73,7 @@ export async function builtOrExit(): Promise<void> {
 
 /** Whether the bundles in `folder` were made from exactly these sources. */
 export function isFresh(folder: string, sources: string): boolean {
-  if (![...products, stamp].every((each) => existsSync(join(folder, each)))) return false
+  if (![...outputFiles, stamp].every((each) => existsSync(join(folder, each)))) return false
   return readFileSync(join(folder, stamp), 'utf8') === sources
 }
 
@@ -109,11 +109,11 @@ const filesIn = (folder: string, subfolder: string): string[] =>
     .sort()
 
 /** Concurrent builds would delete each other's output. A lock held by a dead process is removed. */
-async function alone<T>(work: () => Promise<T>): Promise<T> {
+async function withBuildLock<T>(work: () => Promise<T>): Promise<T> {
   const folder = join(root, 'node_modules', '.cache')
   const lock = join(folder, 'swarmdeck-build.pid')
   mkdirSync(folder, { recursive: true })
-  while (!takes(lock)) {
+  while (!tryLock(lock)) {
     if (isHeld(lock)) await pause(200)
     else rmSync(lock, { force: true })
   }
@@ -124,7 +124,7 @@ async function alone<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-function takes(lock: string): boolean {
+function tryLock(lock: string): boolean {
   try {
     writeFileSync(lock, String(process.pid), { flag: 'wx' })
     return true

@@ -7,18 +7,18 @@ import { type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { stopAll } from './processes.ts'
 
 let lab: RunningLab | undefined
-const leave = (code: number): never => {
+const shutDown = (code: number): never => {
   stopAll()
   lab?.down()
   process.exit(code)
 }
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => leave(0))
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => shutDown(0))
 
-const lacking = await installMissing()
-const obstacle = await whyNoLab()
-if (obstacle !== null) {
+const installError = await installMissing()
+const noLabReason = await whyNoLab()
+if (noLabReason !== null) {
   process.stderr.write(
-    `Cannot run a lab on this computer: ${obstacle}${lacking === null ? '' : ` (${lacking})`}.\n`,
+    `Cannot run a lab on this computer: ${noLabReason}${installError === null ? '' : ` (${installError})`}.\n`,
   )
   process.exit(1)
 }
@@ -26,13 +26,13 @@ try {
   lab = await startLab({ name: 'mylab', range: 100 })
 } catch (error) {
   process.stderr.write(`${errorMessage(error)}\n`)
-  leave(1)
+  shutDown(1)
 }
-if (lab !== undefined) process.stdout.write(invitation(lab))
+if (lab !== undefined) process.stdout.write(formatInstructions(lab))
 // Nothing else keeps this process alive until a signal ends it.
 setInterval(() => undefined, 1 << 30)
 
-function invitation({ folder, net }: RunningLab): string {
+function formatInstructions({ folder, net }: RunningLab): string {
   const key = spawnSync('ssh-keygen', ['-lf', join(folder, 'node1', 'host_key.pub')], { encoding: 'utf8' })
   return `A three-node swarm is running: node1 (manager) ${net}.11, node2 ${net}.12, node3 ${net}.13
 

@@ -2,11 +2,11 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { root } from './nodeVersion.mjs'
-import { type Ended, run } from './processes.ts'
+import { type ProcessResult, run } from './processes.ts'
 
 const script = join(root, 'e2e', 'lab', 'lab.sh')
 /** lab.sh exits with this code if the folder, names or addresses are already in use. */
-const taken = 3
+const IN_USE_EXIT_CODE = 3
 
 export interface RunningLab {
   readonly folder: string
@@ -40,7 +40,7 @@ export async function whyNoLab(): Promise<string | null> {
  * The lab is removed automatically when this process exits.
  */
 export async function startLab({ hosts = 3, suite = '', name, range }: LabOptions): Promise<RunningLab> {
-  let said = ''
+  let output = ''
   for (const [slot, letter] of 'abcdefghijklmnop'.split('').entries()) {
     const folder = `/var/tmp/swarmdeck-${name}-${letter}`
     const net = `10.78.${range + slot}`
@@ -52,21 +52,21 @@ export async function startLab({ hosts = 3, suite = '', name, range }: LabOption
       LAB_OWNER: String(process.pid),
       SUITE: suite,
     }
-    const lab = (...args: string[]): Promise<Ended> => run(script, args, { env, timeout: 180_000 })
+    const lab = (...args: string[]): Promise<ProcessResult> => run(script, args, { env, timeout: 180_000 })
     const down = () => void spawnSync(script, ['down'], { env, stdio: 'ignore', timeout: 60_000 })
     const up = await lab('up', String(hosts))
-    said = up.output
-    if (up.code === taken) continue
+    output = up.output
+    if (up.code === IN_USE_EXIT_CODE) continue
     if (up.code !== 0) break
     const formed = await lab('swarm')
     if (formed.code === 0) {
       return { folder, net, down, env: { SWARMDECK_LAB: folder, SWARMDECK_LAB_NET: net } }
     }
-    said = formed.output
+    output = formed.output
     down()
     break
   }
-  throw new Error(`The lab did not start:\n${said.trimEnd()}`)
+  throw new Error(`The lab did not start:\n${output.trimEnd()}`)
 }
 
 /** Builds the base system if it is missing, which takes under a minute. Rejects with the output of lab.sh. */

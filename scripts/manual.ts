@@ -109,9 +109,9 @@ function renderPage(
 function renderLicenses(root: string): Page {
   const texts = new Map<string, string>()
   for (const file of BUNDLE_LICENSES.map((each) => join(root, each)).filter((each) => existsSync(each))) {
-    const [, ...parts] = readFileSync(file, 'utf8').split(/^## (\S+ - \d.*)$/m)
-    for (let index = 0; index < parts.length; index += 2)
-      texts.set(parts[index] ?? '', parts[index + 1] ?? '')
+    const [, ...sections] = readFileSync(file, 'utf8').split(/^## (\S+ - \d.*)$/m)
+    for (let index = 0; index < sections.length; index += 2)
+      texts.set(sections[index] ?? '', sections[index + 1] ?? '')
   }
   const section = (name: string, text = ''): string =>
     `<h2>${escapeHtml(name)}</h2>${text.trim() === '' ? '' : `<pre class="license">${escapeHtml(text.trim())}</pre>`}`

@@ -10,7 +10,7 @@ export interface RunOptions {
   /** The process and its children are killed after this many milliseconds. */
   readonly timeout?: number
 }
-export interface Ended {
+export interface ProcessResult {
   readonly code: number
   /** Both stdout and stderr. */
   readonly output: string
@@ -20,21 +20,21 @@ export interface Ended {
 const running = new Set<ChildProcess>()
 
 /** Never rejects. The exit code is 127 if the program cannot start, and 128 if it is killed. */
-export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<Ended> {
-  const { show = false, onOutput, timeout, ...where } = options
+export function run(command: string, args: readonly string[], options: RunOptions = {}): Promise<ProcessResult> {
+  const { show = false, onOutput, timeout, ...spawnOptions } = options
   // A separate process group lets `stop` kill the children too.
-  const child = spawn(command, args, { ...where, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+  const child = spawn(command, args, { ...spawnOptions, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
   running.add(child)
   let output = ''
   let stdout = ''
-  const take = (target: NodeJS.WriteStream) => (chunk: Buffer) => {
+  const capture = (target: NodeJS.WriteStream) => (chunk: Buffer) => {
     output += chunk.toString()
     if (target === process.stdout) stdout += chunk.toString()
     onOutput?.(chunk.toString())
     if (show) target.write(chunk)
   }
-  child.stdout.on('data', take(process.stdout))
-  child.stderr.on('data', take(process.stderr))
+  child.stdout.on('data', capture(process.stdout))
+  child.stderr.on('data', capture(process.stderr))
   const timer =
     timeout === undefined
       ? undefined

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { root } from './nodeVersion.mjs'
-import { add, closingLine, inOrder, judge, none, parseClosingLine, parseReport, slowest } from './reports.ts'
+import { addCounts, formatSummary, formatFailures, applyExitCode, zeroCounts, parseSummary, parseReport, formatSlowestFiles } from './reports.ts'
 
 const vitest = {
   numPassedTests: 1,
@@ -58,15 +58,15 @@ describe('Vitest and Playwright reports', () => {
 
   it('list the slowest files first', () => {
     const files = [vitest, playwright].flatMap((each) => parseReport(each).files)
-    expect(slowest(files)).toBe(
+    expect(formatSlowestFiles(files)).toBe(
       ['slowest test files:', '     4.5 s  b.lab.ts', '     3.0 s  e2e/specs/nodes/life.spec.ts'].join('\n'),
     )
-    expect(slowest(files, 1)).not.toContain('life.spec.ts')
+    expect(formatSlowestFiles(files, 1)).not.toContain('life.spec.ts')
   })
 
   it('list failures by time, without colors or stack traces', () => {
     const all = [vitest, playwright].flatMap((each) => parseReport(each).failures)
-    expect(inOrder(all)).toBe(
+    expect(formatFailures(all)).toBe(
       [
         'failures, earliest first:',
         '  00:00:07 a.lab.ts',
@@ -77,26 +77,26 @@ describe('Vitest and Playwright reports', () => {
         '      gone',
       ].join('\n'),
     )
-    expect(inOrder(all, 1)).toMatch(/a\.lab\.ts\n.*\n {2}and 2 more$/)
-    expect(inOrder([{ name: 'x', message: 'Error: no\n    at here.ts:1', at: 0 }])).not.toContain('here.ts')
-    expect(inOrder([])).toBe('')
+    expect(formatFailures(all, 1)).toMatch(/a\.lab\.ts\n.*\n {2}and 2 more$/)
+    expect(formatFailures([{ name: 'x', message: 'Error: no\n    at here.ts:1', at: 0 }])).not.toContain('here.ts')
+    expect(formatFailures([])).toBe('')
   })
 
   it('count a nonzero exit code as a failure if no test failed', () => {
-    expect(judge(1, { passed: 3, failed: 0, skipped: 0 })).toEqual({ passed: 3, failed: 1, skipped: 0 })
-    expect(judge(1, { ...none, failed: 2 }).failed).toBe(2)
-    expect(judge(0, { ...none, passed: 1 }).failed).toBe(0)
+    expect(applyExitCode(1, { passed: 3, failed: 0, skipped: 0 })).toEqual({ passed: 3, failed: 1, skipped: 0 })
+    expect(applyExitCode(1, { ...zeroCounts, failed: 2 }).failed).toBe(2)
+    expect(applyExitCode(0, { ...zeroCounts, passed: 1 }).failed).toBe(0)
   })
 
   it('end with a summary line that scripts can parse', () => {
-    const sum = add({ passed: 1, failed: 0, skipped: 0 }, { passed: 2, failed: 1, skipped: 0 })
-    expect(closingLine(sum)).toBe('3 passed, 1 failed')
-    expect(closingLine({ ...sum, skipped: 2 })).toBe('3 passed, 1 failed, 2 skipped')
-    expect(parseClosingLine('log\n13 passed, 0 failed, 2 skipped\n')).toEqual({
+    const sum = addCounts({ passed: 1, failed: 0, skipped: 0 }, { passed: 2, failed: 1, skipped: 0 })
+    expect(formatSummary(sum)).toBe('3 passed, 1 failed')
+    expect(formatSummary({ ...sum, skipped: 2 })).toBe('3 passed, 1 failed, 2 skipped')
+    expect(parseSummary('log\n13 passed, 0 failed, 2 skipped\n')).toEqual({
       passed: 13,
       failed: 0,
       skipped: 2,
     })
-    expect(parseClosingLine('13 passed, 0 failed\ncrashed')).toEqual({ ...none, failed: 1 })
+    expect(parseSummary('13 passed, 0 failed\ncrashed')).toEqual({ ...zeroCounts, failed: 1 })
   })
 })

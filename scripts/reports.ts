@@ -26,8 +26,8 @@ export interface Report {
   readonly files: readonly FileTime[]
 }
 
-export const none: Counts = { passed: 0, failed: 0, skipped: 0 }
-const nothing: Report = { counts: none, failures: [], files: [] }
+export const zeroCounts: Counts = { passed: 0, failed: 0, skipped: 0 }
+const emptyReport: Report = { counts: zeroCounts, failures: [], files: [] }
 
 const vitestReport = z
   .object({
@@ -156,48 +156,48 @@ export const parseReport = (report: unknown): Report =>
 
 /** Reads a runner's report. A nonzero exit code counts as a failure, even if the report is unreadable or lists none. */
 export function readReport(path: string, code: number): Report {
-  let report = nothing
+  let report = emptyReport
   try {
     if (existsSync(path)) report = parseReport(JSON.parse(readFileSync(path, 'utf8')))
   } catch {
     // The report is truncated, so only the exit code counts.
   }
-  return { ...report, counts: judge(code, report.counts) }
+  return { ...report, counts: applyExitCode(code, report.counts) }
 }
 
-export const judge = (code: number, counts: Counts): Counts =>
+export const applyExitCode = (code: number, counts: Counts): Counts =>
   code !== 0 && counts.failed === 0 ? { ...counts, failed: 1 } : counts
 
-export const add = (a: Counts, b: Counts): Counts => ({
+export const addCounts = (a: Counts, b: Counts): Counts => ({
   passed: a.passed + b.passed,
   failed: a.failed + b.failed,
   skipped: a.skipped + b.skipped,
 })
 
 /** The last line of a run, which scripts parse: `N passed, N failed`, plus `, N skipped` if any were skipped. */
-export const closingLine = ({ passed, failed, skipped }: Counts): string =>
+export const formatSummary = ({ passed, failed, skipped }: Counts): string =>
   `${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`
 
 /** Output that does not end with a summary line counts as one failure. */
-export function parseClosingLine(output: string): Counts {
+export function parseSummary(output: string): Counts {
   const [, passed = 0, failed = 1, skipped = 0] =
     /(\d+) passed, (\d+) failed(?:, (\d+) skipped)?\s*$/.exec(output) ?? []
   return { passed: Number(passed), failed: Number(failed), skipped: Number(skipped) }
 }
 
-export function slowest(files: readonly FileTime[], most = 10): string {
+export function formatSlowestFiles(files: readonly FileTime[], limit = 10): string {
   const sorted = files.filter(({ seconds }) => seconds > 0).toSorted((a, b) => b.seconds - a.seconds)
   const lines = sorted
-    .slice(0, most)
+    .slice(0, limit)
     .map(({ file, seconds }) => `  ${seconds.toFixed(1).padStart(6)} s  ${file}`)
   return lines.length === 0 ? '' : ['slowest test files:', ...lines].join('\n')
 }
 
 /** One failure often causes those after it, so they are listed by time, each with the first lines of its message. */
-export function inOrder(failures: readonly Failure[], most = 8): string {
+export function formatFailures(failures: readonly Failure[], limit = 8): string {
   if (failures.length === 0) return ''
   const sorted = failures.toSorted((a, b) => a.at - b.at)
-  const lines = sorted.slice(0, most).flatMap(({ name, message, at }) => [
+  const lines = sorted.slice(0, limit).flatMap(({ name, message, at }) => [
     `  ${new Date(at).toISOString().slice(11, 19)} ${name}`,
     ...stripVTControlCharacters(message)
       .split('\n')
@@ -205,6 +205,6 @@ export function inOrder(failures: readonly Failure[], most = 8): string {
       .slice(0, 12)
       .map((line) => `      ${line.slice(0, 300)}`),
   ])
-  const more = sorted.length > most ? [`  and ${sorted.length - most} more`] : []
+  const more = sorted.length > limit ? [`  and ${sorted.length - limit} more`] : []
   return ['failures, earliest first:', ...lines, ...more].join('\n')
 }

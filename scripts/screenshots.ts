@@ -8,9 +8,9 @@ import { startDesktopSession } from '../e2e/electron/session.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { root } from './nodeVersion.mjs'
 import { Camera } from './pictures/camera.ts'
-import { takeDemo } from './pictures/demo.ts'
-import { takeMachines, takeTroubleAlone } from './pictures/machines.ts'
-import { takeSizes } from './pictures/sizes.ts'
+import { captureDemo } from './pictures/demo.ts'
+import { captureLab, captureFailuresOnly } from './pictures/machines.ts'
+import { captureSizes } from './pictures/sizes.ts'
 
 const { values, positionals } = parseArgs({
   // --demo selects one screenshot of the demo swarm by name, such as stack-plan.
@@ -30,13 +30,13 @@ const session = await startDesktopSession()
 const camera = new Camera(folder, positionals[0] === undefined ? inManual : null)
 const failed: string[] = []
 try {
-  const isWhole = values.only === undefined && values.demo === undefined
-  if (isWhole || values.only === 'demo' || values.demo !== undefined)
-    failed.push(...(await takeDemo(session, camera, values.demo)))
-  if (isWhole || values.only === 'machines') await takeMachines(session, camera)
+  const takeAll = values.only === undefined && values.demo === undefined
+  if (takeAll || values.only === 'demo' || values.demo !== undefined)
+    failed.push(...(await captureDemo(session, camera, values.demo)))
+  if (takeAll || values.only === 'machines') await captureLab(session, camera)
   // `trouble` is a subset of `machines`, which saves time when working on those pages.
-  if (values.only === 'trouble') await takeTroubleAlone(session, camera)
-  if (values.only === 'sizes') await takeSizes(session, camera)
+  if (values.only === 'trouble') await captureFailuresOnly(session, camera)
+  if (values.only === 'sizes') await captureSizes(session, camera)
 } finally {
   await session.close()
 }

@@ -13,7 +13,7 @@ import { check, failure, type Outcome, playwright, skipped, type SpecHosts, vite
 const partNames = ['types', 'lint', 'format', 'unit', 'shell', 'lab', 'e2e'] as const
 type PartName = (typeof partNames)[number]
 
-const { only, grep, useLab } = options()
+const { only, grep, useLab } = parseOptions()
 const run = new TestRun()
 const part = async (name: PartName, work: () => Promise<Outcome>): Promise<void> => {
   if (only.has(name)) await run.part(name, work)
@@ -36,11 +36,11 @@ await Promise.all([
   part('lint', () => check('oxlint/bin/oxlint', '--type-aware', '--deny-warnings')),
   part('format', () => check('prettier/bin/prettier.cjs', '--check', '--log-level', 'warn', '.')),
 ])
-await Promise.all([built(), unit, core])
+await Promise.all([testBuild(), unit, core])
 run.end()
 
 /** Runs the parts that need a build. */
-async function built(): Promise<void> {
+async function testBuild(): Promise<void> {
   if (!only.has('shell') && !only.has('e2e')) return
   try {
     await Promise.all([run.build(), only.has('e2e') ? run.specHosts() : null])
@@ -48,11 +48,11 @@ async function built(): Promise<void> {
     return await run.part('build', () => Promise.resolve(failure(String(error))))
   }
   await part('shell', () => vitest('shell', ['shell'], { grep }))
-  if (only.has('e2e')) await specs(await run.specHosts())
+  if (only.has('e2e')) await runSpecs(await run.specHosts())
 }
 
 /** Demo specs start immediately. Lab specs run in parallel with them, once the other lab tests have finished. */
-async function specs(hosts: SpecHosts): Promise<void> {
+async function runSpecs(hosts: SpecHosts): Promise<void> {
   // Windows on one display would take the focus and the clipboard from each other.
   const workers = needsVirtualDisplay() ? Math.min(availableParallelism(), 4) : 1
   await Promise.all([
@@ -67,7 +67,7 @@ async function specs(hosts: SpecHosts): Promise<void> {
   ])
 }
 
-function options(): { only: ReadonlySet<PartName>; grep: string | undefined; useLab: boolean } {
+function parseOptions(): { only: ReadonlySet<PartName>; grep: string | undefined; useLab: boolean } {
   const { values } = parseArgs({
     options: {
       only: { type: 'string' },
@@ -76,8 +76,8 @@ function options(): { only: ReadonlySet<PartName>; grep: string | undefined; use
     },
     strict: true,
   })
-  const asked: readonly string[] = values.only?.split(',') ?? partNames
-  const unknown = asked.filter((each) => !partNames.some((name) => name === each))
+  const requested: readonly string[] = values.only?.split(',') ?? partNames
+  const unknown = requested.filter((each) => !partNames.some((name) => name === each))
   if (unknown.length > 0) {
     process.stderr.write(
       `--only takes ${partNames.join(', ')}; not ${unknown.join(', ')}. Other tests: npm run test:all -- --list\n`,
@@ -85,7 +85,7 @@ function options(): { only: ReadonlySet<PartName>; grep: string | undefined; use
     process.exit(2)
   }
   return {
-    only: new Set(partNames.filter((name) => asked.includes(name))),
+    only: new Set(partNames.filter((name) => requested.includes(name))),
     grep: values.grep,
     useLab: !values['no-lab'],
   }

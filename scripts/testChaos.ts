@@ -16,11 +16,11 @@ import { setUp } from '../e2e/chaos/scenario.ts'
 import type { Step } from '../e2e/chaos/step.ts'
 import { Swarmdeck } from '../e2e/chaos/swarmdeck.ts'
 import { installMissing, labBasePackages } from './debianPackages.ts'
-import { builtOrExit } from './ensureBuilt.ts'
+import { buildOrExit } from './ensureBuilt.ts'
 import { makeBase, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
 import { stopAll } from './processes.ts'
-import { closingLine } from './reports.ts'
+import { formatSummary } from './reports.ts'
 
 /** The limit for the setup and for each step. Their own timeouts normally end them much earlier. */
 const HANG_TIMEOUT_MS = 20 * 60_000
@@ -33,7 +33,7 @@ if (options.list) {
 }
 
 const app = resolve(process.env['INIT_CWD'] ?? '.', options.app ?? root)
-if (options.app === undefined) await builtOrExit()
+if (options.app === undefined) await buildOrExit()
 if (!existsSync(join(app, 'out', 'main', 'headless.js')))
   fail(`${app} has no build. Run "npm run build" there.`)
 const missingPackages = await installMissing(labBasePackages)
@@ -114,7 +114,7 @@ function printSummary(): void {
     ...(options['keep-going'] ? ['--keep-going'] : []),
     ...(options.app === undefined ? [] : [`--app ${app}`]),
   ]
-  console.log(`Replay: npm run test:chaos -- ${replay.join(' ')}\n${closingLine(counts)}`)
+  console.log(`Replay: npm run test:chaos -- ${replay.join(' ')}\n${formatSummary(counts)}`)
 }
 
 function saveLog(): void {

@@ -2,7 +2,7 @@
 import { needsVirtualDisplay } from '../e2e/electron/display.ts'
 import { root } from './nodeVersion.mjs'
 import { run as runProgram } from './processes.ts'
-import { judge, parseClosingLine } from './reports.ts'
+import { applyExitCode, parseSummary } from './reports.ts'
 import { filesTagged, isSpec, readSource, requirementsOf } from './testParts.ts'
 import type { TestJob } from './testQueue.ts'
 import type { LabEnvironment, TestRun } from './testRun.ts'
@@ -69,7 +69,7 @@ async function runScript(script: string): Promise<Outcome> {
   const { code, output, stdout } = await runProgram(process.execPath, ['scripts/run.mjs', script], {
     cwd: root,
   })
-  return { counts: judge(code, parseClosingLine(stdout)), output }
+  return { counts: applyExitCode(code, parseSummary(stdout)), output }
 }
 
 let displayFree: Promise<unknown> = Promise.resolve()

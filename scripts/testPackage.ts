@@ -11,16 +11,16 @@ import { parseArgs } from 'node:util'
 import { type Browser, chromium, expect, type Page } from '@playwright/test'
 import type { ElectronRuntime } from '../e2e/electron/runtime.ts'
 import { type DesktopSession, electronFlags, startDesktopSession } from '../e2e/electron/session.ts'
-import { freshFolders, logFile, stop } from '../e2e/fixtures/host.ts'
+import { createTempFolders, readLogFile, stop } from '../e2e/fixtures/host.ts'
 import { version } from '../src/main/core/version.ts'
 import { type Client, contract } from '../src/shared/contract/index.ts'
 import { createClient } from '../src/shared/rpc/client.ts'
-import { WireListeners } from '../src/shared/rpc/wire.ts'
+import { TransportListeners } from '../src/shared/rpc/wire.ts'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
-import { closingLine } from './reports.ts'
+import { formatSummary } from './reports.ts'
 import { appChecks, fileChecks, type RunningApp, WAIT_TIMEOUT_MS } from './testPackageChecks.ts'
 
 const STEP_TIMEOUT_MS = 2 * WAIT_TIMEOUT_MS
@@ -36,7 +36,7 @@ if (options.executable !== undefined && !existsSync(options.executable)) {
 
 const counts = { passed: 0, failed: 0, skipped: 0 }
 const outputDir = mkdtempSync(join(tmpdir(), 'swarmdeck-package-'))
-const folders = freshFolders()
+const folders = createTempFolders()
 process.on('exit', () => {
   stopAll()
   // On Windows, Chromium's child processes keep files locked for a moment after the app has exited.
@@ -50,7 +50,7 @@ try {
 } catch (error) {
   reportFailure('the test could not continue', error)
 }
-process.stdout.write(`\n${closingLine(counts)}\n`)
+process.stdout.write(`\n${formatSummary(counts)}\n`)
 process.exitCode = counts.failed === 0 ? 0 : 1
 
 async function testPackage(): Promise<void> {
@@ -125,7 +125,7 @@ async function testRunningApp(session: DesktopSession, executable: string): Prom
     await test('the app quits with exit code 0', () => quitApp(child, app.browser))
   }
   await stop(child)
-  if (counts.failed > 0) process.stdout.write(`\nThe app's output and log:\n${output}${logFile(folders)}`)
+  if (counts.failed > 0) process.stdout.write(`\nThe app's output and log:\n${output}${readLogFile(folders)}`)
 }
 
 async function connectToApp(child: ChildProcessWithoutNullStreams): Promise<RunningApp> {
@@ -165,7 +165,7 @@ async function connectClient(page: Page): Promise<Client> {
     if (window.swarmdeckWire === undefined) throw new Error('The preload script did not run.')
     return window.swarmdeckWire
   })
-  const listeners = new WireListeners()
+  const listeners = new TransportListeners()
   await page.exposeFunction('receiveFrame', (_session: string, frame: string) => listeners.emitMessage(frame))
   await page.evaluate('void swarmdeckWire.onFrame(receiveFrame)')
   const close = (reason: unknown): void => listeners.emitClose(String(reason))

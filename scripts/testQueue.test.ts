@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { none } from './reports.ts'
+import { zeroCounts } from './reports.ts'
 import { runQueue } from './testQueue.ts'
 
 test('runs each job once, longest first, on a limited number of workers', async () => {
@@ -21,7 +21,7 @@ test('runs each job once, longest first, on a limited number of workers', async 
       started.push(`${name} ${running}`)
       await setImmediate()
       running -= 1
-      return { counts: { ...none, failed: Number(name === 'failing') }, output: '' }
+      return { counts: { ...zeroCounts, failed: Number(name === 'failing') }, output: '' }
     },
   }))
 

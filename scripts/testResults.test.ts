@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest'
-import { none } from './reports.ts'
+import { zeroCounts } from './reports.ts'
 import { TestResults } from './testResults.ts'
 import { failure, requireTests, skipped } from './testRunners.ts'
 
-const empty = { counts: none, output: '' }
-const passed = { counts: { ...none, passed: 1 }, output: '' }
+const empty = { counts: zeroCounts, output: '' }
+const passed = { counts: { ...zeroCounts, passed: 1 }, output: '' }
 const check = { ...passed, isStaticCheck: true }
 
 test.each(['lab', 'Chromium', 'Electron'] as const)('a missing %s fails the run only in CI', (tool) => {

@@ -1,5 +1,5 @@
 // Collects and prints the results of a test run, and decides whether it passed.
-import { add, closingLine, inOrder, none, slowest } from './reports.ts'
+import { addCounts, formatSummary, formatFailures, zeroCounts, formatSlowestFiles } from './reports.ts'
 import { failure, type Outcome } from './testRunners.ts'
 
 export class TestResults {
@@ -19,7 +19,7 @@ export class TestResults {
     this.#parts.push({ ...outcome, name })
     if (counts.failed > 0) this.#print(output.trimEnd())
     const status = counts.failed > 0 ? 'FAIL' : counts.passed > 0 ? 'ok  ' : 'skip'
-    this.#print(`${status} ${name.padEnd(9)} ${closingLine(counts)} in ${seconds.toFixed(1)} s`)
+    this.#print(`${status} ${name.padEnd(9)} ${formatSummary(counts)} in ${seconds.toFixed(1)} s`)
   }
 
   recordMissing(tool: 'lab' | 'Chromium' | 'Electron', reason: string): void {
@@ -35,14 +35,14 @@ export class TestResults {
     if (!hasOnlyChecks && tests.every(({ counts }) => counts.passed + counts.failed === 0))
       this.record('selection', failure('No test ran: the selection is empty, or every test was skipped.'))
 
-    const total = this.#parts.map(({ counts }) => counts).reduce(add, none)
+    const total = this.#parts.map(({ counts }) => counts).reduce(addCounts, zeroCounts)
     const rule = '!'.repeat(72)
     const sections = [
       this.#warnings.length === 0 ? '' : [rule, ...this.#warnings, rule].join('\n'),
-      slowest(this.#parts.flatMap(({ files = [] }) => files)),
-      inOrder(this.#parts.flatMap(({ failures = [] }) => failures)),
+      formatSlowestFiles(this.#parts.flatMap(({ files = [] }) => files)),
+      formatFailures(this.#parts.flatMap(({ failures = [] }) => failures)),
       this.#parts.flatMap(({ name, counts }) => (counts.failed > 0 ? [`failed: ${name}`] : [])).join('\n'),
-      closingLine(total),
+      formatSummary(total),
     ]
     this.#print(`\n${sections.filter((text) => text !== '').join('\n\n')}`)
     return total.failed === 0 ? 0 : 1

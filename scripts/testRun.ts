@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { constants } from 'node:os'
 import { join } from 'node:path'
-import { installMissing, labPackages, type Needs } from './debianPackages.ts'
+import { installMissing, labPackages, type RequiredPackages } from './debianPackages.ts'
 import { ensureBuilt } from './ensureBuilt.ts'
 import { makeBase, type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
@@ -15,11 +15,11 @@ export type LabEnvironment = Readonly<Record<string, string>>
 
 export class TestRun {
   readonly #labs = new Set<RunningLab>()
-  readonly #packages: Needs
+  readonly #packages: RequiredPackages
   readonly #results: TestResults
 
   /** Empties test-results. Child processes and labs are stopped when this process exits. */
-  constructor({ packages = labPackages, strict }: { packages?: Needs; strict?: true } = {}) {
+  constructor({ packages = labPackages, strict }: { packages?: RequiredPackages; strict?: true } = {}) {
     this.#packages = packages
     this.#results = new TestResults(strict)
     process.on('exit', () => {

@@ -4,8 +4,8 @@ import { findChromium } from '../e2e/chromium.ts'
 import { obtainRuntime } from '../e2e/electron/runtime.ts'
 import { errorMessage } from '../src/shared/util/errorMessage.ts'
 import { root } from './nodeVersion.mjs'
-import { type Ended, run } from './processes.ts'
-import { type Counts, type Failure, type FileTime, none, readReport } from './reports.ts'
+import { type ProcessResult, run } from './processes.ts'
+import { type Counts, type Failure, type FileTime, zeroCounts, readReport } from './reports.ts'
 
 const reports = join(root, 'test-results', 'reports')
 const modules = join(root, 'node_modules')
@@ -19,8 +19,8 @@ export interface Outcome {
   readonly isStaticCheck?: boolean
 }
 
-export const failure = (output: string): Outcome => ({ counts: { ...none, failed: 1 }, output })
-export const skipped: Outcome = { counts: { ...none, skipped: 1 }, output: '' }
+export const failure = (output: string): Outcome => ({ counts: { ...zeroCounts, failed: 1 }, output })
+export const skipped: Outcome = { counts: { ...zeroCounts, skipped: 1 }, output: '' }
 
 /** Fails if the files or the tag select nothing. `--grep` only has to match somewhere in the whole run. */
 export function requireTests(outcome: Outcome, { grep }: RunnerOptions): Outcome {
@@ -139,5 +139,5 @@ export async function playwright(
   return requireTests({ output, ...readReport(report, code) }, options)
 }
 
-const node = (args: readonly string[], { env, show = false }: RunnerOptions): Promise<Ended> =>
+const node = (args: readonly string[], { env, show = false }: RunnerOptions): Promise<ProcessResult> =>
   run(process.execPath, args, { cwd: root, env: { ...process.env, FORCE_COLOR: '0', ...env }, show })

@@ -10,7 +10,7 @@ import { installMissing, labPackages } from './debianPackages.ts'
 import { type RunningLab, startLab, whyNoLab } from './labControl.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
-import { closingLine } from './reports.ts'
+import { formatSummary } from './reports.ts'
 import { vitest } from './testRunners.ts'
 
 const { values, positionals: ids } = parseArgs({
@@ -30,9 +30,9 @@ if (image === undefined) {
   const unreachable = await findUnreachableRegistries()
   if (unreachable.length > 0) giveUp(`${unreachable.join(' and ')} cannot be reached`)
 }
-const lacking = await installMissing(labPackages)
-const obstacle = await whyNoLab()
-if (obstacle !== null) giveUp(`${obstacle}${lacking === null ? '' : ` (${lacking})`}`)
+const installError = await installMissing(labPackages)
+const noLabReason = await whyNoLab()
+if (noLabReason !== null) giveUp(`${noLabReason}${installError === null ? '' : ` (${installError})`}`)
 
 lab = await startLab({ hosts: 1, name: 'tmpl', range: 240 })
 if (image === undefined) await connectToRegistries(lab)
@@ -45,7 +45,7 @@ const { counts } = await vitest('templates', ['templates'], {
 if (image !== undefined) process.stdout.write(`No real image was tested: ${image} replaced them all.\n`)
 const isComplete = counts.passed + counts.failed >= Math.max(1, new Set(ids).size)
 if (!isComplete) process.stdout.write(`Not every template ran. Check the ids: ${ids.join(', ')}\n`)
-process.stdout.write(`${closingLine(counts)}\n`)
+process.stdout.write(`${formatSummary(counts)}\n`)
 process.exitCode = counts.failed === 0 && isComplete ? 0 : 1
 
 /** A run that tests nothing must not look like a pass, in CI or elsewhere. */

@@ -7,24 +7,24 @@ import { join } from 'node:path'
 import { installMissing, vmPackages } from './debianPackages.ts'
 import { root } from './nodeVersion.mjs'
 import { run, stopAll } from './processes.ts'
-import { closingLine } from './reports.ts'
+import { formatSummary } from './reports.ts'
 import { vitest } from './testRunners.ts'
 
 const script = join(root, 'e2e', 'lab', 'vm-lab.sh')
 const folder = process.env['VM'] ?? '/var/tmp/swarmdeck-vm'
 const net = process.env['VM_NET'] ?? '10.76.0'
 const env = { ...process.env, VM: folder, VM_NET: net, VM_OWNER: String(process.pid) }
-const minutes = 60_000
+const MINUTE_MS = 60_000
 
 let up = false
 process.on('exit', () => {
   stopAll()
-  if (up) spawnSync(script, ['down'], { env, stdio: 'ignore', timeout: minutes })
+  if (up) spawnSync(script, ['down'], { env, stdio: 'ignore', timeout: MINUTE_MS })
 })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
 
-const vm = async (verb: string, limit: number, ...more: string[]): Promise<void> => {
-  const { code, output } = await run(script, [verb, ...more], { env, timeout: limit })
+const vm = async (command: string, timeoutMs: number, ...args: string[]): Promise<void> => {
+  const { code, output } = await run(script, [command, ...args], { env, timeout: timeoutMs })
   if (code === 0) return
   process.stderr.write(`${output.trim()}\n`)
   process.exit(1)
@@ -32,16 +32,16 @@ const vm = async (verb: string, limit: number, ...more: string[]): Promise<void>
 
 mkdirSync(join(root, 'test-results', 'reports'), { recursive: true })
 await installMissing(vmPackages)
-await vm('check', minutes)
+await vm('check', MINUTE_MS)
 process.stdout.write('Starting the virtual machine (the first run builds its disk image)\n')
-await vm('up', 30 * minutes)
+await vm('up', 30 * MINUTE_MS)
 // Set only now: `up` fails if another run owns the machine, and that run must keep it.
 up = true
-await vm('exec', 5 * minutes, 'lab.sh', 'swarm')
+await vm('exec', 5 * MINUTE_MS, 'lab.sh', 'swarm')
 const { counts } = await vitest('vm', ['vm'], {
   env: { SWARMDECK_VM: folder, SWARMDECK_VM_ADDRESS: `${net}.2` },
   files: process.argv.slice(2),
   show: true,
 })
-process.stdout.write(`${closingLine(counts)}\n`)
+process.stdout.write(`${formatSummary(counts)}\n`)
 process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1

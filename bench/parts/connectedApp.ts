@@ -1,23 +1,23 @@
 // Starts the whole application with an open connection to a lab, as during normal use.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { hostKeyOf } from '../../src/main/core/ssh/hostKeys.ts'
-import { appAt, type LabApp } from '../../src/testing/lab/labApp.ts'
-import type { LabInUse } from './findLab.ts'
+import { parseHostKey } from '../../src/main/core/ssh/hostKeys.ts'
+import { connectTestApp, type LabApp } from '../../src/testing/lab/labApp.ts'
+import type { BenchLab } from './findLab.ts'
 
 /** @param hosts the number of lab hosts whose keys are trusted */
-export async function connectedApp({ folder, net }: LabInUse, hosts = 1): Promise<LabApp> {
+export async function connectedApp({ folder, net }: BenchLab, hosts = 1): Promise<LabApp> {
   const keyOf = (node: number): string =>
     readFileSync(join(folder, `node${node}`, 'host_key.pub'), 'utf8').split(' ')[1] ?? ''
   const addressOf = (node: number): string => `${net}.${10 + node}`
-  const others = Array.from({ length: hosts - 1 }, (_, at) => at + 2)
-  const connected = await appAt(
+  const others = Array.from({ length: hosts - 1 }, (_, index) => index + 2)
+  const connected = await connectTestApp(
     () => ({
       kind: 'ssh',
       host: addressOf(1),
       user: 'root',
       auth: { kind: 'key', path: join(folder, 'id_ed25519') },
-      hostKey: hostKeyOf(Buffer.from(keyOf(1), 'base64')).fingerprint,
+      hostKey: parseHostKey(Buffer.from(keyOf(1), 'base64')).fingerprint,
     }),
     () => others.map((node) => ({ host: addressOf(node), port: 22, key: `ssh-ed25519 ${keyOf(node)}` })),
   )

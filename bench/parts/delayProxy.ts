@@ -7,10 +7,10 @@ const [delay = '0', ...targets] = process.argv.slice(2)
 const oneWayMs = Number(delay)
 
 /** Forwards data in order after `ms`, and propagates closes and errors. */
-function pass(from: net.Socket, to: net.Socket, ms: number): void {
-  const later = (act: () => void): void => {
-    if (ms === 0) act()
-    else setTimeout(act, ms)
+function forward(from: net.Socket, to: net.Socket, ms: number): void {
+  const later = (callback: () => void): void => {
+    if (ms === 0) callback()
+    else setTimeout(callback, ms)
   }
   from.on('data', (chunk) => later(() => !to.destroyed && to.write(chunk)))
   from.on('end', () => later(() => to.end()))
@@ -29,8 +29,8 @@ const servers = targets.map((target) =>
     }
     const [host = '', port = ''] = target.split(':')
     const server = net.connect({ host, port: Number(port), noDelay: true, allowHalfOpen: true })
-    pass(client, server, oneWayMs)
-    pass(server, client, oneWayMs)
+    forward(client, server, oneWayMs)
+    forward(server, client, oneWayMs)
   }),
 )
 
@@ -39,8 +39,8 @@ const ports = await Promise.all(
     (server) =>
       new Promise<number>((resolve) =>
         server.listen(0, '127.0.0.1', () => {
-          const at = server.address()
-          resolve(typeof at === 'object' && at ? at.port : 0)
+          const address = server.address()
+          resolve(typeof address === 'object' && address ? address.port : 0)
         }),
       ),
   ),

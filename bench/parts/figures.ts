@@ -1,21 +1,21 @@
-export interface Figures {
+export interface Stats {
   readonly count: number
   readonly median: number
   readonly p95: number
 }
 
 /** Uses nearest-rank quantiles. Needs at least one sample. */
-export function figuresOf(samples: readonly number[]): Figures {
+export function computeStats(samples: readonly number[]): Stats {
   const sorted = [...samples].sort((a, b) => a - b)
-  const at = (part: number): number => sorted[Math.max(0, Math.ceil(sorted.length * part) - 1)] ?? Number.NaN
-  return { count: sorted.length, median: at(0.5), p95: at(0.95) }
+  const quantile = (fraction: number): number => sorted[Math.max(0, Math.ceil(sorted.length * fraction) - 1)] ?? Number.NaN
+  return { count: sorted.length, median: quantile(0.5), p95: quantile(0.95) }
 }
 
-export const milliseconds = (value: number): string =>
+export const formatMs = (value: number): string =>
   `${value < 10 ? value.toFixed(2) : value.toFixed(1)} ms`
 
 /** Pads the columns so that the Markdown is also readable in a terminal. */
-export function table(head: readonly string[], rows: ReadonlyArray<readonly string[]>): string {
+export function formatTable(head: readonly string[], rows: ReadonlyArray<readonly string[]>): string {
   const widths = head.map((cell, column) =>
     Math.max(cell.length, ...rows.map((row) => row[column]?.length ?? 0)),
   )

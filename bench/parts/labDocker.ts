@@ -10,11 +10,11 @@ export interface LabDocker {
   readonly close: () => void
 }
 
-export function labDocker({ folder }: { readonly folder: string }): LabDocker {
+export function createLabDocker({ folder }: { readonly folder: string }): LabDocker {
   const home = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
-  const words = ['-i', join(folder, 'id_ed25519'), ...options.flatMap((each) => ['-o', each])].join(' ')
-  writeFileSync(join(home, 'ssh'), `#!/bin/sh\nexec /usr/bin/ssh -F /dev/null ${words} "$@"\n`)
+  const args = ['-i', join(folder, 'id_ed25519'), ...options.flatMap((each) => ['-o', each])].join(' ')
+  writeFileSync(join(home, 'ssh'), `#!/bin/sh\nexec /usr/bin/ssh -F /dev/null ${args} "$@"\n`)
   chmodSync(join(home, 'ssh'), 0o755)
   return {
     home,

@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { startMeasuredApp } from './measured.ts'
 
-export const sizes = [1_000, 10_000] as const
+export const SERVICE_COUNTS = [1_000, 10_000] as const
 /** At about ten replicas per service, this gives 200 tasks per node. */
-export const servicesPerNode = 20
+export const SERVICES_PER_NODE = 20
 
 export interface LargeSwarm {
   /** The demo engine's socket path. */
@@ -30,7 +30,7 @@ export interface LargeSwarmOptions {
 }
 
 /** Linux divides CPU time among sessions first, then among threads. The process must have its own session. */
-function giveWay(pid: number): void {
+function lowerPriority(pid: number): void {
   const threads = existsSync(`/proc/${pid}/task`) ? readdirSync(`/proc/${pid}/task`).map(Number) : [pid]
   for (const thread of threads) setPriority(thread, 19)
   if (existsSync(`/proc/${pid}/autogroup`)) writeFileSync(`/proc/${pid}/autogroup`, '19')
@@ -47,7 +47,7 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
       // Ctrl-C does not reach a detached process, so it has to exit with its parent.
       '--import=data:text/javascript,process.once("disconnect", () => process.exit())',
       join(import.meta.dirname, '..', '..', 'src', 'demo', 'main.ts'),
-      `--nodes=${services / servicesPerNode}`,
+      `--nodes=${services / SERVICES_PER_NODE}`,
       `--services=${services}`,
       `--socket=${socket}`,
       '--seed=1',
@@ -69,9 +69,9 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
     // Once the engine responds, its simulation has caught up with the time spent starting.
     await once(get({ socketPath: socket, path: '/_ping' }), 'response')
     // A real manager would not compete with the browser for CPU.
-    if (pages !== undefined && engine.pid !== undefined) giveWay(engine.pid)
-    const words = pages === undefined ? [socket] : [socket, pages]
-    const started = await startMeasuredApp(words, execArgv)
+    if (pages !== undefined && engine.pid !== undefined) lowerPriority(engine.pid)
+    const args = pages === undefined ? [socket] : [socket, pages]
+    const started = await startMeasuredApp(args, execArgv)
     app = started.app
     return { socket, ...started, close }
   } catch (error) {
@@ -81,5 +81,5 @@ export async function startLargeSwarm(options: LargeSwarmOptions): Promise<Large
 }
 
 /** Describes the hardware and software for the footer of a report. */
-export const machine = (more = ''): string =>
-  `Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.versions.node}${more}; load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.`
+export const describeMachine = (extra = ''): string =>
+  `Machine: ${cpus().length} × ${cpus()[0]?.model ?? 'unknown'}, ${Math.round(totalmem() / 2 ** 30)} GiB, Linux ${release()}, Node ${process.versions.node}${extra}; load average ${loadavg()[1]?.toFixed(1)} over the last 5 minutes. ${new Date().toISOString().slice(0, 10)}.`

@@ -6,16 +6,16 @@ import { join } from 'node:path'
 import { build } from 'vite'
 import { z } from 'zod'
 import { threads } from '../../electron.vite.config.ts'
-import type { Spent } from './measuredApp.ts'
+import type { ResourceUsage } from './measuredApp.ts'
 
-const spent = z.object({ cpu: z.number(), memoryBytes: z.number(), heapBytes: z.number() })
+const usageSchema = z.object({ cpu: z.number(), memoryBytes: z.number(), heapBytes: z.number() })
 
-const bundled = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'swarmdeck-bench')
+const bundleDir = join(import.meta.dirname, '..', '..', 'node_modules', '.cache', 'swarmdeck-bench')
 let building: Promise<unknown> | undefined
 
 /** Bundles the app like a release. To run TypeScript sources, Node would keep a compiler in every thread. */
 export async function startMeasuredApp(
-  words: readonly string[],
+  args: readonly string[],
   execArgv: readonly string[] = [],
 ): Promise<{ readonly app: ChildProcess; readonly address: string }> {
   await (building ??= build({
@@ -26,7 +26,7 @@ export async function startMeasuredApp(
     build: {
       ssr: true,
       minify: true,
-      outDir: bundled,
+      outDir: bundleDir,
       emptyOutDir: true,
       rollupOptions: {
         external: [/\.node$/],
@@ -34,20 +34,20 @@ export async function startMeasuredApp(
       },
     },
   }))
-  writeFileSync(join(bundled, 'package.json'), '{ "type": "module" }')
-  const app = fork(join(bundled, 'app.js'), words, { execArgv: [...execArgv] })
+  writeFileSync(join(bundleDir, 'package.json'), '{ "type": "module" }')
+  const app = fork(join(bundleDir, 'app.js'), args, { execArgv: [...execArgv] })
   const [address]: unknown[] = await once(app, 'message')
   return { app, address: String(address) }
 }
 
-export async function spentBy(app: ChildProcess): Promise<Spent> {
-  const answer = once(app, 'message')
+export async function getResourceUsage(app: ChildProcess): Promise<ResourceUsage> {
+  const response = once(app, 'message')
   app.send('figures')
-  return spent.parse((await answer)[0])
+  return usageSchema.parse((await response)[0])
 }
 
 /** Disconnects from a forked process and waits for it to exit. */
-export async function endProcess(child: ChildProcess): Promise<void> {
+export async function stopProcess(child: ChildProcess): Promise<void> {
   if (!child.connected) return
   child.disconnect()
   await once(child, 'exit')

@@ -6,7 +6,7 @@ import { loadAssets } from '../../src/main/server/assets.ts'
 import { startTestHost } from '../../src/testing/server/webHostFixture.ts'
 import { testApp } from '../../src/testing/appFixture.ts'
 
-export interface Spent {
+export interface ResourceUsage {
   /** CPU time since the process started, in milliseconds. */
   readonly cpu: number
   readonly memoryBytes: number
@@ -26,7 +26,7 @@ process.on('message', () => {
   const { user, system } = process.cpuUsage()
   globalThis.gc?.()
   const { rss: memoryBytes, heapUsed: heapBytes } = process.memoryUsage()
-  process.send?.({ cpu: (user + system) / 1000, memoryBytes, heapBytes } satisfies Spent)
+  process.send?.({ cpu: (user + system) / 1000, memoryBytes, heapBytes } satisfies ResourceUsage)
 })
 process.once('disconnect', () => {
   void Promise.all([host.close(), app.close()]).finally(() => process.exit(0))

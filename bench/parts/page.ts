@@ -49,13 +49,13 @@ export async function recordTasks<T>(
   await session.send('Tracing.end')
   await complete
   const threadOf = ({ pid, tid }: { readonly pid: number; readonly tid: number }): string => `${pid}/${tid}`
-  const own = new Set(
+  const mainThreads = new Set(
     events
       .filter(({ name, args }) => name === 'thread_name' && args?.name === 'CrRendererMain')
       .map(threadOf),
   )
   const tasks = events
-    .filter((event) => event.name.endsWith('RunTask') && own.has(threadOf(event)))
+    .filter((event) => event.name.endsWith('RunTask') && mainThreads.has(threadOf(event)))
     .map(({ tdur = 0 }) => tdur / 1000)
   return { result, tasks }
 }

@@ -2,18 +2,18 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { CDPSession, Page } from '@playwright/test'
-import { figuresOf, type Figures } from './figures.ts'
+import { computeStats, type Stats } from './figures.ts'
 
 export interface PageTimesOptions {
   /** The base URL of the cluster's pages, such as http://127.0.0.1:4000/#/c/demo */
-  readonly cluster: string
+  readonly clusterUrl: string
   readonly rounds: number
   /** The folder for each step's CPU profile. Null disables profiling. */
-  readonly profiles: string | null
+  readonly profileDir: string | null
 }
 
 /** An attribute of all matching elements, or their text if no attribute is given. */
-interface Watched {
+interface WatchedContent {
   readonly selector: string
   readonly attribute?: string
 }
@@ -23,33 +23,33 @@ interface Step {
   readonly before?: (page: Page) => Promise<unknown>
   readonly act: (page: Page) => Promise<unknown>
   /** The step is done when this content changes. */
-  readonly watched: Watched
+  readonly watched: WatchedContent
   readonly after?: (page: Page) => Promise<unknown>
 }
 
-const place = (page: Page, name: string) =>
+const openFromSidebar = (page: Page, name: string) =>
   page
     .getByRole('navigation', { name: 'Places' })
     .getByRole('link', { name: new RegExp(`^${name}\\b`) })
     .click()
-const rowCount: Watched = { selector: '[role=grid]', attribute: 'aria-rowcount' }
-const rows: Watched = { selector: '[role=grid] [data-row]', attribute: 'data-row' }
-const found: Watched = { selector: '[role=dialog] [data-action]' }
+const rowCount: WatchedContent = { selector: '[role=grid]', attribute: 'aria-rowcount' }
+const rows: WatchedContent = { selector: '[role=grid] [data-row]', attribute: 'data-row' }
+const paletteResults: WatchedContent = { selector: '[role=dialog] [data-action]' }
 const openServices = async (page: Page) => {
-  await place(page, 'Services')
+  await openFromSidebar(page, 'Services')
   await page.getByRole('grid', { name: 'Services' }).waitFor()
 }
 const openPalette = async (page: Page) => {
   await page.keyboard.press('Control+k')
   await page.getByRole('dialog').getByRole('textbox').waitFor()
 }
-const away = async (page: Page) => {
-  await place(page, 'Secrets')
+const navigateAway = async (page: Page) => {
+  await openFromSidebar(page, 'Secrets')
   await page.getByRole('heading', { level: 1, name: 'Secrets' }).waitFor()
 }
 
 const steps: readonly Step[] = [
-  { name: 'open services', before: away, act: (page) => place(page, 'Services'), watched: rows },
+  { name: 'open services', before: navigateAway, act: (page) => openFromSidebar(page, 'Services'), watched: rows },
   {
     name: 'filter services',
     before: (page) => page.getByRole('textbox', { name: 'Filter' }).focus(),
@@ -65,14 +65,14 @@ const steps: readonly Step[] = [
   {
     name: 'open the palette',
     act: (page) => page.keyboard.press('Control+k'),
-    watched: found,
+    watched: paletteResults,
     after: (page) => page.keyboard.press('Escape'),
   },
   {
     name: 'search in the palette',
     before: openPalette,
     act: (page) => page.keyboard.press('q'),
-    watched: found,
+    watched: paletteResults,
     after: (page) => page.keyboard.press('Escape'),
   },
   {
@@ -82,42 +82,42 @@ const steps: readonly Step[] = [
       await page.keyboard.type('scale')
     },
     act: (page) => page.keyboard.type(' w'),
-    watched: found,
+    watched: paletteResults,
     after: (page) => page.keyboard.press('Escape'),
   },
-  { name: 'open stacks', before: away, act: (page) => place(page, 'Stacks'), watched: rows },
-  { name: 'open nodes', before: away, act: (page) => place(page, 'Nodes'), watched: rows },
+  { name: 'open stacks', before: navigateAway, act: (page) => openFromSidebar(page, 'Stacks'), watched: rows },
+  { name: 'open nodes', before: navigateAway, act: (page) => openFromSidebar(page, 'Nodes'), watched: rows },
   {
     name: 'open the topology',
-    before: away,
-    act: (page) => place(page, 'Topology'),
+    before: navigateAway,
+    act: (page) => openFromSidebar(page, 'Topology'),
     watched: { selector: '[role=listbox][aria-label=Services]', attribute: 'aria-label' },
   },
   {
     name: 'open the overview',
-    before: away,
-    act: (page) => place(page, 'Overview'),
+    before: navigateAway,
+    act: (page) => openFromSidebar(page, 'Overview'),
     watched: { selector: 'main h1' },
   },
 ]
 
-export interface StepTimes extends Figures {
+export interface StepTimes extends Stats {
   /** The first run, which includes compiling the page's code and filling caches. */
   readonly first?: number
 }
 
 /** Fast scrolling, and the highest speed at which rows can still be read. */
-const quickly = 4_000
-const readably = 1_000
+const FAST_SCROLL_PX_PER_SECOND = 4_000
+const SLOW_SCROLL_PX_PER_SECOND = 1_000
 
 /** Returns the times of each step by name, plus frame times for scrolling the service list and plain text. */
 export async function timePages(
   page: Page,
   options: PageTimesOptions,
 ): Promise<ReadonlyMap<string, StepTimes>> {
-  const { cluster, rounds, profiles } = options
+  const { clusterUrl, rounds, profileDir } = options
   const devtools = await page.context().newCDPSession(page)
-  await page.goto(`${cluster}/services`)
+  await page.goto(`${clusterUrl}/services`)
   await page.getByRole('grid', { name: 'Services' }).waitFor({ timeout: 120_000 })
   // Services appear before their tasks have loaded, and loading the tasks keeps the page busy.
   await page.getByText('Reading the tasks').waitFor({ state: 'hidden', timeout: 120_000 })
@@ -128,34 +128,34 @@ export async function timePages(
     for (let round = 0; round <= rounds; round += 1) {
       await step.before?.(page)
       await page.waitForTimeout(300)
-      const isProfiled = profiles !== null && round === rounds
+      const isProfiled = profileDir !== null && round === rounds
       if (isProfiled) await startProfile(devtools)
-      const took = await answerTime(page, step)
-      if (isProfiled) await endProfile(devtools, profiles, step.name)
-      samples.push(took)
+      const elapsedMs = await measureStep(page, step)
+      if (isProfiled) await saveProfile(devtools, profileDir, step.name)
+      samples.push(elapsedMs)
       await step.after?.(page)
     }
-    times.set(step.name, { ...figuresOf(samples.slice(1)), first: samples[0]! })
+    times.set(step.name, { ...computeStats(samples.slice(1)), first: samples[0]! })
   }
   await openServices(page)
-  const peer = await plainText(page)
+  const baselinePage = await openPlainTextPage(page)
   const scrolls = [
-    { name: 'frame, slow scrolling', of: page, speed: readably, frames: [] as number[] },
-    { name: 'frame, fast scrolling', of: page, speed: quickly, frames: [] as number[] },
-    { name: 'frame, fast scrolling of plain text', of: peer, speed: quickly, frames: [] as number[] },
+    { name: 'frame, slow scrolling', of: page, speed: SLOW_SCROLL_PX_PER_SECOND, frames: [] as number[] },
+    { name: 'frame, fast scrolling', of: page, speed: FAST_SCROLL_PX_PER_SECOND, frames: [] as number[] },
+    { name: 'frame, fast scrolling of plain text', of: baselinePage, speed: FAST_SCROLL_PX_PER_SECOND, frames: [] as number[] },
   ]
-  if (profiles !== null) await startProfile(devtools)
+  if (profileDir !== null) await startProfile(devtools)
   for (let round = 0; round < rounds; round += 1)
-    for (const { of, speed, frames } of scrolls) frames.push(...(await framesOfScrolling(of, speed)))
-  if (profiles !== null) await endProfile(devtools, profiles, 'scrolling')
-  await peer.close()
-  for (const { name, frames } of scrolls) times.set(name, figuresOf(frames))
+    for (const { of, speed, frames } of scrolls) frames.push(...(await measureScrollFrames(of, speed)))
+  if (profileDir !== null) await saveProfile(devtools, profileDir, 'scrolling')
+  await baselinePage.close()
+  for (const { name, frames } of scrolls) times.set(name, computeStats(frames))
   return times
 }
 
 /** The scrolling baseline for this computer and browser: static text without scripts. */
-async function plainText(beside: Page): Promise<Page> {
-  const page = await beside.context().browser()!.newPage({ viewport: beside.viewportSize() })
+async function openPlainTextPage(appPage: Page): Promise<Page> {
+  const page = await appPage.context().browser()!.newPage({ viewport: appPage.viewportSize() })
   const lines = Array.from({ length: 1_000 }, (_, index) => `Running shop_web_${index} 3/3 `.repeat(5))
   await page.setContent(
     `<pre role="grid" style="height: 95vh; overflow: auto; line-height: 28px">${lines.join('\n')}</pre>`,
@@ -163,26 +163,26 @@ async function plainText(beside: Page): Promise<Page> {
   return page
 }
 
-async function answerTime(page: Page, { act, watched }: Step): Promise<number> {
-  const answer = await page.evaluateHandle(({ selector, attribute }) => {
-    const look = (): string =>
+async function measureStep(page: Page, { act, watched }: Step): Promise<number> {
+  const measurement = await page.evaluateHandle(({ selector, attribute }) => {
+    const readContent = (): string =>
       [...document.querySelectorAll(selector)]
         .map((each) => (attribute === undefined ? each.textContent : each.getAttribute(attribute)))
         .join()
-    const before = look()
-    let began: number | null = null
+    const before = readContent()
+    let startedAt: number | null = null
     for (const kind of ['click', 'keydown'] as const)
-      addEventListener(kind, (event) => (began = event.timeStamp), { capture: true, once: true })
+      addEventListener(kind, (event) => (startedAt = event.timeStamp), { capture: true, once: true })
     const done = new Promise<number>((resolve) => {
       const check = (): void => {
-        const now = look()
-        if (began === null || now === '' || now === before) {
+        const now = readContent()
+        if (startedAt === null || now === '' || now === before) {
           requestAnimationFrame(check)
           return
         }
         // The message arrives after this frame is painted.
         const { port1, port2 } = new MessageChannel()
-        port1.addEventListener('message', () => resolve(performance.now() - began!))
+        port1.addEventListener('message', () => resolve(performance.now() - startedAt!))
         port1.start()
         port2.postMessage(null)
       }
@@ -191,11 +191,11 @@ async function answerTime(page: Page, { act, watched }: Step): Promise<number> {
     return { done }
   }, watched)
   await act(page)
-  return await answer.evaluate(({ done }) => done)
+  return await measurement.evaluate(({ done }) => done)
 }
 
 /** Returns the milliseconds between frames while scrolling from the top for three seconds. */
-async function framesOfScrolling(page: Page, speed: number): Promise<readonly number[]> {
+async function measureScrollFrames(page: Page, speed: number): Promise<readonly number[]> {
   const devtools = await page.context().newCDPSession(page)
   await page.getByRole('grid').evaluate((grid) => {
     for (const each of [grid, grid.parentElement]) each?.scrollTo({ top: 0 })
@@ -203,11 +203,11 @@ async function framesOfScrolling(page: Page, speed: number): Promise<readonly nu
   await page.waitForTimeout(500)
   const frames = await page.evaluateHandle(() => {
     const times: number[] = []
-    const note = (now: number): void => {
+    const recordFrame = (now: number): void => {
       times.push(now)
-      next = requestAnimationFrame(note)
+      next = requestAnimationFrame(recordFrame)
     }
-    let next = requestAnimationFrame(note)
+    let next = requestAnimationFrame(recordFrame)
     return { times, end: () => cancelAnimationFrame(next) }
   })
   await devtools.send('Input.synthesizeScrollGesture', {
@@ -230,7 +230,7 @@ async function startProfile(devtools: CDPSession): Promise<void> {
   await devtools.send('Profiler.start')
 }
 
-async function endProfile(devtools: CDPSession, folder: string, name: string): Promise<void> {
+async function saveProfile(devtools: CDPSession, folder: string, name: string): Promise<void> {
   const { profile } = await devtools.send('Profiler.stop')
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, `${name.replaceAll(' ', '-')}.cpuprofile`), JSON.stringify(profile))

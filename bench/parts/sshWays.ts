@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import Dockerode from 'dockerode'
 import { EngineConnection } from '../../src/main/core/docker/connection.ts'
-import { hostKeyOf } from '../../src/main/core/ssh/hostKeys.ts'
+import { parseHostKey } from '../../src/main/core/ssh/hostKeys.ts'
 import { endpoint } from '../../src/shared/model/connection.ts'
 
 const execute = promisify(execFile)
@@ -18,7 +18,7 @@ export interface Target {
   readonly hostKey: string
 }
 
-export interface Way {
+export interface Method {
   readonly name: string
   /** Lists the services on one node and returns their count. */
   list(target: number): Promise<number>
@@ -26,9 +26,9 @@ export interface Way {
 }
 
 /** Swarmdeck reuses one ssh2 client per node. */
-export async function appWay(targets: readonly Target[], key: string): Promise<Way> {
+export async function appMethod(targets: readonly Target[], key: string): Promise<Method> {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
-  const links = targets.map(
+  const connections = targets.map(
     ({ host, port, hostKey }) =>
       new EngineConnection({
         endpoint: endpoint.parse({
@@ -37,7 +37,7 @@ export async function appWay(targets: readonly Target[], key: string): Promise<W
           port,
           user: 'root',
           auth: { kind: 'key', path: key },
-          hostKey: hostKeyOf(Buffer.from(hostKey.split(' ')[1] ?? '', 'base64')).fingerprint,
+          hostKey: parseHostKey(Buffer.from(hostKey.split(' ')[1] ?? '', 'base64')).fingerprint,
         }),
         secrets: { hops: [] },
         deps: {
@@ -50,19 +50,19 @@ export async function appWay(targets: readonly Target[], key: string): Promise<W
         },
       }),
   )
-  const engines = await Promise.all(links.map((link) => link.ready(AbortSignal.timeout(15_000))))
+  const engines = await Promise.all(connections.map((connection) => connection.ready(AbortSignal.timeout(15_000))))
   return {
     name: 'Swarmdeck',
     list: async (target) => (await engines[target]!.docker.listServices({ status: true })).length,
     async close() {
-      await Promise.all(links.map((link) => link.close()))
+      await Promise.all(connections.map((connection) => connection.close()))
       rmSync(folder, { recursive: true })
     },
   }
 }
 
 /** dockerode with `protocol: 'ssh'`: a new SSH connection for every request, no host key check. */
-export function dockerodeWay(targets: readonly Target[], key: string): Way {
+export function dockerodeMethod(targets: readonly Target[], key: string): Method {
   const privateKey = readFileSync(key)
   const clients = targets.map(
     ({ host, port }) =>
@@ -76,7 +76,7 @@ export function dockerodeWay(targets: readonly Target[], key: string): Way {
 }
 
 /** Runs `docker -H ssh://` with an ssh wrapper that supplies the lab's key. */
-export function commandWay(targets: readonly Target[], key: string): Way {
+export function cliMethod(targets: readonly Target[], key: string): Method {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-bench-'))
   const ssh = [
     '-i',
@@ -99,8 +99,8 @@ export function commandWay(targets: readonly Target[], key: string): Way {
     name: 'docker -H ssh:// service ls',
     async list(target) {
       const { host, port } = targets[target]!
-      const words = ['-H', `ssh://root@${host}:${port}`, 'service', 'ls', '--quiet']
-      const { stdout } = await execute('docker', words, { env })
+      const args = ['-H', `ssh://root@${host}:${port}`, 'service', 'ls', '--quiet']
+      const { stdout } = await execute('docker', args, { env })
       return stdout.trim().split('\n').filter(Boolean).length
     },
     close: () => Promise.resolve(rmSync(folder, { recursive: true })),

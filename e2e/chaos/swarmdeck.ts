@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { ActionInput } from '../../src/shared/actions/index.ts'
-import { type BrowserHost, type Folders, logFile, startBrowserHost } from '../fixtures/host.ts'
+import { type BrowserHost, type Folders, readLogFile, startBrowserHost } from '../fixtures/host.ts'
 import { type Lab, MANAGER, NODES, retry } from './lab.ts'
 
 export const DESTINATION = 'disk'
@@ -56,7 +56,7 @@ export class Swarmdeck {
   }
 
   log(): string {
-    return logFile(this.#folders)
+    return readLogFile(this.#folders)
   }
 
   /** The first start: trusts the lab's hosts, and adds the cluster and the destination. */

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { delimiter, dirname, join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { _electron, type ElectronApplication, type Page } from '@playwright/test'
-import { type Folders, kill, logFile, stop } from '../fixtures/host.ts'
+import { type Folders, kill, readLogFile, stop } from '../fixtures/host.ts'
 import { needsVirtualDisplay } from './display.ts'
 import { type DesktopSession, electronFlags } from './session.ts'
 
@@ -77,12 +77,12 @@ export class DesktopApp {
   }
 
   /** Starts the app if necessary and shows a page, as in `/c/ID/services`, in its first window at 1280 × 800. */
-  async open(place = '/'): Promise<Page> {
+  async open(route = '/'): Promise<Page> {
     const app = await this.launch()
     const page = app.windows()[0] ?? (await app.waitForEvent('window', { timeout: 60_000 }))
     await page.waitForURL(/^app:/)
     await page.setViewportSize({ width: 1280, height: 800 })
-    if (place !== '/') await page.evaluate((hash) => (location.hash = hash), place)
+    if (route !== '/') await page.evaluate((hash) => (location.hash = hash), route)
     return page
   }
 
@@ -134,7 +134,7 @@ export class DesktopApp {
 
   /** The app's log file, followed by its stdout and stderr. */
   log(): string {
-    return logFile(this.#options.folders) + this.#output
+    return readLogFile(this.#options.folders) + this.#output
   }
 
   /** The apps of a session share their compiled code and font cache. That saves a quarter of the CPU time of a start. */

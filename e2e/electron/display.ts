@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import type { Needs } from '../../scripts/debianPackages.ts'
+import type { RequiredPackages } from '../../scripts/debianPackages.ts'
 import { stop } from '../fixtures/host.ts'
 
 export interface Display {
@@ -15,7 +15,7 @@ export interface Display {
   close(): Promise<void>
 }
 
-export const displayPackages: Needs = {
+export const displayPackages: RequiredPackages = {
   xvfb: ['Xvfb'],
   openbox: ['openbox'],
   'x11-utils': ['xprop'],

@@ -2,8 +2,8 @@
 import { chmodSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { obtainCondaPackage } from '../../scripts/condaForge.ts'
-import { installMissing, type Needs } from '../../scripts/debianPackages.ts'
-import { obtainElectron } from '../../src/cli/electronBinary.ts'
+import { installMissing, type RequiredPackages } from '../../scripts/debianPackages.ts'
+import { ensureElectron } from '../../src/cli/electronBinary.ts'
 import { errorMessage } from '../../src/shared/util/errorMessage.ts'
 import { displayPackages, needsVirtualDisplay } from './display.ts'
 
@@ -15,7 +15,7 @@ export interface ElectronRuntime {
   readonly version: string
 }
 
-const packages: Needs = {
+const packages: RequiredPackages = {
   'libgtk-3-0': ['libgtk-3.so.0'],
   libnss3: ['libnss3.so'],
   libasound2: ['libasound.so.2'],
@@ -29,7 +29,7 @@ const packages: Needs = {
  * Rejects with the reason if Electron cannot run on this machine.
  */
 export async function obtainRuntime(): Promise<ElectronRuntime> {
-  const executable = (await obtainElectron()) ?? (await obtainFallback())
+  const executable = (await ensureElectron()) ?? (await obtainFallback())
   if (process.platform === 'linux') {
     const problem = await installMissing({ ...packages, ...(needsVirtualDisplay() && displayPackages) })
     if (problem !== null) throw new Error(`Electron needs system packages (${problem})`)

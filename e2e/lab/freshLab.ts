@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 const execute = promisify(execFile)
 const script = join(import.meta.dirname, 'lab.sh')
 /** lab.sh exits with this code if the folder, names or addresses are already in use. */
-const taken = 3
+const IN_USE_EXIT_CODE = 3
 const letters = 'abcdefghijklmnopqrstuvwxyz'
 
 /** The test scripts set one of these variables if this machine can run labs. */
@@ -46,7 +46,7 @@ export interface FreshLab {
   /** Runs a command on a host as root; rejects with its stderr. */
   exec(node: string, ...command: string[]): Promise<string>
   /** Runs a lab.sh command, such as kill, start, cut, heal, add, uplink or reset. */
-  lab(verb: string, ...args: string[]): Promise<string>
+  lab(command: string, ...args: string[]): Promise<string>
   down(): Promise<void>
 }
 
@@ -81,7 +81,7 @@ export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptio
     try {
       await lab('up', String(hosts))
     } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === taken) continue
+      if (error instanceof Error && 'code' in error && error.code === IN_USE_EXIT_CODE) continue
       throw error
     }
     try {
@@ -115,7 +115,7 @@ export async function freshLab({ hosts, more = {}, managers = 0 }: FreshLabOptio
         socket: '/var/run/docker.sock',
       }),
       exec: (node, ...command) => lab('exec', node, ...command),
-      lab: (verb, ...args) => lab(verb, ...args),
+      lab: (command, ...args) => lab(command, ...args),
       down,
     }
   }

@@ -8,8 +8,8 @@ export class ActionDialog {
   /** The equivalent Docker commands. */
   readonly commands: Locator
   readonly cancel: Locator
-  readonly refusal: Locator
-  readonly lookAgain: Locator
+  readonly error: Locator
+  readonly recheck: Locator
   /** The field for typing the name to confirm an irreversible action. */
   readonly typedName: Locator
 
@@ -19,8 +19,8 @@ export class ActionDialog {
     this.consequences = this.root.getByRole('listitem')
     this.commands = this.root.getByRole('group', { name: 'Docker command' }).getByRole('code')
     this.cancel = this.root.getByRole('button', { name: 'Cancel' })
-    this.refusal = this.root.getByRole('alert')
-    this.lookAgain = this.root.getByRole('button', { name: 'Look again' })
+    this.error = this.root.getByRole('alert')
+    this.recheck = this.root.getByRole('button', { name: 'Look again' })
     this.typedName = this.root.getByRole('textbox', { name: /^Type .* to confirm$/ })
   }
 
@@ -28,13 +28,13 @@ export class ActionDialog {
     return this.root.getByRole('textbox', { name, exact: true })
   }
 
-  verb(name: string): Locator {
+  button(name: string): Locator {
     return this.root.getByRole('button', { name, exact: true })
   }
 
   /** Clicks the confirm button and waits until the action has been accepted. */
   async confirm(name: string): Promise<void> {
-    await this.verb(name).click()
+    await this.button(name).click()
     await expect(this.root).toBeHidden()
   }
 }

@@ -4,7 +4,7 @@ import type { Swarmdeck } from '../fixtures/swarmdeck.ts'
 import { Operations } from './operations.ts'
 import { Table } from './table.ts'
 
-export type Place =
+export type SidebarPage =
   | 'Overview'
   | 'Topology'
   | 'Nodes'
@@ -26,8 +26,8 @@ export class Cluster {
   }
 
   /** Opens a route within the cluster, such as `services/shop_api/logs`. */
-  async open(place = 'overview'): Promise<Screen> {
-    return new Screen(await this.#swarmdeck.open(`/c/${this.id}/${place}`), this.id)
+  async open(route = 'overview'): Promise<Screen> {
+    return new Screen(await this.#swarmdeck.open(`/c/${this.id}/${route}`), this.id)
   }
 }
 
@@ -58,18 +58,18 @@ export class Screen {
   }
 
   /** Clicks a link in the sidebar. */
-  async go(place: Place): Promise<void> {
-    await this.page.getByRole('navigation', { name: 'Places' }).getByRole('link', { name: place }).click()
+  async go(route: SidebarPage): Promise<void> {
+    await this.page.getByRole('navigation', { name: 'Places' }).getByRole('link', { name: route }).click()
   }
 
   /** Navigates to a route within the cluster without reloading, and waits until the new page is rendered. */
-  async goTo(place: string): Promise<void> {
-    await this.page.evaluate((hash) => (location.hash = hash), `/c/${this.#id}/${place}`)
+  async goTo(route: string): Promise<void> {
+    await this.page.evaluate((hash) => (location.hash = hash), `/c/${this.#id}/${route}`)
     // A route may redirect. The old page stays visible until the final one is rendered.
     await this.page.waitForFunction(() => {
-      const [asked = ''] = location.hash.slice(1).split('?')
-      const drawn = document.querySelector<HTMLElement>('main[data-page]')?.dataset['page'] ?? asked
-      return decodeURI(drawn) === decodeURI(asked)
+      const [requested = ''] = location.hash.slice(1).split('?')
+      const rendered = document.querySelector<HTMLElement>('main[data-page]')?.dataset['page'] ?? requested
+      return decodeURI(rendered) === decodeURI(requested)
     })
   }
 

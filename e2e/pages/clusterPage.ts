@@ -12,9 +12,9 @@ export class ClusterPage {
     this.dialog = new ActionDialog(screen.page)
   }
 
-  joinLine(role: 'worker' | 'manager'): JoinLine {
+  joinCommand(role: 'worker' | 'manager'): JoinCommand {
     const name = role === 'worker' ? 'Worker' : 'Manager'
-    return new JoinLine(this.#screen.main.getByRole('group', { name: `${name} join line` }), role)
+    return new JoinCommand(this.#screen.main.getByRole('group', { name: `${name} join line` }), role)
   }
 
   get autolock(): Locator {
@@ -22,7 +22,7 @@ export class ClusterPage {
   }
 
   /** Clicks the switch's track, because the input itself is hidden. */
-  async turnAutolock(): Promise<void> {
+  async toggleAutolock(): Promise<void> {
     await this.#screen.region('Autolock').locator('label').click()
   }
 
@@ -44,7 +44,7 @@ export class ClusterPage {
   }
 }
 
-export class JoinLine {
+export class JoinCommand {
   readonly text: Locator
   readonly show: Locator
   readonly hide: Locator

@@ -1,24 +1,24 @@
 // The dialog for adding or editing a connection.
 import { type Locator, expect } from '@playwright/test'
 
-const logins = {
+const authLabels = {
   key: 'Private key file',
   password: 'Password',
 } as const
 
-export interface Machine {
+export interface SshHost {
   readonly host: string
   readonly port?: number | string
   readonly user: string
-  readonly login?: keyof typeof logins
+  readonly login?: keyof typeof authLabels
   readonly keyPath?: string
   /** The password, or the key's passphrase. */
   readonly secret?: string
 }
 
-export interface SshForm extends Machine {
+export interface SshForm extends SshHost {
   readonly name?: string
-  readonly jump?: readonly Machine[]
+  readonly jump?: readonly SshHost[]
 }
 
 export interface TlsForm {
@@ -43,22 +43,22 @@ export class AddressDialog {
 
   async ssh(form: SshForm): Promise<void> {
     if (form.name !== undefined) await this.field('Name').fill(form.name)
-    await this.#machine(this.root.getByRole('group').first(), form)
+    await this.#fillHost(this.root.getByRole('group').first(), form)
     for (const [index, hop] of (form.jump ?? []).entries()) {
       await this.root.getByRole('button', { name: 'Add a jump host' }).click()
-      await this.#machine(this.root.getByRole('group', { name: `Jump host ${index + 1}` }), hop)
+      await this.#fillHost(this.root.getByRole('group', { name: `Jump host ${index + 1}` }), hop)
     }
   }
 
   async local(socket: string, name?: string): Promise<void> {
     if (name !== undefined) await this.field('Name').fill(name)
-    await this.#reach('Local socket')
+    await this.#selectType('Local socket')
     await this.field('Socket').fill(socket)
   }
 
   async tls({ name, host, port, ca, cert, key }: TlsForm): Promise<void> {
     if (name !== undefined) await this.field('Name').fill(name)
-    await this.#reach('TCP with TLS')
+    await this.#selectType('TCP with TLS')
     await this.field('Host').fill(host)
     await this.field('Port').fill(String(port))
     await this.field('CA file').fill(ca)
@@ -80,37 +80,37 @@ export class AddressDialog {
     await expect(this.root).toBeHidden()
   }
 
-  get found(): Locator {
+  get successMessage(): Locator {
     return this.root.locator('[role=status][data-status=ok]')
   }
 
-  get trouble(): Locator {
+  get error(): Locator {
     return this.root.getByRole('alert')
   }
 
-  async #reach(way: string): Promise<void> {
+  async #selectType(type: string): Promise<void> {
     await this.root
       .getByRole('radiogroup', { name: 'How the engine is reached' })
-      .getByText(way, { exact: true })
+      .getByText(type, { exact: true })
       .click()
   }
 
-  async #machine(group: Locator, machine: Machine): Promise<void> {
+  async #fillHost(group: Locator, server: SshHost): Promise<void> {
     const field = (label: string) => group.getByLabel(label, { exact: true })
-    await field('Host').fill(machine.host)
-    if (machine.port !== undefined) await field('Port').fill(String(machine.port))
-    await field('Login').fill(machine.user)
-    const login = machine.login ?? (machine.keyPath === undefined ? undefined : 'key')
+    await field('Host').fill(server.host)
+    if (server.port !== undefined) await field('Port').fill(String(server.port))
+    await field('Login').fill(server.user)
+    const login = server.login ?? (server.keyPath === undefined ? undefined : 'key')
     if (login !== undefined) {
       await group.getByRole('combobox', { name: 'Log in with' }).click()
-      await group.page().getByRole('option', { name: logins[login], exact: true }).click()
+      await group.page().getByRole('option', { name: authLabels[login], exact: true }).click()
     }
-    if (machine.keyPath !== undefined) {
-      await group.getByLabel('Private key file', { exact: true }).fill(machine.keyPath)
+    if (server.keyPath !== undefined) {
+      await group.getByLabel('Private key file', { exact: true }).fill(server.keyPath)
     }
-    if (machine.secret !== undefined) {
+    if (server.secret !== undefined) {
       await field(login === 'password' ? 'Password' : 'Passphrase, where the key has one').fill(
-        machine.secret,
+        server.secret,
       )
     }
   }

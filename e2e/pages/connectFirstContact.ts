@@ -1,7 +1,7 @@
 // The dialog for verifying the host key of an unknown server.
 import { type Locator, type Page, expect } from '@playwright/test'
 
-export class FirstContact {
+export class HostKeyDialog {
   readonly root: Locator
 
   constructor(page: Page) {
@@ -18,7 +18,7 @@ export class FirstContact {
     await this.root.getByLabel('Paste what it printed').fill(text)
   }
 
-  get verdict(): Locator {
+  get comparisonResult(): Locator {
     return this.root.getByRole('status').locator('[data-status]').first()
   }
 

@@ -2,7 +2,7 @@
 import { type Locator, type Page, expect } from '@playwright/test'
 import type { ErrorCode } from '../../src/shared/errors.ts'
 
-export class Link {
+export class ConnectionStatus {
   readonly page: Page
 
   constructor(page: Page) {
@@ -14,7 +14,7 @@ export class Link {
   }
 
   /** The status in the header, such as `Connected 3 ms`. */
-  get word(): Locator {
+  get status(): Locator {
     return this.header.getByRole('status')
   }
 
@@ -32,12 +32,12 @@ export class Link {
   }
 
   /** Waits until the cluster is connected and its state has loaded. */
-  async isUp(): Promise<void> {
-    await expect(this.word).toContainText('Connected', { timeout: 60_000 })
+  async expectConnected(): Promise<void> {
+    await expect(this.status).toContainText('Connected', { timeout: 60_000 })
     await expect(this.page.getByRole('region', { name: 'Nodes and their tasks' })).toBeVisible()
   }
 
-  async fails(code: ErrorCode): Promise<void> {
+  async expectError(code: ErrorCode): Promise<void> {
     await expect(this.notice).toHaveAttribute('data-code', code)
   }
 

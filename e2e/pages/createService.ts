@@ -55,7 +55,7 @@ export class CreateService {
   }
 
   /** Turns on the switch in a section's header, which reveals its fields. */
-  async set(section: string): Promise<void> {
+  async enableSection(section: string): Promise<void> {
     await this.section(section).getByRole('switch').press('Space')
   }
 

@@ -20,7 +20,7 @@ export class Logs {
   readonly pause: Locator
   readonly follow: Locator
   /** The button that scrolls to the end, such as `120 new lines`. */
-  readonly waiting: Locator
+  readonly newLinesButton: Locator
   /** The highlighted search matches. */
   readonly marks: Locator
   readonly since: Locator
@@ -41,7 +41,7 @@ export class Logs {
     this.since = range.getByRole('textbox', { name: 'Since' })
     this.tail = range.getByRole('textbox', { name: 'Lines per task' })
     this.follow = this.pane.getByRole('button', { name: 'Follow', exact: true })
-    this.waiting = this.pane.getByRole('button', { name: /new lines?$/ })
+    this.newLinesButton = this.pane.getByRole('button', { name: /new lines?$/ })
   }
 
   line(text: string): Locator {
@@ -49,15 +49,15 @@ export class Logs {
   }
 
   /** Selects a preset range. `current` is the label of the selected one. */
-  async range(now: string, next: string): Promise<void> {
-    await this.pane.getByRole('button', { name: now }).click()
+  async selectRange(current: string, next: string): Promise<void> {
+    await this.pane.getByRole('button', { name: current }).click()
     await this.#page.getByRole('dialog').getByRole('button', { name: next }).click()
   }
 
-  async custom(now: string, asked: { readonly since?: string; readonly tail?: string }): Promise<void> {
-    await this.pane.getByRole('button', { name: now }).click()
-    await this.since.fill(asked.since ?? '')
-    await this.tail.fill(asked.tail ?? '')
+  async setCustomRange(current: string, range: { readonly since?: string; readonly tail?: string }): Promise<void> {
+    await this.pane.getByRole('button', { name: current }).click()
+    await this.since.fill(range.since ?? '')
+    await this.tail.fill(range.tail ?? '')
     await this.#page.getByRole('dialog').getByRole('button', { name: 'Read' }).click()
   }
 

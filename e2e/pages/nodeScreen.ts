@@ -7,7 +7,7 @@ export class NodeScreen {
   readonly #hostname: string
   readonly title: Locator
   /** The panel about the connection to the node. */
-  readonly link: Locator
+  readonly connection: Locator
   /** The connection status, such as `Ready`. */
   readonly state: Locator
 
@@ -15,8 +15,8 @@ export class NodeScreen {
     this.#screen = screen
     this.#hostname = hostname
     this.title = screen.title
-    this.link = screen.region('Link to this node')
-    this.state = this.link.getByRole('status')
+    this.connection = screen.region('Link to this node')
+    this.state = this.connection.getByRole('status')
   }
 
   /** Selects an item, such as `Remove…`, from the actions menu. */

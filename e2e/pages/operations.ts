@@ -18,11 +18,11 @@ export class Operations {
   }
 
   /** Opens the list of all operations. */
-  async unfold(): Promise<void> {
+  async expand(): Promise<void> {
     await this.#tray.getByRole('button', { name: 'Show all operations' }).click()
   }
 
-  async fold(): Promise<void> {
+  async collapse(): Promise<void> {
     await this.#tray.getByRole('button', { name: 'Fold the operations' }).click()
   }
 

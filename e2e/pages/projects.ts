@@ -24,15 +24,15 @@ export class Projects {
     await this.panel.getByRole('button', { name: `Take ${project} down…` }).click()
   }
 
-  async from(kind: 'Text' | 'Files' | 'Folder' | 'Git'): Promise<void> {
+  async selectSource(kind: 'Text' | 'Files' | 'Folder' | 'Git'): Promise<void> {
     await this.dialog.getByText(kind, { exact: true }).click()
   }
 
-  async look(): Promise<void> {
+  async preview(): Promise<void> {
     await this.dialog.getByRole('button', { name: 'Look what happens' }).click()
   }
 
-  async confirm(verb: string): Promise<void> {
-    await this.dialog.getByRole('button', { name: verb, exact: true }).click()
+  async confirm(label: string): Promise<void> {
+    await this.dialog.getByRole('button', { name: label, exact: true }).click()
   }
 }

@@ -2,7 +2,7 @@
 import { expect, type Locator, type Page } from '@playwright/test'
 
 /** Checking a server is slow when this computer is busy. */
-const patience = { timeout: 60_000 }
+const longTimeout = { timeout: 60_000 }
 
 export class SetupPages {
   readonly page: Page
@@ -12,7 +12,7 @@ export class SetupPages {
   }
 
   /** Opens the wizard from the welcome page. */
-  async begin(): Promise<void> {
+  async open(): Promise<void> {
     await this.page.getByRole('button', { name: 'Set up a swarm' }).click({ timeout: 30_000 })
   }
 
@@ -27,19 +27,19 @@ export class SetupPages {
   }
 
   /** A server's card, by hostname. Until the hostname is known, use its address. */
-  machine(name: string): Locator {
+  server(name: string): Locator {
     return this.page.getByRole('listitem', { name, exact: true })
   }
 
   /** Confirms the host keys of this many unknown servers. */
-  async compareKeys(machines: number): Promise<void> {
-    const first = machines === 1 ? /^First connection to / : `First connection to ${machines} machines`
-    await expect(this.page.getByText(first)).toBeVisible(patience)
+  async compareKeys(serverCount: number): Promise<void> {
+    const first = serverCount === 1 ? /^First connection to / : `First connection to ${serverCount} machines`
+    await expect(this.page.getByText(first)).toBeVisible(longTimeout)
     await this.page.getByRole('checkbox', { name: /^I compared / }).click()
   }
 
   /** Sets the image for the network test. Uses only the keyboard, because some specs count clicks. */
-  async testWith(image: string): Promise<void> {
+  async setTestImage(image: string): Promise<void> {
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
     await this.page.getByLabel('Image for the test').fill(image)
     await this.page.getByRole('button', { name: /^Advanced/ }).press('Enter')
@@ -49,7 +49,7 @@ export class SetupPages {
   async run(): Promise<void> {
     await this.page
       .getByRole('button', { name: /^(Set up|Add) \d+ machines?$/, disabled: false })
-      .click(patience)
+      .click(longTimeout)
   }
 
   /** Waits for the overview of the new swarm. */
@@ -59,9 +59,9 @@ export class SetupPages {
     })
   }
 
-  step(machine: string, title: string | RegExp): Locator {
+  step(server: string, title: string | RegExp): Locator {
     return this.page
-      .getByRole('list', { name: `Steps of ${machine}`, exact: true })
+      .getByRole('list', { name: `Steps of ${server}`, exact: true })
       .getByRole('listitem')
       .filter({ hasText: title })
   }

@@ -10,7 +10,7 @@ export class StackScreen {
   readonly files: Locator
   readonly problems: Locator
   /** The one-sentence summary of the plan. */
-  readonly sentence: Locator
+  readonly summary: Locator
   readonly prune: Locator
   /** The deploy status. Its `data-state` attribute holds the operation's state. */
   readonly outcome: Locator
@@ -23,7 +23,7 @@ export class StackScreen {
     this.code = main.locator('.cm-content[contenteditable=true]')
     this.files = main.getByRole('region', { name: 'Files' })
     this.problems = main.getByRole('region', { name: 'Problems' })
-    this.sentence = main.getByRole('status', { name: 'What deploying does' })
+    this.summary = main.getByRole('status', { name: 'What deploying does' })
     this.prune = main.getByRole('checkbox', { name: 'Prune services not in the file' })
     this.outcome = page.locator('[data-state][role=status]')
     this.revisions = main.getByRole('table', { name: /^Revisions of / })
@@ -37,7 +37,7 @@ export class StackScreen {
   }
 
   /** Waits until validation finishes without errors. */
-  async isRight(): Promise<void> {
+  async expectValid(): Promise<void> {
     await expect(this.problems.locator('[data-current]')).not.toContainText('error')
   }
 
@@ -48,7 +48,7 @@ export class StackScreen {
 
   async plan(): Promise<void> {
     await this.#screen.button('Plan').click()
-    await expect(this.sentence).toBeVisible()
+    await expect(this.summary).toBeVisible()
   }
 
   /** A plan item, such as `web`. */

@@ -23,12 +23,12 @@ export class Table {
     return this.rows.filter({ has: this.#page.getByText(name, { exact: true }) })
   }
 
-  tick(name: string): Locator {
+  checkbox(name: string): Locator {
     return this.grid.getByRole('checkbox', { name: `Select ${name}`, exact: true })
   }
 
   /** A column's sort button. */
-  head(label: string): Locator {
+  header(label: string): Locator {
     return this.grid.getByRole('button', { name: label, exact: true })
   }
 

@@ -26,17 +26,17 @@ function start(...args: string[]) {
     env: { ...process.env, HOME: dataDir, NODE_OPTIONS: '--disable-warning=ExperimentalWarning' },
   })
   children.push(child)
-  const said = { out: '', err: '' }
-  child.stdout.on('data', (piece: Buffer) => (said.out += piece.toString()))
-  child.stderr.on('data', (piece: Buffer) => (said.err += piece.toString()))
-  const ended = new Promise<number | null>((resolve) => child.on('exit', resolve))
+  const output = { out: '', err: '' }
+  child.stdout.on('data', (chunk: Buffer) => (output.out += chunk.toString()))
+  child.stderr.on('data', (chunk: Buffer) => (output.err += chunk.toString()))
+  const exited = new Promise<number | null>((resolve) => child.on('exit', resolve))
   const ready = async (): Promise<string> => {
-    while (!said.out.includes('\n') && child.exitCode === null) {
+    while (!output.out.includes('\n') && child.exitCode === null) {
       await new Promise((resolve) => setTimeout(resolve, 20))
     }
-    return said.out
+    return output.out
   }
-  return { child, dataDir, said, ended, ready }
+  return { child, dataDir, said: output, ended: exited, ready }
 }
 
 const line = /^Swarmdeck is ready at (http:\/\/127\.0\.0\.1:\d+\/)#token=([\w.~-]+)\n$/
@@ -47,17 +47,17 @@ describe('the browser host', () => {
     const [, address, token] = line.exec(await host.ready()) ?? []
     expect([address, host.said]).toEqual([expect.any(String), { out: expect.stringMatching(line), err: '' }])
 
-    const asked = { headers: { authorization: `Bearer ${token}` } }
-    const list = await fetch(`${address}api/connections`, asked)
+    const authorized = { headers: { authorization: `Bearer ${token}` } }
+    const list = await fetch(`${address}api/connections`, authorized)
     expect(await list.json()).toEqual({ success: true, data: [], count: 0 })
     expect((await fetch(`${address}api/connections`)).status).toBe(401)
     expect(await (await fetch(`${address}c/prod/nodes`)).text()).toContain('<div id="root">')
-    expect((await fetch(`${address}metrics`, asked)).status).toBe(200)
+    expect((await fetch(`${address}metrics`, authorized)).status).toBe(200)
 
-    const began = Date.now()
+    const startedAt = Date.now()
     host.child.kill('SIGTERM')
     expect(await host.ended).toBe(0)
-    expect(Date.now() - began).toBeLessThan(2000)
+    expect(Date.now() - startedAt).toBeLessThan(2000)
     expect(host.said.out).toMatch(line)
   })
 

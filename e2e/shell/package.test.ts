@@ -45,8 +45,8 @@ it('installs without any other package, and serves the demo swarm', async () => 
       child.once('exit', (code) => settle(`exited with ${code}`))
     })
     const address = /http:\S+(?=#)/.exec(line)?.[0] ?? line
-    const answer = await fetch(`${address}api/swarm/nodes`, { headers: { authorization: 'Bearer T' } })
-    expect(await answer.json()).toMatchObject({ success: true, count: 5 })
+    const response = await fetch(`${address}api/swarm/nodes`, { headers: { authorization: 'Bearer T' } })
+    expect(await response.json()).toMatchObject({ success: true, count: 5 })
   } finally {
     child.kill()
   }

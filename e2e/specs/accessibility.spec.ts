@@ -12,7 +12,7 @@ const windows = [
 ] as const
 
 /** Returns one short line for each axe violation. */
-async function findings(page: Page, where: string): Promise<string[]> {
+async function findViolations(page: Page, label: string): Promise<string[]> {
   // Wait for animations, because a dialog that is fading in fails the contrast check.
   await page.evaluate(() =>
     Promise.all(document.getAnimations().map((each) => each.finished.catch(() => null))),
@@ -20,7 +20,7 @@ async function findings(page: Page, where: string): Promise<string[]> {
   // Without legacy mode, axe opens a second page for every scan. That is needed only for frames.
   const { violations } = await new AxeBuilder({ page }).setLegacyMode(true).analyze()
   return violations.flatMap(({ id, help, nodes }) =>
-    nodes.map((node) => `${where}: ${id}: ${help}: ${node.target.join(' ')}: ${node.html.slice(0, 160)}`),
+    nodes.map((node) => `${label}: ${id}: ${help}: ${node.target.join(' ')}: ${node.html.slice(0, 160)}`),
   )
 }
 
@@ -34,22 +34,22 @@ for (const { colorScheme, ...size } of windows) {
     await page.setViewportSize(size)
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
     const found: string[] = []
-    const look = async (where: string) => void found.push(...(await findings(page, where)))
+    const scan = async (label: string) => void found.push(...(await findViolations(page, label)))
 
     await expect(page.getByRole('button', { name: 'Open the demo swarm' })).toBeVisible()
-    await look('welcome, empty')
+    await scan('welcome, empty')
     await page.getByRole('main').getByRole('button', { name: 'Add by address' }).click()
     await expect(page.getByRole('dialog')).toBeVisible()
-    await look('add by address')
+    await scan('add by address')
     await page.keyboard.press('Escape')
     const screen = await new Welcome(page).openDemo()
     await expect(screen.region('Nodes and their tasks')).toBeVisible()
-    await look('overview')
+    await scan('overview')
     await screen.goTo('topology')
     await expect(screen.main.getByRole('option', { name: /^shop_api/ })).toBeVisible()
-    await look('topology')
+    await scan('topology')
 
-    for (const place of [
+    for (const route of [
       'nodes',
       'nodes/network-test',
       'services',
@@ -58,75 +58,75 @@ for (const { colorScheme, ...size } of windows) {
       'networks',
       'images',
     ] as const) {
-      await screen.goTo(place)
+      await screen.goTo(route)
       await expect(screen.main.getByRole('grid').getByRole('row').nth(1)).toBeVisible()
-      await look(place)
+      await scan(route)
     }
     await screen.goTo('apps/shop_web')
     await expect(screen.main.getByRole('log')).toContainText('npm run build')
-    await look('app')
+    await scan('app')
     await screen.goTo('storage')
     await expect(screen.table('Volumes').rows.first()).toBeVisible()
-    await look('storage')
+    await scan('storage')
     await screen.table('Volumes').rows.first().getByRole('link').first().click()
     await expect(screen.main.getByRole('region', { name: 'On nodes', exact: true })).toBeVisible()
-    await look('volume')
+    await scan('volume')
     await screen.goTo('storage/+new')
     await expect(screen.region('Try it on every node')).toBeVisible()
-    await look('new volume')
+    await scan('new volume')
     await screen.goTo('storage/+backups')
     await expect(screen.table('Backups').rows.first()).toBeVisible()
-    await look('backups')
+    await scan('backups')
     await screen.goTo('storage/+shares')
     await expect(screen.main.getByRole('heading', { name: 'No shares saved' })).toBeVisible()
-    await look('shares')
+    await scan('shares')
     await screen.goTo('secrets')
     await expect(screen.table('Secrets & configs').rows.first()).toBeVisible()
-    await look('secrets')
+    await scan('secrets')
     await screen.button('Create secret…').click()
     await expect(screen.dialog).toBeVisible()
-    await look('create secret')
+    await scan('create secret')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
     await screen.goTo('secrets/config/monitoring_prometheus-yml')
     await expect(screen.main.getByRole('region', { name: 'Content', exact: true })).toContainText(
       'scrape_interval',
     )
-    await look('config')
+    await scan('config')
     await screen.goTo('networks/ingress')
     await expect(screen.region('Addresses and options')).toBeVisible()
-    await look('network')
+    await scan('network')
     await screen.goTo('nodes')
     const nodes = screen.table('Nodes')
     await nodes.rows.nth(1).getByRole('checkbox').click()
     await nodes.bulkAction('Drain').click()
     await expect(screen.dialog.getByRole('listitem').first()).toBeVisible()
-    await look('drain')
+    await scan('drain')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
     await nodes.rows.first().getByRole('link').first().click()
     await expect(screen.tab('Labels')).toBeVisible()
-    await look('node')
+    await scan('node')
     await screen.tab('Labels').click()
-    await look('node labels')
+    await scan('node labels')
     await screen.tab('Machine').click()
     await expect(screen.region('Link to this node')).toBeVisible()
-    await look('node machine')
+    await scan('node machine')
     await screen.button('Reach it another way…').click()
     await expect(screen.dialog.getByRole('button', { name: 'Test and save way' })).toBeVisible()
-    await look('custom node connection')
+    await scan('custom node connection')
     await page.keyboard.press('Escape')
     await expect(screen.dialog).toBeHidden()
-    for (const verb of ['Promote', 'Remove…']) {
+    for (const action of ['Promote', 'Remove…']) {
       await screen.goTo('nodes')
       const worker = nodes.rows.filter({ hasText: 'Worker' }).first()
       await worker.getByRole('button', { name: /^Actions on / }).click()
-      await page.getByRole('menuitem', { name: verb }).click()
+      await page.getByRole('menuitem', { name: action }).click()
       // The demo has no node connections, so the removal dialog shows an error and offers to force it.
       await expect(
         screen.dialog.getByRole('listitem').or(screen.dialog.getByRole('alert')).first(),
       ).toBeVisible()
-      await look(verb)
+      await scan(action)
       await page.keyboard.press('Escape')
       await expect(screen.dialog).toBeHidden()
     }
@@ -134,36 +134,36 @@ for (const { colorScheme, ...size } of windows) {
     await screen.goTo('stacks')
     await screen.table('Stacks').rows.first().getByRole('link').first().click()
     await expect(screen.main.getByRole('grid').getByRole('row').nth(1)).toBeVisible()
-    await look('stack')
+    await scan('stack')
     await screen.goTo('stacks/shop/history')
     await expect(screen.main.getByRole('heading', { name: 'Not deployed from here yet' })).toBeVisible()
-    await look('history of a stack')
+    await scan('history of a stack')
     await screen.goTo('stacks/+new')
     await expect(screen.button('Begin with an empty file')).toBeVisible()
-    await look('new stack')
+    await scan('new stack')
     await screen.goTo('stacks/shop/edit')
     const code = new StackScreen(screen)
     await expect(code.code).toContainText('services')
-    await code.isRight()
-    await look('files of a stack')
+    await code.expectValid()
+    await scan('files of a stack')
     await code.plan()
-    await look('plan of a stack')
+    await scan('plan of a stack')
     await screen.button('Edit files').click()
     await code.write('services:\n  web:\n    imagee: nginx\n')
     await expect(code.problems.locator('[data-severity=error]').first()).toBeVisible()
-    await look('files of a stack, with an error')
+    await scan('files of a stack, with an error')
     await screen.button('Adapt').click()
     await expect(screen.main.getByRole('complementary', { name: 'Adapt to the swarm' })).toBeVisible()
-    await look('adapting a stack')
+    await scan('adapting a stack')
 
     await screen.goTo('services')
     const services = screen.table('Services')
-    await services.head('Updated').click()
+    await services.header('Updated').click()
     await services.rows.first().getByRole('checkbox').click()
-    await look('services, one selected')
+    await scan('services, one selected')
     await services.rows.first().getByRole('link').first().click()
     await expect(screen.button('Scale')).toBeVisible()
-    await look('service')
+    await scan('service')
     for (const [button, field] of [
       ['Scale', 'Replicas'],
       ['Change image', 'Image'],
@@ -171,66 +171,66 @@ for (const { colorScheme, ...size } of windows) {
       if (await screen.button(button).isDisabled()) continue
       await screen.button(button).click()
       await screen.dialog.getByRole('textbox', { name: field }).fill('-1')
-      await look(button)
+      await scan(button)
       await page.keyboard.press('Escape')
       await expect(screen.dialog).toBeHidden()
     }
     for (const tab of ['Logs', 'Settings', 'Spec', 'History']) {
       await screen.tab(tab).click()
       await expect(screen.main.getByRole('tabpanel', { name: tab })).not.toBeEmpty()
-      await look(`service, ${tab}`)
+      await scan(`service, ${tab}`)
     }
     await screen.button('Restart').click()
     await screen.dialog.getByRole('button', { name: /^Restart / }).click()
     await expect(screen.dialog).toBeHidden()
-    await screen.operations.unfold()
-    await look('operations')
-    await screen.operations.fold()
+    await screen.operations.expand()
+    await scan('operations')
+    await screen.operations.collapse()
 
     await screen.goTo('services/shop_web/tasks/1')
     for (const tab of ['Logs', 'Terminal', 'Processes', 'Files', 'Metrics', 'History', 'Inspect']) {
       await screen.tab(tab).click()
       await expect(screen.main.getByRole('tabpanel', { name: tab })).not.toBeEmpty()
       await expect(screen.main.getByRole('status', { name: /^Reading/ })).toHaveCount(0)
-      await look(`task, ${tab}`)
+      await scan(`task, ${tab}`)
     }
 
     await screen.goTo('services/new')
     const form = page.getByRole('form', { name: 'New service' })
     await expect(form).toBeVisible()
-    await look('new service')
+    await scan('new service')
     for (const noun of ['port', 'variable', 'mount', 'label', 'constraint']) {
       await form.getByRole('button', { name: `Add ${noun}`, exact: true }).click()
     }
     await form.getByRole('button', { name: 'Create service' }).click()
-    await look('new service, invalid')
+    await scan('new service, invalid')
     await screen.goTo('services/shop_web/edit')
     const settings = page.getByRole('form', { name: 'Settings of shop_web' })
     await settings.getByRole('textbox', { name: 'Memory limit' }).fill('1 GiB')
     await expect(settings.getByRole('list', { name: 'Changes' })).toBeVisible()
-    await look('edit a service')
+    await scan('edit a service')
     await settings.getByRole('button', { name: 'Undo all' }).click()
 
     await screen.goTo('activity')
     await expect(screen.main.getByRole('listitem').first()).toBeVisible()
-    await look('activity')
+    await scan('activity')
 
     await screen.goTo('automation')
     await screen.main.getByRole('grid').getByText('Clear expired sessions').click()
     await expect(screen.region('Runs of Clear expired sessions')).toContainText('exit code 1')
-    await look('automation, runs')
+    await scan('automation, runs')
     await screen.button('Edit…').click()
     await expect(screen.dialog.getByRole('list', { name: 'Next times' }).getByRole('listitem')).toHaveCount(3)
-    await look('edit a rule')
+    await scan('edit a rule')
     await screen.dialog.getByRole('button', { name: 'Add action…' }).click()
-    await look('add an action to a rule')
+    await scan('add an action to a rule')
     await page.keyboard.press('Escape')
     await screen.dialog.getByRole('button', { name: 'Cancel' }).click()
     await expect(screen.dialog).toBeHidden()
 
     await screen.goTo('cluster')
     await expect(screen.region('Raft and scheduling').getByText('Snapshot every')).toBeVisible()
-    await look('cluster')
+    await scan('cluster')
     for (const button of [
       'Rotate the manager token…',
       'Rotate the CA…',
@@ -241,27 +241,27 @@ for (const { colorScheme, ...size } of windows) {
     ]) {
       await screen.button(button).click()
       await expect(screen.dialog.getByRole('button', { name: 'Cancel' })).toBeVisible()
-      await look(button)
+      await scan(button)
       await page.keyboard.press('Escape')
       await expect(screen.dialog).toBeHidden()
     }
     await screen.goTo('cluster/recovery')
     await expect(screen.main.getByRole('button', { name: 'Look again' })).toBeVisible()
-    await look('recovery')
+    await scan('recovery')
 
     await page.keyboard.press('Control+k')
     await page.getByRole('dialog').getByRole('textbox').fill('scale')
-    await look('palette')
+    await scan('palette')
     await page.keyboard.press('Escape')
 
     await page.evaluate(() => (location.hash = '/settings'))
     await expect(screen.main.getByText('Data folder')).toBeVisible()
-    await look('settings')
+    await scan('settings')
     await page.evaluate(() => (location.hash = '/'))
     await expect(screen.main.getByRole('listitem').first()).toBeVisible()
-    await look('welcome')
+    await scan('welcome')
     await screen.goTo('nowhere')
-    await look('no such page')
+    await scan('no such page')
 
     expect(found.join('\n')).toBe('')
   })

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { killService, removeService, startService } from '../../src/testing/lab/labService.ts'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { AddressDialog } from '../pages/connectAddressDialog.ts'
-import { FirstContact } from '../pages/connectFirstContact.ts'
-import { Link } from '../pages/connectLink.ts'
+import { HostKeyDialog } from '../pages/connectFirstContact.ts'
+import { ConnectionStatus } from '../pages/connectLink.ts'
 
 const start = startService(join(import.meta.dirname, '../../out/main/headless.js'))
 
@@ -23,7 +23,7 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   const login = { host: lab.address('node2'), user: 'root', keyPath: lab.key() }
   await new AddressDialog(page.getByRole('dialog')).ssh(login)
   await button('Connect').click()
-  const contact = new FirstContact(page)
+  const contact = new HostKeyDialog(page)
   await contact.paste(lab.fingerprint('node2'))
   await contact.accept()
   await expect(bar).toContainText('Swarmdeck on this computer')
@@ -41,7 +41,7 @@ test('the window can switch to the always-on host', { tag: '@lab' }, async ({ la
   await expect(rule).toBeVisible()
 
   await lab.exec('node2', 'sh', '-c', killService)
-  await expect(new Link(page).banner).toContainText('node2')
+  await expect(new ConnectionStatus(page).banner).toContainText('node2')
   await page.reload()
   await expect(page.getByRole('alert')).toContainText('sudo systemctl start swarmdeck')
   await lab.exec('node2', 'sh', '-c', start)

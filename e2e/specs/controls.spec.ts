@@ -4,7 +4,7 @@ import type { Page } from '@playwright/test'
 import { expect, test } from '../fixtures/swarmdeck.ts'
 import { Welcome } from '../pages/connectWelcome.ts'
 
-const places = [
+const routes = [
   'overview',
   'topology',
   'alerts',
@@ -40,13 +40,13 @@ const places = [
 ]
 
 /** Runs in the page. Returns one line for each covered control. */
-function covered(): string[] {
+function findCoveredControls(): string[] {
   const controls = 'a[href], button, input, select, textarea, summary, [role=button], [role=tab]'
   const nameOf = (element: Element): string =>
     (element.getAttribute('aria-label') ?? element.textContent ?? '').trim().slice(0, 60)
   return [...document.querySelectorAll(controls)].flatMap((control) => {
-    const isSeen = control.checkVisibility({ opacityProperty: true, visibilityProperty: true })
-    if (!isSeen || control.closest('[inert], [aria-hidden=true]') !== null) return []
+    const isVisible = control.checkVisibility({ opacityProperty: true, visibilityProperty: true })
+    if (!isVisible || control.closest('[inert], [aria-hidden=true]') !== null) return []
     // Focusing a link reveals it if its cell clips it.
     if (control instanceof HTMLAnchorElement && control.closest('td') !== null) control.focus()
     control.scrollIntoView({ block: 'center', inline: 'center' })
@@ -64,29 +64,29 @@ test('no control is covered by another element', async ({ swarmdeck }) => {
   const page = await swarmdeck.open()
   await page.setViewportSize({ width: 1024, height: 700 })
   const found: string[] = []
-  const look = async (where: string): Promise<void> => {
-    await isRead(page)
-    found.push(...(await page.evaluate(covered)).map((each) => `${where}: ${each}`))
+  const check = async (label: string): Promise<void> => {
+    await waitUntilLoaded(page)
+    found.push(...(await page.evaluate(findCoveredControls)).map((each) => `${label}: ${each}`))
   }
-  await look('welcome')
+  await check('welcome')
   const screen = await new Welcome(page).openDemo()
-  for (const place of places) {
-    await screen.goTo(place)
-    await look(place)
+  for (const route of routes) {
+    await screen.goTo(route)
+    await check(route)
     const tabs = await screen.main.getByRole('tab').allInnerTexts()
     for (const tab of tabs.slice(1)) {
       // A stack's files tab opens a separate page, which may still be loading.
       await expect(async () => {
-        if (!(await screen.tab(tab).isVisible())) await screen.goTo(place)
+        if (!(await screen.tab(tab).isVisible())) await screen.goTo(route)
         await screen.tab(tab).click({ timeout: 5_000 })
       }).toPass()
-      await look(`${place}, ${tab}`)
+      await check(`${route}, ${tab}`)
     }
   }
   expect(found.join('\n')).toBe('')
 })
 
-async function isRead(page: Page): Promise<void> {
+async function waitUntilLoaded(page: Page): Promise<void> {
   await expect(
     page.getByRole('main').getByRole('status', { name: /^(Reading|Loading|Computing)/ }),
   ).toHaveCount(0)

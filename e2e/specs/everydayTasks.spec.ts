@@ -21,19 +21,19 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   const main = page.getByRole('main')
   const dialog = page.getByRole('dialog')
   const tray = page.getByRole('region', { name: 'Operations', exact: true })
-  const place = (name: string) =>
+  const sidebarLink = (name: string) =>
     page.getByRole('navigation', { name: 'Places' }).getByRole('link', { name: new RegExp(`^${name}`) })
   const row = (table: string, name: string) =>
     main.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: name }).first()
   const button = (name: string | RegExp, within: Page | Locator = main) =>
     within.getByRole('button', { name, ...(typeof name === 'string' ? { exact: true } : {}) })
 
-  const task = async (name: string, most: number, take: (mouse: Mouse) => Promise<void>) =>
+  const task = async (name: string, maxClicks: number, perform: (mouse: Mouse) => Promise<void>) =>
     await test.step(name, async () => {
-      await place('Overview').click()
+      await sidebarLink('Overview').click()
       const mouse = new Mouse()
-      await take(mouse)
-      expect.soft(mouse.clicks, `clicks to ${name}`).toBeLessThanOrEqual(most)
+      await perform(mouse)
+      expect.soft(mouse.clicks, `clicks to ${name}`).toBeLessThanOrEqual(maxClicks)
       await page.keyboard.press('Escape')
     })
 
@@ -46,7 +46,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('scale a service', 2, async (mouse) => {
-    await mouse.click(place('Services'))
+    await mouse.click(sidebarLink('Services'))
     await mouse.click(button(/^Scale shop_cache/))
     await dialog.getByRole('textbox', { name: 'Replicas' }).fill('4')
     await page.keyboard.press('Enter')
@@ -54,7 +54,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('change a variable', 3, async (mouse) => {
-    await mouse.click(place('Services'))
+    await mouse.click(sidebarLink('Services'))
     await mouse.click(row('Services', 'shop_checkout'))
     await mouse.click(button('Edit').or(main.getByRole('link', { name: 'Edit', exact: true })))
     await main.getByRole('textbox', { name: 'Find a setting' }).fill('LOG_LEVEL')
@@ -70,14 +70,14 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('open a shell', 3, async (mouse) => {
-    await mouse.click(place('Services'))
+    await mouse.click(sidebarLink('Services'))
     await mouse.click(row('Services', 'shop_api'))
     await mouse.click(button('Terminal in shop_api.1'))
     await expect(page.getByRole('group', { name: /^Terminal / })).toBeVisible()
   })
 
   await task('find the fullest node', 2, async (mouse) => {
-    await mouse.click(place('Nodes'))
+    await mouse.click(sidebarLink('Nodes'))
     await mouse.click(button('Disk used'))
     // The demo's disk usage grows during the week, so compare the values with each other.
     await expect(async () => {
@@ -89,14 +89,14 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('free space', 3, async (mouse) => {
-    await mouse.click(place('Images'))
+    await mouse.click(sidebarLink('Images'))
     await mouse.click(button('Free space…'))
     await mouse.click(button(/^Free \d/, dialog))
     await expect(tray).toContainText('Freeing')
   })
 
   await task('deploy a template', 5, async (mouse) => {
-    await mouse.click(place('Stacks'))
+    await mouse.click(sidebarLink('Stacks'))
     await mouse.click(button('New stack').or(main.getByRole('link', { name: 'New stack', exact: true })))
     await mouse.click(main.getByRole('link', { name: 'Uptime Kuma' }))
     await mouse.click(button('Create uptime-kuma'))
@@ -105,7 +105,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('roll back', 4, async (mouse) => {
-    await mouse.click(place('Services'))
+    await mouse.click(sidebarLink('Services'))
     await mouse.click(row('Services', 'shop_web'))
     await mouse.click(button('Roll back'))
     await mouse.click(button('Roll shop_web back', dialog))
@@ -113,7 +113,7 @@ test('everyday tasks stay within their click limits', { tag: '@core' }, async ({
   })
 
   await task('add a node', 2, async (mouse) => {
-    await mouse.click(place('Nodes'))
+    await mouse.click(sidebarLink('Nodes'))
     await mouse.click(button('Add a node'))
     await expect(page).toHaveURL(/#\/setup\//)
   })

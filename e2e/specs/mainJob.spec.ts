@@ -2,7 +2,7 @@
 import { expect, keygenLine, test } from '../fixtures/connect.ts'
 import { Screen } from '../pages/cluster.ts'
 import { ClusterPage } from '../pages/clusterPage.ts'
-import { FirstContact } from '../pages/connectFirstContact.ts'
+import { HostKeyDialog } from '../pages/connectFirstContact.ts'
 import { Logs } from '../pages/logs.ts'
 import { StackScreen } from '../pages/stackScreen.ts'
 
@@ -22,21 +22,21 @@ test(
   'connect over SSH, copy a join token, deploy a stack, open its port and read its logs',
   { tag: ['@lab', '@core'] },
   async ({ desktop, show, lab, docker }) => {
-    const { page, welcome, link } = await show()
+    const { page, welcome, connection } = await show()
 
     await test.step('connect and trust the host key', async () => {
       const form = await welcome.addByAddress()
       await form.ssh({ name: 'prod', host: lab.address('node1'), user: 'root', keyPath: lab.key() })
       await form.add()
-      await link.notice.getByRole('button', { name: 'Compare its key…' }).click()
-      const contact = new FirstContact(page)
+      await connection.notice.getByRole('button', { name: 'Compare its key…' }).click()
+      const contact = new HostKeyDialog(page)
       await contact.paste(keygenLine(lab, 'node2'))
-      await expect(contact.verdict).toHaveAttribute('data-status', 'bad')
+      await expect(contact.comparisonResult).toHaveAttribute('data-status', 'bad')
       await expect(contact.compared).toBeHidden()
       await expect(contact.trust).toBeDisabled()
       await contact.paste(keygenLine(lab, 'node1'))
       await contact.accept()
-      await link.isUp()
+      await connection.expectConnected()
     })
     const screen = await Screen.ofOverview(page)
 
@@ -48,7 +48,7 @@ test(
 
     await test.step('copy the join command', async () => {
       await screen.go('Cluster')
-      await new ClusterPage(screen).joinLine('worker').copy.click()
+      await new ClusterPage(screen).joinCommand('worker').copy.click()
       const command = /docker swarm join --token .*/.exec(
         await docker('node1', 'swarm', 'join-token', 'worker'),
       )
@@ -61,7 +61,7 @@ test(
       await screen.button('Begin with an empty file').click()
       await stack.name.fill('shop')
       await stack.write(stackFile)
-      await stack.isRight()
+      await stack.expectValid()
       await stack.plan()
       await stack.deploy('shop')
       await expect(stack.outcome).toHaveAttribute('data-state', 'converged', { timeout: 90_000 })
@@ -84,7 +84,7 @@ test(
       await desktop.stop()
       const again = await show()
       await again.welcome.openCluster('prod')
-      await again.link.isUp()
+      await again.connection.expectConnected()
     })
   },
 )

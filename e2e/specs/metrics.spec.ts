@@ -12,7 +12,7 @@ test('shows a node’s metrics in its table row and in charts', async ({ swarmde
   for (const column of ['cpuShare', 'memoryShare', 'diskShare'])
     await expect(nodes.row('demo-node2').locator(`[data-column=${column}]`)).toContainText(/\d ?%/)
   // Rows are not re-sorted while the pointer is over the table, even if their values change.
-  await nodes.head('CPU').click()
+  await nodes.header('CPU').click()
   const order = await nodes.rows.allInnerTexts()
   const names = (texts: readonly string[]) => texts.map((text) => /demo-node\d/.exec(text)?.[0])
   await expect(async () => expect(await nodes.rows.allInnerTexts()).not.toEqual(order)).toPass()

@@ -9,10 +9,10 @@ test('the palette finds and clicks page buttons', { tag: '@core' }, async ({ swa
   const page = await swarmdeck.open()
   await expect(page).toHaveURL(/#\/c\//)
   const connectionId = decodeURIComponent(/#\/c\/([^/]+)/.exec(page.url())?.[1] ?? '')
-  for (const { label, page: place, press } of pageButtons) {
-    if (press === undefined) continue
+  for (const { label, page: place, buttonLabel } of pageButtons) {
+    if (buttonLabel === undefined) continue
     await page.evaluate((hash) => (location.hash = hash), place(connectionId))
-    const button = page.getByRole('main').getByRole('button', { name: press, exact: true })
+    const button = page.getByRole('main').getByRole('button', { name: buttonLabel, exact: true })
     await expect(button, label).toBeVisible()
   }
   await page.keyboard.press('Control+K')

@@ -17,23 +17,23 @@ test(
     const token = await page.getByLabel('Token', { exact: true }).innerText()
     await expect(page.getByRole('row', { name: /^mia/ })).toContainText('shop')
 
-    const refused: string[] = []
+    const denied: string[] = []
     page.on('websocket', (socket) =>
       socket.on('framereceived', ({ payload }) => {
-        if (payload.includes('access.denied')) refused.push(String(payload))
+        if (payload.includes('access.denied')) denied.push(String(payload))
       }),
     )
     await page.goto('about:blank')
     await page.goto(`${origin}/#token=${token}`)
     await page.getByRole('main').getByRole('link', { name: /demo/i }).first().click()
-    const places = page.getByRole('navigation', { name: 'Places' }).getByRole('link')
+    const sidebarLinks = page.getByRole('navigation', { name: 'Places' }).getByRole('link')
     const main = page.getByRole('main')
-    await expect(places).toHaveCount(9)
-    for (const place of await places.all()) {
-      await place.click()
-      await expect(main).toHaveAttribute('data-page', (await place.getAttribute('href'))?.slice(1) ?? '')
+    await expect(sidebarLinks).toHaveCount(9)
+    for (const link of await sidebarLinks.all()) {
+      await link.click()
+      await expect(main).toHaveAttribute('data-page', (await link.getAttribute('href'))?.slice(1) ?? '')
     }
-    await places.filter({ hasText: 'Services' }).click()
+    await sidebarLinks.filter({ hasText: 'Services' }).click()
     await expect(main.getByRole('heading', { level: 1 })).toHaveText(/^Services.*stacks/)
     await expect(main.getByRole('button', { name: 'Create', exact: true })).toHaveAccessibleDescription(
       /token/,
@@ -44,6 +44,6 @@ test(
     await expect(page.getByRole('region', { name: 'Operations' })).toContainText('Restarting shop_web')
     await page.goto(page.url().replace(/services.*/, 'nodes'))
     await expect(main).toContainText('whole cluster')
-    expect(refused).toEqual([])
+    expect(denied).toEqual([])
   },
 )

@@ -7,7 +7,7 @@ import { Projects } from '../pages/projects.ts'
 
 test.use({ hosts: { hosts: 1, more: { node2: 'sid' } } })
 
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 test(
   'starts a project from a folder, lists it, and removes it with its volumes',
@@ -35,19 +35,19 @@ test(
     const id = await swarmdeck.save({ name: 'alone', endpoint: machines.ssh('node2') })
     const { page } = await new Cluster(swarmdeck, id).open('overview')
     const projects = new Projects(page)
-    await expect(projects.panel).toContainText('docker compose 2', settled)
+    await expect(projects.panel).toContainText('docker compose 2', longTimeout)
 
     await projects.start()
     await projects.dialog.getByLabel('Name of the project').fill('shop')
-    await projects.from('Folder')
+    await projects.selectSource('Folder')
     await projects.dialog.getByRole('textbox', { name: 'Folder' }).fill(folder)
-    await projects.look()
+    await projects.preview()
     await expect(projects.dialog).toContainText('3 files')
     await expect(projects.dialog).toContainText('docker compose -p shop up -d')
     await projects.confirm('Start shop')
 
-    await expect(projects.output).toContainText(/Container shop-web-1\s+Started/, settled)
-    await expect(projects.containers('shop').getByRole('row').nth(1)).toContainText('shop-web-1', settled)
+    await expect(projects.output).toContainText(/Container shop-web-1\s+Started/, longTimeout)
+    await expect(projects.containers('shop').getByRole('row').nth(1)).toContainText('shop-web-1', longTimeout)
     await expect(projects.panel).toContainText('1 of 1 running')
     expect(await cli('node2', 'exec', 'shop-web-1', 'sh', '-c', 'cat /conf/greeting; echo " $WORD"')).toBe(
       'hello secret-of-the-shop',
@@ -58,7 +58,7 @@ test(
     await projects.dialog.getByLabel('Remove its volumes too').check()
     await projects.dialog.getByRole('textbox', { name: 'Type shop to confirm' }).fill('shop')
     await projects.confirm('Take shop down')
-    await expect(projects.panel).toContainText('None yet.', settled)
+    await expect(projects.panel).toContainText('None yet.', longTimeout)
     expect(await cli('node2', 'ps', '-aq')).toBe('')
     expect(await cli('node2', 'volume', 'ls', '-q')).toBe('')
 
@@ -66,9 +66,9 @@ test(
     await projects.start()
     await projects.dialog.getByLabel('Name of the project').fill('broken')
     await projects.dialog.getByLabel('compose.yaml').fill('services:\n  web:\n    imagine: nginx\n')
-    await projects.look()
+    await projects.preview()
     await projects.confirm('Start broken')
-    await expect(projects.panel.getByRole('alert')).toContainText('imagine', settled)
+    await expect(projects.panel.getByRole('alert')).toContainText('imagine', longTimeout)
     expect(await cli('node2', 'ps', '-aq')).toBe('')
   },
 )

@@ -22,9 +22,9 @@ test(
     await page.keyboard.type('sleep 600\n')
     await expect(terminal).toContainText('sleep 600')
     await page.getByRole('button', { name: 'Close terminal web.1' }).click()
-    const question = page.getByRole('dialog')
-    await expect(question).toContainText('sleep')
-    await question.getByRole('button', { name: 'Close terminal' }).click()
+    const dialog = page.getByRole('dialog')
+    await expect(dialog).toContainText('sleep')
+    await dialog.getByRole('button', { name: 'Close terminal' }).click()
     await expect(page.getByRole('region', { name: 'Terminals' })).toBeHidden()
   },
 )

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { hasLab } from '../../src/testing/lab/labMachines.ts'
 import { labApp, type LabApp } from '../../src/testing/lab/labApp.ts'
 import { tryTemplate } from '../../src/testing/stacks/trialFixture.ts'
-import { ownTemplates } from '../../src/main/features/stacks/templates/own/index.ts'
+import { builtInTemplates } from '../../src/main/features/stacks/templates/own/index.ts'
 
 const image = process.env['SWARMDECK_TEMPLATE_IMAGE']
 /** Includes the download of the images, which the lab's own registry does not need. */
@@ -18,7 +18,7 @@ afterAll(async () => {
   if (hasLab) await lab.close()
 })
 
-it.skipIf(!hasLab).each(ownTemplates.map((template) => [template.entry.id, template] as const))(
+it.skipIf(!hasLab).each(builtInTemplates.map((template) => [template.entry.id, template] as const))(
   '%s',
   async (_, template) => {
     const { outcome, report } = await tryTemplate(lab, template, {

@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import type { Page } from '@playwright/test'
 import { DesktopApp } from '../../e2e/electron/desktopApp.ts'
 import type { DesktopSession } from '../../e2e/electron/session.ts'
-import { type Folders, freshFolders } from '../../e2e/fixtures/host.ts'
+import { type Folders, createTempFolders } from '../../e2e/fixtures/host.ts'
 
 export const wide = { width: 1440, height: 900 } as const
 /** The app's minimum window size. */
 const narrow = { width: 1024, height: 700 } as const
 const largest = { width: 2560, height: 1440 } as const
 
-export interface PictureOptions {
+export interface ScreenshotOptions {
   /** Also capture the minimum window size. */
   readonly narrow?: boolean
   /** Also capture a full-screen window on a large display. */
@@ -33,25 +33,25 @@ export class Camera {
   }
 
   /** Captures both themes without reloading, so open dialogs and typed text are preserved. */
-  async take(page: Page, name: string, options: PictureOptions = {}): Promise<void> {
+  async take(page: Page, name: string, options: ScreenshotOptions = {}): Promise<void> {
     // Avoid hover styles.
     await page.mouse.move(2, 2)
-    await this.#both(page, name)
+    await this.#captureThemes(page, name)
     const others = (['narrow', 'largest'] as const).filter((size) => options[size] === true)
     if (others.length === 0) return
     for (const size of others) {
       await page.setViewportSize({ narrow, largest }[size])
-      await this.#both(page, `${name}-${size}`)
+      await this.#captureThemes(page, `${name}-${size}`)
     }
     await page.setViewportSize(wide)
-    await still(page)
+    await waitForRedraw(page)
   }
 
-  async #both(page: Page, name: string): Promise<void> {
+  async #captureThemes(page: Page, name: string): Promise<void> {
     for (const colorScheme of ['light', 'dark'] as const) {
       if (this.#wanted?.has(`${name}-${colorScheme}.png`) === false) continue
       await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
-      await still(page)
+      await waitForRedraw(page)
       const file = join(this.#folder, `${name}-${colorScheme}.png`)
       await page.screenshot({ path: file })
       process.stdout.write(`${file}\n`)
@@ -62,13 +62,13 @@ export class Camera {
 /** Runs `work` with a new app in new folders. `open` starts the app, so `work` can fill the folders first. */
 export async function withWindow<T>(
   session: DesktopSession,
-  work: (open: (place: string) => Promise<Page>, folders: Folders) => Promise<T>,
+  work: (open: (path: string) => Promise<Page>, folders: Folders) => Promise<T>,
   args: readonly string[] = [],
 ): Promise<T> {
-  const folders = freshFolders()
+  const folders = createTempFolders()
   const app = new DesktopApp(session, { folders, args })
-  const open = async (place: string): Promise<Page> => {
-    const page = await app.open(place)
+  const open = async (path: string): Promise<Page> => {
+    const page = await app.open(path)
     await page.setViewportSize(wide)
     return page
   }
@@ -81,10 +81,10 @@ export async function withWindow<T>(
 }
 
 /** Pages render as responses arrive. This assumes that they have finished after a fixed delay. */
-export async function settled(page: Page): Promise<void> {
+export async function waitForRender(page: Page): Promise<void> {
   await page.getByRole('main').first().waitFor()
   await page.waitForTimeout(1500)
 }
 
 /** Gives colors and charts time to update after a change of theme or size. */
-const still = (page: Page): Promise<void> => page.waitForTimeout(300)
+const waitForRedraw = (page: Page): Promise<void> => page.waitForTimeout(300)

@@ -5,23 +5,23 @@ import { ActionDialog } from '../../e2e/pages/actionDialog.ts'
 import { Screen } from '../../e2e/pages/cluster.ts'
 import { Welcome } from '../../e2e/pages/connectWelcome.ts'
 import { errorMessage } from '../../src/shared/util/errorMessage.ts'
-import { type Camera, settled, withWindow } from './camera.ts'
+import { type Camera, waitForRender, withWindow } from './camera.ts'
 import {
   deployUpdate,
   editSettings,
   fillForm,
-  fromMenu,
+  chooseFromMenu,
   planUpdate,
   press,
   removeByForce,
   searchLog,
   selectThree,
   startDrain,
-  typeMistake,
+  typeUnknownKey,
 } from './demoActs.ts'
-import { meet, startStranger } from './stranger.ts'
+import { openHostKeyDialog, startUnknownHost } from './stranger.ts'
 
-interface Picture {
+interface Screenshot {
   readonly name: string
   /** Relative to the demo cluster, such as `services/shop_web`, unless it starts with a slash. */
   readonly path: string
@@ -30,14 +30,14 @@ interface Picture {
   readonly narrow?: boolean
 }
 
-const node = (name: string) => (page: Page) => page.getByRole('link', { name, exact: true }).click()
+const openNode = (name: string) => (page: Page) => page.getByRole('link', { name, exact: true }).click()
 const onNode = (name: string, act: (page: Page) => Promise<unknown>) => async (page: Page) => {
-  await node(name)(page)
-  await settled(page)
+  await openNode(name)(page)
+  await waitForRender(page)
   await act(page)
 }
 
-const pictures: readonly Picture[] = [
+const screenshots: readonly Screenshot[] = [
   { name: 'welcome', path: '/' },
   { name: 'add-by-address', path: '/', act: (page) => new Welcome(page).addByAddress() },
   { name: 'settings', path: '/settings' },
@@ -50,7 +50,7 @@ const pictures: readonly Picture[] = [
   },
   { name: 'topology', path: 'topology?sel=service%3Ashop_api', narrow: true },
   { name: 'nodes', path: 'nodes' },
-  { name: 'node', path: 'nodes', act: node('demo-node4') },
+  { name: 'node', path: 'nodes', act: openNode('demo-node4') },
   { name: 'drain', path: 'nodes', act: onNode('demo-node4', press('Drain')) },
   { name: 'promote', path: 'nodes', act: onNode('demo-node4', press('Promote')) },
   { name: 'demote', path: 'nodes', act: onNode('demo-node2', press('Demote')) },
@@ -64,14 +64,14 @@ const pictures: readonly Picture[] = [
   { name: 'service-settings', path: 'services/shop_web/settings' },
   { name: 'service-spec', path: 'services/shop_web/spec' },
   { name: 'scale', path: 'services/shop_web', act: press('Scale') },
-  { name: 'remove', path: 'services/shop_web', act: fromMenu(/More/, /Remove/) },
+  { name: 'remove', path: 'services/shop_web', act: chooseFromMenu(/More/, /Remove/) },
   { name: 'edit-service', path: 'services/shop_web/edit', act: editSettings, narrow: true },
   { name: 'create-service', path: 'services/new', act: fillForm, narrow: true },
   { name: 'stacks', path: 'stacks' },
   { name: 'stack', path: 'stacks/shop' },
   { name: 'new-stack', path: 'stacks/+new' },
   { name: 'stack-files', path: 'stacks/shop/edit', narrow: true },
-  { name: 'stack-error', path: 'stacks/auth/edit', act: typeMistake },
+  { name: 'stack-error', path: 'stacks/auth/edit', act: typeUnknownKey },
   { name: 'stack-plan', path: 'stacks/shop/edit', act: planUpdate, narrow: true },
   { name: 'stack-history', path: 'stacks/shop/history' },
   { name: 'stack-remove', path: 'stacks/shop', act: press('Remove…') },
@@ -110,48 +110,48 @@ const pictures: readonly Picture[] = [
 ]
 
 /** Takes all screenshots, or only the named one. Continues after a failure and returns the failure messages. */
-export const takeDemo = (session: DesktopSession, camera: Camera, only?: string): Promise<string[]> =>
-  withWindow(session, async (open) => await takeAll(await open('/'), camera, only), ['--demo'])
+export const captureDemo = (session: DesktopSession, camera: Camera, only?: string): Promise<string[]> =>
+  withWindow(session, async (open) => await captureAll(await open('/'), camera, only), ['--demo'])
 
-async function takeAll(page: Page, camera: Camera, only: string | undefined): Promise<string[]> {
+async function captureAll(page: Page, camera: Camera, only: string | undefined): Promise<string[]> {
   const failed: string[] = []
   await page.waitForURL(/\/c\/[^/]+\/overview/)
   const id = /\/c\/([^/]+)/.exec(page.url())?.[1] ?? ''
-  await changeSomething(new Screen(page, id))
+  await seedActivity(new Screen(page, id))
   // Keeps a changed form from blocking the reload. It must be the page's first listener.
   await page.addInitScript(() =>
     addEventListener('beforeunload', (event) => event.stopImmediatePropagation()),
   )
-  const stranger = await startStranger()
+  const unknownHost = await startUnknownHost()
   try {
-    const all = [...pictures, { name: 'first-contact', path: '/', act: meet(stranger) }]
+    const all = [...screenshots, { name: 'first-contact', path: '/', act: openHostKeyDialog(unknownHost) }]
     for (const { name, path, act, narrow = false } of all) {
       if ((only !== undefined && only !== name) || !camera.wants(name)) continue
       await reset(page, path.startsWith('/') ? path : `/c/${id}/${path}`)
       try {
         await act?.(page)
-        await settled(page)
+        await waitForRender(page)
         await camera.take(page, name, { narrow })
       } catch (error) {
         failed.push(`${name}: ${errorMessage(error)}`)
       }
     }
   } finally {
-    stranger.close()
+    unknownHost.close()
   }
   return failed
 }
 
 /** Loads a page from scratch, and discards what was typed for the previous screenshot. */
-async function reset(page: Page, place: string): Promise<void> {
+async function reset(page: Page, path: string): Promise<void> {
   // Unlike a navigation, this does not make a changed form ask for confirmation.
-  await page.evaluate((hash) => history.replaceState(history.state, '', `#${hash}`), place)
+  await page.evaluate((hash) => history.replaceState(history.state, '', `#${hash}`), path)
   await page.reload()
-  await settled(page)
+  await waitForRender(page)
 }
 
 /** Runs a few actions, so that Activity and the tray have real entries. */
-async function changeSomething(screen: Screen): Promise<void> {
+async function seedActivity(screen: Screen): Promise<void> {
   const dialog = new ActionDialog(screen.page)
   await screen.goTo('services/shop_web')
   await screen.button('Scale').click()

@@ -6,14 +6,14 @@ export const press = (name: string | RegExp) => (page: Page) =>
   page.getByRole('main').getByRole('button', { name }).first().click()
 
 /** @param menu the name of the button that opens the menu */
-export const fromMenu = (menu: RegExp, item: RegExp) => async (page: Page) => {
+export const chooseFromMenu = (menu: RegExp, item: RegExp) => async (page: Page) => {
   await page.getByRole('main').getByRole('button', { name: menu }).click()
   await page.getByRole('menuitem', { name: item }).click()
 }
 
 /** Selects forced removal, because Swarmdeck cannot reach a demo node to make it leave. */
 export async function removeByForce(page: Page): Promise<void> {
-  await fromMenu(/^More actions on/, /^Remove/)(page)
+  await chooseFromMenu(/^More actions on/, /^Remove/)(page)
   await page.getByRole('dialog').getByRole('checkbox', { name: 'Remove it by force' }).check()
 }
 
@@ -60,10 +60,10 @@ export async function startDrain(page: Page): Promise<void> {
   await page.waitForTimeout(1500)
   await dialog.getByRole('button', { name: /^Drain / }).click()
   await dialog.waitFor({ state: 'hidden' })
-  await new Operations(page).unfold()
+  await new Operations(page).expand()
 }
 
-const lineDown = async (page: Page, lines: number): Promise<void> => {
+const moveToLine = async (page: Page, lines: number): Promise<void> => {
   await page.getByRole('main').locator('.cm-content').first().click()
   await page.keyboard.press('ControlOrMeta+Home')
   for (let line = 0; line < lines; line += 1) await page.keyboard.press('ArrowDown')
@@ -71,8 +71,8 @@ const lineDown = async (page: Page, lines: number): Promise<void> => {
 }
 
 /** Adds an unknown key to the first service in the editor. */
-export async function typeMistake(page: Page): Promise<void> {
-  await lineDown(page, 3)
+export async function typeUnknownKey(page: Page): Promise<void> {
+  await moveToLine(page, 3)
   await page.keyboard.insertText('\n    restarts: always')
   await page.getByRole('region', { name: 'Problems' }).locator('[data-severity=error]').first().waitFor()
 }
@@ -82,9 +82,9 @@ export async function planUpdate(page: Page): Promise<void> {
   // The editor restores its draft after a reload, so an earlier screenshot may have made these edits.
   const isTyped = (await page.getByRole('main').locator('.cm-line', { hasText: 'banner:' }).count()) > 0
   if (!isTyped) {
-    await lineDown(page, 4)
+    await moveToLine(page, 4)
     await page.keyboard.insertText('-rc1')
-    await lineDown(page, 2)
+    await moveToLine(page, 2)
     await page.keyboard.insertText(
       '\n  banner:\n    image: registry.example.com/shop/banner:1.2.0\n    deploy:\n      replicas: 2',
     )

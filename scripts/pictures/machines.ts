@@ -8,42 +8,42 @@ import { saveConnection } from '../../e2e/fixtures/host.ts'
 import { freshLab, noBase, type FreshLab, type FreshLabOptions } from '../../e2e/lab/freshLab.ts'
 import { root } from '../nodeVersion.mjs'
 import { type Camera, withWindow } from './camera.ts'
-import { takeSetup } from './setup.ts'
-import { takeNoSwarm, takeTrouble } from './trouble.ts'
+import { captureSetup } from './setup.ts'
+import { captureNoSwarm, captureFailures } from './trouble.ts'
 
-export const takeMachines = (session: DesktopSession, camera: Camera): Promise<void> =>
-  onLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
+export const captureLab = (session: DesktopSession, camera: Camera): Promise<void> =>
+  withLab(session, { hosts: 3, more: { node4: 'bare' } }, async (machines) => {
     // Uses a separate app instance, because the setup needs this server to have no saved connection.
     await withWindow(session, async (open, { data }) => {
       const id = saveConnection(data, { name: 'edge-1', endpoint: machines.ssh('node3') })
-      await takeNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })
+      await captureNoSwarm({ page: await open(`/c/${id}/overview`), machines, camera })
     })
     await withWindow(session, async (open) => {
-      const stage = { page: await open('/'), machines, camera }
-      await takeSetup(stage)
-      await takeTrouble(stage)
+      const context = { page: await open('/'), machines, camera }
+      await captureSetup(context)
+      await captureFailures(context)
     })
   })
 
 /** Skips the setup wizard, which saves a few minutes. */
-export const takeTroubleAlone = (session: DesktopSession, camera: Camera): Promise<void> =>
-  onLab(session, { hosts: 3, managers: 3 }, (machines) =>
+export const captureFailuresOnly = (session: DesktopSession, camera: Camera): Promise<void> =>
+  withLab(session, { hosts: 3, managers: 3 }, (machines) =>
     withWindow(session, async (open, { home, data }) => {
-      know(machines, 3, home)
+      trustHostKeys(machines, 3, home)
       const id = saveConnection(data, { name: 'prod-eu', endpoint: machines.ssh('node1') })
-      await takeTrouble({ page: await open(`/c/${id}/overview`), machines, camera })
+      await captureFailures({ page: await open(`/c/${id}/overview`), machines, camera })
     }),
   )
 
 /** Runs `take` on a new lab. If no lab can start, prints the reason and keeps the existing screenshots. */
-async function onLab(
+async function withLab(
   session: DesktopSession,
   options: FreshLabOptions,
   take: (machines: FreshLab) => Promise<void>,
 ): Promise<void> {
-  const lacking = (await noLab()) ?? (options.more === undefined ? null : noBase('bare'))
-  if (lacking !== null) {
-    process.stderr.write(`Skipped the screenshots that need real servers: ${lacking}\n`)
+  const problem = (await findLabProblem()) ?? (options.more === undefined ? null : noBase('bare'))
+  if (problem !== null) {
+    process.stderr.write(`Skipped the screenshots that need real servers: ${problem}\n`)
     return
   }
   const machines = await freshLab(options)
@@ -56,7 +56,7 @@ async function onLab(
 }
 
 /** Writes known_hosts, because without the setup wizard the host keys were never confirmed. */
-function know(machines: FreshLab, hosts: number, home: string): void {
+function trustHostKeys(machines: FreshLab, hosts: number, home: string): void {
   const lines = Array.from({ length: hosts }, (_, index) => {
     const node = `node${index + 1}`
     const [type = '', key = ''] = readFileSync(join(machines.folder, node, 'host_key.pub'), 'utf8').split(' ')
@@ -66,7 +66,7 @@ function know(machines: FreshLab, hosts: number, home: string): void {
 }
 
 /** Returns the reason that a lab cannot start, or null if it can. */
-async function noLab(): Promise<string | null> {
+async function findLabProblem(): Promise<string | null> {
   try {
     await promisify(execFile)(join(root, 'e2e', 'lab', 'lab.sh'), ['check'])
     return null

@@ -4,13 +4,13 @@ import ssh2 from 'ssh2'
 import { Welcome } from '../../e2e/pages/connectWelcome.ts'
 import { keyPair } from '../../src/testing/docker/keyPairFixture.ts'
 
-export interface Stranger {
+export interface UnknownHost {
   readonly port: number
   close(): void
 }
 
 /** Generates a new host key and rejects every login. */
-export async function startStranger(): Promise<Stranger> {
+export async function startUnknownHost(): Promise<UnknownHost> {
   const { private: key } = keyPair()
   const server = new ssh2.Server({ hostKeys: [key] }, (client) => {
     client.on('authentication', (context) => context.reject())
@@ -27,8 +27,8 @@ export async function startStranger(): Promise<Stranger> {
 }
 
 /** Tests a connection to the server and waits for the host key dialog. */
-export const meet =
-  ({ port }: Stranger) =>
+export const openHostKeyDialog =
+  ({ port }: UnknownHost) =>
   async (page: Page): Promise<void> => {
     const dialog = await new Welcome(page).addByAddress()
     await dialog.ssh({

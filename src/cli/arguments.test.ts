@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { readCommand } from './arguments.ts'
+import { parseCommand } from './arguments.ts'
 
 it('splits the arguments between the window and the browser fallback', () => {
-  expect(readCommand(['--demo', '--data', 'here', '--port=0', '--disable-gpu', '--lang=de'])).toEqual({
+  expect(parseCommand(['--demo', '--data', 'here', '--port=0', '--disable-gpu', '--lang=de'])).toEqual({
     kind: 'open',
     forWindow: ['--demo', '--data=here', '--disable-gpu', '--lang=de'],
     forBrowser: ['--demo', '--data=here', '--port=0'],
@@ -10,9 +10,9 @@ it('splits the arguments between the window and the browser fallback', () => {
 })
 
 it('passes the options of serve through to the browser host', () => {
-  expect(readCommand(['serve', '--port', '1'])).toEqual({ kind: 'serve', args: ['--port', '1'] })
-  expect(readCommand(['--help'])).toEqual({ kind: 'help' })
-  expect(readCommand(['-v'])).toEqual({ kind: 'version' })
+  expect(parseCommand(['serve', '--port', '1'])).toEqual({ kind: 'serve', args: ['--port', '1'] })
+  expect(parseCommand(['--help'])).toEqual({ kind: 'help' })
+  expect(parseCommand(['-v'])).toEqual({ kind: 'version' })
 })
 
 it.each([
@@ -22,5 +22,5 @@ it.each([
   [['--data'], '--data takes a value.'],
   [['--demo=yes'], '--demo takes no value.'],
 ])('rejects %j', (args, reason) => {
-  expect(readCommand(args)).toEqual({ kind: 'refused', reason })
+  expect(parseCommand(args)).toEqual({ kind: 'refused', reason })
 })

@@ -1,6 +1,6 @@
 // Parses the `swarmdeck` command line. The browser host parses the options of `swarmdeck serve` itself.
 import { parseArgs } from 'node:util'
-import { nearest } from '../main/core/compose/validate/suggest.ts'
+import { findClosest } from '../main/core/compose/validate/suggest.ts'
 
 export const usage = `Usage: swarmdeck [options]         open Swarmdeck in a window, or in the browser without Electron
        swarmdeck serve [options]   run the browser host with its REST API (swarmdeck serve --help)
@@ -32,7 +32,7 @@ export type Command =
   | { readonly kind: 'refused'; readonly reason: string }
 
 /** @param args the arguments after the executable's name */
-export function readCommand(args: readonly string[]): Command {
+export function parseCommand(args: readonly string[]): Command {
   const [verb, ...rest] = args
   if (verb === 'serve' || verb === 'service') return { kind: verb, args: rest }
   const { values, tokens } = parseArgs({
@@ -45,10 +45,10 @@ export function readCommand(args: readonly string[]): Command {
   const switches: string[] = []
   for (const token of tokens) {
     if (token.kind === 'positional') {
-      return { kind: 'refused', reason: unknown('command', token.value, ['serve', 'service']) }
+      return { kind: 'refused', reason: describeUnknown('command', token.value, ['serve', 'service']) }
     }
     if (token.kind !== 'option') continue
-    if (isOwn(token.name)) {
+    if (isKnownOption(token.name)) {
       const takesValue = options[token.name].type === 'string'
       if (takesValue !== (token.value !== undefined)) {
         return {
@@ -60,7 +60,7 @@ export function readCommand(args: readonly string[]): Command {
       switches.push(token.value === undefined ? token.rawName : `${token.rawName}=${token.value}`)
     } else {
       const known = Object.keys(options).map((name) => `--${name}`)
-      return { kind: 'refused', reason: unknown('option', token.rawName, known) }
+      return { kind: 'refused', reason: describeUnknown('option', token.rawName, known) }
     }
   }
   if (values.help === true) return { kind: 'help' }
@@ -81,9 +81,9 @@ export function readCommand(args: readonly string[]): Command {
 const chromiumSwitch =
   /^--(no-sandbox|in-process-gpu|lang|proxy-.*|(disable|enable|force|ignore|inspect|log|ozone|remote|use)(-.*)?)$/
 
-const isOwn = (name: string): name is keyof typeof options => Object.hasOwn(options, name)
+const isKnownOption = (name: string): name is keyof typeof options => Object.hasOwn(options, name)
 
-function unknown(what: string, given: string, known: readonly string[]): string {
-  const near = nearest(given, known)
-  return `Unknown ${what} ${given}.${near === null ? '' : ` Did you mean ${near}?`}`
+function describeUnknown(kind: string, given: string, known: readonly string[]): string {
+  const suggestion = findClosest(given, known)
+  return `Unknown ${kind} ${given}.${suggestion === null ? '' : ` Did you mean ${suggestion}?`}`
 }

@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { isWindows } from '../testing/platform/platformFixture.ts'
-import { reasonOfFailure, sandboxIsBlocked } from './desktopObstacle.ts'
+import { explainLaunchFailure, isSandboxBlocked } from './desktopObstacle.ts'
 
 let root = ''
 const write = (path: string, text: string) => {
   mkdirSync(dirname(join(root, path)), { recursive: true })
   writeFileSync(join(root, path), text)
 }
-const isBlocked = () => sandboxIsBlocked(join(root, 'dist/electron'), root)
+const isBlocked = () => isSandboxBlocked(join(root, 'dist/electron'), root)
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'swarmdeck-desktop-'))
@@ -41,13 +41,13 @@ it.runIf(process.getuid?.() === 0)('accepts a setuid root helper', () => {
 })
 
 it.skipIf(isWindows)('explains a startup failure from Electron’s stderr', () => {
-  const said =
+  const stderr =
     'FATAL:setuid_sandbox_host.cc(158)] The SUID sandbox helper binary was found, but is not configured correctly.'
-  expect(reasonOfFailure('/opt/my app/electron', said)).toContain(
+  expect(explainLaunchFailure('/opt/my app/electron', stderr)).toContain(
     "sudo chmod 4755 '/opt/my app/chrome-sandbox'",
   )
   const library =
     'electron: error while loading shared libraries: libgtk-3.so.0: cannot open shared object file'
-  expect(reasonOfFailure('/e', library)).toContain('libgtk-3.so.0')
-  expect(reasonOfFailure('/e', 'GPU process crashed')).toBeNull()
+  expect(explainLaunchFailure('/e', library)).toContain('libgtk-3.so.0')
+  expect(explainLaunchFailure('/e', 'GPU process crashed')).toBeNull()
 })

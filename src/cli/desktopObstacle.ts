@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { shellQuote } from '../shared/text/shellQuote.ts'
 
 /** Runs before Electron starts. Returns null if no problem is found. */
-export function desktopObstacle(electron: string, args: readonly string[]): string | null {
+export function findLaunchProblem(electron: string, args: readonly string[]): string | null {
   if (process.platform !== 'linux') return null
   const { DISPLAY = '', WAYLAND_DISPLAY = '' } = process.env
   if (DISPLAY + WAYLAND_DISPLAY === '') return 'No display is available, so a window cannot be opened.'
@@ -12,12 +12,12 @@ export function desktopObstacle(electron: string, args: readonly string[]): stri
   if (process.getuid?.() === 0) {
     return 'Electron cannot run as root with its sandbox enabled. To get a window, start Swarmdeck as a regular user.'
   }
-  return sandboxIsBlocked(electron, '/') ? blockedSandbox(electron) : null
+  return isSandboxBlocked(electron, '/') ? describeBlockedSandbox(electron) : null
 }
 
 /** Recognizes startup failures in Electron's stderr. Returns null for any other exit. */
-export function reasonOfFailure(electron: string, stderr: string): string | null {
-  if (/SUID sandbox helper|No usable sandbox/.test(stderr)) return blockedSandbox(electron)
+export function explainLaunchFailure(electron: string, stderr: string): string | null {
+  if (/SUID sandbox helper|No usable sandbox/.test(stderr)) return describeBlockedSandbox(electron)
   const library = /error while loading shared libraries: ([^\s:]+)/.exec(stderr)?.[1]
   if (library !== undefined) return `Electron needs ${library}, which is not installed.`
   if (/Missing X server|cannot open display/i.test(stderr)) return 'The display could not be opened.'
@@ -29,7 +29,7 @@ export function reasonOfFailure(electron: string, stderr: string): string | null
  * for Electron may still allow them, so the only way to find out is to start it.
  * @param root the file system root, which is `/` except in tests
  */
-export function sandboxIsBlocked(electron: string, root: string): boolean {
+export function isSandboxBlocked(electron: string, root: string): boolean {
   const helper = statSync(join(dirname(electron), 'chrome-sandbox'), { throwIfNoEntry: false })
   if (helper === undefined || (helper.uid === 0 && (helper.mode & 0o4000) !== 0)) return false
   const setting = (name: string): string | null => readOrNull(join(root, 'proc/sys', name))
@@ -54,7 +54,7 @@ function readOrNull(path: string): string | null {
   }
 }
 
-function blockedSandbox(electron: string): string {
+function describeBlockedSandbox(electron: string): string {
   const helper = shellQuote(join(dirname(electron), 'chrome-sandbox'))
   return `Electron cannot start its sandbox: this system restricts user namespaces (as Ubuntu does since 23.10).
 To get the window, run this once and start Swarmdeck again:

@@ -13,17 +13,17 @@ const executables: Partial<Record<NodeJS.Platform, string>> = {
 /** Returns null if Electron is not installed. ELECTRON_OVERRIDE_DIST_PATH overrides the folder. */
 export function findElectron(env: NodeJS.ProcessEnv = process.env): string | null {
   const name = executables[process.platform] ?? 'electron'
-  const folder = env.ELECTRON_OVERRIDE_DIST_PATH ?? downloaded()
+  const folder = env.ELECTRON_OVERRIDE_DIST_PATH ?? findDownloadedDist()
   return folder !== null && existsSync(join(folder, name)) ? join(folder, name) : null
 }
 
 /** Downloads Electron if it is missing. Returns null if the download fails or takes over five minutes. */
-export async function obtainElectron(): Promise<string | null> {
-  const here = findElectron()
-  const home = electronPackage()
-  if (here !== null || home === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined) return here
+export async function ensureElectron(): Promise<string | null> {
+  const installed = findElectron()
+  const packageDir = findElectronPackage()
+  if (installed !== null || packageDir === null || process.env.ELECTRON_OVERRIDE_DIST_PATH !== undefined) return installed
   const notice = setTimeout(() => process.stderr.write('Downloading Electron, about 120 MB …\n'), 3000)
-  await promisify(execFile)(process.execPath, [join(home, 'install.js')], { timeout: 5 * 60_000 }).catch(
+  await promisify(execFile)(process.execPath, [join(packageDir, 'install.js')], { timeout: 5 * 60_000 }).catch(
     () => undefined,
   )
   clearTimeout(notice)
@@ -31,7 +31,7 @@ export async function obtainElectron(): Promise<string | null> {
 }
 
 /** The folder of the `electron` npm package, either in this repository or installed next to Swarmdeck. */
-export function electronPackage(): string | null {
+export function findElectronPackage(): string | null {
   try {
     return dirname(createRequire(import.meta.url).resolve('electron/package.json'))
   } catch {
@@ -40,14 +40,14 @@ export function electronPackage(): string | null {
 }
 
 /** An interrupted download leaves a dist folder without the two marker files. */
-function downloaded(): string | null {
-  const home = electronPackage()
-  if (home === null) return null
-  const marks = [join(home, 'path.txt'), join(home, 'dist', 'version')]
-  if (!marks.every((each) => existsSync(each))) return null
-  const present = readFileSync(join(home, 'dist', 'version'), 'utf8')
+function findDownloadedDist(): string | null {
+  const packageDir = findElectronPackage()
+  if (packageDir === null) return null
+  const markerFiles = [join(packageDir, 'path.txt'), join(packageDir, 'dist', 'version')]
+  if (!markerFiles.every((each) => existsSync(each))) return null
+  const installedVersion = readFileSync(join(packageDir, 'dist', 'version'), 'utf8')
     .trim()
     .replace(/^v/, '')
-  const wanted = readFileSync(join(home, 'package.json'), 'utf8').includes(`"version": "${present}"`)
-  return wanted ? join(home, 'dist') : null
+  const isCurrent = readFileSync(join(packageDir, 'package.json'), 'utf8').includes(`"version": "${installedVersion}"`)
+  return isCurrent ? join(packageDir, 'dist') : null
 }

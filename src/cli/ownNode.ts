@@ -10,40 +10,40 @@ import { errorMessage } from '../shared/util/errorMessage.ts'
 const packages: Readonly<Record<string, string>> = nodePackages.optionalDependencies
 
 /** Returns the cached executable, downloading it if needed. On failure, prints the reason and returns null. */
-export async function obtainNode(need: string, env: NodeJS.ProcessEnv = process.env): Promise<string | null> {
+export async function ensureNode(requirement: string, env: NodeJS.ProcessEnv = process.env): Promise<string | null> {
   const name = `node-${process.platform}-${process.arch}`
   const version = packages[name]
-  if (version === undefined) return refuse(`${need}. Install a newer version from https://nodejs.org.`)
+  if (version === undefined) return fail(`${requirement}. Install a newer version from https://nodejs.org.`)
   const cache = join(env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'swarmdeck')
   const folder = join(cache, `node-${version}`)
   const executable = join(folder, 'node_modules', name, 'bin', 'node')
   if (existsSync(executable)) return executable
 
-  process.stderr.write(`${need}. Fetching ${version} with npm, which happens only once …\n`)
-  let fresh = ''
+  process.stderr.write(`${requirement}. Fetching ${version} with npm, which happens only once …\n`)
+  let tempDir = ''
   try {
     mkdirSync(cache, { recursive: true })
     // Download to a temporary folder and rename it, so interrupted or concurrent downloads cannot corrupt it.
-    fresh = mkdtempSync(join(cache, 'fetching-'))
-    const quietly = ['--no-package-lock', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=silent']
-    const args = ['install', '--prefix', fresh, ...quietly, `${name}@${version}`]
-    const code = await runInstead('npm', args, { cwd: fresh, env, stdio: 'ignore' })
+    tempDir = mkdtempSync(join(cache, 'fetching-'))
+    const flags = ['--no-package-lock', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=silent']
+    const args = ['install', '--prefix', tempDir, ...flags, `${name}@${version}`]
+    const code = await runInstead('npm', args, { cwd: tempDir, env, stdio: 'ignore' })
     if (code !== 0)
-      return refuse(
+      return fail(
         'npm could not download Node.js. Check your connection and try again, or install a newer version from https://nodejs.org.',
       )
-    if (!existsSync(executable)) renameSync(fresh, folder)
+    if (!existsSync(executable)) renameSync(tempDir, folder)
     return executable
   } catch (error) {
     // npm is missing, or the cache is not writable.
-    const why = errorMessage(error)
-    return refuse(`Could not download Node.js (${why}). Install a newer version from https://nodejs.org.`)
+    const reason = errorMessage(error)
+    return fail(`Could not download Node.js (${reason}). Install a newer version from https://nodejs.org.`)
   } finally {
-    if (fresh !== '') rmSync(fresh, { recursive: true, force: true })
+    if (tempDir !== '') rmSync(tempDir, { recursive: true, force: true })
   }
 }
 
-function refuse(reason: string): null {
+function fail(reason: string): null {
   process.stderr.write(`${reason}\n`)
   return null
 }

@@ -1,17 +1,17 @@
 // Checks the steps that `swarmdeck service install` generates. The unit was tried separately with real systemd.
 import { expect, it } from 'vitest'
 import { isWindows } from '../testing/platform/platformFixture.ts'
-import { asScript, installSteps, type Machine } from './service.ts'
+import { toShellScript, installSteps, type HostInfo } from './service.ts'
 
-const machine: Machine = {
+const host: HostInfo = {
   node: '/usr/bin/node',
   script: '/usr/lib/node_modules/swarmdeck/out/main/cli.js',
   hasAccount: () => false,
   hasGroup: () => true,
-  isPublic: () => true,
+  isWorldReadable: () => true,
 }
-const script = (part: Partial<Machine> = {}) =>
-  asScript(installSteps({ port: 7780, user: 'swarmdeck' }, { ...machine, ...part }))
+const script = (overrides: Partial<HostInfo> = {}) =>
+  toShellScript(installSteps({ port: 7780, user: 'swarmdeck' }, { ...host, ...overrides }))
 
 it('runs Swarmdeck from its install location, as an account with Docker access', () => {
   expect(script()).toMatchInlineSnapshot(`
@@ -56,15 +56,15 @@ it.skipIf(isWindows)(
   'copies Swarmdeck if its path is unreadable or unsafe for systemd, and keeps an existing account',
   () => {
     const home = { node: '/home/ana/my node/bin/node', script: '/home/ana/sw/out/main/cli.js' }
-    const said = script({
+    const output = script({
       ...home,
       hasAccount: () => true,
-      isPublic: (path) => !path.startsWith('/home/ana/sw'),
+      isWorldReadable: (path) => !path.startsWith('/home/ana/sw'),
     })
-    expect(said).not.toContain('useradd')
-    expect(said).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
-    expect(said).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
-    expect(said).toContain(
+    expect(output).not.toContain('useradd')
+    expect(output).toContain("cp -L '/home/ana/my node/bin/node' /usr/local/lib/swarmdeck/node")
+    expect(output).toContain('cp -RL /home/ana/sw/out /usr/local/lib/swarmdeck/out')
+    expect(output).toContain(
       'ExecStart=/usr/local/lib/swarmdeck/node /usr/local/lib/swarmdeck/out/main/cli.js serve',
     )
   },

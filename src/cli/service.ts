@@ -20,35 +20,35 @@ export const usage = `Usage: swarmdeck service install [options]   install and s
 
 const unitFile = '/etc/systemd/system/swarmdeck.service'
 /** Swarmdeck is copied here if the service cannot read it in place, for example in a home folder. */
-const ownFolder = '/usr/local/lib/swarmdeck'
-const state = '/var/lib/swarmdeck'
-const tokenFile = join(state, 'token')
-const readyMs = 30_000
+const installDir = '/usr/local/lib/swarmdeck'
+const stateDir = '/var/lib/swarmdeck'
+const tokenFile = join(stateDir, 'token')
+const READY_TIMEOUT_MS = 30_000
 
 export type Step = readonly [string, ...string[]] | { readonly file: string; readonly text: string }
 
-export interface Machine {
+export interface HostInfo {
   /** Absolute paths of the Node executable and of Swarmdeck's CLI script. */
   readonly node: string
   readonly script: string
   readonly hasAccount: (name: string) => boolean
   readonly hasGroup: (name: string) => boolean
-  readonly isPublic: (path: string) => boolean
+  readonly isWorldReadable: (path: string) => boolean
 }
 
 /** The steps can be run again to change the version, port or account. */
-export function installSteps({ port, user }: { port: number; user: string }, machine: Machine): Step[] {
-  const { node, script } = machine
+export function installSteps({ port, user }: { port: number; user: string }, host: HostInfo): Step[] {
+  const { node, script } = host
   // The `out` folder contains the whole application.
-  const program = resolve(dirname(script), '..')
+  const outDir = resolve(dirname(script), '..')
   // systemd gives other characters a special meaning.
-  const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && machine.isPublic(path))
-  const hasDockerGroup = machine.hasGroup('docker')
-  const [runsNode, runsScript] = isCopied
-    ? [join(ownFolder, 'node'), join(ownFolder, 'out/main/cli.js')]
+  const isCopied = ![node, script].every((path) => /^[\w@+:,./-]+$/.test(path) && host.isWorldReadable(path))
+  const hasDockerGroup = host.hasGroup('docker')
+  const [nodePath, scriptPath] = isCopied
+    ? [join(installDir, 'node'), join(installDir, 'out/main/cli.js')]
     : [node, script]
   return [
-    ...(machine.hasAccount(user)
+    ...(host.hasAccount(user)
       ? []
       : ([
           [
@@ -56,7 +56,7 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
             '--system',
             '--user-group',
             '--home-dir',
-            state,
+            stateDir,
             '--shell',
             '/bin/sh',
             // Membership in this group grants access to the local Docker Engine.
@@ -66,15 +66,15 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
         ] as const)),
     ...(isCopied
       ? ([
-          ['rm', '-rf', ownFolder],
-          ['mkdir', '-p', ownFolder],
-          ['cp', '-L', node, runsNode],
-          ['cp', '-RL', program, join(ownFolder, 'out')],
-          ['cp', '-L', join(program, '../package.json'), ownFolder],
-          ['chmod', '-R', 'go+rX', ownFolder],
+          ['rm', '-rf', installDir],
+          ['mkdir', '-p', installDir],
+          ['cp', '-L', node, nodePath],
+          ['cp', '-RL', outDir, join(installDir, 'out')],
+          ['cp', '-L', join(outDir, '../package.json'), installDir],
+          ['chmod', '-R', 'go+rX', installDir],
         ] as const)
       : []),
-    { file: unitFile, text: unit({ port, user, hasDockerGroup, command: [runsNode, runsScript] }) },
+    { file: unitFile, text: renderUnit({ port, user, hasDockerGroup, command: [nodePath, scriptPath] }) },
     ['systemctl', 'daemon-reload'],
     ['systemctl', 'enable', 'swarmdeck.service'],
     ['systemctl', 'restart', 'swarmdeck.service'],
@@ -86,17 +86,17 @@ export function installSteps({ port, user }: { port: number; user: string }, mac
       '--',
       'sh',
       '-c',
-      `umask 077; cd ~${user} && mkdir -p .ssh && ${makeKey} || true`,
+      `umask 077; cd ~${user} && mkdir -p .ssh && ${createKeyCommand} || true`,
     ],
   ]
 }
 
-const makeKey =
+const createKeyCommand =
   '{ [ -e .ssh/id_ed25519 ] || ssh-keygen -q -t ed25519 -N "" -C "swarmdeck@$(uname -n)" -f .ssh/id_ed25519; }'
 
 export const uninstallSteps = (): Step[] => [
   ['systemctl', 'disable', '--now', 'swarmdeck.service'],
-  ['rm', '-rf', unitFile, ownFolder],
+  ['rm', '-rf', unitFile, installDir],
   ['systemctl', 'daemon-reload'],
 ]
 
@@ -108,7 +108,7 @@ interface Unit {
   readonly command: readonly string[]
 }
 
-const unit = ({ port, user, hasDockerGroup, command }: Unit): string => `[Unit]
+const renderUnit = ({ port, user, hasDockerGroup, command }: Unit): string => `[Unit]
 Description=Swarmdeck
 Wants=network-online.target
 After=network-online.target docker.service
@@ -132,30 +132,30 @@ TimeoutStopSec=${SHUTDOWN_TIMEOUT_MS / 1000 + 30}
 WantedBy=multi-user.target
 `
 
-export const asScript = (steps: readonly Step[]): string =>
+export const toShellScript = (steps: readonly Step[]): string =>
   steps
     .map((step) => ('file' in step ? `cat > ${step.file} <<'END'\n${step.text}END` : shellLine(step)))
     .join('\n')
 
 /** `script` is the path of Swarmdeck's CLI script. Returns the exit code. */
-export async function service(args: readonly string[], script: string): Promise<number> {
-  let read: ReturnType<typeof readOptions>
+export async function runServiceCommand(args: readonly string[], script: string): Promise<number> {
+  let parsed: ReturnType<typeof readOptions>
   try {
-    read = readOptions(args)
+    parsed = readOptions(args)
   } catch (error) {
     console.error(
       `swarmdeck: ${error instanceof Error ? (error.message.split('. ')[0] ?? '') : ''}\n${usage}`,
     )
     return 2
   }
-  const { verb, isDryRun, ...options } = read
+  const { verb, isDryRun, ...options } = parsed
   if (verb === 'help') {
     console.log(usage)
     return 0
   }
-  const steps = verb === 'install' ? installSteps(options, machineWith(script)) : uninstallSteps()
+  const steps = verb === 'install' ? installSteps(options, readHostInfo(script)) : uninstallSteps()
   if (isDryRun && verb !== 'status') {
-    console.log(asScript(steps))
+    console.log(toShellScript(steps))
     return 0
   }
   if (!existsSync('/run/systemd/system')) {
@@ -175,14 +175,14 @@ export async function service(args: readonly string[], script: string): Promise<
     console.log('Swarmdeck is not installed as a service here.')
     return 0
   }
-  for (const step of steps) if (!take(step)) return 1
+  for (const step of steps) if (!runStep(step)) return 1
   if (verb === 'uninstall') {
     console.log(
-      `The Swarmdeck service was removed. Its data is still in ${state}. To delete it:\n  sudo rm -r ${state}`,
+      `The Swarmdeck service was removed. Its data is still in ${stateDir}. To delete it:\n  sudo rm -r ${stateDir}`,
     )
     return 0
   }
-  return await tellHowToReach(options)
+  return await printAccessInstructions(options)
 }
 
 function readOptions(args: readonly string[]) {
@@ -209,22 +209,22 @@ function readOptions(args: readonly string[]) {
   return { ...options, verb }
 }
 
-const machineWith = (script: string): Machine => ({
+const readHostInfo = (script: string): HostInfo => ({
   node: process.execPath,
   script: realpathSync(script),
-  hasAccount: (name) => has('/etc/passwd', name),
-  hasGroup: (name) => has('/etc/group', name),
-  isPublic,
+  hasAccount: (name) => hasEntry('/etc/passwd', name),
+  hasGroup: (name) => hasEntry('/etc/group', name),
+  isWorldReadable,
 })
 
 /** `getent` also finds entries from a directory service, which are not in the files. */
-const has = (file: '/etc/passwd' | '/etc/group', name: string): boolean =>
+const hasEntry = (file: '/etc/passwd' | '/etc/group', name: string): boolean =>
   spawnSync('getent', [file.slice(5), name]).status === 0 ||
   readFileSync(file, 'utf8')
     .split('\n')
     .some((line) => line.startsWith(`${name}:`))
 
-export function isPublic(path: string): boolean {
+export function isWorldReadable(path: string): boolean {
   const { mode } = statSync(path)
   if ((mode & 0o004) === 0) return false
   for (let folder = dirname(path); ; folder = dirname(folder)) {
@@ -234,7 +234,7 @@ export function isPublic(path: string): boolean {
 }
 
 /** Prints the error and returns false if the step fails. */
-function take(step: Step): boolean {
+function runStep(step: Step): boolean {
   if ('file' in step) {
     mkdirSync(dirname(step.file), { recursive: true })
     writeFileSync(step.file, step.text)
@@ -243,18 +243,18 @@ function take(step: Step): boolean {
   const [command, ...args] = step
   const { status, stderr, error } = spawnSync(command, args, { encoding: 'utf8' })
   if (status === 0) return true
-  const why = error === undefined ? stderr.trim() : error.message
-  console.error(`swarmdeck: this command failed:\n  ${shellLine(step)}\n${why}`)
+  const reason = error === undefined ? stderr.trim() : error.message
+  console.error(`swarmdeck: this command failed:\n  ${shellLine(step)}\n${reason}`)
   return false
 }
 
-async function tellHowToReach({ port, user }: { port: number; user: string }): Promise<number> {
+async function printAccessInstructions({ port, user }: { port: number; user: string }): Promise<number> {
   const address = `http://127.0.0.1:${port}/`
   const isReady = await waitUntil({
-    read: () => answers(address),
+    read: () => isResponding(address),
     isDone: Boolean,
     intervalMs: 300,
-    timeoutMs: readyMs,
+    timeoutMs: READY_TIMEOUT_MS,
   })
   if (!isReady) {
     console.error('swarmdeck: the service started but is not responding. Its last log lines:')
@@ -279,7 +279,7 @@ async function tellHowToReach({ port, user }: { port: number; user: string }): P
 }
 
 /** Sends an authenticated request, because another program could be listening on the port. */
-async function answers(address: string): Promise<boolean> {
+async function isResponding(address: string): Promise<boolean> {
   try {
     const authorization = `Bearer ${readFileSync(tokenFile, 'utf8').trim()}`
     const signal = AbortSignal.timeout(2_000)

@@ -8,7 +8,7 @@ import type {
   BuildLine,
   RepositoryCommit,
   RepositoryRefs,
-  SiteAnswer,
+  SiteCheck,
 } from '../shared/model/app.ts'
 import type { Handlers } from '../shared/contract/index.ts'
 import { AppError } from '../shared/errors.ts'
@@ -16,12 +16,12 @@ import { AppError } from '../shared/errors.ts'
 /** Apps without auto-deploy also have undeployed commits. */
 function commitsOf({ versions, autoDeploy }: App): RepositoryCommit[] {
   const minute = Math.floor(Date.now() / 60_000) * 60_000
-  const before = (minutes: number): string => new Date(minute - minutes * 60_000).toISOString()
-  const waiting = [
-    { commit: 'b09e3d4a7f15', subject: 'Show what is in stock', by: 'mia', at: before(4) },
-    { commit: '3fa7c1e0d482', subject: 'Round prices once', by: 'jon', at: before(12) },
+  const minutesAgo = (minutes: number): string => new Date(minute - minutes * 60_000).toISOString()
+  const undeployed = [
+    { commit: 'b09e3d4a7f15', subject: 'Show what is in stock', by: 'mia', at: minutesAgo(4) },
+    { commit: '3fa7c1e0d482', subject: 'Round prices once', by: 'jon', at: minutesAgo(12) },
   ]
-  return [...(autoDeploy ? [] : waiting), ...versions].map(({ commit, subject, by, at }) => ({
+  return [...(autoDeploy ? [] : undeployed), ...versions].map(({ commit, subject, by, at }) => ({
     commit: commit.padEnd(40, '0'),
     subject,
     by,
@@ -72,7 +72,7 @@ const buildLines = [
 ]
 
 /** Simulates building an image and distributing it to the nodes. @returns the image reference */
-async function* pretendBuild(
+async function* simulateBuild(
   app: string,
   commit: string,
   signal: AbortSignal,
@@ -95,30 +95,30 @@ function demoLog({ app, commit, seconds }: AppBuild): BuildLine[] {
   return lines.map((text, at) => ({ at: Math.round((seconds * 10 * at) / lines.length) / 10, text }))
 }
 
-const day = 24 * 60 * 60_000
+const DAY_MS = 24 * 60 * 60_000
 /** The demo's domains do not exist, so the site check is faked. */
-function demoAnswer(): SiteAnswer {
-  const inDays = (days: number): string => new Date(Date.now() + (days + 0.5) * day).toISOString()
+function demoSiteCheck(): SiteCheck {
+  const inDays = (days: number): string => new Date(Date.now() + (days + 0.5) * DAY_MS).toISOString()
   const certificate = { issuer: 'Let’s Encrypt', staging: false, validTo: inDays(61), renewsAt: inDays(31) }
   return { status: 'ok', text: 'Responds with 200', hint: '', record: null, certificate }
 }
 
-type Asked = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'ask' | 'dns'
+type FakedMethod = 'commits' | 'lookUp' | 'offers' | 'builds' | 'buildLog' | 'ask' | 'dns'
 
 /** @param addresses returns the node addresses that the demo's domains resolve to */
 export function demoApps(
   list: Handlers['apps']['list'],
   addresses: (connectionId: string) => string[],
-): Pick<Handlers['apps'], Asked> {
-  const one = async (...[{ connectionId, app }, context]: Parameters<Handlers['apps']['lookUp']>) => {
+): Pick<Handlers['apps'], FakedMethod> {
+  const findApp = async (...[{ connectionId, app }, context]: Parameters<Handlers['apps']['lookUp']>) => {
     const found = (await list({ connectionId }, context)).find(({ name }) => name === app)
     if (found === undefined) throw new AppError('engine.notFound', `There is no app ${app}.`)
     return found
   }
   return {
-    commits: async (ask, context) => (await list(ask, context)).map(demoCommits),
-    lookUp: async (ask, context) => demoCommits(await one(ask, context)),
-    offers: async (ask, context) => demoOffers(await one(ask, context)),
+    commits: async (request, context) => (await list(request, context)).map(demoCommits),
+    lookUp: async (request, context) => demoCommits(await findApp(request, context)),
+    offers: async (request, context) => demoOffers(await findApp(request, context)),
     builds: async ({ connectionId, app }, context) =>
       demoBuilds(await list({ connectionId }, context)).filter(
         (each) => app === undefined || each.app === app,
@@ -129,12 +129,12 @@ export function demoApps(
         throw new AppError('engine.notFound', 'The log of this build is no longer available.')
       return demoLog(found)
     },
-    ask: async () => demoAnswer(),
+    ask: async () => demoSiteCheck(),
     dns: async ({ connectionId }) => ({ addresses: addresses(connectionId) }),
   }
 }
 
-export const keepRepository = (): Promise<never> =>
+export const rejectRepositoryChange = (): Promise<never> =>
   Promise.reject(
     new AppError('input.invalid', 'Repositories cannot be changed in the demo.', { field: 'saveDockerfile' }),
   )
@@ -152,8 +152,8 @@ export async function buildDemoVersion({ action: { app, commit }, builder }: Ver
     steps: [
       {
         title: `Build ${app} on ${builder.node.hostname}`,
-        async *take(_: unknown, ending: AbortSignal) {
-          image = yield* pretendBuild(app, short, ending)
+        async *take(_: unknown, signal: AbortSignal) {
+          image = yield* simulateBuild(app, short, signal)
           return { state: 'done' as const, detail: `Built commit ${short}` }
         },
       },

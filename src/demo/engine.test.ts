@@ -14,18 +14,18 @@ beforeAll(async () => {
 })
 afterAll(() => engine.close())
 
-function ask(path: string, method = 'GET', body?: unknown): Promise<{ status: number; bytes: Buffer }> {
-  return new Promise((answered, failed) => {
+function send(path: string, method = 'GET', body?: unknown): Promise<{ status: number; bytes: Buffer }> {
+  return new Promise((resolve, reject) => {
     const sent = request({ socketPath: engine.socketPath, path, method }, (response) => {
       const chunks: Buffer[] = []
       response.on('data', (chunk: Buffer) => chunks.push(chunk))
-      response.on('end', () => answered({ status: response.statusCode ?? 0, bytes: Buffer.concat(chunks) }))
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, bytes: Buffer.concat(chunks) }))
     })
-    sent.on('error', failed)
+    sent.on('error', reject)
     sent.end(body === undefined || Buffer.isBuffer(body) ? body : JSON.stringify(body))
   })
 }
-const json = async (path: string): Promise<unknown> => JSON.parse((await ask(path)).bytes.toString())
+const json = async (path: string): Promise<unknown> => JSON.parse((await send(path)).bytes.toString())
 
 describe('the demo engine', () => {
   it('creates its socket in a private folder', () => {
@@ -43,21 +43,21 @@ describe('the demo engine', () => {
   })
 
   it('accepts an archive upload to a container that was never started', async () => {
-    const made = z
+    const created = z
       .object({ Id: z.string() })
-      .parse(JSON.parse((await ask('/containers/create', 'POST', {})).bytes.toString()))
-    const archive = `/containers/${made.Id}/archive?path=/data`
+      .parse(JSON.parse((await send('/containers/create', 'POST', {})).bytes.toString()))
+    const archive = `/containers/${created.Id}/archive?path=/data`
     const emptyTar = Buffer.alloc(1024)
-    expect((await ask(archive, 'PUT', emptyTar)).status).toBe(200)
-    expect((await ask(archive, 'PUT', {})).status).toBe(500)
-    expect((await ask(`/containers/${made.Id}?force=true`, 'DELETE')).status).toBe(204)
-    expect((await ask(`/containers/${made.Id}`, 'DELETE')).status).toBe(404)
+    expect((await send(archive, 'PUT', emptyTar)).status).toBe(200)
+    expect((await send(archive, 'PUT', {})).status).toBe(500)
+    expect((await send(`/containers/${created.Id}?force=true`, 'DELETE')).status).toBe(204)
+    expect((await send(`/containers/${created.Id}`, 'DELETE')).status).toBe(404)
   })
 
   it('accepts paths with and without an API version and rejects unsupported versions', async () => {
-    expect((await ask('/_ping')).bytes.toString()).toBe('OK')
-    expect((await ask('/v1.51/_ping')).status).toBe(200)
-    const tooNew = await ask('/v1.99/info')
+    expect((await send('/_ping')).bytes.toString()).toBe('OK')
+    expect((await send('/v1.51/_ping')).status).toBe(200)
+    const tooNew = await send('/v1.99/info')
     expect(tooNew.status).toBe(400)
     expect(tooNew.bytes.toString()).toContain('client version 1.99 is too new')
   })
@@ -68,9 +68,9 @@ describe('the demo engine', () => {
     ['/services/shop_web/logs', 400, 'Bad parameters: you must choose at least one stream'],
     ['/services?filters=%7Bbad', 400, 'invalid filter: {bad'],
   ])('rejects %s with a Docker-style error', async (path, status, message) => {
-    const answer = await ask(path)
-    expect(answer.status).toBe(status)
-    expect(JSON.parse(answer.bytes.toString())).toEqual({ message })
+    const response = await send(path)
+    expect(response.status).toBe(status)
+    expect(JSON.parse(response.bytes.toString())).toEqual({ message })
   })
 
   it.each([
@@ -84,14 +84,14 @@ describe('the demo engine', () => {
     ],
   ])('refuses to create %j', async (part, status, message) => {
     const spec = { TaskTemplate: { ContainerSpec: { Image: 'nginx' } }, ...part }
-    const answer = await ask('/services/create', 'POST', spec)
-    expect(answer.status).toBe(status)
-    expect(answer.bytes.toString().replaceAll('\\"', '"')).toContain(message)
+    const response = await send('/services/create', 'POST', spec)
+    expect(response.status).toBe(status)
+    expect(response.bytes.toString().replaceAll('\\"', '"')).toContain(message)
   })
 
   it('accepts logins only for the demo registry', async () => {
     const logIn = async (serveraddress: string, password: string) => {
-      const { status, bytes } = await ask('/auth', 'POST', { username: 'ana', password, serveraddress })
+      const { status, bytes } = await send('/auth', 'POST', { username: 'ana', password, serveraddress })
       return `${status} ${bytes.toString()}`
     }
     expect(await logIn('registry.example.com', 'any')).toMatch(/^200 .*Login Succeeded/)
@@ -109,14 +109,14 @@ describe('the demo engine', () => {
 
   it('accepts any task state in the desired-state filter and rejects other values', async () => {
     const status = async (state: string): Promise<number> =>
-      (await ask(`/tasks?filters=${encodeURIComponent(JSON.stringify({ 'desired-state': [state] }))}`)).status
+      (await send(`/tasks?filters=${encodeURIComponent(JSON.stringify({ 'desired-state': [state] }))}`)).status
     expect([await status('ready'), await status('shutdown'), await status('asleep')]).toEqual([200, 200, 400])
   })
 
   it('replays past events with their original times', async () => {
     const until = (Date.now() / 1000).toFixed(3)
     const filters = encodeURIComponent(JSON.stringify({ scope: ['swarm'] }))
-    const { bytes } = await ask(`/events?since=1&until=${until}&filters=${filters}`)
+    const { bytes } = await send(`/events?since=1&until=${until}&filters=${filters}`)
     const events = bytes
       .toString()
       .trim()
@@ -133,12 +133,12 @@ describe('the demo engine', () => {
     )
     const ages = events.map(({ time }) => Date.now() / 1000 - time)
     expect(Math.max(...ages)).toBeGreaterThan(24 * 3600)
-    const { bytes: hour } = await ask(`/events?since=${Math.floor(Date.now() / 1000) - 3600}&until=${until}`)
+    const { bytes: hour } = await send(`/events?since=${Math.floor(Date.now() / 1000) - 3600}&until=${until}`)
     expect(hour.toString().trim().split('\n').length).toBeLessThan(events.length)
   })
 
   it('frames the lines of a log with their stream and length', async () => {
-    const { bytes } = await ask('/services/auth_db/logs?stdout=1&stderr=1&tail=2&timestamps=1')
+    const { bytes } = await send('/services/auth_db/logs?stdout=1&stderr=1&tail=2&timestamps=1')
     expect(bytes[0]).toBe(2)
     const length = bytes.readUInt32BE(4)
     expect(bytes.subarray(8, 8 + length).toString()).toMatch(/^\d{4}-\d\d-\d\dT[\d:.]+Z .*LOG: .*\n$/)

@@ -4,7 +4,7 @@ import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { toSocketPath } from '../shared/text/localPath.ts'
-import { engineServer } from './http/server.ts'
+import { createEngineServer } from './http/server.ts'
 import { startSimulation } from './simulation.ts'
 
 export interface DemoEngineOptions {
@@ -28,32 +28,32 @@ export interface DemoEngine {
 }
 
 /** How often the simulation advances between requests. */
-const tickMs = 50
+const TICK_MS = 50
 
 /**
  * Serves the swarm manager endpoints of Engine API 1.24 to 1.51. Its timer does not keep the process alive.
  * @throws if an option is out of range or the socket cannot be created
  */
 export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoEngine> {
-  inRange('nodes', options.nodes, 1, 3000)
-  inRange('services', options.services, 0, 10_000)
+  assertInRange('nodes', options.nodes, 1, 3000)
+  assertInRange('services', options.services, 0, 10_000)
   const speed = options.speed ?? 1
   if (!(speed > 0 && speed <= 1000)) throw new RangeError('speed must be greater than 0 and at most 1000')
   const simulation = startSimulation({ ...options, now: Date.now() })
-  const place = await socketPlace(options.socketPath)
-  const server = engineServer(simulation, Date.now)
+  const socket = await prepareSocketPath(options.socketPath)
+  const server = createEngineServer(simulation, Date.now)
   await new Promise<void>((listening, failed) => {
     server.once('error', failed)
-    server.listen(place.path, () => {
+    server.listen(socket.path, () => {
       server.off('error', failed)
       listening()
     })
   }).catch(async (error: unknown) => {
-    await place.remove()
+    await socket.remove()
     throw error
   })
-  if (process.platform !== 'win32') await chmod(place.path, 0o600)
-  const timer = setInterval(() => simulation.advance(Date.now()), tickMs)
+  if (process.platform !== 'win32') await chmod(socket.path, 0o600)
+  const timer = setInterval(() => simulation.advance(Date.now()), TICK_MS)
   timer.unref()
   let closing: Promise<void> | null = null
   const close = async (): Promise<void> => {
@@ -62,13 +62,13 @@ export async function startDemoEngine(options: DemoEngineOptions): Promise<DemoE
       server.close(() => closed())
       server.closeAllConnections()
     })
-    await place.remove()
+    await socket.remove()
   }
-  return { socketPath: place.path, close: () => (closing ??= close()) }
+  return { socketPath: socket.path, close: () => (closing ??= close()) }
 }
 
-async function socketPlace(given: string | undefined): Promise<{ path: string; remove(): Promise<void> }> {
-  if (given !== undefined) return { path: given, remove: async () => {} }
+async function prepareSocketPath(requestedPath: string | undefined): Promise<{ path: string; remove(): Promise<void> }> {
+  if (requestedPath !== undefined) return { path: requestedPath, remove: async () => {} }
   if (process.platform === 'win32')
     return {
       path: toSocketPath(`swarmdeck-demo-${randomBytes(16).toString('hex')}`, 'win32'),
@@ -79,7 +79,7 @@ async function socketPlace(given: string | undefined): Promise<{ path: string; r
   return { path: join(folder, 'docker.sock'), remove: () => rm(folder, { recursive: true, force: true }) }
 }
 
-function inRange(name: string, value: number, low: number, high: number): void {
+function assertInRange(name: string, value: number, low: number, high: number): void {
   if (!Number.isInteger(value) || value < low || value > high)
     throw new RangeError(`${name} must be a whole number from ${low} to ${high}`)
 }

@@ -19,9 +19,9 @@ const trees = new WeakMap<DemoTask, DemoFiles>()
 export function filesOf(task: DemoTask, name: string): DemoFiles {
   const known = trees.get(task)
   if (known !== undefined) return known
-  const made = new DemoFiles(task, name)
-  trees.set(task, made)
-  return made
+  const files = new DemoFiles(task, name)
+  trees.set(task, files)
+  return files
 }
 
 export class DemoFiles {
@@ -29,22 +29,22 @@ export class DemoFiles {
 
   constructor(task: DemoTask, name: string) {
     const before = task.createdMs - 9 * 86_400_000
-    const add = (path: string, more: Partial<DemoFile>): void => {
-      const isOwn = path.startsWith('/app')
+    const add = (path: string, overrides: Partial<DemoFile>): void => {
+      const isAppFile = path.startsWith('/app')
       this.#all.set(path, {
         kind: 'file',
-        mode: more.kind === 'folder' ? 0o755 : more.kind === 'link' ? 0o777 : 0o644,
-        uid: isOwn ? 1000 : 0,
-        gid: isOwn ? 1000 : 0,
+        mode: overrides.kind === 'folder' ? 0o755 : overrides.kind === 'link' ? 0o777 : 0o644,
+        uid: isAppFile ? 1000 : 0,
+        gid: isAppFile ? 1000 : 0,
         modifiedMs: before,
         content: Buffer.alloc(0),
         target: '',
-        ...more,
+        ...overrides,
       })
     }
     const folder = (path: string): void => add(path, { kind: 'folder' })
-    const text = (path: string, content: string, more: Partial<DemoFile> = {}): void =>
-      add(path, { content: Buffer.from(content), ...more })
+    const text = (path: string, content: string, overrides: Partial<DemoFile> = {}): void =>
+      add(path, { content: Buffer.from(content), ...overrides })
     for (const path of [
       '/',
       '/app',
@@ -118,14 +118,14 @@ export class DemoFiles {
   /** The names in a folder, or null if the path is not a folder. */
   list(path: string): readonly string[] | null {
     if (this.#all.get(path)?.kind !== 'folder') return null
-    return this.below(path)
+    return this.listRecursive(path)
       .map((each) => each.slice(path === '/' ? 1 : path.length + 1))
       .filter((name) => name !== '' && !name.includes('/'))
       .toSorted()
   }
 
   /** Lists all paths in a folder, recursively. */
-  below(path: string): readonly string[] {
+  listRecursive(path: string): readonly string[] {
     const start = path === '/' ? '/' : `${path}/`
     return [...this.#all.keys()].filter((each) => each !== path && each.startsWith(start)).toSorted()
   }

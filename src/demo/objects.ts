@@ -60,7 +60,7 @@ export type PortConfig = z.infer<typeof portConfig>
 
 export const serviceSpec = z.looseObject({
   Name: z.string().default(''),
-  Labels: labels.nullish().transform((given) => given ?? {}),
+  Labels: labels.nullish().transform((value) => value ?? {}),
   TaskTemplate: taskTemplate,
   Mode: z
     .looseObject({
@@ -75,7 +75,7 @@ export const serviceSpec = z.looseObject({
       GlobalJob: z.looseObject({}).nullish(),
     })
     .nullish()
-    .transform((given) => given ?? {}),
+    .transform((value) => value ?? {}),
   UpdateConfig: changePolicy.nullish(),
   RollbackConfig: changePolicy.nullish(),
   Networks: z.array(z.looseObject({ Target: z.string().optional() })).nullish(),
@@ -87,7 +87,7 @@ export type ServiceSpec = z.infer<typeof serviceSpec>
 
 export const nodeSpec = z.looseObject({
   Name: z.string().optional(),
-  Labels: labels.nullish().transform((given) => given ?? {}),
+  Labels: labels.nullish().transform((value) => value ?? {}),
   Role: z.string().default(''),
   Availability: z.string().default(''),
 })

@@ -1,6 +1,6 @@
 // An error response from the simulated engine, with an HTTP status and Docker's message.
 
-export class Refusal extends Error {
+export class DockerApiError extends Error {
   readonly status: number
 
   constructor(status: number, message: string) {
@@ -11,7 +11,7 @@ export class Refusal extends Error {
 }
 
 /** A swarmkit error, with the gRPC prefix that Docker passes through. */
-export function rpcRefusal(
+export function rpcError(
   status: number,
   code:
     | 'Unknown'
@@ -22,6 +22,6 @@ export function rpcRefusal(
     | 'NotFound'
     | 'Unavailable',
   text: string,
-): Refusal {
-  return new Refusal(status, `rpc error: code = ${code} desc = ${text}`)
+): DockerApiError {
+  return new DockerApiError(status, `rpc error: code = ${code} desc = ${text}`)
 }

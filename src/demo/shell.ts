@@ -29,7 +29,7 @@ export class DemoShell {
   readonly #history: string[] = []
   #line = ''
   #folder: string
-  #back = 0
+  #historyOffset = 0
   #escape = ''
   #sleeping: NodeJS.Timeout | null = null
   #ended = false
@@ -44,7 +44,7 @@ export class DemoShell {
     options.print(
       `\x1b[90mThis shell is simulated: the demo swarm has no real containers. "help" lists its commands.\x1b[0m\r\n`,
     )
-    this.#ask()
+    this.#prompt()
   }
 
   /** The foreground program, or null at the prompt. */
@@ -69,7 +69,7 @@ export class DemoShell {
       if (this.#sleeping !== null) clearTimeout(this.#sleeping)
       this.#sleeping = null
       print('^C\r\n')
-      return this.#ask()
+      return this.#prompt()
     }
     if (this.#sleeping !== null) return
     if (this.#escape !== '' || key === '\x1b') return this.#sequence(key)
@@ -103,8 +103,8 @@ export class DemoShell {
   }
 
   #recall(step: number): void {
-    this.#back = Math.max(0, Math.min(this.#history.length, this.#back + step))
-    this.#replace(this.#back === 0 ? '' : (this.#history.at(-this.#back) ?? ''))
+    this.#historyOffset = Math.max(0, Math.min(this.#history.length, this.#historyOffset + step))
+    this.#replace(this.#historyOffset === 0 ? '' : (this.#history.at(-this.#historyOffset) ?? ''))
   }
 
   #replace(line: string): void {
@@ -112,42 +112,42 @@ export class DemoShell {
     this.#options.print(`\r\x1b[K${prompt(this.#options.user, this.#folder)}${line}`)
   }
 
-  #ask(): void {
+  #prompt(): void {
     this.#line = ''
-    this.#back = 0
+    this.#historyOffset = 0
     this.#options.print(prompt(this.#options.user, this.#folder))
   }
 
   #run(line: string): void {
-    const [command = '', ...words] = line.split(/\s+/)
-    if (command === 'exit') return this.end(Number(words[0] ?? 0) & 255)
+    const [command = '', ...args] = line.split(/\s+/)
+    if (command === 'exit') return this.end(Number(args[0] ?? 0) & 255)
     if (command === 'sleep') {
       this.#sleeping = setTimeout(() => {
         this.#sleeping = null
-        this.#ask()
-      }, sleepMs(words[0])).unref()
+        this.#prompt()
+      }, sleepMs(args[0])).unref()
       return
     }
-    const said = this.#answer(command, words)
-    if (said !== '') this.#options.print(`${said.replaceAll('\n', '\r\n')}\r\n`)
-    this.#ask()
+    const output = this.#execute(command, args)
+    if (output !== '') this.#options.print(`${output.replaceAll('\n', '\r\n')}\r\n`)
+    this.#prompt()
   }
 
   /** The first argument alternates between commands and separators. */
   #runScript([line = '', separator, ...rest]: readonly string[], lastCode: number): void {
     const split = shellWords(line)
-    const [command = '', ...words] = 'words' in split ? split.words : [line.trim()]
+    const [command = '', ...args] = 'words' in split ? split.words : [line.trim()]
     const next = (code: number): void =>
       separator === undefined || (separator === '&&' && code !== 0)
         ? this.end(code)
         : this.#runScript(rest, code)
     if (command === '') return next(lastCode)
-    if (command === 'exit') return this.end(Number(words[0] ?? lastCode) & 255)
+    if (command === 'exit') return this.end(Number(args[0] ?? lastCode) & 255)
     if (command === 'sleep') {
-      this.#sleeping = setTimeout(() => next(0), sleepMs(words[0])).unref()
+      this.#sleeping = setTimeout(() => next(0), sleepMs(args[0])).unref()
       return
     }
-    const output = this.#answer(command, words)
+    const output = this.#execute(command, args)
     if (output !== '') this.#options.print(`${output}\n`)
     if (output !== `sh: ${command}: not found`)
       return next(output.endsWith('No such file or directory') ? 1 : 0)
@@ -155,9 +155,9 @@ export class DemoShell {
     next(127)
   }
 
-  #answer(command: string, words: readonly string[]): string {
+  #execute(command: string, args: readonly string[]): string {
     const { task, name, serviceName, user } = this.#options
-    const path = words.find((word) => !word.startsWith('-')) ?? ''
+    const path = args.find((word) => !word.startsWith('-')) ?? ''
     switch (command) {
       case '':
         return ''
@@ -199,7 +199,7 @@ export class DemoShell {
           `   71 ${user.padEnd(8)}  0:00 ps`,
         ].join('\n')
       case 'echo':
-        return words.join(' ')
+        return args.join(' ')
       case 'pwd':
         return this.#folder
       case 'whoami':
@@ -209,7 +209,7 @@ export class DemoShell {
       case 'hostname':
         return shortId(task)
       case 'uname':
-        return words.includes('-a') ? `Linux ${shortId(task)} 6.1.0 #1 SMP x86_64 Linux` : 'Linux'
+        return args.includes('-a') ? `Linux ${shortId(task)} 6.1.0 #1 SMP x86_64 Linux` : 'Linux'
       case 'date':
         return new Date().toUTCString()
       case 'uptime':

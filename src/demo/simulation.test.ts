@@ -9,7 +9,7 @@ import { createService, removeService, updateService } from './swarm/services.ts
 
 const start = Date.parse('2026-01-01T00:00:00Z')
 
-function calm(nodes = 5, services = 12): Simulation & { later: (seconds: number) => void } {
+function startQuietSimulation(nodes = 5, services = 12): Simulation & { later: (seconds: number) => void } {
   let now = start
   const simulation = startSimulation({ nodes, services, now, life: false })
   return { ...simulation, later: (seconds) => simulation.advance((now += seconds * 1000)) }
@@ -31,7 +31,7 @@ const withImage = (image: string) => (spec: ServiceSpec) => {
 
 describe('the simulated swarm', () => {
   it('starts with all tasks running except one unschedulable replica', () => {
-    const { cluster } = calm()
+    const { cluster } = startQuietSimulation()
     const pending = [...cluster.tasks.values()].filter((task) => task.state === 'pending')
     expect(pending.map((task) => task.err)).toEqual([
       'no suitable node (scheduling constraints not satisfied on 3 nodes; max replicas per node limit exceed)',
@@ -40,7 +40,7 @@ describe('the simulated swarm', () => {
   })
 
   it('scales up within seconds without restarting existing tasks', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const service = findService(simulation.cluster, 'shop_cache')
     const before = [...simulation.cluster.tasksOf(service.ID)]
     change(simulation, service, (spec) => {
@@ -53,7 +53,7 @@ describe('the simulated swarm', () => {
   })
 
   it('replaces tasks for a port change, but not for a placement change that their nodes satisfy', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const service = findService(simulation.cluster, 'shop_search')
     const before = [...simulation.cluster.tasksOf(service.ID)].filter(({ state }) => state === 'running')
     change(simulation, service, (spec) => {
@@ -71,7 +71,7 @@ describe('the simulated swarm', () => {
   })
 
   it('reports the status of an update and a rollback', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const service = findService(simulation.cluster, 'shop_web')
     const image = service.Spec.TaskTemplate.ContainerSpec?.Image
     change(simulation, service, withImage('registry.example.com/shop/web:5.0.0'))
@@ -87,7 +87,7 @@ describe('the simulated swarm', () => {
   })
 
   it('pauses or rolls back a failing update according to its policy', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const paused = findService(simulation.cluster, 'shop_cache')
     const undone = findService(simulation.cluster, 'shop_checkout')
     change(simulation, paused, withImage('redis:broken'))
@@ -102,7 +102,7 @@ describe('the simulated swarm', () => {
   })
 
   it('rejects tasks with a missing image and retries after the restart delay', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const service = createService(
       simulation.cluster,
       simulation.orchestrator,
@@ -116,7 +116,7 @@ describe('the simulated swarm', () => {
   })
 
   it('rejects an update based on a stale version', () => {
-    const { cluster, orchestrator } = calm()
+    const { cluster, orchestrator } = startQuietSimulation()
     const service = findService(cluster, 'shop_api')
     expect(() =>
       updateService(cluster, orchestrator, service, service.Version.Index - 1, service.Spec),
@@ -124,7 +124,7 @@ describe('the simulated swarm', () => {
   })
 
   it('moves tasks off a drained node and mentions it in scheduling errors', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const { cluster, orchestrator } = simulation
     const node = findNode(cluster, 'demo-node4')
     updateNode(cluster, orchestrator, node, node.Version.Index, { ...node.Spec, Availability: 'drain' })
@@ -140,10 +140,10 @@ describe('the simulated swarm', () => {
   })
 
   it('lets jobs finish on a drained node and honors the restart condition none', () => {
-    const simulation = calm(2)
+    const simulation = startQuietSimulation(2)
     const { cluster, orchestrator } = simulation
     const node = findNode(cluster, 'demo-node2')
-    const made = (Name: string, more: object) =>
+    const create = (Name: string, overrides: object) =>
       createService(
         cluster,
         orchestrator,
@@ -154,11 +154,11 @@ describe('the simulated swarm', () => {
             Placement: { Constraints: ['node.hostname==demo-node2'] },
             RestartPolicy: { Condition: 'none' },
           },
-          ...more,
+          ...overrides,
         }),
       )
-    const job = made('job', { Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } })
-    const once = made('once', {})
+    const job = create('job', { Mode: { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } } })
+    const once = create('once', {})
     const states = (service: DemoService) => [...cluster.tasksOf(service.ID)].map(({ state }) => state)
     while (states(job)[0] !== 'running' || states(once)[0] !== 'running') simulation.later(0.5)
     updateNode(cluster, orchestrator, node, node.Version.Index, { ...node.Spec, Availability: 'drain' })
@@ -174,7 +174,7 @@ describe('the simulated swarm', () => {
   ])(
     'retries a failed job as the policy %j says, and runs it again with each update',
     (RestartPolicy, attempts) => {
-      const simulation = calm(2)
+      const simulation = startQuietSimulation(2)
       const { cluster, orchestrator } = simulation
       const TaskTemplate = { ContainerSpec: { Image: 'migrate:broken' }, RestartPolicy }
       const spec = serviceSpec.parse({ Name: 'job', Mode: { ReplicatedJob: {} }, TaskTemplate })
@@ -189,7 +189,7 @@ describe('the simulated swarm', () => {
   )
 
   it('removes a service together with its tasks', () => {
-    const simulation = calm()
+    const simulation = startQuietSimulation()
     const service = findService(simulation.cluster, 'shop_web')
     removeService(simulation.cluster, simulation.orchestrator, service)
     simulation.later(3)
@@ -198,7 +198,7 @@ describe('the simulated swarm', () => {
   })
 
   it('has an event history that matches its objects', () => {
-    const { cluster } = calm()
+    const { cluster } = startQuietSimulation()
     const past = cluster.events.filter((event) => event.time * 1000 < start - 180_000)
     expect(past.length).toBeGreaterThanOrEqual(8)
     expect(past.map((event) => event.timeNano)).toEqual(
@@ -210,35 +210,35 @@ describe('the simulated swarm', () => {
       config: cluster.configs,
       secret: cluster.secrets,
     }
-    for (const [kind, things] of Object.entries(kinds)) {
+    for (const [kind, objects] of Object.entries(kinds)) {
       const ids = past.filter((event) => event.Type === kind).map((event) => event.Actor.ID)
       expect(ids.length, kind).toBeGreaterThan(0)
-      expect(ids.filter((id) => !things.has(id))).toEqual([])
+      expect(ids.filter((id) => !objects.has(id))).toEqual([])
     }
     const web = findService(cluster, 'shop_web')
-    const begun = past.find(
+    const updateStarted = past.find(
       (event) => event.Actor.Attributes['updatestate.new'] === 'updating' && event.Actor.ID === web.ID,
     )
-    expect(start / 1000 - (begun?.time ?? 0)).toBe(18 * 60)
-    expect(begun?.Actor.Attributes['image.new']).toBe(web.Spec.TaskTemplate.ContainerSpec?.Image)
-    expect(begun?.Actor.Attributes['image.old']).toBe(web.PreviousSpec?.TaskTemplate.ContainerSpec?.Image)
+    expect(start / 1000 - (updateStarted?.time ?? 0)).toBe(18 * 60)
+    expect(updateStarted?.Actor.Attributes['image.new']).toBe(web.Spec.TaskTemplate.ContainerSpec?.Image)
+    expect(updateStarted?.Actor.Attributes['image.old']).toBe(web.PreviousSpec?.TaskTemplate.ContainerSpec?.Image)
     expect(web.UpdateStatus?.State).toBe('completed')
     const tasks = [...cluster.tasksOf(web.ID)].map((task) => task.createdMs / 1000)
-    expect(tasks.filter((at) => at < (begun?.time ?? 0))).toEqual([])
+    expect(tasks.filter((at) => at < (updateStarted?.time ?? 0))).toEqual([])
   })
 
   it('has no history for services that do not exist', () => {
-    const { cluster } = calm(1, 0)
+    const { cluster } = startQuietSimulation(1, 0)
     expect(cluster.events.filter((event) => event.Type === 'service')).toEqual([])
   })
 
   it('is reproducible for the same seed', () => {
-    const names = (): string[] => [...calm().cluster.tasks.keys()]
+    const names = (): string[] => [...startQuietSimulation().cluster.tasks.keys()]
     expect(names()).toEqual(names())
   })
 
   it('holds three thousand nodes and twenty thousand tasks', () => {
-    const { cluster } = calm(3000, 2000)
+    const { cluster } = startQuietSimulation(3000, 2000)
     expect(cluster.nodes.size).toBe(3000)
     expect(cluster.services.size).toBe(2000)
     expect(cluster.tasks.size).toBeGreaterThan(20_000)

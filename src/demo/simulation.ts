@@ -1,9 +1,9 @@
 // The simulated swarm: its state, orchestrator and clock. Independent of HTTP.
 import { Clock } from './clock.ts'
 import { seededRandom } from './random.ts'
-import { habits, seedSwarm } from './seed/seed.ts'
+import { demoIncidents, seedSwarm } from './seed/seed.ts'
 import { Cluster } from './swarm/cluster.ts'
-import { liveOn } from './swarm/life.ts'
+import { scheduleIncidents } from './swarm/life.ts'
 import { Orchestrator } from './swarm/orchestrator.ts'
 
 export interface SimulationOptions {
@@ -27,15 +27,15 @@ export interface Simulation {
 }
 
 /** The simulation starts this far in the past, so that a job has already run and a task has crashed. */
-const past = 180_000
+const WARM_UP_MS = 180_000
 
 export function startSimulation(options: SimulationOptions): Simulation {
-  const clock = new Clock(options.now - past, options.speed ?? 1)
+  const clock = new Clock(options.now - WARM_UP_MS, options.speed ?? 1)
   const cluster = new Cluster(clock, seededRandom(options.seed ?? 20))
   seedSwarm(cluster, options)
   const orchestrator = new Orchestrator(cluster)
   for (const service of cluster.services.values()) orchestrator.reconcile(service)
-  if (options.life ?? true) liveOn(cluster, orchestrator, habits)
+  if (options.life ?? true) scheduleIncidents(cluster, orchestrator, demoIncidents)
   clock.advance(options.now)
   return { cluster, orchestrator, advance: (now) => clock.advance(now) }
 }

@@ -12,18 +12,18 @@ beforeEach(async () => {
 })
 afterEach(() => engine.close())
 
-function ask(path: string, body?: unknown): Promise<{ status: number; json: unknown }> {
+function send(path: string, body?: unknown): Promise<{ status: number; json: unknown }> {
   const method = body === undefined ? 'GET' : 'POST'
-  return new Promise((answered, failed) => {
+  return new Promise((resolve, reject) => {
     const sent = request({ socketPath: engine.socketPath, path: `/v1.45${path}`, method }, (response) => {
       let text = ''
       response.setEncoding('utf8')
       response.on('data', (piece: string) => (text += piece))
       response.on('end', () =>
-        answered({ status: response.statusCode ?? 0, json: text === '' ? null : JSON.parse(text) }),
+        resolve({ status: response.statusCode ?? 0, json: text === '' ? null : JSON.parse(text) }),
       )
     })
-    sent.on('error', failed)
+    sent.on('error', reject)
     sent.end(body === undefined ? undefined : JSON.stringify(body))
   })
 }
@@ -44,15 +44,15 @@ const swarmShape = z.object({
   RootRotationInProgress: z.boolean(),
   JoinTokens: z.object({ Worker: z.string(), Manager: z.string() }),
 })
-const swarm = async (): Promise<z.infer<typeof swarmShape>> => swarmShape.parse((await ask('/swarm')).json)
+const swarm = async (): Promise<z.infer<typeof swarmShape>> => swarmShape.parse((await send('/swarm')).json)
 const nodes = async () =>
   z
     .array(z.object({ ID: z.string(), Description: z.object({ TLSInfo: tls }) }))
-    .parse((await ask('/nodes')).json)
+    .parse((await send('/nodes')).json)
 
 async function update(change: Record<string, unknown>, query = '') {
   const { Version, Spec } = await swarm()
-  return ask(`/swarm/update?version=${Version.Index}${query}`, { ...Spec, ...change })
+  return send(`/swarm/update?version=${Version.Index}${query}`, { ...Spec, ...change })
 }
 
 describe('the swarm', () => {
@@ -69,7 +69,7 @@ describe('the swarm', () => {
 
   it('appears in /info without its tokens', async () => {
     const { JoinTokens } = await swarm()
-    const info = JSON.stringify((await ask('/info')).json)
+    const info = JSON.stringify((await send('/info')).json)
     expect(info).toContain((await swarm()).ID)
     expect(info).not.toContain(JoinTokens.Worker)
   })
@@ -86,7 +86,7 @@ describe('the swarm', () => {
     const { Version, Spec } = await swarm()
     await update({ Orchestration: { TaskHistoryRetentionLimit: 2 } })
     expect((await swarm()).Spec).toMatchObject({ Orchestration: { TaskHistoryRetentionLimit: 2 } })
-    expect(await ask(`/swarm/update?version=${Version.Index}`, Spec)).toEqual({
+    expect(await send(`/swarm/update?version=${Version.Index}`, Spec)).toEqual({
       status: 500,
       json: { message: 'rpc error: code = Unknown desc = update out of sequence' },
     })
@@ -103,7 +103,7 @@ describe('the swarm', () => {
   })
 
   it('has an unlock key while autolock is on, and a new one after each rotation', async () => {
-    const key = async (): Promise<unknown> => (await ask('/swarm/unlockkey')).json
+    const key = async (): Promise<unknown> => (await send('/swarm/unlockkey')).json
     expect(await key()).toEqual({ UnlockKey: '' })
     await update({ EncryptionConfig: { AutoLockManagers: true } })
     const first = await key()
@@ -111,7 +111,7 @@ describe('the swarm', () => {
     expect(await key()).toEqual(first)
     await update({}, '&rotateManagerUnlockKey=true')
     expect(await key()).not.toEqual(first)
-    expect(await ask('/swarm/unlock', { UnlockKey: 'SWMKEY-1-x' })).toEqual({
+    expect(await send('/swarm/unlock', { UnlockKey: 'SWMKEY-1-x' })).toEqual({
       status: 409,
       json: { message: 'swarm is not locked' },
     })
@@ -150,43 +150,43 @@ describe('swarm membership', () => {
   const token = `SWMTKN-1-${'a'.repeat(50)}-${'b'.repeat(25)}`
 
   it('rejects init and join while in a swarm, and requires force to leave', async () => {
-    const inIt = { status: 503, json: { message: expect.stringContaining('already part of a swarm') } }
-    expect(await ask('/swarm/init', {})).toEqual(inIt)
-    expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toEqual(inIt)
-    expect(await ask('/swarm/leave', {})).toEqual({
+    const alreadyInSwarm = { status: 503, json: { message: expect.stringContaining('already part of a swarm') } }
+    expect(await send('/swarm/init', {})).toEqual(alreadyInSwarm)
+    expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toEqual(alreadyInSwarm)
+    expect(await send('/swarm/leave', {})).toEqual({
       status: 503,
       json: { message: expect.stringContaining('participating as a manager') },
     })
-    expect((await ask('/swarm/leave?force=1', {})).status).toBe(200)
-    expect((await ask('/info')).json).toMatchObject({
+    expect((await send('/swarm/leave?force=1', {})).status).toBe(200)
+    expect((await send('/info')).json).toMatchObject({
       Swarm: { LocalNodeState: 'inactive', NodeID: '', RemoteManagers: null },
     })
     for (const path of ['/swarm', '/nodes', '/services', '/tasks', '/secrets', '/swarm/unlockkey'])
-      expect([path, (await ask(path)).status]).toEqual([path, 503])
-    expect((await ask('/containers/json')).json).toEqual([])
-    expect((await ask('/swarm/leave?force=1', {})).status).toBe(503)
+      expect([path, (await send(path)).status]).toEqual([path, 503])
+    expect((await send('/containers/json')).json).toEqual([])
+    expect((await send('/swarm/leave?force=1', {})).status).toBe(503)
   })
 
   it('initializes an empty swarm with one manager', async () => {
     const before = await swarm()
-    await ask('/swarm/leave?force=1', {})
-    expect((await ask('/swarm/init', { AdvertiseAddr: '10.20.0.1', AutoLockManagers: true })).status).toBe(
+    await send('/swarm/leave?force=1', {})
+    expect((await send('/swarm/init', { AdvertiseAddr: '10.20.0.1', AutoLockManagers: true })).status).toBe(
       200,
     )
     expect((await swarm()).ID).not.toBe(before.ID)
     expect(await nodes()).toHaveLength(1)
-    expect((await ask('/services')).json).toEqual([])
-    expect((await ask('/tasks')).json).toEqual([])
-    expect((await ask('/swarm/unlockkey')).json).not.toEqual({ UnlockKey: '' })
+    expect((await send('/services')).json).toEqual([])
+    expect((await send('/tasks')).json).toEqual([])
+    expect((await send('/swarm/unlockkey')).json).not.toEqual({ UnlockKey: '' })
   })
 
   it('cannot join another swarm', async () => {
-    await ask('/swarm/leave?force=1', {})
-    expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: 'x' })).toEqual({
+    await send('/swarm/leave?force=1', {})
+    expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: 'x' })).toEqual({
       status: 500,
       json: { message: 'invalid join token' },
     })
-    expect(await ask('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toMatchObject({
+    expect(await send('/swarm/join', { RemoteAddrs: ['10.0.0.1'], JoinToken: token })).toMatchObject({
       status: 503,
       json: { message: expect.stringContaining('dial tcp 10.0.0.1:2377: connect: connection refused') },
     })

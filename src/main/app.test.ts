@@ -24,7 +24,7 @@ async function start(): Promise<App> {
     homeDir: folder,
     user: 'ana',
     secrets: keychain,
-    log: (level, message, facts) => logged.push(JSON.stringify({ level, message, facts })),
+    log: (level, message, details) => logged.push(JSON.stringify({ level, message, facts: details })),
   })
   opened.push(started)
   return started
@@ -38,13 +38,13 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true })
 })
 
-const draft = (more: Partial<ConnectionDraftInput> = {}) =>
+const draft = (overrides: Partial<ConnectionDraftInput> = {}) =>
   connectionDraft.parse({
     name: 'prod',
     endpoint: { kind: 'local', socket: join(folder, 'none.sock') },
-    ...more,
+    ...overrides,
   })
-const ssh = (more: Record<string, unknown> = {}) =>
+const ssh = (overrides: Record<string, unknown> = {}) =>
   connectionDraft.parse({
     name: 'far',
     endpoint: {
@@ -56,7 +56,7 @@ const ssh = (more: Record<string, unknown> = {}) =>
       jump: [
         { host: 'bastion', user: 'ops', auth: { kind: 'key', path: '~/.ssh/id', passphrase: 'open sesame' } },
       ],
-      ...more,
+      ...overrides,
     },
   })
 
@@ -81,8 +81,8 @@ test('keeps connections after a restart and never returns their secrets', async 
 
 test('drops a saved password when the host changes', async () => {
   const { id } = await app.handlers.connections.add(ssh(), context)
-  const kept = connectionDraft.parse(ssh({ auth: { kind: 'password' } })).endpoint
-  expect(await app.handlers.connections.update({ id, endpoint: kept }, context)).toMatchObject({
+  const sameHost = connectionDraft.parse(ssh({ auth: { kind: 'password' } })).endpoint
+  expect(await app.handlers.connections.update({ id, endpoint: sameHost }, context)).toMatchObject({
     secrets: 'saved',
   })
   const other = ssh({ host: '127.0.0.2', auth: { kind: 'password' } }).endpoint
@@ -116,11 +116,11 @@ test('an unreachable connection reports the reason and does not affect the other
   const demo = await app.handlers.connections.openDemo(undefined, context)
   expect(demo).toMatchObject({ demo: true, name: 'Demo swarm' })
   expect(await app.handlers.cluster.info({ connectionId: demo.id }, context)).toMatchObject({ nodes: 5 })
-  const until = new AbortController()
-  for await (const all of app.handlers.connections.watch(undefined, { ...context, signal: until.signal })) {
+  const controller = new AbortController()
+  for await (const all of app.handlers.connections.watch(undefined, { ...context, signal: controller.signal })) {
     if (all.some(({ glance }) => glance.link.state === 'connected' && glance.figures !== null)) break
   }
-  until.abort()
+  controller.abort()
   const again = await app.handlers.connections.openDemo(undefined, context)
   expect(again.id).toBe(demo.id)
 })
@@ -142,15 +142,15 @@ test('previews, runs, tracks and audits an action, and rejects actions on a read
   const services = await app.handlers.services.list({ connectionId }, context)
   const service = services.find(({ mode, health }) => mode.kind === 'replicated' && health === 'running')
   if (service?.mode.kind !== 'replicated') throw new Error('the demo has no replicated service')
-  const wish = {
+  const action = {
     kind: 'service.scale',
     service: service.id,
     replicas: service.mode.replicas + 1,
     from: service.mode.replicas,
   } as const
-  const preview = await app.handlers.actions.preview({ connectionId, action: wish }, context)
-  expect(preview.commands).toEqual([`docker service scale ${service.name}=${wish.replicas}`])
-  const started = await app.handlers.actions.run({ connectionId, action: wish }, context)
+  const preview = await app.handlers.actions.preview({ connectionId, action }, context)
+  expect(preview.commands).toEqual([`docker service scale ${service.name}=${action.replicas}`])
+  const started = await app.handlers.actions.run({ connectionId, action }, context)
   expect(started).toMatchObject({ state: 'running', target: { name: service.name } })
   for await (const { operations } of app.handlers.actions.watch(undefined, context)) {
     if (operations.some(({ id, state }) => id === started.id && state !== 'running')) break
@@ -192,15 +192,15 @@ test('a read-only connection does not reveal join tokens or the unlock key', asy
 
 test('a cluster watch continues after the endpoint changes', async () => {
   const { id: connectionId } = await app.handlers.connections.openDemo({ nodes: 3, services: 4 }, context)
-  let told = false
+  let endpointChanged = false
   for await (const change of app.handlers.cluster.watch({ connectionId }, context)) {
-    if (change.synced && change.info?.nodes === 3 && !told) {
-      told = true
+    if (change.synced && change.info?.nodes === 3 && !endpointChanged) {
+      endpointChanged = true
       await app.handlers.connections.openDemo({ nodes: 6, services: 4 }, context)
     }
     if (change.info?.nodes === 6) break
   }
-  expect(told).toBe(true)
+  expect(endpointChanged).toBe(true)
 })
 
 test('the values of variables are not written to the audit log', async () => {
@@ -228,9 +228,9 @@ test('closes within two seconds and records running operations as detached', asy
     { connectionId, action: { kind: 'service.restart', service: service!.id } },
     context,
   )
-  const began = Date.now()
+  const startedAt = Date.now()
   await app.close()
-  expect(Date.now() - began).toBeLessThan(2000)
+  expect(Date.now() - startedAt).toBeLessThan(2000)
   app = await start()
   expect((await app.handlers.actions.audit({ limit: 1 }, context))[0]).toMatchObject({ outcome: 'detached' })
 })
@@ -260,8 +260,8 @@ test('planning an exported stack shows no service changes', async () => {
 
 test('a Git stack lists the commits since its last deploy', async () => {
   const url = join(folder, 'shop')
-  const git = (...words: string[]): string =>
-    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@example.com', '-C', url, ...words], {
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@example.com', '-C', url, ...args], {
       encoding: 'utf8',
     })
   const commit = (replicas: number): void => {
@@ -283,12 +283,12 @@ test('a Git stack lists the commits since its last deploy', async () => {
     context,
   )
   await app.handlers.actions.run({ connectionId, action: { kind: 'stack.deploy', stack, plan } }, context)
-  const waiting = async () =>
+  const listNewCommits = async () =>
     (await app.handlers.stacks.newCommits({ connectionId, stack }, context))?.commits.map(
       ({ subject, by }) => `${subject} by ${by}`,
     )
-  expect(await waiting()).toEqual([])
+  expect(await listNewCommits()).toEqual([])
   commit(2)
   commit(3)
-  expect(await waiting()).toEqual(['Run 3 by mia', 'Run 2 by mia'])
+  expect(await listNewCommits()).toEqual(['Run 3 by mia', 'Run 2 by mia'])
 })

@@ -15,14 +15,14 @@ import { watchStatus, type AppStatus } from './core/jobs/appStatus.ts'
 import { guardHandlers } from './core/jobs/guardHandlers.ts'
 import { startPeriodicJob } from './core/jobs/periodicJob.ts'
 import { lateBinding } from './core/lateBinding.ts'
-import { lease, type Lease } from './core/store/lease.ts'
+import { createLease, type Lease } from './core/store/lease.ts'
 import { createActivityFeature } from './features/activity/index.ts'
 import { createAlertsFeature } from './features/alerts/index.ts'
 import { createAlwaysOnFeature } from './features/alwaysOn/index.ts'
-import { createAppsFeature, recordCutOff, type ReceiveWebhook } from './features/apps/index.ts'
+import { createAppsFeature, recordInterruptedBuilds, type ReceiveWebhook } from './features/apps/index.ts'
 import { createAutomationFeature, openDemoRules, ruleTransfer } from './features/automation/index.ts'
 import { createBackupsFeature } from './features/backups/index.ts'
-import { createClusterFeature, goneAddress } from './features/cluster/index.ts'
+import { createClusterFeature, findStaleAddress } from './features/cluster/index.ts'
 import { createConnectionsFeature } from './features/connections/index.ts'
 import { createDatabasesFeature } from './features/databases/index.ts'
 import { createForwardsFeature } from './features/forwards/index.ts'
@@ -32,7 +32,7 @@ import { createMetricsFeature } from './features/metrics/index.ts'
 import { createNetworksFeature } from './features/networks/index.ts'
 import { createNodesFeature } from './features/nodes/index.ts'
 import { createOperationsFeature } from './features/operations/index.ts'
-import { createPeopleFeature, type People } from './features/people/index.ts'
+import { createPeopleFeature, type TokenStore } from './features/people/index.ts'
 import { createRegistriesFeature } from './features/registries/index.ts'
 import { createSecretsFeature } from './features/secrets/index.ts'
 import { createServicesFeature } from './features/services/index.ts'
@@ -47,7 +47,7 @@ import { createTerminalsFeature } from './features/terminals/index.ts'
 export interface App {
   readonly handlers: Handlers
   /** Authenticates personal access tokens. */
-  readonly people: Pick<People, 'enter'>
+  readonly people: Pick<TokenStore, 'authenticate'>
   readonly receiveWebhook: ReceiveWebhook
   status(): AppStatus
   /** Reports running work immediately and the counts within a few seconds. Returns an unsubscribe function. */
@@ -90,7 +90,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   }
   const core = await openCore(deps, {
     recorder: (id) => late.activity.get().activity.recorder(id),
-    goneAddress,
+    goneAddress: findStaleAddress,
   })
   const { store, clusters, nodeLinks } = core
   const run: RunAction = (...args) => late.operations.get().operations.run(...args)
@@ -102,7 +102,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
   })
 
   const activity = createActivityFeature(core, {
-    noteKill: (...args) => late.metrics.get().metrics.noteKill(...args),
+    recordOomKill: (...args) => late.metrics.get().metrics.recordOomKill(...args),
   })
   late.activity.set(activity)
   const metrics = createMetricsFeature(core, { activity: activity.activity })
@@ -146,9 +146,9 @@ export async function createApp(deps: AppDeps): Promise<App> {
     actionTable: () => late.all.get().actions,
     tools,
     previewTools,
-    cutOff: (left) => {
-      recordCutOff(left, apps.book)
-      backups.cutOff(left)
+    onInterrupted: (interrupted) => {
+      recordInterruptedBuilds(interrupted, apps.book)
+      backups.cutOff(interrupted)
     },
   })
   late.operations.set(operations)
@@ -171,14 +171,14 @@ export async function createApp(deps: AppDeps): Promise<App> {
   late.automation.set(automation)
   const terminals = createTerminalsFeature(core)
   const forwards = createForwardsFeature(core)
-  const background = deps.worksInBackground ? lease(store.database, 'background', deps.host, deps.log) : null
+  const background = deps.worksInBackground ? createLease(store.database, 'background', deps.host, deps.log) : null
   const nodes = createNodesFeature(core, {
     // Limited to the clusters whose metrics are recorded. The demo's addresses are fake.
     watched: () =>
       background?.held === true ? [...metrics.watched()].filter((id) => !clusters.connection(id).demo) : [],
   })
   const people = createPeopleFeature(core, {
-    things: {
+    resolvers: {
       operation: operations.find,
       rule: automation.find,
       alert: alerts.find,
@@ -198,10 +198,10 @@ export async function createApp(deps: AppDeps): Promise<App> {
     rules: automation.tokenRules,
   })
   const alwaysOn = createAlwaysOnFeature(core, {
-    own: () => localClient(contract, late.all.get().handlers, core.self),
+    localClient: () => localClient(contract, late.all.get().handlers, core.self),
     stacks: stacks.stacks,
-    keptLogin: registries.keptLogin,
-    adoptLogin: registries.adoptLogin,
+    savedCredentials: registries.keptLogin,
+    adoptCredentials: registries.adoptLogin,
     journal: operations.journal,
     rules: ruleTransfer(store.database),
     run,
@@ -248,7 +248,7 @@ export async function createApp(deps: AppDeps): Promise<App> {
     tools: (connection, caller = core.self) => ({
       connection,
       caller,
-      picture: (signal) => clusters.get(connection.id).feed.synced(signal),
+      clusterState: (signal) => clusters.get(connection.id).feed.synced(signal),
       nodeHost: (nodeId, signal) => nodeLinks.host(connection.id, nodeId, signal),
       connectedHost: (signal) => nodeLinks.connectedHost(connection.id, signal),
       socket: socketOf(clusters.connection(connection.id).endpoint),

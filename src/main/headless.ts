@@ -8,38 +8,38 @@ import { AppError } from '../shared/errors.ts'
 import { localClient } from '../shared/rpc/localClient.ts'
 import { errorMessage } from '../shared/util/errorMessage.ts'
 import { createApp } from './app.ts'
-import { usualDataDir } from './core/platform/dataDir.ts'
+import { defaultDataDir } from './core/platform/dataDir.ts'
 import type { SecretStore } from './core/deps.ts'
 import { exitOnSignals } from './server/exitOnSignals.ts'
 import { readOptions, usage, type HeadlessOptions } from './server/headlessOptions.ts'
 import { openLog } from './core/log.ts'
 import { forwardCommand, openInBrowser } from './core/platform/openInBrowser.ts'
 import { osUser } from './core/platform/osUser.ts'
-import { privateText } from './core/platform/privateFile.ts'
+import { readPrivateFile } from './core/platform/privateFile.ts'
 import { fetchThroughProxy } from './core/platform/fetchThroughProxy.ts'
 import { sessionSecrets } from './core/store/keychain.ts'
-import { freshKey, keyFileSecrets } from './core/store/keyFile.ts'
+import { generateKey, keyFileSecrets } from './core/store/keyFile.ts'
 import { version } from './core/version.ts'
 import { loadAssets } from './server/assets.ts'
 import { isLoopback } from './server/origin.ts'
 import { startWebHost } from './server/webHost.ts'
-import { freshToken, tokenForm } from './features/people/index.ts'
+import { generateToken, tokenPattern } from './features/people/index.ts'
 
 async function main(): Promise<void> {
-  const options = readOrExplain()
+  const options = readOptionsOrPrintUsage()
   if (options === null) return
   const { env, platform } = process
-  const dataDir = options.dataDir ?? usualDataDir({ platform, homeDir: homedir(), env })
+  const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
   const log = openLog(dataDir)
   // Log stray errors (such as a socket that closes twice) instead of exiting, so other clusters keep working.
   process.on('unhandledRejection', (error) => log('error', 'Unhandled rejection', { error }))
   process.on('uncaughtException', (error) => log('error', 'Uncaught exception', { error }))
 
   const { token, tokenFile } =
-    options.token === null ? tokenOf(options) : { token: options.token, tokenFile: null }
-  const secrets = secretsOf(options)
-  const advice = fetchThroughProxy(env)
-  if (advice !== null) console.error(`swarmdeck: ${advice}`)
+    options.token === null ? loadToken(options) : { token: options.token, tokenFile: null }
+  const secrets = openSecretStore(options)
+  const proxyWarning = fetchThroughProxy(env)
+  if (proxyWarning !== null) console.error(`swarmdeck: ${proxyWarning}`)
   const user = osUser(env)
   const assets = loadAssets(resolve(import.meta.dirname, '../renderer'))
   const app = await createApp({
@@ -70,18 +70,18 @@ async function main(): Promise<void> {
       ...startPage,
     })
     exitOnSignals({ app, server: host, log, print: console.error })
-    warn(options.listen, token)
+    warnIfInsecure(options.listen, token)
     log('info', 'The browser host is ready', { address: host.address, version })
     const address = `${host.address}#token=${token}`
     // Output that is not a terminal may go to the system journal, which other users can read.
-    const isTold = tokenFile === null || process.stdout.isTTY
+    const showToken = tokenFile === null || process.stdout.isTTY
     console.log(
-      `Swarmdeck is ready at ${isTold ? address : `${host.address}, with the token in ${tokenFile}`}`,
+      `Swarmdeck is ready at ${showToken ? address : `${host.address}, with the token in ${tokenFile}`}`,
     )
-    const here = { user, env, platform, name: ownAddress() }
+    const localHost = { user, env, platform, name: guessExternalAddress() }
     // Only in a terminal: scripts expect exactly one line of output.
     const forward =
-      isLoopback(listen) && process.stdout.isTTY ? forwardCommand(new URL(host.address), here) : null
+      isLoopback(listen) && process.stdout.isTTY ? forwardCommand(new URL(host.address), localHost) : null
     if (forward !== null) console.log(`To open it on your own computer, run this there first:\n  ${forward}`)
     if (options.open) openInBrowser(address)
   } catch (error) {
@@ -91,55 +91,55 @@ async function main(): Promise<void> {
 }
 
 /** The address at which other computers are most likely to reach this one. */
-function ownAddress(): string {
+function guessExternalAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((each) => each ?? [])
   return all.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? hostname()
 }
 
-function readOrExplain(): HeadlessOptions | null {
+function readOptionsOrPrintUsage(): HeadlessOptions | null {
   try {
     const options = readOptions(process.argv.slice(2))
     if (!options.help) return options
     console.log(usage)
     return null
   } catch (error) {
-    const said = error instanceof Error ? (error.message.split('. ')[0] ?? '').replace(/\.?$/, '.') : ''
-    console.error(`swarmdeck: ${said}\n${usage}`)
+    const reason = error instanceof Error ? (error.message.split('. ')[0] ?? '').replace(/\.?$/, '.') : ''
+    console.error(`swarmdeck: ${reason}\n${usage}`)
     process.exitCode = 2
     return null
   }
 }
 
-function tokenOf({ tokenFile }: HeadlessOptions): { token: string; tokenFile: string | null } {
-  const file = { option: '--token-file', credential: 'swarmdeck.token', fresh: freshToken }
-  const kept = privateText(file, tokenFile, process.env)
-  if (kept === null) return { token: freshToken(), tokenFile: null }
-  if (!tokenForm.test(kept.text))
+function loadToken({ tokenFile }: HeadlessOptions): { token: string; tokenFile: string | null } {
+  const file = { option: '--token-file', credential: 'swarmdeck.token', fresh: generateToken }
+  const stored = readPrivateFile(file, tokenFile, process.env)
+  if (stored === null) return { token: generateToken(), tokenFile: null }
+  if (!tokenPattern.test(stored.text))
     throw new Error(
-      `${kept.path} does not contain a valid token. Use up to 256 letters, digits and . _ ~ - characters.`,
+      `${stored.path} does not contain a valid token. Use up to 256 letters, digits and . _ ~ - characters.`,
     )
-  return { token: kept.text, tokenFile: kept.path }
+  return { token: stored.text, tokenFile: stored.path }
 }
 
-function secretsOf({ keyFile }: HeadlessOptions): SecretStore {
-  const file = { option: '--key-file', credential: 'swarmdeck.key', fresh: freshKey }
-  const kept = privateText(file, keyFile, process.env)
-  if (kept === null)
+function openSecretStore({ keyFile }: HeadlessOptions): SecretStore {
+  const file = { option: '--key-file', credential: 'swarmdeck.key', fresh: generateKey }
+  const stored = readPrivateFile(file, keyFile, process.env)
+  if (stored === null)
     return sessionSecrets('The browser host saves secrets only if it is started with --key-file FILE.')
-  if (kept.isNew)
+  if (stored.isNew)
     console.error(
-      `swarmdeck: created ${kept.path}. This key encrypts the passwords that you save from now on. Anyone who has both the key and the data folder can read them.`,
+      `swarmdeck: created ${stored.path}. This key encrypts the passwords that you save from now on. Anyone who has both the key and the data folder can read them.`,
     )
   try {
-    return keyFileSecrets(kept.text)
+    return keyFileSecrets(stored.text)
   } catch (error) {
-    throw new Error(`${kept.path} ${errorMessage(error)}.`, {
+    throw new Error(`${stored.path} ${errorMessage(error)}.`, {
       cause: error,
     })
   }
 }
 
-function warn(listen: string, token: string): void {
+function warnIfInsecure(listen: string, token: string): void {
   if (!isLoopback(listen)) {
     console.error(
       `swarmdeck: listening on ${listen}: anyone who can reach this port and has the token has root access to every connected cluster, and the traffic is not encrypted.`,
@@ -156,7 +156,7 @@ async function openDemo(handlers: Handlers, user: string): Promise<string> {
   return `/c/${encodeURIComponent(id)}/overview`
 }
 
-function explain(error: unknown): string {
+function describeStartupError(error: unknown): string {
   if (error instanceof AppError) return `${error.message} ${error.hint}`
   if (!(error instanceof Error)) return String(error)
   const code = 'code' in error ? error.code : undefined
@@ -171,6 +171,6 @@ function explain(error: unknown): string {
 }
 
 main().catch((error: unknown) => {
-  console.error(`swarmdeck: ${explain(error)}`)
+  console.error(`swarmdeck: ${describeStartupError(error)}`)
   process.exit(1)
 })

@@ -4,7 +4,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { app, BrowserWindow, dialog } from 'electron'
 import { errorMessage } from '../shared/util/errorMessage.ts'
-import { usualDataDir } from './core/platform/dataDir.ts'
+import { defaultDataDir } from './core/platform/dataDir.ts'
 import { startCompileCache } from './desktop/compileCache.ts'
 import { readDesktopOptions, terminalReply } from './desktop/options.ts'
 import { registerAppScheme } from './desktop/session.ts'
@@ -15,7 +15,7 @@ import { version } from './core/version.ts'
 const { platform, env } = process
 const options = readDesktopOptions(process.argv)
 // The browser host uses the same folder, so both show the same clusters.
-const dataDir = options.dataDir ?? usualDataDir({ platform, homeDir: homedir(), env })
+const dataDir = options.dataDir ?? defaultDataDir({ platform, homeDir: homedir(), env })
 
 const reply = terminalReply(process.argv.slice(process.defaultApp ? 2 : 1), version)
 if (reply === null) {

@@ -6,8 +6,8 @@ import { createRoot } from 'react-dom/client'
 import { DesktopContext } from './api/desktop.ts'
 import { App } from './App.tsx'
 import { createLiveApi } from './api/liveApi.ts'
-import { connectShown, ShownHostContext } from './api/shownHost.ts'
-import { createRouter, loadAhead } from './routes.tsx'
+import { connectToActiveHost, ActiveHostContext } from './api/shownHost.ts'
+import { createRouter, preloadPages } from './routes.tsx'
 import { returnFocusAfterBusy } from './ui/focusAfterBusy.ts'
 import { handleNewWindowClicks } from './ui/newWindowClicks.ts'
 
@@ -17,8 +17,8 @@ window.addEventListener('hashchange', (event) => {
   event.stopImmediatePropagation()
   window.location.reload()
 })
-const { program, host, desktop } = connectShown()
-const api = createLiveApi(program.client, program.wire, () => program.retryNow())
+const { backend, host, desktop } = connectToActiveHost()
+const api = createLiveApi(backend.client, backend.wire, () => backend.retryNow())
 returnFocusAfterBusy(document)
 handleNewWindowClicks()
 const root = document.querySelector('#root')
@@ -26,13 +26,13 @@ const root = document.querySelector('#root')
 if (root) {
   createRoot(root).render(
     <StrictMode>
-      <ShownHostContext value={host}>
+      <ActiveHostContext value={host}>
         <DesktopContext value={desktop}>
           <App api={api} router={createRouter()} />
         </DesktopContext>
-      </ShownHostContext>
+      </ActiveHostContext>
     </StrictMode>,
   )
   // A page that fails to preload reports its error when it is opened.
-  loadAhead().catch(() => {})
+  preloadPages().catch(() => {})
 }

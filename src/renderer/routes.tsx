@@ -5,7 +5,7 @@ import { ClusterPages } from './features/frame/ClusterPages.tsx'
 import { DemoRedirect } from './features/frame/DemoRedirect.tsx'
 import { Frame } from './features/frame/Frame.tsx'
 import { NotFoundPage } from './features/frame/NotFoundPage.tsx'
-import { PageFault } from './features/frame/PageFault.tsx'
+import { PageError } from './features/frame/PageFault.tsx'
 import { OverviewPage } from './features/overview/OverviewPage.tsx'
 import { WelcomePage } from './features/welcome/WelcomePage.tsx'
 
@@ -170,12 +170,12 @@ const clusterPages: RouteObject[] = [
 const routes: RouteObject[] = [
   {
     element: <Frame />,
-    errorElement: <PageFault />,
+    errorElement: <PageError />,
     // Pages load from the same computer, too quickly to need a placeholder.
     hydrateFallbackElement: <></>,
     children: [
       {
-        errorElement: <PageFault />,
+        errorElement: <PageError />,
         children: [
           { index: true, element: <WelcomePage /> },
           { path: 'demo', element: <DemoRedirect /> },
@@ -192,7 +192,7 @@ const routes: RouteObject[] = [
           {
             path: 'c/:connectionId',
             element: <ClusterPages />,
-            children: [{ errorElement: <PageFault />, children: clusterPages }],
+            children: [{ errorElement: <PageError />, children: clusterPages }],
           },
           { path: '*', element: <NotFoundPage /> },
         ],
@@ -202,13 +202,13 @@ const routes: RouteObject[] = [
 ]
 
 /** The browser is also idle while the first page waits for its data. */
-const LOAD_AHEAD_DELAY_MS = 1500
-const loadedAhead = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
+const PRELOAD_DELAY_MS = 1500
+const PRELOADED_PATHS = ['services', 'stacks', 'nodes', 'topology', 'services/:service/:tab?']
 
 /** Preloads the most used pages one at a time while the browser is idle. */
-export async function loadAhead(): Promise<void> {
-  await new Promise((resolve) => setTimeout(resolve, LOAD_AHEAD_DELAY_MS))
-  for (const path of loadedAhead) {
+export async function preloadPages(): Promise<void> {
+  await new Promise((resolve) => setTimeout(resolve, PRELOAD_DELAY_MS))
+  for (const path of PRELOADED_PATHS) {
     await new Promise((resolve) =>
       'requestIdleCallback' in window ? requestIdleCallback(resolve) : setTimeout(resolve, 200),
     )

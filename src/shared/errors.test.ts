@@ -8,11 +8,11 @@ it('preserves everything except the cause when serialized', () => {
     details: { fingerprint: 'SHA256:x' },
     cause: new Error('inner'),
   })
-  const crossed: unknown = JSON.parse(JSON.stringify(error.toData()))
-  const back = AppError.fromData(appErrorData.parse(crossed))
-  expect(back.toData()).toEqual(error.toData())
-  expect(back.hint).toBe(hints['ssh.hostKeyUnknown'])
-  expect(JSON.stringify(crossed)).not.toContain('inner')
+  const serialized: unknown = JSON.parse(JSON.stringify(error.toData()))
+  const restored = AppError.fromData(appErrorData.parse(serialized))
+  expect(restored.toData()).toEqual(error.toData())
+  expect(restored.hint).toBe(hints['ssh.hostKeyUnknown'])
+  expect(JSON.stringify(serialized)).not.toContain('inner')
 })
 
 it('rejects an unknown code', () => {
@@ -43,20 +43,20 @@ it('uses default messages if the schema has none', () => {
     retries: z.number().int().min(0),
     at: z.number('Enter a port.'),
   })
-  const said = (input: unknown) => {
+  const issuesFor = (input: unknown) => {
     const parsed = schema.safeParse(input)
     if (parsed.success) throw new Error('It was accepted.')
     return AppError.fromZod(parsed.error).details?.['issues']
   }
-  const wrong = { availability: 'off', mode: { kind: 'x' }, name: 7, retries: -1, at: '80' }
-  expect(said(wrong)).toEqual([
+  const invalid = { availability: 'off', mode: { kind: 'x' }, name: 7, retries: -1, at: '80' }
+  expect(issuesFor(invalid)).toEqual([
     { field: 'availability', message: 'Use active, pause or drain.' },
     { field: 'mode.kind', message: 'Use replicated or global.' },
     { field: 'name', message: 'Use a string.' },
     { field: 'retries', message: 'Must be at least 0.' },
     { field: 'at', message: 'Enter a port.' },
   ])
-  expect(said({ ...wrong, name: undefined, retries: 1.5 })).toEqual(
+  expect(issuesFor({ ...invalid, name: undefined, retries: 1.5 })).toEqual(
     expect.arrayContaining([
       { field: 'name', message: 'This field is required.' },
       { field: 'retries', message: 'Use a whole number.' },

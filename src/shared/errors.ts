@@ -3,7 +3,7 @@
 import { z } from 'zod'
 
 // Gives schemas without a custom message a default in the same style, in both the backend and the renderer.
-z.config({ customError: inWords })
+z.config({ customError: defaultIssueMessage })
 
 /**
  * The hint for each error code. `ErrorCode` is derived from this table, so every code has one.
@@ -217,7 +217,7 @@ export class AppError extends Error {
 
   /** Creates an `input.invalid` error with the message and field of the first issue. */
   static fromZod(error: z.ZodError): AppError {
-    const issues = error.issues.map((each) => ({ field: each.path.join('.'), message: reasonOf(each) }))
+    const issues = error.issues.map((each) => ({ field: each.path.join('.'), message: getIssueMessage(each) }))
     const first = issues[0]
     return new AppError('input.invalid', first?.message ?? 'The input is not valid.', {
       field: first?.field ?? '',
@@ -228,17 +228,17 @@ export class AppError extends Error {
 }
 
 /** The message for an issue whose schema has none. Returns undefined to use zod's default. */
-function inWords(issue: z.core.$ZodRawIssue): string | undefined {
+function defaultIssueMessage(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case 'invalid_value':
-      return `Use ${oneOf(issue.values)}.`
+      return `Use ${formatChoices(issue.values)}.`
     case 'invalid_union':
       return Array.isArray(issue.options) && issue.options.length > 0
-        ? `Use ${oneOf(issue.options)}.`
+        ? `Use ${formatChoices(issue.options)}.`
         : 'This value does not match any allowed format.'
     case 'invalid_type':
       if (issue.input === undefined) return 'This field is required.'
-      return `Use ${kinds[issue.expected] ?? `a value of type ${issue.expected}`}.`
+      return `Use ${typeLabels[issue.expected] ?? `a value of type ${issue.expected}`}.`
     case 'too_small':
       if (issue.origin === 'string' || issue.origin === 'array')
         return `The minimum length is ${issue.minimum}.`
@@ -256,7 +256,7 @@ function inWords(issue: z.core.$ZodRawIssue): string | undefined {
   }
 }
 
-const kinds: Readonly<Record<string, string>> = {
+const typeLabels: Readonly<Record<string, string>> = {
   string: 'a string',
   number: 'a number',
   int: 'a whole number',
@@ -267,13 +267,13 @@ const kinds: Readonly<Record<string, string>> = {
 }
 
 /** `active, pause or drain` */
-function oneOf(values: readonly unknown[]): string {
+function formatChoices(values: readonly unknown[]): string {
   const words = values.map(String)
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1) ?? ''}`
 }
 
 /** For an invalid record key, zod puts the message in a nested issue. */
-const reasonOf = (issue: z.core.$ZodIssue): string =>
+const getIssueMessage = (issue: z.core.$ZodIssue): string =>
   (issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined) ?? issue.message
 
 /** Use at the end of a switch to make an unhandled variant a compile error. */

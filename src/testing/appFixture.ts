@@ -15,15 +15,15 @@ export interface TestApp extends App {
   readonly logged: readonly string[]
 }
 
-const turned = (bytes: Uint8Array): Buffer => Buffer.from(bytes.map((byte) => byte ^ 0x5a))
+const scramble = (bytes: Uint8Array): Buffer => Buffer.from(bytes.map((byte) => byte ^ 0x5a))
 /** Returns the bytes that the fake `keychain` stores for a secret. */
-export const sealed = (secret: string): Buffer => turned(Buffer.from(secret))
+export const fakeEncrypt = (secret: string): Buffer => scramble(Buffer.from(secret))
 /** A fake keychain that scrambles secrets, so that tests can tell encrypted values from plain text. */
 export const keychain: SecretStore = {
   persistent: true,
   reason: null,
-  seal: async (secret) => sealed(secret),
-  open: async (bytes) => turned(bytes).toString(),
+  seal: async (secret) => fakeEncrypt(secret),
+  open: async (bytes) => scramble(bytes).toString(),
 }
 const noKeychain: SecretStore = {
   persistent: false,
@@ -45,7 +45,7 @@ export async function testApp(deps: Partial<AppDeps> = {}): Promise<TestApp> {
     env: { PATH: process.env['PATH'] },
     platform: process.platform,
     secrets: noKeychain,
-    log: (level, message, facts) => logged.push(JSON.stringify({ level, message, facts })),
+    log: (level, message, details) => logged.push(JSON.stringify({ level, message, facts: details })),
     ...deps,
     user,
   })

@@ -82,7 +82,7 @@ export function git(random: Random): Action {
       const repository = new TestRepository(repositoryIn(context.lab))
       push.apply(repository, `step${context.stepId}`)
       const wanted = readBranch(repository)
-      const outcome = await waitForFollowing(context, repository.git('rev-parse', 'HEAD'), wanted)
+      const outcome = await waitForAutoDeploy(context, repository.git('rev-parse', 'HEAD'), wanted)
       return {
         outcome,
         async finish() {
@@ -126,7 +126,7 @@ function readBranch({ url }: TestRepository): string | null {
     : `${readFileSync(join(url, 'stack/shared/site.env'), 'utf8')} ${version}`
 }
 
-const ownVariables = (json: string): string =>
+const parseTestVariables = (json: string): string =>
   z
     .array(z.string())
     .parse(JSON.parse(json))
@@ -136,7 +136,7 @@ const ownVariables = (json: string): string =>
 
 async function readSpec(lab: Lab): Promise<string> {
   const format = '--format={{json .Spec.TaskTemplate.ContainerSpec.Env}}'
-  return ownVariables(await lab.docker(MANAGER, 'service', 'inspect', format, SERVICE))
+  return parseTestVariables(await lab.docker(MANAGER, 'service', 'inspect', format, SERVICE))
 }
 
 /** Rejects unless exactly one container runs. */
@@ -147,11 +147,11 @@ async function readRunning(lab: Lab): Promise<string> {
     '-q',
     `--filter=label=com.docker.swarm.service.name=${SERVICE}`,
   )
-  return ownVariables(await lab.docker(MANAGER, 'inspect', '--format={{json .Config.Env}}', container))
+  return parseTestVariables(await lab.docker(MANAGER, 'inspect', '--format={{json .Config.Env}}', container))
 }
 
 /** An alert for a valid commit counts as a failed action, which is allowed only if a failure was injected. */
-async function waitForFollowing(
+async function waitForAutoDeploy(
   { lab, swarmdeck }: Context,
   head: string,
   wanted: string | null,

@@ -9,8 +9,8 @@ test('builds and runs an app from only a repository path', async ({ swarmdeck })
   mkdirSync(repository)
   writeFileSync(join(repository, 'package.json'), '{ "scripts": { "start": "node server.js" } }')
   writeFileSync(join(repository, '.env.example'), 'GREETING=hello\nAPI_KEY=\n')
-  const git = (...words: string[]) =>
-    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=mia@lab', ...words], { cwd: repository })
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=mia@lab', ...args], { cwd: repository })
   git('init', '-q')
   git('add', '--all')
   git('commit', '-q', '-m', 'Print return labels')

@@ -1,7 +1,7 @@
 // Backs up a real volume to a real S3 server.
 import { hasS3Server, type S3Server, startS3Server } from '../../../src/testing/backups/s3Fixture.ts'
 import { test as base, expect } from '../../fixtures/cluster.ts'
-import { runs } from '../../fixtures/docker.ts'
+import { waitUntilRunning } from '../../fixtures/docker.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const test = base.extend<{ s3: S3Server }>({
@@ -32,7 +32,7 @@ test(
       '--constraint',
       'node.hostname==node1',
     )
-    await runs(docker, 'files')
+    await waitUntilRunning(docker, 'files')
     const inVolume = async (volume: string, script: string): Promise<string> => {
       const path = await docker('node1', 'volume', 'inspect', '--format', '{{.Mountpoint}}', volume)
       return await lab.exec('node1', 'sh', '-ec', `cd ${path}; ${script}`)
@@ -57,7 +57,7 @@ test(
     await dialog.root
       .getByLabel('Repeat the passphrase', { exact: true })
       .fill('correct horse battery staple')
-    await dialog.verb('Add destination').click()
+    await dialog.button('Add destination').click()
     await dialog.confirm('Back up uploads')
     const row = screen.main.getByRole('row', { name: /Backed up uploads/ })
     await expect(row).toContainText('offsite', { timeout: 300_000 })

@@ -35,10 +35,10 @@ test('the page shows backups that need attention, and what to do about them', as
   await dialog.root.getByLabel('Passphrase', { exact: true }).fill('correct horse')
   const repeated = dialog.root.getByLabel('Repeat the passphrase', { exact: true })
   await repeated.fill('correct hose')
-  await dialog.verb('Add destination').click()
+  await dialog.button('Add destination').click()
   await expect(dialog.root).toContainText('do not match')
   await encrypt.press('Space')
-  await dialog.verb('Add destination').click()
+  await dialog.button('Add destination').click()
   await dialog.confirm('Back up shop_db')
   await expect(screen.main.getByRole('row', { name: /Backed up shop_db/ })).toBeVisible()
 
@@ -64,7 +64,7 @@ test('the page shows backups that need attention, and what to do about them', as
 
   await screen.button('Accept size of shop_db').click()
   await expect(dialog.root).toContainText('no longer protected')
-  await dialog.verb('Accept size').click()
+  await dialog.button('Accept size').click()
   await expect(screen.main.getByRole('row', { name: /Backed up shop_db/ })).toBeVisible()
 
   rmSync(join(series, newest.file))
@@ -73,7 +73,7 @@ test('the page shows backups that need attention, and what to do about them', as
   await damaged.getByRole('button', { name: 'Actions on shop_db' }).click()
   await screen.page.getByRole('menuitem', { name: 'Remove backups…' }).click()
   await dialog.root.getByRole('checkbox', { name: /File missing/ }).check()
-  await dialog.verb('Remove 1 backup…').click()
+  await dialog.button('Remove 1 backup…').click()
   await dialog.confirm('Remove 1 backup of shop_db')
   await expect(screen.main.getByRole('row', { name: /Backed up shop_db/ })).toBeVisible()
 })

@@ -3,12 +3,12 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '../../fixtures/machines.ts'
-import { meet } from '../../fixtures/connect.ts'
+import { trustHosts } from '../../fixtures/connect.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
 import { SwarmProblem } from '../../pages/swarmProblem.ts'
 
-const settled = { timeout: 120_000 }
+const longTimeout = { timeout: 120_000 }
 
 test.use({ hosts: { hosts: 4, managers: 3 } })
 
@@ -17,11 +17,11 @@ test(
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(500_000)
-    meet(swarmdeck, machines, 'node1', 'node2', 'node3', 'node4')
+    trustHosts(swarmdeck, machines, 'node1', 'node2', 'node3', 'node4')
     // Take node4 out of the swarm, so that it is free for the restore.
     await cli('node4', 'swarm', 'leave')
     await expect
-      .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), settled)
+      .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}}'), longTimeout)
       .toContain('node4 Down')
     await cli('node1', 'node', 'rm', 'node4')
     await cli(
@@ -40,14 +40,14 @@ test(
     const screen = await new Cluster(swarmdeck, id).open('cluster')
     const page = new ClusterPage(screen)
     await screen.main.getByRole('button', { name: 'Back up now…' }).click()
-    await expect(page.dialog.consequences.first()).toBeVisible(settled)
-    const verb = page.dialog.root.getByRole('button', { name: /^Back up node\d$/ })
-    const chosen = (await verb.innerText()).replace('Back up ', '')
+    await expect(page.dialog.consequences.first()).toBeVisible(longTimeout)
+    const confirmButton = page.dialog.root.getByRole('button', { name: /^Back up node\d$/ })
+    const chosen = (await confirmButton.innerText()).replace('Back up ', '')
     expect(chosen, 'avoids the leader and the connected manager').not.toBe('node1')
-    await verb.click()
-    await expect(page.dialog.root).toBeHidden(settled)
+    await confirmButton.click()
+    await expect(page.dialog.root).toBeHidden(longTimeout)
     const list = screen.main.getByRole('list', { name: 'Backups' })
-    await expect(list.getByRole('listitem')).toHaveCount(1, settled)
+    await expect(list.getByRole('listitem')).toHaveCount(1, longTimeout)
 
     const folder = join(swarmdeck.data, 'backups')
     const archive = readdirSync(folder).find((name) => name.endsWith('.tar.gz'))
@@ -55,46 +55,46 @@ test(
     const hash = createHash('sha256')
       .update(readFileSync(join(folder, archive ?? '')))
       .digest('hex')
-    const facts = readdirSync(folder).find((name) => name.endsWith('.json')) ?? ''
-    expect(readFileSync(join(folder, facts), 'utf8')).toContain(hash)
+    const manifestFile = readdirSync(folder).find((name) => name.endsWith('.json')) ?? ''
+    expect(readFileSync(join(folder, manifestFile), 'utf8')).toContain(hash)
     await expect
-      .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}'), settled)
+      .poll(() => cli('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}'), longTimeout)
       .toMatch(/^(?:Ready (?:Leader|Reachable)\n?){3}$/)
 
     await machines.lab('kill', 'node2')
     await machines.lab('kill', 'node3')
     await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${id}/overview`)
     const problem = new SwarmProblem(screen.page)
-    await expect(problem.title).toHaveText(/quorum/, settled)
+    await expect(problem.title).toHaveText(/quorum/, longTimeout)
     // The page first waits for the unreachable managers to time out.
-    await expect(problem.main.getByText('node2').filter({ visible: true }).first()).toBeVisible(settled)
+    await expect(problem.main.getByText('node2').filter({ visible: true }).first()).toBeVisible(longTimeout)
     await problem.button('Force a new cluster…').click({ timeout: 60_000 })
     await page.dialog.typedName.fill('node1')
     await page.dialog.confirm('Force new cluster')
     await expect
       .poll(
         () => cli('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}').catch(() => ''),
-        settled,
+        longTimeout,
       )
       .toContain('node1 Leader')
     await expect
-      .poll(() => cli('node1', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), settled)
+      .poll(() => cli('node1', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), longTimeout)
       .toBe('kept')
 
     await machines.lab('kill', 'node1')
     await screen.page.evaluate((hash_) => (location.hash = hash_), `/c/${spare}/overview`)
     await problem.button('Restore a backup…').click()
-    await page.dialog.verb('Preview restore').click()
+    await page.dialog.button('Preview restore').click()
     await page.dialog.typedName.fill('node4')
-    await page.dialog.verb('Restore backup').click()
-    await expect(page.dialog.root).toBeHidden(settled)
+    await page.dialog.button('Restore backup').click()
+    await expect(page.dialog.root).toBeHidden(longTimeout)
     await expect
-      .poll(() => cli('node4', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), settled)
+      .poll(() => cli('node4', 'service', 'ls', '--format', '{{.Name}}').catch(() => ''), longTimeout)
       .toBe('kept')
     await expect
       .poll(
         () => cli('node4', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}').catch(() => ''),
-        settled,
+        longTimeout,
       )
       .toContain('node4 Leader')
   },

@@ -4,7 +4,7 @@ import { Cluster } from '../../pages/cluster.ts'
 import { ClusterPage } from '../../pages/clusterPage.ts'
 import { SwarmProblem } from '../../pages/swarmProblem.ts'
 
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 test.describe('on new servers', () => {
   test.use({ hosts: { hosts: 2 } })
@@ -19,7 +19,7 @@ test.describe('on new servers', () => {
         node2: await swarmdeck.save({ name: 'second', endpoint: machines.ssh('node2') }),
       }
       const [first, second] = [machines.address('node1'), machines.address('node2')]
-      const standing = (node: 'node1' | 'node2') =>
+      const readSwarmState = (node: 'node1' | 'node2') =>
         cli(
           node,
           'info',
@@ -35,8 +35,8 @@ test.describe('on new servers', () => {
       await expect(page.dialog.root.getByLabel('Address that the other nodes reach it at')).toHaveValue(first)
       await expect(page.dialog.commands).toHaveText([`docker swarm init --advertise-addr ${first}`])
       await page.dialog.confirm('Create swarm')
-      await expect(page.joinLine('worker').copy).toBeVisible(settled)
-      expect(await standing('node1')).toBe(`active true ${first}`)
+      await expect(page.joinCommand('worker').copy).toBeVisible(longTimeout)
+      expect(await readSwarmState('node1')).toBe(`active true ${first}`)
 
       // Join from the second host, first with a wrong token and then with the right one.
       const token = await cli('node1', 'swarm', 'join-token', '-q', 'worker')
@@ -47,68 +47,68 @@ test.describe('on new servers', () => {
       await dialog.root
         .getByLabel('Join token', { exact: true })
         .fill(token.replace(/.{25}$/, '0'.repeat(25)))
-      await dialog.verb('Join swarm').click()
-      await expect(dialog.refusal).toHaveAttribute('data-code', 'swarm.tokenRefused', settled)
-      expect(await standing('node2')).toBe('inactive false')
+      await dialog.button('Join swarm').click()
+      await expect(dialog.error).toHaveAttribute('data-code', 'swarm.tokenRefused', longTimeout)
+      expect(await readSwarmState('node2')).toBe('inactive false')
       await expect(dialog.commands).not.toContainText(token)
       await dialog.root.getByLabel('Join token', { exact: true }).fill(token)
       await dialog.confirm('Join swarm')
-      await expect(problem.title).toHaveText(/worker/, settled)
-      expect(await standing('node2')).toBe(`active false ${second}`)
+      await expect(problem.title).toHaveText(/worker/, longTimeout)
+      expect(await readSwarmState('node2')).toBe(`active false ${second}`)
       await expect(problem.main.getByRole('list', { name: 'Managers' })).toContainText(`${first}:2377`)
 
       // The worker leaves the swarm.
       await problem.button('Leave swarm…').click()
       await dialog.confirm('Leave swarm')
-      await expect(problem.button('Create a swarm…')).toBeVisible(settled)
-      expect(await standing('node2')).toBe('inactive false')
+      await expect(problem.button('Create a swarm…')).toBeVisible(longTimeout)
+      expect(await readSwarmState('node2')).toBe('inactive false')
 
       // Turning on autolock shows Docker's unlock key once.
       await screen.page.evaluate((hash) => (location.hash = hash), `/c/${ids.node1}/cluster`)
       await expect(page.autolock).not.toBeChecked()
-      await page.turnAutolock()
-      await dialog.verb('Turn autolock on').click()
+      await page.toggleAutolock()
+      await dialog.button('Turn autolock on').click()
       await expect(page.key).toBeVisible()
-      const shown = await cli('node1', 'swarm', 'unlock-key', '-q')
-      await expect(page.key).toHaveText(shown)
-      await expect(dialog.verb('Close')).toBeDisabled()
+      const unlockKey = await cli('node1', 'swarm', 'unlock-key', '-q')
+      await expect(page.key).toHaveText(unlockKey)
+      await expect(dialog.button('Close')).toBeDisabled()
       await screen.page.keyboard.press('Escape')
       await expect(page.key).toBeVisible()
       await dialog.root.getByLabel('I have stored it').check()
-      await dialog.verb('Close').click()
+      await dialog.button('Close').click()
       await expect(dialog.root).toBeHidden()
       await expect(page.autolock).toBeChecked()
-      await expect(screen.page.getByText(shown)).toBeHidden()
+      await expect(screen.page.getByText(unlockKey)).toBeHidden()
 
       // After Docker restarts, the swarm stays locked until the right key is entered.
       await machines.exec('node1', 'service', 'docker', 'restart')
-      await expect(problem.title).toHaveText(/locked/, settled)
+      await expect(problem.title).toHaveText(/locked/, longTimeout)
       const field = problem.main.getByLabel('Unlock key', { exact: true })
       await field.fill(`SWMKEY-1-${'A'.repeat(43)}`)
       await problem.button('Unlock swarm').click()
       await expect(problem.main.getByRole('alert')).toHaveAttribute('data-code', 'swarm.unlockKeyWrong')
       expect(await cli('node1', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('locked')
-      await field.fill(shown)
+      await field.fill(unlockKey)
       await problem.button('Unlock swarm').click()
-      await expect(page.autolock).toBeChecked(settled)
-      expect(await standing('node1')).toBe(`active true ${first}`)
+      await expect(page.autolock).toBeChecked(longTimeout)
+      expect(await readSwarmState('node1')).toBe(`active true ${first}`)
 
       // After a restart, Swarmdeck has neither the key nor the token.
       await swarmdeck.restart()
       screen = await new Cluster(swarmdeck, ids.node1).open('cluster')
       page = new ClusterPage(screen)
-      await expect(page.autolock).toBeChecked(settled)
+      await expect(page.autolock).toBeChecked(longTimeout)
 
       // The last manager can leave only after the cluster's name is typed.
       await screen.button('Leave swarm…').click()
-      await expect(page.dialog.verb('Leave and end swarm')).toBeDisabled()
+      await expect(page.dialog.button('Leave and end swarm')).toBeDisabled()
       await page.dialog.typedName.fill('second')
-      await expect(page.dialog.verb('Leave and end swarm')).toBeDisabled()
+      await expect(page.dialog.button('Leave and end swarm')).toBeDisabled()
       await page.dialog.typedName.fill('first')
       await page.dialog.confirm('Leave and end swarm')
-      await expect(new SwarmProblem(screen.page).button('Create a swarm…')).toBeVisible(settled)
-      expect(await standing('node1')).toBe('inactive false')
-      for (const secret of [token, shown]) expect(swarmdeck.log()).not.toContain(secret)
+      await expect(new SwarmProblem(screen.page).button('Create a swarm…')).toBeVisible(longTimeout)
+      expect(await readSwarmState('node1')).toBe('inactive false')
+      for (const secret of [token, unlockKey]) expect(swarmdeck.log()).not.toContain(secret)
     },
   )
 })

@@ -14,14 +14,14 @@ test(
     const line = (secret: string) => `docker swarm join --token ${secret} ${address}:2377`
 
     const old = await token('worker')
-    const worker = page.joinLine('worker')
+    const worker = page.joinCommand('worker')
     await expect(worker.text).toContainText(/^docker swarm join --token SWMTKN-1-[a-z0-9]{4}/)
     await expect(worker.text).not.toContainText(old)
     await worker.show.click()
     await expect(worker.text).toHaveText(line(old))
     await worker.hide.click()
     await expect(worker.text).not.toContainText(old)
-    await page.joinLine('manager').copy.click()
+    await page.joinCommand('manager').copy.click()
     const managerLine = line(await token('manager'))
     await expect.poll(() => page.clipboard()).toBe(managerLine)
 
@@ -39,7 +39,7 @@ test(
     await screen.button('Edit the settings…').click()
     await dialog.field('Snapshot every').fill('0')
     await expect(dialog.field('Snapshot every')).toHaveAttribute('aria-invalid', 'true')
-    await expect(dialog.verb('Change settings')).toBeDisabled()
+    await expect(dialog.button('Change settings')).toBeDisabled()
     await dialog.field('Snapshot every').fill('9000')
     await dialog.field('Ended tasks kept').fill('7')
     await dialog.field('Node certificates last').fill('30')

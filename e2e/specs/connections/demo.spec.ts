@@ -2,24 +2,24 @@
 import { expect, test } from '../../fixtures/connect.ts'
 
 test('the first start offers a clearly labeled demo swarm', { tag: '@core' }, async ({ show }) => {
-  const { page, welcome, link } = await show()
+  const { page, welcome, connection } = await show()
   await expect(page.getByRole('heading', { level: 1, name: 'Welcome' })).toBeVisible()
   await page.getByRole('button', { name: 'Open the demo swarm' }).click()
-  await link.isUp()
+  await connection.expectConnected()
 
-  await expect(link.header.getByText('Demo', { exact: true })).toBeVisible()
+  await expect(connection.header.getByText('Demo', { exact: true })).toBeVisible()
   await expect(
     page.getByRole('navigation', { name: 'Clusters' }).getByRole('link', { name: /, demo:/ }),
   ).toHaveCount(1)
   await expect(page).toHaveTitle(/\(demo\)/)
-  await link.header.getByRole('button', { name: /switch cluster/ }).click()
+  await connection.header.getByRole('button', { name: /switch cluster/ }).click()
   // The menu gets focus shortly after it appears, and covers the navigation until it is closed.
   await page.getByRole('menuitem', { name: /Demo/ }).press('Escape')
   await expect(page.getByRole('menu')).toBeHidden()
 
   await page.getByRole('link', { name: /^Nodes/ }).click()
   await expect(page.getByRole('main').getByRole('row')).toHaveCount(1 + 5)
-  await expect(link.header.getByText('Demo', { exact: true })).toBeVisible()
+  await expect(connection.header.getByText('Demo', { exact: true })).toBeVisible()
 
   await welcome.show()
   await expect(welcome.page.getByRole('main').getByText('Demo', { exact: true })).toBeVisible()

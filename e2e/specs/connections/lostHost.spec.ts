@@ -8,16 +8,16 @@ test(
   { tag: '@browser' },
   async ({ page, folders }) => {
     test.setTimeout(240_000)
-    const port = await freePort()
+    const port = await findFreePort()
     const start = (token: string) =>
       startBrowserHost(folders, ['--demo', '--port', String(port), '--token', token])
     const first = await start('the-token-of-this-page')
-    const { link } = screenOf(page)
+    const { connection } = screenOf(page)
     try {
       await page.goto(first.address)
-      await link.isUp()
+      await connection.expectConnected()
       await first.kill()
-      await expect(link.banner).toBeVisible()
+      await expect(connection.banner).toBeVisible()
       await expect(
         page.getByRole('region', { name: 'Nodes and their tasks' }),
         'the last known state stays visible',
@@ -27,12 +27,12 @@ test(
     }
     const second = await start('the-token-of-this-page')
     try {
-      await expect(link.banner).toBeHidden({ timeout: 60_000 })
-      await link.isUp()
+      await expect(connection.banner).toBeHidden({ timeout: 60_000 })
+      await connection.expectConnected()
     } finally {
       await second.kill()
     }
-    await expect(link.banner).toBeVisible()
+    await expect(connection.banner).toBeVisible()
     const third = await start('another-token-of-another-run')
     try {
       await expect(page.getByRole('alert')).toHaveAttribute('data-code', 'rpc.forbidden', { timeout: 60_000 })
@@ -42,7 +42,7 @@ test(
   },
 )
 
-function freePort(): Promise<number> {
+function findFreePort(): Promise<number> {
   return new Promise((resolve) => {
     const probe = createServer().listen(0, '127.0.0.1', () => {
       const address = probe.address()

@@ -1,5 +1,5 @@
 // While the manager is unreachable, the page shows stale data and allows no changes. It recovers automatically.
-import { expect, remindWorkersOfLogs, screenOf, test } from '../../fixtures/connect.ts'
+import { expect, restartWorkers, screenOf, test } from '../../fixtures/connect.ts'
 import { Cluster } from '../../pages/cluster.ts'
 
 const web = 'registry.lab:5000/web:1.0'
@@ -9,7 +9,7 @@ test('catches up on changes after a network outage', { tag: '@lab' }, async ({ s
   await docker.run('bad-before', web)
   const id = await swarmdeck.save({ name: 'prod', endpoint: lab.ssh() })
   const cluster = await new Cluster(swarmdeck, id).open('services/bad-before')
-  const { link } = screenOf(cluster.page)
+  const { connection } = screenOf(cluster.page)
   await expect(cluster.title).toContainText('bad-before', { timeout: 60_000 })
   await cluster.button('Scale').click()
   await cluster.dialog.getByRole('textbox', { name: 'Replicas' }).fill('2')
@@ -19,7 +19,7 @@ test('catches up on changes after a network outage', { tag: '@lab' }, async ({ s
   try {
     await expect(scale).toBeDisabled({ timeout: 60_000 })
     await cluster.dialog.getByRole('button', { name: 'Cancel' }).click()
-    await expect(link.banner).toBeVisible()
+    await expect(connection.banner).toBeVisible()
     await expect(cluster.button('Scale')).toBeDisabled()
     await docker.run('bad-meanwhile', web)
     await docker('node1', 'service', 'rm', 'bad-before')
@@ -33,7 +33,7 @@ test('catches up on changes after a network outage', { tag: '@lab' }, async ({ s
     timeout: 60_000,
   })
   await expect(cluster.table('Services').row('bad-before')).toBeHidden()
-  await expect(link.banner).toBeHidden()
-  await expect(link.word).toContainText('Connected')
-  await remindWorkersOfLogs(lab)
+  await expect(connection.banner).toBeHidden()
+  await expect(connection.status).toContainText('Connected')
+  await restartWorkers(lab)
 })

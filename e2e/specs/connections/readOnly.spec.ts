@@ -4,7 +4,7 @@ import { expect, screenOf, test } from '../../fixtures/connect.ts'
 import { Cluster } from '../../pages/cluster.ts'
 
 const web = 'registry.lab:5000/web:1.0'
-const why = /read-only/i
+const readOnlyReason = /read-only/i
 
 test('a read-only connection disables actions on every page until changes are allowed', async ({
   swarmdeck,
@@ -14,32 +14,32 @@ test('a read-only connection disables actions on every page until changes are al
   const id = await swarmdeck.save({ name: 'watch', readOnly: true, endpoint: swarm.endpoint })
   await docker.run('ro-web', web)
   const cluster = await new Cluster(swarmdeck, id).open('services/ro-web')
-  const { welcome, link } = screenOf(cluster.page)
-  await expect(link.header.getByText('Read-only', { exact: true })).toBeVisible()
+  const { welcome, connection } = screenOf(cluster.page)
+  await expect(connection.header.getByText('Read-only', { exact: true })).toBeVisible()
   await expect(cluster.title).toContainText('ro-web')
 
-  for (const name of ['Scale', 'Change image', 'Restart', 'Roll back']) await isRefused(cluster.button(name))
+  for (const name of ['Scale', 'Change image', 'Restart', 'Roll back']) await expectDisabled(cluster.button(name))
   await cluster.button('More actions on ro-web').click()
-  await expect(cluster.page.getByRole('menu')).toContainText(why)
+  await expect(cluster.page.getByRole('menu')).toContainText(readOnlyReason)
   await expect(cluster.page.getByRole('menuitem', { name: 'Remove…' })).toBeDisabled()
   await cluster.page.getByRole('menu').press('Escape')
   await cluster.button('Scale').hover()
-  await expect(cluster.page.getByRole('tooltip')).toContainText(why)
+  await expect(cluster.page.getByRole('tooltip')).toContainText(readOnlyReason)
   await cluster.button('Scale').click({ force: true })
   await expect(cluster.dialog).toBeHidden()
 
   await cluster.go('Services')
-  await isRefused(cluster.button('Create').first())
+  await expectDisabled(cluster.button('Create').first())
   const services = cluster.table('Services')
-  await services.tick('ro-web').click()
-  for (const name of ['Scale', 'Restart', 'Roll back', 'Remove']) await isRefused(services.bulkAction(name))
+  await services.checkbox('ro-web').click()
+  for (const name of ['Scale', 'Restart', 'Roll back', 'Remove']) await expectDisabled(services.bulkAction(name))
 
   await cluster.goTo('services/new')
-  await isRefused(cluster.button('Create service'))
+  await expectDisabled(cluster.button('Create service'))
   await cluster.goTo('nodes/node2')
-  for (const name of ['Drain', 'Pause']) await isRefused(cluster.button(name))
+  for (const name of ['Drain', 'Pause']) await expectDisabled(cluster.button(name))
   await cluster.tab('Labels').click()
-  await isRefused(cluster.button('Save labels…'))
+  await expectDisabled(cluster.button('Save labels…'))
 
   await welcome.show()
   await expect(welcome.card('watch')).toContainText('Read-only')
@@ -55,7 +55,7 @@ test('a read-only connection disables actions on every page until changes are al
 })
 
 /** The button stays visible but disabled, and screen readers get the reason. */
-async function isRefused(button: Locator): Promise<void> {
+async function expectDisabled(button: Locator): Promise<void> {
   await expect(button).toHaveAttribute('aria-disabled', 'true')
-  await expect(button).toHaveAccessibleDescription(why)
+  await expect(button).toHaveAccessibleDescription(readOnlyReason)
 }

@@ -17,19 +17,19 @@ test('adds a local socket next to another cluster, renames it and removes it', a
   docker,
 }) => {
   await docker.run('only-here', 'nginx:1.27')
-  const { page, welcome, link } = await show()
+  const { page, welcome, connection } = await show()
   const demo = await welcome.openDemo()
   const dialog = await welcome.addByAddress()
   await dialog.local(join(swarmdeck.home, 'missing.sock'), 'local')
   await dialog.test()
-  await expect(dialog.trouble).toHaveAttribute('data-code', /^docker\.not(Found|Running)$/)
+  await expect(dialog.error).toHaveAttribute('data-code', /^docker\.not(Found|Running)$/)
   await dialog.local(socketOf(swarm))
   await dialog.test()
-  await expect(dialog.found).toContainText('node1')
+  await expect(dialog.successMessage).toContainText('node1')
   await dialog.add()
   // Both demo engines have the same swarm ID, so the dialog warns about a duplicate.
   await dialog.root.getByRole('button', { name: 'Add anyway' }).click()
-  await expect(link.header).toContainText(socketOf(swarm))
+  await expect(connection.header).toContainText(socketOf(swarm))
 
   const local = await Screen.ofOverview(page)
   await local.go('Services')
@@ -67,14 +67,14 @@ test('validates a TLS address and connects to it', async ({ show, swarm, swarmde
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
   try {
     const { port } = z.object({ port: z.number() }).parse(proxy.address())
-    const { welcome, link } = await show()
+    const { welcome, connection } = await show()
     const dialog = await welcome.addByAddress()
     await dialog.tls({ name: 'tls', host: '127.0.0.1', port: 65_536, ca: cert, cert, key })
     await dialog.add()
     await expect(dialog.field('Port')).toHaveAttribute('aria-invalid', 'true')
     await dialog.field('Port').fill(String(port))
     await dialog.add()
-    await link.isUp()
+    await connection.expectConnected()
   } finally {
     proxy.close()
   }

@@ -1,15 +1,15 @@
 // One path through each SSH dialog. The login methods and their errors are tested in src/main/core.
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, hostKey, keygenLine, know, meet, startAgent, test } from '../../fixtures/connect.ts'
+import { expect, hostKey, keygenLine, addKnownHost, trustHosts, startAgent, test } from '../../fixtures/connect.ts'
 import { AddressDialog } from '../../pages/connectAddressDialog.ts'
-import { FirstContact } from '../../pages/connectFirstContact.ts'
+import { HostKeyDialog } from '../../pages/connectFirstContact.ts'
 
 test(
   'verifies the host key of a jump host, then that of the manager',
   { tag: '@lab' },
   async ({ show, lab, swarmdeck }) => {
-    const { page, welcome, link } = await show()
+    const { page, welcome, connection } = await show()
     const dialog = await welcome.addByAddress()
     await dialog.ssh({
       host: lab.address('node1'),
@@ -18,20 +18,20 @@ test(
       jump: [{ host: lab.address('node2'), user: 'ops', login: 'password', secret: 'swarm' }],
     })
     await dialog.test()
-    const contact = new FirstContact(page)
-    await expect(contact.root).toContainText(lab.address('node2'))
-    await expect(contact.trust).toBeDisabled()
-    await contact.compared.check()
-    await contact.trust.click()
+    const keyDialog = new HostKeyDialog(page)
+    await expect(keyDialog.root).toContainText(lab.address('node2'))
+    await expect(keyDialog.trust).toBeDisabled()
+    await keyDialog.compared.check()
+    await keyDialog.trust.click()
 
-    await expect(contact.root).toContainText(lab.address('node1'))
-    await expect(contact.trust).toBeDisabled()
-    await contact.paste(keygenLine(lab, 'node1'))
-    await contact.rememberForUser()
-    await contact.accept()
-    await expect(dialog.found).toContainText('node1')
+    await expect(keyDialog.root).toContainText(lab.address('node1'))
+    await expect(keyDialog.trust).toBeDisabled()
+    await keyDialog.paste(keygenLine(lab, 'node1'))
+    await keyDialog.rememberForUser()
+    await keyDialog.accept()
+    await expect(dialog.successMessage).toContainText('node1')
     await dialog.add()
-    await link.isUp()
+    await connection.expectConnected()
     expect(readFileSync(join(swarmdeck.data, 'known_hosts'), 'utf8')).toContain(hostKey(lab, 'node2'))
     const userFile = readFileSync(join(swarmdeck.home, '.ssh', 'known_hosts'), 'utf8')
     expect(userFile).toContain(hostKey(lab, 'node1'))
@@ -49,17 +49,17 @@ test(
       join(folder, 'config'),
       `Host prod\n  HostName ${address}\n  User root\n  IdentityFile ${lab.key()}\n`,
     )
-    know(swarmdeck, `${address} ${hostKey(lab, 'node2')}`)
-    const { welcome, link } = await show()
+    addKnownHost(swarmdeck, `${address} ${hostKey(lab, 'node2')}`)
+    const { welcome, connection } = await show()
     await expect(welcome.found('prod')).toContainText(`root@${address}`)
     await welcome.addFound('prod')
-    await link.fails('ssh.hostKeyChanged')
-    await expect(link.notice).toContainText('known_hosts:1')
-    await expect(link.notice.getByRole('button')).toHaveText(['', 'Try again', 'Copy details'])
+    await connection.expectError('ssh.hostKeyChanged')
+    await expect(connection.notice).toContainText('known_hosts:1')
+    await expect(connection.notice.getByRole('button')).toHaveText(['', 'Try again', 'Copy details'])
 
     writeFileSync(join(folder, 'known_hosts'), `${address} ${hostKey(lab, 'node1')}\n`)
-    await link.notice.getByRole('button', { name: 'Try again' }).click()
-    await link.isUp()
+    await connection.notice.getByRole('button', { name: 'Try again' }).click()
+    await connection.expectConnected()
   },
 )
 
@@ -67,22 +67,22 @@ test(
   'recovers from wrong credentials, and writes no secret to disk',
   { tag: ['@lab', '@browser'] },
   async ({ show, lab, docker, swarmdeck }) => {
-    meet(swarmdeck, lab, 'node1')
-    const { page, welcome, link } = await show()
+    trustHosts(swarmdeck, lab, 'node1')
+    const { page, welcome, connection } = await show()
     const login = { name: 'prod', host: lab.address('node1'), user: 'ops' }
     const dialog = await welcome.addByAddress()
     await dialog.ssh({ ...login, login: 'password', secret: 'wrong-password' })
     await dialog.add()
-    await link.fails('ssh.authFailed')
+    await connection.expectError('ssh.authFailed')
 
-    await link.notice.getByRole('button', { name: 'Edit connection…' }).click()
+    await connection.notice.getByRole('button', { name: 'Edit connection…' }).click()
     const edit = new AddressDialog(page.getByRole('dialog'))
     await expect(edit.field('Password')).toHaveValue('')
     await edit.ssh({ ...login, keyPath: lab.key('locked'), secret: 'wrong-passphrase' })
     await edit.save()
-    await link.fails('ssh.passphraseNeeded')
-    await link.enterSecret('passphrase', 'open sesame')
-    await link.isUp()
+    await connection.expectError('ssh.passphraseNeeded')
+    await connection.enterSecret('passphrase', 'open sesame')
+    await connection.expectConnected()
 
     const secrets = [
       'wrong-password',
@@ -109,15 +109,15 @@ test(
     // Without a keychain, the passphrase does not survive the restart.
     await show()
     await welcome.openCluster('prod')
-    await link.enterSecret('passphrase', 'open sesame')
-    await link.isUp()
+    await connection.enterSecret('passphrase', 'open sesame')
+    await connection.expectConnected()
   },
 )
 
 test.describe('with an SSH agent', () => {
   test.use({
     hostEnv: async ({ desktopSession, folders, lab }, provide) => {
-      meet(folders, lab, 'node1')
+      trustHosts(folders, lab, 'node1')
       const agent = await startAgent(desktopSession, folders.home, lab.key())
       await provide({ SSH_AUTH_SOCK: agent.socket })
       agent.stop()
@@ -131,24 +131,24 @@ test.describe('with an SSH agent', () => {
       const address = lab.address('node1')
       await lab.exec('node1', 'sh', '-c', codeServer, 'sh', `${address}:2200`)
       try {
-        const { page, welcome, link } = await show()
+        const { page, welcome, connection } = await show()
         const dialog = await welcome.addByAddress()
         await dialog.field('Host').fill(`root@${address}:2200`)
         await dialog.field('Host').press('Tab')
         await expect(dialog.field('Port')).toHaveValue('2200')
         await expect(dialog.field('Login')).toHaveValue('root')
         await dialog.add()
-        const asks = page.getByRole('dialog', { name: /asks$/ })
-        await asks.getByLabel('Password:').fill('424242')
-        await asks.getByRole('button', { name: 'Answer' }).click()
-        await link.isUp()
+        const prompt = page.getByRole('dialog', { name: /asks$/ })
+        await prompt.getByLabel('Password:').fill('424242')
+        await prompt.getByRole('button', { name: 'Answer' }).click()
+        await connection.expectConnected()
         await page.getByRole('main').getByRole('link', { name: 'node1', exact: true }).first().click()
         await page.getByRole('button', { name: 'Terminal', exact: true }).click()
         const terminal = page.getByRole('group', { name: 'Terminal node1' })
         await expect(terminal).toContainText(/[#$] /)
         await page.keyboard.type('hostname; echo in-$((40+2))\n')
         await expect(terminal).toContainText('in-42')
-        await expect(asks).toBeHidden()
+        await expect(prompt).toBeHidden()
         expect(await lab.exec('node1', 'cat', '/run/codes')).toBe('asked\n')
       } finally {
         await lab.exec('node1', 'sh', '-c', 'kill "$(cat /run/sshd-code.pid)"; rm -f /run/codes')

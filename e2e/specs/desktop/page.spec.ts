@@ -9,7 +9,7 @@ test(
   async ({ desktop, folders }) => {
     const app = await desktop.launch({ args: ['--demo'] })
     const page = await desktop.open()
-    const places = page.getByRole('navigation', { name: 'Places' })
+    const sidebar = page.getByRole('navigation', { name: 'Places' })
     const caFile = join(folders.home, 'certificates', 'ca.pem')
     const savedFile = join(folders.home, 'map.svg')
     // Playwright cannot operate native dialogs, so they are answered in the main process.
@@ -28,12 +28,12 @@ test(
     await expect(dialog.getByLabel('CA file')).toHaveValue(caFile)
     await dialog.getByRole('button', { name: 'Cancel' }).click()
 
-    await places.getByRole('link', { name: 'Topology' }).click()
+    await sidebar.getByRole('link', { name: 'Topology' }).click()
     await page.getByRole('button', { name: 'Save as SVG' }).click()
     await expect(page.getByText('Saved map.svg')).toBeVisible()
     expect(readFileSync(savedFile, 'utf8')).toContain('<svg')
 
-    await places.getByRole('link', { name: /^Nodes/ }).click()
+    await sidebar.getByRole('link', { name: /^Nodes/ }).click()
     const opened = app.waitForEvent('window')
     const row = page.getByRole('row', { name: /node2/ })
     await row.locator('[data-column="role"]').click({ modifiers: ['ControlOrMeta'] })

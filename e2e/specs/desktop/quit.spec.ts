@@ -8,7 +8,7 @@ import { installMissing } from '../../../scripts/debianPackages.ts'
 import { hasSystemTray } from '../../../src/main/desktop/systemTray.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { socketOf } from '../../fixtures/demoSwarm.ts'
-import { runs } from '../../fixtures/docker.ts'
+import { waitUntilRunning } from '../../fixtures/docker.ts'
 import { stop } from '../../fixtures/host.ts'
 import { Cluster } from '../../pages/cluster.ts'
 import { NativeUi } from '../../pages/nativeUi.ts'
@@ -38,7 +38,7 @@ test(
   async ({ swarm, docker, desktop, swarmdeck }) => {
     const mount = 'type=volume,source=uploads,target=/data'
     await docker.run('files', 'nginx:1.27', '--mount', mount, '--constraint', 'node.hostname==node1')
-    await runs(docker, 'files')
+    await waitUntilRunning(docker, 'files')
     const replicas = async () => (await docker.list('service', 'ls'))[0]?.['Replicas']
     const [socket, folder] = [join(swarmdeck.home, 'proxy.sock'), join(swarmdeck.home, 'backups')]
     mkdirSync(folder)

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import packageJson from '../../../package.json' with { type: 'json' }
 import { installMissing } from '../../../scripts/debianPackages.ts'
-import { alertBook } from '../../../src/main/features/alerts/alertBook.ts'
+import { createAlertStore } from '../../../src/main/features/alerts/alertBook.ts'
 import { openDatabase } from '../../../src/main/core/store/database.ts'
 import { DesktopApp } from '../../electron/desktopApp.ts'
 import { electronFlags } from '../../electron/session.ts'
@@ -159,7 +159,7 @@ test('an alert sets the badge and notifies, and a click opens its cluster', asyn
   bus,
 }) => {
   const database = openDatabase(folders.data)
-  alertBook(database).change(({ rules, channels }) => ({
+  createAlertStore(database).updateSettings(({ rules, channels }) => ({
     rules: rules.map((rule) => ({ ...rule, on: rule.id === 'service', minutes: 0 })),
     channels,
   }))

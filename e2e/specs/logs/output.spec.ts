@@ -1,5 +1,5 @@
 // The log viewer with output that only real containers can produce.
-import { type Docker, runs } from '../../fixtures/docker.ts'
+import { type Docker, waitUntilRunning } from '../../fixtures/docker.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { type DownloadedLine, Logs } from '../../pages/logs.ts'
 
@@ -7,10 +7,10 @@ test.use({ acceptDownloads: true })
 
 const chatty = 'registry.lab:5000/chatty:1.0'
 /** The node may have to pull the image first. */
-const pulled = { timeout: 60_000 }
+const pullTimeout = { timeout: 60_000 }
 
 /** Creates a service that writes 20 lines to stdout, one to stderr, and two seconds later 5 more to stdout. */
-async function teller(docker: Docker): Promise<void> {
+async function createLoggingService(docker: Docker): Promise<void> {
   const script =
     'for i in $(seq 20); do echo "line $i"; done; echo "something went wrong" >&2; sleep 2; ' +
     'for i in $(seq 21 25); do echo "line $i"; done; sleep 100000'
@@ -26,16 +26,16 @@ test(
   'follows a log, marks stderr, searches it and selects a range',
   { tag: '@lab' },
   async ({ cluster, docker }) => {
-    await teller(docker)
+    await createLoggingService(docker)
     const screen = await cluster.open('services/teller/logs')
     const logs = new Logs(screen.page)
-    await expect(logs.line('line 1')).toBeVisible(pulled)
+    await expect(logs.line('line 1')).toBeVisible(pullTimeout)
     await expect(logs.line('line 25')).toBeVisible()
     await expect(logs.lines.getByText('stderr', { exact: true })).toHaveCount(1)
-    const told = await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'teller')
+    const cliOutput = await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'teller')
     const shown = await logs.download()
     expect(shown.filter((line) => line.stream === 'stdout').map((line) => line.text)).toEqual(
-      told.split('\n').filter((line) => line.startsWith('line ')),
+      cliOutput.split('\n').filter((line) => line.startsWith('line ')),
     )
     expect(shown.filter((line) => line.stream === 'stderr')).toMatchObject([
       { task: 'teller.1', text: 'something went wrong' },
@@ -71,16 +71,16 @@ test(
     await test.step('select a range', async () => {
       const pause = Date.parse(shown.find((line) => line.text === 'line 20')?.at ?? '') + 1000
 
-      await logs.custom('Last 500 lines', { tail: '3' })
+      await logs.setCustomRange('Last 500 lines', { tail: '3' })
       await expect(logs.line('line 22')).toBeHidden()
       await expect(logs.line('line 25')).toBeVisible()
       expect((await logs.download()).map((line) => line.text)).toEqual(['line 23', 'line 24', 'line 25'])
 
-      await logs.custom('3 lines', { since: new Date(pause).toISOString() })
+      await logs.setCustomRange('3 lines', { since: new Date(pause).toISOString() })
       await expect(logs.line('line 21')).toBeVisible()
       await expect(logs.line('line 20')).toBeHidden()
 
-      await logs.custom('All since', { since: 'yesterday', tail: '1.5' })
+      await logs.setCustomRange('All since', { since: 'yesterday', tail: '1.5' })
       await expect(logs.since).toHaveAttribute('aria-invalid', 'true')
       await expect(logs.tail).toHaveAttribute('aria-invalid', 'true')
     })
@@ -111,20 +111,20 @@ test(
   { tag: '@lab' },
   async ({ cluster, docker }) => {
     await docker.run('chatty', chatty, '--replicas', '2', '--env', 'RATE=200')
-    await runs(docker, 'chatty')
+    await waitUntilRunning(docker, 'chatty')
     const screen = await cluster.open('services/chatty/logs')
     const logs = new Logs(screen.page)
-    await logs.range('Last 500 lines', 'Everything')
+    await logs.selectRange('Last 500 lines', 'Everything')
     await expect(logs.lines.getByText(/^line \d{3,} from/).first()).toBeVisible()
 
     await logs.pause.click()
     await expect(logs.follow).toBeVisible()
-    const held = await logs.lines.innerText()
-    await expect(logs.waiting).toHaveText(/^(\d{3,}|\d,\d{3}) new lines$/, { timeout: 20_000 })
-    expect(await logs.lines.innerText()).toBe(held)
+    const pausedText = await logs.lines.innerText()
+    await expect(logs.newLinesButton).toHaveText(/^(\d{3,}|\d,\d{3}) new lines$/, { timeout: 20_000 })
+    expect(await logs.lines.innerText()).toBe(pausedText)
 
-    await logs.waiting.click()
-    await expect(logs.lines).not.toHaveText(held)
+    await logs.newLinesButton.click()
+    await expect(logs.lines).not.toHaveText(pausedText)
     await logs.pause.click()
     const lines = await logs.download()
     const stamps = lines.map((line) => line.at)
@@ -161,19 +161,19 @@ test(
     )
     const { page } = await cluster.open('services/flood/logs')
     const logs = new Logs(page)
-    const drawn = async (): Promise<number[]> =>
+    const readRenderedNumbers = async (): Promise<number[]> =>
       (await logs.lines.getByText(/^flood \d+$/).allTextContents()).map((text) => Number(text.slice(6)))
-    await expect(logs.lines).toBeVisible(pulled)
-    await expect.poll(async () => (await drawn()).length).toBeGreaterThan(0)
-    const [early = 0] = await drawn()
-    await expect.poll(async () => (await drawn())[0], pulled).toBeGreaterThan(early + 9_000)
+    await expect(logs.lines).toBeVisible(pullTimeout)
+    await expect.poll(async () => (await readRenderedNumbers()).length).toBeGreaterThan(0)
+    const [early = 0] = await readRenderedNumbers()
+    await expect.poll(async () => (await readRenderedNumbers())[0], pullTimeout).toBeGreaterThan(early + 9_000)
     await logs.lines.hover()
-    const [last = 0] = await drawn()
+    const [last = 0] = await readRenderedNumbers()
     await page.mouse.wheel(0, -100)
-    await expect(logs.waiting).toBeVisible()
-    expect((await drawn())[0]).toBeGreaterThan(last - 100)
+    await expect(logs.newLinesButton).toBeVisible()
+    expect((await readRenderedNumbers())[0]).toBeGreaterThan(last - 100)
     await logs.lines.press('Home')
-    await expect.poll(async () => (await drawn())[0]).toBeLessThanOrEqual(early)
+    await expect.poll(async () => (await readRenderedNumbers())[0]).toBeLessThanOrEqual(early)
   },
 )
 
@@ -188,7 +188,7 @@ test(
     await docker.run('chatty', chatty, '--constraint', 'node.hostname==node1')
     const screen = await cluster.open('services/fields/logs')
     const logs = new Logs(screen.page)
-    await logs.lines.getByRole('button', { name: 'Show all 4 lines that say the same' }).click(pulled)
+    await logs.lines.getByRole('button', { name: 'Show all 4 lines that say the same' }).click(pullTimeout)
     await expect(logs.line('slow answer').nth(3)).toBeVisible()
     await expect(logs.line('/p/3')).toBeVisible()
     await logs.lines.getByRole('button', { name: 'All of this line' }).nth(2).click()

@@ -13,9 +13,9 @@ test('the log matches the output of docker service logs', { tag: '@core' }, asyn
   await expect(logs.lines).not.toBeEmpty()
   await logs.pause.click()
   const shown = (await logs.download()).map(({ text }) => text)
-  const told = (await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'chatty')).split('\n')
+  const cliLines = (await docker('node1', 'service', 'logs', '--raw', '--no-trunc', 'chatty')).split('\n')
   expect(shown.length).toBeGreaterThan(0)
-  expect(told.slice(0, shown.length)).toEqual(shown)
+  expect(cliLines.slice(0, shown.length)).toEqual(shown)
 })
 
 test(
@@ -26,8 +26,8 @@ test(
     await docker.run('beta', chatty)
     const screen = await cluster.open('services')
     const services = screen.table('Services')
-    await services.tick('alpha').click()
-    await services.tick('beta').click()
+    await services.checkbox('alpha').click()
+    await services.checkbox('beta').click()
     await services.bulk.getByRole('link', { name: 'Logs' }).click()
     const logs = new Logs(screen.page)
     for (const task of ['alpha.1', 'beta.1'])

@@ -3,7 +3,7 @@ import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = 'registry.lab:5000/web:1.0'
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 test('previews which tasks a drain moves, drains the node, and activates it again', async ({
   cluster,
@@ -22,11 +22,11 @@ test('previews which tasks a drain moves, drains the node, and activates it agai
   await screen.operations.expectDone('Draining node2')
   expect((await docker.inspect('node', 'node2')).Spec.Availability).toBe('drain')
   await expect
-    .poll(async () => (await docker.tasks('web')).map((task) => task.Node), settled)
+    .poll(async () => (await docker.tasks('web')).map((task) => task.Node), longTimeout)
     .toEqual(['node3', 'node3'])
 
   await screen.button('Activate').click()
-  await dialog.verb('Activate node2').click()
+  await dialog.button('Activate node2').click()
   // Swarm does not move tasks back, so a rebalance is offered outside the dialog.
   await expect(screen.page.getByRole('button', { name: 'Rebalance web…' })).toBeVisible()
   await expect(dialog.root).toBeHidden()
@@ -38,16 +38,16 @@ test('previews which tasks a drain moves, drains the node, and activates it agai
 test('several nodes are drained at once', { tag: '@core' }, async ({ cluster, docker }) => {
   const screen = await cluster.open('nodes')
   const nodes = screen.table('Nodes')
-  await nodes.tick('node2').click()
-  await nodes.tick('node3').click()
+  await nodes.checkbox('node2').click()
+  await nodes.checkbox('node3').click()
   await nodes.bulkAction('Drain').click()
   const dialog = new ActionDialog(screen.page)
   await expect(dialog.commands).toHaveCount(2)
   await dialog.confirm('Drain 2 nodes')
   await expect(nodes.row('node2')).toContainText('Drained')
   await expect(nodes.row('node3')).toContainText('Drained')
-  const told = await docker.list('node', 'ls')
-  expect(told.map((node) => node.Availability)).toEqual(['Active', 'Drain', 'Drain'])
+  const listed = await docker.list('node', 'ls')
+  expect(listed.map((node) => node.Availability)).toEqual(['Active', 'Drain', 'Drain'])
 })
 
 test('labels are added, changed and removed, and undone from the tray', async ({ cluster, docker }) => {
@@ -77,7 +77,7 @@ test('labels are added, changed and removed, and undone from the tray', async ({
   expect((await docker.inspect('node', 'node2')).Spec.Labels).toEqual({ zone: 'b', disk: 'ssd' })
   await expect.poll(async () => (await docker.tasks('fast'))[0]?.Node).toBe('node2')
 
-  await screen.operations.unfold()
+  await screen.operations.expand()
   await screen.operations.undo('Labelling node2').click()
   await dialog.confirm('Change labels of node2')
   await expect

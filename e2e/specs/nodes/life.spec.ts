@@ -1,12 +1,12 @@
 // Connecting to a node over SSH, and removing it from the swarm.
-import { keygenLine, meet } from '../../fixtures/connect.ts'
+import { keygenLine, trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 import { Cluster } from '../../pages/cluster.ts'
-import { FirstContact } from '../../pages/connectFirstContact.ts'
+import { HostKeyDialog } from '../../pages/connectFirstContact.ts'
 import { NodeScreen } from '../../pages/nodeScreen.ts'
 
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 test.use({ hosts: { hosts: 3, managers: 1 } })
 
@@ -15,7 +15,7 @@ test(
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(240_000)
-    meet(swarmdeck, machines, 'node1', 'node2')
+    trustHosts(swarmdeck, machines, 'node1', 'node2')
     const id = await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1') })
     const screen = await new Cluster(swarmdeck, id).open('nodes')
     const nodes = screen.table('Nodes')
@@ -30,38 +30,38 @@ test(
     await screen.goTo(`nodes/${ID}`)
     const node = new NodeScreen(screen, 'node3')
     await node.choose('Remove…')
-    await expect(dialog.refusal).toHaveAttribute('data-code', 'ssh.hostKeyUnknown')
+    await expect(dialog.error).toHaveAttribute('data-code', 'ssh.hostKeyUnknown')
     await expect(dialog.root.getByRole('checkbox', { name: 'Remove it by force' })).not.toBeChecked()
     await dialog.cancel.click()
 
     await screen.tab('Machine').click()
-    await expect(node.link.getByRole('alert')).toContainText('node3')
-    await node.link.getByRole('button', { name: 'Compare its key…' }).click()
-    const contact = new FirstContact(screen.page)
-    expect(await contact.fingerprint()).toBe(machines.fingerprint('node3'))
-    await contact.paste(keygenLine(machines, 'node2'))
-    await expect(contact.trust).toBeDisabled()
-    await contact.paste(keygenLine(machines, 'node3'))
-    await contact.accept()
-    await expect(node.state).toContainText('Ready', settled)
-    await expect(node.link).toContainText(`root@${machines.address('node3')}`)
+    await expect(node.connection.getByRole('alert')).toContainText('node3')
+    await node.connection.getByRole('button', { name: 'Compare its key…' }).click()
+    const keyDialog = new HostKeyDialog(screen.page)
+    expect(await keyDialog.fingerprint()).toBe(machines.fingerprint('node3'))
+    await keyDialog.paste(keygenLine(machines, 'node2'))
+    await expect(keyDialog.trust).toBeDisabled()
+    await keyDialog.paste(keygenLine(machines, 'node3'))
+    await keyDialog.accept()
+    await expect(node.state).toContainText('Ready', longTimeout)
+    await expect(node.connection).toContainText(`root@${machines.address('node3')}`)
     const kernel = (await machines.exec('node3', 'uname', '-r')).trim()
     await expect(screen.region('Machine').getByText(kernel)).toBeVisible()
 
     // A custom connection is saved only if it reaches the same node.
-    await node.link.getByRole('button', { name: 'Reach it another way…' }).click()
-    const way = screen.page.getByRole('dialog', { name: 'Reach node3 another way' })
-    await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))
-    await way.getByLabel('Login', { exact: true }).first().fill('ops')
-    await way.getByRole('button', { name: 'Test and save way' }).click()
-    await expect(way.getByRole('alert')).toHaveAttribute('data-code', 'nodeLink.otherMachine', settled)
-    await way.getByLabel('Host', { exact: true }).first().fill(machines.address('node3'))
-    await way.getByRole('button', { name: 'Test and save way' }).click()
-    await expect(way).toBeHidden(settled)
-    await expect(node.link).toContainText(`ops@${machines.address('node3')}`)
+    await node.connection.getByRole('button', { name: 'Reach it another way…' }).click()
+    const routeDialog = screen.page.getByRole('dialog', { name: 'Reach node3 another way' })
+    await routeDialog.getByLabel('Host', { exact: true }).first().fill(machines.address('node2'))
+    await routeDialog.getByLabel('Login', { exact: true }).first().fill('ops')
+    await routeDialog.getByRole('button', { name: 'Test and save way' }).click()
+    await expect(routeDialog.getByRole('alert')).toHaveAttribute('data-code', 'nodeLink.otherMachine', longTimeout)
+    await routeDialog.getByLabel('Host', { exact: true }).first().fill(machines.address('node3'))
+    await routeDialog.getByRole('button', { name: 'Test and save way' }).click()
+    await expect(routeDialog).toBeHidden(longTimeout)
+    await expect(node.connection).toContainText(`ops@${machines.address('node3')}`)
     await expect(node.state).toContainText('Ready')
-    await node.link.getByRole('button', { name: 'Forget its own way' }).click()
-    await expect(node.link).toContainText(`root@${machines.address('node3')}`)
+    await node.connection.getByRole('button', { name: 'Forget its own way' }).click()
+    await expect(node.connection).toContainText(`root@${machines.address('node3')}`)
 
     await node.choose('Remove…')
     await expect(dialog.commands).toHaveText([
@@ -69,7 +69,7 @@ test(
       `ssh root@${machines.address('node3')} docker swarm leave`,
       'docker node rm node3',
     ])
-    await expect(dialog.verb('Remove node3')).toBeDisabled()
+    await expect(dialog.button('Remove node3')).toBeDisabled()
     await dialog.typedName.fill('node3')
     await dialog.confirm('Remove node3')
     await screen.operations.expectDone('Removing node3')

@@ -4,7 +4,7 @@ import { ActionDialog } from '../../pages/actionDialog.ts'
 
 const web = (tag: string) => `registry.lab:5000/web:${tag}`
 /** Docker takes a while to stop, start and monitor tasks. */
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 test(
   'scaling shows a preview, the Docker command, and progress until it converges',
@@ -16,12 +16,12 @@ test(
     const dialog = new ActionDialog(screen.page)
     const field = dialog.field('Replicas')
     await field.click()
-    const place = await field.boundingBox()
+    const position = await field.boundingBox()
     await field.fill('3')
     await expect(dialog.title).toHaveText(/web.*1.*3/)
     await expect(dialog.consequences).toContainText([/2 .*tasks/, '3 nodes'])
     // The preview must not move the field while the user types.
-    expect(await field.boundingBox()).toEqual(place)
+    expect(await field.boundingBox()).toEqual(position)
     await expect(dialog.commands).toHaveText(['docker service scale web=3'])
     await dialog.confirm('Scale web to 3')
     await screen.operations.expectDone('Scaling web to 3')
@@ -69,9 +69,9 @@ test('removes a service after its name is typed', async ({ cluster, docker }) =>
   await screen.page.getByRole('menuitem', { name: 'Remove' }).click()
   const dialog = new ActionDialog(screen.page)
   await expect(dialog.commands).toHaveText(['docker service rm web'])
-  await expect(dialog.verb('Remove web')).toBeDisabled()
+  await expect(dialog.button('Remove web')).toBeDisabled()
   await dialog.typedName.fill('wep')
-  await expect(dialog.verb('Remove web')).toBeDisabled()
+  await expect(dialog.button('Remove web')).toBeDisabled()
   await dialog.typedName.fill('web')
   await dialog.confirm('Remove web')
   await screen.operations.expectDone('Removing web')
@@ -83,15 +83,15 @@ test('several services are scaled and removed at once', async ({ cluster, docker
   for (const name of ['alpha', 'beta', 'gamma']) await docker.run(name, web('1.0'))
   const screen = await cluster.open('services')
   const services = screen.table('Services')
-  await services.tick('alpha').click()
-  await services.tick('gamma').click()
+  await services.checkbox('alpha').click()
+  await services.checkbox('gamma').click()
   await services.bulkAction('Scale').click()
   const dialog = new ActionDialog(screen.page)
   await dialog.field('Replicas of each').fill('2')
   await expect(dialog.commands).toHaveText(['docker service scale alpha=2', 'docker service scale gamma=2'])
   await dialog.confirm('Scale 2 services')
-  await expect(services.row('alpha')).toContainText('2/2', settled)
-  await expect(services.row('gamma')).toContainText('2/2', settled)
+  await expect(services.row('alpha')).toContainText('2/2', longTimeout)
+  await expect(services.row('gamma')).toContainText('2/2', longTimeout)
   await expect(services.row('beta')).toContainText('1/1')
 
   await services.bulkAction('Remove').click()

@@ -38,13 +38,13 @@ test('the form and the Docker command that it shows create the same service', as
     .first()
     .fill('node.role==worker')
   await form.fill(form.section('Resources'), { 'CPU limit': '0.5', 'Memory limit': '64MiB' })
-  await form.set('Updates')
+  await form.enableSection('Updates')
   await form.fill(form.section('Updates'), { 'Pause between': '1s', 'Watched for': '2s', 'May fail': '25' })
   await form.choose(form.section('Updates'), 'Order', 'New starts first')
   await form.choose(form.section('Updates'), 'On failure', 'Roll back')
-  await form.set('Rollbacks')
+  await form.enableSection('Rollbacks')
   await form.fill(form.section('Rollbacks'), { 'Tasks at a time': '2' })
-  await form.set('Restart')
+  await form.enableSection('Restart')
   await form.fill(form.section('Restart'), { After: '2s' })
   const health = form.section('Health check')
   await health.getByText('A command', { exact: true }).click()
@@ -57,8 +57,8 @@ test('the form and the Docker command that it shows create the same service', as
   await expect(screen.title).toHaveText('shop')
   await screen.operations.expectDone('Creating shop')
 
-  const made = await docker.inspect('service', 'shop')
-  expect(made.Spec).toMatchObject({
+  const created = await docker.inspect('service', 'shop')
+  expect(created.Spec).toMatchObject({
     Labels: { team: 'blue' },
     Mode: { Replicated: { Replicas: 2 } },
     UpdateConfig: {
@@ -95,7 +95,7 @@ test('the form and the Docker command that it shows create the same service', as
   await docker('node1', 'service', 'rm', 'shop')
   await swarm.exec('node1', 'sh', '-c', command.replace('docker service create', '$& --detach --quiet'))
   const same = await docker.inspect('service', 'shop')
-  expect(withoutNoise(same.Spec)).toEqual(withoutNoise(made.Spec))
+  expect(withoutCliDefaults(same.Spec)).toEqual(withoutCliDefaults(created.Spec))
 })
 
 test('an invalid name, image or port is flagged at its field, and nothing is created', async ({
@@ -137,7 +137,7 @@ test('creates a global service, and undoes that', { tag: '@core' }, async ({ clu
   await form.submit('Create everywhere').click()
   await screen.operations.expectDone('Creating everywhere')
   expect((await docker.inspect('service', 'everywhere')).Spec.Mode).toEqual({ Global: {} })
-  await screen.operations.unfold()
+  await screen.operations.expand()
   await screen.operations.undo('Creating everywhere').click()
   await screen.dialog.getByRole('textbox').fill('everywhere')
   await screen.dialog.getByRole('button', { name: 'Remove everywhere' }).click()
@@ -145,7 +145,7 @@ test('creates a global service, and undoes that', { tag: '@core' }, async ({ clu
 })
 
 /** Removes the irrelevant defaults that the Docker CLI adds. */
-function withoutNoise(spec: object): unknown {
+function withoutCliDefaults(spec: object): unknown {
   return JSON.parse(
     JSON.stringify(spec, (key, value: unknown) =>
       ['Isolation', 'Runtime', 'DNSConfig', 'Init'].includes(key) ? undefined : value,

@@ -9,16 +9,16 @@ test('a service shows its tasks, settings and spec', { tag: '@core' }, async ({ 
   await expect(screen.fact('Replicas')).toHaveText('2/2')
   const tasks = screen.table('Tasks of web')
   await expect(tasks.rows).toHaveCount(2)
-  for (const told of await docker.tasks('web')) {
-    await expect(tasks.row(told.Name ?? '')).toContainText('Running')
-    await expect(tasks.row(told.Name ?? '')).toContainText(told.Node ?? '')
+  for (const expected of await docker.tasks('web')) {
+    await expect(tasks.row(expected.Name ?? '')).toContainText('Running')
+    await expect(tasks.row(expected.Name ?? '')).toContainText(expected.Node ?? '')
   }
   await screen.tab('Settings').click()
   await expect(screen.main.getByRole('tabpanel')).toContainText('64 MiB')
   await screen.tab('Spec').click()
   await expect(screen.main.getByRole('tabpanel')).toContainText('COLOUR=blue')
-  const told = await docker.inspect('service', 'web')
-  await expect(screen.main.getByRole('tabpanel')).toContainText(told.ID)
+  const expected = await docker.inspect('service', 'web')
+  await expect(screen.main.getByRole('tabpanel')).toContainText(expected.ID)
 })
 
 test('a node shows its tasks, labels and spec', { tag: '@core' }, async ({ cluster, docker }) => {
@@ -31,8 +31,8 @@ test('a node shows its tasks, labels and spec', { tag: '@core' }, async ({ clust
   await screen.tab('Labels').click()
   await expect(screen.main.getByRole('textbox', { name: 'Value of label 1' })).toHaveValue('ssd')
   await screen.tab('Spec').click()
-  const told = await docker.inspect('node', 'node2')
-  await expect(screen.main.getByRole('tabpanel')).toContainText(told.Description.Engine.EngineVersion)
+  const expected = await docker.inspect('node', 'node2')
+  await expect(screen.main.getByRole('tabpanel')).toContainText(expected.Description.Engine.EngineVersion)
   await docker('node1', 'service', 'rm', 'web')
   await screen.tab('Tasks').click()
   await expect(screen.main.getByText('Nothing runs here now.')).toBeVisible()

@@ -30,8 +30,8 @@ test('twelve hundred services are shown, filtered, sorted and scrolled', async (
   await expect(services.grid).not.toHaveAttribute('aria-rowcount', '1201')
   await services.filter.fill('')
   await expect(services.grid).toHaveAttribute('aria-rowcount', '1201')
-  await services.head('Replicas').click()
-  await services.head('Replicas').click()
+  await services.header('Replicas').click()
+  await services.header('Replicas').click()
   await expect(services.grid.getByRole('columnheader', { name: 'Replicas' })).toHaveAttribute(
     'aria-sort',
     'descending',

@@ -1,16 +1,16 @@
 // Saved registry credentials are verified by the cluster, passed to services, and kept across updates.
-import { privateRegistry } from '../../fixtures/privateRegistry.ts'
+import { startPrivateRegistry } from '../../fixtures/privateRegistry.ts'
 import { expect, test } from '../../fixtures/cluster.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 
-const settled = { timeout: 60_000 }
+const longTimeout = { timeout: 60_000 }
 
 test(
   'nodes pull with the saved credentials, even after an update that does not resend them',
   { tag: '@lab' },
   async ({ cluster, docker, lab }) => {
     test.setTimeout(300_000)
-    const registry = await privateRegistry(lab, docker, ['web:1.0', 'web:2.0'])
+    const registry = await startPrivateRegistry(lab, docker, ['web:1.0', 'web:2.0'])
     const image = (tag: string) => `${registry.server}/web:${tag}`
     try {
       const screen = await cluster.open('services')
@@ -46,14 +46,14 @@ test(
         (await docker.tasks('priv')).filter(
           (task) => task['CurrentState']?.startsWith('Running') && task['Image']?.includes(tag),
         ).length
-      await expect.poll(() => running('web:2.0'), settled).toBe(3)
+      await expect.poll(() => running('web:2.0'), longTimeout).toBe(3)
 
       // Docker keeps the service's credentials. node2 and node3 are not logged in themselves.
       await screen.button('Change image').click()
       await update.field('Image').fill(image('1.0'))
       await update.root.getByRole('button', { name: /^Update priv/ }).click()
       await expect(update.root).toBeHidden()
-      await expect.poll(() => running('web:1.0'), settled).toBe(3)
+      await expect.poll(() => running('web:1.0'), longTimeout).toBe(3)
       expect((await docker.inspect('service', 'priv')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
         '@sha256:',
       )

@@ -42,15 +42,15 @@ test('inspects a task, transfers files, and replaces the task', async ({ swarmde
   await expect(screen.dialog).toContainText('service: shop_api')
   await screen.dialog.getByRole('button', { name: 'Close' }).click()
   const upload = async (text: string): Promise<void> => {
-    const choosing = page.waitForEvent('filechooser')
+    const chooser = page.waitForEvent('filechooser')
     await screen.button('Upload').click()
     await page.getByRole('menuitem', { name: 'Files…' }).click()
-    await (await choosing).setFiles({ name: 'note.txt', mimeType: 'text/plain', buffer: Buffer.from(text) })
+    await (await chooser).setFiles({ name: 'note.txt', mimeType: 'text/plain', buffer: Buffer.from(text) })
   }
   const download = async (): Promise<string> => {
-    const coming = page.waitForEvent('download')
+    const started = page.waitForEvent('download')
     await screen.button('Download note.txt').click()
-    return readFileSync(await (await coming).path(), 'utf8')
+    return readFileSync(await (await started).path(), 'utf8')
   }
   await upload('first')
   await expect(files.row('note.txt')).toContainText('5 B')

@@ -3,7 +3,7 @@
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
-const patience = { timeout: 60_000 }
+const longTimeout = { timeout: 60_000 }
 
 test.use({ hosts: { hosts: 2 } })
 
@@ -17,25 +17,25 @@ test(
     await machines.exec('node2', 'iptables', '-A', 'INPUT', '-p', 'udp', '--dport', '4789', '-j', 'DROP')
     const page = await swarmdeck.open()
     const setup = new SetupPages(page)
-    await setup.begin()
+    await setup.open()
     await setup.check(
       ...['node1', 'node2'].map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`),
     )
     await setup.compareKeys(2)
-    await setup.testWith('registry.lab:5000/web:1.0')
+    await setup.setTestImage('registry.lab:5000/web:1.0')
 
-    const second = setup.machine('node2')
-    await expect(second.getByRole('checkbox', { name: /^Start Docker/ })).toBeChecked(patience)
+    const second = setup.server('node2')
+    await expect(second.getByRole('checkbox', { name: /^Start Docker/ })).toBeChecked(longTimeout)
     const port = second.getByRole('checkbox', { name: /^Open 4789\/udp on node2/ })
-    await expect(port).toBeChecked(patience)
-    const leave = setup.machine('node1').getByRole('checkbox', { name: /^Leave that swarm/ })
+    await expect(port).toBeChecked(longTimeout)
+    const leave = setup.server('node1').getByRole('checkbox', { name: /^Leave that swarm/ })
     await expect(leave).not.toBeChecked()
     await expect(page.getByRole('contentinfo')).toContainText(/node1.*manager/)
     await setup
-      .machine('node1')
+      .server('node1')
       .getByRole('button', { name: /^Show command: Leave that swarm/ })
       .click()
-    await expect(setup.machine('node1')).toContainText('docker swarm leave --force')
+    await expect(setup.server('node1')).toContainText('docker swarm leave --force')
     await leave.click()
     await page.getByRole('button', { name: /^Advanced/ }).click()
     await page.getByRole('switch', { name: /^Autolock/ }).press('Space')

@@ -18,7 +18,7 @@ test(
       ...['node2', 'node3'].map((node) => `ssh -i ${machines.key} root@${machines.address(node)}`),
     )
     await setup.compareKeys(2)
-    await setup.testWith('registry.lab:5000/web:1.0')
+    await setup.setTestImage('registry.lab:5000/web:1.0')
     await setup.run()
     // The wizard finishes on the Nodes page.
     await expect(page).toHaveURL(new RegExp(`/c/${id}/nodes$`), { timeout: 200_000 })

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Page } from '@playwright/test'
-import { meet } from '../../fixtures/connect.ts'
+import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { SetupPages } from '../../pages/setupPages.ts'
 
@@ -34,7 +34,7 @@ test.describe('three servers, one without Docker and one that needs a password',
       const page = await swarmdeck.open()
       const clicks = await countClicks(page)
       const setup = new SetupPages(page)
-      await setup.begin()
+      await setup.open()
       await setup.check(
         `ssh -i ${machines.key} root@${machines.address('node1')}`,
         `ops@${machines.address('node2')}`,
@@ -43,8 +43,8 @@ test.describe('three servers, one without Docker and one that needs a password',
       await setup.compareKeys(3)
       await page.getByLabel(/^Password of ops@/).fill('swarm', { timeout: 60_000 })
       await page.keyboard.press('Enter')
-      await setup.testWith(testImage)
-      await expect(setup.machine('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
+      await setup.setTestImage(testImage)
+      await expect(setup.server('node3').getByRole('checkbox', { name: /^Install Docker/ })).toBeChecked()
       await setup.run()
       await setup.expectReady()
       expect(await clicks()).toBeLessThanOrEqual(8)
@@ -64,7 +64,7 @@ test.describe('two servers from ~/.ssh/config', () => {
     async ({ machines, swarmdeck, cli }) => {
       test.setTimeout(300_000)
       const nodes = ['node1', 'node2'] as const
-      meet(swarmdeck, machines, ...nodes)
+      trustHosts(swarmdeck, machines, ...nodes)
       writeFileSync(
         join(swarmdeck.home, '.ssh', 'config'),
         nodes
@@ -77,10 +77,10 @@ test.describe('two servers from ~/.ssh/config', () => {
       const page = await swarmdeck.open()
       const clicks = await countClicks(page)
       const setup = new SetupPages(page)
-      await setup.begin()
+      await setup.open()
       for (const node of nodes) await page.getByRole('checkbox', { name: node, exact: true }).click()
       await page.getByRole('button', { name: 'Check 2 machines' }).click()
-      await setup.testWith(testImage)
+      await setup.setTestImage(testImage)
       await setup.run()
       await setup.expectReady()
       expect(await clicks()).toBeLessThanOrEqual(5)

@@ -5,7 +5,7 @@ import { expect, test } from '../../fixtures/cluster.ts'
 import { StackScreen } from '../../pages/stackScreen.ts'
 
 /** Allows time for building, pushing and pulling images. */
-const settled = { timeout: 120_000 }
+const longTimeout = { timeout: 120_000 }
 const image = 'registry.lab:5000/web:1.0'
 
 const file = `version: '2.4'
@@ -124,15 +124,15 @@ test(
       await dialog.getByRole('button', { name: 'Look what happens' }).click()
       await dialog.getByRole('button', { name: 'Build and push' }).click()
       await expect(dialog).toBeHidden()
-      await screen.operations.expectDone(`adapted-${name}`, settled.timeout)
+      await screen.operations.expectDone(`adapted-${name}`, longTimeout.timeout)
     }
 
     await panel.getByRole('button', { name: /^Apply \d+ changes$/ }).click()
     await expect(stack.code).toContainText('deploy:')
-    await stack.isRight()
+    await stack.expectValid()
     await stack.plan()
     await stack.deploy('adapted')
-    await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+    await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
 
     const web = (await docker.inspect('service', 'adapted_web')).Spec
     expect(web.TaskTemplate.ContainerSpec.Image).toContain(`${tagOf('web')}@sha256:`)

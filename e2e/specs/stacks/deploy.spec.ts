@@ -8,10 +8,10 @@ import { StackScreen } from '../../pages/stackScreen.ts'
 
 const web = (tag: string) => `registry.lab:5000/web:${tag}`
 /** Allows time for pulling images and for starting and stopping tasks. */
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 
 /** Speeds up deploys: the sample images ignore the stop signal, and an update monitors each new task. */
-const quick = `    stop_grace_period: 1s
+const fastUpdateYaml = `    stop_grace_period: 1s
     deploy:
       update_config:
         monitor: 1s
@@ -22,13 +22,13 @@ const file = (tag: string, more = '') => `version: '3.8'
 services:
   web:
     image: ${web(tag)}
-${quick}      replicas: 2
+${fastUpdateYaml}      replicas: 2
 ${more}`
 const withCache = `  cache:
     image: ${web('1.0')}
     volumes:
       - data:/data
-${quick}      placement:
+${fastUpdateYaml}      placement:
         constraints:
           - node.hostname == node1
 volumes:
@@ -57,15 +57,15 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await expect(stack.line).toHaveText('4')
   await expect(stack.code).toBeFocused()
   await stack.write(file('1.0', withCache))
-  await stack.isRight()
+  await stack.expectValid()
 
   // Planning creates nothing.
   await stack.plan()
-  await expect(stack.sentence).toContainText(/2 services.*3 tasks/)
+  await expect(stack.summary).toContainText(/2 services.*3 tasks/)
   await expect(stack.item('web')).toBeVisible()
   expect(await docker.list('service', 'ls')).toEqual([])
   await stack.deploy('shop')
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   const spec = (await docker.inspect('service', 'shop_web')).Spec
   expect(spec.Labels['com.docker.stack.namespace']).toBe('shop')
   expect(spec.TaskTemplate.ContainerSpec.Image).toContain(`${web('1.0')}@sha256:`)
@@ -75,14 +75,14 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await screen.button('Edit files').click()
   await expect(stack.code).toContainText(web('1.0'))
   await stack.write(file('2.0', withCache).replace('replicas: 2', 'replicas: 3'))
-  await stack.isRight()
+  await stack.expectValid()
   await stack.plan()
   await stack.item('web').click()
   await expect(stack.field('shop_web', 'image')).toContainText('2.0')
   await expect(stack.field('shop_web', 'replicas')).toContainText('3')
   await expect(stack.item('cache')).toContainText('cache')
   await stack.deploy('shop')
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect((await docker.inspect('service', 'shop_web')).Spec.Mode.Replicated.Replicas).toBe(3)
 
   // The next plan reports manual changes.
@@ -106,9 +106,9 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await stack.item('data').click()
   await expect(screen.region('shop_data')).toContainText('node1')
   await screen.button('Go back to revision 1').click()
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   await screen.goTo('stacks/shop/history')
-  await expect(stack.revision(3)).toContainText('Done', settled)
+  await expect(stack.revision(3)).toContainText('Done', longTimeout)
   expect((await docker.inspect('service', 'shop_web')).Spec.TaskTemplate.ContainerSpec.Image).toContain(
     web('1.0'),
   )
@@ -118,13 +118,13 @@ test('writes, fixes, deploys, updates and rolls back a stack, then removes it wi
   await screen.goTo('stacks/shop/edit')
   await expect(stack.code).toContainText('cache')
   await stack.write(file('1.0'))
-  await stack.isRight()
+  await stack.expectValid()
   await stack.plan()
-  await expect(stack.sentence).toContainText('Nothing changes')
+  await expect(stack.summary).toContainText('Nothing changes')
   await stack.prune.check()
-  await expect(stack.sentence).toContainText('1 service')
+  await expect(stack.summary).toContainText('1 service')
   await stack.deploy('shop')
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect((await docker.list('service', 'ls')).map(({ Name }) => Name)).toEqual(['shop_web'])
 
   // A volume is removed only if it is selected.
@@ -146,16 +146,16 @@ test('edits a stack that the Docker CLI deployed', { tag: '@core' }, async ({ cl
   const screen = await cluster.open('stacks/blog/edit')
   const stack = new StackScreen(screen)
   await expect(stack.code).toContainText(web('1.0'))
-  await stack.isRight()
+  await stack.expectValid()
   await stack.plan()
-  await expect(stack.sentence).toContainText('Nothing changes')
+  await expect(stack.summary).toContainText('Nothing changes')
   await screen.button('Edit files').click()
   await stack.write(file('1.0').replace('replicas: 2', 'replicas: 1'))
-  await stack.isRight()
+  await stack.expectValid()
   await stack.plan()
-  await expect(stack.sentence).toContainText('1 service')
+  await expect(stack.summary).toContainText('1 service')
   await stack.deploy('blog')
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect((await docker.inspect('service', 'blog_web')).Spec.Mode.Replicated.Replicas).toBe(1)
 })
 
@@ -175,10 +175,10 @@ test('the editor suggests names from the swarm and compares the files with the r
   await screen.page.keyboard.press('ControlOrMeta+Space')
   await screen.page.getByRole('option', { name: /^proxy/ }).click()
   await expect(stack.code).toContainText('external: true')
-  await stack.isRight()
+  await stack.expectValid()
   await stack.plan()
   await stack.deploy('wiki')
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   const { Id } = await docker.inspect('network', 'proxy')
   expect((await docker.inspect('service', 'wiki_web')).Spec.TaskTemplate.Networks).toMatchObject([
     { Target: Id },
@@ -201,8 +201,8 @@ test('the editor suggests names from the swarm and compares the files with the r
 test('deploys a stack and its referenced files from a Git branch', async ({ cluster, docker, swarmdeck }) => {
   test.setTimeout(240_000)
   const repository = join(swarmdeck.home, 'wiki')
-  const git = (...words: string[]) =>
-    execFileSync('git', ['-C', repository, '-c', 'user.name=t', '-c', 'user.email=t@example.com', ...words])
+  const git = (...args: string[]) =>
+    execFileSync('git', ['-C', repository, '-c', 'user.name=t', '-c', 'user.email=t@example.com', ...args])
   mkdirSync(join(repository, 'deploy'), { recursive: true })
   git('init', '-q', '-b', 'main')
   writeFileSync(join(repository, 'README.md'), 'A wiki')
@@ -229,11 +229,11 @@ test('deploys a stack and its referenced files from a Git branch', async ({ clus
   await form.getByRole('button', { name: 'Read repository' }).click()
   await expect(stack.name).toHaveValue('wiki')
   await expect(stack.files).toContainText('motd.txt')
-  await stack.isRight()
+  await stack.expectValid()
   await stack.plan()
   await screen.main.getByRole('checkbox', { name: 'Follow this branch' }).click()
   await stack.deploy('wiki')
-  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', settled)
+  await expect(stack.outcome).toHaveAttribute('data-state', 'converged', longTimeout)
   expect(await docker('node1', 'config', 'inspect', '--pretty', 'wiki_motd')).toContain('hello')
   await screen.main.getByRole('link', { name: 'Open wiki' }).click()
   await expect(screen.main.getByRole('switch', { name: 'Follow this branch' })).toBeChecked()

@@ -1,10 +1,10 @@
 // Testing a share on every node, creating its volume, and migrating a volume with its data.
-import { meet } from '../../fixtures/connect.ts'
+import { trustHosts } from '../../fixtures/connect.ts'
 import { expect, test } from '../../fixtures/machines.ts'
 import { ActionDialog } from '../../pages/actionDialog.ts'
 import { Cluster } from '../../pages/cluster.ts'
 
-const settled = { timeout: 90_000 }
+const longTimeout = { timeout: 90_000 }
 const web = 'registry.lab:5000/web:1.0'
 
 test.use({ hosts: { hosts: 3, managers: 1 } })
@@ -14,7 +14,7 @@ test(
   { tag: '@lab' },
   async ({ swarmdeck, machines, cli }) => {
     test.setTimeout(300_000)
-    meet(swarmdeck, machines, 'node1', 'node2', 'node3')
+    trustHosts(swarmdeck, machines, 'node1', 'node2', 'node3')
     const id = await swarmdeck.save({ name: 'lab', endpoint: machines.ssh('node1') })
     const screen = await new Cluster(swarmdeck, id).open('storage')
     await screen.main.getByRole('link', { name: 'New volume' }).first().click()
@@ -25,19 +25,19 @@ test(
     // The lab's kernel has no NFS support. Each row shows that cause and Docker's error.
     const lines = screen.page.getByRole('table', { name: 'Test on each node' })
     for (const node of ['node1', 'node2', 'node3']) {
-      await expect(lines.getByRole('row', { name: node })).toContainText('NFS client', settled)
+      await expect(lines.getByRole('row', { name: node })).toContainText('NFS client', longTimeout)
       await expect(lines.getByRole('row', { name: node })).toContainText('no such device')
     }
     await expect(async () => {
       expect(await cli('node1', 'service', 'ls', '-q')).toBe('')
       for (const node of ['node1', 'node2', 'node3'] as const)
         expect(await cli(node, 'volume', 'ls', '-q')).toBe('')
-    }).toPass(settled)
+    }).toPass(longTimeout)
 
     await screen.button('Save this share…').click()
     const dialog = new ActionDialog(screen.page)
     await dialog.field('Name').fill('Site files')
-    await dialog.verb('Save share').click()
+    await dialog.button('Save share').click()
     await expect(dialog.root).toBeHidden()
     await screen.page.getByRole('textbox', { name: 'Name of the volume' }).fill('site')
     await expect(screen.page.getByLabel('Entry for a stack’s file')).toContainText('device: ":/srv/site"')
@@ -62,7 +62,7 @@ test(
       '--constraint',
       'node.hostname==node2',
     )
-    await expect(async () => expect(await cli('node2', 'volume', 'ls', '-q')).toBe('old')).toPass(settled)
+    await expect(async () => expect(await cli('node2', 'volume', 'ls', '-q')).toBe('old')).toPass(longTimeout)
     await machines.exec('node2', 'sh', '-c', 'echo kept >/var/lib/docker/volumes/old/_data/file')
     await screen.goTo('storage/old')
     await screen.button('Migrate…').click()

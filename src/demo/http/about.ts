@@ -3,29 +3,29 @@ import { engineVersion } from '../seed/nodes.ts'
 import type { DemoNode } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
-export const newestApi = '1.51'
-export const oldestApi = '1.24'
+export const MAX_API_VERSION = '1.51'
+export const MIN_API_VERSION = '1.24'
 const kernel = '6.12.48'
 const built = '2025-11-05T14:27:12.000000000+00:00'
 
 export function versionView(): object {
   const details = {
-    ApiVersion: newestApi,
+    ApiVersion: MAX_API_VERSION,
     Arch: 'amd64',
     BuildTime: built,
     Experimental: 'false',
     GitCommit: 'demo',
     GoVersion: 'go1.24.9',
     KernelVersion: kernel,
-    MinAPIVersion: oldestApi,
+    MinAPIVersion: MIN_API_VERSION,
     Os: 'linux',
   }
   return {
     Platform: { Name: 'Swarmdeck demo (simulated)' },
     Components: [{ Name: 'Engine', Version: engineVersion, Details: details }],
     Version: engineVersion,
-    ApiVersion: newestApi,
-    MinAPIVersion: oldestApi,
+    ApiVersion: MAX_API_VERSION,
+    MinAPIVersion: MIN_API_VERSION,
     GitCommit: 'demo',
     GoVersion: 'go1.24.9',
     Os: 'linux',
@@ -51,10 +51,10 @@ export function swarmView({ swarm }: Cluster): object {
   }
 }
 
-export function infoView(cluster: Cluster, own: DemoNode | undefined): object {
+export function infoView(cluster: Cluster, localNode: DemoNode | undefined): object {
   const containers = cluster.swarm.left
     ? []
-    : [...cluster.tasksOn(own?.ID ?? '')].filter((task) => task.containerId !== null)
+    : [...cluster.tasksOn(localNode?.ID ?? '')].filter((task) => task.containerId !== null)
   const running = containers.filter((task) => task.state === 'running').length
   return {
     ID: 'demo-engine',
@@ -95,20 +95,20 @@ export function infoView(cluster: Cluster, own: DemoNode | undefined): object {
     Architecture: 'x86_64',
     IndexServerAddress: 'https://index.docker.io/v1/',
     RegistryConfig: { InsecureRegistryCIDRs: ['127.0.0.0/8'], IndexConfigs: {}, Mirrors: [] },
-    NCPU: (own?.Description.Resources.NanoCPUs ?? 0) / 1e9,
-    MemTotal: own?.Description.Resources.MemoryBytes ?? 0,
+    NCPU: (localNode?.Description.Resources.NanoCPUs ?? 0) / 1e9,
+    MemTotal: localNode?.Description.Resources.MemoryBytes ?? 0,
     GenericResources: null,
     DockerRootDir: '/var/lib/docker',
     HttpProxy: '',
     HttpsProxy: '',
     NoProxy: '',
-    Name: own?.Description.Hostname ?? 'demo-node1',
+    Name: localNode?.Description.Hostname ?? 'demo-node1',
     Labels: ['swarmdeck.demo=true'],
     ExperimentalBuild: false,
     ServerVersion: engineVersion,
     Runtimes: { 'io.containerd.runc.v2': { path: 'runc' }, runc: { path: 'runc' } },
     DefaultRuntime: 'runc',
-    Swarm: swarmPart(cluster, own),
+    Swarm: swarmInfoView(cluster, localNode),
     LiveRestoreEnabled: false,
     Isolation: '',
     InitBinary: 'docker-init',
@@ -117,9 +117,9 @@ export function infoView(cluster: Cluster, own: DemoNode | undefined): object {
   }
 }
 
-function swarmPart(cluster: Cluster, own: DemoNode | undefined): object {
+function swarmInfoView(cluster: Cluster, localNode: DemoNode | undefined): object {
   // A simulated node is only down after it has left the swarm.
-  if (cluster.swarm.left || own?.Status.State !== 'ready')
+  if (cluster.swarm.left || localNode?.Status.State !== 'ready')
     return {
       NodeID: '',
       NodeAddr: '',
@@ -130,13 +130,13 @@ function swarmPart(cluster: Cluster, own: DemoNode | undefined): object {
     }
   const managers = [...cluster.nodes.values()].filter((node) => node.ManagerStatus)
   return {
-    NodeID: own.ID,
-    NodeAddr: own.Status.Addr,
+    NodeID: localNode.ID,
+    NodeAddr: localNode.Status.Addr,
     LocalNodeState: 'active',
-    ControlAvailable: own.ManagerStatus !== undefined,
+    ControlAvailable: localNode.ManagerStatus !== undefined,
     Error: '',
     RemoteManagers: managers.map((node) => ({ NodeID: node.ID, Addr: node.ManagerStatus?.Addr ?? '' })),
-    ...(own.ManagerStatus && {
+    ...(localNode.ManagerStatus && {
       Nodes: cluster.nodes.size,
       Managers: managers.length,
       Cluster: swarmView(cluster),

@@ -1,15 +1,15 @@
 // Routes that change the simulated swarm.
 import { z } from 'zod'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import { nodeSpec, serviceSpec } from '../objects.ts'
 import { addNetwork } from '../seed/networks.ts'
 import { findNetwork, findNode, findService } from '../swarm/find.ts'
 import { removeNode, updateNode } from '../swarm/nodes.ts'
-import { createService, removeService, updateService, versionOf } from '../swarm/services.ts'
+import { createService, removeService, updateService, parseVersion } from '../swarm/services.ts'
 import { isTrue } from './readRoutes.ts'
-import type { Answer, Call, Route } from './router.ts'
+import type { RouteResponse, RouteContext, Route } from './router.ts'
 
-const networkGiven = z.looseObject({
+const networkBodySchema = z.looseObject({
   Name: z.string().min(1),
   Driver: z.string().optional(),
   Scope: z.string().optional(),
@@ -26,8 +26,8 @@ export const changeRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/services/*',
-    handle: ({ simulation: { cluster, orchestrator }, parts }) => {
-      removeService(cluster, orchestrator, findService(cluster, parts[0] ?? ''))
+    handle: ({ simulation: { cluster, orchestrator }, params }) => {
+      removeService(cluster, orchestrator, findService(cluster, params[0] ?? ''))
       return {}
     },
   },
@@ -35,8 +35,8 @@ export const changeRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/nodes/*',
-    handle: ({ simulation: { cluster }, parts, query }) => {
-      removeNode(cluster, findNode(cluster, parts[0] ?? ''), isTrue(query.get('force')))
+    handle: ({ simulation: { cluster }, params, query }) => {
+      removeNode(cluster, findNode(cluster, params[0] ?? ''), isTrue(query.get('force')))
       return {}
     },
   },
@@ -44,63 +44,63 @@ export const changeRoutes: readonly Route[] = [
   { method: 'DELETE', path: '/networks/*', handle: removeNetwork },
 ]
 
-async function create({ simulation: { cluster, orchestrator }, body }: Call): Promise<Answer> {
+async function create({ simulation: { cluster, orchestrator }, body }: RouteContext): Promise<RouteResponse> {
   const service = createService(cluster, orchestrator, await body(serviceSpec))
   return { status: 201, json: { ID: service.ID, Warnings: null } }
 }
 
-async function update({ simulation: { cluster, orchestrator }, parts, query, body }: Call): Promise<Answer> {
-  const version = versionOf(query.get('version'), 'service')
+async function update({ simulation: { cluster, orchestrator }, params, query, body }: RouteContext): Promise<RouteResponse> {
+  const version = parseVersion(query.get('version'), 'service')
   const rollback = query.get('rollback') ?? ''
   if (!['', 'none', 'previous'].includes(rollback))
-    throw new Refusal(400, `unrecognized rollback option ${rollback}`)
+    throw new DockerApiError(400, `unrecognized rollback option ${rollback}`)
   const authFrom = query.get('registryAuthFrom') ?? ''
   if (!['', 'spec', 'previous-spec'].includes(authFrom))
-    throw new Refusal(400, `unsupported registryAuthFrom value: "${authFrom}"`)
+    throw new DockerApiError(400, `unsupported registryAuthFrom value: "${authFrom}"`)
   const spec = await body(serviceSpec)
-  const service = findService(cluster, parts[0] ?? '')
+  const service = findService(cluster, params[0] ?? '')
   updateService(cluster, orchestrator, service, version, rollback === 'previous' ? 'previous' : spec)
   return { json: { Warnings: null } }
 }
 
 async function changeNode({
   simulation: { cluster, orchestrator },
-  parts,
+  params,
   query,
   body,
-}: Call): Promise<Answer> {
-  const version = versionOf(query.get('version'), 'node')
+}: RouteContext): Promise<RouteResponse> {
+  const version = parseVersion(query.get('version'), 'node')
   const spec = await body(nodeSpec)
-  updateNode(cluster, orchestrator, findNode(cluster, parts[0] ?? ''), version, spec)
+  updateNode(cluster, orchestrator, findNode(cluster, params[0] ?? ''), version, spec)
   return {}
 }
 
-async function createNetwork({ simulation: { cluster }, body }: Call): Promise<Answer> {
-  const given = await body(networkGiven)
+async function createNetwork({ simulation: { cluster }, body }: RouteContext): Promise<RouteResponse> {
+  const input = await body(networkBodySchema)
   for (const known of cluster.networks.values())
-    if (known.Name === given.Name) throw new Refusal(409, `network with name ${given.Name} already exists`)
-  const isSwarm = given.Driver === 'overlay' || given.Scope === 'swarm'
+    if (known.Name === input.Name) throw new DockerApiError(409, `network with name ${input.Name} already exists`)
+  const isSwarm = input.Driver === 'overlay' || input.Scope === 'swarm'
   const network = addNetwork(cluster, {
-    Name: given.Name,
-    Driver: given.Driver ?? 'bridge',
+    Name: input.Name,
+    Driver: input.Driver ?? 'bridge',
     Scope: isSwarm ? 'swarm' : 'local',
-    Subnet: given.IPAM?.Config?.[0]?.Subnet ?? `10.201.${cluster.networks.size % 250}.0/24`,
-    Internal: given.Internal ?? false,
-    Attachable: given.Attachable ?? false,
-    Labels: given.Labels ?? {},
-    ...(given.Options ? { Options: given.Options } : {}),
+    Subnet: input.IPAM?.Config?.[0]?.Subnet ?? `10.201.${cluster.networks.size % 250}.0/24`,
+    Internal: input.Internal ?? false,
+    Attachable: input.Attachable ?? false,
+    Labels: input.Labels ?? {},
+    ...(input.Options ? { Options: input.Options } : {}),
   })
   cluster.emit('network', 'create', network.Id, { name: network.Name, type: network.Driver })
   return { status: 201, json: { Id: network.Id, Warning: '' } }
 }
 
-function removeNetwork({ simulation: { cluster }, parts }: Call): Answer {
-  const network = findNetwork(cluster, parts[0] ?? '')
+function removeNetwork({ simulation: { cluster }, params }: RouteContext): RouteResponse {
+  const network = findNetwork(cluster, params[0] ?? '')
   if (['bridge', 'host', 'none'].includes(network.Name))
-    throw new Refusal(403, `${network.Name} is a pre-defined network and cannot be removed`)
+    throw new DockerApiError(403, `${network.Name} is a pre-defined network and cannot be removed`)
   for (const service of cluster.services.values())
     if ((service.Spec.TaskTemplate.Networks ?? []).some((attached) => attached.Target === network.Id))
-      throw new Refusal(
+      throw new DockerApiError(
         400,
         `rpc error: code = FailedPrecondition desc = network ${network.Id} is in use by service ${service.ID}`,
       )

@@ -3,77 +3,77 @@ import { buffer } from 'node:stream/consumers'
 import { extract, pack } from 'tar-stream'
 import { filesOf, type DemoFiles } from '../files.ts'
 import type { DemoTask } from '../objects.ts'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { failTask } from '../swarm/lifecycle.ts'
 import { containerLoad } from '../swarm/load.ts'
-import type { Answer, Call, Route } from './router.ts'
+import type { RouteResponse, RouteContext, Route } from './router.ts'
 import {
   isScratch,
-  makeScratch,
+  createScratch,
   scratchArchive,
   scratchBody,
   scratchStat,
-  takeScratchArchive,
-  turnScratch,
+  receiveScratchArchive,
+  setScratchState,
 } from './scratchContainers.ts'
-import { tasksHere } from './volumeRoutes.ts'
+import { listLocalTasks } from './volumeRoutes.ts'
 
 export const containerRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/top', handle: top },
   { method: 'GET', path: '/containers/*/archive', handle: sendArchive },
-  { method: 'PUT', path: '/containers/*/archive', handle: takeArchive },
+  { method: 'PUT', path: '/containers/*/archive', handle: receiveArchive },
   {
     method: 'POST',
     path: '/containers/create',
     handle: async ({ body }) => ({
       status: 201,
-      json: { Id: makeScratch(await body(scratchBody)), Warnings: [] },
+      json: { Id: createScratch(await body(scratchBody)), Warnings: [] },
     }),
   },
   {
     method: 'POST',
     path: '/containers/*/start',
-    handle: ({ parts: [id = ''] }) => {
-      if (turnScratch(id, 'start')) return { status: 204 }
-      throw new Refusal(404, `No such container: ${id}`)
+    handle: ({ params: [id = ''] }) => {
+      if (setScratchState(id, 'start')) return { status: 204 }
+      throw new DockerApiError(404, `No such container: ${id}`)
     },
   },
   {
     method: 'POST',
     path: '/containers/*/stop',
-    handle: (call) => (turnScratch(call.parts[0] ?? '', 'stop') ? { status: 204 } : end(call, 143)),
+    handle: (call) => (setScratchState(call.params[0] ?? '', 'stop') ? { status: 204 } : end(call, 143)),
   },
   { method: 'POST', path: '/containers/*/pause', handle: () => ({ status: 204 }) },
   { method: 'POST', path: '/containers/*/unpause', handle: () => ({ status: 204 }) },
   { method: 'POST', path: '/containers/*/kill', handle: (call) => end(call, 137) },
 ]
 
-function taskHere({ simulation: { cluster }, own, parts }: Call): DemoTask {
-  const [id = ''] = parts
-  const task = tasksHere(cluster, own).find(({ containerId }) => containerId?.startsWith(id))
-  if (task === undefined) throw new Refusal(404, `No such container: ${id}`)
+function findLocalTask({ simulation: { cluster }, localNode, params }: RouteContext): DemoTask {
+  const [id = ''] = params
+  const task = listLocalTasks(cluster, localNode).find(({ containerId }) => containerId?.startsWith(id))
+  if (task === undefined) throw new DockerApiError(404, `No such container: ${id}`)
   return task
 }
 
-function runningTask(call: Call): DemoTask {
-  const task = taskHere(call)
-  if (task.state !== 'running') throw new Refusal(409, `container ${call.parts[0] ?? ''} is not running`)
+function runningTask(call: RouteContext): DemoTask {
+  const task = findLocalTask(call)
+  if (task.state !== 'running') throw new DockerApiError(409, `container ${call.params[0] ?? ''} is not running`)
   return task
 }
 
-const filesHere = (call: Call): DemoFiles => {
-  const task = taskHere(call)
+const getContainerFiles = (call: RouteContext): DemoFiles => {
+  const task = findLocalTask(call)
   const { cluster } = call.simulation
   return filesOf(task, cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId)
 }
 
 /** Go's `fs.ModeDir` bit. */
-const goFolder = 2 ** 31
+const GO_MODE_DIR = 2 ** 31
 
-async function sendArchive(call: Call): Promise<'streamed'> {
+async function sendArchive(call: RouteContext): Promise<'streamed'> {
   const { request, response, query } = call
-  const [id = ''] = call.parts
+  const [id = ''] = call.params
   if (isScratch(id) && request.method === 'HEAD') {
     const stat = Buffer.from(JSON.stringify(scratchStat(query.get('path') ?? '/')))
     response.writeHead(200, { 'X-Docker-Container-Path-Stat': stat.toString('base64') }).end()
@@ -86,16 +86,16 @@ async function sendArchive(call: Call): Promise<'streamed'> {
     response.end()
     return 'streamed'
   }
-  const files = filesHere(call)
+  const files = getContainerFiles(call)
   const path = files.resolve(query.get('path') ?? '/')
   const file = files.get(path)
   if (file === undefined)
-    throw new Refusal(404, `Could not find the file ${path} in container ${call.parts[0] ?? ''}`)
+    throw new DockerApiError(404, `Could not find the file ${path} in container ${call.params[0] ?? ''}`)
   const name = path.slice(path.lastIndexOf('/') + 1) || '/'
   const stat = {
     name,
     size: file.content.length,
-    mode: file.mode + (file.kind === 'folder' ? goFolder : 0),
+    mode: file.mode + (file.kind === 'folder' ? GO_MODE_DIR : 0),
     mtime: new Date(file.modifiedMs).toISOString(),
     linkTarget: '',
   }
@@ -109,7 +109,7 @@ async function sendArchive(call: Call): Promise<'streamed'> {
   }
   const archive = pack()
   const base = path === '/' ? '' : path.slice(0, path.length - name.length)
-  for (const each of [path, ...files.below(path)]) {
+  for (const each of [path, ...files.listRecursive(path)]) {
     const { kind, mode, uid, gid, modifiedMs, content, target } = files.get(each) ?? file
     const header = { name: each.slice(base.length) || '/', mode, uid, gid, mtime: new Date(modifiedMs) }
     if (kind === 'folder') archive.entry({ ...header, type: 'directory' })
@@ -122,14 +122,14 @@ async function sendArchive(call: Call): Promise<'streamed'> {
   return 'streamed'
 }
 
-async function takeArchive(call: Call): Promise<Answer> {
-  if (isScratch(call.parts[0] ?? '')) {
-    await takeScratchArchive(call.request)
+async function receiveArchive(call: RouteContext): Promise<RouteResponse> {
+  if (isScratch(call.params[0] ?? '')) {
+    await receiveScratchArchive(call.request)
     return {}
   }
-  const files = filesHere(call)
+  const files = getContainerFiles(call)
   const folder = files.resolve(call.query.get('path') ?? '/')
-  if (files.list(folder) === null) throw new Refusal(404, `Could not find the file ${folder}`)
+  if (files.list(folder) === null) throw new DockerApiError(404, `Could not find the file ${folder}`)
   const tar = extract()
   call.request.on('error', () => tar.destroy())
   call.request.pipe(tar)
@@ -147,13 +147,13 @@ async function takeArchive(call: Call): Promise<Answer> {
   return {}
 }
 
-function end(call: Call, code: number): Answer {
+function end(call: RouteContext, code: number): RouteResponse {
   failTask(call.simulation.cluster, runningTask(call), code, `task: non-zero exit (${code})`)
   return { status: 204 }
 }
 
 /** Always returns the columns that Swarmdeck requests. */
-function top(call: Call): Answer {
+function top(call: RouteContext): RouteResponse {
   const { cluster } = call.simulation
   const task = runningTask(call)
   const { cpuSeconds, memoryUsed } = containerLoad(cluster, task)
@@ -166,7 +166,7 @@ function top(call: Call): Answer {
         String(uid),
         String(Math.round((memoryUsed * share) / 1024)),
         String(Math.max(0, seconds - at)),
-        clock(cpuSeconds * share),
+        formatCpuTime(cpuSeconds * share),
         command,
       ]),
     },
@@ -176,7 +176,7 @@ function top(call: Call): Answer {
 type Program = readonly [command: string, uid: number, share: number]
 
 /** Other images get a single generic server process. */
-const known: ReadonlyArray<readonly [image: RegExp, programs: readonly Program[]]> = [
+const PROGRAMS_BY_IMAGE: ReadonlyArray<readonly [image: RegExp, programs: readonly Program[]]> = [
   [
     /postgres/,
     [
@@ -204,13 +204,13 @@ const known: ReadonlyArray<readonly [image: RegExp, programs: readonly Program[]
 function programsOf(cluster: Cluster, task: DemoTask): readonly Program[] {
   const image = task.spec.ContainerSpec?.Image ?? ''
   const name = cluster.services.get(task.serviceId)?.Spec.Name?.split('_').at(-1) ?? 'server'
-  return known.find(([fits]) => fits.test(image))?.[1] ?? [[`/app/${name}`, 1000, 1]]
+  return PROGRAMS_BY_IMAGE.find(([pattern]) => pattern.test(image))?.[1] ?? [[`/app/${name}`, 1000, 1]]
 }
 
 /** The time format of `ps`: `[DD-]hh:mm:ss`. */
-function clock(seconds: number): string {
+function formatCpuTime(seconds: number): string {
   const whole = Math.floor(seconds)
-  const parts = [Math.floor(whole / 3600) % 24, Math.floor(whole / 60) % 60, whole % 60]
+  const params = [Math.floor(whole / 3600) % 24, Math.floor(whole / 60) % 60, whole % 60]
   const days = Math.floor(whole / 86_400)
-  return `${days === 0 ? '' : `${days}-`}${parts.map((part) => String(part).padStart(2, '0')).join(':')}`
+  return `${days === 0 ? '' : `${days}-`}${params.map((part) => String(part).padStart(2, '0')).join(':')}`
 }

@@ -1,15 +1,15 @@
 // GET /events: replays past events and then streams new ones, one JSON object per line.
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import type { SwarmEvent } from '../swarm/cluster.ts'
 import type { Filters } from './filters.ts'
 import { readFilters } from './filters.ts'
-import type { Call, Route } from './router.ts'
+import type { RouteContext, Route } from './router.ts'
 
 const kinds = ['service', 'node', 'network', 'secret', 'config'] as const
 
 export const eventRoutes: readonly Route[] = [{ method: 'GET', path: '/events', handle: events }]
 
-function events({ simulation: { cluster }, request, response, query }: Call): 'streamed' {
+function events({ simulation: { cluster }, request, response, query }: RouteContext): 'streamed' {
   const filters = readFilters(query.get('filters'), [
     ...kinds,
     'type',
@@ -22,12 +22,12 @@ function events({ simulation: { cluster }, request, response, query }: Call): 's
     'daemon',
     'plugin',
   ])
-  const since = timeOf(query.get('since'))
-  const until = timeOf(query.get('until'))
+  const since = parseUnixTime(query.get('since'))
+  const until = parseUnixTime(query.get('until'))
   response.writeHead(200, { 'Content-Type': 'application/json' })
   response.flushHeaders()
   const write = (event: SwarmEvent): void => {
-    if (passes(event, filters)) response.write(`${JSON.stringify(event)}\n`)
+    if (matchesFilters(event, filters)) response.write(`${JSON.stringify(event)}\n`)
   }
   if (since !== null || until !== null)
     for (const event of cluster.events) {
@@ -53,7 +53,7 @@ function events({ simulation: { cluster }, request, response, query }: Call): 's
   return 'streamed'
 }
 
-function passes(event: SwarmEvent, filters: Filters): boolean {
+function matchesFilters(event: SwarmEvent, filters: Filters): boolean {
   const { ID, Attributes } = event.Actor
   return (
     filters.some('type', (type) => event.Type === type) &&
@@ -71,9 +71,9 @@ function passes(event: SwarmEvent, filters: Filters): boolean {
 }
 
 /** Converts Docker's fractional Unix seconds to milliseconds. */
-export function timeOf(text: string | null): number | null {
+export function parseUnixTime(text: string | null): number | null {
   if (text === null || text === '') return null
   const seconds = Number(text)
-  if (!Number.isFinite(seconds)) throw new Refusal(400, `strconv.ParseInt: parsing "${text}": invalid syntax`)
+  if (!Number.isFinite(seconds)) throw new DockerApiError(400, `strconv.ParseInt: parsing "${text}": invalid syntax`)
   return seconds * 1000
 }

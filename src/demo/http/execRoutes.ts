@@ -3,14 +3,14 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { z } from 'zod'
-import { shellIntroduction } from '../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../shared/text/shellIntroduction.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
 import type { DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import { DemoShell } from '../shell.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import type { Call, Route } from './router.ts'
+import type { RouteContext, Route } from './router.ts'
 import { databaseOutput, isScratch } from './scratchContainers.ts'
 
 interface Exec {
@@ -36,7 +36,7 @@ const execsOf = (cluster: Cluster): Map<string, Exec> => {
   return known
 }
 
-const given = z.looseObject({
+const execBodySchema = z.looseObject({
   Cmd: z.array(z.string()).min(1),
   Tty: z.boolean().default(false),
   User: z.string().default(''),
@@ -48,16 +48,16 @@ export const execRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/containers/*/exec',
-    handle: async ({ simulation: { cluster }, parts, body }) => {
-      const reference = parts[0] ?? ''
+    handle: async ({ simulation: { cluster }, params, body }) => {
+      const reference = params[0] ?? ''
       const task = [...cluster.tasks.values()].find(
         ({ containerId }) => containerId !== null && containerId.startsWith(reference),
       )
       if (task === undefined && !isScratch(reference))
-        throw new Refusal(404, `No such container: ${reference}`)
+        throw new DockerApiError(404, `No such container: ${reference}`)
       if (task !== undefined && task.state !== 'running')
-        throw new Refusal(409, `container ${reference} is not running`)
-      const { Cmd, Tty, User, WorkingDir, Env } = await body(given)
+        throw new DockerApiError(409, `container ${reference} is not running`)
+      const { Cmd, Tty, User, WorkingDir, Env } = await body(execBodySchema)
       const all = execsOf(cluster)
       const pid = 100 + all.size
       const id = [1, 2, 3, 4, 5, 6, 7, 8]
@@ -68,8 +68,8 @@ export const execRoutes: readonly Route[] = [
         )
         .join('')
       const mark = Env.find((each) => each.startsWith('SWARMDECK_COMMAND='))?.split('=')[1]
-      const more = { mark, workdir: WorkingDir || '/app', shell: null, running: false, exitCode: null }
-      all.set(id, { id, pid, task: task ?? null, command: Cmd, user: User || 'root', tty: Tty, ...more })
+      const initialState = { mark, workdir: WorkingDir || '/app', shell: null, running: false, exitCode: null }
+      all.set(id, { id, pid, task: task ?? null, command: Cmd, user: User || 'root', tty: Tty, ...initialState })
       return { status: 201, json: { Id: id } }
     },
   },
@@ -77,11 +77,11 @@ export const execRoutes: readonly Route[] = [
     method: 'POST',
     path: '/exec/*/start',
     handle: (call) => {
-      const exec = find(call.simulation.cluster, call.parts[0] ?? '')
+      const exec = find(call.simulation.cluster, call.params[0] ?? '')
       if (exec.mark !== undefined && exec.task !== null) return startCommand(call, exec, exec.task)
-      const said = databaseOutput(exec.command.join(' ')) ?? Buffer.from(besideShell(call, exec))
+      const output = databaseOutput(exec.command.join(' ')) ?? Buffer.from(runHelperScript(call, exec))
       call.response.writeHead(200, { 'Content-Type': 'application/vnd.docker.raw-stream' })
-      call.response.end(framed(said))
+      call.response.end(framed(output))
       // No other program exists in the container.
       exec.exitCode = exec.command[0] === 'sh' ? 0 : 127
       return 'streamed'
@@ -91,8 +91,8 @@ export const execRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/exec/*/json',
-    handle: ({ simulation, parts }) => {
-      const { id, running, exitCode, pid, task } = find(simulation.cluster, parts[0] ?? '')
+    handle: ({ simulation, params }) => {
+      const { id, running, exitCode, pid, task } = find(simulation.cluster, params[0] ?? '')
       return {
         json: {
           ID: id,
@@ -106,7 +106,7 @@ export const execRoutes: readonly Route[] = [
   },
 ]
 
-function startCommand({ simulation: { cluster }, response }: Call, exec: Exec, task: DemoTask): 'streamed' {
+function startCommand({ simulation: { cluster }, response }: RouteContext, exec: Exec, task: DemoTask): 'streamed' {
   const { command, user, workdir } = exec
   const print = (text: string): void => void response.write(framed(Buffer.from(text)))
   const onEnd = (code: number): void => {
@@ -128,21 +128,21 @@ function startCommand({ simulation: { cluster }, response }: Call, exec: Exec, t
   return 'streamed'
 }
 
-function framed(said: Buffer): Buffer {
-  if (said.length === 0) return said
+function framed(output: Buffer): Buffer {
+  if (output.length === 0) return output
   const head = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0])
-  head.writeUInt32BE(said.length, 4)
-  return Buffer.concat([head, said])
+  head.writeUInt32BE(output.length, 4)
+  return Buffer.concat([head, output])
 }
 
 function find(cluster: Cluster, id: string): Exec {
   const exec = execsOf(cluster).get(id)
-  if (exec === undefined) throw new Refusal(404, `No such exec instance: ${id}`)
+  if (exec === undefined) throw new DockerApiError(404, `No such exec instance: ${id}`)
   return exec
 }
 
 /** Simulates the helper scripts that inspect or stop a shell in the same container. */
-function besideShell({ simulation }: Call, { task, command }: Exec): string {
+function runHelperScript({ simulation }: RouteContext, { task, command }: Exec): string {
   const script = command.join(' ')
   const marked = [...execsOf(simulation.cluster).values()].find(
     ({ mark }) => mark !== undefined && script.includes(mark),
@@ -167,7 +167,7 @@ function besideShell({ simulation }: Call, { task, command }: Exec): string {
 }
 
 /** An exec without a TTY consumes its input and then exits. */
-function takeInput(exec: Exec, socket: Duplex): void {
+function consumeInput(exec: Exec, socket: Duplex): void {
   socket.write(upgraded)
   socket.resume()
   socket.once('end', () => {
@@ -196,7 +196,7 @@ export function startTerminal(
   socket.on('error', () => socket.destroy())
   const id = /\/exec\/([^/]+)\/start$/.exec(request.url ?? '')?.[1] ?? ''
   const exec = execsOf(cluster).get(id)
-  if (exec !== undefined && !exec.tty) return takeInput(exec, socket)
+  if (exec !== undefined && !exec.tty) return consumeInput(exec, socket)
   if (exec === undefined || exec.task === null) {
     const message = JSON.stringify({ message: 'page not found' })
     socket.end(
@@ -218,10 +218,10 @@ export function startTerminal(
     return onEnd(127)
   }
   const [, , script = '', , mark = '', wanted = ''] = command
-  if (script.includes(`]${shellIntroduction};`)) {
+  if (script.includes(`]${SHELL_HANDSHAKE_OSC};`)) {
     const shell = wanted || '/bin/ash'
     socket.write(
-      `\x1b]${shellIntroduction};${mark};${exec.pid};0;${shell};${user};/dev/pts/0;/bin/ash /bin/sh\x07`,
+      `\x1b]${SHELL_HANDSHAKE_OSC};${mark};${exec.pid};0;${shell};${user};/dev/pts/0;/bin/ash /bin/sh\x07`,
     )
   }
   exec.shell = new DemoShell({
@@ -234,11 +234,11 @@ export function startTerminal(
   })
   // Skip the request body, which precedes the terminal input.
   let left = Number(request.headers['content-length'] ?? 0)
-  const take = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer): void => {
     const typed = chunk.subarray(Math.min(left, chunk.length))
     left -= chunk.length - typed.length
     exec.shell?.type(typed.toString('utf8'))
   }
-  take(head)
-  socket.on('data', take)
+  onData(head)
+  socket.on('data', onData)
 }

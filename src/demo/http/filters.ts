@@ -1,14 +1,14 @@
 // Parses Docker's `filters` query parameter: {"name":["x"]} or, from older clients, {"name":{"x":true}}.
 import { z } from 'zod'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 
-const given = z.record(z.string(), z.union([z.array(z.string()), z.record(z.string(), z.boolean())]))
+const filtersSchema = z.record(z.string(), z.union([z.array(z.string()), z.record(z.string(), z.boolean())]))
 
 export interface Filters {
   /** Null if the filter is absent. */
   values(key: string): readonly string[] | null
   /** True if any value matches or the filter is absent. */
-  some(key: string, passes: (value: string) => boolean): boolean
+  some(key: string, matches: (value: string) => boolean): boolean
   /** Label filters require every value to match. */
   labels(key: string, labels: Readonly<Record<string, string>>): boolean
 }
@@ -18,13 +18,13 @@ export function readFilters(text: string | null, allowed: readonly string[]): Fi
   const parsed = text === null || text === '' ? {} : parse(text)
   const filters = new Map<string, readonly string[]>()
   for (const [key, values] of Object.entries(parsed)) {
-    if (!allowed.includes(key)) throw new Refusal(400, `invalid filter '${key}'`)
+    if (!allowed.includes(key)) throw new DockerApiError(400, `invalid filter '${key}'`)
     filters.set(key, Array.isArray(values) ? values : Object.keys(values))
   }
   const values = (key: string): readonly string[] | null => filters.get(key) ?? null
   return {
     values,
-    some: (key, passes) => values(key)?.some(passes) ?? true,
+    some: (key, matches) => values(key)?.some(matches) ?? true,
     labels: (key, labels) =>
       (values(key) ?? []).every((wanted) => {
         const [name, value] = splitOnce(wanted)
@@ -34,15 +34,15 @@ export function readFilters(text: string | null, allowed: readonly string[]): Fi
   }
 }
 
-function parse(text: string): z.infer<typeof given> {
+function parse(text: string): z.infer<typeof filtersSchema> {
   let json: unknown
   try {
     json = JSON.parse(text)
   } catch {
-    throw new Refusal(400, `invalid filter: ${text.slice(0, 80)}`)
+    throw new DockerApiError(400, `invalid filter: ${text.slice(0, 80)}`)
   }
-  const read = given.safeParse(json)
-  if (!read.success) throw new Refusal(400, `invalid filter: ${text.slice(0, 80)}`)
+  const read = filtersSchema.safeParse(json)
+  if (!read.success) throw new DockerApiError(400, `invalid filter: ${text.slice(0, 80)}`)
   return read.data
 }
 

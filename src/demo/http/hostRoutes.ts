@@ -1,24 +1,24 @@
 // Lists, inspects and removes the containers on a demo node.
 import { isPastRunning, type DemoNode } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import { Refusal } from '../refusal.ts'
-import { imageId, leftOn, type LeftContainer } from '../seed/leftovers.ts'
+import { DockerApiError } from '../refusal.ts'
+import { imageId, getLeftovers, type LeftoverContainer } from '../seed/leftovers.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { readFilters } from './filters.ts'
 import { isTrue } from './readRoutes.ts'
 import type { Route } from './router.ts'
-import { dropScratch, inspectScratch } from './scratchContainers.ts'
-import { mountsOf, removedFrom, tasksHere } from './volumeRoutes.ts'
+import { removeScratch, inspectScratch } from './scratchContainers.ts'
+import { mountsOf, getRemovedContainerIds, listLocalTasks } from './volumeRoutes.ts'
 
 export const hostRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/containers/json',
-    handle: ({ simulation, own, query }) => {
+    handle: ({ simulation, localNode, query }) => {
       const filters = readFilters(query.get('filters'), ['volume', 'label', 'name', 'status', 'id'])
       const wanted = filters.values('volume')
       return {
-        json: containers(simulation.cluster, own, isTrue(query.get('all'))).filter(
+        json: listContainers(simulation.cluster, localNode, isTrue(query.get('all'))).filter(
           ({ Mounts, Labels }) =>
             filters.labels('label', Labels) &&
             (wanted === null || Mounts.some(({ Name = '' }) => wanted.includes(Name))),
@@ -29,10 +29,10 @@ export const hostRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/containers/*/json',
-    handle: ({ simulation, own, parts }) => {
-      const scratch = inspectScratch(parts[0] ?? '')
+    handle: ({ simulation, localNode, params }) => {
+      const scratch = inspectScratch(params[0] ?? '')
       if (scratch !== null) return { json: scratch }
-      const found = find(simulation.cluster, own, parts[0] ?? '')
+      const found = find(simulation.cluster, localNode, params[0] ?? '')
       return {
         json: {
           ...found,
@@ -52,15 +52,15 @@ export const hostRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/containers/*',
-    handle: ({ simulation, own, parts }) => {
-      if (dropScratch(parts[0] ?? '')) return { status: 204 }
-      const { Id, State } = find(simulation.cluster, own, parts[0] ?? '')
+    handle: ({ simulation, localNode, params }) => {
+      if (removeScratch(params[0] ?? '')) return { status: 204 }
+      const { Id, State } = find(simulation.cluster, localNode, params[0] ?? '')
       if (State === 'running')
-        throw new Refusal(
+        throw new DockerApiError(
           409,
           `cannot remove container "${Id}": container is running: stop the container first`,
         )
-      removedFrom(simulation.cluster).add(Id)
+      getRemovedContainerIds(simulation.cluster).add(Id)
       return { status: 204 }
     },
   },
@@ -73,25 +73,25 @@ const unhealthy = {
   Log: [{ ExitCode: 7, Output: 'curl: (7) Failed to connect to localhost port 8080: Connection refused' }],
 }
 
-function find(cluster: Cluster, own: DemoNode | undefined, id: string) {
-  const found = containers(cluster, own, true).find(
+function find(cluster: Cluster, localNode: DemoNode | undefined, id: string) {
+  const found = listContainers(cluster, localNode, true).find(
     ({ Id, Names }) => Id.startsWith(id) || Names.includes(`/${id}`),
   )
   if (found) return found
-  throw new Refusal(404, `No such container: ${id}`)
+  throw new DockerApiError(404, `No such container: ${id}`)
 }
 
 /** Task containers, plus stopped containers left over from earlier versions. */
-export function containers(cluster: Cluster, own: DemoNode | undefined, all: boolean): DemoContainer[] {
-  const left = !all || own === undefined || cluster.swarm.left ? [] : leftOn(cluster, own).containers
-  return [...ofTasks(cluster, own, all), ...left.map((each) => leftContainer(cluster, each))].filter(
-    ({ Id }) => !removedFrom(cluster).has(Id),
+export function listContainers(cluster: Cluster, localNode: DemoNode | undefined, all: boolean): DemoContainer[] {
+  const leftovers = !all || localNode === undefined || cluster.swarm.left ? [] : getLeftovers(cluster, localNode).containers
+  return [...listTaskContainers(cluster, localNode, all), ...leftovers.map((each) => toLeftoverContainer(cluster, each))].filter(
+    ({ Id }) => !getRemovedContainerIds(cluster).has(Id),
   )
 }
 
-function leftContainer(
+function toLeftoverContainer(
   cluster: Cluster,
-  { id, service, image, startedMs, endedMs }: LeftContainer,
+  { id, service, image, startedMs, endedMs }: LeftoverContainer,
 ): DemoContainer {
   const name = `${service}.1.${id.slice(0, 25)}`
   return {
@@ -136,8 +136,8 @@ interface DemoContainer {
   readonly [more: string]: unknown
 }
 
-function ofTasks(cluster: Cluster, own: DemoNode | undefined, all: boolean): DemoContainer[] {
-  return tasksHere(cluster, own)
+function listTaskContainers(cluster: Cluster, localNode: DemoNode | undefined, all: boolean): DemoContainer[] {
+  return listLocalTasks(cluster, localNode)
     .filter((task) => all || task.state === 'running')
     .map((task) => {
       const service = cluster.services.get(task.serviceId)

@@ -1,10 +1,10 @@
 // Images, build cache and disk usage on each demo node.
 import type { DemoNode } from '../objects.ts'
 import { digestOf, hash32 } from '../random.ts'
-import { Refusal } from '../refusal.ts'
-import { buildsThere, imageId, leftOn, type DemoImage } from '../seed/leftovers.ts'
+import { DockerApiError } from '../refusal.ts'
+import { isBuildNode, imageId, getLeftovers, type DemoImage } from '../seed/leftovers.ts'
 import type { Cluster } from '../swarm/cluster.ts'
-import { containers } from './hostRoutes.ts'
+import { listContainers } from './hostRoutes.ts'
 import type { Route } from './router.ts'
 import { volumesOf } from './volumeRoutes.ts'
 
@@ -31,39 +31,39 @@ export const imageRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/images/json',
-    handle: ({ simulation, own }) => ({ json: imagesOf(simulation.cluster, own) }),
+    handle: ({ simulation, localNode }) => ({ json: imagesOf(simulation.cluster, localNode) }),
   },
   {
     method: 'POST',
     path: '/images/create',
-    handle: ({ simulation: { cluster }, own, query }) => {
+    handle: ({ simulation: { cluster }, localNode, query }) => {
       const tag = query.get('tag')
       const image = `${query.get('fromImage') ?? ''}${tag ? `:${tag}` : ''}`
       if (/:[^/]*missing/.test(image))
-        throw new Refusal(404, `manifest for ${image} not found: manifest unknown`)
+        throw new DockerApiError(404, `manifest for ${image} not found: manifest unknown`)
       const name = `${image}@${digestOf(image)}`
       const created = Math.floor(cluster.clock.now() / 1000) - 86_400
-      diskOf(cluster, own).pulled.set(imageId(name), { name, id: imageId(name), created })
+      diskOf(cluster, localNode).pulled.set(imageId(name), { name, id: imageId(name), created })
       return { json: { status: `Status: Downloaded newer image for ${image}` } }
     },
   },
   {
     method: 'DELETE',
     path: '/images/**',
-    handle: ({ simulation: { cluster }, own, parts }) => {
-      const name = parts[0] ?? ''
-      const found = imagesOf(cluster, own).find(
+    handle: ({ simulation: { cluster }, localNode, params }) => {
+      const name = params[0] ?? ''
+      const found = imagesOf(cluster, localNode).find(
         ({ Id, RepoTags, RepoDigests }) =>
           Id === name || Id.startsWith(`sha256:${name}`) || [...RepoTags, ...RepoDigests].includes(name),
       )
-      if (found === undefined) throw new Refusal(404, `No such image: ${name}`)
-      const user = containers(cluster, own, true).find(({ ImageID }) => ImageID === found.Id)
+      if (found === undefined) throw new DockerApiError(404, `No such image: ${name}`)
+      const user = listContainers(cluster, localNode, true).find(({ ImageID }) => ImageID === found.Id)
       if (user)
-        throw new Refusal(
+        throw new DockerApiError(
           409,
           `conflict: unable to remove repository reference "${name}" (must force) - container ${user.Id.slice(0, 12)} is using its referenced image ${found.Id.slice(7, 19)}`,
         )
-      const { pulled, removed } = diskOf(cluster, own)
+      const { pulled, removed } = diskOf(cluster, localNode)
       pulled.delete(found.Id)
       removed.add(found.Id)
       return { json: [{ Untagged: name }, { Deleted: found.Id }] }
@@ -72,14 +72,14 @@ export const imageRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/system/df',
-    handle: ({ simulation, own }) => ({ json: diskUse(simulation.cluster, own) }),
+    handle: ({ simulation, localNode }) => ({ json: diskUsage(simulation.cluster, localNode) }),
   },
   {
     method: 'POST',
     path: '/build/prune',
-    handle: ({ simulation: { cluster }, own }) => {
-      const idle = buildCache(cluster, own).filter(isIdle)
-      diskOf(cluster, own).isCachePruned = true
+    handle: ({ simulation: { cluster }, localNode }) => {
+      const idle = buildCache(cluster, localNode).filter(isIdle)
+      diskOf(cluster, localNode).isCachePruned = true
       return {
         json: {
           CachesDeleted: idle.map(({ ID }) => ID),
@@ -90,28 +90,28 @@ export const imageRoutes: readonly Route[] = [
   },
 ]
 
-function diskOf(cluster: Cluster, own: DemoNode | undefined): Disk {
+function diskOf(cluster: Cluster, localNode: DemoNode | undefined): Disk {
   const byNode = disks.get(cluster) ?? new Map<string, Disk>()
   disks.set(cluster, byNode)
-  const known = byNode.get(own?.ID ?? '') ?? {
+  const known = byNode.get(localNode?.ID ?? '') ?? {
     pulled: new Map<string, DemoImage>(),
     removed: new Set<string>(),
     isCachePruned: false,
   }
-  byNode.set(own?.ID ?? '', known)
+  byNode.set(localNode?.ID ?? '', known)
   return known
 }
 
-function imagesOf(cluster: Cluster, own: DemoNode | undefined): DemoImageRecord[] {
-  const { pulled, removed } = diskOf(cluster, own)
-  for (const { Image } of containers(cluster, own, true)) {
+function imagesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoImageRecord[] {
+  const { pulled, removed } = diskOf(cluster, localNode)
+  for (const { Image } of listContainers(cluster, localNode, true)) {
     const created = Date.parse(cluster.swarm.createdAt) / 1000 + (hash32(Image, 4) % 39) * 86_400
     pulled.set(imageId(Image), { name: Image, id: imageId(Image), created })
   }
-  const left = own === undefined || cluster.swarm.left ? [] : leftOn(cluster, own).images
+  const leftovers = localNode === undefined || cluster.swarm.left ? [] : getLeftovers(cluster, localNode).images
   const all = new Map([
     ...pulled,
-    ...left.filter(({ id }) => !removed.has(id)).map((each) => [each.id, each] as const),
+    ...leftovers.filter(({ id }) => !removed.has(id)).map((each) => [each.id, each] as const),
   ])
   return [...all.values()].map(({ name, id, created }) => {
     const [tagged = '', digest] = name.split('@')
@@ -130,23 +130,23 @@ function imagesOf(cluster: Cluster, own: DemoNode | undefined): DemoImageRecord[
   })
 }
 
-const dayMs = 24 * 3_600_000
+const DAY_MS = 24 * 3_600_000
 const isIdle = ({ LastUsedAt, InUse }: { readonly LastUsedAt: string; readonly InUse: boolean }): boolean =>
-  !InUse && Date.now() - Date.parse(LastUsedAt) > dayMs
+  !InUse && Date.now() - Date.parse(LastUsedAt) > DAY_MS
 
 /** Only the build node has a build cache. */
-function buildCache(cluster: Cluster, own: DemoNode | undefined) {
-  if (own === undefined || !buildsThere(cluster, own)) return []
-  const isCleaned = diskOf(cluster, own).isCachePruned
+function buildCache(cluster: Cluster, localNode: DemoNode | undefined) {
+  if (localNode === undefined || !isBuildNode(cluster, localNode)) return []
+  const isCleaned = diskOf(cluster, localNode).isCachePruned
   return Array.from({ length: 96 }, (_, at) => {
     const hours = at < 36 ? at / 2 : at * 3
     return {
-      ID: `${own.ID.slice(0, 8)}${at}`,
+      ID: `${localNode.ID.slice(0, 8)}${at}`,
       Type: 'regular',
       Description: 'RUN npm ci',
       InUse: at < 4,
       Shared: false,
-      Size: 4_000_000 + (hash32(`${own.ID} ${at}`, 5) % 160_000_000),
+      Size: 4_000_000 + (hash32(`${localNode.ID} ${at}`, 5) % 160_000_000),
       CreatedAt: cluster.clock.stamp(cluster.clock.now() - (hours + 1) * 3_600_000),
       LastUsedAt: cluster.clock.stamp(cluster.clock.now() - hours * 3_600_000),
       UsageCount: 1 + (at % 5),
@@ -154,16 +154,16 @@ function buildCache(cluster: Cluster, own: DemoNode | undefined) {
   }).filter((each) => !isCleaned || !isIdle(each))
 }
 
-function diskUse(cluster: Cluster, own: DemoNode | undefined): object {
-  const present = imagesOf(cluster, own)
+function diskUsage(cluster: Cluster, localNode: DemoNode | undefined): object {
+  const images = imagesOf(cluster, localNode)
   return {
-    LayersSize: present.reduce((sum, { Size, SharedSize }) => sum + Size - SharedSize, 0),
-    Images: present,
-    Containers: containers(cluster, own, true),
-    Volumes: volumesOf(cluster, own).map((volume) => ({
+    LayersSize: images.reduce((sum, { Size, SharedSize }) => sum + Size - SharedSize, 0),
+    Images: images,
+    Containers: listContainers(cluster, localNode, true),
+    Volumes: volumesOf(cluster, localNode).map((volume) => ({
       ...volume,
       UsageData: { RefCount: 1, Size: 4_000_000 + (hash32(volume.Name, 7) % 900_000_000) },
     })),
-    BuildCache: buildCache(cluster, own),
+    BuildCache: buildCache(cluster, localNode),
   }
 }

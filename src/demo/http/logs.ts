@@ -1,15 +1,15 @@
 // GET /services/{id}/logs, /tasks/{id}/logs and /containers/{id}/logs. Each frame is an 8-byte header and one line.
 import type { DemoTask } from '../objects.ts'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import { findService, findTask } from '../swarm/find.ts'
 import type { OutputLine } from '../swarm/output.ts'
 import { outputOf } from '../swarm/output.ts'
-import { timeOf } from './events.ts'
+import { parseUnixTime } from './events.ts'
 import { isTrue } from './readRoutes.ts'
-import type { Call, Route } from './router.ts'
-import { tasksHere } from './volumeRoutes.ts'
+import type { RouteContext, Route } from './router.ts'
+import { listLocalTasks } from './volumeRoutes.ts'
 
-const followMs = 200
+const FOLLOW_INTERVAL_MS = 200
 
 export const logRoutes: readonly Route[] = [
   {
@@ -17,7 +17,7 @@ export const logRoutes: readonly Route[] = [
     path: '/services/*/logs',
     handle: (call) => {
       const { cluster } = call.simulation
-      const service = findService(cluster, call.parts[0] ?? '')
+      const service = findService(cluster, call.params[0] ?? '')
       return logs(call, () => cluster.tasksOf(service.ID))
     },
   },
@@ -25,7 +25,7 @@ export const logRoutes: readonly Route[] = [
     method: 'GET',
     path: '/tasks/*/logs',
     handle: (call) => {
-      const task = findTask(call.simulation.cluster, call.parts[0] ?? '')
+      const task = findTask(call.simulation.cluster, call.params[0] ?? '')
       return logs(call, () => [task])
     },
   },
@@ -33,9 +33,9 @@ export const logRoutes: readonly Route[] = [
     method: 'GET',
     path: '/containers/*/logs',
     handle: (call) => {
-      const [id = ''] = call.parts
-      const task = tasksHere(call.simulation.cluster, call.own).find(({ containerId }) => containerId === id)
-      if (task === undefined) throw new Refusal(404, `No such container: ${id}`)
+      const [id = ''] = call.params
+      const task = listLocalTasks(call.simulation.cluster, call.localNode).find(({ containerId }) => containerId === id)
+      if (task === undefined) throw new DockerApiError(404, `No such container: ${id}`)
       return logs({ ...call, query: withoutDetails(call.query) }, () => [task])
     },
   },
@@ -53,19 +53,19 @@ interface Entry {
   readonly line: OutputLine
 }
 
-function logs({ simulation, query, request, response }: Call, tasks: () => Iterable<DemoTask>): 'streamed' {
+function logs({ simulation, query, request, response }: RouteContext, tasks: () => Iterable<DemoTask>): 'streamed' {
   const { cluster } = simulation
   const streams = (['stdout', 'stderr'] as const).filter((stream) => isTrue(query.get(stream)))
-  if (streams.length === 0) throw new Refusal(400, 'Bad parameters: you must choose at least one stream')
+  if (streams.length === 0) throw new DockerApiError(400, 'Bad parameters: you must choose at least one stream')
   const tail = tailOf(query.get('tail'))
-  const since = timeOf(query.get('since')) ?? 0
+  const since = parseUnixTime(query.get('since')) ?? 0
   const format = { timestamps: isTrue(query.get('timestamps')), details: isTrue(query.get('details')) }
   let upTo = cluster.clock.now()
-  const read = (from: number, until: number, most: number): Buffer[] => {
+  const read = (from: number, until: number, maxLines: number): Buffer[] => {
     const entries: Entry[] = []
     for (const task of tasks()) {
       const lines = outputOf(task, from, until).filter(({ stream }) => streams.includes(stream))
-      const kept = most === Infinity ? lines : lines.slice(lines.length - Math.min(most, lines.length))
+      const kept = maxLines === Infinity ? lines : lines.slice(lines.length - Math.min(maxLines, lines.length))
       for (const line of kept) entries.push({ task, line })
     }
     entries.sort((left, right) => left.line.atMs - right.line.atMs || left.line.nanos - right.line.nanos)
@@ -92,7 +92,7 @@ function logs({ simulation, query, request, response }: Call, tasks: () => Itera
     const now = cluster.clock.now()
     send(read(Math.max(upTo, since), now, Infinity))
     upTo = now
-  }, followMs)
+  }, FOLLOW_INTERVAL_MS)
   timer.unref()
   const stop = (): void => clearInterval(timer)
   response.on('close', stop)
@@ -109,8 +109,8 @@ function tailOf(text: string | null): number {
 
 function frame({ task, line }: Entry, format: { timestamps: boolean; details: boolean }): Buffer {
   const stamp = new Date(line.atMs).toISOString().replace('Z', `${String(line.nanos).padStart(6, '0')}Z`)
-  const about = `com.docker.swarm.node.id=${task.nodeId ?? ''},com.docker.swarm.service.id=${task.serviceId},com.docker.swarm.task.id=${task.id}`
-  const text = `${format.timestamps ? `${stamp} ` : ''}${format.details ? `${about} ` : ''}${line.text}\n`
+  const details = `com.docker.swarm.node.id=${task.nodeId ?? ''},com.docker.swarm.service.id=${task.serviceId},com.docker.swarm.task.id=${task.id}`
+  const text = `${format.timestamps ? `${stamp} ` : ''}${format.details ? `${details} ` : ''}${line.text}\n`
   const payload = Buffer.from(text)
   const header = Buffer.alloc(8)
   header[0] = line.stream === 'stdout' ? 1 : 2

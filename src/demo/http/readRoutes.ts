@@ -1,5 +1,5 @@
 // Read-only routes that list and inspect swarm objects.
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import { isWanted } from '../swarm/cluster.ts'
 import { findNetwork, findNode, findService, findTask } from '../swarm/find.ts'
 import { isDirty } from '../swarm/isDirty.ts'
@@ -8,29 +8,29 @@ import { isPastRunning, taskStates } from '../objects.ts'
 import { digestOf } from '../random.ts'
 import { infoView, versionView } from './about.ts'
 import { readFilters } from './filters.ts'
-import type { Call, Route } from './router.ts'
+import type { RouteContext, Route } from './router.ts'
 import { containersIn, networkView, serviceView, taskJson, withDefaults } from './views.ts'
 
 const get = (path: string, handle: Route['handle']): Route => ({ method: 'GET', path, handle })
 
 export const readRoutes: readonly Route[] = [
   get('/version', () => ({ json: versionView() })),
-  get('/info', ({ simulation, own }) => ({ json: infoView(simulation.cluster, own) })),
+  get('/info', ({ simulation, localNode }) => ({ json: infoView(simulation.cluster, localNode) })),
   get('/nodes', nodes),
-  get('/nodes/*', ({ simulation, parts }) => ({ json: findNode(simulation.cluster, parts[0] ?? '') })),
+  get('/nodes/*', ({ simulation, params }) => ({ json: findNode(simulation.cluster, params[0] ?? '') })),
   get('/services', services),
   get('/services/*', service),
   get('/tasks', tasks),
-  get('/tasks/*', ({ simulation, parts }) => ({
-    raw: taskJson(simulation.cluster, findTask(simulation.cluster, parts[0] ?? '')),
+  get('/tasks/*', ({ simulation, params }) => ({
+    raw: taskJson(simulation.cluster, findTask(simulation.cluster, params[0] ?? '')),
   })),
   get('/networks', networks),
-  get('/networks/*', ({ simulation: { cluster }, own, parts, query }) => {
-    const network = findNetwork(cluster, parts[0] ?? '')
+  get('/networks/*', ({ simulation: { cluster }, localNode, params, query }) => {
+    const network = findNetwork(cluster, params[0] ?? '')
     return {
       json: {
         ...networkView(cluster, network, isTrue(query.get('verbose'))),
-        Containers: containersIn(cluster, network, own),
+        Containers: containersIn(cluster, network, localNode),
       },
     }
   }),
@@ -41,7 +41,7 @@ export function isTrue(text: string | null): boolean {
   return text !== null && ['1', 'true', 't', 'yes', 'y'].includes(text.toLowerCase())
 }
 
-function nodes({ simulation, query }: Call): { json: unknown } {
+function nodes({ simulation, query }: RouteContext): { json: unknown } {
   const filters = readFilters(query.get('filters'), [
     'id',
     'label',
@@ -62,7 +62,7 @@ function nodes({ simulation, query }: Call): { json: unknown } {
   return { json: found }
 }
 
-function services({ simulation, query }: Call): { json: unknown } {
+function services({ simulation, query }: RouteContext): { json: unknown } {
   const { cluster } = simulation
   const filters = readFilters(query.get('filters'), ['name', 'id', 'label', 'mode', 'runtime'])
   const withStatus = isTrue(query.get('status'))
@@ -84,13 +84,13 @@ function services({ simulation, query }: Call): { json: unknown } {
   return { json: found.map((service) => serviceView(cluster, service, withStatus)) }
 }
 
-function service({ simulation, parts, query }: Call): { json: unknown } {
-  const found = findService(simulation.cluster, parts[0] ?? '')
+function service({ simulation, params, query }: RouteContext): { json: unknown } {
+  const found = findService(simulation.cluster, params[0] ?? '')
   return { json: isTrue(query.get('insertDefaults')) ? withDefaults(found) : found }
 }
 
 /** Starts from the narrowest index, so that filtering by service does not scan all tasks. */
-function tasks({ simulation, query }: Call): { raw: Iterable<string> } {
+function tasks({ simulation, query }: RouteContext): { raw: Iterable<string> } {
   const { cluster } = simulation
   const filters = readFilters(query.get('filters'), [
     'id',
@@ -107,7 +107,7 @@ function tasks({ simulation, query }: Call): { raw: Iterable<string> } {
   const states = filters.values('desired-state')
   for (const state of states ?? [])
     if (!taskStates.some((known) => known === state))
-      throw new Refusal(400, `invalid filter 'desired-state=${state}'`)
+      throw new DockerApiError(400, `invalid filter 'desired-state=${state}'`)
   const pool: Iterable<DemoTask> = serviceIds
     ? serviceIds.flatMap((id) => [...cluster.tasksOf(id)])
     : nodeIds
@@ -125,16 +125,16 @@ function tasks({ simulation, query }: Call): { raw: Iterable<string> } {
       (!wantsCurrent || (owner !== undefined && !isDirty(cluster, owner, task)))
     )
   })
-  return { raw: listed(found, (task) => taskJson(cluster, task)) }
+  return { raw: streamJsonArray(found, (task) => taskJson(cluster, task)) }
 }
 
 /** Serializes a JSON array in batches. */
-function* listed<T>(items: readonly T[], jsonOf: (item: T) => string): Generator<string> {
-  const portion = 200
+function* streamJsonArray<T>(items: readonly T[], jsonOf: (item: T) => string): Generator<string> {
+  const batchSize = 200
   yield '['
-  for (let from = 0; from < items.length; from += portion)
+  for (let from = 0; from < items.length; from += batchSize)
     yield `${from === 0 ? '' : ','}${items
-      .slice(from, from + portion)
+      .slice(from, from + batchSize)
       .map(jsonOf)
       .join(',')}`
   yield ']'
@@ -144,7 +144,7 @@ function nameOf(serviceName: string | undefined, task: DemoTask): string {
   return `${serviceName ?? task.serviceId}.${task.slotKey}.${task.id}`
 }
 
-function networks({ simulation, query }: Call): { json: unknown } {
+function networks({ simulation, query }: RouteContext): { json: unknown } {
   const { cluster } = simulation
   const filters = readFilters(query.get('filters'), [
     'id',
@@ -168,10 +168,10 @@ function networks({ simulation, query }: Call): { json: unknown } {
   return { json: found.map((network) => networkView(cluster, network)) }
 }
 
-function distribution({ parts }: Call): { json: unknown } {
-  const name = parts[0] ?? ''
+function distribution({ params }: RouteContext): { json: unknown } {
+  const name = params[0] ?? ''
   if (/:[^/@]*missing/.test(name))
-    throw new Refusal(404, `manifest for ${name} not found: manifest unknown: manifest unknown`)
+    throw new DockerApiError(404, `manifest for ${name} not found: manifest unknown: manifest unknown`)
   const pinned = name.split('@')[1]
   return {
     json: {

@@ -1,32 +1,32 @@
 // Matches requests to routes by method and path, with an optional API version prefix.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { z } from 'zod'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import type { DemoNode } from '../objects.ts'
 import type { Simulation } from '../simulation.ts'
-import { newestApi, oldestApi } from './about.ts'
+import { MAX_API_VERSION, MIN_API_VERSION } from './about.ts'
 
-export interface Call {
+export interface RouteContext {
   readonly simulation: Simulation
   /** The node that receives the request. Undefined before a swarm exists. */
-  readonly own: DemoNode | undefined
+  readonly localNode: DemoNode | undefined
   readonly request: IncomingMessage
   readonly response: ServerResponse
   /** The values of the path's wildcards. */
-  readonly parts: readonly string[]
+  readonly params: readonly string[]
   readonly query: URLSearchParams
   /** Parses the JSON body. @throws DockerApiError 400 */
   readonly body: <T>(schema: z.ZodType<T>) => Promise<T>
 }
 
-export interface Answer {
+export interface RouteResponse {
   readonly status?: number
   readonly json?: unknown
   /** Serialized JSON. Use an iterable for a long response so that it does not block other requests. */
   readonly raw?: string | Iterable<string>
 }
 /** A handler returns `streamed` if it writes the response itself. */
-export type Handler = (call: Call) => Answer | 'streamed' | Promise<Answer | 'streamed'>
+export type Handler = (call: RouteContext) => RouteResponse | 'streamed' | Promise<RouteResponse | 'streamed'>
 export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   /** `*` matches one path segment. `**` matches several, as in image names. */
@@ -34,10 +34,10 @@ export interface Route {
   readonly handle: Handler
 }
 
-export type Find = (method: string, path: string) => { handle: Handler; parts: readonly string[] }
+export type RouteMatcher = (method: string, path: string) => { handle: Handler; params: readonly string[] }
 
 /** @throws DockerApiError 404 for an unknown route, or 400 for an unsupported API version */
-export function router(routes: readonly Route[]): Find {
+export function createRouter(routes: readonly Route[]): RouteMatcher {
   const compiled = routes.map((route) => ({
     ...route,
     pattern: new RegExp(
@@ -53,9 +53,9 @@ export function router(routes: readonly Route[]): Find {
     for (const route of compiled) {
       if (route.method !== wanted) continue
       const found = route.pattern.exec(plain)
-      if (found) return { handle: route.handle, parts: found.slice(1).map(decode) }
+      if (found) return { handle: route.handle, params: found.slice(1).map(decode) }
     }
-    throw new Refusal(404, 'page not found')
+    throw new DockerApiError(404, 'page not found')
   }
 }
 
@@ -64,15 +64,15 @@ function withoutVersion(path: string): string {
   if (!found) return path
   const [, major = '', minor = '', rest = ''] = found
   const version = `${major}.${minor}`
-  if (isOlder(newestApi, version))
-    throw new Refusal(
+  if (isOlder(MAX_API_VERSION, version))
+    throw new DockerApiError(
       400,
-      `client version ${version} is too new. Maximum supported API version is ${newestApi}`,
+      `client version ${version} is too new. Maximum supported API version is ${MAX_API_VERSION}`,
     )
-  if (isOlder(version, oldestApi))
-    throw new Refusal(
+  if (isOlder(version, MIN_API_VERSION))
+    throw new DockerApiError(
       400,
-      `client version ${version} is too old. Minimum supported API version is ${oldestApi}, please upgrade your client to a newer version`,
+      `client version ${version} is too old. Minimum supported API version is ${MIN_API_VERSION}, please upgrade your client to a newer version`,
     )
   return rest
 }
@@ -87,11 +87,11 @@ function decode(part: string): string {
   try {
     return decodeURIComponent(part)
   } catch {
-    throw new Refusal(404, 'page not found')
+    throw new DockerApiError(404, 'page not found')
   }
 }
 
-const maxBody = 4 * 1024 * 1024
+const MAX_BODY_BYTES = 4 * 1024 * 1024
 
 export async function readBody<T>(request: IncomingMessage, schema: z.ZodType<T>): Promise<T> {
   const chunks: Buffer[] = []
@@ -99,17 +99,17 @@ export async function readBody<T>(request: IncomingMessage, schema: z.ZodType<T>
   for await (const chunk of request) {
     if (!Buffer.isBuffer(chunk)) continue
     size += chunk.length
-    if (size > maxBody) throw new Refusal(400, 'http: request body too large')
+    if (size > MAX_BODY_BYTES) throw new DockerApiError(400, 'http: request body too large')
     chunks.push(chunk)
   }
   let json: unknown
   try {
     json = JSON.parse(Buffer.concat(chunks).toString('utf8'))
   } catch {
-    throw new Refusal(400, size === 0 ? 'EOF' : 'invalid JSON: unexpected input')
+    throw new DockerApiError(400, size === 0 ? 'EOF' : 'invalid JSON: unexpected input')
   }
   const read = schema.safeParse(json)
   if (read.success) return read.data
   const [issue] = read.error.issues
-  throw new Refusal(400, `json: cannot unmarshal ${issue?.path.join('.') ?? 'body'}: ${issue?.message ?? ''}`)
+  throw new DockerApiError(400, `json: cannot unmarshal ${issue?.path.join('.') ?? 'body'}: ${issue?.message ?? ''}`)
 }

@@ -24,7 +24,7 @@ export const scratchBody = z.looseObject({
     .nullish(),
 })
 
-export function makeScratch({ Entrypoint, Cmd, HostConfig }: z.infer<typeof scratchBody>): string {
+export function createScratch({ Entrypoint, Cmd, HostConfig }: z.infer<typeof scratchBody>): string {
   const id = randomBytes(32).toString('hex')
   const isJob = [...(Entrypoint ?? []), ...(Cmd ?? [])][0] === 'sh'
   containers.set(id, { volume: HostConfig?.Mounts?.[0]?.Source ?? '', isJob, state: 'created' })
@@ -32,9 +32,9 @@ export function makeScratch({ Entrypoint, Cmd, HostConfig }: z.infer<typeof scra
 }
 
 export const isScratch = (id: string): boolean => containers.has(id)
-export const dropScratch = (id: string): boolean => containers.delete(id)
+export const removeScratch = (id: string): boolean => containers.delete(id)
 
-export function turnScratch(id: string, to: 'start' | 'stop'): boolean {
+export function setScratchState(id: string, to: 'start' | 'stop'): boolean {
   const found = containers.get(id)
   if (found === undefined) return false
   found.state = to === 'stop' || found.isJob ? 'exited' : 'running'
@@ -72,7 +72,7 @@ export function scratchArchive(id: string, modified: Date): Pack {
 /** File sizes by name. The demo keeps no content, and the file names of different volumes do not collide. */
 const uploadedSizes = new Map<string, number>()
 
-export async function takeScratchArchive(archive: Readable): Promise<void> {
+export async function receiveScratchArchive(archive: Readable): Promise<void> {
   const tar = extract()
   archive.on('error', () => tar.destroy())
   archive.pipe(tar)

@@ -4,10 +4,10 @@ import { createServer } from 'node:http'
 import { pipeline, Readable } from 'node:stream'
 import { demoNodeHeader } from '../../shared/swarm/demoNode.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import { engineVersion } from '../seed/nodes.ts'
 import type { Simulation } from '../simulation.ts'
-import { newestApi } from './about.ts'
+import { MAX_API_VERSION } from './about.ts'
 import { changeRoutes } from './changeRoutes.ts'
 import { containerRoutes } from './containerRoutes.ts'
 import { eventRoutes } from './events.ts'
@@ -17,16 +17,16 @@ import { imageRoutes } from './imageRoutes.ts'
 import { logRoutes } from './logs.ts'
 import { readRoutes } from './readRoutes.ts'
 import { registryRoutes } from './registryRoutes.ts'
-import type { Answer, Route } from './router.ts'
-import { readBody, router } from './router.ts'
+import type { RouteResponse, Route } from './router.ts'
+import { readBody, createRouter } from './router.ts'
 import { secretRoutes } from './secretRoutes.ts'
 import { statsRoutes } from './statsRoutes.ts'
 import { needsManager, notManager, swarmRoutes } from './swarmRoutes.ts'
-import { ownNode } from './views.ts'
+import { getDefaultNode } from './views.ts'
 import { volumeRoutes } from './volumeRoutes.ts'
 
 /** The caller must call `listen`. The simulation advances to `now()` before each request. */
-export function engineServer(simulation: Simulation, now: () => number): Server {
+export function createEngineServer(simulation: Simulation, now: () => number): Server {
   const ping: Route = {
     method: 'GET',
     path: '/_ping',
@@ -40,7 +40,7 @@ export function engineServer(simulation: Simulation, now: () => number): Server 
       return 'streamed'
     },
   }
-  const find = router([
+  const find = createRouter([
     ping,
     ...logRoutes,
     ...eventRoutes,
@@ -56,36 +56,36 @@ export function engineServer(simulation: Simulation, now: () => number): Server 
     ...swarmRoutes,
     ...readRoutes,
   ])
-  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+  const handleRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const url = new URL(request.url ?? '/', 'http://engine')
-    response.setHeader('Api-Version', newestApi)
+    response.setHeader('Api-Version', MAX_API_VERSION)
     response.setHeader('Docker-Experimental', 'false')
     response.setHeader('Ostype', 'linux')
     response.setHeader('Server', `Docker/${engineVersion} (linux)`)
-    const { handle, parts } = find(request.method ?? 'GET', url.pathname)
+    const { handle, params } = find(request.method ?? 'GET', url.pathname)
     simulation.advance(now())
     if (simulation.cluster.swarm.left && needsManager(url.pathname.replace(/^\/v[\d.]+/, '')))
       throw notManager()
     const { cluster } = simulation
-    const asked = request.headers[demoNodeHeader]
-    const given = await handle({
+    const nodeId = request.headers[demoNodeHeader]
+    const result = await handle({
       simulation,
-      own: typeof asked === 'string' ? cluster.nodes.get(asked) : ownNode(cluster),
+      localNode: typeof nodeId === 'string' ? cluster.nodes.get(nodeId) : getDefaultNode(cluster),
       request,
       response,
-      parts,
+      params,
       query: url.searchParams,
       body: (schema) => readBody(request, schema),
     })
-    if (given !== 'streamed') send(response, given)
+    if (result !== 'streamed') send(response, result)
   }
   const server = createServer((request, response) => {
-    answer(request, response).catch((error: unknown) => {
+    handleRequest(request, response).catch((error: unknown) => {
       if (response.headersSent) {
         response.destroy()
         return
       }
-      const status = error instanceof Refusal ? error.status : 500
+      const status = error instanceof DockerApiError ? error.status : 500
       const message = errorMessage(error)
       send(response, { status, json: { message } })
     })
@@ -96,7 +96,7 @@ export function engineServer(simulation: Simulation, now: () => number): Server 
   return server
 }
 
-function send(response: ServerResponse, { status = 200, json, raw }: Answer): void {
+function send(response: ServerResponse, { status = 200, json, raw }: RouteResponse): void {
   if (raw !== undefined && typeof raw !== 'string') {
     response.writeHead(status, { 'Content-Type': 'application/json' })
     // Ignore errors from clients that disconnect early.

@@ -1,8 +1,8 @@
 // Container stats in Docker's format, and node counters that replace /proc in the demo.
-import { Refusal } from '../refusal.ts'
-import { containerLoad, machineLoad, pastOf, type ContainerLoad, type MachineLoad } from '../swarm/load.ts'
-import type { Call, Route } from './router.ts'
-import { tasksHere } from './volumeRoutes.ts'
+import { DockerApiError } from '../refusal.ts'
+import { containerLoad, machineLoad, generateMetricsHistory, type ContainerLoad, type MachineLoad } from '../swarm/load.ts'
+import type { RouteContext, Route } from './router.ts'
+import { listLocalTasks } from './volumeRoutes.ts'
 
 export const statsRoutes: readonly Route[] = [
   { method: 'GET', path: '/containers/*/stats', handle: stats },
@@ -13,31 +13,31 @@ export const statsRoutes: readonly Route[] = [
     path: '/demo/network',
     handle: ({ simulation: { cluster } }) => {
       const [, , third, , fifth] = cluster.nodeList
-      const isShut = third !== undefined && fifth !== undefined && !cluster.openPorts.has(third.ID)
-      return { json: isShut ? [{ from: fifth.ID, to: third.ID }] : [] }
+      const isBlocked = third !== undefined && fifth !== undefined && !cluster.openPorts.has(third.ID)
+      return { json: isBlocked ? [{ from: fifth.ID, to: third.ID }] : [] }
     },
   },
   {
     method: 'GET',
     path: '/demo/openPort',
-    handle: ({ simulation: { cluster }, own }) => {
-      if (own !== undefined) cluster.openPorts.add(own.ID)
+    handle: ({ simulation: { cluster }, localNode }) => {
+      if (localNode !== undefined) cluster.openPorts.add(localNode.ID)
       return { json: {} }
     },
   },
   {
     method: 'GET',
     path: '/demo/past',
-    handle: ({ simulation: { cluster } }) => ({ json: pastOf(cluster) }),
+    handle: ({ simulation: { cluster } }) => ({ json: generateMetricsHistory(cluster) }),
   },
   {
     // One response covers all containers, which keeps large demos fast.
     method: 'GET',
     path: '/demo/counters',
-    handle: ({ simulation: { cluster }, own }) => {
-      if (own === undefined) throw new Refusal(404, 'there is no such node')
-      const running = tasksHere(cluster, own).filter(({ state }) => state === 'running')
-      const machine = machineLoad(cluster, own, running)
+    handle: ({ simulation: { cluster }, localNode }) => {
+      if (localNode === undefined) throw new DockerApiError(404, 'there is no such node')
+      const running = listLocalTasks(cluster, localNode).filter(({ state }) => state === 'running')
+      const machine = machineLoad(cluster, localNode, running)
       const containers = running.map((task) => containerLoad(cluster, task))
       return { json: { machine, lines: counterLines(machine, containers) } }
     },
@@ -49,10 +49,10 @@ function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]
   const { uptimeSeconds: up, coreSeconds, pressure } = machine
   const kib = (total: number, used: number): number[] =>
     [total, total - used].map((n) => Math.round(n / 1024))
-  const worked = coreSeconds.reduce((sum, each) => sum + each, 0)
+  const busySeconds = coreSeconds.reduce((sum, each) => sum + each, 0)
   return [
     ['t', up, ...machine.load],
-    ['c', worked, up * coreSeconds.length, ...coreSeconds.flatMap((used) => [used, up])],
+    ['c', busySeconds, up * coreSeconds.length, ...coreSeconds.flatMap((used) => [used, up])],
     ['m', ...kib(machine.memoryTotal, machine.memoryUsed), ...kib(machine.swapTotal, machine.swapUsed)],
     ['n', machine.networkReceived, machine.networkSent],
     ['p', pressure.cpu, pressure.memory, pressure.io],
@@ -76,15 +76,15 @@ function counterLines(machine: MachineLoad, containers: readonly ContainerLoad[]
 }
 
 /** Returns a single sample, as with `one-shot=true`. */
-function stats({ simulation: { cluster }, own, parts }: Call): { json: object } {
-  const [id = ''] = parts
-  const task = tasksHere(cluster, own).find(({ containerId }) => containerId?.startsWith(id))
-  if (task === undefined) throw new Refusal(404, `No such container: ${id}`)
+function stats({ simulation: { cluster }, localNode, params }: RouteContext): { json: object } {
+  const [id = ''] = params
+  const task = listLocalTasks(cluster, localNode).find(({ containerId }) => containerId?.startsWith(id))
+  if (task === undefined) throw new DockerApiError(404, `No such container: ${id}`)
   const used = containerLoad(cluster, task)
-  const cores = (own?.Description.Resources.NanoCPUs ?? 0) / 1e9
-  const nothing = { cpu_usage: { total_usage: 0 }, throttling_data: {} }
+  const cores = (localNode?.Description.Resources.NanoCPUs ?? 0) / 1e9
+  const emptyCpuStats = { cpu_usage: { total_usage: 0 }, throttling_data: {} }
   if (task.state !== 'running')
-    return { json: { id: task.containerId, cpu_stats: nothing, memory_stats: {} } }
+    return { json: { id: task.containerId, cpu_stats: emptyCpuStats, memory_stats: {} } }
   const cache = Math.round(used.memoryUsed * 0.3)
   return {
     json: {
@@ -101,11 +101,11 @@ function stats({ simulation: { cluster }, own, parts }: Call): { json: object } 
           throttled_time: used.throttledPeriods * 4e7,
         },
       },
-      precpu_stats: nothing,
+      precpu_stats: emptyCpuStats,
       memory_stats: {
         usage: used.memoryUsed + cache,
         stats: { inactive_file: cache },
-        limit: used.memoryLimit ?? own?.Description.Resources.MemoryBytes ?? 0,
+        limit: used.memoryLimit ?? localNode?.Description.Resources.MemoryBytes ?? 0,
       },
       blkio_stats: {
         io_service_bytes_recursive: [

@@ -1,21 +1,21 @@
 // Routes under /swarm: settings, keys and this node's membership.
 import { z } from 'zod'
-import { Refusal, rpcRefusal } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../refusal.ts'
 import { joinTokens, swarmSpec, unlockKeyOf } from '../swarm/swarmItself.ts'
-import { nodeLeft } from '../swarm/nodes.ts'
+import { markNodeDown } from '../swarm/nodes.ts'
 import { updateSwarm } from '../swarm/updateSwarm.ts'
-import { beginAnew } from '../swarm/beginAnew.ts'
-import { versionOf } from '../swarm/services.ts'
+import { initSwarm } from '../swarm/beginAnew.ts'
+import { parseVersion } from '../swarm/services.ts'
 import { swarmView } from './about.ts'
 import { isTrue } from './readRoutes.ts'
-import type { Answer, Call, Route } from './router.ts'
-import { ownNode } from './views.ts'
+import type { RouteResponse, RouteContext, Route } from './router.ts'
+import { getDefaultNode } from './views.ts'
 
-const joinGiven = z.looseObject({
+const joinBodySchema = z.looseObject({
   RemoteAddrs: z.array(z.string()).nullish(),
   JoinToken: z.string().default(''),
 })
-const initGiven = z.looseObject({
+const initBodySchema = z.looseObject({
   Availability: z.string().default(''),
   AutoLockManagers: z.boolean().optional(),
 })
@@ -29,7 +29,7 @@ export const swarmRoutes: readonly Route[] = [
     path: '/swarm/unlock',
     handle: ({ simulation: { cluster } }) => {
       if (cluster.swarm.left) throw notManager()
-      throw new Refusal(409, 'swarm is not locked')
+      throw new DockerApiError(409, 'swarm is not locked')
     },
   },
   {
@@ -54,73 +54,73 @@ export function needsManager(path: string): boolean {
   )
 }
 
-export const notManager = (): Refusal =>
-  new Refusal(
+export const notManager = (): DockerApiError =>
+  new DockerApiError(
     503,
     'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.',
   )
 
-export const alreadyInSwarm = (): Refusal =>
-  new Refusal(
+export const alreadyInSwarm = (): DockerApiError =>
+  new DockerApiError(
     503,
     'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.',
   )
 
-async function init({ simulation: { cluster, orchestrator }, body }: Call): Promise<Answer> {
-  const { Availability, AutoLockManagers } = await body(initGiven)
+async function init({ simulation: { cluster, orchestrator }, body }: RouteContext): Promise<RouteResponse> {
+  const { Availability, AutoLockManagers } = await body(initBodySchema)
   if (!cluster.swarm.left) throw alreadyInSwarm()
   if (!['', 'active', 'pause', 'drain'].includes(Availability))
-    throw new Refusal(400, `invalid Availability: "${Availability}"`)
-  beginAnew(cluster, orchestrator, {
+    throw new DockerApiError(400, `invalid Availability: "${Availability}"`)
+  initSwarm(cluster, orchestrator, {
     availability: Availability || 'active',
     autolock: AutoLockManagers ?? false,
   })
-  return { json: ownNode(cluster)?.ID ?? '' }
+  return { json: getDefaultNode(cluster)?.ID ?? '' }
 }
 
 /** Always fails, because there is no other swarm to join. */
-async function join({ simulation: { cluster }, body }: Call): Promise<Answer> {
-  const { RemoteAddrs, JoinToken } = await body(joinGiven)
+async function join({ simulation: { cluster }, body }: RouteContext): Promise<RouteResponse> {
+  const { RemoteAddrs, JoinToken } = await body(joinBodySchema)
   if (!cluster.swarm.left) throw alreadyInSwarm()
   const [address = ''] = RemoteAddrs ?? []
-  if (address === '') throw new Refusal(400, 'at least 1 RemoteAddr is required to join')
-  if (!/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/.test(JoinToken)) throw new Refusal(500, 'invalid join token')
+  if (address === '') throw new DockerApiError(400, 'at least 1 RemoteAddr is required to join')
+  if (!/^SWMTKN-1-[a-z0-9]{50}-[a-z0-9]{25}$/.test(JoinToken)) throw new DockerApiError(500, 'invalid join token')
   const at = /:\d+$/.test(address) ? address : `${address}:2377`
-  throw rpcRefusal(
+  throw rpcError(
     503,
     'Unavailable',
     `connection error: desc = "transport: Error while dialing dial tcp ${at}: connect: connection refused"`,
   )
 }
 
-function leave({ simulation: { cluster }, own, query }: Call): Answer {
-  if (own !== undefined && own !== ownNode(cluster)) {
-    if (own.ManagerStatus && !isTrue(query.get('force')))
-      throw new Refusal(503, whyForce(cluster.nodes.values()))
-    nodeLeft(cluster, own)
+function leave({ simulation: { cluster }, localNode, query }: RouteContext): RouteResponse {
+  if (localNode !== undefined && localNode !== getDefaultNode(cluster)) {
+    if (localNode.ManagerStatus && !isTrue(query.get('force')))
+      throw new DockerApiError(503, formatLeaveWarning(cluster.nodes.values()))
+    markNodeDown(cluster, localNode)
     return {}
   }
-  if (cluster.swarm.left) throw new Refusal(503, 'This node is not part of a swarm')
-  if (!isTrue(query.get('force'))) throw new Refusal(503, whyForce(cluster.nodes.values()))
+  if (cluster.swarm.left) throw new DockerApiError(503, 'This node is not part of a swarm')
+  if (!isTrue(query.get('force'))) throw new DockerApiError(503, formatLeaveWarning(cluster.nodes.values()))
   cluster.swarm.left = true
   return {}
 }
 
-function whyForce(nodes: Iterable<{ readonly ManagerStatus?: { readonly Reachability: string } }>): string {
+function formatLeaveWarning(nodes: Iterable<{ readonly ManagerStatus?: { readonly Reachability: string } }>): string {
   const managers = [...nodes].flatMap(({ ManagerStatus }) => ManagerStatus ?? [])
   const reachable = managers.filter(({ Reachability }) => Reachability === 'reachable').length
-  const begin = 'You are attempting to leave the swarm on a node that is participating as a manager. '
+  const prefix = 'You are attempting to leave the swarm on a node that is participating as a manager. '
   if (managers.length <= 1)
-    return `${begin}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `
-  const loses = reachable - 1 < Math.floor(managers.length / 2) + 1
-  const quorum = loses
+    return `${prefix}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `
+  const losesQuorum = reachable - 1 < Math.floor(managers.length / 2) + 1
+  const quorum = losesQuorum
     ? `Removing this node leaves ${reachable - 1} managers out of ${managers.length}. Without a Raft quorum your swarm will be inaccessible. `
     : ''
-  return `${begin}${quorum}The only way to restore a swarm that has lost consensus is to reinitialize it with \`--force-new-cluster\`. Use \`--force\` to suppress this message.`
+  return `${prefix}${quorum}The only way to restore a swarm that has lost consensus is to reinitialize it with \`--force-new-cluster\`. Use \`--force\` to suppress this message.`
 }
 
-async function update({ simulation: { cluster }, query, body }: Call): Promise<Answer> {
-  const version = versionOf(query.get('version'), 'swarm')
+async function update({ simulation: { cluster }, query, body }: RouteContext): Promise<RouteResponse> {
+  const version = parseVersion(query.get('version'), 'swarm')
   const rotates = (name: string): boolean => isTrue(query.get(name))
   updateSwarm(cluster, version, await body(swarmSpec), {
     worker: rotates('rotateWorkerToken'),

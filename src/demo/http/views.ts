@@ -3,14 +3,14 @@ import { isPastRunning } from '../objects.ts'
 import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
-const made = new WeakMap<DemoTask, { version: number; json: string }>()
+const jsonCache = new WeakMap<DemoTask, { version: number; json: string }>()
 
 /** Cached per task version, because a list can contain tens of thousands of tasks. */
 export function taskJson(cluster: Cluster, task: DemoTask): string {
-  const known = made.get(task)
+  const known = jsonCache.get(task)
   if (known?.version === task.version) return known.json
   const json = JSON.stringify(taskView(cluster, task))
-  made.set(task, { version: task.version, json })
+  jsonCache.set(task, { version: task.version, json })
   return json
 }
 
@@ -144,10 +144,10 @@ export function networkView(cluster: Cluster, network: DemoNetwork, verbose = fa
 export function containersIn(
   cluster: Cluster,
   network: DemoNetwork,
-  own: DemoNode | undefined,
+  localNode: DemoNode | undefined,
 ): Record<string, object> {
   const attached: Record<string, object> = {}
-  for (const task of cluster.tasksOn(own?.ID ?? '')) {
+  for (const task of cluster.tasksOn(localNode?.ID ?? '')) {
     const isIn = task.spec.Networks?.some(({ Target }) => Target === network.Id) === true
     if (!isIn || network.Subnet === null || task.state !== 'running' || task.containerId === null) continue
     const service = cluster.services.get(task.serviceId)?.Spec.Name ?? task.serviceId
@@ -175,7 +175,7 @@ function gatewayOf(subnet: string): string {
 }
 
 /** By default, the engine acts as the first node. */
-export function ownNode(cluster: Cluster): DemoNode | undefined {
+export function getDefaultNode(cluster: Cluster): DemoNode | undefined {
   for (const node of cluster.nodes.values()) return node
   return undefined
 }

@@ -2,10 +2,10 @@
 import { z } from 'zod'
 import type { DemoNode, DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { readFilters } from './filters.ts'
-import type { Call, Route } from './router.ts'
+import type { RouteContext, Route } from './router.ts'
 
 interface DemoVolume {
   readonly Name: string
@@ -17,32 +17,32 @@ interface DemoVolume {
   readonly Scope: 'local'
 }
 
-const texts = z.record(z.string(), z.string()).nullish()
-const given = z.looseObject({
+const stringMap = z.record(z.string(), z.string()).nullish()
+const volumeBodySchema = z.looseObject({
   Name: z.string().default(''),
   Driver: z.string().nullish(),
-  DriverOpts: texts,
-  Labels: texts,
+  DriverOpts: stringMap,
+  Labels: stringMap,
 })
 const mount = z.looseObject({
   Type: z.string().optional(),
   Source: z.string().optional(),
   Target: z.string().optional(),
   VolumeOptions: z
-    .looseObject({ DriverConfig: z.looseObject({ Name: z.string().optional(), Options: texts }).optional() })
+    .looseObject({ DriverConfig: z.looseObject({ Name: z.string().optional(), Options: stringMap }).optional() })
     .optional(),
 })
 
 /** Keyed by node ID and then by volume name. Null marks a removed volume. */
-const made = new WeakMap<Cluster, Map<string, Map<string, DemoVolume | null>>>()
+const volumesByCluster = new WeakMap<Cluster, Map<string, Map<string, DemoVolume | null>>>()
 
 export const volumeRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/volumes',
-    handle: ({ simulation: { cluster }, own, query }) => {
+    handle: ({ simulation: { cluster }, localNode, query }) => {
       const filters = readFilters(query.get('filters'), ['name', 'label', 'driver', 'dangling'])
-      const Volumes = volumesOf(cluster, own).filter(
+      const Volumes = volumesOf(cluster, localNode).filter(
         ({ Name, Labels }) =>
           filters.some('name', (name) => Name.includes(name)) && filters.labels('label', Labels ?? {}),
       )
@@ -53,18 +53,18 @@ export const volumeRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/volumes/*',
-    handle: ({ simulation: { cluster }, own, parts }) => ({ json: find(cluster, own, parts[0] ?? '') }),
+    handle: ({ simulation: { cluster }, localNode, params }) => ({ json: find(cluster, localNode, params[0] ?? '') }),
   },
   {
     method: 'DELETE',
     path: '/volumes/*',
-    handle: ({ simulation: { cluster }, own, parts }) => {
-      const { Name } = find(cluster, own, parts[0] ?? '')
-      const user = tasksHere(cluster, own).find((task) =>
+    handle: ({ simulation: { cluster }, localNode, params }) => {
+      const { Name } = find(cluster, localNode, params[0] ?? '')
+      const user = listLocalTasks(cluster, localNode).find((task) =>
         mountsOf(task).some(({ Source }) => Source === Name),
       )
-      if (user) throw new Refusal(409, `remove ${Name}: volume is in use - [${user.containerId ?? user.id}]`)
-      handMade(cluster, own).set(Name, null)
+      if (user) throw new DockerApiError(409, `remove ${Name}: volume is in use - [${user.containerId ?? user.id}]`)
+      getStoredVolumes(cluster, localNode).set(Name, null)
       return { status: 204 }
     },
   },
@@ -72,14 +72,14 @@ export const volumeRoutes: readonly Route[] = [
 
 async function create({
   simulation: { cluster },
-  own,
+  localNode,
   body,
-}: Call): Promise<{ status: number; json: object }> {
-  const { Name, Driver, DriverOpts, Labels } = await body(given)
-  const known = volumesOf(cluster, own).find((each) => each.Name === Name)
+}: RouteContext): Promise<{ status: number; json: object }> {
+  const { Name, Driver, DriverOpts, Labels } = await body(volumeBodySchema)
+  const known = volumesOf(cluster, localNode).find((each) => each.Name === Name)
   if (known) return { status: 201, json: known }
   if (Driver && Driver !== 'local')
-    throw new Refusal(
+    throw new DockerApiError(
       404,
       `create ${Name}: error looking up volume plugin ${Driver}: plugin "${Driver}" not found`,
     )
@@ -89,20 +89,20 @@ async function create({
       hash32(cluster.clock.stamp(), salt).toString(16).padStart(8, '0'),
     ).join('')
   const volume = volumeOf(name, DriverOpts ?? null, Labels ?? null, cluster.clock.stamp())
-  handMade(cluster, own).set(name, volume)
+  getStoredVolumes(cluster, localNode).set(name, volume)
   return { status: 201, json: volume }
 }
 
-function find(cluster: Cluster, own: DemoNode | undefined, name: string): DemoVolume {
-  const found = volumesOf(cluster, own).find(({ Name }) => Name === name)
+function find(cluster: Cluster, localNode: DemoNode | undefined, name: string): DemoVolume {
+  const found = volumesOf(cluster, localNode).find(({ Name }) => Name === name)
   if (found) return found
-  throw new Refusal(404, `get ${name}: no such volume`)
+  throw new DockerApiError(404, `get ${name}: no such volume`)
 }
 
-export function volumesOf(cluster: Cluster, own: DemoNode | undefined): DemoVolume[] {
-  const hand = handMade(cluster, own)
+export function volumesOf(cluster: Cluster, localNode: DemoNode | undefined): DemoVolume[] {
+  const stored = getStoredVolumes(cluster, localNode)
   const found = new Map<string, DemoVolume>()
-  for (const task of tasksHere(cluster, own)) {
+  for (const task of listLocalTasks(cluster, localNode)) {
     for (const { Source = '', VolumeOptions } of mountsOf(task)) {
       const options = VolumeOptions?.DriverConfig?.Options ?? null
       const stack = cluster.services.get(task.serviceId)?.Spec.Labels?.['com.docker.stack.namespace']
@@ -110,10 +110,10 @@ export function volumesOf(cluster: Cluster, own: DemoNode | undefined): DemoVolu
       const volume = volumeOf(Source, options, labels, cluster.swarm.createdAt)
       found.set(Source, volume)
       // The volume outlives its task.
-      if (!hand.has(Source)) hand.set(Source, volume)
+      if (!stored.has(Source)) stored.set(Source, volume)
     }
   }
-  for (const [name, volume] of hand) {
+  for (const [name, volume] of stored) {
     if (volume !== null && !found.has(name)) found.set(name, volume)
   }
   return [...found.values()]
@@ -127,24 +127,24 @@ export const mountsOf = (task: DemoTask): Array<z.infer<typeof mount>> => {
 
 /** The IDs of manually removed containers. */
 const removed = new WeakMap<Cluster, Set<string>>()
-export function removedFrom(cluster: Cluster): Set<string> {
+export function getRemovedContainerIds(cluster: Cluster): Set<string> {
   const known = removed.get(cluster) ?? new Set<string>()
   removed.set(cluster, known)
   return known
 }
 
 /** The tasks that have a container on this node. Empty after the node has left the swarm. */
-export const tasksHere = (cluster: Cluster, own: DemoNode | undefined): DemoTask[] =>
-  cluster.swarm.left || own === undefined
+export const listLocalTasks = (cluster: Cluster, localNode: DemoNode | undefined): DemoTask[] =>
+  cluster.swarm.left || localNode === undefined
     ? []
-    : [...cluster.tasksOn(own.ID)].filter(
-        ({ containerId }) => containerId !== null && !removedFrom(cluster).has(containerId),
+    : [...cluster.tasksOn(localNode.ID)].filter(
+        ({ containerId }) => containerId !== null && !getRemovedContainerIds(cluster).has(containerId),
       )
 
-function handMade(cluster: Cluster, own: DemoNode | undefined): Map<string, DemoVolume | null> {
-  const byNode = made.get(cluster) ?? new Map<string, Map<string, DemoVolume | null>>()
-  made.set(cluster, byNode)
-  const id = own?.ID ?? ''
+function getStoredVolumes(cluster: Cluster, localNode: DemoNode | undefined): Map<string, DemoVolume | null> {
+  const byNode = volumesByCluster.get(cluster) ?? new Map<string, Map<string, DemoVolume | null>>()
+  volumesByCluster.set(cluster, byNode)
+  const id = localNode?.ID ?? ''
   const known = byNode.get(id)
   if (known) return known
   const nfs = { type: 'nfs', device: ':/srv/uploads', o: 'addr=10.20.0.5,nfsvers=4.1,rw,hard' }

@@ -1,10 +1,10 @@
 // The demo's apps: shop services with a source repository and earlier versions to roll back to.
-import { recordLabel } from '../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../shared/apps/appRecord.ts'
 import { digestOf } from '../random.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
-const hour = 3_600_000
-const day = 24 * hour
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
 
 const apps = [
   {
@@ -18,12 +18,12 @@ const apps = [
       {
         tag: '4.12.0',
         commit: '74a2f1c03b9e',
-        ago: hour / 4,
+        ago: HOUR_MS / 4,
         subject: 'Faster first paint on phones',
         by: 'mia',
       },
-      { tag: '4.11.3', commit: '0c77be2d81f4', ago: 5 * day, subject: 'Fix focus in the menu', by: 'mia' },
-      { tag: '4.11.2', commit: '41d9aa0e6c52', ago: 12 * day, subject: 'New checkout header', by: 'jon' },
+      { tag: '4.11.3', commit: '0c77be2d81f4', ago: 5 * DAY_MS, subject: 'Fix focus in the menu', by: 'mia' },
+      { tag: '4.11.2', commit: '41d9aa0e6c52', ago: 12 * DAY_MS, subject: 'New checkout header', by: 'jon' },
     ],
   },
   {
@@ -37,11 +37,11 @@ const apps = [
       {
         tag: '2.31.4',
         commit: '3fd0b27a914c',
-        ago: 2 * day,
+        ago: 2 * DAY_MS,
         subject: 'Retry payments with jitter',
         by: 'jon',
       },
-      { tag: '2.31.3', commit: 'e17ac90b5d36', ago: 9 * day, subject: 'Search by order number', by: 'jon' },
+      { tag: '2.31.3', commit: 'e17ac90b5d36', ago: 9 * DAY_MS, subject: 'Search by order number', by: 'jon' },
     ],
   },
 ] as const
@@ -51,7 +51,7 @@ export function seedApps(cluster: Cluster): void {
   for (const { service: name, image, repository, port, domain, autoDeploy, versions } of apps) {
     const service = cluster.services.get(cluster.serviceIdByName.get(name) ?? '')
     if (service === undefined) continue
-    const record = recordLabel({
+    const record = toAppRecordLabel({
       source: { url: repository, ref: 'main', path: '' },
       type: 'nodejs',
       port,

@@ -10,7 +10,7 @@ export interface DemoImage {
   /** Unix time in seconds. */
   readonly created: number
 }
-export interface LeftContainer {
+export interface LeftoverContainer {
   readonly id: string
   readonly service: string
   readonly image: string
@@ -19,7 +19,7 @@ export interface LeftContainer {
 }
 
 /** Earlier image tags per service, with the days since their last task stopped. Null if Swarm no longer has that task. */
-const earlier: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
+const EARLIER_TAGS: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days: number | null]>>> = {
   shop_web: [
     ['4.11.3', 0.01],
     ['4.11.2', 6],
@@ -41,50 +41,50 @@ const earlier: Readonly<Record<string, ReadonlyArray<readonly [tag: string, days
   auth_db: [['15.8-alpine', null]],
 }
 
-const dayMs = 24 * 3_600_000
+const DAY_MS = 24 * 3_600_000
 
 export const imageId = (name: string): string => digestOf(`image ${name}`)
 
-export function leftOn(
+export function getLeftovers(
   cluster: Cluster,
   node: DemoNode,
-): { readonly images: DemoImage[]; readonly containers: LeftContainer[] } {
+): { readonly images: DemoImage[]; readonly containers: LeftoverContainer[] } {
   const images: DemoImage[] = []
-  const containers: LeftContainer[] = []
+  const containers: LeftoverContainer[] = []
   // The swarm is 40 days old when the demo begins.
-  const begun = Date.parse(cluster.swarm.createdAt) + 40 * dayMs
-  for (const [service, versions] of Object.entries(earlier)) {
+  const startMs = Date.parse(cluster.swarm.createdAt) + 40 * DAY_MS
+  for (const [service, versions] of Object.entries(EARLIER_TAGS)) {
     const found = cluster.services.get(cluster.serviceIdByName.get(service) ?? '')
-    const present = found?.Spec.TaskTemplate.ContainerSpec?.Image?.split('@')[0]
-    if (found === undefined || present === undefined) continue
-    const repository = present.replace(/:[^:/]*$/, '')
+    const currentImage = found?.Spec.TaskTemplate.ContainerSpec?.Image?.split('@')[0]
+    if (found === undefined || currentImage === undefined) continue
+    const repository = currentImage.replace(/:[^:/]*$/, '')
     for (const [tag, days] of versions) {
       const chance = hash32(`${node.Description.Hostname} ${service} ${tag}`, 3)
       if (!found.Spec.Mode.Global && chance % 5 > 2) continue
       const tagged = `${repository}:${tag}`
       const name = `${tagged}@${digestOf(tagged)}`
-      images.push({ name, id: imageId(name), created: (begun - ((days ?? 190) + 2) * dayMs) / 1000 })
+      images.push({ name, id: imageId(name), created: (startMs - ((days ?? 190) + 2) * DAY_MS) / 1000 })
       if (days === null) continue
-      const endedMs = begun - days * dayMs
+      const endedMs = startMs - days * DAY_MS
       containers.push({
         id: digestOf(`${node.ID} ${name}`).slice(7),
         service,
         image: name,
-        startedMs: endedMs - dayMs,
+        startedMs: endedMs - DAY_MS,
         endedMs,
       })
     }
   }
-  if (buildsThere(cluster, node)) {
+  if (isBuildNode(cluster, node)) {
     images.push(
-      { name: 'ci/build-base:bookworm', id: imageId('ci/build-base'), created: begun / 1000 - 9 * 86_400 },
-      { name: '', id: imageId('left by a build'), created: begun / 1000 - 86_400 },
-      { name: '', id: imageId('left by another build'), created: begun / 1000 - 3 * 86_400 },
+      { name: 'ci/build-base:bookworm', id: imageId('ci/build-base'), created: startMs / 1000 - 9 * 86_400 },
+      { name: '', id: imageId('left by a build'), created: startMs / 1000 - 86_400 },
+      { name: '', id: imageId('left by another build'), created: startMs / 1000 - 3 * 86_400 },
     )
   }
   return { images, containers }
 }
 
 /** The last node is the demo's build node. */
-export const buildsThere = (cluster: Cluster, node: DemoNode): boolean =>
+export const isBuildNode = (cluster: Cluster, node: DemoNode): boolean =>
   cluster.serviceIdByName.has('shop_web') && cluster.nodeList.at(-1)?.ID === node.ID

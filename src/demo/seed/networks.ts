@@ -2,10 +2,10 @@
 import type { DemoNetwork } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 
-const day = 86_400_000
+const DAY_MS = 86_400_000
 
 export function addEngineNetworks(cluster: Cluster): void {
-  const Created = cluster.clock.stamp(cluster.clock.now() - 40 * day)
+  const Created = cluster.clock.stamp(cluster.clock.now() - 40 * DAY_MS)
   const add = (network: Parameters<typeof addNetwork>[1]) => addNetwork(cluster, { Created, ...network })
   add({ Name: 'ingress', Ingress: true, Subnet: '10.0.0.0/24' })
   add({ Name: 'bridge', Scope: 'local', Driver: 'bridge', Subnet: '172.17.0.0/16' })
@@ -17,7 +17,7 @@ export function addEngineNetworks(cluster: Cluster): void {
 /** Names the network as `docker stack deploy` does. `edge_public` is attachable. */
 export function addStackNetwork(cluster: Cluster, stack: string, name: string, at: number): DemoNetwork {
   return addNetwork(cluster, {
-    Created: cluster.clock.stamp(cluster.clock.now() - 30 * day),
+    Created: cluster.clock.stamp(cluster.clock.now() - 30 * DAY_MS),
     Name: `${stack}_${name}`,
     Subnet: `10.${Math.floor(at / 250) % 200}.${(at % 250) + 1}.0/24`,
     Attachable: name === 'public',
@@ -26,8 +26,8 @@ export function addStackNetwork(cluster: Cluster, stack: string, name: string, a
   })
 }
 
-export function addNetwork(cluster: Cluster, given: Partial<DemoNetwork> & { Name: string }): DemoNetwork {
-  const scope = given.Scope ?? 'swarm'
+export function addNetwork(cluster: Cluster, overrides: Partial<DemoNetwork> & { Name: string }): DemoNetwork {
+  const scope = overrides.Scope ?? 'swarm'
   const network: DemoNetwork = {
     Id: scope === 'swarm' ? cluster.random.id() : cluster.random.hex(64),
     Created: cluster.clock.stamp(),
@@ -42,7 +42,7 @@ export function addNetwork(cluster: Cluster, given: Partial<DemoNetwork> & { Nam
         ? { 'com.docker.network.driver.overlay.vxlanid_list': String(4096 + cluster.networks.size) }
         : {},
     Labels: {},
-    ...given,
+    ...overrides,
   }
   cluster.networks.set(network.Id, network)
   return network

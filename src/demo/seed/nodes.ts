@@ -3,12 +3,12 @@ import type { Cluster } from '../swarm/cluster.ts'
 import { authority } from './authorities.ts'
 
 export const engineVersion = '28.5.2'
-const gib = 1024 ** 3
-const shapes = [
-  { cpus: 4, memory: 8 * gib },
-  { cpus: 8, memory: 16 * gib },
-  { cpus: 8, memory: 32 * gib },
-  { cpus: 16, memory: 64 * gib },
+const GIB = 1024 ** 3
+const NODE_SIZES = [
+  { cpus: 4, memory: 8 * GIB },
+  { cpus: 8, memory: 16 * GIB },
+  { cpus: 8, memory: 32 * GIB },
+  { cpus: 16, memory: 64 * GIB },
 ] as const
 const plugins: ReadonlyArray<{ Type: string; Name: string }> = [
   ...['awslogs', 'fluentd', 'gcplogs', 'gelf', 'journald', 'json-file', 'local', 'splunk', 'syslog'].map(
@@ -28,10 +28,10 @@ export function addNodes(
 ): void {
   const managers = count >= 5 ? 3 : 1
   const ssd = count <= 8 ? [count >= 2 ? count - 1 : 0, count - 2] : null
-  const made: DemoNode[] = []
+  const nodes: DemoNode[] = []
   for (let at = 0; at < count; at++) {
     const isManager = at < managers
-    const shape = shapes[isManager ? 1 : 1 + (at % 3)] ?? shapes[0]
+    const shape = NODE_SIZES[isManager ? 1 : 1 + (at % 3)] ?? NODE_SIZES[0]
     const address = `10.${20 + Math.floor(at / 60_000)}.${Math.floor(at / 250) % 240}.${(at % 250) + 1}`
     const hasSsd = ssd ? ssd.includes(at) : at % 4 === 3
     const created = cluster.clock.stamp(cluster.clock.now() - 40 * 86_400_000 + at * 60_000)
@@ -64,7 +64,7 @@ export function addNodes(
         Reachability: 'reachable',
         Addr: `${address}:2377`,
       }
-    made.push(node)
+    nodes.push(node)
   }
-  cluster.addNodes(made)
+  cluster.addNodes(nodes)
 }

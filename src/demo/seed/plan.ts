@@ -25,15 +25,15 @@ export interface ServicePlan {
   readonly update?: ChangePolicy
 }
 
-export interface Names {
+export interface NameResolver {
   network(name: string): string
-  networkOfOthers(name: string): string | undefined
+  externalNetwork(name: string): string | undefined
   secret(name: string): string
   config(name: string): string
 }
 
 /** `names` resolves network, secret and config names to IDs. */
-export function specOf(plan: ServicePlan, names: Names): ServiceSpec {
+export function toServiceSpec(plan: ServicePlan, names: NameResolver): ServiceSpec {
   const { stack, replicas } = plan
   const labels = { 'com.docker.stack.image': plan.image, 'com.docker.stack.namespace': stack }
   const file = (name: string): object => ({ Name: name, UID: '0', GID: '0', Mode: 292 })
@@ -91,7 +91,7 @@ export function specOf(plan: ServicePlan, names: Names): ServiceSpec {
       },
       Networks: [
         ...(plan.networks ?? []).map((name) => names.network(`${stack}_${name}`)),
-        ...(plan.joins ?? []).flatMap((name) => names.networkOfOthers(name) ?? []),
+        ...(plan.joins ?? []).flatMap((name) => names.externalNetwork(name) ?? []),
       ].map((id) => ({ Target: id, Aliases: [plan.name] })),
       ForceUpdate: 0,
       Runtime: 'container',

@@ -1,8 +1,8 @@
 // The demo's twelve main services: a shop, authentication, an edge proxy, monitoring and a nightly job.
 import type { ServicePlan } from './plan.ts'
 
-const seconds = 1_000_000_000
-const mib = 1024 ** 2
+const SECOND_NS = 1_000_000_000
+const MIB = 1024 ** 2
 
 export const plans: readonly ServicePlan[] = [
   {
@@ -15,8 +15,8 @@ export const plans: readonly ServicePlan[] = [
     ports: [{ Protocol: 'tcp', TargetPort: 8080, PublishedPort: 8080, PublishMode: 'ingress' }],
     healthcheck: 'wget -qO- http://localhost:8080/healthz || exit 1',
     env: ['NODE_ENV=production', 'API_URL=http://api:3000'],
-    reserve: { NanoCPUs: 0.25e9, MemoryBytes: 128 * mib },
-    update: { Parallelism: 2, Delay: 2 * seconds, FailureAction: 'rollback', Order: 'start-first' },
+    reserve: { NanoCPUs: 0.25e9, MemoryBytes: 128 * MIB },
+    update: { Parallelism: 2, Delay: 2 * SECOND_NS, FailureAction: 'rollback', Order: 'start-first' },
   },
   {
     stack: 'shop',
@@ -26,8 +26,8 @@ export const plans: readonly ServicePlan[] = [
     networks: ['frontend', 'backend'],
     healthcheck: 'curl -fs http://localhost:3000/healthz',
     env: ['LOG_LEVEL=info', 'DATABASE_HOST=auth_db'],
-    reserve: { NanoCPUs: 0.5e9, MemoryBytes: 256 * mib },
-    update: { Parallelism: 1, Delay: 1 * seconds, FailureAction: 'pause', Order: 'stop-first' },
+    reserve: { NanoCPUs: 0.5e9, MemoryBytes: 256 * MIB },
+    update: { Parallelism: 1, Delay: 1 * SECOND_NS, FailureAction: 'pause', Order: 'stop-first' },
   },
   {
     stack: 'shop',
@@ -38,7 +38,7 @@ export const plans: readonly ServicePlan[] = [
     constraints: ['node.labels.disk==ssd'],
     maxPerNode: 1,
     mounts: [{ Type: 'volume', Source: 'shop_search-index', Target: '/var/lib/search' }],
-    reserve: { NanoCPUs: 1e9, MemoryBytes: 1024 * mib },
+    reserve: { NanoCPUs: 1e9, MemoryBytes: 1024 * MIB },
   },
   {
     stack: 'edge',
@@ -51,7 +51,7 @@ export const plans: readonly ServicePlan[] = [
       { Protocol: 'tcp', TargetPort: 443, PublishedPort: 443, PublishMode: 'host' },
     ],
     args: ['--providers.swarm=true', '--entrypoints.web.address=:80', '--entrypoints.websecure.address=:443'],
-    update: { Parallelism: 1, Delay: 5 * seconds, FailureAction: 'pause', Order: 'stop-first' },
+    update: { Parallelism: 1, Delay: 5 * SECOND_NS, FailureAction: 'pause', Order: 'stop-first' },
   },
   {
     stack: 'auth',
@@ -64,7 +64,7 @@ export const plans: readonly ServicePlan[] = [
     env: ['POSTGRES_DB=auth', 'POSTGRES_PASSWORD_FILE=/run/secrets/auth_db-password'],
     secrets: ['auth_db-password'],
     healthcheck: 'pg_isready -U postgres',
-    reserve: { NanoCPUs: 1e9, MemoryBytes: 1024 * mib },
+    reserve: { NanoCPUs: 1e9, MemoryBytes: 1024 * MIB },
   },
   {
     stack: 'jobs',
@@ -81,7 +81,7 @@ export const plans: readonly ServicePlan[] = [
     networks: ['backend'],
     env: ['LOG_LEVEL=info'],
     secrets: ['shop_payment-key'],
-    limit: { MemoryBytes: 256 * mib },
+    limit: { MemoryBytes: 256 * MIB },
     update: { Parallelism: 1, FailureAction: 'rollback', Order: 'stop-first' },
   },
   {
@@ -103,7 +103,7 @@ export const plans: readonly ServicePlan[] = [
     networks: ['data', 'front'],
     ports: [{ Protocol: 'tcp', TargetPort: 8443, PublishedPort: 8443, PublishMode: 'ingress' }],
     healthcheck: 'curl -fks https://localhost:9000/health/ready',
-    reserve: { NanoCPUs: 0.5e9, MemoryBytes: 768 * mib },
+    reserve: { NanoCPUs: 0.5e9, MemoryBytes: 768 * MIB },
   },
   {
     stack: 'monitoring',
@@ -128,6 +128,6 @@ export const plans: readonly ServicePlan[] = [
     image: 'redis:7.4-alpine',
     replicas: 2,
     networks: ['backend'],
-    limit: { MemoryBytes: 512 * mib },
+    limit: { MemoryBytes: 512 * MIB },
   },
 ]

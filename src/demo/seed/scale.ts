@@ -2,7 +2,7 @@
 import type { ServicePlan } from './plan.ts'
 
 const teams = ['orders', 'billing', 'catalog', 'media', 'search', 'mail', 'reports', 'stock', 'maps', 'chat']
-const parts = [
+const components = [
   ['web', 'nginx:1.27-alpine'],
   ['api', 'registry.example.com/platform/api:5.4.1'],
   ['worker', 'registry.example.com/platform/worker:5.4.1'],
@@ -16,8 +16,8 @@ const parts = [
 /** Eight services per stack, averaging just over ten replicas per service. */
 export function scalePlans(count: number): ServicePlan[] {
   return Array.from({ length: count }, (_, at): ServicePlan => {
-    const stackNumber = Math.floor(at / parts.length)
-    const [name, image] = parts[at % parts.length] ?? parts[0]
+    const stackNumber = Math.floor(at / components.length)
+    const [name, image] = components[at % components.length] ?? components[0]
     return {
       stack: `${teams[stackNumber % teams.length] ?? 'team'}-${Math.floor(stackNumber / teams.length) + 1}`,
       name,

@@ -3,25 +3,25 @@ import type { DemoSecret, DemoService } from '../objects.ts'
 import type { Cluster } from '../swarm/cluster.ts'
 import { parseConstraints, satisfies } from '../swarm/constraints.ts'
 import { findNetwork } from '../swarm/find.ts'
-import type { Habits } from '../swarm/life.ts'
-import { createTask, settleTask } from '../swarm/lifecycle.ts'
+import type { IncidentConfig } from '../swarm/life.ts'
+import { createTask, seedRunningTask } from '../swarm/lifecycle.ts'
 import { placeTask } from '../swarm/schedule.ts'
 import { addService } from '../swarm/services.ts'
 import { seedApps } from './apps.ts'
-import { madeBecauseOf, seedHistory } from './history.ts'
+import { getSeededCreationTime, seedHistory } from './history.ts'
 import { addEngineNetworks, addStackNetwork } from './networks.ts'
 import { addNodes } from './nodes.ts'
-import { specOf } from './plan.ts'
+import { toServiceSpec } from './plan.ts'
 import { plans } from './plans.ts'
 import { scalePlans } from './scale.ts'
 
-export const habits: Habits = {
+export const demoIncidents: IncidentConfig = {
   crashes: new Map([['shop_checkout', 137]]),
   unhealthy: ['auth_keycloak', 'shop_api'],
   repeats: ['jobs_nightly-backup'],
 }
 
-const day = 86_400_000
+const DAY_MS = 86_400_000
 
 /** The content of the demo's configs. */
 const configText =
@@ -45,22 +45,22 @@ export function seedSwarm(
   const names = {
     network: (name: string) => stackNetworks.get(name) ?? findNetwork(cluster, name).Id,
     networkOfOthers: (name: string) => stackNetworks.get(name),
-    secret: (name: string) => named(cluster, cluster.secrets, name),
-    config: (name: string) => named(cluster, cluster.configs, name),
+    secret: (name: string) => findOrCreateByName(cluster, cluster.secrets, name),
+    config: (name: string) => findOrCreateByName(cluster, cluster.configs, name),
   }
   for (const [at, plan] of chosen.entries()) {
-    const createdMs = cluster.clock.now() - 30 * day + (at % 20) * day + cluster.random.between(0, day)
-    const service = addService(cluster, specOf(plan, names), createdMs)
-    settle(cluster, service)
+    const createdMs = cluster.clock.now() - 30 * DAY_MS + (at % 20) * DAY_MS + cluster.random.between(0, DAY_MS)
+    const service = addService(cluster, toServiceSpec(plan, names), createdMs)
+    seedTasks(cluster, service)
   }
   seedApps(cluster)
   seedHistory(cluster)
 }
 
-function settle(cluster: Cluster, service: DemoService): void {
+function seedTasks(cluster: Cluster, service: DemoService): void {
   const { Mode, TaskTemplate } = service.Spec
   const since = (): number =>
-    Math.max(Date.parse(service.CreatedAt), cluster.clock.now() - cluster.random.between(600_000, 6 * day))
+    Math.max(Date.parse(service.CreatedAt), cluster.clock.now() - cluster.random.between(600_000, 6 * DAY_MS))
   if (Mode.Global) {
     const constraints = parseConstraints(TaskTemplate.Placement?.Constraints)
     for (const node of cluster.nodes.values()) {
@@ -72,14 +72,14 @@ function settle(cluster: Cluster, service: DemoService): void {
         desired: 'running',
         createdMs,
       })
-      settleTask(cluster, task, node.ID, createdMs + 4000)
+      seedRunningTask(cluster, task, node.ID, createdMs + 4000)
     }
   }
   for (let slot = 1; slot <= (Mode.Replicated?.Replicas ?? 0); slot++) {
-    const createdMs = madeBecauseOf(cluster, service.Spec.Name, slot) ?? since()
+    const createdMs = getSeededCreationTime(cluster, service.Spec.Name, slot) ?? since()
     const task = createTask(cluster, service, { slot, nodeId: null, desired: 'running', createdMs })
     const placement = placeTask(cluster, service, task)
-    if ('node' in placement) settleTask(cluster, task, placement.node.ID, createdMs + 4000)
+    if ('node' in placement) seedRunningTask(cluster, task, placement.node.ID, createdMs + 4000)
     else {
       // The orchestrator re-creates the task, so that it becomes pending with a scheduling error.
       cluster.removeTask(task)
@@ -88,10 +88,10 @@ function settle(cluster: Cluster, service: DemoService): void {
   }
 }
 
-function named(cluster: Cluster, among: Map<string, DemoSecret>, name: string): string {
-  for (const known of among.values()) if (known.Spec.Name === name) return known.ID
-  const stamp = cluster.clock.stamp(cluster.clock.now() - 30 * day)
-  const made: DemoSecret = {
+function findOrCreateByName(cluster: Cluster, collection: Map<string, DemoSecret>, name: string): string {
+  for (const known of collection.values()) if (known.Spec.Name === name) return known.ID
+  const stamp = cluster.clock.stamp(cluster.clock.now() - 30 * DAY_MS)
+  const created: DemoSecret = {
     ID: cluster.random.id(),
     Version: { Index: cluster.nextIndex() },
     CreatedAt: stamp,
@@ -99,9 +99,9 @@ function named(cluster: Cluster, among: Map<string, DemoSecret>, name: string): 
     Spec: {
       Name: name,
       Labels: { 'com.docker.stack.namespace': name.split('_', 1)[0] ?? '' },
-      ...(among === cluster.configs ? { Data: Buffer.from(configText).toString('base64') } : {}),
+      ...(collection === cluster.configs ? { Data: Buffer.from(configText).toString('base64') } : {}),
     },
   }
-  among.set(made.ID, made)
-  return made.ID
+  collection.set(created.ID, created)
+  return created.ID
 }

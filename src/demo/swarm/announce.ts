@@ -2,14 +2,14 @@
 import type { DemoNode, DemoService } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 
-export interface ServiceFace {
+export interface ServiceEventFields {
   readonly image: string
   readonly replicas: number | null
   readonly update: string | null
 }
 
 /** The fields that service events report. Capture them before a change and compare afterward. */
-export function faceOf(service: DemoService): ServiceFace {
+export function getEventFields(service: DemoService): ServiceEventFields {
   const { Mode, TaskTemplate } = service.Spec
   return {
     image: TaskTemplate.ContainerSpec?.Image ?? '',
@@ -18,14 +18,14 @@ export function faceOf(service: DemoService): ServiceFace {
   }
 }
 
-export function announceService(
+export function emitServiceEvent(
   cluster: Cluster,
   action: 'create' | 'update' | 'remove',
   service: DemoService,
-  before?: ServiceFace,
+  before?: ServiceEventFields,
 ): void {
   const attributes: Record<string, string> = { name: service.Spec.Name }
-  const after = faceOf(service)
+  const after = getEventFields(service)
   if (before) {
     if (before.image !== after.image) {
       attributes['image.new'] = after.image
@@ -43,7 +43,7 @@ export function announceService(
   cluster.emit('service', action, service.ID, attributes)
 }
 
-export function announceNode(
+export function emitNodeEvent(
   cluster: Cluster,
   node: DemoNode,
   before: { availability: string; role: string; leader: boolean },

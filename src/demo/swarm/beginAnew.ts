@@ -5,15 +5,15 @@ import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'
 import { newSwarm } from './swarmItself.ts'
 
-export function beginAnew(
+export function initSwarm(
   cluster: Cluster,
   orchestrator: Orchestrator,
   { availability, autolock }: { readonly availability: string; readonly autolock: boolean },
 ): void {
   for (const service of cluster.services.values()) orchestrator.serviceRemoved(service)
   for (const task of cluster.tasks.values()) cluster.removeTask(task)
-  for (const held of [cluster.services, cluster.serviceIdByName, cluster.secrets, cluster.configs])
-    held.clear()
+  for (const collection of [cluster.services, cluster.serviceIdByName, cluster.secrets, cluster.configs])
+    collection.clear()
   for (const [id, { Scope }] of cluster.networks) if (Scope === 'swarm') cluster.networks.delete(id)
   addNetwork(cluster, { Name: 'ingress', Ingress: true, Subnet: '10.0.0.0/24' })
   for (const [at, node] of [...cluster.nodes.values()].entries()) {

@@ -1,5 +1,5 @@
 // Validates a service spec with swarmkit's error messages, and applies swarmkit's defaults.
-import { Refusal, rpcRefusal } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../refusal.ts'
 import type { DemoService, PortConfig, ServiceSpec } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 import { parseConstraints } from './constraints.ts'
@@ -10,29 +10,29 @@ const imageReference =
 
 /** @throws DockerApiError like POST /services/create and /services/{id}/update */
 export function checkSpec(cluster: Cluster, spec: ServiceSpec, self: DemoService | null): void {
-  if (spec.Name === '') throw rpcRefusal(400, 'InvalidArgument', 'name must be provided')
+  if (spec.Name === '') throw rpcError(400, 'InvalidArgument', 'name must be provided')
   if (!/^[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?$/.test(spec.Name))
-    throw rpcRefusal(400, 'InvalidArgument', 'name must be valid as a DNS name component')
-  if (spec.Name.length > 63) throw rpcRefusal(400, 'InvalidArgument', 'name must be 63 characters or fewer')
-  if (!spec.TaskTemplate.ContainerSpec) throw new Refusal(400, 'mismatched Runtime and *Spec fields')
+    throw rpcError(400, 'InvalidArgument', 'name must be valid as a DNS name component')
+  if (spec.Name.length > 63) throw rpcError(400, 'InvalidArgument', 'name must be 63 characters or fewer')
+  if (!spec.TaskTemplate.ContainerSpec) throw new DockerApiError(400, 'mismatched Runtime and *Spec fields')
   const image = spec.TaskTemplate.ContainerSpec.Image ?? ''
   if (image === '')
-    throw rpcRefusal(400, 'InvalidArgument', 'ContainerSpec: image reference must be provided')
+    throw rpcError(400, 'InvalidArgument', 'ContainerSpec: image reference must be provided')
   if (!imageReference.test(image))
-    throw rpcRefusal(400, 'InvalidArgument', `ContainerSpec: "${image}" is not a valid repository/tag`)
+    throw rpcError(400, 'InvalidArgument', `ContainerSpec: "${image}" is not a valid repository/tag`)
   parseConstraints(spec.TaskTemplate.Placement?.Constraints)
   checkPolicy(spec)
   const owner = cluster.serviceIdByName.get(spec.Name)
   if (self && self.Spec.Name !== spec.Name)
-    throw rpcRefusal(501, 'Unimplemented', 'renaming services is not supported')
+    throw rpcError(501, 'Unimplemented', 'renaming services is not supported')
   if (owner !== undefined && owner !== self?.ID)
-    throw rpcRefusal(
+    throw rpcError(
       409,
       'AlreadyExists',
       `name conflicts with an existing object: service ${spec.Name} already exists`,
     )
   if (self && modeOf(self.Spec) !== modeOf(spec))
-    throw rpcRefusal(501, 'Unimplemented', 'service mode change is not allowed')
+    throw rpcError(501, 'Unimplemented', 'service mode change is not allowed')
   checkPorts(cluster, spec, self)
 }
 
@@ -56,17 +56,17 @@ export function completeSpec(cluster: Cluster, spec: ServiceSpec, before: Servic
 }
 
 /** Like Docker's allocator, assigns free published ports from 30000 and one virtual IP per network. */
-export function endpointOf(
+export function allocateEndpoint(
   cluster: Cluster,
   spec: ServiceSpec,
   before: DemoService['Endpoint'] | null,
 ): DemoService['Endpoint'] {
-  const asked = spec.EndpointSpec?.Ports ?? []
+  const requested = spec.EndpointSpec?.Ports ?? []
   const networks = (spec.TaskTemplate.Networks ?? []).map((network) => network.Target ?? '')
-  if (asked.length === 0 && networks.length === 0) return { Spec: {} }
+  if (requested.length === 0 && networks.length === 0) return { Spec: {} }
   let free = 30_000
-  const taken = asked.some((port) => !port.PublishedPort) ? ingressPorts(cluster) : new Map<string, string>()
-  const ports = asked.map((port): PortConfig => {
+  const taken = requested.some((port) => !port.PublishedPort) ? ingressPorts(cluster) : new Map<string, string>()
+  const ports = requested.map((port): PortConfig => {
     const filled = { Protocol: 'tcp', PublishMode: 'ingress', ...port }
     if (filled.PublishMode === 'host' || filled.PublishedPort) return filled
     const known = before?.Ports?.find(
@@ -95,17 +95,17 @@ export function endpointOf(
 
 /** Like swarmkit, treats empty and omitted fields as equal. */
 export function isSame(left: unknown, right: unknown): boolean {
-  return JSON.stringify(bare(left)) === JSON.stringify(bare(right))
+  return JSON.stringify(withoutEmptyFields(left)) === JSON.stringify(withoutEmptyFields(right))
 }
 
-function bare(value: unknown): unknown {
-  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => bare(item) ?? null)
+function withoutEmptyFields(value: unknown): unknown {
+  if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => withoutEmptyFields(item) ?? null)
   if (typeof value !== 'object' || value === null) return value || undefined
-  const kept = Object.entries(value)
-    .map(([key, item]): [string, unknown] => [key, bare(item)])
+  const entries = Object.entries(value)
+    .map(([key, item]): [string, unknown] => [key, withoutEmptyFields(item)])
     .filter(([, item]) => item !== undefined)
     .sort(([one], [other]) => (one < other ? -1 : 1))
-  return kept.length === 0 ? undefined : Object.fromEntries(kept)
+  return entries.length === 0 ? undefined : Object.fromEntries(entries)
 }
 
 function modeOf(spec: ServiceSpec): string {
@@ -117,20 +117,20 @@ function checkPolicy(spec: ServiceSpec): void {
   for (const policy of [spec.UpdateConfig, spec.RollbackConfig]) {
     const ratio = policy?.MaxFailureRatio ?? 0
     if (ratio < 0 || ratio > 1)
-      throw rpcRefusal(
+      throw rpcError(
         400,
         'InvalidArgument',
         'TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1',
       )
     if ((policy?.Delay ?? 0) < 0)
-      throw rpcRefusal(400, 'InvalidArgument', 'TaskSpec: update-delay cannot be negative')
+      throw rpcError(400, 'InvalidArgument', 'TaskSpec: update-delay cannot be negative')
   }
 }
 
 function checkPorts(cluster: Cluster, spec: ServiceSpec, self: DemoService | null): void {
   const ports = spec.EndpointSpec?.Ports ?? []
   if (spec.EndpointSpec?.Mode === 'dnsrr' && ports.some((port) => port.PublishMode !== 'host'))
-    throw rpcRefusal(
+    throw rpcError(
       400,
       'InvalidArgument',
       "EndpointSpec: port published with ingress mode can't be used with dnsrr mode",
@@ -141,7 +141,7 @@ function checkPorts(cluster: Cluster, spec: ServiceSpec, self: DemoService | nul
   for (const port of wanted) {
     const owner = taken.get(`${port.PublishedPort}/${port.Protocol ?? 'tcp'}`)
     if (owner !== undefined && owner !== self?.Spec.Name)
-      throw rpcRefusal(
+      throw rpcError(
         400,
         'InvalidArgument',
         `port '${port.PublishedPort}' is already in use by service '${owner}' (${cluster.serviceIdByName.get(owner) ?? ''}) as an ingress port`,

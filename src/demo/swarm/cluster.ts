@@ -22,7 +22,7 @@ export interface NodeLoad {
 }
 
 /** Docker's limit for replayed events. */
-const rememberedEvents = 256
+const MAX_EVENTS = 256
 
 export class Cluster {
   readonly clock: Clock
@@ -81,9 +81,9 @@ export class Cluster {
     return this.#index
   }
 
-  touch(thing: DemoNode | DemoService): void {
-    thing.Version = { Index: this.nextIndex() }
-    thing.UpdatedAt = this.clock.stamp()
+  touch(object: DemoNode | DemoService): void {
+    object.Version = { Index: this.nextIndex() }
+    object.UpdatedAt = this.clock.stamp()
   }
 
   touchTask(task: DemoTask): void {
@@ -92,11 +92,11 @@ export class Cluster {
   }
 
   tasksOf(serviceId: string): ReadonlySet<DemoTask> {
-    return this.#byService.get(serviceId) ?? nothing
+    return this.#byService.get(serviceId) ?? NO_TASKS
   }
 
   tasksOn(nodeId: string): ReadonlySet<DemoTask> {
-    return this.#byNode.get(nodeId) ?? nothing
+    return this.#byNode.get(nodeId) ?? NO_TASKS
   }
 
   /** Maintained incrementally, because the scheduler reads it for every placement. */
@@ -127,16 +127,16 @@ export class Cluster {
 
   addTask(task: DemoTask): void {
     this.tasks.set(task.id, task)
-    entry(this.#byService, task.serviceId, () => new Set<DemoTask>()).add(task)
-    entry(this.#bySlot, `${task.serviceId}/${task.slotKey}`, (): DemoTask[] => []).push(task)
-    if (task.nodeId) entry(this.#byNode, task.nodeId, () => new Set<DemoTask>()).add(task)
+    getOrCreate(this.#byService, task.serviceId, () => new Set<DemoTask>()).add(task)
+    getOrCreate(this.#bySlot, `${task.serviceId}/${task.slotKey}`, (): DemoTask[] => []).push(task)
+    if (task.nodeId) getOrCreate(this.#byNode, task.nodeId, () => new Set<DemoTask>()).add(task)
     this.#count(task, 1)
   }
 
   assignTask(task: DemoTask, nodeId: string): void {
     this.#count(task, -1)
     task.nodeId = nodeId
-    entry(this.#byNode, nodeId, () => new Set<DemoTask>()).add(task)
+    getOrCreate(this.#byNode, nodeId, () => new Set<DemoTask>()).add(task)
     this.#count(task, 1)
   }
 
@@ -175,7 +175,7 @@ export class Cluster {
       timeNano: Math.floor(now) * 1_000_000,
     }
     this.events.push(event)
-    if (this.events.length > rememberedEvents) this.events.shift()
+    if (this.events.length > MAX_EVENTS) this.events.shift()
     for (const listener of this.#listeners) listener(event)
   }
 
@@ -185,7 +185,7 @@ export class Cluster {
   }
 }
 
-const nothing: ReadonlySet<DemoTask> = new Set()
+const NO_TASKS: ReadonlySet<DemoTask> = new Set()
 const idle: NodeLoad = { nanoCpus: 0, memoryBytes: 0, tasks: 0 }
 
 /** Whether the task should run or complete, regardless of its current state. */
@@ -193,12 +193,12 @@ export function isWanted(task: DemoTask): boolean {
   return !isPastRunning(task.desired) || (task.desired === 'complete' && !isPastRunning(task.state))
 }
 
-function entry<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   const known = map.get(key)
   if (known !== undefined) return known
-  const made = make()
-  map.set(key, made)
-  return made
+  const created = make()
+  map.set(key, created)
+  return created
 }
 
 function drop(index: Map<string, Set<DemoTask>>, key: string, task: DemoTask): void {

@@ -1,5 +1,5 @@
 // Placement constraints as swarmkit reads them (constraint.Parse and NodeMatches).
-import { rpcRefusal } from '../refusal.ts'
+import { rpcError } from '../refusal.ts'
 import type { DemoNode } from '../objects.ts'
 
 export interface Constraint {
@@ -8,17 +8,17 @@ export interface Constraint {
   readonly value: string
 }
 
-const known = new Map<string, readonly Constraint[]>()
+const cache = new Map<string, readonly Constraint[]>()
 
 /** @throws DockerApiError with swarmkit's message for an invalid constraint */
 export function parseConstraints(texts: readonly string[] | null | undefined): readonly Constraint[] {
   if (!texts || texts.length === 0) return []
   const key = texts.join('\n')
-  const before = known.get(key)
-  if (before) return before
+  const cached = cache.get(key)
+  if (cached) return cached
   const parsed = texts.map(parse)
-  if (known.size > 5000) known.clear()
-  known.set(key, parsed)
+  if (cache.size > 5000) cache.clear()
+  cache.set(key, parsed)
   return parsed
 }
 
@@ -33,11 +33,11 @@ export function satisfies(node: DemoNode, constraints: readonly Constraint[]): b
 
 function parse(text: string): Constraint {
   const found = /^\s*([^=!]*?)\s*(==|!=)\s*(.*?)\s*$/.exec(text)
-  if (!found) throw rpcRefusal(400, 'Unknown', 'constraint expected one operator from ==, !=')
+  if (!found) throw rpcError(400, 'Unknown', 'constraint expected one operator from ==, !=')
   const [, key = '', operator, value = ''] = found
-  if (!/^[a-z_][a-z0-9\-_.]+$/i.test(key)) throw rpcRefusal(400, 'Unknown', `key '${key}' is invalid`)
+  if (!/^[a-z_][a-z0-9\-_.]+$/i.test(key)) throw rpcError(400, 'Unknown', `key '${key}' is invalid`)
   if (!/^[a-z0-9:\-_\s.*()?+[\]\\^$|/]+$/i.test(value))
-    throw rpcRefusal(400, 'Unknown', `value '${value}' is invalid`)
+    throw rpcError(400, 'Unknown', `value '${value}' is invalid`)
   return { key, equal: operator === '==', value }
 }
 

@@ -1,5 +1,5 @@
 // Finds an object by full ID, name or ID prefix, as Docker does.
-import { Refusal } from '../refusal.ts'
+import { DockerApiError } from '../refusal.ts'
 import type { DemoNetwork, DemoNode, DemoService, DemoTask } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
 
@@ -28,15 +28,15 @@ export function findNetwork(cluster: Cluster, reference: string): DemoNetwork {
   return byPrefix(cluster.networks, reference, 'network')
 }
 
-export function byPrefix<T>(things: ReadonlyMap<string, T>, reference: string, kind: string): T {
+export function byPrefix<T>(objects: ReadonlyMap<string, T>, reference: string, kind: string): T {
   const found: T[] = []
-  if (reference !== '') for (const [id, thing] of things) if (id.startsWith(reference)) found.push(thing)
+  if (reference !== '') for (const [id, object] of objects) if (id.startsWith(reference)) found.push(object)
   if (found.length > 1) throw ambiguous(kind, reference, found.length)
   const [only] = found
-  if (only === undefined) throw new Refusal(404, `${kind} ${reference} not found`)
+  if (only === undefined) throw new DockerApiError(404, `${kind} ${reference} not found`)
   return only
 }
 
-function ambiguous(kind: string, reference: string, matches: number): Refusal {
-  return new Refusal(400, `${kind} ${reference} is ambiguous (${matches} matches found)`)
+function ambiguous(kind: string, reference: string, matches: number): DockerApiError {
+  return new DockerApiError(400, `${kind} ${reference} is ambiguous (${matches} matches found)`)
 }

@@ -7,45 +7,45 @@ import { createTask, startTask, stopTask } from './lifecycle.ts'
 
 export function reconcileReplicatedJob(cluster: Cluster, service: DemoService): void {
   const mode = service.Spec.Mode.ReplicatedJob
-  const atOnce = mode?.MaxConcurrent ?? 1
-  const total = mode?.TotalCompletions ?? atOnce
-  const { iteration, present } = current(cluster, service)
-  const completed = present.filter((task) => task.state === 'complete').length
-  const underWay = present.filter((task) => !isPastRunning(task.state) && task.desired === 'complete').length
-  const missing = Math.min(atOnce - underWay, total - completed - underWay)
+  const maxConcurrent = mode?.MaxConcurrent ?? 1
+  const total = mode?.TotalCompletions ?? maxConcurrent
+  const { iteration, tasks } = collectCurrentIteration(cluster, service)
+  const completed = tasks.filter((task) => task.state === 'complete').length
+  const active = tasks.filter((task) => !isPastRunning(task.state) && task.desired === 'complete').length
+  const missing = Math.min(maxConcurrent - active, total - completed - active)
   const taken = new Set(
-    present
+    tasks
       .filter((task) => task.state === 'complete' || !isPastRunning(task.state))
       .map((task) => task.slot),
   )
   for (let slot = 0, left = missing; left > 0; slot++) {
     if (taken.has(slot)) continue
     left -= 1
-    const place = { slot, nodeId: null, desired: 'complete', jobIteration: iteration } as const
-    startTask(cluster, createTask(cluster, service, place))
+    const options = { slot, nodeId: null, desired: 'complete', jobIteration: iteration } as const
+    startTask(cluster, createTask(cluster, service, options))
   }
 }
 
 export function reconcileGlobalJob(cluster: Cluster, service: DemoService): void {
-  const { iteration, present } = current(cluster, service)
+  const { iteration, tasks } = collectCurrentIteration(cluster, service)
   const constraints = parseConstraints(service.Spec.TaskTemplate.Placement?.Constraints)
   for (const node of cluster.nodes.values()) {
-    const isDone = present.some(
+    const isDone = tasks.some(
       (task) => task.nodeId === node.ID && (task.state === 'complete' || !isPastRunning(task.state)),
     )
     if (isDone || node.Spec.Availability !== 'active' || !satisfies(node, constraints)) continue
-    const place = { slot: null, nodeId: node.ID, desired: 'complete', jobIteration: iteration } as const
-    startTask(cluster, createTask(cluster, service, place))
+    const options = { slot: null, nodeId: node.ID, desired: 'complete', jobIteration: iteration } as const
+    startTask(cluster, createTask(cluster, service, options))
   }
 }
 
 /** Returns the tasks of the current iteration and removes those of earlier iterations. */
-function current(cluster: Cluster, service: DemoService): { iteration: number; present: DemoTask[] } {
+function collectCurrentIteration(cluster: Cluster, service: DemoService): { iteration: number; tasks: DemoTask[] } {
   const iteration = service.JobStatus?.JobIteration.Index ?? 0
-  const present: DemoTask[] = []
+  const tasks: DemoTask[] = []
   for (const task of cluster.tasksOf(service.ID)) {
-    if (task.jobIteration === iteration) present.push(task)
+    if (task.jobIteration === iteration) tasks.push(task)
     else stopTask(cluster, task, 'remove')
   }
-  return { iteration, present }
+  return { iteration, tasks }
 }

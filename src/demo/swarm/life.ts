@@ -6,34 +6,34 @@ import { failTask } from './lifecycle.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
 /** The names of the affected services. `crashes` maps each name to its exit code. */
-export interface Habits {
+export interface IncidentConfig {
   readonly crashes: ReadonlyMap<string, number>
   readonly unhealthy: readonly string[]
   readonly repeats: readonly string[]
 }
 
-export function liveOn(cluster: Cluster, orchestrator: Orchestrator, habits: Habits): void {
+export function scheduleIncidents(cluster: Cluster, orchestrator: Orchestrator, config: IncidentConfig): void {
   const { random, clock } = cluster
-  const every = (low: number, high: number, happen: () => void): void => {
+  const every = (low: number, high: number, run: () => void): void => {
     clock.after(random.between(low, high), () => {
-      happen()
-      every(low, high, happen)
+      run()
+      every(low, high, run)
     })
   }
-  const troubled = [...habits.crashes.keys()]
+  const crashing = [...config.crashes.keys()]
   every(45_000, 120_000, () => {
-    const name = random.pick(troubled)
+    const name = random.pick(crashing)
     if (name === undefined) return
-    const exitCode = habits.crashes.get(name) ?? 1
+    const exitCode = config.crashes.get(name) ?? 1
     const task = runningTask(cluster, name)
     if (task) failTask(cluster, task, exitCode, `task: non-zero exit (${exitCode})`)
   })
   every(70_000, 150_000, () => {
-    const task = runningTask(cluster, random.pick(habits.unhealthy) ?? '')
+    const task = runningTask(cluster, random.pick(config.unhealthy) ?? '')
     if (task) failTask(cluster, task, 137, 'task: non-zero exit (137): dockerexec: unhealthy container')
   })
   every(240_000, 300_000, () => {
-    const service = cluster.services.get(cluster.serviceIdByName.get(random.pick(habits.repeats) ?? '') ?? '')
+    const service = cluster.services.get(cluster.serviceIdByName.get(random.pick(config.repeats) ?? '') ?? '')
     if (!service?.JobStatus) return
     service.JobStatus = {
       JobIteration: { Index: (service.JobStatus.JobIteration.Index ?? 0) + 1 },

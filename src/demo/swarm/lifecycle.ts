@@ -3,12 +3,12 @@ import { RUN_ONCE_LABEL } from '../../shared/model/service.ts'
 import type { DemoService, DemoTask, TaskState } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
 import type { Cluster } from './cluster.ts'
-import { placeTask, whyNotOn } from './schedule.ts'
+import { placeTask, checkAssignedNode } from './schedule.ts'
 
 /** Swarm's TaskHistoryRetentionLimit: the tasks retained per slot, including the current task. */
-const keptAttempts = 5
+const TASK_HISTORY_LIMIT = 5
 
-export interface TaskPlace {
+export interface TaskOptions {
   /** null for global services, which have a node instead. */
   readonly slot: number | null
   readonly nodeId: string | null
@@ -19,8 +19,8 @@ export interface TaskPlace {
 }
 
 /** Creates a task from the service's current spec. Call `startTask` to run it. */
-export function createTask(cluster: Cluster, service: DemoService, place: TaskPlace): DemoTask {
-  const now = place.createdMs ?? cluster.clock.now()
+export function createTask(cluster: Cluster, service: DemoService, options: TaskOptions): DemoTask {
+  const now = options.createdMs ?? cluster.clock.now()
   const stamp = cluster.clock.stamp(now)
   const task: DemoTask = {
     id: cluster.random.id(),
@@ -29,13 +29,13 @@ export function createTask(cluster: Cluster, service: DemoService, place: TaskPl
     createdMs: now,
     updatedAt: stamp,
     serviceId: service.ID,
-    slot: place.slot,
-    slotKey: place.slot === null ? (place.nodeId ?? '') : String(place.slot),
-    nodeId: place.nodeId,
+    slot: options.slot,
+    slotKey: options.slot === null ? (options.nodeId ?? '') : String(options.slot),
+    nodeId: options.nodeId,
     spec: service.Spec.TaskTemplate,
     endpoint: service.Spec.EndpointSpec,
-    jobIteration: place.jobIteration ?? null,
-    desired: place.desired,
+    jobIteration: options.jobIteration ?? null,
+    desired: options.desired,
     state: 'new',
     message: 'created',
     err: null,
@@ -49,26 +49,26 @@ export function createTask(cluster: Cluster, service: DemoService, place: TaskPl
     alarm: null,
   }
   cluster.addTask(task)
-  forgetOldAttempts(cluster, task)
+  pruneTaskHistory(cluster, task)
   return task
 }
 
 export function startTask(cluster: Cluster, task: DemoTask): void {
   after(cluster, task, 20, 80, () => {
     set(cluster, task, 'pending', 'pending task scheduling')
-    if (task.state === 'pending') after(cluster, task, 20, 120, () => findNode(cluster, task))
+    if (task.state === 'pending') after(cluster, task, 20, 120, () => scheduleTask(cluster, task))
   })
 }
 
 /** Skips the lifecycle and marks the task as running since `startedMs`. Used for seeding. */
-export function settleTask(cluster: Cluster, task: DemoTask, nodeId: string, startedMs: number): void {
+export function seedRunningTask(cluster: Cluster, task: DemoTask, nodeId: string, startedMs: number): void {
   if (task.nodeId === null) cluster.assignTask(task, nodeId)
   cluster.setState(task, 'running')
   task.message = 'started'
   task.since = cluster.clock.stamp(startedMs)
   task.updatedAt = task.since
   task.startedMs = startedMs
-  giveContainer(cluster, task)
+  assignContainer(cluster, task)
   task.pid = cluster.random.between(1000, 400_000)
 }
 
@@ -92,7 +92,7 @@ export function stopTask(cluster: Cluster, task: DemoTask, desired: 'shutdown' |
 }
 
 /** Starts a replacement task that was held in the `ready` state. */
-export function letRun(cluster: Cluster, task: DemoTask): void {
+export function releaseTask(cluster: Cluster, task: DemoTask): void {
   if (task.desired !== 'ready') return
   task.desired = 'running'
   cluster.touchTask(task)
@@ -113,30 +113,30 @@ export function rejectTask(cluster: Cluster, task: DemoTask, message: string, er
 /** Reschedules pending tasks. Call this when a node may have become eligible. */
 export function retryPending(cluster: Cluster): void {
   for (const task of cluster.pending) {
-    if (!task.alarm?.run) after(cluster, task, 50, 150, () => findNode(cluster, task))
+    if (!task.alarm?.run) after(cluster, task, 50, 150, () => scheduleTask(cluster, task))
   }
 }
 
-function findNode(cluster: Cluster, task: DemoTask): void {
+function scheduleTask(cluster: Cluster, task: DemoTask): void {
   const service = cluster.services.get(task.serviceId)
   if (!service || task.state !== 'pending') return
   const fixed = task.nodeId === null ? null : cluster.nodes.get(task.nodeId)
-  let why: string | null = null
+  let reason: string | null = null
   if (fixed) {
-    why = whyNotOn(cluster, fixed, service, task)
+    reason = checkAssignedNode(cluster, fixed, service, task)
   } else {
     const placement = placeTask(cluster, service, task)
     if ('node' in placement) cluster.assignTask(task, placement.node.ID)
-    else why = placement.why
+    else reason = placement.reason
   }
-  if (why === null) {
+  if (reason === null) {
     cluster.pending.delete(task)
     set(cluster, task, 'assigned', 'scheduler assigned task to node')
     after(cluster, task, 30, 120, () => prepare(cluster, task))
     return
   }
   cluster.pending.add(task)
-  if (task.err !== why) set(cluster, task, 'pending', 'pending task scheduling', why)
+  if (task.err !== reason) set(cluster, task, 'pending', 'pending task scheduling', reason)
 }
 
 function prepare(cluster: Cluster, task: DemoTask): void {
@@ -149,7 +149,7 @@ function prepare(cluster: Cluster, task: DemoTask): void {
         set(cluster, task, 'rejected', 'preparing', `No such image: ${image}`)
         return
       }
-      giveContainer(cluster, task)
+      assignContainer(cluster, task)
       set(cluster, task, 'ready', 'prepared')
       if (task.state === 'ready' && task.desired !== 'ready')
         after(cluster, task, 20, 60, () => launch(cluster, task))
@@ -160,8 +160,8 @@ function prepare(cluster: Cluster, task: DemoTask): void {
 function launch(cluster: Cluster, task: DemoTask): void {
   set(cluster, task, 'starting', 'starting')
   const image = task.spec.ContainerSpec?.Image ?? ''
-  const checked = (task.spec.ContainerSpec?.Healthcheck?.Test?.[0] ?? 'NONE') !== 'NONE'
-  after(cluster, task, checked ? 500 : 150, checked ? 1500 : 600, () => {
+  const hasHealthCheck = (task.spec.ContainerSpec?.Healthcheck?.Test?.[0] ?? 'NONE') !== 'NONE'
+  after(cluster, task, hasHealthCheck ? 500 : 150, hasHealthCheck ? 1500 : 600, () => {
     if (tagOf(image).includes('broken')) {
       task.exitCode = 1
       set(cluster, task, 'failed', 'started', 'task: non-zero exit (1)')
@@ -202,7 +202,7 @@ function after(cluster: Cluster, task: DemoTask, low: number, high: number, run:
   task.alarm = cluster.clock.after(cluster.random.between(low, high), run)
 }
 
-function giveContainer(cluster: Cluster, task: DemoTask): void {
+function assignContainer(cluster: Cluster, task: DemoTask): void {
   task.containerId = cluster.random.hex(64)
 }
 
@@ -212,8 +212,8 @@ function tagOf(image: string): string {
   return colon > named.lastIndexOf('/') ? named.slice(colon + 1) : ''
 }
 
-function forgetOldAttempts(cluster: Cluster, task: DemoTask): void {
+function pruneTaskHistory(cluster: Cluster, task: DemoTask): void {
   const attempts = cluster.attempts(task.serviceId, task.slotKey)
   const ended = attempts.filter((other) => isPastRunning(other.state) && isPastRunning(other.desired))
-  for (const old of ended.slice(0, Math.max(0, attempts.length - keptAttempts))) cluster.removeTask(old)
+  for (const old of ended.slice(0, Math.max(0, attempts.length - TASK_HISTORY_LIMIT))) cluster.removeTask(old)
 }

@@ -4,8 +4,8 @@ import type { DemoNode, DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
 import type { Cluster } from './cluster.ts'
 
-const mib = 1024 ** 2
-const gib = 1024 ** 3
+const MIB = 1024 ** 2
+const GIB = 1024 ** 3
 
 export interface ContainerLoad {
   readonly taskId: string
@@ -39,7 +39,7 @@ export interface MachineLoad {
 }
 
 /** A non-negative function that oscillates around 1. `sum` is its integral. */
-interface Swing {
+interface Wave {
   at(seconds: number): number
   sum(from: number, to: number): number
 }
@@ -57,13 +57,13 @@ const quick = [
 const daily = { turn: 86_400, share: 0.28, shift: 3.6 }
 
 /** The tasks of a service share the slow waves, like real traffic. Each task adds its own fast noise. */
-function swingOf(together: string, own: string): Swing {
+function createWave(sharedSeed: string, own: string): Wave {
   const waves = [
     daily,
-    ...slow.map(([turn, share], at) => ({ turn, share, shift: shiftOf(together, at) })),
-    ...quick.map(([turn, share], at) => ({ turn, share, shift: shiftOf(own, at) })),
+    ...slow.map(([turn, share], at) => ({ turn, share, shift: phaseOf(sharedSeed, at) })),
+    ...quick.map(([turn, share], at) => ({ turn, share, shift: phaseOf(own, at) })),
   ].map(({ turn, share, shift }) => ({ pace: (2 * Math.PI) / turn, share, shift }))
-  const whole = (seconds: number): number =>
+  const integral = (seconds: number): number =>
     waves.reduce(
       (sum, { pace, share, shift }) => sum - (share / pace) * Math.cos(pace * seconds + shift),
       seconds,
@@ -74,14 +74,14 @@ function swingOf(together: string, own: string): Swing {
       for (const { pace, share, shift } of waves) value += share * Math.sin(pace * seconds + shift)
       return value
     },
-    sum: (from, to) => whole(to) - whole(from),
+    sum: (from, to) => integral(to) - integral(from),
   }
 }
 
-const shiftOf = (text: string, salt: number): number => (hash32(text, salt) / 2 ** 32) * 2 * Math.PI
+const phaseOf = (text: string, salt: number): number => (hash32(text, salt) / 2 ** 32) * 2 * Math.PI
 
 /** Average usage per task: CPU cores, memory in MiB, and network traffic in KiB/s. */
-const known: Readonly<Record<string, readonly [cores: number, mib: number, kib: number]>> = {
+const USAGE_PROFILES: Readonly<Record<string, readonly [cores: number, mib: number, kib: number]>> = {
   shop_web: [0.34, 118, 420],
   shop_api: [0.62, 286, 260],
   shop_search: [1.1, 1480, 90],
@@ -96,8 +96,8 @@ const known: Readonly<Record<string, readonly [cores: number, mib: number, kib: 
   'monitoring_node-exporter': [0.01, 14, 6],
 }
 
-function habitOf(name: string): readonly [number, number, number] {
-  const found = known[name]
+function getUsageProfile(name: string): readonly [number, number, number] {
+  const found = USAGE_PROFILES[name]
   if (found) return found
   const spread = (salt: number): number => (hash32(name, salt) % 1000) / 1000
   return [0.01 + 0.15 * spread(1) ** 3, 30 + 300 * spread(2) ** 2, 4 + 200 * spread(3) ** 3]
@@ -106,22 +106,22 @@ function habitOf(name: string): readonly [number, number, number] {
 interface Demand {
   readonly cores: number
   /** Scales the average usage over time. */
-  readonly swing: Swing
+  readonly wave: Wave
   readonly kib: number
   readonly mib: number
-  readonly heldBack: boolean
+  readonly isThrottled: boolean
 }
 
 const demands = new WeakMap<DemoTask, Demand>()
 
 function demandOf(name: string, task: DemoTask): Demand {
-  const made = demands.get(task)
-  if (made) return made
-  const [cores, usedMib, kib] = habitOf(name)
-  const most = (0.7 * (task.spec.Resources?.Limits?.NanoCPUs ?? 0)) / 1e9
-  const heldBack = most > 0 && cores > most
-  const swing = swingOf(name, task.id)
-  const demand = { cores: heldBack ? most : cores, swing, kib, mib: usedMib, heldBack }
+  const cached = demands.get(task)
+  if (cached) return cached
+  const [cores, usedMib, kib] = getUsageProfile(name)
+  const maxCores = (0.7 * (task.spec.Resources?.Limits?.NanoCPUs ?? 0)) / 1e9
+  const isThrottled = maxCores > 0 && cores > maxCores
+  const wave = createWave(name, task.id)
+  const demand = { cores: isThrottled ? maxCores : cores, swing: wave, kib, mib: usedMib, heldBack: isThrottled }
   demands.set(task, demand)
   return demand
 }
@@ -131,30 +131,30 @@ const nameOf = (cluster: Cluster, { serviceId }: DemoTask): string =>
 
 /** @param at Unix seconds. Times before the task started represent its predecessor. */
 function memoryAt(name: string, task: DemoTask, at: number): number {
-  const { swing, mib: usual } = demandOf(name, task)
+  const { wave, mib: usual } = demandOf(name, task)
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0
   const age = at - (task.startedMs ?? at * 1000) / 1000
   // shop_checkout simulates a memory leak that repeatedly ends in a crash.
   const cycle = ((age % 200) + 200) % 200
   const leaked = name === 'shop_checkout' && limit > 0 ? (0.5 + cycle / 420) * limit : null
-  const begun = age < 0 ? 1 : 1 - 0.4 * Math.exp(-age / 40)
-  const wanted = leaked ?? usual * mib * (0.9 + 0.1 * swing.at(at)) * begun
+  const warmUp = age < 0 ? 1 : 1 - 0.4 * Math.exp(-age / 40)
+  const wanted = leaked ?? usual * MIB * (0.9 + 0.1 * wave.at(at)) * warmUp
   return Math.round(limit > 0 ? Math.min(wanted, limit * 0.99) : wanted)
 }
 
 export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
   const name = nameOf(cluster, task)
-  const { cores, swing, kib, heldBack } = demandOf(name, task)
+  const { cores, wave, kib, isThrottled } = demandOf(name, task)
   const limit = task.spec.Resources?.Limits?.MemoryBytes ?? 0
   const now = cluster.clock.now() / 1000
-  const began = (task.startedMs ?? cluster.clock.now()) / 1000
-  const worked = swing.sum(began, now)
-  const periods = Math.floor((now - began) * 10)
+  const startedAt = (task.startedMs ?? cluster.clock.now()) / 1000
+  const worked = wave.sum(startedAt, now)
+  const periods = Math.floor((now - startedAt) * 10)
   return {
     taskId: task.id,
     cpuSeconds: cores * worked,
     periods,
-    throttledPeriods: heldBack ? Math.floor(periods * 0.18) : 0,
+    throttledPeriods: isThrottled ? Math.floor(periods * 0.18) : 0,
     memoryUsed: memoryAt(name, task, now),
     memoryLimit: limit > 0 ? limit : null,
     diskRead: Math.round(kib * 110 * worked),
@@ -165,20 +165,20 @@ export function containerLoad(cluster: Cluster, task: DemoTask): ContainerLoad {
 }
 
 /** Node counters outlive containers, so they are accumulated between samples. */
-interface Counted {
+interface NodeCounters {
   at: number
   readonly coreSeconds: number[]
   received: number
   sent: number
 }
-const counted = new WeakMap<DemoNode, Counted>()
+const nodeCounters = new WeakMap<DemoNode, NodeCounters>()
 
-interface MachineNow {
+interface NodeUsage {
   readonly cores: number
   readonly busyCores: number
   /** The fraction of total CPU capacity in use. */
   readonly busy: number
-  readonly beside: number
+  readonly overhead: number
   /** Bytes received per second. */
   readonly bytes: number
   readonly memoryUsed: number
@@ -186,33 +186,33 @@ interface MachineNow {
   readonly diskTotal: number
 }
 
-interface Use {
+interface TaskUsage {
   readonly cores: number
   readonly memory: number
   /** Bytes received per second. */
   readonly bytes: number
 }
 
-function taskAt(name: string, task: DemoTask, at: number): Use {
-  const { cores, swing, kib } = demandOf(name, task)
-  const high = swing.at(at)
+function taskUsageAt(name: string, task: DemoTask, at: number): TaskUsage {
+  const { cores, wave, kib } = demandOf(name, task)
+  const high = wave.at(at)
   return { cores: cores * high, memory: memoryAt(name, task, at), bytes: kib * 1024 * high }
 }
 
 /** The usage of a node's tasks plus system overhead. `at` is in Unix seconds. */
-function machineAt(node: DemoNode, uses: readonly Use[], at: number): MachineNow {
+function nodeUsageAt(node: DemoNode, uses: readonly TaskUsage[], at: number): NodeUsage {
   const { NanoCPUs, MemoryBytes } = node.Description.Resources
   const cores = Math.max(1, Math.round(NanoCPUs / 1e9))
-  const beside = swingOf(node.ID, node.ID).at(at)
-  const busyCores = sum(uses.map((use) => use.cores)) + 0.03 * cores * beside
+  const overhead = createWave(node.ID, node.ID).at(at)
+  const busyCores = sum(uses.map((use) => use.cores)) + 0.03 * cores * overhead
   const inUse = sum(uses.map((use) => use.memory))
-  const diskTotal = (80 + 40 * (hash32(node.ID, 3) % 5)) * gib
+  const diskTotal = (80 + 40 * (hash32(node.ID, 3) % 5)) * GIB
   const filled = 0.34 + 0.5 * ((hash32(node.ID, 4) % 100) / 100)
   return {
     cores,
     busyCores,
     busy: Math.min(0.98, busyCores / cores),
-    beside,
+    overhead,
     bytes: sum(uses.map((use) => use.bytes)),
     memoryUsed: Math.round(Math.min(inUse + 0.06 * MemoryBytes, 0.97 * MemoryBytes)),
     // Logs grow all week and are cleared on Thursdays.
@@ -223,9 +223,9 @@ function machineAt(node: DemoNode, uses: readonly Use[], at: number): MachineNow
 
 export function machineLoad(cluster: Cluster, node: DemoNode, running: readonly DemoTask[]): MachineLoad {
   const now = cluster.clock.now() / 1000
-  const uses = running.map((task) => taskAt(nameOf(cluster, task), task, now))
-  const { cores, busyCores, busy, beside, bytes, ...levels } = machineAt(node, uses, now)
-  const total = counted.get(node) ?? {
+  const uses = running.map((task) => taskUsageAt(nameOf(cluster, task), task, now))
+  const { cores, busyCores, busy, overhead, bytes, ...levels } = nodeUsageAt(node, uses, now)
+  const total = nodeCounters.get(node) ?? {
     at: now,
     coreSeconds: Array.from({ length: cores }, () => 0),
     received: 0,
@@ -234,28 +234,28 @@ export function machineLoad(cluster: Cluster, node: DemoNode, running: readonly 
   const passed = now - total.at
   total.at = now
   for (const at of total.coreSeconds.keys()) {
-    const share = Math.min(1, busy * swingOf(node.ID, `${node.ID}${at}`).at(now))
+    const share = Math.min(1, busy * createWave(node.ID, `${node.ID}${at}`).at(now))
     total.coreSeconds[at] = (total.coreSeconds[at] ?? 0) + passed * share
   }
   total.received += passed * bytes
   total.sent += passed * bytes * 1.6
-  counted.set(node, total)
+  nodeCounters.set(node, total)
   return {
     ...levels,
     coreSeconds: [...total.coreSeconds],
     load: [busyCores * 1.1, busyCores * 1.05, busyCores],
     memoryTotal: node.Description.Resources.MemoryBytes,
-    swapUsed: Math.round(0.02 * gib),
-    swapTotal: 2 * gib,
+    swapUsed: Math.round(0.02 * GIB),
+    swapTotal: 2 * GIB,
     networkReceived: Math.round(total.received),
     networkSent: Math.round(total.sent),
-    pressure: { cpu: 100 * busy ** 3, memory: 0, io: 2.4 * beside * busy },
+    pressure: { cpu: 100 * busy ** 3, memory: 0, io: 2.4 * overhead * busy },
     uptimeSeconds: now - Date.parse(node.CreatedAt) / 1000,
   }
 }
 
 /** Simulated metrics history for the last month. */
-export interface Past {
+export interface MetricsHistory {
   /** Epoch milliseconds. */
   readonly spans: ReadonlyArray<{ readonly from: number; readonly to: number }>
   readonly lines: ReadonlyArray<{
@@ -270,13 +270,13 @@ export interface Past {
 }
 
 /** Larger swarms are only used for benchmarks and get no history. */
-const mostTasks = 300
+const MAX_HISTORY_TASKS = 300
 
-export function pastOf(cluster: Cluster): Past {
+export function generateMetricsHistory(cluster: Cluster): MetricsHistory {
   const now = cluster.clock.now()
   const running = [...cluster.tasks.values()].filter(({ state }) => state === 'running')
-  if (running.length > mostTasks) return { spans: [], lines: [] }
-  const minutes = (back: number, until: number, step: number): Past['spans'] =>
+  if (running.length > MAX_HISTORY_TASKS) return { spans: [], lines: [] }
+  const minutes = (back: number, until: number, step: number): MetricsHistory['spans'] =>
     Array.from({ length: (back - until) / step }, (_, at) => {
       const from = now - (back - at * step) * 60_000
       return { from, to: from + step * 60_000 }
@@ -286,21 +286,21 @@ export function pastOf(cluster: Cluster): Past {
   const uses = new Map(
     running.map((task) => {
       const name = nameOf(cluster, task)
-      return [task, middles.map((at) => taskAt(name, task, at))] as const
+      return [task, middles.map((at) => taskUsageAt(name, task, at))] as const
     }),
   )
-  const usesOf = (owns: (task: DemoTask) => boolean): ReadonlyArray<readonly Use[]> => {
+  const usesOf = (owns: (task: DemoTask) => boolean): ReadonlyArray<readonly TaskUsage[]> => {
     const own = [...uses].flatMap(([task, all]) => (owns(task) ? [all] : []))
     return middles.map((_, at) => own.flatMap((all) => all[at] ?? []))
   }
-  const nodes = [...cluster.nodes.values()].map((node): Past['lines'][number] => {
+  const nodes = [...cluster.nodes.values()].map((node): MetricsHistory['lines'][number] => {
     const values = usesOf(({ nodeId }) => nodeId === node.ID).map((own, at) => {
-      const { busy, memoryUsed, bytes, diskUsed } = machineAt(node, own, middles[at] ?? 0)
+      const { busy, memoryUsed, bytes, diskUsed } = nodeUsageAt(node, own, middles[at] ?? 0)
       return [busy * 100, memoryUsed, bytes, bytes * 1.6, diskUsed].map(Math.round)
     })
     return { kind: 'node', name: node.ID, owner: '', nodeId: '', values }
   })
-  const services = [...cluster.services.values()].map(({ ID, Spec }): Past['lines'][number] => {
+  const services = [...cluster.services.values()].map(({ ID, Spec }): MetricsHistory['lines'][number] => {
     const values = usesOf(({ serviceId }) => serviceId === ID).map((own) => {
       const bytes = sum(own.map((use) => use.bytes))
       return [
@@ -313,11 +313,11 @@ export function pastOf(cluster: Cluster): Past {
     const owner = Spec.Labels['com.docker.stack.namespace'] ?? ''
     return { kind: 'service', name: Spec.Name, owner, nodeId: '', values }
   })
-  const tasks = [...uses].map(([task, all]): Past['lines'][number] => {
+  const tasks = [...uses].map(([task, all]): MetricsHistory['lines'][number] => {
     const service = nameOf(cluster, task)
-    const place = task.slot ?? cluster.nodes.get(task.nodeId ?? '')?.Description.Hostname ?? ''
+    const slot = task.slot ?? cluster.nodes.get(task.nodeId ?? '')?.Description.Hostname ?? ''
     const values = all.map(({ cores, memory }) => [Math.round(cores * 100), memory])
-    return { kind: 'task', name: `${service}.${place}`, owner: service, nodeId: task.nodeId ?? '', values }
+    return { kind: 'task', name: `${service}.${slot}`, owner: service, nodeId: task.nodeId ?? '', values }
   })
   // Omit services without running tasks, such as finished jobs.
   return { spans, lines: [...nodes, ...services.filter(({ values }) => values[0]?.[1] !== 0), ...tasks] }

@@ -1,7 +1,7 @@
 // Changing and removing nodes of the simulated swarm, with the engine's checks.
-import { Refusal, rpcRefusal } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../refusal.ts'
 import type { DemoNode, NodeSpec } from '../objects.ts'
-import { announceNode } from './announce.ts'
+import { emitNodeEvent } from './announce.ts'
 import type { Cluster } from './cluster.ts'
 import type { Orchestrator } from './orchestrator.ts'
 
@@ -14,20 +14,20 @@ export function updateNode(
   spec: NodeSpec,
 ): void {
   checkNodeSpec(spec)
-  if (version !== node.Version.Index) throw rpcRefusal(500, 'Unknown', 'update out of sequence')
+  if (version !== node.Version.Index) throw rpcError(500, 'Unknown', 'update out of sequence')
   const isDemotion = node.Spec.Role === 'manager' && spec.Role === 'worker'
   if (isDemotion && managers(cluster).length === 1)
-    throw rpcRefusal(400, 'FailedPrecondition', 'attempting to demote the last manager of the swarm')
-  const before = faceOf(node)
+    throw rpcError(400, 'FailedPrecondition', 'attempting to demote the last manager of the swarm')
+  const before = getEventFields(node)
   node.Spec = spec
   cluster.touch(node)
-  announceNode(cluster, node, before)
-  if (before.role !== spec.Role) cluster.clock.after(800, () => settleRole(cluster, node))
+  emitNodeEvent(cluster, node, before)
+  if (before.role !== spec.Role) cluster.clock.after(800, () => applyRoleChange(cluster, node))
   orchestrator.nodeChanged(node)
 }
 
 /** The managers see a node that has left as a heartbeat failure. */
-export function nodeLeft(cluster: Cluster, node: DemoNode): void {
+export function markNodeDown(cluster: Cluster, node: DemoNode): void {
   node.Status = { ...node.Status, State: 'down', Message: 'heartbeat failure' }
   cluster.touch(node)
   const name = node.Description.Hostname
@@ -42,9 +42,9 @@ export function removeNode(cluster: Cluster, node: DemoNode, force: boolean): vo
 }
 
 export function checkNodeSpec(spec: NodeSpec): void {
-  if (!['worker', 'manager'].includes(spec.Role)) throw new Refusal(400, `invalid Role: "${spec.Role}"`)
+  if (!['worker', 'manager'].includes(spec.Role)) throw new DockerApiError(400, `invalid Role: "${spec.Role}"`)
   if (!['active', 'pause', 'drain'].includes(spec.Availability))
-    throw new Refusal(400, `invalid Availability: "${spec.Availability}"`)
+    throw new DockerApiError(400, `invalid Availability: "${spec.Availability}"`)
 }
 
 export function checkNodeRemoval(
@@ -52,40 +52,40 @@ export function checkNodeRemoval(
   force: boolean,
 ): void {
   if (node.Spec.Role === 'manager')
-    throw rpcRefusal(
+    throw rpcError(
       400,
       'FailedPrecondition',
       `node ${node.ID} is a cluster manager and is a member of the raft cluster. It must be demoted to worker before removal`,
     )
   if (!force && node.Status.State !== 'down')
-    throw rpcRefusal(400, 'FailedPrecondition', `node ${node.ID} is not down and can't be removed`)
+    throw rpcError(400, 'FailedPrecondition', `node ${node.ID} is not down and can't be removed`)
 }
 
 /** Raft membership changes shortly after the role. If the leader is demoted, another manager takes over. */
-function settleRole(cluster: Cluster, node: DemoNode): void {
-  const before = faceOf(node)
+function applyRoleChange(cluster: Cluster, node: DemoNode): void {
+  const before = getEventFields(node)
   if (node.Spec.Role === 'manager') {
     node.ManagerStatus ??= { Reachability: 'reachable', Addr: `${node.Status.Addr}:2377` }
   } else if (node.ManagerStatus) {
-    const led = node.ManagerStatus.Leader === true
+    const wasLeader = node.ManagerStatus.Leader === true
     delete node.ManagerStatus
-    const heir = managers(cluster).find((other) => other.ManagerStatus)
-    if (led && heir?.ManagerStatus) {
-      const heirBefore = faceOf(heir)
-      heir.ManagerStatus = { Leader: true, ...heir.ManagerStatus }
-      cluster.touch(heir)
-      announceNode(cluster, heir, heirBefore)
+    const successor = managers(cluster).find((other) => other.ManagerStatus)
+    if (wasLeader && successor?.ManagerStatus) {
+      const successorBefore = getEventFields(successor)
+      successor.ManagerStatus = { Leader: true, ...successor.ManagerStatus }
+      cluster.touch(successor)
+      emitNodeEvent(cluster, successor, successorBefore)
     }
   }
   cluster.touch(node)
-  announceNode(cluster, node, before)
+  emitNodeEvent(cluster, node, before)
 }
 
 function managers(cluster: Cluster): DemoNode[] {
   return [...cluster.nodes.values()].filter((node) => node.Spec.Role === 'manager')
 }
 
-function faceOf(node: DemoNode): { availability: string; role: string; leader: boolean } {
+function getEventFields(node: DemoNode): { availability: string; role: string; leader: boolean } {
   return {
     availability: node.Spec.Availability,
     role: node.Spec.Role,

@@ -1,18 +1,18 @@
 // Reconciles tasks with the desired state: replicas, global services, jobs, restarts, updates and drained nodes.
 import type { DemoNode, DemoService, DemoTask } from '../objects.ts'
 import { isPastRunning } from '../objects.ts'
-import { announceService, faceOf } from './announce.ts'
+import { emitServiceEvent, getEventFields } from './announce.ts'
 import type { Cluster } from './cluster.ts'
 import { isWanted } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 import { reconcileGlobalJob, reconcileReplicatedJob } from './jobs.ts'
-import { createTask, letRun, rejectTask, retryPending, startTask, stopTask } from './lifecycle.ts'
+import { createTask, releaseTask, rejectTask, retryPending, startTask, stopTask } from './lifecycle.ts'
 import type { RolloutEnd } from './rollout.ts'
 import { isDirty } from './isDirty.ts'
 import { Rollout } from './rollout.ts'
 
-const nanosecondsPerMs = 1_000_000
-const usualRestartDelayMs = 5000
+const NS_PER_MS = 1_000_000
+const DEFAULT_RESTART_DELAY_MS = 5000
 
 export class Orchestrator {
   readonly #cluster: Cluster
@@ -33,7 +33,7 @@ export class Orchestrator {
     const dirty = new Set<string>()
     for (const task of this.#cluster.tasksOf(service.ID))
       if (isWanted(task) && isDirty(this.#cluster, service, task)) dirty.add(task.slotKey)
-    if (dirty.size > 0) this.#roll(service, [...dirty], kind)
+    if (dirty.size > 0) this.#startRollout(service, [...dirty], kind)
     else if (kind === 'rollback') this.#endRollout(service, kind, { kind: 'completed' })
   }
 
@@ -53,13 +53,13 @@ export class Orchestrator {
 
   nodeChanged(node: DemoNode): void {
     // Iterate over a copy, because a rejected task may be replaced on the same node.
-    const present = Array.from(this.#cluster.tasksOn(node.ID))
-    for (const task of present) {
+    const tasks = Array.from(this.#cluster.tasksOn(node.ID))
+    for (const task of tasks) {
       const service = this.#cluster.services.get(task.serviceId)
       if (!service || !isWanted(task) || isPastRunning(task.state)) continue
       if (node.Spec.Availability === 'drain') {
         // As in swarmkit, draining does not affect jobs.
-        if (task.jobIteration === null) this.#moveAway(service, task)
+        if (task.jobIteration === null) this.#reschedule(service, task)
       } else if (!satisfies(node, parseConstraints(task.spec.Placement?.Constraints)))
         rejectTask(
           this.#cluster,
@@ -73,7 +73,7 @@ export class Orchestrator {
     retryPending(this.#cluster)
   }
 
-  #moveAway(service: DemoService, task: DemoTask): void {
+  #reschedule(service: DemoService, task: DemoTask): void {
     stopTask(this.#cluster, task, 'shutdown')
     if (task.slot === null || service.Spec.TaskTemplate.RestartPolicy?.Condition === 'none') return
     startTask(
@@ -111,9 +111,9 @@ export class Orchestrator {
     const constraints = parseConstraints(service.Spec.TaskTemplate.Placement?.Constraints)
     for (const node of this.#cluster.nodes.values()) {
       const fits = node.Spec.Availability !== 'drain' && satisfies(node, constraints)
-      const present = this.#cluster.wanted(service.ID, node.ID)
-      if (!fits) for (const task of present) stopTask(this.#cluster, task, 'shutdown')
-      else if (present.length === 0 && node.Spec.Availability === 'active' && node.Status.State === 'ready')
+      const tasks = this.#cluster.wanted(service.ID, node.ID)
+      if (!fits) for (const task of tasks) stopTask(this.#cluster, task, 'shutdown')
+      else if (tasks.length === 0 && node.Spec.Availability === 'active' && node.Status.State === 'ready')
         startTask(
           this.#cluster,
           createTask(this.#cluster, service, { slot: null, nodeId: node.ID, desired: 'running' }),
@@ -132,7 +132,7 @@ export class Orchestrator {
     const service = this.#cluster.services.get(task.serviceId)
     if (!service || task.desired === 'shutdown' || task.desired === 'remove') return
     const policy = service.Spec.TaskTemplate.RestartPolicy
-    const delayMs = typeof policy?.Delay === 'number' ? policy.Delay / nanosecondsPerMs : usualRestartDelayMs
+    const delayMs = typeof policy?.Delay === 'number' ? policy.Delay / NS_PER_MS : DEFAULT_RESTART_DELAY_MS
     if (task.jobIteration !== null) {
       const again = (): void => {
         if (this.#cluster.services.get(service.ID) === service) this.reconcile(service)
@@ -164,22 +164,22 @@ export class Orchestrator {
     if (!wasWaiting) startTask(this.#cluster, replacement)
     this.#cluster.clock.after(delayMs, () => {
       if (replacement.desired !== 'ready') return
-      letRun(this.#cluster, replacement)
+      releaseTask(this.#cluster, replacement)
       if (wasWaiting) startTask(this.#cluster, replacement)
     })
   }
 
-  #roll(service: DemoService, slotKeys: readonly string[], kind: 'update' | 'rollback'): void {
+  #startRollout(service: DemoService, slotKeys: readonly string[], kind: 'update' | 'rollback'): void {
     for (const slotKey of slotKeys) this.#restarts.delete(`${service.ID}/${slotKey}`)
     if (kind === 'update') {
-      const before = faceOf(service)
+      const before = getEventFields(service)
       service.UpdateStatus = {
         State: 'updating',
         StartedAt: this.#cluster.clock.stamp(),
         Message: 'update in progress',
       }
       this.#cluster.touch(service)
-      announceService(this.#cluster, 'update', service, before)
+      emitServiceEvent(this.#cluster, 'update', service, before)
     }
     const rollout = new Rollout(this.#cluster, service, slotKeys, kind, (end) =>
       this.#endRollout(service, kind, end),
@@ -190,11 +190,11 @@ export class Orchestrator {
 
   #endRollout(service: DemoService, kind: 'update' | 'rollback', end: RolloutEnd): void {
     this.#rollouts.delete(service.ID)
-    const before = faceOf(service)
+    const before = getEventFields(service)
     const started = service.UpdateStatus?.StartedAt
     const base = started === undefined ? {} : { StartedAt: started }
     const CompletedAt = this.#cluster.clock.stamp()
-    const why = end.kind === 'failed' ? `due to failure or early termination of task ${end.taskId}` : ''
+    const reason = end.kind === 'failed' ? `due to failure or early termination of task ${end.taskId}` : ''
     const rollsBack =
       kind === 'update' && service.Spec.UpdateConfig?.FailureAction === 'rollback' && service.PreviousSpec
     if (end.kind === 'completed')
@@ -203,16 +203,16 @@ export class Orchestrator {
           ? { State: 'completed', ...base, CompletedAt, Message: 'update completed' }
           : { State: 'rollback_completed', ...base, CompletedAt, Message: 'rollback completed' }
     else if (kind === 'rollback')
-      service.UpdateStatus = { State: 'rollback_paused', ...base, Message: `rollback paused ${why}` }
+      service.UpdateStatus = { State: 'rollback_paused', ...base, Message: `rollback paused ${reason}` }
     else if (rollsBack)
-      service.UpdateStatus = { State: 'rollback_started', ...base, Message: `update rolled back ${why}` }
-    else service.UpdateStatus = { State: 'paused', ...base, Message: `update paused ${why}` }
+      service.UpdateStatus = { State: 'rollback_started', ...base, Message: `update rolled back ${reason}` }
+    else service.UpdateStatus = { State: 'paused', ...base, Message: `update paused ${reason}` }
     if (end.kind === 'failed' && rollsBack) {
       service.Spec = rollsBack
       delete service.PreviousSpec
     }
     this.#cluster.touch(service)
-    announceService(this.#cluster, 'update', service, before)
+    emitServiceEvent(this.#cluster, 'update', service, before)
     if (end.kind === 'failed' && rollsBack) this.serviceChanged(service, 'rollback')
   }
 }

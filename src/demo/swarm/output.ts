@@ -1,8 +1,8 @@
 // Generates task logs. Each line is derived from the task and the line number, so nothing is stored.
 import type { DemoTask } from '../objects.ts'
 import { hash32 } from '../random.ts'
-import type { Voice } from './voices.ts'
-import { speak } from './voices.ts'
+import type { LogFormat } from './voices.ts'
+import { generateLine } from './voices.ts'
 
 export interface OutputLine {
   readonly atMs: number
@@ -12,7 +12,7 @@ export interface OutputLine {
   readonly text: string
 }
 
-const intervals: Readonly<Record<Voice, number>> = {
+const intervals: Readonly<Record<LogFormat, number>> = {
   web: 1400,
   api: 900,
   // Postgres writes a checkpoint every 5 minutes, so its log goes back for days.
@@ -22,20 +22,20 @@ const intervals: Readonly<Record<Voice, number>> = {
   plain: 4000,
 }
 /** Simulates the log driver's retention limit. */
-const keptLines = 2000
+const MAX_LINES = 2000
 
 /** The lines of one task printed after `sinceMs` and up to `untilMs`, oldest first; at most the last `tail`. */
 export function outputOf(task: DemoTask, sinceMs: number, untilMs: number, tail = Infinity): OutputLine[] {
-  const began = task.startedMs ?? (task.containerId === null ? null : Date.parse(task.since))
-  if (began === null) return []
-  const voice = voiceOf(task.spec.ContainerSpec?.Image ?? '')
-  const interval = intervals[voice]
+  const startedAt = task.startedMs ?? (task.containerId === null ? null : Date.parse(task.since))
+  if (startedAt === null) return []
+  const format = logFormatOf(task.spec.ContainerSpec?.Image ?? '')
+  const interval = intervals[format]
   const until = Math.min(untilMs, task.endedMs ?? Infinity)
-  const last = Math.floor((until - began) / interval)
-  const first = Math.max(0, Math.floor((sinceMs - began) / interval) - 1, last - keptLines)
+  const last = Math.floor((until - startedAt) / interval)
+  const first = Math.max(0, Math.floor((sinceMs - startedAt) / interval) - 1, last - MAX_LINES)
   const lines: OutputLine[] = []
   for (let number = last; number >= first && lines.length < tail; number--) {
-    const line = lineOf(task, voice, began, interval, number)
+    const line = lineOf(task, format, startedAt, interval, number)
     if (line.atMs > sinceMs && line.atMs <= until) lines.push(line)
   }
   lines.reverse()
@@ -45,17 +45,17 @@ export function outputOf(task: DemoTask, sinceMs: number, untilMs: number, tail 
       atMs: died,
       nanos: hash32(task.id, 99) % 1_000_000,
       stream: 'stderr',
-      text: lastWords(task),
+      text: getCrashMessage(task),
     })
   return lines.length > tail ? lines.slice(lines.length - tail) : lines
 }
 
-function lastWords(task: DemoTask): string {
+function getCrashMessage(task: DemoTask): string {
   if (task.exitCode === 137) return 'fatal: killed'
   return `fatal: cannot start: invalid configuration (exit ${task.exitCode})`
 }
 
-function voiceOf(image: string): Voice {
+function logFormatOf(image: string): LogFormat {
   if (/nginx|\/web:/.test(image)) return 'web'
   if (/traefik/.test(image)) return 'proxy'
   if (/\/(?:api|checkout|search|worker|keycloak)[:/]/.test(image)) return 'api'
@@ -64,17 +64,17 @@ function voiceOf(image: string): Voice {
   return 'plain'
 }
 
-function lineOf(task: DemoTask, voice: Voice, began: number, interval: number, number: number): OutputLine {
+function lineOf(task: DemoTask, format: LogFormat, startedAt: number, interval: number, number: number): OutputLine {
   const chance = hash32(task.id, number * 2 + 1)
   const jitter = number === 0 ? 1 : chance % Math.floor(interval * 0.8)
-  const atMs = began + number * interval + jitter
-  const said = speak(voice, {
+  const atMs = startedAt + number * interval + jitter
+  const output = generateLine(format, {
     number,
     chance,
     time: new Date(atMs).toISOString(),
     client: `10.0.${1 + (chance % 4)}.${2 + (chance % 250)}`,
     ms: 2 + (hash32(task.id, number + 5) % 180),
-    hasTrouble: number > 2 && chance % 41 === 0,
+    isError: number > 2 && chance % 41 === 0,
   })
-  return { atMs, nanos: chance % 1_000_000, ...said }
+  return { atMs, nanos: chance % 1_000_000, ...output }
 }

@@ -6,11 +6,11 @@ import { isWanted } from './cluster.ts'
 import { parseConstraints, satisfies } from './constraints.ts'
 
 type Filter = 'ready' | 'resources' | 'constraints' | 'hostPort' | 'maxReplicas'
-export type Placement = { readonly node: DemoNode } | { readonly why: string }
+export type Placement = { readonly node: DemoNode } | { readonly reason: string }
 
 /** In a large swarm, picking the better of two nodes spreads tasks almost as evenly as comparing all, and is much faster. */
 const smallSwarm = { nodes: 100, tasks: 1000 } as const
-const enoughCandidates = 2
+const LARGE_SWARM_CANDIDATES = 2
 
 /** Prefers the node with the fewest tasks of this service, then the fewest tasks overall. Ties are broken randomly. */
 export function placeTask(cluster: Cluster, service: DemoService, task: DemoTask): Placement {
@@ -20,7 +20,7 @@ export function placeTask(cluster: Cluster, service: DemoService, task: DemoTask
   let best: { node: DemoNode; ofService: number; total: number } | null = null
   let candidates = 0
   const isSmall = nodes.length <= smallSwarm.nodes && cluster.tasks.size <= smallSwarm.tasks
-  const enough = isSmall ? nodes.length : enoughCandidates
+  const enough = isSmall ? nodes.length : LARGE_SWARM_CANDIDATES
   for (let step = 0; step < nodes.length && candidates < enough; step++) {
     const node = nodes[(start + step) % nodes.length]
     if (!node) continue
@@ -37,11 +37,11 @@ export function placeTask(cluster: Cluster, service: DemoService, task: DemoTask
       (load.ofService === best.ofService && load.total < best.total)
     if (better) best = { node, ofService: load.ofService, total: load.total }
   }
-  return best ? { node: best.node } : { why: explain(refused) }
+  return best ? { node: best.node } : { reason: explain(refused) }
 }
 
 /** Checks the preassigned node of a global task. Returns the scheduling error, or null if the task fits. */
-export function whyNotOn(
+export function checkAssignedNode(
   cluster: Cluster,
   node: DemoNode,
   service: DemoService,
@@ -63,14 +63,14 @@ interface Load {
 function loadOf(cluster: Cluster, node: DemoNode, service: DemoService, task: DemoTask): Load {
   const { nanoCpus, memoryBytes, tasks } = cluster.loadOf(node.ID)
   const isCounted = task.nodeId === node.ID && !isPastRunning(task.state)
-  const own = isCounted ? task.spec.Resources?.Reservations : undefined
+  const reserved = isCounted ? task.spec.Resources?.Reservations : undefined
   let ofService = 0
   for (const other of cluster.tasksOf(service.ID))
     if (other !== task && other.nodeId === node.ID && !isPastRunning(other.state) && isWanted(other))
       ofService += 1
   return {
-    nanoCpus: nanoCpus - (own?.NanoCPUs ?? 0),
-    memoryBytes: memoryBytes - (own?.MemoryBytes ?? 0),
+    nanoCpus: nanoCpus - (reserved?.NanoCPUs ?? 0),
+    memoryBytes: memoryBytes - (reserved?.MemoryBytes ?? 0),
     total: tasks - (isCounted ? 1 : 0),
     ofService,
     hostPorts: hostPorts(service).length === 0 ? new Set() : hostPortsOn(cluster, node, task),
@@ -98,8 +98,8 @@ function firstFailure(node: DemoNode, service: DemoService, task: DemoTask, load
     return 'resources'
   if (!satisfies(node, parseConstraints(task.spec.Placement?.Constraints))) return 'constraints'
   if (hostPorts(service).some((port) => load.hostPorts.has(port))) return 'hostPort'
-  const most = task.spec.Placement?.MaxReplicas ?? 0
-  if (most > 0 && load.ofService >= most) return 'maxReplicas'
+  const maxReplicas = task.spec.Placement?.MaxReplicas ?? 0
+  if (maxReplicas > 0 && load.ofService >= maxReplicas) return 'maxReplicas'
   return null
 }
 
@@ -113,18 +113,18 @@ function hostPorts(service: DemoService): string[] {
 
 /** swarmkit's Pipeline.Explain: the filter that refused most nodes comes first. */
 function explain(refused: ReadonlyMap<Filter, number>): string {
-  const parts = [...refused].sort((left, right) => right[1] - left[1]).map(([filter, n]) => words(filter, n))
-  return parts.length > 0 ? `no suitable node (${parts.join('; ')})` : 'no suitable node'
+  const reasons = [...refused].sort((left, right) => right[1] - left[1]).map(([filter, n]) => describeFilter(filter, n))
+  return reasons.length > 0 ? `no suitable node (${reasons.join('; ')})` : 'no suitable node'
 }
 
-function words(filter: Filter, n: number): string {
+function describeFilter(filter: Filter, n: number): string {
   const nodes = n === 1 ? '1 node' : `${n} nodes`
-  const said: Readonly<Record<Filter, string>> = {
+  const messages: Readonly<Record<Filter, string>> = {
     ready: `${nodes} not available for new tasks`,
     resources: `insufficient resources on ${nodes}`,
     constraints: `scheduling constraints not satisfied on ${nodes}`,
     hostPort: `host-mode port already in use on ${nodes}`,
     maxReplicas: 'max replicas per node limit exceed',
   }
-  return said[filter]
+  return messages[filter]
 }

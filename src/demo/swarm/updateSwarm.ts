@@ -1,5 +1,5 @@
 // Updates the swarm spec and rotates its tokens, unlock key and root CA.
-import { Refusal, rpcRefusal } from '../refusal.ts'
+import { DockerApiError, rpcError } from '../refusal.ts'
 import { authority } from '../seed/authorities.ts'
 import type { Cluster } from './cluster.ts'
 import type { SwarmSpec } from './swarmItself.ts'
@@ -12,13 +12,13 @@ export interface Rotations {
 
 /** The timing, in milliseconds, of node-by-node certificate renewal. */
 const renewal = { first: 800, each: 400, most: 8000, settle: 900 }
-const hour = 3600e9
+const HOUR_NS = 3600e9
 
 /** POST /swarm/update. @throws DockerApiError 500 "update out of sequence" if `version` is stale */
 export function updateSwarm(cluster: Cluster, version: number, given: SwarmSpec, rotations: Rotations): void {
   const { swarm } = cluster
   check(given)
-  if (version !== swarm.version) throw rpcRefusal(500, 'Unknown', 'update out of sequence')
+  if (version !== swarm.version) throw rpcError(500, 'Unknown', 'update out of sequence')
   const wasLocked = swarm.spec.EncryptionConfig?.AutoLockManagers === true
   const before = swarm.spec.CAConfig?.ForceRotate ?? 0
   swarm.spec = withRoots(given, swarm.tls.TrustRoot)
@@ -32,10 +32,10 @@ export function updateSwarm(cluster: Cluster, version: number, given: SwarmSpec,
 
 function check({ CAConfig }: SwarmSpec): void {
   const expiry = CAConfig?.NodeCertExpiry
-  if (expiry !== undefined && expiry < hour)
-    throw rpcRefusal(400, 'InvalidArgument', 'minimum certificate expiry time is: 1h0m0s')
+  if (expiry !== undefined && expiry < HOUR_NS)
+    throw rpcError(400, 'InvalidArgument', 'minimum certificate expiry time is: 1h0m0s')
   for (const { Protocol } of CAConfig?.ExternalCAs ?? [])
-    if (!['cfssl', ''].includes(Protocol)) throw new Refusal(400, `invalid protocol: "${Protocol}"`)
+    if (!['cfssl', ''].includes(Protocol)) throw new DockerApiError(400, `invalid protocol: "${Protocol}"`)
 }
 
 /** Docker fills in the swarm's root certificate for an external CA that has none. */

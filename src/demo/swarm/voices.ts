@@ -1,8 +1,8 @@
 // Log line generators for the demo's services: web server, JSON API, database, proxy and job.
 
-export type Voice = 'web' | 'api' | 'database' | 'proxy' | 'job' | 'plain'
+export type LogFormat = 'web' | 'api' | 'database' | 'proxy' | 'job' | 'plain'
 
-export interface Moment {
+export interface LineContext {
   /** 0 is the first line of the process. */
   readonly number: number
   /** A pseudorandom number that is stable for this line. */
@@ -10,48 +10,48 @@ export interface Moment {
   readonly time: string
   readonly client: string
   readonly ms: number
-  readonly hasTrouble: boolean
+  readonly isError: boolean
 }
-export interface Said {
+export interface GeneratedLine {
   readonly stream: 'stdout' | 'stderr'
   readonly text: string
 }
 
-export function speak(voice: Voice, moment: Moment): Said {
-  return voices[voice](moment)
+export function generateLine(format: LogFormat, context: LineContext): GeneratedLine {
+  return generators[format](context)
 }
 
-const out = (text: string): Said => ({ stream: 'stdout', text })
-const err = (text: string): Said => ({ stream: 'stderr', text })
+const out = (text: string): GeneratedLine => ({ stream: 'stdout', text })
+const err = (text: string): GeneratedLine => ({ stream: 'stderr', text })
 const paths = ['/', '/p/1284', '/cart', '/api/orders', '/search?q=lamp', '/healthz', '/img/hero.webp']
-const pathOf = ({ chance }: Moment): string => paths[chance % paths.length] ?? '/'
+const pathOf = ({ chance }: LineContext): string => paths[chance % paths.length] ?? '/'
 
-const voices: Readonly<Record<Voice, (moment: Moment) => Said>> = {
-  web(moment) {
-    const { number, chance, time, client, hasTrouble } = moment
+const generators: Readonly<Record<LogFormat, (context: LineContext) => GeneratedLine>> = {
+  web(context) {
+    const { number, chance, time, client, isError } = context
     if (number === 0) return out('ready to handle connections on :8080')
-    if (hasTrouble)
+    if (isError)
       return err(
         `[error] 29#29: *${number} upstream timed out (110: Operation timed out) while reading response header, client: ${client}`,
       )
     const status = chance % 19 === 0 ? 404 : 200
     return out(
-      `${client} - - [${time}] "GET ${pathOf(moment)} HTTP/1.1" ${status} ${300 + (chance % 9000)} "-"`,
+      `${client} - - [${time}] "GET ${pathOf(context)} HTTP/1.1" ${status} ${300 + (chance % 9000)} "-"`,
     )
   },
-  proxy(moment) {
-    const { number, chance, time, client, ms } = moment
+  proxy(context) {
+    const { number, chance, time, client, ms } = context
     if (number === 0) return out(`time="${time}" level=info msg="Configuration loaded"`)
     const status = chance % 23 === 0 ? 502 : 200
     return out(
-      `${client} - - [${time}] "GET ${pathOf(moment)} HTTP/2.0" ${status} ${chance % 9000} "-" "-" ${number} "shop-web@swarm" "http://10.1.1.7:8080" ${ms}ms`,
+      `${client} - - [${time}] "GET ${pathOf(context)} HTTP/2.0" ${status} ${chance % 9000} "-" "-" ${number} "shop-web@swarm" "http://10.1.1.7:8080" ${ms}ms`,
     )
   },
-  api(moment) {
-    const { number, chance, time, ms, hasTrouble } = moment
-    const path = pathOf(moment)
+  api(context) {
+    const { number, chance, time, ms, isError } = context
+    const path = pathOf(context)
     if (number === 0) return out(JSON.stringify({ level: 'info', time, msg: 'listening on :3000' }))
-    if (hasTrouble) {
+    if (isError) {
       const error = 'connect ECONNREFUSED 10.1.2.9:5432'
       const stack = `Error: ${error}\n    at TCPConnectWrap.afterConnect (node:net:1637:16)`
       return err(
@@ -75,9 +75,9 @@ const voices: Readonly<Record<Voice, (moment: Moment) => Said>> = {
       number === 0 ? 'collecting volumes' : `uploaded part ${number} (${8 + (chance % 8)} MiB in ${ms} ms)`,
     )
   },
-  plain({ number, chance, time, ms, hasTrouble }) {
+  plain({ number, chance, time, ms, isError }) {
     if (number === 0) return out(`time=${time} level=info msg="started"`)
-    if (hasTrouble)
+    if (isError)
       return err(`time=${time} level=warn msg="scrape took longer than its interval" ms=${ms * 40}`)
     const messages = ['heartbeat', 'compacted block', 'flushed queue']
     return out(`time=${time} level=info msg="${messages[chance % messages.length] ?? ''}" ms=${ms}`)

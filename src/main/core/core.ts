@@ -6,7 +6,7 @@ import type { OpenHost } from './hosts/host.ts'
 import type { LinkDeps } from './endpoints/linkDeps.ts'
 import { AllNodeLinks } from './nodeLinks/allNodeLinks.ts'
 import { connectNodes } from './nodeLinks/connectNodes.ts'
-import { pinnedKeys } from './ssh/pinnedKeys.ts'
+import { findPinnedKeys } from './ssh/pinnedKeys.ts'
 import { WorkTracker } from './jobs/runningWork.ts'
 import { openStore, type Store } from './store/store.ts'
 import { WakeWatch } from './jobs/wakeWatch.ts'
@@ -43,7 +43,7 @@ export async function openCore(
     isOnline,
     onResume: (listener) => wake.onResume(listener),
     pinnedElsewhere: (host, port) =>
-      pinnedKeys(
+      findPinnedKeys(
         store.connections.list().map(({ endpoint }) => endpoint),
         host,
         port,
@@ -60,7 +60,7 @@ export async function openCore(
   const clusters = new Clusters(store, linkDeps, lateNodeLinks.get, observers)
   deps.lateSecrets
     ?.then((secrets) => store.secrets.adopt(secrets))
-    .then(() => clusters.retrySecretless())
+    .then(() => clusters.retryMissingSecrets())
     .catch((error: unknown) => deps.log('error', 'Saved secrets could not be read', { error }))
   const open = openHost(linkDeps)
   const nodeLinks = lateNodeLinks.set(new AllNodeLinks({ clusters, store, openHost: open, linkDeps }))

@@ -17,7 +17,7 @@ export interface SecretStore {
 export type Log = (
   level: 'debug' | 'info' | 'warn' | 'error',
   message: string,
-  facts?: Readonly<Record<string, unknown>>,
+  fields?: Readonly<Record<string, unknown>>,
 ) => void
 
 /** How long a host must let `App.close` wait for canceled work to clean up. */
@@ -43,7 +43,7 @@ export interface AppDeps {
   /** False while this computer has no network connection. Default: always online. */
   readonly isOnline?: () => boolean
   /** Shows a native dialog, which a compromised page cannot answer. Omitted by hosts without native dialogs. */
-  readonly confirm?: (question: string, detail: string, yes: string) => Promise<boolean>
+  readonly confirm?: (question: string, detail: string, confirmLabel: string) => Promise<boolean>
   /** Starts the simulated swarm on a private socket. By default it runs in this process. */
   readonly startDemo?: (size: {
     nodes: number

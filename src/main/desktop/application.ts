@@ -6,7 +6,7 @@ import { desktopContract, type DesktopContract } from '../../shared/contract/des
 import { contract, type Caller, type Client, type Handlers } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { serve } from '../../shared/rpc/server.ts'
-import type { Wire } from '../../shared/rpc/wire.ts'
+import type { RpcTransport } from '../../shared/rpc/wire.ts'
 import { createApp, type App } from '../app.ts'
 import type { AppDeps } from '../core/deps.ts'
 import { osUser } from '../core/platform/osUser.ts'
@@ -21,7 +21,7 @@ const SMALL_HEAP_DELAY_MS = 2000
 export interface DesktopApplication extends App {
   /** For the shell's own calls. */
   readonly client: Client
-  serve(wire: Wire, desktopHandlers: Handlers<DesktopContract>): void
+  serve(wire: RpcTransport, desktopHandlers: Handlers<DesktopContract>): void
 }
 
 export async function openApplication(
@@ -56,6 +56,6 @@ export async function openApplication(
     ...application,
     client: localClient(contract, application.handlers, caller),
     serve: (wire, desktopHandlers) =>
-      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, wire, caller, { onFault }),
+      void serve(windowContract, { ...application.handlers, ...desktopHandlers }, wire, caller, { onInternalError: onFault }),
   }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
-import type { ConnectionGlance } from '../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../shared/model/cluster.ts'
 import type { LinkState } from '../../shared/model/connection.ts'
 import { summarizeHealth } from './health.ts'
 
@@ -25,7 +25,7 @@ const links = {
   },
 } satisfies Record<string, LinkState>
 
-const cluster = (name: string, overall: ConnectionGlance['overall'], link: LinkState = links.connected) => ({
+const cluster = (name: string, overall: ConnectionSummary['overall'], link: LinkState = links.connected) => ({
   connection: { id: name, name, demo: name === 'demo' },
   glance: {
     connectionId: name,

@@ -1,7 +1,7 @@
 // Summarizes the health of all clusters for the tray.
-import type { ConnectionGlance } from '../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../shared/model/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
-import { glanceStatus, isOffline, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
+import { getClusterStatus, isOffline, type ConnectionStatus } from '../../shared/model/connectionStatus.ts'
 
 /** Worst first. A cluster whose state is unknown keeps the icon from claiming that all are healthy. */
 const HEALTH_ORDER = ['critical', 'degraded', 'unknown', 'healthy'] as const
@@ -26,12 +26,12 @@ export interface HealthSummary {
 export function summarizeHealth(
   saved: ReadonlyArray<{
     readonly connection: Pick<Connection, 'id' | 'name' | 'demo'>
-    readonly glance: ConnectionGlance
+    readonly glance: ConnectionSummary
   }>,
 ): HealthSummary {
   const clusters = saved
     .map(({ connection: { id, name, demo }, glance }) => {
-      const { status, word } = glanceStatus(glance)
+      const { status, word } = getClusterStatus(glance)
       // The demo has problems on purpose, and a cluster that the user disconnected has no health.
       const counts = !demo && (status !== 'idle' || isOffline(glance.link))
       return { id, label: `${name}: ${word}`, health: HEALTH_BY_STATUS[status], counts }

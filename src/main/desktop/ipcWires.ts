@@ -1,7 +1,7 @@
 // The main process's end of a window's IPC transport. The page sends a session ID with each frame. A new ID
 // (after a reload, or after its transport was closed) starts a new transport.
 import { ipcMain, type IpcMainEvent, type WebContents } from 'electron'
-import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/wire.ts'
 import type { Log } from '../core/deps.ts'
 import { isAppUrl } from './session.ts'
 
@@ -10,13 +10,13 @@ const CLOSED_CHANNEL = 'swarmdeck:closed'
 
 interface Session {
   readonly id: string
-  readonly listeners: WireListeners
+  readonly listeners: TransportListeners
   /** Resolves once the transport is served. The page can load faster than the application. */
   readonly served: Promise<void>
 }
 
 /** Accepts frames only from the window's main frame, and only while it shows one of Swarmdeck's pages. */
-export function acceptIpcWires(contents: WebContents, serve: (wire: Wire) => Promise<void>, log: Log): void {
+export function acceptIpcTransports(contents: WebContents, serve: (wire: RpcTransport) => Promise<void>, log: Log): void {
   let session: Session | null = null
   let closedId: string | null = null
 
@@ -33,7 +33,7 @@ export function acceptIpcWires(contents: WebContents, serve: (wire: Wire) => Pro
   }
   const open = (id: string): Session => {
     close('a new session')
-    const listeners = new WireListeners()
+    const listeners = new TransportListeners()
     const served = serve({
       send: (frame) => {
         if (!listeners.closed) send(FRAME_CHANNEL, id, frame)

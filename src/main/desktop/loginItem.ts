@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { dirname, isAbsolute, join } from 'node:path'
 import type { App } from 'electron'
 import { AppError } from '../../shared/errors.ts'
-import type { Machine } from '../core/platform/dataDir.ts'
+import type { SystemInfo } from '../core/platform/dataDir.ts'
 
 export interface LoginItem {
   isEnabled(): boolean
@@ -11,7 +11,7 @@ export interface LoginItem {
   setEnabled(enabled: boolean): void
 }
 
-export interface LoginItemDeps extends Machine {
+export interface LoginItemDeps extends SystemInfo {
   readonly app: Pick<App, 'getLoginItemSettings' | 'setLoginItemSettings'>
   readonly executable: string
   /** The arguments that start this instance: the app's folder if it is not packaged, and `--data`. */

@@ -8,7 +8,7 @@ import { version } from '../core/version.ts'
 import { startBackground } from './background.ts'
 import { createCommands } from './commands.ts'
 import { showMessage } from './dialogs.ts'
-import { acceptIpcWires } from './ipcWires.ts'
+import { acceptIpcTransports } from './ipcWires.ts'
 import { Lifecycle } from './lifecycle.ts'
 import { applicationMenuTemplate } from './menu.ts'
 import { desktopOptions, type DesktopOptions } from './options.ts'
@@ -64,7 +64,7 @@ export async function startShell({ options, dataDir, outDir }: ShellOptions): Pr
     onOpened: (window) => {
       lifecycle.watchSessionEnd(window)
       const handlers = commands.handlersFor(window)
-      acceptIpcWires(
+      acceptIpcTransports(
         window.native.webContents,
         async (wire) => (await application).serve(wire, handlers),
         log,

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { WebSocket } from 'ws'
 import type { Role } from '../../shared/access/access.ts'
-import { action, roleOf } from '../../shared/actions/index.ts'
+import { action, getRequiredRole } from '../../shared/actions/index.ts'
 import { contract, type Client } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import { personDraft, type PersonDraft } from '../../shared/model/person.ts'
@@ -12,7 +12,7 @@ import { localClient } from '../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../testing/appFixture.ts'
 import { routes } from './rest/routes.ts'
 import type { WebHost } from './webHost.ts'
-import { askHost, startTestHost } from '../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../testing/server/webHostFixture.ts'
 
 let app: TestApp
 let host: WebHost
@@ -32,21 +32,21 @@ afterAll(async () => {
   await app.close()
 })
 
-let made = 0
+let personCount = 0
 async function person(role: Role, draft: Partial<PersonDraft> = {}) {
-  made += 1
+  personCount += 1
   const { person: added, token } = await admin.people.add(
-    personDraft.parse({ name: `${role} ${made}`, role, ...draft }),
+    personDraft.parse({ name: `${role} ${personCount}`, role, ...draft }),
   )
-  const ask = (method: string, path: string, body?: unknown) =>
-    askHost(host, method, path, body, { authorization: `Bearer ${token}` })
-  const visit = app.people.enter(token, 'a test', () => {})
-  if (visit === null) throw new Error('The token was rejected.')
+  const request = (method: string, path: string, body?: unknown) =>
+    sendRequest(host, method, path, body, { authorization: `Bearer ${token}` })
+  const session = app.people.authenticate(token, 'a test', () => {})
+  if (session === null) throw new Error('The token was rejected.')
   return {
     ...added,
     token,
-    ask,
-    client: localClient(contract, app.handlers, { via: 'browser', ...visit.caller }),
+    ask: request,
+    client: localClient(contract, app.handlers, { via: 'browser', ...session.caller }),
   }
 }
 
@@ -54,17 +54,17 @@ const methods = Object.entries(contract).flatMap(([domain, verbs]) =>
   Object.entries(verbs).map(([verb, method]) => ({ name: `${domain}.${verb}`, method })),
 )
 /** Calls a method by name and returns its error code, or 'done'. Permissions are checked before the input. */
-async function codeOf(client: Client, name: string, input?: unknown): Promise<string> {
+async function callForCode(client: Client, name: string, input?: unknown): Promise<string> {
   const [domain = '', verb = ''] = name.split('.')
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const call = (client as unknown as Record<string, Record<string, (given: unknown) => unknown>>)[domain]?.[
+  const call = (client as unknown as Record<string, Record<string, (value: unknown) => unknown>>)[domain]?.[
     verb
   ]
   try {
-    const answer = call?.(input)
-    if (answer instanceof Promise) await answer
+    const result = call?.(input)
+    if (result instanceof Promise) await result
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    else await (answer as AsyncIterable<unknown>)[Symbol.asyncIterator]().next()
+    else await (result as AsyncIterable<unknown>)[Symbol.asyncIterator]().next()
     return 'done'
   } catch (error) {
     return error instanceof AppError ? error.code : String(error)
@@ -77,15 +77,15 @@ describe('a viewer', () => {
     const commands = methods.filter(({ method }) => method.kind === 'command')
     expect(commands.length).toBeGreaterThan(70)
     for (const { name } of commands)
-      expect([name, await codeOf(client, name)]).toEqual([name, 'access.denied'])
+      expect([name, await callForCode(client, name)]).toEqual([name, 'access.denied'])
   })
 
   test('can read everything except secrets, files, terminals, other servers and plans for changes', async () => {
     const { client } = await person('viewer')
     const reads = methods.filter(({ method }) => method.kind !== 'command')
-    const refused: string[] = []
-    for (const { name } of reads) if ((await codeOf(client, name, {})) === 'access.denied') refused.push(name)
-    expect(refused).toMatchInlineSnapshot(`
+    const denied: string[] = []
+    for (const { name } of reads) if ((await callForCode(client, name, {})) === 'access.denied') denied.push(name)
+    expect(denied).toMatchInlineSnapshot(`
       [
         "connections.found",
         "connections.configuredUsers",
@@ -118,21 +118,21 @@ describe('a viewer', () => {
   })
 
   test('is denied every route that changes something', async () => {
-    const { ask } = await person('viewer')
+    const { ask: request } = await person('viewer')
     const others: unknown[] = []
     for (const { method, path } of routes.filter((route) => route.method !== 'GET')) {
-      const place = path.replace(/:\w+/g, (param) => things[param] ?? demo)
+      const url = path.replace(/:\w+/g, (param) => pathParams[param] ?? demo)
       const body = bodies[`${method} ${path}`] ?? {}
-      const { status, json } = await ask(method, `${place}?connection=${demo}`, body)
+      const { status, json } = await request(method, `${url}?connection=${demo}`, body)
       if (status !== 403 || json?.['code'] !== 'access.denied') others.push({ method, path, ...json })
     }
     expect(others).toEqual([])
   }, 60_000)
 
   test('can read metrics and sees only itself in the list of people', async () => {
-    const { ask, name } = await person('viewer')
-    expect(await ask('GET', '/metrics')).toMatchObject({ status: 200 })
-    expect(await ask('GET', '/api/people')).toMatchObject({
+    const { ask: request, name } = await person('viewer')
+    expect(await request('GET', '/metrics')).toMatchObject({ status: 200 })
+    expect(await request('GET', '/api/people')).toMatchObject({
       json: { count: 1, data: [{ name, isYou: true }] },
     })
   })
@@ -141,7 +141,7 @@ describe('a viewer', () => {
 describe('an operator', () => {
   test('can run all actions except the admin-only ones', async () => {
     const kinds = action.options.map(({ shape }) => shape.kind.value)
-    expect(kinds.filter((kind) => roleOf({ kind }) === 'admin')).toMatchInlineSnapshot(`
+    expect(kinds.filter((kind) => getRequiredRole({ kind }) === 'admin')).toMatchInlineSnapshot(`
       [
         "node.remove",
         "swarm.init",
@@ -160,8 +160,8 @@ describe('an operator', () => {
         "alwaysOn.move",
       ]
     `)
-    const { ask } = await person('operator')
-    const run = async (wish: unknown) => ask('POST', `/api/actions?connection=${demo}`, wish)
+    const { ask: request } = await person('operator')
+    const run = async (payload: unknown) => request('POST', `/api/actions?connection=${demo}`, payload)
     expect(await run({ kind: 'service.restart', service: 'shop_web' })).toMatchObject({ status: 200 })
     const rotation = { kind: 'swarm.rotateCa' }
     expect(await run({ ...rotation, dryRun: true })).toMatchObject({ status: 200 })
@@ -175,16 +175,16 @@ describe('an operator', () => {
     const { client } = await person('operator')
     const rule = { connectionId: demo, name: 'New CA', on: false, overlap: 'skip' } as const
     const when = { kind: 'alert', rule: 'disk' } as const
-    const forAdmins = { ...rule, when, actions: [{ kind: 'swarm.rotateCa' as const }] }
-    await expect(client.automation.add(forAdmins)).rejects.toMatchObject({ code: 'access.denied' })
-    const { id } = await admin.automation.add(forAdmins)
+    const adminRule = { ...rule, when, actions: [{ kind: 'swarm.rotateCa' as const }] }
+    await expect(client.automation.add(adminRule)).rejects.toMatchObject({ code: 'access.denied' })
+    const { id } = await admin.automation.add(adminRule)
     await expect(client.automation.run({ id })).rejects.toMatchObject({ code: 'access.denied' })
     await expect(client.automation.change({ id, to: { on: true } })).rejects.toMatchObject({
       code: 'access.denied',
     })
     const allowed = { ...rule, when, actions: [{ kind: 'service.restart' as const, service: 'shop_web' }] }
     const own = await client.automation.add(allowed)
-    const edit = client.automation.change({ id: own.id, to: { actions: forAdmins.actions } })
+    const edit = client.automation.change({ id: own.id, to: { actions: adminRule.actions } })
     await expect(edit).rejects.toMatchObject({ code: 'access.denied' })
     await client.automation.remove({ id: own.id })
     const claim = client.automation.add({ ...allowed, keepId: own.id })
@@ -208,13 +208,13 @@ describe('an operator', () => {
   test('cannot open, see or write to node terminals', async () => {
     const { client } = await person('operator')
     const [node] = await admin.nodes.list({ connectionId: demo })
-    const wish = {
+    const payload = {
       connectionId: demo,
       target: { kind: 'node', id: node?.id ?? '' },
       size: { cols: 80, rows: 24 },
     } as const
-    await expect(client.terminals.open(wish)).rejects.toMatchObject({ code: 'access.denied' })
-    const { id } = await admin.terminals.open(wish)
+    await expect(client.terminals.open(payload)).rejects.toMatchObject({ code: 'access.denied' })
+    const { id } = await admin.terminals.open(payload)
     expect(await first(client.terminals.watch())).toEqual([])
     expect(await first(admin.terminals.watch())).toMatchObject([{ id }])
     await expect(client.terminals.write({ id, text: 'x' })).rejects.toMatchObject({ code: 'access.denied' })
@@ -224,7 +224,7 @@ describe('an operator', () => {
 
 describe('a token for one cluster', () => {
   test('sees only that cluster in lists that span clusters', async () => {
-    const { client, ask } = await person('operator', { clusters: [other] })
+    const { client, ask: request } = await person('operator', { clusters: [other] })
     await admin.actions.run({ connectionId: demo, action: { kind: 'service.restart', service: 'shop_web' } })
     expect((await client.connections.list()).map(({ id }) => id)).toEqual([other])
     expect((await first(client.connections.watch())).map(({ connection }) => connection.id)).toEqual([other])
@@ -232,20 +232,20 @@ describe('a token for one cluster', () => {
     expect((await client.actions.audit({})).map(({ connectionId }) => connectionId)).toEqual([other])
     expect((await first(admin.actions.watch())).operations).not.toEqual([])
     // This token sees only one connection, so the request is not ambiguous.
-    expect(await ask('GET', '/api/swarm/services')).toMatchObject({
+    expect(await request('GET', '/api/swarm/services')).toMatchObject({
       json: { code: expect.not.stringMatching(/^connection.ambiguous/) },
     })
-    expect(await ask('GET', `/api/swarm/services?connection=${demo}`)).toMatchObject({ status: 404 })
+    expect(await request('GET', `/api/swarm/services?connection=${demo}`)).toMatchObject({ status: 404 })
   })
 
   test('cannot access other clusters or global resources', async () => {
     const { client } = await person('admin', { clusters: [other] })
     const [operation] = (await first(admin.actions.watch())).operations
     const codes = await Promise.all([
-      codeOf(client, 'cluster.watch', { connectionId: demo }),
-      codeOf(client, 'connections.connect', { id: demo }),
-      codeOf(client, 'actions.get', { operationId: operation?.id }),
-      codeOf(client, 'actions.clear', { operationIds: [operation?.id] }),
+      callForCode(client, 'cluster.watch', { connectionId: demo }),
+      callForCode(client, 'connections.connect', { id: demo }),
+      callForCode(client, 'actions.get', { operationId: operation?.id }),
+      callForCode(client, 'actions.clear', { operationIds: [operation?.id] }),
     ])
     expect(new Set(codes)).toEqual(new Set(['connection.notFound']))
     const copy = { destination: 'nas', copy: 'prod/db/1.json', name: 'db' }
@@ -258,15 +258,15 @@ describe('a token for one cluster', () => {
       ['actions.run', { connectionId: other, action: { kind: 'backup.remove', copies: [copy] } }],
     ] as const
     for (const [name, input] of shared)
-      expect([name, await codeOf(client, name, input)]).toEqual([name, 'access.denied'])
+      expect([name, await callForCode(client, name, input)]).toEqual([name, 'access.denied'])
     const draft = personDraft.parse({ name: 'friend', role: 'admin' })
     await expect(client.people.add(draft)).rejects.toMatchObject({ code: 'access.denied' })
   })
 })
 
 describe('a token for one stack', () => {
-  const ofShop = (role: Role = 'operator') => person(role, { clusters: [demo], stacks: ['shop'] })
-  const foreign = async () => {
+  const addShopUser = (role: Role = 'operator') => person(role, { clusters: [demo], stacks: ['shop'] })
+  const findOtherStackService = async () => {
     const services = await admin.services.list({ connectionId: demo })
     const found = services.find(({ stack, running }) => stack !== null && stack !== 'shop' && running > 0)
     if (found === undefined) throw new Error('The demo has no other stack.')
@@ -274,56 +274,56 @@ describe('a token for one stack', () => {
   }
 
   test('is denied every method and action that is not scoped to a stack', async () => {
-    const { client } = await ofShop()
+    const { client } = await addShopUser()
     const closed = methods.filter(({ method }) => method.rules.stacks === undefined).map(({ name }) => name)
     expect(closed).toEqual(
       expect.arrayContaining(['nodes.inspect', 'images.read', 'backups.read', 'apps.list']),
     )
     for (const name of closed)
-      expect([name, await codeOf(client, name, { connectionId: demo })]).toEqual([name, 'access.denied'])
+      expect([name, await callForCode(client, name, { connectionId: demo })]).toEqual([name, 'access.denied'])
     const moved = { field: 'labels', name: 'com.docker.stack.namespace', to: 'other' }
-    for (const wish of [
+    for (const payload of [
       { kind: 'node.drain', node: 'demo-node5' },
       { kind: 'service.create', draft: { name: 'shop_more', image: 'nginx', mode: { kind: 'global' } } },
       { kind: 'service.edit', service: 'shop_web', changes: [moved] },
     ])
       for (const name of ['actions.preview', 'actions.run'])
-        expect([wish.kind, await codeOf(client, name, { connectionId: demo, action: wish })]).toEqual([
-          wish.kind,
+        expect([payload.kind, await callForCode(client, name, { connectionId: demo, action: payload })]).toEqual([
+          payload.kind,
           'access.denied',
         ])
   })
 
   test('does not see the services of other stacks in any list, stream or metric', async () => {
-    const { client, ask, token } = await ofShop()
-    const { name, others } = await foreign()
+    const { client, ask: request, token } = await addShopUser()
+    const { name, others } = await findOtherStackService()
     const restart = { kind: 'service.restart', service: name } as const
     await admin.actions.run({ connectionId: demo, action: restart })
     const when = { kind: 'schedule', words: 'yearly', cron: '0 0 1 1 *', timeZone: 'UTC' } as const
     await admin.automation.add({ connectionId: demo, name: 'Yearly', on: false, when, actions: [restart] })
-    const at = { connectionId: demo }
-    const everything = async (asks: Client, bearer: string) => ({
-      picture: await first(asks.cluster.watch(at)),
-      glance: await first(asks.connections.watch()),
-      health: await asks.cluster.health(at),
-      events: await asks.cluster.events(at),
-      services: await asks.services.list(at),
-      stacks: await asks.stacks.list(at),
-      secrets: await asks.secrets.list(at),
-      configs: await asks.configs.list(at),
+    const scope = { connectionId: demo }
+    const readEverything = async (reader: Client, bearer: string) => ({
+      picture: await first(reader.cluster.watch(scope)),
+      glance: await first(reader.connections.watch()),
+      health: await reader.cluster.health(scope),
+      events: await reader.cluster.events(scope),
+      services: await reader.services.list(scope),
+      stacks: await reader.stacks.list(scope),
+      secrets: await reader.secrets.list(scope),
+      configs: await reader.configs.list(scope),
       networks: await Promise.all(
-        (await asks.cluster.networks(at)).map(({ id }) => asks.networks.get({ ...at, network: id })),
+        (await reader.cluster.networks(scope)).map(({ id }) => reader.networks.get({ ...scope, network: id })),
       ),
-      volumes: await last(asks.volumes.read(at)),
-      figures: await asks.metrics.now({ ...at, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
-      operations: await first(asks.actions.watch()),
-      audit: await asks.actions.audit({}),
-      rules: await first(asks.automation.watch(at)),
-      prometheus: await askHost(host, 'GET', `/metrics?connection=${demo}`, undefined, {
+      volumes: await last(reader.volumes.read(scope)),
+      figures: await reader.metrics.now({ ...scope, tasksOf: { kind: 'service', id: others[0]?.id ?? '' } }),
+      operations: await first(reader.actions.watch()),
+      audit: await reader.actions.audit({}),
+      rules: await first(reader.automation.watch(scope)),
+      prometheus: await sendRequest(host, 'GET', `/metrics?connection=${demo}`, undefined, {
         authorization: `Bearer ${bearer}`,
       }),
     })
-    const telling = (all: object): string[] =>
+    const findLeaks = (all: object): string[] =>
       Object.entries(all).flatMap(([list, value]) => {
         const text = JSON.stringify(value)
         return others.some(
@@ -332,29 +332,29 @@ describe('a token for one stack', () => {
           ? list
           : []
       })
-    const own = await everything(client, token)
-    expect(telling(own)).toEqual([])
-    const whole = await person('viewer')
-    expect(telling(await everything(whole.client, whole.token)).length).toBeGreaterThan(10)
+    const own = await readEverything(client, token)
+    expect(findLeaks(own)).toEqual([])
+    const unrestricted = await person('viewer')
+    expect(findLeaks(await readEverything(unrestricted.client, unrestricted.token)).length).toBeGreaterThan(10)
     expect(own.stacks).toMatchObject([{ name: 'shop' }])
     expect(JSON.stringify(own.prometheus)).toContain('shop_web')
     for (const list of [own.secrets, own.networks, own.figures.services, own.audit])
       expect(list).not.toEqual([])
-    expect(await ask('GET', '/api/swarm/services')).toMatchObject({
+    expect(await request('GET', '/api/swarm/services')).toMatchObject({
       json: { count: own.stacks[0]?.services },
     })
-    expect((await client.cluster.statistics(at)).services.total).toBe(own.services.length)
+    expect((await client.cluster.statistics(scope)).services.total).toBe(own.services.length)
   }, 60_000)
 
   test('cannot access another stack by name or by ID', async () => {
-    const { client } = await ofShop()
-    const { id, name, stack } = await foreign()
-    const at = { connectionId: demo }
-    const [task] = await admin.services.tasks({ ...at, service: id })
+    const { client } = await addShopUser()
+    const { id, name, stack } = await findOtherStackService()
+    const scope = { connectionId: demo }
+    const [task] = await admin.services.tasks({ ...scope, service: id })
     const restart = { kind: 'service.restart', service: name } as const
-    const operation = await admin.actions.run({ ...at, action: restart })
-    const [rule] = (await first(admin.automation.watch(at))).rules
-    const secret = (await admin.secrets.list(at)).find(({ users }) =>
+    const operation = await admin.actions.run({ ...scope, action: restart })
+    const [rule] = (await first(admin.automation.watch(scope))).rules
+    const secret = (await admin.secrets.list(scope)).find(({ users }) =>
       users.every((each) => each.stack !== 'shop'),
     )
     const missing = [
@@ -373,8 +373,8 @@ describe('a token for one stack', () => {
       ['automation.run', { id: rule?.id }],
     ] as const
     for (const [method, input] of missing)
-      expect([method, await codeOf(client, method, { ...at, ...input })]).toEqual([method, 'engine.notFound'])
-    expect(await codeOf(client, 'actions.run', { ...at, action: { kind: 'stack.remove', stack } })).toBe(
+      expect([method, await callForCode(client, method, { ...scope, ...input })]).toEqual([method, 'engine.notFound'])
+    expect(await callForCode(client, 'actions.run', { ...scope, action: { kind: 'stack.remove', stack } })).toBe(
       'access.denied',
     )
   })
@@ -387,35 +387,35 @@ describe('a token for one stack', () => {
         env: { TAG: '1.29' },
         resolveImage: 'never',
       })
-    const at = { connectionId: demo }
+    const scope = { connectionId: demo }
     await admin.actions.run({
-      ...at,
+      ...scope,
       action: { kind: 'secret.create', name: 'both', data: { from: 'generated' } },
     })
     const ci = await person('operator', { clusters: [demo], stacks: ['site'] })
     const eu = await person('operator', { clusters: [demo], stacks: ['site_eu'] })
     expect(await deploy(ci, 'site_eu')).toMatchObject({ status: 403, json: { code: 'access.denied' } })
     expect(await deploy(ci, 'site')).toMatchObject({ status: 200, json: { data: { state: 'converged' } } })
-    const rotation = { ...at, action: { kind: 'secret.rotate', secret: 'both', data: { from: 'generated' } } }
-    expect(await codeOf(ci.client, 'actions.preview', rotation)).toBe('done')
+    const rotation = { ...scope, action: { kind: 'secret.rotate', secret: 'both', data: { from: 'generated' } } }
+    expect(await callForCode(ci.client, 'actions.preview', rotation)).toBe('done')
     expect(await deploy(eu, 'site_eu')).toMatchObject({ status: 200 })
-    expect(await codeOf(ci.client, 'actions.run', rotation)).toBe('access.denied')
-    expect(await ci.client.secrets.list(at)).toMatchObject([
+    expect(await callForCode(ci.client, 'actions.run', rotation)).toBe('access.denied')
+    expect(await ci.client.secrets.list(scope)).toMatchObject([
       { name: 'both', users: [{ service: 'site_web' }] },
     ])
-    expect(JSON.stringify(await ci.client.cluster.events(at))).not.toContain('site_eu')
+    expect(JSON.stringify(await ci.client.cluster.events(scope))).not.toContain('site_eu')
     expect(await ci.client.actions.audit({})).toMatchObject([
       { who: ci.name, what: 'stack.deploy', target: 'site' },
       { who: 'ada', what: 'secret.create', target: 'both' },
     ])
-    const [revision] = await eu.client.stacks.revisions({ ...at, stack: 'site_eu' })
+    const [revision] = await eu.client.stacks.revisions({ ...scope, stack: 'site_eu' })
     const { source } = await eu.client.stacks.revision({
-      ...at,
+      ...scope,
       stack: 'site_eu',
       revision: revision?.id ?? '',
     })
-    const borrowed = { ...at, stack: 'site', source: { ...source, variablesOf: revision?.id } }
-    expect(await codeOf(ci.client, 'stacks.plan', borrowed)).toBe('engine.notFound')
+    const borrowed = { ...scope, stack: 'site', source: { ...source, variablesOf: revision?.id } }
+    expect(await callForCode(ci.client, 'stacks.plan', borrowed)).toBe('engine.notFound')
   }, 60_000)
 
   test('sees a service as removed when it leaves the stack', async () => {
@@ -435,14 +435,14 @@ describe('a token for one stack', () => {
 
   test('can be created over REST, but not with the admin role', async () => {
     const add = (role: Role) =>
-      askHost(host, 'POST', '/api/people', { name: `ci ${role}`, role, stacks: ['shop'] })
+      sendRequest(host, 'POST', '/api/people', { name: `ci ${role}`, role, stacks: ['shop'] })
     expect(await add('operator')).toMatchObject({ status: 201, json: { data: { stacks: ['shop'] } } })
     expect(await add('admin')).toMatchObject({ status: 400, json: { field: 'stacks' } })
   })
 })
 
 describe('a token', () => {
-  const wire = async (token: string) => {
+  const connectWebSocket = async (token: string) => {
     const socket = new WebSocket(`${host.address.replace('http', 'ws')}wire`, [
       'swarmdeck',
       `swarmdeck.token.${token}`,
@@ -459,29 +459,29 @@ describe('a token', () => {
   }
 
   test('is rejected and disconnects open pages once it is revoked', async () => {
-    const { token, ask, id, name } = await person('viewer')
-    const page = await wire(token)
+    const { token, ask: request, id, name } = await person('viewer')
+    const page = await connectWebSocket(token)
     expect(await page.opened).toBe(true)
-    expect(await askHost(host, 'DELETE', `/api/people/${encodeURIComponent(name)}`)).toMatchObject({
+    expect(await sendRequest(host, 'DELETE', `/api/people/${encodeURIComponent(name)}`)).toMatchObject({
       status: 200,
     })
     await page.closed
-    expect(await (await wire(token)).opened).toBe(false)
-    expect(await ask('GET', '/api/connections')).toMatchObject({ status: 401 })
+    expect(await (await connectWebSocket(token)).opened).toBe(false)
+    expect(await request('GET', '/api/connections')).toMatchObject({ status: 401 })
     expect((await admin.people.list()).map((each) => each.id)).not.toContain(id)
   })
 
   test('is rejected and disconnects open pages once it expires', async () => {
     const { token } = await person('viewer', { expiresAt: new Date(Date.now() + 1_500).toISOString() })
-    const page = await wire(token)
+    const page = await connectWebSocket(token)
     expect(await page.opened).toBe(true)
     await page.closed
-    expect(await (await wire(token)).opened).toBe(false)
+    expect(await (await connectWebSocket(token)).opened).toBe(false)
   })
 
   test('is stored as a hash, and the audit log names its owner', async () => {
-    const { token, name, ask } = await person('operator')
-    await ask('POST', `/api/actions?connection=${demo}`, { kind: 'service.restart', service: 'shop_api' })
+    const { token, name, ask: request } = await person('operator')
+    await request('POST', `/api/actions?connection=${demo}`, { kind: 'service.restart', service: 'shop_api' })
     expect((await admin.actions.audit({ limit: 1 }))[0]).toMatchObject({ who: name, via: 'rest' })
     for (const file of ['swarmdeck.db', 'swarmdeck.db-wal', 'swarmdeck.log'].filter((each) =>
       existsSync(`${app.home}/data/${each}`),
@@ -499,8 +499,8 @@ describe('a token', () => {
     const { name } = await person('viewer')
     for (const draft of [{ name: name.toUpperCase() }, { name: 'Ada' }])
       await expect(admin.people.add({ role: 'viewer', ...draft })).rejects.toMatchObject({ field: 'name' })
-    const over = { name: 'late', role: 'viewer', expiresAt: '2020-01-01T00:00:00Z' } as const
-    await expect(admin.people.add(over)).rejects.toMatchObject({ field: 'expiresAt' })
+    const expired = { name: 'late', role: 'viewer', expiresAt: '2020-01-01T00:00:00Z' } as const
+    await expect(admin.people.add(expired)).rejects.toMatchObject({ field: 'expiresAt' })
   })
 })
 
@@ -516,7 +516,7 @@ async function last<T>(stream: AsyncIterable<T>): Promise<T | undefined> {
 }
 
 /** Names of objects in the demo swarm. */
-const things: Readonly<Record<string, string>> = {
+const pathParams: Readonly<Record<string, string>> = {
   ':node': 'demo-node5',
   ':service': 'shop_web',
   ':stack': 'shop',
@@ -524,8 +524,8 @@ const things: Readonly<Record<string, string>> = {
   ':app': 'shop_web',
   ':role': 'worker',
 }
-const app1 = { app_name: 'blog', github_url: 'https://git.example/blog' }
-const swarmAt = { advertiseAddr: '10.0.0.1' }
+const appBody = { app_name: 'blog', github_url: 'https://git.example/blog' }
+const swarmBody = { advertiseAddr: '10.0.0.1' }
 /** A valid body for each route that requires one. */
 const bodies: Readonly<Record<string, unknown>> = {
   'PUT /api/heartbeat': { url: 'http://127.0.0.1:9/' },
@@ -540,8 +540,8 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /api/backups/destinations': { name: 'nas', place: { kind: 'folder', path: '/none' } },
   'POST /api/connections': { name: 'mine', endpoint: { kind: 'local', socket: '/none.sock' } },
   'POST /api/people': { name: 'me', role: 'admin' },
-  'POST /api/swarm/init': swarmAt,
-  'POST /api/swarm/join': { ...swarmAt, remoteAddrs: ['10.0.0.2'], joinToken: 'SWMTKN-1-a-b' },
+  'POST /api/swarm/init': swarmBody,
+  'POST /api/swarm/join': { ...swarmBody, remoteAddrs: ['10.0.0.2'], joinToken: 'SWMTKN-1-a-b' },
   'POST /api/swarm/machines': { machines: ['root@127.0.0.1'] },
   'PUT /api/swarm/nodes/:node/availability': { availability: 'drain' },
   'PUT /api/swarm/nodes/:node/labels': { labels: {} },
@@ -560,8 +560,8 @@ const bodies: Readonly<Record<string, unknown>> = {
   'POST /api/swarm/networks': { name: 'x' },
   'POST /api/swarm/volumes': { name: 'files' },
   'POST /api/swarm/volumes/test-nfs': { server: '127.0.0.1', path: '/srv', image: 'alpine' },
-  'POST /create': app1,
-  'POST /api/apps': app1,
+  'POST /create': appBody,
+  'POST /api/apps': appBody,
   'POST /remove': { app_name: 'shop_web' },
   'PATCH /api/apps/:app': { auto_deploy: false },
   'POST /api/apps/:app/switch': { commit: '0c77be2d81f4' },

@@ -13,7 +13,7 @@ export interface Asset {
 /** Returns the file at a path, falling back to index.html. Returns null for a missing file under /assets/. */
 export type Assets = (path: string) => Asset | null
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
@@ -57,7 +57,7 @@ function assetOf(path: string, body: Buffer): Asset {
     body,
     headers: {
       ...securityHeaders,
-      'content-type': types[extname(path)] ?? 'application/octet-stream',
+      'content-type': contentTypes[extname(path)] ?? 'application/octet-stream',
       'cache-control': hashed ? 'public, max-age=31536000, immutable' : 'no-cache',
     },
   }

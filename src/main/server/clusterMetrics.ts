@@ -4,7 +4,7 @@ import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 
 /** Unavailable values are null. */
-export interface NamedFigures {
+export interface NamedMetrics {
   readonly nodes: ReadonlyArray<{
     readonly id: string
     readonly name: string
@@ -30,51 +30,51 @@ export interface NamedFigures {
 }
 
 /** All nodes and services, including those without metrics. */
-export interface Members {
+export interface NodesAndServices {
   readonly nodes: readonly SwarmNode[]
   readonly services: readonly Service[]
 }
-export async function membersOf(client: Client, connectionId: string, signal: AbortSignal): Promise<Members> {
+export async function listNodesAndServices(client: Client, connectionId: string, signal: AbortSignal): Promise<NodesAndServices> {
   const asked = [{ connectionId }, { signal }] as const
   const [nodes, services] = await Promise.all([client.nodes.list(...asked), client.services.list(...asked)])
   return { nodes, services }
 }
 
 /** Reads the current metrics and adds the names of nodes and services. */
-export async function namedFigures(
+export async function readNamedMetrics(
   client: Client,
   connectionId: string,
   signal: AbortSignal,
-  members?: Members,
-): Promise<NamedFigures> {
-  const [figures, { nodes, services }] = await Promise.all([
+  members?: NodesAndServices,
+): Promise<NamedMetrics> {
+  const [metrics, { nodes, services }] = await Promise.all([
     client.metrics.now({ connectionId }, { signal }),
-    members ?? membersOf(client, connectionId, signal),
+    members ?? listNodesAndServices(client, connectionId, signal),
   ])
-  const ofNode = new Map(figures.nodes.map((node) => [node.nodeId, node]))
-  const ofService = new Map(figures.services.map((service) => [service.serviceId, service]))
-  const nameOf = new Map(nodes.map(({ id, hostname }) => [id, hostname]))
+  const metricsByNode = new Map(metrics.nodes.map((node) => [node.nodeId, node]))
+  const metricsByService = new Map(metrics.services.map((service) => [service.serviceId, service]))
+  const hostnames = new Map(nodes.map(({ id, hostname }) => [id, hostname]))
   return {
     nodes: nodes.map(({ id, hostname, nanoCpus, memoryBytes }) => {
-      const read = ofNode.get(id)
+      const sample = metricsByNode.get(id)
       return {
         id,
         name: hostname,
-        cpuPercent: read?.cpuPercent ?? null,
-        cores: read?.cores ?? nanoCpus / 1e9,
-        memoryUsed: read?.memoryUsed ?? null,
-        memoryTotal: read?.memoryTotal ?? memoryBytes,
-        diskUsed: read?.diskUsed ?? null,
-        diskTotal: read?.diskTotal ?? null,
-        at: read?.at ?? null,
+        cpuPercent: sample?.cpuPercent ?? null,
+        cores: sample?.cores ?? nanoCpus / 1e9,
+        memoryUsed: sample?.memoryUsed ?? null,
+        memoryTotal: sample?.memoryTotal ?? memoryBytes,
+        diskUsed: sample?.diskUsed ?? null,
+        diskTotal: sample?.diskTotal ?? null,
+        at: sample?.at ?? null,
       }
     }),
     services: services.map(({ id, name, restarts }) => {
-      const { cpuPercent = null, memoryUsed = null } = ofService.get(id) ?? {}
+      const { cpuPercent = null, memoryUsed = null } = metricsByService.get(id) ?? {}
       return { name, cpuPercent, memoryUsed, restarts }
     }),
-    unreached: figures.missing.map(({ nodeId, error: { message, code, hint } }) => ({
-      node: nameOf.get(nodeId) ?? nodeId,
+    unreached: metrics.missing.map(({ nodeId, error: { message, code, hint } }) => ({
+      node: hostnames.get(nodeId) ?? nodeId,
       error: message,
       code,
       hint,

@@ -33,6 +33,6 @@ it.each([
   [['--listen', 'http://x/'], '--listen takes'],
   [['--verbose'], '--verbose'],
   [['extra'], 'extra'],
-])('rejects %j with a clear message', (args, words) => {
-  expect(() => readOptions(args)).toThrow(words)
+])('rejects %j with a clear message', (args, message) => {
+  expect(() => readOptions(args)).toThrow(message)
 })

@@ -1,7 +1,7 @@
 // Parses the browser host's command line.
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { tokenForm } from '../features/people/index.ts'
+import { tokenPattern } from '../features/people/index.ts'
 
 export interface HeadlessOptions {
   readonly port: number
@@ -49,7 +49,7 @@ export function readOptions(args: readonly string[]): HeadlessOptions {
   if (!/^\d{1,5}$/.test(values.port) || Number(values.port) > 65535) {
     throw new Error(`--port takes a number from 0 to 65535, not ${values.port}.`)
   }
-  if (values.token !== undefined && !tokenForm.test(values.token)) {
+  if (values.token !== undefined && !tokenPattern.test(values.token)) {
     throw new Error('--token takes up to 256 letters, digits and . _ ~ - characters.')
   }
   if (!/^[A-Za-z0-9.:_-]+$/.test(values.listen)) {

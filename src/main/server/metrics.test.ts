@@ -2,11 +2,11 @@ import { expect, it } from 'vitest'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
 import type { NetworkTest } from '../../shared/model/networkTest.ts'
 import { sampleNode, sampleService } from '../../testing/state/samples.ts'
-import { atOnce } from '../../testing/inPortionsFixture.ts'
-import { metricsText } from './metrics.ts'
-import type { NamedFigures } from './clusterMetrics.ts'
+import { runToCompletion } from '../../testing/inPortionsFixture.ts'
+import { formatPrometheus } from './metrics.ts'
+import type { NamedMetrics } from './clusterMetrics.ts'
 
-const textOf = (all: Parameters<typeof metricsText>[0]): string => atOnce(metricsText(all))
+const textOf = (all: Parameters<typeof formatPrometheus>[0]): string => runToCompletion(formatPrometheus(all))
 
 const asOf = '2026-01-01T00:00:00.000Z'
 const health: ClusterHealth = {
@@ -39,7 +39,7 @@ const statistics: ClusterStatistics = {
   asOf,
 }
 
-const figures: NamedFigures = {
+const metrics: NamedMetrics = {
   nodes: [
     {
       id: 'n1',
@@ -62,7 +62,7 @@ const members = {
   services: [sampleService({ name: 'shop_web', desired: 3, running: 0 })],
 }
 
-const way = {
+const brokenPath = {
   from: 'n1',
   to: 'n2',
   port: 'data',
@@ -94,13 +94,13 @@ const network: NetworkTest = {
   latencies: [],
   // The second failure was seen only once, so it is not confirmed yet.
   broken: [
-    { ...way, remedies: [] },
-    { ...way, remedies: [], from: 'n2', to: 'n3', tests: 1 },
+    { ...brokenPath, remedies: [] },
+    { ...brokenPath, remedies: [], from: 'n2', to: 'n3', tests: 1 },
   ],
 }
 
 it('labels each metric with the connection name', () => {
-  const text = textOf([{ name: 'prod', health, statistics, members, figures, network }])
+  const text = textOf([{ name: 'prod', health, statistics, members, metrics, network }])
   for (const line of [
     'swarmdeck_up{connection="prod"} 1',
     'swarmdeck_health{connection="prod",state="degraded"} 1',
@@ -133,8 +133,8 @@ it('labels each metric with the connection name', () => {
 
 it('declares each metric once, groups its samples and ends with a line feed', () => {
   const text = textOf([
-    { name: 'a', health, statistics, members, figures, network },
-    { name: 'b', health, statistics, members, figures, network },
+    { name: 'a', health, statistics, members, metrics, network },
+    { name: 'b', health, statistics, members, metrics, network },
   ])
   const types = text.split('\n').filter((line) => line.startsWith('# TYPE'))
   expect(new Set(types).size).toBe(types.length)
@@ -148,7 +148,7 @@ it('declares each metric once, groups its samples and ends with a line feed', ()
 
 it('reports only swarmdeck_up 0 for an unresponsive cluster', () => {
   const text = textOf([
-    { name: 'lost', health: null, statistics: null, members: null, figures: null, network: null },
+    { name: 'lost', health: null, statistics: null, members: null, metrics: null, network: null },
   ])
   expect(text).toBe(
     '# HELP swarmdeck_up Whether the cluster responded to this scrape.\n# TYPE swarmdeck_up gauge\nswarmdeck_up{connection="lost"} 0\n',
@@ -166,7 +166,7 @@ it('reports the age of backups while their cluster is down', () => {
 
 it('escapes special characters in label values', () => {
   const text = textOf([
-    { name: 'a"b\\c\nd', health: null, statistics: null, members: null, figures: null, network: null },
+    { name: 'a"b\\c\nd', health: null, statistics: null, members: null, metrics: null, network: null },
   ])
   expect(text).toContain('{connection="a\\"b\\\\c\\nd"} 0')
 })

@@ -1,26 +1,26 @@
 // GET /metrics: health, statistics and resource usage of the saved connections, in Prometheus text format 0.0.4.
 import type { Client } from '../../shared/contract/index.ts'
 import type { ClusterHealth, ClusterStatistics } from '../../shared/model/cluster.ts'
-import { directionsOf, provenAfter, type NetworkTest } from '../../shared/model/networkTest.ts'
+import { countDirections, CONFIRM_AFTER_TESTS, type NetworkTest } from '../../shared/model/networkTest.ts'
 import { availability, nodeState, type SwarmNode } from '../../shared/model/node.ts'
 import type { MountedShare } from '../../shared/model/share.ts'
-import { inPortions, type Work } from '../core/jobs/inPortions.ts'
-import { chosenOf } from '../features/metrics/index.ts'
+import { runInSlices, type SliceableWork } from '../core/jobs/inPortions.ts'
+import { selectClusters } from '../features/metrics/index.ts'
 import {
   AUTOMATION_GAUGES,
   readAutomation,
   type AutomationSnapshot,
   type Sample,
 } from './automationMetrics.ts'
-import { membersOf, namedFigures, type Members, type NamedFigures } from './clusterMetrics.ts'
+import { listNodesAndServices, readNamedMetrics, type NodesAndServices, type NamedMetrics } from './clusterMetrics.ts'
 
 /** One connection's data. Fields are null if the cluster did not respond in time. */
-export interface Scraped {
+export interface ScrapeResult {
   readonly name: string
   readonly health: ClusterHealth | null
   readonly statistics: ClusterStatistics | null
-  readonly members: Members | null
-  readonly figures: NamedFigures | null
+  readonly members: NodesAndServices | null
+  readonly metrics: NamedMetrics | null
   /** The latest network test between nodes, or null if none has run. */
   readonly network: NetworkTest | null
   readonly shares?: readonly MountedShare[]
@@ -28,28 +28,28 @@ export interface Scraped {
 }
 
 /** A scrape must finish before Prometheus times out (10 s by default). */
-const longestWaitMs = 8_000
+const SCRAPE_TIMEOUT_MS = 8_000
 
 /** Scrapes all saved connections in parallel, or only the given one. An unresponsive one has `swarmdeck_up` 0. */
-export async function scrape(client: Client, only: string | null, signal: AbortSignal): Promise<string> {
+export async function scrape(client: Client, connectionId: string | null, signal: AbortSignal): Promise<string> {
   const list =
-    only === null
+    connectionId === null
       ? await client.connections.list(undefined, { signal })
-      : [await client.connections.get({ id: only }, { signal })]
-  const within = AbortSignal.any([signal, AbortSignal.timeout(longestWaitMs)])
-  const counted = await Promise.all(
+      : [await client.connections.get({ id: connectionId }, { signal })]
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(SCRAPE_TIMEOUT_MS)])
+  const summaries = await Promise.all(
     list.map(async ({ id, name, stacks }) => {
       // The connection may have been removed meanwhile, which must not fail the scrape of the others.
       const automation = await readAutomation(client, id, stacks === undefined, signal).catch(() => undefined)
       try {
         const [health, statistics, members, { latest: network }, shares] = await Promise.all([
-          client.cluster.health({ connectionId: id }, { signal: within }),
-          client.cluster.statistics({ connectionId: id }, { signal: within }),
-          membersOf(client, id, within),
+          client.cluster.health({ connectionId: id }, { signal: deadline }),
+          client.cluster.statistics({ connectionId: id }, { signal: deadline }),
+          listNodesAndServices(client, id, deadline),
           stacks === undefined
-            ? client.nodes.network({ connectionId: id }, { signal: within })
+            ? client.nodes.network({ connectionId: id }, { signal: deadline })
             : { latest: null },
-          stacks === undefined ? client.volumes.mounted({ connectionId: id }, { signal: within }) : [],
+          stacks === undefined ? client.volumes.mounted({ connectionId: id }, { signal: deadline }) : [],
         ])
         return { id, name, health, statistics, members, network, shares, automation }
       } catch {
@@ -60,83 +60,83 @@ export async function scrape(client: Client, only: string | null, signal: AbortS
   )
   // Reading a node's metrics keeps a connection open, so with many clusters only some are read.
   const sizes = new Map(
-    counted.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
+    summaries.flatMap(({ id, statistics }) => (statistics === null ? [] : [[id, statistics.nodes.total]])),
   )
-  const read = chosenOf([...sizes.keys()], (id) => sizes.get(id) ?? 0)
+  const read = selectClusters([...sizes.keys()], (id) => sizes.get(id) ?? 0)
   const scraped = await Promise.all(
-    counted.map(async ({ id, ...known }): Promise<Scraped> => {
+    summaries.map(async ({ id, ...summary }): Promise<ScrapeResult> => {
       // Statistics are reported even if resource usage is unavailable.
-      const isRead = read.has(id) && known.members !== null
-      const figures = isRead ? await namedFigures(client, id, within, known.members).catch(() => null) : null
-      return { ...known, figures }
+      const shouldRead = read.has(id) && summary.members !== null
+      const metrics = shouldRead ? await readNamedMetrics(client, id, deadline, summary.members).catch(() => null) : null
+      return { ...summary, metrics }
     }),
   )
-  return inPortions(metricsText(scraped))
+  return runInSlices(formatPrometheus(scraped))
 }
 
 /** Formatting yields to the event loop after this many samples. */
-const portion = 500
+const SAMPLES_PER_CHUNK = 500
 
 type Labels = Sample[0]
 
 /** Writes each metric once, with HELP and TYPE before its samples. */
-export function* metricsText(all: readonly Scraped[]): Work<string> {
-  function* of(pick: (each: Scraped) => readonly Sample[]): Iterable<Sample> {
+export function* formatPrometheus(all: readonly ScrapeResult[]): SliceableWork<string> {
+  function* perConnection(pick: (each: ScrapeResult) => readonly Sample[]): Iterable<Sample> {
     for (const each of all)
       for (const [labels, value] of pick(each)) yield [{ connection: each.name, ...labels }, value]
   }
-  const figures = (pick: (statistics: ClusterStatistics) => readonly Sample[]): Iterable<Sample> =>
-    of(({ statistics }) => (statistics === null ? [] : pick(statistics)))
+  const metrics = (pick: (statistics: ClusterStatistics) => readonly Sample[]): Iterable<Sample> =>
+    perConnection(({ statistics }) => (statistics === null ? [] : pick(statistics)))
   const health = (pick: (health: ClusterHealth) => readonly Sample[]): Iterable<Sample> =>
-    of((each) => (each.health === null ? [] : pick(each.health)))
+    perConnection((each) => (each.health === null ? [] : pick(each.health)))
   const measured = <T extends object>(
     labels: (each: T) => Labels,
-    pick: (figures: NamedFigures) => readonly T[],
-    figure: (each: T) => number | null,
+    pick: (metrics: NamedMetrics) => readonly T[],
+    getValue: (each: T) => number | null,
   ): Iterable<Sample> =>
-    of(({ figures: read }) =>
+    perConnection(({ metrics: read }) =>
       (read === null ? [] : pick(read)).flatMap((each): Sample[] => {
-        const value = figure(each)
+        const value = getValue(each)
         return value === null ? [] : [[labels(each), value]]
       }),
     )
-  type Node = NamedFigures['nodes'][number]
-  type Service = NamedFigures['services'][number]
+  type Node = NamedMetrics['nodes'][number]
+  type Service = NamedMetrics['services'][number]
   // A node that rejoined appears twice under the same name, so the ID is a label too.
-  const nodes = (figure: (node: Node) => number | null): Iterable<Sample> =>
+  const nodes = (getValue: (node: Node) => number | null): Iterable<Sample> =>
     measured(
       ({ id, name }) => ({ node: name, node_id: id }),
       (read) => read.nodes,
-      figure,
+      getValue,
     )
-  const services = (figure: (service: Service) => number | null): Iterable<Sample> =>
+  const services = (getValue: (service: Service) => number | null): Iterable<Sample> =>
     measured(
       ({ name }) => ({ service: name }),
       (read) => read.services,
-      figure,
+      getValue,
     )
   /** One sample per node and possible value: 1 for the current value, 0 for the others. */
-  const oneOf = <T extends string>(
+  const nodeEnum = <T extends string>(
     label: string,
     all: readonly T[],
-    is: (node: SwarmNode) => T,
+    getCurrent: (node: SwarmNode) => T,
   ): Iterable<Sample> =>
-    of(({ members }) =>
+    perConnection(({ members }) =>
       (members?.nodes ?? []).flatMap((node) =>
         all.map((each): Sample => [
           { node: node.hostname, node_id: node.id, [label]: each },
-          each === is(node) ? 1 : 0,
+          each === getCurrent(node) ? 1 : 0,
         ]),
       ),
     )
-  const replicas = (count: (service: Members['services'][number]) => number): Iterable<Sample> =>
-    of(({ members }) =>
+  const replicas = (count: (service: NodesAndServices['services'][number]) => number): Iterable<Sample> =>
+    perConnection(({ members }) =>
       (members?.services ?? []).map((service): Sample => [{ service: service.name }, count(service)]),
     )
   const network = (pick: (test: NetworkTest) => readonly Sample[]): Iterable<Sample> =>
-    of(({ network: test }) => (test === null ? [] : pick(test)))
+    perConnection(({ network: test }) => (test === null ? [] : pick(test)))
   const shares = (pick: (share: MountedShare) => number | null): Iterable<Sample> =>
-    of(({ shares: mounted = [], members }) => {
+    perConnection(({ shares: mounted = [], members }) => {
       const names = new Map(members?.nodes.map(({ id, hostname }) => [id, hostname]))
       return mounted.flatMap((share): Sample[] => {
         const { address, server, nodeId } = share
@@ -145,14 +145,14 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
         return value === null ? [] : [[labels, value]]
       })
     })
-  const by = (label: string, counts: Readonly<Record<string, number>>): Sample[] =>
+  const byLabel = (label: string, counts: Readonly<Record<string, number>>): Sample[] =>
     Object.entries(counts).map(([value, count]) => [{ [label]: value }, count])
 
   const gauges = [
     gauge(
       'up',
       'Whether the cluster responded to this scrape.',
-      of((each) => [[{}, each.health === null ? 0 : 1]]),
+      perConnection((each) => [[{}, each.health === null ? 0 : 1]]),
     ),
     gauge(
       'health',
@@ -184,93 +184,93 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
     gauge(
       'nodes',
       'Nodes in the swarm.',
-      figures(({ nodes }) => [[{}, nodes.total]]),
+      metrics(({ nodes }) => [[{}, nodes.total]]),
     ),
     gauge(
       'nodes_by_state',
       'Nodes by state.',
-      figures(({ nodes: { ready, down, total } }) =>
-        by('state', { ready, down, other: total - ready - down }),
+      metrics(({ nodes: { ready, down, total } }) =>
+        byLabel('state', { ready, down, other: total - ready - down }),
       ),
     ),
     gauge(
       'nodes_by_role',
       'Nodes by role.',
-      figures(({ nodes }) => by('role', { manager: nodes.managers, worker: nodes.workers })),
+      metrics(({ nodes }) => byLabel('role', { manager: nodes.managers, worker: nodes.workers })),
     ),
     gauge(
       'nodes_by_availability',
       'Nodes by availability.',
-      figures(({ nodes }) =>
-        by('availability', { active: nodes.active, pause: nodes.paused, drain: nodes.drained }),
+      metrics(({ nodes }) =>
+        byLabel('availability', { active: nodes.active, pause: nodes.paused, drain: nodes.drained }),
       ),
     ),
     gauge(
       'services',
       'Services.',
-      figures(({ services }) => [[{}, services.total]]),
+      metrics(({ services }) => [[{}, services.total]]),
     ),
     gauge(
       'services_by_mode',
       'Services by mode.',
-      figures(({ services: { replicated, global, jobs } }) => by('mode', { replicated, global, job: jobs })),
+      metrics(({ services: { replicated, global, jobs } }) => byLabel('mode', { replicated, global, job: jobs })),
     ),
     gauge(
       'replicas_desired',
       'Desired replicas.',
-      figures(({ replicas }) => [[{}, replicas.desired]]),
+      metrics(({ replicas }) => [[{}, replicas.desired]]),
     ),
     gauge(
       'replicas_running',
       'Running replicas.',
-      figures(({ replicas }) => [[{}, replicas.running]]),
+      metrics(({ replicas }) => [[{}, replicas.running]]),
     ),
     gauge(
       'tasks',
       'Tasks by state.',
-      figures(({ tasks }) => by('state', tasks.byState)),
+      metrics(({ tasks }) => byLabel('state', tasks.byState)),
     ),
     gauge(
       'stacks',
       'Stacks.',
-      figures(({ stacks }) => [[{}, stacks]]),
+      metrics(({ stacks }) => [[{}, stacks]]),
     ),
     gauge(
       'networks',
       'Networks.',
-      figures(({ networks }) => [[{}, networks]]),
+      metrics(({ networks }) => [[{}, networks]]),
     ),
     gauge(
       'cpus',
       'CPU cores of all nodes.',
-      figures(({ nanoCpus }) => [[{}, nanoCpus / 1e9]]),
+      metrics(({ nanoCpus }) => [[{}, nanoCpus / 1e9]]),
     ),
     gauge(
       'memory_bytes',
       'Memory of all nodes.',
-      figures(({ memoryBytes }) => [[{}, memoryBytes]]),
+      metrics(({ memoryBytes }) => [[{}, memoryBytes]]),
     ),
     gauge(
       'node_state',
       'Node state: 1 for the current value.',
-      oneOf('state', nodeState.options, ({ state }) => state),
+      nodeEnum('state', nodeState.options, ({ state }) => state),
     ),
     gauge(
       'node_availability',
       'Node availability: 1 for the current value.',
-      oneOf('availability', availability.options, (node) => node.availability),
+      nodeEnum('availability', availability.options, (node) => node.availability),
     ),
     gauge(
       'node_role',
       'Node role: 1 for the current value.',
-      oneOf('role', ['manager', 'worker'], ({ role }) => role),
+      nodeEnum('role', ['manager', 'worker'], ({ role }) => role),
     ),
     gauge(
       'network_directions',
       'One-way paths between nodes in the latest network test, by state.',
       network((test) => {
-        const { tried, broken } = directionsOf(test)
-        return by('state', { open: tried - broken, broken })
+        const { tried, broken } = countDirections(test)
+        return byLabel('state', { open: tried - broken, broken })
       }),
     ),
     gauge(
@@ -279,7 +279,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
       network(({ broken, nodes: tested }) => {
         const names = new Map(tested.map(({ id, name }) => [id, name]))
         return broken
-          .filter(({ tests }) => tests >= provenAfter)
+          .filter(({ tests }) => tests >= CONFIRM_AFTER_TESTS)
           .map(({ from, to, label }) => [
             { from: names.get(from) ?? from, to: names.get(to) ?? to, port: label },
             1,
@@ -365,7 +365,7 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
       gauge(
         name,
         help,
-        of(({ automation }) => (automation === undefined ? [] : samples(automation))),
+        perConnection(({ automation }) => (automation === undefined ? [] : samples(automation))),
       ),
     ),
   ]
@@ -374,15 +374,15 @@ export function* metricsText(all: readonly Scraped[]): Work<string> {
   return text
 }
 
-function* gauge(name: string, help: string, samples: Iterable<Sample>): Work<string> {
-  const full = `swarmdeck_${name}`
+function* gauge(name: string, help: string, samples: Iterable<Sample>): SliceableWork<string> {
+  const fullName = `swarmdeck_${name}`
   const lines: string[] = []
   for (const [labels, value] of samples) {
-    const inner = Object.entries(labels).map(([label, text]) => `${label}="${escapeLabel(text)}"`)
-    if (lines.push(`${full}{${inner.join(',')}} ${value}`) % portion === 0) yield
+    const labelPairs = Object.entries(labels).map(([label, text]) => `${label}="${escapeLabel(text)}"`)
+    if (lines.push(`${fullName}{${labelPairs.join(',')}} ${value}`) % SAMPLES_PER_CHUNK === 0) yield
   }
   if (lines.length === 0) return ''
-  return [`# HELP ${full} ${help}`, `# TYPE ${full} gauge`, ...lines, ''].join('\n')
+  return [`# HELP ${fullName} ${help}`, `# TYPE ${fullName} gauge`, ...lines, ''].join('\n')
 }
 
 /** The Prometheus format escapes only backslashes, quotes and line feeds. */

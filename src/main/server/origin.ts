@@ -10,20 +10,20 @@ export const isLoopback = (listen: string): boolean => loopback.has(listen) || l
  * Allows loopback names and the names in `names`, plus any IP address if the server is not bound to loopback.
  * The port is ignored, because a tunnel may use a different one.
  */
-export function hostAllowed(header: string | undefined, names: ReadonlySet<string>, listen: string): boolean {
-  const name = hostName(header)
+export function isHostAllowed(header: string | undefined, names: ReadonlySet<string>, listen: string): boolean {
+  const name = parseHostName(header)
   if (name === null) return false
   if (loopback.has(name) || names.has(name)) return true
   return !isLoopback(listen) && isIP(name) !== 0
 }
 
 /** An Origin must match the Host. Requests without one, such as those from scripts, are allowed. */
-export function originAllowed(origin: string | undefined, host: string | undefined): boolean {
+export function isOriginAllowed(origin: string | undefined, host: string | undefined): boolean {
   if (origin === undefined) return true
   return URL.canParse(origin) && host !== undefined && new URL(origin).host === host.toLowerCase()
 }
 
-function hostName(header: string | undefined): string | null {
-  const found = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::\d{1,5})?$/i.exec(header ?? '')
-  return (found?.[1] ?? found?.[2])?.toLowerCase() ?? null
+function parseHostName(header: string | undefined): string | null {
+  const match = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::\d{1,5})?$/i.exec(header ?? '')
+  return (match?.[1] ?? match?.[2])?.toLowerCase() ?? null
 }

@@ -1,10 +1,10 @@
 // Tests the read handlers against a fake engine.
-import { networkBook } from '../features/nodes/network/networkBook.ts'
-import { NetworkTests } from '../features/nodes/network/networkTests.ts'
+import { createNetworkTestStore } from '../features/nodes/network/networkBook.ts'
+import { NetworkMonitor } from '../features/nodes/network/networkTests.ts'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../shared/errors.ts'
 import { Activity } from '../features/activity/activity.ts'
-import { activityBook } from '../features/activity/activityBook.ts'
+import { createActivityStore } from '../features/activity/activityBook.ts'
 import { ClusterFeed } from '../core/state/clusterFeed.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../testing/engine/fakeEngine.ts'
 import { FakeLink } from '../../testing/state/fakeLink.ts'
@@ -15,8 +15,8 @@ import services from '../../testing/data/engine/services.json' with { type: 'jso
 import swarm from '../../testing/data/engine/swarm.json' with { type: 'json' }
 import tasks from '../../testing/data/engine/tasks.json' with { type: 'json' }
 import { fakeNodeLinks } from '../../testing/docker/fakeNodeLinks.ts'
-import { passingDatabase } from '../core/store/database.ts'
-import type { ReadClusters } from '../core/state/readClusters.ts'
+import { openMemoryDatabase } from '../core/store/database.ts'
+import type { ClusterReader } from '../core/state/readClusters.ts'
 import { clusterHandlers } from '../features/activity/handlers.ts'
 import { logsHandlers } from '../features/logs/handlers.ts'
 import { nodesHandlers } from '../features/nodes/handlers.ts'
@@ -27,9 +27,9 @@ import { stacksHandlers } from '../features/stacks/handlers.ts'
 const connectionId = 'c1'
 let fake: FakeEngine
 let feed: ClusterFeed
-let ending: AbortController
-let clusters: ReadClusters
-const context = () => ({ signal: ending.signal, caller: { via: 'desktop', user: 'tester' } as const })
+let controller: AbortController
+let clusters: ClusterReader
+const context = () => ({ signal: controller.signal, caller: { via: 'desktop', user: 'tester' } as const })
 
 beforeEach(async () => {
   const web = services.find((each) => each.Spec.Name === 'read_web')
@@ -46,7 +46,7 @@ beforeEach(async () => {
   )
   const link = new FakeLink(fake.engine)
   feed = new ClusterFeed(link, () => {})
-  ending = new AbortController()
+  controller = new AbortController()
   clusters = {
     engine: async (id) => {
       if (id !== connectionId) throw new AppError('connection.notFound', 'There is no such connection.')
@@ -60,39 +60,39 @@ beforeEach(async () => {
   }
 })
 afterEach(async () => {
-  ending.abort()
+  controller.abort()
   feed.close()
   await fake.close()
 })
 
-const clusterReading = () =>
+const createClusterHandlers = () =>
   clusterHandlers(
     clusters,
     new Activity({
-      bookOf: () => activityBook(passingDatabase()),
+      getStore: () => createActivityStore(openMemoryDatabase()),
       swarmOf: () => null,
       containerEnd: () => Promise.reject(new Error('unused')),
       log: () => {},
     }),
   )
-const nodeReading = () =>
+const createNodeHandlers = () =>
   nodesHandlers({
     clusters,
     nodeLinks: fakeNodeLinks(),
-    network: new NetworkTests({
-      book: networkBook(passingDatabase()),
-      picture: () => null,
+    network: new NetworkMonitor({
+      store: createNetworkTestStore(openMemoryDatabase()),
+      getState: () => null,
       nodeLinks: fakeNodeLinks(),
-      judge: () => {},
+      reportBrokenRoutes: () => {},
       log: () => {},
     }),
-    nameOf: () => 'prod',
+    getConnectionName: () => 'prod',
     audit: { add: () => 1 },
   })
 
 describe('the read handlers', () => {
   it('connect on first use and derive statistics and health from the live state', async () => {
-    const handlers = clusterReading()
+    const handlers = createClusterHandlers()
     expect(await handlers.statistics({ connectionId }, context())).toMatchObject({
       nodes: { total: 3 },
       services: { total: services.length },
@@ -102,7 +102,7 @@ describe('the read handlers', () => {
   })
 
   it('fetch lists and single objects from Docker on every call', async () => {
-    expect(await nodeReading().list({ connectionId }, context())).toHaveLength(3)
+    expect(await createNodeHandlers().list({ connectionId }, context())).toHaveLength(3)
     const list = await servicesHandlers(clusters).list({ connectionId }, context())
     expect(list.map((each) => each.name)).toEqual(services.map((each) => each.Spec.Name).sort())
     expect(list.find((each) => each.name === 'read_con')?.reason).toMatchObject({
@@ -115,18 +115,18 @@ describe('the read handlers', () => {
       services.length - 1,
     )
     fake.stub('/services', { body: services })
-    const one = { connectionId, service: 'read_web' }
-    expect(await servicesHandlers(clusters).get(one, context())).toMatchObject({ name: 'read_web' })
-    expect(await servicesHandlers(clusters).inspect(one, context())).toHaveProperty('Spec.TaskTemplate')
+    const webQuery = { connectionId, service: 'read_web' }
+    expect(await servicesHandlers(clusters).get(webQuery, context())).toMatchObject({ name: 'read_web' })
+    expect(await servicesHandlers(clusters).inspect(webQuery, context())).toHaveProperty('Spec.TaskTemplate')
     const files = stackFileHandlers(
       { env: {} },
-      { revisions: { get: () => null }, variables: { kept: () => null } },
+      { revisions: { get: () => null }, variables: { get: () => null } },
       { list: () => [] },
     )
     expect(await stacksHandlers(clusters, files).list({ connectionId }, context())).toMatchObject([
       { name: 'readst', services: 1, networks: ['read_net'] },
     ])
-    expect(await clusterReading().networks({ connectionId }, context())).toHaveLength(networks.length)
+    expect(await createClusterHandlers().networks({ connectionId }, context())).toHaveLength(networks.length)
   })
 
   it('stream the tasks of a service', async () => {
@@ -140,15 +140,15 @@ describe('the read handlers', () => {
   })
 
   it('pass on connection errors', async () => {
-    const nowhere = { connectionId: 'c2' }
-    await expect(nodeReading().list(nowhere, context())).rejects.toMatchObject({
+    const unknownConnection = { connectionId: 'c2' }
+    await expect(createNodeHandlers().list(unknownConnection, context())).rejects.toMatchObject({
       code: 'connection.notFound',
     })
-    const query = { ...nowhere, target: { kind: 'service', id: 'x' }, follow: false, tail: 10 } as const
+    const query = { ...unknownConnection, target: { kind: 'service', id: 'x' }, follow: false, tail: 10 } as const
     const noHost = { hostUnlessRefused: () => Promise.reject(new Error('unused')) }
     const log = logsHandlers(clusters, noHost).read(query, context())[Symbol.asyncIterator]()
     await expect(log.next()).rejects.toMatchObject({ code: 'connection.notFound' })
-    await expect(clusterReading().events({ ...nowhere, limit: 1 }, context())).rejects.toMatchObject({
+    await expect(createClusterHandlers().events({ ...unknownConnection, limit: 1 }, context())).rejects.toMatchObject({
       code: 'connection.notFound',
     })
   })

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { WebSocket } from 'ws'
 import { contract } from '../../shared/contract/index.ts'
 import { createClient } from '../../shared/rpc/client.ts'
-import { maxClientFrameLength } from '../../shared/rpc/frames.ts'
-import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
+import { MAX_CLIENT_FRAME_LENGTH } from '../../shared/rpc/frames.ts'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/wire.ts'
 import { loadAssets } from './assets.ts'
 import type { WebHost } from './webHost.ts'
 import { startTestHost, token } from '../../testing/server/webHostFixture.ts'
@@ -59,13 +59,13 @@ function get(path: string, headers: Record<string, string> = {}) {
   return new Promise<{ status: number; headers: Record<string, unknown>; body: string }>(
     (resolve, reject) => {
       httpRequest({ port: host.port, path, headers }, (response) => {
-        const pieces: Buffer[] = []
-        response.on('data', (piece: Buffer) => pieces.push(piece))
+        const chunks: Buffer[] = []
+        response.on('data', (chunk: Buffer) => chunks.push(chunk))
         response.on('end', () =>
           resolve({
             status: response.statusCode ?? 0,
             headers: response.headers,
-            body: Buffer.concat(pieces).toString(),
+            body: Buffer.concat(chunks).toString(),
           }),
         )
       })
@@ -107,13 +107,13 @@ describe('a page', () => {
     '//etc/passwd',
     '/%00',
   ])('never exposes a file outside the assets folder (%s)', async (path) => {
-    const answer = await get(path)
-    expect(answer.body).not.toContain('root:')
-    expect([200, 404]).toContain(answer.status)
+    const response = await get(path)
+    expect(response.body).not.toContain('root:')
+    expect([200, 404]).toContain(response.status)
   })
 
   it('redirects to the start page on a first visit, but not on a reload', async () => {
-    const usual = host
+    const originalHost = host
     host = await start('/c/demo/overview')
     expect(await get('/')).toMatchObject({
       status: 302,
@@ -121,16 +121,16 @@ describe('a page', () => {
     })
     expect((await get('/', { 'cache-control': 'max-age=0' })).status).toBe(200)
     await host.close()
-    host = usual
+    host = originalHost
   })
 })
 
-interface Opening {
+interface SocketOptions {
   readonly protocols?: string[]
   readonly headers?: Record<string, string>
   readonly path?: string
 }
-function openSocket({ protocols, headers = {}, path = '/wire' }: Opening = {}): Promise<WebSocket> {
+function openSocket({ protocols, headers = {}, path = '/wire' }: SocketOptions = {}): Promise<WebSocket> {
   return new Promise((resolve, reject) => {
     const chosen = protocols ?? ['swarmdeck', `swarmdeck.token.${token}`]
     const socket = new WebSocket(`ws://127.0.0.1:${host.port}${path}`, chosen, { headers })
@@ -142,8 +142,8 @@ function openSocket({ protocols, headers = {}, path = '/wire' }: Opening = {}): 
 const closeCode = (socket: WebSocket): Promise<number> =>
   new Promise((resolve) => socket.on('close', (code) => resolve(code)))
 
-function wireOver(socket: WebSocket): Wire {
-  const listeners = new WireListeners()
+function toTransport(socket: WebSocket): RpcTransport {
+  const listeners = new TransportListeners()
   socket.on('message', (data: Buffer) => listeners.emitMessage(data.toString()))
   socket.on('close', () => listeners.emitClose('closed'))
   return {
@@ -158,13 +158,13 @@ describe('a WebSocket transport', () => {
   it('carries calls and never echoes the token', async () => {
     const socket = await openSocket()
     expect(socket.protocol).toBe('swarmdeck')
-    expect(await createClient(contract, wireOver(socket)).app.info()).toEqual(info)
+    expect(await createClient(contract, toTransport(socket)).app.info()).toEqual(info)
     socket.close()
   })
 
   it('aborts pending calls when the page disconnects', async () => {
     const socket = await openSocket()
-    createClient(contract, wireOver(socket))
+    createClient(contract, toTransport(socket))
       .connections.list()
       .catch(() => {})
     while (signals.length === 0) await new Promise((resolve) => setTimeout(resolve, 5))
@@ -181,8 +181,8 @@ describe('a WebSocket transport', () => {
     ['a sandboxed page', { headers: { origin: 'null' } }, '403'],
     ['an unknown host name', { headers: { host: 'evil.example' } }, '403'],
     ['another path', { path: '/other' }, '404'],
-  ])('rejects %s', async (_who, opening, status) => {
-    await expect(openSocket(opening)).rejects.toThrow(status)
+  ])('rejects %s', async (_label, options, status) => {
+    await expect(openSocket(options)).rejects.toThrow(status)
   })
 
   it('accepts the same origin', async () => {
@@ -194,7 +194,7 @@ describe('a WebSocket transport', () => {
     const frames: [string | Buffer, number][] = [
       ['nonsense', 1000],
       [Buffer.from('{}'), 1003],
-      ['x'.repeat(maxClientFrameLength + 1), 1009],
+      ['x'.repeat(MAX_CLIENT_FRAME_LENGTH + 1), 1009],
     ]
     for (const [frame, code] of frames) {
       const socket = await openSocket()
@@ -203,16 +203,16 @@ describe('a WebSocket transport', () => {
       expect([code, 1006]).toContain(await closed)
     }
     const socket = await openSocket()
-    expect(await createClient(contract, wireOver(socket)).app.info()).toEqual(info)
+    expect(await createClient(contract, toTransport(socket)).app.info()).toEqual(info)
     socket.close()
   })
 
   it('closes when the server closes', async () => {
-    const usual = host
+    const originalHost = host
     host = await start()
     const closed = closeCode(await openSocket())
     await host.close()
     expect(await closed).toBe(1006)
-    host = usual
+    host = originalHost
   })
 })

@@ -11,12 +11,12 @@ import type { ReceiveWebhook } from '../features/apps/index.ts'
 import type { Log } from '../core/deps.ts'
 import type { Assets } from './assets.ts'
 import { scrape } from './metrics.ts'
-import { hostAllowed, isLoopback, originAllowed } from './origin.ts'
-import { answerRest } from './rest/rest.ts'
+import { isHostAllowed, isLoopback, isOriginAllowed } from './origin.ts'
+import { handleRestRequest } from './rest/rest.ts'
 import { sendError } from './rest/response.ts'
-import { bearerToken, sameToken, type People, type Visit } from '../features/people/index.ts'
-import { answerWebhook, webhookAt } from './webhookRoute.ts'
-import { acceptWebSocketWires, refuseUpgrade } from './webSocketWire.ts'
+import { parseBearerToken, tokensMatch, type TokenStore, type TokenSession } from '../features/people/index.ts'
+import { handleWebhook, parseWebhookPath } from './webhookRoute.ts'
+import { acceptWebSocketTransports, rejectUpgrade } from './webSocketWire.ts'
 
 export interface WebHostOptions {
   readonly handlers: Handlers
@@ -24,7 +24,7 @@ export interface WebHostOptions {
   /** The startup token, which grants full access. */
   readonly token: string
   /** Authenticates personal access tokens. */
-  readonly people?: Pick<People, 'enter'>
+  readonly people?: Pick<TokenStore, 'authenticate'>
   readonly receiveWebhook?: ReceiveWebhook
   /** The address and port to listen on. Port 0 picks any free port. */
   readonly listen: string
@@ -47,53 +47,53 @@ export interface WebHost {
 export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
   const { handlers, token, listen, user, log } = options
   const onFault = (method: string, error: unknown): void => log('error', `${method} failed`, { error })
-  const clientOf = (caller: Visit['caller']) =>
-    localClient(contract, handlers, { via: 'rest', ...caller }, { onFault })
+  const clientOf = (caller: TokenSession['caller']) =>
+    localClient(contract, handlers, { via: 'rest', ...caller }, { onInternalError: onFault })
   const names = new Set([listen.toLowerCase(), hostname().toLowerCase()])
-  const enter = (given: string, request: IncomingMessage, end: () => void): Visit | null =>
-    sameToken(given, token)
+  const authenticate = (presentedToken: string, request: IncomingMessage, disconnect: () => void): TokenSession | null =>
+    tokensMatch(presentedToken, token)
       ? { caller: { user }, leave: () => {} }
-      : (options.people?.enter(given, whereFrom(request), end) ?? null)
-  const wires = acceptWebSocketWires(enter, (wire, { caller }) => {
-    serve(contract, handlers, wire, { via: 'browser', ...caller }, { onFault })
+      : (options.people?.authenticate(presentedToken, describeClient(request), disconnect) ?? null)
+  const transports = acceptWebSocketTransports(authenticate, (transport, { caller }) => {
+    serve(contract, handlers, transport, { via: 'browser', ...caller }, { onInternalError: onFault })
   })
-  const welcome = ({ headers }: IncomingMessage): boolean =>
-    hostAllowed(headers.host, names, listen) && originAllowed(headers.origin, headers.host)
+  const hasAllowedOrigin = ({ headers }: IncomingMessage): boolean =>
+    isHostAllowed(headers.host, names, listen) && isOriginAllowed(headers.origin, headers.host)
 
   const server = createServer((request, response) => {
-    answer(request, response).catch((error: unknown) => {
+    handleRequest(request, response).catch((error: unknown) => {
       log('error', 'A request failed', { error })
       sendError(response, asAppError(error, 'this request'))
     })
   })
   server.on('upgrade', (request, socket, head) => {
-    if (!welcome(request)) return refuseUpgrade(socket, '403 Forbidden')
-    if (pathOf(request) !== '/wire') return refuseUpgrade(socket, '404 Not Found')
-    wires.upgrade(request, socket, head)
+    if (!hasAllowedOrigin(request)) return rejectUpgrade(socket, '403 Forbidden')
+    if (pathOf(request) !== '/wire') return rejectUpgrade(socket, '404 Not Found')
+    transports.upgrade(request, socket, head)
   })
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const hooked = webhookAt(pathOf(request))
-    if (hooked !== null && options.receiveWebhook !== undefined)
-      return answerWebhook(options.receiveWebhook, hooked, request, response)
-    if (!welcome(request)) return sendError(response, foreign(), 403)
+  async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const webhookConnectionId = parseWebhookPath(pathOf(request))
+    if (webhookConnectionId !== null && options.receiveWebhook !== undefined)
+      return handleWebhook(options.receiveWebhook, webhookConnectionId, request, response)
+    if (!hasAllowedOrigin(request)) return sendError(response, originError(), 403)
     const url = urlOf(request)
     if (url === null) return sendError(response, new AppError('input.invalid', 'The URL is malformed.'))
-    const closed = /^\/(?:metrics$|api(?:\/|$)|create$|remove$)/.test(url.pathname)
-    if (!closed) return showPage(options, request, response, url.pathname)
-    const given = bearerToken(request.headers.authorization)
-    const visit = given === null ? null : enter(given, request, () => request.destroy())
-    if (visit === null) {
+    const needsToken = /^\/(?:metrics$|api(?:\/|$)|create$|remove$)/.test(url.pathname)
+    if (!needsToken) return servePage(options, request, response, url.pathname)
+    const presentedToken = parseBearerToken(request.headers.authorization)
+    const session = presentedToken === null ? null : authenticate(presentedToken, request, () => request.destroy())
+    if (session === null) {
       response.setHeader('www-authenticate', 'Bearer')
-      return sendError(response, missingToken(given))
+      return sendError(response, tokenError(presentedToken))
     }
-    response.once('close', visit.leave)
-    const client = clientOf(visit.caller)
-    if (url.pathname !== '/metrics') return answerRest(client, log, request, response, url)
-    const gone = new AbortController()
-    response.once('close', () => gone.abort())
+    response.once('close', session.leave)
+    const client = clientOf(session.caller)
+    if (url.pathname !== '/metrics') return handleRestRequest(client, log, request, response, url)
+    const disconnected = new AbortController()
+    response.once('close', () => disconnected.abort())
     try {
-      const text = await scrape(client, url.searchParams.get('connection'), gone.signal)
+      const text = await scrape(client, url.searchParams.get('connection'), disconnected.signal)
       response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }).end(text)
     } catch (error) {
       sendError(response, asAppError(error, '/metrics'))
@@ -114,14 +114,14 @@ export async function startWebHost(options: WebHostOptions): Promise<WebHost> {
     address: `http://${listen.includes(':') ? `[${listen}]` : listen}:${port}/`,
     close: () =>
       new Promise((resolve) => {
-        wires.close()
+        transports.close()
         server.close(() => resolve())
         server.closeAllConnections()
       }),
   }
 }
 
-function showPage(
+function servePage(
   { assets, startPage }: WebHostOptions,
   request: IncomingMessage,
   response: ServerResponse,
@@ -133,8 +133,8 @@ function showPage(
   }
   // Redirect a first visit to the start page; browsers keep the #token fragment across the redirect. A reload,
   // which browsers mark with Cache-Control, stays on its page.
-  const first = request.url === '/' && request.headers['cache-control'] === undefined
-  if (first && startPage !== undefined) {
+  const isFirstVisit = request.url === '/' && request.headers['cache-control'] === undefined
+  if (isFirstVisit && startPage !== undefined) {
     const location = `/?page=${encodeURIComponent(startPage)}`
     response.writeHead(302, { location, 'cache-control': 'no-store' }).end()
     return
@@ -152,23 +152,23 @@ function urlOf(request: IncomingMessage): URL | null {
 
 const pathOf = (request: IncomingMessage): string | null => urlOf(request)?.pathname ?? null
 
-const foreign = (): AppError =>
+const originError = (): AppError =>
   new AppError('rpc.forbidden', 'The request’s Host or Origin header does not match this server.', {
     hint: 'Use the exact address that Swarmdeck printed at startup.',
   })
 
-const missingToken = (given: string | null): AppError =>
+const tokenError = (presentedToken: string | null): AppError =>
   new AppError(
     'rpc.forbidden',
-    given === null ? 'The token is missing.' : 'The token is invalid, revoked or expired.',
+    presentedToken === null ? 'The token is missing.' : 'The token is invalid, revoked or expired.',
     { hint: 'Send it as Authorization: Bearer TOKEN. Swarmdeck printed the token at startup.' },
   )
 
 /** Describes the client for the list of people, such as `Firefox from 10.20.0.40`. */
-function whereFrom({ headers, socket }: IncomingMessage): string {
+function describeClient({ headers, socket }: IncomingMessage): string {
   const agent = headers['user-agent'] ?? ''
   const browsers = { Edge: /\bEdg\//, Firefox: /\bFirefox\//, Chrome: /Chrome\//, Safari: /\bSafari\// }
-  const program = Object.entries(browsers).find(([, mark]) => mark.test(agent))?.[0] ?? 'REST'
+  const clientName = Object.entries(browsers).find(([, pattern]) => pattern.test(agent))?.[0] ?? 'REST'
   const address = (socket.remoteAddress ?? '').replace('::ffff:', '')
-  return address === '' || isLoopback(address) ? program : `${program} from ${address}`
+  return address === '' || isLoopback(address) ? clientName : `${clientName} from ${address}`
 }

@@ -2,14 +2,14 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { WebSocketServer } from 'ws'
-import { maxClientFrameLength } from '../../shared/rpc/frames.ts'
-import type { Wire } from '../../shared/rpc/wire.ts'
-import { wireOf } from '../core/platform/socketWire.ts'
+import { MAX_CLIENT_FRAME_LENGTH } from '../../shared/rpc/frames.ts'
+import type { RpcTransport } from '../../shared/rpc/wire.ts'
+import { createSocketTransport } from '../core/platform/socketWire.ts'
 
 const protocol = 'swarmdeck'
 const tokenPrefix = 'swarmdeck.token.'
 
-export interface WebSocketWires {
+export interface WebSocketTransports {
   /** The caller must have checked Host and Origin. Responds with 401 if the token is invalid. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void
   /** Terminates all connections. */
@@ -20,23 +20,23 @@ export interface WebSocketWires {
  * @param authenticate returns null for an invalid token; its `disconnect` argument closes the connection
  * @param onConnect called for each new connection, with the session from `authenticate`
  */
-export function acceptWebSocketWires<Visit extends { readonly leave: () => void }>(
-  enter: (token: string, request: IncomingMessage, end: () => void) => Visit | null,
-  onWire: (wire: Wire, visit: Visit) => void,
-): WebSocketWires {
+export function acceptWebSocketTransports<Session extends { readonly leave: () => void }>(
+  authenticate: (token: string, request: IncomingMessage, disconnect: () => void) => Session | null,
+  onConnect: (transport: RpcTransport, session: Session) => void,
+): WebSocketTransports {
   const server = new WebSocketServer({
     noServer: true,
-    maxPayload: maxClientFrameLength,
+    maxPayload: MAX_CLIENT_FRAME_LENGTH,
     // Never echo the token: only the plain name is ever chosen.
     handleProtocols: (offered) => (offered.has(protocol) ? protocol : false),
   })
   return {
     upgrade(request, socket, head) {
-      const given = offeredToken(request.headers['sec-websocket-protocol'])
-      const visit = given === null ? null : enter(given, request, () => socket.destroy())
-      if (visit === null) return refuseUpgrade(socket, '401 Unauthorized')
-      socket.once('close', visit.leave)
-      server.handleUpgrade(request, socket, head, (webSocket) => onWire(wireOf(webSocket), visit))
+      const presentedToken = offeredToken(request.headers['sec-websocket-protocol'])
+      const session = presentedToken === null ? null : authenticate(presentedToken, request, () => socket.destroy())
+      if (session === null) return rejectUpgrade(socket, '401 Unauthorized')
+      socket.once('close', session.leave)
+      server.handleUpgrade(request, socket, head, (webSocket) => onConnect(createSocketTransport(webSocket), session))
     },
     close() {
       for (const webSocket of server.clients) webSocket.terminate()
@@ -45,7 +45,7 @@ export function acceptWebSocketWires<Visit extends { readonly leave: () => void 
   }
 }
 
-export function refuseUpgrade(socket: Duplex, status: string): void {
+export function rejectUpgrade(socket: Duplex, status: string): void {
   socket.on('error', () => {})
   socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`)
 }

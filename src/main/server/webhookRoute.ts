@@ -7,10 +7,10 @@ import { readBytes } from './rest/request.ts'
 import type { ReceiveWebhook } from '../features/apps/index.ts'
 
 /** Returns the cluster's ID, or null if this is not a webhook path. */
-export const webhookAt = (path: string | null): string | null =>
+export const parseWebhookPath = (path: string | null): string | null =>
   /^\/hooks\/([\w-]+)\/?$/.exec(path ?? '')?.[1] ?? null
 
-export async function answerWebhook(
+export async function handleWebhook(
   receive: ReceiveWebhook,
   connectionId: string,
   request: IncomingMessage,
@@ -29,7 +29,7 @@ export async function answerWebhook(
       403,
     )
   try {
-    const result = await receive(connectionId, request.headers, (most) => readBytes(request, most))
+    const result = await receive(connectionId, request.headers, (maxBytes) => readBytes(request, maxBytes))
     await sendData(response, 202, { result })
   } catch (error) {
     if (request.errored !== null) return

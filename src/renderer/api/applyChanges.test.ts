@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { allTasks, applyChanges, emptyPicture } from './applyChanges.ts'
+import { allTasks, applyChanges, emptySnapshot } from './applyChanges.ts'
 import { change, node, service, task } from '../../testing/renderer/apiFixtures.ts'
 
-const apply = (...changes: ClusterChange[]) => applyChanges(emptyPicture, changes)
+const apply = (...changes: ClusterChange[]) => applyChanges(emptySnapshot, changes)
 
 const first = change({
   reset: true,
@@ -55,14 +55,14 @@ describe('applyChanges', () => {
   })
 
   test('gives the same result for batched and individual changes', () => {
-    const parts = [
+    const changes = [
       first,
       change({ synced: true, tasks: [task({ id: 't3', serviceId: 's1', nodeId: 'n2', name: 'web.0' })] }),
       change({ synced: true, asOf: null, services: [service({ id: 's1', name: 'old', version: 4 })] }),
       change({ synced: true, removed: { tasks: ['t1'] } }),
     ]
-    const together = apply(...parts)
-    expect(together).toEqual(parts.reduce((state, part) => applyChanges(state, [part]), emptyPicture))
+    const together = apply(...changes)
+    expect(together).toEqual(changes.reduce((state, part) => applyChanges(state, [part]), emptySnapshot))
     expect(ids(together.shown.tasksByService.get('s1'))).toEqual(['t3', 't2'])
   })
 
@@ -118,10 +118,10 @@ describe('applyChanges', () => {
   test('keeps the early service list until the snapshot is complete', () => {
     const [web, api] = [service({ id: 's1', name: 'web' }), service({ id: 's2', name: 'api' })]
     const ahead = apply(change({ reset: true, synced: false, services: [web, api] }))
-    const begun = applyChanges(ahead, [change({ reset: true, synced: false, services: [web] })])
-    expect(begun.shown.services).toEqual([api, web])
+    const loading = applyChanges(ahead, [change({ reset: true, synced: false, services: [web] })])
+    expect(loading.shown.services).toEqual([api, web])
     const rest = change({ synced: true, services: [api], tasks: [task({ id: 't1' })] })
-    const { services, tasksByService } = applyChanges(begun, [rest]).shown
+    const { services, tasksByService } = applyChanges(loading, [rest]).shown
     expect([services, ids([...allTasks(tasksByService)])]).toEqual([[api, web], ['t1']])
   })
 

@@ -25,7 +25,7 @@ export interface ClusterObjects {
 }
 
 /** Pages render `shown`. After a reset, `next` collects the new data and replaces `shown` once it is complete. */
-export interface PictureState {
+export interface SnapshotState {
   readonly shown: ClusterObjects
   readonly next: ClusterObjects | null
   /** Whether `shown` was complete at least once. */
@@ -48,7 +48,7 @@ export const noObjects: ClusterObjects = {
   tasksByNode: new Map(),
 }
 
-export const emptyPicture: PictureState = {
+export const emptySnapshot: SnapshotState = {
   shown: noObjects,
   next: null,
   synced: false,
@@ -61,7 +61,7 @@ export const emptyPicture: PictureState = {
  * Applies changes, oldest first. After a reset, the old snapshot stays in `shown` with its `asOf` time until the new one
  * is complete, so that a reconnect never empties the page.
  */
-export function applyChanges(state: PictureState, changes: readonly ClusterChange[]): PictureState {
+export function applyChanges(state: SnapshotState, changes: readonly ClusterChange[]): SnapshotState {
   return joined(changes).reduce(applyChange, state)
 }
 
@@ -72,21 +72,21 @@ function joined(changes: readonly ClusterChange[]): readonly ClusterChange[] {
     const last = all.at(-1)
     if (last === undefined || change.reset || last.removed !== undefined || change.removed !== undefined)
       all.push(change)
-    else all[all.length - 1] = withMore(last, change)
+    else all[all.length - 1] = mergeChanges(last, change)
   }
   return all
 }
 
-function withMore(change: ClusterChange, more: ClusterChange): ClusterChange {
+function mergeChanges(change: ClusterChange, added: ClusterChange): ClusterChange {
   const both = <T>(one: T[] | undefined, other: T[] | undefined) =>
     one === undefined || other === undefined ? (other ?? one) : [...one, ...other]
-  const [nodes, services] = [both(change.nodes, more.nodes), both(change.services, more.services)]
-  const [tasks, networks] = [both(change.tasks, more.tasks), both(change.networks, more.networks)]
+  const [nodes, services] = [both(change.nodes, added.nodes), both(change.services, added.services)]
+  const [tasks, networks] = [both(change.tasks, added.tasks), both(change.networks, added.networks)]
   return {
     ...change,
-    ...more,
+    ...added,
     reset: change.reset,
-    asOf: more.asOf ?? change.asOf,
+    asOf: added.asOf ?? change.asOf,
     ...(nodes && { nodes }),
     ...(services && { services }),
     ...(tasks && { tasks }),
@@ -94,7 +94,7 @@ function withMore(change: ClusterChange, more: ClusterChange): ClusterChange {
   }
 }
 
-function applyChange(state: PictureState, change: ClusterChange): PictureState {
+function applyChange(state: SnapshotState, change: ClusterChange): SnapshotState {
   const base = change.reset ? noObjects : (state.next ?? state.shown)
   const objects = mergeObjects(base, change)
   const filling = !change.synced && (change.reset || state.next !== null)
@@ -210,9 +210,9 @@ function regroup(
 }
 
 /** Merges tasks into a sorted group. Comparing names is slow, so this avoids a full sort. */
-function withTasks(group: readonly Task[], more: readonly Task[]): readonly Task[] {
-  if (more.length === 0) return group
-  const sorted = more.toSorted(bySlot)
+function withTasks(group: readonly Task[], added: readonly Task[]): readonly Task[] {
+  if (added.length === 0) return group
+  const sorted = added.toSorted(bySlot)
   const joined: Task[] = []
   let next = 0
   for (const task of sorted) {

@@ -2,9 +2,9 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { contract, type Handlers } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
-import { memoryWirePair } from '../../testing/shared/memoryWire.ts'
+import { createMemoryTransportPair } from '../../testing/shared/memoryWire.ts'
 import { serve } from '../../shared/rpc/server.ts'
-import type { Wire } from '../../shared/rpc/wire.ts'
+import type { RpcTransport } from '../../shared/rpc/wire.ts'
 import { connectApi, type ConnectedApi } from './client.ts'
 import { takeToken } from './token.ts'
 
@@ -20,8 +20,8 @@ const info = {
 }
 
 /** A fake backend that can be made unreachable or disconnected. */
-function program() {
-  const wires: Wire[] = []
+function fakeBackend() {
+  const transports: RpcTransport[] = []
   const state = { reachable: true, refused: false, opened: 0 }
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const handlers = {
@@ -37,14 +37,14 @@ function program() {
   } as unknown as Handlers
   return {
     state,
-    cut: () => wires.at(-1)?.close('cut'),
+    cut: () => transports.at(-1)?.close('cut'),
     open: () => {
       if (state.refused) return Promise.reject(new AppError('rpc.forbidden', 'A wrong token.'))
       if (!state.reachable) return Promise.reject(new AppError('rpc.disconnected', 'Nobody there.'))
-      const [near, far] = memoryWirePair()
-      serve(contract, handlers, far, { via: 'browser', user: 'ada' })
-      wires.push(near)
-      return Promise.resolve(near)
+      const [clientSide, serverSide] = createMemoryTransportPair()
+      serve(contract, handlers, serverSide, { via: 'browser', user: 'ada' })
+      transports.push(clientSide)
+      return Promise.resolve(clientSide)
     },
   }
 }
@@ -53,66 +53,66 @@ let api: ConnectedApi | null = null
 afterEach(() => api?.close())
 
 it('completes calls that were made before the first connection', async () => {
-  api = connectApi(program().open)
+  api = connectApi(fakeBackend().open)
   expect(api.state).toBe('connecting')
   expect(await api.client.app.info()).toEqual(info)
   expect(api.state).toBe('open')
 })
 
 it('reconnects automatically and reports its state', async () => {
-  const there = program()
-  api = connectApi(there.open)
+  const backend = fakeBackend()
+  api = connectApi(backend.open)
   await api.client.app.info()
   const seen: string[] = []
   const { state } = api
   expect(state).toBe('open')
   const connected = api
   connected.onState(() => seen.push(connected.state))
-  there.cut()
+  backend.cut()
   await vi.waitFor(() => expect(seen).toEqual(['reconnecting', 'open']), 20_000)
   expect(await connected.client.app.info()).toEqual(info)
 })
 
 it('fails open streams with rpc.disconnected and serves new streams after reconnecting', async () => {
-  const there = program()
-  api = connectApi(there.open)
+  const backend = fakeBackend()
+  api = connectApi(backend.open)
   const iterator = api.client.connections.watch()[Symbol.asyncIterator]()
   expect(await iterator.next()).toEqual({ done: false, value: [] })
   const next = iterator.next()
-  there.cut()
+  backend.cut()
   await expect(next).rejects.toMatchObject({ code: 'rpc.disconnected' })
   const again = api.client.connections.watch()[Symbol.asyncIterator]()
   expect(await again.next()).toEqual({ done: false, value: [] })
-  expect(there.state.opened).toBe(2)
+  expect(backend.state.opened).toBe(2)
 })
 
 it('queues queries while disconnected but rejects commands immediately', async () => {
-  const there = program()
-  api = connectApi(there.open)
+  const backend = fakeBackend()
+  api = connectApi(backend.open)
   await api.client.app.info()
-  there.state.reachable = false
-  there.cut()
+  backend.state.reachable = false
+  backend.cut()
   const query = api.client.app.info()
   await expect(api.client.actions.clear({ operationIds: [] })).rejects.toMatchObject({
     code: 'rpc.disconnected',
   })
-  there.state.reachable = true
+  backend.state.reachable = true
   api.retryNow()
   expect(await query).toEqual(info)
 })
 
 it('stops retrying and fails all calls if access is denied', async () => {
-  const there = program()
-  there.state.refused = true
-  api = connectApi(there.open)
+  const backend = fakeBackend()
+  backend.state.refused = true
+  api = connectApi(backend.open)
   await expect(api.client.app.info()).rejects.toMatchObject({ code: 'rpc.forbidden' })
   expect(api.state).toBe('refused')
 })
 
 it('stops waiting for a connection when the caller cancels', async () => {
-  const there = program()
-  there.state.reachable = false
-  api = connectApi(there.open)
+  const backend = fakeBackend()
+  backend.state.reachable = false
+  api = connectApi(backend.open)
   const abort = new AbortController()
   const call = api.client.app.info(undefined, { signal: abort.signal })
   abort.abort()

@@ -4,22 +4,22 @@ import { contract, type Client } from '../../shared/contract/index.ts'
 import type { Method, Stream } from '../../shared/contract/define.ts'
 import { desktopContract } from '../../shared/contract/desktop.ts'
 import { AppError } from '../../shared/errors.ts'
-import { clientOver } from '../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import type { DesktopClient } from './desktop.ts'
-import { keepWire, type KeptWire } from './keptWire.ts'
+import { createReconnectingTransport, type ReconnectingTransport } from './keptWire.ts'
 import type { LiveValue } from './liveValue.ts'
-import { chooseWire, type WireOpener } from './wire.ts'
-import type { WireStatus } from './wireStatus.ts'
+import { chooseTransport, type TransportOpener } from './wire.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
-export type WireState = 'connecting' | 'open' | 'reconnecting' | 'refused'
+export type TransportState = 'connecting' | 'open' | 'reconnecting' | 'refused'
 
 export interface ConnectedApi {
   readonly client: Client
   /** Only the Electron shell serves these methods. */
   readonly desktop: DesktopClient
   /** The connection status, including the next retry time or the reason for a rejection. */
-  readonly wire: LiveValue<WireStatus>
-  readonly state: WireState
+  readonly wire: LiveValue<TransportStatus>
+  readonly state: TransportState
   /** Fires on each state change and each scheduled retry. Returns an unsubscribe function. */
   onState(listener: () => void): () => void
   retryNow(): void
@@ -33,47 +33,47 @@ const stateOf = { connecting: 'connecting', open: 'open', lost: 'reconnecting', 
  * the next connection. Commands fail immediately with `rpc.disconnected`, because applying a change a minute after the
  * click would surprise the user. They only wait for the initial connection.
  */
-export function connectApi(open: WireOpener = chooseWire(window)): ConnectedApi {
-  const kept = keepWire(open)
-  const { status } = kept
-  const hurry = (): void => kept.retryNow()
-  window.addEventListener('online', hurry)
-  const transport: Parameters<typeof clientOver>[1] = {
-    call: (name, method, input, signal) => call(kept, name, method, input, signal),
-    listen: (name, method, input, signal) => listen(kept, name, method, input, signal),
+export function connectApi(open: TransportOpener = chooseTransport(window)): ConnectedApi {
+  const connection = createReconnectingTransport(open)
+  const { status } = connection
+  const retryNow = (): void => connection.retryNow()
+  window.addEventListener('online', retryNow)
+  const transport: Parameters<typeof buildTypedClient>[1] = {
+    call: (name, method, input, signal) => call(connection, name, method, input, signal),
+    listen: (name, method, input, signal) => listen(connection, name, method, input, signal),
   }
   return {
-    client: clientOver(contract, transport),
-    desktop: clientOver(desktopContract, transport).desktop,
+    client: buildTypedClient(contract, transport),
+    desktop: buildTypedClient(desktopContract, transport).desktop,
     wire: status,
     get state() {
       return stateOf[status.get().state]
     },
     onState: (listener) => status.subscribe(listener),
-    retryNow: hurry,
+    retryNow,
     close() {
-      window.removeEventListener('online', hurry)
-      kept.close()
+      window.removeEventListener('online', retryNow)
+      connection.close()
     },
   }
 }
 
 async function call(
-  kept: KeptWire,
+  connection: ReconnectingTransport,
   name: string,
   method: Method,
   input: unknown,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<unknown> {
-  if (method.kind === 'command' && kept.status.get().state === 'lost') {
+  if (method.kind === 'command' && connection.status.get().state === 'lost') {
     throw new AppError('rpc.disconnected', 'The connection to Swarmdeck was lost. Nothing was changed.')
   }
-  const channel = kept.present() ?? (await kept.channel(signal))
+  const channel = connection.current() ?? (await connection.channel(signal))
   return channel.call(name, input, signal)
 }
 
 function listen(
-  kept: KeptWire,
+  connection: ReconnectingTransport,
   name: string,
   method: Stream,
   input: unknown,
@@ -84,7 +84,7 @@ function listen(
       const stop = new AbortController()
       const either = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal])
       const open = async (): Promise<AsyncIterator<unknown>> => {
-        const channel = kept.present() ?? (await kept.channel(either))
+        const channel = connection.current() ?? (await connection.channel(either))
         return channel.listen(name, method, input, either)[Symbol.asyncIterator]()
       }
       let inner: Promise<AsyncIterator<unknown>> | null = null

@@ -5,14 +5,14 @@ import type { Operation } from '../../shared/model/operation.ts'
 import type { SwarmNode } from '../../shared/model/node.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
-import { remembered } from '../../shared/util/remembered.ts'
+import { memoize } from '../../shared/util/remembered.ts'
 import { useApi } from './ApiProvider.tsx'
-import type { ClusterPicture, ClusterStore } from './clusterStore.ts'
+import type { ClusterSnapshot, ClusterStore } from './clusterStore.ts'
 import type { ConnectionList } from './liveApi.ts'
 import type { LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
-export type { ClusterPicture } from './clusterStore.ts'
+export type { ClusterSnapshot } from './clusterStore.ts'
 export type { SavedConnection } from './liveApi.ts'
 
 export const useLiveValue = <T>(value: LiveValue<T>): T => useSyncExternalStore(value.subscribe, value.get)
@@ -24,7 +24,7 @@ export const useConnections = (): ConnectionList => useLiveValue(useApi().connec
 export const useOperations = (): readonly Operation[] => useLiveValue(useApi().operations)
 
 /** The status of the renderer's connection to the backend. */
-export const useWireState = (): WireStatus => useLiveValue(useApi().wire)
+export const useTransportStatus = (): TransportStatus => useLiveValue(useApi().wire)
 
 /** Provided by the layout around a cluster's pages. */
 export const ClusterContext = createContext<ClusterStore | null>(null)
@@ -49,56 +49,56 @@ export function useLiveCluster(connectionId: string): ClusterStore | null {
 export const useConnectionId = (): string => useClusterStore().get().connection.id
 
 /** Re-renders on every cluster change. Prefer `useClusterSelect` if only part of the state is needed. */
-export const useCluster = (): ClusterPicture => useLiveValue(useClusterStore())
+export const useCluster = (): ClusterSnapshot => useLiveValue(useClusterStore())
 
 /** Re-renders only when the selected value changes according to `isEqual`. */
 export function useClusterSelect<T>(
-  select: (picture: ClusterPicture) => T,
+  select: (state: ClusterSnapshot) => T,
   isEqual: (a: T, b: T) => boolean = Object.is,
 ): T {
   const store = useClusterStore()
-  const [steady] = useState(() => keepEqual(isEqual))
+  const [stabilize] = useState(() => keepEqual(isEqual))
   // React calls `get` repeatedly, so memoize the selector to run once per snapshot.
   const get = useMemo(() => {
-    const selected = remembered(select)
-    return () => steady(selected(store.get()))
-  }, [steady, select, store])
+    const selected = memoize(select)
+    return () => stabilize(selected(store.get()))
+  }, [stabilize, select, store])
   return useSyncExternalStore(store.subscribe, get)
 }
 
 /** Returns the previous value while new values equal it, so that React sees no change. */
 function keepEqual<T>(isEqual: (a: T, b: T) => boolean): (value: T) => T {
-  let kept: { readonly value: T } | null = null
+  let previous: { readonly value: T } | null = null
   return (value) => {
-    if (kept === null || !isEqual(kept.value, value)) kept = { value }
-    return kept.value
+    if (previous === null || !isEqual(previous.value, value)) previous = { value }
+    return previous.value
   }
 }
 
 /** Finds a node by ID or hostname. */
 export const useNode = (reference: string): SwarmNode | null =>
-  useClusterSelect((picture) => nodeOf(picture, reference))
+  useClusterSelect((state) => nodeOf(state, reference))
 
 const noTasks: readonly Task[] = []
 
 export const useTasksOfService = (serviceId: string): readonly Task[] =>
-  useClusterSelect((picture) => picture.tasksByService.get(serviceId) ?? noTasks)
+  useClusterSelect((state) => state.tasksByService.get(serviceId) ?? noTasks)
 
 export const useTasksOfNode = (nodeId: string): readonly Task[] =>
-  useClusterSelect((picture) => picture.tasksByNode.get(nodeId) ?? noTasks)
+  useClusterSelect((state) => state.tasksByNode.get(nodeId) ?? noTasks)
 
-export function serviceOf(picture: ClusterPicture, reference: string): Service | null {
+export function serviceOf(state: ClusterSnapshot, reference: string): Service | null {
   return (
-    picture.servicesById.get(reference) ?? picture.services.find((each) => each.name === reference) ?? null
+    state.servicesById.get(reference) ?? state.services.find((each) => each.name === reference) ?? null
   )
 }
 
-export function nodeOf(picture: ClusterPicture, reference: string): SwarmNode | null {
-  return picture.nodesById.get(reference) ?? picture.nodes.find((each) => each.hostname === reference) ?? null
+export function nodeOf(state: ClusterSnapshot, reference: string): SwarmNode | null {
+  return state.nodesById.get(reference) ?? state.nodes.find((each) => each.hostname === reference) ?? null
 }
 
 /** The snapshots of all connected clusters, kept live while the component is mounted. */
-export function useLivePictures(): readonly ClusterPicture[] {
+export function useClusterSnapshots(): readonly ClusterSnapshot[] {
   const api = useApi()
   const { list } = useConnections()
   const connected = (list ?? []).flatMap(({ connection, glance }) =>
@@ -115,17 +115,17 @@ export function useLivePictures(): readonly ClusterPicture[] {
       for (const release of releases) release()
     }
   }, [stores])
-  const [steady] = useState(() => keepEqual<readonly ClusterPicture[]>(sameItems))
+  const [stabilize] = useState(() => keepEqual<readonly ClusterSnapshot[]>(sameItems))
   const subscribe = useMemo(
     () => (listener: () => void) => {
-      const leaves = stores.map((store) => store.subscribe(listener))
+      const unsubscribes = stores.map((store) => store.subscribe(listener))
       return () => {
-        for (const leave of leaves) leave()
+        for (const unsubscribe of unsubscribes) unsubscribe()
       }
     },
     [stores],
   )
-  return useSyncExternalStore(subscribe, () => steady(stores.map((store) => store.get())))
+  return useSyncExternalStore(subscribe, () => stabilize(stores.map((store) => store.get())))
 }
 
 const sameItems = <T>(a: readonly T[], b: readonly T[]): boolean =>

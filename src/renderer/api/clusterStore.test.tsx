@@ -5,7 +5,7 @@ import type { LinkState } from '../../shared/model/connection.ts'
 import { createClusterStore } from './clusterStore.ts'
 import { change, connection, node } from '../../testing/renderer/apiFixtures.ts'
 import { liveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
 const connected: LinkState = {
   state: 'connected',
@@ -20,17 +20,17 @@ beforeEach(() => vi.useFakeTimers())
 afterEach(() => vi.useRealTimers())
 
 /** A `cluster.watch` stream that the test controls. */
-function program() {
+function fakeBackend() {
   const opened: { push(item: ClusterChange): void; fail(error: AppError): void; signal: AbortSignal }[] = []
   const watch = (signal: AbortSignal) => {
     const items: (ClusterChange | AppError)[] = []
     let wake = () => {}
-    const give = (item: ClusterChange | AppError) => {
+    const enqueue = (item: ClusterChange | AppError) => {
       items.push(item)
       wake()
     }
-    signal.addEventListener('abort', () => give(new AppError('cancelled', 'stopped')))
-    opened.push({ push: give, fail: give, signal })
+    signal.addEventListener('abort', () => enqueue(new AppError('cancelled', 'stopped')))
+    opened.push({ push: enqueue, fail: enqueue, signal })
     return (async function* () {
       for (;;) {
         while (items.length === 0) await new Promise<void>((resolve) => (wake = resolve))
@@ -44,8 +44,8 @@ function program() {
 }
 
 function setUp() {
-  const { opened, watch } = program()
-  const wire = liveValue<WireStatus>({ state: 'open' })
+  const { opened, watch } = fakeBackend()
+  const wire = liveValue<TransportStatus>({ state: 'open' })
   const store = createClusterStore({
     watch,
     wire,
@@ -82,12 +82,12 @@ test('notifies once for a burst of changes', async () => {
   const { opened, store } = setUp()
   store.acquire()
   await settle()
-  const heard = vi.fn()
-  store.subscribe(heard)
+  const listener = vi.fn()
+  store.subscribe(listener)
   opened[0]?.push(full)
   for (let version = 2; version < 50; version += 1) opened[0]?.push(change({ nodes: [node({ version })] }))
   await settle()
-  expect(heard).toHaveBeenCalledTimes(1)
+  expect(listener).toHaveBeenCalledTimes(1)
   expect(store.get().nodes[0]?.version).toBe(49)
 })
 

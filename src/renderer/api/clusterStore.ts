@@ -3,13 +3,13 @@
 import type { AppErrorData } from '../../shared/errors.ts'
 import type { ClusterChange } from '../../shared/model/cluster.ts'
 import type { Connection, LinkState } from '../../shared/model/connection.ts'
-import { applyChanges, emptyPicture, type ClusterObjects, type PictureState } from './applyChanges.ts'
+import { applyChanges, emptySnapshot, type ClusterObjects, type SnapshotState } from './applyChanges.ts'
 import { followStream } from './followStream.ts'
 import { frameBatch } from './frameBatch.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
-export interface ClusterPicture extends ClusterObjects {
+export interface ClusterSnapshot extends ClusterObjects {
   readonly connection: Connection
   readonly link: LinkState
   /** Whether everything was read at least once; until then lists may be incomplete. */
@@ -21,7 +21,7 @@ export interface ClusterPicture extends ClusterObjects {
   readonly problem: AppErrorData | null
 }
 
-export interface ClusterStore extends LiveValue<ClusterPicture> {
+export interface ClusterStore extends LiveValue<ClusterSnapshot> {
   /** Keeps the state live until the returned function is called. */
   acquire(): () => void
   /** Applies this cluster's entry from the connection list. */
@@ -34,40 +34,40 @@ export interface ClusterStore extends LiveValue<ClusterPicture> {
 export interface ClusterStoreDeps {
   /** Opens `cluster.watch` of this connection. */
   readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterChange>
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
   readonly connection: Connection
   readonly link: LinkState
   readonly onChanges: (connectionId: string, changes: readonly ClusterChange[]) => void
 }
 
-const lingerMs = 60_000
+const LINGER_MS = 60_000
 /** A large swarm loads in hundreds of chunks, and rendering each of them would block the UI. */
-const fillingMs = 300
+const LOADING_THROTTLE_MS = 300
 
 export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   const { watch, wire, onChanges } = deps
   const connectionId = deps.connection.id
   let connection = deps.connection
   let listedLink = deps.link
-  let state: PictureState = emptyPicture
+  let state: SnapshotState = emptySnapshot
   let streamError: AppErrorData | null = null
   let users = 0
   let stopFollowing: (() => void) | null = null
   let linger: ReturnType<typeof setTimeout> | undefined
 
-  const picture = liveValue<ClusterPicture>(draw())
-  const publish = () => picture.set(draw())
+  const snapshot = liveValue<ClusterSnapshot>(buildSnapshot())
+  const publish = () => snapshot.set(buildSnapshot())
   const batch = frameBatch<ClusterChange>(
     (changes) => {
       state = applyChanges(state, changes)
       publish()
       onChanges(connectionId, changes)
     },
-    () => (state.shown.services.length > 0 && (!state.synced || state.next !== null) ? fillingMs : 0),
+    () => (state.shown.services.length > 0 && (!state.synced || state.next !== null) ? LOADING_THROTTLE_MS : 0),
   )
-  const leaveWire = wire.subscribe(publish)
+  const unsubscribeTransport = wire.subscribe(publish)
 
-  function draw(): ClusterPicture {
+  function buildSnapshot(): ClusterSnapshot {
     // The stream's connection state is in sync with its data. Without a stream, the connection list is more current.
     const link = stopFollowing === null ? listedLink : (state.link ?? listedLink)
     const problem = state.problem ?? streamError
@@ -109,8 +109,8 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
   }
 
   return {
-    get: picture.get,
-    subscribe: picture.subscribe,
+    get: snapshot.get,
+    subscribe: snapshot.subscribe,
     acquire() {
       users += 1
       clearTimeout(linger)
@@ -120,7 +120,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
         if (!held) return
         held = false
         users -= 1
-        if (users === 0) linger = setTimeout(unfollow, lingerMs)
+        if (users === 0) linger = setTimeout(unfollow, LINGER_MS)
       }
     },
     setConnection(next, link) {
@@ -138,7 +138,7 @@ export function createClusterStore(deps: ClusterStoreDeps): ClusterStore {
       clearTimeout(linger)
       unfollow()
       batch.close()
-      leaveWire()
+      unsubscribeTransport()
     },
   }
 }

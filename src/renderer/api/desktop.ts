@@ -3,13 +3,13 @@ import { createContext, useContext } from 'react'
 import type { DesktopContract } from '../../shared/contract/desktop.ts'
 import type { Client } from '../../shared/contract/index.ts'
 import type { LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
 export type DesktopClient = Client<DesktopContract>['desktop']
 
 export interface Desktop {
   readonly client: DesktopClient
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
 }
 
 export const DesktopContext = createContext<Desktop | null>(null)

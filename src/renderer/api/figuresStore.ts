@@ -1,9 +1,9 @@
 // The metrics of one cluster. All subscribers share one stream, which is open only while needed.
 import type { AppErrorData } from '../../shared/errors.ts'
-import type { ClusterFigures, NodeFigures, ServiceFigures, TaskFigures } from '../../shared/model/metrics.ts'
+import type { ClusterMetrics, NodeMetrics, ServiceMetrics, TaskMetrics } from '../../shared/model/metrics.ts'
 import { followStream } from './followStream.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
 /** One sample for a node's sparkline. */
 export interface TrendPoint {
@@ -14,10 +14,10 @@ export interface TrendPoint {
   readonly memory: number | null
 }
 
-export interface Figures {
-  readonly nodes: ReadonlyMap<string, NodeFigures>
-  readonly services: ReadonlyMap<string, ServiceFigures>
-  readonly tasks: ReadonlyMap<string, TaskFigures>
+export interface LiveMetrics {
+  readonly nodes: ReadonlyMap<string, NodeMetrics>
+  readonly services: ReadonlyMap<string, ServiceMetrics>
+  readonly tasks: ReadonlyMap<string, TaskMetrics>
   /** The reason for each node that has no metrics. */
   readonly missing: ReadonlyMap<string, AppErrorData>
   /** Up to 15 minutes of samples per node, collected while the stream was open. */
@@ -31,26 +31,26 @@ export interface Figures {
   readonly error: AppErrorData | null
 }
 
-export interface FiguresStore extends LiveValue<Figures> {
+export interface MetricsStore extends LiveValue<LiveMetrics> {
   /** A copy that updates at most every 10 s, for sorting tables. */
-  readonly settled: LiveValue<Figures>
+  readonly throttled: LiveValue<LiveMetrics>
   close(): void
 }
 
-export interface FiguresStoreDeps {
+export interface MetricsStoreDeps {
   /** Opens `metrics.watch` of this connection. */
-  readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterFigures>
-  readonly wire: LiveValue<WireStatus>
+  readonly watch: (signal: AbortSignal) => AsyncIterable<ClusterMetrics>
+  readonly wire: LiveValue<TransportStatus>
   /** Called when the stream closes because it has no subscribers. */
-  readonly onLeft?: () => void
+  readonly onIdle?: () => void
 }
 
-export const trendMs = 15 * 60_000
-const settleMs = 10_000
+export const TREND_WINDOW_MS = 15 * 60_000
+const THROTTLE_MS = 10_000
 /** Keeps the stream open during navigation. */
-const lingerMs = 5_000
+const LINGER_MS = 5_000
 
-export const noFigures: Figures = {
+export const noMetrics: LiveMetrics = {
   nodes: new Map(),
   services: new Map(),
   tasks: new Map(),
@@ -62,17 +62,17 @@ export const noFigures: Figures = {
   error: null,
 }
 
-export function createFiguresStore({ watch, wire, onLeft }: FiguresStoreDeps): FiguresStore {
-  const figures = liveValue(noFigures)
-  const settled = liveValue(noFigures)
+export function createMetricsStore({ watch, wire, onIdle }: MetricsStoreDeps): MetricsStore {
+  const metrics = liveValue(noMetrics)
+  const throttled = liveValue(noMetrics)
   let listeners = 0
   let stopFollowing: (() => void) | null = null
   let linger: ReturnType<typeof setTimeout> | undefined
 
-  function accept(reading: ClusterFigures): void {
-    const next = withReading(figures.get(), reading, Date.now())
-    figures.set(next)
-    if (next.receivedAt - settled.get().receivedAt >= settleMs) settled.set(next)
+  function accept(reading: ClusterMetrics): void {
+    const next = withReading(metrics.get(), reading, Date.now())
+    metrics.set(next)
+    if (next.receivedAt - throttled.get().receivedAt >= THROTTLE_MS) throttled.set(next)
   }
 
   function unfollow(): void {
@@ -81,32 +81,32 @@ export function createFiguresStore({ watch, wire, onLeft }: FiguresStoreDeps): F
   }
 
   const whileListening =
-    (subscribe: LiveValue<Figures>['subscribe']): LiveValue<Figures>['subscribe'] =>
+    (subscribe: LiveValue<LiveMetrics>['subscribe']): LiveValue<LiveMetrics>['subscribe'] =>
     (listener) => {
-      const leave = subscribe(listener)
+      const unsubscribe = subscribe(listener)
       listeners += 1
       clearTimeout(linger)
       stopFollowing ??= followStream({
         wire,
         open: watch,
         onItem: accept,
-        onError: (error) => figures.set({ ...figures.get(), error }),
+        onError: (error) => metrics.set({ ...metrics.get(), error }),
       })
       return () => {
-        leave()
+        unsubscribe()
         listeners -= 1
         if (listeners > 0) return
         linger = setTimeout(() => {
           unfollow()
-          onLeft?.()
-        }, lingerMs)
+          onIdle?.()
+        }, LINGER_MS)
       }
     }
 
   return {
-    get: figures.get,
-    subscribe: whileListening(figures.subscribe),
-    settled: { get: settled.get, subscribe: whileListening(settled.subscribe) },
+    get: metrics.get,
+    subscribe: whileListening(metrics.subscribe),
+    throttled: { get: throttled.get, subscribe: whileListening(throttled.subscribe) },
     close() {
       clearTimeout(linger)
       unfollow()
@@ -115,7 +115,7 @@ export function createFiguresStore({ watch, wire, onLeft }: FiguresStoreDeps): F
 }
 
 /** @param now on the renderer's clock */
-export function withReading(before: Figures, reading: ClusterFigures, now: number): Figures {
+export function withReading(before: LiveMetrics, reading: ClusterMetrics, now: number): LiveMetrics {
   const at = Date.parse(reading.at)
   return {
     nodes: new Map(reading.nodes.map((each) => [each.nodeId, each])),
@@ -137,11 +137,11 @@ export function withReading(before: Figures, reading: ClusterFigures, now: numbe
 }
 
 function withPoint(trend: readonly TrendPoint[], point: TrendPoint, now: number): readonly TrendPoint[] {
-  const kept = trend.filter((each) => each.at > now - trendMs)
-  return kept.at(-1)?.at === point.at ? kept : [...kept, point]
+  const recent = trend.filter((each) => each.at > now - TREND_WINDOW_MS)
+  return recent.at(-1)?.at === point.at ? recent : [...recent, point]
 }
 
-const pointOf = (node: NodeFigures): TrendPoint => ({
+const pointOf = (node: NodeMetrics): TrendPoint => ({
   at: Date.parse(node.at),
   cpu: node.cpuPercent,
   memory: percentOf(node.memoryUsed, node.memoryTotal),

@@ -1,40 +1,40 @@
 // Keeps an RPC stream open, reopening it with backoff after a disconnect or an error.
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 import { pause } from '../../shared/util/pause.ts'
 import { errorMessage } from '../../shared/util/errorMessage.ts'
 
-export interface Follow<T> {
+export interface FollowOptions<T> {
   readonly open: (signal: AbortSignal) => AsyncIterable<T>
   /** If this returns a promise, the next item waits for it. */
   readonly onItem: (item: T) => void | Promise<void>
   /** Called with null after recovery. Disconnects are not reported here, because the transport status covers them. */
   readonly onError?: (error: AppErrorData | null) => void
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
 }
 
-const firstWaitMs = 500
-const longestWaitMs = 15_000
+const INITIAL_RETRY_DELAY_MS = 500
+const MAX_RETRY_DELAY_MS = 15_000
 
 /** Follows until the returned function is called. */
-export function followStream<T>({ open, onItem, onError, wire }: Follow<T>): () => void {
+export function followStream<T>({ open, onItem, onError, wire }: FollowOptions<T>): () => void {
   const stop = new AbortController()
   void keepOpen()
   return () => stop.abort()
 
   async function keepOpen(): Promise<void> {
-    let waitMs = firstWaitMs
+    let waitMs = INITIAL_RETRY_DELAY_MS
     while (!stop.signal.aborted) {
-      await wireOpen(wire, stop.signal)
+      await waitForTransport(wire, stop.signal)
       if (stop.signal.aborted) return
       try {
-        let failedBefore = waitMs > firstWaitMs
+        let failedBefore = waitMs > INITIAL_RETRY_DELAY_MS
         for await (const item of open(stop.signal)) {
           if (stop.signal.aborted) return
           if (failedBefore) onError?.(null)
           failedBefore = false
-          waitMs = firstWaitMs
+          waitMs = INITIAL_RETRY_DELAY_MS
           const done = onItem(item)
           if (done !== undefined) await done
         }
@@ -44,7 +44,7 @@ export function followStream<T>({ open, onItem, onError, wire }: Follow<T>): () 
         if (data.code !== 'rpc.disconnected') onError?.(data)
       }
       await pause(waitMs, stop.signal)
-      waitMs = Math.min(waitMs * 2, longestWaitMs)
+      waitMs = Math.min(waitMs * 2, MAX_RETRY_DELAY_MS)
     }
   }
 }
@@ -55,13 +55,13 @@ export function errorData(error: unknown): AppErrorData {
 }
 
 /** Resolves when the transport is open or the signal aborts. */
-export async function wireOpen(wire: LiveValue<WireStatus>, signal: AbortSignal): Promise<void> {
+export async function waitForTransport(wire: LiveValue<TransportStatus>, signal: AbortSignal): Promise<void> {
   if (wire.get().state === 'open') return
   const { promise, resolve } = Promise.withResolvers<void>()
-  const leave = wire.subscribe(() => {
+  const unsubscribe = wire.subscribe(() => {
     if (wire.get().state === 'open') resolve()
   })
   signal.addEventListener('abort', () => resolve(), { once: true })
   await promise
-  leave()
+  unsubscribe()
 }

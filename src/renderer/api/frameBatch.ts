@@ -6,7 +6,7 @@ export interface FrameBatch<T> {
 }
 
 /** Hidden windows get no animation frames, so a timer flushes the batch instead. */
-const hiddenMs = 250
+const HIDDEN_FLUSH_MS = 250
 
 /**
  * Calls `apply` with everything that was added since the last frame.
@@ -14,7 +14,7 @@ const hiddenMs = 250
  */
 export function frameBatch<T>(
   apply: (items: readonly T[]) => void,
-  restMs: () => number = () => 0,
+  getDelayMs: () => number = () => 0,
 ): FrameBatch<T> {
   let waiting: T[] = []
   let frame = 0
@@ -32,9 +32,9 @@ export function frameBatch<T>(
     add(item) {
       waiting.push(item)
       if (timer !== undefined) return
-      const rest = restMs()
-      if (rest === 0) frame = requestAnimationFrame(flush)
-      timer = setTimeout(flush, rest || hiddenMs)
+      const delayMs = getDelayMs()
+      if (delayMs === 0) frame = requestAnimationFrame(flush)
+      timer = setTimeout(flush, delayMs || HIDDEN_FLUSH_MS)
     },
     close() {
       cancelAnimationFrame(frame)

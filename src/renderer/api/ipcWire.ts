@@ -1,8 +1,8 @@
 // The desktop app's RPC transport, built on the functions that the preload script exposes.
-import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/wire.ts'
 
 /** Exposed on `window` by the preload script. Each transport has its own session, and a reload starts a new one. */
-export interface PreloadWire {
+export interface PreloadTransport {
   send(session: string, frame: string): void
   onFrame(listener: (session: string, frame: string) => void): () => void
   onClosed(listener: (session: string, reason: string) => void): () => void
@@ -10,23 +10,23 @@ export interface PreloadWire {
 
 declare global {
   interface Window {
-    readonly swarmdeckWire?: PreloadWire
+    readonly swarmdeckWire?: PreloadTransport
   }
 }
 
-export function openIpcWire(preload: PreloadWire): Wire {
+export function openIpcTransport(preload: PreloadTransport): RpcTransport {
   const session = crypto.randomUUID()
-  const listeners = new WireListeners()
+  const listeners = new TransportListeners()
   const end = (reason: string): void => {
     stopFrames()
     stopClosed()
     listeners.emitClose(reason)
   }
-  const stopFrames = preload.onFrame((of, frame) => {
-    if (of === session) listeners.emitMessage(frame)
+  const stopFrames = preload.onFrame((sessionId, frame) => {
+    if (sessionId === session) listeners.emitMessage(frame)
   })
-  const stopClosed = preload.onClosed((of, reason) => {
-    if (of === session) end(reason)
+  const stopClosed = preload.onClosed((sessionId, reason) => {
+    if (sessionId === session) end(reason)
   })
   return {
     send: (frame) => {

@@ -3,45 +3,45 @@ import { AppError } from '../../shared/errors.ts'
 import { openChannel, type Channel } from '../../shared/rpc/client.ts'
 import { abortable } from '../../shared/rpc/flowControl.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
-import type { WireOpener } from './wire.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportOpener } from './wire.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
-const firstWaitMs = 250
-const longestWaitMs = 10_000
+const INITIAL_RETRY_DELAY_MS = 250
+const MAX_RETRY_DELAY_MS = 10_000
 
-export interface KeptWire {
-  readonly status: LiveValue<WireStatus>
+export interface ReconnectingTransport {
+  readonly status: LiveValue<TransportStatus>
   /** Waits for an open channel. Rejects with `rpc.forbidden` if access is denied. */
   channel(signal: AbortSignal): Promise<Channel>
   /** The open channel, or null while disconnected. */
-  present(): Channel | null
+  current(): Channel | null
   /** Skips the current retry delay. */
   retryNow(): void
   close(): void
 }
 
 /** Connects immediately, and reconnects with exponential backoff from 0.25 s to 10 s. */
-export function keepWire(open: WireOpener): KeptWire {
-  const status = liveValue<WireStatus>({ state: 'connecting' })
+export function createReconnectingTransport(open: TransportOpener): ReconnectingTransport {
+  const status = liveValue<TransportStatus>({ state: 'connecting' })
   const stop = new AbortController()
   let channel: Channel | null = null
-  let hurry = (): void => {}
+  let skipDelay = (): void => {}
 
-  const lose = (waitMs: number): void => {
+  const markLost = (waitMs: number): void => {
     channel = null
     status.set({ state: 'lost', nextTryAt: new Date(Date.now() + waitMs).toISOString() })
   }
 
-  const keep = async (): Promise<void> => {
-    let waitMs = firstWaitMs
+  const connectLoop = async (): Promise<void> => {
+    let waitMs = INITIAL_RETRY_DELAY_MS
     while (!stop.signal.aborted) {
       try {
-        const wire = await open(stop.signal)
-        waitMs = firstWaitMs
+        const transport = await open(stop.signal)
+        waitMs = INITIAL_RETRY_DELAY_MS
         // Registered before the channel's listener, so that the status is already updated when pending calls fail.
-        const broken = new Promise<void>((resolve) => wire.onClose(() => resolve(lose(waitMs))))
-        stop.signal.addEventListener('abort', () => wire.close(), { once: true })
-        channel = openChannel(wire)
+        const broken = new Promise<void>((resolve) => transport.onClose(() => resolve(markLost(waitMs))))
+        stop.signal.addEventListener('abort', () => transport.close(), { once: true })
+        channel = openChannel(transport)
         status.set({ state: 'open' })
         await broken
       } catch (error) {
@@ -50,45 +50,45 @@ export function keepWire(open: WireOpener): KeptWire {
           return
         }
         // The state remains `connecting` until the first connection succeeds.
-        if (status.get().state === 'lost') lose(waitMs)
+        if (status.get().state === 'lost') markLost(waitMs)
       }
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, waitMs)
-        hurry = () => {
+        skipDelay = () => {
           clearTimeout(timer)
           resolve()
         }
       })
-      waitMs = Math.min(waitMs * 2, longestWaitMs)
+      waitMs = Math.min(waitMs * 2, MAX_RETRY_DELAY_MS)
     }
   }
-  void keep()
+  void connectLoop()
 
   return {
     status,
-    present: () => channel,
+    current: () => channel,
     async channel(signal) {
       for (;;) {
         if (channel !== null) return channel
         const now = status.get()
         if (now.state === 'refused') throw AppError.fromData(now.error)
-        await changed(status, signal)
+        await waitForChange(status, signal)
       }
     },
-    retryNow: () => hurry(),
+    retryNow: () => skipDelay(),
     close() {
       stop.abort()
-      hurry()
+      skipDelay()
     },
   }
 }
 
-async function changed(value: LiveValue<unknown>, signal: AbortSignal): Promise<void> {
+async function waitForChange(value: LiveValue<unknown>, signal: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>()
-  const leave = value.subscribe(() => resolve())
+  const unsubscribe = value.subscribe(() => resolve())
   try {
     await abortable(promise, signal)
   } finally {
-    leave()
+    unsubscribe()
   }
 }

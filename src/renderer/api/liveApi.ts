@@ -3,21 +3,21 @@ import { QueryClient } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import type { ConnectionGlance } from '../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../shared/model/cluster.ts'
 import type { Connection } from '../../shared/model/connection.ts'
-import type { TasksOf } from '../../shared/model/metrics.ts'
+import type { TaskScope } from '../../shared/model/metrics.ts'
 import { mergeOperations } from './applyOperations.ts'
 import { syncCache } from './cacheSync.ts'
 import { createClusterStore, type ClusterStore } from './clusterStore.ts'
-import { createFiguresStore, type FiguresStore } from './figuresStore.ts'
+import { createMetricsStore, type MetricsStore } from './figuresStore.ts'
 import { followStream } from './followStream.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
 import { keys } from './queries.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 
 export interface SavedConnection {
   readonly connection: Connection
-  readonly glance: ConnectionGlance
+  readonly glance: ConnectionSummary
 }
 
 /** `list` is null while loading. */
@@ -29,39 +29,39 @@ export interface ConnectionList {
 export interface LiveApi {
   readonly client: Client
   readonly queryClient: QueryClient
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
   /** Reconnects to the backend immediately. */
-  readonly retryWire: () => void
+  readonly reconnect: () => void
   readonly connections: LiveValue<ConnectionList>
   readonly operations: LiveValue<readonly Operation[]>
   /** Null for an unknown connection ID. */
   cluster(connectionId: string): ClusterStore | null
-  figures(connectionId: string, tasksOf: TasksOf | null): FiguresStore
+  metrics(connectionId: string, tasksOf: TaskScope | null): MetricsStore
   close(): void
 }
 
 /** Subscribes to connections and operations immediately, and to clusters on demand. */
-export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retryWire: () => void): LiveApi {
+export function createLiveApi(client: Client, wire: LiveValue<TransportStatus>, reconnect: () => void): LiveApi {
   const queryClient = new QueryClient({
     // Requests go to Swarmdeck, usually on this computer. By default, TanStack Query would pause them while the computer is offline.
     defaultOptions: {
-      queries: { retry: retryable, refetchOnWindowFocus: false, staleTime: 5_000, networkMode: 'always' },
+      queries: { retry: shouldRetry, refetchOnWindowFocus: false, staleTime: 5_000, networkMode: 'always' },
       mutations: { networkMode: 'always' },
     },
   })
   const connections = liveValue<ConnectionList>({ list: null, error: null })
   const operations = liveValue<readonly Operation[]>([])
   const stores = new Map<string, ClusterStore>()
-  const figures = new Map<string, FiguresStore>()
+  const metrics = new Map<string, MetricsStore>()
   let lastSaved = ''
 
-  const leaveConnections = followStream({
+  const stopConnections = followStream({
     wire,
     open: (signal) => client.connections.watch(undefined, { signal }),
     onItem: acceptConnections,
     onError: (error) => connections.set({ ...connections.get(), error }),
   })
-  const leaveOperations = followStream({
+  const stopOperations = followStream({
     wire,
     open: (signal) => client.actions.watch(undefined, { signal }),
     onItem(change) {
@@ -78,10 +78,10 @@ export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retry
       stores.delete(id)
       queryClient.removeQueries({ queryKey: keys.connection(id) })
     }
-    for (const [key, store] of figures) {
+    for (const [key, store] of metrics) {
       if (known.has(key.split(' ')[0] ?? '')) continue
       store.close()
-      figures.delete(key)
+      metrics.delete(key)
     }
     // The list is resent on every connection state change, but only changes to saved data invalidate these queries.
     const saved = JSON.stringify(list.map((each) => each.connection))
@@ -99,7 +99,7 @@ export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retry
     client,
     queryClient,
     wire,
-    retryWire,
+    reconnect,
     connections,
     operations,
     cluster(connectionId) {
@@ -117,27 +117,27 @@ export function createLiveApi(client: Client, wire: LiveValue<WireStatus>, retry
       stores.set(connectionId, store)
       return store
     },
-    figures(connectionId, tasksOf) {
+    metrics(connectionId, tasksOf) {
       const key = [connectionId, ...(tasksOf === null ? [] : [tasksOf.kind, tasksOf.id])].join(' ')
       const store =
-        figures.get(key) ??
-        createFiguresStore({
+        metrics.get(key) ??
+        createMetricsStore({
           watch: (signal) => client.metrics.watch({ connectionId, tasksOf }, { signal }),
           wire,
-          onLeft: () => tasksOf !== null && figures.delete(key),
+          onIdle: () => tasksOf !== null && metrics.delete(key),
         })
-      figures.set(key, store)
+      metrics.set(key, store)
       return store
     },
     close() {
-      leaveConnections()
-      leaveOperations()
-      for (const store of [...stores.values(), ...figures.values()]) store.close()
+      stopConnections()
+      stopOperations()
+      for (const store of [...stores.values(), ...metrics.values()]) store.close()
       queryClient.clear()
     },
   }
 }
 
-function retryable(failures: number, error: unknown): boolean {
+function shouldRetry(failures: number, error: unknown): boolean {
   return failures < 2 && error instanceof AppError && error.retryable
 }

@@ -3,7 +3,7 @@
 import { queryOptions } from '@tanstack/react-query'
 import type { Client } from '../../shared/contract/index.ts'
 import { alertRule } from '../../shared/model/alert.ts'
-import { byLoad } from '../../shared/model/automation.ts'
+import { loadTrigger } from '../../shared/model/automation.ts'
 import type { MetricsRange, MetricsSubject } from '../../shared/model/metrics.ts'
 
 export const keys = {
@@ -52,7 +52,7 @@ export const templatesQuery = (client: Client) =>
   })
 
 /** Endpoints discovered on this computer that could be added as connections. */
-export const foundPlacesQuery = (client: Client) =>
+export const discoveredEndpointsQuery = (client: Client) =>
   queryOptions({
     queryKey: keys.found,
     queryFn: ({ signal }) => client.connections.found(undefined, { signal }),
@@ -103,10 +103,10 @@ export const nodeTasksQuery = (client: Client, connectionId: string, id: string)
   })
 
 /** Host details read over the node's connection. The route is in the key because it determines which details are available. */
-export const nodeMachineQuery = (client: Client, connectionId: string, id: string, way: string) =>
+export const nodeMachineQuery = (client: Client, connectionId: string, id: string, route: string) =>
   queryOptions({
     // Not under the node's key, which is invalidated by every task change.
-    queryKey: [...keys.connection(connectionId), 'machine', id, way],
+    queryKey: [...keys.connection(connectionId), 'machine', id, route],
     queryFn: ({ signal }) => client.nodes.machine({ connectionId, node: id }, { signal }),
     staleTime: 60_000,
     retry: false,
@@ -238,14 +238,14 @@ export const loadPreviewQuery = (
     queryKey: [...keys.connection(connectionId), 'loadPreview', service, when, range],
     queryFn: ({ signal }) =>
       client.automation.previewLoad(
-        { connectionId, service, when: byLoad.parse(JSON.parse(when)), range },
+        { connectionId, service, when: loadTrigger.parse(JSON.parse(when)), range },
         { signal },
       ),
     retry: false,
   })
 
 /** Roughly one refetch per new data point. */
-const freshMs = { '15m': 10_000, '1h': 30_000, '24h': 60_000, '7d': 300_000, '30d': 600_000 } as const
+const METRICS_REFETCH_MS = { '15m': 10_000, '1h': 30_000, '24h': 60_000, '7d': 300_000, '30d': 600_000 } as const
 
 /** The metrics history of a node, service or stack. */
 export const metricsQuery = (
@@ -257,7 +257,7 @@ export const metricsQuery = (
   queryOptions({
     queryKey: [...keys.connection(connectionId), 'metrics', subject.kind, subject.id, range],
     queryFn: ({ signal }) => client.metrics.history({ connectionId, subject, range }, { signal }),
-    refetchInterval: freshMs[range],
+    refetchInterval: METRICS_REFETCH_MS[range],
   })
 
 /** The most recently fetched commits of each app. */

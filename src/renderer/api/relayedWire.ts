@@ -1,30 +1,30 @@
 // The transport to the always-on host. The local backend relays its frames over SSH.
 import type { Client } from '../../shared/contract/index.ts'
 import { AppError, type AppErrorData } from '../../shared/errors.ts'
-import { WireListeners } from '../../shared/rpc/wire.ts'
+import { TransportListeners } from '../../shared/rpc/wire.ts'
 import { errorData } from './followStream.ts'
-import type { WireOpener } from './wire.ts'
+import type { TransportOpener } from './wire.ts'
 
 /** These errors also occur while the service restarts or updates. */
-const mayPass = ({ code, retryable }: AppError): boolean =>
+const isTransient = ({ code, retryable }: AppError): boolean =>
   retryable || code === 'port.closed' || code === 'host.otherVersion'
 
 /** @param onError receives the error of each failed attempt, and null after a success */
-export const relayedWire =
+export const createRelayedTransport =
   (
     { alwaysOn }: Pick<Client, 'alwaysOn'>,
     name: string,
-    onTrouble: (error: AppErrorData | null) => void,
-  ): WireOpener =>
+    onError: (error: AppErrorData | null) => void,
+  ): TransportOpener =>
   (signal) =>
     new Promise((resolve, reject) => {
-      const listeners = new WireListeners()
+      const listeners = new TransportListeners()
       const stop = new AbortController()
       const close = (reason = 'the always-on host is not responding'): void => {
         stop.abort()
         listeners.emitClose(reason)
       }
-      const carry = async (): Promise<void> => {
+      const relay = async (): Promise<void> => {
         for await (const item of alwaysOn.wire(
           { name },
           { signal: AbortSignal.any([signal, stop.signal]) },
@@ -33,7 +33,7 @@ export const relayedWire =
             for (const frame of item.frames) listeners.emitMessage(frame)
             continue
           }
-          onTrouble(null)
+          onError(null)
           resolve({
             send: (frame) => {
               if (!listeners.closed) alwaysOn.send({ id: item.id, frame }).catch(() => close())
@@ -44,14 +44,14 @@ export const relayedWire =
           })
         }
       }
-      carry()
+      relay()
         .catch((error: unknown) => {
           if (stop.signal.aborted) return
           const data = errorData(error)
           const failure = AppError.fromData(data)
-          onTrouble(data)
+          onError(data)
           // Stop retrying, because repeated failed logins can get this computer banned.
-          reject(mayPass(failure) ? failure : new AppError('rpc.forbidden', data.message))
+          reject(isTransient(failure) ? failure : new AppError('rpc.forbidden', data.message))
         })
         .finally(close)
     })

@@ -5,38 +5,38 @@ import type { AppErrorData } from '../../shared/errors.ts'
 import { connectApi, type ConnectedApi } from './client.ts'
 import type { Desktop } from './desktop.ts'
 import { liveValue, type LiveValue } from './liveValue.ts'
-import { relayedWire } from './relayedWire.ts'
+import { createRelayedTransport } from './relayedWire.ts'
 
-export interface ShownHost {
+export interface ActiveHost {
   readonly name: string
-  readonly own: Client
+  readonly localClient: Client
   /** The error of the last connection attempt. */
-  readonly trouble: LiveValue<AppErrorData | null>
+  readonly error: LiveValue<AppErrorData | null>
 }
 
-const key = 'swarmdeck.shownHost'
-const placeKey = (host: string | null): string => `swarmdeck.place.${host ?? ''}`
+const STORAGE_KEY = 'swarmdeck.shownHost'
+const lastPageKey = (host: string | null): string => `swarmdeck.place.${host ?? ''}`
 
-export const ShownHostContext = createContext<ShownHost | null>(null)
+export const ActiveHostContext = createContext<ActiveHost | null>(null)
 /** Null while the window shows the local instance. */
-export const useShownHost = (): ShownHost | null => useContext(ShownHostContext)
+export const useActiveHost = (): ActiveHost | null => useContext(ActiveHostContext)
 
 interface Connected {
-  readonly program: ConnectedApi
-  readonly host: ShownHost | null
+  readonly backend: ConnectedApi
+  readonly host: ActiveHost | null
   readonly desktop: Desktop | null
 }
 
 /** Connects the page to the Swarmdeck that this window shows. */
-export function connectShown(): Connected {
-  const own = connectApi()
-  const desktop = window.swarmdeckWire === undefined ? null : { client: own.desktop, wire: own.wire }
+export function connectToActiveHost(): Connected {
+  const local = connectApi()
+  const desktop = window.swarmdeckWire === undefined ? null : { client: local.desktop, wire: local.wire }
   const name = restoreChoice(window)
-  if (name === null) return { program: own, host: null, desktop }
-  const trouble = liveValue<AppErrorData | null>(null)
+  if (name === null) return { backend: local, host: null, desktop }
+  const error = liveValue<AppErrorData | null>(null)
   return {
-    program: connectApi(relayedWire(own.client, name, trouble.set)),
-    host: { name, own: own.client, trouble },
+    backend: connectApi(createRelayedTransport(local.client, name, error.set)),
+    host: { name, localClient: local.client, error },
     desktop,
   }
 }
@@ -50,27 +50,27 @@ interface Page extends Pick<Window, 'localStorage' | 'addEventListener'> {
  * last, which a new window and the next start inherit.
  */
 export function restoreChoice(page: Page): string | null {
-  const name = (page.sessionStorage.getItem(key) ?? page.localStorage.getItem(key)) || null
-  page.sessionStorage.setItem(key, name ?? '')
+  const name = (page.sessionStorage.getItem(STORAGE_KEY) ?? page.localStorage.getItem(STORAGE_KEY)) || null
+  page.sessionStorage.setItem(STORAGE_KEY, name ?? '')
   // A Cmd-click on macOS reaches a window without focusing it.
   for (const event of ['focus', 'pointerdown']) page.addEventListener(event, () => shareChoice(page))
   return name
 }
 
 function shareChoice({ localStorage, sessionStorage }: Page): void {
-  const name = sessionStorage.getItem(key)
-  if (name) localStorage.setItem(key, name)
-  else localStorage.removeItem(key)
+  const name = sessionStorage.getItem(STORAGE_KEY)
+  if (name) localStorage.setItem(STORAGE_KEY, name)
+  else localStorage.removeItem(STORAGE_KEY)
 }
 
 /** Saves the page to restore when switching back. @param host null for this computer */
-export const rememberPlace = (host: string | null, place: string): void =>
-  sessionStorage.setItem(placeKey(host), place)
+export const rememberPage = (host: string | null, path: string): void =>
+  sessionStorage.setItem(lastPageKey(host), path)
 
 /** Reloads the window so that no state leaks between instances. @param path defaults to the last page visited on that host */
-export function show(host: string | null, place = sessionStorage.getItem(placeKey(host)) ?? '/'): void {
-  sessionStorage.setItem(key, host ?? '')
+export function switchHost(host: string | null, path = sessionStorage.getItem(lastPageKey(host)) ?? '/'): void {
+  sessionStorage.setItem(STORAGE_KEY, host ?? '')
   shareChoice(window)
-  history.replaceState(null, '', `#${place}`)
+  history.replaceState(null, '', `#${path}`)
   location.reload()
 }

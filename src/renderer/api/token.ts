@@ -9,14 +9,14 @@ const key = 'swarmdeck.token'
 export function takeToken(page: Pick<Window, 'location' | 'history' | 'localStorage'>): string | null {
   const { location, history, localStorage } = page
   const hash = new URLSearchParams(location.hash.replace(/^#/, ''))
-  const given = hash.get('token')
-  if (given === null || given === '') return localStorage.getItem(key)
+  const token = hash.get('token')
+  if (token === null || token === '') return localStorage.getItem(key)
   const query = new URLSearchParams(location.search)
-  const first = query.get('page')
+  const startPage = query.get('page')
   query.delete('page')
   const rest = query.size === 0 ? '' : `?${query.toString()}`
-  const place = first?.startsWith('/') === true ? `#${first}` : ''
-  history.replaceState(history.state, '', location.pathname + rest + place)
-  localStorage.setItem(key, given)
-  return given
+  const fragment = startPage?.startsWith('/') === true ? `#${startPage}` : ''
+  history.replaceState(history.state, '', location.pathname + rest + fragment)
+  localStorage.setItem(key, token)
+  return token
 }

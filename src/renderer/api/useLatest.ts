@@ -11,25 +11,25 @@ export interface Latest<T> {
   readonly error: AppErrorData | null
 }
 
-interface Held<T> extends Latest<T> {
+interface StreamState<T> extends Latest<T> {
   /** Identifies the source stream, so that values from a previous stream are ignored. */
-  readonly of: unknown
+  readonly source: unknown
 }
 
 /** @param open must be stable (use `useCallback`), because a new function opens a new stream */
 export function useLatest<T>(open: (signal: AbortSignal) => AsyncIterable<T>): Latest<T> {
   const { wire } = useApi()
-  const [held, setHeld] = useState<Held<T>>({ of: open, value: null, error: null })
+  const [state, setState] = useState<StreamState<T>>({ source: open, value: null, error: null })
   useEffect(
     () =>
       followStream<T>({
         wire,
         open,
-        onItem: (value) => setHeld({ of: open, value, error: null }),
+        onItem: (value) => setState({ source: open, value, error: null }),
         onError: (error) =>
-          setHeld((before) => ({ of: open, value: before.of === open ? before.value : null, error })),
+          setState((before) => ({ source: open, value: before.source === open ? before.value : null, error })),
       }),
     [wire, open],
   )
-  return held.of === open ? held : { value: null, error: null }
+  return state.source === open ? state : { value: null, error: null }
 }

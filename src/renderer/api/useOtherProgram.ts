@@ -4,7 +4,7 @@ import { useClient } from './ApiProvider.tsx'
 import { backgroundQuery } from './queries.ts'
 
 /** Names the other process that does this work, such as `the browser host`. Null if this process does or will do it. */
-export function useOtherProgram(): string | null {
+export function useBackgroundOwner(): string | null {
   const { data } = useQuery(backgroundQuery(useClient()))
   if (data === undefined || data.here || data.by === null) return null
   return data.by === 'desktop' ? 'the desktop app' : 'the browser host'

@@ -4,12 +4,12 @@ import type { AppErrorData } from '../../shared/errors.ts'
 import type { Client } from '../../shared/contract/index.ts'
 import { useApi, useClient } from './ApiProvider.tsx'
 import { useOperations } from './cluster.ts'
-import { errorData, wireOpen } from './followStream.ts'
+import { errorData, waitForTransport } from './followStream.ts'
 import type { LiveValue } from './liveValue.ts'
-import type { WireStatus } from './wireStatus.ts'
+import type { TransportStatus } from './wireStatus.ts'
 import { pause } from '../../shared/util/pause.ts'
 
-export interface Reading<T> {
+export interface NodeScan<T> {
   /** The last complete result, or a partial result during the first scan. Null until the first response. */
   readonly reading: T | null
   readonly isReading: boolean
@@ -17,26 +17,26 @@ export interface Reading<T> {
   readonly again: () => void
 }
 
-export interface ReadingOptions<T> {
+export interface NodeScanOptions<T> {
   readonly connectionId: string
   /** Must be referentially stable. */
   readonly read: (client: Client, signal: AbortSignal) => AsyncIterable<T>
   /** The prefix of the action kinds that invalidate the data, such as `volume.`. */
   readonly changedBy: string
   /** Null disables polling. */
-  readonly everyMs: number | null
+  readonly intervalMs: number | null
 }
 
-export function useReading<T extends { readonly ended: boolean }>({
+export function useNodeScan<T extends { readonly ended: boolean }>({
   connectionId,
   read,
   changedBy,
-  everyMs,
-}: ReadingOptions<T>): Reading<T> {
+  intervalMs,
+}: NodeScanOptions<T>): NodeScan<T> {
   const client = useClient()
   const { wire } = useApi()
   const [round, setRound] = useState(0)
-  const [held, setHeld] = useState<Omit<Reading<T>, 'again'>>({ reading: null, isReading: true, error: null })
+  const [state, setState] = useState<Omit<NodeScan<T>, 'again'>>({ reading: null, isReading: true, error: null })
   const changes = useOperations()
     .filter(
       (each) =>
@@ -45,55 +45,55 @@ export function useReading<T extends { readonly ended: boolean }>({
     .map(({ id }) => id)
     .join()
   // Only an effect dependency: a manual refresh or a finished action triggers a new scan.
-  const occasion = `${round} ${changes}`
+  const trigger = `${round} ${changes}`
   useEffect(() => {
     const stop = new AbortController()
-    const begin = (): void => setHeld((before) => ({ ...before, isReading: true }))
-    const see = (next: T): void =>
-      setHeld(({ reading }) => ({ reading: shown(reading, next), isReading: !next.ended, error: null }))
-    const fail = (error: AppErrorData): void => setHeld((before) => ({ ...before, isReading: false, error }))
+    const onStart = (): void => setState((before) => ({ ...before, isReading: true }))
+    const onResult = (next: T): void =>
+      setState(({ reading }) => ({ reading: pickVisibleResult(reading, next), isReading: !next.ended, error: null }))
+    const fail = (error: AppErrorData): void => setState((before) => ({ ...before, isReading: false, error }))
     const open = (signal: AbortSignal): AsyncIterable<T> => read(client, signal)
-    void keepReading({ occasion, wire, read: open, everyMs, begin, see, fail }, stop.signal)
+    void runScanLoop({ trigger, wire, read: open, intervalMs, onStart, onResult, fail }, stop.signal)
     return () => stop.abort()
-  }, [client, wire, read, everyMs, occasion])
-  return { ...held, again: () => setRound((before) => before + 1) }
+  }, [client, wire, read, intervalMs, trigger])
+  return { ...state, again: () => setRound((before) => before + 1) }
 }
 
 /** Keeps the previous result until the next is complete, so that rows do not disappear during a refresh. */
-export function shown<T extends { readonly ended: boolean }>(before: T | null, next: T): T {
+export function pickVisibleResult<T extends { readonly ended: boolean }>(before: T | null, next: T): T {
   if (before === null || !before.ended || next.ended) return next
   return before
 }
 
-interface Keeping<T> {
-  readonly occasion: string
-  readonly wire: LiveValue<WireStatus>
+interface ScanLoopOptions<T> {
+  readonly trigger: string
+  readonly wire: LiveValue<TransportStatus>
   readonly read: (signal: AbortSignal) => AsyncIterable<T>
-  readonly everyMs: number | null
-  readonly begin: () => void
-  readonly see: (reading: T) => void
+  readonly intervalMs: number | null
+  readonly onStart: () => void
+  readonly onResult: (reading: T) => void
   readonly fail: (error: AppErrorData) => void
 }
 
 /** Scans once if `intervalMs` is null, and otherwise until `signal` aborts. */
-async function keepReading<T>(
-  { wire, read, everyMs, begin, see, fail }: Keeping<T>,
+async function runScanLoop<T>(
+  { wire, read, intervalMs, onStart, onResult, fail }: ScanLoopOptions<T>,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
-    await wireOpen(wire, signal)
+    await waitForTransport(wire, signal)
     if (signal.aborted) return
-    begin()
+    onStart()
     try {
       for await (const reading of read(signal)) {
         if (signal.aborted) return
-        see(reading)
+        onResult(reading)
       }
     } catch (error) {
       if (signal.aborted) return
       fail(errorData(error))
     }
-    if (everyMs === null) return
-    await pause(everyMs, signal)
+    if (intervalMs === null) return
+    await pause(intervalMs, signal)
   }
 }

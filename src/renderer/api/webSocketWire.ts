@@ -1,23 +1,23 @@
 // The transport to the browser host. The token is sent as a subprotocol, because URLs end up in logs.
 import { AppError } from '../../shared/errors.ts'
-import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/wire.ts'
 
 /**
  * Connects to the origin of `page`. Rejects with `rpc.forbidden` for an invalid token, or `rpc.disconnected` if the server
  * does not respond.
  */
-export function openWebSocketWire(
+export function openWebSocketTransport(
   token: string,
   signal: AbortSignal,
   page: string = location.href,
-): Promise<Wire> {
+): Promise<RpcTransport> {
   return new Promise((resolve, reject) => {
     const address = new URL('/wire', page)
     address.protocol = address.protocol === 'https:' ? 'wss:' : 'ws:'
     const socket = new WebSocket(address, ['swarmdeck', `swarmdeck.token.${token}`])
-    const listeners = new WireListeners()
-    const giveUp = (): void => socket.close()
-    signal.addEventListener('abort', giveUp, { once: true })
+    const listeners = new TransportListeners()
+    const onAbort = (): void => socket.close()
+    signal.addEventListener('abort', onAbort, { once: true })
 
     socket.addEventListener('open', () => {
       resolve({
@@ -35,21 +35,21 @@ export function openWebSocketWire(
       if (typeof event.data === 'string') listeners.emitMessage(event.data)
     })
     socket.addEventListener('close', (event) => {
-      signal.removeEventListener('abort', giveUp)
+      signal.removeEventListener('abort', onAbort)
       listeners.emitClose(event.reason === '' ? 'Swarmdeck is not responding' : event.reason)
       // This has no effect if the socket had already opened.
-      void whyRefused(token, page).then(reject)
+      void diagnoseFailure(token, page).then(reject)
     })
   })
 }
 
 /** The WebSocket API hides the HTTP status, so this sends a plain request with the same token. */
-async function whyRefused(token: string, page: string): Promise<AppError> {
+async function diagnoseFailure(token: string, page: string): Promise<AppError> {
   try {
-    const answer = await fetch(new URL('/api/connections', page), {
+    const response = await fetch(new URL('/api/connections', page), {
       headers: { authorization: `Bearer ${token}` },
     })
-    if (answer.status === 401 || answer.status === 403) {
+    if (response.status === 401 || response.status === 403) {
       return new AppError('rpc.forbidden', 'Swarmdeck does not recognize this page’s access token.')
     }
   } catch {

@@ -1,19 +1,19 @@
 // Selects the transport: IPC in the desktop app, and otherwise a WebSocket with the access token.
 import { AppError } from '../../shared/errors.ts'
-import type { Wire } from '../../shared/rpc/wire.ts'
-import { openIpcWire } from './ipcWire.ts'
+import type { RpcTransport } from '../../shared/rpc/wire.ts'
+import { openIpcTransport } from './ipcWire.ts'
 import { takeToken } from './token.ts'
-import { openWebSocketWire } from './webSocketWire.ts'
+import { openWebSocketTransport } from './webSocketWire.ts'
 
 /** Called for each connection attempt. Rejects with `rpc.forbidden` if retrying cannot help. */
-export type WireOpener = (signal: AbortSignal) => Promise<Wire>
+export type TransportOpener = (signal: AbortSignal) => Promise<RpcTransport>
 
-export function chooseWire(page: Window): WireOpener {
+export function chooseTransport(page: Window): TransportOpener {
   const preload = page.swarmdeckWire
-  if (preload !== undefined) return () => Promise.resolve(openIpcWire(preload))
+  if (preload !== undefined) return () => Promise.resolve(openIpcTransport(preload))
   const token = takeToken(page)
   return (signal) =>
     token === null
       ? Promise.reject(new AppError('rpc.forbidden', 'This URL does not contain an access token.'))
-      : openWebSocketWire(token, signal)
+      : openWebSocketTransport(token, signal)
 }

@@ -1,7 +1,7 @@
 // The status of the renderer's connection to the backend.
 import type { AppErrorData } from '../../shared/errors.ts'
 
-export type WireStatus =
+export type TransportStatus =
   /** The initial connection is in progress. */
   | { readonly state: 'connecting' }
   | { readonly state: 'open' }

@@ -4,8 +4,8 @@ import { roles, type Role } from './roles.ts'
 
 type Scheme = 'light' | 'dark'
 const text: ReadonlyArray<readonly [Role, Role]> = [
-  ...(['canvas', 'surface', 'sunken', 'rail', 'hover', 'selected'] as const).flatMap((ground) =>
-    (['text', 'text2', 'text3'] as const).map((ink) => [ink, ground] as const),
+  ...(['canvas', 'surface', 'sunken', 'rail', 'hover', 'selected'] as const).flatMap((background) =>
+    (['text', 'text2', 'text3'] as const).map((foreground) => [foreground, background] as const),
   ),
   ...(['busy', 'warn', 'bad', 'hold', 'idle', 'ok'] as const).flatMap(
     (status) =>
@@ -29,8 +29,8 @@ const text: ReadonlyArray<readonly [Role, Role]> = [
 ]
 
 describe.each<Scheme>(['light', 'dark'])('the %s scheme', (scheme) => {
-  it.each(text)('has 4.5:1 contrast for %s on %s', (ink, ground) => {
-    expect(contrast(roles[ink][scheme], roles[ground][scheme])).toBeGreaterThanOrEqual(4.5)
+  it.each(text)('has 4.5:1 contrast for %s on %s', (foreground, background) => {
+    expect(contrast(roles[foreground][scheme], roles[background][scheme])).toBeGreaterThanOrEqual(4.5)
   })
 
   it('has 3:1 contrast for input borders', () => {

@@ -1,10 +1,10 @@
 // The light and dark color of every role. Components refer to roles instead of literal colors.
 
-interface Pair {
+interface ColorPair {
   readonly light: string
   readonly dark: string
 }
-const pair = (light: string, dark: string): Pair => ({ light, dark })
+const pair = (light: string, dark: string): ColorPair => ({ light, dark })
 
 /** Each role becomes the CSS variable `--sd-<name>`. */
 export const roles = {
@@ -55,7 +55,7 @@ export const roles = {
   'chart-4': pair('#2F5F8C', '#9DCAF8'),
   'chart-5': pair('#96334B', '#BE5D75'),
   'chart-6': pair('#7F8700', '#928E00'),
-} as const satisfies Readonly<Record<string, Pair>>
+} as const satisfies Readonly<Record<string, ColorPair>>
 
 export type Role = keyof typeof roles
 

@@ -22,7 +22,7 @@ import {
   Tabs,
   Tooltip,
 } from '@mantine/core'
-import { searched } from '../ui/searched.ts'
+import { searchableSelectProps } from '../ui/searched.ts'
 import { variantColorResolver } from './variantColors.ts'
 import classes from './mantine.module.css'
 
@@ -158,11 +158,11 @@ export const theme = createTheme({
       ...dropdown,
       defaultProps: {
         checkIconPosition: 'right',
-        limit: searched.limit,
-        nothingFoundMessage: searched.nothingFoundMessage,
+        limit: searchableSelectProps.limit,
+        nothingFoundMessage: searchableSelectProps.nothingFoundMessage,
       },
     }),
-    TagsInput: { defaultProps: { limit: searched.limit } },
+    TagsInput: { defaultProps: { limit: searchableSelectProps.limit } },
     Checkbox: Checkbox.extend({
       defaultProps: { size: 'sm', iconColor: 'var(--sd-on-accent)', color: 'var(--sd-accent)' },
       classNames: { body: classes.checkboxBody, input: classes.checkboxInput, label: classes.checkboxLabel },

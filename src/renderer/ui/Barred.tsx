@@ -2,13 +2,13 @@
 import type { ReactNode } from 'react'
 import classes from './DisabledReason.module.css'
 
-export interface BarredProps {
+export interface DisabledFieldsetProps {
   /** Shown on hover and to screen readers. Null enables the controls. */
   readonly reason: string | null
   readonly children: ReactNode
 }
 
-export function Barred({ reason, children }: BarredProps) {
+export function DisabledFieldset({ reason, children }: DisabledFieldsetProps) {
   if (reason === null) return children
   return (
     <fieldset disabled title={reason} className={classes.fieldset}>

@@ -15,10 +15,10 @@ export function ChangedSettings({ fields }: { readonly fields: readonly PlanFiel
       {fields.map((field) => {
         const kind = field.now === null ? 'added' : field.after === null ? 'removed' : 'changed'
         const [now, after] = shortened(field)
-        const [sign, word] = signs[kind]
+        const [sign, label] = signs[kind]
         return (
           <li key={field.name} data-kind={kind}>
-            <span className={classes.sign} role="img" aria-label={word}>
+            <span className={classes.sign} role="img" aria-label={label}>
               {sign}
             </span>
             <code className={classes.mono}>{field.name}</code>

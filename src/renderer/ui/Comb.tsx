@@ -2,19 +2,19 @@
 import { useElementSize } from '@mantine/hooks'
 import { useNavigate } from 'react-router'
 import type { TaskPhase } from '../../shared/model/task.ts'
-import { CombCell } from './CombCell.tsx'
-import { combLayout, hexagonPath } from './hexagon.ts'
+import { HoneycombCell } from './CombCell.tsx'
+import { layoutHoneycomb, hexagonPath } from './hexagon.ts'
 import { PhaseBar } from './PhaseBar.tsx'
 import { countPhases, phaseSummary } from './phases.ts'
 import classes from './Comb.module.css'
 
-export interface CombTask {
+export interface HoneycombTask {
   readonly id: string
   readonly name: string
   readonly phase: TaskPhase
 }
 
-export interface CombProps<Task> {
+export interface HoneycombProps<Task> {
   readonly tasks: readonly Task[]
   /** The tooltip. Defaults to the task name. */
   readonly tip?: (task: Task) => string
@@ -28,21 +28,21 @@ export interface CombProps<Task> {
   readonly href?: (task: Task) => string | undefined
 }
 
-export function Comb<Task extends CombTask>({
+export function Honeycomb<Task extends HoneycombTask>({
   tasks,
   tip,
   radius = 9.2,
   width,
   label,
   href,
-}: CombProps<Task>) {
+}: HoneycombProps<Task>) {
   const navigate = useNavigate()
   const { ref, width: measured } = useElementSize()
   const available = width ?? (measured || 200)
   if (tasks.length > 200) return <PhaseBar counts={countPhases(tasks)} label={label} />
 
   const size = tasks.length > 60 ? Math.min(radius, 5) : radius
-  const layout = combLayout(tasks.length, size, available)
+  const layout = layoutHoneycomb(tasks.length, size, available)
   return (
     <div ref={ref} className={classes.comb}>
       {tasks.length > 0 && (
@@ -53,8 +53,8 @@ export function Comb<Task extends CombTask>({
           height={layout.height}
         >
           {tasks.map((task, index) => {
-            const centre = layout.centres[index]
-            if (centre === undefined) return null
+            const center = layout.centers[index]
+            if (center === undefined) return null
             const name = tip?.(task) ?? task.name
             const page = href?.(task)
             return (
@@ -66,8 +66,8 @@ export function Comb<Task extends CombTask>({
                 onClick={page === undefined ? undefined : () => void navigate(page)}
               >
                 <title>{name}</title>
-                <CombCell phase={task.phase} x={centre.x} y={centre.y} radius={size} />
-                <path className={classes.target} d={hexagonPath(centre.x, centre.y, size)} />
+                <HoneycombCell phase={task.phase} x={center.x} y={center.y} radius={size} />
+                <path className={classes.target} d={hexagonPath(center.x, center.y, size)} />
               </g>
             )
           })}

@@ -4,7 +4,7 @@ import type { TaskPhase } from '../../shared/model/task.ts'
 import { hexagonPath } from './hexagon.ts'
 import classes from './Comb.module.css'
 
-export interface CombCellProps {
+export interface HoneycombCellProps {
   readonly phase: TaskPhase
   readonly x: number
   readonly y: number
@@ -12,7 +12,7 @@ export interface CombCellProps {
 }
 
 /** The phase icon is omitted below radius 6, where it would be illegible. */
-export function CombCell({ phase, x, y, radius }: CombCellProps) {
+export function HoneycombCell({ phase, x, y, radius }: HoneycombCellProps) {
   const isOutlined = phase === 'starting' || phase === 'pending' || phase === 'ended' || phase === 'complete'
   const inset = isOutlined ? 0.7 : 0
   return (

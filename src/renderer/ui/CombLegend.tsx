@@ -1,15 +1,15 @@
 // The legend for a honeycomb, with a count for each phase that occurs. Shown in the panel header.
-import { CombCell } from './CombCell.tsx'
+import { HoneycombCell } from './CombCell.tsx'
 import { formatCount } from './format.ts'
 import { phaseOrder, type PhaseCounts } from './phases.ts'
-import { phaseWords } from './status.ts'
+import { phaseLabels } from './status.ts'
 import classes from './Comb.module.css'
 
-export interface CombLegendProps {
+export interface HoneycombLegendProps {
   readonly counts: PhaseCounts
 }
 
-export function CombLegend({ counts }: CombLegendProps) {
+export function HoneycombLegend({ counts }: HoneycombLegendProps) {
   return (
     <ul className={classes.legend}>
       {phaseOrder.map((phase) => {
@@ -18,9 +18,9 @@ export function CombLegend({ counts }: CombLegendProps) {
         return (
           <li key={phase}>
             <svg width="14" height="16" aria-hidden="true">
-              <CombCell phase={phase} x={7} y={8} radius={7.1} />
+              <HoneycombCell phase={phase} x={7} y={8} radius={7.1} />
             </svg>
-            {phaseWords[phase].word} {formatCount(count)}
+            {phaseLabels[phase].word} {formatCount(count)}
           </li>
         )
       })}

@@ -16,7 +16,7 @@ import { ChangedSettings } from './ChangedSettings.tsx'
 import { CommandLine } from './CommandLine.tsx'
 import { ErrorNotice } from './ErrorNotice.tsx'
 import { StatusGlyph } from './StatusGlyph.tsx'
-import { useSteadyDialog } from './useSteadyDialog.ts'
+import { useDialogAnchor } from './useSteadyDialog.ts'
 import classes from './ConfirmDialog.module.css'
 
 export interface ConfirmFormProps {
@@ -44,7 +44,7 @@ export interface ConfirmFormProps {
   /** Disables the confirm button without a reason, for example while loading or while a field shows an error. */
   readonly waiting?: boolean
   /** The button is only waiting for a response. Pressing Enter queues the confirmation. */
-  readonly coming?: boolean
+  readonly pending?: boolean
   readonly error?: AppErrorData | null
   readonly errorTitle?: string
   readonly errorAction?: ReactNode
@@ -73,7 +73,7 @@ export function ConfirmForm({
   busy = false,
   blocked = null,
   waiting = false,
-  coming = false,
+  pending = false,
   error = null,
   errorTitle,
   errorAction,
@@ -83,34 +83,34 @@ export function ConfirmForm({
   hasField = false,
 }: ConfirmFormProps) {
   const [typed, setTyped] = useState('')
-  const foot = useSteadyDialog()
+  const footer = useDialogAnchor()
   const isNamed = typedName === null || typed.trim() === typedName
   const canConfirm = isNamed && !busy && !waiting && blocked === null
   // True if the user pressed Enter before the preview was ready.
-  const [isKept, setKept] = useState(false)
+  const [isQueued, setQueued] = useState(false)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     if (canConfirm) onConfirm(typed)
   }
   // Browsers ignore Enter while the submit button is disabled.
-  const keepEnter = (event: KeyboardEvent) => {
+  const queueEnter = (event: KeyboardEvent) => {
     const isField = event.target instanceof HTMLInputElement && event.target.type !== 'checkbox'
-    if (event.key !== 'Enter' || !isField || !coming || busy || blocked !== null) return
+    if (event.key !== 'Enter' || !isField || !pending || busy || blocked !== null) return
     event.preventDefault()
-    setKept(true)
+    setQueued(true)
   }
   // A queued Enter never confirms a destructive action, because the user has not seen its preview.
-  const isAgreed = isKept && !coming && canConfirm && !destructive
-  if (isKept && !coming && !isAgreed) setKept(false)
-  const confirmKept = useEffectEvent(() => onConfirm(typed))
+  const shouldConfirm = isQueued && !pending && canConfirm && !destructive
+  if (isQueued && !pending && !shouldConfirm) setQueued(false)
+  const confirmQueued = useEffectEvent(() => onConfirm(typed))
   useEffect(() => {
-    if (isAgreed) confirmKept()
-  }, [isAgreed])
+    if (shouldConfirm) confirmQueued()
+  }, [shouldConfirm])
   return (
     <form
       onSubmit={submit}
-      onKeyDown={keepEnter}
-      onChange={() => setKept(false)}
+      onKeyDown={queueEnter}
+      onChange={() => setQueued(false)}
       className={classes.form}
       data-fields-first={Boolean(fields) || undefined}
       noValidate
@@ -126,7 +126,7 @@ export function ConfirmForm({
         <ul className={classes.consequences}>
           {consequences.map((each) => (
             <li key={`${each.text}${each.detail}`}>
-              <StatusGlyph status={each.tone} size={14} isStill />
+              <StatusGlyph status={each.tone} size={14} isStatic />
               <span>
                 <b>{each.text}</b>
                 {each.detail !== '' && ` ${each.detail}`}
@@ -160,7 +160,7 @@ export function ConfirmForm({
         />
       )}
       {error !== null && afterError}
-      <div className={classes.foot} ref={foot}>
+      <div className={classes.foot} ref={footer}>
         <span className={classes.note}>{blocked ?? note}</span>
         <Button
           variant="default"
@@ -174,8 +174,8 @@ export function ConfirmForm({
           type="submit"
           size="md"
           {...(destructive ? { color: 'red' } : {})}
-          disabled={!canConfirm && !busy && !isKept}
-          loading={busy || isKept}
+          disabled={!canConfirm && !busy && !isQueued}
+          loading={busy || isQueued}
         >
           {confirm}
         </Button>

@@ -14,7 +14,7 @@ export interface CopyButtonProps {
 
 export function CopyButton({ text, label, variant = 'icon', size = 'xs' }: CopyButtonProps) {
   const clipboard = useClipboard({ timeout: 1500 })
-  const said = clipboard.error === null ? (clipboard.copied ? 'Copied' : label) : 'Could not copy'
+  const currentLabel = clipboard.error === null ? (clipboard.copied ? 'Copied' : label) : 'Could not copy'
   const icon = clipboard.copied ? (
     <IconCheck size={14} stroke={1.6} aria-hidden />
   ) : (
@@ -29,13 +29,13 @@ export function CopyButton({ text, label, variant = 'icon', size = 'xs' }: CopyB
         leftSection={icon}
         onClick={() => clipboard.copy(text)}
       >
-        {said}
+        {currentLabel}
       </Button>
     )
   }
   return (
-    <Tooltip label={said}>
-      <ActionIcon size={size} aria-label={said} onClick={() => clipboard.copy(text)}>
+    <Tooltip label={currentLabel}>
+      <ActionIcon size={size} aria-label={currentLabel} onClick={() => clipboard.copy(text)}>
         {icon}
       </ActionIcon>
     </Tooltip>

@@ -9,7 +9,7 @@ interface Crumb {
   readonly to: string
 }
 
-export interface DetailHeadProps {
+export interface DetailHeaderProps {
   /** The object's list page, such as Services. */
   readonly crumb: Crumb
   /** An intermediate breadcrumb, such as a task's service. */
@@ -24,7 +24,7 @@ export interface DetailHeadProps {
 }
 
 /** Renders the page's only `h1`. */
-export function DetailHead({ crumb, parent, title, pill, tabs, note, actions }: DetailHeadProps) {
+export function DetailHeader({ crumb, parent, title, pill, tabs, note, actions }: DetailHeaderProps) {
   return (
     <header className={classes.head}>
       <nav className={classes.crumb} aria-label="Breadcrumb">

@@ -19,7 +19,7 @@ function ServiceTabs(props: Partial<DetailTabsProps>) {
 it('keeps the heading when an error replaces the loading state', () => {
   const page = renderPage(<DetailPage head={<h1>web</h1>} loading="Loading" />)
   expect(screen.queryByRole('status', { name: 'Loading' })).not.toBeNull()
-  page.show(<DetailPage head={<h1>web</h1>} loading="Loading" error={new Error('Timed out')} />)
+  page.rerender(<DetailPage head={<h1>web</h1>} loading="Loading" error={new Error('Timed out')} />)
   expect(screen.queryByRole('status', { name: 'Loading' })).toBeNull()
   expect(screen.getByRole('alert').textContent).toContain('Timed out')
   expect(screen.getByRole('heading').textContent).toBe('web')

@@ -3,15 +3,15 @@ import { TextInput } from '@mantine/core'
 import { PathInput } from './PathInput.tsx'
 import classes from './GitFields.module.css'
 
-export interface GitPlace {
+export interface GitLocation {
   readonly url: string
   readonly ref: string
   readonly path: string
 }
 
 export interface GitFieldsProps {
-  readonly value: GitPlace
-  readonly onChange: (part: Partial<GitPlace>) => void
+  readonly value: GitLocation
+  readonly onChange: (change: Partial<GitLocation>) => void
 }
 
 export function GitFields({ value, onChange }: GitFieldsProps) {

@@ -15,7 +15,7 @@ export interface HexBadgeProps {
   /** Height in pixels: 34 on the rail (default), 40 on cards. */
   readonly size?: number
   /** The background behind the badge, used for the ring around the status icon. */
-  readonly ground?: 'rail' | 'surface'
+  readonly background?: 'rail' | 'surface'
 }
 
 /** Decorative. The surrounding link or button must provide an accessible name. */
@@ -25,13 +25,13 @@ export function HexBadge({
   status,
   selected = false,
   size = 34,
-  ground = 'rail',
+  background = 'rail',
 }: HexBadgeProps) {
   return (
     <span
       className={classes.badge}
       data-selected={selected || undefined}
-      data-ground={ground}
+      data-ground={background}
       style={{ width: size, height: size }}
       aria-hidden="true"
     >

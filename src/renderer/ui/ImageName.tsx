@@ -8,18 +8,18 @@ export interface ImageNameProps {
 
 /** If space is short, the registry is truncated first. */
 export function ImageName({ image }: ImageNameProps) {
-  const parts = imageParts(image)
-  const rest = [parts.name, parts.tag, parts.digest].filter((each) => each !== '').join(' ').length
+  const parsed = imageParts(image)
+  const rest = [parsed.name, parsed.tag, parsed.digest].filter((each) => each !== '').join(' ').length
   return (
     <span className={classes.image} title={image}>
-      {parts.registry !== '' && (
+      {parsed.registry !== '' && (
         <span className={classes.registry} style={{ maxWidth: `max(3ch, calc(100% - ${rest}ch))` }}>
-          {parts.registry}
+          {parsed.registry}
         </span>
       )}
-      <span className={classes.name}>{parts.name}</span>
-      {parts.tag !== '' && <span className={classes.tag}>:{parts.tag}</span>}
-      {parts.digest !== '' && <span className={classes.faint}>@{parts.digest}</span>}
+      <span className={classes.name}>{parsed.name}</span>
+      {parsed.tag !== '' && <span className={classes.tag}>:{parsed.tag}</span>}
+      {parsed.digest !== '' && <span className={classes.faint}>@{parsed.digest}</span>}
     </span>
   )
 }

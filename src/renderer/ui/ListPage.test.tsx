@@ -27,13 +27,13 @@ it('shows the loading, error and empty states', async () => {
   expect(screen.queryByRole('status', { name: 'Loading' })).not.toBeNull()
   expect(screen.queryByText('No networks')).toBeNull()
 
-  page.show(<Networks loading="Loading" error={new Error('Timed out')} onRetry={retry} />)
+  page.rerender(<Networks loading="Loading" error={new Error('Timed out')} onRetry={retry} />)
   expect(screen.queryByRole('status', { name: 'Loading' })).toBeNull()
   expect(screen.getByRole('alert').textContent).toContain('Timed out')
   await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
   expect(retry).toHaveBeenCalledOnce()
 
-  page.show(<Networks />)
+  page.rerender(<Networks />)
   expect(screen.queryByRole('alert')).toBeNull()
   expect(screen.queryByText('No networks')).not.toBeNull()
 })

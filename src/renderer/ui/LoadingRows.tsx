@@ -12,7 +12,7 @@ export interface LoadingRowsProps {
 const widths = [96, 74, 110, 86, 102] as const
 
 export function LoadingRows({ label, rows = 5 }: LoadingRowsProps) {
-  const isLate = useLate(150)
+  const isLate = useDelayElapsed(150)
   return (
     <div role="status" aria-label={label} className={classes.loading}>
       {isLate && (
@@ -36,7 +36,7 @@ export function LoadingRows({ label, rows = 5 }: LoadingRowsProps) {
   )
 }
 
-function useLate(ms: number): boolean {
+function useDelayElapsed(ms: number): boolean {
   const [isLate, setLate] = useState(false)
   useEffect(() => {
     const timer = setTimeout(() => setLate(true), ms)

@@ -21,9 +21,9 @@ export interface NotFoundProps {
 export function NotFound({ kind, reference, list, action, children }: NotFoundProps) {
   const connectionId = useConnectionId()
   const isRemoved = useOperations().some(
-    ({ action: did, target, connectionId: there }) =>
-      did.kind.endsWith('.remove') &&
-      there === connectionId &&
+    ({ action: operationAction, target, connectionId: operationConnectionId }) =>
+      operationAction.kind.endsWith('.remove') &&
+      operationConnectionId === connectionId &&
       target.kind === kind &&
       (target.id === reference || target.name === reference),
   )

@@ -2,7 +2,7 @@
 import type { ReactNode } from 'react'
 import classes from './PageHead.module.css'
 
-export interface PageHeadProps {
+export interface PageHeaderProps {
   readonly title: ReactNode
   /** Dimmed text after the title. */
   readonly note?: ReactNode
@@ -10,7 +10,7 @@ export interface PageHeadProps {
 }
 
 /** Renders the page's only `h1`. */
-export function PageHead({ title, note, actions }: PageHeadProps) {
+export function PageHeader({ title, note, actions }: PageHeaderProps) {
   return (
     <header className={classes.head}>
       <h1 className={classes.title}>{title}</h1>

@@ -3,7 +3,7 @@ import { Autocomplete, Button, TextInput, type TextInputProps } from '@mantine/c
 import { useMutation } from '@tanstack/react-query'
 import { useDesktop, type DesktopClient } from '../api/desktop.ts'
 import { errorData } from '../api/followStream.ts'
-import { useShownHost } from '../api/shownHost.ts'
+import { useActiveHost } from '../api/shownHost.ts'
 
 export interface PathInputProps extends Pick<TextInputProps, 'description' | 'error' | 'placeholder'> {
   readonly kind: 'file' | 'folder'
@@ -19,7 +19,7 @@ export interface PathInputProps extends Pick<TextInputProps, 'description' | 'er
 /** Null in a browser, and while the window shows an always-on host: paths then refer to another machine. */
 export function usePathChooser(): DesktopClient['choosePath'] | null {
   const desktop = useDesktop()
-  return useShownHost() === null && desktop !== null ? desktop.client.choosePath : null
+  return useActiveHost() === null && desktop !== null ? desktop.client.choosePath : null
 }
 
 const BUTTON_WIDTH_PX = 76

@@ -12,24 +12,24 @@ export interface QuorumManager {
   readonly note?: string
 }
 
-export interface QuorumCombProps {
+export interface QuorumDiagramProps {
   readonly managers: readonly QuorumManager[]
   /** The page that a click on a cell opens. */
   readonly href?: (manager: QuorumManager) => string
 }
 
-const radius = 24
-const stepX = Math.sqrt(3) * radius + 3
-const stepY = radius * 1.5 + 2.6
+const RADIUS_PX = 24
+const STEP_X_PX = Math.sqrt(3) * RADIUS_PX + 3
+const STEP_Y_PX = RADIUS_PX * 1.5 + 2.6
 
 /** The leader comes first, in the top row. */
-export function QuorumComb({ managers, href }: QuorumCombProps) {
+export function QuorumDiagram({ managers, href }: QuorumDiagramProps) {
   const navigate = useNavigate()
   const ordered = [...managers].sort((a, b) => Number(b.leader) - Number(a.leader))
-  const rows = combRows(ordered.length)
+  const rows = getRowSizes(ordered.length)
   const widest = Math.max(...rows, 1)
-  const width = widest * stepX + 2
-  const height = (rows.length - 1) * stepY + 2 * radius + 2
+  const width = widest * STEP_X_PX + 2
+  const height = (rows.length - 1) * STEP_Y_PX + 2 * RADIUS_PX + 2
   const lost = ordered.filter((manager) => !manager.reachable).length
   let next = 0
   return (
@@ -44,8 +44,8 @@ export function QuorumComb({ managers, href }: QuorumCombProps) {
         Array.from({ length }, (_, column) => {
           const manager = ordered[next++]
           if (manager === undefined) return null
-          const x = width / 2 + (column - (length - 1) / 2) * stepX
-          const y = radius + 1 + row * stepY
+          const x = width / 2 + (column - (length - 1) / 2) * STEP_X_PX
+          const y = RADIUS_PX + 1 + row * STEP_Y_PX
           const page = href?.(manager)
           return (
             <g
@@ -58,7 +58,7 @@ export function QuorumComb({ managers, href }: QuorumCombProps) {
               onClick={page === undefined ? undefined : () => void navigate(page)}
             >
               <title>{manager.name}</title>
-              <path d={hexagonPath(x, y, radius - 1)} />
+              <path d={hexagonPath(x, y, RADIUS_PX - 1)} />
               <text x={x} y={y - 1} textAnchor="middle" className={classes.name}>
                 {clip(manager.name)}
               </text>
@@ -74,7 +74,7 @@ export function QuorumComb({ managers, href }: QuorumCombProps) {
 }
 
 /** How many cells each row holds, narrow rows on top: 3 is 1 + 2, 5 is 2 + 3, 7 is 3 + 4. */
-function combRows(count: number): readonly number[] {
+function getRowSizes(count: number): readonly number[] {
   if (count <= 2) return [count]
   if (count > 9)
     return [Math.floor(count / 3), Math.ceil(count / 3), count - Math.floor(count / 3) - Math.ceil(count / 3)]

@@ -1,7 +1,7 @@
 // Shows an age such as `18 min`, with the exact time in a tooltip. All instances update together.
 import { useMemo } from 'react'
 import { formatAge, formatExact } from './format.ts'
-import { useAtNow } from './useNow.ts'
+import { useNowSelector } from './useNow.ts'
 
 export interface RelativeTimeProps {
   /** ISO 8601. */
@@ -13,16 +13,16 @@ export interface RelativeTimeProps {
 }
 
 export function RelativeTime({ at, suffix, prefix }: RelativeTimeProps) {
-  const age = useAtNow((now) => formatAge(at, now))
+  const age = useNowSelector((now) => formatAge(at, now))
   const exact = useMemo(() => formatExact(at), [at])
   return (
     <time dateTime={at} title={exact}>
-      {withWords(age, prefix, suffix)}
+      {addAffixes(age, prefix, suffix)}
     </time>
   )
 }
 
-function withWords(age: string, prefix: string | undefined, suffix: string | undefined): string {
+function addAffixes(age: string, prefix: string | undefined, suffix: string | undefined): string {
   if ((prefix === undefined && suffix === undefined) || age === '–') return age
   return age === 'now' ? 'just now' : [prefix, age, suffix].filter(Boolean).join(' ')
 }

@@ -8,12 +8,12 @@ export interface ReplicaBarProps {
   readonly noun?: string
 }
 
-const width = 64
-const gap = 2
+const WIDTH_PX = 64
+const GAP_PX = 2
 
 /** Shows one segment per replica for up to 8 replicas, and a continuous bar above that. */
 export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarProps) {
-  const segment = Math.floor((width + gap) / desired)
+  const segment = Math.floor((WIDTH_PX + GAP_PX) / desired)
   const isShort = running < desired
   return (
     <span className={classes.replicas}>
@@ -24,7 +24,7 @@ export function ReplicaBar({ running, desired, noun = 'replicas' }: ReplicaBarPr
           // Use a single element in the common case, because lists render many of these bars.
           <span
             className={classes.whole}
-            style={{ width: segment * desired - gap, backgroundSize: segment }}
+            style={{ width: segment * desired - GAP_PX, backgroundSize: segment }}
           />
         ) : desired <= 8 ? (
           Array.from({ length: desired }, (_, index) => (

@@ -36,7 +36,7 @@ it('exposes headers, cells and the scroll region to assistive technology', () =>
 it('omits the header row without labels, and the table without rows', () => {
   const page = renderPage(<Services />)
   expect(getTexts('row')).toEqual(['web', 'db'])
-  page.show(<Services rows={[]} />)
+  page.rerender(<Services rows={[]} />)
   expect(screen.queryByRole('table')).toBeNull()
   expect(getTexts('paragraph')).toEqual(['No services'])
 })

@@ -2,43 +2,43 @@
 import { memo, useMemo } from 'react'
 import classes from './Spark.module.css'
 
-export interface SparkPoint {
+export interface SparklinePoint {
   /** 0 at the left end, 1 at the right one. */
   readonly x: number
   /** 0 to 1, or null if unknown. */
   readonly y: number | null
 }
 
-export interface SparkProps {
-  readonly points: readonly SparkPoint[]
+export interface SparklineProps {
+  readonly points: readonly SparklinePoint[]
   /** Points further apart than this are not connected, which shows a gap in the data. */
-  readonly widestStep: number
+  readonly maxStep: number
   /** The chart color: always 1 for CPU and 2 for memory. */
-  readonly colour: 1 | 2
+  readonly color: 1 | 2
 }
 
-const width = 60
-const height = 18
+const WIDTH_PX = 60
+const HEIGHT_PX = 18
 
-export const Spark = memo(function Spark({ points, widestStep, colour }: SparkProps) {
-  const parts = useMemo(() => joinedParts(points, widestStep), [points, widestStep])
+export const Sparkline = memo(function Spark({ points, maxStep, color }: SparklineProps) {
+  const segments = useMemo(() => splitAtGaps(points, maxStep), [points, maxStep])
   return (
     <svg
       className={classes.spark}
-      data-colour={colour}
-      viewBox={`0 0 ${width} ${height}`}
+      data-colour={color}
+      viewBox={`0 0 ${WIDTH_PX} ${HEIGHT_PX}`}
       preserveAspectRatio="none"
       aria-hidden="true"
     >
-      {parts.map((part, index) => {
-        const line = part.map(
-          ({ x, y }) => `${(x * width).toFixed(1)} ${(height - 1 - y * (height - 2)).toFixed(1)}`,
+      {segments.map((segment, index) => {
+        const line = segment.map(
+          ({ x, y }) => `${(x * WIDTH_PX).toFixed(1)} ${(HEIGHT_PX - 1 - y * (HEIGHT_PX - 2)).toFixed(1)}`,
         )
-        const from = ((part[0]?.x ?? 0) * width).toFixed(1)
-        const to = ((part.at(-1)?.x ?? 0) * width).toFixed(1)
+        const from = ((segment[0]?.x ?? 0) * WIDTH_PX).toFixed(1)
+        const to = ((segment.at(-1)?.x ?? 0) * WIDTH_PX).toFixed(1)
         return (
           <g key={index}>
-            <path className={classes.area} d={`M${from} ${height}L${line.join('L')}L${to} ${height}Z`} />
+            <path className={classes.area} d={`M${from} ${HEIGHT_PX}L${line.join('L')}L${to} ${HEIGHT_PX}Z`} />
             <path className={classes.line} d={`M${line.join('L')}`} vectorEffect="non-scaling-stroke" />
           </g>
         )
@@ -47,22 +47,22 @@ export const Spark = memo(function Spark({ points, widestStep, colour }: SparkPr
   )
 })
 
-interface KnownPoint extends SparkPoint {
+interface KnownPoint extends SparklinePoint {
   readonly y: number
 }
 
-export function joinedParts(
-  points: readonly SparkPoint[],
-  widestStep: number,
+export function splitAtGaps(
+  points: readonly SparklinePoint[],
+  maxStep: number,
 ): readonly (readonly KnownPoint[])[] {
-  const parts: KnownPoint[][] = []
-  let part: KnownPoint[] = []
+  const segments: KnownPoint[][] = []
+  let segment: KnownPoint[] = []
   for (const { x, y } of points) {
-    const last = part.at(-1)
-    if (y === null || (last !== undefined && x - last.x > widestStep)) part = []
+    const last = segment.at(-1)
+    if (y === null || (last !== undefined && x - last.x > maxStep)) segment = []
     if (y === null) continue
-    if (part.length === 0) parts.push(part)
-    part.push({ x, y })
+    if (segment.length === 0) segments.push(segment)
+    segment.push({ x, y })
   }
-  return parts
+  return segments
 }

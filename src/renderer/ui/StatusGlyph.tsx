@@ -10,7 +10,7 @@ export interface StatusGlyphProps {
   /** Set this only if no text label is next to the icon. */
   readonly label?: string
   /** Uses a static `busy` icon, for work that is planned or already finished. */
-  readonly isStill?: boolean
+  readonly isStatic?: boolean
 }
 
 const shapes: Readonly<Record<Status, ReactNode>> = {
@@ -84,14 +84,14 @@ const shapes: Readonly<Record<Status, ReactNode>> = {
   ),
 }
 
-const stillBusy = (
+const staticBusy = (
   <g fill="none" stroke="currentColor" strokeWidth="1.6" strokeLinecap="round" strokeLinejoin="round">
     <circle cx="8" cy="8" r="6" />
     <path d="m7 5.5 2.6 2.5L7 10.5" />
   </g>
 )
 
-export function StatusGlyph({ status, size = 14, label, isStill = false }: StatusGlyphProps) {
+export function StatusGlyph({ status, size = 14, label, isStatic = false }: StatusGlyphProps) {
   return (
     <svg
       className={classes.glyph}
@@ -101,7 +101,7 @@ export function StatusGlyph({ status, size = 14, label, isStill = false }: Statu
       viewBox="0 0 16 16"
       {...(label === undefined ? { 'aria-hidden': true } : { role: 'img', 'aria-label': label })}
     >
-      {isStill && status === 'busy' ? stillBusy : shapes[status]}
+      {isStatic && status === 'busy' ? staticBusy : shapes[status]}
     </svg>
   )
 }

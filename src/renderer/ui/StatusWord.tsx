@@ -4,7 +4,7 @@ import type { Status } from './status.ts'
 import { StatusGlyph } from './StatusGlyph.tsx'
 import classes from './StatusWord.module.css'
 
-export interface StatusWordProps {
+export interface StatusLabelProps {
   readonly status: Status
   readonly children: ReactNode
   readonly size?: number
@@ -12,7 +12,7 @@ export interface StatusWordProps {
   readonly strong?: boolean
 }
 
-export function StatusWord({ status, children, size = 14, strong = false }: StatusWordProps) {
+export function StatusLabel({ status, children, size = 14, strong = false }: StatusLabelProps) {
   return (
     <span className={classes.word} data-status={status} data-strong={strong || undefined}>
       <StatusGlyph status={status} size={size} />

@@ -3,16 +3,16 @@
 
 /** Applies to all buttons in the document. Returns a cleanup function. */
 export function returnFocusAfterBusy(page: Document): () => void {
-  let left: Element | null = null
+  let lastFocused: Element | null = null
   const forget = (): void => {
-    left = null
+    lastFocused = null
   }
   const observer = new MutationObserver((changes) => {
     for (const { target } of changes) {
       if (!(target instanceof HTMLButtonElement)) continue
       // The observer runs before the browser removes the focus.
-      if (target.disabled && page.activeElement === target) left = target
-      else if (!target.disabled && left === target) {
+      if (target.disabled && page.activeElement === target) lastFocused = target
+      else if (!target.disabled && lastFocused === target) {
         if (page.activeElement === page.body || page.activeElement === null)
           target.focus({ preventScroll: true })
         forget()

@@ -71,12 +71,12 @@ export function formatClock(iso: string): string {
 export const formatCount = (value: number): string => countFormat.format(value)
 
 /** `1 task`, `4 tasks`. Pass `plural` for irregular nouns. */
-export const formatPlural = (count: number, one: string, many = `${one}s`): string =>
-  `${formatCount(count)} ${count === 1 ? one : many}`
+export const formatPlural = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${formatCount(count)} ${count === 1 ? singular : plural}`
 
 /** `node1, node2 and node3`. */
-export function formatList(names: readonly string[], most = Infinity): string {
-  if (names.length > most) return formatList([...names.slice(0, most - 1), `${names.length - most + 1} more`])
+export function formatList(names: readonly string[], max = Infinity): string {
+  if (names.length > max) return formatList([...names.slice(0, max - 1), `${names.length - max + 1} more`])
   if (names.length <= 1) return names[0] ?? ''
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
 }

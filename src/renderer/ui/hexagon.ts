@@ -9,21 +9,21 @@ export function hexagonPath(x: number, y: number, radius: number): string {
   return `M${corners.join('L')}Z`
 }
 
-export interface CombLayout {
+export interface HoneycombLayout {
   readonly width: number
   readonly height: number
-  readonly centres: readonly { readonly x: number; readonly y: number }[]
+  readonly centers: readonly { readonly x: number; readonly y: number }[]
 }
 
 /** Lays out the cells in the fewest rows that fit `available` pixels. Rows are balanced, so 13 cells become 7 + 6. */
-export function combLayout(count: number, radius: number, available: number): CombLayout {
+export function layoutHoneycomb(count: number, radius: number, available: number): HoneycombLayout {
   const gap = Math.max(1, radius * 0.14)
   const stepX = Math.sqrt(3) * radius + gap
   const stepY = 1.5 * radius + gap * 0.87
-  const most = Math.max(1, Math.floor((available - stepX / 2) / stepX))
-  const rows = Math.max(1, Math.ceil(count / most))
+  const maxPerRow = Math.max(1, Math.floor((available - stepX / 2) / stepX))
+  const rows = Math.max(1, Math.ceil(count / maxPerRow))
   const perRow = Math.ceil(count / rows)
-  const centres = Array.from({ length: count }, (_, index) => {
+  const centers = Array.from({ length: count }, (_, index) => {
     const row = Math.floor(index / perRow)
     const shift = row % 2 === 1 ? stepX / 2 : 0
     return { x: round(stepX / 2 + (index % perRow) * stepX + shift), y: round(radius + 1 + row * stepY) }
@@ -31,7 +31,7 @@ export function combLayout(count: number, radius: number, available: number): Co
   return {
     width: round(perRow * stepX + (rows > 1 ? stepX / 2 : 0)),
     height: round(2 * radius + 2 + (rows - 1) * stepY),
-    centres,
+    centers,
   }
 }
 

@@ -10,18 +10,18 @@ it('a dialog closes on back navigation unless it is locked', async () => {
       <ModalsProvider>page</ModalsProvider>
     </MantineProvider>,
   )
-  const held: DialogControl[] = []
+  const controls: DialogControl[] = []
   act(() =>
     openDialog('Address of shop', (control) => {
-      held.push(control)
+      controls.push(control)
       return 'fields'
     }),
   )
   expect(await screen.findByText('fields')).toBeTruthy()
-  act(() => held[0]?.hold(true))
+  act(() => controls[0]?.setLocked(true))
   act(() => void window.dispatchEvent(new PopStateEvent('popstate')))
   expect(screen.queryByText('fields')).toBeTruthy()
-  act(() => held[0]?.hold(false))
+  act(() => controls[0]?.setLocked(false))
   act(() => void window.dispatchEvent(new PopStateEvent('popstate')))
   await waitFor(() => expect(screen.queryByText('fields')).toBeNull())
 })

@@ -6,41 +6,41 @@ export interface DialogControl {
   readonly close: () => void
   readonly setTitle: (title: string) => void
   /** While locked, only the dialog's own buttons close it. Escape and outside clicks do not. */
-  readonly hold: (isHeld: boolean) => void
+  readonly setLocked: (isLocked: boolean) => void
 }
 
-let opened = 0
+let dialogCount = 0
 
 /** @param title the initial title @param size the width in pixels */
 export function openDialog(title: string, content: (control: DialogControl) => ReactNode, size = 520): void {
-  opened += 1
-  const modalId = `dialog-${opened}`
-  leaveMenu()
-  let isHeld = false
+  dialogCount += 1
+  const modalId = `dialog-${dialogCount}`
+  focusMenuButton()
+  let isLocked = false
   // Close on back navigation, because the dialog belongs to the page being left.
-  const leave = (): void => {
-    if (!isHeld) modals.close(modalId)
+  const onPopState = (): void => {
+    if (!isLocked) modals.close(modalId)
   }
-  window.addEventListener('popstate', leave)
+  window.addEventListener('popstate', onPopState)
   modals.open({
     modalId,
-    onClose: () => window.removeEventListener('popstate', leave),
+    onClose: () => window.removeEventListener('popstate', onPopState),
     title,
     size,
     withCloseButton: false,
     children: content({
       close: () => modals.close(modalId),
       setTitle: (next) => modals.updateModal({ modalId, title: next }),
-      hold: (held) => {
-        isHeld = held
-        modals.updateModal({ modalId, closeOnEscape: !held, closeOnClickOutside: !held })
+      setLocked: (locked) => {
+        isLocked = locked
+        modals.updateModal({ modalId, closeOnEscape: !locked, closeOnClickOutside: !locked })
       },
     }),
   })
 }
 
 /** A dialog restores focus when it closes. A menu item no longer exists by then, so focus the menu's button first. */
-function leaveMenu(): void {
+function focusMenuButton(): void {
   const button = document.activeElement?.closest('[role="menu"]')?.getAttribute('aria-labelledby')
   if (button) document.getElementById(button)?.focus()
 }

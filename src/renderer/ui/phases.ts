@@ -1,7 +1,7 @@
 // Counts and summarizes tasks by phase, for legends, bars and screen readers.
 import type { Task, TaskPhase } from '../../shared/model/task.ts'
-import { remembered } from '../../shared/util/remembered.ts'
-import { phaseWords } from './status.ts'
+import { memoize } from '../../shared/util/remembered.ts'
+import { phaseLabels } from './status.ts'
 
 export type PhaseCounts = Readonly<Partial<Record<TaskPhase, number>>>
 
@@ -16,15 +16,15 @@ export const phaseOrder: readonly TaskPhase[] = [
   'ended',
 ]
 
-const isPresent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
+const isCurrent = ({ phase }: Task): boolean => phase !== 'ended' && phase !== 'complete'
 
 /** Excludes tasks that have completed or shut down. */
-export const presentTasks = remembered((tasks: readonly Task[]): readonly Task[] =>
-  tasks.every(isPresent) ? tasks : tasks.filter(isPresent),
+export const currentTasks = memoize((tasks: readonly Task[]): readonly Task[] =>
+  tasks.every(isCurrent) ? tasks : tasks.filter(isCurrent),
 )
 
 /** How many tasks are in each phase; phases without a task are left out. */
-export const countPhases = remembered((tasks: readonly { readonly phase: TaskPhase }[]): PhaseCounts => {
+export const countPhases = memoize((tasks: readonly { readonly phase: TaskPhase }[]): PhaseCounts => {
   const counts: Partial<Record<TaskPhase, number>> = {}
   for (const task of tasks) counts[task.phase] = (counts[task.phase] ?? 0) + 1
   return counts
@@ -39,9 +39,9 @@ export function sumOfPhases(all: readonly PhaseCounts[]): PhaseCounts {
 
 /** `57 running, 2 starting`, or `none`. */
 export function phaseSummary(counts: PhaseCounts): string {
-  const parts = phaseOrder.flatMap((phase) => {
+  const labels = phaseOrder.flatMap((phase) => {
     const count = counts[phase] ?? 0
-    return count === 0 ? [] : [`${count} ${phaseWords[phase].word.toLowerCase()}`]
+    return count === 0 ? [] : [`${count} ${phaseLabels[phase].word.toLowerCase()}`]
   })
-  return parts.length === 0 ? 'none' : parts.join(', ')
+  return labels.length === 0 ? 'none' : labels.join(', ')
 }

@@ -7,12 +7,12 @@ import { mayStillRun, type Task, type TaskPhase } from '../../shared/model/task.
 
 export type Status = 'ok' | 'busy' | 'warn' | 'bad' | 'hold' | 'done' | 'idle'
 
-export interface StatusAndWord {
+export interface LabeledStatus {
   readonly status: Status
   readonly word: string
 }
 
-const healthWords: Readonly<Record<ServiceHealth, StatusAndWord>> = {
+const healthLabels: Readonly<Record<ServiceHealth, LabeledStatus>> = {
   running: { status: 'ok', word: 'Running' },
   starting: { status: 'busy', word: 'Starting' },
   crashLooping: { status: 'bad', word: 'Crash looping' },
@@ -24,19 +24,19 @@ const healthWords: Readonly<Record<ServiceHealth, StatusAndWord>> = {
   stopped: { status: 'idle', word: 'Stopped' },
 }
 
-export const healthStatus = (health: ServiceHealth): StatusAndWord => healthWords[health]
+export const healthStatus = (health: ServiceHealth): LabeledStatus => healthLabels[health]
 
 /** `Down` if the service should be running but no task is. Otherwise its health. */
-export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): StatusAndWord {
+export function serviceStatus(service: Parameters<typeof serviceSeverity>[0]): LabeledStatus {
   const isDown = service.health !== 'crashLooping' && serviceSeverity(service) === 'critical'
-  return isDown ? { status: 'bad', word: 'Down' } : healthWords[service.health]
+  return isDown ? { status: 'bad', word: 'Down' } : healthLabels[service.health]
 }
 
 /** Reachability takes precedence over availability. */
 export function nodeStatus(
   node: Pick<SwarmNode, 'state' | 'availability' | 'manager'>,
   runningTasks = 0,
-): StatusAndWord {
+): LabeledStatus {
   if (node.state === 'down') return { status: 'bad', word: 'Down' }
   if (node.state === 'disconnected') return { status: 'bad', word: 'Out of reach' }
   if (node.manager?.reachability === 'unreachable') return { status: 'bad', word: 'Unreachable' }
@@ -47,7 +47,7 @@ export function nodeStatus(
   return { status: 'ok', word: 'Ready' }
 }
 
-export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>): StatusAndWord {
+export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>): LabeledStatus {
   switch (task.phase) {
     case 'stopping':
       return { status: 'hold', word: 'Stopping' }
@@ -58,7 +58,7 @@ export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>)
     case 'complete':
       return { status: 'done', word: 'Complete' }
     case 'starting':
-      return { status: 'busy', word: startingWords[task.state] ?? 'Starting' }
+      return { status: 'busy', word: startingLabels[task.state] ?? 'Starting' }
     case 'failed':
       return task.state === 'rejected'
         ? { status: 'bad', word: 'Rejected' }
@@ -72,14 +72,14 @@ export function taskStatus(task: Pick<Task, 'state' | 'desiredState' | 'phase'>)
   }
 }
 
-const startingWords: Readonly<Partial<Record<Task['state'], string>>> = {
+const startingLabels: Readonly<Partial<Record<Task['state'], string>>> = {
   preparing: 'Preparing',
   assigned: 'Assigned',
   accepted: 'Accepted',
 }
 
 /** The labels in honeycomb legends. */
-export const phaseWords: Readonly<Record<TaskPhase, StatusAndWord>> = {
+export const phaseLabels: Readonly<Record<TaskPhase, LabeledStatus>> = {
   running: { status: 'ok', word: 'Running' },
   starting: { status: 'busy', word: 'Starting' },
   stopping: { status: 'hold', word: 'Stopping' },

@@ -1,16 +1,16 @@
 // A shared clock, so that all relative times update together from one timer.
 import { useSyncExternalStore } from 'react'
 
-const stepMs = 1000
+const TICK_MS = 1000
 let now = Date.now()
 let timer: ReturnType<typeof setInterval> | undefined
 const listeners = new Set<() => void>()
 
 /** Epoch milliseconds, updated every second. */
-export const useNow = (): number => useAtNow((now) => now)
+export const useNow = (): number => useNowSelector((now) => now)
 
 /** Derives a value from the current time, and re-renders only when that value changes. */
-export function useAtNow<T extends string | number | boolean | null>(select: (now: number) => T): T {
+export function useNowSelector<T extends string | number | boolean | null>(select: (now: number) => T): T {
   return useSyncExternalStore(subscribe, () => select(now))
 }
 
@@ -21,7 +21,7 @@ function subscribe(listener: () => void): () => void {
     timer = setInterval(() => {
       now = Date.now()
       for (const each of listeners) each()
-    }, stepMs)
+    }, TICK_MS)
   }
   return () => {
     listeners.delete(listener)

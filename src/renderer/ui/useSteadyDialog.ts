@@ -2,53 +2,53 @@
 import { useEffect, useRef, type RefObject } from 'react'
 
 /** The minimum distance between the dialog and the window edge. */
-const margin = 8
+const MARGIN_PX = 8
 
 /** @returns a ref for the footer, which stays in place while it is hovered */
-export function useSteadyDialog(): RefObject<HTMLDivElement | null> {
+export function useDialogAnchor(): RefObject<HTMLDivElement | null> {
   const ref = useRef<HTMLDivElement>(null)
   useEffect(() => {
-    const foot = ref.current
-    const dialog = foot?.closest<HTMLElement>('[role="dialog"]')
-    if (!foot || !dialog) return undefined
+    const footer = ref.current
+    const dialog = footer?.closest<HTMLElement>('[role="dialog"]')
+    if (!footer || !dialog) return undefined
     const topOf = (element: Element): number => element.getBoundingClientRect().top
-    let footTop = topOf(foot)
+    let footerTop = topOf(footer)
     /** The element that was last clicked or typed into. */
-    let used: { readonly element: Element; readonly top: number } | null = null
-    const note = ({ target }: Event): void => {
-      if (target instanceof Element) used = { element: target, top: topOf(target) }
+    let anchor: { readonly element: Element; readonly top: number } | null = null
+    const setAnchor = ({ target }: Event): void => {
+      if (target instanceof Element) anchor = { element: target, top: topOf(target) }
     }
     let lifted = 0
-    const steady = new ResizeObserver(() => {
-      if (used?.element.isConnected === false) used = null
-      const moved = foot.matches(':hover')
-        ? topOf(foot) - footTop
-        : used === null
+    const observer = new ResizeObserver(() => {
+      if (anchor?.element.isConnected === false) anchor = null
+      const moved = footer.matches(':hover')
+        ? topOf(footer) - footerTop
+        : anchor === null
           ? 0
-          : topOf(used.element) - used.top
+          : topOf(anchor.element) - anchor.top
       const scrolled = dialog.scrollTop
       dialog.scrollTop += moved
       const rest = moved - (dialog.scrollTop - scrolled)
       const { top, bottom } = dialog.getBoundingClientRect()
-      const shift = Math.max(Math.min(rest, top - margin), bottom + margin - window.innerHeight)
+      const shift = Math.max(Math.min(rest, top - MARGIN_PX), bottom + MARGIN_PX - window.innerHeight)
       if (shift !== 0) {
         lifted += shift
         dialog.style.translate = `0 ${-lifted}px`
       }
-      footTop = topOf(foot)
-      if (used !== null) used = { ...used, top: topOf(used.element) }
+      footerTop = topOf(footer)
+      if (anchor !== null) anchor = { ...anchor, top: topOf(anchor.element) }
     })
-    steady.observe(dialog)
+    observer.observe(dialog)
     // The form can grow inside a scrolling dialog without resizing the dialog.
-    if (foot.parentElement !== null) steady.observe(foot.parentElement)
-    dialog.addEventListener('pointerdown', note)
-    dialog.addEventListener('keydown', note)
+    if (footer.parentElement !== null) observer.observe(footer.parentElement)
+    dialog.addEventListener('pointerdown', setAnchor)
+    dialog.addEventListener('keydown', setAnchor)
     return () => {
-      steady.disconnect()
+      observer.disconnect()
       // Other content may replace the form in the same dialog. A dialog that closes is removed as a whole.
       dialog.style.translate = ''
-      dialog.removeEventListener('pointerdown', note)
-      dialog.removeEventListener('keydown', note)
+      dialog.removeEventListener('pointerdown', setAnchor)
+      dialog.removeEventListener('keydown', setAnchor)
     }
   }, [])
   return ref

@@ -8,7 +8,7 @@ import type { OwnStacks } from './stackParts.ts'
 export const role = z.enum(['viewer', 'operator', 'admin'])
 export type Role = z.infer<typeof role>
 
-export interface Need {
+export interface AccessRequirement {
   /** Default: viewer to read, operator to make changes. */
   readonly role?: Role
   /**
@@ -19,9 +19,9 @@ export interface Need {
 }
 
 /** Resources that calls identify by ID alone, without a cluster. */
-export type Thing = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
+export type ResourceKind = 'operation' | 'terminal' | 'forward' | 'rule' | 'alert' | 'revision'
 /** Returns the access required to use all of these resources. Unknown IDs require nothing. */
-export type Find = (thing: Thing, ids: readonly (string | number)[]) => Need
+export type FindRequirement = (kind: ResourceKind, ids: readonly (string | number)[]) => AccessRequirement
 
 export interface Access {
   /** The token's ID. */
@@ -31,32 +31,32 @@ export interface Access {
   readonly clusters: ReadonlySet<string> | null
   /** Null means all stacks, and resources outside any stack. */
   readonly stacks: OwnStacks | null
-  readonly find: Find
+  readonly find: FindRequirement
 }
 
-export const mayAct = (has: Role, needed: Role): boolean =>
-  role.options.indexOf(has) >= role.options.indexOf(needed)
+export const mayAct = (granted: Role, needed: Role): boolean =>
+  role.options.indexOf(granted) >= role.options.indexOf(needed)
 
 export const highestRole = (roles: readonly Role[]): Role =>
   role.options.findLast((each) => roles.includes(each)) ?? 'viewer'
 
-export const maySee = ({ clusters }: Pick<Access, 'clusters'>, connectionId: string | null): boolean =>
+export const canSeeCluster = ({ clusters }: Pick<Access, 'clusters'>, connectionId: string | null): boolean =>
   clusters === null || (connectionId !== null && clusters.has(connectionId))
 
 /** Also used as the tooltip of disabled controls. */
-export const roleNeeded = (needed: Role): string =>
+export const formatRequiredRole = (needed: Role): string =>
   needed === 'admin' ? 'This requires the Admin role' : 'This requires the Operator or Admin role'
 
 /** @throws AppError `access.denied`, or `connection.notFound` for a cluster that the token cannot see */
-export function admit({ role: needed = 'viewer', clusters = 'all' }: Need, access: Access): void {
+export function assertAccess({ role: needed = 'viewer', clusters = 'all' }: AccessRequirement, access: Access): void {
   if (!mayAct(access.role, needed))
-    throw new AppError('access.denied', `${roleNeeded(needed)}.`, { details: { role: needed } })
+    throw new AppError('access.denied', `${formatRequiredRole(needed)}.`, { details: { role: needed } })
   if (access.clusters === null || clusters === 'none') return
   if (clusters === 'all')
     throw new AppError(
       'access.denied',
       'This affects all clusters, but your token is limited to specific clusters.',
     )
-  if (!clusters.every((id) => maySee(access, id)))
+  if (!clusters.every((id) => canSeeCluster(access, id)))
     throw new AppError('connection.notFound', 'There is no such connection.')
 }

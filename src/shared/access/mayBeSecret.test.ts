@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { mayBeSecret, withoutSecretParts } from './mayBeSecret.ts'
+import { mayBeSecret, maskSecrets } from './mayBeSecret.ts'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
@@ -87,15 +87,15 @@ test('detects a secret by its name, unless the value is a boolean', () => {
 })
 
 test('masks only the secrets in a command line', () => {
-  expect(withoutSecretParts('app --dsn=postgres://a:hunter2@db/x --token hunter2 --port 80')).toBe(
+  expect(maskSecrets('app --dsn=postgres://a:hunter2@db/x --token hunter2 --port 80')).toBe(
     'app --dsn=•••••• --token •••••• --port 80',
   )
-  expect(withoutSecretParts('app postgres://a:hunter2@db/x')).toBe('app postgres://a:••••••@db/x')
+  expect(maskSecrets('app postgres://a:hunter2@db/x')).toBe('app postgres://a:••••••@db/x')
 })
 
 test('masks large texts quickly', () => {
   const started = performance.now()
   for (const part of ['a', 'a-', 'a:', '"', 'a b ', '--pass', 'a@', '://a:'])
-    withoutSecretParts(part.repeat(200_000 / part.length))
+    maskSecrets(part.repeat(200_000 / part.length))
   expect(performance.now() - started).toBeLessThan(2000)
 })

@@ -1,27 +1,27 @@
 // Calls and actions declare the resources they touch, so that stack-scoped tokens can be checked. Those tokens
 // are denied anything that has no such declaration.
-import type { Thing } from './access.ts'
+import type { ResourceKind } from './access.ts'
 import type { SwarmObject } from '../model/swarmObject.ts'
 
 export const stackLabel = 'com.docker.stack.namespace'
 
 /** A resource that belongs to a stack, by ID or name. */
-export interface Part {
-  readonly kind: 'stack' | 'service' | 'task' | 'secret' | 'config' | 'network' | 'volume' | Thing
+export interface StackResource {
+  readonly kind: 'stack' | 'service' | 'task' | 'secret' | 'config' | 'network' | 'volume' | ResourceKind
   readonly id: string
 }
 /** Null if the call reaches beyond stacks. */
-export type Parts = readonly Part[] | null
+export type StackResources = readonly StackResource[] | null
 
-export const parts = (kind: Part['kind'], ...ids: readonly string[]): Part[] =>
+export const toStackResources = (kind: StackResource['kind'], ...ids: readonly string[]): StackResource[] =>
   ids.map((id) => ({ kind, id }))
 
 /** Returns null if any entry reaches beyond stacks. */
-export const allParts = (each: readonly Parts[]): Parts =>
+export const mergeStackResources = (each: readonly StackResources[]): StackResources =>
   each.includes(null) ? null : each.flatMap((one) => one ?? [])
 
 /** Derives the service from a task name such as `shop_api.3`. */
-export const serviceOfTask = (name: string): Part[] => parts('service', name.replace(/\..*/, ''))
+export const serviceOfTask = (name: string): StackResource[] => toStackResources('service', name.replace(/\..*/, ''))
 
 /** The stacks that a token is limited to. */
 export interface OwnStacks {
@@ -30,11 +30,11 @@ export interface OwnStacks {
    * Looks up the owners in the cluster. A resource shared with other stacks can be viewed but not changed.
    * @throws AppError `engine.notFound` for a resource that the token cannot see, or `access.denied`
    */
-  check(connectionId: string | null, wanted: readonly Part[], to: Use, signal: AbortSignal): Promise<void>
+  check(connectionId: string | null, resources: readonly StackResource[], mode: AccessMode, signal: AbortSignal): Promise<void>
   /** Filters history lists without querying the cluster. Deleted resources are matched by name. */
-  has(connectionId: string | null, wanted: Parts): boolean
+  has(connectionId: string | null, resources: StackResources): boolean
 }
-export type Use = 'see' | 'change'
+export type AccessMode = 'see' | 'change'
 
 export const isIn = (
   { names }: Pick<OwnStacks, 'names'>,
@@ -42,19 +42,19 @@ export const isIn = (
 ): boolean => stack !== null && names.has(stack)
 
 /** Viewing a resource requires one of its owners to be in scope. Changing it requires all of them. */
-export function mayUse(
-  own: Pick<OwnStacks, 'names'>,
+export function canUseResource(
+  scope: Pick<OwnStacks, 'names'>,
   owners: readonly { readonly stack: string | null }[],
-  to: Use,
+  mode: AccessMode,
 ): boolean {
-  return owners.some((each) => isIn(own, each)) && (to === 'see' || owners.every((each) => isIn(own, each)))
+  return owners.some((each) => isIn(scope, each)) && (mode === 'see' || owners.every((each) => isIn(scope, each)))
 }
 
 /** The stack that created a resource, if any, and the services that use it. */
 export const ownersOf = (
-  made: { readonly stack: string | null },
+  resource: { readonly stack: string | null },
   users: readonly { readonly stack: string | null }[],
-): readonly { readonly stack: string | null }[] => (made.stack === null ? users : [made, ...users])
+): readonly { readonly stack: string | null }[] => (resource.stack === null ? users : [resource, ...users])
 
 /** Owners of secrets or configs by `base`. All versions count as one, because a rotation affects them all. */
 export const ownersByBase = (all: readonly SwarmObject[]) =>
@@ -66,4 +66,4 @@ export const ownersByBase = (all: readonly SwarmObject[]) =>
   )
 
 /** Also used as the tooltip of disabled controls. */
-export const beyondStacks = 'This requires a token for all stacks'
+export const allStacksRequiredMessage = 'This requires a token for all stacks'

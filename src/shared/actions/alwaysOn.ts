@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { describeAction, on } from './describe.ts'
+import { describeAction, labelsFor } from './describe.ts'
 
 /** Adds the cluster to the always-on host, and hands its rules over. */
 export const moveToHost = describeAction(
@@ -14,8 +14,8 @@ export const moveToHost = describeAction(
     role: 'admin',
     isShared: true,
     verb: () => 'Move the rules of',
-    words: ({ resume }) =>
-      on('cluster')(
+    labels: ({ resume }) =>
+      labelsFor('cluster')(
         'always-on host',
         resume ? 'Finishing the move to the always-on host' : 'Moving to the always-on host',
         resume ? 'finish the move' : 'move the cluster and its rules',

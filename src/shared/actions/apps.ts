@@ -8,12 +8,12 @@ import { containerPath, replicaCount, serviceName } from '../model/serviceSpec.t
 import { proxyDraft, proxyNetwork } from '../apps/proxyService.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { registryStack } from '../apps/swarmRegistry.ts'
-import { acceptDataLoss, describeAction, on } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describe.ts'
 import { createNetwork } from './networks.ts'
 import { createService } from './services.ts'
 import { volumeName } from './storage.ts'
 
-const onService = on('service')
+const onService = labelsFor('service')
 /** Valid both in Docker image names and in Traefik router names. */
 export const appName = z
   .string()
@@ -23,17 +23,17 @@ export const appName = z
 const variables = z.record(z.string().regex(/^[^=\s\0]+$/), z.string())
 /** Each swarm secret is mounted under its name in /run/secrets. */
 const secretNames = z.array(z.string().min(1).max(64)).max(100)
-export const hidden = (env: Readonly<Record<string, string>>): Record<string, string> =>
+export const maskValues = (env: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.keys(env).map((name) => [name, '…']))
-const beforeCommand = z
+const preDeployCommand = z
   .string()
   .trim()
   .max(2000)
   .regex(/^[^\0]*$/)
 
-const leastMemory = 6 * 1024 * 1024
+const MIN_MEMORY_BYTES = 6 * 1024 * 1024
 /** Build and runtime settings. Omitted fields stay unchanged. */
-const means = {
+const settingsFields = {
   /** The Dockerfile stage to build; empty for the last stage. New apps use the detected default stage. */
   target: z
     .string()
@@ -64,7 +64,7 @@ const means = {
   memoryLimit: z
     .number('Enter a size.')
     .int()
-    .refine((bytes) => bytes === 0 || bytes >= leastMemory, 'Docker requires a limit of at least 6 MiB.')
+    .refine((bytes) => bytes === 0 || bytes >= MIN_MEMORY_BYTES, 'Docker requires a limit of at least 6 MiB.')
     .optional(),
   /** An HTTP path such as `/healthz`, a command, or `port` (default) to check for a listener. Empty for none. */
   healthCheck: z
@@ -77,18 +77,18 @@ const means = {
   address: appAddress.extend({ password: z.string().max(72).default('') }).optional(),
 }
 
-interface Secretive {
+interface SecretFields {
   readonly env?: Readonly<Record<string, string>> | undefined
   readonly buildSecrets?: Readonly<Record<string, string>> | undefined
   readonly address?: { readonly password: string } | undefined
 }
-const masked = <T extends Secretive>(wish: T): T => ({
-  ...wish,
-  ...(wish.env === undefined ? {} : { env: hidden(wish.env) }),
-  ...(wish.buildSecrets === undefined ? {} : { buildSecrets: hidden(wish.buildSecrets) }),
-  ...(wish.address === undefined
+const maskSecretFields = <T extends SecretFields>(request: T): T => ({
+  ...request,
+  ...(request.env === undefined ? {} : { env: maskValues(request.env) }),
+  ...(request.buildSecrets === undefined ? {} : { buildSecrets: maskValues(request.buildSecrets) }),
+  ...(request.address === undefined
     ? {}
-    : { address: { ...wish.address, password: wish.address.password && '…' } }),
+    : { address: { ...request.address, password: request.address.password && '…' } }),
 })
 
 /** Builds the context from `apps.look`, distributes the image, and creates or updates the service. */
@@ -112,7 +112,7 @@ export const deployApp = describeAction(
     replicas: replicaCount.optional(),
     env: variables.optional(),
     secrets: secretNames.optional(),
-    ...means,
+    ...settingsFields,
     /** The host name that Traefik routes; empty to publish a port. Unchanged if omitted. See also `address`. */
     domain: domainName.optional(),
     /** The ingress port of a new app. If it is omitted and there is no domain, Docker chooses one. */
@@ -122,7 +122,7 @@ export const deployApp = describeAction(
     /** Deploys new commits automatically. Unchanged if omitted. */
     autoDeploy: z.boolean().optional(),
     /** A shell command that runs once in the new image before the rollout; empty for none. Unchanged if omitted. */
-    before: beforeCommand.optional(),
+    before: preDeployCommand.optional(),
     /** Starts new versions as a canary that gets traffic only on request. Unchanged if omitted. */
     blueGreen: z.boolean().optional(),
     /** Set by `app.preview` to mark the app as a preview. Unchanged if omitted. */
@@ -133,14 +133,14 @@ export const deployApp = describeAction(
   }),
   {
     verb: () => 'Deploy',
-    words: ({ app, commit }) =>
+    labels: ({ app, commit }) =>
       onService(app, `Deploying ${app}`, `build and deploy commit ${commit.slice(0, 12)}`),
     commands: ({ app, source, commit }) => [
       shellLine(['git', 'clone', source.url, app]),
       shellLine(['docker', 'build', '-t', `${app}:${commit.slice(0, 12)}`, `${app}/${source.path}`]),
       shellLine(['docker', 'service', 'update', '--image', `${app}:${commit.slice(0, 12)}`, app]),
     ],
-    withoutSecrets: masked,
+    withoutSecrets: maskSecretFields,
   },
 )
 
@@ -149,23 +149,23 @@ export const switchApp = describeAction(
   z.object({ kind: z.literal('app.switch'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {
     verb: () => 'Switch',
-    words: ({ app }) => onService(app, `Switching ${app} to another version`, 'run another version'),
+    labels: ({ app }) => onService(app, `Switching ${app} to another version`, 'run another version'),
     commands: ({ app, image }) => [shellLine(['docker', 'service', 'update', '--image', image, app])],
   },
 )
 
 /** Starts another version alongside the current one, without any traffic. */
-export const startBeside = describeAction(
+export const startCanary = describeAction(
   z.object({ kind: z.literal('app.beside'), app: appName, image: z.string().min(1), acceptDataLoss }),
   {
     verb: () => 'Start another version of',
-    words: ({ app }) =>
+    labels: ({ app }) =>
       onService(app, `Starting another version of ${app}`, 'start another version as a canary'),
     commands: () => [],
   },
 )
 
-export const shareRequests = describeAction(
+export const splitTraffic = describeAction(
   z.object({
     kind: z.literal('app.share'),
     app: appName,
@@ -178,14 +178,14 @@ export const shareRequests = describeAction(
   }),
   {
     verb: () => 'Split traffic for',
-    words: ({ app, percent }) =>
+    labels: ({ app, percent }) =>
       onService(app, `Sending ${percent}% to the new ${app}`, `send ${percent}% to the new version`),
     commands: () => [],
   },
 )
 
 /** Keeps one of the two versions and sends it all traffic. */
-export const settleApp = describeAction(
+export const finishCanary = describeAction(
   z.object({
     kind: z.literal('app.settle'),
     app: appName,
@@ -194,7 +194,7 @@ export const settleApp = describeAction(
   }),
   {
     verb: () => 'Finish the rollout of',
-    words: ({ app, keep }) =>
+    labels: ({ app, keep }) =>
       keep === 'next'
         ? onService(app, `Replacing the old version of ${app}`, 'replace the old version')
         : onService(app, `Removing the new version of ${app}`, 'remove the new version'),
@@ -214,7 +214,7 @@ export const removeApp = describeAction(
   }),
   {
     verb: () => 'Remove',
-    words: ({ app, because }) =>
+    labels: ({ app, because }) =>
       onService(
         app,
         `Removing ${app}`,
@@ -233,7 +233,7 @@ export const changeApp = describeAction(
     kind: z.literal('app.settings'),
     app: appName,
     autoDeploy: z.boolean().optional(),
-    before: beforeCommand.optional(),
+    before: preDeployCommand.optional(),
     blueGreen: z.boolean().optional(),
     /** The complete set of variables. Changing them replaces the tasks. */
     env: variables.optional(),
@@ -242,14 +242,14 @@ export const changeApp = describeAction(
     port: z.number().int().min(1).max(65_535).optional(),
     /** Makes Traefik retry failed certificate requests, which it does whenever its configuration changes. */
     asksCertificates: z.literal(true).optional(),
-    ...means,
+    ...settingsFields,
     acceptDataLoss,
   }),
   {
     verb: () => 'Change settings of',
-    words: ({ app }) => onService(app, `Changing settings of ${app}`, 'change settings'),
+    labels: ({ app }) => onService(app, `Changing settings of ${app}`, 'change settings'),
     commands: () => [],
-    withoutSecrets: masked,
+    withoutSecrets: maskSecretFields,
   },
 )
 
@@ -258,8 +258,8 @@ export const setUpRegistry = describeAction(
   z.object({ kind: z.literal('app.registry'), node: z.string().min(1, 'Choose a node.').max(255) }),
   {
     verb: () => 'Set up',
-    words: ({ node }) =>
-      on('stack')(registryStack, `Setting up a registry on ${node}`, `store images on ${node}`),
+    labels: ({ node }) =>
+      labelsFor('stack')(registryStack, `Setting up a registry on ${node}`, `store images on ${node}`),
     commands: () => [shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', registryStack])],
   },
 )
@@ -267,9 +267,9 @@ export const setUpRegistry = describeAction(
 /** Starts Traefik, or updates its settings if this action started it earlier. */
 export const setUpProxy = describeAction(z.object({ kind: z.literal('app.proxy'), ...proxySettings.shape }), {
   verb: () => 'Set up',
-  words: ({ node }) => onService('traefik', `Setting up Traefik on ${node}`, `run on ${node}`),
-  commands: (wish) => [
+  labels: ({ node }) => onService('traefik', `Setting up Traefik on ${node}`, `run on ${node}`),
+  commands: (action) => [
     ...createNetwork.commands(createNetwork.schema.parse(proxyNetwork)),
-    ...createService.commands({ kind: 'service.create', draft: proxyDraft(wish) }),
+    ...createService.commands({ kind: 'service.create', draft: proxyDraft(action) }),
   ],
 })

@@ -1,14 +1,14 @@
 // Actions that create, test and restore volume and database backups.
 import { z } from 'zod'
-import { dataSource, keepRule } from '../model/backup.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { dataSource, retentionPolicy } from '../model/backup.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
 import { volumeName } from './storage.ts'
 
-const onVolume = on('volume')
-const onService = on('service')
+const onVolume = labelsFor('volume')
+const onService = labelsFor('service')
 /** A destination holds the backups of all clusters, so actions that use these fields are `isShared`. */
-const copy = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
-const count = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
+const backupFields = { destination: reference, copy: z.string().min(1).max(2000), name: reference }
+const formatItemCount = (length: number): string => (length === 1 ? '1 item' : `${length} items`)
 
 /** Backs up the sources one at a time. A failure does not stop the remaining sources. */
 export const backUpData = describeAction(
@@ -25,7 +25,7 @@ export const backUpData = describeAction(
     reportedServices: z.array(reference).max(2000).optional(),
     destination: reference,
     /** A rule deletes its own older backups (default: it keeps 7). A manual backup deletes older manual backups, and only if this is set. */
-    keep: keepRule.optional(),
+    keep: retentionPolicy.optional(),
     /** In a rule: how often a new backup of each database is test-restored. The default is 7; 0 turns the test off. */
     testEveryDays: z.number().int().min(0).max(365).optional(),
     /** What happens to tasks that write to a volume while it is read. Databases are dumped as they run. */
@@ -34,18 +34,18 @@ export const backUpData = describeAction(
   {
     verb: () => 'Back up',
     repeats: true,
-    words: ({ sources, stack, destination }) => {
+    labels: ({ sources, stack, destination }) => {
       const [first] = sources
       const name = first?.kind === 'volume' ? first.volume : first?.service
-      const what =
+      const subject =
         sources.length === 1 && name !== undefined
           ? name
           : sources.length === 0
             ? (stack ?? 'all data')
-            : count(sources.length)
+            : formatItemCount(sources.length)
       return (first?.kind === 'database' ? onService : onVolume)(
-        what,
-        `Backing up ${what}`,
+        subject,
+        `Backing up ${subject}`,
         `back up to ${destination}`,
       )
     },
@@ -54,18 +54,18 @@ export const backUpData = describeAction(
 )
 
 /** Restores into a temporary container without a network and checks the contents. Rules use `copy: 'newest'`. */
-export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...copy }), {
+export const testBackup = describeAction(z.object({ kind: z.literal('backup.test'), ...backupFields }), {
   isShared: true,
   verb: () => 'Test the backup of',
   repeats: true,
-  words: ({ name }) => onVolume(name, `Testing the backup of ${name}`, 'test whether the backup restores'),
+  labels: ({ name }) => onVolume(name, `Testing the backup of ${name}`, 'test whether the backup restores'),
   commands: () => [],
 })
 
 export const restoreBackup = describeAction(
   z.object({
     kind: z.literal('backup.restore'),
-    ...copy,
+    ...backupFields,
     into: z.discriminatedUnion('kind', [
       /** `move` switches services from the old volume to the new one. */
       z.object({
@@ -84,7 +84,7 @@ export const restoreBackup = describeAction(
   {
     isShared: true,
     verb: () => 'Restore',
-    words: ({ name, into }) =>
+    labels: ({ name, into }) =>
       onVolume(
         name,
         `Restoring ${name}`,
@@ -97,14 +97,14 @@ export const restoreBackup = describeAction(
 export const removeBackups = describeAction(
   z.object({
     kind: z.literal('backup.remove'),
-    copies: z.array(z.object(copy)).min(1).max(10_000),
+    copies: z.array(z.object(backupFields)).min(1).max(10_000),
   }),
   {
     isShared: true,
     verb: () => 'Remove backups of',
-    words: ({ copies }) => {
+    labels: ({ copies }) => {
       const name = copies[0]?.name ?? ''
-      return onVolume(name, `Removing backups of ${name}`, `remove ${count(copies.length)}`)
+      return onVolume(name, `Removing backups of ${name}`, `remove ${formatItemCount(copies.length)}`)
     },
     commands: () => [],
   },

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { action, inWords, withoutSecrets, type ActionInput } from './index.ts'
+import { action, getActionLabels, withoutSecrets, type ActionInput } from './index.ts'
 
-const parsed = (input: ActionInput) => action.parse(input)
-const join = parsed({
+const parseAction = (input: ActionInput) => action.parse(input)
+const join = parseAction({
   kind: 'swarm.join',
   remoteAddrs: ['10.0.0.11:2377'],
   joinToken: 'SWMTKN-1-aaaa-secret',
@@ -10,30 +10,30 @@ const join = parsed({
 
 describe('swarm actions', () => {
   it('have an operation title and an audit log description', () => {
-    expect(inWords(join)).toEqual({
+    expect(getActionLabels(join)).toEqual({
       title: 'Joining the swarm at 10.0.0.11:2377',
       clause: 'join the swarm at 10.0.0.11:2377',
       target: { kind: 'cluster', id: null, name: 'swarm' },
     })
-    expect(inWords(parsed({ kind: 'swarm.autolock', on: false })).title).toBe('Turning autolock off')
-    expect(inWords(parsed({ kind: 'swarm.leave', force: true })).clause).toBe('leave the swarm by force')
-    expect(inWords(parsed({ kind: 'swarm.unlock' })).clause).toBe('unlock with the stored key')
+    expect(getActionLabels(parseAction({ kind: 'swarm.autolock', on: false })).title).toBe('Turning autolock off')
+    expect(getActionLabels(parseAction({ kind: 'swarm.leave', force: true })).clause).toBe('leave the swarm by force')
+    expect(getActionLabels(parseAction({ kind: 'swarm.unlock' })).clause).toBe('unlock with the stored key')
   })
 
   it('name the manager to back up and the backup to restore', () => {
-    const backup = inWords(parsed({ kind: 'swarm.backup', node: 'node1' }))
+    const backup = getActionLabels(parseAction({ kind: 'swarm.backup', node: 'node1' }))
     expect(backup).toMatchObject({ title: 'Backing up node1', target: { kind: 'node', name: 'node1' } })
-    expect(inWords(parsed({ kind: 'swarm.restore', backup: 'b1' })).clause).toContain('b1')
-    expect(inWords(parsed({ kind: 'swarm.forceNew' })).title).toBe('Forcing a new cluster')
+    expect(getActionLabels(parseAction({ kind: 'swarm.restore', backup: 'b1' })).clause).toContain('b1')
+    expect(getActionLabels(parseAction({ kind: 'swarm.forceNew' })).title).toBe('Forcing a new cluster')
   })
 
   it('remain valid after their token or key is masked', () => {
     expect(withoutSecrets(join)).toMatchObject({ joinToken: 'SWMTKN-1-…', remoteAddrs: ['10.0.0.11:2377'] })
-    const unlock = withoutSecrets(parsed({ kind: 'swarm.unlock', key: 'SWMKEY-1-secret' }))
+    const unlock = withoutSecrets(parseAction({ kind: 'swarm.unlock', key: 'SWMKEY-1-secret' }))
     expect(unlock).toMatchObject({ key: 'SWMKEY-1-…' })
     for (const kind of ['swarm.forceNew', 'swarm.restore'] as const) {
-      const kept = withoutSecrets(parsed({ kind, backup: 'b1', key: 'SWMKEY-1-secret' }))
-      expect(kept).toMatchObject({ kind, key: 'SWMKEY-1-…' })
+      const masked = withoutSecrets(parseAction({ kind, backup: 'b1', key: 'SWMKEY-1-secret' }))
+      expect(masked).toMatchObject({ kind, key: 'SWMKEY-1-…' })
     }
     expect(action.safeParse(unlock).success).toBe(true)
     expect(action.safeParse(withoutSecrets(join)).success).toBe(true)

@@ -1,10 +1,10 @@
 // Actions on the swarm itself and on the connected engine's membership. Tokens and keys are always masked.
 import { z } from 'zod'
 import { availability } from '../model/node.ts'
-import { seenSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
+import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../model/swarm.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
 import { formatDuration } from '../text/units.ts'
-import { type ActionWords, describeAction, on, reference } from './describe.ts'
+import { type ActionLabels, describeAction, labelsFor, reference } from './describe.ts'
 
 /** An address or interface with an optional port, as accepted by --advertise-addr and similar flags. */
 const swarmAddress = z
@@ -34,15 +34,15 @@ const defaultListen = '0.0.0.0:2377'
 export const maskedToken = 'SWMTKN-1-…'
 
 /** The target is generic because the swarm's ID and name are unknown until Docker responds. */
-const inSwarm = (title: string, clause: string): ActionWords => on('cluster')('swarm', title, clause)
-const withoutKey = <Wish extends { readonly key?: string | undefined }>(wish: Wish): Wish =>
-  wish.key === undefined ? wish : { ...wish, key: 'SWMKEY-1-…' }
+const describeSwarmAction = (title: string, clause: string): ActionLabels => labelsFor('cluster')('swarm', title, clause)
+const withoutKey = <T extends { readonly key?: string | undefined }>(request: T): T =>
+  request.key === undefined ? request : { ...request, key: 'SWMKEY-1-…' }
 
 /** Typical values, for display only. The commands that actually run are adapted to the node. */
 const rootDir = '/var/lib/docker'
-const stopEngine = 'sudo systemctl stop docker.socket docker.service'
-const startEngineLine = 'sudo systemctl start docker.socket docker.service'
-const restartEngineLine = 'sudo systemctl restart docker.service'
+const stopEngineCommand = 'sudo systemctl stop docker.socket docker.service'
+const startEngineCommand = 'sudo systemctl start docker.socket docker.service'
+const restartEngineCommand = 'sudo systemctl restart docker.service'
 
 interface Addresses {
   readonly advertiseAddr?: string | undefined
@@ -51,11 +51,11 @@ interface Addresses {
   readonly availability: string
 }
 
-const addressFlags = (wish: Addresses): readonly string[] => [
-  ...(wish.advertiseAddr === undefined ? [] : ['--advertise-addr', wish.advertiseAddr]),
-  ...(wish.listenAddr === defaultListen ? [] : ['--listen-addr', wish.listenAddr]),
-  ...(wish.dataPathAddr === undefined ? [] : ['--data-path-addr', wish.dataPathAddr]),
-  ...(wish.availability === 'active' ? [] : ['--availability', wish.availability]),
+const addressFlags = (request: Addresses): readonly string[] => [
+  ...(request.advertiseAddr === undefined ? [] : ['--advertise-addr', request.advertiseAddr]),
+  ...(request.listenAddr === defaultListen ? [] : ['--listen-addr', request.listenAddr]),
+  ...(request.dataPathAddr === undefined ? [] : ['--data-path-addr', request.dataPathAddr]),
+  ...(request.availability === 'active' ? [] : ['--availability', request.availability]),
 ]
 
 /** POST /swarm/init on the connected engine. */
@@ -81,19 +81,19 @@ export const initSwarm = describeAction(
   {
     role: 'admin',
     verb: () => 'Create',
-    words: ({ advertiseAddr }) => inSwarm('Creating a swarm', `create a swarm at ${advertiseAddr}`),
-    commands: (wish) => [
+    labels: ({ advertiseAddr }) => describeSwarmAction('Creating a swarm', `create a swarm at ${advertiseAddr}`),
+    commands: (action) => [
       shellLine([
         'docker',
         'swarm',
         'init',
-        ...addressFlags(wish),
-        ...(wish.dataPathPort ? ['--data-path-port', String(wish.dataPathPort)] : []),
-        ...(wish.defaultAddrPool ?? []).flatMap((pool) => ['--default-addr-pool', pool]),
-        ...(wish.subnetSize === undefined
+        ...addressFlags(action),
+        ...(action.dataPathPort ? ['--data-path-port', String(action.dataPathPort)] : []),
+        ...(action.defaultAddrPool ?? []).flatMap((pool) => ['--default-addr-pool', pool]),
+        ...(action.subnetSize === undefined
           ? []
-          : ['--default-addr-pool-mask-length', String(wish.subnetSize)]),
-        ...(wish.autolock ? ['--autolock'] : []),
+          : ['--default-addr-pool-mask-length', String(action.subnetSize)]),
+        ...(action.autolock ? ['--autolock'] : []),
       ]),
     ],
   },
@@ -112,7 +112,7 @@ export const forceNewCluster = describeAction(
   {
     role: 'admin',
     verb: () => 'Recover',
-    words: () => inSwarm('Forcing a new cluster', 'force a new cluster'),
+    labels: () => describeSwarmAction('Forcing a new cluster', 'force a new cluster'),
     commands: ({ advertiseAddr }) => [forceNewCommand(advertiseAddr)],
     withoutSecrets: withoutKey,
   },
@@ -132,9 +132,9 @@ export const forceNewCommand = (advertiseAddr: string | undefined): string =>
  * in a swarm, so the membership file is moved away. The Raft state stays in the folder.
  */
 export const forceExpiredCommands = (advertiseAddr: string | undefined): string[] => [
-  stopEngine,
+  stopEngineCommand,
   `sudo mv ${rootDir}/swarm/docker-state.json ${rootDir}/docker-state.before-force.json`,
-  startEngineLine,
+  startEngineCommand,
   forceNewCommand(advertiseAddr),
 ]
 
@@ -152,12 +152,12 @@ export const joinSwarm = describeAction(
   {
     role: 'admin',
     verb: () => 'Join',
-    words: ({ remoteAddrs }) => {
+    labels: ({ remoteAddrs }) => {
       const at = remoteAddrs.join(', ')
-      return inSwarm(`Joining the swarm at ${at}`, `join the swarm at ${at}`)
+      return describeSwarmAction(`Joining the swarm at ${at}`, `join the swarm at ${at}`)
     },
-    commands: (wish) => [joinCommand(maskedToken, wish.remoteAddrs[0] ?? '', addressFlags(wish))],
-    withoutSecrets: (wish) => ({ ...wish, joinToken: maskedToken }),
+    commands: (action) => [joinCommand(maskedToken, action.remoteAddrs[0] ?? '', addressFlags(action))],
+    withoutSecrets: (action) => ({ ...action, joinToken: maskedToken }),
   },
 )
 
@@ -176,7 +176,7 @@ const setupMachine = z.object({
   role: z.enum(['manager', 'worker']),
 })
 /** `setup` is the ID of the setup that holds the credentials and options. `machines` is for display only. */
-const ofSetup = { setup: z.string().min(1).max(64), machines: z.array(setupMachine).max(200).default([]) }
+const setupFields = { setup: z.string().min(1).max(64), machines: z.array(setupMachine).max(200).default([]) }
 const machineNames = (machines: readonly z.infer<typeof setupMachine>[]): string =>
   machines.length > 3 ? `${machines.length} servers` : machines.map(({ name }) => name).join(', ')
 
@@ -184,15 +184,15 @@ const machineNames = (machines: readonly z.infer<typeof setupMachine>[]): string
 export const addMachines = describeAction(
   z.object({
     kind: z.literal('swarm.addMachines'),
-    ...ofSetup,
+    ...setupFields,
     /** IDs of servers to abandon, for example because they failed. They are removed from the swarm. */
     without: z.array(z.string()).max(200).default([]),
   }),
   {
     role: 'admin',
     verb: () => 'Add servers to',
-    words: ({ machines }) =>
-      inSwarm(`Setting up ${machineNames(machines)}`, `add ${machineNames(machines)} to the swarm`),
+    labels: ({ machines }) =>
+      describeSwarmAction(`Setting up ${machineNames(machines)}`, `add ${machineNames(machines)} to the swarm`),
     commands: ({ machines }) =>
       machines.flatMap(({ name, address }) => [
         `# on ${name}`,
@@ -203,12 +203,12 @@ export const addMachines = describeAction(
 
 /** Removes a setup's servers from the swarm. If the setup created the swarm, this dissolves it. */
 export const removeMachines = describeAction(
-  z.object({ kind: z.literal('swarm.removeMachines'), ...ofSetup }),
+  z.object({ kind: z.literal('swarm.removeMachines'), ...setupFields }),
   {
     role: 'admin',
     verb: () => 'Remove servers from',
-    words: ({ machines }) =>
-      inSwarm(`Removing ${machineNames(machines)}`, `remove ${machineNames(machines)} from the swarm`),
+    labels: ({ machines }) =>
+      describeSwarmAction(`Removing ${machineNames(machines)}`, `remove ${machineNames(machines)} from the swarm`),
     commands: ({ machines }) =>
       machines.toReversed().flatMap(({ name }) => [`# on ${name}`, 'docker swarm leave --force']),
   },
@@ -224,10 +224,10 @@ export const leaveSwarm = describeAction(
   }),
   {
     role: 'admin',
-    offers: [{ on: 'cluster', label: 'Leave the swarm', wish: () => ({ kind: 'swarm.leave', force: true }) }],
+    offers: [{ on: 'cluster', label: 'Leave the swarm', toAction: () => ({ kind: 'swarm.leave', force: true }) }],
     verb: () => 'Leave',
-    words: ({ force }) =>
-      inSwarm('Leaving the swarm', force ? 'leave the swarm by force' : 'leave the swarm'),
+    labels: ({ force }) =>
+      describeSwarmAction('Leaving the swarm', force ? 'leave the swarm by force' : 'leave the swarm'),
     commands: ({ force }) => [shellLine(['docker', 'swarm', 'leave', ...(force ? ['--force'] : [])])],
   },
 )
@@ -237,8 +237,8 @@ export const unlockSwarm = describeAction(
   z.object({ kind: z.literal('swarm.unlock'), key: unlockKeyText.optional() }),
   {
     verb: () => 'Unlock',
-    words: ({ key }) =>
-      inSwarm('Unlocking the swarm', key === undefined ? 'unlock with the stored key' : 'unlock with a key'),
+    labels: ({ key }) =>
+      describeSwarmAction('Unlocking the swarm', key === undefined ? 'unlock with the stored key' : 'unlock with a key'),
     // The command prompts for the key.
     commands: () => ['docker swarm unlock'],
     withoutSecrets: withoutKey,
@@ -249,12 +249,12 @@ export const changeSettings = describeAction(
   z.object({
     kind: z.literal('swarm.settings'),
     settings: swarmSettings,
-    from: seenSwarmSettings.optional(),
+    from: liveSwarmSettings.optional(),
   }),
   {
     role: 'admin',
     verb: () => 'Change settings of',
-    words: () => inSwarm('Changing the swarm settings', 'change the settings'),
+    labels: () => describeSwarmAction('Changing the swarm settings', 'change the settings'),
     commands: ({ from, settings }) => {
       const flags = settingsFlags(from, settings)
       return flags.length === 0 ? [] : [shellLine(['docker', 'swarm', 'update', ...flags])]
@@ -290,11 +290,11 @@ export const setAutolock = describeAction(
   {
     role: 'admin',
     verb: () => 'Change autolock of',
-    words: (wish) => {
-      const onOrOff = wish.on ? 'on' : 'off'
-      return inSwarm(`Turning autolock ${onOrOff}`, `turn autolock ${onOrOff}`)
+    labels: (action) => {
+      const onOrOff = action.on ? 'on' : 'off'
+      return describeSwarmAction(`Turning autolock ${onOrOff}`, `turn autolock ${onOrOff}`)
     },
-    commands: (wish) => [`docker swarm update --autolock=${wish.on}`],
+    commands: (action) => [`docker swarm update --autolock=${action.on}`],
   },
 )
 
@@ -307,18 +307,18 @@ export const rotateToken = describeAction(
       {
         on: 'cluster',
         label: 'Rotate the worker token',
-        also: 'join renew',
-        wish: () => ({ kind: 'swarm.rotateToken', role: 'worker' }),
+        keywords: 'join renew',
+        toAction: () => ({ kind: 'swarm.rotateToken', role: 'worker' }),
       },
       {
         on: 'cluster',
         label: 'Rotate the manager token',
-        also: 'join renew',
-        wish: () => ({ kind: 'swarm.rotateToken', role: 'manager' }),
+        keywords: 'join renew',
+        toAction: () => ({ kind: 'swarm.rotateToken', role: 'manager' }),
       },
     ],
     verb: () => 'Rotate a join token of',
-    words: ({ role }) => inSwarm(`Rotating the ${role} join token`, `rotate the ${role} join token`),
+    labels: ({ role }) => describeSwarmAction(`Rotating the ${role} join token`, `rotate the ${role} join token`),
     commands: ({ role }) => [`docker swarm join-token --rotate ${role}`],
   },
 )
@@ -329,12 +329,12 @@ export const rotateUnlockKey = describeAction(z.object({ kind: z.literal('swarm.
     {
       on: 'cluster',
       label: 'Rotate the unlock key',
-      also: 'autolock renew',
-      wish: () => ({ kind: 'swarm.rotateUnlockKey' }),
+      keywords: 'autolock renew',
+      toAction: () => ({ kind: 'swarm.rotateUnlockKey' }),
     },
   ],
   verb: () => 'Rotate the unlock key of',
-  words: () => inSwarm('Rotating the unlock key', 'rotate the unlock key'),
+  labels: () => describeSwarmAction('Rotating the unlock key', 'rotate the unlock key'),
   commands: () => ['docker swarm unlock-key --rotate'],
 })
 
@@ -345,12 +345,12 @@ export const rotateCa = describeAction(z.object({ kind: z.literal('swarm.rotateC
     {
       on: 'cluster',
       label: 'Rotate the CA',
-      also: 'certificate renew',
-      wish: () => ({ kind: 'swarm.rotateCa' }),
+      keywords: 'certificate renew',
+      toAction: () => ({ kind: 'swarm.rotateCa' }),
     },
   ],
   verb: () => 'Rotate the CA of',
-  words: () => inSwarm('Rotating the swarm’s CA', 'rotate the CA and every node’s certificate'),
+  labels: () => describeSwarmAction('Rotating the swarm’s CA', 'rotate the CA and every node’s certificate'),
   commands: () => ['docker swarm ca --rotate'],
 })
 
@@ -364,15 +364,15 @@ export const backUpSwarm = describeAction(
   }),
   {
     verb: () => 'Back up',
-    words: ({ node, consent }) => {
-      const alone = consent ? ', temporarily leaving the swarm without quorum' : ''
-      return on('node')(node, `Backing up ${node}`, `back up its Raft state${alone}`)
+    labels: ({ node, consent }) => {
+      const quorumNote = consent ? ', temporarily leaving the swarm without quorum' : ''
+      return labelsFor('node')(node, `Backing up ${node}`, `back up its Raft state${quorumNote}`)
     },
     commands: ({ node }) => [
       `# on ${node}`,
-      stopEngine,
+      stopEngineCommand,
       shellLine(['sudo', 'tar', '-C', rootDir, '-czf', `swarm-${node}.tar.gz`, 'swarm']),
-      startEngineLine,
+      startEngineCommand,
     ],
   },
 )
@@ -390,12 +390,12 @@ export const startEngine = describeAction(
   }),
   {
     verb: () => 'Start Docker on',
-    words: ({ node, name, restart }) => ({
+    labels: ({ node, name, restart }) => ({
       title: `${restart === true ? 'Restarting' : 'Starting'} Docker on ${name}`,
       clause: `${restart === true ? 'restart' : 'start'} Docker`,
       target: { kind: 'node', id: node, name },
     }),
-    commands: ({ name, restart }) => [`# on ${name}`, restart === true ? restartEngineLine : startEngineLine],
+    commands: ({ name, restart }) => [`# on ${name}`, restart === true ? restartEngineCommand : startEngineCommand],
   },
 )
 
@@ -408,8 +408,8 @@ export const renewAddress = describeAction(
   {
     role: 'admin',
     verb: () => 'Renew the address of',
-    words: ({ node }) =>
-      inSwarm(`Renewing the address of ${node}`, `renew the address of ${node} among the managers`),
+    labels: ({ node }) =>
+      describeSwarmAction(`Renewing the address of ${node}`, `renew the address of ${node} among the managers`),
     commands: ({ node }) => [
       '# on another manager',
       shellLine(['docker', 'node', 'demote', node]),
@@ -430,15 +430,15 @@ export const restoreSwarm = describeAction(
   {
     role: 'admin',
     verb: () => 'Restore',
-    words: ({ backup }) =>
-      inSwarm('Restoring a backup', `restore the backup ${backup} and force a new cluster`),
+    labels: ({ backup }) =>
+      describeSwarmAction('Restoring a backup', `restore the backup ${backup} and force a new cluster`),
     commands: ({ backup, advertiseAddr }) => [
-      stopEngine,
+      stopEngineCommand,
       `sudo mv ${rootDir}/swarm ${rootDir}/swarm.before-restore`,
       shellLine(['sudo', 'tar', '-C', rootDir, '-xzf', `${backup}.tar.gz`]),
       // Otherwise Docker rejoins the old swarm first and picks up the changes made after the backup.
       `sudo rm ${rootDir}/swarm/docker-state.json`,
-      startEngineLine,
+      startEngineCommand,
       forceNewCommand(advertiseAddr),
     ],
     withoutSecrets: withoutKey,

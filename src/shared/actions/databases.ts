@@ -1,14 +1,14 @@
 // Actions on app databases.
 import { z } from 'zod'
-import { databaseEngine, engines, majorOf, noVersion } from '../databases/databaseEngines.ts'
-import { passwordAs, usualName } from '../databases/databaseRecord.ts'
+import { databaseEngine, engines, majorOf, missingVersionMessage } from '../databases/databaseEngines.ts'
+import { passwordAs, defaultDatabaseName } from '../databases/databaseRecord.ts'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
 import { appName } from './apps.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
 import { volumeName } from './storage.ts'
 
-const onService = on('service')
+const onService = labelsFor('service')
 
 /** Leaves room for the name of the derived secret, which is limited to 64 characters. */
 const databaseName = z
@@ -18,7 +18,7 @@ const databaseName = z
   .regex(/^[a-z0-9]+(?:-[a-z0-9]+)*$/, 'Use lowercase letters and digits, separated by single hyphens.')
 
 /** How the app receives its credentials. Omitted fields stay unchanged, or use defaults for a new database. */
-const access = {
+const accessFields = {
   /** Prefix of the environment variables, such as `DATABASE`. */
   prefix: z
     .string()
@@ -44,16 +44,16 @@ export const addDatabase = describeAction(
       image: imageReference.optional(),
       /** Default: the node with the most free disk space. */
       node: reference.optional(),
-      ...access,
+      ...accessFields,
       acceptDataLoss,
     })
     .superRefine(({ engine, image }, context) => {
       if (image !== undefined && majorOf(engine, image) === null)
-        context.addIssue({ code: 'custom', path: ['image'], message: noVersion(engine) })
+        context.addIssue({ code: 'custom', path: ['image'], message: missingVersionMessage(engine) })
     }),
   {
     verb: ({ engine }) => `Add ${engines[engine].title} to`,
-    words: ({ app, engine, name = usualName(app, engine) }) =>
+    labels: ({ app, engine, name = defaultDatabaseName(app, engine) }) =>
       onService(name, `Adding ${engines[engine].title} to ${app}`, `add ${engines[engine].title} to ${app}`),
     commands: () => [],
   },
@@ -65,12 +65,12 @@ export const attachDatabase = describeAction(
     kind: z.literal('database.attach'),
     service: reference,
     app: appName,
-    ...access,
+    ...accessFields,
     acceptDataLoss,
   }),
   {
     verb: () => 'Attach',
-    words: ({ service, app }) => onService(service, `Attaching ${service} to ${app}`, `attach to ${app}`),
+    labels: ({ service, app }) => onService(service, `Attaching ${service} to ${app}`, `attach to ${app}`),
     commands: () => [],
   },
 )
@@ -80,7 +80,7 @@ export const detachDatabase = describeAction(
   z.object({ kind: z.literal('database.detach'), service: reference, acceptDataLoss }),
   {
     verb: () => 'Detach',
-    words: ({ service }) => onService(service, `Detaching ${service}`, 'detach from its app'),
+    labels: ({ service }) => onService(service, `Detaching ${service}`, 'detach from its app'),
     commands: () => [],
   },
 )
@@ -95,7 +95,7 @@ export const removeDatabase = describeAction(
   }),
   {
     verb: () => 'Remove',
-    words: ({ service, withData }) =>
+    labels: ({ service, withData }) =>
       onService(
         service,
         `Removing ${service}`,
@@ -106,11 +106,11 @@ export const removeDatabase = describeAction(
 )
 
 /** Dumps the database and loads it with another image into a new volume, while its clients are stopped. */
-export const raiseDatabase = describeAction(
+export const upgradeDatabase = describeAction(
   z.object({ kind: z.literal('database.raise'), service: reference, image: imageReference }),
   {
     verb: () => 'Upgrade',
-    words: ({ service, image }) => onService(service, `Upgrading ${service}`, `upgrade to ${image}`),
+    labels: ({ service, image }) => onService(service, `Upgrading ${service}`, `upgrade to ${image}`),
     commands: () => [],
   },
 )
@@ -120,7 +120,7 @@ export const switchDatabase = describeAction(
   z.object({ kind: z.literal('database.switch'), service: reference, volume: volumeName }),
   {
     verb: () => 'Switch',
-    words: ({ service, volume }) =>
+    labels: ({ service, volume }) =>
       onService(service, `Switching ${service} to ${volume}`, `switch to the volume ${volume}`),
     commands: () => [],
   },
@@ -131,7 +131,7 @@ export const pruneDatabase = describeAction(
   z.object({ kind: z.literal('database.prune'), service: reference, volume: volumeName }),
   {
     verb: () => 'Remove a volume of',
-    words: ({ service, volume }) => onService(service, `Removing ${volume}`, `remove the volume ${volume}`),
+    labels: ({ service, volume }) => onService(service, `Removing ${volume}`, `remove the volume ${volume}`),
     commands: ({ volume }) => [shellLine(['docker', 'volume', 'rm', volume])],
   },
 )

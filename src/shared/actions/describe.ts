@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Role } from '../access/access.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
-import type { Parts } from '../access/stackParts.ts'
+import type { StackResources } from '../access/stackParts.ts'
 
 /** The kind of object that an action targets. It determines which page to link to. */
 export const targetKind = z.enum([
@@ -20,7 +20,7 @@ export const targetKind = z.enum([
 ])
 export type TargetKind = z.infer<typeof targetKind>
 
-export interface ActionWords {
+export interface ActionLabels {
   /** For example, `Scaling web to 5`. */
   readonly title: string
   /** For the audit log, such as `scale to 5 replicas`. */
@@ -28,27 +28,27 @@ export interface ActionWords {
   readonly target: { readonly kind: TargetKind; readonly id: string | null; readonly name: string }
 }
 
-export interface Around {
+export interface OfferContext {
   /** A number typed in the command palette, as in `scale web to 5`. */
   readonly number: number | null
   readonly managers: number
   readonly connectedNode: string | null
 }
 
-interface OfferOn<Kind extends string, Thing, Input> {
+interface OfferOn<Kind extends string, Target, Input> {
   readonly on: Kind
   /** The text before the object's name, such as `Scale`. For the cluster, this is the entire label. */
   readonly label: string
   /** Additional search terms. */
-  readonly also?: string
+  readonly keywords?: string
   /** Returns null if the action does not currently apply to this object. */
-  readonly wish: (thing: Thing, around: Around) => Input | null
+  readonly toAction: (target: Target, context: OfferContext) => Input | null
 }
 /** How the command palette offers an action. */
 export type Offer<Input> =
   OfferOn<'service', Service, Input> | OfferOn<'node', SwarmNode, Input> | OfferOn<'cluster', null, Input>
 
-export interface ActionDescription<Wish, Input = Wish> {
+export interface ActionDescription<Parsed, Input = Parsed> {
   readonly offers?: readonly Offer<Input>[]
   /** Whether an automation rule may run the action repeatedly. */
   readonly repeats?: boolean
@@ -59,29 +59,29 @@ export interface ActionDescription<Wish, Input = Wish> {
   /** Whether the action touches resources shared by all clusters. If so, cluster-scoped tokens are denied. */
   readonly isShared?: boolean
   /** Every resource that the action changes. If omitted or null, stack-scoped tokens are denied. */
-  parts?(wish: Input): Parts
+  resources?(request: Input): StackResources
   /** The button text before the target's name, such as `Change image of`. */
-  verb(wish: Input): string
+  verb(request: Input): string
   /** Expects IDs to be resolved to names already. The result must not contain secrets. */
-  words(wish: Wish): ActionWords
+  labels(request: Parsed): ActionLabels
   /** Commands to paste into a POSIX shell. Secrets are masked or read from stdin. */
-  commands(wish: Wish): string[]
+  commands(request: Parsed): string[]
   /** Masks passwords, keys, tokens and secret contents for display. */
-  withoutSecrets(wish: Wish): Wish
+  withoutSecrets(request: Parsed): Parsed
   /** Masks everything that must not be stored in the audit log. */
-  forAudit(wish: Wish): Wish
+  forAudit(request: Parsed): Parsed
 }
 
 type AnyAction = z.ZodObject<{ kind: z.ZodLiteral<string> }>
-type Describing<Schema extends AnyAction> = ActionDescription<z.infer<Schema>, z.input<Schema>>
+type DescriptionOf<Schema extends AnyAction> = ActionDescription<z.infer<Schema>, z.input<Schema>>
 
 /** Defines an action kind. Its preview and execution are in `features/operations/registry.ts`. */
 export function describeAction<Schema extends AnyAction>(
   schema: Schema,
-  about: NoInfer<Pick<Describing<Schema>, 'verb' | 'words' | 'commands'> & Partial<Describing<Schema>>>,
-): { readonly schema: Schema } & Describing<Schema> {
-  const withoutSecrets = (wish: z.infer<Schema>) => about.withoutSecrets?.(wish) ?? wish
-  return { schema, forAudit: withoutSecrets, ...about, withoutSecrets }
+  description: NoInfer<Pick<DescriptionOf<Schema>, 'verb' | 'labels' | 'commands'> & Partial<DescriptionOf<Schema>>>,
+): { readonly schema: Schema } & DescriptionOf<Schema> {
+  const withoutSecrets = (request: z.infer<Schema>) => description.withoutSecrets?.(request) ?? request
+  return { schema, forAudit: withoutSecrets, ...description, withoutSecrets }
 }
 
 /** The ID or name of a service, node or other object. */
@@ -91,9 +91,9 @@ export const reference = z.string().trim().min(1).max(256)
 export const acceptDataLoss = z.boolean().optional()
 
 /** Builds the labels for an action with a single target. */
-export const on =
+export const labelsFor =
   (kind: TargetKind) =>
-  (name: string, title: string, clause: string): ActionWords => ({
+  (name: string, title: string, clause: string): ActionLabels => ({
     title,
     clause,
     target: { kind, id: null, name },

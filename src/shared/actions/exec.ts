@@ -1,8 +1,8 @@
 // Runs a command in the running containers of a service.
 import { z } from 'zod'
 import { shellLine } from '../text/shellQuote.ts'
-import { parts } from '../access/stackParts.ts'
-import { describeAction, on, reference } from './describe.ts'
+import { toStackResources } from '../access/stackParts.ts'
+import { describeAction, labelsFor, reference } from './describe.ts'
 
 export const DEFAULT_EXEC_TIMEOUT_SECONDS = 600
 export const MAX_EXEC_TIMEOUT_SECONDS = 86_400
@@ -67,14 +67,14 @@ export const execInService = describeAction(schema, {
     {
       on: 'service',
       label: 'Run a command in',
-      also: 'exec execute cron script',
-      wish: ({ name }) => ({ kind: 'service.exec', service: name, command: '' }),
+      keywords: 'exec execute cron script',
+      toAction: ({ name }) => ({ kind: 'service.exec', service: name, command: '' }),
     },
   ],
-  parts: ({ service }) => parts('service', service),
+  resources: ({ service }) => toStackResources('service', service),
   verb: () => 'Run a command in',
-  words: ({ service, tasks, user }) =>
-    on('service')(
+  labels: ({ service, tasks, user }) =>
+    labelsFor('service')(
       service,
       `Running a command in ${service}`,
       `run a command in ${tasks === 'all' ? 'every task' : 'one task'}${user === undefined ? '' : ` as ${user}`}`,

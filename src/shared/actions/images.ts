@@ -2,14 +2,14 @@
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { describeAction, on } from './describe.ts'
+import { describeAction, labelsFor } from './describe.ts'
 
 /** The user must type this to include volumes in a prune. */
-export const volumesWord = 'volumes'
+export const volumesConfirmation = 'volumes'
 
 /** Selects all nodes that are ready at run time. A prune triggered by a node alert uses the affected nodes. */
 export const allNodes = '*'
-const whereOf = (nodes: readonly string[]): string =>
+const formatNodes = (nodes: readonly string[]): string =>
   nodes.includes(allNodes) ? 'all nodes' : nodes.length === 1 ? (nodes[0] ?? '') : `${nodes.length} nodes`
 
 /** Removes everything from each node that no task, service or rollback needs. */
@@ -37,9 +37,9 @@ export const freeSpace = describeAction(
   {
     repeats: true,
     verb: () => 'Free space on',
-    words: ({ nodes }) => {
-      const where = whereOf(nodes)
-      return on('image')(where, `Freeing space on ${where}`, 'free space')
+    labels: ({ nodes }) => {
+      const where = formatNodes(nodes)
+      return labelsFor('image')(where, `Freeing space on ${where}`, 'free space')
     },
     // The exact images depend on each node, so the backend fills them in.
     commands: ({ images, buildCache, keepHours }) => [
@@ -67,9 +67,9 @@ export const removeImages = describeAction(
   }),
   {
     verb: () => 'Remove',
-    words: ({ images }) => {
+    labels: ({ images }) => {
       const name = images.length === 1 ? (images[0]?.name ?? '') : `${images.length} images`
-      return on('image')(name, `Removing ${name}`, 'remove from the nodes')
+      return labelsFor('image')(name, `Removing ${name}`, 'remove from the nodes')
     },
     commands: ({ images }) => [shellLine(['docker', 'image', 'rm', ...images.map(({ name }) => name)])],
   },
@@ -86,7 +86,7 @@ export const pullImage = describeAction(
   {
     repeats: true,
     verb: () => 'Pull',
-    words: ({ image }) => on('image')(image, `Pulling ${image}`, 'pull on the nodes'),
+    labels: ({ image }) => labelsFor('image')(image, `Pulling ${image}`, 'pull on the nodes'),
     commands: ({ image }) => [shellLine(['docker', 'pull', image])],
   },
 )
@@ -108,7 +108,7 @@ export const buildImage = describeAction(
   }),
   {
     verb: () => 'Build',
-    words: ({ image, push }) => on('image')(image, `Building ${image}`, push ? 'build and push' : 'build'),
+    labels: ({ image, push }) => labelsFor('image')(image, `Building ${image}`, push ? 'build and push' : 'build'),
     commands: ({ image, dockerfile, target, args, secrets, push }) => [
       shellLine([
         'docker',
@@ -124,13 +124,13 @@ export const buildImage = describeAction(
       ...(push ? [shellLine(['docker', 'push', image])] : []),
     ],
     // Build arguments often contain passwords.
-    withoutSecrets: (wish) => ({
-      ...wish,
-      args: hidden(wish.args),
-      secrets: hidden(wish.secrets),
+    withoutSecrets: (action) => ({
+      ...action,
+      args: maskValues(action.args),
+      secrets: maskValues(action.secrets),
     }),
   },
 )
 
-const hidden = (values: Readonly<Record<string, string>>): Record<string, string> =>
+const maskValues = (values: Readonly<Record<string, string>>): Record<string, string> =>
   Object.fromEntries(Object.keys(values).map((key) => [key, '…']))

@@ -2,14 +2,14 @@
 // equivalent docker command, execution, progress tracking, the audit log and undo.
 // This file lists all kinds. `main/features/operations/registry.ts` defines how each is previewed and run.
 import { z } from 'zod'
-import { highestRole, type Need, type Role } from '../access/access.ts'
-import { allParts, type Parts } from '../access/stackParts.ts'
+import { highestRole, type AccessRequirement, type Role } from '../access/access.ts'
+import { mergeStackResources, type StackResources } from '../access/stackParts.ts'
 import { moveToHost } from './alwaysOn.ts'
 import * as apps from './apps.ts'
 import * as backups from './backups.ts'
 import * as cluster from './cluster.ts'
 import * as databases from './databases.ts'
-import type { ActionDescription, ActionWords, Offer } from './describe.ts'
+import type { ActionDescription, ActionLabels, Offer } from './describe.ts'
 import { execInService } from './exec.ts'
 import * as images from './images.ts'
 import { createNetwork, removeNetwork } from './networks.ts'
@@ -21,23 +21,23 @@ import * as stacks from './stacks.ts'
 import * as storage from './storage.ts'
 import { replaceTask } from './tasks.ts'
 
-const all = [
+const descriptions = [
   apps.deployApp,
   apps.switchApp,
-  apps.startBeside,
-  apps.shareRequests,
-  apps.settleApp,
+  apps.startCanary,
+  apps.splitTraffic,
+  apps.finishCanary,
   apps.changeApp,
   apps.removeApp,
   apps.setUpProxy,
   apps.setUpRegistry,
-  previews.makePreview,
+  previews.createPreview,
   previews.changePreviews,
   databases.addDatabase,
   databases.attachDatabase,
   databases.detachDatabase,
   databases.removeDatabase,
-  databases.raiseDatabase,
+  databases.upgradeDatabase,
   databases.switchDatabase,
   databases.pruneDatabase,
   services.scaleService,
@@ -113,15 +113,15 @@ function schemasOf(list: readonly { readonly schema: unknown }[]): unknown[] {
   return list.map(({ schema }) => schema)
 }
 
-export const action = z.discriminatedUnion('kind', schemasOf(all))
+export const action = z.discriminatedUnion('kind', schemasOf(descriptions))
 export type Action = z.infer<typeof action>
 export type ActionInput = z.input<typeof action>
 export type ActionKind = Action['kind']
 export type ActionOf<Kind extends ActionKind> = Extract<Action, { kind: Kind }>
 
 type Description = ActionDescription<Action, ActionInput>
-const byKind = new Map<string, Description>(all.map((each) => [each.schema.shape.kind.value, each]))
-function describing({ kind }: { readonly kind: ActionKind }): Description {
+const byKind = new Map<string, Description>(descriptions.map((each) => [each.schema.shape.kind.value, each]))
+function getDescription({ kind }: { readonly kind: ActionKind }): Description {
   const found = byKind.get(kind)
   if (!found) throw new Error(`Unknown action kind: ${kind}`)
   return found
@@ -131,33 +131,33 @@ function describing({ kind }: { readonly kind: ActionKind }): Description {
 export const offers: readonly Offer<ActionInput>[] = [...byKind.values()].flatMap((each) => each.offers ?? [])
 
 /** Whether an automation rule may run the action repeatedly. */
-export const mayRepeat = (wish: ActionInput): boolean => describing(wish).repeats === true
+export const mayRepeat = (input: ActionInput): boolean => getDescription(input).repeats === true
 
 export const storesSecretsInRule = (input: ActionInput): boolean =>
-  describing(input).storesSecretsInRule === true
+  getDescription(input).storesSecretsInRule === true
 
-export const roleOf = (wish: Pick<ActionInput, 'kind'>): Role => describing(wish).role ?? 'operator'
+export const getRequiredRole = (input: Pick<ActionInput, 'kind'>): Role => getDescription(input).role ?? 'operator'
 
-export const needOf = (wishes: readonly Pick<ActionInput, 'kind'>[]): Need => ({
-  role: highestRole(wishes.map(roleOf)),
-  ...(wishes.some((wish) => describing(wish).isShared === true) && { clusters: 'all' }),
+export const getRequiredAccess = (actions: readonly Pick<ActionInput, 'kind'>[]): AccessRequirement => ({
+  role: highestRole(actions.map(getRequiredRole)),
+  ...(actions.some((input) => getDescription(input).isShared === true) && { clusters: 'all' }),
 })
 
 /** The resources that a stack-scoped token must own to run all of these actions. */
-export const partsOf = (wishes: readonly ActionInput[]): Parts =>
-  allParts(wishes.map((wish) => describing(wish).parts?.(wish) ?? null))
+export const getAffectedResources = (actions: readonly ActionInput[]): StackResources =>
+  mergeStackResources(actions.map((input) => getDescription(input).resources?.(input) ?? null))
 
 /** The text before the target's name, such as `Scale`. */
-export const verbOf = (wish: ActionInput): string => describing(wish).verb(wish)
+export const verbOf = (input: ActionInput): string => getDescription(input).verb(input)
 
 /** Expects IDs to be resolved to names already. */
-export const inWords = (wish: Action): ActionWords => describing(wish).words(wish)
+export const getActionLabels = (input: Action): ActionLabels => getDescription(input).labels(input)
 
 /** The equivalent docker commands, ready to paste into a POSIX shell. */
-export const commandLine = (wish: Action): string[] => describing(wish).commands(wish)
+export const commandLine = (input: Action): string[] => getDescription(input).commands(input)
 
 /** Masks secrets for display. Environment variables stay visible. */
-export const withoutSecrets = (wish: Action): Action => describing(wish).withoutSecrets(wish)
+export const withoutSecrets = (input: Action): Action => getDescription(input).withoutSecrets(input)
 
 /** Masks secrets and the values of environment variables, because the audit log is stored. */
-export const withoutValues = (wish: Action): Action => describing(wish).forAudit(wish)
+export const maskForAudit = (input: Action): Action => getDescription(input).forAudit(input)

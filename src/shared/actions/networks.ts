@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { parts } from '../access/stackParts.ts'
-import { describeAction, on, reference } from './describe.ts'
-import { objectName, pairs } from './objectName.ts'
+import { toStackResources } from '../access/stackParts.ts'
+import { describeAction, labelsFor, reference } from './describe.ts'
+import { objectName, keyValueFlags } from './objectName.ts'
 
-const onNetwork = on('network')
+const onNetwork = labelsFor('network')
 
 export const createNetwork = describeAction(
   z.object({
@@ -32,27 +32,27 @@ export const createNetwork = describeAction(
   }),
   {
     verb: () => 'Create',
-    words: ({ name }) => onNetwork(name, `Creating ${name}`, 'create the network'),
-    commands: (wish) => [
+    labels: ({ name }) => onNetwork(name, `Creating ${name}`, 'create the network'),
+    commands: (action) => [
       shellLine([
         'docker',
         'network',
         'create',
         '--driver',
-        wish.driver,
-        ...(wish.encrypted ? ['--opt', 'encrypted'] : []),
-        ...pairs('--opt', wish.options),
-        ...(wish.attachable ? ['--attachable'] : []),
-        ...(wish.internal ? ['--internal'] : []),
-        ...(wish.ingress ? ['--ingress'] : []),
-        ...wish.subnets.flatMap(({ subnet, gateway, ipRange }) => [
+        action.driver,
+        ...(action.encrypted ? ['--opt', 'encrypted'] : []),
+        ...keyValueFlags('--opt', action.options),
+        ...(action.attachable ? ['--attachable'] : []),
+        ...(action.internal ? ['--internal'] : []),
+        ...(action.ingress ? ['--ingress'] : []),
+        ...action.subnets.flatMap(({ subnet, gateway, ipRange }) => [
           '--subnet',
           subnet,
           ...(gateway ? ['--gateway', gateway] : []),
           ...(ipRange ? ['--ip-range', ipRange] : []),
         ]),
-        ...pairs('--label', wish.labels),
-        wish.name,
+        ...keyValueFlags('--label', action.labels),
+        action.name,
       ]),
     ],
   },
@@ -61,9 +61,9 @@ export const createNetwork = describeAction(
 export const removeNetwork = describeAction(
   z.object({ kind: z.literal('network.remove'), network: reference }),
   {
-    parts: ({ network }) => parts('network', network),
+    resources: ({ network }) => toStackResources('network', network),
     verb: () => 'Remove',
-    words: ({ network }) => onNetwork(network, `Removing ${network}`, 'remove the network'),
+    labels: ({ network }) => onNetwork(network, `Removing ${network}`, 'remove the network'),
     commands: ({ network }) => [shellLine(['docker', 'network', 'rm', network])],
   },
 )

@@ -3,11 +3,11 @@ import { z } from 'zod'
 import { labelChanges } from '../swarm/labelChanges.ts'
 import { availability, type SwarmNode } from '../model/node.ts'
 import { labels } from '../model/serviceSpec.ts'
-import { usualVerifyImage } from '../model/setupChoices.ts'
+import { defaultVerifyImage } from '../model/setupChoices.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
 
-const onNode = on('node')
+const onNode = labelsFor('node')
 const role = z.enum(['manager', 'worker'])
 /** Other nodes drained in the same request. They cannot take over this node's tasks. */
 const together = z.array(reference).max(10_000).optional()
@@ -29,20 +29,20 @@ export const setAvailability = describeAction(
       {
         on: 'node',
         label: 'Pause',
-        also: 'cordon',
-        wish: (node) => (node.availability === 'pause' ? null : toAvailability(node, 'pause')),
+        keywords: 'cordon',
+        toAction: (node) => (node.availability === 'pause' ? null : toAvailability(node, 'pause')),
       },
       {
         on: 'node',
         label: 'Activate',
-        also: 'uncordon resume',
-        wish: (node) => (node.availability === 'active' ? null : toAvailability(node, 'active')),
+        keywords: 'uncordon resume',
+        toAction: (node) => (node.availability === 'active' ? null : toAvailability(node, 'active')),
       },
     ],
-    verb: (wish) => ({ active: 'Activate', pause: 'Pause', drain: 'Drain' })[wish.availability],
-    words: ({ node, availability: to }) => {
-      const doing = { drain: 'Draining', pause: 'Pausing', active: 'Activating' }[to]
-      return onNode(node, `${doing} ${node}`, `set to ${to}`)
+    verb: (action) => ({ active: 'Activate', pause: 'Pause', drain: 'Drain' })[action.availability],
+    labels: ({ node, availability: to }) => {
+      const gerund = { drain: 'Draining', pause: 'Pausing', active: 'Activating' }[to]
+      return onNode(node, `${gerund} ${node}`, `set to ${to}`)
     },
     commands: ({ node, availability: to }) => [
       shellLine(['docker', 'node', 'update', '--availability', to, node]),
@@ -60,7 +60,7 @@ export const labelNode = describeAction(
   }),
   {
     verb: () => 'Change labels of',
-    words: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
+    labels: ({ node }) => onNode(node, `Labeling ${node}`, 'change its labels'),
     // Only the changes relative to `from`. Without `from`, every label is added and none is removed.
     commands: ({ node, labels: to, from }) => {
       const { added, changed, removed } = labelChanges(from ?? {}, to)
@@ -88,24 +88,24 @@ export const changeRole = describeAction(
       {
         on: 'node',
         label: 'Promote',
-        also: 'manager role',
-        wish: ({ id, role: now }) =>
-          now === 'worker' ? { kind: 'node.role', node: id, role: 'manager', from: now } : null,
+        keywords: 'manager role',
+        toAction: ({ id, role: current }) =>
+          current === 'worker' ? { kind: 'node.role', node: id, role: 'manager', from: current } : null,
       },
       {
         on: 'node',
         label: 'Demote',
-        also: 'worker role',
-        wish: ({ id, role: now }, { managers }) =>
-          now === 'manager' && managers > 1
-            ? { kind: 'node.role', node: id, role: 'worker', from: now }
+        keywords: 'worker role',
+        toAction: ({ id, role: current }, { managers }) =>
+          current === 'manager' && managers > 1
+            ? { kind: 'node.role', node: id, role: 'worker', from: current }
             : null,
       },
     ],
-    verb: (wish) => (wish.role === 'manager' ? 'Promote' : 'Demote'),
-    words: ({ node, role: to, force }) => {
-      const [doing, verb] = to === 'manager' ? ['Promoting', 'promote'] : ['Demoting', 'demote']
-      return onNode(node, `${doing} ${node}`, `${verb} to ${to}${force ? ' by force' : ''}`)
+    verb: (action) => (action.role === 'manager' ? 'Promote' : 'Demote'),
+    labels: ({ node, role: to, force }) => {
+      const [gerund, verb] = to === 'manager' ? ['Promoting', 'promote'] : ['Demoting', 'demote']
+      return onNode(node, `${gerund} ${node}`, `${verb} to ${to}${force ? ' by force' : ''}`)
     },
     commands: ({ node, role: to }) => [
       shellLine(['docker', 'node', to === 'manager' ? 'promote' : 'demote', node]),
@@ -132,15 +132,15 @@ export const drainNode = describeAction(
       {
         on: 'node',
         label: 'Drain',
-        also: 'empty evacuate maintenance',
-        wish: ({ id, availability: now }) =>
-          now === 'drain' ? null : { kind: 'node.drain', node: id, from: now },
+        keywords: 'empty evacuate maintenance',
+        toAction: ({ id, availability: current }) =>
+          current === 'drain' ? null : { kind: 'node.drain', node: id, from: current },
       },
     ],
     verb: () => 'Drain',
-    words: ({ node, scaleUpFirst }) => {
-      const first = scaleUpFirst ? ', starting replacement tasks first' : ''
-      return onNode(node, `Draining ${node}`, `drain and wait until it is empty${first}`)
+    labels: ({ node, scaleUpFirst }) => {
+      const suffix = scaleUpFirst ? ', starting replacement tasks first' : ''
+      return onNode(node, `Draining ${node}`, `drain and wait until it is empty${suffix}`)
     },
     commands: ({ node }) => [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])],
   },
@@ -166,13 +166,13 @@ export const removeNode = describeAction(
       {
         on: 'node',
         label: 'Remove',
-        also: 'delete rm leave',
-        wish: ({ id }, { connectedNode }) =>
+        keywords: 'delete rm leave',
+        toAction: ({ id }, { connectedNode }) =>
           id === connectedNode ? null : { kind: 'node.remove', node: id },
       },
     ],
     verb: () => 'Remove',
-    words: ({ node, force }) =>
+    labels: ({ node, force }) =>
       onNode(node, `Removing ${node}`, `remove from the swarm${force ? ' by force' : ''}`),
     commands: ({ node, force }) => [shellLine(['docker', 'node', 'rm', ...(force ? ['--force'] : []), node])],
   },
@@ -188,11 +188,11 @@ export const rebalance = describeAction(
   {
     repeats: true,
     verb: () => 'Rebalance',
-    words: ({ services }) => {
-      const count = services.length === 1 ? (services[0] ?? '') : `${services.length} services`
-      return on('cluster')(
+    labels: ({ services }) => {
+      const subject = services.length === 1 ? (services[0] ?? '') : `${services.length} services`
+      return labelsFor('cluster')(
         services.join(', '),
-        `Rebalancing ${count}`,
+        `Rebalancing ${subject}`,
         'restart one at a time to spread their tasks',
       )
     },
@@ -212,7 +212,7 @@ export const openPort = describeAction(
   }),
   {
     verb: () => 'Open a port on',
-    words: ({ node, port, lasting }) =>
+    labels: ({ node, port, lasting }) =>
       onNode(
         node,
         `Opening ${port} on ${node}`,
@@ -225,11 +225,11 @@ export const openPort = describeAction(
 
 /** Runs a container on each node in a temporary overlay network, and checks that each can reach all others. */
 export const testOverlay = describeAction(
-  z.object({ kind: z.literal('cluster.testOverlay'), image: reference.default(usualVerifyImage) }),
+  z.object({ kind: z.literal('cluster.testOverlay'), image: reference.default(defaultVerifyImage) }),
   {
     repeats: true,
     verb: () => 'Test the overlay network of',
-    words: () => on('cluster')('cluster', 'Testing the overlay network', 'test the overlay network'),
+    labels: () => labelsFor('cluster')('cluster', 'Testing the overlay network', 'test the overlay network'),
     commands: ({ image }) => [
       'docker network create --driver overlay swarmdeck-network-test',
       shellLine([

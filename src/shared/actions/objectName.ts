@@ -13,5 +13,5 @@ export const objectName = z
   )
 
 /** Repeats the flag for each entry, as in `--label a=1 --label b=2`. */
-export const pairs = (flag: string, map: Readonly<Record<string, string>>): string[] =>
+export const keyValueFlags = (flag: string, map: Readonly<Record<string, string>>): string[] =>
   Object.entries(map).flatMap(([key, value]) => [flag, value === '' ? key : `${key}=${value}`])

@@ -1,13 +1,13 @@
 // Actions on app previews. A preview is itself an app, so `app.remove` removes it.
 import { z } from 'zod'
 import { previewSettings } from '../model/appPreview.ts'
-import { appName, hidden } from './apps.ts'
-import { describeAction, on } from './describe.ts'
+import { appName, maskValues } from './apps.ts'
+import { describeAction, labelsFor } from './describe.ts'
 
-const onService = on('service')
+const onService = labelsFor('service')
 
 /** Runs a branch or pull request as a separate app. An existing preview gets the latest commit and settings. */
-export const makePreview = describeAction(
+export const createPreview = describeAction(
   z.object({
     kind: z.literal('app.preview'),
     app: appName,
@@ -24,9 +24,9 @@ export const makePreview = describeAction(
   }),
   {
     verb: () => 'Preview a branch of',
-    words: ({ app, branch, pullRequest }) => {
-      const what = branch ?? `#${pullRequest}`
-      return onService(app, `Previewing ${what} of ${app}`, `preview ${what}`)
+    labels: ({ app, branch, pullRequest }) => {
+      const origin = branch ?? `#${pullRequest}`
+      return onService(app, `Previewing ${origin} of ${app}`, `preview ${origin}`)
     },
     commands: () => [],
   },
@@ -37,8 +37,8 @@ export const changePreviews = describeAction(
   z.object({ kind: z.literal('app.previews'), app: appName, ...previewSettings.shape }),
   {
     verb: () => 'Change previews of',
-    words: ({ app }) => onService(app, `Changing previews of ${app}`, 'change the preview settings'),
+    labels: ({ app }) => onService(app, `Changing previews of ${app}`, 'change the preview settings'),
     commands: () => [],
-    withoutSecrets: (wish) => ({ ...wish, env: hidden(wish.env) }),
+    withoutSecrets: (action) => ({ ...action, env: maskValues(action.env) }),
   },
 )

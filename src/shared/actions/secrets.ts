@@ -2,9 +2,9 @@
 import { z } from 'zod'
 import { labels } from '../model/serviceSpec.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { parts, stackLabel } from '../access/stackParts.ts'
-import { type ActionWords, acceptDataLoss, describeAction, on, reference } from './describe.ts'
-import { objectName, pairs } from './objectName.ts'
+import { toStackResources, stackLabel } from '../access/stackParts.ts'
+import { type ActionLabels, acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
+import { objectName, keyValueFlags } from './objectName.ts'
 
 /** The contents of a secret or config. The backend creates `generated` values. `hidden` marks a masked value. */
 export const objectData = z.discriminatedUnion('from', [
@@ -21,133 +21,133 @@ export const objectData = z.discriminatedUnion('from', [
 ])
 export type ObjectData = z.infer<typeof objectData>
 
-const made = {
+const createFields = {
   name: objectName,
   labels: labels.default({}),
   data: objectData,
   /** Uses the `golang` template driver, which expands Go templates in the value for each task. */
   template: z.boolean().default(false),
 }
-const rotated = {
+const rotateFields = {
   /** The new version. Every service that uses the object switches to it, keeping its target in the container. */
   data: objectData,
   /** The number of old versions to keep. Older versions are removed if they are unused. */
   keep: z.number().int().min(0).max(50).default(1),
   acceptDataLoss,
 }
-const named = z.array(reference).min(1).max(500)
+const references = z.array(reference).min(1).max(500)
 
 /** The name of an existing version is not sensitive. */
-const withoutData = <Wish extends { readonly data: ObjectData }>(wish: Wish): Wish =>
-  wish.data.from === 'version' ? wish : { ...wish, data: { from: 'hidden' } }
+const withoutData = <T extends { readonly data: ObjectData }>(request: T): T =>
+  request.data.from === 'version' ? request : { ...request, data: { from: 'hidden' } }
 
-const stackIn = ({ [stackLabel]: stack }: Readonly<Record<string, string>>) =>
-  stack === undefined ? [] : parts('stack', stack)
+const stackFromLabels = ({ [stackLabel]: stack }: Readonly<Record<string, string>>) =>
+  stack === undefined ? [] : toStackResources('stack', stack)
 
 type Kind = 'secret' | 'config'
 
-const created = (kind: Kind, name: string): ActionWords =>
-  on(kind)(name, `Creating ${name}`, `create the ${kind}`)
-const createLine = (
+const describeCreate = (kind: Kind, name: string): ActionLabels =>
+  labelsFor(kind)(name, `Creating ${name}`, `create the ${kind}`)
+const createCommands = (
   kind: Kind,
-  wish: { name: string; labels: Record<string, string>; template: boolean; driver?: string | undefined },
+  request: { name: string; labels: Record<string, string>; template: boolean; driver?: string | undefined },
 ): string[] => {
-  const driver = wish.driver ? ['--driver', wish.driver] : []
+  const driver = request.driver ? ['--driver', request.driver] : []
   return [
     shellLine([
       'docker',
       kind,
       'create',
-      ...pairs('--label', wish.labels),
+      ...keyValueFlags('--label', request.labels),
       ...driver,
-      ...(wish.template ? ['--template-driver', 'golang'] : []),
-      wish.name,
+      ...(request.template ? ['--template-driver', 'golang'] : []),
+      request.name,
       ...(driver.length > 0 ? [] : ['-']),
     ]),
   ]
 }
 
-const rotating = (kind: Kind, name: string): ActionWords =>
-  on(kind)(name, `Rotating ${name}`, 'create a new version and switch every service to it')
+const describeRotate = (kind: Kind, name: string): ActionLabels =>
+  labelsFor(kind)(name, `Rotating ${name}`, 'create a new version and switch every service to it')
 /** Uses placeholders, because only the preview knows the services and the new name. */
-const rotationLines = (kind: Kind, name: string): string[] => [
+const rotateCommands = (kind: Kind, name: string): string[] => [
   shellLine(['docker', kind, 'create', `${name}_new`, '-']),
   `docker service update --${kind}-rm ${name} --${kind}-add source=${name}_new,target=… SERVICE`,
 ]
 
-const labelled = (kind: Kind, name: string): ActionWords =>
-  on(kind)(name, `Labeling ${name}`, 'change its labels')
+const describeLabelChange = (kind: Kind, name: string): ActionLabels =>
+  labelsFor(kind)(name, `Labeling ${name}`, 'change its labels')
 /** The Docker CLI has no equivalent of POST /secrets/{id}/update. */
 const noCommand = (): string[] => []
 
-const removed = (kind: Kind, names: readonly string[]): ActionWords => {
-  const what = names.length === 1 ? (names[0] ?? `${kind}s`) : `${names.length} ${kind}s`
-  return on(kind)(what, `Removing ${what}`, 'remove')
+const describeRemove = (kind: Kind, names: readonly string[]): ActionLabels => {
+  const subject = names.length === 1 ? (names[0] ?? `${kind}s`) : `${names.length} ${kind}s`
+  return labelsFor(kind)(subject, `Removing ${subject}`, 'remove')
 }
 
 export const createSecret = describeAction(
-  z.object({ kind: z.literal('secret.create'), ...made, driver: z.string().trim().min(1).optional() }),
+  z.object({ kind: z.literal('secret.create'), ...createFields, driver: z.string().trim().min(1).optional() }),
   {
     verb: () => 'Create',
-    words: ({ name }) => created('secret', name),
-    commands: (wish) => createLine('secret', wish),
+    labels: ({ name }) => describeCreate('secret', name),
+    commands: (action) => createCommands('secret', action),
     withoutSecrets: withoutData,
   },
 )
 export const rotateSecret = describeAction(
-  z.object({ kind: z.literal('secret.rotate'), secret: reference, ...rotated }),
+  z.object({ kind: z.literal('secret.rotate'), secret: reference, ...rotateFields }),
   {
-    parts: ({ secret, data }) => parts('secret', secret, ...(data.from === 'version' ? [data.name] : [])),
+    resources: ({ secret, data }) => toStackResources('secret', secret, ...(data.from === 'version' ? [data.name] : [])),
     verb: () => 'Rotate',
-    words: ({ secret }) => rotating('secret', secret),
-    commands: ({ secret }) => rotationLines('secret', secret),
+    labels: ({ secret }) => describeRotate('secret', secret),
+    commands: ({ secret }) => rotateCommands('secret', secret),
     withoutSecrets: withoutData,
   },
 )
 export const labelSecret = describeAction(
   z.object({ kind: z.literal('secret.labels'), secret: reference, labels, from: labels.optional() }),
   {
-    parts: (wish) => [...parts('secret', wish.secret), ...stackIn(wish.labels)],
+    resources: (action) => [...toStackResources('secret', action.secret), ...stackFromLabels(action.labels)],
     verb: () => 'Change labels of',
-    words: ({ secret }) => labelled('secret', secret),
+    labels: ({ secret }) => describeLabelChange('secret', secret),
     commands: noCommand,
   },
 )
-export const removeSecrets = describeAction(z.object({ kind: z.literal('secret.remove'), secrets: named }), {
-  parts: ({ secrets }) => parts('secret', ...secrets),
+export const removeSecrets = describeAction(z.object({ kind: z.literal('secret.remove'), secrets: references }), {
+  resources: ({ secrets }) => toStackResources('secret', ...secrets),
   verb: () => 'Remove',
-  words: ({ secrets }) => removed('secret', secrets),
+  labels: ({ secrets }) => describeRemove('secret', secrets),
   commands: ({ secrets }) => [shellLine(['docker', 'secret', 'rm', ...secrets])],
 })
 
-export const createConfig = describeAction(z.object({ kind: z.literal('config.create'), ...made }), {
+export const createConfig = describeAction(z.object({ kind: z.literal('config.create'), ...createFields }), {
   verb: () => 'Create',
-  words: ({ name }) => created('config', name),
-  commands: (wish) => createLine('config', wish),
+  labels: ({ name }) => describeCreate('config', name),
+  commands: (action) => createCommands('config', action),
   withoutSecrets: withoutData,
 })
 export const rotateConfig = describeAction(
-  z.object({ kind: z.literal('config.rotate'), config: reference, ...rotated }),
+  z.object({ kind: z.literal('config.rotate'), config: reference, ...rotateFields }),
   {
-    parts: ({ config, data }) => parts('config', config, ...(data.from === 'version' ? [data.name] : [])),
+    resources: ({ config, data }) => toStackResources('config', config, ...(data.from === 'version' ? [data.name] : [])),
     verb: () => 'Rotate',
-    words: ({ config }) => rotating('config', config),
-    commands: ({ config }) => rotationLines('config', config),
+    labels: ({ config }) => describeRotate('config', config),
+    commands: ({ config }) => rotateCommands('config', config),
     withoutSecrets: withoutData,
   },
 )
 export const labelConfig = describeAction(
   z.object({ kind: z.literal('config.labels'), config: reference, labels, from: labels.optional() }),
   {
-    parts: (wish) => [...parts('config', wish.config), ...stackIn(wish.labels)],
+    resources: (action) => [...toStackResources('config', action.config), ...stackFromLabels(action.labels)],
     verb: () => 'Change labels of',
-    words: ({ config }) => labelled('config', config),
+    labels: ({ config }) => describeLabelChange('config', config),
     commands: noCommand,
   },
 )
-export const removeConfigs = describeAction(z.object({ kind: z.literal('config.remove'), configs: named }), {
-  parts: ({ configs }) => parts('config', ...configs),
+export const removeConfigs = describeAction(z.object({ kind: z.literal('config.remove'), configs: references }), {
+  resources: ({ configs }) => toStackResources('config', ...configs),
   verb: () => 'Remove',
-  words: ({ configs }) => removed('config', configs),
+  labels: ({ configs }) => describeRemove('config', configs),
   commands: ({ configs }) => [shellLine(['docker', 'config', 'rm', ...configs])],
 })

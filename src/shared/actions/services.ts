@@ -5,10 +5,10 @@ import { imageReference, replicaCount, serviceDraft } from '../model/serviceSpec
 import { shellLine } from '../text/shellQuote.ts'
 import { isSameValue } from '../services/serviceSettings.ts'
 import { settingFlags } from '../services/settingFlags.ts'
-import { parts, stackLabel } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { toStackResources, stackLabel } from '../access/stackParts.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
 
-const onService = on('service')
+const onService = labelsFor('service')
 
 /** Also writes the change to the service's stack files, as a new revision. */
 const stackFile = z.boolean().optional()
@@ -29,16 +29,16 @@ export const scaleService = describeAction(
       {
         on: 'service',
         label: 'Scale',
-        also: 'resize replicas instances up down',
-        wish: ({ name, mode }, { number }) =>
+        keywords: 'resize replicas instances up down',
+        toAction: ({ name, mode }, { number }) =>
           mode.kind === 'replicated'
             ? { kind: 'service.scale', service: name, replicas: number ?? mode.replicas, from: mode.replicas }
             : null,
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Scale',
-    words: ({ service, replicas }) =>
+    labels: ({ service, replicas }) =>
       onService(
         service,
         `Scaling ${service} to ${replicas}`,
@@ -50,7 +50,7 @@ export const scaleService = describeAction(
   },
 )
 
-const NEWEST = {
+const NEWEST_LABELS = {
   build: 'the newest build of its tag',
   patch: 'the newest patch version',
   minor: 'the newest minor version',
@@ -82,19 +82,19 @@ export const changeImage = describeAction(
       {
         on: 'service',
         label: 'Change image of',
-        also: 'update upgrade version tag deploy',
-        wish: ({ name, image }) => ({ kind: 'service.image', service: name, image, from: image }),
+        keywords: 'update upgrade version tag deploy',
+        toAction: ({ name, image }) => ({ kind: 'service.image', service: name, image, from: image }),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Change image of',
-    words: ({ service, image, newest }) =>
+    labels: ({ service, image, newest }) =>
       newest === undefined
         ? onService(service, `Updating ${service} to ${shortImage(image)}`, `update to ${image}`)
-        : onService(service, `Updating ${service} to ${NEWEST[newest]}`, `update to ${NEWEST[newest]}`),
+        : onService(service, `Updating ${service} to ${NEWEST_LABELS[newest]}`, `update to ${NEWEST_LABELS[newest]}`),
     commands: ({ service, image, withRegistryAuth }) => {
-      const login = withRegistryAuth ? ['--with-registry-auth'] : []
-      return [shellLine(['docker', 'service', 'update', '--image', image, ...login, service])]
+      const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
+      return [shellLine(['docker', 'service', 'update', '--image', image, ...authFlags, service])]
     },
   },
 )
@@ -130,27 +130,27 @@ export const editService = describeAction(
     acceptDataLoss,
   }),
   {
-    parts: ({ service, changes }) => (changes.some(movesToOtherStack) ? null : parts('service', service)),
+    resources: ({ service, changes }) => (changes.some(movesToOtherStack) ? null : toStackResources('service', service)),
     verb: () => 'Update',
-    words: ({ service, changes }) => {
+    labels: ({ service, changes }) => {
       const fields = [
         ...new Set(changes.map((each) => ('name' in each ? `${each.field}.${each.name}` : each.field))),
       ]
-      const named = fields.length > 4 ? `${fields.length} settings` : fields.join(', ')
-      return onService(service, `Updating ${service}`, `change ${named}`)
+      const summary = fields.length > 4 ? `${fields.length} settings` : fields.join(', ')
+      return onService(service, `Updating ${service}`, `change ${summary}`)
     },
     commands: ({ service, changes, withRegistryAuth }) => {
-      const login = withRegistryAuth ? ['--with-registry-auth'] : []
+      const authFlags = withRegistryAuth ? ['--with-registry-auth'] : []
       const flags = changes.flatMap(settingFlags)
       return [
-        shellLine(['docker', 'service', 'update', ...flags, ...login, service]),
+        shellLine(['docker', 'service', 'update', ...flags, ...authFlags, service]),
         ...changes
           .flatMap(changedMounts)
           .map(({ target }) => `# Add the other options of ${target} to --mount-add, if it has any.`),
       ]
     },
     // Variables can contain passwords, so their values are shown on screen but not logged.
-    forAudit: (wish) => ({ ...wish, changes: withoutVariables(wish.changes) }),
+    forAudit: (action) => ({ ...action, changes: withoutVariables(action.changes) }),
   },
 )
 
@@ -162,13 +162,13 @@ export const restartService = describeAction(
       {
         on: 'service',
         label: 'Restart',
-        also: 'reload force redeploy',
-        wish: ({ name }) => ({ kind: 'service.restart', service: name }),
+        keywords: 'reload force redeploy',
+        toAction: ({ name }) => ({ kind: 'service.restart', service: name }),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Restart',
-    words: ({ service }) => onService(service, `Restarting ${service}`, 'restart every task'),
+    labels: ({ service }) => onService(service, `Restarting ${service}`, 'restart every task'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'update', '--force', service])],
   },
 )
@@ -180,13 +180,13 @@ export const rollBackService = describeAction(
       {
         on: 'service',
         label: 'Roll back',
-        also: 'rollback revert undo previous',
-        wish: ({ name, canRollBack }) => (canRollBack ? { kind: 'service.rollback', service: name } : null),
+        keywords: 'rollback revert undo previous',
+        toAction: ({ name, canRollBack }) => (canRollBack ? { kind: 'service.rollback', service: name } : null),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Roll back',
-    words: ({ service }) =>
+    labels: ({ service }) =>
       onService(service, `Rolling back ${service}`, 'roll back to the previous version'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'rollback', service])],
   },
@@ -199,13 +199,13 @@ export const removeService = describeAction(
       {
         on: 'service',
         label: 'Remove',
-        also: 'delete rm',
-        wish: ({ name }) => ({ kind: 'service.remove', service: name }),
+        keywords: 'delete rm',
+        toAction: ({ name }) => ({ kind: 'service.remove', service: name }),
       },
     ],
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Remove',
-    words: ({ service }) => onService(service, `Removing ${service}`, 'remove the service'),
+    labels: ({ service }) => onService(service, `Removing ${service}`, 'remove the service'),
     commands: ({ service }) => [shellLine(['docker', 'service', 'rm', service])],
   },
 )
@@ -214,13 +214,13 @@ export const createService = describeAction(
   z.object({ kind: z.literal('service.create'), draft: serviceDraft }),
   {
     verb: () => 'Create',
-    words: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),
+    labels: ({ draft: { name, image } }) => onService(name, `Creating ${name}`, `create from ${image}`),
     commands: ({ draft }) => [shellLine(createCommand(draft))],
     // Variables can contain passwords, so their values are shown on screen but not logged.
-    forAudit: (wish) => {
-      const env = wish.draft.env.map(({ name }) => ({ name, value: '…' }))
-      const settings = withoutVariables(wish.draft.settings ?? [])
-      return { ...wish, draft: { ...wish.draft, env, settings } }
+    forAudit: (action) => {
+      const env = action.draft.env.map(({ name }) => ({ name, value: '…' }))
+      const settings = withoutVariables(action.draft.settings ?? [])
+      return { ...action, draft: { ...action.draft, env, settings } }
     },
   },
 )

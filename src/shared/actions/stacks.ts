@@ -3,24 +3,24 @@
 import { z } from 'zod'
 import { gitLocation, stackName } from '../model/stack.ts'
 import { shellLine } from '../text/shellQuote.ts'
-import { parts } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on } from './describe.ts'
+import { toStackResources } from '../access/stackParts.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describe.ts'
 
-const onStack = on('stack')
-const onProject = on('project')
-const heldPlan = z.string().min(1)
-const deployLine = ({ stack }: { readonly stack: string }): string[] => [
+const onStack = labelsFor('stack')
+const onProject = labelsFor('project')
+const planId = z.string().min(1)
+const deployCommands = ({ stack }: { readonly stack: string }): string[] => [
   shellLine(['docker', 'stack', 'deploy', '-c', 'docker-compose.yml', stack]),
 ]
 
 /** Applies a plan from `stacks.plan`. Errors: `stack.planGone`, `engine.conflict`. */
 export const deployStack = describeAction(
-  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: heldPlan, acceptDataLoss }),
+  z.object({ kind: z.literal('stack.deploy'), stack: stackName, plan: planId, acceptDataLoss }),
   {
-    parts: ({ stack }) => parts('stack', stack),
+    resources: ({ stack }) => toStackResources('stack', stack),
     verb: () => 'Deploy',
-    words: ({ stack }) => onStack(stack, `Deploying ${stack}`, 'deploy the stack as planned'),
-    commands: deployLine,
+    labels: ({ stack }) => onStack(stack, `Deploying ${stack}`, 'deploy the stack as planned'),
+    commands: deployCommands,
   },
 )
 
@@ -45,10 +45,10 @@ export const deployNewest = describeAction(
   }),
   {
     repeats: true,
-    parts: ({ stack }) => parts('stack', stack),
+    resources: ({ stack }) => toStackResources('stack', stack),
     verb: () => 'Deploy the latest commit of',
-    words: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the latest commit'),
-    commands: deployLine,
+    labels: ({ stack }) => onStack(stack, `Deploying ${stack} from Git`, 'deploy the latest commit'),
+    commands: deployCommands,
   },
 )
 
@@ -58,14 +58,14 @@ export const restoreStack = describeAction(
     kind: z.literal('stack.restore'),
     stack: stackName,
     revision: z.string().min(1),
-    plan: heldPlan.optional(),
+    plan: planId.optional(),
     acceptDataLoss,
   }),
   {
-    parts: ({ stack }) => parts('stack', stack),
+    resources: ({ stack }) => toStackResources('stack', stack),
     verb: () => 'Restore a revision of',
-    words: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
-    commands: deployLine,
+    labels: ({ stack }) => onStack(stack, `Restoring a revision of ${stack}`, 'deploy an earlier revision'),
+    commands: deployCommands,
   },
 )
 
@@ -77,12 +77,12 @@ export const removeStack = describeAction(
     volumes: z.array(z.object({ node: z.string().min(1), name: z.string().min(1) })).default([]),
   }),
   {
-    parts: ({ stack, volumes = [] }) => [
-      ...parts('stack', stack),
-      ...parts('volume', ...volumes.map(({ name }) => name)),
+    resources: ({ stack, volumes = [] }) => [
+      ...toStackResources('stack', stack),
+      ...toStackResources('volume', ...volumes.map(({ name }) => name)),
     ],
     verb: () => 'Remove',
-    words: ({ stack, volumes: { length } }) => {
+    labels: ({ stack, volumes: { length } }) => {
       const volumes = length === 0 ? '' : ` and ${length} ${length === 1 ? 'volume' : 'volumes'}`
       return onStack(stack, `Removing ${stack}`, `remove the stack${volumes}`)
     },
@@ -98,7 +98,7 @@ export const projectUp = describeAction(
   z.object({ kind: z.literal('compose.up'), project: stackName, held: z.string().min(1) }),
   {
     verb: () => 'Start',
-    words: ({ project }) => onProject(project, `Starting ${project}`, 'docker compose up'),
+    labels: ({ project }) => onProject(project, `Starting ${project}`, 'docker compose up'),
     commands: ({ project }) => [shellLine(['docker', 'compose', '-p', project, 'up', '-d'])],
   },
 )
@@ -112,7 +112,7 @@ export const projectDown = describeAction(
   }),
   {
     verb: () => 'Stop',
-    words: ({ project }) => onProject(project, `Stopping ${project}`, 'docker compose down'),
+    labels: ({ project }) => onProject(project, `Stopping ${project}`, 'docker compose down'),
     commands: ({ project, volumes }) => [
       shellLine(['docker', 'compose', '-p', project, 'down', ...(volumes ? ['-v'] : [])]),
     ],

@@ -2,9 +2,9 @@
 import { z } from 'zod'
 import { containerPath, labels } from '../model/serviceSpec.ts'
 import { csvFlag, shellLine } from '../text/shellQuote.ts'
-import { maskedOptions } from '../storage/volumeOptions.ts'
-import { parts } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on } from './describe.ts'
+import { maskOptions } from '../storage/volumeOptions.ts'
+import { toStackResources } from '../access/stackParts.ts'
+import { acceptDataLoss, describeAction, labelsFor } from './describe.ts'
 
 /** Docker's rules for volume names. */
 export const volumeName = z
@@ -18,7 +18,7 @@ export const volumeName = z
 export const volumeOptions = z.record(z.string().min(1), z.string())
 const node = z.string().trim().min(1)
 const service = z.string().trim().min(1).max(256)
-const made = {
+const volumeFields = {
   driver: z.string().trim().min(1).default('local'),
   options: volumeOptions,
   labels: labels.default({}),
@@ -29,21 +29,21 @@ const made = {
 const stackFile = z.boolean().default(true)
 type Options = Readonly<Record<string, string>>
 
-const onVolume = on('volume')
-const inService = on('service')
-const withoutPasswords = <Wish extends { readonly options: Record<string, string> }>(wish: Wish): Wish => ({
-  ...wish,
-  options: maskedOptions(wish.options),
+const onVolume = labelsFor('volume')
+const onService = labelsFor('service')
+const withoutPasswords = <T extends { readonly options: Record<string, string> }>(request: T): T => ({
+  ...request,
+  options: maskOptions(request.options),
 })
 
-const createLine = (volume: { name: string; driver: string; options: Options; labels: Options }): string =>
+const volumeCreateCommand = (volume: { name: string; driver: string; options: Options; labels: Options }): string =>
   shellLine([
     'docker',
     'volume',
     'create',
     '--driver',
     volume.driver,
-    ...Object.entries(maskedOptions(volume.options)).flatMap(([key, value]) => ['--opt', `${key}=${value}`]),
+    ...Object.entries(maskOptions(volume.options)).flatMap(([key, value]) => ['--opt', `${key}=${value}`]),
     ...Object.entries(volume.labels).flatMap(([key, value]) => ['--label', `${key}=${value}`]),
     volume.name,
   ])
@@ -54,17 +54,17 @@ export const createVolume = describeAction(
     kind: z.literal('volume.create'),
     name: volumeName,
     nodes: z.array(node).min(1).max(500),
-    ...made,
+    ...volumeFields,
   }),
   {
     verb: () => 'Create',
-    words: ({ name, nodes: { length } }) =>
+    labels: ({ name, nodes: { length } }) =>
       onVolume(
         name,
         `Creating ${name}`,
         `create the volume on ${length === 1 ? '1 node' : `${length} nodes`}`,
       ),
-    commands: (wish) => [createLine(wish)],
+    commands: (action) => [volumeCreateCommand(action)],
     withoutSecrets: withoutPasswords,
   },
 )
@@ -79,9 +79,9 @@ export const removeVolumes = describeAction(
     force: z.boolean().default(false),
   }),
   {
-    parts: ({ volumes }) => parts('volume', ...volumes.map(({ name }) => name)),
+    resources: ({ volumes }) => toStackResources('volume', ...volumes.map(({ name }) => name)),
     verb: () => 'Remove',
-    words: ({ volumes, force }) => {
+    labels: ({ volumes, force }) => {
       const name = volumes.length === 1 ? (volumes[0]?.name ?? '') : `${volumes.length} volumes`
       return onVolume(name, `Removing ${name}`, force ? 'remove by force' : 'remove')
     },
@@ -96,7 +96,7 @@ export const migrateVolume = describeAction(
     kind: z.literal('volume.migrate'),
     volume: z.string().min(1),
     name: volumeName,
-    ...made,
+    ...volumeFields,
     /** Copies the data on each node that holds it. Only a preview may omit this: `false` confirms that the data stays behind. */
     copy: z.boolean().optional(),
     /** IDs of the nodes to copy from. If the new volume is a network share, data from several nodes would mix. */
@@ -112,10 +112,10 @@ export const migrateVolume = describeAction(
   }),
   {
     verb: () => 'Migrate',
-    words: ({ volume, name }) => onVolume(volume, `Migrating ${volume} to ${name}`, `migrate to ${name}`),
-    commands: (wish) => [
-      createLine(wish),
-      ...(wish.removeOld ? [shellLine(['docker', 'volume', 'rm', wish.volume])] : []),
+    labels: ({ volume, name }) => onVolume(volume, `Migrating ${volume} to ${name}`, `migrate to ${name}`),
+    commands: (action) => [
+      volumeCreateCommand(action),
+      ...(action.removeOld ? [shellLine(['docker', 'volume', 'rm', action.volume])] : []),
     ],
     withoutSecrets: withoutPasswords,
   },
@@ -129,33 +129,33 @@ export const mountVolume = describeAction(
     name: volumeName,
     target: containerPath,
     readOnly: z.boolean().default(false),
-    ...made,
+    ...volumeFields,
     options: volumeOptions.default({}),
     stackFile,
     acceptDataLoss,
   }),
   {
     verb: () => 'Mount a volume in',
-    words: (wish) =>
-      inService(
-        wish.service,
-        `Mounting ${wish.name} in ${wish.service}`,
-        `mount ${wish.name} at ${wish.target}`,
+    labels: (action) =>
+      onService(
+        action.service,
+        `Mounting ${action.name} in ${action.service}`,
+        `mount ${action.name} at ${action.target}`,
       ),
-    commands: (wish) => {
-      const isPlain = wish.driver === 'local' && Object.keys(wish.options).length === 0
+    commands: (action) => {
+      const isPlain = action.driver === 'local' && Object.keys(action.options).length === 0
       const mount = csvFlag([
         ['type', 'volume'],
-        ['source', wish.name],
-        ['target', wish.target],
-        ...(wish.readOnly ? [['readonly'] as const] : []),
-        ...(isPlain ? [] : [['volume-driver', wish.driver] as const]),
-        ...Object.entries(maskedOptions(wish.options)).map(
+        ['source', action.name],
+        ['target', action.target],
+        ...(action.readOnly ? [['readonly'] as const] : []),
+        ...(isPlain ? [] : [['volume-driver', action.driver] as const]),
+        ...Object.entries(maskOptions(action.options)).map(
           ([key, value]) => ['volume-opt', `${key}=${value}`] as const,
         ),
-        ...Object.entries(wish.labels).map(([key, value]) => ['volume-label', `${key}=${value}`] as const),
+        ...Object.entries(action.labels).map(([key, value]) => ['volume-label', `${key}=${value}`] as const),
       ])
-      return [shellLine(['docker', 'service', 'update', '--mount-add', mount, wish.service])]
+      return [shellLine(['docker', 'service', 'update', '--mount-add', mount, action.service])]
     },
     withoutSecrets: withoutPasswords,
   },
@@ -171,14 +171,14 @@ export const unmountVolume = describeAction(
     acceptDataLoss,
   }),
   {
-    parts: (wish) => parts('service', wish.service),
+    resources: (action) => toStackResources('service', action.service),
     verb: () => 'Unmount a volume from',
-    words: (wish) =>
-      inService(
-        wish.service,
-        `Unmounting ${wish.target} from ${wish.service}`,
-        `remove the mount at ${wish.target}`,
+    labels: (action) =>
+      onService(
+        action.service,
+        `Unmounting ${action.target} from ${action.service}`,
+        `remove the mount at ${action.target}`,
       ),
-    commands: (wish) => [shellLine(['docker', 'service', 'update', '--mount-rm', wish.target, wish.service])],
+    commands: (action) => [shellLine(['docker', 'service', 'update', '--mount-rm', action.target, action.service])],
   },
 )

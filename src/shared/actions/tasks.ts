@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { parts } from '../access/stackParts.ts'
-import { acceptDataLoss, describeAction, on, reference } from './describe.ts'
+import { toStackResources } from '../access/stackParts.ts'
+import { acceptDataLoss, describeAction, labelsFor, reference } from './describe.ts'
 
 export const replaceTask = describeAction(
   z.object({
@@ -11,9 +11,9 @@ export const replaceTask = describeAction(
     acceptDataLoss,
   }),
   {
-    parts: ({ service }) => parts('service', service),
+    resources: ({ service }) => toStackResources('service', service),
     verb: () => 'Replace a task of',
-    words: ({ service, task }) => on('service')(service, `Replacing ${task}`, `replace task ${task}`),
+    labels: ({ service, task }) => labelsFor('service')(service, `Replacing ${task}`, `replace task ${task}`),
     // Only the manager knows the container ID, so the backend fills it in.
     commands: ({ task }) => [`# docker stop: the container of ${task}, on its node`],
   },

@@ -34,12 +34,12 @@ export const appAddress = z.object({
 })
 export type AppAddress = z.infer<typeof appAddress>
 
-export const routerOf = (app: string): string => `traefik.http.routers.${app}`
-export const middlewareOf = (app: string): string => `traefik.http.middlewares.${app}`
-export const loginKey = (app: string): string => `${middlewareOf(app)}-login.basicauth.users`
-const headerKey = (app: string): string => `${middlewareOf(app)}-headers.headers.customresponseheaders.`
+export const routerLabelPrefix = (app: string): string => `traefik.http.routers.${app}`
+export const middlewareLabelPrefix = (app: string): string => `traefik.http.middlewares.${app}`
+export const basicAuthKey = (app: string): string => `${middlewareLabelPrefix(app)}-login.basicauth.users`
+const headerKey = (app: string): string => `${middlewareLabelPrefix(app)}-headers.headers.customresponseheaders.`
 
-export function ruleOf({ domains, path }: Pick<AppAddress, 'domains' | 'path'>): string {
+export function toRouterRule({ domains, path }: Pick<AppAddress, 'domains' | 'path'>): string {
   const hosts = domains.map((domain) => `Host(\`${domain}\`)`).join(' || ')
   if (path === '' || path === '/') return hosts
   return `${domains.length > 1 ? `(${hosts})` : hosts} && PathPrefix(\`${path}\`)`
@@ -52,34 +52,34 @@ export function ruleOf({ domains, path }: Pick<AppAddress, 'domains' | 'path'>):
 export function middlewareLabels(
   app: string,
   { headers }: Pick<AppAddress, 'headers'>,
-  login: string,
+  credentials: string,
 ): { readonly labels: Record<string, string>; readonly names: string[] } {
   const added = Object.entries(headers).map(([name, value]): [string, string] => [
     `${headerKey(app)}${name}`,
     value,
   ])
   return {
-    labels: { ...(login === '' ? {} : { [loginKey(app)]: login }), ...Object.fromEntries(added) },
-    names: [...(login === '' ? [] : [`${app}-login`]), ...(added.length === 0 ? [] : [`${app}-headers`])],
+    labels: { ...(credentials === '' ? {} : { [basicAuthKey(app)]: credentials }), ...Object.fromEntries(added) },
+    names: [...(credentials === '' ? [] : [`${app}-login`]), ...(added.length === 0 ? [] : [`${app}-headers`])],
   }
 }
 
 /** The network that Traefik uses to reach a service, or null if it does not route to the service. */
-export const networkOfProxy = (labels: Readonly<Record<string, string>>): string | null =>
+export const getProxyNetwork = (labels: Readonly<Record<string, string>>): string | null =>
   labels['traefik.enable'] === 'true'
     ? (labels['traefik.swarm.network'] ?? labels['traefik.docker.network'] ?? null)
     : null
 
 /** Returns null if Traefik does not route to the app, or if the rule was written by hand. */
-export function addressIn(app: string, labels: Readonly<Record<string, string>>): AppAddress | null {
-  const rule = labels[`${routerOf(app)}.rule`] ?? ''
+export function readAppAddress(app: string, labels: Readonly<Record<string, string>>): AppAddress | null {
+  const rule = labels[`${routerLabelPrefix(app)}.rule`] ?? ''
   const domains = [...rule.matchAll(/Host\(`([^`]+)`\)/g)].map(([, domain = '']) => domain)
   const path = /PathPrefix\(`([^`]+)`\)/.exec(rule)?.[1] ?? ''
-  if (domains.length === 0 || rule !== ruleOf({ domains, path })) return null
-  const begin = headerKey(app)
+  if (domains.length === 0 || rule !== toRouterRule({ domains, path })) return null
+  const prefix = headerKey(app)
   const headers = Object.entries(labels).flatMap(([key, value]): [string, string][] =>
-    key.startsWith(begin) ? [[key.slice(begin.length), value]] : [],
+    key.startsWith(prefix) ? [[key.slice(prefix.length), value]] : [],
   )
-  const user = (labels[loginKey(app)] ?? '').split(':')[0] ?? ''
+  const user = (labels[basicAuthKey(app)] ?? '').split(':')[0] ?? ''
   return { domains, path, user, headers: Object.fromEntries(headers) }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { appName } from '../actions/apps.ts'
-import { dataVariables, fitsAny, previewNames } from './appPreviews.ts'
+import { dataVariables, matchesAnyPattern, previewNames } from './appPreviews.ts'
 import { databaseLabel } from '../databases/databaseRecord.ts'
 import { domainName } from '../model/proxy.ts'
 import { sampleService } from '../../testing/shared/samples.ts'
@@ -19,8 +19,8 @@ it('names a preview after its branch or pull request, under the app’s domain',
 it('avoids the name and domain of another service', () => {
   const api = { name: 'api', labels: { 'traefik.http.routers.api.rule': 'Host(`api.shop.example`)' } }
   expect(previewNames(mark('api'), 'shop.example', [api]).domain).toMatch(/^api-[0-9a-f]{6}\.shop\.example$/)
-  const alike = { name: 'shop-preview-a-b', labels: {} }
-  expect(previewNames(mark('a/b'), '', [alike]).name).toMatch(/^shop-preview-a-b-[0-9a-f]{6}$/)
+  const similar = { name: 'shop-preview-a-b', labels: {} }
+  expect(previewNames(mark('a/b'), '', [similar]).name).toMatch(/^shop-preview-a-b-[0-9a-f]{6}$/)
   expect(previewNames(mark('a-next'), '', []).name).not.toMatch(/-next$/)
 })
 
@@ -37,9 +37,9 @@ it('gives every branch a unique, valid name and domain', () => {
 })
 
 it('matches patterns against the whole branch name', () => {
-  const fitting = (pattern: string) =>
-    ['fix', 'fix/a', 'hotfix/a', 'fix/a/b', 'v1.x', 'v1-x'].filter((branch) => fitsAny([pattern], branch))
-  expect(['fix', 'fix/*', '*/a', 'v*.x', 'fix*fix'].map(fitting)).toEqual([
+  const matching = (pattern: string) =>
+    ['fix', 'fix/a', 'hotfix/a', 'fix/a/b', 'v1.x', 'v1-x'].filter((branch) => matchesAnyPattern([pattern], branch))
+  expect(['fix', 'fix/*', '*/a', 'v*.x', 'fix*fix'].map(matching)).toEqual([
     ['fix'],
     ['fix/a', 'fix/a/b'],
     ['fix/a', 'hotfix/a'],

@@ -1,35 +1,35 @@
 // Names app previews and stores their state in service labels: a marker on each preview and settings on its app.
 import { z } from 'zod'
-import { fromDatabases } from '../databases/databaseRecord.ts'
-import { jsonLabel } from '../swarm/jsonLabel.ts'
+import { getDatabaseResources } from '../databases/databaseRecord.ts'
+import { parseJsonLabel } from '../swarm/jsonLabel.ts'
 import { previewMark, previewSettings, type PreviewMark, type PreviewSettings } from '../model/appPreview.ts'
 import type { Service } from '../model/service.ts'
 
 type Labels = Readonly<Record<string, string>>
 
 const markKey = 'swarmdeck.app.preview'
-export const markIn = (labels: Labels): PreviewMark | null => jsonLabel(previewMark, labels[markKey])
-export const markLabel = (mark: PreviewMark): Record<string, string> => ({ [markKey]: JSON.stringify(mark) })
+export const readPreviewMark = (labels: Labels): PreviewMark | null => parseJsonLabel(previewMark, labels[markKey])
+export const toPreviewMarkLabel = (mark: PreviewMark): Record<string, string> => ({ [markKey]: JSON.stringify(mark) })
 
 const settingsKey = 'swarmdeck.app.previews'
-export const previewSettingsIn = (labels: Labels): PreviewSettings =>
-  jsonLabel(previewSettings, labels[settingsKey]) ?? previewSettings.parse({})
+export const readPreviewSettings = (labels: Labels): PreviewSettings =>
+  parseJsonLabel(previewSettings, labels[settingsKey]) ?? previewSettings.parse({})
 export const previewSettingsLabel = (settings: PreviewSettings): Record<string, string> => ({
   [settingsKey]: JSON.stringify(settings),
 })
 
 const dismissedKey = 'swarmdeck.app.dismissed'
-const mostDismissed = 50
+const MAX_DISMISSED_PREVIEWS = 50
 /** `BRANCH COMMIT` of manually removed previews. Only a new commit recreates them automatically. */
-const dismissedIn = (labels: Labels): string[] => jsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
+const readDismissed = (labels: Labels): string[] => parseJsonLabel(z.array(z.string()), labels[dismissedKey]) ?? []
 export const isDismissed = (labels: Labels, branch: string, commit: string): boolean =>
-  dismissedIn(labels).includes(`${branch} ${commit.slice(0, 12)}`)
+  readDismissed(labels).includes(`${branch} ${commit.slice(0, 12)}`)
 export const dismissedLabel = (labels: Labels, branch: string, commit: string): Record<string, string> => ({
   [dismissedKey]: JSON.stringify(
     [
       `${branch} ${commit.slice(0, 12)}`,
-      ...dismissedIn(labels).filter((each) => !each.startsWith(`${branch} `)),
-    ].slice(0, mostDismissed),
+      ...readDismissed(labels).filter((each) => !each.startsWith(`${branch} `)),
+    ].slice(0, MAX_DISMISSED_PREVIEWS),
   ),
 })
 
@@ -39,25 +39,25 @@ export const isAutomatic = ({ branches, pullRequests }: PreviewSettings): boolea
 export const sharedVariables = ({ shared, sharedData, withheld }: PreviewSettings): string[] =>
   [...new Set([...shared, ...sharedData])].filter((name) => !withheld.includes(name))
 
-export const fitsAny = (patterns: readonly string[], branch: string): boolean =>
-  patterns.some((pattern) => fits(pattern, branch))
+export const matchesAnyPattern = (patterns: readonly string[], branch: string): boolean =>
+  patterns.some((pattern) => matchesPattern(pattern, branch))
 
-function fits(pattern: string, branch: string): boolean {
+function matchesPattern(pattern: string, branch: string): boolean {
   const [first = '', ...rest] = pattern.split('*')
   const last = rest.pop()
   if (last === undefined) return branch === first
   if (!branch.startsWith(first)) return false
-  let at = first.length
+  let index = first.length
   for (const part of rest) {
-    at = branch.indexOf(part, at)
-    if (at === -1) return false
-    at += part.length
+    index = branch.indexOf(part, index)
+    if (index === -1) return false
+    index += part.length
   }
-  return branch.slice(at).endsWith(last)
+  return branch.slice(index).endsWith(last)
 }
 
 export const previewsOf = <T extends Pick<Service, 'labels'>>(app: string, services: Iterable<T>): T[] =>
-  [...services].filter(({ labels }) => markIn(labels)?.of === app)
+  [...services].filter(({ labels }) => readPreviewMark(labels)?.of === app)
 
 /** Forks are compared by pull request number, because their branch names can collide. */
 export const isSameOrigin = (one: PreviewMark, other: PreviewMark): boolean =>
@@ -70,11 +70,11 @@ export const originOf = ({ branch, pullRequest }: Pick<PreviewMark, 'branch' | '
   pullRequest === null ? branch : `#${pullRequest.number}`
 
 /** Matches the names from `volumesFor`. These volumes are removed along with the preview. */
-export const isOwnVolume = (preview: string, volume: string): boolean =>
+export const isPreviewVolume = (preview: string, volume: string): boolean =>
   volume.startsWith(`${preview}-data`) && /^\d*$/.test(volume.slice(`${preview}-data`.length))
 
 /** Service names are limited to 63 characters, and the pre-deploy job adds 15. */
-const longestName = 48
+const MAX_NAME_LENGTH = 48
 
 export interface PreviewNames {
   readonly name: string
@@ -93,14 +93,14 @@ export function previewNames(
   services: ReadonlyArray<Pick<Service, 'name' | 'labels'>>,
 ): PreviewNames {
   const { of, branch, pullRequest } = mark
-  const begin = `${trimmed(of, 24)}-${pullRequest === null ? 'preview-' : ''}`
-  const named = (label: string): PreviewNames => ({
-    name: `${begin}${label}`,
+  const prefix = `${truncate(of, 24)}-${pullRequest === null ? 'preview-' : ''}`
+  const toNames = (label: string): PreviewNames => ({
+    name: `${prefix}${label}`,
     domain: domain === '' ? '' : `${label}.${domain}`,
   })
-  const words =
+  const slug =
     pullRequest === null ? branch.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-') : `pr-${pullRequest.number}`
-  const plain = named(trimmed(words, words.length))
+  const plain = toNames(truncate(slug, slug.length))
   const isTaken = services.some(
     ({ name, labels }) =>
       name === plain.name ||
@@ -110,30 +110,30 @@ export function previewNames(
         )),
   )
   // These suffixes are reserved for another preview's canary and HTTP router.
-  const isFit = plain.name.length <= longestName && !/-(?:next|http|)$/.test(plain.name)
-  if (isFit && !isTaken) return plain
-  const short = trimmed(words, longestName - begin.length - 7)
-  return named([short, digestOf(`${of} ${originOf(mark)}`)].filter((part) => part !== '').join('-'))
+  const isValid = plain.name.length <= MAX_NAME_LENGTH && !/-(?:next|http|)$/.test(plain.name)
+  if (isValid && !isTaken) return plain
+  const short = truncate(slug, MAX_NAME_LENGTH - prefix.length - 7)
+  return toNames([short, shortHash(`${of} ${originOf(mark)}`)].filter((part) => part !== '').join('-'))
 }
 
-const trimmed = (text: string, most: number): string => text.slice(0, most).replaceAll(/^[-_]+|[-_]+$/g, '')
+const truncate = (text: string, maxLength: number): string => text.slice(0, maxLength).replaceAll(/^[-_]+|[-_]+$/g, '')
 
 /** Six hexadecimal digits. */
-function digestOf(text: string): string {
+function shortHash(text: string): string {
   let hash = 0
-  for (let at = 0; at < text.length; at++) hash = (hash * 131 + text.charCodeAt(at)) % 16_777_213
+  for (let index = 0; index < text.length; index++) hash = (hash * 131 + text.charCodeAt(index)) % 16_777_213
   return hash.toString(16).padStart(6, '0')
 }
 
-const dataName =
+const dataNamePattern =
   /(?:^|_)(?:DATABASE|DB|DSN|DATASOURCE|POSTGRES(?:QL)?|MYSQL|MARIADB|MONGO(?:DB)?|REDIS|VALKEY|AMQP|RABBITMQ|S3|CONNECTIONSTRINGS?)(?:_|$)|^PG(?:HOST|PORT|USER|PASSWORD|DATABASE)/i
-const dataAddress =
+const dataUrlPattern =
   /^(?:jdbc|postgres(?:ql)?|mysql2?|mariadb|mongodb|rediss?|valkey|amqps?|mssql|sqlserver|s3)(?:\+\w+)?:/i
 
-const guessedData = (env: Readonly<Record<string, string>>): string[] =>
+const guessDataVariables = (env: Readonly<Record<string, string>>): string[] =>
   Object.entries(env).flatMap(([name, value]) =>
     // A file inside the container is not shared with the app.
-    (dataName.test(name) || dataAddress.test(value)) &&
+    (dataNamePattern.test(name) || dataUrlPattern.test(value)) &&
     !/^(?:sqlite3?:|file:|\.?\/(?!run\/secrets\/))/i.test(value)
       ? [name]
       : [],
@@ -145,6 +145,6 @@ export function dataVariables(
   env: Readonly<Record<string, string>>,
   services: Iterable<Service>,
 ): string[] {
-  const found = new Set([...fromDatabases(app, services).variables, ...guessedData(env)])
+  const found = new Set([...getDatabaseResources(app, services).variables, ...guessDataVariables(env)])
   return Object.keys(env).filter((name) => found.has(name))
 }

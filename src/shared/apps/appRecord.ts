@@ -1,8 +1,8 @@
 // An app's entire state is stored in the labels of its service.
 import { z } from 'zod'
-import { addressIn } from './appAddress.ts'
-import { markIn } from './appPreviews.ts'
-import { jsonLabel } from '../swarm/jsonLabel.ts'
+import { readAppAddress } from './appAddress.ts'
+import { readPreviewMark } from './appPreviews.ts'
+import { parseJsonLabel } from '../swarm/jsonLabel.ts'
 import {
   appSource,
   appType,
@@ -16,8 +16,8 @@ import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import { portAddress } from '../network/portAddress.ts'
 
-const key = 'swarmdeck.app'
-const parts = z.object({
+const appLabelKey = 'swarmdeck.app'
+const appRecordSchema = z.object({
   source: appSource,
   type: appType,
   port: z.number().int(),
@@ -49,38 +49,38 @@ const parts = z.object({
   /** Host name of the node that has the app's volumes. Empty if the app can run on any node. */
   pinnedTo: z.string().default(''),
 })
-export type AppRecord = z.infer<typeof parts>
+export type AppRecord = z.infer<typeof appRecordSchema>
 
 /** Prefix of the labels that mark a node as having an app's image. */
-export const imageLabels = 'swarmdeck.app.'
+export const imageLabelPrefix = 'swarmdeck.app.'
 
-export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[key] !== undefined
+export const isApp = (labels: Readonly<Record<string, string>>): boolean => labels[appLabelKey] !== undefined
 
-export const recordIn = (labels: Readonly<Record<string, string>>): AppRecord | null =>
-  jsonLabel(parts, labels[key])
+export const readAppRecord = (labels: Readonly<Record<string, string>>): AppRecord | null =>
+  parseJsonLabel(appRecordSchema, labels[appLabelKey])
 
-export const recordLabel = (app: z.input<typeof parts>): Record<string, string> => ({
-  [key]: JSON.stringify(app),
+export const toAppRecordLabel = (app: z.input<typeof appRecordSchema>): Record<string, string> => ({
+  [appLabelKey]: JSON.stringify(app),
 })
 
 /** The number of versions available for rollback. Older images may be pruned. */
-const keptVersions = 5
+const MAX_VERSIONS = 5
 export const withVersion = (versions: readonly AppVersion[], newest: AppVersion): AppVersion[] =>
-  [newest, ...versions.filter(({ image }) => image !== newest.image)].slice(0, keptVersions)
+  [newest, ...versions.filter(({ image }) => image !== newest.image)].slice(0, MAX_VERSIONS)
 
 const claimKey = 'swarmdeck.app.claim'
-const claim = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
+const claimSchema = z.object({ commit: z.string(), by: z.string(), at: z.iso.datetime() })
 /**
  * Records who started the last deployment, and of which commit. It survives a failed or interrupted deployment,
  * so a commit is auto-deployed only once, however many instances watch the repository.
  */
-export type DeployClaim = z.infer<typeof claim>
-export const claimIn = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
-  jsonLabel(claim, labels[claimKey])
+export type DeployClaim = z.infer<typeof claimSchema>
+export const readDeployClaim = (labels: Readonly<Record<string, string>>): DeployClaim | null =>
+  parseJsonLabel(claimSchema, labels[claimKey])
 export const claimLabel = (by: DeployClaim): Record<string, string> => ({ [claimKey]: JSON.stringify(by) })
 
-const nextKey = 'swarmdeck.app.next'
-const next = z.object({
+const canaryKey = 'swarmdeck.app.next'
+const canarySchema = z.object({
   app: z.string(),
   version: appVersion,
   /** When the current traffic share was set. */
@@ -93,16 +93,16 @@ const next = z.object({
   wentBack: z.string().default(''),
 })
 /** Stored on the service that runs an app's next version alongside the current one. */
-export type NextRecord = z.infer<typeof next>
-export const nextIn = (labels: Readonly<Record<string, string>>): NextRecord | null =>
-  jsonLabel(next, labels[nextKey])
-export const nextLabel = (record: NextRecord): Record<string, string> => ({
-  [nextKey]: JSON.stringify(record),
+export type CanaryRecord = z.infer<typeof canarySchema>
+export const readCanaryRecord = (labels: Readonly<Record<string, string>>): CanaryRecord | null =>
+  parseJsonLabel(canarySchema, labels[canaryKey])
+export const toCanaryLabel = (record: CanaryRecord): Record<string, string> => ({
+  [canaryKey]: JSON.stringify(record),
 })
 
 /** Percentages of all requests. In an automatic rollout, each step lasts `SHARE_STEP_MS`. */
 export const shareSteps: readonly number[] = [10, 25, 50, 100]
-export const shareStepMs = 10 * 60_000
+export const SHARE_STEP_MS = 10 * 60_000
 export const nextShare = (percent: number): number => shareSteps.find((step) => step > percent) ?? 100
 
 /** Traefik treats the tasks of both services as weighted servers of a single load balancer. */
@@ -113,13 +113,13 @@ const weightOf = (app: string, { labels, desired }: Pick<Service, 'labels' | 'de
 /** Per-task weights that send `percent` of all requests to the next version. */
 export function weightsFor(
   percent: number,
-  { present, next: coming }: { readonly present: number; readonly next: number },
+  { present: current, next: canaryTasks }: { readonly present: number; readonly next: number },
 ): { readonly present: number; readonly next: number } {
-  const weights = [(100 - percent) * Math.max(1, coming), percent * Math.max(1, present)] as const
-  const common = divisor(...weights)
+  const weights = [(100 - percent) * Math.max(1, canaryTasks), percent * Math.max(1, current)] as const
+  const common = gcd(...weights)
   return { present: weights[0] / common, next: weights[1] / common }
 }
-const divisor = (a: number, b: number): number => (b === 0 ? a : divisor(b, a % b))
+const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b))
 
 /**
  * The newest commit of the repository, or null if the app runs it or built it last. Older versions do not count: after a forced
@@ -129,12 +129,12 @@ export function newCommitOf(
   { versions, current }: Pick<App, 'versions' | 'current'>,
   { newest }: Pick<AppCommits, 'newest'>,
 ): string | null {
-  const latest = versions.filter(({ image }, at) => at === 0 || image === current)
+  const latest = versions.filter(({ image }, index) => index === 0 || image === current)
   return newest === null || latest.some(({ commit }) => newest.startsWith(commit)) ? null : newest
 }
 
 /** The commits that are not deployed yet, newest first; empty if they are not known. */
-export function waitingCommits(
+export function pendingCommits(
   app: Pick<App, 'versions' | 'current'>,
   { recent }: Pick<AppCommits, 'recent'>,
 ): RepositoryCommit[] {
@@ -145,19 +145,19 @@ export function waitingCommits(
   return deployed === -1 ? recent : recent.slice(0, Math.max(deployed, 1))
 }
 
-export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): App[] {
-  const services = [...given]
-  const coming = new Map(
-    services.flatMap((service): [string, { service: Service; record: NextRecord }][] => {
-      const record = nextIn(service.labels)
+export function appsOf(serviceList: Iterable<Service>, nodes: Iterable<SwarmNode>): App[] {
+  const services = [...serviceList]
+  const canaries = new Map(
+    services.flatMap((service): [string, { service: Service; record: CanaryRecord }][] => {
+      const record = readCanaryRecord(service.labels)
       return record === null ? [] : [[record.app, { service, record }]]
     }),
   )
-  const nextOf = (present: Service): App['next'] => {
-    const beside = coming.get(present.name)
-    if (beside === undefined) return null
-    const { service, record } = beside
-    const [old, fresh] = [weightOf(present.name, present), weightOf(present.name, service)]
+  const canaryOf = (current: Service): App['next'] => {
+    const canary = canaries.get(current.name)
+    if (canary === undefined) return null
+    const { service, record } = canary
+    const [currentWeight, canaryWeight] = [weightOf(current.name, current), weightOf(current.name, service)]
     return {
       serviceId: service.id,
       version: record.version,
@@ -165,18 +165,18 @@ export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): Ap
       grows: record.grows,
       errorsBefore: record.errorsBefore,
       wentBack: record.wentBack,
-      percent: old + fresh === 0 ? 0 : Math.round((100 * fresh) / (old + fresh)),
+      percent: currentWeight + canaryWeight === 0 ? 0 : Math.round((100 * canaryWeight) / (currentWeight + canaryWeight)),
       running: service.running,
       desired: service.desired,
     }
   }
-  const all = [...nodes]
+  const allNodes = [...nodes]
   return services
     .flatMap((service): App[] => {
-      const found = recordIn(service.labels)
+      const found = readAppRecord(service.labels)
       if (found === null) return []
       const { id, name, image, labels, ports, running, desired } = service
-      const route = addressIn(name, labels)
+      const route = readAppAddress(name, labels)
       const isSecure = labels[`traefik.http.routers.${name}.tls`] === 'true'
       const [port] = ports
       const url =
@@ -184,9 +184,9 @@ export function appsOf(given: Iterable<Service>, nodes: Iterable<SwarmNode>): Ap
           ? `${isSecure ? 'https' : 'http'}://${route.domains[0]}${route.path}`
           : port === undefined
             ? null
-            : (portAddress(port, all)?.url ?? null)
-      const preview = markIn(labels)
-      const live = { serviceId: id, current: image, url, running, desired, next: nextOf(service) }
+            : (portAddress(port, allNodes)?.url ?? null)
+      const preview = readPreviewMark(labels)
+      const live = { serviceId: id, current: image, url, running, desired, next: canaryOf(service) }
       return [{ ...found, ...live, name, ...(preview && { preview }) }]
     })
     .sort((a, b) => a.name.localeCompare(b.name))

@@ -2,7 +2,7 @@
 import type { AppType } from '../model/app.ts'
 
 /** Returns the IDs used in `RUN --mount=type=secret`. */
-export const secretsUsed = (text: string): string[] => [
+export const findBuildSecrets = (text: string): string[] => [
   ...new Set(
     [...text.matchAll(/--mount=(\S*\btype=secret\b\S*)/g)].flatMap(([, options = '']) => {
       const valueOf = (name: string): string | undefined =>
@@ -16,7 +16,7 @@ export const secretsUsed = (text: string): string[] => [
 ]
 
 /** Returns the ARG names of all stages. */
-export const argsIn = (text: string): string[] => [
+export const findBuildArgs = (text: string): string[] => [
   ...new Set(
     [...text.matchAll(/^[ \t]*ARG[ \t]+(.+)$/gim)].flatMap(([, rest = '']) =>
       [...rest.replaceAll(/"[^"]*"|'[^']*'/g, '').matchAll(/(?:^|\s)([A-Za-z_]\w*)(?![^\s=])/g)].map(
@@ -27,23 +27,23 @@ export const argsIn = (text: string): string[] => [
 ]
 
 /** Returns the stage names in order. An unnamed stage is an empty string. */
-export const stagesIn = (text: string): string[] =>
+export const findStages = (text: string): string[] =>
   [...text.matchAll(/^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*\S+(?:[ \t]+AS[ \t]+(\S+))?/gim)].map(
     ([, name = '']) => name,
   )
 
 /** Returns a production stage if the last stage is for development. Otherwise empty, meaning the last stage. */
-export function usualStage(stages: readonly string[]): string {
-  const isForDevelopers = /^(?:dev|debug|test|lint|ci)/i.test(stages.at(-1) ?? '')
-  return isForDevelopers ? (stages.findLast((name) => /^(?:prod|release|final|run)/i.test(name)) ?? '') : ''
+export function defaultStage(stages: readonly string[]): string {
+  const isDevStage = /^(?:dev|debug|test|lint|ci)/i.test(stages.at(-1) ?? '')
+  return isDevStage ? (stages.findLast((name) => /^(?:prod|release|final|run)/i.test(name)) ?? '') : ''
 }
 
 /** Bundlers embed variables with these prefixes in client-side code. */
-export const isForPages = (name: string): boolean =>
+export const isClientVariable = (name: string): boolean =>
   /^(?:VITE|PUBLIC|NEXT_PUBLIC|NUXT_PUBLIC|REACT_APP|VUE_APP|GATSBY|EXPO_PUBLIC|NG_APP)_/.test(name)
 
 /** These would change how packages are installed, or are irrelevant to a build. */
-const ofTheImage = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
+const runtimeOnlyPattern = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
 
 /**
  * Adds an ARG to a generated Dockerfile for each variable that ends up in client-side code. For a static site,
@@ -52,13 +52,13 @@ const ofTheImage = /^(?:PORT|HOST|HOSTNAME|PATH|NODE_ENV)$|_FILE$/
  */
 export function withArgs(text: string, type: AppType, variables: readonly string[]): string {
   if (type !== 'nodejs') return text
-  const isServed = /^FROM nginx/m.test(text)
-  const known = argsIn(text)
-  const wanted = variables.filter(
+  const isStaticSite = /^FROM nginx/m.test(text)
+  const declared = findBuildArgs(text)
+  const missing = variables.filter(
     (name) =>
       /^[A-Za-z_]\w*$/.test(name) &&
-      !known.includes(name) &&
-      (isForPages(name) || (isServed && !ofTheImage.test(name))),
+      !declared.includes(name) &&
+      (isClientVariable(name) || (isStaticSite && !runtimeOnlyPattern.test(name))),
   )
-  return text.replace(/^COPY \. \.$/m, (line) => [line, ...wanted.map((name) => `ARG ${name}`)].join('\n'))
+  return text.replace(/^COPY \. \.$/m, (line) => [line, ...missing.map((name) => `ARG ${name}`)].join('\n'))
 }

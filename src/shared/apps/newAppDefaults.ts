@@ -1,21 +1,21 @@
 import type { AppData } from '../model/app.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
-import { isTraefik, settingsIn } from './proxyService.ts'
+import { isTraefik, readProxySettings } from './proxyService.ts'
 
-const most = 3
+const MAX_DEFAULT_REPLICAS = 3
 
 /**
  * One replica per available node, up to the maximum. An app with volumes gets one, because a local volume pins
  * it to a node. So does an app that stores data in files, because each task would have different data.
  */
-export const usualReplicas = (
+export const defaultReplicas = (
   nodes: ReadonlyArray<Pick<SwarmNode, 'state' | 'availability'>>,
   volumes: readonly unknown[],
   data: AppData | null | undefined,
 ): number => {
   const ready = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
-  return volumes.length > 0 || data ? 1 : Math.min(most, Math.max(1, ready.length))
+  return volumes.length > 0 || data ? 1 : Math.min(MAX_DEFAULT_REPLICAS, Math.max(1, ready.length))
 }
 
 /** Returns one volume for each of the app's data folders. */
@@ -26,8 +26,8 @@ export const volumesFor = (
   paths.map((path, index) => ({ name: `${app}-data${index === 0 ? '' : index + 1}`, path }))
 
 /** Returns `APP.DOMAIN`, or an empty string if Traefik has no base domain for apps. */
-export function usualDomain(app: string, services: ReadonlyArray<Pick<Service, 'image' | 'labels'>>): string {
+export function defaultDomain(app: string, services: ReadonlyArray<Pick<Service, 'image' | 'labels'>>): string {
   const traefik = services.find(({ image }) => isTraefik(image))
-  const parent = traefik === undefined ? '' : (settingsIn(traefik.labels)?.domain ?? '')
+  const parent = traefik === undefined ? '' : (readProxySettings(traefik.labels)?.domain ?? '')
   return parent === '' || app === '' ? '' : `${app}.${parent}`
 }

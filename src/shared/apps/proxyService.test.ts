@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest'
 import { action, commandLine } from '../actions/index.ts'
 import {
-  changedArgs,
-  hasOtherOptions,
+  updateProxyArgs,
+  hasOutdatedArgs,
   isTooOldFor,
   proxyArgs,
   proxyImage,
   proxyLabels,
-  settingsIn,
+  readProxySettings,
 } from './proxyService.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
 
 test('the commands cover the entire Traefik setup', () => {
-  const wish = action.parse({ kind: 'app.proxy', node: 'node1', email: 'ops@example.com' })
-  const [network, service = ''] = commandLine(wish)
+  const input = action.parse({ kind: 'app.proxy', node: 'node1', email: 'ops@example.com' })
+  const [network, service = ''] = commandLine(input)
   expect(network).toBe('docker network create --driver overlay --attachable traefik')
   for (const part of [
     '--publish published=80,target=80,mode=host --publish published=443,target=443,mode=host',
@@ -30,28 +30,28 @@ test('the commands cover the entire Traefik setup', () => {
 test('changing settings preserves manually added arguments', () => {
   const args = [...proxyArgs({ ...settings, domain: 'example.com' }), '--accesslog=true']
   const next = { ...settings, staging: false, redirect: false }
-  expect(changedArgs(args, next)).toEqual([...proxyArgs(next), '--accesslog=true'])
+  expect(updateProxyArgs(args, next)).toEqual([...proxyArgs(next), '--accesslog=true'])
 })
 
 test('updates options set by an earlier Swarmdeck release', () => {
   const earlier = proxyArgs(settings)
     .filter((arg) => !arg.startsWith('--serversTransport'))
     .map((arg) => arg.replace('refreshSeconds=1', 'refreshSeconds=5'))
-  expect(hasOtherOptions(earlier, settings)).toBe(true)
-  expect(hasOtherOptions(changedArgs([...earlier, '--accesslog=true'], settings), settings)).toBe(false)
+  expect(hasOutdatedArgs(earlier, settings)).toBe(true)
+  expect(hasOutdatedArgs(updateProxyArgs([...earlier, '--accesslog=true'], settings), settings)).toBe(false)
 })
 
 test('a deployed proxy is offered longer read timeouts, and keeps a timeout that was set by hand', () => {
   const isTimeout = (arg: string): boolean => /readTimeout/i.test(arg)
   const byHand = '--entrypoints.web.transport.respondingtimeouts.readtimeout=0'
   const deployed = [...proxyArgs(settings).filter((arg) => !isTimeout(arg)), byHand]
-  expect(hasOtherOptions(deployed, settings)).toBe(true)
-  const updated = changedArgs(deployed, settings)
+  expect(hasOutdatedArgs(deployed, settings)).toBe(true)
+  const updated = updateProxyArgs(deployed, settings)
   expect(updated.filter(isTimeout)).toEqual([
     byHand,
     '--entryPoints.websecure.transport.respondingTimeouts.readTimeout=30m',
   ])
-  expect(hasOtherOptions(updated, settings)).toBe(false)
+  expect(hasOutdatedArgs(updated, settings)).toBe(false)
 })
 
 test('detects Traefik versions that are too old for the Docker version', () => {
@@ -63,7 +63,7 @@ test('detects Traefik versions that are too old for the Docker version', () => {
 })
 
 test('settings round-trip through labels', () => {
-  expect(settingsIn(proxyLabels(settings))).toEqual(settings)
-  expect(settingsIn({})).toBeNull()
-  expect(settingsIn({ 'swarmdeck.proxy': '{"node":' })).toBeNull()
+  expect(readProxySettings(proxyLabels(settings))).toEqual(settings)
+  expect(readProxySettings({})).toBeNull()
+  expect(readProxySettings({ 'swarmdeck.proxy': '{"node":' })).toBeNull()
 })

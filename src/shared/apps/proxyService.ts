@@ -1,13 +1,13 @@
 // Builds the service definition for Traefik, the reverse proxy in front of apps.
 import { pinnedImage, pinnedVersion } from '../imageTags.ts'
-import { jsonLabel } from '../swarm/jsonLabel.ts'
+import { parseJsonLabel } from '../swarm/jsonLabel.ts'
 import { proxySettings, type ProxySettings } from '../model/proxy.ts'
 import { serviceDraft, type ServiceDraft } from '../model/serviceSpec.ts'
 
 export const proxyVersion = `Traefik ${pinnedVersion('traefik')}`
 export const proxyImage = pinnedImage('traefik')
 /** This Traefik version requires Docker API 1.40 or later. */
-export const oldestEngine = '19.03'
+export const minEngineVersion = '19.03'
 export const proxyName = 'traefik'
 export const proxyPorts = [80, 443] as const
 
@@ -25,21 +25,21 @@ export function isTooOldFor(engineVersion: string, image: string): boolean {
   if (major === undefined || minor === undefined || !(parseInt(engineVersion, 10) >= 29)) return false
   const [lastMinor, lastPatch] = major === 2 ? [11, 30] : [6, 0]
   // A tag such as `v3.6` could be any patch release, so it is not reported.
-  const isLast = minor === lastMinor && patch !== undefined && patch <= lastPatch
-  return major < 2 || (major <= 3 && (minor < lastMinor || isLast))
+  const isAffectedPatch = minor === lastMinor && patch !== undefined && patch <= lastPatch
+  return major < 2 || (major <= 3 && (minor < lastMinor || isAffectedPatch))
 }
 
-const key = 'swarmdeck.proxy'
+const proxyLabelKey = 'swarmdeck.proxy'
 /** Returns null if Swarmdeck did not set up this Traefik service. */
-export const settingsIn = (labels: Readonly<Record<string, string>>): ProxySettings | null =>
-  jsonLabel(proxySettings, labels[key])
+export const readProxySettings = (labels: Readonly<Record<string, string>>): ProxySettings | null =>
+  parseJsonLabel(proxySettings, labels[proxyLabelKey])
 
 export const proxyLabels = ({ node, email, staging, redirect, domain }: ProxySettings) => ({
-  [key]: JSON.stringify({ node, email, staging, redirect, domain }),
+  [proxyLabelKey]: JSON.stringify({ node, email, staging, redirect, domain }),
 })
 
 /** The constraint that pins Traefik to its manager. */
-export const placedOn = (node: string): string => `node.hostname==${node}`
+export const hostnameConstraint = (node: string): string => `node.hostname==${node}`
 
 const resolver = '--certificatesResolvers.letsencrypt.acme'
 const redirection = '--entryPoints.web.http.redirections.entryPoint'
@@ -79,7 +79,7 @@ export function proxyArgs({ email, staging, redirect, domain }: ProxySettings): 
 const optionName = (arg: string): string => (arg.split('=')[0] ?? arg).toLowerCase()
 
 /** A read timeout that is already set may be the user's choice, so it is kept. */
-const wantedArgs = (args: readonly string[], settings: ProxySettings): string[] =>
+const desiredArgs = (args: readonly string[], settings: ProxySettings): string[] =>
   proxyArgs(settings).map((arg) =>
     READ_TIMEOUT_ARGS.includes(arg)
       ? (args.find((each) => optionName(each) === optionName(arg)) ?? arg)
@@ -87,15 +87,15 @@ const wantedArgs = (args: readonly string[], settings: ProxySettings): string[] 
   )
 
 /** Applies new settings and preserves manually added arguments. */
-export function changedArgs(args: readonly string[], settings: ProxySettings): string[] {
-  const own = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
-  const isOwn = (arg: string): boolean => own.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
-  return [...wantedArgs(args, settings), ...args.filter((arg) => !isOwn(arg))]
+export function updateProxyArgs(args: readonly string[], settings: ProxySettings): string[] {
+  const managed = [resolver, redirection, defaultRule, ...proxyArgs(settings).map(optionName)]
+  const isManaged = (arg: string): boolean => managed.some((name) => arg.toLowerCase().startsWith(name.toLowerCase()))
+  return [...desiredArgs(args, settings), ...args.filter((arg) => !isManaged(arg))]
 }
 
 /** Whether the arguments differ from the ones this release would set, for example after a Swarmdeck upgrade. */
-export const hasOtherOptions = (args: readonly string[], settings: ProxySettings): boolean =>
-  wantedArgs(args, settings).some((arg) => !args.includes(arg))
+export const hasOutdatedArgs = (args: readonly string[], settings: ProxySettings): boolean =>
+  desiredArgs(args, settings).some((arg) => !args.includes(arg))
 
 export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
   serviceDraft.parse({
@@ -111,5 +111,5 @@ export const proxyDraft = (settings: ProxySettings): ServiceDraft =>
       { type: 'volume', source: 'traefik-certificates', target: '/certificates' },
     ],
     networks: [proxyNetwork.name],
-    constraints: ['node.role==manager', placedOn(settings.node)],
+    constraints: ['node.role==manager', hostnameConstraint(settings.node)],
   })

@@ -7,11 +7,11 @@ export const registryStack = 'swarm-registry'
 export const storeService = `${registryStack}_store`
 /** Runs on every node and forwards its requests to the store. */
 export const relayService = `${registryStack}_relay`
-export const registryPort = 27_271
-export const swarmRegistry = `127.0.0.1:${registryPort}`
+export const REGISTRY_PORT = 27_271
+export const swarmRegistry = `127.0.0.1:${REGISTRY_PORT}`
 
 export const isInSwarmRegistry = (image: string): boolean => image.startsWith(`${swarmRegistry}/`)
 
 /** Returns undefined if the built-in registry is not set up. */
-export const storeIn = <Each extends Pick<Service, 'name'>>(services: Iterable<Each>): Each | undefined =>
+export const findRegistryStore = <T extends Pick<Service, 'name'>>(services: Iterable<T>): T | undefined =>
   [...services].find(({ name }) => name === storeService)

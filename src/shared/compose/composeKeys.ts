@@ -6,37 +6,37 @@ import { type ComposeKey, type EitherShape, key, map, type MapShape, type Shape,
 export type { ComposeKey } from './shape.ts'
 
 /** A file without a version uses this 3.x version. */
-export const newestMinor = 13
+export const LATEST_MINOR_VERSION = 13
 
 const name = /^[a-zA-Z0-9._-]+$/
-const nothing: Shape = { kind: 'scalar', types: ['nothing'] }
-const orNothing = (shape: MapShape): Shape => ({ kind: 'either', of: [shape, nothing] })
+const nullShape: Shape = { kind: 'scalar', types: ['nothing'] }
+const nullable = (shape: MapShape): Shape => ({ kind: 'either', of: [shape, nullShape] })
 
 const section = (shape: Shape, doc: string, strict = true): MapShape =>
   map([], { names: { pattern: name, shape, doc, strict } })
 
-const extensions = 7
+const EXTENSIONS_SINCE_MINOR = 7
 
-export const topKeys: readonly ComposeKey[] = [
+export const topLevelKeys: readonly ComposeKey[] = [
   key('version', text, 'The file format version, in quotes. Version 3.8 works with nearly every swarm.'),
   key(
     'services',
-    section(map(serviceKeys, { extensions }), 'A service, which runs one or more tasks from the same image.'),
+    section(map(serviceKeys, { extensions: EXTENSIONS_SINCE_MINOR }), 'A service, which runs one or more tasks from the same image.'),
     'The services of the stack.',
   ),
   key(
     'networks',
-    section(orNothing(map(networkKeys, { extensions })), 'A network of the stack.', false),
+    section(nullable(map(networkKeys, { extensions: EXTENSIONS_SINCE_MINOR })), 'A network of the stack.', false),
     'The networks that services join.',
   ),
   key(
     'volumes',
-    section(orNothing(map(volumeKeys, { extensions })), 'A named volume.'),
+    section(nullable(map(volumeKeys, { extensions: EXTENSIONS_SINCE_MINOR })), 'A named volume.'),
     'The volumes that services mount.',
   ),
   key(
     'secrets',
-    section(map(secretKeys, { extensions }), 'A secret.'),
+    section(map(secretKeys, { extensions: EXTENSIONS_SINCE_MINOR }), 'A secret.'),
     'The secrets that services can use.',
     {
       since: 1,
@@ -44,7 +44,7 @@ export const topKeys: readonly ComposeKey[] = [
   ),
   key(
     'configs',
-    section(map(configKeys, { extensions }), 'A config.'),
+    section(map(configKeys, { extensions: EXTENSIONS_SINCE_MINOR }), 'A config.'),
     'The configs that services can use.',
     {
       since: 3,
@@ -52,7 +52,7 @@ export const topKeys: readonly ComposeKey[] = [
   ),
 ]
 
-export const composeShape: MapShape = map(topKeys, { extensions: 4 })
+export const composeShape: MapShape = map(topLevelKeys, { extensions: 4 })
 
 /**
  * @param path keys from the root, with `[]` for a list item: `['services', 'web', 'ports', '[]', 'target']`
@@ -79,15 +79,15 @@ const mapsAt = (path: readonly string[]): readonly MapShape[] =>
 /** All shapes allowed at a path. Empty if the path is invalid. */
 export function shapesAt(path: readonly string[]): readonly PlainShape[] {
   let shapes: readonly Shape[] = [composeShape]
-  for (const part of path) shapes = shapes.flatMap((shape) => into(shape, part))
-  return shapes.flatMap(plain)
+  for (const part of path) shapes = shapes.flatMap((shape) => childShapes(shape, part))
+  return shapes.flatMap(alternativesOf)
 }
 
 type PlainShape = Exclude<Shape, EitherShape>
-const plain = (shape: Shape): readonly PlainShape[] => (shape.kind === 'either' ? shape.of : [shape])
+const alternativesOf = (shape: Shape): readonly PlainShape[] => (shape.kind === 'either' ? shape.of : [shape])
 
-function into(shape: Shape, part: string): readonly Shape[] {
-  return plain(shape).flatMap((each) => {
+function childShapes(shape: Shape, part: string): readonly Shape[] {
+  return alternativesOf(shape).flatMap((each) => {
     if (each.kind === 'list') return part === '[]' ? [each.of] : []
     if (each.kind !== 'map') return []
     const found = each.keys.find((one) => one.name === part)

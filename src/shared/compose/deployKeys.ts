@@ -9,16 +9,16 @@ import {
   number,
   oneOf,
   text,
-  usually,
-  whole,
+  suggested,
+  integer,
 } from './shape.ts'
 
-const updateKeys = (what: string, pause: string): readonly ComposeKey[] => [
-  key('parallelism', whole, `How many tasks are ${what} at a time; 0 means all at once.`),
-  key('delay', duration, `How long to wait between two groups of tasks that are ${what}.`),
+const updateKeys = (verb: string, extraAction: string): readonly ComposeKey[] => [
+  key('parallelism', integer, `How many tasks are ${verb} at a time; 0 means all at once.`),
+  key('delay', duration, `How long to wait between two groups of tasks that are ${verb}.`),
   key(
     'failure_action',
-    usually('pause', 'continue', ...(pause === '' ? [] : [pause])),
+    suggested('pause', 'continue', ...(extraAction === '' ? [] : [extraAction])),
     'The action to take if a task fails during the rollout.',
   ),
   key('monitor', duration, 'How long each task is watched for failure after it has started.'),
@@ -50,7 +50,7 @@ const resources = map([
     map([
       cpus,
       memory,
-      key('pids', whole, 'The maximum number of processes per task, or 0 for no limit.', { since: 9 }),
+      key('pids', integer, 'The maximum number of processes per task, or 0 for no limit.', { since: 9 }),
     ]),
     'The maximum resources that a task can use.',
   ),
@@ -79,31 +79,31 @@ const placement = map([
     'How tasks are spread over the nodes.',
     { since: 3 },
   ),
-  key('max_replicas_per_node', whole, 'The maximum number of tasks per node, or 0 for no limit.', {
+  key('max_replicas_per_node', integer, 'The maximum number of tasks per node, or 0 for no limit.', {
     since: 8,
   }),
 ])
 
 const restartPolicy = map([
-  key('condition', usually('none', 'on-failure', 'any'), 'When to restart a task that has exited.'),
+  key('condition', suggested('none', 'on-failure', 'any'), 'When to restart a task that has exited.'),
   key('delay', duration, 'How long to wait before restarting a task.'),
-  key('max_attempts', whole, 'The maximum number of restart attempts.'),
+  key('max_attempts', integer, 'The maximum number of restart attempts.'),
   key('window', duration, 'How long a task must run for a restart to count as successful.'),
 ])
 
 export const deployKeys: readonly ComposeKey[] = [
   key(
     'mode',
-    usually('replicated', 'global', 'replicated-job', 'global-job'),
+    suggested('replicated', 'global', 'replicated-job', 'global-job'),
     'Whether the service runs a set number of tasks, one task per node, or a job that runs to completion.',
   ),
   key(
     'endpoint_mode',
-    usually('vip', 'dnsrr'),
+    suggested('vip', 'dnsrr'),
     'Whether the service name resolves to one virtual IP or to the IP of each task.',
     { since: 2 },
   ),
-  key('replicas', whole, 'The number of tasks to run.'),
+  key('replicas', integer, 'The number of tasks to run.'),
   key('labels', listOrMap, 'Labels of the service itself, not of its containers.'),
   key('update_config', map(updateKeys('updated', 'rollback')), 'How updates are rolled out to the tasks.'),
   key('rollback_config', map(updateKeys('rolled back', '')), 'How rollbacks are applied to the tasks.', {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../model/stack.ts'
-import { withNewName } from './newNameInFile.ts'
+import { renameFileObject } from './newNameInFile.ts'
 
 const sourceOf = (text: string): StackSource => ({
   files: [{ path: 'docker-compose.yml', text, encoding: 'utf8' }],
@@ -9,7 +9,7 @@ const sourceOf = (text: string): StackSource => ({
   profiles: [],
 })
 const motd = { kind: 'config', key: 'motd', name: 'shop_motd_v2' } as const
-const renamed = (text: string): string | undefined => withNewName(sourceOf(text), motd)?.files[0]?.text
+const renamed = (text: string): string | undefined => renameFileObject(sourceOf(text), motd)?.files[0]?.text
 
 describe('a new name in the file', () => {
   it.each([
@@ -41,7 +41,7 @@ describe('a new name in the file', () => {
     const text = 'configs:\n  motd: { file: x }\n'
     const files = ['a.yml', 'b.yml', 'c.yml'].map((path) => ({ path, text, encoding: 'utf8' as const }))
     const source: StackSource = { files, compose: ['a.yml', 'b.yml'], env: {}, profiles: [] }
-    const texts = withNewName(source, motd)?.files.map((file) => file.text.includes('shop_motd_v2'))
+    const texts = renameFileObject(source, motd)?.files.map((file) => file.text.includes('shop_motd_v2'))
     expect(texts).toEqual([false, true, false])
   })
 

@@ -6,14 +6,14 @@ import type { NewObjectName, StackSource } from '../model/stack.ts'
  * Edits the last merged file that declares the object and leaves all other text unchanged. Returns null if the
  * user has to rename it manually, because the name contains a variable or the version does not support `name`.
  */
-export function withNewName(source: StackSource, { kind, key, name }: NewObjectName): StackSource | null {
+export function renameFileObject(source: StackSource, { kind, key, name }: NewObjectName): StackSource | null {
   for (const path of source.compose.toReversed()) {
     const text = source.files.find((file) => file.path === path)?.text ?? ''
     const document = parseDocument(text, { schema: 'failsafe' })
     const entry = document.getIn([`${kind}s`, key], true)
     if (entry === undefined) continue
     if (!isMap(entry) || /^3\.[0-4]$/.test(String(document.get('version')))) return null
-    const edit = renaming(text, entry, name)
+    const edit = createRenameEdit(text, entry, name)
     if (edit === null) return null
     const renamed = `${text.slice(0, edit.from)}${edit.insert}${text.slice(edit.to)}`
     return {
@@ -31,7 +31,7 @@ interface Edit {
   readonly insert: string
 }
 
-function renaming(text: string, entry: YAMLMap, name: string): Edit | null {
+function createRenameEdit(text: string, entry: YAMLMap, name: string): Edit | null {
   const old = entry.get('name', true)
   if (old !== undefined) {
     const [from, to] = old.range ?? [0, 0]

@@ -3,14 +3,14 @@ import {
   type ComposeKey,
   either,
   flag,
-  free,
+  recordOf,
   key,
   list,
   listOrMap,
   map,
   text,
   textOrNumber,
-  usually,
+  suggested,
 } from './shape.ts'
 
 const externalDoc = 'Whether it already exists and is managed outside this stack.'
@@ -19,18 +19,18 @@ const external = (open: boolean) =>
     flag,
     map(
       [key('name', text, 'The name in the swarm. Deprecated: use name with external: true instead.')],
-      open ? { open: 0 } : {},
+      open ? { allowsUnknownSince: 0 } : {},
     ),
   )
-const driverOpts = free(textOrNumber)
-const named = (what: string, since: number) =>
-  key('name', text, `The ${what}’s exact name in the swarm, without the stack prefix.`, { since })
+const driverOpts = recordOf(textOrNumber)
+const nameKey = (noun: string, since: number) =>
+  key('name', text, `The ${noun}’s exact name in the swarm, without the stack prefix.`, { since })
 
 export const networkKeys: readonly ComposeKey[] = [
-  named('network', 5),
+  nameKey('network', 5),
   key(
     'driver',
-    usually('overlay', 'bridge', 'macvlan', 'ipvlan', 'host', 'none'),
+    suggested('overlay', 'bridge', 'macvlan', 'ipvlan', 'host', 'none'),
     'The network driver. An overlay network connects containers across all nodes.',
   ),
   key('driver_opts', driverOpts, 'Driver options, such as encrypted.'),
@@ -52,7 +52,7 @@ export const networkKeys: readonly ComposeKey[] = [
   key('labels', listOrMap, 'Labels of the network.'),
 ]
 
-const segments = list(map([key('segments', listOrMap, 'Topology segments, such as zone.')], { open: 0 }))
+const segments = list(map([key('segments', listOrMap, 'Topology segments, such as zone.')], { allowsUnknownSince: 0 }))
 
 const clusterSpec = map(
   [
@@ -63,11 +63,11 @@ const clusterSpec = map(
         [
           key(
             'scope',
-            usually('single', 'multi'),
+            suggested('single', 'multi'),
             'Whether one node or several nodes can use the volume at a time.',
           ),
-          key('sharing', usually('none', 'readonly', 'onewriter', 'all'), 'How tasks can share the volume.'),
-          key('block_volume', map([], { open: 0 }), 'Uses the volume as a block device.'),
+          key('sharing', suggested('none', 'readonly', 'onewriter', 'all'), 'How tasks can share the volume.'),
+          key('block_volume', map([], { allowsUnknownSince: 0 }), 'Uses the volume as a block device.'),
           key(
             'mount_volume',
             map(
@@ -75,12 +75,12 @@ const clusterSpec = map(
                 key('fs_type', text, 'The file system type.'),
                 key('mount_flags', list(text), 'Additional mount options.'),
               ],
-              { open: 0 },
+              { allowsUnknownSince: 0 },
             ),
             'Mounts the volume as a file system.',
           ),
         ],
-        { open: 0 },
+        { allowsUnknownSince: 0 },
       ),
       'How nodes and tasks can access the volume.',
     ),
@@ -91,25 +91,25 @@ const clusterSpec = map(
           key('requisite', segments, 'Topologies that the volume must be accessible from.'),
           key('preferred', segments, 'Topologies to prefer for the volume.'),
         ],
-        { open: 0 },
+        { allowsUnknownSince: 0 },
       ),
       'Where the volume must be reachable.',
     ),
     key(
       'capacity_range',
       map([key('required_bytes', text, 'The minimum size.'), key('limit_bytes', text, 'The maximum size.')], {
-        open: 0,
+        allowsUnknownSince: 0,
       }),
       'The size of the volume.',
     ),
-    key('availability', usually('active', 'pause', 'drain'), 'Whether tasks can use the volume.'),
+    key('availability', suggested('active', 'pause', 'drain'), 'Whether tasks can use the volume.'),
   ],
-  { open: 0 },
+  { allowsUnknownSince: 0 },
 )
 
 export const volumeKeys: readonly ComposeKey[] = [
-  named('volume', 4),
-  key('driver', usually('local'), 'The volume driver. Defaults to local.'),
+  nameKey('volume', 4),
+  key('driver', suggested('local'), 'The volume driver. Defaults to local.'),
   key('driver_opts', driverOpts, 'Driver options, such as type, o and device for NFS.'),
   key('external', external(false), externalDoc),
   key('labels', listOrMap, 'Labels of the volume.'),
@@ -117,19 +117,19 @@ export const volumeKeys: readonly ComposeKey[] = [
 ]
 
 export const secretKeys: readonly ComposeKey[] = [
-  named('secret', 5),
+  nameKey('secret', 5),
   key('file', text, 'The file that contains the secret, on the computer that deploys the stack.'),
   key('external', external(true), externalDoc),
   key('labels', listOrMap, 'Labels of the secret.'),
   key('driver', text, 'The plugin that provides the secret.', { since: 8 }),
   key('driver_opts', driverOpts, 'Options for the secret plugin.', { since: 8 }),
-  key('template_driver', usually('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
+  key('template_driver', suggested('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
 ]
 
 export const configKeys: readonly ComposeKey[] = [
-  named('config', 5),
+  nameKey('config', 5),
   key('file', text, 'The file that contains the config, on the computer that deploys the stack.'),
   key('external', external(true), externalDoc),
   key('labels', listOrMap, 'Labels of the config.'),
-  key('template_driver', usually('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
+  key('template_driver', suggested('golang'), 'Fills in {{ … }} in the content for each task.', { since: 8 }),
 ]

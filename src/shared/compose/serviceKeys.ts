@@ -9,13 +9,13 @@ import {
   listOrMap,
   map,
   text,
-  textOrNothing,
+  textOrNull,
   textOrNumber,
   textOrTexts,
   texts,
-  usually,
-  whole,
-  wholeOrText,
+  suggested,
+  integer,
+  integerOrText,
 } from './shape.ts'
 import {
   command,
@@ -23,8 +23,8 @@ import {
   healthcheck,
   logging,
   mounts,
-  networkUses,
-  objectUses,
+  serviceNetworks,
+  objectReferences,
   ports,
   ulimits,
 } from './useKeys.ts'
@@ -40,10 +40,10 @@ const build = either(
       key('cache_from', texts, 'Images to use as a layer cache.', { since: 2 }),
       key('network', text, 'The network to use during the build.', { since: 4 }),
       key('target', text, 'The stage that is built.', { since: 4 }),
-      key('shm_size', wholeOrText, 'The size of /dev/shm during the build.', { since: 5 }),
+      key('shm_size', integerOrText, 'The size of /dev/shm during the build.', { since: 5 }),
       key('extra_hosts', listOrMap, 'Additional hostname mappings during the build.', { since: 9 }),
     ],
-    { open: 11 },
+    { allowsUnknownSince: 11 },
   ),
 )
 
@@ -51,7 +51,7 @@ const ignored = (reason: string, since?: number) => ({
   ignored: reason,
   ...(since === undefined ? {} : { since }),
 })
-const noIsolation = 'Swarm does not support namespace or cgroup settings for services.'
+const namespaceReason = 'Swarm does not support namespace or cgroup settings for services.'
 
 export const serviceKeys: readonly ComposeKey[] = [
   key('image', text, 'The image that tasks run, with its tag or digest.'),
@@ -66,11 +66,11 @@ export const serviceKeys: readonly ComposeKey[] = [
   key('env_file', textOrTexts, 'Files with environment variables. Values under environment take precedence.'),
   key('ports', ports, 'Ports to publish on the nodes.'),
   key('volumes', mounts, 'Volumes and folders that are mounted into the container.'),
-  key('networks', networkUses, 'Networks that the service joins. Defaults to the stack’s default network.'),
-  key('secrets', objectUses('secret', '/run/secrets'), 'Secrets to mount as files in the container.', {
+  key('networks', serviceNetworks, 'Networks that the service joins. Defaults to the stack’s default network.'),
+  key('secrets', objectReferences('secret', '/run/secrets'), 'Secrets to mount as files in the container.', {
     since: 1,
   }),
-  key('configs', objectUses('config', 'the root folder'), 'Configs to mount as files in the container.', {
+  key('configs', objectReferences('config', 'the root folder'), 'Configs to mount as files in the container.', {
     since: 3,
   }),
   key('healthcheck', healthcheck, 'How Docker checks whether a container is healthy.'),
@@ -101,12 +101,12 @@ export const serviceKeys: readonly ComposeKey[] = [
   key('credential_spec', credentialSpec, 'Credentials of a managed service account, for Windows.', {
     since: 3,
   }),
-  key('isolation', usually('default', 'process', 'hyperv'), 'How Windows isolates the container.', {
+  key('isolation', suggested('default', 'process', 'hyperv'), 'How Windows isolates the container.', {
     since: 5,
   }),
   key(
     'oom_score_adj',
-    whole,
+    integer,
     'How likely the kernel is to kill the process when memory runs out, from -1000 to 1000.',
     { since: 13 },
   ),
@@ -123,8 +123,8 @@ export const serviceKeys: readonly ComposeKey[] = [
     'How the image is built.',
     ignored('Swarm does not build images. The image must be in a registry that the nodes can reach.'),
   ),
-  key('cgroup_parent', text, 'The parent control group.', ignored(noIsolation)),
-  key('cgroupns_mode', text, 'The control group namespace.', ignored(noIsolation, 9)),
+  key('cgroup_parent', text, 'The parent control group.', ignored(namespaceReason)),
+  key('cgroupns_mode', text, 'The control group namespace.', ignored(namespaceReason, 9)),
   key(
     'container_name',
     text,
@@ -157,7 +157,7 @@ export const serviceKeys: readonly ComposeKey[] = [
     'Links to containers outside the stack.',
     ignored('Services find each other by name on a shared network.'),
   ),
-  key('ipc', text, 'The IPC namespace.', ignored(noIsolation)),
+  key('ipc', text, 'The IPC namespace.', ignored(namespaceReason)),
   key(
     'links',
     texts,
@@ -176,7 +176,7 @@ export const serviceKeys: readonly ComposeKey[] = [
     'Another container’s or the host’s network.',
     ignored('Swarm ignores it; join the external network “host” instead.'),
   ),
-  key('pid', textOrNothing, 'The process namespace.', ignored(noIsolation)),
+  key('pid', textOrNull, 'The process namespace.', ignored(namespaceReason)),
   key(
     'privileged',
     flag,
@@ -185,7 +185,7 @@ export const serviceKeys: readonly ComposeKey[] = [
   ),
   key(
     'restart',
-    usually('no', 'always', 'on-failure', 'unless-stopped'),
+    suggested('no', 'always', 'on-failure', 'unless-stopped'),
     'When to restart a container.',
     ignored('Swarm uses it only if deploy.restart_policy is not set. Use that key instead.'),
   ),
@@ -196,5 +196,5 @@ export const serviceKeys: readonly ComposeKey[] = [
     'The size of /dev/shm.',
     ignored('Mount a volume of type tmpfs at /dev/shm instead.'),
   ),
-  key('userns_mode', text, 'The user namespace.', ignored(noIsolation)),
+  key('userns_mode', text, 'The user namespace.', ignored(namespaceReason)),
 ]

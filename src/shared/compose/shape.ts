@@ -4,29 +4,29 @@ import { assertNever } from '../errors.ts'
 
 export type ScalarType = 'text' | 'number' | 'whole' | 'flag' | 'nothing'
 
-interface Aged {
+interface Versioned {
   /** The first 3.x minor version that allows this shape. */
   readonly since?: number
 }
 
-export interface ScalarShape extends Aged {
+export interface ScalarShape extends Versioned {
   readonly kind: 'scalar'
   readonly types: readonly ScalarType[]
   /** If set, only these values are allowed. */
   readonly values?: readonly string[]
   /** Values that Swarm understands, offered as completions. The file format also accepts others. */
-  readonly usual?: readonly string[]
+  readonly suggestions?: readonly string[]
   readonly format?: 'duration'
   readonly min?: number
 }
 
-export interface ListShape extends Aged {
+export interface ListShape extends Versioned {
   readonly kind: 'list'
   readonly of: Shape
   readonly unique?: boolean
 }
 
-export interface MapShape extends Aged {
+export interface MapShape extends Versioned {
   readonly kind: 'map'
   readonly keys: readonly ComposeKey[]
   /** User-defined keys, such as service names. */
@@ -38,13 +38,13 @@ export interface MapShape extends Aged {
     readonly strict: boolean
   }
   /** The first minor version that accepts and ignores unknown keys. */
-  readonly open?: number
+  readonly allowsUnknownSince?: number
   /** The first minor version that accepts `x-` keys. */
   readonly extensions?: number
   readonly required?: readonly string[]
 }
 
-export interface EitherShape extends Aged {
+export interface EitherShape extends Versioned {
   readonly kind: 'either'
   readonly of: readonly (ScalarShape | ListShape | MapShape)[]
 }
@@ -76,7 +76,7 @@ export function key(name: string, shape: Shape, doc: string, extras: KeyExtras =
   return {
     name,
     doc,
-    type: shapeInWords(shape),
+    type: describeShape(shape),
     values: valuesOf(shape),
     since: extras.since === undefined ? '' : `3.${extras.since}`,
     ignored: extras.ignored ?? '',
@@ -86,36 +86,36 @@ export function key(name: string, shape: Shape, doc: string, extras: KeyExtras =
 
 const scalar = (...types: readonly ScalarType[]): ScalarShape => ({ kind: 'scalar', types })
 export const text = scalar('text')
-export const whole = scalar('whole')
+export const integer = scalar('whole')
 export const number = scalar('number')
 export const flag = scalar('flag')
 export const textOrNumber = scalar('text', 'number')
-export const textOrNothing = scalar('text', 'nothing')
-export const wholeOrText = scalar('whole', 'text')
-export const textNumberOrNothing = scalar('text', 'number', 'nothing')
+export const textOrNull = scalar('text', 'nothing')
+export const integerOrText = scalar('whole', 'text')
+export const textNumberOrNull = scalar('text', 'number', 'nothing')
 export const duration: ScalarShape = { kind: 'scalar', types: ['text'], format: 'duration' }
 export const oneOf = (...values: readonly string[]): ScalarShape => ({
   kind: 'scalar',
   types: ['text'],
   values,
 })
-export const usually = (...usual: readonly string[]): ScalarShape => ({
+export const suggested = (...suggestions: readonly string[]): ScalarShape => ({
   kind: 'scalar',
   types: ['text'],
-  usual,
+  suggestions,
 })
 export const list = (of: Shape, unique = false): ListShape => ({ kind: 'list', of, unique })
 export const texts = list(text, true)
 export const either = (...of: EitherShape['of']): EitherShape => ({ kind: 'either', of })
 export const textOrTexts = either(text, texts)
-export const map = (keys: readonly ComposeKey[], more: Partial<MapShape> = {}): MapShape => ({
-  ...more,
+export const map = (keys: readonly ComposeKey[], options: Partial<MapShape> = {}): MapShape => ({
+  ...options,
   kind: 'map',
   keys,
 })
 
 /** A mapping with user-defined keys. */
-export const free = (shape: Shape, doc = 'A name of your choice.'): MapShape =>
+export const recordOf = (shape: Shape, doc = 'A name of your choice.'): MapShape =>
   map([], { names: { pattern: /^.+$/s, shape, doc, strict: false } })
 
 /** `KEY=value` in a list, or `KEY: value` in a mapping. */
@@ -123,7 +123,7 @@ export const listOrMap = either(
   map([], {
     names: {
       pattern: /^.+$/s,
-      shape: textNumberOrNothing,
+      shape: textNumberOrNull,
       doc: 'A name of your choice.',
       strict: true,
     },
@@ -131,7 +131,7 @@ export const listOrMap = either(
   texts,
 )
 
-export const typeWords: Readonly<Record<ScalarType, string>> = {
+export const typeLabels: Readonly<Record<ScalarType, string>> = {
   text: 'a string',
   number: 'a number',
   whole: 'a whole number',
@@ -140,32 +140,32 @@ export const typeWords: Readonly<Record<ScalarType, string>> = {
 }
 
 /** For example `a string or a list`. */
-export function shapeInWords(shape: Shape): string {
+export function describeShape(shape: Shape): string {
   switch (shape.kind) {
     case 'scalar':
       return shape.format === 'duration'
         ? 'a duration such as 1m30s'
-        : orWords(shape.types.map((each) => typeWords[each]))
+        : joinWithOr(shape.types.map((each) => typeLabels[each]))
     case 'list':
       return 'a list'
     case 'map':
       return 'a mapping'
     case 'either':
-      return orWords([...new Set(shape.of.map(shapeInWords))])
+      return joinWithOr([...new Set(shape.of.map(describeShape))])
     default:
       return assertNever(shape)
   }
 }
 
 /** `a, b or c` */
-export const orWords = (words: readonly string[]): string =>
+export const joinWithOr = (words: readonly string[]): string =>
   words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} or ${words.at(-1) ?? ''}`
 
 function valuesOf(shape: Shape): readonly string[] {
   switch (shape.kind) {
     case 'scalar':
       if (shape.types.includes('flag')) return ['true', 'false']
-      return shape.values ?? shape.usual ?? []
+      return shape.values ?? shape.suggestions ?? []
     case 'list':
       return valuesOf(shape.of)
     case 'map':

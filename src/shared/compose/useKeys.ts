@@ -3,7 +3,7 @@ import {
   duration,
   either,
   flag,
-  free,
+  recordOf,
   key,
   list,
   type ListShape,
@@ -12,10 +12,10 @@ import {
   type Shape,
   text,
   texts,
-  textNumberOrNothing,
+  textNumberOrNull,
   textOrNumber,
-  usually,
-  whole,
+  suggested,
+  integer,
 } from './shape.ts'
 
 export const command: Shape = either(text, list(text))
@@ -23,12 +23,12 @@ export const command: Shape = either(text, list(text))
 export const ports: ListShape = list(
   either(number, text, {
     ...map([
-      key('target', whole, 'The port inside the container.'),
-      key('published', whole, 'The port on the nodes. If omitted, Swarm chooses one.'),
-      key('protocol', usually('tcp', 'udp', 'sctp'), 'The protocol. Defaults to tcp.'),
+      key('target', integer, 'The port inside the container.'),
+      key('published', integer, 'The port on the nodes. If omitted, Swarm chooses one.'),
+      key('protocol', suggested('tcp', 'udp', 'sctp'), 'The protocol. Defaults to tcp.'),
       key(
         'mode',
-        usually('ingress', 'host'),
+        suggested('ingress', 'host'),
         'Whether the port is open on every node (ingress) or only on nodes that run a task (host).',
       ),
     ]),
@@ -39,13 +39,13 @@ export const ports: ListShape = list(
 
 const mountKeys = map(
   [
-    key('type', usually('volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image'), 'The mount type.'),
+    key('type', suggested('volume', 'bind', 'tmpfs', 'npipe', 'cluster', 'image'), 'The mount type.'),
     key('source', text, 'A volume name, or a path on the node for a bind mount.'),
     key('target', text, 'The path in the container.'),
     key('read_only', flag, 'Whether the mount is read-only.'),
     key(
       'consistency',
-      usually('consistent', 'cached', 'delegated'),
+      suggested('consistent', 'cached', 'delegated'),
       'How strictly the host and container are kept in sync. Applies to Docker Desktop on macOS.',
     ),
     key(
@@ -54,11 +54,11 @@ const mountKeys = map(
         [
           key(
             'propagation',
-            usually('rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave'),
+            suggested('rprivate', 'private', 'rshared', 'shared', 'rslave', 'slave'),
             'How nested mounts propagate between the host and the container.',
           ),
         ],
-        { open: 0 },
+        { allowsUnknownSince: 0 },
       ),
       'Bind mount options.',
     ),
@@ -69,13 +69,13 @@ const mountKeys = map(
           key('nocopy', flag, 'Prevents copying the image’s files at this path into a new volume.'),
           key('subpath', text, 'A subfolder to mount instead of the whole volume.'),
         ],
-        { open: 0 },
+        { allowsUnknownSince: 0 },
       ),
       'Volume options.',
     ),
     key(
       'tmpfs',
-      map([key('size', { ...whole, min: 0 }, 'The size in bytes.')], { open: 0 }),
+      map([key('size', { ...integer, min: 0 }, 'The size in bytes.')], { allowsUnknownSince: 0 }),
       'Options for a tmpfs mount.',
       { since: 6 },
     ),
@@ -85,13 +85,13 @@ const mountKeys = map(
 
 export const mounts: ListShape = list(either(text, { ...mountKeys, since: 2 }))
 
-export const objectUses = (what: string, folder: string): ListShape =>
+export const objectReferences = (noun: string, folder: string): ListShape =>
   list(
     either(
       text,
       map(
         [
-          key('source', text, `The name of the ${what} in this file.`),
+          key('source', text, `The name of the ${noun} in this file.`),
           key(
             'target',
             text,
@@ -101,14 +101,14 @@ export const objectUses = (what: string, folder: string): ListShape =>
           key('gid', text, 'The numeric ID of the group that owns the file, in quotes.'),
           key('mode', number, 'The file’s permissions in octal, such as 0440.'),
         ],
-        { open: 0 },
+        { allowsUnknownSince: 0 },
       ),
     ),
   )
 
 const name = /^[a-zA-Z0-9._-]+$/
 
-export const networkUses: Shape = either(
+export const serviceNetworks: Shape = either(
   texts,
   map([], {
     names: {
@@ -118,7 +118,7 @@ export const networkUses: Shape = either(
       shape: either(
         map([
           key('aliases', texts, 'Additional hostnames for the service on this network.'),
-          key('driver_opts', free(textOrNumber), 'Network driver options for this service.', {
+          key('driver_opts', recordOf(textOrNumber), 'Network driver options for this service.', {
             since: 13,
           }),
           key('ipv4_address', text, 'A fixed address; Swarm ignores it.', {
@@ -149,10 +149,10 @@ export const healthcheck = map([
 export const logging = map([
   key(
     'driver',
-    usually('json-file', 'local', 'journald', 'syslog', 'gelf', 'fluentd', 'awslogs', 'splunk', 'none'),
+    suggested('json-file', 'local', 'journald', 'syslog', 'gelf', 'fluentd', 'awslogs', 'splunk', 'none'),
     'Where the container’s output goes.',
   ),
-  key('options', free(textNumberOrNothing), 'Options of the logging driver, such as max-size.'),
+  key('options', recordOf(textNumberOrNull), 'Options of the logging driver, such as max-size.'),
 ])
 
 export const credentialSpec = map([
@@ -167,11 +167,11 @@ export const ulimits = map([], {
     doc: 'A limit’s name, such as nofile or nproc.',
     strict: false,
     shape: either(
-      whole,
+      integer,
       map(
         [
-          key('soft', whole, 'The initial limit.'),
-          key('hard', whole, 'The maximum that the process can raise the limit to.'),
+          key('soft', integer, 'The initial limit.'),
+          key('hard', integer, 'The maximum that the process can raise the limit to.'),
         ],
         {
           required: ['soft', 'hard'],

@@ -1,13 +1,13 @@
 // Previewing, running and tracking changes to a cluster.
 import { z } from 'zod'
-import { maySee, type Access } from '../access/access.ts'
-import { action, needOf, partsOf } from '../actions/index.ts'
+import { canSeeCluster, type Access } from '../access/access.ts'
+import { action, getRequiredAccess, getAffectedResources } from '../actions/index.ts'
 import { actionPreview, operation, withoutCommandOutput, type Operation } from '../model/operation.ts'
-import { auditEntry, partsOfEntry } from '../model/audit.ts'
+import { auditEntry, auditEntryResources } from '../model/audit.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { parts } from '../access/stackParts.ts'
+import { toStackResources } from '../access/stackParts.ts'
 
 const operationFor = (full: Operation, access: Access): Operation =>
   mayOpenTaskTerminal(access) ? full : withoutCommandOutput(full)
@@ -15,28 +15,28 @@ const operationFor = (full: Operation, access: Access): Operation =>
 export const actionsContract = {
   /** Computes the effects of an action from the live state, without changing anything. */
   preview: query(onConnection.extend({ action }), actionPreview, {
-    needs: (input) => ({ ...needOf([input.action]), role: 'viewer' }),
-    stacks: { about: (input) => partsOf([input.action]), toChange: true },
+    needs: (input) => ({ ...getRequiredAccess([input.action]), role: 'viewer' }),
+    stacks: { about: (input) => getAffectedResources([input.action]), toChange: true },
   }),
   /** Resolves once Docker accepts or rejects the change. The operation continues until the cluster converges. */
   run: command(onConnection.extend({ action }), operation, {
-    needs: (input) => needOf([input.action]),
-    stacks: { about: (input) => partsOf([input.action]) },
+    needs: (input) => getRequiredAccess([input.action]),
+    stacks: { about: (input) => getAffectedResources([input.action]) },
   }),
   /** Stops tracking an operation. Changes that Docker has already accepted continue. */
   detach: command(z.object({ operationId: z.string() }), operation, {
     needs: ({ operationId }, find) => find('operation', [operationId]),
-    stacks: { about: ({ operationId }) => parts('operation', operationId) },
+    stacks: { about: ({ operationId }) => toStackResources('operation', operationId) },
   }),
   /** Removes finished operations from the tray. */
   clear: command(z.object({ operationIds: z.array(z.string()) }), z.void(), {
     needs: ({ operationIds }, find) => find('operation', operationIds),
-    stacks: { about: ({ operationIds }) => parts('operation', ...operationIds) },
+    stacks: { about: ({ operationIds }) => toStackResources('operation', ...operationIds) },
   }),
   get: query(z.object({ operationId: z.string() }), operation, {
     needs: ({ operationId }, find) => find('operation', [operationId]),
     show: operationFor,
-    stacks: { about: ({ operationId }) => parts('operation', operationId) },
+    stacks: { about: ({ operationId }) => toStackResources('operation', operationId) },
   }),
   /** Emits all operations since Swarmdeck started, then each change. Merge the items by ID. */
   watch: stream(
@@ -48,13 +48,13 @@ export const actionsContract = {
       show: (change, access) => ({
         ...change,
         operations: change.operations
-          .filter(({ connectionId }) => maySee(access, connectionId))
+          .filter(({ connectionId }) => canSeeCluster(access, connectionId))
           .map((each) => operationFor(each, access)),
       }),
       stacks: {
         show: (change, own) => ({
           ...change,
-          operations: change.operations.filter((each) => own.has(each.connectionId, partsOf([each.action]))),
+          operations: change.operations.filter((each) => own.has(each.connectionId, getAffectedResources([each.action]))),
         }),
       },
     },
@@ -68,10 +68,10 @@ export const actionsContract = {
     z.array(auditEntry),
     {
       clusters: 'none',
-      show: (entries, access) => entries.filter(({ connectionId }) => maySee(access, connectionId)),
+      show: (entries, access) => entries.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
       stacks: {
         show: (entries, own, { limit }) =>
-          entries.filter((each) => own.has(each.connectionId, partsOfEntry(each))).slice(0, limit),
+          entries.filter((each) => own.has(each.connectionId, auditEntryResources(each))).slice(0, limit),
       },
     },
   ),

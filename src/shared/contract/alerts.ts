@@ -1,10 +1,10 @@
 // All clusters share one set of alert rules and channels. Only one Swarmdeck process evaluates them at a time.
 import { z } from 'zod'
-import { maySee } from '../access/access.ts'
+import { canSeeCluster } from '../access/access.ts'
 import {
   alert,
   alertChannel,
-  alerted,
+  alertResources,
   alertRule,
   channelChange,
   channelDraft,
@@ -13,14 +13,14 @@ import {
 } from '../model/alert.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { parts } from '../access/stackParts.ts'
+import { toStackResources } from '../access/stackParts.ts'
 
 export const alertsContract = {
   /** A cluster's open and recently resolved alerts, newest first. Emits on every change. */
   watch: stream('latest', onConnection, z.array(alert), {
     // Alerts about Swarmdeck itself name hosts that a cluster-scoped token must not see, and it cannot mute them.
-    show: (all, access) => all.filter(({ connectionId }) => maySee(access, connectionId)),
-    stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alerted(each))) },
+    show: (all, access) => all.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
+    stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, alertResources(each))) },
   }),
   /**
    * Notification text for alerts that open or resolve from now on, on any cluster except the demo.
@@ -53,6 +53,6 @@ export const alertsContract = {
   /** Pass `until: null` to unmute. */
   mute: command(z.object({ ids: z.array(z.number().int()), until: z.iso.datetime().nullable() }), z.void(), {
     needs: ({ ids }, find) => find('alert', ids),
-    stacks: { about: ({ ids }) => parts('alert', ...ids.map(String)) },
+    stacks: { about: ({ ids }) => toStackResources('alert', ...ids.map(String)) },
   }),
 }

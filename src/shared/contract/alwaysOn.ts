@@ -3,11 +3,11 @@ import { z } from 'zod'
 import {
   alwaysOnHost,
   alwaysOnMove,
-  carriedRevision,
+  transferredRevision,
   heartbeat,
   heartbeatInput,
   movedRule,
-  relayed,
+  relayMessage,
 } from '../model/alwaysOn.ts'
 import { endpoint } from '../model/connection.ts'
 import { registrySecret, registryServer } from '../model/registry.ts'
@@ -26,7 +26,7 @@ export const alwaysOnContract = {
    * Opens a transport to the host for the pages that display it. Ends when the connection closes.
    * Errors: same as `attach`, `host.otherVersion`, `engine.notFound` if a different host is configured.
    */
-  wire: stream('lossless', z.object({ name: z.string() }), relayed, admin),
+  wire: stream('lossless', z.object({ name: z.string() }), relayMessage, admin),
   /** Sends one frame over that transport. Errors: `rpc.disconnected` */
   send: command(z.object({ id: z.string(), frame: z.string() }), z.void(), admin),
   /** Opens the host's own UI, which matches its version, in the local browser. Errors: same as `attach`. */
@@ -52,7 +52,7 @@ export const alwaysOnContract = {
     z.object({
       connectionId: z.string().min(1),
       swarmId: z.string().min(1),
-      revisions: z.array(carriedRevision),
+      revisions: z.array(transferredRevision),
     }),
     z.void(),
     admin,

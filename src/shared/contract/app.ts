@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { query } from './define.ts'
-import { ofNoStack } from './forStacks.ts'
+import { stackIndependent } from './forStacks.ts'
 
 export const appContract = {
   info: query(
@@ -28,7 +28,7 @@ export const appContract = {
         deleted: z.array(z.string()).optional(),
       }),
     }),
-    { clusters: 'none', stacks: ofNoStack },
+    { clusters: 'none', stacks: stackIndependent },
   ),
   /**
    * Which process runs background work, such as recording metrics. The desktop app and the browser host can
@@ -51,6 +51,6 @@ export const appContract = {
         })
         .nullable(),
     }),
-    { clusters: 'none', stacks: ofNoStack },
+    { clusters: 'none', stacks: stackIndependent },
   ),
 }

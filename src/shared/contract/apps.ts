@@ -6,11 +6,11 @@ import {
   appCommits,
   appPlan,
   appSource,
-  appWishes,
+  appOverrides,
   buildLine,
   repositoryCommit,
   repositoryRefs,
-  siteAnswer,
+  siteCheck,
 } from '../model/app.ts'
 import { domainName } from '../model/proxy.ts'
 import { onConnection } from './cluster.ts'
@@ -43,7 +43,7 @@ export const appsContract = {
    * Sends one request to the app from this computer. `domain` defaults to the app's first domain.
    * Errors: `engine.notFound` if the app or the address does not exist.
    */
-  ask: query(onApp.extend({ domain: z.string().optional() }), siteAnswer),
+  ask: query(onApp.extend({ domain: z.string().optional() }), siteCheck),
   /** Resolves a domain from this computer. The list is empty if there is no DNS record. */
   dns: query(
     onConnection.extend({ domain: domainName.min(1) }),
@@ -70,7 +70,7 @@ export const appsContract = {
    * Errors: `git.*`, `input.invalid` on `type` if no app is detected.
    */
   look: command(
-    appSource.extend(appWishes.shape),
+    appSource.extend(appOverrides.shape),
     z.object({
       plan: appPlan,
       context: z.string(),
@@ -86,5 +86,5 @@ export const appsContract = {
    * (`keepsDockerfile`).
    * Errors: `input.invalid` if the files have expired, or on `type` if they do not match that app type.
    */
-  plan: query(appWishes.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
+  plan: query(appOverrides.extend({ context: z.string() }), appPlan, { role: 'operator', clusters: 'none' }),
 }

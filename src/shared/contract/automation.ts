@@ -6,24 +6,24 @@ import {
   automationRule,
   automationRun,
   automationState,
-  byLoad,
+  loadTrigger,
   loadPreview,
-  partsOfRule,
+  ruleResources,
   schedule,
   type AutomationRun,
   type AutomationState,
 } from '../model/automation.ts'
 import { cronjobProposals } from '../model/cronjob.ts'
 import { highestRole, type Access } from '../access/access.ts'
-import { needOf, partsOf, withoutSecrets } from '../actions/index.ts'
+import { getRequiredAccess, getAffectedResources, withoutSecrets } from '../actions/index.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream, type Needs } from './define.ts'
-import { byIdOf, named, ofNoStack } from './forStacks.ts'
+import { scopedById, scopedByField, stackIndependent } from './forStacks.ts'
 import { mayOpenTaskTerminal } from './terminals.ts'
-import { parts } from '../access/stackParts.ts'
+import { toStackResources } from '../access/stackParts.ts'
 
 const byId = z.object({ id: z.string().min(1) })
-const ofRule: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
+const ruleAccess: Needs<typeof byId> = { needs: ({ id }, find) => find('rule', [id]) }
 
 /** Has no defaults, so omitted fields stay unchanged. */
 const ruleChange = automationDraft
@@ -35,7 +35,7 @@ const ruleChange = automationDraft
 function visibleRun({ results, ...run }: AutomationRun, access: Access, connectionId: string): AutomationRun {
   if (results === undefined || !mayOpenTaskTerminal(access)) return run
   const isVisible = (service: string): boolean =>
-    access.stacks?.has(connectionId, parts('service', service)) ?? true
+    access.stacks?.has(connectionId, toStackResources('service', service)) ?? true
   return { ...run, results: results.filter(({ serviceName }) => isVisible(serviceName)) }
 }
 
@@ -68,7 +68,7 @@ export const automationContract = {
       },
       stacks: {
         show: (all, own) => {
-          const rules = all.rules.filter((rule) => own.has(rule.connectionId, partsOfRule(rule)))
+          const rules = all.rules.filter((rule) => own.has(rule.connectionId, ruleResources(rule)))
           const ids = new Set(rules.map(({ id }) => id))
           return { ...all, rules, runs: all.runs.filter(({ ruleId }) => ids.has(ruleId)) }
         },
@@ -79,7 +79,7 @@ export const automationContract = {
   get: query(byId, automationState, {
     needs: ({ id }, find) => ({ ...find('rule', [id]), role: 'viewer' }),
     show: visibleRule,
-    stacks: byIdOf('rule'),
+    stacks: scopedById('rule'),
   }),
   /** The latest runs of the caller's rules, or of the rule `ruleId`, newest first. */
   runs: query(
@@ -100,13 +100,13 @@ export const automationContract = {
   readSchedule: query(
     z.object({ schedule: z.string().max(200), timeZone: z.string().max(100) }),
     schedule.extend({ next: z.array(z.iso.datetime()) }),
-    { clusters: 'none', stacks: ofNoStack },
+    { clusters: 'none', stacks: stackIndependent },
   ),
   /** What this rule would have done over the last day or week. Errors: `engine.notFound` */
   previewLoad: query(
-    onConnection.extend({ service: reference, when: byLoad, range: z.enum(['day', 'week']) }),
+    onConnection.extend({ service: reference, when: loadTrigger, range: z.enum(['day', 'week']) }),
     loadPreview,
-    { stacks: named('service') },
+    { stacks: scopedByField('service') },
   ),
   /** Whether services with the label `swarm.autoscaler=true` are scaled by load. Errors: `connection.readOnly` */
   followLabels: command(onConnection.extend({ on: z.boolean() }), z.void()),
@@ -117,27 +117,27 @@ export const automationContract = {
    */
   add: command(automationDraft.extend({ keepId: z.uuid().optional() }), automationRule, {
     needs: ({ keepId, actions }) =>
-      keepId === undefined ? needOf(actions) : { role: 'admin', clusters: 'all' },
-    stacks: { about: partsOfRule },
+      keepId === undefined ? getRequiredAccess(actions) : { role: 'admin', clusters: 'all' },
+    stacks: { about: ruleResources },
   }),
   /** The rule keeps its id, and the caller becomes its owner. The handler also authorizes the resulting rule. Errors: those of `add` */
   change: command(byId.extend({ to: ruleChange }), z.void(), {
     needs: ({ id, to }, find) => {
       const current = find('rule', [id])
       if (to.actions === undefined) return current
-      const next = needOf(to.actions)
+      const next = getRequiredAccess(to.actions)
       return { ...current, ...next, role: highestRole([current.role ?? 'operator', next.role ?? 'operator']) }
     },
     stacks: {
       about: ({ id, to }) =>
-        to.when?.kind === 'alert' || partsOf(to.actions ?? []) === null ? null : parts('rule', id),
+        to.when?.kind === 'alert' || getAffectedResources(to.actions ?? []) === null ? null : toStackResources('rule', id),
     },
   }),
   /** Errors: `engine.notFound` */
-  remove: command(byId, z.void(), { ...ofRule, stacks: byIdOf('rule') }),
+  remove: command(byId, z.void(), { ...ruleAccess, stacks: scopedById('rule') }),
   /** Starts a run and returns it when it has finished, or after `waitSeconds`. Errors: `engine.conflict` if the rule is running */
   run: command(byId.extend({ waitSeconds: z.number().min(0).max(3600).optional() }), automationRun, {
-    ...ofRule,
-    stacks: byIdOf('rule'),
+    ...ruleAccess,
+    stacks: scopedById('rule'),
   }),
 }

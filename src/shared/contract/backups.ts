@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { backUpData } from '../actions/backups.ts'
 import { reference } from '../actions/describe.ts'
 import { backupDestination, destinationDraft, destinationName } from '../model/backupDestination.ts'
-import { backupsReading, destinationState, newestBackup } from '../model/backupReading.ts'
+import { backupOverview, destinationState, newestBackup } from '../model/backupReading.ts'
 import { consequence } from '../model/operation.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
@@ -16,7 +16,7 @@ export const backupsContract = {
    * Emits the cached list of backups first, then queries every node and destination once. Emits the full result
    * after each response, then ends.
    */
-  read: stream('latest', onConnection, backupsReading),
+  read: stream('latest', onConnection, backupOverview),
   /** The newest usable backup of each volume and database, from the last listing of the destinations. Contacts no server. */
   newest: query(onConnection, z.array(newestBackup)),
   /** The backups that a rule's next run deletes if the rule has this action. `nextAt` is null if it has no schedule. */

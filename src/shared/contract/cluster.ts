@@ -4,37 +4,37 @@ import { clusterChange, clusterHealth, clusterInfo, clusterStatistics, swarmEven
 import { singlePoint } from '../model/failure.ts'
 import { network } from '../model/network.ts'
 import { query, stream } from './define.ts'
-import { fromOwnPicture, ofNoStack } from './forStacks.ts'
+import { scopedByHandler, stackIndependent } from './forStacks.ts'
 
 export const onConnection = z.object({ connectionId: z.string().min(1) })
 
 /** Filters events by the name of a service, node or other object. */
-const named = z.string().min(1).optional()
+const nameFilter = z.string().min(1).optional()
 
 export const clusterContract = {
-  info: query(onConnection, clusterInfo, { stacks: ofNoStack }),
-  health: query(onConnection, clusterHealth, { stacks: fromOwnPicture }),
+  info: query(onConnection, clusterInfo, { stacks: stackIndependent }),
+  health: query(onConnection, clusterHealth, { stacks: scopedByHandler }),
   /** Single points of failure, computed from the live state. */
   singlePoints: query(onConnection, z.array(singlePoint)),
-  statistics: query(onConnection, clusterStatistics, { stacks: fromOwnPicture }),
+  statistics: query(onConnection, clusterStatistics, { stacks: scopedByHandler }),
   /** Streams nodes, services, tasks and networks until it is canceled. Connects first if necessary. */
-  watch: stream('coalesced', onConnection, clusterChange, { stacks: fromOwnPicture }),
-  networks: query(onConnection, z.array(network), { stacks: fromOwnPicture }),
+  watch: stream('coalesced', onConnection, clusterChange, { stacks: scopedByHandler }),
+  networks: query(onConnection, z.array(network), { stacks: scopedByHandler }),
   /** Recorded events plus those still in Docker's event history, oldest first. */
   events: query(
     onConnection.extend({
-      name: named,
+      name: nameFilter,
       since: z.iso.datetime().optional(),
       limit: z.number().int().min(1).max(1000).default(300),
     }),
     z.array(swarmEvent),
-    { stacks: fromOwnPicture },
+    { stacks: scopedByHandler },
   ),
   /** Emits past events, then live ones. Consecutive exits are emitted as updates to one event ID. */
   watchEvents: stream(
     'lossless',
-    onConnection.extend({ name: named, limit: z.number().int().min(0).max(1000).default(300) }),
+    onConnection.extend({ name: nameFilter, limit: z.number().int().min(0).max(1000).default(300) }),
     swarmEvent,
-    { stacks: fromOwnPicture },
+    { stacks: scopedByHandler },
   ),
 }

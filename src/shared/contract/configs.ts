@@ -3,15 +3,15 @@ import { z } from 'zod'
 import { swarmObject } from '../model/swarmObject.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { named, ownObjects, ownUsers } from './forStacks.ts'
+import { scopedByField, filterObjects, filterObjectUsers } from './forStacks.ts'
 
 const onConfig = onConnection.extend({ config: z.string().min(1) })
 
 export const configsContract = {
-  list: query(onConnection, z.array(swarmObject), { stacks: ownObjects }),
+  list: query(onConnection, z.array(swarmObject), { stacks: filterObjects }),
   /** By id or name. Errors: `engine.notFound`. */
-  get: query(onConfig, swarmObject, { stacks: { ...named('config'), show: ownUsers } }),
+  get: query(onConfig, swarmObject, { stacks: { ...scopedByField('config'), show: filterObjectUsers } }),
   /** Emits the full list whenever a config, or a service that may use one, changes. */
-  watch: stream('latest', onConnection, z.array(swarmObject), { stacks: ownObjects }),
-  read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), { stacks: named('config') }),
+  watch: stream('latest', onConnection, z.array(swarmObject), { stacks: filterObjects }),
+  read: query(onConfig, z.object({ name: z.string(), base64: z.string() }), { stacks: scopedByField('config') }),
 }

@@ -1,7 +1,7 @@
 // Saved connections and their state.
 import { z } from 'zod'
-import { maySee, type Access } from '../access/access.ts'
-import { connectionGlance } from '../model/cluster.ts'
+import { canSeeCluster, type Access } from '../access/access.ts'
+import { connectionSummary } from '../model/cluster.ts'
 import {
   connection,
   type Connection,
@@ -9,15 +9,15 @@ import {
   connectionName,
   connectionTest,
   endpoint,
-  foundPlace,
-  refuseLinesForSudo,
-  sudoHop,
+  discoveredEndpoint,
+  rejectMultilineSudoPassword,
+  SUDO_HOP,
 } from '../model/connection.ts'
 import { command, query, stream, type Needs } from './define.ts'
-import { fromOwnPicture, ofNoStack } from './forStacks.ts'
+import { scopedByHandler, stackIndependent } from './forStacks.ts'
 
 const byId = z.object({ id: z.string().min(1) })
-const ofIt: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }
+const connectionAccess: Needs<typeof byId> = { needs: ({ id }) => ({ clusters: [id] }) }
 /** For methods that use this account's SSH keys to reach other servers, or that reveal those servers or keys. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
@@ -32,10 +32,10 @@ const asSeenBy = (each: Connection, { role, stacks }: Access): Connection => ({
 export const connectionsContract = {
   list: query(z.void(), z.array(connection), {
     clusters: 'none',
-    show: (all, access) => all.filter(({ id }) => maySee(access, id)).map((each) => asSeenBy(each, access)),
-    stacks: ofNoStack,
+    show: (all, access) => all.filter(({ id }) => canSeeCluster(access, id)).map((each) => asSeenBy(each, access)),
+    stacks: stackIndependent,
   }),
-  get: query(byId, connection, { ...ofIt, show: asSeenBy, stacks: ofNoStack }),
+  get: query(byId, connection, { ...connectionAccess, show: asSeenBy, stacks: stackIndependent }),
   /** Saves the connection without connecting. Use `test` first to check the host key of an SSH endpoint. */
   add: command(connectionDraft, connection, admin),
   update: command(
@@ -50,28 +50,28 @@ export const connectionsContract = {
   remove: command(byId, z.void(), admin),
   /** Tests a saved connection (`id`) or a draft without changing anything. Times out after 10 s. */
   test: command(z.union([byId, connectionDraft]), connectionTest, {
-    needs: (what) => ('id' in what ? { clusters: [what.id] } : admin),
+    needs: (input) => ('id' in input ? { clusters: [input.id] } : admin),
   }),
-  connect: command(byId, z.void(), { ...ofIt, stacks: ofNoStack }),
+  connect: command(byId, z.void(), { ...connectionAccess, stacks: stackIndependent }),
   /** Connects all disconnected clusters, a few at a time. Resolves once each has been tried. */
-  connectAll: command(z.void(), z.void(), { clusters: 'none', stacks: ofNoStack }),
-  disconnect: command(byId, z.void(), ofIt),
+  connectAll: command(z.void(), z.void(), { clusters: 'none', stacks: stackIndependent }),
+  disconnect: command(byId, z.void(), connectionAccess),
   /** Supplies the secret after `ssh.secretNeeded` or `ssh.passphraseNeeded` and connects. See `setup` for `hop`. */
   provideSecret: command(
     byId
       .extend({
         secret: z.string().min(1, 'Enter the secret.'),
-        hop: z.number().int().min(sudoHop).optional(),
+        hop: z.number().int().min(SUDO_HOP).optional(),
       })
-      .superRefine(refuseLinesForSudo),
+      .superRefine(rejectMultilineSudoPassword),
     z.void(),
-    ofIt,
+    connectionAccess,
   ),
   /** Responds to the prompts of a connection in the `asking` state. Null cancels. */
   answer: command(
     byId.extend({ askId: z.string(), answers: z.array(z.string()).nullable() }),
     z.void(),
-    ofIt,
+    connectionAccess,
   ),
   /**
    * Saves a host key reported by `ssh.hostKeyUnknown`, in Swarmdeck's known_hosts or optionally the user's.
@@ -91,7 +91,7 @@ export const connectionsContract = {
     admin,
   ),
   /** Discovers local Docker engines, Docker contexts and the hosts in ~/.ssh/config. */
-  found: query(z.void(), z.array(foundPlace), admin),
+  found: query(z.void(), z.array(discoveredEndpoint), admin),
   /** The user that ~/.ssh/config sets for each host. Hosts without one are omitted. */
   configuredUsers: query(
     z.object({ hosts: z.array(z.string().min(1).max(253)).max(5000) }),
@@ -112,12 +112,12 @@ export const connectionsContract = {
     admin,
   ),
   /** Every saved connection with its summary. Emits the full list on every change. */
-  watch: stream('latest', z.void(), z.array(z.object({ connection, glance: connectionGlance })), {
+  watch: stream('latest', z.void(), z.array(z.object({ connection, glance: connectionSummary })), {
     clusters: 'none',
     show: (all, access) =>
       all
-        .filter((each) => maySee(access, each.connection.id))
+        .filter((each) => canSeeCluster(access, each.connection.id))
         .map((each) => ({ ...each, connection: asSeenBy(each.connection, access) })),
-    stacks: fromOwnPicture,
+    stacks: scopedByHandler,
   }),
 }

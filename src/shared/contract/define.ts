@@ -1,31 +1,31 @@
 // Building blocks for contracts. A method is a query (reads), a command (writes) or a stream (many responses).
 import type { z } from 'zod'
-import type { Access, Find, Need } from '../access/access.ts'
-import type { OwnStacks, Parts } from '../access/stackParts.ts'
+import type { Access, FindRequirement, AccessRequirement } from '../access/access.ts'
+import type { OwnStacks, StackResources } from '../access/stackParts.ts'
 
 type Schema = z.ZodType
 
 /** Access requirements that depend on the input. */
 export interface Needs<I extends Schema = Schema> {
-  needs?(input: z.output<I>, find: Find): Need
+  needs?(input: z.output<I>, find: FindRequirement): AccessRequirement
 }
-interface AboutStacks<I extends Schema> {
+interface StackInputRule<I extends Schema> {
   /** Returns the objects that must belong to the token's stacks. */
-  about(input: z.output<I>): Parts
+  about(input: z.output<I>): StackResources
   /** Applies the stricter check for commands, which rejects objects that other stacks also use. */
   readonly toChange?: boolean
 }
-interface ShownOfStacks<I extends Schema, O extends Schema> {
+interface StackOutputRule<I extends Schema, O extends Schema> {
   /** Filters the response down to the token's stacks. */
-  show(answer: z.output<O>, own: OwnStacks, input: z.output<I>): z.output<O>
+  show(response: z.output<O>, scope: OwnStacks, input: z.output<I>): z.output<O>
 }
 /** Defines who may call a method, and which parts of the response a token may see. */
-export interface Rules<I extends Schema = Schema, O extends Schema = Schema> extends Need, Needs<I> {
+export interface Rules<I extends Schema = Schema, O extends Schema = Schema> extends AccessRequirement, Needs<I> {
   /** Filters a response that covers several clusters or that some roles may see only in part. */
-  show?(answer: z.output<O>, access: Access): z.output<O>
+  show?(response: z.output<O>, access: Access): z.output<O>
   /** Access for stack-scoped tokens, which are rejected if this is omitted. `stackRules.ts` has common rules. */
   readonly stacks?:
-    (AboutStacks<I> & Partial<ShownOfStacks<I, O>>) | (Partial<AboutStacks<I>> & ShownOfStacks<I, O>)
+    (StackInputRule<I> & Partial<StackOutputRule<I, O>>) | (Partial<StackInputRule<I>> & StackOutputRule<I, O>)
 }
 
 export interface Query<I extends Schema = Schema, O extends Schema = Schema> {

@@ -1,34 +1,34 @@
 // Forwards container ports to this computer.
 import { z } from 'zod'
-import { maySee } from '../access/access.ts'
+import { canSeeCluster } from '../access/access.ts'
 import { portForward } from '../model/portForward.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { byIdOf, named } from './forStacks.ts'
+import { scopedById, scopedByField } from './forStacks.ts'
 import { serviceOfTask } from '../access/stackParts.ts'
 
 const port = z.number().int().min(1).max(65_535)
-const ofTask = onConnection.extend({ task: z.string().min(1) })
+const onTask = onConnection.extend({ task: z.string().min(1) })
 
 export const forwardsContract = {
   /** The open forwards of all connections. Emits on every change. */
   watch: stream('latest', z.void(), z.array(portForward), {
     clusters: 'none',
-    show: (all, access) => all.filter(({ connectionId }) => maySee(access, connectionId)),
+    show: (all, access) => all.filter(({ connectionId }) => canSeeCluster(access, connectionId)),
     stacks: {
       show: (all, own) => all.filter(({ connectionId, name }) => own.has(connectionId, serviceOfTask(name))),
     },
   }),
   /** The ports that the container's image exposes. */
-  ports: query(ofTask, z.array(z.number().int()), { stacks: named('task') }),
+  ports: query(onTask, z.array(z.number().int()), { stacks: scopedByField('task') }),
   /**
    * `localPort` defaults to the container's port number if that is free, and otherwise to any free port.
    * Errors: `connection.readOnly`, `engine.notFound`, `host.noShell` if the node is not connected over SSH,
    * `input.invalid` if the local port is in use.
    */
-  open: command(ofTask.extend({ port, localPort: port.optional() }), portForward, { stacks: named('task') }),
+  open: command(onTask.extend({ port, localPort: port.optional() }), portForward, { stacks: scopedByField('task') }),
   close: command(z.object({ id: z.string().min(1) }), z.void(), {
     needs: ({ id }, find) => find('forward', [id]),
-    stacks: byIdOf('forward'),
+    stacks: scopedById('forward'),
   }),
 }

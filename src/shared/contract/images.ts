@@ -1,6 +1,6 @@
 // Images on all reachable nodes. They are changed through actions.
 import { z } from 'zod'
-import { imagesReading, newerTag } from '../model/image.ts'
+import { imageInventory, newerTag } from '../model/image.ts'
 import { onConnection } from './cluster.ts'
 import { stream } from './define.ts'
 
@@ -9,7 +9,7 @@ export const imagesContract = {
    * Queries each node once, emits the full result after each response, then ends. `sizes` also measures volumes,
    * which is slow if they are large. Unreachable nodes are listed with the reason.
    */
-  read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), imagesReading),
+  read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), imageInventory),
   /**
    * Finds newer versions of these images, emitting again after each registry response. Checks at most once a
    * day, only for version-like tags, and uses the saved registry credentials.

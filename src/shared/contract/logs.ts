@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { logItem } from '../model/logLine.ts'
 import { onConnection } from './cluster.ts'
 import { stream } from './define.ts'
-import { parts, type Parts } from '../access/stackParts.ts'
+import { toStackResources, type StackResources } from '../access/stackParts.ts'
 
 const logTarget = z.discriminatedUnion('kind', [
   /** A node's logs are those of all service tasks on it. */
@@ -51,13 +51,13 @@ export const logSearchQuery = onConnection.extend({
 })
 export type LogSearchQuery = z.infer<typeof logSearchQuery>
 
-function logged({ target }: Pick<LogQuery, 'target'>): Parts {
-  if (target.kind === 'services') return parts('service', ...target.ids)
-  return target.kind === 'node' ? null : parts(target.kind, target.id)
+function logTargetsOf({ target }: Pick<LogQuery, 'target'>): StackResources {
+  if (target.kind === 'services') return toStackResources('service', ...target.ids)
+  return target.kind === 'node' ? null : toStackResources(target.kind, target.id)
 }
 
 export const logsContract = {
-  read: stream('lossless', logQuery, logItem, { stacks: { about: logged } }),
+  read: stream('lossless', logQuery, logItem, { stacks: { about: logTargetsOf } }),
   /** Searches past logs only. The search runs on the nodes. */
-  search: stream('lossless', logSearchQuery, logItem, { stacks: { about: logged } }),
+  search: stream('lossless', logSearchQuery, logItem, { stacks: { about: logTargetsOf } }),
 }

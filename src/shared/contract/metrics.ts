@@ -1,36 +1,36 @@
 // Current and historical metrics.
 import {
-  clusterFigures,
+  clusterMetrics,
   metricsHistory,
   metricsRange,
   metricsSubject,
-  tasksOf,
-  type ClusterFigures,
+  taskScope,
+  type ClusterMetrics,
 } from '../model/metrics.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { parts, type OwnStacks } from '../access/stackParts.ts'
+import { toStackResources, type OwnStacks } from '../access/stackParts.ts'
 
 /** Node metrics are removed because they cover all stacks. */
-function ownFigures(
-  all: ClusterFigures,
+function filterMetrics(
+  all: ClusterMetrics,
   own: OwnStacks,
   { connectionId }: { readonly connectionId: string },
-): ClusterFigures {
+): ClusterMetrics {
   const isOwn = ({ serviceId }: { readonly serviceId: string }) =>
-    own.has(connectionId, parts('service', serviceId))
+    own.has(connectionId, toStackResources('service', serviceId))
   return { ...all, nodes: [], services: all.services.filter(isOwn), tasks: all.tasks.filter(isOwn) }
 }
 
-/** Task metrics are included only for the service or node in `tasksOf`. */
-const asked = onConnection.extend({ tasksOf: tasksOf.nullable().default(null) })
+/** Task metrics are included only for the service or node in `taskScope`. */
+const metricsInput = onConnection.extend({ tasksOf: taskScope.nullable().default(null) })
 
 export const metricsContract = {
   /** Emits about every 5 s. Collectors start on demand and stop when there are no subscribers. */
-  watch: stream('latest', asked, clusterFigures, { stacks: { show: ownFigures } }),
+  watch: stream('latest', metricsInput, clusterMetrics, { stacks: { show: filterMetrics } }),
   /** A single reading, for scripts. Waits a few seconds at most, and omits nodes that have not responded. */
-  now: query(asked, clusterFigures, { stacks: { show: ownFigures } }),
+  now: query(metricsInput, clusterMetrics, { stacks: { show: filterMetrics } }),
   history: query(onConnection.extend({ subject: metricsSubject, range: metricsRange }), metricsHistory, {
-    stacks: { about: ({ subject: { kind, id } }) => (kind === 'node' ? null : parts(kind, id)) },
+    stacks: { about: ({ subject: { kind, id } }) => (kind === 'node' ? null : toStackResources(kind, id)) },
   }),
 }

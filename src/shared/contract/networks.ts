@@ -3,17 +3,17 @@ import { z } from 'zod'
 import { networkDetails } from '../model/network.ts'
 import { onConnection } from './cluster.ts'
 import { query } from './define.ts'
-import { named } from './forStacks.ts'
-import { parts, serviceOfTask } from '../access/stackParts.ts'
+import { scopedByField } from './forStacks.ts'
+import { toStackResources, serviceOfTask } from '../access/stackParts.ts'
 
 export const networksContract = {
   /** By ID or name. Includes the containers on every connected node. Errors: `engine.notFound`. */
   get: query(onConnection.extend({ network: z.string().min(1) }), networkDetails, {
     stacks: {
-      ...named('network'),
+      ...scopedByField('network'),
       show: (network, own, { connectionId }) => ({
         ...network,
-        services: network.services.filter(({ id }) => own.has(connectionId, parts('service', id))),
+        services: network.services.filter(({ id }) => own.has(connectionId, toStackResources('service', id))),
         containers: network.containers.filter(({ name }) => own.has(connectionId, serviceOfTask(name))),
       }),
     },

@@ -8,14 +8,14 @@ import { endpoint, sshHop } from '../model/connection.ts'
 import { everyMinutes, networkState } from '../model/networkTest.ts'
 import { nodeDisk, nodeLink, nodeMachine } from '../model/nodeLink.ts'
 import { command, query, stream } from './define.ts'
-import { ofNoStack } from './forStacks.ts'
+import { stackIndependent } from './forStacks.ts'
 
 const node = onConnection.extend({ node: z.string().min(1) })
 /** These methods use this account's SSH keys, which are not limited to one cluster. */
 const admin = { role: 'admin', clusters: 'all' } as const
 
 export const nodesContract = {
-  list: query(onConnection, z.array(swarmNode), { stacks: ofNoStack }),
+  list: query(onConnection, z.array(swarmNode), { stacks: stackIndependent }),
   get: query(node, swarmNode),
   /** The raw Docker object. */
   inspect: query(node, z.unknown()),

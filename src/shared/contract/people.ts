@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { ownedRule, person, personDraft } from '../model/person.ts'
 import { command, query } from './define.ts'
-import { ofNoStack } from './forStacks.ts'
+import { stackIndependent } from './forStacks.ts'
 
 export const peopleContract = {
   /** Sorted by name. Callers see only themselves unless they are an admin of all clusters. */
@@ -10,7 +10,7 @@ export const peopleContract = {
     clusters: 'none',
     show: (all, { role, clusters }) =>
       role === 'admin' && clusters === null ? all : all.filter(({ isYou }) => isYou),
-    stacks: ofNoStack,
+    stacks: stackIndependent,
   }),
   /** The token is returned only once, in this response. Errors: `object.name`, `input.invalid` */
   add: command(personDraft, z.object({ person, token: z.string() }), { role: 'admin' }),

@@ -4,17 +4,17 @@ import { service } from '../model/service.ts'
 import { task } from '../model/task.ts'
 import { onConnection } from './cluster.ts'
 import { query, stream } from './define.ts'
-import { named, ownOnly } from './forStacks.ts'
+import { scopedByField, filterByStack } from './forStacks.ts'
 
 const byReference = onConnection.extend({ service: z.string().min(1) })
 
 export const servicesContract = {
-  list: query(onConnection, z.array(service), { stacks: ownOnly }),
-  get: query(byReference, service, { stacks: named('service') }),
+  list: query(onConnection, z.array(service), { stacks: filterByStack }),
+  get: query(byReference, service, { stacks: scopedByField('service') }),
   /** The raw Docker object. */
-  inspect: query(byReference, z.unknown(), { stacks: named('service') }),
+  inspect: query(byReference, z.unknown(), { stacks: scopedByField('service') }),
   /** All of the service's tasks in Docker's history, including stopped ones, newest first within each slot. */
-  tasks: query(byReference, z.array(task), { stacks: named('service') }),
+  tasks: query(byReference, z.array(task), { stacks: scopedByField('service') }),
   /** Like `tasks`, but emits again on every change. */
-  watchTasks: stream('latest', byReference, z.array(task), { stacks: named('service') }),
+  watchTasks: stream('latest', byReference, z.array(task), { stacks: scopedByField('service') }),
 }

@@ -1,10 +1,10 @@
 // Setup connects to servers over SSH and turns them into a verified swarm, or adds them to an existing one.
 import { z } from 'zod'
-import { refuseLinesForSudo, sudoHop } from '../model/connection.ts'
+import { rejectMultilineSudoPassword, SUDO_HOP } from '../model/connection.ts'
 import { operation } from '../model/operation.ts'
 import { setup, setupChoices, setupSummary } from '../model/setup.ts'
 import { command, query, stream } from './define.ts'
-import { ofNoStack } from './forStacks.ts'
+import { stackIndependent } from './forStacks.ts'
 
 const byId = z.object({ id: z.string().min(1) })
 /** Setup can reach any server with this account's SSH keys. */
@@ -22,7 +22,7 @@ export const setupContract = {
   list: query(z.void(), z.array(setupSummary), {
     clusters: 'none',
     show: (all, { role, clusters }) => (role === 'admin' && clusters === null ? all : []),
-    stacks: ofNoStack,
+    stacks: stackIndependent,
   }),
   /** Creates an empty draft. With `connectionId`, the draft adds servers to that swarm. */
   create: command(z.object({ connectionId: z.string().min(1).optional() }), setup, admin),
@@ -44,10 +44,10 @@ export const setupContract = {
     byId
       .extend({
         machineId: z.string().nullable(),
-        hop: z.number().int().min(sudoHop).default(0),
+        hop: z.number().int().min(SUDO_HOP).default(0),
         secret: z.string().min(1, 'Enter the secret.'),
       })
-      .superRefine(refuseLinesForSudo),
+      .superRefine(rejectMultilineSudoPassword),
     z.void(),
     admin,
   ),

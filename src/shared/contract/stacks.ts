@@ -20,8 +20,8 @@ import {
 } from '../model/stack.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
-import { named, ofNoStack, ownOnly } from './forStacks.ts'
-import { parts } from '../access/stackParts.ts'
+import { scopedByField, stackIndependent, filterByStack } from './forStacks.ts'
+import { toStackResources } from '../access/stackParts.ts'
 
 export const stackSummary = z.object({
   name: z.string(),
@@ -39,13 +39,13 @@ const onStack = onConnection.extend({ stack: z.string().min(1) })
 
 /** A source can reuse the variables of an earlier revision, which requires access to that revision. */
 const variablesIn = ({ source: { variablesOf } }: { readonly source: StackSource }) =>
-  variablesOf === undefined ? [] : parts('revision', variablesOf)
+  variablesOf === undefined ? [] : toStackResources('revision', variablesOf)
 
 export const stacksContract = {
   list: query(onConnection, z.array(stackSummary), {
     stacks: { show: (all, { names }) => all.filter(({ name }) => names.has(name)) },
   }),
-  get: query(onStack, stackSummary.extend({ members: z.array(service) }), { stacks: named('stack') }),
+  get: query(onStack, stackSummary.extend({ members: z.array(service) }), { stacks: scopedByField('stack') }),
   /** Parses and validates files without contacting Docker. Fast enough to run while the user types. */
   check: query(z.object({ source: stackSource }), stackCheck, {
     clusters: 'none',
@@ -81,7 +81,7 @@ export const stacksContract = {
       resolveImage: resolveImage.default('always'),
     }),
     stackPlan,
-    { role: 'operator', stacks: { about: (ask) => [...parts('stack', ask.stack), ...variablesIn(ask)] } },
+    { role: 'operator', stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] } },
   ),
   /**
    * Plans a redeploy of a revision with its variables, which are never sent to the UI. `resolveImage` defaults to
@@ -95,7 +95,7 @@ export const stacksContract = {
       resolveImage: resolveImage.optional(),
     }),
     stackPlan,
-    { role: 'operator', stacks: named('stack') },
+    { role: 'operator', stacks: scopedByField('stack') },
   ),
   /**
    * Compares two revisions item by item. A field's `now` is the left value and `after` is the right value.
@@ -105,17 +105,17 @@ export const stacksContract = {
   compare: query(
     onStack.extend({ left: z.string().min(1), right: z.string().min(1) }),
     z.object({ items: z.array(planItem), unread: z.array(z.number().int()) }),
-    { stacks: named('stack') },
+    { stacks: scopedByField('stack') },
   ),
   /** Manual changes since Swarmdeck's last successful deploy. `revision` is null if there was none. */
   drift: query(
     onStack,
     z.object({ revision: z.number().int().nullable(), services: z.array(serviceDrift) }),
-    { stacks: named('stack') },
+    { stacks: scopedByField('stack') },
   ),
   /** Renders the live stack and the result of these files in the same format, so they can be diffed. */
   written: query(onStack.extend({ source: stackSource }), z.object({ live: z.string(), files: z.string() }), {
-    stacks: { about: (ask) => [...parts('stack', ask.stack), ...variablesIn(ask)] },
+    stacks: { about: (input) => [...toStackResources('stack', input.stack), ...variablesIn(input)] },
   }),
   /**
    * The commits in the stack's repository since the last deployed one, newest first. Null if the files did not
@@ -129,11 +129,11 @@ export const stacksContract = {
         commits: z.array(repositoryCommit),
       })
       .nullable(),
-    { stacks: named('stack') },
+    { stacks: scopedByField('stack') },
   ),
   /** The available template update. Null if there is none or the stack was not created from a template. */
   newTemplate: query(onStack, z.object({ name: z.string(), from: z.string(), to: z.string() }).nullable(), {
-    stacks: named('stack'),
+    stacks: scopedByField('stack'),
   }),
   /**
    * The files from the latest commit or template version, with local edits reapplied. Secrets and configs whose
@@ -142,21 +142,21 @@ export const stacksContract = {
    * Errors: `git.*`, `input.invalid`, `compose.invalid` if the variables of a template's stack are lost.
    */
   newestFiles: command(onStack.extend({ from: gitLocation.optional() }), z.object({ source: stackSource }), {
-    stacks: named('stack'),
+    stacks: scopedByField('stack'),
   }),
   /** Stacks that Swarmdeck deployed and that no longer exist, most recent first, with their last revision. */
   removed: query(
     onConnection,
     z.array(stackRevision.pick({ stack: true, number: true, at: true, who: true })),
-    { stacks: ownOnly },
+    { stacks: filterByStack },
   ),
   /** Newest first. */
-  revisions: query(onStack, z.array(stackRevision), { stacks: named('stack') }),
+  revisions: query(onStack, z.array(stackRevision), { stacks: scopedByField('stack') }),
   /** A revision's files and original plan. Secret files are omitted, and variables are only referenced. */
   revision: query(
     onStack.extend({ revision: z.string().min(1) }),
     z.object({ revision: stackRevision, source: stackSource, plan: stackPlan.nullable() }),
-    { stacks: named('stack') },
+    { stacks: scopedByField('stack') },
   ),
   /** Exports a live stack, or a single service that need not belong to one, as a stack file. */
   export: query(
@@ -168,8 +168,8 @@ export const stacksContract = {
           stack === undefined && service === undefined
             ? null
             : [
-                ...(stack === undefined ? [] : parts('stack', stack)),
-                ...(service === undefined ? [] : parts('service', service)),
+                ...(stack === undefined ? [] : toStackResources('stack', stack)),
+                ...(service === undefined ? [] : toStackResources('service', service)),
               ],
       },
     },
@@ -184,6 +184,6 @@ export const stacksContract = {
       path: z.string().trim().default(''),
     }),
     stackSource,
-    { clusters: 'none', stacks: ofNoStack },
+    { clusters: 'none', stacks: stackIndependent },
   ),
 }

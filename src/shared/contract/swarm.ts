@@ -5,7 +5,7 @@ import {
   backup,
   joinRole,
   joinToken,
-  managerOutlook,
+  managerDiagnosis,
   nodeCertificate,
   recovery,
   swarmDetails,
@@ -35,7 +35,7 @@ export const swarmContract = {
   /** The managers last seen on this connection. Cached, so it works while disconnected. */
   knownManagers: query(
     onConnection,
-    z.array(managerOutlook.pick({ nodeId: true, name: true, address: true })),
+    z.array(managerDiagnosis.pick({ nodeId: true, name: true, address: true })),
   ),
   /** All local swarm backups, or only those of one swarm if a connection is given. */
   backups: query(onConnection.partial(), z.array(backup)),

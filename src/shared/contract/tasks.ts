@@ -1,13 +1,13 @@
 // Access to a task's container through the node that runs it.
 import { z } from 'zod'
-import { containerFolder, mostFiles } from '../model/containerFile.ts'
+import { containerFolder, MAX_UPLOAD_FILES } from '../model/containerFile.ts'
 import { containerProcess } from '../model/process.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { named, ofNoStack } from './forStacks.ts'
+import { scopedByField, stackIndependent } from './forStacks.ts'
 
 /** `task` is a task ID. */
-const ofTask = onConnection.extend({ task: z.string().min(1) })
+const onTask = onConnection.extend({ task: z.string().min(1) })
 /** An absolute path in a container. */
 const path = z
   .string()
@@ -21,37 +21,37 @@ const filePath = z
     (path) => !path.includes('\0') && path.split('/').every((part) => !['', '.', '..'].includes(part)),
     'This is not a valid file name.',
   )
-const ofUpload = z.object({ id: z.string().min(1) })
+const onUpload = z.object({ id: z.string().min(1) })
 /** No cluster check is needed, because only the caller who started an upload knows its ID. */
-const begun = { clusters: 'none' } as const
-export const uploadPiece = 768 * 1024
+const uploadAccess = { clusters: 'none' } as const
+export const UPLOAD_CHUNK_BYTES = 768 * 1024
 
 export const tasksContract = {
   /** The raw Docker object for the task or for its container. Errors: `engine.notFound`. */
-  inspect: query(ofTask.extend({ of: z.enum(['task', 'container']).default('task') }), z.unknown(), {
-    stacks: named('task'),
+  inspect: query(onTask.extend({ of: z.enum(['task', 'container']).default('task') }), z.unknown(), {
+    stacks: scopedByField('task'),
   }),
   /** One address per network, such as `10.0.3.17`. */
-  addresses: query(ofTask, z.array(z.object({ network: z.string(), address: z.string() })), {
-    stacks: named('task'),
+  addresses: query(onTask, z.array(z.object({ network: z.string(), address: z.string() })), {
+    stacks: scopedByField('task'),
   }),
   /** Errors: `engine.notFound`, `engine.conflict` if the task is not running. */
-  processes: query(ofTask, z.array(containerProcess), { stacks: named('task') }),
+  processes: query(onTask, z.array(containerProcess), { stacks: scopedByField('task') }),
   /** Errors: `engine.notFound`, `engine.invalid` if the path is not a folder. */
-  files: query(ofTask.extend({ path }), containerFolder, { role: 'operator', stacks: named('task') }),
+  files: query(onTask.extend({ path }), containerFolder, { role: 'operator', stacks: scopedByField('task') }),
   /**
    * Streams a file, or a folder as a tar archive: first its name and size, then base64 chunks.
    * Errors: `engine.notFound`, `input.invalid` if it is too large.
    */
   download: stream(
     'lossless',
-    ofTask.extend({ path }),
+    onTask.extend({ path }),
     z.discriminatedUnion('kind', [
       /** `bytes` is null if the size is not known in advance. */
       z.object({ kind: z.literal('begin'), name: z.string(), bytes: z.number().nullable() }),
       z.object({ kind: z.literal('piece'), base64: z.string() }),
     ]),
-    { role: 'operator', stacks: named('task') },
+    { role: 'operator', stacks: scopedByField('task') },
   ),
   /**
    * Starts an upload into a folder, creating subfolders as needed. Send the contents with the `tasks.uploadPiece`
@@ -59,12 +59,12 @@ export const tasksContract = {
    * Errors: `connection.readOnly`, `engine.*`, `input.invalid` if the upload is too large.
    */
   upload: command(
-    ofTask.extend({
+    onTask.extend({
       folder: path,
       files: z
         .array(z.object({ name: filePath, bytes: z.number().int().min(0) }))
         .min(1)
-        .max(mostFiles),
+        .max(MAX_UPLOAD_FILES),
       replace: z.boolean().default(false),
     }),
     z.object({
@@ -73,15 +73,15 @@ export const tasksContract = {
       /** Names of files and folders that already exist. */
       existing: z.array(z.string()),
     }),
-    { stacks: named('task') },
+    { stacks: scopedByField('task') },
   ),
   /** Resolves when the next chunk can be sent. */
-  uploadPiece: command(ofUpload.extend({ base64: z.string().max(uploadPiece * 1.4) }), z.void(), {
-    ...begun,
-    stacks: ofNoStack,
+  uploadPiece: command(onUpload.extend({ base64: z.string().max(UPLOAD_CHUNK_BYTES * 1.4) }), z.void(), {
+    ...uploadAccess,
+    stacks: stackIndependent,
   }),
   /** Resolves when all files are in place. */
-  uploadEnd: command(ofUpload, z.void(), { ...begun, stacks: ofNoStack }),
+  uploadEnd: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
   /** Existing files are left intact if the container has a shell. */
-  uploadCancel: command(ofUpload, z.void(), { ...begun, stacks: ofNoStack }),
+  uploadCancel: command(onUpload, z.void(), { ...uploadAccess, stacks: stackIndependent }),
 }

@@ -2,27 +2,27 @@
 import { z } from 'zod'
 import { stackName, stackSource } from '../model/stack.ts'
 import {
-  catalogue,
-  catalogueSource,
+  catalog,
+  catalogSource,
   stackFirstVisit,
   templateAnswers,
   templateEntry,
 } from '../model/template.ts'
 import { onConnection } from './cluster.ts'
 import { command, query } from './define.ts'
-import { named, ofNoStack } from './forStacks.ts'
+import { scopedByField, stackIndependent } from './forStacks.ts'
 
 export const templatesContract = {
-  list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalogue) }), {
+  list: query(z.void(), z.object({ templates: z.array(templateEntry), catalogues: z.array(catalog) }), {
     clusters: 'none',
-    stacks: ofNoStack,
+    stacks: stackIndependent,
   }),
   /** Clones a catalog, even if it was added before. Errors: `git.*`, `input.invalid` if it has no templates. */
-  addCatalogue: command(catalogueSource, catalogue, { role: 'admin' }),
+  addCatalogue: command(catalogSource, catalog, { role: 'admin' }),
   /** Checks for a newer commit. Errors: same as `addCatalogue`. */
-  refreshCatalogue: command(catalogueSource.pick({ url: true }), z.void(), { role: 'admin' }),
+  refreshCatalogue: command(catalogSource.pick({ url: true }), z.void(), { role: 'admin' }),
   /** Stacks created from the catalog's templates are not affected. */
-  removeCatalogue: command(catalogueSource.pick({ url: true }), z.void(), { role: 'admin' }),
+  removeCatalogue: command(catalogSource.pick({ url: true }), z.void(), { role: 'admin' }),
   /**
    * Renders the files for a new stack from these answers and generated passwords. Changes nothing.
    * Errors: `engine.notFound` for an unknown template, `input.invalid` on a field, `git.*`.
@@ -35,10 +35,10 @@ export const templatesContract = {
       answers: templateAnswers,
     }),
     stackSource,
-    { role: 'operator', stacks: named('stack') },
+    { role: 'operator', stacks: scopedByField('stack') },
   ),
   /** Null if the stack was not created from a template. */
   firstVisit: query(onConnection.extend({ stack: stackName }), stackFirstVisit.nullable(), {
-    stacks: named('stack'),
+    stacks: scopedByField('stack'),
   }),
 }

@@ -1,6 +1,6 @@
 // Terminals in tasks and on nodes. The backend owns each terminal and its scrollback, so it outlives the page.
 import { z } from 'zod'
-import { mayAct, maySee, type Access, type Role } from '../access/access.ts'
+import { mayAct, canSeeCluster, type Access, type Role } from '../access/access.ts'
 import {
   terminal,
   terminalSize,
@@ -10,20 +10,20 @@ import {
 } from '../model/terminal.ts'
 import { onConnection } from './cluster.ts'
 import { command, stream, type Needs } from './define.ts'
-import { byIdOf } from './forStacks.ts'
-import { parts, serviceOfTask, type Parts } from '../access/stackParts.ts'
+import { scopedById } from './forStacks.ts'
+import { toStackResources, serviceOfTask, type StackResources } from '../access/stackParts.ts'
 
-const one = z.object({ id: z.string().min(1) })
-const ofIt: Needs<typeof one> & { readonly stacks: ReturnType<typeof byIdOf> } = {
+const byId = z.object({ id: z.string().min(1) })
+const terminalAccess: Needs<typeof byId> & { readonly stacks: ReturnType<typeof scopedById> } = {
   needs: ({ id }, find) => find('terminal', [id]),
-  stacks: byIdOf('terminal'),
+  stacks: scopedById('terminal'),
 }
 /** A node shell has all the privileges of its SSH user, such as reading join tokens. */
 export const terminalRole = ({ kind }: Pick<TerminalTarget, 'kind'>): Role =>
   kind === 'node' ? 'admin' : 'operator'
 export const mayOpenTaskTerminal = ({ role }: Pick<Access, 'role'>): boolean =>
   mayAct(role, terminalRole({ kind: 'task' }))
-export const terminalParts = ({ target, name }: Pick<Terminal, 'target' | 'name'>): Parts =>
+export const terminalResources = ({ target, name }: Pick<Terminal, 'target' | 'name'>): StackResources =>
   target.kind === 'task' ? serviceOfTask(name) : null
 const shell = z
   .string()
@@ -35,7 +35,7 @@ const user = z
   .regex(/^[\w.][\w.-]*(?::[\w.-]+)?$|^$/, 'Enter a username or ID, such as root or 1000.')
 
 /** Longer input is sent in chunks. */
-export const maxTyped = 32 * 1024
+export const MAX_INPUT_CHARS = 32 * 1024
 
 export const terminalsContract = {
   /** The terminals of all connections. Emits on every change. */
@@ -44,9 +44,9 @@ export const terminalsContract = {
     show: (all, access) =>
       all.filter(
         ({ connectionId, target }) =>
-          maySee(access, connectionId) && mayAct(access.role, terminalRole(target)),
+          canSeeCluster(access, connectionId) && mayAct(access.role, terminalRole(target)),
       ),
-    stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, terminalParts(each))) },
+    stacks: { show: (all, own) => all.filter((each) => own.has(each.connectionId, terminalResources(each))) },
   }),
   /** Returns immediately; `watch` reports the outcome. Errors: `connection.readOnly`, `engine.notFound`. */
   open: command(
@@ -61,26 +61,26 @@ export const terminalsContract = {
     terminal,
     {
       needs: ({ target }) => ({ role: terminalRole(target) }),
-      stacks: { about: ({ target: { kind, id } }) => (kind === 'task' ? parts(kind, id) : null) },
+      stacks: { about: ({ target: { kind, id } }) => (kind === 'task' ? toStackResources(kind, id) : null) },
     },
   ),
   /** Emits the current screen with its scrollback, then live output. */
   read: stream(
     'lossless',
-    one,
+    byId,
     z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('screen'), text: z.string(), size: terminalSize }),
       z.object({ kind: z.literal('output'), text: z.string() }),
     ]),
-    ofIt,
+    terminalAccess,
   ),
   /** Resolves once the input is forwarded. Wait for that before the next call to keep keystrokes in order. */
-  write: command(one.extend({ text: z.string().max(maxTyped) }), z.void(), ofIt),
-  resize: command(one.extend({ size: terminalSize }), z.void(), ofIt),
+  write: command(byId.extend({ text: z.string().max(MAX_INPUT_CHARS) }), z.void(), terminalAccess),
+  resize: command(byId.extend({ size: terminalSize }), z.void(), terminalAccess),
   /** Stops the current shell and starts a new one in the same terminal, keeping the scrollback. */
-  restart: command(one.extend({ shell: shell.optional(), user: user.optional() }), z.void(), ofIt),
+  restart: command(byId.extend({ shell: shell.optional(), user: user.optional() }), z.void(), terminalAccess),
   /** The foreground program, such as `top`. Null if the shell is at its prompt. */
-  program: command(one, z.object({ name: z.string().nullable() }), ofIt),
+  program: command(byId, z.object({ name: z.string().nullable() }), terminalAccess),
   /** Stops the shell and removes the terminal. */
-  close: command(one, z.void(), ofIt),
+  close: command(byId, z.void(), terminalAccess),
 }

@@ -2,27 +2,27 @@
 import { z } from 'zod'
 import { imageReference } from '../model/serviceSpec.ts'
 import { exportList, mountedShare, share, sharePassword, shareProfile, shareTest } from '../model/share.ts'
-import { failedMount, volumesReading, type VolumesReading } from '../model/volume.ts'
+import { failedMount, volumeInventory, type VolumeInventory } from '../model/volume.ts'
 import { onConnection } from './cluster.ts'
 import { command, query, stream } from './define.ts'
-import { named } from './forStacks.ts'
-import { isIn, mayUse, ownersOf, parts, type OwnStacks } from '../access/stackParts.ts'
+import { scopedByField } from './forStacks.ts'
+import { isIn, canUseResource, ownersOf, toStackResources, type OwnStacks } from '../access/stackParts.ts'
 
 const name = z.string().trim().min(1, 'Enter a name.').max(100)
 
 /** Keeps the volumes that the token's stacks created or mount, and hides other services and containers. */
-function ownVolumes(
-  all: VolumesReading,
+function filterVolumes(
+  all: VolumeInventory,
   own: OwnStacks,
   { connectionId }: { readonly connectionId: string },
-): VolumesReading {
+): VolumeInventory {
   const isOwn = ({ service }: { readonly service: string | null }): boolean =>
-    service !== null && own.has(connectionId, parts('service', service))
+    service !== null && own.has(connectionId, toStackResources('service', service))
   const volumes = all.volumes
-    .filter((each) => mayUse(own, ownersOf(each, each.services), 'see'))
+    .filter((each) => canUseResource(own, ownersOf(each, each.services), 'see'))
     .map((each) => ({
       ...each,
-      on: each.on.map((there) => ({ ...there, users: there.users.filter(isOwn) })),
+      on: each.on.map((onNode) => ({ ...onNode, users: onNode.users.filter(isOwn) })),
       services: each.services.filter((service) => isIn(own, service)),
       failures: each.failures.filter(isOwn),
     }))
@@ -34,12 +34,12 @@ export const volumesContract = {
    * Queries each node once, emits the full result after each response, then ends. `sizes` also measures the
    * volumes, which is slow if they are large. Unreachable nodes are listed with the reason.
    */
-  read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), volumesReading, {
-    stacks: { show: ownVolumes },
+  read: stream('latest', onConnection.extend({ sizes: z.boolean().default(false) }), volumeInventory, {
+    stacks: { show: filterVolumes },
   }),
   /** Mount failures of a stack's tasks, newest first. Queries only the manager. */
   failures: query(onConnection.extend({ stack: z.string().min(1) }), z.array(failedMount), {
-    stacks: named('stack'),
+    stacks: scopedByField('stack'),
   }),
   /** The shares that are mounted on each node, as of the last background check. Does not contact the nodes. */
   mounted: query(onConnection, z.array(mountedShare)),

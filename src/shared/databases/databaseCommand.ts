@@ -9,7 +9,7 @@ export const splitWords = (text: string): string[] =>
 
 /** For `sh -c SCRIPT`, the words of the script. Otherwise the command itself. */
 export function commandWords(command: readonly string[]): readonly string[] {
-  const flag = command.findIndex((word, at) => /^-\w*c$/.test(word) && command.slice(0, at).some(isShell))
+  const flag = command.findIndex((word, index) => /^-\w*c$/.test(word) && command.slice(0, index).some(isShell))
   return flag === -1 ? command : command.slice(flag + 1).flatMap(splitWords)
 }
 
@@ -21,11 +21,11 @@ const isShell = (word: string): boolean => SHELL.test(word)
  */
 export function optionValue(words: readonly string[], ...names: readonly string[]): string | null {
   let found: string | null = null
-  for (const [at, word] of words.entries()) {
-    const option = words[at - 1] === '-c' ? `--${word}` : word.replace(/^-c(?=\w+=)/, '--')
+  for (const [index, word] of words.entries()) {
+    const option = words[index - 1] === '-c' ? `--${word}` : word.replace(/^-c(?=\w+=)/, '--')
     const [, name = '', value] =
       /^(--[\w.-]+)(?:[= ](.*))?$/s.exec(option) ?? /^(-\w)(.+)?$/s.exec(option) ?? []
-    if (names.includes(name.replaceAll('_', '-'))) found = value ?? words[at + 1] ?? null
+    if (names.includes(name.replaceAll('_', '-'))) found = value ?? words[index + 1] ?? null
   }
   return found
 }
@@ -38,7 +38,7 @@ export const variableValue = (env: readonly string[], name: string): string | nu
 export const REDIS_OPTION_VARIABLES = ['REDIS_ARGS', 'VALKEY_EXTRA_FLAGS']
 
 /** All arguments that the server receives, from its command and its variables. */
-export const serverWords = (command: readonly string[], env: readonly string[]): string[] => [
+export const serverArgs = (command: readonly string[], env: readonly string[]): string[] => [
   ...commandWords(command),
   ...REDIS_OPTION_VARIABLES.flatMap((name) => splitWords(variableValue(env, name) ?? '')),
 ]

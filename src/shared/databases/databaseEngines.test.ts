@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { higherImages, majorOf, whyNotRaised } from './databaseEngines.ts'
+import { upgradeImages, majorOf, findUpgradeProblem } from './databaseEngines.ts'
 
 test.each([
   ['postgres', 'postgres:17.6-alpine@sha256:0123', '17'],
@@ -19,19 +19,19 @@ test.each([
 })
 
 test('rejects downgrades, and MongoDB upgrades that skip a major version', () => {
-  expect(whyNotRaised('postgres', 'postgres:15', 'postgres:18.6')).toBeNull()
-  expect(whyNotRaised('mariadb', 'mariadb:10.6', 'mariadb:10.11')).toBeNull()
-  expect(whyNotRaised('mariadb', 'mariadb:10.11', 'mariadb:10.6')).toMatch(/10\.6 is older than 10\.11/)
-  expect(whyNotRaised('mongodb', 'mongo:4.4', 'mongo:5.0')).toBeNull()
-  expect(whyNotRaised('mongodb', 'mongo:6.0', 'mongo:8.0')).toMatch(/Upgrade to 7\.0 first/)
-  expect(whyNotRaised('mongodb', 'mongo:7.0', 'mongo:8.2')).toMatch(/Upgrade to 8\.0 first/)
+  expect(findUpgradeProblem('postgres', 'postgres:15', 'postgres:18.6')).toBeNull()
+  expect(findUpgradeProblem('mariadb', 'mariadb:10.6', 'mariadb:10.11')).toBeNull()
+  expect(findUpgradeProblem('mariadb', 'mariadb:10.11', 'mariadb:10.6')).toMatch(/10\.6 is older than 10\.11/)
+  expect(findUpgradeProblem('mongodb', 'mongo:4.4', 'mongo:5.0')).toBeNull()
+  expect(findUpgradeProblem('mongodb', 'mongo:6.0', 'mongo:8.0')).toMatch(/Upgrade to 7\.0 first/)
+  expect(findUpgradeProblem('mongodb', 'mongo:7.0', 'mongo:8.2')).toMatch(/Upgrade to 8\.0 first/)
 })
 
 test('offers upgrades with the same registry and variant', () => {
-  expect(higherImages('postgres', 'mirror.example:5000/postgres:16.1-alpine@sha256:01')).toEqual([
+  expect(upgradeImages('postgres', 'mirror.example:5000/postgres:16.1-alpine@sha256:01')).toEqual([
     expect.stringMatching(/^mirror\.example:5000\/postgres:18\.\d+-alpine$/),
     expect.stringMatching(/^mirror\.example:5000\/postgres:17\.\d+-alpine$/),
   ])
-  expect(higherImages('mongodb', 'mongo:6.0')).toEqual([expect.stringMatching(/^mongo:7\.0/)])
-  expect(higherImages('postgres', 'postgis/postgis:16-3.5')).toEqual([])
+  expect(upgradeImages('mongodb', 'mongo:6.0')).toEqual([expect.stringMatching(/^mongo:7\.0/)])
+  expect(upgradeImages('postgres', 'postgis/postgis:16-3.5')).toEqual([])
 })

@@ -6,7 +6,7 @@ import { databaseTags } from '../imageTags.ts'
 export const databaseEngine = z.enum(['postgres', 'mariadb', 'redis', 'mongodb'])
 export type DatabaseEngine = z.infer<typeof databaseEngine>
 
-interface EngineFacts {
+interface DatabaseEngineInfo {
   readonly title: string
   readonly repository: string
   /** Supported tags, newest first. */
@@ -19,7 +19,7 @@ interface EngineFacts {
   readonly prefix: string
 }
 
-export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
+export const engines: Readonly<Record<DatabaseEngine, DatabaseEngineInfo>> = {
   postgres: {
     title: 'PostgreSQL',
     repository: 'postgres',
@@ -59,12 +59,12 @@ export const engines: Readonly<Record<DatabaseEngine, EngineFacts>> = {
 }
 
 /** Used as both the user name and the database name. Redis has neither. */
-export const loginName = 'app'
+export const databaseUser = 'app'
 
 export const offeredImages = (engine: DatabaseEngine): string[] =>
   engines[engine].tags.map((tag) => `${engines[engine].repository}:${tag}`)
 
-export const usualImage = (engine: DatabaseEngine): string =>
+export const defaultImage = (engine: DatabaseEngine): string =>
   `${engines[engine].repository}:${engines[engine].tags[0]}`
 
 const tagOf = (image: string): string => /:([^:/@]+)(?:@|$)/.exec(image.replace(/@.*/, ''))?.[1] ?? ''
@@ -84,27 +84,27 @@ export function majorOf(engine: DatabaseEngine, image: string): string | null {
 }
 
 /** For example, `PostgreSQL 17`. */
-export const majorInWords = (engine: DatabaseEngine, image: string): string =>
+export const formatMajorVersion = (engine: DatabaseEngine, image: string): string =>
   `${engines[engine].title} ${majorOf(engine, image) ?? ''}`.trim()
 
-export const noVersion = (engine: DatabaseEngine): string =>
-  `Use a tag that includes the version, such as ${usualImage(engine)}.`
+export const missingVersionMessage = (engine: DatabaseEngine): string =>
+  `Use a tag that includes the version, such as ${defaultImage(engine)}.`
 
 /** Explains why a dump from `from` cannot be loaded into `to`, or returns null if it can. */
-export function whyNotRaised(engine: DatabaseEngine, from: string, to: string): string | null {
-  const [was, will] = [majorOf(engine, from), majorOf(engine, to)]
-  if (will === null) return noVersion(engine)
-  if (was === null) return null
+export function findUpgradeProblem(engine: DatabaseEngine, from: string, to: string): string | null {
+  const [fromMajor, toMajor] = [majorOf(engine, from), majorOf(engine, to)]
+  if (toMajor === null) return missingVersionMessage(engine)
+  if (fromMajor === null) return null
   const { title } = engines[engine]
-  if (byName(will, was) < 0) return `${title} ${will} is older than ${was}, and may not load its dump.`
-  const next = `${parseInt(was, 10) + 1}.0`
-  return engine === 'mongodb' && byName(will, next) > 0
+  if (byName(toMajor, fromMajor) < 0) return `${title} ${toMajor} is older than ${fromMajor}, and may not load its dump.`
+  const next = `${parseInt(fromMajor, 10) + 1}.0`
+  return engine === 'mongodb' && byName(toMajor, next) > 0
     ? `${title} must be upgraded one major version at a time. Upgrade to ${next} first.`
     : null
 }
 
 /** Supported upgrades with the same repository and variant, newest first. */
-export function higherImages(engine: DatabaseEngine, image: string): string[] {
+export function upgradeImages(engine: DatabaseEngine, image: string): string[] {
   const [named = ''] = image.split('@')
   const repository = named.replace(/:[^:/]+$/, '')
   if (repository.split('/').at(-1) !== engines[engine].repository) return []
@@ -112,5 +112,5 @@ export function higherImages(engine: DatabaseEngine, image: string): string[] {
   return engines[engine].tags
     .map((tag) => `${repository}:${tag}${variant}`)
     .filter((each) => majorOf(engine, each) !== majorOf(engine, image))
-    .filter((each) => whyNotRaised(engine, image, each) === null)
+    .filter((each) => findUpgradeProblem(engine, image, each) === null)
 }

@@ -1,8 +1,8 @@
 // The entire state of an app's database is stored in the labels of its service.
 import { z } from 'zod'
 import { meetsConstraints } from '../swarm/constraintMatch.ts'
-import { databaseEngine, engines, loginName, type DatabaseEngine } from './databaseEngines.ts'
-import { jsonLabel } from '../swarm/jsonLabel.ts'
+import { databaseEngine, engines, databaseUser, type DatabaseEngine } from './databaseEngines.ts'
+import { parseJsonLabel } from '../swarm/jsonLabel.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 
@@ -22,8 +22,8 @@ const storedData = z.object({
 })
 export type StoredData = z.infer<typeof storedData>
 
-const key = 'swarmdeck.database'
-const record = z.object({
+const databaseLabelKey = 'swarmdeck.database'
+const databaseRecordSchema = z.object({
   engine: databaseEngine,
   /** The app that the database was most recently added or attached to. */
   app: z.string(),
@@ -33,32 +33,32 @@ const record = z.object({
   /** Volumes of other versions that the database can switch to, most recent first. */
   others: z.array(storedData).default([]),
 })
-export type DatabaseRecord = z.infer<typeof record>
+export type DatabaseRecord = z.infer<typeof databaseRecordSchema>
 
-export const databaseIn = (labels: Labels): DatabaseRecord | null => jsonLabel(record, labels[key])
+export const readDatabaseRecord = (labels: Labels): DatabaseRecord | null => parseJsonLabel(databaseRecordSchema, labels[databaseLabelKey])
 export const databaseLabel = (database: DatabaseRecord): Record<string, string> => ({
-  [key]: JSON.stringify(database),
+  [databaseLabelKey]: JSON.stringify(database),
 })
 
-const keptKey = 'swarmdeck.database.kept'
-const kept = z.object({
+const retainedLabelKey = 'swarmdeck.database.kept'
+const retainedDatabaseSchema = z.object({
   name: z.string(),
   engine: databaseEngine,
   data: storedData,
   others: z.array(storedData),
 })
 /** Stored on the password secret when a database is removed but its data is kept. The data needs that password. */
-export type KeptDatabase = z.infer<typeof kept>
-export const keptIn = (labels: Labels): KeptDatabase | null => jsonLabel(kept, labels[keptKey])
-export const keptLabel = (database: KeptDatabase): Record<string, string> => ({
-  [keptKey]: JSON.stringify(database),
+export type RetainedDatabase = z.infer<typeof retainedDatabaseSchema>
+export const readRetainedDatabase = (labels: Labels): RetainedDatabase | null => parseJsonLabel(retainedDatabaseSchema, labels[retainedLabelKey])
+export const toRetainedLabel = (database: RetainedDatabase): Record<string, string> => ({
+  [retainedLabelKey]: JSON.stringify(database),
 })
 
 /** The name is used as a host name in URLs, and many clients reject underscores there. */
-export const usualName = (app: string, engine: DatabaseEngine): string =>
+export const defaultDatabaseName = (app: string, engine: DatabaseEngine): string =>
   `${app.replaceAll('_', '-').slice(0, 40).replace(/-$/, '')}-${engine}`
-export const secretOf = (database: string): string => `${database}-password`
-export const passwordFile = (database: string): string => `/run/secrets/${secretOf(database)}`
+export const passwordSecretName = (database: string): string => `${database}-password`
+export const passwordFile = (database: string): string => `/run/secrets/${passwordSecretName(database)}`
 
 export interface AppDatabase extends DatabaseRecord {
   readonly service: Service
@@ -68,7 +68,7 @@ export interface AppDatabase extends DatabaseRecord {
 export const databasesOf = (app: string, services: Iterable<Service>): AppDatabase[] =>
   [...services]
     .flatMap((service) => {
-      const found = databaseIn(service.labels)
+      const found = readDatabaseRecord(service.labels)
       return found?.app === app ? [{ ...found, service }] : []
     })
     .sort((a, b) => a.service.name.localeCompare(b.service.name))
@@ -76,48 +76,48 @@ export const databasesOf = (app: string, services: Iterable<Service>): AppDataba
 type Access = Pick<DatabaseRecord, 'engine' | 'prefix' | 'passwordAs'>
 
 /** The environment variables for the app. `name` is the name of the database service. */
-export function connectionOf(name: string, access: Access, password: string): Record<string, string> {
+export function connectionVariables(name: string, access: Access, password: string): Record<string, string> {
   const { engine, prefix } = access
   const { scheme, port } = engines[engine]
   const isPlain = access.passwordAs === 'variable'
   const isRedis = engine === 'redis'
-  const login = `${isRedis ? 'default' : loginName}${isPlain ? `:${encodeURIComponent(password)}` : ''}`
-  const path = isRedis ? '' : `/${loginName}${engine === 'mongodb' ? '?authSource=admin' : ''}`
-  const url = `${scheme}://${login}@${name}:${port}${path}`
+  const credentials = `${isRedis ? 'default' : databaseUser}${isPlain ? `:${encodeURIComponent(password)}` : ''}`
+  const path = isRedis ? '' : `/${databaseUser}${engine === 'mongodb' ? '?authSource=admin' : ''}`
+  const url = `${scheme}://${credentials}@${name}:${port}${path}`
   const values = {
     URL: url,
     ...(engine === 'mongodb' && { URI: url }),
     HOST: name,
     PORT: String(port),
-    ...(!isRedis && { NAME: loginName, USER: loginName }),
+    ...(!isRedis && { NAME: databaseUser, USER: databaseUser }),
     ...(isPlain ? { PASSWORD: password } : { PASSWORD_FILE: passwordFile(name) }),
   }
-  return Object.fromEntries(Object.entries(values).map(([end, value]) => [`${prefix}_${end}`, value]))
+  return Object.fromEntries(Object.entries(values).map(([suffix, value]) => [`${prefix}_${suffix}`, value]))
 }
 
-export const variableNames = (access: Access): string[] => Object.keys(connectionOf('', access, ''))
+export const variableNames = (access: Access): string[] => Object.keys(connectionVariables('', access, ''))
 
-export const reaches = (service: Pick<Service, 'networks'>, database: Pick<Service, 'networks'>): boolean =>
+export const sharesNetwork = (service: Pick<Service, 'networks'>, database: Pick<Service, 'networks'>): boolean =>
   service.networks.some((id) => database.networks.includes(id))
 
 /**
  * Names of the resources that an app gets from its databases. A database's network is named after its service.
  * A clone of the app that inherits these would write to the same data.
  */
-export function fromDatabases(
+export function getDatabaseResources(
   app: string,
   services: Iterable<Service>,
 ): { readonly variables: string[]; readonly secrets: string[]; readonly networks: string[] } {
   const databases = databasesOf(app, services)
   return {
     variables: [...new Set(databases.flatMap(variableNames))],
-    secrets: databases.map(({ service }) => secretOf(service.name)),
+    secrets: databases.map(({ service }) => passwordSecretName(service.name)),
     networks: databases.map(({ service }) => service.name),
   }
 }
 
 /** The node that the database is pinned to. Null if its constraints allow several nodes, or the node has left. */
-export function nodeOf(
+export function findPinnedNode(
   { constraints }: Pick<Service, 'constraints'>,
   nodes: Iterable<SwarmNode>,
 ): SwarmNode | null {
@@ -129,7 +129,7 @@ export function nodeOf(
  * Returns the nodes that accept tasks, with the most free disk space first.
  * @param free bytes by node ID, for nodes that have metrics
  */
-export const nodesByRoom = (nodes: Iterable<SwarmNode>, free: ReadonlyMap<string, number>): SwarmNode[] =>
+export const sortNodesByFreeSpace = (nodes: Iterable<SwarmNode>, free: ReadonlyMap<string, number>): SwarmNode[] =>
   [...nodes]
     .filter(
       ({ state, availability, os }) => state === 'ready' && availability === 'active' && os !== 'windows',

@@ -1,6 +1,6 @@
 // Determines whether a service is a database, whether it is backed up with a dump, and which mount has its data.
 import { z } from 'zod'
-import { optionValue, serverWords, variableValue } from './databaseCommand.ts'
+import { optionValue, serverArgs, variableValue } from './databaseCommand.ts'
 import { versionOf } from './databaseEngines.ts'
 import { databaseKind, type DatabaseKind, type DatabaseStorage } from '../model/databaseStorage.ts'
 
@@ -65,7 +65,7 @@ export interface DataLayout {
 
 export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLayout {
   const { image, env, command, targets } = settings
-  const words = serverWords(command, env)
+  const words = serverArgs(command, env)
   const marker = {
     postgres: 'PG_VERSION',
     mysql: 'mysql',
@@ -77,8 +77,8 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
     const root = `/bitnami/${product ?? (kind === 'postgres' ? 'postgresql' : kind)}`
     return { folder: `${root}/${kind === 'mongodb' ? 'data/db' : 'data'}`, volumes: [], marker }
   }
-  const layout = (given: string | null, standard: string, volumes = [standard]): DataLayout => ({
-    folder: cleanPath(given === null ? standard : given.startsWith('/') ? given : `${standard}/${given}`),
+  const layout = (configured: string | null, standard: string, volumes = [standard]): DataLayout => ({
+    folder: cleanPath(configured === null ? standard : configured.startsWith('/') ? configured : `${standard}/${configured}`),
     volumes,
     marker,
   })
@@ -87,13 +87,13 @@ export function dataLayout(kind: DatabaseKind, settings: ServerSettings): DataLa
     return layout(optionValue(words, '--dbpath'), '/data/db', ['/data/db', '/data/configdb'])
   if (kind === 'redis')
     return layout(optionValue(words, '--dir') ?? variableValue(env, 'REDIS_DATA_DIR'), '/data')
-  const given = optionValue(words, '-D', '--data-directory') ?? variableValue(env, 'PGDATA')
+  const configured = optionValue(words, '-D', '--data-directory') ?? variableValue(env, 'PGDATA')
   if (nameOf(image) === 'timescaledb-ha' || targets.some((target) => isWithin(target, '/home/postgres')))
-    return layout(given, '/home/postgres/pgdata/data', [])
+    return layout(configured, '/home/postgres/pgdata/data', [])
   const major = postgresMajor(settings)
   return major < 18
-    ? layout(given, '/var/lib/postgresql/data')
-    : layout(given, `/var/lib/postgresql/${major}/docker`, ['/var/lib/postgresql'])
+    ? layout(configured, '/var/lib/postgresql/data')
+    : layout(configured, `/var/lib/postgresql/${major}/docker`, ['/var/lib/postgresql'])
 }
 
 const isBitnami = ({ image, targets }: ServerSettings): boolean =>
@@ -109,18 +109,18 @@ function postgresMajor({ image, env, targets }: ServerSettings): number {
 }
 
 function cleanPath(path: string): string {
-  const parts: string[] = []
+  const segments: string[] = []
   for (const part of path.split('/')) {
-    if (part === '..') parts.pop()
-    else if (part !== '' && part !== '.') parts.push(part)
+    if (part === '..') segments.pop()
+    else if (part !== '' && part !== '.') segments.push(part)
   }
-  return `/${parts.join('/')}`
+  return `/${segments.join('/')}`
 }
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`)
 
 /** The deepest mount that contains the folder. Of two at the same path, the first wins. */
-export const mountHolding = <T extends { readonly target: string }>(
+export const findContainingMount = <T extends { readonly target: string }>(
   folder: string,
   mounts: readonly T[],
 ): T | undefined =>
@@ -128,7 +128,7 @@ export const mountHolding = <T extends { readonly target: string }>(
     .filter(({ target }) => isWithin(folder, target))
     .toSorted((a, b) => b.target.length - a.target.length)[0]
 
-const texts = z.array(z.string()).nullish()
+const stringList = z.array(z.string()).nullish()
 const mountRecord = z.object({
   Type: z.string().nullish(),
   Source: z.string().nullish(),
@@ -139,9 +139,9 @@ const specRecord = z.object({
   TaskTemplate: z.object({
     ContainerSpec: z.object({
       Image: z.string(),
-      Env: texts,
-      Command: texts,
-      Args: texts,
+      Env: stringList,
+      Command: stringList,
+      Args: stringList,
       Mounts: z.array(mountRecord).nullish(),
     }),
   }),
@@ -184,12 +184,12 @@ export function databaseStorage(
     source: '',
     target: cleanPath(path),
   }))
-  const holder = mountHolding(folder, [...mounts, ...anonymous])
+  const holder = findContainingMount(folder, [...mounts, ...anonymous])
   const mount = holder === undefined || holder.source === '' ? null : holder
   const mountAt = holder?.target ?? folder
   const hidden =
     mount === null
-      ? mountHolding(
+      ? findContainingMount(
           folder,
           mounts.filter(({ source }) => source !== ''),
         )
@@ -234,7 +234,7 @@ export function hasRedisConfigFile({
   command,
   targets,
 }: Pick<ServerSettings, 'command' | 'targets'>): boolean {
-  const words = serverWords(command, [])
+  const words = serverArgs(command, [])
   const server = words.findLastIndex((word) => /(?:^|\/)(?:redis|valkey)(?:-stack)?-server$/.test(word))
   const first = words[server + 1] ?? '--'
   return (

@@ -1,6 +1,6 @@
 // Alert rules, notification channels and alerts.
 import { z } from 'zod'
-import { parts, type Part, type Parts } from '../access/stackParts.ts'
+import { toStackResources, type StackResource, type StackResources } from '../access/stackParts.ts'
 import { healthReason } from './cluster.ts'
 
 /** The `connectionId` of alerts about Swarmdeck itself. They are sent once, and listed with every cluster. */
@@ -81,7 +81,7 @@ const webAddress = z.url({
   protocol: /^https?$/,
   error: 'Enter a URL that starts with https:// or http://.',
 })
-const channelParts = {
+const channelFields = {
   name: z.string().trim().min(1, 'Enter a name.').max(100),
   page: webAddress.or(z.literal('')).default(''),
   /** IDs of the rules that notify this channel. Null means all rules. */
@@ -90,15 +90,15 @@ const channelParts = {
 const commandLine = z.string().trim().min(1, 'Enter a command.').max(4000)
 
 export const channelDraft = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('webhook'), ...channelParts, target: webAddress, quiet: quietHours.nullish() }),
-  z.object({ kind: z.literal('command'), ...channelParts, target: commandLine }),
+  z.object({ kind: z.literal('webhook'), ...channelFields, target: webAddress, quiet: quietHours.nullish() }),
+  z.object({ kind: z.literal('command'), ...channelFields, target: commandLine }),
 ])
 export type ChannelDraft = z.infer<typeof channelDraft>
 
 /** For a webhook, an empty URL keeps the saved one. */
 export const channelChange = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('webhook'), ...channelParts, target: webAddress.or(z.literal('')) }),
-  z.object({ kind: z.literal('command'), ...channelParts, target: commandLine }),
+  z.object({ kind: z.literal('webhook'), ...channelFields, target: webAddress.or(z.literal('')) }),
+  z.object({ kind: z.literal('command'), ...channelFields, target: commandLine }),
 ])
 export type ChannelChange = z.infer<typeof channelChange>
 
@@ -113,7 +113,7 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
     .nullable(),
   /** The objects that a failure concerns. Stored with the alert, because its rule may be edited or removed later. */
   concerns: z
-    .array(z.object({ kind: z.custom<Part['kind']>((kind) => typeof kind === 'string'), id: z.string() }))
+    .array(z.object({ kind: z.custom<StackResource['kind']>((kind) => typeof kind === 'string'), id: z.string() }))
     .readonly()
     .nullish(),
   id: z.number().int(),
@@ -128,11 +128,11 @@ export const alert = healthReason.pick({ severity: true, text: true, because: tr
 export type Alert = z.infer<typeof alert>
 
 /** Decides whether a token that is limited to stacks sees the alert. */
-export const alerted = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): Parts =>
-  concerns ?? (link?.kind === 'service' || link?.kind === 'stack' ? parts(link.kind, link.name) : null)
+export const alertResources = ({ link, concerns }: Pick<Alert, 'link' | 'concerns'>): StackResources =>
+  concerns ?? (link?.kind === 'service' || link?.kind === 'stack' ? toStackResources(link.kind, link.name) : null)
 
 /** The `mutedUntil` value that mutes an alert until it is resolved. */
-export const untilOver = '9999-12-31T00:00:00.000Z'
+export const UNTIL_RESOLVED = '9999-12-31T00:00:00.000Z'
 
-export const isLoud = ({ endedAt, mutedUntil }: Alert, now: number): boolean =>
+export const isOpenAndUnmuted = ({ endedAt, mutedUntil }: Alert, now: number): boolean =>
   endedAt === null && (mutedUntil === null || Date.parse(mutedUntil) <= now)

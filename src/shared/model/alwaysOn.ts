@@ -19,8 +19,8 @@ export const alwaysOnHost = z.object({
 export type AlwaysOnHost = z.infer<typeof alwaysOnHost>
 
 /** A message on the relayed transport: first the transport's ID, then frames from the host. */
-export const relayed = z.union([z.object({ id: z.string() }), z.object({ frames: z.array(z.string()) })])
-export type Relayed = z.infer<typeof relayed>
+export const relayMessage = z.union([z.object({ id: z.string() }), z.object({ frames: z.array(z.string()) })])
+export type RelayMessage = z.infer<typeof relayMessage>
 
 /** The plan for moving a cluster to the host. */
 export const alwaysOnMove = z.object({
@@ -84,7 +84,7 @@ export const heartbeat = z.object({
 export type Heartbeat = z.infer<typeof heartbeat>
 
 /** A revision being copied to the host. It contains secrets, so it is sent only between main processes. */
-export const carriedRevision = z.object({
+export const transferredRevision = z.object({
   revision: stackRevision,
   /** In the revision store's format. The store validates it. */
   document: z.unknown(),
@@ -92,4 +92,4 @@ export const carriedRevision = z.object({
   /** Digests for detecting changes to secret files. */
   marks: z.record(z.string(), z.string()),
 })
-export type CarriedRevision = z.infer<typeof carriedRevision>
+export type TransferredRevision = z.infer<typeof transferredRevision>

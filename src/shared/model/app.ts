@@ -25,7 +25,7 @@ const commandLine = z
   .regex(/^[^\r\n\0]*$/, 'Enter one line.')
 
 /** The user's settings for an app. Omitted values are detected from the repository. */
-export const appWishes = z.object({
+export const appOverrides = z.object({
   type: appType.optional(),
   /** The language version. */
   version: z
@@ -40,7 +40,7 @@ export const appWishes = z.object({
   /** Empty uses the detected command. */
   start: commandLine.optional(),
 })
-export type AppWishes = z.infer<typeof appWishes>
+export type AppOverrides = z.infer<typeof appOverrides>
 
 /** Data that an app stores in local files. Without a volume, each task has its own copy and loses it on exit. */
 export const appData = z.object({
@@ -170,7 +170,7 @@ export const app = z.object({
 export type App = z.infer<typeof app>
 
 /** The result of a test request to an app's URL. */
-export const siteAnswer = z.object({
+export const siteCheck = z.object({
   status: z.enum(['ok', 'warn', 'bad']),
   /** A short summary, such as `DNS points elsewhere`. */
   text: z.string(),
@@ -191,7 +191,7 @@ export const siteAnswer = z.object({
     })
     .nullable(),
 })
-export type SiteAnswer = z.infer<typeof siteAnswer>
+export type SiteCheck = z.infer<typeof siteCheck>
 
 export const repositoryCommit = z.object({
   /** The full hash. */
@@ -203,7 +203,7 @@ export const repositoryCommit = z.object({
 })
 export type RepositoryCommit = z.infer<typeof repositoryCommit>
 
-export const mostCommits = 50
+export const MAX_COMMITS = 50
 
 export const repositoryRefs = z.object({
   /** The default branch. Empty if there is none. */

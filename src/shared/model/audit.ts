@@ -1,6 +1,6 @@
 // The audit log records who did what in Swarmdeck, with the command and the outcome. It contains no secrets.
 import { z } from 'zod'
-import { parts, serviceOfTask, type Parts } from '../access/stackParts.ts'
+import { toStackResources, serviceOfTask, type StackResources } from '../access/stackParts.ts'
 
 export const auditEntry = z.object({
   id: z.number().int(),
@@ -34,11 +34,11 @@ export const auditEntry = z.object({
 export type AuditEntry = z.infer<typeof auditEntry>
 
 /** Decides whether a token that is limited to stacks sees the entry. */
-export function partsOfEntry({ what, target }: AuditEntry): Parts {
+export function auditEntryResources({ what, target }: AuditEntry): StackResources {
   if (/^(?:service\.|task\.|terminal\.open|port\.forward|volume\.(?:un)?mount)/.test(what))
     return serviceOfTask(target)
   const kind = (['stack', 'secret', 'config', 'network', 'volume'] as const).find((each) =>
     what.startsWith(`${each}.`),
   )
-  return kind === undefined ? null : parts(kind, target)
+  return kind === undefined ? null : toStackResources(kind, target)
 }

@@ -1,7 +1,7 @@
 // Automation rules, their triggers and their run history.
 import { z } from 'zod'
-import { action, partsOf } from '../actions/index.ts'
-import type { Parts } from '../access/stackParts.ts'
+import { action, getAffectedResources } from '../actions/index.ts'
+import type { StackResources } from '../access/stackParts.ts'
 import { commandResult } from './operation.ts'
 
 export const schedule = z.object({
@@ -26,7 +26,7 @@ export const schedule = z.object({
 export type Schedule = z.infer<typeof schedule>
 
 /** Autoscaling: adjusts a service's replica count to the resource usage of its tasks. */
-export const byLoad = z
+export const loadTrigger = z
   .object({
     kind: z.literal('load'),
     /** Measured relative to the task's limit, or to the node's capacity if there is no limit. */
@@ -40,9 +40,9 @@ export const byLoad = z
     path: ['max'],
     message: 'The maximum must not be lower than the minimum.',
   })
-export type ByLoad = z.infer<typeof byLoad>
+export type ByLoad = z.infer<typeof loadTrigger>
 
-const when = z.discriminatedUnion('kind', [
+const ruleTrigger = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('schedule'),
     ...schedule.shape,
@@ -53,14 +53,14 @@ const when = z.discriminatedUnion('kind', [
   }),
   /** Fires when this alert rule opens an alert on the cluster. */
   z.object({ kind: z.literal('alert'), rule: z.string() }),
-  byLoad,
+  loadTrigger,
   /** Fires when new commits on a stack's branch change its files. */
   z.object({ kind: z.literal('commit') }),
 ])
 
 /** The last handled alert. Both fields are needed: clocks can go back, and deleted alerts' IDs are reused. */
-const alertMark = z.object({ id: z.number().int(), since: z.iso.datetime() })
-export type AlertMark = z.infer<typeof alertMark>
+const alertCursor = z.object({ id: z.number().int(), since: z.iso.datetime() })
+export type AlertCursor = z.infer<typeof alertCursor>
 
 export const ruleProblem = z.object({
   /** `unknown`: stored by an earlier or a later release. */
@@ -93,7 +93,7 @@ export const automationRule = z.object({
   /** For example, `Scale web to 8`. */
   name: z.string().trim().min(1, 'Enter a name.').max(200),
   on: z.boolean(),
-  when,
+  when: ruleTrigger,
   /** Run in order, even if an earlier action fails. */
   actions: z.array(action).min(1).max(200),
   /** What to do if a run is due while the previous one is still in progress. */
@@ -109,7 +109,7 @@ export const automationRule = z.object({
   /** Why the rule cannot do its work, such as an unreachable repository. */
   problem: ruleProblem.nullable().default(null),
   /** Set only for rules with an alert trigger. */
-  answered: alertMark.optional(),
+  answered: alertCursor.optional(),
 })
 export type AutomationRule = z.infer<typeof automationRule>
 
@@ -125,8 +125,8 @@ export const automationDraft = automationRule.omit({
 export type AutomationDraft = z.infer<typeof automationDraft>
 
 /** The resources that a rule affects. An alert trigger cannot be scoped, because it sees all stacks. */
-export const partsOfRule = (rule: Pick<AutomationRule, 'when' | 'actions'>): Parts =>
-  rule.when.kind === 'alert' ? null : partsOf(rule.actions)
+export const ruleResources = (rule: Pick<AutomationRule, 'when' | 'actions'>): StackResources =>
+  rule.when.kind === 'alert' ? null : getAffectedResources(rule.actions)
 
 export const automationRun = z.object({
   id: z.number().int(),

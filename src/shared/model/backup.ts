@@ -51,7 +51,7 @@ export const unsupportedMount = z.object({
 export type UnsupportedMount = z.infer<typeof unsupportedMount>
 
 /** The result of a backup's last test restore. */
-export const copyTest = z.object({
+export const restoreTest = z.object({
   at: z.iso.datetime(),
   passed: z.boolean(),
   /** A summary of the contents, such as `3 databases with 42 tables`, or of the failure. */
@@ -59,7 +59,7 @@ export const copyTest = z.object({
   /** The error code of a failure. Absent in manifests of earlier versions, whose `detail` may quote user data. */
   code: z.string().optional(),
 })
-export type CopyTest = z.infer<typeof copyTest>
+export type RestoreTest = z.infer<typeof restoreTest>
 
 /** Stored as a .json file next to each backup, so that it can be restored without Swarmdeck. */
 export const backupManifest = z.object({
@@ -102,9 +102,9 @@ export const backupManifest = z.object({
   /** True if the backup contains no files, tables, documents or keys. */
   empty: z.boolean().optional(),
   /** The last test or restore of this backup. */
-  tested: copyTest.optional(),
+  tested: restoreTest.optional(),
   /** The last test of an earlier backup of the same data, carried forward because retention deletes that backup. */
-  earlierTest: copyTest.optional(),
+  earlierTest: restoreTest.optional(),
   /** The creation time of the last backup whose smaller size the user accepted. Carried forward, too. */
   sizeAcceptedAt: z.iso.datetime().optional(),
 })
@@ -116,16 +116,16 @@ export type FileProblem = z.infer<typeof fileProblem>
 
 interface Checks {
   readonly fileProblem?: FileProblem | undefined
-  readonly tested?: CopyTest | undefined
+  readonly tested?: RestoreTest | undefined
 }
 
 /** Whether a backup counts: its file is intact, and its last test or restore did not fail. */
-export const isUsable = (copy: Checks): boolean =>
-  copy.fileProblem === undefined && copy.tested?.passed !== false
+export const isUsable = (backup: Checks): boolean =>
+  backup.fileProblem === undefined && backup.tested?.passed !== false
 
 /** How many usable backups of the same data are kept: the last `copies`, and all that are younger than `days`. */
-export const keepRule = z.object({
+export const retentionPolicy = z.object({
   copies: z.number().int().min(1).max(1000).default(7),
   days: z.number().int().min(0).max(3650).default(0),
 })
-export type KeepRule = z.infer<typeof keepRule>
+export type RetentionPolicy = z.infer<typeof retentionPolicy>

@@ -9,13 +9,13 @@ export const destinationName = z
   .max(60, 'The name must be at most 60 characters.')
   .regex(/^[^/\\\p{Cc}]+$/u, 'The name cannot contain slashes or control characters.')
 
-const needed = (what: string) => z.string().trim().min(1, `Enter ${what}.`).max(1000)
+const required = (description: string) => z.string().trim().min(1, `Enter ${description}.`).max(1000)
 
-export const backupPlace = z.discriminatedUnion('kind', [
+export const backupLocation = z.discriminatedUnion('kind', [
   /** A folder on the computer that runs Swarmdeck, which can be a mounted disk or share. */
   z.object({
     kind: z.literal('folder'),
-    path: needed('the path of a folder').regex(
+    path: required('the path of a folder').regex(
       /^(?:~(?:[/\\]|$)|\/|[A-Za-z]:[/\\]|\\\\)/,
       'Enter an absolute path, such as /mnt/backups.',
     ),
@@ -23,7 +23,7 @@ export const backupPlace = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('ssh'),
     endpoint: endpoint.refine(({ kind }) => kind === 'ssh', 'Enter an SSH host.'),
-    path: needed('the path of a folder').regex(
+    path: required('the path of a folder').regex(
       /^(?:~(?:\/|$)|\/)/,
       'Enter an absolute path, such as /srv/backups.',
     ),
@@ -31,12 +31,12 @@ export const backupPlace = z.discriminatedUnion('kind', [
   /** Amazon S3 or any S3-compatible storage. */
   z.object({
     kind: z.literal('s3'),
-    url: needed('the URL').regex(
+    url: required('the URL').regex(
       /^https?:\/\/[^/\s]+\/?$/,
       'Enter the URL without a path, such as https://s3.eu-central-1.amazonaws.com.',
     ),
     region: z.string().trim().max(100).default('us-east-1'),
-    bucket: needed('the name of the bucket').regex(
+    bucket: required('the name of the bucket').regex(
       /^[A-Za-z0-9][A-Za-z0-9._-]+$/,
       'Use only letters, digits, dots and hyphens in the bucket name.',
     ),
@@ -47,14 +47,14 @@ export const backupPlace = z.discriminatedUnion('kind', [
       .max(500)
       .default('')
       .transform((folder) => folder.replaceAll(/^\/+|\/+$/g, '')),
-    accessKey: needed('the access key'),
+    accessKey: required('the access key'),
   }),
 ])
-export type BackupPlace = z.infer<typeof backupPlace>
+export type BackupLocation = z.infer<typeof backupLocation>
 
 export const backupDestination = z.object({
   name: destinationName,
-  place: backupPlace,
+  place: backupLocation,
   /** Uses the age format with a passphrase. */
   encrypted: z.boolean(),
 })
@@ -63,7 +63,7 @@ export type BackupDestination = z.infer<typeof backupDestination>
 /** Secrets are write-only and go into the secret store. Omitted secrets stay unchanged. */
 export const destinationDraft = z.object({
   name: destinationName,
-  place: backupPlace,
+  place: backupLocation,
   secretKey: z.string().trim().max(1000).optional(),
   /** Encrypts future backups. It cannot be changed, because existing backups depend on it. */
   passphrase: z.string().min(8, 'Use at least 8 characters.').max(1000).optional(),

@@ -3,10 +3,10 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 import { backupManifest, clusterData, fileProblem, unsupportedMount } from './backup.ts'
 import { backupDestination } from './backupDestination.ts'
-import { nodeReading } from './volume.ts'
+import { nodeReadStatus } from './volume.ts'
 
 /** Actions identify a backup by `path`, the path of its manifest at the destination. */
-export const copySummary = backupManifest
+export const backupSummary = backupManifest
   .pick({
     createdAt: true,
     node: true,
@@ -28,14 +28,14 @@ export const copySummary = backupManifest
     /** The last full backup before an undersized one. Retention does not delete it. */
     protected: z.boolean().optional(),
   })
-export type CopySummary = z.infer<typeof copySummary>
+export type BackupSummary = z.infer<typeof backupSummary>
 
 export const newestBackup = backupManifest
   .pick({ kind: true, name: true, createdAt: true })
   .extend({ dataId: z.string() })
 export type NewestBackup = z.infer<typeof newestBackup>
 
-export const backedData = clusterData.extend({
+export const dataWithBackups = clusterData.extend({
   /** Identifies the data within its swarm. */
   dataId: z.string(),
   /**
@@ -64,9 +64,9 @@ export const backedData = clusterData.extend({
   /** The id of that other swarm, if its backups record one. */
   otherSwarmId: z.string().optional(),
   /** Newest first. */
-  copies: z.array(copySummary),
+  copies: z.array(backupSummary),
 })
-export type BackedData = z.infer<typeof backedData>
+export type DataWithBackups = z.infer<typeof dataWithBackups>
 
 /** The last known state. While the destination is unreachable, its last listing is used. */
 export const destinationState = backupDestination.extend({
@@ -82,11 +82,11 @@ export type DestinationState = z.infer<typeof destinationState>
 export const isAvailable = (problem: DestinationState['problem']): boolean =>
   problem === null || problem.code === 'backup.damaged'
 
-export const backupsReading = z.object({
-  nodes: z.array(nodeReading),
-  data: z.array(backedData),
+export const backupOverview = z.object({
+  nodes: z.array(nodeReadStatus),
+  data: z.array(dataWithBackups),
   unsupported: z.array(unsupportedMount),
   destinations: z.array(destinationState),
   ended: z.boolean(),
 })
-export type BackupsReading = z.infer<typeof backupsReading>
+export type BackupOverview = z.infer<typeof backupOverview>

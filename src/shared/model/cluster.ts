@@ -156,7 +156,7 @@ export const clusterChange = z.object({
 export type ClusterChange = z.infer<typeof clusterChange>
 
 /** The state of a saved connection and a summary of its cluster, for cards and badges. */
-export const connectionGlance = z.object({
+export const connectionSummary = z.object({
   connectionId: z.string(),
   link: linkState,
   problem: appErrorData.nullable(),
@@ -181,7 +181,7 @@ export const connectionGlance = z.object({
     .nullable(),
   asOf: z.iso.datetime().nullable(),
 })
-export type ConnectionGlance = z.infer<typeof connectionGlance>
+export type ConnectionSummary = z.infer<typeof connectionSummary>
 
 /**
  * A Docker event, an unexpected task exit (type `task`, action `exit`), or a gap in the recording (type `record`,

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { role } from '../access/access.ts'
 import { appErrorData } from '../errors.ts'
-import { hostName as host, login as user, portNumber as port } from '../network/sshAddress.ts'
+import { hostName as host, sshUser as user, portNumber as port } from '../network/sshAddress.ts'
 
 /** Secrets are write-only: they go into the secret store and are never returned. */
 export const sshAuth = z.discriminatedUnion('kind', [
@@ -43,21 +43,21 @@ export const sshHop = z.object({
 export type SshHop = z.infer<typeof sshHop>
 
 /** The special hop index for the sudo password on the target host. */
-export const sudoHop = -1
+export const SUDO_HOP = -1
 
 const oneLine = /^[^\r\n]*$/
-const notOneLine = 'The sudo password cannot contain line breaks.'
+const multilineMessage = 'The sudo password cannot contain line breaks.'
 
 /** Needed only if it differs from the login password. */
-const sudoPassword = z.string().regex(oneLine, notOneLine).nullish()
+const sudoPassword = z.string().regex(oneLine, multilineMessage).nullish()
 
 /** sudo reads only the first line of a password. */
-export function refuseLinesForSudo(
+export function rejectMultilineSudoPassword(
   { hop, secret }: { readonly hop?: number | undefined; readonly secret: string },
   context: z.RefinementCtx,
 ): void {
-  if (hop === sudoHop && !oneLine.test(secret))
-    context.addIssue({ code: 'custom', path: ['secret'], message: notOneLine })
+  if (hop === SUDO_HOP && !oneLine.test(secret))
+    context.addIssue({ code: 'custom', path: ['secret'], message: multilineMessage })
 }
 
 export const endpoint = z.discriminatedUnion('kind', [
@@ -188,13 +188,13 @@ const unusableManager = z.object({ nodeId: z.string(), name: z.string(), error: 
 export type UnusableManager = z.infer<typeof unusableManager>
 
 /** A keyboard-interactive prompt from an SSH server. */
-export const serverQuestion = z.object({
+export const authPrompt = z.object({
   askId: z.string(),
   host: z.string(),
   title: z.string(),
   prompts: z.array(z.object({ text: z.string(), echo: z.boolean() })),
 })
-export type ServerQuestion = z.infer<typeof serverQuestion>
+export type AuthPrompt = z.infer<typeof authPrompt>
 
 /** The current state of a connection to a Docker Engine. */
 export const linkState = z.discriminatedUnion('state', [
@@ -203,7 +203,7 @@ export const linkState = z.discriminatedUnion('state', [
   /** The first attempt. `step` describes its progress. */
   z.object({ state: z.literal('connecting'), since: z.iso.datetime(), step: z.string() }),
   /** The server sent a keyboard-interactive prompt. Respond with `connections.answer`. */
-  z.object({ state: z.literal('asking'), since: z.iso.datetime(), ...serverQuestion.shape }),
+  z.object({ state: z.literal('asking'), since: z.iso.datetime(), ...authPrompt.shape }),
   z.object({
     state: z.literal('connected'),
     since: z.iso.datetime(),
@@ -239,20 +239,20 @@ export const linkState = z.discriminatedUnion('state', [
 ])
 export type LinkState = z.infer<typeof linkState>
 
-interface Pictured {
+interface SyncState {
   readonly synced: boolean
   readonly problem: unknown
   readonly link: LinkState
 }
 type Connected = Extract<LinkState, { readonly state: 'connected' }>
 /** True if the state is up to date and the cluster can accept commands. */
-export const isLive = <Picture extends Pictured>(
-  picture: Picture | null | undefined,
-): picture is Picture & { readonly link: Connected } =>
-  picture?.synced === true && picture.problem === null && picture.link.state === 'connected'
+export const isLive = <State extends SyncState>(
+  state: State | null | undefined,
+): state is State & { readonly link: Connected } =>
+  state?.synced === true && state.problem === null && state.link.state === 'connected'
 
 /** An endpoint found on this computer: a local engine, a Docker context or a host in ~/.ssh/config. */
-export const foundPlace = z.object({
+export const discoveredEndpoint = z.object({
   source: z.enum(['local', 'context', 'sshConfig']),
   name: z.string(),
   address: z.string(),
@@ -260,7 +260,7 @@ export const foundPlace = z.object({
   /** The id of a connection that already reaches it. */
   savedAs: z.string().nullable(),
 })
-export type FoundPlace = z.infer<typeof foundPlace>
+export type DiscoveredEndpoint = z.infer<typeof discoveredEndpoint>
 
 export const connectionTest = z.object({
   via: linkVia,

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { AppErrorData } from '../errors.ts'
-import type { ConnectionGlance } from './cluster.ts'
+import type { ConnectionSummary } from './cluster.ts'
 import type { LinkState } from './connection.ts'
-import { glanceStatus, glanceSummary } from './connectionStatus.ts'
+import { getClusterStatus, formatStatusCounts } from './connectionStatus.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 const connected: LinkState = {
@@ -26,7 +26,7 @@ const failed = (code: AppErrorData['code'], nextTryAt: string | null = null): Li
   nextTryAt,
   error: error(code),
 })
-const glance = (part: Partial<ConnectionGlance>): ConnectionGlance => ({
+const summary = (overrides: Partial<ConnectionSummary>): ConnectionSummary => ({
   connectionId: 'c1',
   link: connected,
   problem: null,
@@ -37,38 +37,38 @@ const glance = (part: Partial<ConnectionGlance>): ConnectionGlance => ({
   fullestDisk: null,
   figures: null,
   asOf: at,
-  ...part,
+  ...overrides,
 })
 
 test('an unreachable cluster is not shown as healthy, even if it was healthy when last seen', () => {
-  expect(glanceStatus(glance({ link: failed('ssh.unreachable', at) }))).toEqual({
+  expect(getClusterStatus(summary({ link: failed('ssh.unreachable', at) }))).toEqual({
     status: 'bad',
     word: 'Unreachable',
   })
 })
 
 test('an unknown host key needs user input, and a changed host key is a failure', () => {
-  expect(glanceStatus(glance({ link: failed('ssh.hostKeyUnknown') })).status).toBe('warn')
-  expect(glanceStatus(glance({ link: failed('ssh.hostKeyChanged') }))).toEqual({
+  expect(getClusterStatus(summary({ link: failed('ssh.hostKeyUnknown') })).status).toBe('warn')
+  expect(getClusterStatus(summary({ link: failed('ssh.hostKeyChanged') }))).toEqual({
     status: 'bad',
     word: 'Failed',
   })
 })
 
 test('an engine without a swarm is neither healthy nor failed', () => {
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.none') }))).toEqual({
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.none') }))).toEqual({
     status: 'idle',
     word: 'Not in a swarm',
   })
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.notManager') })).status).toBe('idle')
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.notManager') })).status).toBe('idle')
 })
 
 test('a locked manager is on hold, and a lost quorum is an error', () => {
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.locked') }))).toEqual({
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.locked') }))).toEqual({
     status: 'hold',
     word: 'Locked',
   })
-  expect(glanceStatus(glance({ overall: null, problem: error('swarm.noQuorum') }))).toEqual({
+  expect(getClusterStatus(summary({ overall: null, problem: error('swarm.noQuorum') }))).toEqual({
     status: 'bad',
     word: 'No quorum',
   })
@@ -76,15 +76,15 @@ test('a locked manager is on hold, and a lost quorum is an error', () => {
 
 test('summarizes all connections in one line', () => {
   expect(
-    glanceSummary([
-      glance({}),
-      glance({}),
-      glance({ overall: 'degraded' }),
-      glance({ link: failed('ssh.unreachable', at) }),
-      glance({ link: failed('ssh.secretNeeded') }),
-      glance({ link: failed('ssh.authFailed') }),
-      glance({ link: { state: 'idle' } }),
+    formatStatusCounts([
+      summary({}),
+      summary({}),
+      summary({ overall: 'degraded' }),
+      summary({ link: failed('ssh.unreachable', at) }),
+      summary({ link: failed('ssh.secretNeeded') }),
+      summary({ link: failed('ssh.authFailed') }),
+      summary({ link: { state: 'idle' } }),
     ]),
   ).toBe('2 healthy, 1 degraded, 1 waiting for you, 1 failed, 1 unreachable, 1 not connected')
-  expect(glanceSummary([])).toBe('')
+  expect(formatStatusCounts([])).toBe('')
 })

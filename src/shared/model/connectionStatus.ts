@@ -1,6 +1,6 @@
 // Derives a connection's status label from its state and its cluster's health.
 import { assertNever, type AppErrorData, type ErrorCode } from '../errors.ts'
-import type { ConnectionGlance } from './cluster.ts'
+import type { ConnectionSummary } from './cluster.ts'
 import type { LinkState } from './connection.ts'
 
 /** The status of a connection and its label, shown in the page and in the tray. */
@@ -9,14 +9,14 @@ export interface ConnectionStatus {
   readonly word: string
 }
 
-const waiting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const userInputCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.hostKeyUnknown',
   'ssh.passphraseNeeded',
   'ssh.secretNeeded',
 ])
 
 /** True if the connection can proceed once the user verifies a host key or enters a secret. */
-export const waitsForReader = (error: AppErrorData): boolean => waiting.has(error.code)
+export const needsUserInput = (error: AppErrorData): boolean => userInputCodes.has(error.code)
 
 /** Whether the cluster is unreachable because the computer that runs Swarmdeck has no network connection. */
 export const isOffline = (link: LinkState): boolean =>
@@ -39,7 +39,7 @@ export function linkStatus(link: LinkState): ConnectionStatus {
     case 'reconnecting':
       return { status: 'busy', word: 'Reconnecting' }
     case 'failed':
-      return waitsForReader(link.error)
+      return needsUserInput(link.error)
         ? { status: 'warn', word: 'Needs input' }
         : { status: 'bad', word: link.nextTryAt === null ? 'Failed' : 'Unreachable' }
   }
@@ -47,15 +47,15 @@ export function linkStatus(link: LinkState): ConnectionStatus {
 }
 
 /** After this many attempts, a reconnecting cluster is shown as unreachable. */
-const brieflyLost = 2
+const MAX_BRIEF_OUTAGE_ATTEMPTS = 2
 
 /** The status for badges and cards: the cluster's health if it is known, otherwise the connection's status. */
-export function glanceStatus(glance: ConnectionGlance): ConnectionStatus {
-  if (glance.link.state === 'reconnecting' && glance.link.attempt > brieflyLost && !isOffline(glance.link))
+export function getClusterStatus(summary: ConnectionSummary): ConnectionStatus {
+  if (summary.link.state === 'reconnecting' && summary.link.attempt > MAX_BRIEF_OUTAGE_ATTEMPTS && !isOffline(summary.link))
     return { status: 'bad', word: 'Unreachable' }
-  if (glance.link.state !== 'connected') return linkStatus(glance.link)
-  if (glance.problem !== null) return problemStatus(glance.problem.code)
-  switch (glance.overall) {
+  if (summary.link.state !== 'connected') return linkStatus(summary.link)
+  if (summary.problem !== null) return problemStatus(summary.problem.code)
+  switch (summary.overall) {
     case null:
       return { status: 'busy', word: 'Loading' }
     case 'healthy':
@@ -65,7 +65,7 @@ export function glanceStatus(glance: ConnectionGlance): ConnectionStatus {
     case 'critical':
       return { status: 'bad', word: 'Critical' }
   }
-  return assertNever(glance.overall)
+  return assertNever(summary.overall)
 }
 
 /** The status of a working connection with no usable swarm. Not being in a swarm is not an error. */
@@ -85,10 +85,10 @@ function problemStatus(code: ErrorCode): ConnectionStatus {
 }
 
 /** For example, `2 healthy, 1 degraded, 1 unreachable`. */
-export function glanceSummary(glances: readonly ConnectionGlance[]): string {
-  const count = (test: (glance: ConnectionGlance) => boolean) => glances.filter(test).length
-  const isLive = (glance: ConnectionGlance) => glance.link.state === 'connected'
-  const parts: readonly (readonly [number, string])[] = [
+export function formatStatusCounts(summaries: readonly ConnectionSummary[]): string {
+  const count = (test: (summary: ConnectionSummary) => boolean) => summaries.filter(test).length
+  const isLive = (summary: ConnectionSummary) => summary.link.state === 'connected'
+  const counts: readonly (readonly [number, string])[] = [
     [count((each) => isLive(each) && each.overall === 'healthy' && each.problem === null), 'healthy'],
     [count((each) => isLive(each) && each.overall === 'degraded' && each.problem === null), 'degraded'],
     [count((each) => isLive(each) && each.overall === 'critical' && each.problem === null), 'critical'],
@@ -99,11 +99,11 @@ export function glanceSummary(glances: readonly ConnectionGlance[]): string {
     [count(({ link }) => isOffline(link)), 'offline'],
     [count((each) => each.link.state === 'idle'), 'not connected'],
   ]
-  return parts
+  return counts
     .filter(([number]) => number > 0)
     .map(([number, word]) => `${number} ${word}`)
     .join(', ')
 }
 
-const isWaiting = ({ link }: ConnectionGlance): boolean =>
-  link.state === 'failed' && waitsForReader(link.error)
+const isWaiting = ({ link }: ConnectionSummary): boolean =>
+  link.state === 'failed' && needsUserInput(link.error)

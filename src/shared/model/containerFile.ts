@@ -26,22 +26,22 @@ export const containerFolder = z.object({
 })
 
 /** The browser has to hold the whole transfer. Use `docker cp` for anything larger. */
-export const mostBytes = 4 * 2 ** 30
+export const MAX_TRANSFER_BYTES = 4 * 2 ** 30
 
 /** Larger sets of files must be uploaded as an archive. */
-export const mostFiles = 10_000
+export const MAX_UPLOAD_FILES = 10_000
 
 /** Returns an absolute path with no empty, `.` or `..` segments. */
-export function tidyPath(path: string): string {
-  const parts: string[] = []
-  for (const part of path.split('/')) {
-    if (part === '..') parts.pop()
-    else if (part !== '' && part !== '.') parts.push(part)
+export function normalizePath(path: string): string {
+  const segments: string[] = []
+  for (const segment of path.split('/')) {
+    if (segment === '..') segments.pop()
+    else if (segment !== '' && segment !== '.') segments.push(segment)
   }
-  return `/${parts.join('/')}`
+  return `/${segments.join('/')}`
 }
-export const inFolder = (folder: string, name: string): string =>
+export const joinPath = (folder: string, name: string): string =>
   folder === '/' ? `/${name}` : `${folder}/${name}`
-export const topOf = (path: string): string => path.split('/', 1)[0] ?? path
-export const nameIn = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
+export const firstSegmentOf = (path: string): string => path.split('/', 1)[0] ?? path
+export const baseNameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 export const folderOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/'

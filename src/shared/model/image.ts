@@ -1,7 +1,7 @@
 // Images on a cluster's nodes, and Docker's other disk usage.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
-import { nodeReading } from './volume.ts'
+import { nodeReadStatus } from './volume.ts'
 
 const bytes = z.number().min(0)
 
@@ -10,15 +10,15 @@ const bytes = z.number().min(0)
  * may still be pulling. `present` and `previous`: it is a service's current or previous image, so any node may
  * need it.
  */
-export const imageNeed = z.object({
+export const imageUse = z.object({
   kind: z.enum(['running', 'starting', 'present', 'previous']),
   /** The service name, or the container name for a standalone container. */
   name: z.string(),
 })
-export type ImageNeed = z.infer<typeof imageNeed>
+export type ImageNeed = z.infer<typeof imageUse>
 
 /** A stopped container still holds on to its image, logs and writable layer. */
-export const endedContainer = z.object({
+export const stoppedContainer = z.object({
   id: z.string(),
   name: z.string(),
   /** Null for a standalone container. Unlike a task's container, it may be started again. */
@@ -27,7 +27,7 @@ export const endedContainer = z.object({
   endedAt: z.string().nullable(),
   sizeBytes: bytes,
 })
-export type EndedContainer = z.infer<typeof endedContainer>
+export type StoppedContainer = z.infer<typeof stoppedContainer>
 
 /** One image on one node. */
 export const nodeImage = z.object({
@@ -40,7 +40,7 @@ export const nodeImage = z.object({
   /** The size of the layers that no other image shares. Removing the image frees this much. */
   ownBytes: bytes,
   createdAt: z.string().nullable(),
-  needs: z.array(imageNeed),
+  needs: z.array(imageUse),
   /** IDs of the stopped containers that use the image. */
   endedContainers: z.array(z.string()),
   /** When a task was last seen using the image on any node. Null if never. */
@@ -73,7 +73,7 @@ export const nodeSpace = z.object({
   hostname: z.string(),
   /** The total for all images, counting shared layers once. */
   imageBytes: bytes,
-  containers: z.array(endedContainer),
+  containers: z.array(stoppedContainer),
   /** `idle` entries have not been used for a day. */
   buildCache: z.object({ idle: buildCachePart, recent: buildCachePart }),
   /** Local networks with no attached containers. */
@@ -83,8 +83,8 @@ export const nodeSpace = z.object({
 })
 export type NodeSpace = z.infer<typeof nodeSpace>
 
-export const imagesReading = z.object({
-  nodes: z.array(nodeReading),
+export const imageInventory = z.object({
+  nodes: z.array(nodeReadStatus),
   images: z.array(image),
   /** Includes only the nodes that have responded. */
   spaces: z.array(nodeSpace),
@@ -93,7 +93,7 @@ export const imagesReading = z.object({
   asOf: z.iso.datetime(),
   ended: z.boolean(),
 })
-export type ImagesReading = z.infer<typeof imagesReading>
+export type ImageInventory = z.infer<typeof imageInventory>
 
 /** The result of checking a registry for updates to a tag. */
 export const newerTag = z.object({

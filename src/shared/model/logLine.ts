@@ -18,7 +18,7 @@ export const logLine = z.object({
 export type LogLine = z.infer<typeof logLine>
 
 /** Appended to a truncated line in text output. */
-export const cutMark = ' [cut at 1 MiB]'
+export const truncationMarker = ' [cut at 1 MiB]'
 
 /** What a log stream carries: lines in time order, or a note about the stream itself. */
 export const logItem = z.discriminatedUnion('kind', [

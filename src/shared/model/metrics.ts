@@ -5,7 +5,7 @@ import { appErrorData } from '../errors.ts'
 const bytes = z.number().min(0)
 const perSecond = z.number().min(0)
 
-export const nodeFigures = z.object({
+export const nodeMetrics = z.object({
   nodeId: z.string(),
   at: z.iso.datetime(),
   /** 0 to 100, across all cores. */
@@ -28,9 +28,9 @@ export const nodeFigures = z.object({
   pressure: z.object({ cpu: z.number(), memory: z.number(), io: z.number() }).nullable(),
   uptimeSeconds: z.number().nullable(),
 })
-export type NodeFigures = z.infer<typeof nodeFigures>
+export type NodeMetrics = z.infer<typeof nodeMetrics>
 
-const runningFigures = z.object({
+const containerMetrics = z.object({
   /** As in `docker stats`, 100 means one full core. */
   cpuPercent: z.number().nullable(),
   /** The share of time throttled by the CPU limit, from 0 to 100. */
@@ -44,36 +44,36 @@ const runningFigures = z.object({
   networkOut: perSecond.nullable(),
 })
 /** Metrics for a task's container. A service's metrics are the sum of its tasks. */
-export const taskFigures = runningFigures.extend({
+export const taskMetrics = containerMetrics.extend({
   taskId: z.string(),
   serviceId: z.string(),
   nodeId: z.string(),
   oomKills: z.number().int().nullable(),
 })
-export type TaskFigures = z.infer<typeof taskFigures>
-export const serviceFigures = runningFigures.extend({
+export type TaskMetrics = z.infer<typeof taskMetrics>
+export const serviceMetrics = containerMetrics.extend({
   serviceId: z.string(),
   /** How many of the running tasks are included in the sums. */
   measured: z.number().int(),
   running: z.number().int(),
 })
-export type ServiceFigures = z.infer<typeof serviceFigures>
+export type ServiceMetrics = z.infer<typeof serviceMetrics>
 
-export const clusterFigures = z.object({
+export const clusterMetrics = z.object({
   at: z.iso.datetime(),
   /** The sampling interval while there are subscribers. It is longer in large clusters. */
   paceMs: z.number(),
-  nodes: z.array(nodeFigures),
-  services: z.array(serviceFigures),
-  tasks: z.array(taskFigures),
+  nodes: z.array(nodeMetrics),
+  services: z.array(serviceMetrics),
+  tasks: z.array(taskMetrics),
   /** Nodes without metrics. The error has the reason and a hint. */
   missing: z.array(z.object({ nodeId: z.string(), error: appErrorData })),
 })
-export type ClusterFigures = z.infer<typeof clusterFigures>
+export type ClusterMetrics = z.infer<typeof clusterMetrics>
 
 /** The node or service whose task metrics are requested. */
-export const tasksOf = z.object({ kind: z.enum(['node', 'service']), id: z.string().min(1) })
-export type TasksOf = z.infer<typeof tasksOf>
+export const taskScope = z.object({ kind: z.enum(['node', 'service']), id: z.string().min(1) })
+export type TaskScope = z.infer<typeof taskScope>
 
 export const metricsRange = z.enum(['15m', '1h', '24h', '7d', '30d'])
 export type MetricsRange = z.infer<typeof metricsRange>

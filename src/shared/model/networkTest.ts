@@ -13,15 +13,15 @@ export const networkNode = z.object({
 export type NetworkNode = z.infer<typeof networkNode>
 
 /** A port on which traffic from one node does not reach another. */
-export const brokenWay = reachProbe.extend({
+export const brokenRoute = reachProbe.extend({
   /** The firewall rule's location, such as `node3, table inet filter, chain input`. Empty if none was found. */
   place: z.string(),
   /** Consecutive failed tests. A single failure may be a fluke, so it takes two to report a finding. */
   tests: z.number().int(),
   since: z.iso.datetime(),
 })
-export type BrokenWay = z.infer<typeof brokenWay>
-export const provenAfter = 2
+export type BrokenRoute = z.infer<typeof brokenRoute>
+export const CONFIRM_AFTER_TESTS = 2
 
 export const networkTest = z.object({
   at: z.iso.datetime(),
@@ -36,7 +36,7 @@ export const networkTest = z.object({
   ways: z.partialRecord(reachPort, z.string()),
   /** Connect times in milliseconds, in the same order. Null if untested. Empty before the first manual test. */
   latencies: z.array(z.number().nullable()),
-  broken: z.array(brokenWay),
+  broken: z.array(brokenRoute),
 })
 export type NetworkTest = z.infer<typeof networkTest>
 
@@ -77,25 +77,25 @@ export const networkState = z.object({
 export type NetworkState = z.infer<typeof networkState>
 
 const letters = { o: 'open', x: 'blocked', '?': 'unknown', '-': 'waiting' } as const
-export type WayState = (typeof letters)[keyof typeof letters]
+export type RouteState = (typeof letters)[keyof typeof letters]
 
 /** `row` is the index of the sending node, and `column` is the index of the receiving node. */
-export function wayState(
+export function getRouteState(
   { ways, nodes }: NetworkTest,
   port: ReachPort,
   row: number,
   column: number,
-): WayState {
+): RouteState {
   const letter = ways[port]?.charAt(row * nodes.length + column) ?? '-'
   return letter === 'o' || letter === 'x' || letter === '?' ? letters[letter] : 'waiting'
 }
 
 /** Counts the ordered node pairs that were tested, and those with at least one blocked port. */
-export function directionsOf(test: Pick<NetworkTest, 'ways' | 'broken'>): { tried: number; broken: number } {
+export function countDirections(test: Pick<NetworkTest, 'ways' | 'broken'>): { tried: number; broken: number } {
   const lines = Object.values(test.ways)
   const longest = Math.max(0, ...lines.map((line) => line.length))
   let tried = 0
-  for (let at = 0; at < longest; at += 1)
-    if (lines.some((line) => line.charAt(at) === 'o' || line.charAt(at) === 'x')) tried += 1
+  for (let index = 0; index < longest; index += 1)
+    if (lines.some((line) => line.charAt(index) === 'o' || line.charAt(index) === 'x')) tried += 1
   return { tried, broken: new Set(test.broken.map(({ from, to }) => `${from} ${to}`)).size }
 }

@@ -1,7 +1,7 @@
 // Direct connections to a node's Docker Engine and shell, for work that a manager cannot do on its behalf.
 import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
-import { endpoint, serverQuestion, withoutSecrets } from './connection.ts'
+import { endpoint, authPrompt, withoutSecrets } from './connection.ts'
 
 /**
  * - `connection`: the cluster connection already goes to this node.
@@ -9,15 +9,15 @@ import { endpoint, serverQuestion, withoutSecrets } from './connection.ts'
  * - `throughManager`: like `direct`, with the connected manager as an additional jump host.
  * - `own`: a custom endpoint from the user or from setup.
  */
-export const nodeWay = z.enum(['connection', 'direct', 'throughManager', 'own'])
-export type NodeWay = z.infer<typeof nodeWay>
+export const nodeRoute = z.enum(['connection', 'direct', 'throughManager', 'own'])
+export type NodeRoute = z.infer<typeof nodeRoute>
 
 export const nodeLinkState = z.discriminatedUnion('state', [
   /** Not tried since Swarmdeck started. */
   z.object({ state: z.literal('untested') }),
   z.object({ state: z.literal('testing'), step: z.string() }),
   /** The node sent a login prompt, such as for a one-time code. Respond with `nodes.answerLink`. */
-  z.object({ state: z.literal('asking'), ...serverQuestion.shape }),
+  z.object({ state: z.literal('asking'), ...authPrompt.shape }),
   z.object({
     state: z.literal('ready'),
     testedAt: z.iso.datetime(),
@@ -35,7 +35,7 @@ export const nodeLink = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   /** The route that last worked, or the first one to try. Null if there is none. */
-  way: nodeWay.nullable(),
+  way: nodeRoute.nullable(),
   /** Display text, such as `root@10.20.0.12 through root@10.20.0.11`. */
   address: z.string(),
   /** The custom endpoint, without secrets, for editing. */

@@ -17,7 +17,7 @@ export const consequence = z.object({
 export type Consequence = z.infer<typeof consequence>
 
 /** What happens to one service's tasks when a node is drained. */
-export const servicePlace = z.object({
+export const serviceRelocation = z.object({
   service: z.string(),
   /** The number of its tasks on the node. */
   tasks: z.number().int(),
@@ -31,7 +31,7 @@ export const servicePlace = z.object({
   /** Why some tasks cannot move, or which data is left behind. May be empty. */
   note: z.string(),
 })
-export type ServicePlace = z.infer<typeof servicePlace>
+export type ServiceRelocation = z.infer<typeof serviceRelocation>
 
 export const actionPreview = z.object({
   /** The target's name, in case the action refers to it by ID. */
@@ -51,7 +51,7 @@ export const actionPreview = z.object({
   /** A footnote, such as how to undo the action. */
   note: z.string().nullable(),
   /** For a drain, where each service's tasks go. */
-  places: z.array(servicePlace).optional(),
+  places: z.array(serviceRelocation).optional(),
   /** For a settings change, a summary (`3 fields change; 6 tasks restart one at a time`) and each field. */
   settings: z.object({ headline: z.string(), detail: z.string(), changed: z.array(planField) }).optional(),
   /** Set if the same change can be written to the stack file. */

@@ -1,7 +1,7 @@
 // Registry credentials. The password or token never leaves the main process.
 import { z } from 'zod'
 
-const namesOfHub: ReadonlySet<string> = new Set([
+const dockerHubHosts: ReadonlySet<string> = new Set([
   'docker.io',
   'index.docker.io',
   'registry-1.docker.io',
@@ -11,19 +11,19 @@ const namesOfHub: ReadonlySet<string> = new Set([
 ])
 
 /** Returns the form used in image names. For example, `https://index.docker.io/v1/` becomes `docker.io`. */
-export function registryNamed(address: string): string {
+export function normalizeRegistry(address: string): string {
   const host = address
     .trim()
     .replace(/^https?:\/\//i, '')
     .replace(/\/.*$/, '')
     .toLowerCase()
-  return namesOfHub.has(host) ? 'docker.io' : host
+  return dockerHubHosts.has(host) ? 'docker.io' : host
 }
 
 /** A host with an optional port. A pasted scheme or path is stripped. */
 export const registryServer = z
   .string()
-  .transform(registryNamed)
+  .transform(normalizeRegistry)
   .pipe(
     z
       .string()

@@ -1,10 +1,10 @@
 // A change to one setting of a service. Field names match ServiceDraft. `from` is the value that the user saw
 // and `to` is the new value. Null means unset, so the default from Docker or the image applies.
 import { z } from 'zod'
-import { kinds, type KindName } from '../services/settingKinds.ts'
+import { settingKinds, type KindName } from '../services/settingKinds.ts'
 import {
-  isSingle,
-  rowOf,
+  isSingleField,
+  getSettingRow,
   settings,
   singleFields,
   type FieldOf,
@@ -14,10 +14,10 @@ import {
 const text = z.string().max(65_536)
 const name = z.string().trim().min(1).max(256)
 const image = z.string().trim().min(1).max(512)
-const whole = z.number().int().min(0)
-const replicas = whole.max(1_000_000)
+const nonNegativeInt = z.number().int().min(0)
+const replicas = nonNegativeInt.max(1_000_000)
 
-function changing<const Fields extends readonly [string, ...string[]], Value extends z.ZodType>(
+function changeSchema<const Fields extends readonly [string, ...string[]], Value extends z.ZodType>(
   fields: Fields,
   value: Value,
 ) {
@@ -45,7 +45,7 @@ export const mountSetting = z.object({
   target: name,
   readOnly: z.boolean().default(false),
   /** Applies only to tmpfs. */
-  sizeBytes: whole.nullable().default(null),
+  sizeBytes: nonNegativeInt.nullable().default(null),
   /** The original target of an edited mount. Its other options, such as those of a share, are preserved. */
   was: name.optional(),
 })
@@ -66,11 +66,11 @@ export type FileSetting = z.infer<typeof fileSetting>
 export const logSetting = z.object({ driver: name, options: z.record(z.string().min(1), text).default({}) })
 export type LogSetting = z.infer<typeof logSetting>
 
-const pair = changing(['env', 'labels', 'containerLabels'], text).extend({ name: z.string().min(1).max(512) })
+const pair = changeSchema(['env', 'labels', 'containerLabels'], text).extend({ name: z.string().min(1).max(512) })
 
 /** The change schema for all fields of one kind in the settings table. */
 const single = <K extends KindName>(kind: K) =>
-  changing(fieldsOf(kind), kinds[kind].schema as (typeof kinds)[K]['schema'])
+  changeSchema(fieldsOf(kind), settingKinds[kind].schema as (typeof settingKinds)[K]['schema'])
 
 function fieldsOf<K extends KindName>(kind: K): readonly [FieldOf<K>, ...FieldOf<K>[]] {
   const isOfKind = (field: SingleField): field is FieldOf<K> => settings[field].kind === kind
@@ -81,8 +81,8 @@ function fieldsOf<K extends KindName>(kind: K): readonly [FieldOf<K>, ...FieldOf
 
 export const serviceChange = z
   .discriminatedUnion('field', [
-    changing(['image'], image).extend({ to: image }),
-    changing(['replicas'], replicas).extend({ to: replicas }),
+    changeSchema(['image'], image).extend({ to: image }),
+    changeSchema(['replicas'], replicas).extend({ to: replicas }),
     single('text'),
     single('choice'),
     single('switch'),
@@ -95,15 +95,15 @@ export const serviceChange = z
     single('words'),
     single('texts'),
     /** `healthcheck.test` is as in the Engine API: `["CMD-SHELL", "…"]`. */
-    changing(['healthcheck.test', 'constraints', 'spreadOver', 'networks'], z.array(text).max(1000)),
-    changing(['ports'], z.array(portSetting).max(1000)),
-    changing(['mounts'], z.array(mountSetting).max(1000)),
-    changing(['secrets', 'configs'], z.array(fileSetting).max(1000)),
-    changing(['logging'], logSetting),
+    changeSchema(['healthcheck.test', 'constraints', 'spreadOver', 'networks'], z.array(text).max(1000)),
+    changeSchema(['ports'], z.array(portSetting).max(1000)),
+    changeSchema(['mounts'], z.array(mountSetting).max(1000)),
+    changeSchema(['secrets', 'configs'], z.array(fileSetting).max(1000)),
+    changeSchema(['logging'], logSetting),
     pair,
   ])
   .superRefine(({ field, to }, context) => {
-    const choices = isSingle(field) ? rowOf(field) : null
+    const choices = isSingleField(field) ? getSettingRow(field) : null
     if (choices?.kind !== 'choice' || typeof to !== 'string' || Object.hasOwn(choices.choices, to)) return
     const message = `Choose one of ${Object.keys(choices.choices).join(', ')}.`
     context.addIssue({ code: 'custom', path: ['to'], message })

@@ -5,7 +5,7 @@ import { action } from '../actions/index.ts'
 import { constraint, labelKey, labels, serviceDraft } from './serviceSpec.ts'
 
 const draft = { name: 'web', image: 'nginx', mode: { kind: 'global' } }
-function refusal(schema: typeof serviceDraft | typeof labels | typeof action, input: unknown): AppError {
+function getValidationError(schema: typeof serviceDraft | typeof labels | typeof action, input: unknown): AppError {
   const parsed = schema.safeParse(input)
   if (parsed.success) throw new Error('It was accepted.')
   return AppError.fromZod(parsed.error)
@@ -14,7 +14,7 @@ function refusal(schema: typeof serviceDraft | typeof labels | typeof action, in
 it('rejects a port that is published twice, even in different modes', () => {
   const port = { published: 80, target: 8080 }
   const ports = [port, { ...port, mode: 'host' }]
-  expect(refusal(serviceDraft, { ...draft, ports })).toMatchObject({
+  expect(getValidationError(serviceDraft, { ...draft, ports })).toMatchObject({
     field: 'ports.1.published',
     message: 'Port 80/tcp is published twice.',
   })
@@ -23,25 +23,25 @@ it('rejects a port that is published twice, even in different modes', () => {
 })
 
 it('rejects a label named __proto__ instead of dropping it', () => {
-  const given: unknown = JSON.parse('{"a":"1","__proto__":"2"}')
+  const input: unknown = JSON.parse('{"a":"1","__proto__":"2"}')
   const message = 'A key cannot be __proto__.'
-  expect(refusal(labels, given)).toMatchObject({ field: '__proto__', message })
-  expect(refusal(serviceDraft, { ...draft, labels: given })).toMatchObject({
+  expect(getValidationError(labels, input)).toMatchObject({ field: '__proto__', message })
+  expect(getValidationError(serviceDraft, { ...draft, labels: input })).toMatchObject({
     field: 'labels.__proto__',
     message,
   })
-  expect(refusal(action, { kind: 'node.labels', node: 'n', labels: given }).field).toBe('labels.__proto__')
+  expect(getValidationError(action, { kind: 'node.labels', node: 'n', labels: input }).field).toBe('labels.__proto__')
   expect(labelKey.safeParse('__proto__').error?.issues[0]?.message).toBe(message)
 })
 
 it('accepts valid labels and defaults to none', () => {
   expect(labels.parse({ constructor: 'x', ' team ': 'blue' })).toEqual({ constructor: 'x', team: 'blue' })
   expect(serviceDraft.parse(draft).labels).toEqual({})
-  expect(refusal(labels, 'x').message).toBe('Use an object.')
+  expect(getValidationError(labels, 'x').message).toBe('Use an object.')
 })
 
 it('rejects constraints that Docker cannot parse', () => {
-  const taken = (text: string): boolean => constraint.safeParse(text).success
-  expect(['node.role == manager', 'NODE.ROLE!=Manager', 'node.ip==10.0.0.0/8'].filter(taken)).toHaveLength(3)
-  expect(['node.role = manager', 'node.hostname ==', 'node.labels.a == "b"'].filter(taken)).toEqual([])
+  const isValid = (text: string): boolean => constraint.safeParse(text).success
+  expect(['node.role == manager', 'NODE.ROLE!=Manager', 'node.ip==10.0.0.0/8'].filter(isValid)).toHaveLength(3)
+  expect(['node.role = manager', 'node.hostname ==', 'node.labels.a == "b"'].filter(isValid)).toEqual([])
 })

@@ -3,9 +3,9 @@ import { setupContract } from '../contract/setup.ts'
 import { machineEndpoint, setupMachine, sharedLogin } from './setup.ts'
 
 const shared = sharedLogin.parse({ user: 'deploy', port: 2222 })
-const portOf = (way: object): number | null => {
+const portOf = (overrides: object): number | null => {
   const endpoint = machineEndpoint(
-    setupMachine.parse({ id: 'm1', way: { kind: 'shared', host: 'fra-1', ...way } }),
+    setupMachine.parse({ id: 'm1', way: { kind: 'shared', host: 'fra-1', ...overrides } }),
     shared,
   )
   return endpoint.kind === 'ssh' ? endpoint.port : null

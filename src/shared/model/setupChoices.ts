@@ -5,14 +5,14 @@ import { pinnedImage } from '../imageTags.ts'
 import { endpoint, sshAuth, withoutSecrets, type Endpoint } from './connection.ts'
 
 const sshEndpoint = endpoint.options[1]
-const sshParts = sshEndpoint.shape
+const sshFields = sshEndpoint.shape
 
 /** An SSH login that several servers share. Secrets are write-only. */
 export const sharedLogin = z.object({
-  user: sshParts.user,
-  port: sshParts.port,
+  user: sshFields.user,
+  port: sshFields.port,
   auth: sshAuth.default({ kind: 'auto' }),
-  jump: sshParts.jump,
+  jump: sshFields.jump,
 })
 export type SharedLogin = z.infer<typeof sharedLogin>
 
@@ -21,7 +21,7 @@ export const setupMachine = z.object({
   id: z.string().min(1).max(64),
   way: z.discriminatedUnion('kind', [
     // The port has no default here, so that it falls back to the shared login's port.
-    z.object({ kind: z.literal('shared'), host: sshParts.host, port: sshParts.port.unwrap().optional() }),
+    z.object({ kind: z.literal('shared'), host: sshFields.host, port: sshFields.port.unwrap().optional() }),
     z.object({ kind: z.literal('own'), endpoint: sshEndpoint }),
     z.object({ kind: z.literal('local'), socket: z.string().trim().min(1).default('/var/run/docker.sock') }),
   ]),
@@ -85,7 +85,7 @@ export const swarmOptions = z.object({
 const image = z.string().trim().min(1, 'Enter an image.').max(512)
 
 /** BusyBox is small and has the tools that the network test needs. */
-export const usualVerifyImage = pinnedImage('busybox')
+export const defaultVerifyImage = pinnedImage('busybox')
 
 export const setupChoices = z.object({
   /** The name of the connection that will be saved. */
@@ -96,7 +96,7 @@ export const setupChoices = z.object({
   plans: z.record(z.string(), machinePlan),
   options: swarmOptions,
   /** The image for the network test. It needs sh, nc and httpd. Null skips the test. */
-  verifyImage: image.nullable().default(usualVerifyImage),
+  verifyImage: image.nullable().default(defaultVerifyImage),
   /** Whether to apply each repair, by ID. Repairs that are not listed are applied if possible. */
   repairs: z.record(z.string().max(200), z.boolean()).default({}),
   /** Blocked routes that the user has chosen to ignore, as `machineId/about`. */
@@ -106,7 +106,7 @@ export type SetupChoices = z.infer<typeof setupChoices>
 
 /** Returns a copy that is safe to send to clients. */
 export const withoutMachineSecrets = (choices: SetupChoices): SetupChoices => {
-  const bare = (auth: SetupChoices['shared']['auth']): SetupChoices['shared']['auth'] => {
+  const stripSecret = (auth: SetupChoices['shared']['auth']): SetupChoices['shared']['auth'] => {
     if (auth.kind === 'key') return { ...auth, passphrase: null }
     return auth.kind === 'password' ? { ...auth, password: null } : auth
   }
@@ -115,8 +115,8 @@ export const withoutMachineSecrets = (choices: SetupChoices): SetupChoices => {
     ...choices,
     shared: {
       ...shared,
-      auth: bare(shared.auth),
-      jump: shared.jump.map((hop) => ({ ...hop, auth: bare(hop.auth) })),
+      auth: stripSecret(shared.auth),
+      jump: shared.jump.map((hop) => ({ ...hop, auth: stripSecret(hop.auth) })),
     },
     machines: choices.machines.map((machine) => {
       if (machine.way.kind !== 'own') return machine

@@ -105,14 +105,14 @@ export type StackSource = z.infer<typeof stackSource>
 export type StackSourceInput = z.input<typeof stackSource>
 
 /** A range in a file. Lines and columns are 1-based, and the end is exclusive. */
-export const composePlace = z.object({
+export const composeLocation = z.object({
   file: z.string(),
   line: z.number().int(),
   column: z.number().int(),
   endLine: z.number().int(),
   endColumn: z.number().int(),
 })
-export type ComposePlace = z.infer<typeof composePlace>
+export type ComposeLocation = z.infer<typeof composeLocation>
 
 /** A diagnostic for a Compose file. */
 export const composeProblem = z.object({
@@ -126,7 +126,7 @@ export const composeProblem = z.object({
   hint: z.string(),
   /** For example, `services.web.ports[0]`. Empty for the file as a whole. */
   path: z.string(),
-  place: composePlace.nullable(),
+  place: composeLocation.nullable(),
 })
 export type ComposeProblem = z.infer<typeof composeProblem>
 
@@ -134,7 +134,7 @@ export type ComposeProblem = z.infer<typeof composeProblem>
 export const stackCheck = z.object({
   problems: z.array(composeProblem),
   /** These lists are empty if the files could not be loaded. */
-  services: z.array(z.object({ name: z.string(), image: z.string(), place: composePlace.nullable() })),
+  services: z.array(z.object({ name: z.string(), image: z.string(), place: composeLocation.nullable() })),
   networks: z.array(z.string()),
   volumes: z.array(z.string()),
   secrets: z.array(z.string()),
@@ -147,7 +147,7 @@ export const stackCheck = z.object({
       value: z.string().nullable(),
       /** `revision` means that the value is inherited from an earlier deploy. */
       from: z.enum(['given', 'revision', 'envFile', 'default', 'missing']),
-      places: z.array(composePlace),
+      places: z.array(composeLocation),
     }),
   ),
   /** Files that are referenced but were not supplied. */
@@ -192,7 +192,7 @@ export const adaptation = z.object({
       args: z.record(z.string(), z.string()),
     })
     .optional(),
-  place: composePlace.nullable(),
+  place: composeLocation.nullable(),
 })
 export type Adaptation = z.infer<typeof adaptation>
 
@@ -276,7 +276,7 @@ export const planFinding = z.object({
   item: z.string().nullable(),
   /** Distinguishes a volume, secret or config from a service with the same name. */
   kind: planItem.shape.kind.optional(),
-  place: composePlace.nullable(),
+  place: composeLocation.nullable(),
   /** Writing this name into the files resolves the finding. */
   newName: newObjectName.optional(),
   /** Creating this volume resolves the finding. */

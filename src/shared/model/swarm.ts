@@ -48,7 +48,7 @@ export const swarmSettings = z.object({
 export type SwarmSettings = z.infer<typeof swarmSettings>
 
 /** The settings as Docker reports them. There are no limits, because the CLI accepts values outside ours. */
-export const seenSwarmSettings = z.object({
+export const liveSwarmSettings = z.object({
   taskHistory: z.number(),
   heartbeatSeconds: z.number(),
   snapshotInterval: z.number(),
@@ -74,7 +74,7 @@ export const oldAddress = z.object({
 export type OldAddress = z.infer<typeof oldAddress>
 
 /** The connected manager advertises an address that its host no longer has, so other nodes cannot reach it. */
-export const goneAddress = z.object({
+export const lostAddress = z.object({
   name: z.string(),
   /** Neither `old` nor `now` includes a port. */
   old: z.string(),
@@ -83,13 +83,13 @@ export const goneAddress = z.object({
   /** The commands that update the address. */
   commands: z.array(z.string()),
 })
-export type GoneAddress = z.infer<typeof goneAddress>
+export type LostAddress = z.infer<typeof lostAddress>
 
 export const swarmDetails = z.object({
   swarmId: z.string(),
   createdAt: z.string(),
   updatedAt: z.string(),
-  settings: seenSwarmSettings,
+  settings: liveSwarmSettings,
   /** In seconds. Set when the swarm is created. */
   electionTicks: z.number().int(),
   heartbeatTicks: z.number().int(),
@@ -106,7 +106,7 @@ export const swarmDetails = z.object({
   /** Set if the connected manager has a stale address. */
   oldAddress: oldAddress.nullable(),
   /** Omitted if the manager's host could not be checked. */
-  goneAddress: goneAddress.nullish(),
+  goneAddress: lostAddress.nullish(),
   ca: z.object({
     /** Null if the certificate cannot be parsed. */
     validUntil: z.iso.datetime().nullable(),
@@ -160,7 +160,7 @@ export const backup = z.object({
 export type Backup = z.infer<typeof backup>
 
 /** A manager's state, as far as it can be determined while the swarm has no leader. */
-export const managerOutlook = z.object({
+export const managerDiagnosis = z.object({
   /** Empty if only its address is known. */
   nodeId: z.string(),
   name: z.string(),
@@ -193,14 +193,14 @@ export const managerOutlook = z.object({
   detail: z.string(),
   error: appErrorData.nullable(),
 })
-export type ManagerOutlook = z.infer<typeof managerOutlook>
+export type ManagerDiagnosis = z.infer<typeof managerDiagnosis>
 
 /** The diagnosis of a lost quorum, and the recovery steps in order. */
 export const recovery = z.object({
   swarmId: z.string(),
   /** Whether the swarm currently has a quorum. */
   quorum: z.boolean(),
-  managers: z.array(managerOutlook),
+  managers: z.array(managerDiagnosis),
   /** Managers needed for a majority, and those that are up. */
   needed: z.number().int(),
   up: z.number().int(),

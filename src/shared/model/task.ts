@@ -53,7 +53,7 @@ export const task = z.object({
 })
 export type Task = z.infer<typeof task>
 
-const known: ReadonlySet<TaskState> = new Set([
+const notRunningStates: ReadonlySet<TaskState> = new Set([
   'new',
   'allocated',
   'pending',
@@ -63,4 +63,4 @@ const known: ReadonlySet<TaskState> = new Set([
 ])
 /** True if the task's node went down while the task was active, so the container may still be running. */
 export const mayStillRun = ({ phase, state }: Pick<Task, 'phase' | 'state'>): boolean =>
-  phase === 'ended' && !known.has(state)
+  phase === 'ended' && !notRunningStates.has(state)

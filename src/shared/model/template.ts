@@ -76,15 +76,15 @@ export const templateAnswers = z.object({
 export type TemplateAnswers = z.infer<typeof templateAnswers>
 
 /** A catalog of templates in a Git repository. */
-export const catalogueSource = z.object({
+export const catalogSource = z.object({
   url: z.string().trim().min(1, 'Enter the repository URL.').max(4096),
   ref: z.string().trim().max(300).default(''),
   /** A folder or file in the repository. Empty for the root. */
   path: z.string().trim().max(4096).default(''),
 })
-export type CatalogueSource = z.infer<typeof catalogueSource>
+export type CatalogSource = z.infer<typeof catalogSource>
 
-export const catalogue = catalogueSource.extend({
+export const catalog = catalogSource.extend({
   readAt: z.iso.datetime(),
   templates: z.number().int(),
   /** Entries that cannot be used, and why. */
@@ -92,4 +92,4 @@ export const catalogue = catalogueSource.extend({
   /** Why the last refresh failed. Null if it succeeded. */
   error: z.string().nullable(),
 })
-export type Catalogue = z.infer<typeof catalogue>
+export type Catalog = z.infer<typeof catalog>

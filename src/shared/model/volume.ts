@@ -77,20 +77,20 @@ export const volume = z.object({
 })
 export type Volume = z.infer<typeof volume>
 
-export const nodeReading = z.object({
+export const nodeReadStatus = z.object({
   nodeId: z.string(),
   hostname: z.string(),
   state: z.enum(['waiting', 'read', 'failed']),
   /** Set if the node could not be read. */
   error: appErrorData.nullable(),
 })
-export type NodeReading = z.infer<typeof nodeReading>
+export type NodeReadStatus = z.infer<typeof nodeReadStatus>
 
-export const volumesReading = z.object({
-  nodes: z.array(nodeReading),
+export const volumeInventory = z.object({
+  nodes: z.array(nodeReadStatus),
   volumes: z.array(volume),
   /** Whether sizes were requested. */
   sized: z.boolean(),
   ended: z.boolean(),
 })
-export type VolumesReading = z.infer<typeof volumesReading>
+export type VolumeInventory = z.infer<typeof volumeInventory>

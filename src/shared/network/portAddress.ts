@@ -19,9 +19,9 @@ export function portAddress(
   runsOn: ReadonlySet<string> | null = null,
 ): PortAddress | null {
   if (published === null || protocol !== 'tcp') return null
-  const isThere = (id: string): boolean => mode === 'ingress' || runsOn === null || runsOn.has(id)
+  const servesPort = (id: string): boolean => mode === 'ingress' || runsOn === null || runsOn.has(id)
   const node = [...nodes].find(
-    ({ id, state, address }) => state === 'ready' && address !== '' && address !== '0.0.0.0' && isThere(id),
+    ({ id, state, address }) => state === 'ready' && address !== '' && address !== '0.0.0.0' && servesPort(id),
   )
   if (node === undefined) return null
   const host = node.address.includes(':') ? `[${node.address}]` : node.address

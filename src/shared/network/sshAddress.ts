@@ -16,7 +16,7 @@ export const portNumber = z
   .int('The port must be a whole number.')
   .min(1, 'The port must be between 1 and 65535.')
   .max(65535, 'The port must be between 1 and 65535.')
-export const login = z
+export const sshUser = z
   .string()
   .trim()
   .min(1, 'Enter a user name.')
@@ -34,34 +34,34 @@ export interface ParsedAddress extends ParsedHop {
 }
 
 /** The ssh options that take an argument. Irrelevant options are skipped along with their argument. */
-const withArgument = 'BbcDEeFIiJLlmOopQRSWw'
+const optionsWithArgument = 'BbcDEeFIiJLlmOopQRSWw'
 
 /** Parses a target or an `ssh …` command. Returns an error message if the input is neither. */
-export function parseAddress(written: string): ParsedAddress | string {
-  const text = written.trim()
+export function parseAddress(input: string): ParsedAddress | string {
+  const text = input.trim()
   if (/^ssh\s/.test(text)) {
-    const read = shellWords(text)
-    return 'problem' in read ? read.problem : sshCommand(read.words.slice(1))
+    const parsed = shellWords(text)
+    return 'problem' in parsed ? parsed.problem : parseSshCommand(parsed.words.slice(1))
   }
   const target = parseTarget(text)
   return typeof target === 'string' ? target : { ...target, keyPath: null, jump: [] }
 }
 
 /** Parses `[ssh://]user@host:port`, with or without brackets around IPv6. Returns an error message if invalid. */
-export function parseTarget(written: string): ParsedHop | string {
-  const text = written.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
+export function parseTarget(input: string): ParsedHop | string {
+  const text = input.replace(/^ssh:\/\//i, '').replace(/\/+$/, '')
   const at = text.lastIndexOf('@')
   const user = at < 0 ? null : text.slice(0, at)
   const rest = text.slice(at + 1)
   if (user !== null) {
-    const problem = problemOf(login, user)
+    const problem = validate(sshUser, user)
     if (problem !== null) return problem
   }
   // More than one colon and no brackets: an IPv6 address without a port.
   const split = /^\[([^\]]*:[^\]]*)\](?::(.*))?$/.exec(rest) ??
     /^([^:]*)(?::([^:]*))?$/.exec(rest) ?? [rest, rest]
   const host = split[1] ?? ''
-  const hostProblem = problemOf(hostName, host)
+  const hostProblem = validate(hostName, host)
   if (hostProblem !== null) return hostProblem
   const port = split[2] === undefined ? null : parsePort(split[2])
   if (typeof port === 'string') return port
@@ -72,7 +72,7 @@ export function parseTarget(written: string): ParsedHop | string {
  * Follows ssh's rules: options can come before or after the host, the first value of an option wins, and the
  * next positional argument starts the remote command.
  */
-function sshCommand(words: readonly string[]): ParsedAddress | string {
+function parseSshCommand(words: readonly string[]): ParsedAddress | string {
   let host: string | null = null
   let user: string | null = null
   let port: number | null = null
@@ -82,11 +82,11 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
     switch (option.toLowerCase()) {
       case 'user':
         user ??= value
-        return problemOf(login, value)
+        return validate(sshUser, value)
       case 'port': {
-        const read = parsePort(value)
-        if (typeof read === 'string') return read
-        port ??= read
+        const parsed = parsePort(value)
+        if (typeof parsed === 'string') return parsed
+        port ??= parsed
         return null
       }
       case 'identityfile':
@@ -94,15 +94,15 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
         return null
       case 'proxyjump': {
         const hops = value.toLowerCase() === 'none' ? [] : value.split(',').map(parseTarget)
-        const wrong = hops.find((each) => typeof each === 'string')
+        const error = hops.find((each) => typeof each === 'string')
         jump ??= hops.filter((each) => typeof each !== 'string')
-        return wrong === undefined ? null : `Invalid jump host: ${wrong}`
+        return error === undefined ? null : `Invalid jump host: ${error}`
       }
       default:
         return null
     }
   }
-  const named: Readonly<Record<string, string>> = { l: 'user', p: 'port', i: 'identityfile', J: 'proxyjump' }
+  const optionNames: Readonly<Record<string, string>> = { l: 'user', p: 'port', i: 'identityfile', J: 'proxyjump' }
   for (let at = 0; at < words.length; at += 1) {
     const word = words[at] ?? ''
     if (!word.startsWith('-')) {
@@ -117,14 +117,14 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
     const letter = word
       .slice(1)
       .split('')
-      .find((each) => withArgument.includes(each))
+      .find((each) => optionsWithArgument.includes(each))
     if (letter === undefined) continue
-    const glued = word.slice(word.indexOf(letter) + 1)
-    if (glued === '') at += 1
-    const value = glued === '' ? words[at] : glued
+    const inlineValue = word.slice(word.indexOf(letter) + 1)
+    if (inlineValue === '') at += 1
+    const value = inlineValue === '' ? words[at] : inlineValue
     if (value === undefined) return `-${letter} requires a value.`
     const [option = '', setting = ''] =
-      letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [named[letter] ?? '', value]
+      letter === 'o' ? value.split(/\s*=\s*|\s+/, 2) : [optionNames[letter] ?? '', value]
     const problem = set(option, setting)
     if (problem !== null) return problem
   }
@@ -133,12 +133,12 @@ function sshCommand(words: readonly string[]): ParsedAddress | string {
 }
 
 function parsePort(text: string): number | string {
-  const problem = problemOf(portNumber, /^\d+$/.test(text) ? Number(text) : Number.NaN)
+  const problem = validate(portNumber, /^\d+$/.test(text) ? Number(text) : Number.NaN)
   return problem ?? Number(text)
 }
 
-function problemOf(
-  shape: {
+function validate(
+  schema: {
     safeParse(value: unknown): {
       success: boolean
       error?: { issues: readonly { message: string }[] } | undefined
@@ -146,7 +146,7 @@ function problemOf(
   },
   value: unknown,
 ): string | null {
-  const parsed = shape.safeParse(value)
+  const parsed = schema.safeParse(value)
   return parsed.success ? null : (parsed.error?.issues[0]?.message ?? 'This value is not valid.')
 }
 
@@ -154,24 +154,24 @@ function problemOf(
  * Moves a user, port or key path entered in `host` to its own field, for an endpoint and its jump hosts. Input
  * that is invalid or conflicts with another field is left for the schema to reject.
  */
-export function splitAddresses(given: unknown): unknown {
-  if (!isRecord(given)) return given
-  const { host, user, port, auth, jump } = given
+export function splitAddresses(input: unknown): unknown {
+  if (!isRecord(input)) return input
+  const { host, user, port, auth, jump } = input
   const hops = Array.isArray(jump) ? { jump: jump.map(splitAddresses) } : {}
-  if (typeof host !== 'string' || !/[@:\s]/.test(host.trim())) return { ...given, ...hops }
-  const read = parseAddress(host)
-  const isFree = (field: unknown, value: unknown): boolean =>
+  if (typeof host !== 'string' || !/[@:\s]/.test(host.trim())) return { ...input, ...hops }
+  const parsed = parseAddress(host)
+  const isCompatible = (field: unknown, value: unknown): boolean =>
     value === null || field === undefined || field === value
-  if (typeof read === 'string' || !isFree(user, read.user) || !isFree(port, read.port))
-    return { ...given, ...hops }
-  if ((read.keyPath !== null && auth !== undefined) || read.jump.length > 0) return { ...given, ...hops }
+  if (typeof parsed === 'string' || !isCompatible(user, parsed.user) || !isCompatible(port, parsed.port))
+    return { ...input, ...hops }
+  if ((parsed.keyPath !== null && auth !== undefined) || parsed.jump.length > 0) return { ...input, ...hops }
   return {
-    ...given,
+    ...input,
     ...hops,
-    host: read.host,
-    ...(read.user === null ? {} : { user: read.user }),
-    ...(read.port === null ? {} : { port: read.port }),
-    ...(read.keyPath === null ? {} : { auth: { kind: 'key', path: read.keyPath } }),
+    host: parsed.host,
+    ...(parsed.user === null ? {} : { user: parsed.user }),
+    ...(parsed.port === null ? {} : { port: parsed.port }),
+    ...(parsed.keyPath === null ? {} : { auth: { kind: 'key', path: parsed.keyPath } }),
   }
 }
 

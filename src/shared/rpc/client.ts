@@ -3,19 +3,19 @@
 import type { Contract, Stream } from '../contract/define.ts'
 import type { Client } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { clientOver } from './dispatch.ts'
+import { buildTypedClient } from './dispatch.ts'
 import { initialCredit } from './flowControl.ts'
 import { decodeServerFrame, encodeFrame } from './frames.ts'
 import { openSubscription, type Receiver } from './subscription.ts'
-import type { Wire } from './wire.ts'
+import type { RpcTransport } from './wire.ts'
 
 /**
  * Creates a typed client for a contract. A stream opens on its first `next()`, and is canceled by `return()`
  * (leaving the loop) or by the signal.
  */
-export function createClient<C extends Contract>(contract: C, wire: Wire): Client<C> {
-  const channel = openChannel(wire)
-  return clientOver(contract, {
+export function createClient<C extends Contract>(contract: C, transport: RpcTransport): Client<C> {
+  const channel = openChannel(transport)
+  return buildTypedClient(contract, {
     call: (name, _method, input, signal) => channel.call(name, input, signal),
     listen: (name, method, input, signal) => channel.listen(name, method, input, signal),
   })
@@ -27,27 +27,27 @@ export interface Channel {
   listen(name: string, method: Stream, input: unknown, signal?: AbortSignal): AsyncIterable<unknown>
 }
 
-export function openChannel(wire: Wire): Channel {
+export function openChannel(transport: RpcTransport): Channel {
   const receivers = new Map<number, Receiver>()
   let nextId = 1
-  let gone: AppError | null = null
+  let closeError: AppError | null = null
 
-  wire.onMessage((text) => {
+  transport.onMessage((text) => {
     const frame = decodeServerFrame(text)
-    if (frame === null) return wire.close('a malformed frame')
+    if (frame === null) return transport.close('a malformed frame')
     receivers.get(frame.id)?.receive(frame)
   })
-  wire.onClose((reason) => {
-    gone = new AppError('rpc.disconnected', `Lost the connection to Swarmdeck: ${reason}.`)
+  transport.onClose((reason) => {
+    closeError = new AppError('rpc.disconnected', `Lost the connection to Swarmdeck: ${reason}.`)
     const waiting = [...receivers.values()]
     receivers.clear()
-    for (const each of waiting) each.fail(gone)
+    for (const each of waiting) each.fail(closeError)
   })
 
   const call: Channel['call'] = (name, input, signal) =>
     new Promise((resolve, reject) => {
-      if (gone !== null) return reject(gone)
-      if (signal?.aborted === true) return reject(cancelled())
+      if (closeError !== null) return reject(closeError)
+      if (signal?.aborted === true) return reject(canceledError())
       const id = nextId++
       const frame = encodeFrame({ kind: 'call', id, method: name, input })
       const settle = (): void => {
@@ -56,8 +56,8 @@ export function openChannel(wire: Wire): Channel {
       }
       const abort = (): void => {
         settle()
-        wire.send(encodeFrame({ kind: 'cancel', id }))
-        reject(cancelled())
+        transport.send(encodeFrame({ kind: 'cancel', id }))
+        reject(canceledError())
       }
       const fail = (error: AppError): void => {
         settle()
@@ -67,11 +67,11 @@ export function openChannel(wire: Wire): Channel {
         if (frame.kind === 'error') return fail(AppError.fromData(frame.error))
         settle()
         if (frame.kind === 'result') resolve(frame.value)
-        else wire.close('a malformed frame')
+        else transport.close('a malformed frame')
       }
       receivers.set(id, { receive, fail })
       signal?.addEventListener('abort', abort, { once: true })
-      wire.send(frame)
+      transport.send(frame)
     })
 
   const listen: Channel['listen'] = (name, method, input, signal) => ({
@@ -80,17 +80,17 @@ export function openChannel(wire: Wire): Channel {
       let id = 0
       return openSubscription({
         start: (receiver) => {
-          if (gone !== null) return receiver.fail(gone)
+          if (closeError !== null) return receiver.fail(closeError)
           id = nextId++
           receivers.set(id, receiver)
-          wire.send(
+          transport.send(
             encodeFrame({ kind: 'listen', id, method: name, input, credit: initialCredit[method.delivery] }),
           )
         },
-        grant: () => wire.send(encodeFrame({ kind: 'credit', id, credit: 1 })),
-        forget: () => receivers.delete(id),
-        cancel: () => wire.send(encodeFrame({ kind: 'cancel', id })),
-        malformed: () => wire.close('a malformed frame'),
+        grant: () => transport.send(encodeFrame({ kind: 'credit', id, credit: 1 })),
+        unregister: () => receivers.delete(id),
+        cancel: () => transport.send(encodeFrame({ kind: 'cancel', id })),
+        onMalformed: () => transport.close('a malformed frame'),
         signal,
       })
     },
@@ -99,4 +99,4 @@ export function openChannel(wire: Wire): Channel {
   return { call, listen }
 }
 
-const cancelled = (): AppError => new AppError('cancelled', 'The request was canceled.')
+const canceledError = (): AppError => new AppError('cancelled', 'The request was canceled.')

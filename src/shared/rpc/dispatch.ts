@@ -1,12 +1,12 @@
 // Routes a method name to its handler: validates the input, checks access, and strips the output to the
 // contract. All hosts (IPC, WebSocket, REST) go through here. This is the only place where calls are untyped.
-import { admit } from '../access/access.ts'
+import { assertAccess } from '../access/access.ts'
 import type { Contract, Method, Stream } from '../contract/define.ts'
 import type { Client, Handlers, HandlerContext } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
-import { beyondStacks } from '../access/stackParts.ts'
+import { allStacksRequiredMessage } from '../access/stackParts.ts'
 import { abortable } from './flowControl.ts'
-import { stripped, strippedInPortions } from './strip.ts'
+import { stripResponse, stripResponseInBatches } from './strip.ts'
 
 /** Its input and output are validated at run time against the method's schemas. */
 type UntypedHandler = (input: unknown, context: HandlerContext) => unknown
@@ -24,15 +24,15 @@ export function findMethod<C extends Contract>(
   name: string,
 ): FoundMethod {
   const [domain, verb, ...rest] = name.split('.')
-  const method = rest.length > 0 ? undefined : own(own(contract, domain), verb)
-  const handler = own(own(handlers, domain), verb)
+  const method = rest.length > 0 ? undefined : getOwnProperty(getOwnProperty(contract, domain), verb)
+  const handler = getOwnProperty(getOwnProperty(handlers, domain), verb)
   if (!isMethod(method) || !isHandler(handler)) {
     throw new AppError('rpc.unknownMethod', `There is no method ${name.slice(0, 80)}.`)
   }
   return { name, method, handler }
 }
 
-function own(record: unknown, key: string | undefined): unknown {
+function getOwnProperty(record: unknown, key: string | undefined): unknown {
   if (typeof record !== 'object' || record === null || key === undefined) return undefined
   return Object.getOwnPropertyDescriptor(record, key)?.value
 }
@@ -53,10 +53,10 @@ export async function callMethod(
     throw new AppError('rpc.unknownMethod', `${found.name} is a stream. Use listen instead of call.`)
   }
   const parsed = parseInput(found.method, input, context)
-  const checking = checkStacks(found.method, parsed, context)
-  if (checking !== null) await abortable(checking, context.signal)
-  const answer = await abortable(Promise.resolve(found.handler(parsed, context)), context.signal)
-  return shownTo(context, found, parsed, await strippedInPortions(found, answer, context.signal))
+  const accessCheck = checkStacks(found.method, parsed, context)
+  if (accessCheck !== null) await abortable(accessCheck, context.signal)
+  const response = await abortable(Promise.resolve(found.handler(parsed, context)), context.signal)
+  return filterForCaller(context, found, parsed, await stripResponseInBatches(found, response, context.signal))
 }
 
 export interface OpenStream {
@@ -77,28 +77,28 @@ export function openStream(found: FoundMethod, input: unknown, context: HandlerC
     if (!isSource(source)) throw new AppError('internal', `${found.name} did not return a stream.`)
     return source
   }
-  const checking = checkStacks(found.method, parsed, context)
+  const accessCheck = checkStacks(found.method, parsed, context)
   return {
     method: found.method,
-    source: checking === null ? open() : after(checking, open),
-    strip: (item) => shownTo(context, found, parsed, stripped(found, item)),
+    source: accessCheck === null ? open() : openAfterCheck(accessCheck, open),
+    strip: (item) => filterForCaller(context, found, parsed, stripResponse(found, item)),
   }
 }
 
 /** Opens the stream only after the access check has passed. */
-function after(checking: Promise<void>, open: () => AsyncIterable<unknown>): AsyncIterable<unknown> {
+function openAfterCheck(accessCheck: Promise<void>, open: () => AsyncIterable<unknown>): AsyncIterable<unknown> {
   // Avoids an unhandled rejection if the check fails before the stream is read.
-  checking.catch(() => {})
+  accessCheck.catch(() => {})
   return {
     async *[Symbol.asyncIterator]() {
-      await checking
+      await accessCheck
       yield* open()
     },
   }
 }
 
-const refusedToStacks = (): AppError =>
-  new AppError('access.denied', `${beyondStacks}.`, { hint: 'Your token is limited to specific stacks.' })
+const stackScopeError = (): AppError =>
+  new AppError('access.denied', `${allStacksRequiredMessage}.`, { hint: 'Your token is limited to specific stacks.' })
 
 /** Returns null if no cluster lookup is needed. Errors: `access.denied`, or `engine.notFound` for other stacks. */
 function checkStacks(
@@ -107,12 +107,12 @@ function checkStacks(
   { caller: { access }, signal }: HandlerContext,
 ): Promise<void> | null {
   if (!access?.stacks || rules.stacks?.about === undefined) return null
-  const about = rules.stacks.about(input)
-  if (about === null) throw refusedToStacks()
-  if (about.length === 0) return null
-  const id = own(input, 'connectionId')
-  const to = kind === 'command' || rules.stacks.toChange === true ? 'change' : 'see'
-  return access.stacks.check(typeof id === 'string' ? id : null, about, to, signal)
+  const subject = rules.stacks.about(input)
+  if (subject === null) throw stackScopeError()
+  if (subject.length === 0) return null
+  const id = getOwnProperty(input, 'connectionId')
+  const mode = kind === 'command' || rules.stacks.toChange === true ? 'change' : 'see'
+  return access.stacks.check(typeof id === 'string' ? id : null, subject, mode, signal)
 }
 
 /** Errors: `input.invalid`, and `access.denied` or `connection.notFound` if the token lacks access. */
@@ -123,13 +123,13 @@ function parseInput(
 ): unknown {
   const role = rules.role ?? (kind === 'command' ? 'operator' : 'viewer')
   // Check the role first, so that unauthorized callers learn nothing from validation errors.
-  if (access !== undefined) admit({ role, clusters: 'none' }, access)
-  if (access?.stacks && rules.stacks === undefined) throw refusedToStacks()
+  if (access !== undefined) assertAccess({ role, clusters: 'none' }, access)
+  if (access?.stacks && rules.stacks === undefined) throw stackScopeError()
   const parsed = schema.safeParse(input)
   if (!parsed.success) throw AppError.fromZod(parsed.error)
   if (access === undefined) return parsed.data
-  const connectionId = own(parsed.data, 'connectionId')
-  admit(
+  const connectionId = getOwnProperty(parsed.data, 'connectionId')
+  assertAccess(
     {
       ...(typeof connectionId === 'string' && { clusters: [connectionId] }),
       ...rules,
@@ -140,28 +140,28 @@ function parseInput(
   return parsed.data
 }
 
-function shownTo(
+function filterForCaller(
   { caller: { access } }: HandlerContext,
   { method: { rules } }: FoundMethod,
   input: unknown,
-  answer: unknown,
+  response: unknown,
 ): unknown {
-  if (access === undefined) return answer
-  const shown = rules.show === undefined ? answer : rules.show(answer, access)
-  if (access.stacks === null || rules.stacks?.show === undefined) return shown
-  return rules.stacks.show(shown, access.stacks, input)
+  if (access === undefined) return response
+  const visible = rules.show === undefined ? response : rules.show(response, access)
+  if (access.stacks === null || rules.stacks?.show === undefined) return visible
+  return rules.stacks.show(visible, access.stacks, input)
 }
 
 /** Makes an error safe to show. Anything but an AppError is a bug, so its message is left out of the response. */
-export function asAppError(error: unknown, about: string): AppError {
+export function asAppError(error: unknown, subject: string): AppError {
   if (error instanceof AppError) return error
-  return new AppError('internal', `Swarmdeck failed unexpectedly in ${about}.`, { cause: error })
+  return new AppError('internal', `Swarmdeck failed unexpectedly in ${subject}.`, { cause: error })
 }
 
 /** Builds a typed client from untyped `call` and `listen` functions. */
-export function clientOver<C extends Contract>(
+export function buildTypedClient<C extends Contract>(
   contract: C,
-  ask: {
+  invoker: {
     readonly call: (name: string, method: Method, input: unknown, signal?: AbortSignal) => Promise<unknown>
     readonly listen: (
       name: string,
@@ -176,8 +176,8 @@ export function clientOver<C extends Contract>(
       const name = `${domain}.${verb}`
       const run = (input: unknown, options?: { readonly signal?: AbortSignal }): unknown =>
         method.kind === 'stream'
-          ? ask.listen(name, method, input, options?.signal)
-          : ask.call(name, method, input, options?.signal)
+          ? invoker.listen(name, method, input, options?.signal)
+          : invoker.call(name, method, input, options?.signal)
       return [verb, run] as const
     })
     return [domain, Object.fromEntries(verbs)] as const

@@ -12,27 +12,27 @@ export const initialCredit: Readonly<Record<Delivery, number>> = { lossless: 32,
 
 /** Counts the items that may still be sent. */
 export class Credit {
-  #left: number
+  #remaining: number
   #wake: (() => void) | null = null
 
   constructor(initial: number) {
-    this.#left = initial
+    this.#remaining = initial
   }
 
   grant(count: number): void {
-    this.#left += count
+    this.#remaining += count
     this.#wake?.()
   }
 
   /** Waits for credit without spending it. Rejects with `cancelled` when the signal aborts. */
   async available(signal: AbortSignal): Promise<void> {
-    while (this.#left <= 0) {
+    while (this.#remaining <= 0) {
       await abortable(new Promise<void>((resolve) => (this.#wake = resolve)), signal)
     }
   }
 
   spend(): void {
-    this.#left -= 1
+    this.#remaining -= 1
   }
 }
 
@@ -90,7 +90,7 @@ async function deliverMerged<T>(
 ): Promise<void> {
   const iterator = source[Symbol.asyncIterator]()
   const stop = new AbortController()
-  const either = AbortSignal.any([signal, stop.signal])
+  const combinedSignal = AbortSignal.any([signal, stop.signal])
   let waiting: { readonly item: T } | null = null
   let ended: { readonly failure?: unknown } | null = null
   let wake = (): void => {}
@@ -98,7 +98,7 @@ async function deliverMerged<T>(
   const read = async (): Promise<void> => {
     try {
       for (;;) {
-        const next = await abortable(iterator.next(), either)
+        const next = await abortable(iterator.next(), combinedSignal)
         if (next.done === true) break
         waiting = { item: waiting === null ? next.value : source.merge(waiting.item, next.value) }
         wake()
@@ -110,24 +110,24 @@ async function deliverMerged<T>(
     wake()
   }
   // Both are changed by `read` while `write` waits, which control-flow analysis cannot see.
-  const waits = (): { readonly item: T } | null => waiting
-  const end = (): { readonly failure?: unknown } | null => ended
+  const getWaiting = (): { readonly item: T } | null => waiting
+  const getEnded = (): { readonly failure?: unknown } | null => ended
 
   const write = async (): Promise<void> => {
     for (;;) {
-      while (waits() === null && end() === null) {
+      while (getWaiting() === null && getEnded() === null) {
         await abortable(new Promise<void>((resolve) => (wake = resolve)), signal)
       }
-      if (waits() === null) break
+      if (getWaiting() === null) break
       await credit.available(signal)
-      const present = waits()
-      if (present === null) continue
-      const [item, rest] = source.split?.(present.item) ?? [present.item, null]
+      const current = getWaiting()
+      if (current === null) continue
+      const [item, rest] = source.split?.(current.item) ?? [current.item, null]
       waiting = rest === null ? null : { item: rest }
       credit.spend()
       send(item)
     }
-    const last = end()
+    const last = getEnded()
     if (last !== null && 'failure' in last) throw last.failure
   }
 

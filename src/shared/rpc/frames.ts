@@ -3,12 +3,12 @@ import { z } from 'zod'
 import { appErrorData } from '../errors.ts'
 
 /** Increment when the frame format changes, so that a page from another version is rejected, not misread. */
-export const frameVersion = 1
+export const FRAME_VERSION = 1
 
 /** In UTF-16 code units. Sized for the largest request: a stack with a 5 MB file plus additional files. */
-export const maxClientFrameLength = 16 * 1024 * 1024
+export const MAX_CLIENT_FRAME_LENGTH = 16 * 1024 * 1024
 
-const v = z.literal(frameVersion)
+const v = z.literal(FRAME_VERSION)
 /** Chosen by the client, and never reused on the same transport. */
 const id = z.number().int().min(1)
 /** For example, `services.list`. */
@@ -38,12 +38,12 @@ export type ServerFrame = z.infer<typeof serverFrame>
 type Unversioned<F> = F extends unknown ? Omit<F, 'v'> : never
 
 export function encodeFrame(frame: Unversioned<ClientFrame> | Unversioned<ServerFrame>): string {
-  return JSON.stringify({ v: frameVersion, ...frame })
+  return JSON.stringify({ v: FRAME_VERSION, ...frame })
 }
 
 /** Returns null if the text is not a valid frame of this version. */
 export function decodeClientFrame(text: string): ClientFrame | null {
-  return text.length > maxClientFrameLength ? null : decode(clientFrame, text)
+  return text.length > MAX_CLIENT_FRAME_LENGTH ? null : decode(clientFrame, text)
 }
 
 /** Returns null if the text is not a valid frame of this version. */

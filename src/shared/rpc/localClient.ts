@@ -2,7 +2,7 @@
 // without encoding frames.
 import type { Contract } from '../contract/define.ts'
 import type { Caller, Client, Handlers } from '../contract/index.ts'
-import { asAppError, callMethod, clientOver, findMethod, openStream, type OpenStream } from './dispatch.ts'
+import { asAppError, callMethod, buildTypedClient, findMethod, openStream, type OpenStream } from './dispatch.ts'
 import { abortable } from './flowControl.ts'
 import type { ServeOptions } from './server.ts'
 
@@ -13,17 +13,17 @@ export function localClient<C extends Contract>(
   caller: Caller,
   options: ServeOptions = {},
 ): Client<C> {
-  const asShown = (error: unknown, name: string): Error => {
-    const shown = asAppError(error, name)
-    if (shown.code === 'internal') options.onFault?.(name, shown.cause ?? shown)
-    return shown
+  const toPublicError = (error: unknown, name: string): Error => {
+    const appError = asAppError(error, name)
+    if (appError.code === 'internal') options.onInternalError?.(name, appError.cause ?? appError)
+    return appError
   }
-  return clientOver(contract, {
+  return buildTypedClient(contract, {
     async call(name, _method, input, signal = new AbortController().signal) {
       try {
         return await callMethod(findMethod(contract, handlers, name), input, { signal, caller })
       } catch (error) {
-        throw asShown(error, name)
+        throw toPublicError(error, name)
       }
     },
     listen: (name, _method, input, outer) => ({
@@ -41,7 +41,7 @@ export function localClient<C extends Contract>(
               const next = await abortable(iterator.next(), signal)
               return next.done === true ? next : { done: false, value: opened.strip(next.value) }
             } catch (error) {
-              throw asShown(error, name)
+              throw toPublicError(error, name)
             }
           },
           async return() {

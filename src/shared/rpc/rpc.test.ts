@@ -7,8 +7,8 @@ import type { Caller, HandlerContext, Handlers } from '../contract/index.ts'
 import { AppError } from '../errors.ts'
 import { createClient } from './client.ts'
 import { callMethod, findMethod } from './dispatch.ts'
-import { encodeFrame, maxClientFrameLength } from './frames.ts'
-import { memoryWirePair } from '../../testing/shared/memoryWire.ts'
+import { encodeFrame, MAX_CLIENT_FRAME_LENGTH } from './frames.ts'
+import { createMemoryTransportPair } from '../../testing/shared/memoryWire.ts'
 import { serve } from './server.ts'
 
 const contract = {
@@ -30,7 +30,7 @@ type ShopHandlers = Handlers<ShopContract>['shop']
 
 const caller: Caller = { via: 'browser', user: 'ada' }
 
-const calm: ShopHandlers = {
+const defaultHandlers: ShopHandlers = {
   price: ({ amount }) => Promise.resolve(amount * 3),
   owner: () => Promise.resolve({ name: 'Ada' }),
   staff: () => Promise.resolve([]),
@@ -51,12 +51,12 @@ async function* numbers(count: number): AsyncGenerator<number> {
 }
 
 function open(handlers: Partial<ShopHandlers> = {}) {
-  const [near, far] = memoryWirePair()
-  const faults: unknown[] = []
-  const end = serve(contract, { shop: { ...calm, ...handlers } }, far, caller, {
-    onFault: (method, error) => faults.push([method, error]),
+  const [clientSide, serverSide] = createMemoryTransportPair()
+  const internalErrors: unknown[] = []
+  const end = serve(contract, { shop: { ...defaultHandlers, ...handlers } }, serverSide, caller, {
+    onInternalError: (method, error) => internalErrors.push([method, error]),
   })
-  return { client: createClient(contract, near).shop, near, far, end, faults }
+  return { client: createClient(contract, clientSide).shop, near: clientSide, far: serverSide, end, faults: internalErrors }
 }
 
 const failure = (promise: Promise<unknown>): Promise<AppError> =>
@@ -67,7 +67,7 @@ const failure = (promise: Promise<unknown>): Promise<AppError> =>
 
 /** Bypasses the type checker to simulate an invalid value at run time. */
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-const wrong = (value: unknown): never => value as never
+const invalid = (value: unknown): never => value as never
 
 async function settled(): Promise<void> {
   for (let i = 0; i < 20; i++) await tick()
@@ -123,9 +123,9 @@ describe('a call', () => {
 
   it('strips fields that are not in the contract', async () => {
     const ada = { name: 'Ada', passphrase: 'hunter2' }
-    const { client, near } = open({ owner: () => Promise.resolve(ada) })
+    const { client, near: clientSide } = open({ owner: () => Promise.resolve(ada) })
     const frames: string[] = []
-    near.onMessage((frame) => frames.push(frame))
+    clientSide.onMessage((frame) => frames.push(frame))
     expect(await client.owner()).toEqual({ name: 'Ada' })
     expect(frames.join('')).not.toContain('hunter2')
   })
@@ -141,21 +141,21 @@ describe('a call', () => {
     const ada = Object.defineProperty({ name: '' }, 'name', { get: read })
     const all = [ada, { name: 'Bob', pin: 1 }]
     Object.freeze(all)
-    const found = findMethod(contract, { shop: { ...calm, staff: () => Promise.resolve(all) } }, 'shop.staff')
-    const ask = () => callMethod(found, undefined, { caller, signal: new AbortController().signal })
-    await ask()
+    const found = findMethod(contract, { shop: { ...defaultHandlers, staff: () => Promise.resolve(all) } }, 'shop.staff')
+    const request = () => callMethod(found, undefined, { caller, signal: new AbortController().signal })
+    await request()
     read.mockClear()
-    const again = await ask()
+    const again = await request()
     expect(read).not.toHaveBeenCalled()
     expect(again).toEqual([{ name: 'Ada' }, { name: 'Bob' }])
   })
 
   it('fails as internal without leaking a response that violates the contract', async () => {
-    const { client, faults } = open({ owner: () => Promise.resolve(wrong({ nom: 'hunter2' })) })
+    const { client, faults: internalErrors } = open({ owner: () => Promise.resolve(invalid({ nom: 'hunter2' })) })
     const error = await failure(client.owner())
     expect(error.code).toBe('internal')
     expect(JSON.stringify(error.toData())).not.toContain('hunter2')
-    expect(faults).toHaveLength(1)
+    expect(internalErrors).toHaveLength(1)
   })
 
   it('preserves all fields of an AppError', async () => {
@@ -166,7 +166,7 @@ describe('a call', () => {
 
   it('reports other errors as internal and only logs the original', async () => {
     const real = new Error('password=hunter2 at /root')
-    const { client, faults } = open({
+    const { client, faults: internalErrors } = open({
       close: () => {
         throw real
       },
@@ -174,7 +174,7 @@ describe('a call', () => {
     const error = await failure(client.close())
     expect(error.code).toBe('internal')
     expect(JSON.stringify(error.toData())).not.toContain('hunter2')
-    expect(faults).toEqual([['shop.close', real]])
+    expect(internalErrors).toEqual([['shop.close', real]])
   })
 
   it.each([
@@ -185,27 +185,27 @@ describe('a call', () => {
     'shop.price.x',
     '__proto__.toString',
   ])('to the unknown method %s fails and leaves the transport open', async (method) => {
-    const { client, near } = open()
-    const answers: string[] = []
-    near.onMessage((frame) => answers.push(frame))
-    near.send(encodeFrame({ kind: 'call', id: 1, method, input: null }))
+    const { client, near: clientSide } = open()
+    const responses: string[] = []
+    clientSide.onMessage((frame) => responses.push(frame))
+    clientSide.send(encodeFrame({ kind: 'call', id: 1, method, input: null }))
     await settled()
-    expect(JSON.parse(answers[0]!)).toMatchObject({ kind: 'error', error: { code: 'rpc.unknownMethod' } })
-    near.send(encodeFrame({ kind: 'call', id: 5, method: 'shop.owner', input: undefined }))
+    expect(JSON.parse(responses[0]!)).toMatchObject({ kind: 'error', error: { code: 'rpc.unknownMethod' } })
+    clientSide.send(encodeFrame({ kind: 'call', id: 5, method: 'shop.owner', input: undefined }))
     await settled()
-    expect(JSON.parse(answers[1]!)).toMatchObject({ kind: 'result', id: 5 })
+    expect(JSON.parse(responses[1]!)).toMatchObject({ kind: 'result', id: 5 })
     expect(client).toBeDefined()
   })
 
   it('refuses to call a stream and to listen to a query', async () => {
-    const { near } = open()
-    const answers: { id: number }[] = []
-    near.onMessage((frame) => answers.push(JSON.parse(frame)))
-    near.send(encodeFrame({ kind: 'call', id: 1, method: 'shop.receipts', input: undefined }))
-    near.send(encodeFrame({ kind: 'listen', id: 2, method: 'shop.owner', input: undefined, credit: 1 }))
+    const { near: clientSide } = open()
+    const responses: { id: number }[] = []
+    clientSide.onMessage((frame) => responses.push(JSON.parse(frame)))
+    clientSide.send(encodeFrame({ kind: 'call', id: 1, method: 'shop.receipts', input: undefined }))
+    clientSide.send(encodeFrame({ kind: 'listen', id: 2, method: 'shop.owner', input: undefined, credit: 1 }))
     await settled()
-    answers.sort((a, b) => a.id - b.id)
-    expect(answers).toMatchObject([
+    responses.sort((a, b) => a.id - b.id)
+    expect(responses).toMatchObject([
       { id: 1, error: { code: 'rpc.unknownMethod' } },
       { id: 2, error: { code: 'rpc.unknownMethod' } },
     ])
@@ -220,9 +220,9 @@ describe('cancellation', () => {
 
   it('rejects a call immediately and aborts the handler’s signal', async () => {
     const seen: HandlerContext[] = []
-    const { client, near } = open({ close: hanging(seen) })
-    const answers: string[] = []
-    near.onMessage((frame) => answers.push(frame))
+    const { client, near: clientSide } = open({ close: hanging(seen) })
+    const responses: string[] = []
+    clientSide.onMessage((frame) => responses.push(frame))
     const abort = new AbortController()
     const asked = client.close(undefined, { signal: abort.signal })
     await settled()
@@ -231,7 +231,7 @@ describe('cancellation', () => {
     expect((await failure(asked)).code).toBe('cancelled')
     await settled()
     expect(seen[0]?.signal.aborted).toBe(true)
-    expect(answers).toEqual([])
+    expect(responses).toEqual([])
   })
 
   it('does not send a call that is already aborted', async () => {
@@ -288,11 +288,11 @@ describe('cancellation', () => {
   it('closing the transport aborts all handlers and fails all callers with rpc.disconnected', async () => {
     const seen: HandlerContext[] = []
     const source = pushSource<number>()
-    const { client, near } = open({ close: hanging(seen), temperature: () => source })
+    const { client, near: clientSide } = open({ close: hanging(seen), temperature: () => source })
     const call = failure(client.close())
     const item = failure(client.temperature()[Symbol.asyncIterator]().next())
     await settled()
-    near.close('gone')
+    clientSide.close('gone')
     expect((await call).code).toBe('rpc.disconnected')
     expect((await item).code).toBe('rpc.disconnected')
     await settled()
@@ -313,9 +313,9 @@ describe('cancellation', () => {
 describe('a lossless stream', () => {
   it('delivers every item in order, then ends', async () => {
     const { client } = open({ receipts: () => numbers(200) })
-    const got: number[] = []
-    for await (const receipt of client.receipts()) got.push(receipt)
-    expect(got).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
+    const received: number[] = []
+    for await (const receipt of client.receipts()) received.push(receipt)
+    expect(received).toEqual(Array.from({ length: 200 }, (_, i) => i + 1))
   })
 
   it('is not pulled beyond the credit of its reader', async () => {
@@ -438,10 +438,10 @@ describe('a slow reader', () => {
 
   it('never gets an item that violates the contract', async () => {
     const source = pushSource<number>()
-    source.push(wrong('warm'))
-    const { client, faults } = open({ temperature: () => source })
+    source.push(invalid('warm'))
+    const { client, faults: internalErrors } = open({ temperature: () => source })
     expect((await failure(client.temperature()[Symbol.asyncIterator]().next())).code).toBe('internal')
-    expect(faults).toHaveLength(1)
+    expect(internalErrors).toHaveLength(1)
   })
 })
 
@@ -454,12 +454,12 @@ describe('a bad frame', () => {
     ['an unknown kind', '{"v":1,"kind":"dispose","id":1}'],
     ['a fractional id', '{"v":1,"kind":"cancel","id":1.5}'],
     ['excessive credit', '{"v":1,"kind":"credit","id":1,"credit":1e9}'],
-    ['an oversized frame', `"${'x'.repeat(maxClientFrameLength)}"`],
-  ])('(%s) closes only its own transport', async (_what, frame) => {
-    const { near, client } = open()
+    ['an oversized frame', `"${'x'.repeat(MAX_CLIENT_FRAME_LENGTH)}"`],
+  ])('(%s) closes only its own transport', async (_label, frame) => {
+    const { near: clientSide, client } = open()
     const reasons: string[] = []
-    near.onClose((reason) => reasons.push(reason))
-    near.send(frame)
+    clientSide.onClose((reason) => reasons.push(reason))
+    clientSide.send(frame)
     await settled()
     expect(reasons).toEqual(['a malformed frame'])
     expect((await failure(client.owner())).code).toBe('rpc.disconnected')
@@ -467,27 +467,27 @@ describe('a bad frame', () => {
   })
 
   it('from the server also closes the transport', async () => {
-    const { far, client } = open({ close: () => new Promise(() => {}) })
+    const { far: serverSide, client } = open({ close: () => new Promise(() => {}) })
     const call = failure(client.close())
-    far.send('nonsense')
+    serverSide.send('nonsense')
     expect((await call).code).toBe('rpc.disconnected')
   })
 
   it('that reuses an ID closes the transport', async () => {
-    const { near } = open()
+    const { near: clientSide } = open()
     const reasons: string[] = []
-    near.onClose((reason) => reasons.push(reason))
+    clientSide.onClose((reason) => reasons.push(reason))
     const frame = encodeFrame({ kind: 'call', id: 3, method: 'shop.owner', input: undefined })
-    near.send(frame)
-    near.send(frame)
+    clientSide.send(frame)
+    clientSide.send(frame)
     await settled()
     expect(reasons).toEqual(['a duplicate request ID'])
   })
 
   it('for an ID that is no longer open is ignored', async () => {
-    const { near, client } = open()
-    near.send(encodeFrame({ kind: 'cancel', id: 77 }))
-    near.send(encodeFrame({ kind: 'credit', id: 77, credit: 1 }))
+    const { near: clientSide, client } = open()
+    clientSide.send(encodeFrame({ kind: 'cancel', id: 77 }))
+    clientSide.send(encodeFrame({ kind: 'credit', id: 77, credit: 1 }))
     expect(await client.owner()).toEqual({ name: 'Ada' })
   })
 })

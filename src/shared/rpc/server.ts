@@ -5,11 +5,11 @@ import { AppError } from '../errors.ts'
 import { asAppError, callMethod, findMethod, openStream } from './dispatch.ts'
 import { Credit, deliver } from './flowControl.ts'
 import { decodeClientFrame, encodeFrame, type ClientFrame } from './frames.ts'
-import type { Wire } from './wire.ts'
+import type { RpcTransport } from './wire.ts'
 
 export interface ServeOptions {
   /** Called with the cause of every `internal` error, which the caller never sees. */
-  readonly onFault?: (method: string, error: unknown) => void
+  readonly onInternalError?: (method: string, error: unknown) => void
 }
 
 interface OpenCall {
@@ -17,7 +17,7 @@ interface OpenCall {
   readonly credit: Credit | null
 }
 
-type Opening = Extract<ClientFrame, { kind: 'call' | 'listen' }>
+type RequestFrame = Extract<ClientFrame, { kind: 'call' | 'listen' }>
 
 /**
  * Serves until the transport closes. The returned function closes it, and so does a frame that is malformed, too
@@ -26,14 +26,14 @@ type Opening = Extract<ClientFrame, { kind: 'call' | 'listen' }>
 export function serve<C extends Contract>(
   contract: C,
   handlers: Handlers<C>,
-  wire: Wire,
+  transport: RpcTransport,
   caller: Caller,
   options: ServeOptions = {},
 ): () => void {
   const open = new Map<number, OpenCall>()
   let highestId = 0
 
-  const answer = async (frame: Opening, call: OpenCall): Promise<void> => {
+  const respond = async (frame: RequestFrame, call: OpenCall): Promise<void> => {
     const { id } = frame
     const { signal } = call.abort
     try {
@@ -41,18 +41,18 @@ export function serve<C extends Contract>(
       const context = { signal, caller }
       if (frame.kind === 'call') {
         const value = await callMethod(found, frame.input, context)
-        if (!signal.aborted) wire.send(encodeFrame({ kind: 'result', id, value }))
+        if (!signal.aborted) transport.send(encodeFrame({ kind: 'result', id, value }))
       } else {
         const { method, source, strip } = openStream(found, frame.input, context)
-        const send = (item: unknown): void => wire.send(encodeFrame({ kind: 'item', id, value: strip(item) }))
+        const send = (item: unknown): void => transport.send(encodeFrame({ kind: 'item', id, value: strip(item) }))
         await deliver(source, method.delivery, call.credit ?? new Credit(0), send, signal)
-        wire.send(encodeFrame({ kind: 'end', id }))
+        transport.send(encodeFrame({ kind: 'end', id }))
       }
     } catch (error) {
       if (signal.aborted) return
-      const shown = asAppError(error, frame.method)
-      if (shown.code === 'internal') options.onFault?.(frame.method, shown.cause ?? shown)
-      wire.send(encodeFrame({ kind: 'error', id, error: shown.toData() }))
+      const appError = asAppError(error, frame.method)
+      if (appError.code === 'internal') options.onInternalError?.(frame.method, appError.cause ?? appError)
+      transport.send(encodeFrame({ kind: 'error', id, error: appError.toData() }))
     } finally {
       open.delete(id)
     }
@@ -60,16 +60,16 @@ export function serve<C extends Contract>(
 
   const receive = (text: string): void => {
     const frame = decodeClientFrame(text)
-    if (frame === null) return wire.close('a malformed frame')
+    if (frame === null) return transport.close('a malformed frame')
     switch (frame.kind) {
       case 'call':
       case 'listen': {
-        if (frame.id <= highestId) return wire.close('a duplicate request ID')
+        if (frame.id <= highestId) return transport.close('a duplicate request ID')
         highestId = frame.id
         const credit = frame.kind === 'listen' ? new Credit(frame.credit) : null
         const call = { abort: new AbortController(), credit }
         open.set(frame.id, call)
-        void answer(frame, call)
+        void respond(frame, call)
         return
       }
       // These frames can race with the response, so an ID that is no longer open is not an error.
@@ -82,13 +82,13 @@ export function serve<C extends Contract>(
     }
   }
 
-  const stopReading = wire.onMessage(receive)
-  wire.onClose(() => {
+  const stopReading = transport.onMessage(receive)
+  transport.onClose(() => {
     stopReading()
     for (const call of open.values()) {
       call.abort.abort(new AppError('rpc.disconnected', 'The caller disconnected.'))
     }
     open.clear()
   })
-  return () => wire.close('Swarmdeck is shutting down')
+  return () => transport.close('Swarmdeck is shutting down')
 }

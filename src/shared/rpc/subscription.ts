@@ -9,16 +9,16 @@ export interface Receiver {
   fail(error: AppError): void
 }
 
-export interface SubscriptionLine {
+export interface SubscriptionChannel {
   /** Opens the stream on the server. Called on the first `next()`. */
   start(receiver: Receiver): void
   /** Grants one more credit after an item is consumed. */
   grant(): void
   /** Stops receiving this stream's frames. */
-  forget(): void
+  unregister(): void
   /** Cancels the stream on the server. */
   cancel(): void
-  malformed(): void
+  onMalformed(): void
   readonly signal: AbortSignal | undefined
 }
 
@@ -28,7 +28,7 @@ interface Pull {
 }
 
 /** Buffered items are delivered before a failure, but are dropped on abort. */
-export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown> {
+export function openSubscription(channel: SubscriptionChannel): AsyncIterator<unknown> {
   const items: unknown[] = []
   const pulls: Pull[] = []
   let started = false
@@ -37,12 +37,12 @@ export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown>
   const finish = (error: AppError | null): void => {
     if (end !== null) return
     end = { error }
-    line.forget()
-    line.signal?.removeEventListener('abort', abort)
+    channel.unregister()
+    channel.signal?.removeEventListener('abort', abort)
     settle()
   }
   const stop = (error: AppError | null): void => {
-    if (end === null && started) line.cancel()
+    if (end === null && started) channel.cancel()
     items.length = 0
     finish(error)
   }
@@ -53,7 +53,7 @@ export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown>
     while (pulls.length > 0 && (items.length > 0 || end !== null)) {
       const pull = pulls.shift()
       if (items.length > 0) {
-        if (end === null) line.grant()
+        if (end === null) channel.grant()
         pull?.resolve({ done: false, value: items.shift() })
         continue
       }
@@ -70,14 +70,14 @@ export function openSubscription(line: SubscriptionLine): AsyncIterator<unknown>
       settle()
     } else if (frame.kind === 'end') finish(null)
     else if (frame.kind === 'error') finish(AppError.fromData(frame.error))
-    else line.malformed()
+    else channel.onMalformed()
   }
 
   const start = (): void => {
-    if (line.signal?.aborted === true) return abort()
+    if (channel.signal?.aborted === true) return abort()
     started = true
-    line.signal?.addEventListener('abort', abort, { once: true })
-    line.start({ receive, fail: finish })
+    channel.signal?.addEventListener('abort', abort, { once: true })
+    channel.start({ receive, fail: finish })
   }
 
   return {

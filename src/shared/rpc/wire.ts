@@ -1,7 +1,7 @@
 // Carries opaque frames between a page and the backend over IPC, a WebSocket, or memory in tests.
 
 /** A bidirectional channel for text frames. Frames arrive complete, in order and at most once. */
-export interface Wire {
+export interface RpcTransport {
   /** A closed transport drops the frame. The sender is notified through `onClose`. */
   send(frame: string): void
   /** Returns an unsubscribe function. */
@@ -13,7 +13,7 @@ export interface Wire {
 }
 
 /** Listener management shared by all transport implementations. */
-export class WireListeners {
+export class TransportListeners {
   readonly #message = new Set<(frame: string) => void>()
   readonly #close = new Set<(reason: string) => void>()
   #closed: string | null = null

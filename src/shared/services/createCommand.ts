@@ -1,5 +1,5 @@
 import { mountFlag, publishFlag } from './flagWords.ts'
-import { at } from '../util/json.ts'
+import { getPath } from '../util/json.ts'
 import type { ServiceDraft } from '../model/serviceSpec.ts'
 import { settingFlags, singleFlag } from './settingFlags.ts'
 import { singleFields } from './settings.ts'
@@ -24,7 +24,7 @@ export function createCommand(draft: ServiceDraft): string[] {
     ...draft.constraints.flatMap((each) => ['--constraint', each]),
     ...(draft.maxPerNode > 0 ? ['--replicas-max-per-node', String(draft.maxPerNode)] : []),
     ...(['limits', 'reservations', 'restart', 'update', 'rollback'] as const).flatMap((part) =>
-      partFlags(part, draft),
+      sectionFlags(part, draft),
     ),
     ...healthFlags(draft),
     // `service create` uses the flags of `service update` without the `-add` suffix.
@@ -39,14 +39,14 @@ const labelFlags = (flag: string, labels: ServiceDraft['labels']): string[] =>
   Object.entries(labels).flatMap(([key, value]) => [flag, `${key}=${value}`])
 
 /** Flags for one section of the draft, whose fields are named like the settings. Unset values are omitted. */
-const partFlags = (
+const sectionFlags = (
   part: 'limits' | 'reservations' | 'restart' | 'update' | 'rollback',
   draft: ServiceDraft,
 ): string[] =>
   singleFields.flatMap((field) => {
-    const value = field.startsWith(`${part}.`) ? at(draft, ...field.split('.')) : undefined
-    const isLeftOut = part === 'limits' || part === 'reservations' ? !value : value === undefined
-    return isLeftOut ? [] : singleFlag(field, value)
+    const value = field.startsWith(`${part}.`) ? getPath(draft, ...field.split('.')) : undefined
+    const isOmitted = part === 'limits' || part === 'reservations' ? !value : value === undefined
+    return isOmitted ? [] : singleFlag(field, value)
   })
 
 function healthFlags({ healthcheck }: ServiceDraft): string[] {

@@ -32,7 +32,7 @@ export function mountFlag({ type, source = '', target, readOnly = false, sizeByt
 }
 
 /** 500000000 → `0.5`, with up to nine decimals. */
-export function cores(nanoCpus: number): string {
+export function cpuFlag(nanoCpus: number): string {
   const whole = Math.floor(nanoCpus / 1e9)
   const rest = String(nanoCpus % 1e9)
     .padStart(9, '0')
@@ -41,7 +41,7 @@ export function cores(nanoCpus: number): string {
 }
 
 /** Uses the Docker CLI's format, such as `512m`. */
-export function memory(bytes: number): string {
+export function memoryFlag(bytes: number): string {
   for (const [unit, size] of [
     ['g', 1024 ** 3],
     ['m', 1024 ** 2],

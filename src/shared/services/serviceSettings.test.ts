@@ -1,8 +1,8 @@
 // The spec includes fields that the form does not support. Changing one setting must leave all others intact.
 import { describe, expect, it } from 'vitest'
-import { at, isRecord, listOf, recordOf, type Json } from '../util/json.ts'
+import { getPath, isRecord, listOf, recordOf, type Json } from '../util/json.ts'
 import { serviceChange } from '../model/serviceChange.ts'
-import { unshownIn, withSetting } from './serviceSettings.ts'
+import { getUneditableFields, withSetting } from './serviceSettings.ts'
 
 const names = {
   networks: [
@@ -47,7 +47,7 @@ const spec: Json = {
   EndpointSpec: { Ports: [{ Name: 'http', Protocol: 'tcp', TargetPort: 80, PublishMode: 'ingress' }] },
   Unheard: 'stays',
 }
-const listAt = (after: Json, ...path: readonly string[]): readonly unknown[] => listOf(at(after, ...path))
+const listAt = (after: Json, ...path: readonly string[]): readonly unknown[] => listOf(getPath(after, ...path))
 const port = { published: null, target: 80, protocol: 'tcp', mode: 'ingress' }
 const share = { type: 'volume', source: 'share', target: '/share', readOnly: false, sizeBytes: null }
 const srv = { ...share, type: 'bind', source: '/srv', target: '/srv' }
@@ -89,7 +89,7 @@ describe('changing one setting', () => {
     const change = serviceChange.parse(input)
     const after = withSetting(spec, change, names)
     expect(differing(spec, after)).toEqual([path])
-    expect(at(after, ...path.split('.'))).toEqual(value)
+    expect(getPath(after, ...path.split('.'))).toEqual(value)
   })
 
   it('preserves the name of an unchanged port', () => {
@@ -143,7 +143,7 @@ describe('changing one setting', () => {
 })
 
 it('lists exactly the fields that no setting covers', () => {
-  expect(unshownIn(spec)).toEqual({
+  expect(getUneditableFields(spec)).toEqual({
     TaskTemplate: {
       ContainerSpec: {
         Hosts: ['1.2.3.4 a'],

@@ -3,18 +3,18 @@ import { mountFlag, publishFlag } from './flagWords.ts'
 import { listOf, textOf } from '../util/json.ts'
 import type { FileSetting, ServiceChange } from '../model/serviceChange.ts'
 import { isSameValue } from './serviceSettings.ts'
-import { kinds } from './settingKinds.ts'
-import { rowOf, type SingleField } from './settings.ts'
+import { settingKinds } from './settingKinds.ts'
+import { getSettingRow, type SingleField } from './settings.ts'
 import { csvFlag, shlexJoin } from '../text/shellQuote.ts'
 
-const pairs = { env: '--env', labels: '--label', containerLabels: '--container-label' } as const
+const pairFlags = { env: '--env', labels: '--label', containerLabels: '--container-label' } as const
 
 /** The flag for a single-value setting. It works with both `create` and `update`. */
 export function singleFlag(field: SingleField, value: unknown): string[] {
-  const { flag, kind, unset } = rowOf(field)
+  const { flag, kind, unset } = getSettingRow(field)
   if (kind === 'switch') return [`${flag}=${value === true}`]
   // To unset a choice, pass Docker's default.
-  return [flag, kind === 'choice' ? textOf(value) || unset : kinds[kind].flag(value)]
+  return [flag, kind === 'choice' ? textOf(value) || unset : settingKinds[kind].flag(value)]
 }
 
 /** Removals from a list appear only if the change has `from`. */
@@ -27,7 +27,7 @@ export function settingFlags(change: ServiceChange): string[] {
     case 'env':
     case 'labels':
     case 'containerLabels': {
-      const flag = pairs[change.field]
+      const flag = pairFlags[change.field]
       return change.to === null ? [`${flag}-rm`, change.name] : [`${flag}-add`, `${change.name}=${change.to}`]
     }
     case 'healthcheck.test': {
@@ -36,21 +36,21 @@ export function settingFlags(change: ServiceChange): string[] {
       return ['--health-cmd', kind === 'CMD' ? shlexJoin(words) : (words[0] ?? '')]
     }
     case 'constraints':
-      return listed(
+      return listFlags(
         change,
         '--constraint',
         (each) => each,
         (each) => each,
       )
     case 'networks':
-      return listed(
+      return listFlags(
         change,
         '--network',
         (each) => each,
         (each) => each,
       )
     case 'spreadOver':
-      return listed(
+      return listFlags(
         change,
         '--placement-pref',
         (each) => `spread=${each}`,
@@ -58,13 +58,13 @@ export function settingFlags(change: ServiceChange): string[] {
       )
     case 'ports':
       // Docker removes the ports with the same target, protocol and mode.
-      return listed(change, '--publish', publishFlag, publishFlag)
+      return listFlags(change, '--publish', publishFlag, publishFlag)
     case 'mounts':
-      return listed(change, '--mount', mountFlag, ({ target }) => target)
+      return listFlags(change, '--mount', mountFlag, ({ target }) => target)
     case 'secrets':
-      return listed(change, '--secret', fileFlag, ({ name }) => name)
+      return listFlags(change, '--secret', fileFlag, ({ name }) => name)
     case 'configs':
-      return listed(change, '--config', fileFlag, ({ name }) => name)
+      return listFlags(change, '--config', fileFlag, ({ name }) => name)
     case 'logging': {
       const { driver, options } = change.to ?? { driver: '', options: {} }
       return [
@@ -75,26 +75,26 @@ export function settingFlags(change: ServiceChange): string[] {
     }
     default: {
       const { field, from, to } = change
-      if (rowOf(field).kind !== 'texts') return singleFlag(field, to)
-      const texts = (value: unknown): string[] => listOf(value).map(textOf)
-      const same = (each: string): string => each
-      return listed({ from: texts(from), to: texts(to) }, rowOf(field).flag, same, same)
+      if (getSettingRow(field).kind !== 'texts') return singleFlag(field, to)
+      const toStrings = (value: unknown): string[] => listOf(value).map(textOf)
+      const identity = (each: string): string => each
+      return listFlags({ from: toStrings(from), to: toStrings(to) }, getSettingRow(field).flag, identity, identity)
     }
   }
 }
 
 /** Returns the `-rm` flags, followed by the `-add` flags. */
-function listed<Item>(
+function listFlags<Item>(
   { from, to }: { readonly from?: readonly Item[] | null | undefined; readonly to: readonly Item[] | null },
   flag: string,
   added: (item: Item) => string,
   removed: (item: Item) => string,
 ): string[] {
-  const less = (some: readonly Item[], others: readonly Item[]): readonly Item[] =>
-    some.filter((each) => !others.some((other) => isSameValue([each], [other])))
+  const difference = (items: readonly Item[], others: readonly Item[]): readonly Item[] =>
+    items.filter((each) => !others.some((other) => isSameValue([each], [other])))
   return [
-    ...less(from ?? [], to ?? []).flatMap((each) => [`${flag}-rm`, removed(each)]),
-    ...less(to ?? [], from ?? []).flatMap((each) => [`${flag}-add`, added(each)]),
+    ...difference(from ?? [], to ?? []).flatMap((each) => [`${flag}-rm`, removed(each)]),
+    ...difference(to ?? [], from ?? []).flatMap((each) => [`${flag}-add`, added(each)]),
   ]
 }
 

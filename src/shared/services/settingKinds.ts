@@ -1,125 +1,125 @@
 // The value types of service settings: how each is validated, parsed and formatted.
 import { z } from 'zod'
-import { cores, memory } from './flagWords.ts'
+import { cpuFlag, memoryFlag } from './flagWords.ts'
 import { listOf, numberOf, textOf } from '../util/json.ts'
 import { shellLine, shlexJoin } from '../text/shellQuote.ts'
 import { shellWords } from '../text/shellWords.ts'
-import { preciseBytes, formatDuration, parseBytes, parseCpus, parseDuration } from '../text/units.ts'
+import { formatPreciseBytes, formatDuration, parseBytes, parseCpus, parseDuration } from '../text/units.ts'
 
 /** Either the parsed value (null if not set) or a validation message. */
-export type Read = { readonly value: unknown } | { readonly problem: string }
+export type ParseResult = { readonly value: unknown } | { readonly problem: string }
 
-interface Kind {
+interface SettingKind {
   readonly schema: z.ZodType
   /** Formats the value for the Docker CLI. */
   readonly flag: (value: unknown) => string
   /** Formats the value for display. */
-  readonly shown: (value: unknown) => string
+  readonly format: (value: unknown) => string
   /** Formats the value for a form field. `parse` is the inverse. */
-  readonly typed: (value: unknown) => string
-  readonly read: (typed: string) => Read
+  readonly toInput: (value: unknown) => string
+  readonly parse: (input: string) => ParseResult
 }
 
-const amount =
+const numberParser =
   (parse: (text: string) => number | null, problem: string) =>
-  (typed: string): Read => {
-    if (typed.trim() === '') return { value: null }
-    const value = parse(typed)
+  (input: string): ParseResult => {
+    if (input.trim() === '') return { value: null }
+    const value = parse(input)
     return value === null ? { problem } : { value }
   }
-const parseWhole = (text: string): number | null => (/^-?\d+$/.test(text.trim()) ? Number(text) : null)
+const parseInteger = (text: string): number | null => (/^-?\d+$/.test(text.trim()) ? Number(text) : null)
 const parsePercent = (text: string): number | null => {
   const number = Number(text)
   return number >= 0 && number <= 100 ? number / 100 : null
 }
-const words = (typed: string): Read => {
-  const result = shellWords(typed)
+const parseWords = (input: string): ParseResult => {
+  const result = shellWords(input)
   return 'words' in result ? { value: result.words } : { problem: result.problem }
 }
 
 const text = z.string().max(65_536)
-const whole = z.number().int().min(0)
-const plain = (value: unknown): string => (typeof value === 'string' ? value : String(value))
+const nonNegativeInt = z.number().int().min(0)
+const toText = (value: unknown): string => (typeof value === 'string' ? value : String(value))
 
-export const kinds = {
+export const settingKinds = {
   text: {
     schema: text,
     flag: textOf,
-    shown: plain,
-    typed: textOf,
-    read: (typed) => ({ value: typed.trim() || null }),
+    format: toText,
+    toInput: textOf,
+    parse: (input) => ({ value: input.trim() || null }),
   },
-  choice: { schema: text, flag: textOf, shown: plain, typed: textOf, read: (typed) => ({ value: typed }) },
+  choice: { schema: text, flag: textOf, format: toText, toInput: textOf, parse: (input) => ({ value: input }) },
   switch: {
     schema: z.boolean(),
     flag: (value) => String(value === true),
-    shown: (value) => (value === true ? 'yes' : 'no'),
-    typed: String,
-    read: (typed) => ({ value: typed === 'true' }),
+    format: (value) => (value === true ? 'yes' : 'no'),
+    toInput: String,
+    parse: (input) => ({ value: input === 'true' }),
   },
   count: {
-    schema: whole,
+    schema: nonNegativeInt,
     flag: (value) => String(numberOf(value)),
-    shown: plain,
-    typed: String,
-    read: amount(parseWhole, 'Enter a whole number.'),
+    format: toText,
+    toInput: String,
+    parse: numberParser(parseInteger, 'Enter a whole number.'),
   },
   ratio: {
     schema: z.number().min(0).max(1),
     flag: (value) => String(numberOf(value)),
-    shown: (value) => `${Math.round(numberOf(value) * 100)}%`,
+    format: (value) => `${Math.round(numberOf(value) * 100)}%`,
     // Rounds away floating-point error: 0.07 * 100 is slightly more than 7.
-    typed: (value) => String(Number((numberOf(value) * 100).toFixed(6))),
-    read: amount(parsePercent, 'Enter a percentage between 0 and 100.'),
+    toInput: (value) => String(Number((numberOf(value) * 100).toFixed(6))),
+    parse: numberParser(parsePercent, 'Enter a percentage between 0 and 100.'),
   },
   duration: {
-    schema: whole,
+    schema: nonNegativeInt,
     flag: (value) => formatDuration(numberOf(value)),
-    shown: (value) => formatDuration(numberOf(value)),
-    typed: (value) => formatDuration(numberOf(value)),
-    read: amount(parseDuration, 'Enter a duration such as 10s or 1m30s.'),
+    format: (value) => formatDuration(numberOf(value)),
+    toInput: (value) => formatDuration(numberOf(value)),
+    parse: numberParser(parseDuration, 'Enter a duration such as 10s or 1m30s.'),
   },
   cores: {
-    schema: whole,
-    flag: (value) => cores(numberOf(value)),
-    shown: (value) => cores(numberOf(value)),
-    typed: (value) => cores(numberOf(value)),
-    read: amount(parseCpus, 'Enter a number of cores, such as 0.5 or 2.'),
+    schema: nonNegativeInt,
+    flag: (value) => cpuFlag(numberOf(value)),
+    format: (value) => cpuFlag(numberOf(value)),
+    toInput: (value) => cpuFlag(numberOf(value)),
+    parse: numberParser(parseCpus, 'Enter a number of cores, such as 0.5 or 2.'),
   },
   bytes: {
-    schema: whole,
-    flag: (value) => memory(numberOf(value)),
-    shown: (value) => preciseBytes(numberOf(value)),
-    typed: (value) => wholeSize(numberOf(value)),
-    read: amount(parseBytes, 'Enter a size such as 512MiB or 2GiB.'),
+    schema: nonNegativeInt,
+    flag: (value) => memoryFlag(numberOf(value)),
+    format: (value) => formatPreciseBytes(numberOf(value)),
+    toInput: (value) => formatExactSize(numberOf(value)),
+    parse: numberParser(parseBytes, 'Enter a size such as 512MiB or 2GiB.'),
   },
   /** A command line. */
   words: {
     schema: z.array(text).max(1000),
     flag: (value) => shlexJoin(listOf(value).map(textOf)),
-    shown: (value) => shellLine(listOf(value).map(textOf)),
-    typed: (value) => shellLine(listOf(value).map(textOf)),
-    read: words,
+    format: (value) => shellLine(listOf(value).map(textOf)),
+    toInput: (value) => shellLine(listOf(value).map(textOf)),
+    parse: parseWords,
   },
   /** A list whose items are added and removed with separate flags. */
   texts: {
     schema: z.array(text).max(1000),
-    flag: plain,
-    shown: (value) => listOf(value).map(textOf).join(', '),
-    typed: (value) => listOf(value).map(textOf).join(', '),
-    read: (typed) => ({
-      value: typed
+    flag: toText,
+    format: (value) => listOf(value).map(textOf).join(', '),
+    toInput: (value) => listOf(value).map(textOf).join(', '),
+    parse: (input) => ({
+      value: input
         .split(',')
         .map((each) => each.trim())
         .filter(Boolean),
     }),
   },
-} as const satisfies Record<string, Kind>
+} as const satisfies Record<string, SettingKind>
 
-export type KindName = keyof typeof kinds
+export type KindName = keyof typeof settingKinds
 
 /** 1073741824 → `1 GiB`. Uses the largest unit that divides evenly, so no precision is lost. */
-function wholeSize(bytes: number): string {
+function formatExactSize(bytes: number): string {
   const units = [
     ['GiB', 1024 ** 3],
     ['MiB', 1024 ** 2],

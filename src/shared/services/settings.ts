@@ -1,7 +1,7 @@
 // Defines every single-value service setting. Each row drives the change schema, Docker flag, form field, diff
 // name, undo, service page and REST API. An incomplete row does not compile. Lists of records, such as ports and
 // mounts, are in serviceSettings.ts.
-import { kinds, type KindName } from './settingKinds.ts'
+import { settingKinds, type KindName } from './settingKinds.ts'
 
 export type SettingSection =
   | 'command'
@@ -45,12 +45,12 @@ interface ChoiceRow extends Row {
 const container = ['TaskTemplate', 'ContainerSpec'] as const
 const resources = ['TaskTemplate', 'Resources'] as const
 const restart = ['TaskTemplate', 'RestartPolicy'] as const
-const own = 'image default'
+const imageDefault = 'image default'
 const orders = { 'stop-first': 'Stop first', 'start-first': 'Start first' } as const
 const onFailure = { pause: 'Pause', continue: 'Continue' } as const
 
 /** The rows that the update and rollback policies share. */
-const policy = <
+const policyRows = <
   const Key extends 'UpdateConfig' | 'RollbackConfig',
   const Name extends 'update' | 'rollback',
 >(
@@ -113,8 +113,8 @@ const policy = <
   } as const
   return rows
 }
-const update = policy('UpdateConfig', 'update')
-const rollback = policy('RollbackConfig', 'rollback')
+const update = policyRows('UpdateConfig', 'update')
+const rollback = policyRows('RollbackConfig', 'rollback')
 
 export const settings = {
   workingDir: {
@@ -125,7 +125,7 @@ export const settings = {
     section: 'container',
     label: 'Working directory',
     unset: '',
-    placeholder: own,
+    placeholder: imageDefault,
   },
   user: {
     at: [...container, 'User'],
@@ -135,7 +135,7 @@ export const settings = {
     section: 'container',
     label: 'User',
     unset: '',
-    placeholder: own,
+    placeholder: imageDefault,
   },
   hostname: {
     at: [...container, 'Hostname'],
@@ -424,15 +424,15 @@ export type FieldOf<K extends KindName> = {
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the table is a constant, so these are its keys
 export const singleFields = Object.keys(settings) as SingleField[]
-export const fieldsIn = (section: SettingSection): readonly SingleField[] =>
+export const fieldsInSection = (section: SettingSection): readonly SingleField[] =>
   singleFields.filter((field) => settings[field].section === section)
-export const rowOf = (field: SingleField): ValueRow | ChoiceRow => settings[field]
+export const getSettingRow = (field: SingleField): ValueRow | ChoiceRow => settings[field]
 /** Formats a value for its form field, falling back to the default. */
-export function typedOf(field: SingleField, value: unknown): string {
-  const { kind, unset, zeroIsUnset } = rowOf(field)
+export function formatSettingInput(field: SingleField, value: unknown): string {
+  const { kind, unset, zeroIsUnset } = getSettingRow(field)
   const isUnset =
     value === null || value === undefined || (value === 0 && (unset === '' || zeroIsUnset === true))
-  return isUnset ? unset : kinds[kind].typed(value)
+  return isUnset ? unset : settingKinds[kind].typed(value)
 }
 
-export const isSingle = (field: string): field is SingleField => Object.hasOwn(settings, field)
+export const isSingleField = (field: string): field is SingleField => Object.hasOwn(settings, field)

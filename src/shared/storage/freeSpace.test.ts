@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { planSpace, spaceCommands, type SpaceWish } from './freeSpace.ts'
-import type { EndedContainer, NodeImage, NodeSpace } from '../model/image.ts'
+import { planSpace, spaceCommands, type PruneOptions } from './freeSpace.ts'
+import type { StoppedContainer, NodeImage, NodeSpace } from '../model/image.ts'
 
 const now = Date.parse('2026-06-10T12:00:00.000Z')
 const ago = (hours: number): string => new Date(now - hours * 3_600_000).toISOString()
 
-const image = (part: Partial<NodeImage> = {}) => ({
+const image = (overrides: Partial<NodeImage> = {}) => ({
   name: 'shop/web:1',
   nodeId: 'n1',
   hostname: 'node1',
@@ -18,17 +18,17 @@ const image = (part: Partial<NodeImage> = {}) => ({
   endedContainers: [],
   lastUsedAt: ago(200),
   pulled: true,
-  ...part,
+  ...overrides,
 })
-const container = (part: Partial<EndedContainer> = {}): EndedContainer => ({
+const container = (overrides: Partial<StoppedContainer> = {}): StoppedContainer => ({
   id: 'c1',
   name: 'shop_web.1.abc',
   service: 'shop_web',
   endedAt: ago(50),
   sizeBytes: 10,
-  ...part,
+  ...overrides,
 })
-const space = (part: Partial<NodeSpace> = {}): NodeSpace => ({
+const space = (overrides: Partial<NodeSpace> = {}): NodeSpace => ({
   nodeId: 'n1',
   hostname: 'node1',
   imageBytes: 0,
@@ -36,9 +36,9 @@ const space = (part: Partial<NodeSpace> = {}): NodeSpace => ({
   buildCache: { idle: { entries: 0, sizeBytes: 0 }, recent: { entries: 0, sizeBytes: 0 } },
   networks: [],
   volumes: [],
-  ...part,
+  ...overrides,
 })
-const wish = (part: Partial<SpaceWish> = {}): SpaceWish => ({
+const options = (overrides: Partial<PruneOptions> = {}): PruneOptions => ({
   images: 'unused',
   uncertain: false,
   buildCache: true,
@@ -47,16 +47,16 @@ const wish = (part: Partial<SpaceWish> = {}): SpaceWish => ({
   networks: true,
   volumes: false,
   keepHours: 1,
-  ...part,
+  ...overrides,
 })
 
 /** Returns the decision for one image, with its reason. */
-function fate(
-  of: Partial<NodeImage>,
-  chosen: Partial<SpaceWish> = {},
-  containers: EndedContainer[] = [],
+function decide(
+  imageOverrides: Partial<NodeImage>,
+  chosen: Partial<PruneOptions> = {},
+  containers: StoppedContainer[] = [],
 ): string {
-  const { goes, stays } = planSpace(space({ containers }), [image(of)], wish(chosen), now)
+  const { goes, stays } = planSpace(space({ containers }), [image(imageOverrides)], options(chosen), now)
   const isImage = ({ kind }: { readonly kind: string }): boolean => kind === 'image'
   return [
     ...goes.filter(isImage).map(({ why }) => `goes: ${why}`),
@@ -70,47 +70,47 @@ describe('an image', () => {
     ['starting', 'stays: shop_web is starting'],
     ['present', 'stays: version of shop_web'],
     ['previous', 'stays: previous version of shop_web'],
-  ] as const)('that is needed (%s) is kept regardless of the options', (kind, said) => {
+  ] as const)('that is needed (%s) is kept regardless of the options', (kind, expected) => {
     const needs = [{ kind, name: 'shop_web' }]
     const everything = { uncertain: true, stopped: true, volumes: true, keepHours: 0 }
-    expect(fate({ needs }, everything)).toBe(said)
-    expect(fate({ needs, references: [], pulled: false, lastUsedAt: null }, everything)).toBe(said)
+    expect(decide({ needs }, everything)).toBe(expected)
+    expect(decide({ needs, references: [], pulled: false, lastUsedAt: null }, everything)).toBe(expected)
   })
 
   it('is removed based on its last use, not its build time', () => {
-    expect(fate({ lastUsedAt: ago(200) })).toBe('goes: unused for 8 d')
-    expect(fate({ lastUsedAt: ago(0.5) })).toBe('stays: used 30 min ago')
-    expect(fate({ lastUsedAt: ago(5) }, { keepHours: 6 })).toBe('stays: used 5 h ago')
-    expect(fate({ lastUsedAt: ago(6) }, { keepHours: 6 })).toBe('goes: unused for 6 h')
+    expect(decide({ lastUsedAt: ago(200) })).toBe('goes: unused for 8 d')
+    expect(decide({ lastUsedAt: ago(0.5) })).toBe('stays: used 30 min ago')
+    expect(decide({ lastUsedAt: ago(5) }, { keepHours: 6 })).toBe('stays: used 5 h ago')
+    expect(decide({ lastUsedAt: ago(6) }, { keepHours: 6 })).toBe('goes: unused for 6 h')
   })
 
   it('is kept by default if it has no known use or is not in a registry', () => {
-    expect(fate({ lastUsedAt: null })).toBe('stays: last use unknown')
-    expect(fate({ pulled: false })).toBe('stays: not in a registry; cannot be pulled')
-    expect(fate({ lastUsedAt: null }, { uncertain: true })).toBe('goes: no known use')
-    expect(fate({ pulled: false }, { uncertain: true })).toBe('goes: not in a registry')
+    expect(decide({ lastUsedAt: null })).toBe('stays: last use unknown')
+    expect(decide({ pulled: false })).toBe('stays: not in a registry; cannot be pulled')
+    expect(decide({ lastUsedAt: null }, { uncertain: true })).toBe('goes: no known use')
+    expect(decide({ pulled: false }, { uncertain: true })).toBe('goes: not in a registry')
     // Recent use takes precedence over `uncertain`.
-    expect(fate({ pulled: false, lastUsedAt: ago(0) }, { uncertain: true })).toBe('stays: used 0 min ago')
+    expect(decide({ pulled: false, lastUsedAt: ago(0) }, { uncertain: true })).toBe('stays: used 0 min ago')
   })
 
   it('left over from a build is removed once it is old enough', () => {
-    const left = { references: [], pulled: false, lastUsedAt: null }
-    expect(fate({ ...left, createdAt: ago(3) })).toBe('goes: left over from a build')
-    expect(fate({ ...left, createdAt: ago(0.2) })).toBe('stays: built recently')
-    expect(fate({ ...left, createdAt: ago(3) }, { images: 'untagged' })).toBe('goes: left over from a build')
-    expect(fate({}, { images: 'untagged' })).toBe('stays: tagged image')
-    expect(fate({ ...left, createdAt: ago(3) }, { images: 'none' })).toBe('stays: images are not selected')
+    const dangling = { references: [], pulled: false, lastUsedAt: null }
+    expect(decide({ ...dangling, createdAt: ago(3) })).toBe('goes: left over from a build')
+    expect(decide({ ...dangling, createdAt: ago(0.2) })).toBe('stays: built recently')
+    expect(decide({ ...dangling, createdAt: ago(3) }, { images: 'untagged' })).toBe('goes: left over from a build')
+    expect(decide({}, { images: 'untagged' })).toBe('stays: tagged image')
+    expect(decide({ ...dangling, createdAt: ago(3) }, { images: 'none' })).toBe('stays: images are not selected')
   })
 
   it('used by an exited container is removed only if that container is', () => {
     const held = { endedContainers: ['c1'] }
-    expect(fate(held, {}, [container()])).toBe('goes: unused for 8 d')
+    expect(decide(held, {}, [container()])).toBe('goes: unused for 8 d')
     const stays = 'stays: used by exited container shop_web.1.abc'
-    expect(fate(held, { containers: false }, [container()])).toBe(stays)
-    expect(fate(held, {}, [container({ endedAt: ago(0.5) })])).toBe(stays)
-    expect(fate(held, {}, [container({ endedAt: null })])).toBe(stays)
-    expect(fate(held, {}, [container({ service: null })])).toBe(stays)
-    expect(fate(held, { stopped: true }, [container({ service: null })])).toBe('goes: unused for 8 d')
+    expect(decide(held, { containers: false }, [container()])).toBe(stays)
+    expect(decide(held, {}, [container({ endedAt: ago(0.5) })])).toBe(stays)
+    expect(decide(held, {}, [container({ endedAt: null })])).toBe(stays)
+    expect(decide(held, {}, [container({ service: null })])).toBe(stays)
+    expect(decide(held, { stopped: true }, [container({ service: null })])).toBe('goes: unused for 8 d')
   })
 })
 
@@ -127,25 +127,25 @@ describe('a prune plan', () => {
   const names = (items: ReadonlyArray<{ readonly name: string }>): string[] => items.map(({ name }) => name)
 
   it('follows the options, and includes volumes and standalone containers only if selected', () => {
-    const usual = planSpace(full, [image()], wish(), now)
-    expect(names(usual.goes)).toEqual(['Build cache', 'shop/web:1', 'shop_web.1.abc', 'old_default'])
-    expect(names(usual.stays)).toEqual(['spare', 'Build cache', 'tool', 'new_default'])
-    expect(usual.bytes).toBe(5410)
+    const defaultPlan = planSpace(full, [image()], options(), now)
+    expect(names(defaultPlan.goes)).toEqual(['Build cache', 'shop/web:1', 'shop_web.1.abc', 'old_default'])
+    expect(names(defaultPlan.stays)).toEqual(['spare', 'Build cache', 'tool', 'new_default'])
+    expect(defaultPlan.bytes).toBe(5410)
     const none = { images: 'none', buildCache: false, containers: false, networks: false } as const
-    expect(planSpace(full, [image()], wish(none), now).goes).toEqual([])
-    const more = planSpace(full, [], wish({ ...none, volumes: true, stopped: true }), now)
+    expect(planSpace(full, [image()], options(none), now).goes).toEqual([])
+    const more = planSpace(full, [], options({ ...none, volumes: true, stopped: true }), now)
     expect(names(more.goes)).toEqual(['spare', 'tool'])
   })
 
   it('is formatted as docker commands grouped by node', () => {
-    const left = image({ id: 'sha256:bb', references: [], createdAt: ago(99), ownBytes: 1 })
+    const dangling = image({ id: 'sha256:bb', references: [], createdAt: ago(99), ownBytes: 1 })
     const pinned = image({
       id: 'sha256:cc',
       references: ['shop/api:3@sha256:22', 'shop/api@sha256:22'],
       ownBytes: 2,
     })
-    const plan = planSpace(full, [image(), left, pinned], wish({ volumes: true }), now)
-    expect(spaceCommands([plan, planSpace(space(), [], wish(), now)])).toEqual([
+    const plan = planSpace(full, [image(), dangling, pinned], options({ volumes: true }), now)
+    expect(spaceCommands([plan, planSpace(space(), [], options(), now)])).toEqual([
       '# on node1',
       'docker container rm shop_web.1.abc',
       'docker image rm shop/web:1 shop/api@sha256:22 sha256:bb',

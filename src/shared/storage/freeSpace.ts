@@ -1,9 +1,9 @@
 // Decides what a prune removes from each node, and why. The dialog and the backend use the same plan.
 import { assertNever } from '../errors.ts'
-import type { EndedContainer, ImageNeed, ImagesReading, NodeImage, NodeSpace } from '../model/image.ts'
+import type { StoppedContainer, ImageNeed, ImageInventory, NodeImage, NodeSpace } from '../model/image.ts'
 import { shellLine } from '../text/shellQuote.ts'
 
-export interface SpaceWish {
+export interface PruneOptions {
   /** `untagged` removes only images left over from builds. */
   readonly images: 'unused' | 'untagged' | 'none'
   /** Also removes images that no task is known to have used, or that are not in any registry. */
@@ -41,7 +41,7 @@ export interface SpacePlan {
   readonly bytes: number
 }
 
-export const usualSpaceWish: SpaceWish = {
+export const defaultPruneOptions: PruneOptions = {
   images: 'unused',
   uncertain: false,
   buildCache: true,
@@ -52,41 +52,41 @@ export const usualSpaceWish: SpaceWish = {
   keepHours: 1,
 }
 
-const hourMs = 3_600_000
+const HOUR_MS = 3_600_000
 
 /** Returns a plan for each node that responded. `now` is in milliseconds. */
 export function planNodes(
-  { images, spaces }: Pick<ImagesReading, 'images' | 'spaces'>,
-  wish: SpaceWish,
+  { images, spaces }: Pick<ImageInventory, 'images' | 'spaces'>,
+  options: PruneOptions,
   now: number,
 ): SpacePlan[] {
   const byNode = Map.groupBy(
     images.flatMap(({ name, on }) => on.map((each) => ({ ...each, name }))),
     ({ nodeId }) => nodeId,
   )
-  return spaces.map((space) => planSpace(space, byNode.get(space.nodeId) ?? [], wish, now))
+  return spaces.map((space) => planSpace(space, byNode.get(space.nodeId) ?? [], options, now))
 }
 
 /** `images` are this node's images with their display names. `now` is in milliseconds. */
 export function planSpace(
   space: NodeSpace,
   images: ReadonlyArray<NodeImage & { readonly name: string }>,
-  wish: SpaceWish,
+  options: PruneOptions,
   now: number,
 ): SpacePlan {
-  const goes: SpaceItem[] = []
-  const stays: SpaceItem[] = []
-  const put = (item: Omit<SpaceItem, 'why'>, { goes: isGoing, why }: Fate): void =>
-    void (isGoing ? goes : stays).push({ ...item, why })
+  const removed: SpaceItem[] = []
+  const kept: SpaceItem[] = []
+  const put = (item: Omit<SpaceItem, 'why'>, { goes: isRemoved, why }: Decision): void =>
+    void (isRemoved ? removed : kept).push({ ...item, why })
 
-  const leaving = new Set<string>()
+  const removedIds = new Set<string>()
   for (const container of space.containers) {
-    const fate = fateOfContainer(container, wish, now)
-    if (fate.goes) leaving.add(container.id)
-    put({ kind: 'container', id: container.id, name: container.name, bytes: container.sizeBytes }, fate)
+    const decision = decideContainer(container, options, now)
+    if (decision.goes) removedIds.add(container.id)
+    put({ kind: 'container', id: container.id, name: container.name, bytes: container.sizeBytes }, decision)
   }
-  const held = new Map(
-    space.containers.flatMap((each) => (leaving.has(each.id) ? [] : [[each.id, each.name] as const])),
+  const keptContainers = new Map(
+    space.containers.flatMap((each) => (removedIds.has(each.id) ? [] : [[each.id, each.name] as const])),
   )
   for (const image of images) {
     put(
@@ -97,24 +97,24 @@ export function planSpace(
         bytes: image.ownBytes,
         references: image.references,
       },
-      fateOfImage(image, held, wish, now),
+      decideImage(image, keptContainers, options, now),
     )
   }
   for (const { id, name, createdAt } of space.networks) {
-    const isNew = isWithin(createdAt, wish.keepHours, now)
+    const isNew = isWithin(createdAt, options.keepHours, now)
     put(
       { kind: 'network', id, name, bytes: 0 },
       isNew
-        ? stay('created recently')
-        : wish.networks
-          ? go('no container is attached')
-          : stay('networks are not selected'),
+        ? keep('created recently')
+        : options.networks
+          ? remove('no container is attached')
+          : keep('networks are not selected'),
     )
   }
   for (const { name, sizeBytes } of space.volumes) {
     put(
       { kind: 'volume', id: name, name, bytes: sizeBytes ?? 0 },
-      wish.volumes ? go('its data will be lost') : stay('volumes are not selected'),
+      options.volumes ? remove('its data will be lost') : keep('volumes are not selected'),
     )
   }
   const { idle, recent } = space.buildCache
@@ -122,60 +122,60 @@ export function planSpace(
   if (idle.entries > 0)
     put(
       { ...cache, bytes: idle.sizeBytes, count: idle.entries },
-      wish.buildCache ? go('not used for a day') : stay('build cache is not selected'),
+      options.buildCache ? remove('not used for a day') : keep('build cache is not selected'),
     )
   if (recent.entries > 0)
-    put({ ...cache, bytes: recent.sizeBytes, count: recent.entries }, stay('used within a day, or in use'))
+    put({ ...cache, bytes: recent.sizeBytes, count: recent.entries }, keep('used within a day, or in use'))
   const largestFirst = (a: SpaceItem, b: SpaceItem): number => b.bytes - a.bytes
   return {
     nodeId: space.nodeId,
     hostname: space.hostname,
-    goes: goes.sort(largestFirst),
-    stays: stays.sort(largestFirst),
-    bytes: goes.reduce((sum, each) => sum + each.bytes, 0),
+    goes: removed.sort(largestFirst),
+    stays: kept.sort(largestFirst),
+    bytes: removed.reduce((sum, each) => sum + each.bytes, 0),
   }
 }
 
-interface Fate {
+interface Decision {
   readonly goes: boolean
   readonly why: string
 }
-const go = (why: string): Fate => ({ goes: true, why })
-const stay = (why: string): Fate => ({ goes: false, why })
+const remove = (why: string): Decision => ({ goes: true, why })
+const keep = (why: string): Decision => ({ goes: false, why })
 
-function fateOfContainer({ service, endedAt }: EndedContainer, wish: SpaceWish, now: number): Fate {
-  if (endedAt === null) return stay('exit time unknown')
-  if (isWithin(endedAt, wish.keepHours, now)) return stay(`exited ${ageWords(endedAt, now)} ago`)
+function decideContainer({ service, endedAt }: StoppedContainer, options: PruneOptions, now: number): Decision {
+  if (endedAt === null) return keep('exit time unknown')
+  if (isWithin(endedAt, options.keepHours, now)) return keep(`exited ${formatAge(endedAt, now)} ago`)
   if (service === null)
-    return wish.stopped ? go('includes its logs and files') : stay('standalone container; may be restarted')
-  return wish.containers ? go('includes its logs') : stay('exited containers are not selected')
+    return options.stopped ? remove('includes its logs and files') : keep('standalone container; may be restarted')
+  return options.containers ? remove('includes its logs') : keep('exited containers are not selected')
 }
 
 /** @param keptContainers names, by ID, of the exited containers that are not removed */
-function fateOfImage(
+function decideImage(
   image: NodeImage,
-  held: ReadonlyMap<string, string>,
-  wish: SpaceWish,
+  keptContainers: ReadonlyMap<string, string>,
+  options: PruneOptions,
   now: number,
-): Fate {
+): Decision {
   const [need] = image.needs
-  if (need !== undefined) return stay(needWords(need))
-  const holder = image.endedContainers.map((id) => held.get(id)).find((name) => name !== undefined)
-  if (holder !== undefined) return stay(`used by exited container ${holder}`)
+  if (need !== undefined) return keep(describeImageNeed(need))
+  const holder = image.endedContainers.map((id) => keptContainers.get(id)).find((name) => name !== undefined)
+  if (holder !== undefined) return keep(`used by exited container ${holder}`)
   const { lastUsedAt, createdAt, references } = image
-  if (isWithin(lastUsedAt, wish.keepHours, now)) return stay(`used ${ageWords(lastUsedAt, now)} ago`)
-  if (wish.images === 'none') return stay('images are not selected')
+  if (isWithin(lastUsedAt, options.keepHours, now)) return keep(`used ${formatAge(lastUsedAt, now)} ago`)
+  if (options.images === 'none') return keep('images are not selected')
   if (references.length === 0) {
-    return isWithin(createdAt, wish.keepHours, now) ? stay('built recently') : go('left over from a build')
+    return isWithin(createdAt, options.keepHours, now) ? keep('built recently') : remove('left over from a build')
   }
-  if (wish.images === 'untagged') return stay('tagged image')
+  if (options.images === 'untagged') return keep('tagged image')
   if (!image.pulled)
-    return wish.uncertain ? go('not in a registry') : stay('not in a registry; cannot be pulled')
-  if (lastUsedAt === null) return wish.uncertain ? go('no known use') : stay('last use unknown')
-  return go(`unused for ${ageWords(lastUsedAt, now)}`)
+    return options.uncertain ? remove('not in a registry') : keep('not in a registry; cannot be pulled')
+  if (lastUsedAt === null) return options.uncertain ? remove('no known use') : keep('last use unknown')
+  return remove(`unused for ${formatAge(lastUsedAt, now)}`)
 }
 
-export function needWords({ kind, name }: ImageNeed): string {
+export function describeImageNeed({ kind, name }: ImageNeed): string {
   switch (kind) {
     case 'running':
       return `in use by ${name}`
@@ -191,9 +191,9 @@ export function needWords({ kind, name }: ImageNeed): string {
 }
 
 const isWithin = (at: string | null, hours: number, now: number): boolean =>
-  at !== null && now - Date.parse(at) < hours * hourMs
+  at !== null && now - Date.parse(at) < hours * HOUR_MS
 
-function ageWords(at: string | null, now: number): string {
+function formatAge(at: string | null, now: number): string {
   const minutes = Math.max(0, Math.floor((now - Date.parse(at ?? '')) / 60_000))
   if (minutes < 60) return `${minutes} min`
   const hours = Math.floor(minutes / 60)
@@ -202,18 +202,18 @@ function ageWords(at: string | null, now: number): string {
 
 /** The docker commands that carry out the plans, grouped by node. */
 export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
-  plans.flatMap(({ hostname, goes }) => {
-    const of = (kind: SpaceKind): SpaceItem[] => goes.filter((each) => each.kind === kind)
+  plans.flatMap(({ hostname, goes: removed }) => {
+    const ofKind = (kind: SpaceKind): SpaceItem[] => removed.filter((each) => each.kind === kind)
     const line = (words: readonly string[], names: readonly string[]): string[] =>
       names.length === 0 ? [] : [shellLine(['docker', ...words, ...names])]
     const lines = [
       ...line(
         ['container', 'rm'],
-        of('container').map(({ name }) => name),
+        ofKind('container').map(({ name }) => name),
       ),
       ...line(
         ['image', 'rm'],
-        of('image').flatMap(({ id, references = [] }) => {
+        ofKind('image').flatMap(({ id, references = [] }) => {
           // Removing an image's last tag also removes its digest.
           const tags = references.filter((each) => !each.includes('@'))
           if (tags.length > 0) return tags
@@ -223,13 +223,13 @@ export const spaceCommands = (plans: readonly SpacePlan[]): string[] =>
       ),
       ...line(
         ['network', 'rm'],
-        of('network').map(({ name }) => name),
+        ofKind('network').map(({ name }) => name),
       ),
       ...line(
         ['volume', 'rm'],
-        of('volume').map(({ name }) => name),
+        ofKind('volume').map(({ name }) => name),
       ),
-      ...(of('buildCache').length === 0 ? [] : ['docker builder prune -f --filter until=24h']),
+      ...(ofKind('buildCache').length === 0 ? [] : ['docker builder prune -f --filter until=24h']),
     ]
     return lines.length === 0 ? [] : [`# on ${hostname}`, ...lines]
   })

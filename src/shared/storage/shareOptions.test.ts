@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { share } from '../model/share.ts'
-import { passwordPlace, shareAddress, shareAt, shareOptions, volumeKind, volumeYaml } from './shareOptions.ts'
+import { passwordPlaceholder, shareAddress, shareFromAddress, shareOptions, volumeKind, volumeYaml } from './shareOptions.ts'
 import { commandLine } from '../actions/index.ts'
 
 const nfs = share.parse({
@@ -76,7 +76,7 @@ describe('the driver options of a share', () => {
       labels: {},
     })
     expect(line).not.toContain('hunter2')
-    expect(line).toContain(`password=${passwordPlace}`)
+    expect(line).toContain(`password=${passwordPlaceholder}`)
     expect(volumeYaml('team', shareOptions(cifs, 'hunter2'))).toContain('password=${SHARE_PASSWORD}')
   })
 
@@ -97,9 +97,9 @@ describe('the driver options of a share', () => {
 
 it('parses an address into a share with the volume form’s defaults', () => {
   const plain = (given: object) => share.parse(given)
-  expect(shareAt(' nas.lab:/srv ')).toEqual(plain({ kind: 'nfs', server: 'nas.lab', path: '/srv' }))
-  expect(shareAt('[fd00::5]:/srv')).toEqual(plain({ kind: 'nfs', server: 'fd00::5', path: '/srv' }))
-  expect(shareAt('//nas/a/b')).toEqual(plain({ kind: 'cifs', server: 'nas', share: 'a/b' }))
-  expect(shareAt('//ann@nas/a')).toEqual(plain({ kind: 'cifs', server: 'nas', share: 'a', user: 'ann' }))
-  for (const none of ['', 'nas', '/srv', 'nas:srv', '//nas']) expect(shareAt(none), none).toBeNull()
+  expect(shareFromAddress(' nas.lab:/srv ')).toEqual(plain({ kind: 'nfs', server: 'nas.lab', path: '/srv' }))
+  expect(shareFromAddress('[fd00::5]:/srv')).toEqual(plain({ kind: 'nfs', server: 'fd00::5', path: '/srv' }))
+  expect(shareFromAddress('//nas/a/b')).toEqual(plain({ kind: 'cifs', server: 'nas', share: 'a/b' }))
+  expect(shareFromAddress('//ann@nas/a')).toEqual(plain({ kind: 'cifs', server: 'nas', share: 'a', user: 'ann' }))
+  for (const none of ['', 'nas', '/srv', 'nas:srv', '//nas']) expect(shareFromAddress(none), none).toBeNull()
 })

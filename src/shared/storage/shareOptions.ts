@@ -2,12 +2,12 @@
 import { assertNever } from '../errors.ts'
 import { share as shareSchema, type Share } from '../model/share.ts'
 import { parseShareAddress } from './parseShareAddress.ts'
-import { maskedOptions, passwordOption } from './volumeOptions.ts'
+import { maskOptions, passwordOption } from './volumeOptions.ts'
 
 type Options = Readonly<Record<string, string>>
 
 /** Shown instead of the password. Only the backend substitutes the real one. */
-export const passwordPlace = '…'
+export const passwordPlaceholder = '…'
 
 /**
  * Returns `type`, `device` and `o` for `docker volume create`.
@@ -25,7 +25,7 @@ export function shareOptions(share: Share, password = ''): Record<string, string
         share.version === '3' && !/(?:^|,)(?:no)?lock(?:,|$)/.test(share.extra) ? 'nolock' : '',
         share.extra,
       ]
-      return { type: 'nfs', device: `:${share.path}`, o: joined(o) }
+      return { type: 'nfs', device: `:${share.path}`, o: joinOptions(o) }
     }
     case 'cifs': {
       // mount.cifs splits `ACME\web`, but Docker bypasses it, and the kernel would treat it all as the user name.
@@ -41,14 +41,14 @@ export function shareOptions(share: Share, password = ''): Record<string, string
         share.readOnly ? 'ro' : 'rw',
         share.extra,
       ]
-      return { type: 'cifs', device: `//${share.server}/${share.share}`, o: joined(o) }
+      return { type: 'cifs', device: `//${share.server}/${share.share}`, o: joinOptions(o) }
     }
     default:
       return assertNever(share)
   }
 }
 
-const joined = (parts: readonly string[]): string => parts.filter((part) => part !== '').join(',')
+const joinOptions = (items: readonly string[]): string => items.filter((part) => part !== '').join(',')
 
 /** Reads one option, such as `addr`, from `o`. Returns null if it is absent. */
 export const mountOption = (options: Options, name: string): string | null => {
@@ -77,7 +77,7 @@ export function shareAddress(options: Options): string | null {
 }
 
 /** The share at an address, with defaults for the other fields. Null if the text is not an address. */
-export const shareAt = (text: string): Share | null =>
+export const shareFromAddress = (text: string): Share | null =>
   shareSchema.safeParse(parseShareAddress(text)).data ?? null
 
 /** Each share or volume gets its own variable, because their passwords can differ. */
@@ -85,8 +85,8 @@ export const passwordVariable = (name: string): string =>
   `SHARE_PASSWORD_${name.toUpperCase().replace(/[^A-Z0-9]+/g, '_')}`
 
 /** Formats driver options for a stack file. A variable replaces the password, so the file is safe to share. */
-export const optionsInFile = (options: Options, variable = 'SHARE_PASSWORD'): Record<string, string> =>
-  maskedOptions(
+export const toStackFileOptions = (options: Options, variable = 'SHARE_PASSWORD'): Record<string, string> =>
+  maskOptions(
     Object.fromEntries(Object.entries(options).map(([name, value]) => [name, value.replaceAll('$', '$$$$')])),
     `\${${variable}}`,
   )
@@ -96,11 +96,11 @@ export const optionsInFile = (options: Options, variable = 'SHARE_PASSWORD'): Re
  * @param name an exact volume name, to avoid the stack prefix
  */
 export function volumeEntry(options: Options, name?: string, variable?: string): string[] {
-  const given = Object.entries(optionsInFile(options, variable))
+  const entries = Object.entries(toStackFileOptions(options, variable))
   return [
     ...(name === undefined ? [] : [`name: ${name}`]),
-    ...(given.length === 0 ? [] : ['driver: local', 'driver_opts:']),
-    ...given.map(([key, value]) => `  ${key}: ${JSON.stringify(value)}`),
+    ...(entries.length === 0 ? [] : ['driver: local', 'driver_opts:']),
+    ...entries.map(([key, value]) => `  ${key}: ${JSON.stringify(value)}`),
   ]
 }
 

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest'
-import { maskedMessage, maskedOptions, passwordOption, unescapedPasswordComma } from './volumeOptions.ts'
+import { maskMountError, maskOptions, passwordOption, hasUnescapedPasswordComma } from './volumeOptions.ts'
 
 it('hides the password of a share and nothing else', () => {
   expect(
-    maskedOptions({
+    maskOptions({
       type: 'cifs',
       o: 'addr=10.0.0.5,username=ann,password=s3cret,vers=3.0',
       device: '//nas/data',
     }),
   ).toEqual({ type: 'cifs', o: 'addr=10.0.0.5,username=ann,password=…,vers=3.0', device: '//nas/data' })
-  expect(maskedOptions({ o: `${passwordOption('ab,cd,')},rw` })).toEqual({ o: 'password=…,rw' })
-  expect(maskedOptions({ PASSWORD: 'a', o: 'pass=b' })).toEqual({ PASSWORD: '…', o: 'pass=…' })
+  expect(maskOptions({ o: `${passwordOption('ab,cd,')},rw` })).toEqual({ o: 'password=…,rw' })
+  expect(maskOptions({ PASSWORD: 'a', o: 'pass=b' })).toEqual({ PASSWORD: '…', o: 'pass=…' })
 })
 
 it.each(['a,ro%41 b"c', 'a,ro,b', 'a,b=c', 'a,,b,c', 'a,b: c'])(
@@ -18,18 +18,18 @@ it.each(['a,ro%41 b"c', 'a,ro,b', 'a,b=c', 'a,,b,c', 'a,b: c'])(
   (password) => {
     for (const rest of ['', ',vers=3.0,noperm']) {
       const o = `username=ann,password=${password}${rest}`
-      expect(maskedOptions({ o })).toEqual({ o: `username=ann,password=…${rest}` })
-      expect(maskedMessage(`data: ${o}: invalid argument`)).toBe(
+      expect(maskOptions({ o })).toEqual({ o: `username=ann,password=…${rest}` })
+      expect(maskMountError(`data: ${o}: invalid argument`)).toBe(
         `data: username=ann,password=…${rest}: invalid argument`,
       )
-      expect(unescapedPasswordComma(o)).toBe(true)
-      expect(unescapedPasswordComma(`username=ann,${passwordOption(password)}${rest}`)).toBe(false)
+      expect(hasUnescapedPasswordComma(o)).toBe(true)
+      expect(hasUnescapedPasswordComma(`username=ann,${passwordOption(password)}${rest}`)).toBe(false)
     }
   },
 )
 
 it('keeps unknown options after a placeholder', () => {
-  expect(maskedOptions({ o: 'password=…,newoption,pass=b' }, '${PW}')).toEqual({
+  expect(maskOptions({ o: 'password=…,newoption,pass=b' }, '${PW}')).toEqual({
     o: 'password=${PW},newoption,pass=${PW}',
   })
 })

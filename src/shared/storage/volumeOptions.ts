@@ -20,9 +20,9 @@ const KNOWN_OPTION = `(?:(?:no)?${anyOf(FLAGS)}|(?:${anyOf(KEYS)}=|${PASSWORD_KE
  */
 const passwordPattern = (end: string, flags: string): RegExp =>
   new RegExp(`(${PASSWORD_KEY})(?:[^,]|,,|,(?!,))*?(?=(?:,${KNOWN_OPTION})*${end})`, flags)
-const inText = passwordPattern('$', 'gi')
+const passwordInOptions = passwordPattern('$', 'gi')
 /** Docker repeats the options in a mount error, followed by a colon and the cause. */
-const inMessage = passwordPattern(String.raw`(?:: [^:,\n]*)?$`, 'gim')
+const passwordInMessage = passwordPattern(String.raw`(?:: [^:,\n]*)?$`, 'gim')
 const isPassword = (key: string): boolean => /pass/i.test(key)
 
 /** The kernel reads a doubled comma in a password as one comma. */
@@ -32,28 +32,28 @@ export const escapePassword = (password: string): string => password.replaceAll(
 export const passwordOption = (password: string): string => `password=${escapePassword(password)}`
 
 /** Whether a password in `o` contains an unescaped comma, where the kernel would truncate it. */
-export const unescapedPasswordComma = (o: string): boolean =>
-  (o.match(inText) ?? []).some((password) => password.replaceAll(',,', '').includes(','))
+export const hasUnescapedPasswordComma = (o: string): boolean =>
+  (o.match(passwordInOptions) ?? []).some((password) => password.replaceAll(',,', '').includes(','))
 
 /** Masks the passwords in a Docker error message. */
-export const maskedMessage = (text: string): string => text.replace(inMessage, '$1…')
+export const maskMountError = (text: string): string => text.replace(passwordInMessage, '$1…')
 
 /** Masks `password=` and `pass=` within one option's value. */
-export const maskedText = (value: string, mask = '…'): string =>
-  value.replace(inText, (match, name: string) => {
+export const maskOptionValue = (value: string, mask = '…'): string =>
+  value.replace(passwordInOptions, (match, name: string) => {
     // A placeholder hides nothing, so the options after it must survive even if they are unknown.
     const rest = /^(?:…|\$+\{\w+\})(,[^,].*)$/s.exec(match.slice(name.length))?.[1] ?? ''
-    return `${name}${mask}${maskedText(rest, mask)}`
+    return `${name}${mask}${maskOptionValue(rest, mask)}`
   })
 
 /** Masks `password=` and `pass=` within `o`, and any option that is itself a password. */
-export const maskedOptions = (options: Options, mask = '…'): Record<string, string> =>
+export const maskOptions = (options: Options, mask = '…'): Record<string, string> =>
   Object.fromEntries(
-    Object.entries(options).map(([key, value]) => [key, isPassword(key) ? mask : maskedText(value, mask)]),
+    Object.entries(options).map(([key, value]) => [key, isPassword(key) ? mask : maskOptionValue(value, mask)]),
   )
 
 /** The values that `maskOptions` hides, sorted by option name so that they can be compared. */
-export const passwordsIn = (options: Options): string[] =>
+export const extractPasswords = (options: Options): string[] =>
   Object.entries(options)
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .flatMap(([key, value]) => (isPassword(key) ? [value] : (value.match(inText) ?? [])))
+    .flatMap(([key, value]) => (isPassword(key) ? [value] : (value.match(passwordInOptions) ?? [])))

@@ -3,10 +3,10 @@ import type { SwarmNode } from '../model/node.ts'
 
 /** A constraint that cannot be evaluated here (node.ip) counts as met. */
 export const meetsConstraints = (node: SwarmNode, constraints: readonly string[]): boolean =>
-  constraints.every((constraint) => constraintTest(constraint)(node))
+  constraints.every((constraint) => compileConstraint(constraint)(node))
 
 /** The ready, active nodes that meet every constraint. */
-export function fittingNodes(nodes: Iterable<SwarmNode>, constraints: readonly string[]): SwarmNode[] {
+export function eligibleNodes(nodes: Iterable<SwarmNode>, constraints: readonly string[]): SwarmNode[] {
   return [...nodes].filter(
     (node) => node.state === 'ready' && node.availability === 'active' && meetsConstraints(node, constraints),
   )
@@ -16,37 +16,37 @@ export function fittingNodes(nodes: Iterable<SwarmNode>, constraints: readonly s
 export const labelKeyOf = (constraint: string): string | null =>
   /^node\.labels\.(.+?)\s*(?:==|!=)/i.exec(constraint)?.[1] ?? null
 
-const partsOf = (constraint: string): readonly [key: string, operator: string, wanted: string] | null => {
+const parseConstraint = (constraint: string): readonly [key: string, operator: string, wanted: string] | null => {
   const match = /^(.+?)\s*(==|!=)\s*(.*)$/.exec(constraint.trim())
   return match === null ? null : [match[1] ?? '', match[2] ?? '', match[3] ?? '']
 }
 
 /** Formats a constraint for display: `node.labels.disk==ssd` → `disk = ssd`. */
 export function constraintLabel(constraint: string): string {
-  const parts = partsOf(constraint)
-  if (parts === null) return constraint
-  const [key, operator, wanted] = parts
+  const parsed = parseConstraint(constraint)
+  if (parsed === null) return constraint
+  const [key, operator, expected] = parsed
   const name = key.replace(/^(?:node\.labels|engine\.labels|node\.platform|node)\./i, '')
-  return `${name} ${operator === '==' ? '=' : '≠'} ${wanted}`
+  return `${name} ${operator === '==' ? '=' : '≠'} ${expected}`
 }
 
 /** The node's value for the constraint's key, or an empty string if it has none. */
 export function constraintValue(node: SwarmNode, constraint: string): string {
-  const parts = partsOf(constraint)
-  return (parts === null ? null : valuesOf(node, parts[0]))?.[0] ?? ''
+  const parsed = parseConstraint(constraint)
+  return (parsed === null ? null : valuesOf(node, parsed[0]))?.[0] ?? ''
 }
 
 /** Parses a constraint once, so that it can be tested against many nodes. */
-export function constraintTest(constraint: string): (node: SwarmNode) => boolean {
-  const parts = partsOf(constraint)
-  if (parts === null) return () => true
-  const [key, operator] = parts
+export function compileConstraint(constraint: string): (node: SwarmNode) => boolean {
+  const parsed = parseConstraint(constraint)
+  if (parsed === null) return () => true
+  const [key, operator] = parsed
   // Label keys are case-sensitive, but values are not.
-  const wanted = parts[2].trim().toLowerCase()
+  const expected = parsed[2].trim().toLowerCase()
   return (node) => {
     const values = valuesOf(node, key)
     if (values === null) return true
-    return values.some((value) => value.toLowerCase() === wanted) === (operator === '==')
+    return values.some((value) => value.toLowerCase() === expected) === (operator === '==')
   }
 }
 
@@ -65,14 +65,14 @@ function valuesOf(node: SwarmNode, key: string): readonly string[] | null {
     case 'node.platform.os':
       return [node.os]
     case 'node.platform.arch':
-      return spellingsOf(node.architecture)
+      return architectureAliases(node.architecture)
     default:
       return null
   }
 }
 
 /** Both the kernel's and Go's name for an architecture match. */
-export function spellingsOf(architecture: string): readonly string[] {
+export function architectureAliases(architecture: string): readonly string[] {
   const pairs: Readonly<Record<string, string>> = {
     x86_64: 'amd64',
     amd64: 'x86_64',

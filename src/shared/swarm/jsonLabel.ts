@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 
 /** Parses a label that contains JSON. Returns null if the label is missing or does not match the schema. */
-export function jsonLabel<Schema extends z.ZodType>(
+export function parseJsonLabel<Schema extends z.ZodType>(
   schema: Schema,
   text: string | undefined,
 ): z.output<Schema> | null {

@@ -2,15 +2,15 @@
 // constraints, platform, host ports and replicas per node. It uses only data that a manager reports.
 import {
   constraintLabel,
-  constraintTest,
+  compileConstraint,
   constraintValue,
   meetsConstraints,
-  spellingsOf,
+  architectureAliases,
 } from './constraintMatch.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { PublishedPort, Service } from '../model/service.ts'
 import type { Task } from '../model/task.ts'
-import { preciseBytes } from '../text/units.ts'
+import { formatPreciseBytes } from '../text/units.ts'
 
 /** The resources reserved by the tasks on one node. */
 export interface Load {
@@ -30,7 +30,7 @@ export interface Load {
 export type Obstacle =
   'down' | 'inactive' | 'constraints' | 'platform' | 'plugin' | 'hostPort' | 'full' | 'resources'
 
-export interface Refused {
+export interface PlacementFailure {
   readonly node: SwarmNode
   readonly obstacle: Obstacle
   /** A clause such as `node1 has 512 MiB of memory free, web reserves 2 GiB`. */
@@ -66,7 +66,7 @@ export function addTask(
   if (service === undefined) return
   const load = loads.get(nodeId) ?? emptyLoad()
   loads.set(nodeId, load)
-  add(load, service)
+  addToLoad(load, service)
 }
 
 export const emptyLoad = (): Load => ({
@@ -78,17 +78,17 @@ export const emptyLoad = (): Load => ({
   count: 0,
 })
 
-export function add(load: Load, service: Placeable): void {
-  hold(load, service, 1)
+export function addToLoad(load: Load, service: Placeable): void {
+  adjustLoad(load, service, 1)
   for (const port of hostPortsOf(service)) load.hostPorts.add(port)
 }
 
-export function release(load: Load, service: Placeable): void {
-  hold(load, service, -1)
+export function removeFromLoad(load: Load, service: Placeable): void {
+  adjustLoad(load, service, -1)
   for (const port of hostPortsOf(service)) load.hostPorts.delete(port)
 }
 
-function hold(load: Load, { id, needs }: Placeable, sign: 1 | -1): void {
+function adjustLoad(load: Load, { id, needs }: Placeable, sign: 1 | -1): void {
   load.nanoCpus += sign * needs.nanoCpus
   load.memoryBytes += sign * needs.memoryBytes
   for (const [kind, amount] of Object.entries(needs.generic))
@@ -128,7 +128,7 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
       },
     },
     ...constraints.map((constraint): PlacementRule => {
-      const isMet = constraintTest(constraint)
+      const isMet = compileConstraint(constraint)
       return {
         obstacle: 'constraints',
         label: constraintLabel(constraint),
@@ -176,11 +176,11 @@ export function placementRules(service: Placeable): readonly PlacementRule[] {
             obstacle: 'full',
             label: `Max ${needs.maxPerNode} per node`,
             fails: ({ hostname }: SwarmNode, { tasks }: Load) => {
-              const there = tasks.get(service.id) ?? 0
-              if (there < needs.maxPerNode) return null
+              const count = tasks.get(service.id) ?? 0
+              if (count < needs.maxPerNode) return null
               return {
-                has: `has ${there}`,
-                why: `${hostname} is at its maximum of ${there} ${there === 1 ? 'replica' : 'replicas'} of ${name}`,
+                has: `has ${count}`,
+                why: `${hostname} is at its maximum of ${count} ${count === 1 ? 'replica' : 'replicas'} of ${name}`,
               }
             },
           } as const,
@@ -210,17 +210,17 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
     ...(nanoCpus === 0
       ? []
       : [
-          rule(cores(nanoCpus), cores(nanoCpus), (node, load) => ({
+          rule(formatCores(nanoCpus), formatCores(nanoCpus), (node, load) => ({
             isEnough: node.nanoCpus === 0 || nanoCpus <= node.nanoCpus - load.nanoCpus,
-            text: () => cores(node.nanoCpus - load.nanoCpus),
+            text: () => formatCores(node.nanoCpus - load.nanoCpus),
           })),
         ]),
     ...(memoryBytes === 0
       ? []
       : [
-          rule(preciseBytes(memoryBytes), preciseBytes(memoryBytes), (node, load) => ({
+          rule(formatPreciseBytes(memoryBytes), formatPreciseBytes(memoryBytes), (node, load) => ({
             isEnough: node.memoryBytes === 0 || memoryBytes <= node.memoryBytes - load.memoryBytes,
-            text: () => `${preciseBytes(Math.max(0, node.memoryBytes - load.memoryBytes))} of memory`,
+            text: () => `${formatPreciseBytes(Math.max(0, node.memoryBytes - load.memoryBytes))} of memory`,
           })),
         ]),
     ...Object.entries(generic).map(([kind, wanted]) =>
@@ -235,24 +235,24 @@ function resourceRules({ needs, name }: Placeable): readonly PlacementRule[] {
 interface Rules {
   readonly all: readonly PlacementRule[]
   /** The rules that depend on the node's current tasks. */
-  readonly ofLoad: readonly PlacementRule[]
+  readonly loadRules: readonly PlacementRule[]
 }
 const loadObstacles: ReadonlySet<Obstacle> = new Set<Obstacle>(['hostPort', 'full', 'resources'])
 
 /** Cached because a forecast checks each service against each node many times. */
-const known = new WeakMap<Placeable, Rules>()
+const rulesCache = new WeakMap<Placeable, Rules>()
 function rulesOf(service: Placeable): Rules {
-  const found = known.get(service)
+  const found = rulesCache.get(service)
   if (found !== undefined) return found
   const all = placementRules(service)
   const rules = { all, ofLoad: all.filter(({ obstacle }) => loadObstacles.has(obstacle)) }
-  known.set(service, rules)
+  rulesCache.set(service, rules)
   return rules
 }
 const idle: Load = emptyLoad()
 
 /** Explains why the node cannot take another task of the service, or returns null if it can. */
-export function refusalOf(node: SwarmNode, service: Placeable, load: Load = idle): Refused | null {
+export function findPlacementFailure(node: SwarmNode, service: Placeable, load: Load = idle): PlacementFailure | null {
   for (const { obstacle, fails } of rulesOf(service).all) {
     const failure = fails(node, load)
     if (failure === null) continue
@@ -265,35 +265,35 @@ export function refusalOf(node: SwarmNode, service: Placeable, load: Load = idle
 
 /** Whether an otherwise eligible node has capacity for another task of the service. */
 export const hasRoom = (node: SwarmNode, service: Placeable, load: Load = idle): boolean =>
-  rulesOf(service).ofLoad.every(({ fails }) => fails(node, load) === null)
+  rulesOf(service).loadRules.every(({ fails }) => fails(node, load) === null)
 
 /** The scheduler balances by the service's task count first, then by the total task count. */
 const weight = (load: Load | undefined, serviceId: string): number =>
   load === undefined ? 0 : (load.tasks.get(serviceId) ?? 0) * 1e6 + load.count
-const oneMore = 1e6 + 1
+const TASK_WEIGHT = 1e6 + 1
 
 /**
  * Assigns a service's tasks to nodes as the scheduler would, and returns how many were placed.
  * @param nodes the nodes with capacity for at least one task
  * @param assign adds a task to the node's load
  */
-export function giveOut(
+export function assignTasks(
   service: Placeable,
   count: number,
   nodes: readonly SwarmNode[],
-  on: (nodeId: string) => Load | undefined,
-  take: (nodeId: string) => void,
+  getLoad: (nodeId: string) => Load | undefined,
+  assign: (nodeId: string) => void,
 ): number {
-  const isOpen = (node: SwarmNode): boolean => hasRoom(node, service, on(node.id))
+  const canTakeTask = (node: SwarmNode): boolean => hasRoom(node, service, getLoad(node.id))
   // No node gains capacity during the loop, so the list only shrinks.
-  let open = nodes.map((node) => ({ node, weight: weight(on(node.id), service.id) }))
+  let candidates = nodes.map((node) => ({ node, weight: weight(getLoad(node.id), service.id) }))
   let placed = 0
-  while (placed < count && open.length > 0) {
-    const next = open.reduce((best, each) => (each.weight < best.weight ? each : best))
-    take(next.node.id)
-    next.weight += oneMore
+  while (placed < count && candidates.length > 0) {
+    const next = candidates.reduce((best, each) => (each.weight < best.weight ? each : best))
+    assign(next.node.id)
+    next.weight += TASK_WEIGHT
     placed += 1
-    if (!isOpen(next.node)) open = open.filter((each) => each !== next)
+    if (!canTakeTask(next.node)) candidates = candidates.filter((each) => each !== next)
   }
   return placed
 }
@@ -304,42 +304,42 @@ export function giveOut(
  * or if no node would qualify anyway.
  * @param service the updated service, with the ID of the running one
  */
-export function obstaclesBeside(
+export function findStartFirstObstacles(
   service: Placeable,
   tasks: readonly Task[],
   services: ReadonlyMap<string, Placeable>,
   nodes: readonly SwarmNode[],
-): Refused[] | null {
-  const now = loadsOf(tasks, services)
-  const later = loadsOf(
+): PlacementFailure[] | null {
+  const currentLoads = loadsOf(tasks, services)
+  const loadsWithoutService = loadsOf(
     tasks.filter(({ serviceId }) => serviceId !== service.id),
     services,
   )
-  const fit = nodes.filter((node) => refusalOf(node, service, later.get(node.id)) === null)
-  const refused = fit.flatMap((node) => refusalOf(node, service, now.get(node.id)) ?? [])
-  return fit.length > 0 && refused.length === fit.length ? refused : null
+  const eligible = nodes.filter((node) => findPlacementFailure(node, service, loadsWithoutService.get(node.id)) === null)
+  const failures = eligible.flatMap((node) => findPlacementFailure(node, service, currentLoads.get(node.id)) ?? [])
+  return eligible.length > 0 && failures.length === eligible.length ? failures : null
 }
 
-function cores(nano: number): string {
+function formatCores(nano: number): string {
   const count = Math.round(Math.max(0, nano) / 1e7) / 100
   return `${count} ${count === 1 ? 'core' : 'cores'}`
 }
 
 function runsOn(node: SwarmNode, platforms: readonly string[]): boolean {
   if (platforms.length === 0) return true
-  const own = spellingsOf(node.architecture)
+  const nodeArchitectures = architectureAliases(node.architecture)
   return platforms.some((platform) => {
     const [os = '', architecture = ''] = platform.split('/')
     return (
       (os === '' || node.os === '' || os === node.os) &&
-      (architecture === '' || spellingsOf(architecture).some((each) => own.includes(each)))
+      (architecture === '' || architectureAliases(architecture).some((each) => nodeArchitectures.includes(each)))
     )
   })
 }
 
 /** Docker reports plugins with a tag, which driver names often omit. Older engines do not report log plugins. */
 function hasPlugin({ plugins }: SwarmNode, { type, name }: Service['needs']['plugins'][number]): boolean {
-  const told = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
-  return told.length === 0 || told.some((each) => each.type === type && bare(each.name) === bare(name))
+  const reported = type === 'Log' ? plugins.filter((each) => each.type === 'Log') : plugins
+  return reported.length === 0 || reported.some((each) => each.type === type && withoutLatestTag(each.name) === withoutLatestTag(name))
 }
-const bare = (name: string): string => name.replace(/:latest$/, '')
+const withoutLatestTag = (name: string): string => name.replace(/:latest$/, '')

@@ -2,16 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samples.ts'
 import { placementTable } from './placementTable.ts'
 
-const gib = 2 ** 30
-const node = (hostname: string, part: Parameters<typeof sampleNode>[0] = {}) =>
-  sampleNode({ id: hostname, hostname, labels: { disk: 'ssd' }, ...part })
+const GIB = 2 ** 30
+const node = (hostname: string, overrides: Parameters<typeof sampleNode>[0] = {}) =>
+  sampleNode({ id: hostname, hostname, labels: { disk: 'ssd' }, ...overrides })
 const search = sampleService({
   name: 'search',
   mode: { kind: 'replicated', replicas: 3 },
   running: 2,
   desired: 3,
   constraints: ['node.labels.disk==ssd', 'node.role==worker'],
-  needs: { ...sampleService().needs, maxPerNode: 1, memoryBytes: 2 * gib, platforms: ['linux/amd64'] },
+  needs: { ...sampleService().needs, maxPerNode: 1, memoryBytes: 2 * GIB, platforms: ['linux/amd64'] },
 })
 const nodes = [
   node('node1', { role: 'manager', labels: {} }),
@@ -99,12 +99,12 @@ describe('placementTable', () => {
 
 it('names the services that reserve the missing resource', () => {
   const holder = (name: string, gibs: number) =>
-    sampleService({ id: name, name, needs: { ...sampleService().needs, memoryBytes: gibs * gib } })
+    sampleService({ id: name, name, needs: { ...sampleService().needs, memoryBytes: gibs * GIB } })
   const [wide, db, cache] = [holder('wide', 3), holder('db', 2), holder('cache', 1)]
   const running = [db, cache].map(({ id }) => sampleTask({ id, serviceId: id, nodeId: 'node1' }))
   const { remedies } = placementTable(
     wide,
-    [node('node1', { memoryBytes: 4 * gib })],
+    [node('node1', { memoryBytes: 4 * GIB })],
     running,
     new Map([wide, db, cache].map((each) => [each.id, each])),
   )
@@ -112,7 +112,7 @@ it('names the services that reserve the missing resource', () => {
   expect(less?.detail).toContain('On this node, db reserves 2 GiB and cache 1 GiB.')
   expect(less?.button).toMatchObject({
     label: 'Reserve 1 GiB…',
-    does: { changes: [{ field: 'reservations.memoryBytes', from: 3 * gib, to: gib }] },
+    does: { changes: [{ field: 'reservations.memoryBytes', from: 3 * GIB, to: GIB }] },
   })
 })
 

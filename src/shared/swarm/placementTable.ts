@@ -15,7 +15,7 @@ import {
   type Obstacle,
   type PlacementRule,
 } from './placement.ts'
-import { preciseBytes } from '../text/units.ts'
+import { formatPreciseBytes } from '../text/units.ts'
 
 export interface PlacementRow {
   readonly node: SwarmNode
@@ -54,7 +54,7 @@ interface Candidate {
   readonly failed: readonly PlacementRule[]
 }
 
-const mostRemedies = 4
+const MAX_REMEDIES = 4
 
 /** @param tasks the tasks of all services that currently reserve resources */
 export function placementTable(
@@ -65,7 +65,7 @@ export function placementTable(
 ): PlacementTable {
   const loads = loadsOf(tasks, services)
   const all = placementRules(service)
-  const judged = nodes.map((node): Candidate => {
+  const candidates = nodes.map((node): Candidate => {
     const load = loads.get(node.id) ?? emptyLoad()
     const cells = all.map((rule) => rule.fails(node, load)?.has ?? null)
     return { node, load, cells, failed: all.filter((_, index) => cells[index] !== null) }
@@ -73,10 +73,10 @@ export function placementTable(
   // Hide platform and plugin rules that every node passes.
   const isShown = all.map(
     ({ obstacle }, index) =>
-      (obstacle !== 'platform' && obstacle !== 'plugin') || judged.some(({ cells }) => cells[index] !== null),
+      (obstacle !== 'platform' && obstacle !== 'plugin') || candidates.some(({ cells }) => cells[index] !== null),
   )
   const shown = <T>(list: readonly T[]): readonly T[] => list.filter((_, index) => isShown[index])
-  const sorted = judged.toSorted(
+  const sorted = candidates.toSorted(
     (a, b) => distance(a) - distance(b) || byName(a.node.hostname, b.node.hostname),
   )
   return {
@@ -87,26 +87,26 @@ export function placementTable(
       verdict: verdictOf(candidate),
       isNear: isNear(candidate),
     })),
-    remedies: remedies(service, sorted, services, tasks).slice(0, mostRemedies),
+    remedies: suggestRemedies(service, sorted, services, tasks).slice(0, MAX_REMEDIES),
   }
 }
 
-const only = ({ failed }: Candidate): PlacementRule | null =>
+const onlyFailedRule = ({ failed }: Candidate): PlacementRule | null =>
   failed.length === 1 ? (failed[0] ?? null) : null
 
 /** The key of a required label that the node lacks. A label with a different value is assumed to be intentional. */
 function missingLabel(candidate: Candidate): string | null {
-  const constraint = only(candidate)?.constraint
+  const constraint = onlyFailedRule(candidate)?.constraint
   const key = constraint === undefined || constraint.includes('!=') ? null : labelKeyOf(constraint)
   return key !== null && candidate.node.labels[key] === undefined ? key : null
 }
 
 const isNear = (candidate: Candidate): boolean =>
-  only(candidate)?.obstacle === 'inactive' || missingLabel(candidate) !== null
+  onlyFailedRule(candidate)?.obstacle === 'inactive' || missingLabel(candidate) !== null
 
 const distance = (candidate: Candidate): number =>
   candidate.failed.length +
-  (isNear(candidate) ? (only(candidate)?.obstacle === 'inactive' ? -0.5 : -0.25) : 0)
+  (isNear(candidate) ? (onlyFailedRule(candidate)?.obstacle === 'inactive' ? -0.5 : -0.25) : 0)
 
 /** The verdict for a node that fails exactly one rule. */
 const verdicts: Readonly<Record<Obstacle, string>> = {
@@ -124,18 +124,18 @@ function verdictOf(candidate: Candidate): string {
   const { failed } = candidate
   if (failed.length === 0) return 'Fits'
   if (isNear(candidate)) return 'One step away'
-  const rule = only(candidate)
+  const rule = onlyFailedRule(candidate)
   return rule === null ? `${failed.length} rules fail` : verdicts[rule.obstacle]
 }
 
-function remedies(
+function suggestRemedies(
   service: Service,
   candidates: readonly Candidate[],
   services: ReadonlyMap<string, Service>,
   tasks: Iterable<Task>,
 ): PlacementRemedy[] {
   const first = (obstacle: PlacementRule['obstacle']): Candidate | undefined =>
-    candidates.find((each) => only(each)?.obstacle === obstacle)
+    candidates.find((each) => onlyFailedRule(each)?.obstacle === obstacle)
   const { name, mode, running, needs } = service
   const edit = (...changes: readonly ServiceChange[]): ActionInput => ({
     kind: 'service.edit',
@@ -160,22 +160,22 @@ function remedies(
     })
   }
 
-  const idle = first('inactive')?.node
-  if (idle !== undefined) {
+  const inactive = first('inactive')?.node
+  if (inactive !== undefined) {
     found.push({
-      title: `Make ${idle.hostname} active again`,
+      title: `Make ${inactive.hostname} active again`,
       detail: 'It can run the task immediately, and will also accept tasks from other services.',
       button: {
         label: 'Activate…',
-        does: { kind: 'node.availability', node: idle.id, availability: 'active', from: idle.availability },
+        does: { kind: 'node.availability', node: inactive.id, availability: 'active', from: inactive.availability },
       },
     })
   }
-  const bare = candidates.find((each) => missingLabel(each) !== null)
-  const key = bare === undefined ? null : missingLabel(bare)
-  if (bare !== undefined && key !== null) {
-    const wanted = only(bare)?.constraint?.split('==')[1]?.trim() ?? ''
-    const { node } = bare
+  const unlabeled = candidates.find((each) => missingLabel(each) !== null)
+  const key = unlabeled === undefined ? null : missingLabel(unlabeled)
+  if (unlabeled !== undefined && key !== null) {
+    const wanted = onlyFailedRule(unlabeled)?.constraint?.split('==')[1]?.trim() ?? ''
+    const { node } = unlabeled
     found.push({
       title: `Label ${node.hostname} with ${key}=${wanted}`,
       detail: `Add the label only if it is accurate, because other services may rely on it.${startsEmpty}`,
@@ -213,30 +213,30 @@ function remedies(
   const taken = first('hostPort')
   if (taken !== undefined) {
     const label =
-      only(taken)
+      onlyFailedRule(taken)
         ?.label.replace(/ free$/, '')
         .toLowerCase() ?? 'the port'
-    const holders = holdersOf(service, taken.node, services, tasks)
+    const holders = findPortHolders(service, taken.node, services, tasks)
     found.push({
       title: `Free ${label} on ${taken.node.hostname}`,
       detail: `${holders.length === 0 ? 'Another service' : holders.join(', ')} publishes this port on the node.`,
       button: openService(holders[0] ?? name),
     })
   }
-  const short = first('resources')
-  const shortage = short === undefined ? undefined : shortageOf(service, short)
-  if (short !== undefined && shortage !== undefined) {
-    const { field, free, step, shown } = shortage
+  const lacking = first('resources')
+  const shortage = lacking === undefined ? undefined : shortageOf(service, lacking)
+  if (lacking !== undefined && shortage !== undefined) {
+    const { field, free, step, format } = shortage
     const holders = shortage.heldBy(services)
     const left = Math.floor(Math.max(0, free) / step) * step
     found.push({
-      title: field === null ? `Free up resources on ${short.node.hostname}` : 'Reserve less',
-      detail: `${only(short)?.fails(short.node, short.load)?.why ?? ''}. ${inWords(holders, shown)}Reserved resources count even if they are not in use.`,
+      title: field === null ? `Free up resources on ${lacking.node.hostname}` : 'Reserve less',
+      detail: `${onlyFailedRule(lacking)?.fails(lacking.node, lacking.load)?.why ?? ''}. ${describeReservations(holders, format)}Reserved resources count even if they are not in use.`,
       button:
         field === null
           ? openService(holders[0]?.name ?? name)
           : {
-              label: left === 0 ? 'Remove reservation…' : `Reserve ${shown(left)}…`,
+              label: left === 0 ? 'Remove reservation…' : `Reserve ${format(left)}…`,
               does: edit({ field, from: shortage.wanted, to: left === 0 ? null : left }),
             },
     })
@@ -251,10 +251,10 @@ function remedies(
       },
     })
   }
-  const unmet = candidates.find((each) => only(each)?.constraint !== undefined && missingLabel(each) === null)
-  const constraint = unmet === undefined ? undefined : only(unmet)?.constraint
+  const unmet = candidates.find((each) => onlyFailedRule(each)?.constraint !== undefined && missingLabel(each) === null)
+  const constraint = unmet === undefined ? undefined : onlyFailedRule(unmet)?.constraint
   if (unmet !== undefined && constraint !== undefined) {
-    const rest = candidates.filter((each) => only(each)?.constraint === constraint).length
+    const rest = candidates.filter((each) => onlyFailedRule(each)?.constraint === constraint).length
     found.push({
       title: 'Remove the constraint',
       detail: `Without ${constraint}, ${rest === 1 ? `${unmet.node.hostname} fits` : `${rest} nodes fit`}.${startsEmpty}`,
@@ -288,7 +288,7 @@ interface Shortage {
   readonly free: number
   /** A suggested reservation is rounded down to a multiple of this. */
   readonly step: number
-  readonly shown: (amount: number) => string
+  readonly format: (amount: number) => string
   /** The services that reserve this resource on the node, largest first. */
   readonly heldBy: (services: ReadonlyMap<string, Service>) => readonly Holder[]
 }
@@ -300,19 +300,19 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
     total: number,
     held: number,
     step: number,
-    shown: Shortage['shown'],
-    part: (needs: Service['needs']) => number,
+    shown: Shortage['format'],
+    getAmount: (needs: Service['needs']) => number,
   ): Shortage => ({
     field,
-    wanted: part(needs),
+    wanted: getAmount(needs),
     free: total - held,
     step,
-    shown,
+    format: shown,
     heldBy: (services) =>
       [...load.tasks]
         .flatMap(([id, count]) => {
           const other = services.get(id)
-          const amount = other === undefined ? 0 : part(other.needs) * count
+          const amount = other === undefined ? 0 : getAmount(other.needs) * count
           return other === undefined || amount === 0 ? [] : [{ name: other.name, amount }]
         })
         .toSorted((a, b) => b.amount - a.amount),
@@ -323,7 +323,7 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
       node.memoryBytes,
       load.memoryBytes,
       2 ** 20,
-      preciseBytes,
+      formatPreciseBytes,
       (each) => each.memoryBytes,
     ),
     shortage(
@@ -348,19 +348,19 @@ function shortageOf({ needs }: Service, { node, load }: Candidate): Shortage | u
 }
 
 /** For example, `On this node, db reserves 3 GiB and cache 512 MiB. ` */
-function inWords(held: readonly Holder[], shown: Shortage['shown']): string {
+function describeReservations(held: readonly Holder[], shown: Shortage['format']): string {
   const named = held
     .slice(0, 3)
     .map(({ name, amount }, index) => `${name}${index === 0 ? ' reserves' : ''} ${shown(amount)}`)
   const more = held.length - named.length
-  const parts = more > 0 ? [...named, `${more} more services reserve the rest`] : named
-  const last = parts.pop()
+  const items = more > 0 ? [...named, `${more} more services reserve the rest`] : named
+  const last = items.pop()
   if (last === undefined) return ''
-  return `On this node, ${parts.length === 0 ? last : `${parts.join(', ')} and ${last}`}. `
+  return `On this node, ${items.length === 0 ? last : `${items.join(', ')} and ${last}`}. `
 }
 
 /** The services that already use one of the requested host ports on the node. */
-function holdersOf(
+function findPortHolders(
   service: Service,
   node: SwarmNode,
   services: ReadonlyMap<string, Service>,

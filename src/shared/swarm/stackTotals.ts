@@ -26,11 +26,11 @@ export interface StackTotals {
 
 /** The services and networks must belong to a single stack. */
 export function stackTotals(services: readonly Service[], networks: readonly Network[]): StackTotals {
-  const lasting = services.filter((service) => !isJob(service))
+  const longRunning = services.filter((service) => !isJob(service))
   const times = [...services.map(({ updatedAt }) => updatedAt), ...networks.map(({ createdAt }) => createdAt)]
   return {
-    running: lasting.reduce((total, service) => total + service.running, 0),
-    desired: lasting.reduce((total, service) => total + service.desired, 0),
+    running: longRunning.reduce((total, service) => total + service.running, 0),
+    desired: longRunning.reduce((total, service) => total + service.desired, 0),
     health: worstFirst.find((health) => services.some((service) => service.health === health)) ?? 'stopped',
     updatedAt: times.sort().at(-1) ?? '',
   }

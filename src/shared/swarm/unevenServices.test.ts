@@ -5,22 +5,22 @@ import { sampleNode, sampleService, sampleTask } from '../../testing/shared/samp
 import type { Task } from '../model/task.ts'
 import { unevenServices } from './unevenServices.ts'
 
-const node = (hostname: string, more: Partial<SwarmNode> = {}): SwarmNode =>
-  sampleNode({ id: hostname, hostname, ...more })
-const service = (name: string, more: Partial<Service> = {}): Service =>
+const node = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>
+  sampleNode({ id: hostname, hostname, ...overrides })
+const service = (name: string, overrides: Partial<Service> = {}): Service =>
   sampleService({
     id: name,
     name,
     mode: { kind: 'replicated', replicas: 3 },
     running: 3,
     desired: 3,
-    ...more,
+    ...overrides,
   })
-const on = (serviceId: string, ...nodes: readonly string[]): Task[] =>
+const tasksOn = (serviceId: string, ...nodes: readonly string[]): Task[] =>
   nodes.map((nodeId, index) => sampleTask({ id: `${serviceId}${index}`, serviceId, slot: index + 1, nodeId }))
 
 const three = [node('node1'), node('node2'), node('node3')]
-const found = (services: readonly Service[], tasks: readonly Task[], nodes = three) =>
+const findUneven = (services: readonly Service[], tasks: readonly Task[], nodes = three) =>
   unevenServices(nodes, services, tasks).map((each) => `${each.service.name} ${each.moves}`)
 
 test.each([
@@ -31,32 +31,32 @@ test.each([
   [['node1', 'node2', 'node3', 'node3'], []],
   [['node1'], []],
 ])('tasks on %j are uneven by %j', (nodes, expected) => {
-  expect(found([service('web')], on('web', ...nodes))).toEqual(expected)
+  expect(findUneven([service('web')], tasksOn('web', ...nodes))).toEqual(expected)
 })
 
 test('considers only eligible nodes', () => {
-  const tied = service('web', { constraints: ['node.hostname!=node3'] })
-  expect(found([tied], on('web', 'node1', 'node2'))).toEqual([])
+  const constrained = service('web', { constraints: ['node.hostname!=node3'] })
+  expect(findUneven([constrained], tasksOn('web', 'node1', 'node2'))).toEqual([])
   const drained = [node('node1'), node('node2'), node('node3', { availability: 'drain' })]
-  expect(found([service('web')], on('web', 'node1', 'node1', 'node2', 'node2'), drained)).toEqual([])
+  expect(findUneven([service('web')], tasksOn('web', 'node1', 'node1', 'node2', 'node2'), drained)).toEqual([])
 })
 
 test('ignores nodes without capacity or with an unsupported platform', () => {
   const needs = { ...service('web').needs, memoryBytes: 2 ** 30 }
   const pair = [node('node1'), node('node2', { memoryBytes: 2 ** 30 })]
-  const piled = on('web', 'node1', 'node1', 'node1')
-  expect(found([service('web', { needs })], piled, pair)).toEqual(['web 1'])
+  const unevenTasks = tasksOn('web', 'node1', 'node1', 'node1')
+  expect(findUneven([service('web', { needs })], unevenTasks, pair)).toEqual(['web 1'])
   const other = service('db', { needs })
-  expect(found([service('web', { needs }), other], [...piled, ...on('db', 'node2')], pair)).toEqual([])
+  expect(findUneven([service('web', { needs }), other], [...unevenTasks, ...tasksOn('db', 'node2')], pair)).toEqual([])
   // The service's own task also uses up the node's capacity.
-  expect(found([service('web', { needs })], [...piled, ...on('web', 'node2')], pair)).toEqual([])
+  expect(findUneven([service('web', { needs })], [...unevenTasks, ...tasksOn('web', 'node2')], pair)).toEqual([])
   const amd = service('web', { needs: { ...needs, platforms: ['linux/amd64'] } })
-  expect(found([amd], piled, [node('node1'), node('node2', { architecture: 'aarch64' })])).toEqual([])
+  expect(findUneven([amd], unevenTasks, [node('node1'), node('node2', { architecture: 'aarch64' })])).toEqual([])
 })
 
 test('skips a service with placement preferences', () => {
   const zoned = service('web', { spreadOver: ['node.labels.zone'] })
-  expect(found([zoned], on('web', 'node1', 'node1', 'node2'))).toEqual([])
+  expect(findUneven([zoned], tasksOn('web', 'node1', 'node1', 'node2'))).toEqual([])
 })
 
 test('skips global and updating services, and sorts the rest by number of moves', () => {
@@ -66,6 +66,6 @@ test('skips global and updating services, and sorts the rest by number of moves'
     service('agent', { mode: { kind: 'global' } }),
     service('busy', { health: 'updating' }),
   ]
-  const piled = ['few', 'agent', 'busy'].flatMap((name) => on(name, 'node1', 'node1', 'node2'))
-  expect(found(services, [...piled, ...on('many', 'node1', 'node1', 'node1')])).toEqual(['many 2', 'few 1'])
+  const unevenTasks = ['few', 'agent', 'busy'].flatMap((name) => tasksOn(name, 'node1', 'node1', 'node2'))
+  expect(findUneven(services, [...unevenTasks, ...tasksOn('many', 'node1', 'node1', 'node1')])).toEqual(['many 2', 'few 1'])
 })

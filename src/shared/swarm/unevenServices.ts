@@ -1,9 +1,9 @@
 // Finds services whose tasks are unevenly spread across eligible nodes, for example after a node comes back.
-import { fittingNodes } from './constraintMatch.ts'
+import { eligibleNodes } from './constraintMatch.ts'
 import type { SwarmNode } from '../model/node.ts'
 import type { Service } from '../model/service.ts'
 import type { Task } from '../model/task.ts'
-import { loadsOf, refusalOf, type Load } from './placement.ts'
+import { loadsOf, findPlacementFailure, type Load } from './placement.ts'
 
 export interface UnevenService {
   readonly service: Service
@@ -25,12 +25,12 @@ export function unevenServices(
   tasks: Iterable<Task>,
 ): UnevenService[] {
   const all = [...nodes]
-  const known = new Map([...services].map((each) => [each.id, each]))
+  const servicesById = new Map([...services].map((each) => [each.id, each]))
   const live = [...tasks]
-  const loads = loadsOf(live, known)
+  const loads = loadsOf(live, servicesById)
   const byService = Map.groupBy(live, ({ serviceId }) => serviceId)
   return (
-    [...known.values()]
+    [...servicesById.values()]
       .filter(
         ({ mode, health, spreadOver }) =>
           mode.kind === 'replicated' &&
@@ -38,14 +38,14 @@ export function unevenServices(
           spreadOver.length === 0,
       )
       // A shortcut for large swarms: a service with at most one task per node is already balanced.
-      .filter(({ id }) => liesTwice(byService.get(id) ?? []))
+      .filter(({ id }) => hasColocatedTasks(byService.get(id) ?? []))
       .map((service) => spreadOf(service, all, byService.get(service.id) ?? [], loads))
       .filter(({ moves }) => moves > 0)
       .sort((a, b) => b.moves - a.moves || a.service.name.localeCompare(b.service.name, 'en'))
   )
 }
 
-function liesTwice(tasks: readonly Task[]): boolean {
+function hasColocatedTasks(tasks: readonly Task[]): boolean {
   const seen = new Set<string>()
   return tasks.some(({ nodeId }) => {
     if (nodeId === null) return false
@@ -66,21 +66,21 @@ export function spreadOf(
   tasks: readonly Task[],
   loads: ReadonlyMap<string, Load>,
 ): UnevenService {
-  const here = tasks.filter(({ phase }) => phase === 'running' || phase === 'starting')
-  const fitting = fittingNodes(nodes, service.constraints)
-  const takers = new Set(fitting.filter((node) => refusalOf(node, service, loads.get(node.id)) === null))
-  const spread = fitting
-    .map((node) => ({ node, tasks: here.filter(({ nodeId }) => nodeId === node.id).length }))
-    .filter((each) => each.tasks > 0 || takers.has(each.node))
+  const activeTasks = tasks.filter(({ phase }) => phase === 'running' || phase === 'starting')
+  const eligible = eligibleNodes(nodes, service.constraints)
+  const nodesWithCapacity = new Set(eligible.filter((node) => findPlacementFailure(node, service, loads.get(node.id)) === null))
+  const spread = eligible
+    .map((node) => ({ node, tasks: activeTasks.filter(({ nodeId }) => nodeId === node.id).length }))
+    .filter((each) => each.tasks > 0 || nodesWithCapacity.has(each.node))
     .sort((a, b) => b.tasks - a.tasks || a.node.hostname.localeCompare(b.node.hostname, 'en'))
-  const mean = here.length / spread.length
+  const mean = activeTasks.length / spread.length
   // Exclude nodes that are below average but have no capacity for more.
-  const open = spread.filter((each) => each.tasks > mean || takers.has(each.node))
-  return { service, spread, moves: movesOf(open.map((each) => each.tasks)) }
+  const adjustable = spread.filter((each) => each.tasks > mean || nodesWithCapacity.has(each.node))
+  return { service, spread, moves: countMoves(adjustable.map((each) => each.tasks)) }
 }
 
 /** @param counts highest first. If the tasks do not divide evenly, the fullest nodes keep one extra. */
-function movesOf(counts: readonly number[]): number {
+function countMoves(counts: readonly number[]): number {
   if (counts.length < 2) return 0
   const total = counts.reduce((sum, each) => sum + each, 0)
   const share = Math.floor(total / counts.length)

@@ -3,7 +3,7 @@
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug' | 'none'
 export const logLevels: readonly LogLevel[] = ['error', 'warn', 'info', 'debug', 'none']
 
-const words: Readonly<Record<string, LogLevel>> = {
+const levelsByName: Readonly<Record<string, LogLevel>> = {
   fatal: 'error',
   panic: 'error',
   critical: 'error',
@@ -24,9 +24,9 @@ const words: Readonly<Record<string, LogLevel>> = {
   trace: 'debug',
   trc: 'debug',
 }
-const names = Object.keys(words).join('|')
+const names = Object.keys(levelsByName).join('|')
 /** `level=warn`, `"level":"error"`, `severity: INFO`. */
-const labelled = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
+const labeled = new RegExp(`(?:level|lvl|severity)"?\\s*[=:]\\s*"?(${names})\\b`, 'i')
 /** An uppercase or bracketed level near the start of the line: `[error]`, `ERROR:`, `WARN `. */
 const bare = new RegExp(`(?:^|[\\s|\\]])(?:\\[(${names})\\]|(${names.toUpperCase()})(?=[\\s:\\]|]))`)
 const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
@@ -34,18 +34,18 @@ const bracketed = new RegExp(`\\[(${names})\\]`, 'i')
 const leading = new RegExp(`^(${names}):\\s`, 'i')
 /** pino and bunyan write numbers: 10 trace … 60 fatal. */
 const numbered = /"level":\s*(\d0)\b/
-const nearBeginning = 160
+const MAX_SCAN_LENGTH = 160
 
 /** @param text a log line without its line ending */
 export function logLevel(text: string): LogLevel {
-  const head = text.length > nearBeginning ? text.slice(0, nearBeginning) : text
-  const named = labelled.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leading.exec(head)?.[1]
-  if (named !== undefined) return words[named.toLowerCase()] ?? 'none'
+  const head = text.length > MAX_SCAN_LENGTH ? text.slice(0, MAX_SCAN_LENGTH) : text
+  const named = labeled.exec(head)?.[1] ?? bracketed.exec(head)?.[1] ?? leading.exec(head)?.[1]
+  if (named !== undefined) return levelsByName[named.toLowerCase()] ?? 'none'
   const number = numbered.exec(head)?.[1]
   if (number !== undefined) return fromNumber(Number(number))
   const match = bare.exec(head)
   const word = match?.[1] ?? match?.[2]
-  if (word !== undefined) return words[word.toLowerCase()] ?? 'none'
+  if (word !== undefined) return levelsByName[word.toLowerCase()] ?? 'none'
   return 'none'
 }
 

@@ -2,4 +2,4 @@
  * The private OSC code that a shell started by Swarmdeck uses to identify itself. Terminals do not display it.
  * The payload is separated by semicolons: marker, PID, start time, path, user, device and available shells.
  */
-export const shellIntroduction = 777
+export const SHELL_HANDSHAKE_OSC = 777

@@ -12,17 +12,17 @@ export function shellWords(
   const words: string[] = []
   let word: string | null = null
   let quote: '"' | "'" | null = null
-  for (let at = 0; at < line.length; at++) {
-    const char = line.charAt(at)
+  for (let index = 0; index < line.length; index++) {
+    const char = line.charAt(index)
     if (quote === "'") {
       if (char === "'") quote = null
       else word = (word ?? '') + char
     } else if (char === '\\') {
-      const next = line.charAt(at + 1)
+      const next = line.charAt(index + 1)
       if (next === '') return { problem: 'The command ends with an unescaped backslash.' }
       // Within double quotes a backslash is literal unless it escapes one of these (POSIX 2.2.3).
       word = (word ?? '') + (quote === '"' && !asDocker && !'"\\$`'.includes(next) ? `\\${next}` : next)
-      at++
+      index++
     } else if (quote === '"') {
       if (char === '"') quote = null
       else word = (word ?? '') + char
@@ -30,8 +30,8 @@ export function shellWords(
       quote = char
       word ??= ''
     } else if (asDocker && char === '#' && word === null) {
-      const end = line.indexOf('\n', at)
-      at = end === -1 ? line.length : end
+      const end = line.indexOf('\n', index)
+      index = end === -1 ? line.length : end
     } else if (/\s/.test(char)) {
       if (word !== null) words.push(word)
       word = null

@@ -7,36 +7,36 @@ export interface TerminalLine {
   readonly colours: readonly number[]
 }
 
-const none: readonly number[] = []
+const noColors: readonly number[] = []
 /** Control sequences (ECMA-48), titles and links (OSC), carriage returns, backspaces, and plain text. */
-const pieces =
+const tokenPattern =
   /\u001B\[([0-?]*)[ -/]*([@-~])|\u001B\][^\u0007\u001B]*(?:\u0007|\u001B\\)|\u001B[@-_]|\r|\u0008|[^\u001B\r\u0008]+/g
 
 export function terminalLine(raw: string): TerminalLine {
-  if (!/[\u001B\r\u0008]/.test(raw)) return { text: raw, colours: none }
+  if (!/[\u001B\r\u0008]/.test(raw)) return { text: raw, colours: noColors }
   let text = ''
   /** The color of each character as a hex digit, or a space for none. */
-  let inks = ''
-  let ink = ' '
-  let at = 0
-  for (const [piece, parameters = '', final] of raw.matchAll(pieces)) {
-    if (piece === '\r') at = 0
-    else if (piece === '\b') at = Math.max(0, at - 1)
-    else if (final === 'm') ink = inkAfter(ink, parameters)
-    else if (final === 'G') at = Math.min(text.length, Math.max(0, Number(parameters || 1) - 1))
+  let charColors = ''
+  let color = ' '
+  let cursor = 0
+  for (const [token, parameters = '', final] of raw.matchAll(tokenPattern)) {
+    if (token === '\r') cursor = 0
+    else if (token === '\b') cursor = Math.max(0, cursor - 1)
+    else if (final === 'm') color = applySgr(color, parameters)
+    else if (final === 'G') cursor = Math.min(text.length, Math.max(0, Number(parameters || 1) - 1))
     else if (final === 'K') {
-      const kept = parameters === '2' ? 0 : at
+      const kept = parameters === '2' ? 0 : cursor
       text = text.slice(0, kept)
-      inks = inks.slice(0, kept)
-      at = kept
-    } else if (!piece.startsWith('\u001B')) {
-      const end = at + piece.length
-      text = text.slice(0, at) + piece + text.slice(end)
-      inks = inks.slice(0, at) + ink.repeat(piece.length) + inks.slice(end)
-      at = end
+      charColors = charColors.slice(0, kept)
+      cursor = kept
+    } else if (!token.startsWith('\u001B')) {
+      const end = cursor + token.length
+      text = text.slice(0, cursor) + token + text.slice(end)
+      charColors = charColors.slice(0, cursor) + color.repeat(token.length) + charColors.slice(end)
+      cursor = end
     }
   }
-  const colours = [...inks.matchAll(/([0-9a-f])\1*/g)].flatMap(({ 0: run, 1: digit = '0', index }) => [
+  const colours = [...charColors.matchAll(/([0-9a-f])\1*/g)].flatMap(({ 0: run, 1: digit = '0', index }) => [
     index,
     index + run.length,
     Number.parseInt(digit, 16),
@@ -45,20 +45,20 @@ export function terminalLine(raw: string): TerminalLine {
 }
 
 /** Applies a color sequence (SGR). RGB colors and palette colors beyond the first 16 count as no color. */
-function inkAfter(before: string, parameters: string): string {
+function applySgr(before: string, parameters: string): string {
   const codes = parameters.split(/[;:]/).map(Number)
-  let ink = before
+  let color = before
   for (let index = 0; index < codes.length; index++) {
     const code = codes[index] ?? 0
-    if (code === 0 || code === 39) ink = ' '
-    else if (code >= 30 && code <= 37) ink = String(code - 30)
-    else if (code >= 90 && code <= 97) ink = (code - 82).toString(16)
+    if (code === 0 || code === 39) color = ' '
+    else if (code >= 30 && code <= 37) color = String(code - 30)
+    else if (code >= 90 && code <= 97) color = (code - 82).toString(16)
     else if (code === 38 || code === 48) {
       const isIndexed = codes[index + 1] === 5
       const chosen = codes[index + 2] ?? 16
-      if (code === 38) ink = isIndexed && chosen < 16 ? chosen.toString(16) : ' '
+      if (code === 38) color = isIndexed && chosen < 16 ? chosen.toString(16) : ' '
       index += isIndexed ? 2 : 4
     }
   }
-  return ink
+  return color
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { preciseBytes, formatDuration, parseBytes, parseCpus, parseDuration } from './units.ts'
+import { formatPreciseBytes, formatDuration, parseBytes, parseCpus, parseDuration } from './units.ts'
 
 describe('durations', () => {
   it.each([
@@ -33,9 +33,9 @@ describe('sizes', () => {
     expect(parseBytes(text)).toBeNull()
   })
   it('are formatted in binary units', () => {
-    expect(preciseBytes(1610612736)).toBe('1.5 GiB')
-    expect(preciseBytes(0)).toBe('0 B')
-    expect(preciseBytes(16 * 1024 ** 3)).toBe('16 GiB')
+    expect(formatPreciseBytes(1610612736)).toBe('1.5 GiB')
+    expect(formatPreciseBytes(0)).toBe('0 B')
+    expect(formatPreciseBytes(16 * 1024 ** 3)).toBe('16 GiB')
   })
 })
 

@@ -53,7 +53,7 @@ export function parseBytes(text: string): number | null {
 }
 
 /** Formats a size for settings: `1610612736` → `1.5 GiB`. Metrics use the shorter format in `ui/format.ts`. */
-export function preciseBytes(bytes: number): string {
+export function formatPreciseBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
   let amount = bytes
   let unit = 0

@@ -1,7 +1,7 @@
 // PowerShell and older editors save files as UTF-16. `docker stack deploy` detects this by the byte order mark.
 
 /** Returns null if there is no UTF-16 byte order mark or the contents are invalid. */
-export function utf16Text(bytes: Uint8Array): string | null {
+export function decodeUtf16(bytes: Uint8Array): string | null {
   const mark = `${bytes[0]} ${bytes[1]}`
   const encoding = mark === '255 254' ? 'utf-16le' : mark === '254 255' ? 'utf-16be' : null
   if (encoding === null) return null
@@ -13,5 +13,5 @@ export function utf16Text(bytes: Uint8Array): string | null {
 }
 
 /** Decodes only YAML files. Other files are meant for containers and must be passed on unchanged. */
-export const yamlInUtf16 = (path: string, bytes: Uint8Array): string | null =>
-  /\.ya?ml$/i.test(path) ? utf16Text(bytes) : null
+export const decodeUtf16Yaml = (path: string, bytes: Uint8Array): string | null =>
+  /\.ya?ml$/i.test(path) ? decodeUtf16(bytes) : null

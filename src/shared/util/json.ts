@@ -11,27 +11,27 @@ export const textOf = (value: unknown): string => (typeof value === 'string' ? v
 export const numberOf = (value: unknown): number => (typeof value === 'number' ? value : 0)
 
 /** Returns undefined if the path does not exist. */
-export function at(value: unknown, ...path: readonly string[]): unknown {
-  let here: unknown = value
-  for (const key of path) here = isRecord(here) ? here[key] : undefined
-  return here
+export function getPath(value: unknown, ...path: readonly string[]): unknown {
+  let current: unknown = value
+  for (const key of path) current = isRecord(current) ? current[key] : undefined
+  return current
 }
 
 /** Returns a copy with a new value at `path`. Passing undefined deletes the key. */
-export function withAt(value: Json, path: readonly string[], given: unknown): Json {
+export function withPath(value: Json, path: readonly string[], newValue: unknown): Json {
   const [key, ...rest] = path
   if (key === undefined) return value
-  const next = rest.length === 0 ? given : withAt(recordOf(value[key]), rest, given)
+  const next = rest.length === 0 ? newValue : withPath(recordOf(value[key]), rest, newValue)
   const { [key]: _, ...others } = value
   return next === undefined ? others : { ...value, [key]: next }
 }
 
 /** Serializes with sorted keys, so that equal values produce the same text. */
-export function stable(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(stable).join(',')}]`
+export function stableStringify(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(stableStringify).join(',')}]`
   if (!isRecord(value)) return JSON.stringify(value) ?? 'null'
-  const parts = Object.keys(value)
+  const entries = Object.keys(value)
     .sort()
-    .map((key) => `${JSON.stringify(key)}:${stable(value[key])}`)
-  return `{${parts.join(',')}}`
+    .map((key) => `${JSON.stringify(key)}:${stableStringify(value[key])}`)
+  return `{${entries.join(',')}}`
 }

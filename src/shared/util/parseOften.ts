@@ -2,32 +2,32 @@
 import { z } from 'zod'
 
 /** A schema is compiled once its total parse time exceeds this. */
-const worthIt = 30
+const COMPILE_AFTER_MS = 30
 /** A value with a list of this length comes from a large swarm, so its schema is compiled at once. */
-const longList = 500
+const LONG_LIST_LENGTH = 500
 /** The first calls are slow for other reasons: zod initializes the schema, and the machine is busy starting Swarmdeck. */
 const WARM_UP_CALLS = 10
 const usage = new WeakMap<z.ZodType, { calls: number; ms: number }>()
 const compiled = new WeakMap<z.ZodType, z.ZodType>()
 
 /** Like `schema.safeParse`. Do not use it in the renderer, which is not allowed to compile code. */
-export function parseOften<S extends z.ZodType>(schema: S, value: unknown): z.ZodSafeParseResult<z.output<S>>
-export function parseOften(schema: z.ZodType, value: unknown): z.ZodSafeParseResult<unknown> {
+export function fastParse<S extends z.ZodType>(schema: S, value: unknown): z.ZodSafeParseResult<z.output<S>>
+export function fastParse(schema: z.ZodType, value: unknown): z.ZodSafeParseResult<unknown> {
   if (!compiled.has(schema) && hasLongList(value)) compiled.set(schema, z.compile(schema))
-  const quick = compiled.get(schema)
-  if (quick !== undefined) return quick.safeParse(value)
-  const began = performance.now()
+  const compiledSchema = compiled.get(schema)
+  if (compiledSchema !== undefined) return compiledSchema.safeParse(value)
+  const startedAt = performance.now()
   // Otherwise zod generates code for every nested object on first use, which takes longer than parsing a small value.
   const parsed = schema.safeParse(value, { jitless: true })
   const used = usage.get(schema) ?? { calls: 0, ms: 0 }
   usage.set(schema, used)
   used.calls += 1
-  if (used.calls > WARM_UP_CALLS) used.ms += performance.now() - began
-  if (used.ms > worthIt) compiled.set(schema, z.compile(schema))
+  if (used.calls > WARM_UP_CALLS) used.ms += performance.now() - startedAt
+  if (used.ms > COMPILE_AFTER_MS) compiled.set(schema, z.compile(schema))
   return parsed
 }
 
-const isLongList = (value: unknown): boolean => Array.isArray(value) && value.length >= longList
+const isLongList = (value: unknown): boolean => Array.isArray(value) && value.length >= LONG_LIST_LENGTH
 
 const hasLongList = (value: unknown): boolean =>
   isLongList(value) || (typeof value === 'object' && value !== null && Object.values(value).some(isLongList))

@@ -1,9 +1,9 @@
 import { expect, it, vi } from 'vitest'
-import { remembered } from './remembered.ts'
+import { memoize } from './remembered.ts'
 
 it('recomputes only when an argument changes', () => {
   const make = vi.fn((services: ReadonlySet<string>, nodes: ReadonlySet<string>) => [...services, ...nodes])
-  const joined = remembered(make)
+  const joined = memoize(make)
   const [web, one, two] = [new Set(['web']), new Set(['node1']), new Set(['node2'])]
   const first = joined(web, one)
   expect(joined(web, one)).toBe(first)

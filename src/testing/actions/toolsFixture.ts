@@ -1,5 +1,5 @@
 // Action tools for tests. By default, they connect to nothing and store nothing.
-import { HeldPlans } from '../../main/features/stacks/heldPlans.ts'
+import { PendingPlans } from '../../main/features/stacks/heldPlans.ts'
 import { buildVersion } from '../../main/features/apps/buildVersion.ts'
 import { stackFileTools } from '../../main/features/stacks/stackFile.ts'
 import type { AlwaysOnTools } from '../../main/features/alwaysOn/tools.ts'
@@ -23,9 +23,9 @@ const unexpected = (what: string) => (): never => {
 }
 
 /** Tools missing from `overrides` throw or do nothing. */
-export function toolsWith(given: Partial<AllTools>): AllTools {
-  const stacks: AllTools['stacks'] = given.stacks ?? {
-    plans: new HeldPlans(),
+export function toolsWith(overrides: Partial<AllTools>): AllTools {
+  const stacks: AllTools['stacks'] = overrides.stacks ?? {
+    plans: new PendingPlans(),
     revisions: {
       list: unexpected('revisions'),
       newest: unexpected('revisions'),
@@ -35,12 +35,12 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
       settle: unexpected('a revision'),
     },
     variables: {
-      keep: unexpected('variables to save'),
+      save: unexpected('variables to save'),
       forget: unexpected('variables to delete'),
-      kept: unexpected('saved variables'),
+      get: unexpected('saved variables'),
     },
-    marks: { keep: async () => {}, kept: () => ({}) },
-    images: { of: () => [] },
+    marks: { save: async () => {}, get: () => ({}) },
+    images: { list: () => [] },
     nodes: unexpected('the nodes'),
     scaledByLoad: () => new Set<string>(),
     lastLocation: () => null,
@@ -54,12 +54,12 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     findVolumes: unexpected('a volume lookup'),
     setup: unexpected('a setup'),
     logins: unexpected('registry credentials'),
-    keptLogin: () => null,
-    picture: unexpected('the cluster state'),
+    savedCredentials: () => null,
+    clusterState: unexpected('the cluster state'),
     nodeHost: unexpected('a node connection'),
     connectedHost: unexpected('a shell'),
-    seesLeader: async () => null,
-    elsewhere: () => [],
+    findManagerWithLeader: async () => null,
+    otherConnections: () => [],
     network: {
       remedy: () => null,
       test: unexpected('a network test'),
@@ -67,29 +67,29 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     },
     alwaysOn: { preview: unexpected('a move'), start: unexpected('a move') },
     followMove: () => [],
-    secondTasks: { note: () => {}, forget: () => {} },
-    appBook: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
+    replicaJournal: { note: () => {}, forget: () => {} },
+    appStore: { addBuild: () => {}, builds: () => [], commits: () => [], forget: () => {} },
     buildVersion,
-    buildSecrets: { keep: async () => {}, of: () => ({}) },
+    buildSecrets: { save: async () => {}, get: () => ({}) },
     saveDockerfile: unexpected('a Dockerfile to push'),
     repositories: {
       branches: unexpected('branches'),
       pullRequests: unexpected('pull requests'),
       pullRequest: unexpected('a pull request'),
-      look: unexpected('a clone'),
+      inspect: unexpected('a clone'),
     },
-    keepContext: unexpected('a build context to save'),
+    cacheContext: unexpected('a build context to save'),
     isChanging: () => false,
-    figures: () => [],
-    unreached: () => new Set(),
+    nodeMetrics: () => [],
+    unreachableNodes: () => new Set(),
     newestImage: unexpected('the newest version of an image'),
-    imageUses: { see: () => {}, of: () => [] },
+    imageUses: { record: () => {}, list: () => [] },
     unlockKeys: {
-      keep: unexpected('a key to save'),
-      keepBeside: unexpected('another key to save'),
-      kept: () => null,
+      save: unexpected('a key to save'),
+      saveFallback: unexpected('another key to save'),
+      current: () => null,
       all: () => [],
-      settle: () => {},
+      clearFallbacks: () => {},
       retire: async () => {},
       forget: async () => {},
       lastSwarm: () => null,
@@ -101,7 +101,7 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
       read: unexpected('a backup'),
       remove: unexpected('a backup'),
     },
-    backupKeys: { of: () => null, keep: async () => {}, forget: () => {} },
+    backupKeys: { get: () => null, save: async () => {}, forget: () => {} },
     copies: {
       add: unexpected('a data backup to save'),
       read: unexpected('a data backup to read'),
@@ -120,6 +120,6 @@ export function toolsWith(given: Partial<AllTools>): AllTools {
     project: unexpected('a project'),
     socket: '/var/run/docker.sock',
     sharePassword: () => null,
-    ...given,
+    ...overrides,
   }
 }

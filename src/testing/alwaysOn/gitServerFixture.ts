@@ -9,9 +9,9 @@ import { buffer } from 'node:stream/consumers'
 import { labNet } from '../lab/labMachines.ts'
 
 /** @param login `USER:TOKEN` */
-export async function gitServer(login: string) {
+export async function startGitServer(login: string) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-served-'))
-  const git = (...words: string[]): void =>
+  const git = (...args: string[]): void =>
     void execFileSync('git', [
       '-C',
       folder,
@@ -19,7 +19,7 @@ export async function gitServer(login: string) {
       'user.name=mia',
       '-c',
       'user.email=mia@localhost',
-      ...words,
+      ...args,
     ])
   git('init', '-q')
   const server = createServer((request, response) => {
@@ -27,16 +27,16 @@ export async function gitServer(login: string) {
       response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
       return
     }
-    const isFirst = request.method === 'GET'
-    const options = ['--stateless-rpc', ...(isFirst ? ['--advertise-refs'] : [])]
+    const isDiscovery = request.method === 'GET'
+    const options = ['--stateless-rpc', ...(isDiscovery ? ['--advertise-refs'] : [])]
     const env = { ...process.env, GIT_PROTOCOL: 'version=2' }
     const child = spawn('git', ['upload-pack', ...options, folder], { env })
     response.setHeader(
       'content-type',
-      `application/x-git-upload-pack-${isFirst ? 'advertisement' : 'result'}`,
+      `application/x-git-upload-pack-${isDiscovery ? 'advertisement' : 'result'}`,
     )
     request.pipe(child.stdin)
-    void buffer(child.stdout).then((answer) => response.end(answer))
+    void buffer(child.stdout).then((output) => response.end(output))
   })
   await once(server.listen(0, `${labNet}.1`), 'listening')
   const address = server.address()

@@ -6,22 +6,22 @@ import { onTestFinished, vi } from 'vitest'
 import { contract, type Client } from '../../shared/contract/index.ts'
 import { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import { callMethod, clientOver, findMethod, openStream } from '../../shared/rpc/dispatch.ts'
+import { callMethod, buildTypedClient, findMethod, openStream } from '../../shared/rpc/dispatch.ts'
 import { abortable } from '../../shared/rpc/flowControl.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
 import { keychain, testApp } from '../appFixture.ts'
 import type { AppDeps } from '../../main/core/deps.ts'
 import { Clusters } from '../../main/core/state/clusters.ts'
-import type { FarHost } from '../../main/features/alwaysOn/farHost.ts'
-import { HostLink } from '../../main/features/alwaysOn/hostLink.ts'
+import type { RemoteHost } from '../../main/features/alwaysOn/farHost.ts'
+import { HostConnection } from '../../main/features/alwaysOn/hostLink.ts'
 
-export const fakeHost = (client: Client): FarHost => ({
+export const fakeHost = (client: Client): RemoteHost => ({
   name: 'server',
   account: 'ops',
   key: null,
-  pages: '',
+  uiUrl: '',
   client,
-  wire: () => Promise.reject(new Error('unused')),
+  openTransport: () => Promise.reject(new Error('unused')),
   close: () => {},
 })
 
@@ -110,7 +110,7 @@ export async function attach(desktop: Instance, host: Instance): Promise<FakeLin
     if (link.error === null) await abortable(Promise.resolve(link.intercept(name, moment)), signal)
     if (link.error !== null) throw lostConnection
   }
-  const client = clientOver(contract, {
+  const client = buildTypedClient(contract, {
     call: async (name, _, input, signal) => {
       await pass(name, 'before', signal)
       const result =
@@ -125,10 +125,10 @@ export async function attach(desktop: Instance, host: Instance): Promise<FakeLin
       yield* openStream(findMethod(contract, handlers, name), input, context).source
     },
   })
-  vi.spyOn(HostLink.prototype, 'connect').mockImplementation(async () => {
+  vi.spyOn(HostConnection.prototype, 'connect').mockImplementation(async () => {
     link.attempts += 1
     if (link.error !== null) throw link.error
-    return { host: { address: 'ops@server', close: async () => {} }, far: fakeHost(client) }
+    return { host: { address: 'ops@server', close: async () => {} }, remote: fakeHost(client) }
   })
   const endpoint = { kind: 'ssh', host: 'server.invalid', user: 'ops', auth: { kind: 'auto' } } as const
   await desktop.client.alwaysOn.attach({ endpoint })

@@ -14,13 +14,13 @@ export interface Gitea {
   /** Returns a push URL that includes the user's credentials. */
   addressFor(user: string, repository: string): string
   /** Throws on an error response. `path` is relative to `/api/v1`. */
-  ask(user: string, method: 'POST' | 'PUT' | 'PATCH', path: string, body: unknown): Promise<void>
+  request(user: string, method: 'POST' | 'PUT' | 'PATCH', path: string, body: unknown): Promise<void>
   close(): Promise<void>
 }
 
 const password = 'open-sesame-1'
 /** The lab runs as root, but Gitea refuses to. */
-const nobody = 65_534
+const NOBODY_UID = 65_534
 
 export async function startGitea(program: string, users: readonly string[]): Promise<Gitea> {
   const port = await freePort()
@@ -37,20 +37,20 @@ export async function startGitea(program: string, users: readonly string[]): Pro
       '[cron.update_checker]\nENABLED = false\n',
     ].join('\n'),
   )
-  for (const path of [folder, settings]) chownSync(path, nobody, nobody)
+  for (const path of [folder, settings]) chownSync(path, NOBODY_UID, NOBODY_UID)
   const env = { PATH: process.env['PATH'], HOME: folder, USER: 'nobody', GITEA_WORK_DIR: folder }
-  const options = { cwd: folder, uid: nobody, gid: nobody, env }
-  const run = (...words: string[]) => execFileSync(program, ['-c', settings, ...words], options)
+  const options = { cwd: folder, uid: NOBODY_UID, gid: NOBODY_UID, env }
+  const run = (...args: string[]) => execFileSync(program, ['-c', settings, ...args], options)
   run('migrate')
   for (const user of users) {
     const login = ['--username', user, '--password', password, '--email', `${user}@example.com`]
     run('admin', 'user', 'create', ...login, '--must-change-password=false')
   }
   const server = spawn(program, ['-c', settings, 'web'], { ...options, stdio: 'ignore' })
-  const ended = once(server, 'exit')
+  const exited = once(server, 'exit')
   const close = async (): Promise<void> => {
     server.kill('SIGKILL')
-    await ended
+    await exited
     rmSync(folder, { recursive: true, force: true })
   }
   try {
@@ -64,15 +64,15 @@ export async function startGitea(program: string, users: readonly string[]): Pro
     password,
     addressFor: (user, repository) =>
       `http://${user}:${password}@127.0.0.1:${port}/${user}/${repository}.git`,
-    ask: async (user, method, path, body) => {
+    request: async (user, method, path, body) => {
       const headers = {
         authorization: `Basic ${btoa(`${user}:${password}`)}`,
         'content-type': 'application/json',
       }
       const request = { method, headers, body: JSON.stringify(body) }
-      const answer = await fetch(`${origin}/api/v1${path}`, request)
-      const text = await answer.text()
-      if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${text}`)
+      const response = await fetch(`${origin}/api/v1${path}`, request)
+      const text = await response.text()
+      if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text}`)
     },
     close,
   }

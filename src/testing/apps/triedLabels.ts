@@ -1,5 +1,5 @@
 // Labels verified against a real Traefik 3.7.9. Lab tests verify them again, and unit tests compare with them.
-export const triedLabels = {
+export const verifiedTraefikLabels = {
   'traefik.enable': 'true',
   'traefik.http.routers.shop.rule': 'Host(`shop.example.com`)',
   'traefik.http.routers.shop.entrypoints': 'websecure',

@@ -8,7 +8,7 @@ import type { Operation } from '../../shared/model/operation.ts'
 import { sampleOperation } from '../shared/samples.ts'
 import { openStore } from '../../main/core/store/store.ts'
 import { Automation } from '../../main/features/automation/automation.ts'
-import { automationBook } from '../../main/features/automation/automationBook.ts'
+import { createRuleStore } from '../../main/features/automation/automationBook.ts'
 import type { AutomationDeps } from '../../main/features/automation/deps.ts'
 
 export const testCaller = { via: 'browser', user: 'ada' } as const
@@ -25,11 +25,11 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
   })
   const endpoint = { kind: 'local', socket: join(dataDir, 'none.sock') } as const
   store.connections.insert({ id: 'c1', name: 'lab', readOnly: false, endpoint, createdAt: '2026-01-01' })
-  const book = automationBook(store.database)
+  const ruleStore = createRuleStore(store.database)
   const started: Action[] = []
   const pending: Array<(result: Partial<Operation> | Error) => void> = []
   const deps: AutomationDeps = {
-    book,
+    ruleStore,
     run: (_, action, __, signal) =>
       new Promise((resolve, reject) => {
         const settle = (result: Partial<Operation> | Error): void =>
@@ -42,10 +42,10 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
       }),
     track: (_, run) => run(),
     loadOf: () => null,
-    labelled: () => [],
-    isUnderWay: () => false,
-    stalled: () => null,
-    isLive: () => true,
+    listAutoscaled: () => [],
+    isJobRunning: () => false,
+    getStallReason: () => null,
+    isConnected: () => true,
     alertsAfter: () => [],
     alertRules: () => [{ id: 'disk', name: 'Disk filling' }],
     newestAlertId: () => 0,
@@ -59,7 +59,7 @@ export async function testAutomation(overrides: Partial<AutomationDeps> = {}) {
   return {
     automation: new Automation(deps),
     deps,
-    book,
+    book: ruleStore,
     database: store.database,
     started,
     /** Finishes the action that started last. Resolves after the runner has started the next one or recorded the run. */

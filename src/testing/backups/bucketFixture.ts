@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import type { BackupPlace } from '../../shared/model/backupDestination.ts'
+import type { BackupLocation } from '../../shared/model/backupDestination.ts'
 
 interface Version {
   readonly id: string
@@ -25,7 +25,7 @@ interface Reply {
 }
 
 export interface FakeBucket {
-  readonly place: Extract<BackupPlace, { kind: 's3' }>
+  readonly place: Extract<BackupLocation, { kind: 's3' }>
   /** By key, oldest first. */
   readonly versions: Map<string, Version[]>
   readonly uploads: Map<string, Upload>

@@ -1,7 +1,7 @@
-import type { KeptCopy } from '../../main/features/backups/copies.ts'
+import type { StoredBackup } from '../../main/features/backups/copies.ts'
 
 /** A manual backup of the volume `uploads` on node4, in the swarm `swarm1` that is called `prod`. */
-export const copyAt = (createdAt: string, change: Partial<KeptCopy> = {}): KeptCopy => ({
+export const backupAt = (createdAt: string, overrides: Partial<StoredBackup> = {}): StoredBackup => ({
   format: 1,
   kind: 'volume',
   cluster: 'prod',
@@ -20,7 +20,7 @@ export const copyAt = (createdAt: string, change: Partial<KeptCopy> = {}): KeptC
   encrypted: false,
   destination: 'nas',
   path: `prod/uploads/${createdAt}.json`,
-  ...change,
+  ...overrides,
 })
 
 export const LEGACY = { swarmId: undefined, dataId: undefined } as const

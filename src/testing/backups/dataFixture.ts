@@ -4,27 +4,27 @@ import { AppError } from '../../shared/errors.ts'
 import type { Service } from '../../shared/model/service.ts'
 import type { Task } from '../../shared/model/task.ts'
 import type { NodeVolume } from '../../shared/model/volume.ts'
-import { asking, byId, manager, serviceOf, taskOf } from '../services/sceneFixture.ts'
+import { requirementsOf, byId, manager, serviceOf, taskOf } from '../services/sceneFixture.ts'
 import { groupVolumes } from '../../main/features/storage/groupVolumes.ts'
-import { byVolume, volumeMounts } from '../../main/features/storage/serviceMounts.ts'
+import { groupByVolume, volumeMounts } from '../../main/features/storage/serviceMounts.ts'
 import type { Inventory } from '../../main/features/backups/backupPlan.ts'
 import { otherMounts } from '../../main/features/backups/readData.ts'
 
 export const NFS_OPTIONS = { type: 'nfs', device: ':/srv', o: 'addr=nas' }
 
 /** @param mounts as in `data:/data`, `/srv:/docs` or `:/anonymous`, or in the format of the Docker API */
-export function service(name: string, mounts: ReadonlyArray<string | object>, more: Partial<Service> = {}) {
+export function service(name: string, mounts: ReadonlyArray<string | object>, overrides: Partial<Service> = {}) {
   const Mounts = mounts.map((mount) => {
     if (typeof mount !== 'string') return mount
     const [Source = '', Target] = mount.split(':')
     return { Type: Source.startsWith('/') ? 'bind' : 'volume', Source, Target }
   })
-  const { image, labels, mode } = serviceOf(name, more)
+  const { image, labels, mode } = serviceOf(name, overrides)
   const TaskTemplate = { ContainerSpec: { Image: image, Mounts } }
   const Mode = mode.kind === 'replicated' ? { Replicated: { Replicas: mode.replicas } } : { Global: {} }
   const Spec = { Name: name, Labels: labels, TaskTemplate, Mode }
   const database = databaseStorage(Spec)
-  const model = serviceOf(name, { ...asking(TaskTemplate), ...(database && { database }), ...more })
+  const model = serviceOf(name, { ...requirementsOf(TaskTemplate), ...(database && { database }), ...overrides })
   return { raw: { ID: model.id, Spec }, model }
 }
 
@@ -33,7 +33,7 @@ export const volume = (
   name: string,
   node: string,
   running: string[] = [],
-  more: Partial<NodeVolume> = {},
+  overrides: Partial<NodeVolume> = {},
 ) => ({
   name,
   nodeId: `id-${node}`,
@@ -47,7 +47,7 @@ export const volume = (
   createdAt: null,
   sizeBytes: 10,
   users: running.map((each) => ({ container: each, name: `${each}.1`, service: each, running: true })),
-  ...more,
+  ...overrides,
 })
 
 interface Conditions {
@@ -85,7 +85,7 @@ export function inventory(
       const error = errorOf(hostname)?.toData() ?? null
       return { nodeId: id, hostname, state: error === null ? 'read' : 'failed', error }
     }),
-    volumes: groupVolumes(volumes, byVolume(services.flatMap(({ raw }) => volumeMounts(raw))), state),
+    volumes: groupVolumes(volumes, groupByVolume(services.flatMap(({ raw }) => volumeMounts(raw))), state),
     mounts: services.flatMap(({ raw }) => otherMounts(raw)),
   }
 }

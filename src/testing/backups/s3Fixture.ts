@@ -9,14 +9,14 @@ import { join } from 'node:path'
 import { S3mini } from 's3mini'
 import { obtainCondaPackage } from '../../../scripts/condaForge.ts'
 import { isOnPath } from '../../../scripts/debianPackages.ts'
-import type { BackupPlace } from '../../shared/model/backupDestination.ts'
+import type { BackupLocation } from '../../shared/model/backupDestination.ts'
 import { eventually } from '../lab/eventually.ts'
 
-const givenProgram = process.env['SEAWEEDFS_PATH'] ?? ''
-export const hasS3Server = givenProgram !== '' || isOnPath('micromamba')
+const configuredBinary = process.env['SEAWEEDFS_PATH'] ?? ''
+export const hasS3Server = configuredBinary !== '' || isOnPath('micromamba')
 
 export interface S3Server {
-  readonly place: Extract<BackupPlace, { kind: 's3' }>
+  readonly place: Extract<BackupLocation, { kind: 's3' }>
   readonly secretKey: string
   /** An independent client for the bucket. */
   readonly client: S3mini
@@ -29,12 +29,12 @@ const [accessKey, secretKey, bucket, region] = ['lab', 'secret of the lab', 'bac
 /** The server has one empty bucket, listens on loopback only, and sends no telemetry. */
 export async function startS3Server(): Promise<S3Server> {
   const program =
-    givenProgram ||
+    configuredBinary ||
     join(await obtainCondaPackage({ name: 'seaweedfs', version: '4.18', folder: 'bin' }), 'weed')
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-s3-'))
-  const logins = join(folder, 'logins.json')
+  const credentialsFile = join(folder, 'logins.json')
   const identity = { name: accessKey, credentials: [{ accessKey, secretKey }], actions: ['Admin'] }
-  writeFileSync(logins, JSON.stringify({ identities: [identity] }))
+  writeFileSync(credentialsFile, JSON.stringify({ identities: [identity] }))
   const names = ['s3', 'master', 'volume', 'filer'].flatMap((part) => [`${part}.port`, `${part}.port.grpc`])
   const ports = await freePorts(names.length)
   const server = spawn(
@@ -48,17 +48,17 @@ export async function startS3Server(): Promise<S3Server> {
       '-master.volumeSizeLimitMB=256',
       '-volume.max=30',
       '-s3',
-      `-s3.config=${logins}`,
+      `-s3.config=${credentialsFile}`,
       '-s3.port.iceberg=0',
-      ...names.map((name, at) => `-${name}=${ports[at]}`),
+      ...names.map((name, index) => `-${name}=${ports[index]}`),
     ],
     { cwd: folder, stdio: 'ignore' },
   )
   await once(server, 'spawn')
-  const ended = once(server, 'exit')
+  const exited = once(server, 'exit')
   const stop = async (): Promise<void> => {
     server.kill('SIGKILL')
-    await ended
+    await exited
     rmSync(folder, { recursive: true, force: true })
   }
   const url = `http://${loopback}:${ports[0]}`

@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { eventually } from '../lab/eventually.ts'
 import { guardScript, jobScript, type Job } from '../../main/features/cluster/raftState/jobScript.ts'
-import { findEngine, lives } from '../../main/features/cluster/raftState/lookScript.ts'
-import { statusOf, statusScript, type JobStatus } from '../../main/features/cluster/raftState/workplace.ts'
+import { findEngine, processFunctions } from '../../main/features/cluster/raftState/lookScript.ts'
+import { parseJobStatus, statusScript, type JobStatus } from '../../main/features/cluster/raftState/workplace.ts'
 
 /** The installed shells, for `describe.each`. They differ in signal handling and job control. */
 export const shells = [['sh'], ['bash', '--posix'], ['busybox', 'sh']]
-  .filter(([program = '']) => ['/bin', '/usr/bin'].some((place) => existsSync(join(place, program))))
+  .filter(([program = '']) => ['/bin', '/usr/bin'].some((baseDir) => existsSync(join(baseDir, program))))
   .map((words) => ({ shell: words.join(' '), words }))
 
 /** A fake systemctl that logs its calls. A marker file represents the running daemon. */
@@ -36,29 +36,29 @@ esac
 /** Keeps the scripts from using the test host's real systemd. */
 const systemdRun = '#!/bin/sh\nexit 1\n'
 /** Replaces the /proc lookup. */
-const playedEngine =
+const fakeEngineFunctions =
   'is_engine() { [ -e "$FAKE/engine" ] && [ ! -e "$FAKE/stop-fails" ]; }; find_engine() { echo 1; }'
 
 /** Blocks until the `go` file exists, so that a test can interrupt it. It also ends if the folder is deleted. */
-export const slow = (then: string): string =>
+export const blockingChange = (then: string): string =>
   `: >"$FAKE/reached"; while [ -d "$FAKE" ] && [ ! -e "$FAKE/go" ]; do sleep 0.05; done; ${then}`
 
-export const ended = (child: ChildProcess): Promise<void> =>
+export const waitForExit = (child: ChildProcess): Promise<void> =>
   new Promise((resolve) => {
     if (child.exitCode !== null || child.signalCode !== null) resolve()
     else child.once('exit', () => resolve())
   })
 
-type Work = Pick<Job, 'change' | 'undo' | 'after' | 'trial'>
-export type PlayedMachine = ReturnType<typeof playedMachine>
+type JobScripts = Pick<Job, 'change' | 'undo' | 'after' | 'trial'>
+export type FakeJobNode = ReturnType<typeof createFakeJobNode>
 
 /** Creates a running manager with an encrypted key. The argument is the shell command and its flags. */
-export function playedMachine([program = 'sh', ...flags]: readonly string[] = []) {
-  const place = mkdtempSync(join(tmpdir(), 'swarmdeck-job-'))
-  const root = join(place, 'a docker root')
-  const fake = join(place, 'fake')
+export function createFakeJobNode([program = 'sh', ...flags]: readonly string[] = []) {
+  const baseDir = mkdtempSync(join(tmpdir(), 'swarmdeck-job-'))
+  const root = join(baseDir, 'a docker root')
+  const fake = join(baseDir, 'fake')
   const dir = join(root, 'swarmdeck-abcdef')
-  const surroundings = { PATH: `${fake}:${process.env['PATH'] ?? ''}`, FAKE: fake }
+  const env = { PATH: `${fake}:${process.env['PATH'] ?? ''}`, FAKE: fake }
   const at = (...path: string[]): string => join(root, ...path)
   let guard: ChildProcess | null = null
   for (const folder of [join(fake, 'containers'), dir, at('swarm', 'raft'), at('swarm', 'certificates')]) {
@@ -72,25 +72,25 @@ export function playedMachine([program = 'sh', ...flags]: readonly string[] = []
   writeFileSync(join(fake, 'engine'), '')
 
   /** Returns the job's guard process. */
-  function start(job: Work): ChildProcess {
+  function start(job: JobScripts): ChildProcess {
     for (const name of ['status', 'changed', 'finished', 'trial', 'kept', 'undone']) {
       rmSync(join(dir, name), { force: true })
     }
     const service = { kind: 'systemd', units: ['docker.service', 'docker.socket'] } as const
     // Fake the daemon lookup, shorten the sleeps and replace `sh` with the shell under test.
     const work = jobScript({ rootDir: root, service, ...job })
-      .replace(findEngine, playedEngine)
+      .replace(findEngine, fakeEngineFunctions)
       .replaceAll(/sleep (?:0\.2|[12])\b/g, 'sleep 0.02')
       .replaceAll('/bin/sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`)
     writeFileSync(join(dir, 'work'), work)
     const withShell = guardScript.replaceAll('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`)
     writeFileSync(join(dir, 'guard'), withShell)
-    guard = spawn(program, [...flags, join(dir, 'guard'), dir], { env: surroundings, stdio: 'ignore' })
+    guard = spawn(program, [...flags, join(dir, 'guard'), dir], { env, stdio: 'ignore' })
     return guard
   }
   const shell = (script: string): string =>
     execFileSync(program, [...flags, '-c', `dir='${dir}'\n${script}`], {
-      env: surroundings,
+      env,
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'inherit'],
     })
@@ -112,14 +112,14 @@ export function playedMachine([program = 'sh', ...flags]: readonly string[] = []
     started: (): string[] =>
       existsSync(join(fake, 'started')) ? readFileSync(join(fake, 'started'), 'utf8').trim().split('\n') : [],
     status: (): JobStatus =>
-      statusOf(existsSync(join(dir, 'status')) ? readFileSync(join(dir, 'status'), 'utf8') : ''),
+      parseJobStatus(existsSync(join(dir, 'status')) ? readFileSync(join(dir, 'status'), 'utf8') : ''),
     start,
-    run: async (job: Work): Promise<void> => ended(start(job)),
+    run: async (job: JobScripts): Promise<void> => waitForExit(start(job)),
     /** Runs a script as Swarmdeck would, with `$dir` set. */
     shell,
     /** Reads the status as Swarmdeck does, which also cleans up an interrupted job. */
     ask: (): JobStatus =>
-      statusOf(shell(statusScript.replace('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`))),
+      parseJobStatus(shell(statusScript.replace('sh "$dir/work"', `${[program, ...flags].join(' ')} "$dir/work"`))),
     /** Waits until a `blockingChange` has started. */
     reached: (): Promise<number> =>
       eventually(() => {
@@ -129,8 +129,8 @@ export function playedMachine([program = 'sh', ...flags]: readonly string[] = []
     close: (): void => {
       guard?.kill('SIGKILL')
       // A job in its trial period would otherwise run for minutes.
-      shell(`${lives}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`)
-      rmSync(place, { recursive: true, force: true })
+      shell(`${processFunctions}\nwork=$(cat "$dir/worker" 2>/dev/null); ! lives "$work" || kill -KILL "\${work%% *}"`)
+      rmSync(baseDir, { recursive: true, force: true })
     },
   }
 }

@@ -1,7 +1,7 @@
 // Fakes the script output of a node that restarts Docker.
 
 /** @param onStart called on each restart */
-export function restartAnswer(script: string, onStart: () => void = () => {}): string {
+export function fakeRestartOutput(script: string, onStart: () => void = () => {}): string {
   if (script.startsWith('root=')) return 'service sysv\nmember yes\n'
   if (script.includes('mktemp')) return '/var/lib/docker/swarmdeck-abcdef\n'
   if (script.includes('detach guard')) onStart()
@@ -12,4 +12,4 @@ export function restartAnswer(script: string, onStart: () => void = () => {}): s
 export const restartingShell =
   (onStart: () => void) =>
   async (script: string): Promise<string> =>
-    restartAnswer(script, onStart)
+    fakeRestartOutput(script, onStart)

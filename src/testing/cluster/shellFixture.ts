@@ -4,7 +4,7 @@ import { AppError } from '../../shared/errors.ts'
 import { fakeHost } from '../docker/fakeHost.ts'
 import type { Shell } from '../../main/core/hosts/host.ts'
 
-export interface BreakingShell {
+export interface FlakyShell {
   readonly shell: (signal: AbortSignal) => Promise<Shell>
   /** Fails the next `times` scripts with `link.lost`. A download fails after `bytes` bytes. */
   breakNext(times: number, bytes?: number): void
@@ -13,12 +13,12 @@ export interface BreakingShell {
 }
 
 /** @param program the shell and its flags, such as `busybox sh` */
-export function breakingShell(program = 'sh'): BreakingShell {
-  let left = 0
-  let after = 0
+export function createFlakyShell(program = 'sh'): FlakyShell {
+  let failuresLeft = 0
+  let failAfterBytes = 0
   const ran: string[] = []
   const lost = (): AppError => new AppError('link.lost', 'The connection was lost.')
-  const breaks = (): boolean => left > 0 && left-- > 0
+  const breaks = (): boolean => failuresLeft > 0 && failuresLeft-- > 0
   const host = fakeHost({
     run: (script, _, { input }) => {
       ran.push(script)
@@ -34,8 +34,8 @@ export function breakingShell(program = 'sh'): BreakingShell {
   return {
     ran,
     breakNext: (times, bytes = 0) => {
-      left = times
-      after = bytes
+      failuresLeft = times
+      failAfterBytes = bytes
     },
     shell: async (signal) => {
       const real = await host.shell(signal)
@@ -44,14 +44,14 @@ export function breakingShell(program = 'sh'): BreakingShell {
           if (breaks()) throw lost()
           return real.run(script, options)
         },
-        must: async (script, options) => {
+        runOrThrow: async (script, options) => {
           if (breaks()) throw lost()
-          return real.must(script, options)
+          return real.runOrThrow(script, options)
         },
         bytes: async function* (script, options) {
           const broken = breaks()
           for await (const bytes of real.bytes(script, options)) {
-            yield broken ? bytes.subarray(0, after) : bytes
+            yield broken ? bytes.subarray(0, failAfterBytes) : bytes
           }
           if (broken) throw lost()
         },

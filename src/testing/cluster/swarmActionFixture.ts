@@ -3,7 +3,7 @@ import { onTestFinished } from 'vitest'
 import { action, type ActionInput } from '../../shared/actions/index.ts'
 import { type ActionPreview } from '../../shared/model/operation.ts'
 import { sampleState } from '../state/samples.ts'
-import type { Accepted, StepSighting } from '../../main/core/actions/accepted.ts'
+import type { AcceptedAction, StepStatus } from '../../main/core/actions/accepted.ts'
 import { toolsWith, type AllTools } from '../actions/toolsFixture.ts'
 import { previewAction, runAction } from '../actions/runAction.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fakeSwarm.ts'
@@ -11,49 +11,49 @@ import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../engine/fake
 const { signal } = new AbortController()
 
 /** The fake is closed when the test ends. */
-export async function made(scene: FakeSwarmOptions = {}): Promise<FakeSwarm> {
-  const fake = await fakeSwarm(scene)
+export async function createTestSwarm(options: FakeSwarmOptions = {}): Promise<FakeSwarm> {
+  const fake = await fakeSwarm(options)
   onTestFinished(() => fake.close())
   return fake
 }
 
 /** By default, no key is saved and the connection's last swarm is swarm1. */
-export const keysWith = (given: Partial<AllTools['unlockKeys']>): AllTools['unlockKeys'] => ({
+export const keysWith = (overrides: Partial<AllTools['unlockKeys']>): AllTools['unlockKeys'] => ({
   ...toolsWith({}).unlockKeys,
   forget: () => Promise.reject(new Error('unexpected call to forget')),
   lastSwarm: () => 'swarm1',
-  ...given,
+  ...overrides,
 })
-const toolsOf = (given: Partial<AllTools>): AllTools =>
+const toolsOf = (overrides: Partial<AllTools>): AllTools =>
   toolsWith({
     connection: { id: 'c1', name: 'prod' },
     unlockKeys: keysWith({}),
-    picture: () => Promise.reject(new Error('no cluster state is available')),
-    ...given,
+    clusterState: () => Promise.reject(new Error('no cluster state is available')),
+    ...overrides,
   })
 
-export const run = (on: FakeSwarm, input: ActionInput, given: Partial<AllTools> = {}): Promise<Accepted> =>
-  runAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
+export const run = (swarm: FakeSwarm, input: ActionInput, overrides: Partial<AllTools> = {}): Promise<AcceptedAction> =>
+  runAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(overrides), signal })
 export const preview = (
-  on: FakeSwarm,
+  swarm: FakeSwarm,
   input: ActionInput,
-  given: Partial<AllTools> = {},
+  overrides: Partial<AllTools> = {},
 ): Promise<ActionPreview> =>
-  previewAction(action.parse(input), { engine: on.engine, tools: toolsOf(given), signal })
+  previewAction(action.parse(input), { engine: swarm.engine, tools: toolsOf(overrides), signal })
 
 /** Runs the steps and collects every status update. */
 export async function follow(
-  on: FakeSwarm,
-  accepted: Accepted,
-  ending: AbortSignal = signal,
-): Promise<StepSighting[]> {
+  swarm: FakeSwarm,
+  accepted: AcceptedAction,
+  stopSignal: AbortSignal = signal,
+): Promise<StepStatus[]> {
   if (accepted.follow.kind !== 'steps') throw new Error(`followed as ${accepted.follow.kind}`)
-  const seen: StepSighting[] = []
-  const tools = { engine: async () => on.engine, state: () => sampleState({}) }
-  for await (const sighting of accepted.follow.run(tools, ending)) seen.push(sighting)
-  return seen
+  const statuses: StepStatus[] = []
+  const tools = { engine: async () => swarm.engine, state: () => sampleState({}) }
+  for await (const status of accepted.follow.run(tools, stopSignal)) statuses.push(status)
+  return statuses
 }
 
 export const texts = ({ consequences }: Pick<ActionPreview, 'consequences'>): string[] =>
   consequences.map(({ text }) => text)
-export const updates = (on: FakeSwarm) => on.postsTo('/swarm/update')
+export const updates = (swarm: FakeSwarm) => swarm.postsTo('/swarm/update')

@@ -5,7 +5,7 @@ import { expect } from 'vitest'
 import { parse } from 'yaml'
 import type { AdaptChoices, StackSource } from '../../shared/model/stack.ts'
 import { loadStack } from '../../main/core/compose/loadStack.ts'
-import { adaptStack, type Adapted } from '../../main/core/compose/adapt/adaptStack.ts'
+import { adaptStack, type AdaptResult } from '../../main/core/compose/adapt/adaptStack.ts'
 
 type Texts = Readonly<Record<string, string>>
 
@@ -14,7 +14,7 @@ export const corpusNames = readdirSync(folder).map((file) => file.replace(/\.yml
 export const corpus = (name: string): string => readFileSync(join(folder, `${name}.yml`), 'utf8')
 
 /** Files that the corpus files refer to. */
-const beside: Texts = {
+const supportFiles: Texts = {
   '.env': 'TOKEN=s3cret\n',
   'base.env': 'A=1\n',
   'labels.txt': '# labels\nteam=ops\nversion=1.0\n',
@@ -36,22 +36,22 @@ export const sourceOf = (texts: Texts, compose = ['compose.yml'], env: Texts = {
   env,
   profiles: [],
 })
-export const besideCorpus = (text: string): StackSource => sourceOf({ 'compose.yml': text, ...beside })
+export const withSupportFiles = (text: string): StackSource => sourceOf({ 'compose.yml': text, ...supportFiles })
 
 /** @param source a string is used as compose.yml, together with the support files */
-export const adapt = (given: string | StackSource, choices: AdaptChoices = {}): Adapted =>
-  adaptStack(typeof given === 'string' ? besideCorpus(given) : given, 'shop', choices)
+export const adapt = (source: string | StackSource, choices: AdaptChoices = {}): AdaptResult =>
+  adaptStack(typeof source === 'string' ? withSupportFiles(source) : source, 'shop', choices)
 
-export const textOf = (adapted: Adapted, path = 'compose.yml'): string =>
+export const textOf = (adapted: AdaptResult, path = 'compose.yml'): string =>
   adapted.source.files.find((file) => file.path === path)?.text ?? ''
-export const titles = ({ adaptations }: Adapted): string[] =>
+export const titles = ({ adaptations }: AdaptResult): string[] =>
   adaptations.map(({ service, title }) => (service === null ? title : `${service}: ${title}`))
-export const idsOf = ({ adaptations }: Adapted): string[] => adaptations.map(({ id }) => id)
+export const idsOf = ({ adaptations }: AdaptResult): string[] => adaptations.map(({ id }) => id)
 // oxlint-disable-next-line typescript/no-unsafe-return -- parsed YAML is untyped
-export const dataOf = (adapted: Adapted) => parse(textOf(adapted))
+export const dataOf = (adapted: AdaptResult) => parse(textOf(adapted))
 
 /** Loads the adapted stack. Fails the test if it has errors or if adapting it again changes anything. */
-export function stackOf(adapted: Adapted) {
+export function stackOf(adapted: AdaptResult) {
   const { file, problems } = loadStack(adapted.source)
   expect(problems.filter(({ severity }) => severity === 'error')).toEqual([])
   expect(titles(adapt(adapted.source))).toEqual([])

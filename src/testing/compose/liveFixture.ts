@@ -1,6 +1,6 @@
 // Converts recorded create requests to the objects that Docker would return for them.
 import { corpusExisting } from './corpus/recording.ts'
-import type { Recorded } from './corpus/recordingEngine.ts'
+import type { RecordedRequest } from './corpus/recordingEngine.ts'
 import {
   liveFileObject,
   liveNetwork,
@@ -8,7 +8,7 @@ import {
   type LiveStack,
 } from '../../main/core/compose/export/liveRecords.ts'
 
-export function liveFromRequests(requests: readonly Recorded[], stack: string | null): LiveStack {
+export function liveFromRequests(requests: readonly RecordedRequest[], stack: string | null): LiveStack {
   const bodies = (kind: string): { Name: string }[] =>
     requests.flatMap(({ path, body }) =>
       path === `/${kind}/create` && typeof body === 'object' && body !== null && 'Name' in body

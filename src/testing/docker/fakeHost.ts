@@ -3,7 +3,7 @@ import { AppError } from '../../shared/errors.ts'
 import type { Engine } from '../../main/core/docker/engine.ts'
 import type { Host, Shell, ShellOptions, ShellResult } from '../../main/core/hosts/host.ts'
 
-export interface Ran {
+export interface ScriptRun {
   readonly script: string
   readonly asRoot: boolean
   /** The script's stdin as text, or an empty string. */
@@ -11,11 +11,11 @@ export interface Ran {
   readonly signal: AbortSignal
 }
 
-type Answer = Partial<ShellResult>
+type ScriptResult = Partial<ShellResult>
 
 export interface FakeHost extends Host {
   /** All scripts that ran, in order. */
-  readonly ran: readonly Ran[]
+  readonly ran: readonly ScriptRun[]
   readonly closed: boolean
 }
 
@@ -26,29 +26,29 @@ export interface FakeHost extends Host {
  */
 export function fakeHost(options: {
   address?: string
-  run?: (script: string, asRoot: boolean, ran: Ran) => Answer | Promise<Answer>
+  run?: (script: string, asRoot: boolean, ran: ScriptRun) => ScriptResult | Promise<ScriptResult>
   engine?: Engine | Error | (() => Promise<Engine>)
 }): FakeHost {
-  const ran: Ran[] = []
+  const ran: ScriptRun[] = []
   let closed = false
-  const { run: answer, engine } = options
-  const run = async (script: string, given: ShellOptions): Promise<ShellResult> => {
-    given.signal.throwIfAborted()
-    const one: Ran = {
+  const { run: respond, engine } = options
+  const run = async (script: string, shellOptions: ShellOptions): Promise<ShellResult> => {
+    shellOptions.signal.throwIfAborted()
+    const call: ScriptRun = {
       script,
-      asRoot: given.asRoot ?? false,
-      input: await textOf(given.input),
-      signal: given.signal,
+      asRoot: shellOptions.asRoot ?? false,
+      input: await textOf(shellOptions.input),
+      signal: shellOptions.signal,
     }
-    ran.push(one)
-    const said = { code: 0, stdout: '', stderr: '', ...(await answer?.(script, one.asRoot, one)) }
-    given.signal.throwIfAborted()
-    if (said.stdout !== '') given.onOutput?.(said.stdout, 'stdout')
-    if (said.stderr !== '') given.onOutput?.(said.stderr, 'stderr')
-    return said
+    ran.push(call)
+    const result = { code: 0, stdout: '', stderr: '', ...(await respond?.(script, call.asRoot, call)) }
+    shellOptions.signal.throwIfAborted()
+    if (result.stdout !== '') shellOptions.onOutput?.(result.stdout, 'stdout')
+    if (result.stderr !== '') shellOptions.onOutput?.(result.stderr, 'stderr')
+    return result
   }
-  const must = async (script: string, given: ShellOptions): Promise<string> => {
-    const { code, stdout, stderr } = await run(script, given)
+  const runOrThrow = async (script: string, shellOptions: ShellOptions): Promise<string> => {
+    const { code, stdout, stderr } = await run(script, shellOptions)
     if (code === 0) return stdout
     throw new AppError('host.commandFailed', `A command ended with status ${code}: ${stderr}`, {
       details: { code, said: stderr },
@@ -56,9 +56,9 @@ export function fakeHost(options: {
   }
   const shell: Shell = {
     run,
-    must,
-    bytes: async function* (script, given) {
-      yield Buffer.from(await must(script, given), 'latin1')
+    runOrThrow,
+    bytes: async function* (script, shellOptions) {
+      yield Buffer.from(await runOrThrow(script, shellOptions), 'latin1')
     },
   }
   return {
@@ -68,7 +68,7 @@ export function fakeHost(options: {
       return closed
     },
     shell: async () => {
-      if (answer) return shell
+      if (respond) return shell
       throw new AppError('host.noShell', 'This machine has no shell.')
     },
     engine: async () => {
@@ -86,7 +86,7 @@ export function fakeHost(options: {
 async function textOf(input: ShellOptions['input']): Promise<string> {
   if (input === undefined) return ''
   if (typeof input === 'string') return input
-  const pieces: Uint8Array[] = []
-  for await (const piece of input) pieces.push(piece)
-  return Buffer.concat(pieces).toString('latin1')
+  const chunks: Uint8Array[] = []
+  for await (const chunk of input) chunks.push(chunk)
+  return Buffer.concat(chunks).toString('latin1')
 }

@@ -18,7 +18,7 @@ export function fakeNodeLinks(
   options: { connected?: Host; known?: readonly KnownNode[] } = {},
 ): FakeNodeLinks {
   const remembered: Array<Parameters<NodeLinks['remember']>> = []
-  const found = async (nodeId: string): Promise<Host> => {
+  const getHost = async (nodeId: string): Promise<Host> => {
     const host = nodes[nodeId] ?? new AppError('nodeLink.none', `How ${nodeId} is reached is not known.`)
     if (host instanceof AppError) throw host
     return host
@@ -27,7 +27,7 @@ export function fakeNodeLinks(
     const testedAt = '2026-01-31T10:00:00.000Z'
     const base = { nodeId, hostname: nodeId, own: null }
     try {
-      const { address } = await found(nodeId)
+      const { address } = await getHost(nodeId)
       const state = {
         state: 'ready',
         testedAt,
@@ -44,8 +44,8 @@ export function fakeNodeLinks(
   const all = (): Promise<NodeLink[]> => Promise.all(Object.keys(nodes).map(link))
   return {
     remembered,
-    host: (_, nodeId) => found(nodeId),
-    hostUnlessRefused: (_, nodeId) => found(nodeId),
+    host: (_, nodeId) => getHost(nodeId),
+    hostUnlessRefused: (_, nodeId) => getHost(nodeId),
     connectedHost: async () => {
       if (options.connected) return options.connected
       throw new AppError('connection.notConnected', 'Nothing is connected.')
@@ -58,7 +58,7 @@ export function fakeNodeLinks(
     set: (_, nodeId) => link(nodeId),
     setLogin: (_, nodeId) => link(nodeId),
     clear: (_, nodeId) => link(nodeId),
-    remember: async (...told) => void remembered.push(told),
+    remember: async (...args) => void remembered.push(args),
     known: () => options.known ?? [],
     retryUntrusted: () => {},
     forget: async () => {},

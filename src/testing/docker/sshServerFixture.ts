@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import ssh2, { type AuthContext, type ServerChannel } from 'ssh2'
 import { endpoint, type Endpoint, type EndpointInput } from '../../shared/model/connection.ts'
-import { hostKeyOf } from '../../main/core/ssh/hostKeys.ts'
+import { parseHostKey } from '../../main/core/ssh/hostKeys.ts'
 import type { FakeEngine } from '../engine/fakeEngine.ts'
 import { keyPair } from './keyPairFixture.ts'
 
@@ -53,10 +53,10 @@ export async function startSshServer(options: {
     const { command } = options
     const [socket] = sockets.splice(0)
     if (!command || !socket) return
-    let refusals = options.refused ?? 0
+    let rejectionsLeft = options.refused ?? 0
     client.on('session', (acceptSession, refuse) => {
-      if (refusals > 0) {
-        refusals -= 1
+      if (rejectionsLeft > 0) {
+        rejectionsLeft -= 1
         return refuse()
       }
       acceptSession().on('exec', (accept, _reject, { command: line }) => {
@@ -91,31 +91,31 @@ export async function startSshServer(options: {
 }
 
 /** Returns the `SHA256:…` fingerprint of a public key line such as `ssh-ed25519 AAAA…`. */
-export const fingerprintIn = (line = ''): string =>
-  hostKeyOf(Buffer.from(line.split(' ')[1] ?? '', 'base64')).fingerprint
+export const getKeyFingerprint = (line = ''): string =>
+  parseHostKey(Buffer.from(line.split(' ')[1] ?? '', 'base64')).fingerprint
 
 /** Builds an endpoint for the test server, pinned to its first host key if `hostKeys` is given. */
 export const endpointAt = (
   { port, hostKeys }: { readonly port: number; readonly hostKeys?: readonly string[] },
-  more: Partial<Extract<EndpointInput, { kind: 'ssh' }>> = {},
+  overrides: Partial<Extract<EndpointInput, { kind: 'ssh' }>> = {},
 ): Endpoint =>
   endpoint.parse({
     kind: 'ssh',
     host: '127.0.0.1',
     port,
     user: 'me',
-    hostKey: hostKeys ? fingerprintIn(hostKeys[0]) : null,
-    ...more,
+    hostKey: hostKeys ? getKeyFingerprint(hostKeys[0]) : null,
+    ...overrides,
   })
 
-const nothing = function (this: unknown): unknown {
+const noop = function (this: unknown): unknown {
   return this
 }
 const socketMethods = {
-  setTimeout: nothing,
-  setNoDelay: nothing,
-  setKeepAlive: nothing,
-  ref: nothing,
-  unref: nothing,
-  destroySoon: nothing,
+  setTimeout: noop,
+  setNoDelay: noop,
+  setKeepAlive: noop,
+  ref: noop,
+  unref: noop,
+  destroySoon: noop,
 }

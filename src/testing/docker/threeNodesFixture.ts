@@ -16,19 +16,19 @@ import { emptyClusterState, type ClusterState } from '../../main/core/state/clus
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../engine/fakeEngine.ts'
 import { connected, sampleInfo, sampleNode } from '../state/samples.ts'
 import { AllNodeLinks } from '../../main/core/nodeLinks/allNodeLinks.ts'
-import type { PresentWay } from '../../main/core/nodeLinks/nodeWays.ts'
+import type { CurrentRoute } from '../../main/core/nodeLinks/nodeWays.ts'
 
 export const never = new AbortController().signal
 /** The connection ID. */
 export const id = 'c1'
-export const ssh = (part: object): Endpoint =>
-  endpoint.parse({ kind: 'ssh', auth: { kind: 'password' }, ...part })
+export const ssh = (overrides: object): Endpoint =>
+  endpoint.parse({ kind: 'ssh', auth: { kind: 'password' }, ...overrides })
 const manager = ssh({ host: '10.0.0.11', user: 'ops' })
 /** A custom endpoint for n3 that cannot be derived from the cluster connection. */
-export const own = ssh({ host: 'nat', user: 'root', auth: { kind: 'password', password: 'own secret' } })
+export const customEndpoint = ssh({ host: 'nat', user: 'root', auth: { kind: 'password', password: 'own secret' } })
 
 /** Builds a cluster state with these nodes, as reported by n1. */
-export function pictureOf(...names: string[]): ClusterState {
+export function createClusterState(...names: string[]): ClusterState {
   const nodes = names.map((name) =>
     sampleNode({ id: name, hostname: `node${name.slice(1)}`, address: `10.0.0.1${name.slice(1)}` }),
   )
@@ -52,10 +52,10 @@ export interface ThreeNodes {
   readonly opened: Array<{ address: string; secrets: EndpointSecrets; host: FakeHost }>
   /** The IDs of the saved connections. */
   readonly ids: string[]
-  way: Pick<PresentWay, 'endpoint' | 'secrets' | 'parked'> & Partial<PresentWay>
-  picture: ClusterState | null
-  tellChange(): Promise<void>
-  one(node: string): Promise<NodeLink>
+  route: Pick<CurrentRoute, 'endpoint' | 'secrets' | 'parked'> & Partial<CurrentRoute>
+  snapshot: ClusterState | null
+  notifyChange(): Promise<void>
+  testNode(node: string): Promise<NodeLink>
   /** Returns the addresses of the opened hosts. */
   addresses(): string[]
   /** Simulates a restart of Swarmdeck. */
@@ -63,7 +63,7 @@ export interface ThreeNodes {
   close(): Promise<void>
 }
 
-export async function threeNodes(): Promise<ThreeNodes> {
+export async function createThreeNodes(): Promise<ThreeNodes> {
   const folder = mkdtempSync(join(tmpdir(), 'node-links-'))
   const listeners = new Set<() => void>()
   const engines = new Map<string, FakeEngine>()
@@ -80,7 +80,7 @@ export async function threeNodes(): Promise<ThreeNodes> {
     endpoint: manager,
     createdAt: '2026-01-01T00:00:00.000Z',
   })
-  const ground: ThreeNodes = {
+  const fixture: ThreeNodes = {
     get links() {
       return links
     },
@@ -97,14 +97,14 @@ export async function threeNodes(): Promise<ThreeNodes> {
     ]),
     opened: [],
     ids: [id],
-    way: { endpoint: manager, secrets: { hops: ['secret'] }, parked: false },
-    picture: pictureOf('n1', 'n2', 'n3'),
-    tellChange: async () => {
+    route: { endpoint: manager, secrets: { hops: ['secret'] }, parked: false },
+    snapshot: createClusterState('n1', 'n2', 'n3'),
+    notifyChange: async () => {
       for (const listener of listeners) listener()
       await new Promise((resolve) => setTimeout(resolve, 5))
     },
-    one: async (node) => (await links.test(id, node, never))[0] ?? expect.fail(`no link to ${node}`),
-    addresses: () => ground.opened.map(({ address }) => address),
+    testNode: async (node) => (await links.test(id, node, never))[0] ?? expect.fail(`no link to ${node}`),
+    addresses: () => fixture.opened.map(({ address }) => address),
     restart: async () => {
       await links.close()
       store.close()
@@ -119,49 +119,49 @@ export async function threeNodes(): Promise<ThreeNodes> {
     },
   }
   let links = startLinks()
-  return ground
+  return fixture
 
   function startLinks(): AllNodeLinks {
     return new AllNodeLinks({
       store,
       linkDeps: localDeps(folder),
       clusters: {
-        all: () => ground.ids.map((each) => ({ id: each })),
-        way: () => ({ nodeId: ground.picture?.info?.nodeId ?? null, other: null, ...ground.way }),
-        picture: () => ground.picture,
+        all: () => fixture.ids.map((each) => ({ id: each })),
+        way: () => ({ nodeId: fixture.snapshot?.info?.nodeId ?? null, other: null, ...fixture.route }),
+        picture: () => fixture.snapshot,
         engine: async () => engineOf('n1'),
         onChange: (listener) => {
           listeners.add(listener)
           return () => listeners.delete(listener)
         },
       },
-      openHost: (to, secrets, asker) => {
+      openHost: (to, secrets, getPrompter) => {
         const unreachable = new AppError('ssh.unreachable', 'It does not answer.')
         const address = hostAddress(to)
-        const there = ground.machines.get(address) ?? unreachable
+        const initial = fixture.machines.get(address) ?? unreachable
         const host = fakeHost({
           address,
           engine: async () => {
-            const now = ground.machines.get(address) ?? unreachable
-            if (now instanceof AppError) throw now
-            if (now === 'silent') return new Promise(() => {})
-            if (now.code !== undefined) {
-              const ask = asker?.()
+            const current = fixture.machines.get(address) ?? unreachable
+            if (current instanceof AppError) throw current
+            if (current === 'silent') return new Promise(() => {})
+            if (current.code !== undefined) {
+              const ask = getPrompter?.()
               if (!ask) throw new AppError('ssh.secretNeeded', 'It asks.', { details: { isQuestion: true } })
               const answers = await ask({
                 host: address,
                 title: '',
                 prompts: [{ text: 'Code:', echo: false }],
               })
-              if (answers?.[0] !== now.code) throw new AppError('ssh.authFailed', 'Refused.')
+              if (answers?.[0] !== current.code) throw new AppError('ssh.authFailed', 'Refused.')
             }
-            return engineOf(now.nodeId)
+            return engineOf(current.nodeId)
           },
-          ...(there instanceof AppError && there.code.startsWith('ssh.')
+          ...(initial instanceof AppError && initial.code.startsWith('ssh.')
             ? {}
             : { run: (_, asRoot) => ({ code: asRoot || address.startsWith('root@') ? 0 : 1 }) }),
         })
-        ground.opened.push({ address, secrets, host })
+        fixture.opened.push({ address, secrets, host })
         return host
       },
     })

@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import Dockerode from 'dockerode'
-import { Refusal } from '../../demo/refusal.ts'
+import { DockerApiError } from '../../demo/refusal.ts'
 import type { Engine } from '../../main/core/docker/engine.ts'
-import { jsonOf } from '../../main/core/platform/jsonOf.ts'
+import { tryParseJson } from '../../main/core/platform/jsonOf.ts'
 import { toSocketPath } from '../../shared/text/localPath.ts'
 
 export interface FakeRequest {
@@ -152,7 +152,7 @@ export class FakeEngine {
         errorResponse(404, 'not found')
       )
     } catch (error) {
-      if (error instanceof Refusal) return errorResponse(error.status, error.message)
+      if (error instanceof DockerApiError) return errorResponse(error.status, error.message)
       throw error
     }
   }
@@ -169,6 +169,6 @@ function parseRequest({ method = '', url = '/', headers }: IncomingMessage, cont
     url: pathname + decodeURIComponent(search),
     headers,
     registryAuth: headers['x-registry-auth']?.toString(),
-    body: content === '' ? undefined : (jsonOf(content) ?? content),
+    body: content === '' ? undefined : (tryParseJson(content) ?? content),
   }
 }

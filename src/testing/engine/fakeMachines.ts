@@ -40,7 +40,7 @@ export class FakeMachines {
       if (!alive()) throw new AppError('cancelled', 'The client process has exited.')
       if (machine.dead) throw new AppError('ssh.unreachable', `${name} is not responding.`)
     }
-    const ask = async (script: string, options: ShellOptions): Promise<string> => {
+    const runScript = async (script: string, options: ShellOptions): Promise<string> => {
       check()
       options.signal.throwIfAborted()
       return machine.shell(script, options)
@@ -56,8 +56,8 @@ export class FakeMachines {
         return { docker, apiVersion: '1.41', engineVersion: '20.10.24' }
       },
       shell: async () => ({
-        run: async (script, options) => ({ code: 0, stdout: await ask(script, options), stderr: '' }),
-        must: ask,
+        run: async (script, options) => ({ code: 0, stdout: await runScript(script, options), stderr: '' }),
+        runOrThrow: runScript,
         bytes: () => {
           throw new Error('not supported by this fake')
         },
@@ -67,7 +67,7 @@ export class FakeMachines {
   }
 
   /** The contents of this machine's swarm. Nodes are formatted as `m1 manager` or `m4 worker drain zone=b`. */
-  picture(name: string): { nodes: string[]; networks: string[]; services: string[] } {
+  describeSwarm(name: string): { nodes: string[]; networks: string[]; services: string[] } {
     const { swarm } = this.machine(name)
     if (swarm === null) return { nodes: [], networks: [], services: [] }
     const nodes = [...swarm.nodes.values()].map(({ machine, role, availability, labels, id }) => {
@@ -103,9 +103,9 @@ export class FakeMachines {
       swarm: null,
       dead: false,
       fault: null,
-      unheard: 0,
-      lonely: false,
-      peerless: false,
+      overlayFailures: 0,
+      isolated: false,
+      lacksOverlays: false,
       shell: async () => '',
     }
     this.#api.machines.set(name, machine)
@@ -122,7 +122,7 @@ export class FakeMachines {
     if (machine.dead) return { disconnect: true }
     if (fault && !fault.after) return fault.response
     if (method !== 'GET' && !path.includes('/exec')) this.changes.push(`${machine.name} ${line}`)
-    const result = this.#api.answer(machine, method, path, query, body)
+    const result = this.#api.respond(machine, method, path, query, body)
     if (fault) return fault.response
     return {
       status: method === 'POST' && path.endsWith('create') ? 201 : 200,

@@ -5,7 +5,7 @@ import { readFilters } from '../../demo/http/filters.ts'
 import { isTrue } from '../../demo/http/readRoutes.ts'
 import { alreadyInSwarm, needsManager, notManager } from '../../demo/http/swarmRoutes.ts'
 import { nodeSpec, serviceSpec } from '../../demo/objects.ts'
-import { rpcRefusal } from '../../demo/refusal.ts'
+import { rpcError } from '../../demo/refusal.ts'
 import { checkNodeRemoval, checkNodeSpec } from '../../demo/swarm/nodes.ts'
 import { swarmSpec } from '../../demo/swarm/swarmItself.ts'
 import type { StepTools } from '../../main/core/actions/accepted.ts'
@@ -198,5 +198,5 @@ export const fakeSwarm = (options: FakeSwarmOptions = {}): Promise<FakeSwarm> =>
   new FakeSwarm(options).listen()
 
 export function checkVersion(query: URLSearchParams, current: number): void {
-  if (query.get('version') !== String(current)) throw rpcRefusal(500, 'Unknown', 'update out of sequence')
+  if (query.get('version') !== String(current)) throw rpcError(500, 'Unknown', 'update out of sequence')
 }

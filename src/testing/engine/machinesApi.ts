@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { readFilters } from '../../demo/http/filters.ts'
 import { alreadyInSwarm, notManager } from '../../demo/http/swarmRoutes.ts'
-import { Refusal } from '../../demo/refusal.ts'
+import { DockerApiError } from '../../demo/refusal.ts'
 import { swarmSpec } from '../../demo/swarm/swarmItself.ts'
 import type { FakeResponse } from './fakeEngine.ts'
 import { checkVersion } from './fakeSwarm.ts'
@@ -42,11 +42,11 @@ export interface FakeMachine {
   /** Replaces the response to the next matching request. With `after`, the request still takes effect. */
   fault: { readonly path: RegExp; readonly response: FakeResponse; readonly after?: boolean } | null
   /** How many of the next overlay probes from this machine get no response. */
-  unheard: number
+  overlayFailures: number
   /** The machine missed its peers when it joined, so overlay traffic fails in both directions. */
-  lonely: boolean
+  isolated: boolean
   /** Simulates the Docker bug that prevents a node from creating overlay networks. */
-  peerless: boolean
+  lacksOverlays: boolean
   /** Returns the output of a shell script. */
   shell: (script: string, options: ShellOptions) => Promise<string>
 }
@@ -89,9 +89,9 @@ export class MachinesApi {
   }
 
   /** @throws Refusal */
-  answer(machine: FakeMachine, method: string, path: string, query: URLSearchParams, body: unknown): unknown {
-    const [, room, id, verb] = path.split('/')
-    switch (`${method} /${room ?? ''}`) {
+  respond(machine: FakeMachine, method: string, path: string, query: URLSearchParams, body: unknown): unknown {
+    const [, resource, id, verb] = path.split('/')
+    switch (`${method} /${resource ?? ''}`) {
       case 'GET /_ping':
         return 'OK'
       case 'GET /info':
@@ -127,15 +127,15 @@ export class MachinesApi {
       case 'DELETE /nodes': {
         const node = this.#nodeOf(machine, id ?? '')
         if (node.role === 'manager')
-          throw new Refusal(400, 'node is a cluster manager and is a member of the raft cluster')
+          throw new DockerApiError(400, 'node is a cluster manager and is a member of the raft cluster')
         this.#swarm(machine).nodes.delete(node.id)
         return {}
       }
       case 'GET /networks':
         return this.#networks(machine, id, query)
       case 'POST /networks': {
-        if (machine.peerless)
-          throw new Refusal(500, 'This node is not a swarm manager. Use "docker swarm init"')
+        if (machine.lacksOverlays)
+          throw new DockerApiError(500, 'This node is not a swarm manager. Use "docker swarm init"')
         const spec = networkSpec.parse(body)
         const networkId = `net-${spec.Name}`
         this.#swarm(machine).networks.set(networkId, { id: networkId, spec })
@@ -149,7 +149,7 @@ export class MachinesApi {
       case 'POST /services': {
         const spec = serviceSpec.parse(body)
         if ([...this.#swarm(machine).services.values()].some((each) => each.spec.Name === spec.Name)) {
-          throw new Refusal(
+          throw new DockerApiError(
             409,
             `rpc error: name conflicts with an existing object: service ${spec.Name} already exists`,
           )
@@ -172,12 +172,12 @@ export class MachinesApi {
         return { Id: exec }
       }
       case 'POST /exec':
-        return this.#fetched(machine, this.#execs.get(id ?? '') ?? '')
+        return this.#simulateOverlayProbe(machine, this.#execs.get(id ?? '') ?? '')
       case 'GET /exec':
         return { Running: false, ExitCode: 0 }
       default:
     }
-    throw new Refusal(404, `${method} ${path} not found`)
+    throw new DockerApiError(404, `${method} ${path} not found`)
   }
 
   #info({ name, state, nodeId, swarm, address }: FakeMachine): unknown {
@@ -214,10 +214,10 @@ export class MachinesApi {
 
   #swarm({ swarm, nodeId, state }: FakeMachine): SharedSwarm {
     if (state === 'locked')
-      throw new Refusal(503, 'Swarm is encrypted and needs to be unlocked before it can be used.')
+      throw new DockerApiError(503, 'Swarm is encrypted and needs to be unlocked before it can be used.')
     if (swarm === null || nodeId === null) throw notManager()
     if (swarm.nodes.get(nodeId)?.role !== 'manager') {
-      throw new Refusal(
+      throw new DockerApiError(
         503,
         "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state.",
       )
@@ -225,7 +225,7 @@ export class MachinesApi {
     const managers = [...swarm.nodes.values()].filter(({ role }) => role === 'manager')
     const up = managers.filter((node) => this.#isUp(node))
     if (up.length <= managers.length / 2) {
-      throw new Refusal(500, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
+      throw new DockerApiError(500, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
     }
     return swarm
   }
@@ -246,9 +246,9 @@ export class MachinesApi {
   }
 
   #unlock(machine: FakeMachine, key: string): unknown {
-    if (machine.state !== 'locked') throw new Refusal(409, 'swarm is not locked')
+    if (machine.state !== 'locked') throw new DockerApiError(409, 'swarm is not locked')
     if (key !== machine.swarm?.unlockKey)
-      throw new Refusal(400, 'swarm could not be unlocked: invalid key provided')
+      throw new DockerApiError(400, 'swarm could not be unlocked: invalid key provided')
     machine.state = 'active'
     return {}
   }
@@ -280,13 +280,13 @@ export class MachinesApi {
     )
     if (manager?.swarm === undefined || manager.swarm === null) {
       machine.state = 'pending'
-      throw new Refusal(
+      throw new DockerApiError(
         503,
         'Timeout was reached before node joined. The attempt to join the swarm will continue in the background.',
       )
     }
     if (!JoinToken.startsWith(`SWMTKN-1-${manager.swarm.id}-`)) {
-      throw new Refusal(
+      throw new DockerApiError(
         500,
         'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster',
       )
@@ -305,9 +305,9 @@ export class MachinesApi {
   }
 
   #leave(machine: FakeMachine, force: boolean): unknown {
-    if (machine.state === 'inactive') throw new Refusal(503, 'This node is not part of a swarm')
+    if (machine.state === 'inactive') throw new DockerApiError(503, 'This node is not part of a swarm')
     const node = machine.nodeId === null ? undefined : machine.swarm?.nodes.get(machine.nodeId)
-    if (node?.role === 'manager' && !force) throw new Refusal(503, 'You are participating as a manager')
+    if (node?.role === 'manager' && !force) throw new DockerApiError(503, 'You are participating as a manager')
     machine.state = 'inactive'
     machine.nodeId = null
     machine.swarm = null
@@ -316,7 +316,7 @@ export class MachinesApi {
 
   #nodeOf(machine: FakeMachine, id: string): FakeNode {
     const node = this.#swarm(machine).nodes.get(id)
-    if (node === undefined) throw new Refusal(404, `node ${id} not found`)
+    if (node === undefined) throw new DockerApiError(404, `node ${id} not found`)
     return node
   }
 
@@ -364,16 +364,16 @@ export class MachinesApi {
   /** A worker lists only its local networks, which here is just the ingress network. */
   #networks(machine: FakeMachine, id: string | undefined, query: URLSearchParams): unknown {
     const isManager = machine.swarm?.nodes.get(machine.nodeId ?? '')?.role === 'manager'
-    const made = isManager ? [...this.#swarm(machine).networks.values()] : []
-    const mesh = { Name: 'ingress', Labels: {}, Ingress: true, Peers: machine.peerless ? null : [{}] }
-    const all = [{ id: 'net-ingress', spec: mesh }, ...made].map(({ id: networkId, spec }) => ({
+    const created = isManager ? [...this.#swarm(machine).networks.values()] : []
+    const mesh = { Name: 'ingress', Labels: {}, Ingress: true, Peers: machine.lacksOverlays ? null : [{}] }
+    const all = [{ id: 'net-ingress', spec: mesh }, ...created].map(({ id: networkId, spec }) => ({
       Id: networkId,
       Driver: 'overlay',
       ...spec,
     }))
-    if (id === undefined) return all.filter(({ Labels }) => labelled(query, Labels))
+    if (id === undefined) return all.filter(({ Labels }) => matchesLabels(query, Labels))
     const found = all.find((network) => network.Id === id || network.Name === id)
-    if (found === undefined) throw new Refusal(404, `network ${id} not found`)
+    if (found === undefined) throw new DockerApiError(404, `network ${id} not found`)
     return found
   }
 
@@ -383,7 +383,7 @@ export class MachinesApi {
       (node) => node.availability === 'active' && this.#isUp(node),
     ).length
     return [...services.values()]
-      .filter(({ spec }) => labelled(query, spec.Labels))
+      .filter(({ spec }) => matchesLabels(query, spec.Labels))
       .map(({ id, spec }) => ({
         ID: id,
         Spec: spec,
@@ -409,17 +409,17 @@ export class MachinesApi {
   }
 
   /** Every probed address responds, unless either machine is configured to fail. */
-  #fetched(machine: FakeMachine, script: string): string {
-    const deaf = machine.lonely || machine.unheard > 0
-    machine.unheard = Math.max(0, machine.unheard - 1)
+  #simulateOverlayProbe(machine: FakeMachine, script: string): string {
+    const fails = machine.isolated || machine.overlayFailures > 0
+    machine.overlayFailures = Math.max(0, machine.overlayFailures - 1)
     const up = [...(machine.swarm?.nodes.values() ?? [])].filter((node) => this.#isUp(node))
-    const isLonely = (address = ''): boolean =>
-      this.machine(up[Number(address.split('.').at(-1)) - 1]?.machine ?? '').lonely
+    const isIsolated = (address = ''): boolean =>
+      this.machine(up[Number(address.split('.').at(-1)) - 1]?.machine ?? '').isolated
     return [...script.matchAll(/^try (\S+) &$/gm)]
-      .map(([, address]) => `overlay ${address} ${deaf || isLonely(address) ? 'nothing' : 'whole'}\r\n`)
+      .map(([, address]) => `overlay ${address} ${fails || isIsolated(address) ? 'nothing' : 'whole'}\r\n`)
       .join('')
   }
 }
 
-const labelled = (query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean =>
+const matchesLabels = (query: URLSearchParams, labels: z.infer<typeof labelsOf>): boolean =>
   readFilters(query.get('filters'), ['label', 'driver', 'scope', 'name']).labels('label', labels ?? {})

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { z } from 'zod'
 import type { FreshLab } from '../../../e2e/lab/freshLab.ts'
 import { action } from '../../shared/actions/index.ts'
-import { openLabProgram } from './raftApp.ts'
+import { startLabInstance } from './raftApp.ts'
 
-const given = z
+const options = z
   .object({
     data: z.string(),
     folder: z.string(),
@@ -17,7 +17,7 @@ const given = z
     step: z.number().int(),
   })
   .parse(JSON.parse(process.argv[2] ?? ''))
-const { data, folder, address, hostKey, action: wanted, step } = given
+const { data, folder, address, hostKey, action: wanted, step } = options
 const ssh = {
   kind: 'ssh',
   host: address,
@@ -29,9 +29,9 @@ const ssh = {
   socket: '/var/run/docker.sock',
 } satisfies ReturnType<FreshLab['ssh']>
 const lab = { folder, address: () => address, ssh: () => ssh, lab: async () => 'node1' }
-const program = await openLabProgram(lab, data)
-const connection = await program.connect('node1')
-const begun = await program.run(connection, wanted)
-await program.until(begun, ({ steps }) => steps[step]?.state === 'running')
+const swarmdeck = await startLabInstance(lab, data)
+const connection = await swarmdeck.connect('node1')
+const started = await swarmdeck.run(connection, wanted)
+await swarmdeck.until(started, ({ steps }) => steps[step]?.state === 'running')
 process.stdout.write('there\n')
 setInterval(() => {}, 1000)

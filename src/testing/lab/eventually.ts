@@ -4,15 +4,15 @@
  * @param timeoutMs the default is generous, because on a busy host a leader can stall for 90 seconds after
  *   a manager joins
  */
-export async function eventually(check: () => void | Promise<void>, within = 120_000): Promise<number> {
-  const began = Date.now()
+export async function eventually(check: () => void | Promise<void>, timeoutMs = 120_000): Promise<number> {
+  const startedAt = Date.now()
   for (;;) {
     try {
       await check()
-      return Date.now() - began
+      return Date.now() - startedAt
     } catch (error) {
-      const elapsed = Date.now() - began
-      if (elapsed > within) throw error
+      const elapsed = Date.now() - startedAt
+      if (elapsed > timeoutMs) throw error
       // Most checks start a process, so a long wait polls less often and leaves the CPU to other labs.
       await new Promise((resolve) => setTimeout(resolve, Math.min(50 + elapsed / 20, 1000)))
     }

@@ -11,14 +11,14 @@ import type { ActionInput } from '../../shared/actions/index.ts'
  * @param step the index of the step during which it is killed
  * @param beforeKill delays the kill until a condition holds
  */
-export async function killAmid(
+export async function killDuringStep(
   lab: FreshLab,
   data: string,
   action: ActionInput,
   step: number,
   beforeKill?: () => Promise<unknown>,
 ): Promise<void> {
-  const given = JSON.stringify({
+  const options = JSON.stringify({
     data,
     folder: lab.folder,
     address: lab.address('node1'),
@@ -26,7 +26,7 @@ export async function killAmid(
     action,
     step,
   })
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'actionToKill.ts'), given], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'actionToKill.ts'), options], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   await new Promise<void>((resolve, reject) => {

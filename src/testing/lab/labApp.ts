@@ -17,13 +17,13 @@ export interface LabApp {
   run(input: ActionInput): Promise<Operation>
   /** Returns the operation's current state. */
   get(operation: Operation): Promise<Operation>
-  until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
+  until(operation: Operation, done: (now: Operation) => boolean, timeoutMs?: number): Promise<Operation>
   /** Resolves when the operation finishes, even if it fails. */
-  ended(input: ActionInput, within?: number): Promise<Operation>
+  runToEnd(input: ActionInput, timeoutMs?: number): Promise<Operation>
   /** Resolves once the operation has stopped. */
   stop(operation: Operation): Promise<Operation>
   /** Whether the text appears in the log, the audit log or any other file in the data folder. */
-  wroteDown(text: string): boolean
+  hasRecorded(text: string): boolean
   close(): Promise<unknown>
 }
 
@@ -36,7 +36,7 @@ export const labApp = (
   worksInBackground = false,
   deps: Partial<AppDeps> = {},
 ): Promise<LabApp> =>
-  appAt(
+  connectTestApp(
     () => sshTo(1),
     () => trusted.map((node) => ({ host: addressOfNode(node), port: 22, key: hostKeyOfNode(node) })),
     worksInBackground,
@@ -44,7 +44,7 @@ export const labApp = (
   )
 
 /** Like `labApp`, for any endpoint. @param keys the host keys to trust */
-export async function appAt(
+export async function connectTestApp(
   endpointOf: () => EndpointInput,
   keys: () => ReadonlyArray<{ readonly host: string; readonly port: number; readonly key: string }>,
   worksInBackground = false,
@@ -64,12 +64,12 @@ export async function appAt(
     app.handlers.actions.run({ connectionId, action: actionSchema.parse(input) }, context)
   const get = (operation: Operation): Promise<Operation> =>
     app.handlers.actions.get({ operationId: operation.id }, context)
-  const until: LabApp['until'] = async (operation, done, within = 150_000) => {
-    const end = Date.now() + within
+  const until: LabApp['until'] = async (operation, done, timeoutMs = 150_000) => {
+    const deadline = Date.now() + timeoutMs
     for (;;) {
       const now = await get(operation)
       if (done(now)) return now
-      if (Date.now() > end) throw new Error(`still ${now.state}: ${now.detail}\n${told(now)}`)
+      if (Date.now() > deadline) throw new Error(`still ${now.state}: ${now.detail}\n${formatOperation(now)}`)
       await new Promise((resolve) => {
         setTimeout(resolve, 100)
       })
@@ -85,12 +85,12 @@ export async function appAt(
     run,
     get,
     until,
-    ended: async (input, within = 150_000) => until(await run(input), hasEnded, within),
+    runToEnd: async (input, timeoutMs = 150_000) => until(await run(input), hasEnded, timeoutMs),
     stop: async (operation) => {
       await app.handlers.actions.detach({ operationId: operation.id }, context)
       return until(operation, hasEnded)
     },
-    wroteDown: (text) =>
+    hasRecorded: (text) =>
       logged.some((line) => line.includes(text)) ||
       readdirSync(home, { recursive: true, withFileTypes: true }).some(
         (entry) => entry.isFile() && readFileSync(join(entry.parentPath, entry.name)).includes(text),
@@ -100,12 +100,12 @@ export async function appAt(
 }
 
 /** An operation's steps and log, for the message of a failed expectation. */
-export const told = ({ steps, log }: Operation): string =>
+export const formatOperation = ({ steps, log }: Operation): string =>
   [
     ...steps.map((each) => `${each.state} ${each.title}: ${each.detail}`),
     ...log.map(({ text }) => `  ${text}`),
   ].join('\n')
 
 /** Runs the Docker CLI on a lab node. Throws if the command fails. */
-export const dockerOn = (node: number, ...words: string[]): string =>
-  labScript('exec', `node${node}`, 'docker', ...words).trim()
+export const dockerOn = (node: number, ...args: string[]): string =>
+  labScript('exec', `node${node}`, 'docker', ...args).trim()

@@ -15,11 +15,11 @@ export const hasLab = lab !== '' && labNet !== ''
 export const addressOfNode = (node: number): string => `${labNet}.${10 + node}`
 
 /** Runs lab.sh and returns its output, for example `labScript('cut', 'node3')`. */
-export const labScript = (...words: string[]): string => labInput('', ...words)
+export const labScript = (...args: string[]): string => labInput('', ...args)
 
 /** Like `labScript`, with data on stdin. */
-export const labInput = (input: string | Uint8Array, ...words: string[]): string =>
-  execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), words, {
+export const labInput = (input: string | Uint8Array, ...args: string[]): string =>
+  execFileSync(join(import.meta.dirname, '../../../e2e/lab/lab.sh'), args, {
     env: { ...process.env, LAB: lab },
     encoding: 'utf8',
     input,
@@ -27,24 +27,24 @@ export const labInput = (input: string | Uint8Array, ...words: string[]): string
   })
 
 /** Runs a command as root on a node. Returns an empty string if the command fails. */
-export function tryOn(node: number, ...words: string[]): string {
+export function tryOn(node: number, ...args: string[]): string {
   try {
-    return labScript('exec', `node${node}`, ...words)
+    return labScript('exec', `node${node}`, ...args)
   } catch {
     return ''
   }
 }
 
-type SshPart = Partial<Extract<EndpointInput, { kind: 'ssh' }>>
+type SshOverrides = Partial<Extract<EndpointInput, { kind: 'ssh' }>>
 
 /** Logs in as root with the lab's key by default. */
-export function sshTo(node: number, more: SshPart = {}): SshEndpoint {
+export function sshTo(node: number, overrides: SshOverrides = {}): SshEndpoint {
   const parsed = endpoint.parse({
     kind: 'ssh',
     host: addressOfNode(node),
     user: 'root',
     auth: { kind: 'key', path: join(lab, 'id_ed25519') },
-    ...more,
+    ...overrides,
   })
   if (parsed.kind !== 'ssh') throw new Error('Expected an SSH endpoint.')
   return parsed

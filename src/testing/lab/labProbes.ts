@@ -7,18 +7,18 @@ import type { Finding, MachineCheck, ReachProbe, Remedy } from '../../shared/mod
 import type { Host } from '../../main/core/hosts/host.ts'
 import { localDeps } from '../docker/hostFixture.ts'
 import { openHost } from '../../main/core/hosts/openHost.ts'
-import { probes } from '../../main/features/setup/probe/makeProbes.ts'
-import type { MachineLook } from '../../main/features/setup/probe/probes.ts'
-import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts'
+import { createProbes } from '../../main/features/setup/probe/makeProbes.ts'
+import type { InspectionResult } from '../../main/features/setup/probe/probes.ts'
+import type { ProbeServer } from '../../main/features/nodes/network/reachAll.ts'
 
-const never = new AbortController().signal
+const neverAborted = new AbortController().signal
 
 /** Keeps its SSH connections open until `close`. */
 export class LabProbes {
   readonly #lab: FreshLab
   readonly #folder = mkdtempSync(join(tmpdir(), 'swarmdeck-probe-'))
   readonly #hosts: Host[] = []
-  readonly probes = probes({ now: Date.now })
+  readonly probes = createProbes({ now: Date.now })
 
   constructor(lab: FreshLab) {
     this.#lab = lab
@@ -28,8 +28,8 @@ export class LabProbes {
    * @param user `root` uses the lab's key. `guest` is not in the docker group and has no sudo.
    * @param hostKeyNode the node whose host key is pinned
    */
-  host(node: string, user: 'root' | 'guest' = 'root', keyOf = node): Host {
-    const endpoint = { ...this.#lab.ssh(node), user, hostKey: this.#lab.fingerprint(keyOf) }
+  host(node: string, user: 'root' | 'guest' = 'root', hostKeyNode = node): Host {
+    const endpoint = { ...this.#lab.ssh(node), user, hostKey: this.#lab.fingerprint(hostKeyNode) }
     const deps = localDeps(this.#folder)
     const host =
       user === 'root'
@@ -39,50 +39,50 @@ export class LabProbes {
     return host
   }
 
-  look(node: string, user: 'root' | 'guest' = 'root', keyOf = node): Promise<MachineLook> {
-    const host = this.host(node, user, keyOf)
-    return this.probes.machine({ machineId: node, host, onStep: () => {} }, never)
+  inspect(node: string, user: 'root' | 'guest' = 'root', hostKeyNode = node): Promise<InspectionResult> {
+    const host = this.host(node, user, hostKeyNode)
+    return this.probes.machine({ machineId: node, host, onStep: () => {} }, neverAborted)
   }
 
   async finding(node: string, about: Finding['about'], user: 'root' | 'guest' = 'root'): Promise<Finding> {
-    const { findings } = await this.look(node, user)
+    const { findings } = await this.inspect(node, user)
     const found = findings.find((each) => each.about === about)
     if (found) return found
     throw new Error(`${node} has no finding about ${about}: ${JSON.stringify(findings)}`)
   }
 
   async check(node: string): Promise<MachineCheck> {
-    const { facts, findings } = await this.look(node)
+    const { facts, findings } = await this.inspect(node)
     return { machineId: node, state: 'done', step: '', at: null, facts, findings: [...findings] }
   }
 
   /** Runs the commands as root in one shell that stops at the first failure, and returns the output. */
   async run(remedy: Remedy | undefined): Promise<string> {
     if (remedy?.runnable !== true) throw new Error(`The fix is not runnable: ${JSON.stringify(remedy)}`)
-    const shell = await this.host(remedy.machineId).shell(never)
-    return shell.must(['set -e', ...remedy.commands].join('\n'), { signal: never, asRoot: true })
+    const shell = await this.host(remedy.machineId).shell(neverAborted)
+    return shell.runOrThrow(['set -e', ...remedy.commands].join('\n'), { signal: neverAborted, asRoot: true })
   }
 
-  async machine(node: string, more: Partial<ReachMachine> = {}): Promise<ReachMachine> {
+  async machine(node: string, overrides: Partial<ProbeServer> = {}): Promise<ProbeServer> {
     const host = this.host(node)
-    const { facts } = await this.probes.machine({ machineId: node, host, onStep: () => {} }, never)
+    const { facts } = await this.probes.machine({ machineId: node, host, onStep: () => {} }, neverAborted)
     if (facts === null) throw new Error(`${node} could not be read`)
     const address = this.#lab.address(node)
-    return { id: node, name: node, host, facts, address, manager: node === 'node1', member: false, ...more }
+    return { id: node, name: node, host, facts, address, manager: node === 'node1', member: false, ...overrides }
   }
 
   /** Returns the final result for each source, target and port. */
   async reach(
-    machines: readonly ReachMachine[],
+    machines: readonly ProbeServer[],
     onProbe: (probe: ReachProbe) => void = () => {},
-    signal = never,
+    signal = neverAborted,
   ): Promise<ReachProbe[]> {
     const last = new Map<string, ReachProbe>()
-    const hear = (probe: ReachProbe): void => {
+    const record = (probe: ReachProbe): void => {
       last.set(`${probe.from} ${probe.to} ${probe.port}`, probe)
       onProbe(probe)
     }
-    await this.probes.reach(machines, { dataPathPort: 4789 }, hear, signal)
+    await this.probes.reach(machines, { dataPathPort: 4789 }, record, signal)
     return [...last.values()]
   }
 

@@ -6,38 +6,38 @@ import { dirname, join } from 'node:path'
 import { expect } from 'vitest'
 import type { ActionInput, ActionOf } from '../../shared/actions/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import { told, type LabApp } from './labApp.ts'
+import { formatOperation, type LabApp } from './labApp.ts'
 
-type Wish = Partial<ActionOf<'app.deploy'>>
-type Deploy = Extract<ActionInput, { kind: 'app.deploy' }>
+type DeployOverrides = Partial<ActionOf<'app.deploy'>>
+type DeployAction = Extract<ActionInput, { kind: 'app.deploy' }>
 
 export interface LabRepository {
   readonly folder: string
-  readonly git: (...words: string[]) => string
+  readonly git: (...args: string[]) => string
   /** Commits the text that the app serves at /page.txt. */
   readonly write: (page: string) => void
   /** `files` maps paths to contents. */
   readonly commit: (message: string, files: Readonly<Record<string, string>>) => void
-  readonly wish: (more: Wish) => Promise<Deploy>
+  readonly deployAction: (overrides: DeployOverrides) => Promise<DeployAction>
   /** Deploys the latest commit and expects the deploy to succeed. */
-  readonly deploy: (more?: Wish) => Promise<Operation>
+  readonly deploy: (overrides?: DeployOverrides) => Promise<Operation>
   readonly remove: () => void
 }
 
 /** @param lab a getter, so that the repository can be created before the app has started */
 export function labRepository(app: string, lab: () => LabApp): LabRepository {
   const folder = mkdtempSync(join(tmpdir(), 'app-'))
-  const git = (...words: string[]): string =>
-    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', ...words], {
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', ...args], {
       cwd: folder,
       encoding: 'utf8',
     })
   git('init', '-q', '-b', 'main')
-  const wish = async (more: Wish): Promise<Deploy> => {
-    const source = { url: folder, ref: '', path: '', ...more.source }
+  const deployAction = async (overrides: DeployOverrides): Promise<DeployAction> => {
+    const source = { url: folder, ref: '', path: '', ...overrides.source }
     const { plan, context, commit, subject } = await lab().app.handlers.apps.look(source, lab().context)
     const { type, dockerfile, port } = plan
-    return { kind: 'app.deploy', app, context, commit, subject, type, dockerfile, port, ...more, source }
+    return { kind: 'app.deploy', app, context, commit, subject, type, dockerfile, port, ...overrides, source }
   }
   const commit: LabRepository['commit'] = (message, files) => {
     for (const [name, text] of Object.entries(files)) {
@@ -58,10 +58,10 @@ export function labRepository(app: string, lab: () => LabApp): LabRepository {
           'FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
       }),
     commit,
-    wish,
-    deploy: async (more = {}) => {
-      const done = await lab().ended(await wish(more), 300_000)
-      expect(done.state, told(done)).toBe('converged')
+    deployAction,
+    deploy: async (overrides = {}) => {
+      const done = await lab().runToEnd(await deployAction(overrides), 300_000)
+      expect(done.state, formatOperation(done)).toBe('converged')
       return done
     },
     remove: () => rmSync(folder, { recursive: true }),

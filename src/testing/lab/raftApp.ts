@@ -10,9 +10,9 @@ import { type Operation } from '../../shared/model/operation.ts'
 import type { Recovery } from '../../shared/model/swarm.ts'
 import type { App } from '../../main/app.ts'
 import { testApp } from '../appFixture.ts'
-import { told } from './labApp.ts'
+import { formatOperation } from './labApp.ts'
 
-export interface LabProgram {
+export interface LabInstance {
   readonly app: App
   readonly context: HandlerContext
   readonly logged: readonly string[]
@@ -20,8 +20,8 @@ export interface LabProgram {
   connect(node: string): Promise<string>
   preview(connectionId: string, input: ActionInput): ReturnType<App['handlers']['actions']['preview']>
   run(connectionId: string, input: ActionInput): Promise<Operation>
-  until(operation: Operation, done: (now: Operation) => boolean, within?: number): Promise<Operation>
-  ended(connectionId: string, input: ActionInput, within?: number): Promise<Operation>
+  until(operation: Operation, done: (now: Operation) => boolean, timeoutMs?: number): Promise<Operation>
+  runToEnd(connectionId: string, input: ActionInput, timeoutMs?: number): Promise<Operation>
   stop(operation: Operation): Promise<Operation>
   recovery(connectionId: string): Promise<Recovery>
   close(): Promise<unknown>
@@ -31,10 +31,10 @@ export const freshFolder = (): string => mkdtempSync(join(tmpdir(), 'swarmdeck-r
 export const removeFolder = (folder: string): void => rmSync(folder, { recursive: true, force: true })
 
 /** @param folder the data folder. Reuse it to simulate a restart. */
-export async function openLabProgram(
+export async function startLabInstance(
   lab: Pick<FreshLab, 'folder' | 'address' | 'ssh' | 'lab'>,
   folder: string,
-): Promise<LabProgram> {
+): Promise<LabInstance> {
   const app = await testApp({ dataDir: folder, homeDir: folder })
   const { context, logged } = app
   const { connections, actions, swarm } = app.handlers
@@ -58,13 +58,13 @@ export async function openLabProgram(
       await new Promise((resolve) => setTimeout(resolve, 500))
     }
   }
-  const until: LabProgram['until'] = async (operation, done, within = 120_000) => {
-    const end = Date.now() + within
+  const until: LabInstance['until'] = async (operation, done, timeoutMs = 120_000) => {
+    const deadline = Date.now() + timeoutMs
     for (;;) {
       const now = await actions.get({ operationId: operation.id }, context)
       if (done(now)) return now
-      if (Date.now() > end || now.state !== 'running')
-        throw new Error(`${now.state}: ${now.detail}\n${told(now)}`)
+      if (Date.now() > deadline || now.state !== 'running')
+        throw new Error(`${now.state}: ${now.detail}\n${formatOperation(now)}`)
       await new Promise((resolve) => setTimeout(resolve, 100))
     }
   }
@@ -81,8 +81,8 @@ export async function openLabProgram(
     preview: (connectionId, input) => actions.preview({ connectionId, action: action.parse(input) }, context),
     run,
     until,
-    ended: async (connectionId, input, within = 180_000) =>
-      until(await run(connectionId, input), ({ state }) => state !== 'running', within),
+    runToEnd: async (connectionId, input, timeoutMs = 180_000) =>
+      until(await run(connectionId, input), ({ state }) => state !== 'running', timeoutMs),
     stop: async (operation) => {
       await actions.detach({ operationId: operation.id }, context)
       return until(operation, ({ state }) => state !== 'running')
@@ -93,7 +93,7 @@ export async function openLabProgram(
 }
 
 /** Matches an operation while a step with this title is running. */
-export const at =
+export const atStep =
   (title: RegExp) =>
   ({ steps }: Operation): boolean =>
     steps.some((step) => step.state === 'running' && title.test(step.title))

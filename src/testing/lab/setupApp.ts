@@ -14,12 +14,12 @@ import { Clusters } from '../../main/core/state/clusters.ts'
 import { Operations } from '../../main/features/operations/operations.ts'
 import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
 import { openStore } from '../../main/core/store/store.ts'
-import { probes } from '../../main/features/setup/probe/makeProbes.ts'
-import { checkedDraft, type Program } from '../setup/programFixture.ts'
+import { createProbes } from '../../main/features/setup/probe/makeProbes.ts'
+import { createCheckedDraft, type SetupApp } from '../setup/programFixture.ts'
 import { setupTable } from '../../main/features/setup/setupTable.ts'
 import { Setups } from '../../main/features/setup/setups.ts'
 
-export interface LabProgram extends Program {
+export interface SetupInstance extends SetupApp {
   readonly clusters: Clusters
   readonly nodeLinks: AllNodeLinks
   end(): Promise<void>
@@ -29,10 +29,10 @@ export interface LabProgram extends Program {
  * Reuse the folder of an earlier instance to simulate a restart.
  * @param onStep called synchronously when a step starts or finishes, before a starting step sends any request
  */
-export async function openProgram(
+export async function startSetupInstance(
   folder: string,
   onStep: (operation: Operation) => void = () => {},
-): Promise<LabProgram> {
+): Promise<SetupInstance> {
   const dataDir = join(folder, 'data')
   const store = await openStore({
     dataDir,
@@ -54,7 +54,7 @@ export async function openProgram(
     run: (connectionId, action, by) => operations.run(connectionId, action, by),
     log: () => {},
     openHost: open,
-    probes: probes({ now: Date.now }),
+    probes: createProbes({ now: Date.now }),
     clusters,
     nodeLinks,
   })
@@ -92,11 +92,11 @@ export const removeFolder = (folder: string): void => rmSync(folder, { recursive
 
 /** Creates and checks a setup draft. The first `managers` nodes become managers. */
 export const labDraft = (
-  program: Program,
+  instance: SetupApp,
   lab: FreshLab,
   nodes: readonly string[],
   managers: number,
-  more: Partial<SetupChoices> = {},
+  overrides: Partial<SetupChoices> = {},
   connectionId?: string,
 ): Promise<string> => {
   const machines = nodes.map((node) => ({
@@ -104,8 +104,8 @@ export const labDraft = (
     way: { kind: 'own' as const, endpoint: lab.ssh(node) },
   }))
   // This lab image has sh, nc and httpd.
-  const given = { machines, verifyImage: 'registry.lab:5000/web:1.0' }
-  return checkedDraft(program, nodes, managers, { ...given, ...more }, connectionId)
+  const defaults = { machines, verifyImage: 'registry.lab:5000/web:1.0' }
+  return createCheckedDraft(instance, nodes, managers, { ...defaults, ...overrides }, connectionId)
 }
 
 /** Starts and reconnects the nodes, so that a failed test does not break the next one. */
@@ -117,5 +117,5 @@ export async function powerOn(lab: FreshLab, nodes: readonly string[]): Promise<
 }
 
 /** Formats each failed step as `title: detail`. */
-export const failed = ({ steps }: Operation): string[] =>
+export const failedSteps = ({ steps }: Operation): string[] =>
   steps.filter(({ state }) => state === 'failed').map(({ title, detail }) => `${title}: ${detail}`)

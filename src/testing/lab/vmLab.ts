@@ -4,11 +4,11 @@ import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
 import type { AppDeps } from '../../main/core/deps.ts'
 import { eventually } from './eventually.ts'
-import { appAt, type LabApp } from './labApp.ts'
+import { connectTestApp, type LabApp } from './labApp.ts'
 import { shellLine } from '../../shared/text/shellQuote.ts'
 
 const folder = process.env['SWARMDECK_VM'] ?? ''
-const machine = process.env['SWARMDECK_VM_ADDRESS'] ?? '10.76.0.2'
+const vmAddress = process.env['SWARMDECK_VM_ADDRESS'] ?? '10.76.0.2'
 export const hasVm = folder !== ''
 
 /** The VM itself is the NFS server. This is its address as seen from the nodes. */
@@ -16,7 +16,7 @@ export const nfsServer = '10.77.0.1'
 export const nodeAddress = (node: number): string => `10.77.0.${10 + node}`
 
 /** Runs a command in the VM. Throws if the command fails. */
-export const inVm = (...words: string[]): string =>
+export const inVm = (...args: string[]): string =>
   execFileSync(
     'ssh',
     [
@@ -31,38 +31,38 @@ export const inVm = (...words: string[]): string =>
       ),
       '-i',
       join(folder, 'id_ed25519'),
-      `root@${machine}`,
-      shellLine(words),
+      `root@${vmAddress}`,
+      shellLine(args),
     ],
     { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], timeout: 300_000 },
   ).trim()
 
-export const tryInVm = (...words: string[]): string => {
+export const tryInVm = (...args: string[]): string => {
   try {
-    return inVm(...words)
+    return inVm(...args)
   } catch {
     return ''
   }
 }
 
 /** Runs the Docker CLI on a node inside the VM. */
-export const dockerIn = (node: number, ...words: string[]): string =>
-  inVm('lab.sh', 'exec', `node${node}`, 'docker', ...words)
+export const dockerIn = (node: number, ...args: string[]): string =>
+  inVm('lab.sh', 'exec', `node${node}`, 'docker', ...args)
 
 const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ').trim()
 
 /** Connects to the VM's swarm, with the VM as a jump host. */
 export async function vmApp(deps: Partial<AppDeps> = {}): Promise<LabApp> {
   const login = { user: 'root', auth: { kind: 'key', path: join(folder, 'id_ed25519') } } as const
-  const lab = await appAt(
+  const lab = await connectTestApp(
     () => ({
       kind: 'ssh',
       host: nodeAddress(1),
       ...login,
-      jump: [{ host: machine, ...login }],
+      jump: [{ host: vmAddress, ...login }],
     }),
     () => [
-      { host: machine, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
+      { host: vmAddress, port: 22, key: keyOf(inVm('cat', '/etc/ssh/ssh_host_ed25519_key.pub')) },
       ...[1, 2, 3].map((node) => ({
         host: nodeAddress(node),
         port: 22,
@@ -112,7 +112,7 @@ export function resetServers(): void {
 }
 
 /** Starting the docker CLI takes seconds here, so a node that is already clean is recognized by its folders. */
-const SWEEP_NODE = [
+const CLEAN_NODE_SCRIPT = [
   'cd /var/lib/docker',
   'left() { find containers volumes -mindepth 1 -maxdepth 1 -type d -printf "%f "; }',
   '[ -z "$(ls containers)" ] || docker rm -f $(ls containers) >/dev/null',
@@ -121,13 +121,13 @@ const SWEEP_NODE = [
 ].join('; ')
 
 /** Removes everything that a test created. Opens the firewall first, because a hung share blocks Docker. */
-export async function sweepVm(): Promise<void> {
+export async function cleanVm(): Promise<void> {
   inVm('iptables', '-F', 'INPUT')
   onNode(1, 'docker service ls -q | xargs -r docker service rm')
   await eventually(() => {
-    const left = [1, 2, 3].map((node) => onNode(node, SWEEP_NODE)).join('')
-    if (left !== '') throw new Error(`The nodes still have ${left}`)
-  }, patience)
+    const leftovers = [1, 2, 3].map((node) => onNode(node, CLEAN_NODE_SCRIPT)).join('')
+    if (leftovers !== '') throw new Error(`The nodes still have ${leftovers}`)
+  }, VM_TIMEOUT_MS)
   dockerIn(1, 'network', 'prune', '-f')
   resetServers()
 }
@@ -135,6 +135,6 @@ export async function sweepVm(): Promise<void> {
 const onNode = (node: number, script: string): string =>
   inVm('lab.sh', 'exec', `node${node}`, 'sh', '-c', script)
 
-export const patience = 480_000
+export const VM_TIMEOUT_MS = 480_000
 /** Has a shell, and is preloaded in the VM. */
 export const image = 'registry.lab:5000/web:1.0'

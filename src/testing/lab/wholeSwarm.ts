@@ -8,6 +8,6 @@ const lab = process.env['SWARMDECK_LAB'] ?? ''
 beforeAll(() => {
   if (lab === '') return
   const script = join(import.meta.dirname, '../../../e2e/lab/lab.sh')
-  const said = execFileSync(script, ['whole'], { env: { ...process.env, LAB: lab }, encoding: 'utf8' })
-  process.stdout.write(said)
+  const output = execFileSync(script, ['whole'], { env: { ...process.env, LAB: lab }, encoding: 'utf8' })
+  process.stdout.write(output)
 }, 180_000)

@@ -15,7 +15,7 @@ export const context: HandlerContext = {
 }
 
 /** Responses that the connection and the cluster feed need. */
-const surroundings: Readonly<Record<string, unknown>> = {
+const defaultBodies: Readonly<Record<string, unknown>> = {
   '/version': { Version: '26.1', ApiVersion: '1.45', MinAPIVersion: '1.24' },
   '/_ping': 'OK',
   '/services': [],
@@ -25,14 +25,14 @@ const surroundings: Readonly<Record<string, unknown>> = {
 }
 
 /** @param bodies additional response bodies by path */
-export const answerOf =
-  (more: Readonly<Record<string, unknown>> = {}) =>
+export const respondWith =
+  (bodies: Readonly<Record<string, unknown>> = {}) =>
   ({ path }: { readonly path: string }): { readonly body: unknown } | undefined => {
-    const known = { ...surroundings, ...more }
+    const known = { ...defaultBodies, ...bodies }
     return path in known ? { body: known[path] } : undefined
   }
 
-export interface WatchedApp {
+export interface LeakTestApp {
   readonly app: App
   readonly fake: FakeSwarm
   readonly connectionId: string
@@ -40,15 +40,15 @@ export interface WatchedApp {
   readonly seen: unknown[]
   readonly logged: readonly string[]
   /** The raw contents of all files in the data folder. */
-  readonly lying: () => string
+  readonly readDataFolder: () => string
   /** Sends a request and adds its response or error to `seen`. */
-  readonly attempt: (ask: () => Promise<unknown>) => Promise<void>
-  readonly tell: (input: ActionInput) => Promise<void>
+  readonly attempt: (request: () => Promise<unknown>) => Promise<void>
+  readonly previewAndRun: (input: ActionInput) => Promise<void>
   readonly close: () => Promise<void>
 }
 
 /** Starts the app in its own data folder, connected to a fake swarm. */
-export async function watchedApp(intercept: FakeSwarm['intercept']): Promise<WatchedApp> {
+export async function createLeakTestApp(intercept: FakeSwarm['intercept']): Promise<LeakTestApp> {
   const fake = await fakeSwarm()
   fake.intercept = intercept
   const seen: unknown[] = []
@@ -61,9 +61,9 @@ export async function watchedApp(intercept: FakeSwarm['intercept']): Promise<Wat
   void (async () => {
     for await (const change of app.handlers.actions.watch(undefined, context)) seen.push(change)
   })()
-  const attempt = async (ask: () => Promise<unknown>): Promise<void> => {
+  const attempt = async (request: () => Promise<unknown>): Promise<void> => {
     try {
-      seen.push(await ask())
+      seen.push(await request())
     } catch (error) {
       if (!(error instanceof AppError)) throw error
       seen.push(error.toData(), error.message, String(error.cause))
@@ -75,16 +75,16 @@ export async function watchedApp(intercept: FakeSwarm['intercept']): Promise<Wat
     connectionId,
     seen,
     logged: app.logged,
-    lying: () =>
+    readDataFolder: () =>
       readdirSync(join(app.home, 'data'), { recursive: true, withFileTypes: true })
         .filter((each) => each.isFile())
         .map(({ parentPath, name }) => readFileSync(join(parentPath, name)).toString('latin1'))
         .join(''),
     attempt,
-    tell: async (input) => {
-      const wish = action.parse(input)
-      await attempt(() => app.handlers.actions.preview({ connectionId, action: wish }, context))
-      await attempt(() => app.handlers.actions.run({ connectionId, action: wish }, context))
+    previewAndRun: async (input) => {
+      const parsed = action.parse(input)
+      await attempt(() => app.handlers.actions.preview({ connectionId, action: parsed }, context))
+      await attempt(() => app.handlers.actions.run({ connectionId, action: parsed }, context))
     },
     close: async () => {
       await app.close()

@@ -11,14 +11,14 @@ export {
 
 const at = '2026-01-01T10:00:00.000Z'
 
-export const change = (part: Partial<ClusterChange>): ClusterChange => ({
+export const change = (overrides: Partial<ClusterChange>): ClusterChange => ({
   reset: false,
   synced: true,
   asOf: null,
-  ...part,
+  ...overrides,
 })
 
-export const reason = (part: Partial<HealthReason> = {}): HealthReason => ({
+export const reason = (overrides: Partial<HealthReason> = {}): HealthReason => ({
   severity: 'degraded',
   kind: 'serviceDegraded',
   text: 'web runs 1 of 2 replicas',
@@ -27,14 +27,14 @@ export const reason = (part: Partial<HealthReason> = {}): HealthReason => ({
   remedy: null,
   action: null,
   link: { kind: 'service', id: 's1', name: 'web' },
-  ...part,
+  ...overrides,
 })
 
-export const health = (part: Partial<ClusterHealth> = {}): ClusterHealth => ({
+export const health = (overrides: Partial<ClusterHealth> = {}): ClusterHealth => ({
   overall: 'healthy',
   reasons: [],
   ongoing: [],
   quorum: { managers: 3, reachable: 3, needed: 2 },
   asOf: at,
-  ...part,
+  ...overrides,
 })

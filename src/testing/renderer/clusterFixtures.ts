@@ -5,17 +5,17 @@ import type { Backup, NodeCertificate, SwarmDetails, SwarmSettings } from '../..
 
 const at = '2026-01-01T10:00:00.000Z'
 
-export const settings = (part: Partial<SwarmSettings> = {}): SwarmSettings => ({
+export const settings = (overrides: Partial<SwarmSettings> = {}): SwarmSettings => ({
   taskHistory: 5,
   heartbeatSeconds: 5,
   snapshotInterval: 10_000,
   keepOldSnapshots: 0,
   certificateSeconds: 90 * 86_400,
   externalCas: [],
-  ...part,
+  ...overrides,
 })
 
-export const details = (part: Partial<SwarmDetails> = {}): SwarmDetails => ({
+export const details = (overrides: Partial<SwarmDetails> = {}): SwarmDetails => ({
   swarmId: 'kx2m9v7q1t4wabcdefghijklm',
   createdAt: at,
   updatedAt: at,
@@ -31,20 +31,20 @@ export const details = (part: Partial<SwarmDetails> = {}): SwarmDetails => ({
   joinAddress: '10.20.0.11:2377',
   oldAddress: null,
   ca: { validUntil: '2044-01-01T00:00:00.000Z', fingerprint: 'ab'.repeat(32), rotating: false },
-  ...part,
+  ...overrides,
 })
 
-export const certificate = (part: Partial<NodeCertificate> = {}): NodeCertificate => ({
+export const certificate = (overrides: Partial<NodeCertificate> = {}): NodeCertificate => ({
   nodeId: 'n1',
   hostname: 'node1',
   from: '2026-01-01T00:00:00.000Z',
   until: '2026-04-01T00:00:00.000Z',
   currentRoot: true,
   error: null,
-  ...part,
+  ...overrides,
 })
 
-export const backup = (part: Partial<Backup> = {}): Backup => ({
+export const backup = (overrides: Partial<Backup> = {}): Backup => ({
   id: 'b1',
   swarmId: 'kx2m9v7q1t4wabcdefghijklm',
   connectionName: 'prod',
@@ -56,14 +56,14 @@ export const backup = (part: Partial<Backup> = {}): Backup => ({
   bytes: 6,
   sha256: 'cd'.repeat(32),
   path: '/home/deploy/.local/share/swarmdeck/backups/b1.tar.gz',
-  ...part,
+  ...overrides,
 })
 
 /** A CA rotation in progress. */
-export const operation = (part: Partial<Operation> = {}): Operation =>
+export const operation = (overrides: Partial<Operation> = {}): Operation =>
   sampleOperation({
     action: { kind: 'swarm.rotateCa' },
     title: 'Rotating the CA',
     target: { kind: 'cluster', id: null, name: 'prod' },
-    ...part,
+    ...overrides,
   })

@@ -8,29 +8,29 @@ import type { Setup } from '../../shared/model/setup.ts'
 import { ApiProvider } from '../../renderer/api/ApiProvider.tsx'
 import { createLiveApi } from '../../renderer/api/liveApi.ts'
 import { liveValue } from '../../renderer/api/liveValue.ts'
-import type { WireStatus } from '../../renderer/api/wireStatus.ts'
+import type { TransportStatus } from '../../renderer/api/wireStatus.ts'
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
 import { ConnectionDialogs } from '../../renderer/features/connections/ConnectionDialogs.tsx'
 import { SetupPage } from '../../renderer/features/setup/SetupPage.tsx'
-import { standIn, type Answers, type StandIn } from './fakeSetup.ts'
+import { createFakeSetupBackend, type FakeHandlers, type FakeSetupBackend } from './fakeSetup.ts'
 
-export interface DrawnSetup extends StandIn {
+export interface RenderedSetup extends FakeSetupBackend {
   readonly path: () => string
 }
 
 /** @param step the wizard step in the URL */
-export function drawSetup(first: Setup, at = '', answers: Answers = {}): DrawnSetup {
+export function renderSetup(initial: Setup, step = '', handlers: FakeHandlers = {}): RenderedSetup {
   notifications.clean()
-  const program = standIn(first, answers)
-  const idle = (): void => {}
-  const api = createLiveApi(program.client, liveValue<WireStatus>({ state: 'open' }), idle)
+  const backend = createFakeSetupBackend(initial, handlers)
+  const noop = (): void => {}
+  const api = createLiveApi(backend.client, liveValue<TransportStatus>({ state: 'open' }), noop)
   let path = ''
   render(
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">
       <ApiProvider api={api}>
         <Notifications />
-        <MemoryRouter initialEntries={[`/setup/s1${at === '' ? '' : `/${at}`}`]}>
+        <MemoryRouter initialEntries={[`/setup/s1${step === '' ? '' : `/${step}`}`]}>
           <Path onPath={(next) => (path = next)} />
           <ModalsProvider>
             <ConnectionDialogs>
@@ -44,7 +44,7 @@ export function drawSetup(first: Setup, at = '', answers: Answers = {}): DrawnSe
       </ApiProvider>
     </MantineProvider>,
   )
-  return { ...program, path: () => path }
+  return { ...backend, path: () => path }
 }
 
 function Path({ onPath }: { readonly onPath: (path: string) => void }) {

@@ -3,44 +3,44 @@ import { contract, type Client } from '../../shared/contract/index.ts'
 import type { AppError } from '../../shared/errors.ts'
 import type { Operation } from '../../shared/model/operation.ts'
 import type { Setup } from '../../shared/model/setup.ts'
-import { clientOver } from '../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import { liveValue } from '../../renderer/api/liveValue.ts'
 
-export type Answers = Readonly<Record<string, (input: never) => unknown>>
+export type FakeHandlers = Readonly<Record<string, (input: never) => unknown>>
 
-export interface StandIn {
+export interface FakeSetupBackend {
   readonly client: Client
   /** The inputs of all calls to a method, in order. */
   readonly inputsOf: (name: string) => readonly unknown[]
-  readonly kept: () => Setup
+  readonly getSetup: () => Setup
   /** Simulates a change made by the backend. */
-  readonly becomes: (part: Partial<Setup>) => void
+  readonly updateSetup: (changes: Partial<Setup>) => void
   /** Simulates the start or progress of an operation. */
-  readonly runs: (operation: Operation) => void
+  readonly emitOperation: (operation: Operation) => void
   /** Fails the setup stream. */
-  readonly breaks: (error: AppError) => void
+  readonly failStream: (error: AppError) => void
 }
 
-const later = (setup: Setup, part: Partial<Setup>): Setup => ({
+const applyUpdate = (setup: Setup, changes: Partial<Setup>): Setup => ({
   ...setup,
-  ...part,
+  ...changes,
   updatedAt: new Date(Date.parse(setup.updatedAt) + 1000).toISOString(),
 })
 
-export function standIn(first: Setup, answers: Answers = {}): StandIn {
+export function createFakeSetupBackend(initial: Setup, handlers: FakeHandlers = {}): FakeSetupBackend {
   const calls: { readonly name: string; readonly input: unknown }[] = []
-  let now = first
+  let current = initial
   let broken: AppError | null = null
   const wakes = new Set<() => void>()
   const operations = liveValue<readonly Operation[]>([])
-  const set = (part: Partial<Setup>): Setup => {
-    now = later(now, part)
+  const set = (changes: Partial<Setup>): Setup => {
+    current = applyUpdate(current, changes)
     for (const wake of wakes) wake()
-    return now
+    return current
   }
-  const usual: Answers = {
+  const defaults: FakeHandlers = {
     'setup.change': ({ choices }: { readonly choices: Partial<Setup['choices']> }) =>
-      set({ choices: { ...now.choices, ...choices } }),
+      set({ choices: { ...current.choices, ...choices } }),
     'setup.list': () => [],
     'app.info': () => ({
       version: '0.1.0',
@@ -57,9 +57,9 @@ export function standIn(first: Setup, answers: Answers = {}): StandIn {
   }
   async function* watch(): AsyncIterable<Setup> {
     for (;;) {
-      const told = now
-      yield told
-      if (told !== now) continue
+      const emitted = current
+      yield emitted
+      if (emitted !== current) continue
       if (broken !== null) throw broken
       await new Promise<void>((resolve) => {
         const wake = () => {
@@ -71,30 +71,30 @@ export function standIn(first: Setup, answers: Answers = {}): StandIn {
       if (broken !== null) throw broken
     }
   }
-  const client = clientOver(contract, {
+  const client = buildTypedClient(contract, {
     async call(name, method, input) {
       calls.push({ name, input })
-      const answer = answers[name] ?? usual[name]
+      const handler = handlers[name] ?? defaults[name]
       const parsed: unknown = method.input.parse(input)
       // Each test handler declares its own input type.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-      return method.output.parse(await answer?.(parsed as never))
+      return method.output.parse(await handler?.(parsed as never))
     },
     async *listen(name) {
       if (name === 'setup.watch') {
         // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-        answers[name]?.(undefined as never)
+        handlers[name]?.(undefined as never)
         yield* watch()
       }
       if (name === 'connections.watch') yield []
       if (name === 'actions.watch') {
         for (;;) {
-          const told = operations.get()
-          yield { reset: true, operations: [...told], removed: [] }
-          while (operations.get() === told)
+          const emitted = operations.get()
+          yield { reset: true, operations: [...emitted], removed: [] }
+          while (operations.get() === emitted)
             await new Promise<void>((resolve) => {
-              const leave = operations.subscribe(() => {
-                leave()
+              const unsubscribe = operations.subscribe(() => {
+                unsubscribe()
                 resolve()
               })
             })
@@ -106,10 +106,10 @@ export function standIn(first: Setup, answers: Answers = {}): StandIn {
   return {
     client,
     inputsOf: (name) => calls.filter((each) => each.name === name).map((each) => each.input),
-    kept: () => now,
-    becomes: (part) => void set(part),
-    runs: (operation) => operations.set([operation]),
-    breaks: (error) => {
+    getSetup: () => current,
+    updateSetup: (changes) => void set(changes),
+    emitOperation: (operation) => operations.set([operation]),
+    failStream: (error) => {
       broken = error
       for (const wake of wakes) wake()
     },

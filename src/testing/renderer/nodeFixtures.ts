@@ -11,17 +11,17 @@ export const ready = {
   root: 'root',
 } as const
 
-export const nodeLink = (part: Partial<NodeLink> = {}): NodeLink => ({
+export const nodeLink = (overrides: Partial<NodeLink> = {}): NodeLink => ({
   nodeId: 'n4',
   hostname: 'node4',
   way: 'direct',
   address: 'root@10.20.0.14',
   own: null,
   state: ready,
-  ...part,
+  ...overrides,
 })
 
-export const machine = (part: Partial<NodeMachine> = {}): NodeMachine => ({
+export const machine = (overrides: Partial<NodeMachine> = {}): NodeMachine => ({
   certificate: { from: '2026-01-01T00:00:00.000Z', until: '2026-04-01T00:00:00.000Z' },
   kernel: '6.1.0',
   ipvs: true,
@@ -32,5 +32,5 @@ export const machine = (part: Partial<NodeMachine> = {}): NodeMachine => ({
   clockOffsetMs: 12,
   containers: { running: 3, total: 5 },
   notes: [],
-  ...part,
+  ...overrides,
 })

@@ -1,6 +1,6 @@
 import type { ActionPreview } from '../../shared/model/operation.ts'
 
-export const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
+export const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Do it?',
   intro: '',
   consequences: [{ tone: 'warn', text: 'Something follows.', detail: '' }],
@@ -10,5 +10,5 @@ export const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
   typedName: null,
   note: null,
   asOf: '2026-01-01T10:00:00.000Z',
-  ...part,
+  ...overrides,
 })

@@ -1,17 +1,17 @@
 // Test factories for a swarm that has lost its quorum.
-import type { ManagerOutlook, Recovery } from '../../shared/model/swarm.ts'
+import type { ManagerDiagnosis, Recovery } from '../../shared/model/swarm.ts'
 
-export const manager = (part: Partial<ManagerOutlook> = {}): ManagerOutlook => ({
+export const manager = (overrides: Partial<ManagerDiagnosis> = {}): ManagerDiagnosis => ({
   nodeId: 'n1',
   name: 'node1',
   address: '10.20.0.11:2377',
   state: 'connected',
   detail: 'It answers and waits for the others.',
   error: null,
-  ...part,
+  ...overrides,
 })
 
-export const recovery = (part: Partial<Recovery> = {}): Recovery => ({
+export const recovery = (overrides: Partial<Recovery> = {}): Recovery => ({
   swarmId: 'kx2m9v7q1t4wabcdefghijklm',
   quorum: false,
   managers: [
@@ -58,5 +58,5 @@ export const recovery = (part: Partial<Recovery> = {}): Recovery => ({
     },
   ],
   asOf: '2026-01-01T10:00:00.000Z',
-  ...part,
+  ...overrides,
 })

@@ -21,7 +21,7 @@ export const at = '2026-01-01T10:00:00.000Z'
 
 export const machine = (id: string, host: string): SetupMachine => ({ id, way: { kind: 'shared', host } })
 
-export const repair = (part: Partial<Repair> = {}): Repair => ({
+export const repair = (overrides: Partial<Repair> = {}): Repair => ({
   id: 'm1/docker.install',
   machineId: 'm1',
   label: 'Install Docker 29.1.3',
@@ -31,17 +31,17 @@ export const repair = (part: Partial<Repair> = {}): Repair => ({
   finding: 'Docker is not installed',
   needed: true,
   chosen: true,
-  ...part,
+  ...overrides,
 })
 
-export const check = (machineId: string, part: Partial<MachineCheck> = {}): MachineCheck => ({
+export const check = (machineId: string, overrides: Partial<MachineCheck> = {}): MachineCheck => ({
   machineId,
   state: 'done',
   step: '',
   at,
   facts: facts(),
   findings: [finding(), finding({ about: 'ssh', text: 'The login works' })],
-  ...part,
+  ...overrides,
 })
 
 /** Successful probes between every pair of servers. The management port is probed only on managers. */
@@ -58,7 +58,7 @@ export const reachAll = (ids: readonly string[], managers: readonly string[] = i
   )
 
 /** An empty draft. */
-export const draft = (part: Partial<Setup> = {}): Setup => ({
+export const draft = (overrides: Partial<Setup> = {}): Setup => ({
   id: 's1',
   kind: 'new',
   connectionId: null,
@@ -90,21 +90,21 @@ export const draft = (part: Partial<Setup> = {}): Setup => ({
   steps: [],
   notReady: null,
   inside: [],
-  ...part,
+  ...overrides,
 })
 
-export const choosing = (setup: Setup, part: Partial<Setup['choices']>): Setup => ({
+export const withChoices = (setup: Setup, overrides: Partial<Setup['choices']>): Setup => ({
   ...setup,
-  choices: { ...setup.choices, ...part },
+  choices: { ...setup.choices, ...overrides },
 })
 
 const host = (index: number): string => `10.40.0.${index + 11}`
 
 /** A setup with healthy, checked servers `fra-1`, `fra-2` and so on, whose IDs are `m1`, `m2` and so on. */
-export function checked(count: number, part: Partial<Setup> = {}): Setup {
+export function checkedSetup(count: number, overrides: Partial<Setup> = {}): Setup {
   const ids = Array.from({ length: count }, (_, index) => `m${index + 1}`)
   const managers = ids.slice(0, count < 3 ? 1 : 3)
-  const base = choosing(draft(), { machines: ids.map((id, index) => machine(id, host(index))) })
+  const base = withChoices(draft(), { machines: ids.map((id, index) => machine(id, host(index))) })
   return {
     ...base,
     checks: ids.map((id, index) =>
@@ -142,17 +142,17 @@ export function checked(count: number, part: Partial<Setup> = {}): Setup {
       })),
       { machineId: null, title: 'Test the network between all machines', commands: [] },
     ],
-    ...part,
+    ...overrides,
   }
 }
 
-const withCheck = (setup: Setup, id: string, part: Partial<MachineCheck>): Setup => ({
+const withCheck = (setup: Setup, id: string, overrides: Partial<MachineCheck>): Setup => ({
   ...setup,
-  checks: setup.checks.map((each) => (each.machineId === id ? { ...each, ...part } : each)),
+  checks: setup.checks.map((each) => (each.machineId === id ? { ...each, ...overrides } : each)),
 })
 
 /** Makes one server's check fail with the given finding. */
-export const refused = (setup: Setup, id: string, found: Partial<Finding>): Setup =>
+export const withFailedCheck = (setup: Setup, id: string, found: Partial<Finding>): Setup =>
   withCheck(
     {
       ...setup,
@@ -164,14 +164,14 @@ export const refused = (setup: Setup, id: string, found: Partial<Finding>): Setu
     { facts: null, findings: [finding({ about: 'ssh', severity: 'blocking', ...found })] },
   )
 
-export function notMet(
+export function withUnknownHostKey(
   setup: Setup,
   id: string,
   fingerprint = 'q3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM',
 ): Setup {
-  const of = setup.choices.machines.find((each) => each.id === id)?.way
+  const route = setup.choices.machines.find((each) => each.id === id)?.way
   const details = {
-    host: of?.kind === 'shared' ? of.host : id,
+    host: route?.kind === 'shared' ? route.host : id,
     port: 22,
     fingerprint: `SHA256:${fingerprint}`,
     key: 'ssh-ed25519 AAAA',
@@ -179,7 +179,7 @@ export function notMet(
     hop: 0,
   }
   const error = new AppError('ssh.hostKeyUnknown', 'The host key is not known.', { details })
-  return refused(setup, id, {
+  return withFailedCheck(setup, id, {
     about: 'hostKey',
     text: 'The host key is not known yet',
     reason: 'Somebody else could answer in its place.',
@@ -188,8 +188,8 @@ export function notMet(
 }
 
 /** The server rejects the default keys but accepts passwords. */
-export const asksPassword = (setup: Setup, id: string): Setup =>
-  refused(setup, id, {
+export const withPasswordRequired = (setup: Setup, id: string): Setup =>
+  withFailedCheck(setup, id, {
     text: 'It did not accept the agent (1 key)',
     error: new AppError('ssh.authFailed', 'It did not accept the agent (1 key).', {
       details: { hop: 0, accepts: ['publickey', 'password'] },
@@ -197,8 +197,8 @@ export const asksPassword = (setup: Setup, id: string): Setup =>
   })
 
 /** Three new servers: Docker is missing on one, and two have closed ports. */
-export function fresh(): Setup {
-  const three = withCheck(checked(3), 'm1', {
+export function setupNeedingRepairs(): Setup {
+  const three = withCheck(checkedSetup(3), 'm1', {
     findings: [
       finding({ about: 'ssh', text: 'Logged in as deploy' }),
       finding({
@@ -226,7 +226,7 @@ export function fresh(): Setup {
   }
 }
 
-export const operation = (setup: Setup, part: Partial<Operation> = {}): Operation => ({
+export const operation = (setup: Setup, overrides: Partial<Operation> = {}): Operation => ({
   id: 'o1',
   connectionId: setup.connectionId ?? '',
   action: { kind: 'swarm.addMachines', setup: setup.id, machines: [], without: [] },
@@ -246,5 +246,5 @@ export const operation = (setup: Setup, part: Partial<Operation> = {}): Operatio
   endedAt: null,
   log: [{ at, text: 'fra-1: Unpacking docker.io' }],
   undo: null,
-  ...part,
+  ...overrides,
 })

@@ -11,15 +11,15 @@ import type {
 
 const at = '2026-01-01T10:00:00.000Z'
 
-export const field = (part: Partial<PlanField> = {}): PlanField => ({
+export const field = (overrides: Partial<PlanField> = {}): PlanField => ({
   name: 'image',
   now: 'nginx:1.26',
   after: 'nginx:1.27',
   drift: false,
-  ...part,
+  ...overrides,
 })
 
-export const item = (part: Partial<PlanItem> = {}): PlanItem => ({
+export const item = (overrides: Partial<PlanItem> = {}): PlanItem => ({
   kind: 'service',
   name: 'shop_web',
   id: 's1',
@@ -29,10 +29,10 @@ export const item = (part: Partial<PlanItem> = {}): PlanItem => ({
   fields: [field()],
   fieldCount: 41,
   note: '',
-  ...part,
+  ...overrides,
 })
 
-export const plan = (part: Partial<StackPlan> = {}): StackPlan => ({
+export const plan = (overrides: Partial<StackPlan> = {}): StackPlan => ({
   id: 'p1',
   connectionId: 'c1',
   stack: 'shop',
@@ -44,7 +44,7 @@ export const plan = (part: Partial<StackPlan> = {}): StackPlan => ({
   commands: ['docker stack deploy -c docker-compose.yml shop'],
   revision: 3,
   asOf: at,
-  ...part,
+  ...overrides,
 })
 
 export const source = (text = 'services:\n  web:\n    image: nginx\n'): StackSource => ({
@@ -54,17 +54,17 @@ export const source = (text = 'services:\n  web:\n    image: nginx\n'): StackSou
   profiles: [],
 })
 
-export const problem = (part: Partial<ComposeProblem> = {}): ComposeProblem => ({
+export const problem = (overrides: Partial<ComposeProblem> = {}): ComposeProblem => ({
   severity: 'error',
   code: 'compose.unknownKey',
   message: 'There is no key imagee.',
   hint: 'Did you mean image?',
   path: 'services.web.imagee',
   place: { file: 'docker-compose.yml', line: 3, column: 5, endLine: 3, endColumn: 11 },
-  ...part,
+  ...overrides,
 })
 
-export const check = (part: Partial<StackCheck> = {}): StackCheck => ({
+export const check = (overrides: Partial<StackCheck> = {}): StackCheck => ({
   problems: [],
   services: [{ name: 'web', image: 'nginx', place: null }],
   networks: [],
@@ -75,10 +75,10 @@ export const check = (part: Partial<StackCheck> = {}): StackCheck => ({
   variables: [],
   missingFiles: [],
   fitsSwarm: true,
-  ...part,
+  ...overrides,
 })
 
-export const revision = (part: Partial<StackRevision> = {}): StackRevision => ({
+export const revision = (overrides: Partial<StackRevision> = {}): StackRevision => ({
   id: 'r3',
   stack: 'shop',
   number: 3,
@@ -90,5 +90,5 @@ export const revision = (part: Partial<StackRevision> = {}): StackRevision => ({
   created: 0,
   updated: 1,
   removed: 0,
-  ...part,
+  ...overrides,
 })

@@ -9,16 +9,16 @@ import { MemoryRouter, useLocation } from 'react-router'
 import { desktopContract } from '../../shared/contract/desktop.ts'
 import { contract } from '../../shared/contract/index.ts'
 import type { Operation } from '../../shared/model/operation.ts'
-import { clientOver } from '../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../renderer/api/ApiProvider.tsx'
-import { applyChanges, emptyPicture } from '../../renderer/api/applyChanges.ts'
+import { applyChanges, emptySnapshot } from '../../renderer/api/applyChanges.ts'
 import { ClusterContext } from '../../renderer/api/cluster.ts'
-import type { ClusterPicture, ClusterStore } from '../../renderer/api/clusterStore.ts'
+import type { ClusterSnapshot, ClusterStore } from '../../renderer/api/clusterStore.ts'
 import { DesktopContext } from '../../renderer/api/desktop.ts'
 import { change, connection, health, node } from './apiFixtures.ts'
 import { createLiveApi } from '../../renderer/api/liveApi.ts'
 import { liveValue } from '../../renderer/api/liveValue.ts'
-import type { WireStatus } from '../../renderer/api/wireStatus.ts'
+import type { TransportStatus } from '../../renderer/api/wireStatus.ts'
 import { ConnectionDialogs } from '../../renderer/features/connections/ConnectionDialogs.tsx'
 import { cssVariablesResolver } from '../../renderer/theme/cssVariables.ts'
 import { theme } from '../../renderer/theme/theme.ts'
@@ -30,25 +30,25 @@ export interface Call {
 }
 
 /** Handlers by method name, such as `swarm.details`. If a stream handler returns an array, the stream stays open. */
-export type Answers = Readonly<Record<string, (input: never, signal: AbortSignal) => unknown>>
+export type FakeHandlers = Readonly<Record<string, (input: never, signal: AbortSignal) => unknown>>
 
-export interface ClusterScene {
-  readonly answers?: Answers
-  readonly picture?: Partial<ClusterPicture>
+export interface RenderClusterOptions {
+  readonly answers?: FakeHandlers
+  readonly snapshot?: Partial<ClusterSnapshot>
   /** Renders as in the desktop app. The handlers then also serve `desktop.*`. */
   readonly isDesktop?: boolean
 }
 
-export interface DrawnCluster {
+export interface RenderedCluster {
   /** All requests except streams. */
   readonly calls: readonly Call[]
   readonly inputsOf: (name: string) => readonly unknown[]
   /** The query cache as JSON. */
-  readonly kept: () => string
-  readonly operate: (operation: Operation) => void
-  readonly setPicture: (part: Partial<ClusterPicture>) => void
-  readonly show: (next: ReactNode) => void
-  readonly leave: () => void
+  readonly dumpCache: () => string
+  readonly emitOperation: (operation: Operation) => void
+  readonly setSnapshot: (overrides: Partial<ClusterSnapshot>) => void
+  readonly rerender: (next: ReactNode) => void
+  readonly unmount: () => void
   /** The current route. */
   readonly path: () => string
 }
@@ -72,16 +72,16 @@ export const threeManagers = [1, 2, 3].map((index) =>
   }),
 )
 
-export function drawCluster(
+export function renderCluster(
   page: ReactNode,
-  { answers = {}, picture: part = {}, isDesktop = false }: ClusterScene = {},
-): DrawnCluster {
+  { answers = {}, snapshot: overrides = {}, isDesktop = false }: RenderClusterOptions = {},
+): RenderedCluster {
   // Notifications live outside React, so they would leak between tests.
   notifications.clean()
   const calls: Call[] = []
   const operationQueue = queue<{ reset: boolean; operations: Operation[]; removed: string[] }>()
-  const picture: ClusterPicture = {
-    ...applyChanges(emptyPicture, [
+  const snapshot: ClusterSnapshot = {
+    ...applyChanges(emptySnapshot, [
       change({
         reset: true,
         nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4' })],
@@ -94,21 +94,21 @@ export function drawCluster(
     live: true,
     asOf: '2026-01-01T10:00:00.000Z',
     problem: null,
-    ...part,
+    ...overrides,
   }
-  const value = liveValue(picture)
-  const idle = (): void => {}
+  const value = liveValue(snapshot)
+  const noop = (): void => {}
   const store: ClusterStore = {
     ...value,
-    acquire: () => idle,
-    setConnection: idle,
-    restart: idle,
-    close: idle,
+    acquire: () => noop,
+    setConnection: noop,
+    restart: noop,
+    close: noop,
   }
   const glance = {
-    connectionId: picture.connection.id,
-    link: picture.link,
-    problem: picture.problem,
+    connectionId: snapshot.connection.id,
+    link: snapshot.link,
+    problem: snapshot.problem,
     overall: null,
     summary: null,
     worst: null,
@@ -117,8 +117,8 @@ export function drawCluster(
     figures: null,
     asOf: null,
   }
-  const usual: Answers = {
-    'connections.watch': () => [[{ connection: picture.connection, glance }]],
+  const defaults: FakeHandlers = {
+    'connections.watch': () => [[{ connection: snapshot.connection, glance }]],
     'actions.watch': () => operationQueue.items(),
     'app.info': () => ({
       version: '0.1.0',
@@ -131,33 +131,33 @@ export function drawCluster(
       secrets: { persistent: false, reason: 'There is no keychain here.' },
     }),
   }
-  const answer = (name: string, input: unknown, signal: AbortSignal): unknown => {
-    const found = answers[name] ?? usual[name]
+  const respond = (name: string, input: unknown, signal: AbortSignal): unknown => {
+    const found = answers[name] ?? defaults[name]
     // Each test handler declares its own input type.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
     return found?.(input as never, signal)
   }
-  const client = clientOver(
+  const client = buildTypedClient(
     { ...contract, ...desktopContract },
     {
       async call(name, method, input, signal) {
         calls.push({ name, input })
-        const given = await answer(name, method.input.parse(input), signal ?? new AbortController().signal)
-        if (given === undefined && !isVoid(name)) return new Promise(() => {})
-        return method.output.parse(given)
+        const response = await respond(name, method.input.parse(input), signal ?? new AbortController().signal)
+        if (response === undefined && !isVoid(name)) return new Promise(() => {})
+        return method.output.parse(response)
       },
       async *listen(name, method, input, signal) {
-        const given = answer(name, method.input.parse(input), signal ?? new AbortController().signal)
-        for await (const item of isIterable(given) ? given : []) yield method.output.parse(item)
+        const response = respond(name, method.input.parse(input), signal ?? new AbortController().signal)
+        for await (const item of isIterable(response) ? response : []) yield method.output.parse(item)
         // An array leaves the stream open, but a generator ends it.
-        if (given === undefined || Array.isArray(given)) await new Promise(() => {})
+        if (response === undefined || Array.isArray(response)) await new Promise(() => {})
       },
     },
   )
-  const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), idle)
+  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), noop)
   const desktop = isDesktop ? { client: client.desktop, wire: api.wire } : null
   let path = ''
-  const around = (inner: ReactNode) => (
+  const wrap = (inner: ReactNode) => (
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">
       <ApiProvider api={api}>
         <Notifications />
@@ -177,21 +177,21 @@ export function drawCluster(
       <SharedTooltip />
     </MantineProvider>
   )
-  const view = render(around(page))
+  const view = render(wrap(page))
   return {
     calls,
     inputsOf: (name) => calls.filter((each) => each.name === name).map((each) => each.input),
-    kept: () =>
+    dumpCache: () =>
       JSON.stringify(
         api.queryClient
           .getQueryCache()
           .getAll()
           .map((query) => [query.queryKey, query.state.data]),
       ),
-    operate: (operation) => operationQueue.add({ reset: false, operations: [operation], removed: [] }),
-    setPicture: (next) => act(() => value.set({ ...value.get(), ...next })),
-    show: (next) => view.rerender(around(next)),
-    leave: view.unmount,
+    emitOperation: (operation) => operationQueue.add({ reset: false, operations: [operation], removed: [] }),
+    setSnapshot: (next) => act(() => value.set({ ...value.get(), ...next })),
+    rerender: (next) => view.rerender(wrap(next)),
+    unmount: view.unmount,
     path: () => path,
   }
 }

@@ -8,17 +8,17 @@ import { theme } from '../../renderer/theme/theme.ts'
 import { SharedTooltip } from '../../renderer/ui/SharedTooltip.tsx'
 
 export interface RenderedPage {
-  readonly show: (next: ReactNode) => void
-  readonly leave: () => void
+  readonly rerender: (next: ReactNode) => void
+  readonly unmount: () => void
 }
 
-export function renderPage(page: ReactNode, at = '/'): RenderedPage {
-  const around = (inner: ReactNode) => (
+export function renderPage(page: ReactNode, initialUrl = '/'): RenderedPage {
+  const wrap = (inner: ReactNode) => (
     <MantineProvider theme={theme} cssVariablesResolver={cssVariablesResolver} env="test">
-      <MemoryRouter initialEntries={[at]}>{inner}</MemoryRouter>
+      <MemoryRouter initialEntries={[initialUrl]}>{inner}</MemoryRouter>
       <SharedTooltip />
     </MantineProvider>
   )
-  const view = render(around(page))
-  return { show: (next) => view.rerender(around(next)), leave: view.unmount }
+  const view = render(wrap(page))
+  return { rerender: (next) => view.rerender(wrap(next)), unmount: view.unmount }
 }

@@ -2,7 +2,7 @@
 import { expect } from 'vitest'
 import { z } from 'zod'
 import type { WebHost } from '../../main/server/webHost.ts'
-import { askHost } from './webHostFixture.ts'
+import { sendRequest } from './webHostFixture.ts'
 
 const sentence = z.string().regex(/\S+ \S+/)
 const envelope = z.discriminatedUnion('success', [
@@ -19,7 +19,7 @@ const envelope = z.discriminatedUnion('success', [
 /** A path without a leading slash is relative to /api/swarm. */
 export function restClient(host: WebHost) {
   const request = (method: string) => async (path: string, body?: unknown) => {
-    const { status, headers, json } = await askHost(
+    const { status, headers, json } = await sendRequest(
       host,
       method,
       path.startsWith('/') ? path : `/api/swarm/${path}`,

@@ -23,7 +23,7 @@ export const startTestHost = (
     ...options,
   })
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number
   readonly text: string
   readonly headers: Headers
@@ -32,13 +32,13 @@ export interface HttpAnswer {
 }
 
 /** Sends a request with the test token. A string body is sent as is, and anything else as JSON. */
-export async function askHost(
+export async function sendRequest(
   host: WebHost,
   method: string,
   path: string,
   body?: unknown,
   headers: Record<string, string> = {},
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   const response = await fetch(new URL(path, host.address), {
     method,
     headers: { authorization: `Bearer ${token}`, ...headers },

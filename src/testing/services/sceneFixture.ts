@@ -5,17 +5,17 @@ import { sampleNode, sampleService, sampleTask } from '../shared/samples.ts'
 import type { Task } from '../../shared/model/task.ts'
 import { specFacts, type SpecFacts } from '../../main/features/services/specFacts.ts'
 
-export const nodeOf = (hostname: string, more: Partial<SwarmNode> = {}): SwarmNode =>
-  sampleNode({ id: `id-${hostname}`, hostname, address: `${hostname}.lab`, ...more })
+export const nodeOf = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>
+  sampleNode({ id: `id-${hostname}`, hostname, address: `${hostname}.lab`, ...overrides })
 
-export const manager = (hostname: string, more: Partial<SwarmNode> = {}): SwarmNode =>
+export const manager = (hostname: string, overrides: Partial<SwarmNode> = {}): SwarmNode =>
   nodeOf(hostname, {
     role: 'manager',
     manager: { leader: hostname === 'node1', reachability: 'reachable', address: '' },
-    ...more,
+    ...overrides,
   })
 
-export const serviceOf = (name: string, more: Partial<Service> = {}): Service =>
+export const serviceOf = (name: string, overrides: Partial<Service> = {}): Service =>
   sampleService({
     id: `id-${name}`,
     name,
@@ -23,30 +23,30 @@ export const serviceOf = (name: string, more: Partial<Service> = {}): Service =>
     mode: { kind: 'replicated', replicas: 1 },
     running: 1,
     desired: 1,
-    ...more,
+    ...overrides,
   })
 
 /** For example, `taskOf('web.1', 'node2')`. */
-export const taskOf = (name: string, on: string | null, more: Partial<Task> = {}): Task =>
+export const taskOf = (name: string, hostname: string | null, overrides: Partial<Task> = {}): Task =>
   sampleTask({
     id: `id-${name}`,
     name,
     serviceId: `id-${name.split('.')[0] ?? ''}`,
     slot: Number(name.split('.')[1]),
-    nodeId: on === null ? null : `id-${on}`,
-    ...more,
+    nodeId: hostname === null ? null : `id-${hostname}`,
+    ...overrides,
   })
 
 export const byId = <T extends { readonly id: string }>(items: readonly T[]): Map<string, T> =>
   new Map(items.map((each) => [each.id, each]))
 
 /** Derives a service's placement requirements and node-local data from its task template. */
-export function asking(template: Record<string, unknown>): Pick<Service, 'constraints' | 'needs' | 'data'> {
+export function requirementsOf(template: Record<string, unknown>): Pick<Service, 'constraints' | 'needs' | 'data'> {
   const { constraints, needs, written, localVolumes, hostPaths } = factsOf(template)
   return { constraints: [...constraints], needs, data: { written, localVolumes, hostPaths } }
 }
 
 export const factsOf = (
   template: Record<string, unknown> = {},
-  more: Record<string, unknown> = {},
-): SpecFacts => specFacts({ TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...template }, ...more })
+  overrides: Record<string, unknown> = {},
+): SpecFacts => specFacts({ TaskTemplate: { ContainerSpec: { Image: 'web:1' }, ...template }, ...overrides })

@@ -7,19 +7,19 @@ import {
 } from '../shared/setupSamples.ts'
 import type { Host } from '../../main/core/hosts/host.ts'
 import type { Probes } from '../../main/features/setup/probe/probes.ts'
-import type { ReachMachine } from '../../main/features/nodes/network/reachAll.ts'
+import type { ProbeServer } from '../../main/features/nodes/network/reachAll.ts'
 
 /** A healthy server that has Docker and is not in a swarm. */
-export const soundFacts = (
+export const healthyFacts = (
   hostname: string,
   address: string,
-  more: Partial<MachineFacts> = {},
+  overrides: Partial<MachineFacts> = {},
 ): MachineFacts => {
-  const facts = sampleFacts({ hostname, login: 'root', root: 'root', ...more })
+  const facts = sampleFacts({ hostname, login: 'root', root: 'root', ...overrides })
   return {
     ...facts,
-    docker: more.docker ?? { ...facts.docker, engineId: `engine of ${hostname}` },
-    addresses: more.addresses ?? [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }],
+    docker: overrides.docker ?? { ...facts.docker, engineId: `engine of ${hostname}` },
+    addresses: overrides.addresses ?? [{ address, interface: 'eth0', mtu: 1500, defaultRoute: true }],
   }
 }
 
@@ -27,9 +27,9 @@ export { finding, reachProbe }
 
 export interface FakeProbes extends Probes {
   /** The inspected server IDs in order, with `reach` for each connectivity test. */
-  readonly asked: string[]
+  readonly calls: string[]
   /** The servers passed to the last connectivity test. */
-  readonly reached: () => readonly ReachMachine[]
+  readonly lastProbed: () => readonly ProbeServer[]
 }
 
 /**
@@ -37,28 +37,28 @@ export interface FakeProbes extends Probes {
  * @param overrideProbe returns the result for a port, or null if the port is open
  */
 export function fakeProbes(
-  look: (
+  inspect: (
     machineId: string,
     host: Host,
   ) => Promise<{ facts: MachineFacts | null; findings: readonly Finding[] }>,
-  trouble: (from: string, to: string, port: ReachPort) => Partial<ReachProbe> | null = () => null,
+  overrideProbe: (from: string, to: string, port: ReachPort) => Partial<ReachProbe> | null = () => null,
 ): FakeProbes {
-  const asked: string[] = []
-  let reached: readonly ReachMachine[] = []
+  const calls: string[] = []
+  let lastProbed: readonly ProbeServer[] = []
   return {
-    asked,
-    reached: () => reached,
+    calls,
+    lastProbed: () => lastProbed,
     machine: async ({ machineId, host, onStep }, signal) => {
-      asked.push(machineId)
+      calls.push(machineId)
       onStep('Checking Docker')
-      const found = await look(machineId, host)
+      const found = await inspect(machineId, host)
       signal.throwIfAborted()
       return found
     },
-    across: () => new Map(),
+    compare: () => new Map(),
     reach: async (machines, _, onProbe, signal) => {
-      asked.push('reach')
-      reached = machines
+      calls.push('reach')
+      lastProbed = machines
       for (const from of machines) {
         for (const to of machines) {
           if (from === to) continue
@@ -72,7 +72,7 @@ export function fakeProbes(
           await Promise.resolve()
           signal.throwIfAborted()
           for (const port of ports)
-            onProbe(reachProbe(from.id, to.id, port, trouble(from.id, to.id, port) ?? {}))
+            onProbe(reachProbe(from.id, to.id, port, overrideProbe(from.id, to.id, port) ?? {}))
         }
       }
     },

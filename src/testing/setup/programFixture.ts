@@ -16,24 +16,24 @@ import { eventually } from '../lab/eventually.ts'
 import { initSwarm, joinSwarm, readJoinToken } from '../../main/core/docker/membership.ts'
 import { Operations } from '../../main/features/operations/operations.ts'
 import { WorkTracker } from '../../main/core/jobs/runningWork.ts'
-import { unfinishedBook } from '../../main/features/operations/unfinishedBook.ts'
+import { createOperationJournal } from '../../main/features/operations/unfinishedBook.ts'
 import { openStore, type Store } from '../../main/core/store/store.ts'
 import type { Probes } from '../../main/features/setup/probe/probes.ts'
-import { fakeProbes, soundFacts } from './probesFixture.ts'
+import { fakeProbes, healthyFacts } from './probesFixture.ts'
 import { setupTable } from '../../main/features/setup/setupTable.ts'
-import type { SetupParts } from '../../main/features/setup/setupParts.ts'
+import type { SetupDeps } from '../../main/features/setup/setupParts.ts'
 import { Setups } from '../../main/features/setup/setups.ts'
 
 export const caller = { via: 'desktop', user: 'ana' } as const
 
 /** Crashes just before or after the nth setup write from now. */
-export interface Death {
+export interface CrashPoint {
   readonly at: number
   readonly when: 'before' | 'after'
 }
 
 /** An app instance that runs setups on fake or real servers. */
-export interface Program {
+export interface SetupApp {
   readonly setups: Setups
   readonly operations: Operations
   readonly store: Store
@@ -41,10 +41,10 @@ export interface Program {
   isDead(): boolean
 }
 
-export interface FakeProgram extends Program {
-  readonly clusters: SetupParts['clusters']
+export interface FakeSetupApp extends SetupApp {
+  readonly clusters: SetupDeps['clusters']
   readonly links: ReturnType<typeof fakeNodeLinks>
-  doom(death: Death): void
+  crashAt(point: CrashPoint): void
   close(): Promise<void>
 }
 
@@ -55,26 +55,26 @@ const secrets = {
   open: async (sealed: Uint8Array) => Buffer.from(sealed.map((byte) => byte ^ 0x5a)).toString(),
 }
 
-interface ProgramOptions {
+interface AppOptions {
   readonly probes?: Probes
   readonly connected?: string
   readonly gossipMs?: number
 }
 
-export interface Playground {
+export interface SetupTestEnv {
   readonly machines: FakeMachines
   readonly folder: string
   /** Call again to simulate a restart. */
-  readonly start: (options?: ProgramOptions) => Promise<FakeProgram>
+  readonly start: (options?: AppOptions) => Promise<FakeSetupApp>
 }
 
 /** Creates servers `m1`, `m2`, … and an empty data folder. Both are cleaned up when the test ends. */
-export async function playground(machineCount: number): Promise<Playground> {
+export async function createSetupEnv(machineCount: number): Promise<SetupTestEnv> {
   const machines = await FakeMachines.of(machineCount)
   const folder = mkdtempSync(join(tmpdir(), 'setup-'))
-  const open: FakeProgram[] = []
+  const open: FakeSetupApp[] = []
   onTestFinished(async () => {
-    for (const program of open) await program.close()
+    for (const app of open) await app.close()
     await machines.close()
     rmSync(folder, { recursive: true, force: true })
   })
@@ -82,9 +82,9 @@ export async function playground(machineCount: number): Promise<Playground> {
     machines,
     folder,
     start: async (options = {}) => {
-      const program = await openFakeProgram(machines, folder, options)
-      open.push(program)
-      return program
+      const app = await openFakeApp(machines, folder, options)
+      open.push(app)
+      return app
     },
   }
 }
@@ -92,40 +92,40 @@ export async function playground(machineCount: number): Promise<Playground> {
 const { signal } = new AbortController()
 
 /** Joins a server to m1's swarm without using a setup. */
-export async function joinByHand(
-  { machines }: Playground,
+export async function joinManually(
+  { machines }: SetupTestEnv,
   name: string,
   role: 'manager' | 'worker',
 ): Promise<FakeNode> {
   const joinToken = await readJoinToken(await machines.host('m1').engine(signal), role, signal)
-  const way = { remoteAddrs: ['10.0.0.1:2377'], joinToken }
-  const nodeId = await joinSwarm(await machines.host(name).engine(signal), way, signal)
+  const joinOptions = { remoteAddrs: ['10.0.0.1:2377'], joinToken }
+  const nodeId = await joinSwarm(await machines.host(name).engine(signal), joinOptions, signal)
   const node = machines.machine('m1').swarm?.nodes.get(nodeId)
   if (node === undefined) throw new Error(`${name} did not join`)
   return node
 }
 
 /** Creates a swarm on m1 with the given workers, then starts the app with that swarm saved as a cluster. */
-export async function besideSwarm(
-  ground: Playground,
+export async function startWithSwarm(
+  env: SetupTestEnv,
   workers: readonly string[] = [],
-  { autolock = false, ...options }: ProgramOptions & { readonly autolock?: boolean } = {},
-): Promise<{ readonly program: FakeProgram; readonly connectionId: string }> {
-  const { machines, start } = ground
+  { autolock = false, ...options }: AppOptions & { readonly autolock?: boolean } = {},
+): Promise<{ readonly app: FakeSetupApp; readonly connectionId: string }> {
+  const { machines, start } = env
   await initSwarm(await machines.host('m1').engine(signal), { advertiseAddr: '10.0.0.1', autolock }, signal)
-  for (const name of workers) await joinByHand(ground, name, 'worker')
+  for (const name of workers) await joinManually(env, name, 'worker')
   machines.changes.length = 0
-  const program = await start({ ...options, connected: 'm1' })
+  const app = await start({ ...options, connected: 'm1' })
   const endpoint = { kind: 'local', socket: '/nothing' } as const
-  const { id } = await program.clusters.add({ name: 'old', readOnly: false, endpoint })
-  return { program, connectionId: id }
+  const { id } = await app.clusters.add({ name: 'old', readOnly: false, endpoint })
+  return { app, connectionId: id }
 }
 
-async function openFakeProgram(
+async function openFakeApp(
   machines: FakeMachines,
   folder: string,
-  options: ProgramOptions,
-): Promise<FakeProgram> {
+  options: AppOptions,
+): Promise<FakeSetupApp> {
   const store = await openStore({ dataDir: folder, secrets, log: () => {} })
   const all = new Clusters(store, localDeps(folder))
   const links = fakeNodeLinks(
@@ -138,20 +138,20 @@ async function openFakeProgram(
   let writes = 0
   let dead = false
   let closed = false
-  let doom: (Death & { readonly from: number }) | null = null
+  let crashPoint: (CrashPoint & { readonly from: number }) | null = null
   const alive = (): boolean => !dead
   const table = setupTable(store.database, () => {})
   const connected = options.connected
-  const clusters: SetupParts['clusters'] = {
+  const clusters: SetupDeps['clusters'] = {
     all: () => all.all(),
     connection: (id) => all.connection(id),
     get: (id) => all.get(id),
-    picture: (id) => all.picture(id),
+    snapshot: (id) => all.snapshot(id),
     add: (draft) => all.add(draft),
     update: (id, patch) => all.update(id, patch),
     remove: (id) => all.remove(id),
     savedAs: (endpoint) => all.savedAs(endpoint),
-    elsewhere: (id, swarmId) => all.elsewhere(id, swarmId),
+    findOtherConnections: (id, swarmId) => all.findOtherConnections(id, swarmId),
     // The fake servers' addresses are not real.
     connect: () => {},
     disconnect: (id) => all.disconnect(id),
@@ -164,7 +164,7 @@ async function openFakeProgram(
       change: (id, patch) => {
         if (dead) throw new Error('the process has exited')
         writes += 1
-        const dies = doom !== null && writes === doom.from + doom.at ? doom.when : null
+        const dies = crashPoint !== null && writes === crashPoint.from + crashPoint.at ? crashPoint.when : null
         if (dies !== 'before') table.change(id, patch)
         if (dies === null) return
         dead = true
@@ -180,7 +180,7 @@ async function openFakeProgram(
       fakeProbes(async (id) => {
         const nodes = [...machines.machines.values()]
         const { name, address } = nodes.find(({ nodeId }) => id === `node:${nodeId}`) ?? machines.machine(id)
-        return { facts: soundFacts(name, address), findings: [] }
+        return { facts: healthyFacts(name, address), findings: [] }
       }),
     clusters,
     nodeLinks: links,
@@ -193,7 +193,7 @@ async function openFakeProgram(
     log: () => {},
     tools: (connection, by) =>
       toolsWith({ connection, caller: by, setup: (id) => setups.session(id).runner }),
-    unfinished: unfinishedBook(store.database),
+    unfinished: createOperationJournal(store.database),
     work: new WorkTracker(),
     actions: actionRegistry,
     guard: actionRegistry,
@@ -205,8 +205,8 @@ async function openFakeProgram(
     clusters,
     links,
     isDead: () => dead,
-    doom: (death) => {
-      doom = { ...death, from: writes }
+    crashAt: (point) => {
+      crashPoint = { ...point, from: writes }
     },
     close: async () => {
       if (closed) return
@@ -219,34 +219,34 @@ async function openFakeProgram(
   }
 }
 
-export const shared = (name: string): SetupChoices['machines'][number] => ({
+export const sharedLoginMachine = (name: string): SetupChoices['machines'][number] => ({
   id: name,
   way: { kind: 'shared', host: name },
 })
 
-export async function draftOf(
-  { setups }: Program,
+export async function createDraft(
+  { setups }: SetupApp,
   names: readonly string[],
   connectionId?: string,
 ): Promise<string> {
   const { id } = await setups.create(connectionId)
-  await setups.change(id, { machines: names.map(shared) })
+  await setups.change(id, { machines: names.map(sharedLoginMachine) })
   return id
 }
 
 /** The first `managers` servers become managers, and the rest workers. */
-export async function checkedDraft(
-  program: Program,
+export async function createCheckedDraft(
+  app: SetupApp,
   names: readonly string[],
   managers: number,
-  more: Partial<SetupChoices> = {},
+  overrides: Partial<SetupChoices> = {},
   connectionId?: string,
 ): Promise<string> {
-  const { setups } = program
-  const id = await draftOf(program, names, connectionId)
+  const { setups } = app
+  const id = await createDraft(app, names, connectionId)
   const roles = names.map((name, index) => [name, index < managers ? 'manager' : 'worker'] as const)
   const plans = Object.fromEntries(roles.map(([name, role]) => [name, { role, advertise: null }]))
-  await setups.change(id, { name: 'prod', plans, ...more })
+  await setups.change(id, { name: 'prod', plans, ...overrides })
   setups.session(id).check(undefined)
   await eventually(() => {
     const { notReady } = setups.get(id)
@@ -255,36 +255,36 @@ export async function checkedDraft(
   return id
 }
 
-export interface Ended {
+export interface RunResult {
   readonly id: string
   readonly setup: Setup
   readonly operation: Operation
 }
 
 /** Starts or resumes a setup, and waits until it finishes or the app crashes. */
-export async function ran(program: Program, id: string, gone: readonly string[] = []): Promise<Ended> {
-  return ended(program, await program.setups.session(id).runner.run(gone, caller), id)
+export async function runSetup(app: SetupApp, id: string, skippedIds: readonly string[] = []): Promise<RunResult> {
+  return waitForRun(app, await app.setups.session(id).runner.run(skippedIds, caller), id)
 }
 
-export async function undone(program: Program, id: string): Promise<Ended> {
-  return ended(program, await program.setups.session(id).runner.undo(caller), id)
+export async function undoSetup(app: SetupApp, id: string): Promise<RunResult> {
+  return waitForRun(app, await app.setups.session(id).runner.undo(caller), id)
 }
 
 /** Deliberately long. The wait also ends when the test closes the app. */
-const longestMs = 1_800_000
+const RUN_TIMEOUT_MS = 1_800_000
 
-export async function ended(program: Program, begun: Operation, id: string): Promise<Ended> {
-  const { setups, operations } = program
+export async function waitForRun(app: SetupApp, operation: Operation, id: string): Promise<RunResult> {
+  const { setups, operations } = app
   await eventually(() => {
-    if (!program.isDead() && operations.get(begun.id).state === 'running')
+    if (!app.isDead() && operations.get(operation.id).state === 'running')
       throw new Error('the operation is still running')
-  }, longestMs)
-  return { id, setup: setups.get(id), operation: operations.get(begun.id) }
+  }, RUN_TIMEOUT_MS)
+  return { id, setup: setups.get(id), operation: operations.get(operation.id) }
 }
 
-export function stepOf({ operation }: Pick<Ended, 'operation'>, words: string): OperationStep {
-  const step = operation.steps.find(({ title }) => title.includes(words))
+export function findStep({ operation }: Pick<RunResult, 'operation'>, text: string): OperationStep {
+  const step = operation.steps.find(({ title }) => title.includes(text))
   if (step === undefined)
-    throw new Error(`There is no step “${words}”: ${operation.steps.map(({ title }) => title).join(', ')}`)
+    throw new Error(`There is no step “${text}”: ${operation.steps.map(({ title }) => title).join(', ')}`)
   return step
 }

@@ -2,10 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError, type ErrorCode } from '../../shared/errors.ts'
-import type { EngineAnswer } from '../../main/features/setup/probe/machine/engineAnswer.ts'
+import type { EngineStatus } from '../../main/features/setup/probe/machine/engineAnswer.ts'
 import { withEngine } from '../../main/features/setup/probe/machine/engineAnswer.ts'
 import { parseMachine } from '../../main/features/setup/probe/machine/parseMachine.ts'
-import type { Seen } from '../../main/features/setup/probe/findings/finding.ts'
+import type { Inspection } from '../../main/features/setup/probe/findings/finding.ts'
 
 export type FixtureName =
   | 'debian12Manager'
@@ -17,12 +17,12 @@ export type FixtureName =
   | 'rocky9'
   | 'leap156'
 
-export const failing = (code: ErrorCode): EngineAnswer => ({
+export const failingEngine = (code: ErrorCode): EngineStatus => ({
   kind: 'fails',
   error: new AppError(code, `It says ${code}.`),
 })
 
-export interface EngineWords {
+export interface EngineOptions {
   readonly version?: string
   readonly id?: string
   readonly liveRestore?: boolean
@@ -38,33 +38,33 @@ export interface EngineWords {
   }>
 }
 
-export const answering = (words: EngineWords = {}): EngineAnswer => ({
+export const respondingEngine = (options: EngineOptions = {}): EngineStatus => ({
   kind: 'answers',
   info: {
-    ID: words.id ?? 'engine-1',
+    ID: options.id ?? 'engine-1',
     Driver: 'overlay2',
     OperatingSystem: 'Linux',
-    LiveRestoreEnabled: words.liveRestore ?? false,
-    FirewallBackend: { Driver: words.firewallBackend ?? 'iptables' },
-    SecurityOptions: [...(words.security ?? [])],
+    LiveRestoreEnabled: options.liveRestore ?? false,
+    FirewallBackend: { Driver: options.firewallBackend ?? 'iptables' },
+    SecurityOptions: [...(options.security ?? [])],
     Swarm: {
       NodeID: '',
       LocalNodeState: 'inactive',
       ControlAvailable: false,
       Error: '',
       Cluster: null,
-      ...words.swarm,
+      ...options.swarm,
     },
   },
   version: {
-    Version: words.version ?? '29.1.3',
+    Version: options.version ?? '29.1.3',
     ApiVersion: '1.52',
-    Components: (words.components ?? ['Engine']).map((Name) => ({ Name })),
+    Components: (options.components ?? ['Engine']).map((Name) => ({ Name })),
   },
 })
 
 /** @param engine defaults to a server without Docker */
-export function seenOn(name: FixtureName, engine: EngineAnswer = failing('docker.notFound')): Seen {
+export function loadInspection(name: FixtureName, engine: EngineStatus = failingEngine('docker.notFound')): Inspection {
   const file = join(import.meta.dirname, '../data/machines', `${name}.txt`)
   const reading = withEngine(parseMachine(readFileSync(file, 'utf8')), engine)
   const facts = { ...reading.facts, clockOffsetMs: 2 }

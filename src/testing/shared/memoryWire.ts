@@ -1,14 +1,14 @@
 // An in-memory transport for tests. Like a real one, it delivers frames asynchronously and in order.
-import { WireListeners, type Wire } from '../../shared/rpc/wire.ts'
+import { TransportListeners, type RpcTransport } from '../../shared/rpc/wire.ts'
 
 /** Each end receives the other's frames one microtask later. */
-export function memoryWirePair(): readonly [Wire, Wire] {
-  const left = new WireListeners()
-  const right = new WireListeners()
-  return [endOf(left, right), endOf(right, left)]
+export function createMemoryTransportPair(): readonly [RpcTransport, RpcTransport] {
+  const left = new TransportListeners()
+  const right = new TransportListeners()
+  return [createEnd(left, right), createEnd(right, left)]
 }
 
-function endOf(own: WireListeners, other: WireListeners): Wire {
+function createEnd(own: TransportListeners, other: TransportListeners): RpcTransport {
   return {
     send: (frame) => {
       if (!own.closed) queueMicrotask(() => other.emitMessage(frame))

@@ -1,32 +1,32 @@
 // Builders for valid metrics, so that tests specify only the fields that matter.
 import type {
-  ClusterFigures,
+  ClusterMetrics,
   MetricsHistory,
-  NodeFigures,
-  ServiceFigures,
+  NodeMetrics,
+  ServiceMetrics,
 } from '../../shared/model/metrics.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
-const gib = 2 ** 30
+const GIB = 2 ** 30
 
-export const sampleNodeFigures = (part: Partial<NodeFigures> = {}): NodeFigures => ({
+export const sampleNodeMetrics = (overrides: Partial<NodeMetrics> = {}): NodeMetrics => ({
   nodeId: 'n1',
   at,
   cpuPercent: 31,
   perCore: [31, 31, 31, 31],
   cores: 4,
   load: [1.2, 1.1, 0.9],
-  memoryUsed: 7 * gib,
-  memoryTotal: 16 * gib,
+  memoryUsed: 7 * GIB,
+  memoryTotal: 16 * GIB,
   swapUsed: 0,
   swapTotal: 0,
-  diskUsed: 50 * gib,
-  diskTotal: 96 * gib,
+  diskUsed: 50 * GIB,
+  diskTotal: 96 * GIB,
   networkIn: 4.2 * 2 ** 20,
   networkOut: 6.1 * 2 ** 20,
   pressure: { cpu: 0, memory: 0, io: 0 },
   uptimeSeconds: 41 * 86_400,
-  ...part,
+  ...overrides,
 })
 
 const running = {
@@ -40,25 +40,25 @@ const running = {
   networkOut: 0,
 }
 
-export const sampleServiceFigures = (part: Partial<ServiceFigures> = {}): ServiceFigures => ({
+export const sampleServiceMetrics = (overrides: Partial<ServiceMetrics> = {}): ServiceMetrics => ({
   ...running,
   serviceId: 's1',
   measured: 2,
   running: 2,
-  ...part,
+  ...overrides,
 })
 
-export const sampleFigures = (part: Partial<ClusterFigures> = {}): ClusterFigures => ({
+export const sampleMetrics = (overrides: Partial<ClusterMetrics> = {}): ClusterMetrics => ({
   at,
   paceMs: 5_000,
   nodes: [],
   services: [],
   tasks: [],
   missing: [],
-  ...part,
+  ...overrides,
 })
 
-export const sampleHistory = (part: Partial<MetricsHistory> = {}): MetricsHistory => ({
+export const sampleHistory = (overrides: Partial<MetricsHistory> = {}): MetricsHistory => ({
   times: [],
   cpu: [],
   memory: [],
@@ -68,5 +68,5 @@ export const sampleHistory = (part: Partial<MetricsHistory> = {}): MetricsHistor
   bounds: { cpuLimit: null, cpuReserved: null, memoryLimit: null, memoryReserved: null },
   marks: [],
   exits: { before: 0, list: [] },
-  ...part,
+  ...overrides,
 })

@@ -8,7 +8,7 @@ import type { Task } from '../../shared/model/task.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 
-export const sampleNode = (part: Partial<SwarmNode> = {}): SwarmNode => ({
+export const sampleNode = (overrides: Partial<SwarmNode> = {}): SwarmNode => ({
   id: 'n1',
   version: 1,
   hostname: 'node1',
@@ -29,10 +29,10 @@ export const sampleNode = (part: Partial<SwarmNode> = {}): SwarmNode => ({
   plugins: [],
   createdAt: at,
   updatedAt: at,
-  ...part,
+  ...overrides,
 })
 
-export const sampleService = (part: Partial<Service> = {}): Service => ({
+export const sampleService = (overrides: Partial<Service> = {}): Service => ({
   id: 's1',
   version: 1,
   name: 'web',
@@ -64,10 +64,10 @@ export const sampleService = (part: Partial<Service> = {}): Service => ({
   reason: null,
   createdAt: at,
   updatedAt: at,
-  ...part,
+  ...overrides,
 })
 
-export const sampleTask = (part: Partial<Task> = {}): Task => ({
+export const sampleTask = (overrides: Partial<Task> = {}): Task => ({
   id: 't1',
   version: 1,
   name: 'web.1',
@@ -86,10 +86,10 @@ export const sampleTask = (part: Partial<Task> = {}): Task => ({
   since: at,
   startedAt: null,
   createdAt: at,
-  ...part,
+  ...overrides,
 })
 
-export const sampleNetwork = (part: Partial<Network> = {}): Network => ({
+export const sampleNetwork = (overrides: Partial<Network> = {}): Network => ({
   id: 'net1',
   name: 'net1',
   driver: 'overlay',
@@ -102,10 +102,10 @@ export const sampleNetwork = (part: Partial<Network> = {}): Network => ({
   stack: null,
   labels: {},
   createdAt: at,
-  ...part,
+  ...overrides,
 })
 
-export const sampleConnection = (part: Partial<Connection> = {}): Connection => ({
+export const sampleConnection = (overrides: Partial<Connection> = {}): Connection => ({
   id: 'c1',
   name: 'prod',
   readOnly: false,
@@ -114,11 +114,11 @@ export const sampleConnection = (part: Partial<Connection> = {}): Connection => 
   address: 'unix:///var/run/docker.sock',
   secrets: 'none',
   createdAt: at,
-  ...part,
+  ...overrides,
 })
 
 /** Defaults to a running service restart. */
-export const sampleOperation = (part: Partial<Operation> = {}): Operation => ({
+export const sampleOperation = (overrides: Partial<Operation> = {}): Operation => ({
   id: 'o1',
   connectionId: 'c1',
   action: { kind: 'service.restart', service: 'web' },
@@ -135,5 +135,5 @@ export const sampleOperation = (part: Partial<Operation> = {}): Operation => ({
   endedAt: null,
   log: [],
   undo: null,
-  ...part,
+  ...overrides,
 })

@@ -1,10 +1,10 @@
 // Builders for setup check results. By default, every check passes.
 import type { Finding, MachineFacts, ReachPort, ReachProbe } from '../../shared/model/machineCheck.ts'
 
-const gib = 2 ** 30
+const GIB = 2 ** 30
 
 /** A healthy server that has Docker and is not in a swarm. */
-export const sampleFacts = (part: Partial<MachineFacts> = {}): MachineFacts => ({
+export const sampleFacts = (overrides: Partial<MachineFacts> = {}): MachineFacts => ({
   hostname: 'fra-1',
   login: 'deploy',
   root: 'sudo',
@@ -12,8 +12,8 @@ export const sampleFacts = (part: Partial<MachineFacts> = {}): MachineFacts => (
   kernel: '6.1.0-28-amd64',
   architecture: 'x86_64',
   cpus: 4,
-  memoryBytes: 8 * gib,
-  disk: { totalBytes: 80 * gib, freeBytes: 71 * gib },
+  memoryBytes: 8 * GIB,
+  disk: { totalBytes: 80 * GIB, freeBytes: 71 * GIB },
   docker: {
     installed: true,
     running: true,
@@ -30,17 +30,17 @@ export const sampleFacts = (part: Partial<MachineFacts> = {}): MachineFacts => (
   modules: { overlay: 'yes', vxlan: 'yes', ipvs: 'yes', nfs: 'yes' },
   firewall: 'none',
   tools: ['bash', 'python3', 'nc'],
-  ...part,
+  ...overrides,
 })
 
-export const sampleFinding = (part: Partial<Finding> = {}): Finding => ({
+export const sampleFinding = (overrides: Partial<Finding> = {}): Finding => ({
   about: 'docker',
   severity: 'fine',
   text: 'Docker 29.1.3 runs',
   reason: '',
   remedies: [],
   error: null,
-  ...part,
+  ...overrides,
 })
 
 const labels: Readonly<Record<ReachPort, string>> = {
@@ -54,7 +54,7 @@ export const sampleReachProbe = (
   from: string,
   to: string,
   port: ReachPort,
-  part: Partial<ReachProbe> = {},
+  overrides: Partial<ReachProbe> = {},
 ): ReachProbe => ({
   from,
   to,
@@ -68,5 +68,5 @@ export const sampleReachProbe = (
   rule: '',
   holder: '',
   remedies: [],
-  ...part,
+  ...overrides,
 })

@@ -1,11 +1,11 @@
 import type { StackRevision } from '../../shared/model/stack.ts'
-import type { KeptRevision } from '../../main/features/stacks/revisionTable.ts'
+import type { StoredRevision } from '../../main/features/stacks/revisionTable.ts'
 
 export const revisionFixture = (
   number: number,
-  document: Partial<KeptRevision['document']> = {},
+  document: Partial<StoredRevision['document']> = {},
   outcome: StackRevision['outcome'] = 'converged',
-): KeptRevision => ({
+): StoredRevision => ({
   revision: {
     id: `r${number}`,
     stack: 'shop',

@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml'
 import { z } from 'zod'
 import type { StackSource } from '../../shared/model/stack.ts'
 import { addressOfNode, tryOn } from '../lab/labMachines.ts'
-import { dockerOn, told, type LabApp } from '../lab/labApp.ts'
+import { dockerOn, formatOperation, type LabApp } from '../lab/labApp.ts'
 import { eventually } from '../lab/eventually.ts'
 import { removeStack } from '../lab/labStack.ts'
 import type { Template } from '../../main/features/stacks/templates/template.ts'
@@ -70,7 +70,7 @@ export async function tryTemplate(
       if (failures.length === 0) return { outcome: 'works', report: '' }
       problem = failures.join('\n')
     }
-    return { outcome, report: [problem, told(await lab.get(deploy)), describeTasks()].join('\n') }
+    return { outcome, report: [problem, formatOperation(await lab.get(deploy)), describeTasks()].join('\n') }
   } finally {
     if ((await lab.get(deploy)).state === 'running') await lab.stop(deploy)
     await cleanUp()

@@ -7,7 +7,7 @@ import type { Task } from '../../shared/model/task.ts'
 import {
   countStates,
   emptyClusterState,
-  keptTasks,
+  selectRetainedTasks,
   type ClusterState,
 } from '../../main/core/state/clusterState.ts'
 import { serviceHealthOf } from '../../main/core/state/health/serviceHealth.ts'
@@ -25,9 +25,9 @@ export const connected = {
 } as const
 
 /** The hostname defaults to the id. The role is `manager` if `manager` is set. */
-export function sampleNode(part: Partial<SwarmNode> = {}): SwarmNode {
-  const id = part.id ?? 'node1'
-  return whole.sampleNode({ id, hostname: id, role: part.manager ? 'manager' : 'worker', ...part })
+export function sampleNode(overrides: Partial<SwarmNode> = {}): SwarmNode {
+  const id = overrides.id ?? 'node1'
+  return whole.sampleNode({ id, hostname: id, role: overrides.manager ? 'manager' : 'worker', ...overrides })
 }
 
 export const sampleManager = (id: string, reachable = true, leader = false): SwarmNode =>
@@ -38,22 +38,22 @@ export const sampleManager = (id: string, reachable = true, leader = false): Swa
   })
 
 /** The id defaults to the name, and the health is derived from the counts. */
-export function sampleService(part: Partial<Service> = {}): Service {
+export function sampleService(overrides: Partial<Service> = {}): Service {
   const service = whole.sampleService({
-    id: part.name ?? 'web',
+    id: overrides.name ?? 'web',
     image: 'web:1.0',
-    mode: { kind: 'replicated', replicas: part.desired ?? 1 },
+    mode: { kind: 'replicated', replicas: overrides.desired ?? 1 },
     running: 1,
     desired: 1,
     // Missing replicas are overdue by default.
-    overdue: Math.max(0, (part.desired ?? 1) - (part.running ?? 1)),
-    ...part,
+    overdue: Math.max(0, (overrides.desired ?? 1) - (overrides.running ?? 1)),
+    ...overrides,
   })
-  return { ...service, health: part.health ?? serviceHealthOf(service) }
+  return { ...service, health: overrides.health ?? serviceHealthOf(service) }
 }
 
 /** The phase is derived from the current and desired state. */
-export function sampleTask(part: Partial<Task> = {}): Task {
+export function sampleTask(overrides: Partial<Task> = {}): Task {
   const task = whole.sampleTask({
     id: 'task1',
     serviceId: 'web',
@@ -61,7 +61,7 @@ export function sampleTask(part: Partial<Task> = {}): Task {
     image: 'web:1.0',
     since: at,
     createdAt: at,
-    ...part,
+    ...overrides,
   })
   return { ...task, phase: taskPhaseOf(task.state, task.desiredState) }
 }
@@ -86,7 +86,7 @@ export const sampleInfo: NonNullable<ClusterState['info']> = {
 }
 
 /** A synced cluster state with these objects. */
-export function sampleState(parts: {
+export function sampleState(objects: {
   nodes?: readonly SwarmNode[]
   services?: readonly Service[]
   tasks?: readonly Task[]
@@ -94,16 +94,16 @@ export function sampleState(parts: {
 }): ClusterState {
   const byId = <T extends { readonly id: string }>(list: readonly T[] = []): Map<string, T> =>
     new Map(list.map((each) => [each.id, each]))
-  const tasks = parts.tasks ?? []
+  const tasks = objects.tasks ?? []
   const byService = Map.groupBy(tasks, (task) => task.serviceId)
   return {
     ...emptyClusterState(connected),
     synced: true,
     asOf: '2026-01-31T10:00:00.000Z',
-    nodes: byId(parts.nodes),
-    services: byId(parts.services),
-    networks: byId(parts.networks),
-    tasks: byId([...byService.values()].flatMap((own) => keptTasks(own))),
-    taskStates: new Map([...byService].map(([id, own]) => [id, countStates(own)])),
+    nodes: byId(objects.nodes),
+    services: byId(objects.services),
+    networks: byId(objects.networks),
+    tasks: byId([...byService.values()].flatMap((serviceTasks) => selectRetainedTasks(serviceTasks))),
+    taskStates: new Map([...byService].map(([id, serviceTasks]) => [id, countStates(serviceTasks)])),
   }
 }

@@ -5,13 +5,13 @@ import type { Operation } from '../../shared/model/operation.ts'
 import type { StackPlan } from '../../shared/model/stack.ts'
 import { contract } from '../../shared/contract/index.ts'
 import { localClient } from '../../shared/rpc/localClient.ts'
-import { told, type LabApp } from '../lab/labApp.ts'
+import { formatOperation, type LabApp } from '../lab/labApp.ts'
 
 export const clientOf = ({ app, context }: LabApp) => localClient(contract, app.handlers, context.caller)
 
 export async function runToSuccess(lab: LabApp, action: ActionInput, timeoutMs?: number): Promise<Operation> {
-  const operation = await lab.ended(action, timeoutMs)
-  expect(operation.state, told(operation)).toBe('converged')
+  const operation = await lab.runToEnd(action, timeoutMs)
+  expect(operation.state, formatOperation(operation)).toBe('converged')
   return operation
 }
 

@@ -18,7 +18,7 @@ export interface StepTools {
 export type RunAction = (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
 
 /** Status of a multi-step action. Every status except the last has the state `running`. */
-export interface StepSighting {
+export interface StepStatus {
   readonly state: OperationState
   readonly progress: { readonly done: number; readonly total: number } | null
   readonly detail: string
@@ -28,7 +28,7 @@ export interface StepSighting {
 }
 
 /** How to tell when an accepted action is done. */
-export type Follow =
+export type FollowPlan =
   /** The new tasks are running and stable, or a job has finished. `rollback`: the user requested a rollback. */
   | { readonly kind: 'serviceConverges'; readonly serviceId: string; readonly rollback: boolean }
   /** The service was started as a job, whatever its mode, and its run has finished. */
@@ -58,19 +58,19 @@ export type Follow =
    */
   | {
       readonly kind: 'steps'
-      readonly run: (tools: StepTools, signal: AbortSignal) => AsyncIterable<StepSighting>
+      readonly run: (tools: StepTools, signal: AbortSignal) => AsyncIterable<StepStatus>
     }
   /** The action is complete once accepted. `detail` gives the result in one clause. */
   | { readonly kind: 'nothing'; readonly detail: string }
 
-export interface Accepted {
+export interface AcceptedAction {
   readonly target: {
     readonly kind: TargetKind
     /** Null if unknown. For example, a worker does not know its swarm's id. */
     readonly id: string | null
     readonly name: string
   }
-  readonly follow: Follow
+  readonly follow: FollowPlan
   /** Warnings that the Docker CLI would print, such as a digest that could not be resolved. */
   readonly warnings: readonly string[]
   readonly undo: Action | null
@@ -79,10 +79,10 @@ export interface Accepted {
   /** Set if the command lines cannot be derived from the action alone. */
   readonly commands?: readonly string[]
   /** Called before the operation does any work. */
-  readonly begun?: (operationId: string) => void
+  readonly onStart?: (operationId: string) => void
   /** Runs after the change has converged and before the operation ends. If it throws, the operation fails with that error. */
   readonly verify?: (tools: StepTools, signal: AbortSignal) => Promise<void>
-  readonly ended?: (state: OperationState, detail: string) => void
+  readonly onEnd?: (state: OperationState, detail: string) => void
   /**
    * Temporary changes that are in place right now, one sentence each, ending with the command that reverts it. Shutdown reports
    * them if the cleanup fails. Replica counts recorded in `replicaJournal` are reported without this.

@@ -8,18 +8,18 @@ export const consequence = (tone: Consequence['tone'], text: string, detail = ''
 })
 
 /** `1 task`, `3 tasks`. */
-export const counted = (count: number, one: string, many = `${one}s`): string =>
-  `${count} ${count === 1 ? one : many}`
+export const pluralize = (count: number, singular: string, plural = `${singular}s`): string =>
+  `${count} ${count === 1 ? singular : plural}`
 
 /** `a`, `a and b`, `a, b and 3 more`. */
-export function listed(names: readonly string[], most = 4): string {
+export function formatList(names: readonly string[], max = 4): string {
   const shown =
-    names.length <= most ? names : [...names.slice(0, most - 1), `${names.length - most + 1} more`]
+    names.length <= max ? names : [...names.slice(0, max - 1), `${names.length - max + 1} more`]
   if (shown.length <= 1) return shown.join('')
   return `${shown.slice(0, -1).join(', ')} and ${shown.at(-1) ?? ''}`
 }
 
-export const comesBack = (stack: string): Consequence =>
+export const recreatedByStackWarning = (stack: string): Consequence =>
   consequence(
     'warn',
     `It belongs to stack ${stack}.`,

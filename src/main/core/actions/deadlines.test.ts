@@ -2,16 +2,16 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import { drainSighting } from './followDrain.ts'
-import { removalSighting } from './followRemoval.ts'
-import type { Sighting } from './sighting.ts'
-import { insist, runToEnd, watch } from './steps.ts'
+import { getDrainStatus } from './followDrain.ts'
+import { getRemovalStatus } from './followRemoval.ts'
+import type { FollowStatus } from './sighting.ts'
+import { retryRequest, runToEnd, watch } from './steps.ts'
 
 const MINUTE_MS = 60_000
 const signal = new AbortController().signal
 const tools = { engine: async () => engineAt('unused'), state: () => sampleState({}) }
 const lost = new AppError('link.lost', 'The connection is lost.')
-const waiting: Sighting = { state: 'running', progress: null, detail: 'Waiting for node3', log: [] }
+const waiting: FollowStatus = { state: 'running', progress: null, detail: 'Waiting for node3', log: [] }
 
 beforeEach(() => void vi.useFakeTimers({ now: 0 }))
 afterEach(() => void vi.useRealTimers())
@@ -28,23 +28,23 @@ async function timeOut(work: (poll: () => number) => AsyncGenerator<unknown, unk
   await vi.runAllTimersAsync()
   return { error: await result, minute }
 }
-const follow = (look: (minute: number) => Sighting) =>
-  timeOut((poll) => watch(tools, signal, { resume: () => {}, look: async () => look(poll()) }))
+const follow = (getStatus: (minute: number) => FollowStatus) =>
+  timeOut((poll) => watch(tools, signal, { resume: () => {}, poll: async () => getStatus(poll()) }))
 const timeout = (text: string) => ({ code: 'timeout', message: expect.stringContaining(text) })
 
-const drain = (jobs: string[]): Sighting =>
-  drainSighting(
+const drain = (jobs: string[]): FollowStatus =>
+  getDrainStatus(
     { name: 'node3', availability: 'drain', down: false, tasks: [{ id: 'a', phase: 'running' }], jobs },
     new Set(),
   )
 
 test.each([
   ['any follower', waiting, 10],
-  ['a removal', removalSighting(1, 1, 0, ' on node3'), 30],
+  ['a removal', getRemovalStatus(1, 1, 0, ' on node3'), 30],
   ['a drain', drain([]), 30],
   ['a drain that waits for a job', drain(['report']), 24 * 60],
-])('%s times out without progress and names the node', async (_, sighting, minutes) => {
-  expect(await follow(() => sighting)).toMatchObject({ error: timeout('node3'), minute: minutes + 1 })
+])('%s times out without progress and names the node', async (_, status, minutes) => {
+  expect(await follow(() => status)).toMatchObject({ error: timeout('node3'), minute: minutes + 1 })
 })
 
 test('progress extends the deadline', async () => {
@@ -73,7 +73,7 @@ test('a flapping connection pauses the deadline but does not reset it', async ()
 
 test('a request is not retried forever', async () => {
   const result = await timeOut((poll) =>
-    insist(tools, signal, async () => {
+    retryRequest(tools, signal, async () => {
       poll()
       throw lost
     }),

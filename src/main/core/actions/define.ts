@@ -2,10 +2,10 @@
 import type { Action, ActionKind, ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { Accepted } from './accepted.ts'
+import type { AcceptedAction } from './accepted.ts'
 import type { ActionTools } from './tools.ts'
 
-export interface Asked<Tools = ActionTools> {
+export interface ActionContext<Tools = ActionTools> {
   readonly engine: Engine
   readonly tools: Tools
   readonly signal: AbortSignal
@@ -18,9 +18,9 @@ export interface ActionDefinition<Input extends Action, Tools = ActionTools> {
   /** False if the action opens its own connections. It must not use `context.engine`, which may not be running yet. */
   readonly needsEngine?: false
   /** Changes nothing. Throws the errors of `run` that can be predicted. */
-  readonly preview: (action: Input, asked: Asked<Tools>) => Promise<PreviewBody>
+  readonly preview: (action: Input, context: ActionContext<Tools>) => Promise<PreviewBody>
   /** Resolves once the engine has accepted the action. */
-  readonly run: (action: Input, asked: Asked<Tools>) => Promise<Accepted>
+  readonly run: (action: Input, context: ActionContext<Tools>) => Promise<AcceptedAction>
 }
 
 export type ActionTable<Tools = ActionTools> = {
@@ -42,8 +42,8 @@ export function bindTools<Tools>(
 ): object {
   const bind = (definition: ActionDefinition<never, Tools>): ActionDefinition<never> => ({
     ...definition,
-    preview: (action, asked) => definition.preview(action, { ...asked, tools: extend(asked.tools) }),
-    run: (action, asked) => definition.run(action, { ...asked, tools: extend(asked.tools) }),
+    preview: (action, context) => definition.preview(action, { ...context, tools: extend(context.tools) }),
+    run: (action, context) => definition.run(action, { ...context, tools: extend(context.tools) }),
   })
   return Object.fromEntries(Object.entries(actions).map(([kind, definition]) => [kind, bind(definition)]))
 }

@@ -2,30 +2,30 @@ import { beforeAll, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { drainSighting, followDrain } from './followDrain.ts'
-import { removalSighting } from './followRemoval.ts'
+import { getDrainStatus, followDrain } from './followDrain.ts'
+import { getRemovalStatus } from './followRemoval.ts'
 import { follow } from './follow.ts'
 import { merge, operationChanges } from '../../features/operations/operationChanges.ts'
-import type { Sighting } from './sighting.ts'
+import type { FollowStatus } from './sighting.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
 test('waits for a lost connection and logs it once', async () => {
-  let asked = 0
+  let calls = 0
   const fake = await fakeEngine(({ path }) => (path === '/tasks' ? { body: [] } : undefined))
-  const seen: Sighting[] = []
-  const surroundings = {
+  const seen: FollowStatus[] = []
+  const deps = {
     engine: async () => {
-      asked += 1
-      if (asked <= 2) throw new AppError('link.lost', 'The link to lab is lost.')
+      calls += 1
+      if (calls <= 2) throw new AppError('link.lost', 'The link to lab is lost.')
       return fake.engine
     },
     nodes: () => new Map(),
   }
-  const what = { kind: 'tasksGone', serviceId: 's' } as const
-  for await (const sighting of follow(what, 'web', surroundings, new AbortController().signal))
-    seen.push(sighting)
+  const plan = { kind: 'tasksGone', serviceId: 's' } as const
+  for await (const status of follow(plan, 'web', deps, new AbortController().signal))
+    seen.push(status)
   expect(seen.map(({ state }) => state)).toEqual(['running', 'running', 'converged'])
   expect(seen.map(({ log }) => log[0])).toEqual([
     'Waiting for the cluster: The link to lab is lost.',
@@ -36,29 +36,29 @@ test('waits for a lost connection and logs it once', async () => {
 })
 
 test('demoting the connected manager reports that the connection needs another one, even if the node still responds', async () => {
-  const lastWord = {
+  const demotedNode = {
     ID: 'id1',
     Spec: { Role: 'worker', Availability: 'active' },
     Description: { Hostname: 'node1' },
   }
-  const what = { kind: 'roleSettles', nodeId: 'id1', role: 'worker' } as const
+  const plan = { kind: 'roleSettles', nodeId: 'id1', role: 'worker' } as const
   for (const [connected, detail] of [
     [true, 'node1 is a worker; this connection needs another manager'],
     [false, 'node1 is a worker'],
   ] as const) {
-    const fake = await fakeEngine(() => ({ body: lastWord }))
-    const surroundings = { engine: () => Promise.resolve(fake.engine), nodes: () => new Map() }
-    const seen: Sighting[] = []
+    const fake = await fakeEngine(() => ({ body: demotedNode }))
+    const deps = { engine: () => Promise.resolve(fake.engine), nodes: () => new Map() }
+    const seen: FollowStatus[] = []
     const signal = new AbortController().signal
-    for await (const each of follow({ ...what, connected }, 'node1', surroundings, signal)) seen.push(each)
+    for await (const each of follow({ ...plan, connected }, 'node1', deps, signal)) seen.push(each)
     expect(seen).toMatchObject([{ state: 'converged', detail }])
     await fake.close()
   }
 })
 
 test('a removal distinguishes stopping tasks from tasks on down nodes', () => {
-  expect(removalSighting(2, 3, 0)).toMatchObject({ state: 'running', progress: { done: 1, total: 3 } })
-  expect(removalSighting(0, 3, 1)).toMatchObject({
+  expect(getRemovalStatus(2, 3, 0)).toMatchObject({ state: 'running', progress: { done: 1, total: 3 } })
+  expect(getRemovalStatus(0, 3, 1)).toMatchObject({
     state: 'converged',
     detail: 'Service and tasks removed; 1 task on a down node will stop when the node is back',
   })
@@ -68,21 +68,21 @@ test('a drain finishes when no task is left, and is superseded if the node is re
   const seen = new Set<string>()
   const node = { name: 'node3', availability: 'drain', down: false, jobs: [] } as const
   const leaving = { id: 'b', phase: 'stopping' } as const
-  expect(drainSighting({ ...node, tasks: [{ id: 'a', phase: 'running' }, leaving] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, tasks: [{ id: 'a', phase: 'running' }, leaving] }, seen)).toMatchObject({
     state: 'running',
     progress: { done: 0, total: 2 },
   })
-  expect(drainSighting({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, tasks: [{ id: 'a', phase: 'ended' }, leaving] }, seen)).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 2 },
     detail: '1 task is still on node3',
   })
-  expect(drainSighting({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({ state: 'converged' })
-  expect(drainSighting({ ...node, tasks: [] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, down: true, tasks: [leaving] }, seen)).toMatchObject({ state: 'converged' })
+  expect(getDrainStatus({ ...node, tasks: [] }, seen)).toMatchObject({
     state: 'converged',
     progress: { done: 2, total: 2 },
   })
-  expect(drainSighting({ ...node, availability: 'active', tasks: [leaving] }, seen)).toMatchObject({
+  expect(getDrainStatus({ ...node, availability: 'active', tasks: [leaving] }, seen)).toMatchObject({
     state: 'superseded',
   })
 })
@@ -101,7 +101,7 @@ test('a drain names the jobs that it does not stop', async () => {
     return { body: { ID: 'n3', Spec: { Availability: 'drain' }, Description: { Hostname: 'node3' } } }
   })
   const drain = followDrain('n3')
-  const look = () => drain.look(fake.engine, new Map(), new AbortController().signal)
+  const look = () => drain.poll(fake.engine, new Map(), new AbortController().signal)
   expect((await look()).detail).toBe('1 task is still on node3; waiting for job backup to finish')
   await look()
   expect(fake.requests.filter(({ path }) => path === '/services')).toHaveLength(1)

@@ -1,87 +1,87 @@
 // Polls an accepted action once a second until it finishes, and waits out lost connections.
 import { AppError, assertNever, type ErrorCode } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { Follow } from './accepted.ts'
+import type { FollowPlan } from './accepted.ts'
 import { CONNECTION_TIMEOUT_MS, STALL_TIMEOUT_MS, stallError, unreachableError } from './deadlines.ts'
 import { followCaRotation } from './followCaRotation.ts'
 import { followDrain } from './followDrain.ts'
 import { followRemoval } from './followRemoval.ts'
 import { followRole } from './followRole.ts'
 import { followService } from './followService.ts'
-import { StallTimer, type Follower, type Nodes, type Sighting } from './sighting.ts'
+import { StallTimer, type Follower, type Nodes, type FollowStatus } from './sighting.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
-export interface Surroundings {
+export interface FollowDeps {
   /** Rejects with the connection error while disconnected. */
   engine(signal: AbortSignal): Promise<Engine>
   nodes(): Nodes
 }
 
-const everyMs = 1000
+const POLL_INTERVAL_MS = 1000
 
 /** Changes that Docker carries out and Swarmdeck only polls. */
-export type Followed = Exclude<Follow, { kind: 'nothing' | 'steps' }>
+export type PolledPlan = Exclude<FollowPlan, { kind: 'nothing' | 'steps' }>
 
 /** Yields a status per poll until the state is no longer `running`. If `signal` aborts, there is no final status. */
 export async function* follow(
-  what: Followed,
+  plan: PolledPlan,
   name: string,
-  surroundings: Surroundings,
+  deps: FollowDeps,
   signal: AbortSignal,
-): AsyncGenerator<Sighting> {
-  yield* followBy(followerOf(what, name), surroundings, signal)
+): AsyncGenerator<FollowStatus> {
+  yield* runFollower(createFollower(plan, name), deps, signal)
 }
 
 /** Like `follow`, with a custom follower. Errors: `timeout` if it makes no progress or the cluster stays unreachable. */
-export async function* followBy(
+export async function* runFollower(
   follower: Follower,
-  surroundings: Surroundings,
+  deps: FollowDeps,
   signal: AbortSignal,
-): AsyncGenerator<Sighting> {
+): AsyncGenerator<FollowStatus> {
   const stall = new StallTimer()
-  let awaySince: number | null = null
-  let last: Sighting | null = null
+  let disconnectedSince: number | null = null
+  let last: FollowStatus | null = null
   while (!signal.aborted) {
-    let sighting: Sighting
+    let status: FollowStatus
     try {
-      const engine = await surroundings.engine(signal)
-      sighting = await follower.look(engine, surroundings.nodes(), signal)
+      const engine = await deps.engine(signal)
+      status = await follower.poll(engine, deps.nodes(), signal)
     } catch (error) {
       if (signal.aborted) return
-      const because = errorMessage(error)
-      if (!passes(error)) throw error
+      const reason = errorMessage(error)
+      if (!isTransientError(error)) throw error
       follower.resume()
       stall.skipTo(Date.now())
-      const detail = `Waiting for the cluster: ${because}`
-      const log = awaySince === null ? [detail] : []
-      awaySince ??= Date.now()
-      if (Date.now() - awaySince >= CONNECTION_TIMEOUT_MS)
-        throw unreachableError(CONNECTION_TIMEOUT_MS, because, last?.detail)
-      yield { state: 'running', progress: last?.progress ?? null, detail, log, isAway: true }
-      await pause(everyMs, signal)
+      const detail = `Waiting for the cluster: ${reason}`
+      const log = disconnectedSince === null ? [detail] : []
+      disconnectedSince ??= Date.now()
+      if (Date.now() - disconnectedSince >= CONNECTION_TIMEOUT_MS)
+        throw unreachableError(CONNECTION_TIMEOUT_MS, reason, last?.detail)
+      yield { state: 'running', progress: last?.progress ?? null, detail, log, isUnreachable: true }
+      await pause(POLL_INTERVAL_MS, signal)
       continue
     }
-    yield awaySince === null ? sighting : { ...sighting, log: ['Connection restored', ...sighting.log] }
-    if (sighting.state !== 'running') return
-    awaySince = null
-    last = sighting
-    const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = sighting
+    yield disconnectedSince === null ? status : { ...status, log: ['Connection restored', ...status.log] }
+    if (status.state !== 'running') return
+    disconnectedSince = null
+    last = status
+    const { progress, detail, timeoutMs = STALL_TIMEOUT_MS } = status
     // A new timeout starts a new wait, as when a job ends during a drain.
     if (stall.check(`${progress?.done}/${timeoutMs}`, Date.now()) >= timeoutMs)
       throw stallError(timeoutMs, detail)
-    await pause(everyMs, signal)
+    await pause(POLL_INTERVAL_MS, signal)
   }
 }
 
 /** These clear up automatically or when the user reconnects. The change continues in the cluster meanwhile. */
-const passing: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const TRANSIENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'connection.notConnected',
   'link.lost',
   'timeout',
 ])
 /** Swarm errors that mean a rejection, not an outage. */
-const lasting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const PERMANENT_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'swarm.already',
   'swarm.quorumAtRisk',
   'swarm.lastManager',
@@ -89,26 +89,26 @@ const lasting: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'swarm.unlockKeyWrong',
 ])
 /** Whether a retry may succeed: the connection is down, or the swarm is temporarily unavailable. */
-export const passes = (error: unknown): boolean =>
+export const isTransientError = (error: unknown): boolean =>
   error instanceof AppError &&
-  !lasting.has(error.code) &&
-  (error.retryable || passing.has(error.code) || /^(?:ssh|docker|tls|swarm)\./.test(error.code))
+  !PERMANENT_CODES.has(error.code) &&
+  (error.retryable || TRANSIENT_CODES.has(error.code) || /^(?:ssh|docker|tls|swarm)\./.test(error.code))
 
-function followerOf(what: Followed, name: string): Follower {
-  switch (what.kind) {
+function createFollower(plan: PolledPlan, name: string): Follower {
+  switch (plan.kind) {
     case 'serviceConverges':
-      return followService(what.serviceId, what.rollback)
+      return followService(plan.serviceId, plan.rollback)
     case 'jobEnds':
-      return followService(what.serviceId, false, { asJob: true })
+      return followService(plan.serviceId, false, { asJob: true })
     case 'tasksGone':
-      return followRemoval(what.serviceId, name)
+      return followRemoval(plan.serviceId, name)
     case 'nodeDrains':
-      return followDrain(what.nodeId)
+      return followDrain(plan.nodeId)
     case 'roleSettles':
-      return followRole(what.nodeId, what.role, what.connected)
+      return followRole(plan.nodeId, plan.role, plan.connected)
     case 'caRotates':
-      return followCaRotation(what.round, what.issuerBefore)
+      return followCaRotation(plan.round, plan.issuerBefore)
     default:
-      return assertNever(what)
+      return assertNever(plan)
   }
 }

@@ -1,27 +1,27 @@
 import { describe, expect, it } from 'vitest'
 import type { CaNode, CaRotation } from '../state/caRotation.ts'
-import { caSighting } from './followCaRotation.ts'
+import { getCaRotationStatus } from './followCaRotation.ts'
 
-const node = (hostname: string, part: Partial<CaNode> = {}): CaNode => ({
+const node = (hostname: string, overrides: Partial<CaNode> = {}): CaNode => ({
   id: hostname,
   hostname,
   ready: true,
   trustRoot: 'old',
   issuer: 'old',
-  ...part,
+  ...overrides,
 })
-const now = (part: Partial<CaRotation>): CaRotation => ({
+const rotation = (overrides: Partial<CaRotation>): CaRotation => ({
   rotating: true,
   round: 1,
   trustRoot: 'old',
   issuer: 'new',
   nodes: [node('node1'), node('node2')],
-  ...part,
+  ...overrides,
 })
 
 describe('CA rotation', () => {
   it('has not started while the old root is still the issuer', () => {
-    expect(caSighting(now({ rotating: false, issuer: 'old' }), 1, 'old')).toMatchObject({
+    expect(getCaRotationStatus(rotation({ rotating: false, issuer: 'old' }), 1, 'old')).toMatchObject({
       state: 'running',
       progress: { done: 0, total: 2 },
     })
@@ -29,7 +29,7 @@ describe('CA rotation', () => {
 
   it('counts the nodes with a certificate from the new root', () => {
     const nodes = [node('node1', { issuer: 'new' }), node('node2')]
-    expect(caSighting(now({ nodes }), 1, 'old')).toEqual({
+    expect(getCaRotationStatus(rotation({ nodes }), 1, 'old')).toEqual({
       state: 'running',
       progress: { done: 1, total: 2 },
       detail: '1 of 2 nodes have a certificate from the new root CA; waiting for node2',
@@ -39,7 +39,7 @@ describe('CA rotation', () => {
 
   it('names the nodes that block it', () => {
     const nodes = [node('node1', { issuer: 'new' }), node('node2', { ready: false })]
-    expect(caSighting(now({ nodes }), 1, 'old').detail).toBe(
+    expect(getCaRotationStatus(rotation({ nodes }), 1, 'old').detail).toBe(
       'Waiting for node2: it is down and must come back or be removed',
     )
   })
@@ -47,9 +47,9 @@ describe('CA rotation', () => {
   it('finishes when every node trusts only the new root', () => {
     const done = { rotating: false, trustRoot: 'new' }
     const half = [node('node1', { issuer: 'new', trustRoot: 'new' }), node('node2', { issuer: 'new' })]
-    expect(caSighting(now({ ...done, nodes: half }), 1, 'old').state).toBe('running')
+    expect(getCaRotationStatus(rotation({ ...done, nodes: half }), 1, 'old').state).toBe('running')
     const all = half.map((each) => ({ ...each, trustRoot: 'new' }))
-    expect(caSighting(now({ ...done, nodes: all }), 1, 'old')).toMatchObject({
+    expect(getCaRotationStatus(rotation({ ...done, nodes: all }), 1, 'old')).toMatchObject({
       state: 'converged',
       progress: { done: 2, total: 2 },
     })
@@ -60,10 +60,10 @@ describe('CA rotation', () => {
       node('node1', { issuer: 'new', trustRoot: 'new' }),
       node('node2', { issuer: 'new', ready: false }),
     ]
-    expect(caSighting(now({ rotating: false, trustRoot: 'new', nodes }), 1, 'old').state).toBe('converged')
+    expect(getCaRotationStatus(rotation({ rotating: false, trustRoot: 'new', nodes }), 1, 'old').state).toBe('converged')
   })
 
   it('is superseded by another rotation', () => {
-    expect(caSighting(now({ round: 2 }), 1, 'old').state).toBe('superseded')
+    expect(getCaRotationStatus(rotation({ round: 2 }), 1, 'old').state).toBe('superseded')
   })
 })

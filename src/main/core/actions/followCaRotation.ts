@@ -1,7 +1,7 @@
 // Follows a root CA rotation until every node has a certificate from the new CA.
 import { isRenewed, readCaRotation, type CaRotation } from '../state/caRotation.ts'
-import { listed } from './consequence.ts'
-import type { Follower, Sighting } from './sighting.ts'
+import { formatList } from './consequence.ts'
+import type { Follower, FollowStatus } from './sighting.ts'
 
 /**
  * Polls GET /swarm and GET /nodes.
@@ -9,28 +9,28 @@ import type { Follower, Sighting } from './sighting.ts'
  * @param issuerBefore the issuer before the rotation
  */
 export function followCaRotation(round: number, issuerBefore: string): Follower {
-  let heldUpBy = ''
+  let lastBlocker = ''
   return {
     resume: () => {},
-    look: async (engine, _, signal) => {
-      const sighting = caSighting(await readCaRotation(engine, signal), round, issuerBefore)
-      const held = sighting.detail.startsWith(waitsFor) ? sighting.detail : ''
-      const log = held !== '' && held !== heldUpBy ? [held] : sighting.log
-      heldUpBy = held
-      return { ...sighting, log }
+    poll: async (engine, _, signal) => {
+      const status = getCaRotationStatus(await readCaRotation(engine, signal), round, issuerBefore)
+      const blocker = status.detail.startsWith(BLOCKED_PREFIX) ? status.detail : ''
+      const log = blocker !== '' && blocker !== lastBlocker ? [blocker] : status.log
+      lastBlocker = blocker
+      return { ...status, log }
     },
   }
 }
 
-const waitsFor = 'Waiting for '
+const BLOCKED_PREFIX = 'Waiting for '
 
-export function caSighting(now: CaRotation, round: number, issuerBefore: string): Sighting {
-  const total = now.nodes.length
-  if (now.round !== round) {
-    return ended('superseded', { done: 0, total }, 'Someone started another rotation')
+export function getCaRotationStatus(rotation: CaRotation, round: number, issuerBefore: string): FollowStatus {
+  const total = rotation.nodes.length
+  if (rotation.round !== round) {
+    return finalStatus('superseded', { done: 0, total }, 'Someone started another rotation')
   }
   // The managers have not started the rotation yet.
-  if (!now.rotating && now.issuer === issuerBefore) {
+  if (!rotation.rotating && rotation.issuer === issuerBefore) {
     return {
       state: 'running',
       progress: { done: 0, total },
@@ -38,22 +38,22 @@ export function caSighting(now: CaRotation, round: number, issuerBefore: string)
       log: [],
     }
   }
-  const left = now.nodes.filter((node) => !isRenewed(node, now))
-  const progress = { done: total - left.length, total }
-  const down = left.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
-  if (!now.rotating && left.length === down.length) {
-    return ended('converged', progress, 'Every node has a certificate from the new root CA')
+  const remaining = rotation.nodes.filter((node) => !isRenewed(node, rotation))
+  const progress = { done: total - remaining.length, total }
+  const down = remaining.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
+  if (!rotation.rotating && remaining.length === down.length) {
+    return finalStatus('converged', progress, 'Every node has a certificate from the new root CA')
   }
-  const pending = left.length === 0 ? '' : `; waiting for ${listed(left.map(({ hostname }) => hostname))}`
+  const pending = remaining.length === 0 ? '' : `; waiting for ${formatList(remaining.map(({ hostname }) => hostname))}`
   const detail =
     down.length === 0
       ? `${progress.done} of ${total} nodes have a certificate from the new root CA${pending}`
-      : `${waitsFor}${down.join(', ')}: ${down.length === 1 ? 'it is' : 'they are'} down and must come back or be removed`
+      : `${BLOCKED_PREFIX}${down.join(', ')}: ${down.length === 1 ? 'it is' : 'they are'} down and must come back or be removed`
   return { state: 'running', progress, detail, log: [] }
 }
 
-const ended = (
+const finalStatus = (
   state: 'converged' | 'superseded',
-  progress: Sighting['progress'],
+  progress: FollowStatus['progress'],
   detail: string,
-): Sighting => ({ state, progress, detail, log: [detail] })
+): FollowStatus => ({ state, progress, detail, log: [detail] })

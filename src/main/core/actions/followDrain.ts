@@ -2,15 +2,15 @@
 import type { Availability } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { listed } from './consequence.ts'
+import { formatList } from './consequence.ts'
 import { JOB_TIMEOUT_MS, TASK_STOP_TIMEOUT_MS } from './deadlines.ts'
 import { getNode } from '../state/read/nodes.ts'
-import { rawServices } from '../state/read/rawServices.ts'
+import { listRawServices } from '../state/read/rawServices.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import { readTasks } from './readTasks.ts'
-import type { Follower, Sighting } from './sighting.ts'
+import type { Follower, FollowStatus } from './sighting.ts'
 
-interface DrainLook {
+interface DrainSnapshot {
   readonly name: string
   readonly availability: Availability
   readonly down: boolean
@@ -25,12 +25,12 @@ export function followDrain(nodeId: string): Follower {
   const jobNames = new Map<string, string>()
   return {
     resume: () => {},
-    look: async (engine, nodes, signal) => {
+    poll: async (engine, nodes, signal) => {
       const node = await getNode(engine, nodeId, signal)
       const names = { service: () => undefined, nodeName: (id: string) => nodes.get(id)?.hostname }
       const tasks = await readTasks(engine, { node: [nodeId] }, names, signal)
-      const jobs = await jobsAmong(tasks, jobNames, engine, signal)
-      return drainSighting(
+      const jobs = await findActiveJobNames(tasks, jobNames, engine, signal)
+      return getDrainStatus(
         { name: node.hostname, availability: node.availability, down: node.state === 'down', tasks, jobs },
         seen,
       )
@@ -39,58 +39,58 @@ export function followDrain(nodeId: string): Follower {
 }
 
 /** @param names cache of job names by service id; this function adds to it */
-async function jobsAmong(
+async function findActiveJobNames(
   tasks: readonly Task[],
   names: Map<string, string>,
   engine: Engine,
   signal: AbortSignal,
 ): Promise<string[]> {
   // Only job tasks have the desired state `complete`.
-  const going = tasks.filter(
+  const active = tasks.filter(
     ({ phase, desiredState }) => desiredState === 'complete' && (phase === 'running' || phase === 'starting'),
   )
-  const ids = [...new Set(going.map(({ serviceId }) => serviceId))]
+  const ids = [...new Set(active.map(({ serviceId }) => serviceId))]
   const unread = ids.filter((id) => !names.has(id))
   if (unread.length > 0) {
-    for (const { id, name } of (await rawServices(engine, unread, signal)).map(normalizeService))
+    for (const { id, name } of (await listRawServices(engine, unread, signal)).map(normalizeService))
       names.set(id, name)
   }
   return ids.flatMap((id) => names.get(id) ?? [])
 }
 
 /** @param seen ids of all tasks seen on the node during the drain; this function adds to it */
-export function drainSighting(
-  { name, availability, down, tasks, jobs }: DrainLook,
+export function getDrainStatus(
+  { name, availability, down, tasks, jobs }: DrainSnapshot,
   seen: Set<string>,
-): Sighting {
-  const left = tasks.filter(
+): FollowStatus {
+  const remaining = tasks.filter(
     ({ phase }) => phase === 'running' || phase === 'starting' || phase === 'stopping',
   )
-  for (const { id } of left) seen.add(id)
-  const progress = { done: seen.size - left.length, total: seen.size }
+  for (const { id } of remaining) seen.add(id)
+  const progress = { done: seen.size - remaining.length, total: seen.size }
   if (availability !== 'drain') {
     const detail = `Someone set ${name} to ${availability} during the drain`
     return { state: 'superseded', progress, detail, log: [detail] }
   }
-  const wanted = left.filter(({ phase }) => phase !== 'stopping')
-  if (left.length === 0 || (down && wanted.length === 0)) {
+  const active = remaining.filter(({ phase }) => phase !== 'stopping')
+  if (remaining.length === 0 || (down && active.length === 0)) {
     const detail = down
       ? `${name} is down; its tasks were rescheduled to other nodes`
       : `${name} is drained: no tasks are running on it`
     return { state: 'converged', progress, detail, log: [detail] }
   }
-  const detail = left.length === 1 ? '1 task is still on' : `${left.length} tasks are still on`
-  const because =
+  const detail = remaining.length === 1 ? '1 task is still on' : `${remaining.length} tasks are still on`
+  const reason =
     jobs.length === 0
       ? ''
       : jobs.length === 1
-        ? `; waiting for job ${listed(jobs)} to finish`
-        : `; waiting for jobs ${listed(jobs)} to finish`
+        ? `; waiting for job ${formatList(jobs)} to finish`
+        : `; waiting for jobs ${formatList(jobs)} to finish`
   const timeoutMs = jobs.length > 0 && !down ? JOB_TIMEOUT_MS : TASK_STOP_TIMEOUT_MS
   return {
     state: 'running',
     progress,
-    detail: `${detail} ${name}${down ? ', which is down' : ''}${because}`,
+    detail: `${detail} ${name}${down ? ', which is down' : ''}${reason}`,
     log: [],
     timeoutMs,
   }

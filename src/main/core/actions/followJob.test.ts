@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
-import { JobRun, type JobLook } from './followJob.ts'
+import { JobRun, type JobSnapshot } from './followJob.ts'
 import { followService } from './followService.ts'
 
 const MINUTE_MS = 60_000
@@ -11,28 +11,28 @@ const nodes = new Map([
   ['n2', { hostname: 'node2', state: 'ready' as const }],
   ['n3', { hostname: 'node3', state: 'down' as const }],
 ])
-const task = (id: string, state: Task['state'], more: Partial<Task> = {}): Task =>
-  sampleTask({ id, slot: 0, nodeId: 'n1', state, desiredState: 'complete', error: null, ...more })
-const failed = (id: string, more: Partial<Task> = {}): Task =>
-  task(id, 'failed', { desiredState: 'shutdown', exitCode: 3, error: 'task: non-zero exit (3)', ...more })
+const task = (id: string, state: Task['state'], overrides: Partial<Task> = {}): Task =>
+  sampleTask({ id, slot: 0, nodeId: 'n1', state, desiredState: 'complete', error: null, ...overrides })
+const failed = (id: string, overrides: Partial<Task> = {}): Task =>
+  task(id, 'failed', { desiredState: 'shutdown', exitCode: 3, error: 'task: non-zero exit (3)', ...overrides })
 const onNode = (nodeId: string): Partial<Task> => ({ slot: null, nodeId })
 
-function follow(part: Partial<JobLook['service']> = {}, policy: object = {}) {
+function follow(overrides: Partial<JobSnapshot['service']> = {}, policy: object = {}) {
   const run = new JobRun()
   const mode = { kind: 'replicated-job', total: 1, concurrent: 1 } as const
-  const service = sampleService({ mode, restart: 'on-failure', ...part })
+  const service = sampleService({ mode, restart: 'on-failure', ...overrides })
   const spec = { TaskTemplate: { RestartPolicy: policy } }
   let nowMs = 0
   return (tasks: readonly Task[], afterMs = 1000, iteration = 1) =>
-    run.look({ service, spec, tasks, nodes, iteration, nowMs: (nowMs += afterMs) })
+    run.check({ service, spec, tasks, nodes, iteration, nowMs: (nowMs += afterMs) })
 }
 
 test('a job succeeds when all of its tasks have completed', () => {
-  const look = follow({ mode: { kind: 'replicated-job', total: 2, concurrent: 1 } })
-  expect(look([])).toMatchObject({ state: 'running', progress: { done: 0, total: 2 } })
-  expect(look([task('a', 'complete')]).state).toBe('running')
+  const check = follow({ mode: { kind: 'replicated-job', total: 2, concurrent: 1 } })
+  expect(check([])).toMatchObject({ state: 'running', progress: { done: 0, total: 2 } })
+  expect(check([task('a', 'complete')]).state).toBe('running')
   const both = [task('a', 'complete'), task('b', 'complete', { slot: 1 })]
-  expect(look(both)).toMatchObject({ state: 'converged', exitCode: 0 })
+  expect(check(both)).toMatchObject({ state: 'converged', exitCode: 0 })
 })
 
 test('a job with 0 replicas has nothing to wait for', () => {
@@ -48,16 +48,16 @@ test('a job without restarts fails with its exit code and node', () => {
 })
 
 test('a global job fails if it fails on one node', () => {
-  const look = follow({ mode: { kind: 'global-job' }, restart: 'none' })
+  const check = follow({ mode: { kind: 'global-job' }, restart: 'none' })
   const tasks = [task('a', 'complete', onNode('n1')), failed('b', onNode('n2'))]
-  expect(look(tasks).state).toBe('running')
-  expect(look(tasks, 20_000)).toMatchObject({ state: 'failed', exitCode: 3, progress: { done: 1, total: 2 } })
+  expect(check(tasks).state).toBe('running')
+  expect(check(tasks, 20_000)).toMatchObject({ state: 'failed', exitCode: 3, progress: { done: 1, total: 2 } })
 })
 
 test('a run that someone starts again is superseded', () => {
-  const look = follow()
-  look([task('a', 'running')])
-  expect(look([task('b', 'complete')], 1000, 2).state).toBe('superseded')
+  const check = follow()
+  check([task('a', 'running')])
+  expect(check([task('b', 'complete')], 1000, 2).state).toBe('superseded')
 })
 
 describe('a job with a restart policy', () => {
@@ -67,43 +67,43 @@ describe('a job with a restart policy', () => {
   ]
 
   test('succeeds if a retry succeeds', () => {
-    const look = follow()
-    expect(look(attempts(4)).state).toBe('running')
-    expect(look([failed('f0'), task('next', 'complete')]).state).toBe('converged')
+    const check = follow()
+    expect(check(attempts(4)).state).toBe('running')
+    expect(check([failed('f0'), task('next', 'complete')]).state).toBe('converged')
   })
 
   test('without max_attempts fails after a minute of failures', () => {
-    const look = follow()
-    look(attempts(1))
-    expect(look(attempts(5), MINUTE_MS)).toMatchObject({ state: 'failed', exitCode: 3 })
+    const check = follow()
+    check(attempts(1))
+    expect(check(attempts(5), MINUTE_MS)).toMatchObject({ state: 'failed', exitCode: 3 })
   })
 
   test('with max_attempts gets all of its attempts', () => {
-    const look = follow({}, { MaxAttempts: 5 })
-    look(attempts(1))
-    expect(look(attempts(5), 5 * MINUTE_MS).state).toBe('running')
-    expect(look(attempts(6)).state).toBe('failed')
+    const check = follow({}, { MaxAttempts: 5 })
+    check(attempts(1))
+    expect(check(attempts(5), 5 * MINUTE_MS).state).toBe('running')
+    expect(check(attempts(6)).state).toBe('failed')
   })
 })
 
 describe('deadlines', () => {
   test('a running job is followed for 24 hours', () => {
-    const look = follow()
+    const check = follow()
     const running = [task('a', 'running')]
-    look(running)
-    expect(look(running, 23 * 60 * MINUTE_MS).state).toBe('running')
-    expect(look(running, 60 * MINUTE_MS)).toMatchObject({
+    check(running)
+    expect(check(running, 23 * 60 * MINUTE_MS).state).toBe('running')
+    expect(check(running, 60 * MINUTE_MS)).toMatchObject({
       state: 'failed',
       detail: expect.stringContaining('node1'),
     })
   })
 
   test('a slow image pull gets an hour more, and the job can still start after it', () => {
-    const [look, stuck] = [follow(), follow()]
+    const [check, stuck] = [follow(), follow()]
     const pulling = [task('a', 'preparing')]
-    look(pulling)
-    expect(look(pulling, 50 * MINUTE_MS).state).toBe('running')
-    expect(look([task('a', 'starting')]).state).toBe('running')
+    check(pulling)
+    expect(check(pulling, 50 * MINUTE_MS).state).toBe('running')
+    expect(check([task('a', 'starting')]).state).toBe('running')
     stuck(pulling)
     expect(stuck(pulling, 70 * MINUTE_MS)).toMatchObject({
       state: 'failed',
@@ -121,10 +121,10 @@ describe('deadlines', () => {
     ],
     ['without a task', [], 'no task'],
   ])('a job %s fails after 10 minutes', (_, tasks, cause) => {
-    const look = follow()
-    look(tasks)
-    expect(look(tasks, 9 * MINUTE_MS).state).toBe('running')
-    expect(look(tasks, MINUTE_MS)).toMatchObject({ state: 'failed', detail: expect.stringContaining(cause) })
+    const check = follow()
+    check(tasks)
+    expect(check(tasks, 9 * MINUTE_MS).state).toBe('running')
+    expect(check(tasks, MINUTE_MS)).toMatchObject({ state: 'failed', detail: expect.stringContaining(cause) })
   })
 })
 
@@ -144,7 +144,7 @@ describe('following a job update', () => {
       ContainerStatus: { ContainerID: 'c', ExitCode: exitCode },
     },
   })
-  async function look(tasks: readonly object[], log: () => FakeResponse = () => ({ body: '' })) {
+  async function check(tasks: readonly object[], log: () => FakeResponse = () => ({ body: '' })) {
     const Spec = {
       Name: 'job',
       Mode: { ReplicatedJob: { TotalCompletions: 1 } },
@@ -154,17 +154,17 @@ describe('following a job update', () => {
     fake = await fakeEngine(({ path }) =>
       path.endsWith('/logs') ? log() : { body: path === '/tasks' ? tasks : service },
     )
-    return followService('job', false).look(fake.engine, nodes, new AbortController().signal)
+    return followService('job', false).poll(fake.engine, nodes, new AbortController().signal)
   }
 
   test.each([0, 1])('ignores an earlier run that exited with code %i', async (exitCode) => {
-    expect((await look([rawTask('old', 1, exitCode)])).state).toBe('running')
+    expect((await check([rawTask('old', 1, exitCode)])).state).toBe('running')
   })
 
   test('reads the output of the failed task by id, and retries if the first response is empty', async () => {
-    const answers = ['', '2001-01-01T00:00:00.000000000Z  no disk\n']
-    const seen = await look([rawTask('old', 1, 0), rawTask('new', 2, 3)], () => ({
-      body: Buffer.from(answers.shift() ?? ''),
+    const responses = ['', '2001-01-01T00:00:00.000000000Z  no disk\n']
+    const seen = await check([rawTask('old', 1, 0), rawTask('new', 2, 3)], () => ({
+      body: Buffer.from(responses.shift() ?? ''),
     }))
     expect(seen).toMatchObject({ state: 'failed', exitCode: 3 })
     expect(seen.log.at(-1)).toContain('no disk')

@@ -1,17 +1,17 @@
 // Decides whether the current run of a job has succeeded or failed, and reads its output.
 import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
-import { at, numberOf } from '../../../shared/util/json.ts'
+import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { isJob } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Engine } from '../docker/engine.ts'
 import { openLog } from '../logs/openLog.ts'
-import { placeOf } from '../state/taskOrder.ts'
+import { getSlotKey } from '../state/taskOrder.ts'
 import { formatTimeout, JOB_TIMEOUT_MS, STALL_TIMEOUT_MS } from './deadlines.ts'
-import type { ServiceLook } from './serviceConvergence.ts'
-import { StallTimer, type Sighting } from './sighting.ts'
-import { describeDownNodes, failureOf, onNodes, troubleOf } from './troubleInWords.ts'
+import type { ServiceSnapshot } from './serviceConvergence.ts'
+import { StallTimer, type FollowStatus } from './sighting.ts'
+import { describeDownNodes, explainTaskFailure, onNodes, describeTaskProblem } from './troubleInWords.ts'
 
 /** After a failure, Docker has this long to create another task. */
 const ABANDONED_AFTER_MS = 15_000
@@ -19,7 +19,7 @@ const ABANDONED_AFTER_MS = 15_000
 const MIN_FAILURES = 3
 const MIN_RETRY_MS = 60_000
 
-export interface JobLook extends Pick<ServiceLook, 'service' | 'spec' | 'tasks' | 'nodes' | 'nowMs'> {
+export interface JobSnapshot extends Pick<ServiceSnapshot, 'service' | 'spec' | 'tasks' | 'nodes' | 'nowMs'> {
   /** Docker increments it with every update of a job. `tasks` holds only the tasks of this iteration. */
   readonly iteration: number
 }
@@ -38,16 +38,16 @@ export class JobRun {
     this.#abandonedSince = null
   }
 
-  look(look: JobLook): Sighting {
-    const { service, tasks, nodes, nowMs } = look
-    const run = [look.iteration, look.spec]
+  check(snapshot: JobSnapshot): FollowStatus {
+    const { service, tasks, nodes, nowMs } = snapshot
+    const run = [snapshot.iteration, snapshot.spec]
     this.#run ??= run
     this.#startedAt ??= nowMs
-    const done = new Set(tasks.filter(({ phase }) => phase === 'complete').map(placeOf))
-    const total = countRuns(look)
+    const done = new Set(tasks.filter(({ phase }) => phase === 'complete').map(getSlotKey))
+    const total = countRuns(snapshot)
     const progress = { done: Math.min(done.size, total), total }
     const log: string[] = []
-    const end = (state: Sighting['state'], detail: string, exitCode: number | null = null): Sighting => ({
+    const end = (state: FollowStatus['state'], detail: string, exitCode: number | null = null): FollowStatus => ({
       state,
       progress,
       detail,
@@ -61,7 +61,7 @@ export class JobRun {
       if (task.phase !== 'failed' || this.#failed.has(task.id)) continue
       this.#failed.set(task.id, task)
       this.#firstFailureAt ??= nowMs
-      log.push(`${task.name} failed${describeExit(task, look)}`)
+      log.push(`${task.name} failed${describeExit(task, snapshot)}`)
     }
     const { mode } = service
     if (mode.kind === 'replicated-job' && total === 0) return end('converged', 'The job has no task to run')
@@ -72,18 +72,18 @@ export class JobRun {
     const reachable = tasks.filter(({ nodeId }) => nodes.get(nodeId ?? '')?.state !== 'down')
     const running = reachable.filter(({ phase }) => phase === 'running')
     const hasOpenTask = reachable.some(({ phase }) => ['running', 'starting', 'pending'].includes(phase))
-    const failures = [...this.#failed.values()].filter((task) => !done.has(placeOf(task)))
+    const failures = [...this.#failed.values()].filter((task) => !done.has(getSlotKey(task)))
     const last = failures.at(-1)
     this.#abandonedSince = hasOpenTask || isGrowing ? null : (this.#abandonedSince ?? nowMs)
     if (last !== undefined) {
-      const attempts = failures.filter((task) => placeOf(task) === placeOf(last)).length
-      const failure = `The job failed${attempts > 1 ? ` ${attempts} times, last` : ''}${describeExit(last, look)}`
+      const attempts = failures.filter((task) => getSlotKey(task) === getSlotKey(last)).length
+      const failure = `The job failed${attempts > 1 ? ` ${attempts} times, last` : ''}${describeExit(last, snapshot)}`
       // When another task of a job completes, Docker replaces a failed task regardless of the restart policy.
       const isFinal = service.restart === 'none' && (done.size === 0 || !isJob(service))
       const graceMs = isFinal ? 0 : ABANDONED_AFTER_MS
       if (this.#abandonedSince !== null && nowMs - this.#abandonedSince >= graceMs)
         return end('failed', failure, last.exitCode)
-      if (this.#hasUsedUpRetries(look, attempts))
+      if (this.#hasUsedUpRetries(snapshot, attempts))
         return end(
           'failed',
           `${failure}; Docker ${hasOpenTask ? 'keeps retrying' : 'may retry'} it`,
@@ -93,46 +93,46 @@ export class JobRun {
 
     const isRunning = running.length > 0
     const idleMs = this.#stall.check(isRunning ? null : `${done.size}/${this.#failed.size}`, nowMs, reachable)
-    const state = isRunning ? `The job is running${onNodes(running, nodes)}` : describeWait(look)
-    const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + numberOf(restartPolicy(look, 'Delay')) / 1e6
+    const state = isRunning ? `The job is running${onNodes(running, nodes)}` : describeWait(snapshot)
+    const timeoutMs = STALL_TIMEOUT_MS + this.#stall.pullMs + numberOf(restartPolicy(snapshot, 'Delay')) / 1e6
     if (idleMs >= timeoutMs) return end('failed', `No progress for ${formatTimeout(timeoutMs)}. ${state}`)
     if (nowMs - this.#startedAt >= JOB_TIMEOUT_MS) {
       const timeout = formatTimeout(JOB_TIMEOUT_MS)
       return end('failed', `Swarmdeck stopped waiting after ${timeout} and did not stop the job. ${state}`)
     }
     const count = total > 1 ? `; ${done.size} of ${total} tasks are done` : ''
-    const retry = last !== undefined && isRunning ? `; an attempt failed${describeExit(last, look)}` : ''
+    const retry = last !== undefined && isRunning ? `; an attempt failed${describeExit(last, snapshot)}` : ''
     return { state: 'running', progress, detail: `${state}${count}${retry}`, log }
   }
 
-  #hasUsedUpRetries(look: JobLook, attempts: number): boolean {
-    const maxAttempts = numberOf(restartPolicy(look, 'MaxAttempts'))
+  #hasUsedUpRetries(snapshot: JobSnapshot, attempts: number): boolean {
+    const maxAttempts = numberOf(restartPolicy(snapshot, 'MaxAttempts'))
     // The first attempt does not count as a restart. Docker ignores the limit for global jobs.
     if (maxAttempts > 0) return attempts > maxAttempts
-    return attempts >= MIN_FAILURES && look.nowMs - (this.#firstFailureAt ?? look.nowMs) >= MIN_RETRY_MS
+    return attempts >= MIN_FAILURES && snapshot.nowMs - (this.#firstFailureAt ?? snapshot.nowMs) >= MIN_RETRY_MS
   }
 }
 
-const restartPolicy = ({ spec }: JobLook, field: string): unknown =>
-  at(spec, 'TaskTemplate', 'RestartPolicy', field)
+const restartPolicy = ({ spec }: JobSnapshot, field: string): unknown =>
+  getPath(spec, 'TaskTemplate', 'RestartPolicy', field)
 
 /** A global job must complete on every node that got a task. */
-function countRuns({ service: { mode }, tasks }: JobLook): number {
+function countRuns({ service: { mode }, tasks }: JobSnapshot): number {
   if (mode.kind === 'replicated-job') return mode.total
-  return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(placeOf)).size
+  return mode.kind === 'replicated' ? mode.replicas : new Set(tasks.map(getSlotKey)).size
 }
 
 /** As in ` on node2 with exit code 3`. */
-function describeExit(task: Task, { service, nodes }: JobLook): string {
+function describeExit(task: Task, { service, nodes }: JobSnapshot): string {
   return /non-zero exit/.test(task.error ?? '') && task.exitCode !== null
     ? `${onNodes([task], nodes)} with exit code ${task.exitCode}`
-    : `${onNodes([task], nodes)}: ${failureOf(task, service, nodes)}`
+    : `${onNodes([task], nodes)}: ${explainTaskFailure(task, service, nodes)}`
 }
 
-function describeWait(look: JobLook): string {
-  const { tasks, nodes } = look
+function describeWait(snapshot: JobSnapshot): string {
+  const { tasks, nodes } = snapshot
   const unfinished = tasks.filter(({ phase }) => phase !== 'complete' && phase !== 'failed')
-  const reason = describeDownNodes(unfinished, nodes) ?? troubleOf(look)
+  const reason = describeDownNodes(unfinished, nodes) ?? describeTaskProblem(snapshot)
   if (reason !== null) return `The job is waiting: ${reason}`
   if (tasks.length === 0) return 'The job has no task yet; it needs an active node that meets its constraints'
   return `The job is waiting for its task to start${onNodes(unfinished, nodes)}`

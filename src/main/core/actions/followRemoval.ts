@@ -2,7 +2,7 @@
 import type { Task } from '../../../shared/model/task.ts'
 import { TASK_STOP_TIMEOUT_MS } from './deadlines.ts'
 import { readTasks } from './readTasks.ts'
-import type { Follower, Sighting } from './sighting.ts'
+import type { Follower, FollowStatus } from './sighting.ts'
 import { onNodes } from './troubleInWords.ts'
 
 /** Filters GET /tasks by name prefix, because Docker cannot filter by a service that no longer exists. */
@@ -10,30 +10,30 @@ export function followRemoval(serviceId: string, name: string): Follower {
   let total = 0
   return {
     resume: () => {},
-    look: async (engine, nodes, signal) => {
+    poll: async (engine, nodes, signal) => {
       const names = { service: () => undefined, nodeName: (id: string) => nodes.get(id)?.hostname }
       const tasks = (await readTasks(engine, { name: [name] }, names, signal)).filter(
-        (task) => task.serviceId === serviceId && holdsContainer(task),
+        (task) => task.serviceId === serviceId && hasContainer(task),
       )
-      const left = tasks.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
-      total = Math.max(total, left.length)
-      return removalSighting(left.length, total, tasks.length - left.length, onNodes(left, nodes))
+      const remaining = tasks.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
+      total = Math.max(total, remaining.length)
+      return getRemovalStatus(remaining.length, total, tasks.length - remaining.length, onNodes(remaining, nodes))
     },
   }
 }
 
 /** Includes tasks whose container has yet to be created. */
-const holdsContainer = ({ phase }: Task): boolean =>
+const hasContainer = ({ phase }: Task): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'stopping'
 
 /**
  * @param unreachable tasks on down nodes, which stop when the node is back
  * @param location as in ` on node2`
  */
-export function removalSighting(left: number, total: number, outOfReach: number, location = ''): Sighting {
-  const progress = { done: total - left, total }
-  if (left > 0) {
-    const detail = left === 1 ? '1 task is still stopping' : `${left} tasks are still stopping`
+export function getRemovalStatus(remaining: number, total: number, unreachable: number, location = ''): FollowStatus {
+  const progress = { done: total - remaining, total }
+  if (remaining > 0) {
+    const detail = remaining === 1 ? '1 task is still stopping' : `${remaining} tasks are still stopping`
     return {
       state: 'running',
       progress,
@@ -43,9 +43,9 @@ export function removalSighting(left: number, total: number, outOfReach: number,
     }
   }
   const rest =
-    outOfReach === 0
+    unreachable === 0
       ? ''
-      : `; ${outOfReach === 1 ? '1 task' : `${outOfReach} tasks`} on a down node will stop when the node is back`
+      : `; ${unreachable === 1 ? '1 task' : `${unreachable} tasks`} on a down node will stop when the node is back`
   const detail = `Service and tasks removed${rest}`
   return { state: 'converged', progress, detail, log: [detail] }
 }

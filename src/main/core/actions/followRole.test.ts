@@ -1,7 +1,7 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { followRole } from './followRole.ts'
-import type { Sighting } from './sighting.ts'
+import type { FollowStatus } from './sighting.ts'
 
 const never = new AbortController().signal
 let fake: FakeEngine | undefined
@@ -11,51 +11,51 @@ afterEach(async () => {
 })
 
 /** Follows the promotion of node2. `after` advances the clock and polls once. */
-async function looking() {
+async function followPromotion() {
   vi.useFakeTimers({ toFake: ['Date'] })
-  const now: { state: string; reachability?: string } = { state: 'ready' }
+  const nodeStatus: { state: string; reachability?: string } = { state: 'ready' }
   const engine = await fakeEngine(() => ({
     body: {
       ID: 'id2',
       Spec: { Role: 'manager', Availability: 'active' },
       Description: { Hostname: 'node2' },
-      Status: { State: now.state },
-      ...(now.reachability === undefined ? {} : { ManagerStatus: { Reachability: now.reachability } }),
+      Status: { State: nodeStatus.state },
+      ...(nodeStatus.reachability === undefined ? {} : { ManagerStatus: { Reachability: nodeStatus.reachability } }),
     },
   }))
   fake = engine
   const follower = followRole('id2', 'manager', false)
-  const after = (seconds: number): Promise<Sighting> => {
+  const after = (seconds: number): Promise<FollowStatus> => {
     vi.setSystemTime(Date.now() + seconds * 1000)
-    return follower.look(engine.engine, new Map(), never)
+    return follower.poll(engine.engine, new Map(), never)
   }
-  return { now, after }
+  return { now: nodeStatus, after }
 }
 
 test('waits for an unreachable node and logs the likely blocked port once after two minutes', async () => {
-  const { now, after } = await looking()
+  const { now: nodeStatus, after } = await followPromotion()
   expect(await after(0)).toMatchObject({ state: 'running', detail: 'node2 is joining the managers' })
-  now.state = 'down'
+  nodeStatus.state = 'down'
   expect((await after(110)).detail).toBe('node2 is down; it becomes a manager once it is back')
   const detail =
     'node2 is down: unless it is powered off, the managers probably cannot reach its port 2377/tcp. Open that port, and node2 will become a manager automatically. It cannot be demoted until then'
   expect(await after(20)).toMatchObject({ state: 'running', detail, log: [detail] })
   expect(await after(1)).toMatchObject({ state: 'running', detail, log: [] })
-  now.state = 'ready'
-  now.reachability = 'unreachable'
+  nodeStatus.state = 'ready'
+  nodeStatus.reachability = 'unreachable'
   expect((await after(1)).detail).toMatch(
     /^node2 is not responding as a manager: .*2377.*, or demote node2 again$/,
   )
-  now.reachability = 'reachable'
+  nodeStatus.reachability = 'reachable'
   expect(await after(1)).toMatchObject({ state: 'converged', detail: 'node2 is a reachable manager' })
 })
 
 test('for a node promoted while down, the two minutes start when it is back', async () => {
-  const { now, after } = await looking()
-  now.state = 'down'
+  const { now: nodeStatus, after } = await followPromotion()
+  nodeStatus.state = 'down'
   await after(0)
   expect((await after(3600)).detail).toBe('node2 is down; it becomes a manager once it is back')
-  now.state = 'ready'
+  nodeStatus.state = 'ready'
   expect((await after(1)).detail).toBe('node2 is joining the managers')
   expect((await after(121)).detail).toContain('2377/tcp')
 })

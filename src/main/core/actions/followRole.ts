@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { getNode } from '../state/read/nodes.ts'
-import type { Follower, Sighting } from './sighting.ts'
+import type { Follower, FollowStatus } from './sighting.ts'
 
 type Role = SwarmNode['role']
 
@@ -10,7 +10,7 @@ type Role = SwarmNode['role']
  * A ready node normally becomes a manager within seconds. But the leader can stall for 90 seconds after
  * another manager has joined (Engine 20.10 on a busy host).
  */
-const patienceMs = 120_000
+const PROMOTION_STUCK_AFTER_MS = 120_000
 
 /**
  * Polls GET /nodes/{id}. After two minutes, reports the likely cause of a stuck promotion. Docker keeps trying.
@@ -19,32 +19,32 @@ const patienceMs = 120_000
 export function followRole(nodeId: string, role: Role, connected: boolean): Follower {
   let name = nodeId
   let readySince: number | null = null
-  let isTold = false
+  let isLogged = false
   return {
     resume: () => {},
-    look: async (engine, _, signal) => {
+    poll: async (engine, _, signal) => {
       try {
         const node = await getNode(engine, nodeId, signal)
         name = node.hostname
         // A demoted node still responds to manager requests for a moment.
         if (connected && role === 'worker' && node.role === 'worker' && node.manager === null) {
-          return ended('converged', blindNow(name))
+          return finalStatus('converged', describeSelfDemotion(name))
         }
-        const seen = roleSighting(node, role)
+        const status = getRoleStatus(node, role)
         if (node.state === 'ready') readySince ??= Date.now()
-        const isLate = readySince !== null && Date.now() - readySince > patienceMs
-        if (role === 'worker' || seen.state !== 'running' || !isLate) return seen
-        const detail = shutOut(node)
-        const log = isTold ? [] : [detail]
-        isTold = true
-        return { ...seen, detail, log }
+        const isLate = readySince !== null && Date.now() - readySince > PROMOTION_STUCK_AFTER_MS
+        if (role === 'worker' || status.state !== 'running' || !isLate) return status
+        const detail = describeBlockedPromotion(node)
+        const log = isLogged ? [] : [detail]
+        isLogged = true
+        return { ...status, detail, log }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
         if (error.code === 'engine.notFound')
-          return ended('superseded', `Someone removed ${name} during the role change`)
+          return finalStatus('superseded', `Someone removed ${name} during the role change`)
         // Workers reject node requests, so this error confirms the demotion.
         if (connected && role === 'worker' && error.code === 'swarm.notManager') {
-          return ended('converged', blindNow(name))
+          return finalStatus('converged', describeSelfDemotion(name))
         }
         throw error
       }
@@ -52,23 +52,23 @@ export function followRole(nodeId: string, role: Role, connected: boolean): Foll
   }
 }
 
-function roleSighting(
+function getRoleStatus(
   { hostname, role, state, manager }: Pick<SwarmNode, 'hostname' | 'role' | 'state' | 'manager'>,
-  wanted: Role,
-): Sighting {
-  if (role !== wanted) {
-    return ended('superseded', `Someone made ${hostname} a ${role} in the meantime`)
+  desired: Role,
+): FollowStatus {
+  if (role !== desired) {
+    return finalStatus('superseded', `Someone made ${hostname} a ${role} in the meantime`)
   }
-  if (wanted === 'worker') {
-    if (manager === null) return ended('converged', `${hostname} is a worker`)
+  if (desired === 'worker') {
+    if (manager === null) return finalStatus('converged', `${hostname} is a worker`)
     const detail = manager.leader
       ? `${hostname} is handing over leadership to another manager`
       : `${hostname} is still part of the manager quorum`
-    return going(detail)
+    return runningStatus(detail)
   }
-  if (manager?.reachability === 'reachable') return ended('converged', `${hostname} is a reachable manager`)
-  if (state !== 'ready') return going(`${hostname} is ${state}; it becomes a manager once it is back`)
-  return going(
+  if (manager?.reachability === 'reachable') return finalStatus('converged', `${hostname} is a reachable manager`)
+  if (state !== 'ready') return runningStatus(`${hostname} is ${state}; it becomes a manager once it is back`)
+  return runningStatus(
     manager === null
       ? `${hostname} is joining the managers`
       : `${hostname} is not responding to the other managers yet`,
@@ -76,18 +76,18 @@ function roleSighting(
 }
 
 /** The managers connect back to a new manager before they admit it. Until then, Docker refuses to demote it. */
-function shutOut({ hostname, state, manager }: SwarmNode): string {
-  const now = state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
-  const way =
+function describeBlockedPromotion({ hostname, state, manager }: SwarmNode): string {
+  const symptom = state === 'ready' ? 'is not responding as a manager:' : `is ${state}: unless it is powered off,`
+  const remedy =
     manager === null
       ? `and ${hostname} will become a manager automatically. It cannot be demoted until then`
       : `or demote ${hostname} again`
-  return `${hostname} ${now} the managers probably cannot reach its port 2377/tcp. Open that port, ${way}`
+  return `${hostname} ${symptom} the managers probably cannot reach its port 2377/tcp. Open that port, ${remedy}`
 }
 
-const blindNow = (name: string): string => `${name} is a worker; this connection needs another manager`
-const going = (detail: string): Sighting => ({ state: 'running', progress: null, detail, log: [] })
-const ended = (state: 'converged' | 'superseded', detail: string): Sighting => ({
+const describeSelfDemotion = (name: string): string => `${name} is a worker; this connection needs another manager`
+const runningStatus = (detail: string): FollowStatus => ({ state: 'running', progress: null, detail, log: [] })
+const finalStatus = (state: 'converged' | 'superseded', detail: string): FollowStatus => ({
   state,
   progress: null,
   detail,

@@ -1,23 +1,23 @@
 // Polls a service and its up-to-date tasks until the change has converged or the job has finished.
 import { AppError } from '../../../shared/errors.ts'
-import { at, numberOf } from '../../../shared/util/json.ts'
+import { getPath, numberOf } from '../../../shared/util/json.ts'
 import { isJob, isRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { normalizeService } from '../state/records/serviceRecord.ts'
 import type { TaskNames } from '../state/records/taskRecord.ts'
 import { rawService, readService, type RawService } from '../state/read/rawService.ts'
-import { rawServices } from '../state/read/rawServices.ts'
+import { listRawServices } from '../state/read/rawServices.ts'
 import { JobRun, readJobOutput } from './followJob.ts'
 import { readTasks } from './readTasks.ts'
-import { hasTurnedBack, ServiceConvergence } from './serviceConvergence.ts'
+import { isPausedOrRolledBack, ServiceConvergence } from './serviceConvergence.ts'
 import type { Follower, Nodes } from './sighting.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** Docker's default for UpdateConfig.Monitor. */
-const usualMonitor = 5e9
+const DEFAULT_MONITOR_NS = 5e9
 
-interface Reading {
+interface ServiceWithTasks {
   readonly raw: RawService
   readonly service: ReturnType<typeof normalizeService>
   /** The tasks of its current spec; for a job, of its current run. */
@@ -26,10 +26,10 @@ interface Reading {
   readonly tried: readonly Task[]
 }
 /** Resolves to undefined if the service does not exist. */
-type Read = (engine: Engine, id: string, nodes: Nodes, signal: AbortSignal) => Promise<Reading | undefined>
+type ServiceReader = (engine: Engine, id: string, nodes: Nodes, signal: AbortSignal) => Promise<ServiceWithTasks | undefined>
 
 interface FollowOptions {
-  readonly read?: Read
+  readonly read?: ServiceReader
   /** Follows the service as a job, whatever its mode. */
   readonly asJob?: boolean
   /** A job counts as converged once Docker has accepted the change. */
@@ -40,7 +40,7 @@ interface FollowOptions {
 export function followService(
   serviceId: string,
   rollback: boolean,
-  { read = readAlone, asJob = false, skipJob = false }: FollowOptions = {},
+  { read = readSingleService, asJob = false, skipJob = false }: FollowOptions = {},
 ): Follower {
   const convergence = new ServiceConvergence(rollback)
   const job = new JobRun()
@@ -51,25 +51,25 @@ export function followService(
       convergence.resume(Date.now())
       job.resume(Date.now())
     },
-    look: async (engine, nodes, signal) => {
+    poll: async (engine, nodes, signal) => {
       const reading = await read(engine, serviceId, nodes, signal)
       if (reading === undefined) {
         const detail = 'Someone removed the service in the meantime'
         return { state: 'superseded', progress: null, detail, log: [detail] }
       }
       const { raw, ...seen } = reading
-      const look = { ...seen, spec: raw.Spec, nodes, nowMs: Date.now() }
+      const snapshot = { ...seen, spec: raw.Spec, nodes, nowMs: Date.now() }
       if (asJob || startsRun(seen.service)) {
         if (skipJob)
           return { state: 'converged', progress: null, detail: 'The job is running again', log: [] }
-        const run = job.look({ ...look, iteration: iterationOf(raw['JobStatus']) })
+        const run = job.check({ ...snapshot, iteration: iterationOf(raw['JobStatus']) })
         if (run.state !== 'converged' && run.state !== 'failed') return { ...run, timeoutMs }
         const output = await readJobOutput(engine, seen.tasks, run.state === 'failed', signal)
         return { ...run, log: [...run.log, ...output] }
       }
       const policy = raw.Spec.UpdateConfig
-      const monitorMs = (policy?.Monitor || usualMonitor) / 1e6
-      return { ...convergence.look({ ...look, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }), timeoutMs }
+      const monitorMs = (policy?.Monitor || DEFAULT_MONITOR_NS) / 1e6
+      return { ...convergence.check({ ...snapshot, monitorMs, delayMs: (policy?.Delay ?? 0) / 1e6 }), timeoutMs }
     },
   }
 }
@@ -79,9 +79,9 @@ const startsRun = (service: Service): boolean =>
   isJob(service) || (isRunOnce(service) && (service.mode.kind !== 'replicated' || service.mode.replicas > 0))
 
 /** @param record a task, or the JobStatus of a service; 0 for other services and their tasks */
-const iterationOf = (record: unknown): number => numberOf(at(record, 'JobIteration', 'Index'))
+const iterationOf = (record: unknown): number => numberOf(getPath(record, 'JobIteration', 'Index'))
 
-const readAlone: Read = async (engine, id, nodes, signal) => {
+const readSingleService: ServiceReader = async (engine, id, nodes, signal) => {
   try {
     const raw = await readService(engine, id, signal)
     return (await withTasks(engine, [raw], nodes, signal)).get(raw.ID)
@@ -92,24 +92,24 @@ const readAlone: Read = async (engine, id, nodes, signal) => {
 }
 
 /** Slightly longer than the followers' poll interval, so that they all end up in the same batch. */
-const everyMs = 1200
-const readingMs = 25_000
+const BATCH_INTERVAL_MS = 1200
+const READ_TIMEOUT_MS = 25_000
 
 /** Combines the polls of many followed services into about one request per second. */
-export function readTogether(): Read {
-  let next: { readonly ids: Set<string>; readonly readings: Promise<ReadonlyMap<string, Reading>> } | null =
+export function createBatchReader(): ServiceReader {
+  let next: { readonly ids: Set<string>; readonly readings: Promise<ReadonlyMap<string, ServiceWithTasks>> } | null =
     null
-  let askedAt = 0
+  let requestedAt = 0
   return async (engine, id, nodes, signal) => {
     if (next === null) {
       const ids = new Set<string>()
-      const ask = async (): Promise<ReadonlyMap<string, Reading>> => {
-        await pause(Math.max(0, askedAt + everyMs - Date.now()), signal)
+      const readBatch = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
+        await pause(Math.max(0, requestedAt + BATCH_INTERVAL_MS - Date.now()), signal)
         next = null
-        askedAt = Date.now()
-        const limit = AbortSignal.any([signal, AbortSignal.timeout(readingMs)])
-        const readAll = async (): Promise<ReadonlyMap<string, Reading>> => {
-          const found = await rawServices(engine, [...ids], limit)
+        requestedAt = Date.now()
+        const limit = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
+        const readAll = async (): Promise<ReadonlyMap<string, ServiceWithTasks>> => {
+          const found = await listRawServices(engine, [...ids], limit)
           return withTasks(
             engine,
             found.map((each) => rawService.parse(each)),
@@ -123,7 +123,7 @@ export function readTogether(): Read {
           throw error
         })
       }
-      next = { ids, readings: ask() }
+      next = { ids, readings: readBatch() }
     }
     next.ids.add(id)
     return (await next.readings).get(id)
@@ -136,7 +136,7 @@ async function withTasks(
   found: readonly RawService[],
   nodes: Nodes,
   signal: AbortSignal,
-): Promise<ReadonlyMap<string, Reading>> {
+): Promise<ReadonlyMap<string, ServiceWithTasks>> {
   const services = new Map(found.map((raw) => [raw.ID, normalizeService(raw)]))
   const names: TaskNames = {
     service: (id) => services.get(id),
@@ -144,20 +144,20 @@ async function withTasks(
   }
   // `_up-to-date` also matches earlier runs of a job that was deployed again without a change.
   const iterations = new Map<unknown, number>(found.map((raw) => [raw.ID, iterationOf(raw['JobStatus'])]))
-  const isCurrentRun = (task: unknown): boolean => iterationOf(task) === iterations.get(at(task, 'ServiceID'))
+  const isCurrentRun = (task: unknown): boolean => iterationOf(task) === iterations.get(getPath(task, 'ServiceID'))
   const read = async (
     ids: readonly string[],
     filters: Readonly<Record<string, string[]>>,
   ): Promise<Task[]> =>
     ids.length === 0 ? [] : readTasks(engine, { service: ids, ...filters }, names, signal, isCurrentRun)
-  const back = [...services.values()].filter(hasTurnedBack).map(({ id }) => id)
+  const rolledBackIds = [...services.values()].filter(isPausedOrRolledBack).map(({ id }) => id)
   const tasks = await read([...services.keys()], { '_up-to-date': ['true'] })
-  const tried = await read(back, {})
+  const tried = await read(rolledBackIds, {})
   return new Map(
     found.flatMap((raw) => {
       const service = services.get(raw.ID)
-      const own = (all: readonly Task[]): Task[] => all.filter(({ serviceId }) => serviceId === raw.ID)
-      return service === undefined ? [] : [[raw.ID, { raw, service, tasks: own(tasks), tried: own(tried) }]]
+      const forService = (all: readonly Task[]): Task[] => all.filter(({ serviceId }) => serviceId === raw.ID)
+      return service === undefined ? [] : [[raw.ID, { raw, service, tasks: forService(tasks), tried: forService(tried) }]]
     }),
   )
 }

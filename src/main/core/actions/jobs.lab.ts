@@ -1,7 +1,7 @@
 // Jobs on a real swarm, through the REST API: a job's result is the result of the change that ran it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { WebHost } from '../../server/webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
@@ -27,7 +27,7 @@ describe.skipIf(!hasLab)('jobs', () => {
   }, TIMEOUT_MS)
 
   const call = (method: string, path: string, body?: object) =>
-    askHost(host, method, `/api/swarm/${path}`, body)
+    sendRequest(host, method, `/api/swarm/${path}`, body)
   const deploy = (name: string, script: string, settings: object, more: object = {}) => {
     const job = { image, command: ['sh', '-c', script], deploy: settings, ...more }
     return call('POST', 'deploy-stack', { name, compose: JSON.stringify({ services: { job } }), wait: 150 })
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('jobs', () => {
         { connectionId: lab.connectionId, stack: 'jobs-deploy' },
         lab.context,
       )
-      const restored = await lab.ended({
+      const restored = await lab.runToEnd({
         kind: 'stack.restore',
         stack: 'jobs-deploy',
         revision: revisions.at(-1)?.id ?? '',
@@ -123,7 +123,7 @@ describe.skipIf(!hasLab)('jobs', () => {
       expect(await call('PUT', `${path}/image?wait=100`, { image: newImage })).toMatchObject(failure(7))
       expect(await call('POST', `${path}/rollback?wait=100`, {})).toMatchObject(success)
       await eventually(async () => expect((await call('GET', path)).text).toContain('"health":"complete"'))
-      const edited = await lab.ended({
+      const edited = await lab.runToEnd({
         kind: 'service.edit',
         service: 'jobs-single',
         changes: [{ field: 'env', name: 'CODE', to: '8' }],
@@ -158,9 +158,9 @@ describe.skipIf(!hasLab)('jobs', () => {
         'echo x >> /data/runs; wc -l < /data/runs',
       )
       for (const count of ['1', '2', '3']) {
-        const { state, exitCode, log } = await lab.ended({ kind: 'service.restart', service: 'jobs-data' })
+        const { state, exitCode, log } = await lab.runToEnd({ kind: 'service.restart', service: 'jobs-data' })
         expect([state, exitCode, log.at(-1)?.text]).toEqual(['converged', 0, count])
-        if (count === '2') await lab.ended({ kind: 'service.scale', service: 'jobs-data', replicas: 0 })
+        if (count === '2') await lab.runToEnd({ kind: 'service.scale', service: 'jobs-data', replicas: 0 })
       }
     },
     TIMEOUT_MS,

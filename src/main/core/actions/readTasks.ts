@@ -1,8 +1,8 @@
 // Reads the tasks that an operation follows. Always uses a filter, never the full task list.
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { askJson } from '../docker/ask.ts'
-import { listOf } from '../docker/fields.ts'
+import { requestJson } from '../docker/ask.ts'
+import { parseList } from '../docker/fields.ts'
 import { normalizeTask, type TaskNames } from '../state/records/taskRecord.ts'
 
 /** GET /tasks with these filters. @param keep for conditions that Docker has no filter for */
@@ -13,8 +13,8 @@ export async function readTasks(
   signal: AbortSignal,
   keep: (raw: unknown) => boolean = () => true,
 ): Promise<Task[]> {
-  const raw = await askJson(engine, { path: '/tasks', query: { filters }, about: 'the tasks' }, signal)
-  return listOf(raw, 'the tasks')
+  const raw = await requestJson(engine, { path: '/tasks', query: { filters }, about: 'the tasks' }, signal)
+  return parseList(raw, 'the tasks')
     .filter(keep)
     .flatMap((each) => normalizeTask(each, names) ?? [])
 }

@@ -1,30 +1,30 @@
 // Turns a function with a progress callback into a generator of step progress.
-import type { Glimpse } from './steps.ts'
+import type { StepProgress } from './steps.ts'
 
-export type Say = (detail: string, log?: readonly string[]) => void
+export type ReportProgress = (detail: string, log?: readonly string[]) => void
 
 /** Yields each progress report from `work`, then returns its result or rethrows its error. */
-export async function* saying<T>(work: (say: Say) => Promise<T>): AsyncGenerator<Glimpse, T> {
-  const said: Glimpse[] = []
+export async function* withProgress<T>(work: (report: ReportProgress) => Promise<T>): AsyncGenerator<StepProgress, T> {
+  const queue: StepProgress[] = []
   const state = { open: true }
   let wake = (): void => {}
-  const say: Say = (detail, log = []) => {
-    said.push({ detail, log })
+  const report: ReportProgress = (detail, log = []) => {
+    queue.push({ detail, log })
     wake()
   }
-  const working = work(say).finally(() => {
+  const result = work(report).finally(() => {
     state.open = false
     wake()
   })
   // Prevents an unhandled rejection until the promise is awaited below.
-  working.catch(() => {})
+  result.catch(() => {})
   for (;;) {
-    const next = said.shift()
+    const next = queue.shift()
     if (next !== undefined) yield next
     else if (state.open) {
       await new Promise<void>((resolve) => {
         wake = resolve
       })
-    } else return await working
+    } else return await result
   }
 }

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
 import type { UpdateState } from '../../../shared/model/service.ts'
 import { taskPhaseOf } from '../state/taskPhase.ts'
-import { ServiceConvergence, type ServiceLook } from './serviceConvergence.ts'
+import { ServiceConvergence, type ServiceSnapshot } from './serviceConvergence.ts'
 
-function task(id: string, slot: number, state: Task['state'], more: Partial<Task> = {}): Task {
+function task(id: string, slot: number, state: Task['state'], overrides: Partial<Task> = {}): Task {
   const desiredState =
-    more.desiredState ?? (state === 'failed' || state === 'rejected' ? 'shutdown' : 'running')
+    overrides.desiredState ?? (state === 'failed' || state === 'rejected' ? 'shutdown' : 'running')
   return {
     id,
     version: 1,
@@ -25,7 +25,7 @@ function task(id: string, slot: number, state: Task['state'], more: Partial<Task
     restarts: 0,
     since: '2026-01-01T00:00:00Z',
     createdAt: '2026-01-01T00:00:00Z',
-    ...more,
+    ...overrides,
     desiredState,
   }
 }
@@ -36,38 +36,38 @@ const nodes = new Map([
 ])
 
 /** By default, the service has three replicas and each poll advances the clock by one second. */
-function watching({ rollback = false, replicas = 3 } = {}) {
+function createPoller({ rollback = false, replicas = 3 } = {}) {
   const convergence = new ServiceConvergence(rollback)
   let nowMs = 0
   return (
     tasks: readonly Task[],
-    more: {
+    overrides: {
       state?: UpdateState
       message?: string
       spec?: unknown
       tried?: readonly Task[]
       after?: number
-      mode?: ServiceLook['service']['mode']
-      restart?: ServiceLook['service']['restart']
+      mode?: ServiceSnapshot['service']['mode']
+      restart?: ServiceSnapshot['service']['restart']
     } = {},
   ) => {
-    nowMs += more.after ?? 1000
-    return convergence.look({
+    nowMs += overrides.after ?? 1000
+    return convergence.check({
       service: {
-        mode: more.mode ?? { kind: 'replicated', replicas },
-        restart: more.restart ?? 'any',
+        mode: overrides.mode ?? { kind: 'replicated', replicas },
+        restart: overrides.restart ?? 'any',
         constraints: ['node.labels.disk==ssd'],
         ports: [],
         update: {
-          state: more.state ?? 'none',
-          message: more.message ?? '',
+          state: overrides.state ?? 'none',
+          message: overrides.message ?? '',
           startedAt: null,
           completedAt: null,
         },
       },
-      spec: more.spec ?? { image: 'web:1' },
+      spec: overrides.spec ?? { image: 'web:1' },
       tasks,
-      tried: more.tried ?? [],
+      tried: overrides.tried ?? [],
       nodes,
       monitorMs: 5000,
       delayMs: 0,
@@ -79,117 +79,117 @@ const running = (count: number, prefix = 'a'): Task[] =>
   Array.from({ length: count }, (_, index) => task(`${prefix}${index + 1}`, index + 1, 'running'))
 
 test('without an update status, converges once all tasks have run for the monitor period', () => {
-  const look = watching()
-  expect(look(running(1))).toMatchObject({
+  const poll = createPoller()
+  expect(poll(running(1))).toMatchObject({
     state: 'running',
     progress: { done: 1, total: 3 },
     detail: '1 of 3 running',
   })
-  expect(look(running(3))).toMatchObject({
+  expect(poll(running(3))).toMatchObject({
     state: 'running',
     detail: 'All tasks running; waiting 5 s to verify that they are stable',
   })
-  expect(look(running(3), { after: 4000 })).toMatchObject({ state: 'running' })
-  expect(look(running(3))).toMatchObject({ state: 'converged', detail: 'All 3 tasks running' })
+  expect(poll(running(3), { after: 4000 })).toMatchObject({ state: 'running' })
+  expect(poll(running(3))).toMatchObject({ state: 'converged', detail: 'All 3 tasks running' })
 })
 
 test('a task replaced between two polls restarts the monitor period', () => {
-  const look = watching()
-  look(running(3))
-  look(running(3, 'b'), { after: 4000 })
-  expect(look(running(3, 'b'))).toMatchObject({ state: 'running' })
-  expect(look(running(3, 'b'), { after: 4000 })).toMatchObject({ state: 'converged' })
+  const poll = createPoller()
+  poll(running(3))
+  poll(running(3, 'b'), { after: 4000 })
+  expect(poll(running(3, 'b'))).toMatchObject({ state: 'running' })
+  expect(poll(running(3, 'b'), { after: 4000 })).toMatchObject({ state: 'converged' })
 })
 
 test('after a task failure, tasks must be stable for longer', () => {
-  const look = watching({ replicas: 1 })
-  look([])
+  const poll = createPoller({ replicas: 1 })
+  poll([])
   const failed = task('f', 1, 'failed', { error: 'task: non-zero exit (1)' })
-  look([failed, ...running(1)])
-  expect(look([failed, ...running(1)], { after: 6000 })).toMatchObject({ state: 'running' })
-  expect(look([failed, ...running(1)], { after: 4000 })).toMatchObject({ state: 'converged' })
+  poll([failed, ...running(1)])
+  expect(poll([failed, ...running(1)], { after: 6000 })).toMatchObject({ state: 'running' })
+  expect(poll([failed, ...running(1)], { after: 4000 })).toMatchObject({ state: 'converged' })
 })
 
 test('converges as soon as Docker reports the update as completed', () => {
-  const look = watching()
-  expect(look(running(1), { state: 'updating' })).toMatchObject({ state: 'running' })
-  expect(look(running(3), { state: 'updating', after: 60_000 })).toMatchObject({ state: 'running' })
-  expect(look(running(3), { state: 'completed' })).toMatchObject({ state: 'converged' })
+  const poll = createPoller()
+  expect(poll(running(1), { state: 'updating' })).toMatchObject({ state: 'running' })
+  expect(poll(running(3), { state: 'updating', after: 60_000 })).toMatchObject({ state: 'running' })
+  expect(poll(running(3), { state: 'completed' })).toMatchObject({ state: 'converged' })
 })
 
 test('a slow image pull gets an hour more', () => {
-  const look = watching({ replicas: 1 })
+  const poll = createPoller({ replicas: 1 })
   const pulling = [task('a', 1, 'preparing')]
-  look(pulling)
-  expect(look(pulling, { after: 65 * 60_000 }).state).toBe('running')
-  expect(look(pulling, { after: 6 * 60_000 })).toMatchObject({
+  poll(pulling)
+  expect(poll(pulling, { after: 65 * 60_000 }).state).toBe('running')
+  expect(poll(pulling, { after: 6 * 60_000 })).toMatchObject({
     state: 'failed',
     detail: expect.stringMatching(/70 min.*node1/),
   })
 })
 
 test('scaling down waits for the extra tasks to stop, unless their node is down', () => {
-  const look = watching({ replicas: 1 })
+  const poll = createPoller({ replicas: 1 })
   const surplus = task('x', 2, 'running', { desiredState: 'remove' })
-  expect(look([...running(1), surplus])).toMatchObject({ state: 'running', detail: '1 task stopping' })
+  expect(poll([...running(1), surplus])).toMatchObject({ state: 'running', detail: '1 task stopping' })
   const lost = { ...surplus, nodeId: 'n2' }
-  look([...running(1), lost])
-  expect(look([...running(1), lost], { after: 5000 })).toMatchObject({
+  poll([...running(1), lost])
+  expect(poll([...running(1), lost], { after: 5000 })).toMatchObject({
     state: 'converged',
     detail: '1 task running',
   })
 })
 
 test('scaling to 0 converges when no tasks are running', () => {
-  const look = watching({ replicas: 0 })
-  expect(look([])).toMatchObject({ state: 'converged', detail: 'No tasks running, as requested' })
+  const poll = createPoller({ replicas: 0 })
+  expect(poll([])).toMatchObject({ state: 'converged', detail: 'No tasks running, as requested' })
 })
 
 test('distinguishes a paused update, a rollback and a paused rollback, with the reason from Docker', () => {
-  expect(watching()(running(2), { state: 'paused', message: 'update paused due to failure' })).toMatchObject({
+  expect(createPoller()(running(2), { state: 'paused', message: 'update paused due to failure' })).toMatchObject({
     state: 'paused',
     detail: 'The update is paused: update paused due to failure',
   })
-  const look = watching()
-  look(running(2), { state: 'updating' })
+  const poll = createPoller()
+  poll(running(2), { state: 'updating' })
   const back = { spec: { image: 'web:0' }, message: 'update rolled back due to failure of task x' }
-  expect(look(running(2), { state: 'rollback_started', ...back })).toMatchObject({
+  expect(poll(running(2), { state: 'rollback_started', ...back })).toMatchObject({
     state: 'running',
     detail: 'Rolling back: update rolled back due to failure of task x',
   })
-  expect(look(running(3), { state: 'rollback_completed', ...back })).toMatchObject({ state: 'rolledBack' })
-  expect(watching({ rollback: true })(running(1), { state: 'rollback_paused', message: 'm' })).toMatchObject({
+  expect(poll(running(3), { state: 'rollback_completed', ...back })).toMatchObject({ state: 'rolledBack' })
+  expect(createPoller({ rollback: true })(running(1), { state: 'rollback_paused', message: 'm' })).toMatchObject({
     state: 'paused',
   })
 })
 
 test('a rollback reports why the new version did not start, even after it completes', () => {
-  const look = watching()
-  look(running(2), { state: 'updating' })
+  const poll = createPoller()
+  poll(running(2), { state: 'updating' })
   const error = 'No such image: web:9'
   const tried = [task('culprit', 1, 'rejected', { image: 'web:9', error }), task('later', 2, 'failed')]
   const spec = { image: 'web:0' }
   const message = 'update rolled back due to failure or early termination of task culprit'
   const why = `the image cannot be pulled: web:9 (engine: ${error})`
-  expect(look(running(2), { state: 'rollback_started', message, spec, tried }).detail).toBe(
+  expect(poll(running(2), { state: 'rollback_started', message, spec, tried }).detail).toBe(
     `Rolling back: ${why}`,
   )
   const done = { state: 'rollback_completed', message: 'rollback completed', spec } as const
-  expect(look(running(3), done)).toMatchObject({ state: 'rolledBack', detail: why })
+  expect(poll(running(3), done)).toMatchObject({ state: 'rolledBack', detail: why })
 })
 
 test('a requested rollback converges', () => {
-  const look = watching({ rollback: true })
-  const byHand = { message: 'manually requested rollback' }
-  expect(look(running(1), { state: 'rollback_started', ...byHand })).toMatchObject({ state: 'running' })
-  expect(look(running(3), { state: 'rollback_completed', ...byHand })).toMatchObject({ state: 'converged' })
+  const poll = createPoller({ rollback: true })
+  const manual = { message: 'manually requested rollback' }
+  expect(poll(running(1), { state: 'rollback_started', ...manual })).toMatchObject({ state: 'running' })
+  expect(poll(running(3), { state: 'rollback_completed', ...manual })).toMatchObject({ state: 'converged' })
 })
 
 test('is superseded if someone else changes the service or rolls it back', () => {
-  const look = watching()
-  look(running(1))
-  expect(look(running(1), { spec: { image: 'web:9' } })).toMatchObject({ state: 'superseded' })
-  const other = watching()
+  const poll = createPoller()
+  poll(running(1))
+  expect(poll(running(1), { spec: { image: 'web:9' } })).toMatchObject({ state: 'superseded' })
+  const other = createPoller()
   other(running(1), { state: 'updating' })
   expect(
     other(running(1), {
@@ -201,68 +201,68 @@ test('is superseded if someone else changes the service or rolls it back', () =>
 })
 
 test('fails after three failures in one slot, and logs each once', () => {
-  const look = watching({ replicas: 1 })
+  const poll = createPoller({ replicas: 1 })
   const failed = (n: number): Task => task(`f${n}`, 1, 'failed', { error: 'task: non-zero exit (3)' })
   const next = task('next', 1, 'ready', { desiredState: 'ready' })
-  look([next])
-  expect(look([failed(1), next]).log).toEqual(['web.1 failed on node1: task: non-zero exit (3)'])
-  expect(look([failed(1), failed(2), next])).toMatchObject({
+  poll([next])
+  expect(poll([failed(1), next]).log).toEqual(['web.1 failed on node1: task: non-zero exit (3)'])
+  expect(poll([failed(1), failed(2), next])).toMatchObject({
     state: 'running',
     detail: expect.stringMatching(/^Waiting: exits with code 3/),
   })
-  expect(look([failed(1), failed(2), failed(3), next])).toMatchObject({
+  expect(poll([failed(1), failed(2), failed(3), next])).toMatchObject({
     state: 'failed',
     detail: expect.stringMatching(/^Its tasks keep failing: .*non-zero exit \(3\)/),
   })
 })
 
 test('ignores failures from before the change, and leaves failures during an update to Docker', () => {
-  const look = watching({ replicas: 1 })
+  const poll = createPoller({ replicas: 1 })
   const old = [1, 2, 3].map((n) => task(`f${n}`, 1, 'failed'))
-  expect(look(old)).toMatchObject({ state: 'running', log: [] })
-  const updating = watching({ replicas: 1 })
+  expect(poll(old)).toMatchObject({ state: 'running', log: [] })
+  const updating = createPoller({ replicas: 1 })
   updating([], { state: 'updating' })
   expect(updating(old, { state: 'updating' })).toMatchObject({ state: 'running' })
 })
 
 test('fails if a failed task is not restarted', () => {
-  const look = watching({ replicas: 1 })
-  look([])
+  const poll = createPoller({ replicas: 1 })
+  poll([])
   const failed = [task('f', 1, 'failed', { error: 'task: non-zero exit (1)' })]
-  expect(look(failed)).toMatchObject({ state: 'running' })
-  expect(look(failed, { after: 15_000 })).toMatchObject({
+  expect(poll(failed)).toMatchObject({ state: 'running' })
+  expect(poll(failed, { after: 15_000 })).toMatchObject({
     state: 'failed',
     detail: expect.stringMatching(/not restarted/),
   })
 })
 
 test('waits for a suitable node, gives the reason, and fails after ten minutes without progress', () => {
-  const look = watching({ replicas: 1 })
+  const poll = createPoller({ replicas: 1 })
   const stuck = [
     task('p', 1, 'pending', {
       nodeId: null,
       error: 'no suitable node (scheduling constraints not satisfied on 2 nodes)',
     }),
   ]
-  expect(look(stuck)).toMatchObject({
+  expect(poll(stuck)).toMatchObject({
     state: 'running',
     detail:
       'Waiting: no node meets its constraints (node.labels.disk==ssd) (engine: no suitable node (scheduling constraints not satisfied on 2 nodes))',
   })
-  expect(look(stuck, { after: 9 * 60_000 })).toMatchObject({ state: 'running' })
-  expect(look(stuck, { after: 2 * 60_000 })).toMatchObject({
+  expect(poll(stuck, { after: 9 * 60_000 })).toMatchObject({ state: 'running' })
+  expect(poll(stuck, { after: 2 * 60_000 })).toMatchObject({
     state: 'failed',
     detail: expect.stringMatching(/^No progress for 10 min/),
   })
 })
 
 test('a global service converges when a task is running on each node', () => {
-  const look = watching()
+  const poll = createPoller()
   const mode = { kind: 'global' } as const
-  expect(look([], { mode })).toMatchObject({ state: 'running' })
+  expect(poll([], { mode })).toMatchObject({ state: 'running' })
   const one = task('g1', 0, 'running', { slot: null, nodeId: 'n1' })
-  look([one], { mode })
-  expect(look([one], { mode, after: 5000 })).toMatchObject({
+  poll([one], { mode })
+  expect(poll([one], { mode, after: 5000 })).toMatchObject({
     state: 'converged',
     progress: { done: 1, total: 1 },
   })
@@ -275,7 +275,7 @@ describe('a service that runs once', () => {
     task(`done${slot}`, slot, 'complete', { desiredState: 'shutdown', ...at(second) })
 
   test.each(['none', 'on-failure'] as const)('converges once its task has completed (%s)', (restart) => {
-    expect(watching({ replicas: 1 })([done(1)], { restart })).toMatchObject({
+    expect(createPoller({ replicas: 1 })([done(1)], { restart })).toMatchObject({
       state: 'converged',
       progress: { done: 1, total: 1 },
       detail: '1 task completed',
@@ -283,46 +283,46 @@ describe('a service that runs once', () => {
   })
 
   test('converges only when every task is running or completed', () => {
-    const look = watching({ replicas: 2 })
-    expect(look([done(1)], once)).toMatchObject({ state: 'running', detail: '1 of 2 completed' })
+    const poll = createPoller({ replicas: 2 })
+    expect(poll([done(1)], once)).toMatchObject({ state: 'running', detail: '1 of 2 completed' })
     const other = task('a2', 2, 'running')
-    expect(look([done(1), other], once)).toMatchObject({
+    expect(poll([done(1), other], once)).toMatchObject({
       state: 'running',
       detail: 'All tasks running or completed; waiting 5 s to verify that they are stable',
     })
-    expect(look([done(1), done(2)], once)).toMatchObject({
+    expect(poll([done(1), done(2)], once)).toMatchObject({
       state: 'converged',
       detail: 'All 2 tasks completed',
     })
   })
 
   test('may fail before it completes', () => {
-    const look = watching({ replicas: 2 })
-    look([], once)
+    const poll = createPoller({ replicas: 2 })
+    poll([], once)
     const failed = [1, 2, 3].map((n) => task(`f${n}`, 1, 'failed', at(n)))
     const next = task('a2', 2, 'preparing')
-    look([...failed.slice(0, 1), next], once)
-    expect(look([...failed, done(1, 4), next], once)).toMatchObject({
+    poll([...failed.slice(0, 1), next], once)
+    expect(poll([...failed, done(1, 4), next], once)).toMatchObject({
       state: 'running',
       detail: '1 of 2 completed',
     })
-    expect(look([...failed, done(1, 4), done(2)], { ...once, after: 20_000 })).toMatchObject({
+    expect(poll([...failed, done(1, 4), done(2)], { ...once, after: 20_000 })).toMatchObject({
       state: 'converged',
     })
   })
 
   test('fails if its last task failed', () => {
-    const look = watching({ replicas: 1 })
-    look([], once)
+    const poll = createPoller({ replicas: 1 })
+    poll([], once)
     const tasks = [done(1), task('f', 1, 'failed', at(1))]
-    look(tasks, once)
-    expect(look(tasks, { ...once, after: 15_000 })).toMatchObject({ state: 'failed' })
+    poll(tasks, once)
+    expect(poll(tasks, { ...once, after: 15_000 })).toMatchObject({ state: 'failed' })
   })
 
   test('in global mode, counts completed tasks on nodes that have gone down since', () => {
     const mode = { kind: 'global' } as const
     const on = (nodeId: string) => ({ ...done(0), id: nodeId, slot: null, nodeId })
-    expect(watching()([on('n1'), on('n2')], { ...once, mode })).toMatchObject({
+    expect(createPoller()([on('n1'), on('n2')], { ...once, mode })).toMatchObject({
       state: 'converged',
       progress: { done: 2, total: 2 },
     })
@@ -334,48 +334,48 @@ describe('a service that runs once', () => {
       state: 'paused',
       message: 'update paused due to failure or early termination of task done1',
     } as const
-    expect(watching({ replicas: 1 })([done(1)], paused)).toMatchObject({ state: 'converged' })
-    expect(watching({ replicas: 2 })([done(1)], paused)).toMatchObject({ state: 'paused' })
+    expect(createPoller({ replicas: 1 })([done(1)], paused)).toMatchObject({ state: 'converged' })
+    expect(createPoller({ replicas: 2 })([done(1)], paused)).toMatchObject({ state: 'paused' })
   })
 
   test('does not count completed tasks if the restart condition is `any`', () => {
-    expect(watching({ replicas: 1 })([done(1)])).toMatchObject({ state: 'running', detail: '0 of 1 running' })
+    expect(createPoller({ replicas: 1 })([done(1)])).toMatchObject({ state: 'running', detail: '0 of 1 running' })
   })
 })
 
 test('reports when the first health check is due', () => {
-  const look = watching({ replicas: 1 })
+  const poll = createPoller({ replicas: 1 })
   const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
   const spec = { TaskTemplate: { ContainerSpec: { Healthcheck: check } } }
   const waiting = task('a', 1, 'starting', { since: new Date(0).toISOString() })
-  expect(look([waiting], { spec }).detail).toBe('0 of 1 running; first health check in 4 s')
+  expect(poll([waiting], { spec }).detail).toBe('0 of 1 running; first health check in 4 s')
 })
 
 describe('every wait has a deadline', () => {
   const after = 11 * 60_000
 
   test('an update that waits for a node that is down names the node', () => {
-    const look = watching()
+    const poll = createPoller()
     const onNode = (id: string, nodeId: string, state: Task['state']) =>
       task(id, 0, state, { slot: null, nodeId })
     const tasks = [onNode('a', 'n1', 'running'), onNode('b', 'n2', 'assigned')]
     const update = { state: 'updating', mode: { kind: 'global' } } as const
     const detail = expect.stringContaining('node2')
-    expect(look(tasks, update)).toMatchObject({ state: 'running', detail })
-    expect(look(tasks, { ...update, after })).toMatchObject({ state: 'failed', detail })
+    expect(poll(tasks, update)).toMatchObject({ state: 'running', detail })
+    expect(poll(tasks, { ...update, after })).toMatchObject({ state: 'failed', detail })
   })
 
   test('an automatic rollback that hangs', () => {
-    const look = watching()
-    expect(look(running(1), { state: 'rollback_started' }).state).toBe('running')
-    expect(look(running(1), { state: 'rollback_started', after }).state).toBe('failed')
+    const poll = createPoller()
+    expect(poll(running(1), { state: 'rollback_started' }).state).toBe('running')
+    expect(poll(running(1), { state: 'rollback_started', after }).state).toBe('failed')
   })
 
   test('a task that keeps exiting with code 0 and restarting', () => {
-    const look = watching({ replicas: 1 })
+    const poll = createPoller({ replicas: 1 })
     const states = Array.from({ length: 12 }, (_, round) => {
-      look(running(1, `round${round}`), { after: 60_000 })
-      return look([task(`next${round}`, 1, 'ready')]).state
+      poll(running(1, `round${round}`), { after: 60_000 })
+      return poll([task(`next${round}`, 1, 'ready')]).state
     })
     expect([states[0], states.at(-1)]).toEqual(['running', 'failed'])
   })

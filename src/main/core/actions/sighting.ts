@@ -5,7 +5,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
 import { PULL_ALLOWANCE_MS } from './deadlines.ts'
 
-export interface Sighting {
+export interface FollowStatus {
   /** `running` while there is more to wait for. */
   readonly state: OperationState
   /** Null if there is nothing to count. */
@@ -15,7 +15,7 @@ export interface Sighting {
   /** New log lines since the last poll. */
   readonly log: readonly string[]
   /** The cluster is temporarily unreachable; `detail` gives the reason. */
-  readonly isAway?: boolean
+  readonly isUnreachable?: boolean
   /** How long this state may last without progress. Default: `STALL_TIMEOUT_MS`. Infinite if the follower has its own deadline. */
   readonly timeoutMs?: number
   /** Set when a job has finished. */
@@ -26,7 +26,7 @@ export type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 
 /** Polls one change. `resume` is called if the connection was lost since the last poll. */
 export interface Follower {
-  look(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<Sighting>
+  poll(engine: Engine, nodes: Nodes, signal: AbortSignal): Promise<FollowStatus>
   resume(): void
 }
 

@@ -3,24 +3,24 @@ import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
-import type { StepSighting } from './accepted.ts'
-import { insist, takeSteps, type Step } from './steps.ts'
+import type { StepStatus } from './accepted.ts'
+import { retryRequest, runSteps, type Step } from './steps.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-const minute = 60_000
+const MINUTE_MS = 60_000
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the engine is never called
 const tools = { engine: async () => ({}) as Engine, state: () => emptyClusterState({ state: 'idle' }) }
-const answer = (statusCode: number, message: string): AppError =>
+const dockerError = (statusCode: number, message: string): AppError =>
   toAppError({ statusCode, json: { message } }, 'Creating web')
 
 /** Retries `attempt`. Returns null if it is still retrying after `ms`. */
-async function after(ms: number, attempt: () => Promise<string>): Promise<unknown> {
+async function resultAfter(ms: number, attempt: () => Promise<string>): Promise<unknown> {
   const stop = new AbortController()
   let end: unknown = null
   const trying = (async () => {
-    const steps = insist(tools, stop.signal, attempt)
+    const steps = retryRequest(tools, stop.signal, attempt)
     let next = await steps.next()
     while (next.done !== true) next = await steps.next()
     return next.value
@@ -31,21 +31,21 @@ async function after(ms: number, attempt: () => Promise<string>): Promise<unknow
   await vi.advanceTimersByTimeAsync(ms)
   const seen = end
   stop.abort()
-  await vi.advanceTimersByTimeAsync(minute)
+  await vi.advanceTimersByTimeAsync(MINUTE_MS)
   await trying
   return seen
 }
 
 it('does not retry a forbidden request', async () => {
-  const attempt = vi.fn(async () => Promise.reject(answer(403, 'forbidden by administrative rules')))
-  expect(await after(minute, attempt)).toMatchObject({ code: 'engine.invalid' })
+  const attempt = vi.fn(async () => Promise.reject(dockerError(403, 'forbidden by administrative rules')))
+  expect(await resultAfter(MINUTE_MS, attempt)).toMatchObject({ code: 'engine.invalid' })
   expect(attempt).toHaveBeenCalledTimes(1)
 })
 
 it('retries server errors only for as long as a leader election can take', async () => {
-  const attempt = async (): Promise<string> => Promise.reject(answer(500, 'something broke'))
-  expect(await after(4 * minute, attempt)).toBeNull()
-  const error = await after(6 * minute, attempt)
+  const attempt = async (): Promise<string> => Promise.reject(dockerError(500, 'something broke'))
+  expect(await resultAfter(4 * MINUTE_MS, attempt)).toBeNull()
+  const error = await resultAfter(6 * MINUTE_MS, attempt)
   expect(error).toMatchObject({ code: 'engine.failed' })
   expect(String(error)).toContain('something broke. Docker has been returning this error for 5 minutes.')
 })
@@ -53,19 +53,19 @@ it('retries server errors only for as long as a leader election can take', async
 it('keeps retrying while the connection is lost or the swarm has no leader', async () => {
   const lost = async (): Promise<string> => Promise.reject(new AppError('link.lost', 'The link is lost.'))
   const leaderless = async (): Promise<string> =>
-    Promise.reject(answer(500, 'The swarm does not have a leader.'))
-  expect(await after(30 * minute, lost)).toBeNull()
-  expect(await after(30 * minute, leaderless)).toBeNull()
+    Promise.reject(dockerError(500, 'The swarm does not have a leader.'))
+  expect(await resultAfter(30 * MINUTE_MS, lost)).toBeNull()
+  expect(await resultAfter(30 * MINUTE_MS, leaderless)).toBeNull()
 })
 
 describe('steps with dependencies', () => {
-  const closing = { done: () => 'All done', standing: () => 'Half done' }
+  const summary = { done: () => 'All done', standing: () => 'Half done' }
   /** A step that finishes after `ms`. */
   const step = (id: string, needs: readonly string[], ms: number, error?: AppError): Step => ({
     id,
     title: id,
     needs,
-    take: async function* () {
+    run: async function* () {
       yield { detail: `${id} runs`, progress: { done: 0, total: 1 } }
       await new Promise((resolve) => setTimeout(resolve, ms))
       if (error !== undefined) throw error
@@ -73,29 +73,29 @@ describe('steps with dependencies', () => {
       return { state: 'done', detail: 'ok' }
     },
   })
-  const states = (sighting: StepSighting | undefined): string =>
-    sighting?.steps.map(({ title, state }) => `${title} ${state}`).join(', ') ?? ''
+  const states = (status: StepStatus | undefined): string =>
+    status?.steps.map(({ title, state }) => `${title} ${state}`).join(', ') ?? ''
 
-  async function all(
+  async function runAll(
     steps: readonly Step[],
-    onEach: (sighting: StepSighting) => void = () => {},
+    onEach: (status: StepStatus) => void = () => {},
     stop = new AbortController(),
-  ): Promise<{ readonly seen: readonly StepSighting[]; readonly error: unknown }> {
-    const seen: StepSighting[] = []
+  ): Promise<{ readonly seen: readonly StepStatus[]; readonly error: unknown }> {
+    const seen: StepStatus[] = []
     let error: unknown = null
-    const taking = (async () => {
-      for await (const sighting of takeSteps(steps, closing, tools, stop.signal)) {
-        seen.push(sighting)
-        onEach(sighting)
+    const running = (async () => {
+      for await (const status of runSteps(steps, summary, tools, stop.signal)) {
+        seen.push(status)
+        onEach(status)
       }
     })().catch((thrown: unknown) => (error = thrown))
-    await vi.advanceTimersByTimeAsync(minute)
-    await taking
+    await vi.advanceTimersByTimeAsync(MINUTE_MS)
+    await running
     return { seen, error }
   }
 
   it('run in parallel once their dependencies are done, and sum their progress', async () => {
-    const { seen } = await all([
+    const { seen } = await runAll([
       step('a', [], 5),
       step('b', ['a'], 5),
       step('c', ['a'], 5),
@@ -108,7 +108,7 @@ describe('steps with dependencies', () => {
 
   it('are skipped only if they depend on a failed step', async () => {
     const broken = new AppError('timeout', 'b is silent.')
-    const { seen, error } = await all([
+    const { seen, error } = await runAll([
       step('a', [], 5),
       step('b', ['a'], 5, broken),
       step('c', ['a'], 20),
@@ -122,13 +122,13 @@ describe('steps with dependencies', () => {
   it('start once Docker has accepted their dependency, while it is still being followed', async () => {
     const followed: Step = {
       ...step('a', [], 5),
-      take: async function* () {
+      run: async function* () {
         yield { detail: 'accepted', isAccepted: true }
         await new Promise((resolve) => setTimeout(resolve, 50))
         return { state: 'done', detail: 'converged' }
       },
     }
-    const { seen } = await all([followed, step('b', ['a'], 5)])
+    const { seen } = await runAll([followed, step('b', ['a'], 5)])
     expect(seen.map(states)).toContain('a running, b done')
     expect(seen.at(-1)).toMatchObject({ state: 'converged' })
   })
@@ -136,10 +136,10 @@ describe('steps with dependencies', () => {
   it('do not run again if already done, and do not start after a stop', async () => {
     const before: Step = {
       ...step('a', [], 5, new AppError('internal', 'taken')),
-      already: async () => 'It was there',
+      checkDone: async () => 'It was there',
     }
     const stop = new AbortController()
-    const { seen } = await all(
+    const { seen } = await runAll(
       [before, step('b', ['a'], 5), step('c', ['b'], 5)],
       ({ detail }) => {
         if (detail === 'b runs') stop.abort()

@@ -3,21 +3,21 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { OperationStep } from '../../../shared/model/operation.ts'
 import { RETRY_TIMEOUT_MS, unreachableError } from './deadlines.ts'
-import { passes, followBy } from './follow.ts'
-import type { Follower, Sighting } from './sighting.ts'
+import { isTransientError, runFollower } from './follow.ts'
+import type { Follower, FollowStatus } from './sighting.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { StepSighting, StepTools } from './accepted.ts'
+import type { StepStatus, StepTools } from './accepted.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
-export interface Glimpse {
+export interface StepProgress {
   readonly detail: string
-  readonly progress?: StepSighting['progress']
+  readonly progress?: StepStatus['progress']
   readonly log?: readonly string[]
   /** Docker does the rest, so dependent steps can start while this step is still being followed. */
   readonly isAccepted?: boolean
   /** The cluster is temporarily unreachable; `detail` gives the reason. */
-  readonly isAway?: boolean
+  readonly isUnreachable?: boolean
 }
 
 /** `superseded`: someone else made a conflicting change. */
@@ -42,116 +42,116 @@ export interface Step {
   /** If this step throws, stop all other steps. By default, only its dependents are skipped. */
   readonly halts?: boolean
   /** Returns a short description if the step is already done, as after an earlier run. Otherwise null. */
-  already?(tools: StepTools, signal: AbortSignal): Promise<string | null>
+  checkDone?(tools: StepTools, signal: AbortSignal): Promise<string | null>
   /** Must return soon after `signal` aborts. If it throws, dependent steps are skipped. */
-  take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome>
+  run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome>
 }
 
-export interface Closing {
+export interface StepsSummary {
   /** One clause about the overall progress. If missing or null, the latest step update is shown. */
   now?(): string | null
   /** The result after all steps have run. A plain string means `converged`. */
-  done(): string | Pick<StepSighting, 'state' | 'detail' | 'exitCode'>
+  done(): string | Pick<StepStatus, 'state' | 'detail' | 'exitCode'>
   /** The state after a failure or stop, as one sentence without a period. Called after the cleanup steps. */
-  standing(): string
+  describeState(): string
 }
 
 /** How long cleanup steps may continue after a stop. */
-const puttingBackMs = 60_000
-const atOnce = 8
+const CLEANUP_TIMEOUT_MS = 60_000
+const MAX_PARALLEL_STEPS = 8
 
 /** Yields a status after each change. Ends with a state other than `running`, or throws a failed step's error. */
-export async function* takeSteps(
+export async function* runSteps(
   steps: readonly Step[],
-  closing: Closing,
+  summary: StepsSummary,
   tools: StepTools,
   signal: AbortSignal,
-): AsyncGenerator<StepSighting> {
-  const board = new Board(steps, closing, signal)
+): AsyncGenerator<StepStatus> {
+  const tracker = new StepTracker(steps, summary, signal)
   let open = 0
   for (;;) {
-    if (signal.aborted && board.isWaiting) board.end ??= stoppedByUser
-    for (const index of board.ready().slice(0, atOnce - board.busy)) {
+    if (signal.aborted && tracker.isWaiting) tracker.end ??= stoppedByUser
+    for (const index of tracker.ready().slice(0, MAX_PARALLEL_STEPS - tracker.busy)) {
       open += 1
-      void takeStep(board, index, tools).finally(() => {
+      void runStep(tracker, index, tools).finally(() => {
         open -= 1
-        board.wake()
+        tracker.wake()
       })
     }
-    const next = board.next()
+    const next = tracker.next()
     if (next !== null) {
-      yield next.sighting
-      next.taken()
+      yield next.status
+      next.acknowledge()
     } else if (open === 0) break
-    else await board.changed()
+    else await tracker.changed()
   }
-  board.leaveOut()
-  const { end } = board
+  tracker.skipRemaining()
+  const { end } = tracker
   if (end === null) {
-    const closed = closing.done()
+    const closed = summary.done()
     const result = typeof closed === 'string' ? { state: 'converged' as const, detail: closed } : closed
     const { detail } = result
-    yield { ...board.seen(detail, board.isSaid(detail) ? [] : [detail]), ...result }
+    yield { ...tracker.toStatus(detail, tracker.isLastDetail(detail) ? [] : [detail]), ...result }
     return
   }
   if ('error' in end) {
-    yield board.seen(closing.standing())
-    throw withStanding(end.error, closing.standing())
+    yield tracker.toStatus(summary.describeState())
+    throw withStateSummary(end.error, summary.describeState())
   }
-  const detail = `${end.why}. ${closing.standing()}`
-  yield { ...board.seen(detail, [detail]), state: end.state }
+  const detail = `${end.why}. ${summary.describeState()}`
+  yield { ...tracker.toStatus(detail, [detail]), state: end.state }
 }
 
 /** Never rejects: the outcome is recorded in the tracker. */
-async function takeStep(board: Board, index: number, tools: StepTools): Promise<void> {
-  const step = board.step(index)
-  board.mark(index, 'running', '')
-  await board.tell({ detail: step.title })
-  if (board.stop.aborted && step.always !== true) {
-    board.mark(index, 'waiting', '')
+async function runStep(tracker: StepTracker, index: number, tools: StepTools): Promise<void> {
+  const step = tracker.step(index)
+  tracker.mark(index, 'running', '')
+  await tracker.report({ detail: step.title })
+  if (tracker.stop.aborted && step.always !== true) {
+    tracker.mark(index, 'waiting', '')
     return
   }
-  const limit = step.always === true ? lingering(board.stop) : { signal: board.stop, end: () => {} }
+  const limit = step.always === true ? delayAbort(tracker.stop) : { signal: tracker.stop, end: () => {} }
   try {
-    const before = (await step.already?.(tools, limit.signal)) ?? null
-    const outcome = before === null ? await take(board, index, tools, limit.signal) : done(before)
+    const before = (await step.checkDone?.(tools, limit.signal)) ?? null
+    const outcome = before === null ? await consumeStep(tracker, index, tools, limit.signal) : done(before)
     if (outcome.state === 'stopped') {
-      board.mark(index, outcome.step?.state ?? 'skipped', outcome.step?.detail ?? 'Stopped before completion')
-      board.end ??= stoppedByUser
+      tracker.mark(index, outcome.step?.state ?? 'skipped', outcome.step?.detail ?? 'Stopped before completion')
+      tracker.end ??= stoppedByUser
       return
     }
     const { state, detail } = outcome
     if (state === 'failed') {
-      board.failed ??= outcome.error ?? null
-      board.mark(index, 'failed', detail)
-      await board.tell({ detail, log: [`${step.title} failed: ${detail}`] })
+      tracker.failed ??= outcome.error ?? null
+      tracker.mark(index, 'failed', detail)
+      await tracker.report({ detail, log: [`${step.title} failed: ${detail}`] })
       return
     }
-    board.mark(index, state === 'done' ? 'done' : 'skipped', detail)
-    if (state === 'superseded') board.end ??= { state, why: detail }
-    await board.tell({ detail, log: [`${step.title}: ${detail === '' ? state : detail}`] })
+    tracker.mark(index, state === 'done' ? 'done' : 'skipped', detail)
+    if (state === 'superseded') tracker.end ??= { state, why: detail }
+    await tracker.report({ detail, log: [`${step.title}: ${detail === '' ? state : detail}`] })
   } catch (error) {
-    const because = errorMessage(error)
-    board.mark(index, 'failed', because)
-    board.keepBack(index)
-    if (board.end === null || !('error' in board.end)) board.end = { error }
-    if (step.halts === true) board.halt()
-    await board.tell({ detail: because, log: [`${step.title} failed: ${because}`] })
+    const reason = errorMessage(error)
+    tracker.mark(index, 'failed', reason)
+    tracker.blockDependents(index)
+    if (tracker.end === null || !('error' in tracker.end)) tracker.end = { error }
+    if (step.halts === true) tracker.halt()
+    await tracker.report({ detail: reason, log: [`${step.title} failed: ${reason}`] })
   } finally {
     limit.end()
   }
 }
 
-async function take(board: Board, index: number, tools: StepTools, signal: AbortSignal): Promise<Outcome> {
-  const taking = board.step(index).take(tools, signal)
+async function consumeStep(tracker: StepTracker, index: number, tools: StepTools, signal: AbortSignal): Promise<Outcome> {
+  const generator = tracker.step(index).run(tools, signal)
   for (;;) {
-    const next = await taking.next()
+    const next = await generator.next()
     if (next.done === true) return next.value
     const { detail, progress, isAccepted } = next.value
-    if (progress !== undefined) board.count(index, progress)
-    if (isAccepted === true) board.release(index)
-    board.mark(index, 'running', detail)
-    await board.tell(next.value)
+    if (progress !== undefined) tracker.count(index, progress)
+    if (isAccepted === true) tracker.release(index)
+    tracker.mark(index, 'running', detail)
+    await tracker.report(next.value)
   }
 }
 
@@ -160,25 +160,25 @@ const done = (detail: string): Outcome => ({ state: 'done', detail })
 type End = { readonly state: 'stopped' | 'superseded'; readonly why: string } | { readonly error: unknown }
 const stoppedByUser: End = { state: 'stopped', why: 'Stopped' }
 
-interface Told {
-  readonly glimpse: Glimpse
-  readonly taken: () => void
+interface QueuedUpdate {
+  readonly update: StepProgress
+  readonly acknowledge: () => void
 }
 
 /** Tracks the state of all steps. A step continues only after its update has been consumed. */
-class Board {
+class StepTracker {
   readonly #steps: readonly Step[]
-  readonly #closing: Closing
+  readonly #closing: StepsSummary
   readonly #halting = new AbortController()
   readonly #list: OperationStep[]
   /** For each step, the indexes of its dependencies. */
   readonly #needs: ReadonlyArray<readonly number[]>
   /** Steps that threw, and their dependents, which are skipped. */
-  readonly #broken = new Set<number>()
+  readonly #blocked = new Set<number>()
   /** Steps that Docker has accepted and that are only being polled. */
   readonly #accepted = new Set<number>()
-  readonly #progress = new Map<number, StepSighting['progress']>()
-  readonly #told: Told[] = []
+  readonly #progress = new Map<number, StepStatus['progress']>()
+  readonly #queue: QueuedUpdate[] = []
   #lastLine = ''
   #wake = (): void => {}
   end: End | null = null
@@ -186,14 +186,14 @@ class Board {
   /** Aborts when the user stops the operation, or when a step with `halts` throws. */
   readonly stop: AbortSignal
 
-  constructor(steps: readonly Step[], closing: Closing, signal: AbortSignal) {
+  constructor(steps: readonly Step[], summary: StepsSummary, signal: AbortSignal) {
     this.#steps = steps
-    this.#closing = closing
+    this.#closing = summary
     this.stop = AbortSignal.any([signal, this.#halting.signal])
     this.#list = steps.map(({ title }) => ({ title, state: 'waiting', detail: '' }))
-    const places = new Map(steps.flatMap(({ id }, index) => (id === undefined ? [] : [[id, index] as const])))
+    const indexes = new Map(steps.flatMap(({ id }, index) => (id === undefined ? [] : [[id, index] as const])))
     this.#needs = steps.map(({ needs }, index) =>
-      needs === undefined ? (index === 0 ? [] : [index - 1]) : needs.map((id) => placeOf(places, id)),
+      needs === undefined ? (index === 0 ? [] : [index - 1]) : needs.map((id) => getStepIndex(indexes, id)),
     )
   }
 
@@ -210,8 +210,8 @@ class Board {
       if (state !== 'waiting') return []
       const isAlways = this.step(index).always === true
       if (isAlways) return this.#isOver(index, isEnding) ? [index] : []
-      const isKeptBack = isEnding || this.#broken.has(index)
-      return !isKeptBack && this.#needs[index]?.every((each) => this.#isSettled(each)) === true ? [index] : []
+      const isBlocked = isEnding || this.#blocked.has(index)
+      return !isBlocked && this.#needs[index]?.every((each) => this.#isSettled(each)) === true ? [index] : []
     })
   }
 
@@ -219,10 +219,10 @@ class Board {
     this.#list[index] = { title: this.step(index).title, state, detail }
   }
 
-  keepBack(index: number): void {
-    this.#broken.add(index)
+  blockDependents(index: number): void {
+    this.#blocked.add(index)
     for (const [each, needs] of this.#needs.entries())
-      if (!this.#broken.has(each) && needs.includes(index)) this.keepBack(each)
+      if (!this.#blocked.has(each) && needs.includes(index)) this.blockDependents(each)
   }
 
   /** Lets dependent steps start, and stops counting this step toward the parallel limit. */
@@ -239,36 +239,36 @@ class Board {
     return this.#list.filter(({ state }, index) => state === 'running' && !this.#accepted.has(index)).length
   }
 
-  count(index: number, progress: StepSighting['progress']): void {
+  count(index: number, progress: StepStatus['progress']): void {
     this.#progress.delete(index)
     this.#progress.set(index, progress)
   }
 
   /** Resolves once the update has been consumed. */
-  async tell(glimpse: Glimpse): Promise<void> {
-    await new Promise<void>((taken) => {
-      this.#told.push({ glimpse, taken })
+  async report(update: StepProgress): Promise<void> {
+    await new Promise<void>((acknowledge) => {
+      this.#queue.push({ update, acknowledge })
       this.wake()
     })
   }
 
   /** Merges the queued updates. A line that several steps repeat, such as a lost connection, is logged once. */
-  next(): { readonly sighting: StepSighting; taken(): void } | null {
-    const told = this.#told.splice(0)
-    const last = told.at(-1)?.glimpse
+  next(): { readonly status: StepStatus; acknowledge(): void } | null {
+    const updates = this.#queue.splice(0)
+    const last = updates.at(-1)?.update
     if (last === undefined) return null
-    const log = told
-      .flatMap(({ glimpse }) => glimpse.log ?? [])
+    const log = updates
+      .flatMap(({ update }) => update.log ?? [])
       .filter((line) => {
         const isNew = line !== this.#lastLine
         this.#lastLine = line
         return isNew
       })
-    const detail = (last.isAway === true ? null : this.#closing.now?.()) ?? last.detail
+    const detail = (last.isUnreachable === true ? null : this.#closing.now?.()) ?? last.detail
     return {
-      sighting: this.seen(detail, log),
-      taken: () => {
-        for (const { taken } of told) taken()
+      status: this.toStatus(detail, log),
+      acknowledge: () => {
+        for (const { acknowledge } of updates) acknowledge()
       },
     }
   }
@@ -283,7 +283,7 @@ class Board {
     this.#wake()
   }
 
-  leaveOut(): void {
+  skipRemaining(): void {
     for (const [index, { state }] of this.#list.entries()) {
       if (state === 'waiting') this.mark(index, 'skipped', 'Not begun')
     }
@@ -294,16 +294,16 @@ class Board {
     return this.#list.some(({ state }) => state === 'waiting')
   }
 
-  isSaid(detail: string): boolean {
+  isLastDetail(detail: string): boolean {
     return this.#list.at(-1)?.detail === detail
   }
 
-  seen(detail: string, log: readonly string[] = []): StepSighting {
+  toStatus(detail: string, log: readonly string[] = []): StepStatus {
     return { state: 'running', progress: this.#sum(), detail, log, steps: [...this.#list] }
   }
 
   /** The sum for parallel steps. For sequential steps, the most recent progress. */
-  #sum(): StepSighting['progress'] {
+  #sum(): StepStatus['progress'] {
     const counts = [...this.#progress.values()].filter((each) => each !== null)
     if (!this.#steps.some(({ needs }) => needs !== undefined))
       return [...this.#progress.values()].at(-1) ?? null
@@ -315,7 +315,7 @@ class Board {
   #isSettled(index: number): boolean {
     const state = this.#list[index]?.state
     if (state === 'running') return this.#accepted.has(index)
-    return state === 'done' || state === 'skipped' || (state === 'failed' && !this.#broken.has(index))
+    return state === 'done' || state === 'skipped' || (state === 'failed' && !this.#blocked.has(index))
   }
 
   /** Whether every dependency has finished or will never start. */
@@ -324,24 +324,24 @@ class Board {
       const state = this.#list[each]?.state
       if (state === 'running') return false
       if (state !== 'waiting') return true
-      const isLeftOut = this.step(each).always !== true && (isEnding || this.#broken.has(each))
-      return isLeftOut && this.#isOver(each, isEnding)
+      const isSkipped = this.step(each).always !== true && (isEnding || this.#blocked.has(each))
+      return isSkipped && this.#isOver(each, isEnding)
     })
   }
 }
 
-function placeOf(places: ReadonlyMap<string, number>, id: string): number {
-  const place = places.get(id)
-  if (place === undefined) throw new AppError('internal', `There is no step ${id}.`)
-  return place
+function getStepIndex(indexes: ReadonlyMap<string, number>, id: string): number {
+  const index = indexes.get(id)
+  if (index === undefined) throw new AppError('internal', `There is no step ${id}.`)
+  return index
 }
 
 /** Appends the current state to the error, so that the user need not guess what was done. */
-function withStanding(error: unknown, standing: string): AppError {
+function withStateSummary(error: unknown, stateSummary: string): AppError {
   if (!(error instanceof AppError))
-    return new AppError('internal', `A step failed unexpectedly. ${standing}.`, { cause: error })
+    return new AppError('internal', `A step failed unexpectedly. ${stateSummary}.`, { cause: error })
   const { field, details } = error
-  return new AppError(error.code, `${error.message} ${standing}.`, {
+  return new AppError(error.code, `${error.message} ${stateSummary}.`, {
     hint: error.hint,
     cause: error,
     ...(field === undefined ? {} : { field }),
@@ -350,31 +350,31 @@ function withStanding(error: unknown, standing: string): AppError {
 }
 
 /** Returns a signal that aborts some time after `signal`, so that temporary changes are reverted after a stop. */
-function lingering(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
+function delayAbort(signal: AbortSignal): { readonly signal: AbortSignal; end(): void } {
   const late = new AbortController()
   let timer: NodeJS.Timeout | undefined
-  const begin = (): void => {
-    timer = setTimeout(() => late.abort(), puttingBackMs)
+  const startTimer = (): void => {
+    timer = setTimeout(() => late.abort(), CLEANUP_TIMEOUT_MS)
     timer.unref()
   }
-  if (signal.aborted) begin()
-  else signal.addEventListener('abort', begin, { once: true })
+  if (signal.aborted) startTimer()
+  else signal.addEventListener('abort', startTimer, { once: true })
   return {
     signal: late.signal,
     end: () => {
-      signal.removeEventListener('abort', begin)
+      signal.removeEventListener('abort', startTimer)
       clearTimeout(timer)
     },
   }
 }
 
-const everyMs = 1000
-const requestMs = 30_000
+const RETRY_DELAY_MS = 1000
+const REQUEST_TIMEOUT_MS = 30_000
 /**
  * How long to retry while Docker returns server errors. After a power loss, managers need two to three
  * minutes to elect a leader.
  */
-const failingMs = 5 * 60_000
+const SERVER_ERROR_TIMEOUT_MS = 5 * 60_000
 
 /**
  * Sends a request, and retries while the connection or the swarm is down. Server errors are retried for a few
@@ -383,36 +383,36 @@ const failingMs = 5 * 60_000
  * @param request must be safe to repeat after a lost response
  * @returns null if the user stopped the operation first
  */
-export async function* insist<T>(
+export async function* retryRequest<T>(
   tools: StepTools,
   signal: AbortSignal,
-  verb: (engine: Engine, signal: AbortSignal) => Promise<T>,
+  request: (engine: Engine, signal: AbortSignal) => Promise<T>,
   timeoutMs = RETRY_TIMEOUT_MS,
-): AsyncGenerator<Glimpse, { readonly value: T } | null> {
-  let away = false
+): AsyncGenerator<StepProgress, { readonly value: T } | null> {
+  let isOutageLogged = false
   const deadline = Date.now() + timeoutMs
   let failingSince: number | null = null
   while (!signal.aborted) {
     const limit = new AbortController()
-    const timer = setTimeout(() => limit.abort(), requestMs)
+    const timer = setTimeout(() => limit.abort(), REQUEST_TIMEOUT_MS)
     try {
       const engine = await tools.engine(signal)
-      return { value: await verb(engine, limit.signal) }
+      return { value: await request(engine, limit.signal) }
     } catch (error) {
-      const isLate = limit.signal.aborted
+      const hasTimedOut = limit.signal.aborted
       const isStop = signal.aborted && error instanceof AppError && error.code === 'cancelled'
-      if (!passes(error) && !isStop && !isLate) throw error
+      if (!isTransientError(error) && !isStop && !hasTimedOut) throw error
       if (signal.aborted) return null
       const isFailing = error instanceof AppError && error.code === 'engine.failed'
       if (isFailing) failingSince ??= Date.now()
-      else if (!isLate) failingSince = null
-      if (isFailing && Date.now() - (failingSince ?? 0) > failingMs) throw stillFailing(error)
-      const because = isLate ? 'it is not responding' : errorMessage(error)
-      if (Date.now() >= deadline) throw unreachableError(timeoutMs, because)
-      const detail = `Waiting for the cluster: ${because}`
-      yield away ? { detail, isAway: true } : { detail, isAway: true, log: [detail] }
-      away = true
-      await pause(everyMs, signal)
+      else if (!hasTimedOut) failingSince = null
+      if (isFailing && Date.now() - (failingSince ?? 0) > SERVER_ERROR_TIMEOUT_MS) throw persistentFailureError(error)
+      const reason = hasTimedOut ? 'it is not responding' : errorMessage(error)
+      if (Date.now() >= deadline) throw unreachableError(timeoutMs, reason)
+      const detail = `Waiting for the cluster: ${reason}`
+      yield isOutageLogged ? { detail, isUnreachable: true } : { detail, isUnreachable: true, log: [detail] }
+      isOutageLogged = true
+      await pause(RETRY_DELAY_MS, signal)
     } finally {
       clearTimeout(timer)
     }
@@ -420,10 +420,10 @@ export async function* insist<T>(
   return null
 }
 
-const stillFailing = (error: AppError): AppError =>
+const persistentFailureError = (error: AppError): AppError =>
   new AppError(
     error.code,
-    `${error.message} Docker has been returning this error for ${Math.round(failingMs / 60_000)} minutes.`,
+    `${error.message} Docker has been returning this error for ${Math.round(SERVER_ERROR_TIMEOUT_MS / 60_000)} minutes.`,
     { hint: error.hint, cause: error, ...(error.details === undefined ? {} : { details: error.details }) },
   )
 
@@ -432,17 +432,17 @@ export async function* watch(
   tools: StepTools,
   signal: AbortSignal,
   follower: Follower,
-): AsyncGenerator<Glimpse, Sighting | null> {
-  const surroundings = {
+): AsyncGenerator<StepProgress, FollowStatus | null> {
+  const deps = {
     engine: (each: AbortSignal) => tools.engine(each),
     nodes: () => tools.state().nodes,
   }
-  for await (const sighting of followBy(follower, surroundings, signal)) {
-    const { state, detail, progress, log, isAway = false } = sighting
+  for await (const status of runFollower(follower, deps, signal)) {
+    const { state, detail, progress, log, isUnreachable = false } = status
     // The step logs the final result itself.
     const lines = state === 'running' ? log : log.filter((line) => !line.endsWith(detail))
-    yield { detail, log: lines, isAway, ...(progress === null ? {} : { progress }) }
-    if (state !== 'running') return sighting
+    yield { detail, log: lines, isUnreachable, ...(progress === null ? {} : { progress }) }
+    if (state !== 'running') return status
   }
   return null
 }

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { emptyClusterState } from '../state/clusterState.ts'
 import type { StepTools } from './accepted.ts'
-import { takeEach } from './takeEach.ts'
+import { runBatch } from './takeEach.ts'
 
 it('reports the distinct messages and hints of all items that failed', async () => {
   const errors = [
@@ -11,15 +11,15 @@ it('reports the distinct messages and hints of all items that failed', async () 
     new AppError('host.commandFailed', 'B refused the login.', { hint: 'Correct the password.' }),
     new AppError('engine.notFound', 'A is gone.', { hint: 'Deploy it.' }),
   ]
-  const places = errors.map((failure) => ({ title: 'Back up', take: () => Promise.reject(failure) }))
+  const items = errors.map((failure) => ({ title: 'Back up', take: () => Promise.reject(failure) }))
   const tools: StepTools = {
     engine: () => Promise.reject(new Error('no engine is needed')),
     state: () => emptyClusterState({ state: 'idle' }),
   }
-  const sightings = takeEach(places, (done) => `Backed up ${done}`, tools, new AbortController().signal, {
-    inTurn: true,
+  const statuses = runBatch(items, (done) => `Backed up ${done}`, tools, new AbortController().signal, {
+    sequential: true,
   })
-  await expect(Readable.from(sightings).toArray()).rejects.toMatchObject({
+  await expect(Readable.from(statuses).toArray()).rejects.toMatchObject({
     code: 'engine.notFound',
     message: 'A is gone. B refused the login. 1 more failed. Backed up 0.',
     hint: 'Deploy it. Correct the password.',

@@ -1,20 +1,20 @@
 // Runs a batch of independent items, a few at a time. A failed item does not stop the others.
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
-import type { StepSighting, StepTools } from './accepted.ts'
-import { takeSteps, type Closing, type Glimpse, type Step } from './steps.ts'
+import type { StepStatus, StepTools } from './accepted.ts'
+import { runSteps, type StepsSummary, type StepProgress, type Step } from './steps.ts'
 
-interface Taken {
+interface BatchItemResult {
   readonly state: 'done' | 'skipped'
   readonly detail: string
   /** Additional log lines, if `detail` is not enough. */
   readonly log?: readonly string[]
 }
 
-export interface Place {
+export interface BatchItem {
   readonly title: string
   /** Throws if the item fails. */
-  take(signal: AbortSignal, tools: StepTools): Promise<Taken> | AsyncGenerator<Glimpse, Taken>
+  run(signal: AbortSignal, tools: StepTools): Promise<BatchItemResult> | AsyncGenerator<StepProgress, BatchItemResult>
 }
 
 /**
@@ -23,43 +23,43 @@ export interface Place {
  * @param summarize describes a full or partial result, as in `created on 3 nodes`
  * @param sequential runs one item at a time and shows its progress
  */
-export async function* takeEach(
-  places: readonly Place[],
-  words: (done: number, all: number) => string,
+export async function* runBatch(
+  items: readonly BatchItem[],
+  summarize: (done: number, all: number) => string,
   tools: StepTools,
   signal: AbortSignal,
-  { inTurn = false }: { readonly inTurn?: boolean } = {},
-): AsyncGenerator<StepSighting> {
+  { sequential = false }: { readonly sequential?: boolean } = {},
+): AsyncGenerator<StepStatus> {
   let done = 0
   const errors: AppError[] = []
-  const steps = places.map((place): Step => ({
-    title: place.title,
-    ...(inTurn ? {} : { needs: [] }),
-    async *take(stepTools, stop) {
+  const steps = items.map((item): Step => ({
+    title: item.title,
+    ...(sequential ? {} : { needs: [] }),
+    async *run(stepTools, stop) {
       try {
-        const taking = place.take(stop, stepTools)
-        const { state, detail, log = [] } = Symbol.asyncIterator in taking ? yield* taking : await taking
+        const work = item.run(stop, stepTools)
+        const { state, detail, log = [] } = Symbol.asyncIterator in work ? yield* work : await work
         if (state === 'done') done += 1
         if (log.length > 0) yield { detail, log }
         return { state, detail }
       } catch (thrown) {
         if (stop.aborted) return { state: 'stopped' }
-        const error = toAppError(thrown, place.title)
+        const error = toAppError(thrown, item.title)
         errors.push(error)
         return { state: 'failed', detail: error.message, error }
       }
     },
   }))
-  const count = (): string => words(done, places.length)
-  const closing: Closing = {
-    ...(inTurn ? {} : { now: count }),
+  const count = (): string => summarize(done, items.length)
+  const summary: StepsSummary = {
+    ...(sequential ? {} : { now: count }),
     done: count,
-    standing: () => [...(signal.aborted ? [] : describeOtherErrors(errors)), count()].join(' '),
+    describeState: () => [...(signal.aborted ? [] : describeOtherErrors(errors)), count()].join(' '),
   }
   try {
-    for await (const sighting of takeSteps(steps, closing, tools, signal)) {
-      const ended = sighting.steps.filter(({ state }) => state !== 'waiting' && state !== 'running').length
-      yield { ...sighting, progress: { done: ended, total: places.length } }
+    for await (const status of runSteps(steps, summary, tools, signal)) {
+      const ended = status.steps.filter(({ state }) => state !== 'waiting' && state !== 'running').length
+      yield { ...status, progress: { done: ended, total: items.length } }
     }
   } catch (error) {
     if (!(error instanceof AppError) || errors.length < 2) throw error
@@ -79,11 +79,11 @@ function describeOtherErrors(errors: readonly AppError[]): string[] {
 }
 
 /** Prefixes an error from `work` with its location, unless the message already names it. */
-export async function naming<T>(where: string, work: Promise<T>): Promise<T> {
+export async function withErrorPrefix<T>(prefix: string, work: Promise<T>): Promise<T> {
   try {
     return await work
   } catch (error) {
-    if (!(error instanceof AppError) || error.message.includes(where)) throw error
-    throw new AppError(error.code, `${where}: ${error.message}`, { hint: error.hint, cause: error })
+    if (!(error instanceof AppError) || error.message.includes(prefix)) throw error
+    throw new AppError(error.code, `${prefix}: ${error.message}`, { hint: error.hint, cause: error })
   }
 }

@@ -1,14 +1,14 @@
 import type { Json } from '../../../shared/util/json.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import type { NodeFigures } from '../../../shared/model/metrics.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import type { Host } from '../hosts/host.ts'
-import type { Login, RegistryLogins } from '../images/credentials.ts'
+import type { RegistryAuthConfig, RegistryAuthProvider } from '../images/credentials.ts'
 import type { ImageUses } from '../store/imageUses.ts'
 import type { ImageRegistry } from '../store/imageRegistry.ts'
 import type { RawSpec } from '../state/read/rawService.ts'
-import type { Accepted } from './accepted.ts'
-import type { Asked, PreviewBody } from './define.ts'
+import type { AcceptedAction } from './accepted.ts'
+import type { ActionContext, PreviewBody } from './define.ts'
 
 /**
  * Available to every action. Features supply the second group through `Feature.tools`, so an action can use these tools without
@@ -18,7 +18,7 @@ export interface ActionTools {
   readonly connection: { readonly id: string; readonly name: string }
   readonly caller: Caller
   /** Waits until the cluster state is synced. */
-  picture(signal: AbortSignal): Promise<ClusterState>
+  clusterState(signal: AbortSignal): Promise<ClusterState>
   /** A node's engine and shell. The caller must not close it. Errors: `nodeLink.*`, `ssh.*`. */
   nodeHost(nodeId: string, signal: AbortSignal): Promise<Host>
   /** The host that the connection points to, even outside a swarm. The caller must not close it. */
@@ -27,12 +27,12 @@ export interface ActionTools {
   readonly socket: string | null
 
   /** The latest node metrics. Empty if metrics are not being collected. */
-  figures(): readonly NodeFigures[]
+  nodeMetrics(): readonly NodeMetrics[]
   /** Ids of the nodes that are missing from the latest metrics. */
-  unreached(): ReadonlySet<string>
-  readonly logins: RegistryLogins
+  unreachableNodes(): ReadonlySet<string>
+  readonly logins: RegistryAuthProvider
   /** The saved credentials for a registry, such as `docker.io`. */
-  keptLogin(server: string): Login | null
+  savedCredentials(server: string): RegistryAuthConfig | null
   /** The password saved with a CIFS share profile. */
   sharePassword(profileId: string): string | null
   readonly stackFile: StackFileTools
@@ -41,7 +41,7 @@ export interface ActionTools {
     names: readonly string[],
     nodeIds: readonly string[] | undefined,
     signal: AbortSignal,
-  ): Promise<SeenVolumes>
+  ): Promise<VolumesByNode>
   readonly imageUses: ImageUses
   /** The in-process registry that delivers images over node connections. */
   imageRegistry(): Promise<ImageRegistry>
@@ -53,7 +53,7 @@ export interface ActionTools {
     options?: NewestImageOptions,
   ): Promise<string>
   /** Records temporary replica counts, such as during a drain, so that they can be restored after a crash. */
-  readonly secondTasks: NotedTasks
+  readonly replicaJournal: ReplicaJournal
   /** For an action that knows its changes only once it runs. Errors: `data.atRisk`. */
   readonly guardData?: (changes: readonly SpecChange[]) => Promise<void>
   /** Points the cluster's backup rules at data that has moved. @returns the names of the changed rules */
@@ -69,18 +69,18 @@ export type GetTools = (connection: ActionTools['connection'], caller?: Caller) 
 export interface StackFileTools {
   /** Adds the effect on the file to a preview. */
   preview(
-    asked: Asked,
+    context: ActionContext,
     request: StackFileRequest,
     specs: SpecPair,
     body: PreviewBody,
     stale?: StaleFileWarning,
   ): Promise<PreviewBody>
   /** Call before the service changes. @returns a function that writes the file, and reports failures as warnings */
-  keeper(
-    asked: Asked,
+  prepareWrite(
+    context: ActionContext,
     request: StackFileRequest,
     change: (spec: RawSpec) => RawSpec,
-  ): Promise<(specs: SpecPair) => Promise<Kept>>
+  ): Promise<(specs: SpecPair) => Promise<StackFileResult>>
 }
 
 export interface StackFileRequest {
@@ -113,16 +113,16 @@ export interface PinJournal {
 }
 
 /** Errors: `store.failed`. */
-export interface NotedTasks {
+export interface ReplicaJournal {
   note(task: { readonly id: string; readonly name: string; readonly from: number; readonly to: number }): void
   forget(serviceId: string): void
   /** Keeps stopped services on their nodes. */
   readonly pins?: PinJournal | undefined
 }
 
-export type Kept = Pick<Accepted, 'warnings' | 'ended'>
+export type StackFileResult = Pick<AcceptedAction, 'warnings' | 'onEnd'>
 
-export interface SeenVolume {
+export interface FoundVolume {
   readonly name: string
   /** The stack that created the volume. */
   readonly stack: string | null
@@ -133,7 +133,7 @@ export interface SeenVolume {
 }
 
 /** By node id. Unreachable nodes are missing. */
-export type SeenVolumes = ReadonlyMap<string, readonly SeenVolume[]>
+export type VolumesByNode = ReadonlyMap<string, readonly FoundVolume[]>
 
 export interface NewestImageOptions {
   /** Images whose tags are skipped, with or without a digest. */

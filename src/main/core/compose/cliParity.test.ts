@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden, releases } from '../../../testing/compose/corpus/goldens.ts'
 import { corpusSource, outcomeOf } from '../../../testing/compose/corpus/corpusSource.ts'
-import { asSentBy, cliOfRelease } from '../../../testing/compose/corpus/wireForm.ts'
+import { normalizeForCli, cliByApiVersion } from '../../../testing/compose/corpus/wireForm.ts'
 
 describe.each(folders)('the corpus %s', (folder) => {
   describe.each(corpusFiles(folder))('%s', (name) => {
@@ -13,8 +13,8 @@ describe.each(folders)('the corpus %s', (folder) => {
         expect(recorded?.refused).toBeNull()
         const ours = outcomeOf(corpusSource(folder, name), apiVersion)
         expect(ours.refused).toBeNull()
-        const native = recorded?.cli.startsWith(cliOfRelease[apiVersion]) ?? false
-        expect(asSentBy(native, ours.requests)).toEqual(asSentBy(native, recorded?.requests ?? []))
+        const native = recorded?.cli.startsWith(cliByApiVersion[apiVersion]) ?? false
+        expect(normalizeForCli(native, ours.requests)).toEqual(normalizeForCli(native, recorded?.requests ?? []))
       },
     )
   })

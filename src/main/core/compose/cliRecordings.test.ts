@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cliAt } from '../../../testing/compose/corpus/dockerCli.ts'
+import { findCli } from '../../../testing/compose/corpus/dockerCli.ts'
 import {
   corpusFiles,
   corpusPath,
@@ -12,12 +12,12 @@ import {
   releases,
 } from '../../../testing/compose/corpus/goldens.ts'
 import { record } from '../../../testing/compose/corpus/recording.ts'
-import { asSentBy } from '../../../testing/compose/corpus/wireForm.ts'
-import { refusedFiles } from '../../../testing/compose/corpus/refusedFiles.ts'
+import { normalizeForCli } from '../../../testing/compose/corpus/wireForm.ts'
+import { rejectedFiles } from '../../../testing/compose/corpus/refusedFiles.ts'
 import { outcomeOf, textSource } from '../../../testing/compose/corpus/corpusSource.ts'
 
 const clis = await Promise.all(
-  releases.map(async (release) => ({ ...release, cli: await cliAt(release.path) })),
+  releases.map(async (release) => ({ ...release, cli: await findCli(release.path) })),
 )
 
 describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
@@ -29,9 +29,9 @@ describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
           const recorded = golden(folder, name)[apiVersion]
           if (cli === null || recorded?.cli !== cli.version) continue
           const again = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
-          expect({ name, sent: asSentBy(true, again.requests) }).toEqual({
+          expect({ name, sent: normalizeForCli(true, again.requests) }).toEqual({
             name,
-            sent: asSentBy(true, recorded.requests),
+            sent: normalizeForCli(true, recorded.requests),
           })
         }
       })
@@ -40,10 +40,10 @@ describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
         const folder = mkdtempSync(join(tmpdir(), 'refused-'))
         try {
           const accepted: string[] = []
-          for (const [name, text] of Object.entries(refusedFiles)) {
+          for (const [name, text] of Object.entries(rejectedFiles)) {
             writeFileSync(join(folder, 'stack.yml'), text)
-            const answer = cli === null ? null : await record(cli, { folder, file: 'stack.yml', apiVersion })
-            if (answer?.refused === null) accepted.push(name)
+            const result = cli === null ? null : await record(cli, { folder, file: 'stack.yml', apiVersion })
+            if (result?.refused === null) accepted.push(name)
           }
           // Before version 28, the CLI left image validation to the daemon.
           expect(accepted).toEqual(apiVersion === '1.51' ? [] : ['badImage', 'noImage'])
@@ -56,8 +56,8 @@ describe.each(clis)('the docker CLI at $path', ({ path, apiVersion, cli }) => {
 })
 
 describe('a file that the Docker CLI rejects', () => {
-  it.each(Object.keys(refusedFiles))('is rejected with a complete sentence: %s', (name) => {
-    const { refused } = outcomeOf(textSource({ 'stack.yml': refusedFiles[name] ?? '' }, 'stack.yml'), '1.51')
+  it.each(Object.keys(rejectedFiles))('is rejected with a complete sentence: %s', (name) => {
+    const { refused } = outcomeOf(textSource({ 'stack.yml': rejectedFiles[name] ?? '' }, 'stack.yml'), '1.51')
     expect(refused).toMatch(/^[A-Z].*[.!]$/s)
   })
 })

@@ -5,7 +5,7 @@
 
 export type Mapping = Readonly<Record<string, string>>
 /** A `KEY` that has no value and is not in the environment is null and is passed on as unset. */
-export type OpenMapping = Readonly<Record<string, string | null>>
+export type NullableMapping = Readonly<Record<string, string | null>>
 
 export interface ComposeFile {
   /** The first file's version as written, such as `3.8`. Empty if not set. */
@@ -15,11 +15,11 @@ export interface ComposeFile {
   readonly volumes: Readonly<Record<string, ComposeVolume>>
   readonly secrets: Readonly<Record<string, ComposeFileObject>>
   readonly configs: Readonly<Record<string, ComposeFileObject>>
-  readonly read: ReadForIt
+  readonly read: ComposeInputs
 }
 
 /** Inputs other than the Compose files. Paths are normalized and relative to the project root. */
-export interface ReadForIt {
+export interface ComposeInputs {
   /**
    * Files that a secret refers to in any merged file, even if a later file overrides the secret. Includes `.env`
    * if it has a multiline value.
@@ -85,7 +85,7 @@ export interface ComposeService {
   readonly dns_search?: readonly string[]
   readonly domainname?: string
   /** Merged from env_file and environment. The latter takes precedence. */
-  readonly environment?: OpenMapping
+  readonly environment?: NullableMapping
   /** `host:ip` entries. A list keeps its order, and a mapping is sorted by host. */
   readonly extra_hosts?: readonly string[]
   readonly healthcheck?: ComposeHealthcheck

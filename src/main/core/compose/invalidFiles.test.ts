@@ -2,22 +2,22 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import { type Loaded, loadStack } from './loadStack.ts'
-import { expectedOfBad } from '../../../testing/compose/corpus/bad/expected.ts'
+import { type LoadResult, loadStack } from './loadStack.ts'
+import { expectedErrors } from '../../../testing/compose/corpus/bad/expected.ts'
 import { corpusPath } from '../../../testing/compose/corpus/goldens.ts'
 
-const sourceOf = (text: string, more: Partial<StackSource> = {}): StackSource => ({
+const sourceOf = (text: string, overrides: Partial<StackSource> = {}): StackSource => ({
   files: [{ path: 'stack.yml', text, encoding: 'utf8' }],
   compose: ['stack.yml'],
   env: {},
   profiles: [],
-  ...more,
+  ...overrides,
 })
 
 const bytes = (content: Buffer): StackSource =>
   sourceOf('', { files: [{ path: 'stack.yml', text: content.toString('base64'), encoding: 'base64' }] })
 
-const errorsOf = ({ problems }: Loaded) =>
+const errorsOf = ({ problems }: LoadResult) =>
   problems
     .filter((each) => each.severity === 'error')
     .map(({ place, code, message }) => [`${place?.line}:${place?.column}`, code, message])
@@ -29,11 +29,11 @@ const names = readdirSync(corpusPath('bad'))
 describe('a malformed stack file', () => {
   it('has at least 60 examples, each with expected errors', () => {
     expect(names.length).toBeGreaterThanOrEqual(60)
-    expect(Object.keys(expectedOfBad).toSorted()).toEqual(names.toSorted())
+    expect(Object.keys(expectedErrors).toSorted()).toEqual(names.toSorted())
   })
 
   it.each(names)('%s reports the expected errors and positions', (name) => {
-    const expected = expectedOfBad[name]
+    const expected = expectedErrors[name]
     expect(expected?.length).toBeGreaterThan(0)
     const loaded = loadStack(sourceOf(readFileSync(corpusPath('bad', `${name}.yml`), 'utf8')))
     expect(errorsOf(loaded)).toEqual(expected)
@@ -41,12 +41,12 @@ describe('a malformed stack file', () => {
   })
 
   it('gets a hint, with two known exceptions', () => {
-    const without = names.filter((name) =>
+    const withoutHint = names.filter((name) =>
       loadStack(sourceOf(readFileSync(corpusPath('bad', `${name}.yml`), 'utf8'))).problems.some(
         (each) => each.severity === 'error' && each.hint === '',
       ),
     )
-    expect(without).toEqual(['replicasNegative', 'tmpfsSize'])
+    expect(withoutHint).toEqual(['replicasNegative', 'tmpfsSize'])
   })
 })
 
@@ -74,10 +74,10 @@ describe('file encoding', () => {
       Buffer.from(`${good}\0`),
       'The file contains a NUL byte, which is not valid in text.',
     ],
-  ])('rejects %s', (_, content, sentence) => {
+  ])('rejects %s', (_, content, message) => {
     const { file, problems } = loadStack(bytes(content))
     expect(file).toBeNull()
-    expect(problems.map((each) => each.message)).toEqual([sentence])
+    expect(problems.map((each) => each.message)).toEqual([message])
     expect(problems[0]?.place?.file).toBe('stack.yml')
   })
 
@@ -146,10 +146,10 @@ describe('a malicious file', () => {
 })
 
 describe('a corrupted file', () => {
-  const whole = readFileSync(corpusPath('good', 'deploy.yml'), 'utf8')
+  const fullText = readFileSync(corpusPath('good', 'deploy.yml'), 'utf8')
   it('does not crash the loader when truncated', () => {
-    for (let end = 0; end < whole.length; end += 13) {
-      const { problems } = loadStack(sourceOf(whole.slice(0, end)))
+    for (let end = 0; end < fullText.length; end += 13) {
+      const { problems } = loadStack(sourceOf(fullText.slice(0, end)))
       for (const { place, message } of problems) {
         expect(message).not.toBe('')
         expect(place?.line ?? 1).toBeGreaterThan(0)
@@ -158,9 +158,9 @@ describe('a corrupted file', () => {
   })
 
   it('does not crash the loader when a character is replaced', () => {
-    for (const [index, sign] of '{}[]:,-#&*!|>\'"%@`$\t\n\u0000 '.split('').entries()) {
-      for (let at = index; at < whole.length; at += 397) {
-        const { problems } = loadStack(sourceOf(whole.slice(0, at) + sign + whole.slice(at + 1)))
+    for (const [index, character] of '{}[]:,-#&*!|>\'"%@`$\t\n\u0000 '.split('').entries()) {
+      for (let at = index; at < fullText.length; at += 397) {
+        const { problems } = loadStack(sourceOf(fullText.slice(0, at) + character + fullText.slice(at + 1)))
         expect(problems.every((each) => each.code.startsWith('compose.'))).toBe(true)
       }
     }

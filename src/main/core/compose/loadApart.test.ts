@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import { checkApart, loadApart } from './loadApart.ts'
+import { checkInWorker, loadInWorker } from './loadApart.ts'
 import { loadStack } from './loadStack.ts'
 
 const service = (index: number): string =>
@@ -21,17 +21,17 @@ const source: StackSource = {
 
 it('gives the same result as loading directly, including for concurrent requests', async () => {
   const { signal } = new AbortController()
-  const [loaded, check] = await Promise.all([loadApart(source, signal), checkApart(source, signal)])
-  const here = loadStack(source)
-  expect(here.file?.services).toHaveLength(400)
-  expect(loaded).toEqual(structuredClone(here))
-  expect(check).toEqual(here.check)
+  const [loaded, check] = await Promise.all([loadInWorker(source, signal), checkInWorker(source, signal)])
+  const direct = loadStack(source)
+  expect(direct.file?.services).toHaveLength(400)
+  expect(loaded).toEqual(structuredClone(direct))
+  expect(check).toEqual(direct.check)
 })
 
 it('skips a request that is aborted while queued', async () => {
   const stop = new AbortController()
-  const first = checkApart(source, stop.signal)
-  const second = checkApart(source, stop.signal)
+  const first = checkInWorker(source, stop.signal)
+  const second = checkInWorker(source, stop.signal)
   stop.abort(new Error('typed on'))
   await expect(second).rejects.toThrow('typed on')
   await expect(first).resolves.toMatchObject({ problems: [] })

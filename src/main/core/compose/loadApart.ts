@@ -3,47 +3,47 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
-import { Slots } from '../jobs/slots.ts'
-import { threadFile } from '../platform/threadFile.ts'
-import { loadStack, type Loaded } from './loadStack.ts'
+import { Semaphore } from '../jobs/slots.ts'
+import { resolveWorkerFile } from '../platform/threadFile.ts'
+import { loadStack, type LoadResult } from './loadStack.ts'
 
 /** Up to this size, loading directly is faster than sending the files to the worker. */
-const smallUpTo = 20_000
-const idleMs = 60_000
+const MAX_INLINE_CHARS = 20_000
+const WORKER_IDLE_TIMEOUT_MS = 60_000
 
-const turns = new Slots(1)
+const workerSlot = new Semaphore(1)
 let thread: Worker | null = null
-let idle: NodeJS.Timeout | undefined
+let idleTimer: NodeJS.Timeout | undefined
 
-export interface ToLoad {
+export interface LoadRequest {
   readonly source: StackSource
   /** Returns only the check, because transferring a large parsed file is slow. */
   readonly onlyCheck: boolean
 }
 
 /** Like `loadStack`. A request that is aborted while it is queued never starts. */
-export const loadApart = (source: StackSource, signal: AbortSignal): Promise<Loaded> =>
+export const loadInWorker = (source: StackSource, signal: AbortSignal): Promise<LoadResult> =>
   load({ source, onlyCheck: false }, signal)
 
-export const checkApart = async (source: StackSource, signal: AbortSignal): Promise<StackCheck> =>
+export const checkInWorker = async (source: StackSource, signal: AbortSignal): Promise<StackCheck> =>
   (await load({ source, onlyCheck: true }, signal)).check
 
-async function load(what: ToLoad, signal: AbortSignal): Promise<Loaded> {
-  const size = what.source.files.reduce((sum, file) => sum + file.text.length, 0)
-  if (size <= smallUpTo) return loadStack(what.source)
-  const leave = await turns.take(signal)
-  clearTimeout(idle)
+async function load(request: LoadRequest, signal: AbortSignal): Promise<LoadResult> {
+  const size = request.source.files.reduce((sum, file) => sum + file.text.length, 0)
+  if (size <= MAX_INLINE_CHARS) return loadStack(request.source)
+  const release = await workerSlot.acquire(signal)
+  clearTimeout(idleTimer)
   try {
     thread ??= start()
-    return await answerOf(thread, what)
+    return await sendRequest(thread, request)
   } finally {
-    idle = setTimeout(() => void thread?.terminate(), idleMs).unref()
-    leave()
+    idleTimer = setTimeout(() => void thread?.terminate(), WORKER_IDLE_TIMEOUT_MS).unref()
+    release()
   }
 }
 
 function start(): Worker {
-  const worker = new Worker(threadFile('loadWorker', join(import.meta.dirname, 'loadWorker.ts')))
+  const worker = new Worker(resolveWorkerFile('loadWorker', join(import.meta.dirname, 'loadWorker.ts')))
   // A pending request gets the error through its own listener.
   worker.on('error', () => {})
   worker.on('exit', () => {
@@ -53,21 +53,21 @@ function start(): Worker {
 }
 
 /** The worker keeps the process alive only while a request is pending. */
-async function answerOf(worker: Worker, what: ToLoad): Promise<Loaded> {
+async function sendRequest(worker: Worker, request: LoadRequest): Promise<LoadResult> {
   const settled = new AbortController()
   const { signal } = settled
-  const ended = once(worker, 'exit', { signal }).then(() => {
+  const exited = once(worker, 'exit', { signal }).then(() => {
     throw new Error('The worker that loads stack files exited unexpectedly.')
   })
   worker.ref()
   try {
-    const answer = new Promise<Loaded>((resolve) => worker.once('message', resolve))
-    worker.postMessage(what, [])
+    const response = new Promise<LoadResult>((resolve) => worker.once('message', resolve))
+    worker.postMessage(request, [])
     // Rejects if the worker fails.
-    return await Promise.race([answer, ended])
+    return await Promise.race([response, exited])
   } finally {
     settled.abort()
-    ended.catch(() => {})
+    exited.catch(() => {})
     worker.unref()
   }
 }

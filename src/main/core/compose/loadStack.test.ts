@@ -2,12 +2,12 @@ import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from './loadStack.ts'
 
-const source = (files: Readonly<Record<string, string>>, more: Partial<StackSource> = {}): StackSource => ({
+const source = (files: Readonly<Record<string, string>>, overrides: Partial<StackSource> = {}): StackSource => ({
   files: Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' })),
   compose: [Object.keys(files)[0] ?? ''],
   env: {},
   profiles: [],
-  ...more,
+  ...overrides,
 })
 
 const web = (lines: string): string => `version: "3.8"\nservices:\n  web:\n    image: app:1\n${lines}`
@@ -280,21 +280,21 @@ describe('a single-host Compose file', () => {
 })
 
 describe('several files', () => {
-  const two = (first: string, second: string) =>
+  const loadTwo = (first: string, second: string) =>
     loadStack(source({ 'a.yml': first, 'b.yml': second }, { compose: ['a.yml', 'b.yml'] }))
 
   it('must have the same version', () => {
-    const { file, problems } = two(web(''), web('').replace('3.8', '3.7'))
+    const { file, problems } = loadTwo(web(''), web('').replace('3.8', '3.7'))
     expect(file).toBeNull()
     expect(problems.map((each) => [each.code, each.place?.file])).toEqual([
       ['compose.versionMismatch', 'b.yml'],
     ])
-    expect(two('version: "3"\nservices: {}\n', 'services: {}\n').problems).toEqual([])
+    expect(loadTwo('version: "3"\nservices: {}\n', 'services: {}\n').problems).toEqual([])
   })
 
   it('keep the last entry for each published port and warn about the others', () => {
     const merged = (first: string, second: string) => {
-      const { file, problems } = two(web(`    ${first}\n`), web(`    ${second}\n`))
+      const { file, problems } = loadTwo(web(`    ${first}\n`), web(`    ${second}\n`))
       return [file?.services[0]?.ports?.map((each) => each.target), problems.map((each) => each.message)]
     }
     const lost = (port: string): string =>
@@ -306,7 +306,7 @@ describe('several files', () => {
   })
 
   it('drop logging options if the first file has none, and ignore empty lists', () => {
-    const { file } = two(
+    const { file } = loadTwo(
       web('    logging: {driver: syslog}\n'),
       web('    logging: {driver: syslog, options: {b: 2}}\n    dns: []\n'),
     )
@@ -315,7 +315,7 @@ describe('several files', () => {
   })
 
   it('report each problem in its own file', () => {
-    const { problems } = two(web('    a: 1\n'), web('    b: 1\n'))
+    const { problems } = loadTwo(web('    a: 1\n'), web('    b: 1\n'))
     expect(problems.map((each) => [each.place?.file, each.path])).toEqual([
       ['a.yml', 'services.web.a'],
       ['b.yml', 'services.web.b'],

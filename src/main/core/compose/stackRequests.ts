@@ -2,10 +2,10 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ComposeProblem } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from './composeFile.ts'
-import { type Converting, type ConvertProblem, type Json, scoped } from './convert/converting.ts'
-import { fileObjects } from './convert/fileObjects.ts'
+import { type ConvertContext, type ConvertProblem, type Json, scopedName } from './convert/converting.ts'
+import { convertFileObjects } from './convert/fileObjects.ts'
 import { usedNetworks } from './convert/networks.ts'
-import { pathInWords } from './load/problems.ts'
+import { formatKeyPath } from './load/problems.ts'
 import { serviceSpec } from './convert/service.ts'
 
 export type { ConvertProblem, Json } from './convert/converting.ts'
@@ -63,24 +63,24 @@ function convert(
   apiVersion: string,
 ): { readonly requests: StackRequests; readonly problems: readonly ConvertProblem[] } {
   const problems: ConvertProblem[] = []
-  const converting: Converting = {
+  const context: ConvertContext = {
     file,
     stack,
     apiVersion,
-    complain: (at, message, hint) => {
-      const path = pathInWords(at)
+    report: (at, message, hint) => {
+      const path = formatKeyPath(at)
       // A credential spec's config is resolved twice, so skip duplicates.
       if (!problems.some((each) => each.path === path)) problems.push({ path, at, message, hint })
     },
   }
   const services = file.services.map((service) => ({
     key: service.name,
-    name: scoped(stack, service.name),
-    spec: serviceSpec(converting, service),
+    name: scopedName(stack, service.name),
+    spec: serviceSpec(context, service),
   }))
-  const networks = usedNetworks(converting)
-  const secrets = fileObjects(converting, 'secret')
-  const configs = fileObjects(converting, 'config')
+  const networks = usedNetworks(context)
+  const secrets = convertFileObjects(context, 'secret')
+  const configs = convertFileObjects(context, 'config')
   return {
     problems,
     requests: {

@@ -3,27 +3,27 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { formatTimeout, RETRY_TIMEOUT_MS } from '../actions/deadlines.ts'
-import { passes } from '../actions/follow.ts'
-import type { Glimpse } from '../actions/steps.ts'
+import { isTransientError } from '../actions/follow.ts'
+import type { StepProgress } from '../actions/steps.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
 import { parseRecord, text } from '../docker/fields.ts'
 import type { Host } from '../hosts/host.ts'
-import type { RegistryLogins } from '../images/credentials.ts'
-import { dropContainer, makeContainer } from './makeContainer.ts'
+import type { RegistryAuthProvider } from '../images/credentials.ts'
+import { removeContainer, createContainer } from './makeContainer.ts'
 
 interface Job {
   /** Names the job in error messages. */
   readonly about: string
   /** Progress text, such as `Copying data to data-2`. */
-  readonly what: string
-  readonly logins: RegistryLogins
+  readonly description: string
+  readonly logins: RegistryAuthProvider
 }
 
-const everyMs = 500
-const removingMs = 20_000
+const POLL_INTERVAL_MS = 500
+const REMOVE_TIMEOUT_MS = 20_000
 /** A copy reports no progress, can take days for a large volume, and is discarded if it times out. */
 const RUN_TIMEOUT_MS = 7 * 24 * 60 * 60_000
-const inspected = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
+const inspectSchema = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
 
 /**
  * Creates and starts a container, and always removes it. `body` should request a TTY so that the logs are plain text.
@@ -32,35 +32,35 @@ const inspected = z.object({ State: z.object({ Status: text, ExitCode: z.number(
  */
 export async function* runContainer(
   host: Host,
-  body: Parameters<typeof makeContainer>[1],
-  { about, what, logins }: Job,
+  body: Parameters<typeof createContainer>[1],
+  { about, description, logins }: Job,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, { readonly status: number; readonly said: string }> {
-  const id = await makeContainer(await host.engine(signal), body, { about, logins }, signal)
+): AsyncGenerator<StepProgress, { readonly status: number; readonly output: string }> {
+  const id = await createContainer(await host.engine(signal), body, { about, logins }, signal)
   try {
     const start = { method: 'POST', path: `/containers/${id}/start`, about } as const
     await engineRequest(await host.engine(signal), start, signal)
-    let awaySince: number | null = null
+    let unreachableSince: number | null = null
     const deadline = Date.now() + RUN_TIMEOUT_MS
     for (;;) {
-      await pause(everyMs, signal)
+      await pause(POLL_INTERVAL_MS, signal)
       signal.throwIfAborted()
       const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
-      let answer: unknown
+      let response: unknown
       try {
-        answer = await engineRequest(await host.engine(signal), request, signal)
+        response = await engineRequest(await host.engine(signal), request, signal)
       } catch (error) {
         signal.throwIfAborted()
         // The container keeps running while the connection is down.
-        if (!passes(error)) throw error
-        if (awaySince === null) yield { detail: `${what}; waiting for ${host.address}` }
-        awaySince ??= Date.now()
-        if (Date.now() - awaySince > RETRY_TIMEOUT_MS) throw error
+        if (!isTransientError(error)) throw error
+        if (unreachableSince === null) yield { detail: `${description}; waiting for ${host.address}` }
+        unreachableSince ??= Date.now()
+        if (Date.now() - unreachableSince > RETRY_TIMEOUT_MS) throw error
         continue
       }
-      if (awaySince !== null) yield { detail: what }
-      awaySince = null
-      const { State } = parseRecord(inspected, answer, about)
+      if (unreachableSince !== null) yield { detail: description }
+      unreachableSince = null
+      const { State } = parseRecord(inspectSchema, response, about)
       if (State.Status !== 'exited' && State.Status !== 'dead') {
         if (Date.now() <= deadline) continue
         const limit = formatTimeout(RUN_TIMEOUT_MS)
@@ -70,28 +70,28 @@ export async function* runContainer(
         )
       }
       const status = State.ExitCode ?? 0
-      return { status, said: status === 0 ? '' : await lastWords(host, id, signal) }
+      return { status, output: status === 0 ? '' : await readLogTail(host, id, signal) }
     }
   } finally {
-    const late = AbortSignal.timeout(removingMs)
+    const cleanupSignal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
     try {
-      await dropContainer(await host.engine(late), id, late)
+      await removeContainer(await host.engine(cleanupSignal), id, cleanupSignal)
     } catch {
       // A leftover container keeps its volumes in use. Docker names it if someone tries to remove one of them.
     }
   }
 }
 
-async function lastWords(host: Host, id: string, signal: AbortSignal): Promise<string> {
+async function readLogTail(host: Host, id: string, signal: AbortSignal): Promise<string> {
   const request = {
     method: 'GET',
     path: `/containers/${id}/logs`,
     query: { stdout: 'true', stderr: 'true', tail: '3' },
     about: 'the container logs',
   } as const
-  const said = await engineRequest(await host.engine(signal), request, signal).catch(() => '')
-  return Buffer.isBuffer(said)
-    ? said
+  const output = await engineRequest(await host.engine(signal), request, signal).catch(() => '')
+  return Buffer.isBuffer(output)
+    ? output
         .toString('utf8')
         .trim()
         .replaceAll(/\s*\r?\n/g, '; ')

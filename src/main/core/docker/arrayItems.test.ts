@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ArrayItems } from './arrayItems.ts'
+import { JsonArrayParser } from './arrayItems.ts'
 
 const all = [{ ID: 'a', of: ['],[', { x: 1 }], text: 'a "quoted\\" ü, comma' }, 2, [3, [4]], {}, 'z']
 
@@ -10,7 +10,7 @@ it.each([
 ])('returns all items of %s for any chunk size', (_, text, items) => {
   const bytes = Buffer.from(text)
   for (let size = 1; size <= bytes.length; size += 1) {
-    const reader = new ArrayItems()
+    const reader = new JsonArrayParser()
     const found: unknown[] = []
     for (let at = 0; at < bytes.length; at += size) found.push(...reader.add(bytes.subarray(at, at + size)))
     expect(found.concat(reader.end())).toEqual(items)
@@ -18,12 +18,12 @@ it.each([
 })
 
 it('returns a non-array value unchanged and rejects invalid JSON', () => {
-  const answer = (text: string): unknown => {
-    const reader = new ArrayItems()
+  const parse = (text: string): unknown => {
+    const reader = new JsonArrayParser()
     reader.add(Buffer.from(text))
     return reader.end()
   }
-  expect(answer('null')).toBeNull()
-  expect(answer('{"message":"a, b"}')).toEqual({ message: 'a, b' })
-  expect(() => answer('[{"ID":"a"},{"ID"')).toThrow(SyntaxError)
+  expect(parse('null')).toBeNull()
+  expect(parse('{"message":"a, b"}')).toEqual({ message: 'a, b' })
+  expect(() => parse('[{"ID":"a"},{"ID"')).toThrow(SyntaxError)
 })

@@ -1,25 +1,25 @@
 // Parses a JSON array chunk by chunk, so that a list of many megabytes is never held in memory at once.
 
-const [quote, backslash, comma] = [0x22, 0x5c, 0x2c]
-const [openArray, openObject, closeArray, closeObject] = [0x5b, 0x7b, 0x5d, 0x7d]
+const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c]
+const [OPEN_ARRAY, OPEN_OBJECT, CLOSE_ARRAY, CLOSE_OBJECT] = [0x5b, 0x7b, 0x5d, 0x7d]
 
-export class ArrayItems {
+export class JsonArrayParser {
   /** Bytes not yet returned. If the input is not an array, this ends up holding all of it. */
   #rest: Buffer[] = []
   #depth = 0
-  #inText = false
+  #inString = false
   #escaped = false
 
   /** Returns the items that this chunk completes. @throws SyntaxError if they are not valid JSON */
-  add(piece: Buffer): unknown[] {
-    const end = this.#lastEnd(piece)
+  add(chunk: Buffer): unknown[] {
+    const end = this.#findLastSeparator(chunk)
     if (end < 0) {
-      this.#rest.push(piece)
+      this.#rest.push(chunk)
       return []
     }
-    const items = parseItems(Buffer.concat([...this.#rest, piece.subarray(0, end)]).toString('utf8'))
+    const items = parseItems(Buffer.concat([...this.#rest, chunk.subarray(0, end)]).toString('utf8'))
     // Keep the comma: it takes the place of the opening bracket in the next parse.
-    this.#rest = [piece.subarray(end)]
+    this.#rest = [chunk.subarray(end)]
     return items
   }
 
@@ -31,23 +31,23 @@ export class ArrayItems {
   }
 
   /** Returns the index of the last comma between two top-level items, or -1. */
-  #lastEnd(piece: Buffer): number {
+  #findLastSeparator(chunk: Buffer): number {
     let end = -1
-    let [depth, inText, escaped] = [this.#depth, this.#inText, this.#escaped]
-    for (let at = 0; at < piece.length; at += 1) {
-      const byte = piece[at]
-      if (inText) {
+    let [depth, inString, escaped] = [this.#depth, this.#inString, this.#escaped]
+    for (let index = 0; index < chunk.length; index += 1) {
+      const byte = chunk[index]
+      if (inString) {
         if (escaped) escaped = false
-        else if (byte === backslash) escaped = true
-        else if (byte === quote) inText = false
-      } else if (byte === quote) inText = true
-      else if (byte === comma) {
-        if (depth === 1) end = at
-      } else if (byte === openArray || byte === openObject) depth += 1
-      else if (byte === closeArray || byte === closeObject) depth -= 1
+        else if (byte === BACKSLASH) escaped = true
+        else if (byte === QUOTE) inString = false
+      } else if (byte === QUOTE) inString = true
+      else if (byte === COMMA) {
+        if (depth === 1) end = index
+      } else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) depth += 1
+      else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) depth -= 1
     }
     this.#depth = depth
-    this.#inText = inText
+    this.#inString = inString
     this.#escaped = escaped
     return end
   }

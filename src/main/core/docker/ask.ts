@@ -1,38 +1,38 @@
 // Abortable GET requests to the Docker API that return JSON or a stream.
 import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
-import { ArrayItems } from './arrayItems.ts'
+import { JsonArrayParser } from './arrayItems.ts'
 import type { Engine } from './engine.ts'
-import { listOf } from './fields.ts'
-import { onceMore } from './onceMore.ts'
-import type { RepeatedAnswer } from './repeatedAnswer.ts'
-import { swarmError } from './swarmError.ts'
+import { parseList } from './fields.ts'
+import { retryOnce } from './onceMore.ts'
+import type { ResponseComparer } from './repeatedAnswer.ts'
+import { toSwarmError } from './swarmError.ts'
 
 export type QueryValue =
   string | number | boolean | readonly string[] | Readonly<Record<string, readonly string[]>>
-export interface Question {
+export interface ReadRequest {
   /** For example `/services`. */
   readonly path: string
   readonly query?: Readonly<Record<string, QueryValue>>
   /** Names the requested object in error messages, for example `service web`. */
   readonly about: string
   /** Overrides the default timeout for slow endpoints. */
-  readonly patienceMs?: number
+  readonly timeoutMs?: number
 }
 
 /** Must exceed 20 s: a manager that starts without a leader waits that long before it reports the error. */
-const patience = 25_000
+const DEFAULT_TIMEOUT_MS = 25_000
 
 /**
  * Sends a GET request and returns the unvalidated JSON response.
  * @throws AppError `engine.notFound` naming `about`, `swarm.*`, `timeout`, `cancelled`, or any code from toAppError
  */
-export async function askJson(engine: Engine, question: Question, signal: AbortSignal): Promise<unknown> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(question.patienceMs ?? patience)])
+export async function requestJson(engine: Engine, request: ReadRequest, signal: AbortSignal): Promise<unknown> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(request.timeoutMs ?? DEFAULT_TIMEOUT_MS)])
   try {
-    return await onceMore(() => dial(engine, question, limit, false), limit)
+    return await retryOnce(() => dial(engine, request, deadline, false), deadline)
   } catch (error) {
-    throw failure(error, question, signal, limit)
+    throw toRequestError(error, request, signal, deadline)
   }
 }
 
@@ -41,45 +41,45 @@ export async function askJson(engine: Engine, question: Question, signal: AbortS
  * @param repeated if it detects that the response is unchanged, no items are yielded
  * @throws the same errors as requestJson; `timeout` if Docker stops sending data
  */
-export async function askItems(
+export async function requestItems(
   engine: Engine,
-  question: Question,
+  request: ReadRequest,
   signal: AbortSignal,
-  repeated?: RepeatedAnswer,
+  repeated?: ResponseComparer,
 ): Promise<AsyncIterable<readonly unknown[]>> {
-  const silence = new AbortController()
-  const limit = AbortSignal.any([signal, silence.signal])
-  const wait = (): NodeJS.Timeout => setTimeout(() => silence.abort(), question.patienceMs ?? patience)
-  const timer = wait()
+  const idle = new AbortController()
+  const deadline = AbortSignal.any([signal, idle.signal])
+  const startTimer = (): NodeJS.Timeout => setTimeout(() => idle.abort(), request.timeoutMs ?? DEFAULT_TIMEOUT_MS)
+  const timer = startTimer()
   try {
-    const answer = await onceMore(() => dial(engine, question, limit, true), limit)
-    if (isResponse(answer)) return itemsOf(answer)
-    throw new AppError('engine.failed', `Docker did not return a list of ${question.about}.`)
+    const response = await retryOnce(() => dial(engine, request, deadline, true), deadline)
+    if (isResponse(response)) return readItems(response)
+    throw new AppError('engine.failed', `Docker did not return a list of ${request.about}.`)
   } catch (error) {
-    throw failure(error, question, signal, limit)
+    throw toRequestError(error, request, signal, deadline)
   } finally {
     clearTimeout(timer)
   }
 
-  async function* itemsOf(stream: IncomingMessage): AsyncGenerator<unknown[]> {
-    const items = new ArrayItems()
-    const waiting = wait()
+  async function* readItems(stream: IncomingMessage): AsyncGenerator<unknown[]> {
+    const items = new JsonArrayParser()
+    const idleTimer = startTimer()
     try {
-      for await (const piece of stream) {
-        if (!Buffer.isBuffer(piece)) continue
-        for (const part of repeated?.add(piece) ?? [piece]) {
+      for await (const chunk of stream) {
+        if (!Buffer.isBuffer(chunk)) continue
+        for (const part of repeated?.add(chunk) ?? [chunk]) {
           const complete = items.add(part)
           if (complete.length > 0) yield complete
         }
-        waiting.refresh()
+        idleTimer.refresh()
       }
       for (const part of repeated?.end() ?? []) yield items.add(part)
       if (repeated?.isSame === true) return
-      yield listOf(items.end(), question.about)
+      yield parseList(items.end(), request.about)
     } catch (error) {
-      throw failure(error, question, signal, limit)
+      throw toRequestError(error, request, signal, deadline)
     } finally {
-      clearTimeout(waiting)
+      clearTimeout(idleTimer)
       stream.destroy()
     }
   }
@@ -89,52 +89,52 @@ export async function askItems(
  * Sends a GET request and returns the body as a stream. The caller must destroy the stream or abort.
  * @throws the same errors as requestJson, until the response starts
  */
-export async function askStream(
+export async function requestStream(
   engine: Engine,
-  question: Question,
+  request: ReadRequest,
   signal: AbortSignal,
 ): Promise<IncomingMessage> {
   try {
-    const answer = await dial(engine, question, signal, true)
-    if (isResponse(answer)) return answer
-    throw new AppError('engine.failed', `Docker did not return a stream for ${question.about}.`)
+    const response = await dial(engine, request, signal, true)
+    if (isResponse(response)) return response
+    throw new AppError('engine.failed', `Docker did not return a stream for ${request.about}.`)
   } catch (error) {
-    throw failure(error, question, signal, signal)
+    throw toRequestError(error, request, signal, signal)
   }
 }
 
-function dial(engine: Engine, question: Question, signal: AbortSignal, isStream: boolean): Promise<unknown> {
+function dial(engine: Engine, request: ReadRequest, signal: AbortSignal, isStream: boolean): Promise<unknown> {
   if (signal.aborted) return Promise.reject(new AppError('cancelled', 'Cancelled.'))
   return new Promise((resolve, reject) => {
     engine.docker.modem.dial(
       {
-        path: `${question.path}?`,
+        path: `${request.path}?`,
         method: 'GET',
         // Pass a copy: docker-modem deletes keys from its options. Without options, the `?` stays in the path.
-        options: { ...question.query },
+        options: { ...request.query },
         abortSignal: signal,
         isStream,
         statusCodes: { 200: true },
       },
-      (error: unknown, answer: unknown) => {
-        if (error === null || error === undefined) resolve(answer)
+      (error: unknown, response: unknown) => {
+        if (error === null || error === undefined) resolve(response)
         else reject(error instanceof Error ? error : new Error('Docker returned an unknown error.'))
       },
     )
   })
 }
 
-function failure(error: unknown, question: Question, signal: AbortSignal, limit: AbortSignal): AppError {
+function toRequestError(error: unknown, request: ReadRequest, signal: AbortSignal, deadline: AbortSignal): AppError {
   if (signal.aborted) return new AppError('cancelled', 'Cancelled.', { cause: error })
-  if (limit.aborted) {
+  if (deadline.aborted) {
     return new AppError(
       'timeout',
-      `Docker did not respond to the request for ${question.about} within ${(question.patienceMs ?? patience) / 1000} s.`,
+      `Docker did not respond to the request for ${request.about} within ${(request.timeoutMs ?? DEFAULT_TIMEOUT_MS) / 1000} s.`,
       { cause: error },
     )
   }
-  return swarmError(error, question.about)
+  return toSwarmError(error, request.about)
 }
 
-const isResponse = (answer: unknown): answer is IncomingMessage =>
-  typeof answer === 'object' && answer !== null && Symbol.asyncIterator in answer
+const isResponse = (response: unknown): response is IncomingMessage =>
+  typeof response === 'object' && response !== null && Symbol.asyncIterator in response

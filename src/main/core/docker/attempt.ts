@@ -1,17 +1,17 @@
 // Runs one connection attempt under a timeout that pauses while the user answers a prompt.
 import { AppError } from '../../../shared/errors.ts'
-import type { Ask, Attempt } from '../endpoints/linkDeps.ts'
+import type { PromptUser, Attempt } from '../endpoints/linkDeps.ts'
 import { toAppError } from './toAppError.ts'
 import { lowerFirst } from '../../../shared/text/words.ts'
 
 /** Slightly below the 10 s that a user should wait at most. */
-const attemptMs = 9000
-const tcpTimeoutMs = 6000
+const ATTEMPT_TIMEOUT_MS = 9000
+const TCP_TIMEOUT_MS = 6000
 
 export interface AttemptOptions {
   readonly signal: AbortSignal
   readonly onStep: (step: string) => void
-  readonly ask: Ask | null
+  readonly ask: PromptUser | null
 }
 
 /**
@@ -19,30 +19,30 @@ export interface AttemptOptions {
  * @param firstStep progress text, for example `Connecting to db1`
  * @throws AppError the underlying failure or `timeout`; the signal's reason if the caller aborted
  */
-export async function withinAttempt<T>(
+export async function runAttempt<T>(
   firstStep: string,
   options: AttemptOptions,
   work: (attempt: Attempt) => Promise<T>,
 ): Promise<T> {
   let step = firstStep
   const stopped = new AbortController()
-  const clock = attemptClock(attemptMs, () => {
+  const clock = startPausableTimer(ATTEMPT_TIMEOUT_MS, () => {
     stopped.abort(
       new AppError(
         'timeout',
-        `The connection timed out after ${attemptMs / 1000} s while ${lowerFirst(step)}.`,
+        `The connection timed out after ${ATTEMPT_TIMEOUT_MS / 1000} s while ${lowerFirst(step)}.`,
       ),
     )
   })
   const { ask } = options
   const attempt: Attempt = {
     signal: AbortSignal.any([options.signal, stopped.signal]),
-    tcpTimeoutMs,
+    tcpTimeoutMs: TCP_TIMEOUT_MS,
     onStep: (next) => {
       step = next
       options.onStep(next)
     },
-    unhurried: (work) => clock.pausedDuring(work),
+    withTimeoutPaused: (work) => clock.pausedDuring(work),
     ask: ask && ((question) => clock.pausedDuring(() => ask(question))),
   }
   attempt.onStep(step)
@@ -56,23 +56,23 @@ export async function withinAttempt<T>(
   }
 }
 
-function attemptClock(
+function startPausableTimer(
   ms: number,
-  onEnd: () => void,
+  onTimeout: () => void,
 ): { stop(): void; pausedDuring<T>(work: () => Promise<T>): Promise<T> } {
-  let left = ms
+  let remainingMs = ms
   let started = performance.now()
-  let timer = setTimeout(onEnd, left)
+  let timer = setTimeout(onTimeout, remainingMs)
   return {
     stop: () => clearTimeout(timer),
     async pausedDuring(work) {
       clearTimeout(timer)
-      left -= performance.now() - started
+      remainingMs -= performance.now() - started
       try {
         return await work()
       } finally {
         started = performance.now()
-        timer = setTimeout(onEnd, Math.max(left, 1000))
+        timer = setTimeout(onTimeout, Math.max(remainingMs, 1000))
       }
     },
   }

@@ -36,14 +36,14 @@ const stop = () =>
     engine.server.closeAllConnections()
   })
 function connection(
-  more: Partial<LinkDeps> = {},
+  overrides: Partial<LinkDeps> = {},
   target: unknown = { kind: 'local', socket },
-  stoodBefore = false,
+  connectedBefore = false,
 ): EngineConnection {
-  const made = new EngineConnection({
+  const created = new EngineConnection({
     endpoint: endpoint.parse(target),
     secrets: { hops: [] },
-    stoodBefore,
+    connectedBefore,
     deps: {
       homeDir: folder,
       dataDir: folder,
@@ -51,17 +51,17 @@ function connection(
       platform: process.platform,
       log: () => {},
       startDemo: () => Promise.reject(new Error('no demo')),
-      ...more,
+      ...overrides,
     },
   })
-  open.push(made)
-  return made
+  open.push(created)
+  return created
 }
-const reached = (from: EngineConnection, wanted: (state: LinkState) => boolean): Promise<LinkState> =>
+const waitForState = (from: EngineConnection, predicate: (state: LinkState) => boolean): Promise<LinkState> =>
   new Promise((resolve) => {
-    if (wanted(from.state)) return resolve(from.state)
+    if (predicate(from.state)) return resolve(from.state)
     const stopListening = from.onState((state) => {
-      if (!wanted(state)) return
+      if (!predicate(state)) return
       stopListening()
       resolve(state)
     })
@@ -76,7 +76,7 @@ it('is idle until first used, then connects with the negotiated API version', as
   expect(found).toMatchObject({ apiVersion: '1.51', engineVersion: '28.5.1' })
   expect(link.engine()).toBe(found)
   expect(link.state).toMatchObject({ state: 'connected', via: 'socket' })
-  const state = await reached(link, (each) => each.state === 'connected' && each.latencyMs !== null)
+  const state = await waitForState(link, (each) => each.state === 'connected' && each.latencyMs !== null)
   expect(state).toMatchObject({ latencyMs: expect.any(Number) })
 })
 
@@ -119,11 +119,11 @@ it.skipIf(isWindows)('waits for Docker to start if the connection has worked bef
   writeFileSync(socket, '')
   const link = connection({}, { kind: 'local', socket }, true)
   link.connect()
-  const state = await reached(link, (each) => each.state === 'failed')
+  const state = await waitForState(link, (each) => each.state === 'failed')
   expect(state).toMatchObject({ error: { code: 'docker.notAnEngine' }, nextTryAt: expect.any(String) })
   rmSync(socket)
   await start()
-  await reached(link, (each) => each.state === 'connected')
+  await waitForState(link, (each) => each.state === 'connected')
 })
 
 it('rejects requests while Docker is stopped, then reconnects', async () => {
@@ -131,13 +131,13 @@ it('rejects requests while Docker is stopped, then reconnects', async () => {
   const link = connection()
   await link.ready(never)
   await stop()
-  await reached(link, (state) => state.state === 'reconnecting')
+  await waitForState(link, (state) => state.state === 'reconnecting')
   expect(() => link.engine()).toThrow(expect.objectContaining({ code: 'link.lost' }))
   await expect(link.ready(never)).rejects.toMatchObject({ code: 'link.lost' })
   engine = new FakeEngine(handshake)
   await start()
   link.retryNow()
-  await reached(link, (state) => state.state === 'connected')
+  await waitForState(link, (state) => state.state === 'connected')
   expect(link.engine().engineVersion).toBe('28.5.1')
 })
 
@@ -146,13 +146,13 @@ it('stops retrying after a permanent error and reconnects on request', async () 
   const link = connection()
   await link.ready(never)
   await stop()
-  await reached(link, (state) => state.state === 'reconnecting')
+  await waitForState(link, (state) => state.state === 'reconnecting')
   engine = new FakeEngine(handshake)
   engine.stub('/version', { body: { Version: '19.03', ApiVersion: '1.40' } })
   await start()
   link.retryNow()
-  const given = await reached(link, (state) => state.state === 'failed')
-  expect(given).toMatchObject({
+  const failed = await waitForState(link, (state) => state.state === 'failed')
+  expect(failed).toMatchObject({
     nextTryAt: null,
     lastLiveAt: expect.any(String),
     error: { code: 'docker.tooOld' },

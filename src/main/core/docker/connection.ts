@@ -8,7 +8,7 @@ import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from './engine.ts'
 import type { EngineLink } from './engineLink.ts'
 import { startHeartbeat } from './heartbeat.ts'
-import type { LinkDeps, Question } from '../endpoints/linkDeps.ts'
+import type { LinkDeps, AuthPrompt } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { attributeToOffline } from './offline.ts'
 import { openLink } from './openLink.ts'
@@ -34,7 +34,7 @@ export class EngineConnection {
   #attempts = 0
   #retry: NodeJS.Timeout | null = null
   #lastLiveAt: string | null = null
-  readonly #stoodBefore: boolean
+  readonly #connectedBefore: boolean
   #lastError: AppError | null = null
   #answer: ((answers: readonly string[] | null) => void) | null = null
   #closed = false
@@ -44,12 +44,12 @@ export class EngineConnection {
     secrets: EndpointSecrets
     deps: LinkDeps
     /** The connection worked in an earlier run of Swarmdeck, so a failure may only mean that Docker is starting. */
-    stoodBefore?: boolean
+    connectedBefore?: boolean
   }) {
     this.#endpoint = options.endpoint
     this.#secrets = options.secrets
     this.#deps = options.deps
-    this.#stoodBefore = options.stoodBefore ?? false
+    this.#connectedBefore = options.connectedBefore ?? false
     this.#stopWatchingResume = options.deps.onResume?.(() => this.#resume())
   }
 
@@ -72,7 +72,7 @@ export class EngineConnection {
   retryNow(): void {
     if (this.#closed || this.#link || this.#attempt) return
     this.#clearRetry()
-    void this.#try()
+    void this.#attemptConnection()
   }
 
   /** Closes the connection, stops retrying and returns to `idle`. */
@@ -81,13 +81,13 @@ export class EngineConnection {
     this.#lastLiveAt = null
     this.#lastError = null
     this.#attempts = 0
-    if (this.#state.state !== 'idle') this.#become({ state: 'idle' })
+    if (this.#state.state !== 'idle') this.#setState({ state: 'idle' })
   }
 
   /** @throws AppError link.lost or connection.notConnected, including the last error's message */
   engine(): Engine {
     if (this.#link) return this.#link.engine
-    throw this.#refusal()
+    throw this.#createNotConnectedError()
   }
 
   /**
@@ -121,7 +121,7 @@ export class EngineConnection {
     this.retryNow()
   }
 
-  async #try(): Promise<void> {
+  async #attemptConnection(): Promise<void> {
     const attempt = new AbortController()
     this.#attempt = attempt
     this.#attemptStartedAt = Date.now()
@@ -129,20 +129,20 @@ export class EngineConnection {
     try {
       const link = await openLink(this.#endpoint, this.#secrets, this.#deps, {
         signal: attempt.signal,
-        onStep: (step) => attempt.signal.aborted || this.#trying(step),
+        onStep: (step) => attempt.signal.aborted || this.#reportStep(step),
         ask: (question) => this.#ask(question, attempt.signal),
       })
       if (attempt.signal.aborted) link.close()
-      else this.#connected(link)
+      else this.#handleConnected(link)
     } catch (error) {
       if (!attempt.signal.aborted)
-        this.#failed(
+        this.#handleFailure(
           error instanceof AppError ? error : new AppError('internal', String(error), { cause: error }),
         )
     }
   }
 
-  #connected(link: EngineLink): void {
+  #handleConnected(link: EngineLink): void {
     this.#attempt = null
     this.#attempts = 0
     this.#lastError = null
@@ -158,7 +158,7 @@ export class EngineConnection {
     const certificate = certificateUntil === null ? {} : { certificateUntil }
     const since = now()
     const show = (latencyMs: number | null): void =>
-      this.#become({
+      this.#setState({
         state: 'connected',
         since,
         via: link.via,
@@ -168,17 +168,17 @@ export class EngineConnection {
         ...certificate,
       })
     const lost = (error: AppError): void => {
-      if (this.#link === link) this.#lost(error)
+      if (this.#link === link) this.#handleLost(error)
     }
     link.onLost(lost)
-    let usual: number | null = null
+    let averageMs: number | null = null
     const stop = startHeartbeat(
       link,
       (latencyMs) => {
         this.#lastLiveAt = now()
         const shown = this.#state.state === 'connected' ? this.#state.latencyMs : null
-        usual = usual === null ? latencyMs : usual + (latencyMs - usual) / 4
-        const rounded = Math.round(usual * 10) / 10
+        averageMs = averageMs === null ? latencyMs : averageMs + (latencyMs - averageMs) / 4
+        const rounded = Math.round(averageMs * 10) / 10
         // Ignore small fluctuations in latency.
         if (shown === null || Math.abs(rounded - shown) > Math.max(1, shown / 4)) show(rounded)
       },
@@ -190,13 +190,13 @@ export class EngineConnection {
     show(null)
   }
 
-  #lost(error: AppError): void {
+  #handleLost(error: AppError): void {
     this.#deps.log('warn', 'connection lost', { to: addressOf(this.#endpoint), code: error.code })
     this.#dropLink(true)
-    this.#failed(error)
+    this.#handleFailure(error)
   }
 
-  #failed(cause: AppError): void {
+  #handleFailure(cause: AppError): void {
     const error = this.#deps.isOnline?.() === false ? attributeToOffline(cause, this.#endpoint) : cause
     this.#attempt = null
     this.#lastError = error
@@ -205,13 +205,13 @@ export class EngineConnection {
     const lastLiveAt = this.#lastLiveAt
     // Do not repeat an unanswered prompt automatically: each attempt may send a 2FA request to a phone.
     const isUnanswered = this.#state.state === 'asking'
-    const retry = !isUnanswered && isWorthRetrying(error, this.#stoodBefore || lastLiveAt !== null)
+    const retry = !isUnanswered && isWorthRetrying(error, this.#connectedBefore || lastLiveAt !== null)
     const delay = backoffMs(Math.max(1, this.#attempts))
     if (retry) this.#retry = setTimeout(() => this.retryNow(), delay)
     const nextTryAt = retry ? new Date(Date.now() + delay).toISOString() : null
-    if (retry && lastLiveAt !== null) this.#reconnecting(nextTryAt, lastLiveAt, error)
+    if (retry && lastLiveAt !== null) this.#setReconnecting(nextTryAt, lastLiveAt, error)
     else
-      this.#become({
+      this.#setState({
         state: 'failed',
         since: this.#since('failed'),
         lastLiveAt,
@@ -220,32 +220,32 @@ export class EngineConnection {
       })
   }
 
-  #trying(step: string): void {
+  #reportStep(step: string): void {
     // A manual retry after giving up reports `connecting`, so that callers wait for it.
     if (this.#state.state === 'reconnecting' && this.#lastLiveAt !== null && this.#lastError)
-      this.#reconnecting(null, this.#lastLiveAt, this.#lastError)
-    else this.#become({ state: 'connecting', since: this.#since('connecting'), step })
+      this.#setReconnecting(null, this.#lastLiveAt, this.#lastError)
+    else this.#setState({ state: 'connecting', since: this.#since('connecting'), step })
   }
 
-  #reconnecting(nextTryAt: string | null, lastLiveAt: string, error: AppError): void {
+  #setReconnecting(nextTryAt: string | null, lastLiveAt: string, error: AppError): void {
     const attempt = this.#attempts
     const since = this.#since('reconnecting')
-    this.#become({ state: 'reconnecting', since, lastLiveAt, attempt, nextTryAt, error: error.toData() })
+    this.#setState({ state: 'reconnecting', since, lastLiveAt, attempt, nextTryAt, error: error.toData() })
   }
 
-  #ask(question: Question, signal: AbortSignal): Promise<readonly string[] | null> {
+  #ask(question: AuthPrompt, signal: AbortSignal): Promise<readonly string[] | null> {
     this.#attemptStartedAt = null
     return new Promise((resolve) => {
       const finish = (answers: readonly string[] | null): void => {
         signal.removeEventListener('abort', giveUp)
         this.#answer = null
-        if (!signal.aborted) this.#trying('Checking the answers')
+        if (!signal.aborted) this.#reportStep('Checking the answers')
         resolve(answers)
       }
       const giveUp = (): void => finish(null)
       signal.addEventListener('abort', giveUp, { once: true })
       this.#answer = finish
-      this.#become({
+      this.#setState({
         state: 'asking',
         since: now(),
         askId: randomUUID(),
@@ -255,7 +255,7 @@ export class EngineConnection {
     })
   }
 
-  #refusal(): AppError {
+  #createNotConnectedError(): AppError {
     const last = this.#lastError ? ` ${this.#lastError.message}` : ''
     return this.#state.state === 'reconnecting'
       ? new AppError('link.lost', `The connection to ${addressOf(this.#endpoint)} was lost.${last}`)
@@ -288,7 +288,7 @@ export class EngineConnection {
     return this.#state.state === state ? this.#state.since : now()
   }
 
-  #become(state: LinkState): void {
+  #setState(state: LinkState): void {
     if (isDeepStrictEqual(state, this.#state)) return
     this.#state = state
     for (const listener of this.#listeners) {

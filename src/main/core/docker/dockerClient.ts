@@ -7,14 +7,14 @@ import type { Engine } from './engine.ts'
  * @param agent provides the sockets, so dockerode never opens a connection itself
  * @param apiVersion for example `1.45`
  */
-export function dockerOver(agent: http.Agent, apiVersion: string): Dockerode {
+export function createDockerClient(agent: http.Agent, apiVersion: string): Dockerode {
   const options = { protocol: 'http', socketPath: 'link', version: `v${apiVersion}`, agent } as const
   return withoutDockerHost(() => new Dockerode(options))
 }
 
 /** Returns an engine that shares the connection and adds a header to every request. */
 export function withHeader(engine: Engine, name: string, value: string): Engine {
-  const docker = dockerOver(new http.Agent(), engine.apiVersion)
+  const docker = createDockerClient(new http.Agent(), engine.apiVersion)
   docker.modem.dial = (options, callback) =>
     engine.docker.modem.dial({ ...options, headers: { ...options.headers, [name]: value } }, callback)
   return { ...engine, docker }

@@ -4,12 +4,12 @@ import { access, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { endpoint as endpointSchema, type Endpoint } from '../../../shared/model/connection.ts'
-import { jsonOf } from '../platform/jsonOf.ts'
-import { sshTarget } from '../endpoints/endpoint.ts'
+import { tryParseJson } from '../platform/jsonOf.ts'
+import { parseSshTarget } from '../endpoints/endpoint.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { configuredOptions, osLogin } from '../ssh/sshConfig.ts'
+import { configuredOptions, getOsUsername } from '../ssh/sshConfig.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
+type ContextDeps = Pick<LinkDeps, 'homeDir' | 'env'>
 
 const metaRecord = z.object({
   Name: z.string().min(1),
@@ -17,7 +17,7 @@ const metaRecord = z.object({
 })
 
 /** Returns only contexts with a supported transport: unix, npipe, ssh, or tcp with a CA. */
-export async function readDockerContexts(deps: Facts): Promise<Array<{ name: string; endpoint: Endpoint }>> {
+export async function readDockerContexts(deps: ContextDeps): Promise<Array<{ name: string; endpoint: Endpoint }>> {
   const root = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'contexts')
   const ids = await readdir(join(root, 'meta')).catch(() => [])
   const found = await Promise.all(ids.map((id) => readContext(root, id, deps)))
@@ -25,7 +25,7 @@ export async function readDockerContexts(deps: Facts): Promise<Array<{ name: str
 }
 
 /** Returns null if DOCKER_HOST is unset or unsupported. For tcp, the TLS files come from DOCKER_CERT_PATH. */
-export async function readDockerHost(deps: Facts): Promise<Endpoint | null> {
+export async function readDockerHost(deps: ContextDeps): Promise<Endpoint | null> {
   const { DOCKER_HOST: address = '', DOCKER_CERT_PATH: certificates, DOCKER_CONFIG: config } = deps.env
   return endpointOf(address.trim(), certificates || (config ?? join(deps.homeDir, '.docker')), deps)
 }
@@ -33,10 +33,10 @@ export async function readDockerHost(deps: Facts): Promise<Endpoint | null> {
 async function readContext(
   root: string,
   id: string,
-  deps: Facts,
+  deps: ContextDeps,
 ): Promise<{ name: string; endpoint: Endpoint } | null> {
   const text = await readFile(join(root, 'meta', id, 'meta.json'), 'utf8').catch(() => '')
-  const meta = metaRecord.safeParse(jsonOf(text))
+  const meta = metaRecord.safeParse(tryParseJson(text))
   if (!meta.success) return null
   const { Name: name, Endpoints } = meta.data
   const endpoint = await endpointOf(Endpoints.docker.Host, join(root, 'tls', idOf(name), 'docker'), deps)
@@ -44,15 +44,15 @@ async function readContext(
 }
 
 /** Parses an address in DOCKER_HOST format. */
-async function endpointOf(address: string, tlsFolder: string, deps: Facts): Promise<Endpoint | null> {
+async function endpointOf(address: string, tlsFolder: string, deps: ContextDeps): Promise<Endpoint | null> {
   if (address.startsWith('unix://'))
-    return checked({ kind: 'local', socket: address.slice('unix://'.length) })
+    return validateEndpoint({ kind: 'local', socket: address.slice('unix://'.length) })
   if (address.startsWith('npipe://'))
-    return checked({ kind: 'local', socket: address.slice('npipe://'.length) })
+    return validateEndpoint({ kind: 'local', socket: address.slice('npipe://'.length) })
   if (address.startsWith('ssh://')) {
-    const { host, port, user, path } = sshTarget(address)
-    const [configured = osLogin(deps)] = (await configuredOptions(host, deps)).get('user') ?? []
-    return checked({
+    const { host, port, user, path } = parseSshTarget(address)
+    const [configured = getOsUsername(deps)] = (await configuredOptions(host, deps)).get('user') ?? []
+    return validateEndpoint({
       kind: 'ssh',
       host,
       port: port ?? 22,
@@ -66,7 +66,7 @@ async function endpointOf(address: string, tlsFolder: string, deps: Facts): Prom
   const [hasCa, hasCert, hasKey] = await Promise.all([ca, cert, key].map(isReadable))
   // Plain TCP is not supported: it gives anyone on the network root access to the server.
   if (!hasCa || hasCert !== hasKey) return null
-  return checked({
+  return validateEndpoint({
     kind: 'tls',
     host,
     ...(port ? { port: Number(port) } : {}),
@@ -84,7 +84,7 @@ const isReadable = (file: string): Promise<boolean> =>
 /** The folder of a context is the SHA-256 of its name. */
 const idOf = (name: string): string => createHash('sha256').update(name).digest('hex')
 
-function checked(value: unknown): Endpoint | null {
+function validateEndpoint(value: unknown): Endpoint | null {
   const parsed = endpointSchema.safeParse(value)
   return parsed.success ? parsed.data : null
 }

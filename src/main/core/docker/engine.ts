@@ -8,5 +8,5 @@ export interface Engine {
   /** The maximum number of concurrent requests and streams. Unlimited if omitted. */
   readonly maxSockets?: number
   /** Whether another terminal can be opened without starving requests. Always true if omitted. */
-  readonly hasRoom?: () => boolean
+  readonly hasCapacity?: () => boolean
 }

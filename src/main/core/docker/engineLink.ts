@@ -2,11 +2,11 @@
 import type { Duplex } from 'node:stream'
 import type { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
-import { dockerOver } from './dockerClient.ts'
+import { createDockerClient } from './dockerClient.ts'
 import type { Engine } from './engine.ts'
 import { LinkAgent } from './linkAgent.ts'
 import { negotiate, ping } from './negotiate.ts'
-import { onceMore } from './onceMore.ts'
+import { retryOnce } from './onceMore.ts'
 
 export interface EngineLink {
   readonly engine: Engine
@@ -30,7 +30,7 @@ export interface EngineLink {
 }
 
 /** Opens sockets to the engine. Each kind of endpoint has its own implementation. */
-export interface Carrier {
+export interface EngineTransport {
   readonly via: LinkVia
   readonly dial: () => Duplex
   /** See EngineLink.certificateUntil. Available once a socket has connected. */
@@ -46,32 +46,32 @@ export interface Carrier {
  * Negotiates the API version. On failure the transport stays open, because the caller owns it.
  * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine, or a socket error
  */
-export async function linkOver(carrier: Carrier, signal: AbortSignal): Promise<EngineLink> {
-  const agent = new LinkAgent(carrier.dial, carrier.maxSockets)
-  const pingAgent = new LinkAgent(carrier.dial, 1)
+export async function createEngineLink(transport: EngineTransport, signal: AbortSignal): Promise<EngineLink> {
+  const agent = new LinkAgent(transport.dial, transport.maxSockets)
+  const pingAgent = new LinkAgent(transport.dial, 1)
   try {
     const { apiVersion, engineVersion } = await negotiate(agent, signal)
     return {
       engine: {
-        docker: dockerOver(agent, apiVersion),
+        docker: createDockerClient(agent, apiVersion),
         apiVersion,
         engineVersion,
-        ...(carrier.maxSockets === undefined ? {} : { maxSockets: carrier.maxSockets }),
-        hasRoom: () => agent.hasRoom,
+        ...(transport.maxSockets === undefined ? {} : { maxSockets: transport.maxSockets }),
+        hasCapacity: () => agent.hasCapacity,
       },
-      via: carrier.via,
-      certificateUntil: carrier.certificateUntil?.() ?? null,
+      via: transport.via,
+      certificateUntil: transport.certificateUntil?.() ?? null,
       // Docker closes sockets that have been idle for a few minutes.
-      ping: (pingSignal) => onceMore(() => ping(pingAgent, pingSignal), pingSignal),
-      bytesRead: () => carrier.bytesRead(),
+      ping: (pingSignal) => retryOnce(() => ping(pingAgent, pingSignal), pingSignal),
+      bytesRead: () => transport.bytesRead(),
       inUse: () => agent.inUse,
       setSilent: (isSilent) => agent.setSilent(isSilent),
       endRequests: (reason) => agent.endRequests(reason),
-      onLost: (listener) => carrier.onLost(listener),
+      onLost: (listener) => transport.onLost(listener),
       close: (abrupt = false) => {
         agent.destroy()
         pingAgent.destroy()
-        carrier.close(abrupt)
+        transport.close(abrupt)
       },
     }
   } catch (error) {

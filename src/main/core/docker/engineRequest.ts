@@ -1,8 +1,8 @@
 // Sends Docker API requests for which dockerode's methods cannot pass the query, credentials or abort signal.
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { jsonOf } from '../platform/jsonOf.ts'
-import { onceMore } from './onceMore.ts'
-import { swarmError } from './swarmError.ts'
+import { tryParseJson } from '../platform/jsonOf.ts'
+import { retryOnce } from './onceMore.ts'
+import { toSwarmError } from './swarmError.ts'
 import type { Engine } from './engine.ts'
 
 export interface EngineRequest {
@@ -26,7 +26,7 @@ export async function engineRequest(
   try {
     return await rawRequest(engine, request, signal)
   } catch (error) {
-    throw swarmError(error, request.about)
+    throw toSwarmError(error, request.about)
   }
 }
 
@@ -37,8 +37,8 @@ export async function rawRequest(
   signal: AbortSignal,
 ): Promise<unknown> {
   signal.throwIfAborted()
-  const ask = (): Promise<unknown> => dial(engine, request, signal)
-  return request.method === 'GET' ? onceMore(ask, signal) : ask()
+  const send = (): Promise<unknown> => dial(engine, request, signal)
+  return request.method === 'GET' ? retryOnce(send, signal) : send()
 }
 
 function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Promise<unknown> {
@@ -54,8 +54,8 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
         statusCodes: { 200: true, 201: true, 204: true },
         ...(registryAuth === undefined ? {} : { authconfig: { base64: registryAuth } }),
       },
-      (error: unknown, answer: unknown) => {
-        if (error === null || error === undefined) resolve(answer)
+      (error: unknown, response: unknown) => {
+        if (error === null || error === undefined) resolve(response)
         else reject(error instanceof Error ? error : new Error('the request failed', { cause: error }))
       },
     )
@@ -63,11 +63,11 @@ function dial(engine: Engine, request: EngineRequest, signal: AbortSignal): Prom
 }
 
 /** Parses newline-delimited JSON, which docker-modem returns as bytes because it is not one JSON document. */
-export const messagesIn = (answer: unknown): unknown[] =>
-  answer instanceof Uint8Array ? Buffer.from(answer).toString().split('\n').map(jsonOf) : [answer]
+export const parseJsonMessages = (response: unknown): unknown[] =>
+  response instanceof Uint8Array ? Buffer.from(response).toString().split('\n').map(tryParseJson) : [response]
 
 /** Extracts Docker's message from an error thrown by `rawRequest`. */
-export function engineWords(error: unknown): string {
+export function getDockerMessage(error: unknown): string {
   if (typeof error === 'object' && error !== null && 'json' in error) {
     const { json } = error
     if (typeof json === 'object' && json !== null && 'message' in json && typeof json.message === 'string') {

@@ -26,7 +26,7 @@ export interface ExecResult {
  * @throws AppError `engine.notFound`; `engine.conflict` if the container is not running; `terminal.noShell` if
  * the command does not exist
  */
-export async function execIn(
+export async function execInContainer(
   engine: Engine,
   container: string,
   command: readonly string[],
@@ -51,7 +51,7 @@ export async function* execStream(
 ): AsyncGenerator<Buffer, Omit<ExecResult, 'stdout'>> {
   const about = 'container'
   const exec = engine.docker.getExec(
-    idIn(
+    getExecId(
       await engineRequest(
         engine,
         {
@@ -75,21 +75,21 @@ export async function* execStream(
     abortSignal: signal,
     ...(input === undefined ? {} : { hijack: true, stdin: true }),
   })
-  if (input !== undefined) void feed(stream, input, signal)
+  if (input !== undefined) void writeInput(stream, input, signal)
   let stderr = ''
   /** Held back because Docker reports a missing executable as if it were the command's output. */
-  let refusal: Buffer | null = null
+  let startError: Buffer | null = null
   let isFirst = true
   try {
-    for await (const { isError, bytes } of demultiplexed(stream)) {
+    for await (const { isError, bytes } of demultiplex(stream)) {
       if (isError) {
-        if (stderr.length < mostSaid) stderr += bytes.toString('utf8')
+        if (stderr.length < MAX_STDERR_CHARS) stderr += bytes.toString('utf8')
         continue
       }
-      if (isFirst && bytes.subarray(0, notStarted.length).toString('latin1') === notStarted) refusal = bytes
+      if (isFirst && bytes.subarray(0, execFailedPrefix.length).toString('latin1') === execFailedPrefix) startError = bytes
       else {
-        if (refusal !== null) yield refusal
-        refusal = null
+        if (startError !== null) yield startError
+        startError = null
         yield bytes
       }
       isFirst = false
@@ -97,30 +97,30 @@ export async function* execStream(
   } finally {
     stream.destroy()
   }
-  const code = await exitCode(engine, exec.id, signal)
-  if ((code === 126 || code === 127) && (refusal !== null || stderr.startsWith(notStarted)))
+  const code = await waitForExitCode(engine, exec.id, signal)
+  if ((code === 126 || code === 127) && (startError !== null || stderr.startsWith(execFailedPrefix)))
     throw new AppError('terminal.noShell', `The image has no ${command[0] ?? 'such program'}.`)
-  if (refusal !== null) yield refusal
+  if (startError !== null) yield startError
   return { code, stderr }
 }
 
 /** Never rejects: input errors are passed to the reader of the output stream. */
-async function feed(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
+async function writeInput(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<void> {
   const stop = (): void => void stream.destroy(new AppError('cancelled', 'Cancelled.'))
   // The request's abort signal has no effect on a hijacked connection.
   signal.addEventListener('abort', stop, { once: true })
-  let goOn = (): void => {}
-  stream.on('drain', () => goOn())
+  let resume = (): void => {}
+  stream.on('drain', () => resume())
   stream.once('close', () => {
     signal.removeEventListener('abort', stop)
-    goOn()
+    resume()
   })
   try {
-    for await (const piece of input) {
+    for await (const chunk of input) {
       // If the command exited early, its output gives the reason.
       if (!stream.writable) return
-      if (stream.write(piece)) continue
-      await new Promise<void>((resolve) => (goOn = resolve))
+      if (stream.write(chunk)) continue
+      await new Promise<void>((resolve) => (resume = resolve))
     }
     stream.end()
   } catch (error) {
@@ -128,18 +128,18 @@ async function feed(stream: Duplex, input: AsyncIterable<Uint8Array>, signal: Ab
   }
 }
 
-const notStarted = 'OCI runtime exec failed'
+const execFailedPrefix = 'OCI runtime exec failed'
 
-const mostSaid = 4000
+const MAX_STDERR_CHARS = 4000
 
-const idIn = (answer: unknown): string =>
-  typeof answer === 'object' && answer !== null && 'Id' in answer ? String(answer.Id) : ''
+const getExecId = (response: unknown): string =>
+  typeof response === 'object' && response !== null && 'Id' in response ? String(response.Id) : ''
 
 const isRunning = (exec: unknown): boolean =>
   typeof exec === 'object' && exec !== null && 'Running' in exec && exec.Running === true
 
 /** Polls, because Docker closes the output shortly before it records the exit code. */
-async function exitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
+async function waitForExitCode(engine: Engine, id: string, signal: AbortSignal): Promise<number | null> {
   const request = { method: 'GET', path: `/exec/${id}/json`, about: 'this command' } as const
   const exec = await waitUntil({
     read: () => engineRequest(engine, request, signal),
@@ -153,31 +153,31 @@ async function exitCode(engine: Engine, id: string, signal: AbortSignal): Promis
   return 'ExitCode' in exec && typeof exec.ExitCode === 'number' ? exec.ExitCode : null
 }
 
-interface Piece {
+interface OutputChunk {
   readonly isError: boolean
   readonly bytes: Buffer
 }
 
 /** Each frame starts with an 8-byte header that holds the stream type and payload length. */
-export async function* demultiplexed(stream: AsyncIterable<unknown>): AsyncGenerator<Piece> {
-  let waiting: Buffer = Buffer.alloc(0)
+export async function* demultiplex(stream: AsyncIterable<unknown>): AsyncGenerator<OutputChunk> {
+  let buffered: Buffer = Buffer.alloc(0)
   /** Bytes remaining in the current frame. */
-  let left = 0
+  let remaining = 0
   let isError = false
   for await (const chunk of stream) {
     if (!Buffer.isBuffer(chunk)) continue
-    waiting = waiting.length === 0 ? chunk : Buffer.concat([waiting, chunk])
-    while (waiting.length > 0) {
-      if (left === 0) {
-        if (waiting.length < 8) break
-        isError = waiting[0] === 2
-        left = waiting.readUInt32BE(4)
-        waiting = waiting.subarray(8)
+    buffered = buffered.length === 0 ? chunk : Buffer.concat([buffered, chunk])
+    while (buffered.length > 0) {
+      if (remaining === 0) {
+        if (buffered.length < 8) break
+        isError = buffered[0] === 2
+        remaining = buffered.readUInt32BE(4)
+        buffered = buffered.subarray(8)
         continue
       }
-      const bytes = waiting.subarray(0, left)
-      left -= bytes.length
-      waiting = waiting.subarray(bytes.length)
+      const bytes = buffered.subarray(0, remaining)
+      remaining -= bytes.length
+      buffered = buffered.subarray(bytes.length)
       yield { isError, bytes }
     }
   }

@@ -1,7 +1,7 @@
 // Field schemas shared by all Docker API records. Missing and null values are parsed as empty values.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { parseOften } from '../../../shared/util/parseOften.ts'
+import { fastParse } from '../../../shared/util/parseOften.ts'
 import { stackLabel } from '../../../shared/access/stackParts.ts'
 
 /**
@@ -10,7 +10,7 @@ import { stackLabel } from '../../../shared/access/stackParts.ts'
  * @throws AppError `engine.failed`, naming the field that does not match
  */
 export function parseRecord<S extends z.ZodType>(record: S, raw: unknown, about: string): z.output<S> {
-  const parsed = parseOften(record, raw)
+  const parsed = fastParse(record, raw)
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const field = issue?.path.join('.') ?? ''
@@ -26,7 +26,7 @@ export const text = z
   .nullish()
   .transform((value) => value ?? '')
 
-export const whole = z
+export const numberOrZero = z
   .number()
   .nullish()
   .transform((value) => value ?? 0)
@@ -59,11 +59,11 @@ export const version = z
   .transform((value) => value?.Index ?? 0)
 
 /** An enum with a fallback, because newer Docker versions may add values. */
-export const oneOf = <const T extends readonly string[]>(known: T, otherwise: T[number]) =>
+export const oneOf = <const T extends readonly string[]>(known: T, fallback: T[number]) =>
   z
     .string()
     .nullish()
-    .transform((value): T[number] => known.find((word) => word === value) ?? otherwise)
+    .transform((value): T[number] => known.find((candidate) => candidate === value) ?? fallback)
 
 export { stackLabel }
 export const stackOf = (labels: Readonly<Record<string, string>>): string | null => {
@@ -74,4 +74,4 @@ export const stackOf = (labels: Readonly<Record<string, string>>): string | null
 const anyList = list(z.unknown())
 
 /** Docker may return null for an empty list. @throws AppError `engine.failed` */
-export const listOf = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)
+export const parseList = (raw: unknown, about: string): unknown[] => parseRecord(anyList, raw, about)

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { addressOf } from '../endpoints/endpoint.ts'
-import { findPlaces } from './foundPlaces.ts'
+import { discoverEndpoints } from './foundPlaces.ts'
 
 let home = ''
 const deps = (env: Record<string, string> = {}) => ({
@@ -28,9 +28,9 @@ function context(name: string, host: string, tlsFiles: readonly string[] = []): 
   mkdirSync(join(root, 'tls', id, 'docker'), { recursive: true })
   for (const file of tlsFiles) writeFileSync(join(root, 'tls', id, 'docker', file), 'x')
 }
-const found = async (env?: Record<string, string>, saved: readonly string[] = []) =>
-  (await findPlaces(deps(env), (endpoint) => (saved.includes(addressOf(endpoint)) ? 'saved' : null))).filter(
-    (place) => !place.address.startsWith('local /var/run'),
+const discover = async (env?: Record<string, string>, saved: readonly string[] = []) =>
+  (await discoverEndpoints(deps(env), (endpoint) => (saved.includes(addressOf(endpoint)) ? 'saved' : null))).filter(
+    (entry) => !entry.address.startsWith('local /var/run'),
   )
 
 it('finds all Docker contexts except plain TCP and malformed ones', async () => {
@@ -45,8 +45,8 @@ it('finds all Docker contexts except plain TCP and malformed ones', async () => 
   context('torn', 'tcp://10.0.0.5:2376', ['ca.pem', 'key.pem'])
   mkdirSync(join(home, '.docker', 'contexts', 'meta', 'junk'))
   writeFileSync(join(home, '.docker', 'contexts', 'meta', 'junk', 'meta.json'), '{')
-  const places = await found()
-  expect(places.map(({ source, name, address }) => [source, name, address])).toEqual([
+  const endpoints = await discover()
+  expect(endpoints.map(({ source, name, address }) => [source, name, address])).toEqual([
     ['context', 'desk', 'local /run/user/1000/docker.sock'],
     ['context', 'far', 'ssh root@10.0.0.1:2200'],
     ['context', 'named', 'ssh me@host/run/other.sock'],
@@ -55,9 +55,9 @@ it('finds all Docker contexts except plain TCP and malformed ones', async () => 
     ['context', 'same login', 'ssh me@host'],
     ['context', 'unasked', 'tls 10.0.0.4:2376'],
   ])
-  expect(places[6]?.endpoint).toMatchObject({ cert: '', key: '' })
-  expect(places[2]?.endpoint).toMatchObject({ socket: '/run/other.sock' })
-  expect(places.every((place) => place.savedAs === null)).toBe(true)
+  expect(endpoints[6]?.endpoint).toMatchObject({ cert: '', key: '' })
+  expect(endpoints[2]?.endpoint).toMatchObject({ socket: '/run/other.sock' })
+  expect(endpoints.every((entry) => entry.savedAs === null)).toBe(true)
 })
 
 it('finds hosts in ~/.ssh/config, skipping patterns and Git hosts', async () => {
@@ -72,39 +72,39 @@ it('finds hosts in ~/.ssh/config, skipping patterns and Git hosts', async () => 
     address: 'ssh root@10.0.0.1 through edge',
     endpoint: { kind: 'ssh', host: 'prod', user: 'root', jump: [] },
   }
-  expect(await found()).toMatchObject([{ ...prod, savedAs: null }])
+  expect(await discover()).toMatchObject([{ ...prod, savedAs: null }])
   for (const saved of ['ssh root@prod', 'ssh root@10.0.0.1 through edge'])
-    expect(await found({}, [saved])).toMatchObject([{ ...prod, savedAs: 'saved' }])
+    expect(await discover({}, [saved])).toMatchObject([{ ...prod, savedAs: 'saved' }])
 })
 
 it.skipIf(process.platform === 'win32')('finds existing local sockets', async () => {
   const socket = join(home, 'docker.sock')
   const server = net.createServer().listen(socket)
   await new Promise((resolve) => server.once('listening', resolve))
-  expect(await found({ XDG_RUNTIME_DIR: home })).toMatchObject([
+  expect(await discover({ XDG_RUNTIME_DIR: home })).toMatchObject([
     { source: 'local', name: 'This computer, rootless', endpoint: { kind: 'local', socket } },
   ])
   await new Promise((resolve) => server.close(resolve))
 })
 
 it('returns an empty list if nothing is configured', async () => {
-  expect(await found({ XDG_RUNTIME_DIR: join(home, 'none') })).toEqual([])
+  expect(await discover({ XDG_RUNTIME_DIR: join(home, 'none') })).toEqual([])
 })
 
 it('finds DOCKER_HOST unless it is a duplicate or uses plain TCP', async () => {
-  const at = async (DOCKER_HOST: string, more: Record<string, string> = {}) =>
-    (await found({ DOCKER_HOST, XDG_RUNTIME_DIR: join(home, 'none'), ...more })).map(
+  const discoverWithHost = async (DOCKER_HOST: string, more: Record<string, string> = {}) =>
+    (await discover({ DOCKER_HOST, XDG_RUNTIME_DIR: join(home, 'none'), ...more })).map(
       ({ source, name, address }) => [source, name, address],
     )
-  expect(await at('ssh://root@10.0.0.1:2200')).toEqual([['context', 'DOCKER_HOST', 'ssh root@10.0.0.1:2200']])
-  expect(await at('unix:///srv/docker.sock')).toEqual([['context', 'DOCKER_HOST', 'local /srv/docker.sock']])
-  expect(await at('tcp://10.0.0.3:2376')).toEqual([])
+  expect(await discoverWithHost('ssh://root@10.0.0.1:2200')).toEqual([['context', 'DOCKER_HOST', 'ssh root@10.0.0.1:2200']])
+  expect(await discoverWithHost('unix:///srv/docker.sock')).toEqual([['context', 'DOCKER_HOST', 'local /srv/docker.sock']])
+  expect(await discoverWithHost('tcp://10.0.0.3:2376')).toEqual([])
   const certificates = mkdtempSync(join(home, 'certificates-'))
   for (const file of ['ca.pem', 'cert.pem', 'key.pem']) writeFileSync(join(certificates, file), 'x')
-  expect(await at('tcp://10.0.0.3:2376', { DOCKER_CERT_PATH: certificates })).toEqual([
+  expect(await discoverWithHost('tcp://10.0.0.3:2376', { DOCKER_CERT_PATH: certificates })).toEqual([
     ['context', 'DOCKER_HOST', 'tls 10.0.0.3:2376'],
   ])
   context('far', 'ssh://root@10.0.0.1')
-  expect(await at('ssh://root@10.0.0.1')).toEqual([['context', 'DOCKER_HOST', 'ssh root@10.0.0.1']])
-  for (const nonsense of ['', 'what', 'unix://']) expect((await at(nonsense)).length).toBe(1)
+  expect(await discoverWithHost('ssh://root@10.0.0.1')).toEqual([['context', 'DOCKER_HOST', 'ssh root@10.0.0.1']])
+  for (const invalid of ['', 'what', 'unix://']) expect((await discoverWithHost(invalid)).length).toBe(1)
 })

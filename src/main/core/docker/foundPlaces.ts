@@ -4,38 +4,38 @@ import { join } from 'node:path'
 import {
   endpoint as endpointSchema,
   type Endpoint,
-  type FoundPlace,
+  type DiscoveredEndpoint,
 } from '../../../shared/model/connection.ts'
 import { readDockerContexts, readDockerHost } from './dockerContexts.ts'
-import { addressOf, sshTarget } from '../endpoints/endpoint.ts'
+import { addressOf, parseSshTarget } from '../endpoints/endpoint.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { configuredOptions, namedHosts, osLogin } from '../ssh/sshConfig.ts'
+import { configuredOptions, listNamedHosts, getOsUsername } from '../ssh/sshConfig.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
+type DiscoveryDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'platform'>
 type SavedAs = (endpoint: Endpoint) => string | null
 
 /**
  * Lists existing local sockets first, then DOCKER_HOST, contexts and SSH hosts. Opens no connections.
  * @param savedAs returns the ID of the saved connection for an endpoint, if there is one
  */
-export async function findPlaces(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]> {
+export async function discoverEndpoints(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
   const [local, environment, contexts, hosts] = await Promise.all([
-    localEngines(deps, savedAs),
+    findLocalEngines(deps, savedAs),
     readDockerHost(deps),
     readDockerContexts(deps),
-    sshPlaces(deps, savedAs),
+    findSshHosts(deps, savedAs),
   ])
   // Like the Docker CLI, treat DOCKER_HOST as a context.
-  const named = environment === null ? [] : [place('context', 'DOCKER_HOST', environment, savedAs)]
-  const ofContexts = contexts.map(({ name, endpoint }) => place('context', name, endpoint, savedAs))
+  const fromEnvironment = environment === null ? [] : [toDiscovered('context', 'DOCKER_HOST', environment, savedAs)]
+  const fromContexts = contexts.map(({ name, endpoint }) => toDiscovered('context', name, endpoint, savedAs))
   const seen = new Set<string>()
-  return [...local, ...named, ...ofContexts, ...hosts].filter((each) => {
+  return [...local, ...fromEnvironment, ...fromContexts, ...hosts].filter((each) => {
     const key = `${each.source === 'local' ? 'context' : each.source} ${each.address}`
     return !seen.has(key) && seen.add(key)
   })
 }
 
-async function localEngines(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]> {
+async function findLocalEngines(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
   const runtime =
     deps.env['XDG_RUNTIME_DIR'] ??
     (deps.platform === 'linux' ? `/run/user/${process.getuid?.() ?? ''}` : null)
@@ -47,58 +47,58 @@ async function localEngines(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]
           ...(runtime ? [{ name: 'This computer, rootless', socket: join(runtime, 'docker.sock') }] : []),
           { name: 'Docker Desktop', socket: join(deps.homeDir, '.docker', 'run', 'docker.sock') },
         ]
-  const present = await Promise.all(
+  const exists = await Promise.all(
     candidates.map(({ socket }) =>
       stat(socket).then(
-        (facts) => deps.platform === 'win32' || facts.isSocket(),
+        (stats) => deps.platform === 'win32' || stats.isSocket(),
         () => false,
       ),
     ),
   )
   return candidates
-    .filter((_, index) => present[index])
-    .map(({ name, socket }) => place('local', name, { kind: 'local', socket }, savedAs))
+    .filter((_, index) => exists[index])
+    .map(({ name, socket }) => toDiscovered('local', name, { kind: 'local', socket }, savedAs))
 }
 
 /** Skips Git hosts. Hosts are saved by their alias, as passed to `ssh`, and shown with the resolved address. */
-async function sshPlaces(deps: Facts, savedAs: SavedAs): Promise<FoundPlace[]> {
-  const places: FoundPlace[] = []
-  for (const { alias, options } of await namedHosts(deps)) {
-    const hop = await hopTo(alias, deps)
+async function findSshHosts(deps: DiscoveryDeps, savedAs: SavedAs): Promise<DiscoveredEndpoint[]> {
+  const endpoints: DiscoveredEndpoint[] = []
+  for (const { alias, options } of await listNamedHosts(deps)) {
+    const hop = await resolveHop(alias, deps)
     if (hop.user === 'git') continue
     const [jump = 'none'] = options.get('proxyjump') ?? []
-    const jumps = jump.toLowerCase() === 'none' ? [] : jump.split(',').map((each) => hopTo(each.trim(), deps))
+    const jumps = jump.toLowerCase() === 'none' ? [] : jump.split(',').map((each) => resolveHop(each.trim(), deps))
     const found = endpointSchema.safeParse({ kind: 'ssh', host: alias, user: hop.user })
     const shown = endpointSchema.safeParse({ kind: 'ssh', ...hop, jump: await Promise.all(jumps) })
     if (!found.success) continue
     const { data } = shown.success ? shown : found
-    places.push({
-      ...place('sshConfig', alias, found.data, savedAs),
+    endpoints.push({
+      ...toDiscovered('sshConfig', alias, found.data, savedAs),
       address: addressOf(data),
       // Earlier versions saved the address.
       savedAs: savedAs(found.data) ?? savedAs(data),
     })
   }
-  return places
+  return endpoints
 }
 
-async function hopTo(target: string, deps: Facts): Promise<{ host: string; port: number; user: string }> {
-  const { host, port, user } = sshTarget(target)
+async function resolveHop(target: string, deps: DiscoveryDeps): Promise<{ host: string; port: number; user: string }> {
+  const { host, port, user } = parseSshTarget(target)
   const options = await configuredOptions(host, deps)
-  const one = (name: string): string | undefined => options.get(name)?.[0]
+  const getOption = (name: string): string | undefined => options.get(name)?.[0]
   return {
-    host: (one('hostname') ?? host).replaceAll('%h', host),
-    port: port ?? Number(one('port') ?? 22),
-    user: user ?? one('user') ?? osLogin(deps),
+    host: (getOption('hostname') ?? host).replaceAll('%h', host),
+    port: port ?? Number(getOption('port') ?? 22),
+    user: user ?? getOption('user') ?? getOsUsername(deps),
   }
 }
 
-const place = (
-  source: FoundPlace['source'],
+const toDiscovered = (
+  source: DiscoveredEndpoint['source'],
   name: string,
   endpoint: Endpoint,
   savedAs: SavedAs,
-): FoundPlace => ({
+): DiscoveredEndpoint => ({
   source,
   name,
   address: addressOf(endpoint),

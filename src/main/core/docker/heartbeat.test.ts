@@ -14,17 +14,17 @@ afterEach(() => stop())
 function watch(link: { ping(signal: AbortSignal): Promise<number>; bytesRead(): number }) {
   const beats: number[] = []
   const dead = Promise.withResolvers<AppError>()
-  let over = false
+  let hasFailed = false
   stop = startHeartbeat(
     link,
     (ms) => beats.push(ms),
     (error) => {
-      over = true
+      hasFailed = true
       dead.resolve(error)
     },
     { timing },
   )
-  return { beats, dead: dead.promise, isOver: () => over }
+  return { beats, dead: dead.promise, isOver: () => hasFailed }
 }
 
 describe('a connection', () => {
@@ -38,7 +38,7 @@ describe('a connection', () => {
       () => {},
       (error) => errors.push(error),
       {
-        timing: { ...timing, everyMs: 3_600_000 },
+        timing: { ...timing, intervalMs: 3_600_000 },
         onResume: (listener) => {
           resume = listener
           return () => (resume = () => {})

@@ -7,15 +7,15 @@ import { pause } from '../../../shared/util/pause.ts'
 
 export interface HeartbeatTiming {
   /** The delay between a response and the next ping. */
-  readonly everyMs: number
+  readonly intervalMs: number
   /** The maximum time without any incoming data while a ping is pending. */
   readonly silenceMs: number
   /** The ping timeout while other data is arriving, such as a large response on a slow network. */
-  readonly patienceMs: number
+  readonly timeoutMs: number
 }
 
 /** A dead connection is detected within intervalMs + silenceMs. */
-export const usualTiming: HeartbeatTiming = { everyMs: 2500, silenceMs: 4500, patienceMs: 30_000 }
+export const defaultHeartbeatTiming: HeartbeatTiming = { intervalMs: 2500, silenceMs: 4500, timeoutMs: 30_000 }
 
 /** After a wake, a connection is probably dead, so it gets less time to answer. */
 const RESUME_SILENCE_MS = 2_000
@@ -31,7 +31,7 @@ export function startHeartbeat(
   onBeat: (latencyMs: number) => void,
   onDead: (error: AppError) => void,
   {
-    timing = usualTiming,
+    timing = defaultHeartbeatTiming,
     onResume,
   }: { readonly timing?: HeartbeatTiming; readonly onResume?: LinkDeps['onResume'] } = {},
 ): () => void {
@@ -47,29 +47,29 @@ export function startHeartbeat(
   }
   const unsubscribe = onResume?.(() => {
     const silenceMs = Math.min(timing.silenceMs, RESUME_SILENCE_MS)
-    pingWatched(link, stopped.signal, { ...timing, silenceMs }).catch(fail)
+    pingWithWatchdog(link, stopped.signal, { ...timing, silenceMs }).catch(fail)
   })
-  beat(link, onBeat, stopped.signal, timing).catch(fail)
+  runPingLoop(link, onBeat, stopped.signal, timing).catch(fail)
   return stop
 }
 
-async function beat(
+async function runPingLoop(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   onBeat: (latencyMs: number) => void,
   signal: AbortSignal,
   timing: HeartbeatTiming,
 ): Promise<void> {
-  await pingWatched(link, signal, timing) // Not measured, because it also opens the socket.
+  await pingWithWatchdog(link, signal, timing) // Not measured, because it also opens the socket.
   while (!signal.aborted) {
-    const latencyMs = await pingWatched(link, signal, timing)
+    const latencyMs = await pingWithWatchdog(link, signal, timing)
     if (signal.aborted) return
     onBeat(latencyMs)
-    await pause(timing.everyMs, signal)
+    await pause(timing.intervalMs, signal)
   }
 }
 
 /** Fails if no data arrives for too long, but tolerates a response that is queued behind other data. */
-async function pingWatched(
+async function pingWithWatchdog(
   link: Pick<EngineLink, 'ping' | 'bytesRead'>,
   signal: AbortSignal,
   timing: HeartbeatTiming,
@@ -77,20 +77,20 @@ async function pingWatched(
   const silent = new AbortController()
   const start = performance.now()
   let bytes = link.bytesRead()
-  let heard = start
-  const look = (): void => {
+  let lastDataAt = start
+  const check = (): void => {
     const now = performance.now()
     if (link.bytesRead() !== bytes) {
       bytes = link.bytesRead()
-      heard = now
+      lastDataAt = now
     }
-    if (now - heard >= timing.silenceMs || now - start >= timing.patienceMs)
+    if (now - lastDataAt >= timing.silenceMs || now - start >= timing.timeoutMs)
       silent.abort(
-        new AppError('link.lost', `Docker has not responded for ${Math.round((now - heard) / 1000)} s.`),
+        new AppError('link.lost', `Docker has not responded for ${Math.round((now - lastDataAt) / 1000)} s.`),
       )
   }
   // A busy event loop runs timers before it reads: setImmediate lets what has arrived be counted first.
-  const timer = setInterval(() => setImmediate(look), Math.min(500, timing.silenceMs / 4))
+  const timer = setInterval(() => setImmediate(check), Math.min(500, timing.silenceMs / 4))
   try {
     return await link.ping(AbortSignal.any([signal, silent.signal]))
   } catch (error) {

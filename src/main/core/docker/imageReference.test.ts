@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { familiarImage, parseImage } from './imageReference.ts'
+import { toFamiliarImage, parseImage } from './imageReference.ts'
 
 const digest = `sha256:${'a'.repeat(64)}`
 
@@ -15,7 +15,7 @@ test.each([
   ['a'.repeat(64), 'a'.repeat(64)],
   [`ubuntu:22.04@${digest}`, `ubuntu:22.04@${digest}`],
 ])('normalizes %s to %s', (given, familiar) => {
-  expect(familiarImage(given)).toBe(familiar)
+  expect(toFamiliarImage(given)).toBe(familiar)
 })
 
 test('parses a reference', () => {

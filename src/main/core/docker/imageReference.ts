@@ -1,6 +1,6 @@
 // Parses image references and formats them in Docker's "familiar" form: with a tag, without docker.io/library.
 
-export interface ImageParts {
+export interface ParsedImage {
   /** For example `docker.io` or `registry.lab:5000`. */
   readonly registry: string
   /** For example `library/nginx`. */
@@ -11,7 +11,7 @@ export interface ImageParts {
 }
 
 /** Follows Docker's rule: the first segment is a registry if it contains a dot or colon, or is localhost. */
-export function parseImage(reference: string): ImageParts {
+export function parseImage(reference: string): ParsedImage {
   const [named = '', digest = null] = reference.split('@', 2)
   const slash = named.indexOf('/')
   const first = slash === -1 ? '' : named.slice(0, slash)
@@ -30,7 +30,7 @@ export function parseImage(reference: string): ImageParts {
 export const isImageId = (reference: string): boolean => /^[a-f\d]{64}$/.test(reference)
 
 /** `docker.io/library/nginx` → `nginx:latest`. No default tag is added if the reference has a digest. */
-export function familiarImage(reference: string): string {
+export function toFamiliarImage(reference: string): string {
   if (isImageId(reference)) return reference
   const { registry, path, tag, digest } = parseImage(reference)
   const named = registry === 'docker.io' ? path.replace(/^library\/([^/]+)$/, '$1') : `${registry}/${path}`

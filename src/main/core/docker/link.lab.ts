@@ -8,8 +8,8 @@ import { AppError } from '../../../shared/errors.ts'
 import { type Endpoint, type LinkState } from '../../../shared/model/connection.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { EngineConnection } from './connection.ts'
-import { usualTiming } from './heartbeat.ts'
-import { hostKeyOf, trustHostKey } from '../ssh/hostKeys.ts'
+import { defaultHeartbeatTiming } from './heartbeat.ts'
+import { parseHostKey, trustHostKey } from '../ssh/hostKeys.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { testConnection } from './testConnection.ts'
 import {
@@ -22,8 +22,8 @@ import {
   sshTo,
 } from '../../../testing/lab/labMachines.ts'
 
-const pinOf = (node: number): string =>
-  hostKeyOf(Buffer.from(hostKeyOfNode(node).split(' ')[1] ?? '', 'base64')).fingerprint
+const fingerprintOf = (node: number): string =>
+  parseHostKey(Buffer.from(hostKeyOfNode(node).split(' ')[1] ?? '', 'base64')).fingerprint
 
 describe.skipIf(!hasLab)('connections to the lab', () => {
   let home = ''
@@ -39,7 +39,7 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
       env: { PATH: process.env['PATH'] },
       platform: process.platform,
       dataDir: join(home, 'data'),
-      log: (level, message, facts) => logged.push(JSON.stringify({ level, message, facts })),
+      log: (level, message, fields) => logged.push(JSON.stringify({ level, message, facts: fields })),
       startDemo: () => Promise.reject(new Error('no demo here')),
     }
     for (const node of [1, 2, 3])
@@ -54,7 +54,7 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
     rmSync(home, { recursive: true, force: true })
   })
 
-  const ssh = (more?: Parameters<typeof sshTo>[1]): Endpoint => sshTo(1, more)
+  const ssh = (overrides?: Parameters<typeof sshTo>[1]): Endpoint => sshTo(1, overrides)
   const test = (target: Endpoint, ...hops: Array<string | null>) =>
     testConnection(target, { hops }, deps, new AbortController().signal)
   const failure = async (target: Endpoint, ...hops: Array<string | null>): Promise<AppError> => {
@@ -66,9 +66,9 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
     throw error
   }
   const connection = (target: Endpoint, ...hops: Array<string | null>): EngineConnection => {
-    const made = new EngineConnection({ endpoint: target, secrets: { hops }, deps })
-    open.push(made)
-    return made
+    const created = new EngineConnection({ endpoint: target, secrets: { hops }, deps })
+    open.push(created)
+    return created
   }
 
   describe('logs in', { tags: 'core' }, () => {
@@ -128,10 +128,10 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
 
   it('uses sudo if the user is not in the docker group but can become root', async () => {
     // The lab hosts have no sudo, so fake it with a setuid shell.
-    const standIn = '#!/usr/local/bin/rootshell -p\n[ "$1" = -n ] && shift\nexec "$@"\n'
-    const make = `cp /bin/bash /usr/local/bin/rootshell && chmod 4755 /usr/local/bin/rootshell &&
-      printf '%s' '${standIn}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`
-    labScript('exec', 'node3', 'sh', '-c', make)
+    const fakeSudo = '#!/usr/local/bin/rootshell -p\n[ "$1" = -n ] && shift\nexec "$@"\n'
+    const installScript = `cp /bin/bash /usr/local/bin/rootshell && chmod 4755 /usr/local/bin/rootshell &&
+      printf '%s' '${fakeSudo}' >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo`
+    labScript('exec', 'node3', 'sh', '-c', installScript)
     try {
       const found = await test(
         ssh({ host: addressOfNode(3), user: 'guest', auth: { kind: 'password' } }),
@@ -204,7 +204,7 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
       expect(error).toMatchObject({
         code: 'ssh.hostKeyUnknown',
         details: {
-          fingerprint: pinOf(1),
+          fingerprint: fingerprintOf(1),
           key: hostKeyOfNode(1),
           keyType: 'ssh-ed25519',
           host: addressOfNode(1),
@@ -228,10 +228,10 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
       writeFileSync(join(home, 'data', 'known_hosts'), `${addressOfNode(1)} ${hostKeyOfNode(2)}\n`)
       const places = [`${join(home, 'data', 'known_hosts')}:1`]
       expect(await failure(ssh())).toMatchObject({ code: 'ssh.hostKeyChanged', details: { places } })
-      expect(await failure(ssh({ hostKey: pinOf(1) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
+      expect(await failure(ssh({ hostKey: fingerprintOf(1) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
     })
     it('a host key that differs from the pinned key', async () => {
-      expect(await failure(ssh({ hostKey: pinOf(2) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
+      expect(await failure(ssh({ hostKey: fingerprintOf(2) }))).toMatchObject({ code: 'ssh.hostKeyChanged' })
     })
     it('an unreachable address, within 10 s', async () => {
       const start = performance.now()
@@ -259,13 +259,13 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
 
   it('accepts a pinned key that is not in known_hosts', async () => {
     rmSync(join(home, 'data'), { recursive: true })
-    expect(await test(ssh({ hostKey: pinOf(1) }))).toMatchObject({ swarm: 'manager' })
+    expect(await test(ssh({ hostKey: fingerprintOf(1) }))).toMatchObject({ swarm: 'manager' })
   })
 
   it('handles many concurrent requests over dial-stdio', async () => {
     const { docker } = await connection(ssh({ port: 2222 })).ready(new AbortController().signal)
-    const answers = await Promise.all(Array.from({ length: 25 }, () => docker.listNodes()))
-    expect(answers.every((nodes) => nodes.length === 3)).toBe(true)
+    const responses = await Promise.all(Array.from({ length: 25 }, () => docker.listNodes()))
+    expect(responses.every((nodes) => nodes.length === 3)).toBe(true)
   })
 
   it('ignores DOCKER_HOST', async () => {
@@ -280,19 +280,19 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
 
   it('closes the channel of every aborted stream', async () => {
     const { docker } = await connection(ssh({ port: 2222 })).ready(new AbortController().signal)
-    const carriers = (): number =>
+    const countDialProcesses = (): number =>
       labScript('exec', 'node1', 'sh', '-c', 'pgrep -f "^docker .* dial-stdio$" | wc -l')
         .split('\n')
         .map(Number)[0] ?? 0
-    const before = carriers()
-    const given = new AbortController()
+    const before = countDialProcesses()
+    const controller = new AbortController()
     const streams = await Promise.all(
-      Array.from({ length: 4 }, () => docker.getEvents({ abortSignal: given.signal })),
+      Array.from({ length: 4 }, () => docker.getEvents({ abortSignal: controller.signal })),
     )
     for (const stream of streams) stream.on('error', () => {})
-    expect(carriers()).toBeGreaterThanOrEqual(before + 3)
-    given.abort()
-    await eventually(() => expect(carriers()).toBeLessThanOrEqual(before))
+    expect(countDialProcesses()).toBeGreaterThanOrEqual(before + 3)
+    controller.abort()
+    await eventually(() => expect(countDialProcesses()).toBeLessThanOrEqual(before))
     expect(await docker.listNodes()).toHaveLength(3)
   })
 
@@ -303,9 +303,9 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
       Array.from({ length: 8 }, () => docker.getEvents({ abortSignal: streaming.signal })),
     )
     for (const stream of streams) stream.on('error', () => {})
-    const given = new AbortController()
-    const waiting = docker.listServices({ abortSignal: given.signal })
-    setTimeout(() => given.abort(), 100)
+    const controller = new AbortController()
+    const waiting = docker.listServices({ abortSignal: controller.signal })
+    setTimeout(() => controller.abort(), 100)
     await expect(waiting).rejects.toMatchObject({ name: 'AbortError' })
     streaming.abort()
     expect(await docker.listNodes()).toHaveLength(3)
@@ -321,7 +321,7 @@ describe.skipIf(!hasLab)('connections to the lab', () => {
     labScript('cut', 'node3')
     try {
       // Check the configured intervals, because elapsed time depends on the load of the test host.
-      expect(usualTiming.everyMs + usualTiming.silenceMs).toBeLessThan(9000)
+      expect(defaultHeartbeatTiming.intervalMs + defaultHeartbeatTiming.silenceMs).toBeLessThan(9000)
       await eventually(() => expect(link.state.state).toBe('reconnecting'))
       await broken
       expect(() => link.engine()).toThrow(expect.objectContaining({ code: 'link.lost' }))

@@ -4,11 +4,11 @@ import net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, test, vi } from 'vitest'
-import { dockerOver } from './dockerClient.ts'
+import { createDockerClient } from './dockerClient.ts'
 import { engineRequest } from './engineRequest.ts'
 import { LinkAgent } from './linkAgent.ts'
 
-async function agentTo(server: http.Server): Promise<LinkAgent> {
+async function createAgent(server: http.Server): Promise<LinkAgent> {
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const address = server.address()
@@ -21,17 +21,17 @@ test('an upgraded socket marks the agent as in use and counts toward the socket 
   server.on('upgrade', (_request, socket) =>
     socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n'),
   )
-  const agent = await agentTo(server)
+  const agent = await createAgent(server)
   const upgrade = (): Promise<Duplex> => {
     const request = http.request({ agent, headers: { Connection: 'Upgrade', Upgrade: 'tcp' } }).end()
     return new Promise((resolve) => request.once('upgrade', (_response, socket) => resolve(socket)))
   }
   const first = await upgrade()
-  expect([agent.inUse, agent.hasRoom, agent.maxSockets]).toEqual([true, true, 3])
+  expect([agent.inUse, agent.hasCapacity, agent.maxSockets]).toEqual([true, true, 3])
   await upgrade()
-  expect([agent.hasRoom, agent.maxSockets]).toEqual([false, 2])
+  expect([agent.hasCapacity, agent.maxSockets]).toEqual([false, 2])
   first.destroy()
-  await vi.waitFor(() => expect([agent.hasRoom, agent.maxSockets]).toEqual([true, 3]))
+  await vi.waitFor(() => expect([agent.hasCapacity, agent.maxSockets]).toEqual([true, 3]))
   agent.destroy()
   await vi.waitFor(() => expect(agent.inUse).toBe(false))
   server.close()
@@ -41,8 +41,8 @@ test('a truncated response fails its request', async () => {
   const server = http.createServer((_request, response) => {
     response.write('{"status":"Pulling"}\n', () => response.destroy())
   })
-  const agent = await agentTo(server)
-  const engine = { docker: dockerOver(agent, '1.45'), apiVersion: '1.45', engineVersion: '28.0' }
+  const agent = await createAgent(server)
+  const engine = { docker: createDockerClient(agent, '1.45'), apiVersion: '1.45', engineVersion: '28.0' }
   const pull = { method: 'POST', path: '/images/create', about: 'image web' } as const
   await expect(engineRequest(engine, pull, new AbortController().signal)).rejects.toMatchObject({
     code: 'link.lost',
@@ -53,16 +53,16 @@ test('a truncated response fails its request', async () => {
 
 test('aborting a request just as its response ends causes no uncaught exception', async () => {
   const server = http.createServer((_request, response) => response.end('[]'))
-  const agent = await agentTo(server)
-  const giveUp = new AbortController()
-  const request = http.request({ agent, signal: giveUp.signal }).end()
+  const agent = await createAgent(server)
+  const controller = new AbortController()
+  const request = http.request({ agent, signal: controller.signal }).end()
   request.on('error', () => {})
-  const answer = await new Promise<http.IncomingMessage>((resolve) => request.once('response', resolve))
+  const incoming = await new Promise<http.IncomingMessage>((resolve) => request.once('response', resolve))
   await setImmediate()
   const thrown = vi.fn()
   process.setUncaughtExceptionCaptureCallback(thrown)
-  answer.read()
-  giveUp.abort()
+  incoming.read()
+  controller.abort()
   await setImmediate()
   process.setUncaughtExceptionCaptureCallback(null)
   expect(thrown).not.toHaveBeenCalled()

@@ -14,11 +14,11 @@ declare module 'node:http' {
 /** Must return a socket synchronously. The socket may connect later. */
 export type Dial = () => Duplex
 
-const lookEveryMs = 200
+const QUEUE_CHECK_INTERVAL_MS = 200
 /** How long a request may wait for a free socket. */
-const longestWaitMs = 8000
+const MAX_QUEUE_WAIT_MS = 8000
 /** Terminals can never take these sockets. */
-const leftForRequests = 2
+const RESERVED_REQUEST_SOCKETS = 2
 
 /**
  * All sockets come from `dial`, regardless of the request's host. Because `dial` is synchronous, Node enforces
@@ -27,41 +27,41 @@ const leftForRequests = 2
 export class LinkAgent extends http.Agent {
   readonly #dial: Dial
   readonly #waitingSince = new WeakMap<http.ClientRequest, number>()
-  readonly #looking: NodeJS.Timeout | null
+  readonly #queueTimer: NodeJS.Timeout | null
   /** Upgraded sockets, such as those of terminals. Node no longer lists them in `sockets`. */
-  readonly #held = new Set<Duplex>()
-  readonly #underway = new Set<http.ClientRequest>()
+  readonly #upgradedSockets = new Set<Duplex>()
+  readonly #activeRequests = new Set<http.ClientRequest>()
   /** GET and HEAD requests that have no response yet. */
-  readonly #questions = new Set<http.ClientRequest>()
+  readonly #pendingReads = new Set<http.ClientRequest>()
 
   constructor(dial: Dial, maxSockets = Infinity) {
     super({ keepAlive: true, maxSockets, maxFreeSockets: 8, scheduling: 'lifo' })
     this.#dial = dial
-    this.#looking = Number.isFinite(maxSockets)
-      ? setInterval(() => this.#endWaits(), lookEveryMs).unref()
+    this.#queueTimer = Number.isFinite(maxSockets)
+      ? setInterval(() => this.#expireQueuedRequests(), QUEUE_CHECK_INTERVAL_MS).unref()
       : null
   }
 
   /** Whether a request, stream or terminal is active. */
   get inUse(): boolean {
-    return this.#held.size > 0 || Object.keys(this.sockets).length > 0
+    return this.#upgradedSockets.size > 0 || Object.keys(this.sockets).length > 0
   }
 
   /** Whether a terminal can take a socket and still leave enough for requests. */
-  get hasRoom(): boolean {
-    return this.maxSockets > leftForRequests
+  get hasCapacity(): boolean {
+    return this.maxSockets > RESERVED_REQUEST_SOCKETS
   }
 
   // docker-modem only waits for a response to end, so a truncated response must fail the request explicitly.
   override addRequest(request: http.ClientRequest, options: object): void {
-    this.#underway.add(request)
-    if (request.method === 'GET' || request.method === 'HEAD') this.#questions.add(request)
+    this.#activeRequests.add(request)
+    if (request.method === 'GET' || request.method === 'HEAD') this.#pendingReads.add(request)
     request.once('close', () => {
-      this.#underway.delete(request)
-      this.#questions.delete(request)
+      this.#activeRequests.delete(request)
+      this.#pendingReads.delete(request)
     })
     request.once('response', (response) => {
-      this.#questions.delete(request)
+      this.#pendingReads.delete(request)
       response.once('error', (error) => {
         if (request.listenerCount('error') > 0) request.emit('error', error)
       })
@@ -75,28 +75,28 @@ export class LinkAgent extends http.Agent {
     // abort in that window would be an uncaught exception.
     socket.on('error', () => {})
     // Node stops counting an upgraded socket and would open another one beyond the limit.
-    socket.once('agentRemove', () => this.#hold(socket))
+    socket.once('agentRemove', () => this.#trackUpgraded(socket))
     return socket
   }
 
-  #hold(socket: Duplex): void {
+  #trackUpgraded(socket: Duplex): void {
     if (socket.destroyed) return
-    this.#held.add(socket)
+    this.#upgradedSockets.add(socket)
     this.maxSockets -= 1
     socket.once('close', () => {
-      this.#held.delete(socket)
+      this.#upgradedSockets.delete(socket)
       this.maxSockets += 1
     })
   }
 
   /** See EngineLink.setSilent. Terminal streams emit a `silent` event with the same value. */
   setSilent(isSilent: boolean): void {
-    if (isSilent) for (const request of this.#questions) request.destroy(lost())
-    for (const socket of this.#held) socket.emit('silent', isSilent)
+    if (isSilent) for (const request of this.#pendingReads) request.destroy(createClosedError())
+    for (const socket of this.#upgradedSockets) socket.emit('silent', isSilent)
   }
 
   endRequests(reason: AppError): void {
-    for (const request of this.#underway) request.destroy(reason)
+    for (const request of this.#activeRequests) request.destroy(reason)
   }
 
   // Docker closes sockets after five idle minutes. Over SSH that only half-closes the channel.
@@ -112,15 +112,15 @@ export class LinkAgent extends http.Agent {
     super.reuseSocket(socket, request)
     request.once('error', (error) => {
       if (!('code' in error && (error.code === 'ECONNRESET' || error.code === 'EPIPE'))) return
-      for (const kept of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? [])) kept.destroy()
+      for (const pooled of Object.values(this.freeSockets).flatMap((sockets) => sockets ?? [])) pooled.destroy()
     })
   }
 
   override destroy(): void {
-    if (this.#looking) clearInterval(this.#looking)
-    for (const request of this.#queued()) end(request, lost())
+    if (this.#queueTimer) clearInterval(this.#queueTimer)
+    for (const request of this.#queued()) failRequest(request, createClosedError())
     super.destroy()
-    for (const socket of this.#held) socket.destroy()
+    for (const socket of this.#upgradedSockets) socket.destroy()
   }
 
   // docker-modem deeply inspects its options on every request, which would traverse the whole SSH client.
@@ -129,21 +129,21 @@ export class LinkAgent extends http.Agent {
   }
 
   /** Node does not fail a queued request even if it is aborted, so the caller would wait forever. */
-  #endWaits(): void {
+  #expireQueuedRequests(): void {
     const now = performance.now()
     for (const request of this.#queued()) {
       const since = this.#waitingSince.get(request) ?? now
       this.#waitingSince.set(request, since)
-      const given = request.destroyed
-      if (!given && now - since < longestWaitMs) continue
+      const isAborted = request.destroyed
+      if (!isAborted && now - since < MAX_QUEUE_WAIT_MS) continue
       for (const waiting of Object.values(this.requests)) {
         const at = waiting?.indexOf(request) ?? -1
         if (at >= 0) waiting?.splice(at, 1)
       }
-      const busy = `All ${this.maxSockets} channels of this connection have been busy for ${longestWaitMs / 1000} s.`
-      end(
+      const busy = `All ${this.maxSockets} channels of this connection have been busy for ${MAX_QUEUE_WAIT_MS / 1000} s.`
+      failRequest(
         request,
-        given
+        isAborted
           ? new DOMException('The operation was aborted.', 'AbortError')
           : new AppError('timeout', busy, { hint: busyHint }),
       )
@@ -155,7 +155,7 @@ export class LinkAgent extends http.Agent {
   }
 }
 
-const lost = (): AppError => new AppError('link.lost', 'The connection was closed.')
+const createClosedError = (): AppError => new AppError('link.lost', 'The connection was closed.')
 
 function destroyThis(this: Duplex): void {
   this.destroy()
@@ -164,7 +164,7 @@ function destroyThis(this: Duplex): void {
 const busyHint =
   'Close a log or another live view. To remove the limit, allow stream-local forwarding in sshd_config on the server.'
 
-function end(request: http.ClientRequest, error: Error): void {
+function failRequest(request: http.ClientRequest, error: Error): void {
   request.destroy()
   request.emit('error', error)
   request.emit('close')

@@ -5,9 +5,9 @@ import net from 'node:net'
 import { AppError } from '../../../shared/errors.ts'
 import type { LinkVia } from '../../../shared/model/connection.ts'
 import { findProgram } from '../platform/processes.ts'
-import { linkOver, type EngineLink } from './engineLink.ts'
+import { createEngineLink, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { socketCount } from './socketCount.ts'
+import { createSocketTracker } from './socketCount.ts'
 
 /**
  * @param path for example /var/run/docker.sock or //./pipe/docker_engine
@@ -19,9 +19,9 @@ export async function openLocal(
   signal: AbortSignal,
   via: LinkVia = 'socket',
 ): Promise<EngineLink> {
-  const sockets = socketCount()
+  const sockets = createSocketTracker()
   try {
-    return await linkOver(
+    return await createEngineLink(
       {
         via,
         dial: () => sockets.add(net.connect({ path })),
@@ -34,11 +34,11 @@ export async function openLocal(
   } catch (error) {
     sockets.destroyAll()
     if (error instanceof AppError || signal.aborted) throw error
-    throw await socketFailure(error, path, deps)
+    throw await toSocketError(error, path, deps)
   }
 }
 
-async function socketFailure(
+async function toSocketError(
   cause: unknown,
   path: string,
   deps: Pick<LinkDeps, 'env' | 'platform'>,
@@ -51,7 +51,7 @@ async function socketFailure(
       { cause },
     )
   if (code === 'ENOENT')
-    return isInstalled(deps)
+    return isDockerInstalled(deps)
       ? new AppError('docker.notRunning', `Docker is not running: there is no socket at ${path}.`, {
           cause,
         })
@@ -64,7 +64,7 @@ async function socketFailure(
         )
   if (code === 'ECONNREFUSED' || code === 'ENOTSOCK') {
     const isSocket = await stat(path).then(
-      (facts) => facts.isSocket(),
+      (stats) => stats.isSocket(),
       () => false,
     )
     return isSocket
@@ -82,5 +82,5 @@ async function socketFailure(
   )
 }
 
-const isInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
+const isDockerInstalled = (deps: Pick<LinkDeps, 'env' | 'platform'>): boolean =>
   ['dockerd', 'docker'].some((name) => findProgram(name, deps) !== null || existsSync(`/usr/sbin/${name}`))

@@ -8,7 +8,7 @@ import {
   type FakeResponse,
 } from '../../../testing/engine/fakeEngine.ts'
 import { FakeMachines } from '../../../testing/engine/fakeMachines.ts'
-import { initSwarm, joinSwarm, leaveSwarm, readJoinToken, readStanding } from './membership.ts'
+import { initSwarm, joinSwarm, leaveSwarm, readJoinToken, readMembership } from './membership.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -27,7 +27,7 @@ describe('swarm membership', () => {
   it('creates a swarm, joins it with a token and leaves it', async () => {
     const [one, two] = await Promise.all([engineOf('m1'), engineOf('m2')])
     const first = await initSwarm(one, { advertiseAddr: '10.0.0.1', labels: { made: 'here' } }, signal)
-    expect(await readStanding(one, signal)).toMatchObject({
+    expect(await readMembership(one, signal)).toMatchObject({
       state: 'active',
       manager: true,
       nodeId: first,
@@ -39,14 +39,14 @@ describe('swarm membership', () => {
       { remoteAddrs: ['10.0.0.1:2377'], joinToken, advertiseAddr: '10.0.0.2' },
       signal,
     )
-    expect(await readStanding(two, signal)).toMatchObject({
+    expect(await readMembership(two, signal)).toMatchObject({
       nodeId,
       manager: false,
       swarmId: null,
       managers: [{ nodeId: first, address: '10.0.0.1:2377' }],
     })
     await leaveSwarm(two, { force: false }, signal)
-    expect(await readStanding(two, signal)).toMatchObject({ state: 'inactive', nodeId: null })
+    expect(await readMembership(two, signal)).toMatchObject({ state: 'inactive', nodeId: null })
     await leaveSwarm(two, { force: false }, signal)
   })
 
@@ -75,23 +75,23 @@ describe('swarm membership', () => {
     machines.onRequest = () => {}
     await leaveSwarm(two, { force: true }, signal)
     await expect(joinSwarm(two, options, signal)).rejects.toMatchObject({ code: 'timeout' })
-    expect((await readStanding(two, signal)).state).toBe('pending')
+    expect((await readMembership(two, signal)).state).toBe('pending')
   })
 })
 
 describe('membership requests', () => {
-  let stand: FakeEngine
+  let fake: FakeEngine
   const active = { Swarm: { NodeID: 'n1', LocalNodeState: 'active' } }
-  const open = async (answer: (request: FakeRequest) => FakeResponse | undefined): Promise<void> => {
-    stand = await fakeEngine((request) => (request.path === '/info' ? { body: active } : answer(request)))
+  const open = async (respond: (request: FakeRequest) => FakeResponse | undefined): Promise<void> => {
+    fake = await fakeEngine((request) => (request.path === '/info' ? { body: active } : respond(request)))
   }
-  const refuse = (message: string) => open(() => ({ status: 503, body: { message } }))
-  afterEach(() => stand.close())
+  const rejectWith = (message: string) => open(() => ({ status: 503, body: { message } }))
+  afterEach(() => fake.close())
 
   it('match the requests of the Docker CLI', async () => {
     await open(({ path }) => ({ body: path === '/swarm/init' ? 'n1' : '' }))
     await initSwarm(
-      stand.engine,
+      fake.engine,
       {
         advertiseAddr: '10.0.0.1',
         defaultAddrPool: ['10.20.0.0/16'],
@@ -102,12 +102,12 @@ describe('membership requests', () => {
       signal,
     )
     await joinSwarm(
-      stand.engine,
+      fake.engine,
       { remoteAddrs: ['10.0.0.1:2377'], joinToken: token, advertiseAddr: '10.0.0.2' },
       signal,
     )
-    await leaveSwarm(stand.engine, { force: true }, signal)
-    const sent = stand.requests.filter(({ method }) => method === 'POST')
+    await leaveSwarm(fake.engine, { force: true }, signal)
+    const sent = fake.requests.filter(({ method }) => method === 'POST')
     const bodyOf = ({ path, body }: FakeRequest): unknown => (path === '/swarm/leave' ? 'none is read' : body)
     expect(sent.map((each) => [each.path, each.query.toString(), bodyOf(each)])).toEqual([
       [
@@ -166,9 +166,9 @@ describe('membership requests', () => {
     ['rpc error: code = DeadlineExceeded desc = context deadline exceeded', 'docker.unreachable'],
     ['disk on fire', 'engine.failed'],
   ])('maps the join error “%s” to %s without exposing the token', async (message, code) => {
-    await refuse(message)
+    await rejectWith(message)
     const failure: unknown = await joinSwarm(
-      stand.engine,
+      fake.engine,
       { remoteAddrs: ['10.0.0.9:2377'], joinToken: token },
       signal,
     ).catch((error: unknown) => error)
@@ -178,33 +178,33 @@ describe('membership requests', () => {
 
   it('redacts tokens and keys that Docker echoes from the error and its cause', async () => {
     const key = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
-    const words = `cannot use ${token} or ${key}`
+    const dockerMessage = `cannot use ${token} or ${key}`
     const options = { remoteAddrs: ['10.0.0.9:2377'], joinToken: token, limitMs: 1 }
     const attempts = [
-      () => initSwarm(stand.engine, { advertiseAddr: '10.0.0.1' }, signal),
-      () => joinSwarm(stand.engine, options, signal),
-      () => leaveSwarm(stand.engine, { force: false }, signal),
+      () => initSwarm(fake.engine, { advertiseAddr: '10.0.0.1' }, signal),
+      () => joinSwarm(fake.engine, options, signal),
+      () => leaveSwarm(fake.engine, { force: false }, signal),
     ]
-    const said: string[] = []
-    const refused = async (attempt: () => Promise<unknown>): Promise<void> => {
+    const errorText: string[] = []
+    const collectError = async (attempt: () => Promise<unknown>): Promise<void> => {
       const error: unknown = await attempt().catch((failure: unknown) => failure)
       if (!(error instanceof AppError)) throw new Error('expected an AppError')
-      said.push(`${JSON.stringify(error.toData())} ${String(error.cause)}`)
+      errorText.push(`${JSON.stringify(error.toData())} ${String(error.cause)}`)
     }
-    for (const message of [words, `invalid join token: ${words}`, `last manager: ${words}`]) {
-      await refuse(message)
-      for (const attempt of attempts) await refused(attempt)
-      await stand.close()
+    for (const message of [dockerMessage, `invalid join token: ${dockerMessage}`, `last manager: ${dockerMessage}`]) {
+      await rejectWith(message)
+      for (const attempt of attempts) await collectError(attempt)
+      await fake.close()
     }
     for (const LocalNodeState of ['error', 'pending']) {
-      stand = await fakeEngine(({ path }) => ({
-        body: path === '/info' ? { Swarm: { LocalNodeState, Error: words } } : '',
+      fake = await fakeEngine(({ path }) => ({
+        body: path === '/info' ? { Swarm: { LocalNodeState, Error: dockerMessage } } : '',
       }))
-      await refused(() => joinSwarm(stand.engine, options, signal))
-      if (LocalNodeState === 'error') await stand.close()
+      await collectError(() => joinSwarm(fake.engine, options, signal))
+      if (LocalNodeState === 'error') await fake.close()
     }
-    expect(said.join()).toContain('cannot use SWMTKN-1-… or SWMKEY-1-…')
-    for (const text of said) {
+    expect(errorText.join()).toContain('cannot use SWMTKN-1-… or SWMKEY-1-…')
+    for (const text of errorText) {
       expect(text).not.toContain(token)
       expect(text).not.toContain(key)
     }
@@ -221,11 +221,11 @@ describe('membership requests', () => {
       'swarm.quorumAtRisk',
       'Without this node, only 1 of 2 managers would remain, and the swarm would lose quorum.',
     ],
-  ])('maps the leave error “%s” to %s', async (message, code, said) => {
-    await refuse(message)
-    await expect(leaveSwarm(stand.engine, { force: false }, signal)).rejects.toMatchObject({
+  ])('maps the leave error “%s” to %s', async (message, code, errorText) => {
+    await rejectWith(message)
+    await expect(leaveSwarm(fake.engine, { force: false }, signal)).rejects.toMatchObject({
       code,
-      message: said,
+      message: errorText,
     })
   })
 })

@@ -4,10 +4,10 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Availability } from '../../../shared/model/node.ts'
 import type { JoinRole } from '../../../shared/model/swarm.ts'
 import type { Engine } from './engine.ts'
-import { scrubbed } from './secretTexts.ts'
+import { redactSwarmSecrets } from './secretTexts.ts'
 import { rawRequest } from './engineRequest.ts'
-import { askJson } from './ask.ts'
-import { joinError, leaveError, memberError, stillJoins } from './membershipError.ts'
+import { requestJson } from './ask.ts'
+import { toJoinError, toLeaveError, toMembershipError, isStillJoining } from './membershipError.ts'
 import { flag, labelMap, list, oneOf, parseRecord, text } from './fields.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
 
@@ -42,7 +42,7 @@ export interface JoinOptions {
 }
 
 /** Every engine reports its membership, even without a quorum. */
-export interface Standing {
+export interface SwarmMembership {
   readonly name: string
   /** Unique per engine, except on cloned servers. */
   readonly engineId: string
@@ -61,8 +61,8 @@ export interface Standing {
 }
 
 const defaultListen = '0.0.0.0:2377'
-const joinLimitMs = 60_000
-const lookEveryMs = 500
+const JOIN_TIMEOUT_MS = 60_000
+const POLL_INTERVAL_MS = 500
 
 const infoRecord = z.object({
   ID: text,
@@ -82,8 +82,8 @@ const infoRecord = z.object({
 const tokensRecord = z.object({ JoinTokens: z.object({ Worker: text, Manager: text }).nullish() })
 
 /** GET /info. @throws AppError `link.lost`, `docker.*`, `timeout`, `cancelled` */
-export async function readStanding(engine: Engine, signal: AbortSignal): Promise<Standing> {
-  const raw = await askJson(engine, { path: '/info', about: 'system information' }, signal)
+export async function readMembership(engine: Engine, signal: AbortSignal): Promise<SwarmMembership> {
+  const raw = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
   const { ID, Name, Swarm } = parseRecord(infoRecord, raw, 'system information')
   return {
     name: Name,
@@ -94,7 +94,7 @@ export async function readStanding(engine: Engine, signal: AbortSignal): Promise
     manager: Swarm?.ControlAvailable ?? false,
     swarmId: Swarm?.Cluster?.ID || null,
     swarmLabels: Swarm?.Cluster?.Spec?.Labels ?? {},
-    error: scrubbed(Swarm?.Error ?? ''),
+    error: redactSwarmSecrets(Swarm?.Error ?? ''),
     managers: (Swarm?.RemoteManagers ?? []).map((each) => ({ nodeId: each.NodeID, address: each.Addr })),
   }
 }
@@ -123,14 +123,14 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
     },
   }
   try {
-    const answer = await rawRequest(
+    const response = await rawRequest(
       engine,
       { method: 'POST', path: '/swarm/init', body, about: 'creating a swarm' },
       signal,
     )
-    return typeof answer === 'string' ? answer : ''
+    return typeof response === 'string' ? response : ''
   } catch (error) {
-    throw memberError(error, 'creating a swarm')
+    throw toMembershipError(error, 'creating a swarm')
   }
 }
 
@@ -140,21 +140,21 @@ export async function initSwarm(engine: Engine, options: InitOptions, signal: Ab
  * @throws AppError `swarm.already`, `swarm.tokenRefused`, `timeout`; `docker.unreachable` if no manager responds
  */
 export async function joinSwarm(engine: Engine, options: JoinOptions, signal: AbortSignal): Promise<string> {
-  const limitMs = options.limitMs ?? joinLimitMs
+  const limitMs = options.limitMs ?? JOIN_TIMEOUT_MS
   const deadline = Date.now() + limitMs
-  await askToJoin(engine, options, signal)
-  const standing = await waitUntil({
-    read: () => readStanding(engine, signal),
+  await requestJoin(engine, options, signal)
+  const membership = await waitUntil({
+    read: () => readMembership(engine, signal),
     isDone: ({ state, nodeId }) =>
       (state === 'active' && nodeId !== null) || state === 'error' || state === 'inactive',
-    intervalMs: lookEveryMs,
+    intervalMs: POLL_INTERVAL_MS,
     timeoutMs: deadline - Date.now(),
-    timeoutError: (last) => notJoined(last, limitMs),
+    timeoutError: (last) => createJoinTimeoutError(last, limitMs),
     signal,
     attemptAfterAbort: true,
   })
-  if (standing.state === 'active' && standing.nodeId !== null) return standing.nodeId
-  throw joinError(standing.error || 'Docker stopped without giving a reason', options.remoteAddrs)
+  if (membership.state === 'active' && membership.nodeId !== null) return membership.nodeId
+  throw toJoinError(membership.error || 'Docker stopped without giving a reason', options.remoteAddrs)
 }
 
 /**
@@ -162,7 +162,7 @@ export async function joinSwarm(engine: Engine, options: JoinOptions, signal: Ab
  * @returns whether the join has completed
  * @throws the same errors as joinSwarm
  */
-export async function askToJoin(
+export async function requestJoin(
   engine: Engine,
   options: Omit<JoinOptions, 'limitMs'>,
   signal: AbortSignal,
@@ -183,14 +183,14 @@ export async function askToJoin(
     )
     return true
   } catch (error) {
-    if (stillJoins(error)) return false
-    throw joinError(error, options.remoteAddrs)
+    if (isStillJoining(error)) return false
+    throw toJoinError(error, options.remoteAddrs)
   }
 }
 
-export function notJoined({ name, error }: Standing, limitMs: number): AppError {
-  const why = error === '' ? '' : ` Docker reports: ${error}`
-  return new AppError('timeout', `${name} did not join the swarm within ${limitMs / 1000} s.${why}`, {
+export function createJoinTimeoutError({ name, error }: SwarmMembership, limitMs: number): AppError {
+  const reason = error === '' ? '' : ` Docker reports: ${error}`
+  return new AppError('timeout', `${name} did not join the swarm within ${limitMs / 1000} s.${reason}`, {
     hint: 'Check that this server and the managers can reach each other on 2377/tcp, then try again.',
   })
 }
@@ -217,14 +217,14 @@ export async function leaveSwarm(
       signal,
     )
   } catch (error) {
-    const said = leaveError(error)
-    if (said.code !== 'swarm.none') throw said
+    const appError = toLeaveError(error)
+    if (appError.code !== 'swarm.none') throw appError
   }
 }
 
 /** Requires a manager. The token is a secret. @throws AppError `swarm.*` */
 export async function readJoinToken(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<string> {
-  const raw = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const tokens = parseRecord(tokensRecord, raw, 'the swarm').JoinTokens
   const token = role === 'manager' ? tokens?.Manager : tokens?.Worker
   if (!token) throw new AppError('engine.failed', `The swarm did not return a ${role} join token.`)

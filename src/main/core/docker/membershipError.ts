@@ -2,30 +2,30 @@
 // or key, and callers may log the error, so all secrets are redacted.
 import { AppError } from '../../../shared/errors.ts'
 import { withoutSecrets } from './secretTexts.ts'
-import { engineWords } from './engineRequest.ts'
-import { swarmError } from './swarmError.ts'
+import { getDockerMessage } from './engineRequest.ts'
+import { toSwarmError } from './swarmError.ts'
 
-const wordsOf = (error: unknown): string => (typeof error === 'string' ? error : engineWords(error))
+const messageOf = (error: unknown): string => (typeof error === 'string' ? error : getDockerMessage(error))
 
 /** After 20 s, Docker returns an error but continues joining in the background. */
-export const stillJoins = (error: unknown): boolean => /join the swarm will continue/i.test(wordsOf(error))
+export const isStillJoining = (error: unknown): boolean => /join the swarm will continue/i.test(messageOf(error))
 
 /** @param about the operation, for example `joining the swarm` */
-export const memberError = (error: unknown, about: string): AppError =>
-  withoutSecrets(memberRefusal(error, about))
+export const toMembershipError = (error: unknown, about: string): AppError =>
+  withoutSecrets(mapMembershipError(error, about))
 
 /** @param error the error from the request, or the `Swarm.Error` text from GET /info */
-export const joinError = (error: unknown, managers: readonly string[]): AppError =>
-  withoutSecrets(joinRefusal(error, managers))
+export const toJoinError = (error: unknown, managers: readonly string[]): AppError =>
+  withoutSecrets(mapJoinError(error, managers))
 
-export const leaveError = (error: unknown): AppError => withoutSecrets(leaveRefusal(error))
+export const toLeaveError = (error: unknown): AppError => withoutSecrets(mapLeaveError(error))
 
-function memberRefusal(error: unknown, about: string): AppError {
-  const words = wordsOf(error)
-  if (/already part of a swarm/i.test(words)) {
+function mapMembershipError(error: unknown, about: string): AppError {
+  const message = messageOf(error)
+  if (/already part of a swarm/i.test(message)) {
     return new AppError('swarm.already', 'This server is already part of a swarm.', { cause: error })
   }
-  if (/live-?restore/i.test(words)) {
+  if (/live-?restore/i.test(message)) {
     return new AppError(
       'engine.invalid',
       'Docker has live-restore enabled, which is incompatible with swarm mode.',
@@ -35,7 +35,7 @@ function memberRefusal(error: unknown, about: string): AppError {
       },
     )
   }
-  if (/firewall-backend=nftables/i.test(words)) {
+  if (/firewall-backend=nftables/i.test(message)) {
     return new AppError(
       'engine.invalid',
       'Docker uses the nftables firewall backend, which is incompatible with swarm mode.',
@@ -45,23 +45,23 @@ function memberRefusal(error: unknown, about: string): AppError {
       },
     )
   }
-  return swarmError(error, about)
+  return toSwarmError(error, about)
 }
 
-function joinRefusal(error: unknown, managers: readonly string[]): AppError {
-  const words = wordsOf(error)
-  const cause = { cause: error, details: { engine: words } }
-  if (/valid join token is necessary|invalid join token/i.test(words)) {
+function mapJoinError(error: unknown, managers: readonly string[]): AppError {
+  const message = messageOf(error)
+  const cause = { cause: error, details: { engine: message } }
+  if (/valid join token is necessary|invalid join token/i.test(message)) {
     return new AppError('swarm.tokenRefused', 'The manager rejected the join token.', cause)
   }
-  if (/CA does not match fingerprint/i.test(words)) {
+  if (/CA does not match fingerprint/i.test(message)) {
     return new AppError(
       'swarm.tokenRefused',
       'The join token belongs to a different swarm than the manager.',
       cause,
     )
   }
-  if (/certificate (?:has expired or )?is not (?:yet )?valid|certificate has expired/i.test(words)) {
+  if (/certificate (?:has expired or )?is not (?:yet )?valid|certificate has expired/i.test(message)) {
     return new AppError(
       'engine.failed',
       'According to this server’s clock, the swarm’s certificate has expired or is not yet valid.',
@@ -71,7 +71,7 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
       },
     )
   }
-  if (/could not connect to prospective new cluster member/i.test(words)) {
+  if (/could not connect to prospective new cluster member/i.test(message)) {
     return new AppError('docker.unreachable', 'The managers cannot reach this server on 2377/tcp.', {
       ...cause,
       hint: 'Open 2377/tcp on this server to the managers, or advertise an address that they can reach. The failed attempt left a node that is listed as down; remove it.',
@@ -79,7 +79,7 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
   }
   if (
     /connection refused|no route to host|i\/o timeout|network is unreachable|no such host|error while dialing/i.test(
-      words,
+      message,
     )
   ) {
     return new AppError(
@@ -91,7 +91,7 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
       },
     )
   }
-  if (/deadline ?exceeded/i.test(words)) {
+  if (/deadline ?exceeded/i.test(message)) {
     return new AppError(
       'docker.unreachable',
       `This server timed out waiting for a manager at ${managers.join(', ')}.`,
@@ -104,12 +104,12 @@ function joinRefusal(error: unknown, managers: readonly string[]): AppError {
   if (typeof error === 'string') {
     return new AppError('engine.failed', `Joining the swarm: ${error}.`.replace(/([.!?])\.$/, '$1'), cause)
   }
-  return memberRefusal(error, 'joining the swarm')
+  return mapMembershipError(error, 'joining the swarm')
 }
 
-function leaveRefusal(error: unknown): AppError {
-  const words = wordsOf(error)
-  if (/last manager/i.test(words)) {
+function mapLeaveError(error: unknown): AppError {
+  const message = messageOf(error)
+  if (/last manager/i.test(message)) {
     return new AppError(
       'swarm.lastManager',
       'This is the last manager. If it leaves, the swarm is deleted.',
@@ -118,21 +118,21 @@ function leaveRefusal(error: unknown): AppError {
       },
     )
   }
-  const left = /leaves (\d+) managers out of (\d+)/i.exec(words)
-  if (left !== null) {
+  const remaining = /leaves (\d+) managers out of (\d+)/i.exec(message)
+  if (remaining !== null) {
     return new AppError(
       'swarm.quorumAtRisk',
-      `Without this node, only ${left[1]} of ${left[2]} managers would remain, and the swarm would lose quorum.`,
+      `Without this node, only ${remaining[1]} of ${remaining[2]} managers would remain, and the swarm would lose quorum.`,
       {
         cause: error,
       },
     )
   }
-  if (/participating as a manager/i.test(words)) {
+  if (/participating as a manager/i.test(message)) {
     return new AppError('swarm.quorumAtRisk', 'This node is a swarm manager.', {
       hint: 'Demote it first, or force it to leave.',
       cause: error,
     })
   }
-  return memberRefusal(error, 'leaving the swarm')
+  return mapMembershipError(error, 'leaving the swarm')
 }

@@ -3,7 +3,7 @@ import net from 'node:net'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LinkAgent } from './linkAgent.ts'
-import { compareApi, negotiate, newestApi, pick, ping } from './negotiate.ts'
+import { compareApi, negotiate, MAX_API_VERSION, selectApiVersion, ping } from './negotiate.ts'
 
 const servers: net.Server[] = []
 afterEach(() => {
@@ -12,25 +12,25 @@ afterEach(() => {
 async function agentFor(server: net.Server): Promise<LinkAgent> {
   servers.push(server.listen(0, '127.0.0.1'))
   await once(server, 'listening')
-  const at = server.address()
-  const port = typeof at === 'object' && at ? at.port : 0
+  const address = server.address()
+  const port = typeof address === 'object' && address ? address.port : 0
   return new LinkAgent(() => net.connect(port, '127.0.0.1'))
 }
-const answering = (body: string, status = 200) =>
+const respondingWith = (body: string, status = 200) =>
   agentFor(http.createServer((_request, response) => response.writeHead(status).end(body)))
 const never = new AbortController().signal
 
 describe('the API version', () => {
   it('is the highest that both sides support', () => {
-    expect(pick({ Version: '20.10.24', ApiVersion: '1.41', MinAPIVersion: '1.12' }).apiVersion).toBe('1.41')
-    expect(pick({ Version: '28.5.1', ApiVersion: '1.51', MinAPIVersion: '1.24' }).apiVersion).toBe('1.51')
-    expect(pick({ Version: '29.0.0', ApiVersion: '1.99', MinAPIVersion: '1.44' }).apiVersion).toBe(newestApi)
+    expect(selectApiVersion({ Version: '20.10.24', ApiVersion: '1.41', MinAPIVersion: '1.12' }).apiVersion).toBe('1.41')
+    expect(selectApiVersion({ Version: '28.5.1', ApiVersion: '1.51', MinAPIVersion: '1.24' }).apiVersion).toBe('1.51')
+    expect(selectApiVersion({ Version: '29.0.0', ApiVersion: '1.99', MinAPIVersion: '1.44' }).apiVersion).toBe(MAX_API_VERSION)
   })
   it('cannot be negotiated if Docker is too old or too new', () => {
-    expect(() => pick({ Version: '19.03', ApiVersion: '1.40' })).toThrow(
+    expect(() => selectApiVersion({ Version: '19.03', ApiVersion: '1.40' })).toThrow(
       expect.objectContaining({ code: 'docker.tooOld' }),
     )
-    expect(() => pick({ Version: '99', ApiVersion: '2.5', MinAPIVersion: '2.0' })).toThrow(
+    expect(() => selectApiVersion({ Version: '99', ApiVersion: '2.5', MinAPIVersion: '2.0' })).toThrow(
       expect.objectContaining({ code: 'docker.tooNew' }),
     )
   })
@@ -43,7 +43,7 @@ describe('the API version', () => {
 
 describe('negotiate', () => {
   it('accepts a valid version response', async () => {
-    const agent = await answering('{"Version":"28.5.1","ApiVersion":"1.51","MinAPIVersion":"1.24"}')
+    const agent = await respondingWith('{"Version":"28.5.1","ApiVersion":"1.51","MinAPIVersion":"1.24"}')
     expect(await negotiate(agent, never)).toEqual({ apiVersion: '1.51', engineVersion: '28.5.1' })
   })
   it.each([
@@ -51,7 +51,7 @@ describe('negotiate', () => {
     ['{"hello":1}', 200],
     ['no', 404],
   ])('rejects the response %s with status %d', async (body, status) => {
-    await expect(negotiate(await answering(body, status), never)).rejects.toMatchObject({
+    await expect(negotiate(await respondingWith(body, status), never)).rejects.toMatchObject({
       code: 'docker.notAnEngine',
     })
   })
@@ -62,8 +62,8 @@ describe('negotiate', () => {
 })
 
 it('measures the ping round trip and rejects an error status', async () => {
-  expect(await ping(await answering('OK'), never)).toBeGreaterThan(0)
-  await expect(ping(await answering('', 500), never)).rejects.toMatchObject({ code: 'docker.notRunning' })
+  expect(await ping(await respondingWith('OK'), never)).toBeGreaterThan(0)
+  await expect(ping(await respondingWith('', 500), never)).rejects.toMatchObject({ code: 'docker.notRunning' })
 })
 
 it('stops when the signal aborts', async () => {

@@ -2,11 +2,11 @@
 import http from 'node:http'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { jsonOf } from '../platform/jsonOf.ts'
+import { tryParseJson } from '../platform/jsonOf.ts'
 
 /** Docker 20.10. Older versions do not support `GET /services?status=true`. */
-export const oldestApi = '1.41'
-export const newestApi = '1.52'
+export const MIN_API_VERSION = '1.41'
+export const MAX_API_VERSION = '1.52'
 
 const versionRecord = z.object({
   Version: z.string(),
@@ -14,7 +14,7 @@ const versionRecord = z.object({
   MinAPIVersion: z.string().optional(),
 })
 
-export interface Negotiated {
+export interface NegotiatedVersions {
   readonly apiVersion: string
   readonly engineVersion: string
 }
@@ -23,41 +23,41 @@ export interface Negotiated {
  * Calls the unversioned `GET /version` and picks the highest API version that both sides support.
  * @throws AppError docker.tooOld, docker.tooNew, docker.notAnEngine, or a socket error
  */
-export async function negotiate(agent: http.Agent, signal: AbortSignal): Promise<Negotiated> {
-  const answer = await get(agent, '/version', signal)
-  const parsed = versionRecord.safeParse(answer.status === 200 ? jsonOf(answer.body) : null)
+export async function negotiate(agent: http.Agent, signal: AbortSignal): Promise<NegotiatedVersions> {
+  const response = await get(agent, '/version', signal)
+  const parsed = versionRecord.safeParse(response.status === 200 ? tryParseJson(response.body) : null)
   if (!parsed.success) {
-    const said =
-      answer.status === 200
+    const description =
+      response.status === 200
         ? 'an invalid Docker API response'
-        : `HTTP status ${answer.status} instead of a Docker API response`
-    throw new AppError('docker.notAnEngine', `The host returned ${said}.`, {
-      details: { status: answer.status },
+        : `HTTP status ${response.status} instead of a Docker API response`
+    throw new AppError('docker.notAnEngine', `The host returned ${description}.`, {
+      details: { status: response.status },
     })
   }
-  return pick(parsed.data)
+  return selectApiVersion(parsed.data)
 }
 
-export function pick(engine: {
+export function selectApiVersion(engine: {
   Version: string
   ApiVersion: string
   MinAPIVersion?: string | undefined
-}): Negotiated {
+}): NegotiatedVersions {
   const { Version: engineVersion, ApiVersion: newest, MinAPIVersion: oldest } = engine
   const details = { engineVersion, apiVersion: newest, minApiVersion: oldest ?? null }
-  if (compareApi(newest, oldestApi) < 0)
+  if (compareApi(newest, MIN_API_VERSION) < 0)
     throw new AppError(
       'docker.tooOld',
-      `Docker ${engineVersion} only supports API versions up to ${newest}. Swarmdeck requires ${oldestApi} or newer.`,
+      `Docker ${engineVersion} only supports API versions up to ${newest}. Swarmdeck requires ${MIN_API_VERSION} or newer.`,
       { details },
     )
-  if (oldest && compareApi(oldest, newestApi) > 0)
+  if (oldest && compareApi(oldest, MAX_API_VERSION) > 0)
     throw new AppError(
       'docker.tooNew',
-      `Docker ${engineVersion} requires API ${oldest} or newer. This version of Swarmdeck supports up to ${newestApi}.`,
+      `Docker ${engineVersion} requires API ${oldest} or newer. This version of Swarmdeck supports up to ${MAX_API_VERSION}.`,
       { details },
     )
-  return { apiVersion: compareApi(newest, newestApi) < 0 ? newest : newestApi, engineVersion }
+  return { apiVersion: compareApi(newest, MAX_API_VERSION) < 0 ? newest : MAX_API_VERSION, engineVersion }
 }
 
 /** Returns a negative number if `a` is older than `b`. */
@@ -97,9 +97,9 @@ function get(
       },
     )
     request.on('error', (error) => {
-      const garbled = 'code' in error && String(error.code).startsWith('HPE_')
+      const isParseError = 'code' in error && String(error.code).startsWith('HPE_')
       reject(
-        garbled
+        isParseError
           ? new AppError('docker.notAnEngine', 'The host did not return an HTTP response.', { cause: error })
           : error,
       )

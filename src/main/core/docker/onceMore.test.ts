@@ -5,49 +5,49 @@ import { join } from 'node:path'
 import Dockerode from 'dockerode'
 import { afterEach, expect, it } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
-import { dockerOver } from './dockerClient.ts'
+import { createDockerClient } from './dockerClient.ts'
 import { LinkAgent } from './linkAgent.ts'
 import { engineRequest } from './engineRequest.ts'
-import { askJson } from './ask.ts'
+import { requestJson } from './ask.ts'
 
-const closing: (() => void)[] = []
+const cleanups: (() => void)[] = []
 afterEach(() => {
-  for (const close of closing.splice(0)) close()
+  for (const close of cleanups.splice(0)) close()
 })
 const signal = new AbortController().signal
 
 /** Starts an engine that drops the connection for the first `failureCount` requests. */
-async function hangingUp(breaks: number) {
+async function startFlakyEngine(failureCount: number) {
   const folder = mkdtempSync(join(tmpdir(), 'once-more-'))
   const socketPath = toSocketPath(join(folder, 'docker.sock'), process.platform)
-  let asked = 0
+  let requestCount = 0
   const sockets = new Set<Socket>()
   const server = createServer((socket) => {
     sockets.add(socket)
     socket.on('error', () => {})
     socket.on('data', () => {
-      asked += 1
-      if (asked <= breaks) socket.destroy()
+      requestCount += 1
+      if (requestCount <= failureCount) socket.destroy()
       else socket.end('HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: 2\r\n\r\n[]')
     })
   })
   await new Promise<void>((resolve) => {
     server.listen(socketPath, resolve)
   })
-  closing.push(() => {
+  cleanups.push(() => {
     for (const socket of sockets) socket.destroy()
     server.close()
     rmSync(folder, { recursive: true, force: true })
   })
   const engine = { docker: new Dockerode({ socketPath }), apiVersion: '1.45', engineVersion: '26.1' }
-  return { engine, asked: () => asked }
+  return { engine, asked: () => requestCount }
 }
 
 it('retries a read request exactly once', async () => {
-  const once = await hangingUp(1)
-  expect(await askJson(once.engine, { path: '/nodes', about: 'the nodes' }, signal)).toEqual([])
-  const always = await hangingUp(9)
-  await expect(askJson(always.engine, { path: '/nodes', about: 'the nodes' }, signal)).rejects.toMatchObject({
+  const once = await startFlakyEngine(1)
+  expect(await requestJson(once.engine, { path: '/nodes', about: 'the nodes' }, signal)).toEqual([])
+  const always = await startFlakyEngine(9)
+  await expect(requestJson(always.engine, { path: '/nodes', about: 'the nodes' }, signal)).rejects.toMatchObject({
     code: 'link.lost',
   })
   expect([once.asked(), always.asked()]).toEqual([2, 2])
@@ -71,25 +71,25 @@ it('recovers from a Docker restart regardless of the number of pooled sockets', 
     server.listen(socketPath, resolve)
   })
   const agent = new LinkAgent(() => connect(socketPath))
-  closing.push(() => {
+  cleanups.push(() => {
     agent.destroy()
     for (const socket of all) socket.destroy()
     server.close()
     rmSync(folder, { recursive: true, force: true })
   })
-  const engine = { docker: dockerOver(agent, '1.45'), apiVersion: '1.45', engineVersion: '26.1' }
-  const ask = () => askJson(engine, { path: '/nodes', about: 'the nodes' }, signal)
-  await Promise.all([ask(), ask(), ask(), ask()])
+  const engine = { docker: createDockerClient(agent, '1.45'), apiVersion: '1.45', engineVersion: '26.1' }
+  const listNodes = () => requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal)
+  await Promise.all([listNodes(), listNodes(), listNodes(), listNodes()])
   expect(all).toHaveLength(4)
   isRestarted = true
-  expect(await ask()).toEqual([])
+  expect(await listNodes()).toEqual([])
   expect(all).toHaveLength(5)
 })
 
 it('does not retry a write request', async () => {
-  const { engine, asked } = await hangingUp(1)
+  const { engine, asked: requestCount } = await startFlakyEngine(1)
   const change = { method: 'POST', path: '/services/web/update', about: 'service web' } as const
   await expect(engineRequest(engine, change, signal)).rejects.toMatchObject({ code: 'link.lost' })
   expect(await engineRequest(engine, { ...change, method: 'GET' }, signal)).toEqual([])
-  expect(asked()).toBe(2)
+  expect(requestCount()).toBe(2)
 })

@@ -5,11 +5,11 @@
  */
 import { toAppError } from './toAppError.ts'
 
-export async function onceMore<T>(ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+export async function retryOnce<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
   try {
-    return await ask()
+    return await request()
   } catch (error) {
     if (signal.aborted || toAppError(error, 'The engine').code !== 'link.lost') throw error
-    return ask()
+    return request()
   }
 }

@@ -1,6 +1,6 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshEndpoint } from '../../../shared/model/connection.ts'
-import { withinAttempt, type AttemptOptions } from './attempt.ts'
+import { runAttempt, type AttemptOptions } from './attempt.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { EngineLink } from './engineLink.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
@@ -21,7 +21,7 @@ export async function openLink(
   deps: LinkDeps,
   options: AttemptOptions,
 ): Promise<EngineLink> {
-  return withinAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
+  return runAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
     open(endpoint, secrets, deps, attempt),
   )
 }
@@ -33,7 +33,7 @@ export function openSshLink(
   deps: LinkDeps,
   options: AttemptOptions,
 ): Promise<SshLink> {
-  return withinAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
+  return runAttempt(`Connecting to ${addressOf(endpoint)}`, options, (attempt) =>
     SshLink.open(endpoint, secrets, deps, attempt),
   )
 }
@@ -53,7 +53,7 @@ async function open(
       return openSsh(endpoint, secrets, deps, attempt)
     case 'demo': {
       // On a busy computer, simulating a thousand services can exceed the attempt timeout.
-      const demo = await attempt.unhurried(() =>
+      const demo = await attempt.withTimeoutPaused(() =>
         deps.startDemo({ nodes: endpoint.nodes, services: endpoint.services }),
       )
       const stop = (): void =>

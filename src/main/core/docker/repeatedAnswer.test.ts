@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
-import { RepeatedAnswer } from './repeatedAnswer.ts'
+import { ResponseComparer } from './repeatedAnswer.ts'
 
 /** Feeds a response to the comparer in three-byte chunks. */
-function readAfter(before: string, answer: string): { read: string; isSame: boolean; whole: string } {
-  const repeated = new RepeatedAnswer(Buffer.from(before))
+function readAfter(previous: string, response: string): { read: string; isSame: boolean; whole: string } {
+  const comparer = new ResponseComparer(Buffer.from(previous))
   const read: Buffer[] = []
-  for (let at = 0; at < answer.length; at += 3)
-    read.push(...repeated.add(Buffer.from(answer.slice(at, at + 3))))
-  read.push(...repeated.end())
-  return { read: Buffer.concat(read).toString(), isSame: repeated.isSame, whole: repeated.whole.toString() }
+  for (let at = 0; at < response.length; at += 3)
+    read.push(...comparer.add(Buffer.from(response.slice(at, at + 3))))
+  read.push(...comparer.end())
+  return { read: Buffer.concat(read).toString(), isSame: comparer.isSame, whole: comparer.body.toString() }
 }
 
 it.each([
@@ -16,8 +16,8 @@ it.each([
   ['a different', '[1,2,3]', '[1,2,4]'],
   ['a longer', '[1,2,3]', '[1,2,3]\n[4]'],
   ['a shorter', '[1,2,3]\n[4]', '[1,2,3]\n['],
-])('%s response is read in full', (_, before, answer) => {
-  expect(readAfter(before, answer)).toEqual({ read: answer, isSame: false, whole: answer })
+])('%s response is read in full', (_, previous, response) => {
+  expect(readAfter(previous, response)).toEqual({ read: response, isSame: false, whole: response })
 })
 
 it('an identical response is skipped', () => {

@@ -1,47 +1,47 @@
 // Detects a response that is byte-identical to the previous one, which is common on an idle cluster. Comparing
 // is about 100 times faster than parsing.
 
-export class RepeatedAnswer {
-  readonly #before: Buffer
+export class ResponseComparer {
+  readonly #previous: Buffer
   /** The number of leading bytes that match the previous response. */
-  #same = 0
+  #matchedBytes = 0
   /** All chunks of this response, or null while it still matches the previous one. */
-  #pieces: Buffer[] | null = null
+  #chunks: Buffer[] | null = null
 
   /** @param previous the complete previous response, or an empty buffer */
-  constructor(before: Buffer) {
-    this.#before = before
+  constructor(previous: Buffer) {
+    this.#previous = previous
   }
 
   /** Returns the chunks that need parsing: an empty list while the response matches. */
-  add(piece: Buffer): readonly Buffer[] {
-    if (this.#pieces !== null) {
-      this.#pieces.push(piece)
-      return [piece]
+  add(chunk: Buffer): readonly Buffer[] {
+    if (this.#chunks !== null) {
+      this.#chunks.push(chunk)
+      return [chunk]
     }
-    if (this.#before.subarray(this.#same, this.#same + piece.length).equals(piece)) {
-      this.#same += piece.length
+    if (this.#previous.subarray(this.#matchedBytes, this.#matchedBytes + chunk.length).equals(chunk)) {
+      this.#matchedBytes += chunk.length
       return []
     }
-    return this.#differs(piece)
+    return this.#markChanged(chunk)
   }
 
   /** Returns the withheld bytes if the response ended as a shorter prefix of the previous one. */
   end(): readonly Buffer[] {
-    return this.#pieces !== null || this.isSame ? [] : this.#differs()
+    return this.#chunks !== null || this.isSame ? [] : this.#markChanged()
   }
 
   get isSame(): boolean {
-    return this.#pieces === null && this.#same === this.#before.length
+    return this.#chunks === null && this.#matchedBytes === this.#previous.length
   }
 
   /** The complete response, for comparison with the next one. */
-  get whole(): Buffer {
-    return this.#pieces === null ? this.#before : Buffer.concat(this.#pieces)
+  get body(): Buffer {
+    return this.#chunks === null ? this.#previous : Buffer.concat(this.#chunks)
   }
 
-  #differs(...more: readonly Buffer[]): readonly Buffer[] {
-    this.#pieces = [this.#before.subarray(0, this.#same), ...more]
-    return [...this.#pieces]
+  #markChanged(...more: readonly Buffer[]): readonly Buffer[] {
+    this.#chunks = [this.#previous.subarray(0, this.#matchedBytes), ...more]
+    return [...this.#chunks]
   }
 }

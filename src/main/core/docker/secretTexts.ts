@@ -1,40 +1,40 @@
 // Redacts join tokens and unlock keys, which Docker and libraries may echo in error messages.
 import { AppError } from '../../../shared/errors.ts'
 
-const secrets = /SWMTKN-[A-Za-z0-9]+-[A-Za-z0-9-]+|SWMKEY-[0-9]+-[A-Za-z0-9+/]+=*/g
+const secretPattern = /SWMTKN-[A-Za-z0-9]+-[A-Za-z0-9-]+|SWMKEY-[0-9]+-[A-Za-z0-9+/]+=*/g
 
 /** Shortens every join token and unlock key to its prefix. */
-export const scrubbed = (text: string): string =>
-  text.replaceAll(secrets, (secret) => `${/^SWM(?:TKN|KEY)-\d/.exec(secret)?.[0] ?? secret.slice(0, 6)}-…`)
+export const redactSwarmSecrets = (text: string): string =>
+  text.replaceAll(secretPattern, (secret) => `${/^SWM(?:TKN|KEY)-\d/.exec(secret)?.[0] ?? secret.slice(0, 6)}-…`)
 
 /** Redacts the message, hint and details. Drops the cause, which may also contain secrets. */
 export function withoutSecrets(error: AppError): AppError
 export function withoutSecrets(error: unknown): unknown
 export function withoutSecrets(error: unknown): unknown {
   if (!(error instanceof AppError)) {
-    return error instanceof Error && scrubbed(error.message) !== error.message
-      ? new Error(scrubbed(error.message))
+    return error instanceof Error && redactSwarmSecrets(error.message) !== error.message
+      ? new Error(redactSwarmSecrets(error.message))
       : error
   }
-  return new AppError(error.code, scrubbed(error.message), {
-    hint: scrubbed(error.hint),
+  return new AppError(error.code, redactSwarmSecrets(error.message), {
+    hint: redactSwarmSecrets(error.hint),
     ...(error.field === undefined ? {} : { field: error.field }),
-    ...(error.details === undefined ? {} : { details: scrubbedRecord(error.details) }),
+    ...(error.details === undefined ? {} : { details: redactRecord(error.details) }),
   })
 }
 
-const scrubbedRecord = (record: Readonly<Record<string, unknown>>): Record<string, unknown> =>
-  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, scrubbedValue(value)]))
+const redactRecord = (record: Readonly<Record<string, unknown>>): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(record).map(([key, value]) => [key, redactValue(value)]))
 
-function scrubbedValue(value: unknown): unknown {
-  if (typeof value === 'string') return scrubbed(value)
-  if (Array.isArray(value)) return value.map(scrubbedValue)
-  if (typeof value === 'object' && value !== null) return scrubbedRecord({ ...value })
+function redactValue(value: unknown): unknown {
+  if (typeof value === 'string') return redactSwarmSecrets(value)
+  if (Array.isArray(value)) return value.map(redactValue)
+  if (typeof value === 'object' && value !== null) return redactRecord({ ...value })
   return value
 }
 
 /** Throws `input.invalid` for a redacted token or key, such as one copied from an operation's details. */
-export function wholeSecret(secret: string, field: 'joinToken' | 'key'): void {
+export function assertNotRedacted(secret: string, field: 'joinToken' | 'key'): void {
   if (!secret.includes('…')) return
   throw new AppError('input.invalid', 'This value was shortened for display. Enter the full value.', {
     field,

@@ -1,25 +1,25 @@
 // Tracks open sockets in order to count received bytes and destroy them all at once.
 import type net from 'node:net'
 
-export interface SocketCount {
+export interface SocketTracker {
   readonly add: <S extends net.Socket>(socket: S) => S
   readonly bytesRead: () => number
   readonly destroyAll: () => void
 }
 
-export function socketCount(): SocketCount {
+export function createSocketTracker(): SocketTracker {
   const open = new Set<net.Socket>()
-  let past = 0
+  let closedSocketBytes = 0
   return {
     add(socket) {
       open.add(socket)
       socket.once('close', () => {
         open.delete(socket)
-        past += socket.bytesRead
+        closedSocketBytes += socket.bytesRead
       })
       return socket
     },
-    bytesRead: () => [...open].reduce((sum, socket) => sum + socket.bytesRead, past),
+    bytesRead: () => [...open].reduce((sum, socket) => sum + socket.bytesRead, closedSocketBytes),
     destroyAll() {
       for (const socket of open) socket.destroy()
     },

@@ -3,8 +3,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { LinkVia, SshEndpoint } from '../../../shared/model/connection.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { ChannelSocket, CommandEnded } from '../ssh/channelSocket.ts'
-import { hopName, usualSocket } from '../endpoints/endpoint.ts'
-import { linkOver, type EngineLink } from './engineLink.ts'
+import { hopName, DEFAULT_DOCKER_SOCKET } from '../endpoints/endpoint.ts'
+import { createEngineLink, type EngineLink } from './engineLink.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { SshLink } from './sshLink.ts'
@@ -13,9 +13,9 @@ import { SshLink } from './sshLink.ts'
  * sshd allows 10 sessions per connection (MaxSessions), and each dial-stdio uses one. That leaves 8 for requests,
  * one for the ping and one for short commands.
  */
-const maxSessions = 8
+const MAX_SESSIONS = 8
 /** The lower limit if terminals and scripts share the SSH connection. */
-const crowdedSessions = 3
+const MAX_SESSIONS_WHEN_SHARED = 3
 
 /**
  * Opens an SSH connection and locates Docker. Closing the result also closes SSH.
@@ -29,7 +29,7 @@ export async function openSsh(
 ): Promise<EngineLink> {
   const ssh = await SshLink.open(endpoint, secrets, deps, attempt)
   try {
-    const link = await engineOver(ssh, endpoint, deps, attempt, ssh.isCrowded ? crowdedSessions : maxSessions)
+    const link = await connectEngineOverSsh(ssh, endpoint, deps, attempt, ssh.competesForSessions ? MAX_SESSIONS_WHEN_SHARED : MAX_SESSIONS)
     return {
       ...link,
       close: (abrupt = false) => {
@@ -51,7 +51,7 @@ export async function openSsh(
  * @param sessions the number of sshd sessions that dial-stdio may use, not counting the ping
  * @throws AppError docker.notFound, docker.notRunning, docker.permission, docker.tooOld, docker.tooNew, docker.notAnEngine
  */
-export async function engineOver(
+export async function connectEngineOverSsh(
   ssh: SshLink,
   endpoint: SshEndpoint,
   deps: Pick<LinkDeps, 'log'>,
@@ -60,11 +60,11 @@ export async function engineOver(
 ): Promise<EngineLink> {
   attempt.onStep(`Looking for Docker on ${endpoint.host}`)
   const failures: unknown[] = []
-  for await (const way of ways(ssh, endpoint.socket, sessions, attempt.signal)) {
+  for await (const route of listRoutes(ssh, endpoint.socket, sessions, attempt.signal)) {
     try {
-      return await linkOver(
+      return await createEngineLink(
         {
-          ...way,
+          ...route,
           bytesRead: () => ssh.bytesRead,
           onLost: (listener) => ssh.onLost(listener),
           close: () => {},
@@ -73,35 +73,35 @@ export async function engineOver(
       )
     } catch (error) {
       if (attempt.signal.aborted || error instanceof AppError) throw error
-      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: way.via })
+      deps.log('debug', 'route to Docker failed', { host: endpoint.host, via: route.via })
       failures.push(error)
     }
   }
   throw await diagnose(ssh, endpoint, failures, attempt.signal)
 }
 
-interface Way {
+interface Route {
   readonly via: LinkVia
   readonly dial: () => ChannelSocket
   readonly maxSockets?: number
 }
 
-async function* ways(
+async function* listRoutes(
   ssh: SshLink,
-  named: string,
+  configuredSocket: string,
   sessions: number,
   signal: AbortSignal,
-): AsyncGenerator<Way> {
-  const forwarded = (path: string): Way => ({
+): AsyncGenerator<Route> {
+  const forwarded = (path: string): Route => ({
     via: 'ssh-stream',
     dial: () => new ChannelSocket((stop) => ssh.streamLocal(path, stop)),
   })
-  yield forwarded(named)
-  const own = named === usualSocket ? await socketOfContext(ssh, signal) : null
-  if (own !== null && own !== named) yield forwarded(own)
+  yield forwarded(configuredSocket)
+  const contextSocket = configuredSocket === DEFAULT_DOCKER_SOCKET ? await readContextSocket(ssh, signal) : null
+  if (contextSocket !== null && contextSocket !== configuredSocket) yield forwarded(contextSocket)
   const stdio = (docker: string) => () =>
     new ChannelSocket((stop) =>
-      ssh.exec(inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${own ?? named}`), stop),
+      ssh.exec(inShell(`exec ${docker} -H "$1" system dial-stdio`, `unix://${contextSocket ?? configuredSocket}`), stop),
     )
   yield { via: 'ssh-dial-stdio', dial: stdio('docker'), maxSockets: sessions }
   // Resolve the path first, because sudo uses its own PATH.
@@ -113,7 +113,7 @@ async function* ways(
 }
 
 /** Returns the socket of the SSH user's current Docker context or DOCKER_HOST. */
-async function socketOfContext(ssh: SshLink, signal: AbortSignal): Promise<string | null> {
+async function readContextSocket(ssh: SshLink, signal: AbortSignal): Promise<string | null> {
   const { stdout } = await ssh
     .run(inShell("docker context inspect --format '{{.Endpoints.docker.Host}}'"), signal)
     .catch(() => ({ stdout: '' }))
@@ -124,9 +124,9 @@ async function socketOfContext(ssh: SshLink, signal: AbortSignal): Promise<strin
  * Non-login shells have a shorter PATH, which may miss a snap or a manually installed docker. The PATH is
  * extended inside sh, so this works with any login shell.
  */
-const inShell = (script: string, ...words: readonly string[]): string =>
-  ['sh', '-c', `PATH=$PATH:/usr/sbin:/usr/local/bin:/snap/bin; ${script}`, 'sh', ...words]
-    .map((word) => (/^[\w-]+$/.test(word) ? word : shellQuote(word)))
+const inShell = (script: string, ...args: readonly string[]): string =>
+  ['sh', '-c', `PATH=$PATH:/usr/sbin:/usr/local/bin:/snap/bin; ${script}`, 'sh', ...args]
+    .map((arg) => (/^[\w-]+$/.test(arg) ? arg : shellQuote(arg)))
     .join(' ')
 
 // sshd does not report why it could not open a socket, so this script checks on the server.
@@ -142,12 +142,12 @@ async function diagnose(
   signal: AbortSignal,
 ): Promise<AppError> {
   const { stdout } = await ssh.run(inShell(probe, endpoint.socket), signal).catch(() => ({ stdout: '' }))
-  const said = failures
+  const stderr = failures
     .flatMap((failure) => (failure instanceof CommandEnded && failure.stderr ? [failure.stderr] : []))
     .join('\n')
   const { host, socket } = endpoint
   const details = { host, user: endpoint.user, socket }
-  if (stdout.includes('engine-socket-denied') || /permission denied/i.test(said))
+  if (stdout.includes('engine-socket-denied') || /permission denied/i.test(stderr))
     return new AppError(
       'docker.permission',
       `${hopName(endpoint)} can log in but cannot use Docker: the user is not in the docker group.`,
@@ -161,7 +161,7 @@ async function diagnose(
         details,
       },
     )
-  if (stdout.includes('engine-installed') || /is the docker daemon running/i.test(said))
+  if (stdout.includes('engine-installed') || /is the docker daemon running/i.test(stderr))
     return new AppError(
       'docker.notRunning',
       `Docker is not running on ${host}: there is no socket at ${socket}.`,
@@ -169,7 +169,7 @@ async function diagnose(
         details,
       },
     )
-  if (stdout.includes('engine-absent') || /not found/i.test(said))
+  if (stdout.includes('engine-absent') || /not found/i.test(stderr))
     return new AppError(
       'docker.notFound',
       `Docker was not found on ${host}: there is no socket at ${socket}.`,

@@ -15,7 +15,7 @@ import { trustHostKey } from '../ssh/hostKeys.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import {
   endpointAt,
-  fingerprintIn,
+  getKeyFingerprint,
   startSshServer,
   type SshServer,
 } from '../../../testing/docker/sshServerFixture.ts'
@@ -45,14 +45,14 @@ afterEach(async () => {
 })
 
 const pair = keyPair()
-const pin = fingerprintIn
+const pin = getKeyFingerprint
 async function serve(options: Parameters<typeof startSshServer>[0]): Promise<SshServer> {
   const server = await startSshServer(options)
   cleanUp.push(() => server.close())
   return server
 }
 const to = endpointAt
-const failure = async (target: Endpoint, ...hops: Array<string | null>): Promise<AppError> => {
+const getConnectError = async (target: Endpoint, ...hops: Array<string | null>): Promise<AppError> => {
   const error: unknown = await testConnection(target, { hops }, deps, new AbortController().signal).catch(
     (caught: unknown) => caught,
   )
@@ -60,11 +60,11 @@ const failure = async (target: Endpoint, ...hops: Array<string | null>): Promise
   throw new Error(`expected an AppError: ${JSON.stringify(error)}`)
 }
 function connect(target: Endpoint, ...hops: Array<string | null>): EngineConnection {
-  const made = new EngineConnection({ endpoint: target, secrets: { hops }, deps })
-  cleanUp.push(() => made.close())
-  return made
+  const created = new EngineConnection({ endpoint: target, secrets: { hops }, deps })
+  cleanUp.push(() => created.close())
+  return created
 }
-const asked = (connection: EngineConnection): Promise<Extract<LinkState, { state: 'asking' }>> =>
+const waitForPrompt = (connection: EngineConnection): Promise<Extract<LinkState, { state: 'asking' }>> =>
   new Promise((resolve) => {
     const stop = connection.onState((state) => {
       if (state.state !== 'asking') return
@@ -79,17 +79,17 @@ const only =
     if (context.method === method) act(context)
     else context.reject([method])
   }
-const questions = (prompts: Array<{ prompt: string; echo: boolean }>, right: string[]) =>
+const promptFor = (prompts: Array<{ prompt: string; echo: boolean }>, expected: string[]) =>
   only('keyboard-interactive', (context) => {
     if (context.method === 'keyboard-interactive')
       context.prompt(prompts, 'Second factor', (answers) =>
-        JSON.stringify(answers) === JSON.stringify(right) ? context.accept() : context.reject(),
+        JSON.stringify(answers) === JSON.stringify(expected) ? context.accept() : context.reject(),
       )
   })
 const interactive = { auth: { kind: 'interactive' } } as const
 
 describe('keyboard-interactive authentication', () => {
-  const login = questions(
+  const login = promptFor(
     [
       { prompt: 'Name? ', echo: true },
       { prompt: 'Code: ', echo: false },
@@ -99,7 +99,7 @@ describe('keyboard-interactive authentication', () => {
   it('shows the prompts and sends the answers', async () => {
     const server = await serve({ login, engine: new FakeEngine(handshake) })
     const link = connect(to(server, interactive))
-    const question = await asked(link)
+    const question = await waitForPrompt(link)
     expect(question).toMatchObject({
       host: '127.0.0.1',
       title: 'Second factor',
@@ -115,12 +115,12 @@ describe('keyboard-interactive authentication', () => {
   })
   it('fails with wrong answers', async () => {
     const link = connect(to(await serve({ login }), interactive))
-    link.answer((await asked(link)).askId, ['me', '0'])
+    link.answer((await waitForPrompt(link)).askId, ['me', '0'])
     await expect(link.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'ssh.authFailed' })
   })
   it('does not retry after the user cancels', async () => {
     const link = connect(to(await serve({ login }), interactive))
-    link.answer((await asked(link)).askId, null)
+    link.answer((await waitForPrompt(link)).askId, null)
     await expect(link.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'cancelled' })
     expect(link.state).toMatchObject({ state: 'failed', nextTryAt: null })
   })
@@ -130,42 +130,42 @@ describe('keyboard-interactive authentication', () => {
       endpoint: to(server, interactive),
       secrets: { hops: [] },
       deps,
-      stoodBefore: true,
+      connectedBefore: true,
     })
     cleanUp.push(() => link.close())
-    await asked(link)
+    await waitForPrompt(link)
     const outcome = link.ready(new AbortController().signal).catch((error: unknown) => error)
     await server.close()
     expect(await outcome).toMatchObject({ code: 'ssh.authFailed' })
     expect(link.state).toMatchObject({ state: 'failed', nextTryAt: null })
   })
   it('reports ssh.secretNeeded in a connection test', async () => {
-    expect(await failure(to(await serve({ login }), interactive))).toMatchObject({ code: 'ssh.secretNeeded' })
+    expect(await getConnectError(to(await serve({ login }), interactive))).toMatchObject({ code: 'ssh.secretNeeded' })
   })
   it('answers a single hidden prompt with the password', async () => {
     const server = await serve({
-      login: questions([{ prompt: 'Password: ', echo: false }], ['swarm']),
+      login: promptFor([{ prompt: 'Password: ', echo: false }], ['swarm']),
       engine: new FakeEngine(handshake),
     })
     const target = to(server, { auth: { kind: 'password' } })
     expect((await connect(target, 'swarm').ready(new AbortController().signal)).engineVersion).toBe('28.5.1')
-    expect(await failure(target, 'wrong')).toMatchObject({
+    expect(await getConnectError(target, 'wrong')).toMatchObject({
       code: 'ssh.authFailed',
       message: expect.stringContaining('the password'),
     })
   })
   it('supports a second factor after the key', async () => {
     writeFileSync(join(home, 'key'), pair.private)
-    let keyShown = false
+    let keyVerified = false
     const server = await serve({
       engine: new FakeEngine(handshake),
       login: (context) => {
         if (context.method === 'publickey') {
           if (!context.signature) return context.accept()
-          keyShown = true
+          keyVerified = true
           return context.reject(['keyboard-interactive'], true)
         }
-        if (context.method === 'keyboard-interactive' && keyShown)
+        if (context.method === 'keyboard-interactive' && keyVerified)
           return context.prompt([{ prompt: 'Code', echo: false }], (answers) =>
             answers[0] === '42' ? context.accept() : context.reject(),
           )
@@ -173,7 +173,7 @@ describe('keyboard-interactive authentication', () => {
       },
     })
     const link = connect(to(server, { auth: { kind: 'key', path: '~/key' } }))
-    link.answer((await asked(link)).askId, ['42'])
+    link.answer((await waitForPrompt(link)).askId, ['42'])
     expect((await link.ready(new AbortController().signal)).apiVersion).toBe('1.51')
   })
 })
@@ -217,25 +217,25 @@ describe('a server with several host keys', () => {
   it('is unknown if other connections pin a different key, and known_hosts takes precedence', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login, engine: new FakeEngine(handshake) })
     const { signal } = new AbortController()
-    const tried = (pinned: string): Promise<unknown> =>
+    const testWithPin = (pinned: string): Promise<unknown> =>
       testConnection(
         to({ port: server.port }, interactive),
         { hops: [] },
         { ...deps, pinnedElsewhere: () => [pinned] },
         signal,
       ).catch((error: unknown) => error)
-    expect(await tried(`SHA256:${'A'.repeat(43)}`)).toMatchObject({
+    expect(await testWithPin(`SHA256:${'A'.repeat(43)}`)).toMatchObject({
       code: 'ssh.hostKeyUnknown',
       details: { keyType: 'ssh-ed25519' },
     })
     const other = await serve({ keys: ['ed25519'], login })
     const known = { host: '127.0.0.1', port: server.port, key: other.hostKeys[0]!, remember: 'app' } as const
     await trustHostKey(known, deps)
-    expect(await tried(pin(server.hostKeys[0]))).toMatchObject({ code: 'ssh.hostKeyChanged' })
+    expect(await testWithPin(pin(server.hostKeys[0]))).toMatchObject({ code: 'ssh.hostKeyChanged' })
   })
   it('is rejected if no key matches the pin', async () => {
     const server = await serve({ keys: ['ed25519', 'ecdsa'], login })
-    expect(await failure(to(server, { ...interactive, hostKey: `SHA256:${'A'.repeat(43)}` }))).toMatchObject({
+    expect(await getConnectError(to(server, { ...interactive, hostKey: `SHA256:${'A'.repeat(43)}` }))).toMatchObject({
       code: 'ssh.hostKeyChanged',
       details: { keyType: 'ssh-ed25519' },
     })
@@ -263,8 +263,8 @@ it('finds rootless Docker through the SSH user’s Docker context', async () => 
       status: 0,
     }),
   })
-  const found = (more: object) =>
-    testConnection(to(server, { ...interactive, ...more }), { hops: [] }, deps, new AbortController().signal)
+  const found = (overrides: object) =>
+    testConnection(to(server, { ...interactive, ...overrides }), { hops: [] }, deps, new AbortController().signal)
   expect(await found({})).toMatchObject({ via: 'ssh-stream', nodeName: 'fake' })
   await expect(found({ socket: '/run/other.sock' })).rejects.toBeInstanceOf(AppError)
 })
@@ -278,18 +278,18 @@ it.skipIf(isWindows)('finds docker in directories that are only on a login shell
       return { stdout: '', stderr: '', status: 1 }
     },
   })
-  await failure(to(server, interactive))
+  await getConnectError(to(server, interactive))
   const dial = lines.find((line) => line.includes('dial-stdio')) ?? ''
   writeFileSync(join(home, 'docker'), '#!/bin/sh\necho "$PATH" "$@"\n', { mode: 0o755 })
-  const ran = execFileSync('/bin/sh', ['-c', dial], {
+  const output = execFileSync('/bin/sh', ['-c', dial], {
     env: { PATH: `${home}:/usr/bin:/bin` },
     encoding: 'utf8',
   })
-  expect(ran).toMatch(/:\/snap\/bin -H unix:\/\/\/var\/run\/docker.sock system dial-stdio\n$/)
+  expect(output).toMatch(/:\/snap\/bin -H unix:\/\/\/var\/run\/docker.sock system dial-stdio\n$/)
 })
 
 describe('a ProxyCommand in the SSH config', () => {
-  const led = async (command: string): Promise<Endpoint> => {
+  const endpointWithProxy = async (command: string): Promise<Endpoint> => {
     const server = await serve({ login: (context) => context.accept(), engine: new FakeEngine(handshake) })
     mkdirSync(join(home, '.ssh'))
     writeFileSync(
@@ -300,13 +300,13 @@ describe('a ProxyCommand in the SSH config', () => {
   }
   it('connects to the server', async () => {
     const program = `s=require('net').connect(%p,'127.0.0.1');process.stdin.pipe(s).pipe(process.stdout)`
-    const link = connect(await led(`${process.execPath} -e "${program}"`))
+    const link = connect(await endpointWithProxy(`${process.execPath} -e "${program}"`))
     const { docker } = await link.ready(new AbortController().signal)
     await Promise.all(Array.from({ length: 20 }, () => docker.info()))
   })
   it.skipIf(isWindows)('reports its stderr when it exits', async () => {
-    const target = await led(`sh -c 'echo "no token for %h." >&2; exit 1'`)
-    expect(await failure(target)).toMatchObject({
+    const target = await endpointWithProxy(`sh -c 'echo "no token for %h." >&2; exit 1'`)
+    expect(await getConnectError(target)).toMatchObject({
       code: 'ssh.jumpFailed',
       message: expect.stringContaining('no token for inner.invalid'),
       hint: expect.stringContaining('ssh far'),
@@ -321,13 +321,13 @@ it('names relevant unsupported SSH config options in the hint', async () => {
     join(home, '.ssh', 'config'),
     `Host card\n HostName 127.0.0.1\n Port ${server.port}\n PKCS11Provider /usr/lib/card.so\n GSSAPIAuthentication yes\n`,
   )
-  const refused = await failure(to({ port: 22, hostKeys: server.hostKeys }, { host: 'card' }))
+  const refused = await getConnectError(to({ port: 22, hostKeys: server.hostKeys }, { host: 'card' }))
   expect(refused).toMatchObject({ code: 'ssh.authFailed', details: { hop: 0 } })
   expect(refused.hint).toMatch(/does not support PKCS11Provider, which/)
 })
 
 describe('a non-SSH server', () => {
-  const plain = async (greeting: string | null): Promise<Endpoint> => {
+  const startTcpServer = async (greeting: string | null): Promise<Endpoint> => {
     const server = net.createServer((socket) => {
       socket.on('error', () => {})
       if (greeting === null) socket.destroy()
@@ -342,18 +342,18 @@ describe('a non-SSH server', () => {
     )
   }
   it('is detected when it closes the connection', async () => {
-    expect(await failure(await plain(null))).toMatchObject({ code: 'ssh.protocol' })
+    expect(await getConnectError(await startTcpServer(null))).toMatchObject({ code: 'ssh.protocol' })
   })
   it('is detected when it uses another protocol', async () => {
     onTestFinished(startFastClock())
-    expect(await failure(await plain('HTTP/1.1 400 Bad Request\r\n\r\n'))).toMatchObject({
+    expect(await getConnectError(await startTcpServer('HTTP/1.1 400 Bad Request\r\n\r\n'))).toMatchObject({
       code: 'ssh.protocol',
       message: expect.stringContaining('it responded with "HTTP/1.1 400 Bad Request"'),
     })
   })
   it('is quoted and not retried immediately when it blocks this address', async () => {
     onTestFinished(startFastClock())
-    expect(await failure(await plain('Not allowed at this time\r\n'))).toMatchObject({
+    expect(await getConnectError(await startTcpServer('Not allowed at this time\r\n'))).toMatchObject({
       message: expect.stringContaining('it responded with "Not allowed at this time"'),
       hint: expect.stringContaining('wait a few minutes'),
       details: { hungUp: false },
@@ -362,14 +362,14 @@ describe('a non-SSH server', () => {
   it('times out within 10 s when it sends nothing', async () => {
     onTestFinished(startFastClock())
     const start = performance.now()
-    expect(await failure(await plain(''))).toMatchObject({ code: 'timeout' })
+    expect(await getConnectError(await startTcpServer(''))).toMatchObject({ code: 'timeout' })
     expect(performance.now() - start).toBeLessThan(10_000)
   })
 })
 
 it('fails authentication if there is no agent or key', async () => {
   const server = await serve({ login: (context) => context.reject(['publickey']) })
-  expect(await failure(to(server, { auth: { kind: 'auto' } }))).toMatchObject({ code: 'ssh.authFailed' })
+  expect(await getConnectError(to(server, { auth: { kind: 'auto' } }))).toMatchObject({ code: 'ssh.authFailed' })
 })
 
 describe('a server that does not accept keys', () => {
@@ -390,7 +390,7 @@ describe('a server that does not accept keys', () => {
       },
     })
     const link = connect(to(server, auto))
-    link.answer((await asked(link)).askId, ['42'])
+    link.answer((await waitForPrompt(link)).askId, ['42'])
     expect((await link.ready(new AbortController().signal)).apiVersion).toBe('1.51')
     expect(methods.slice(0, 3)).toEqual(['none', 'publickey', 'keyboard-interactive'])
   })
@@ -401,7 +401,7 @@ describe('a server that does not accept keys', () => {
   it('prompts for the password if that is the only method', async () => {
     const server = await serve({ engine: new FakeEngine(handshake), login: password })
     const link = connect(to(server, auto))
-    const question = await asked(link)
+    const question = await waitForPrompt(link)
     expect(question.prompts).toEqual([{ text: `Password for me@127.0.0.1:${server.port}`, echo: false }])
     link.answer(question.askId, ['swarm'])
     expect((await link.ready(new AbortController().signal)).apiVersion).toBe('1.51')
@@ -410,17 +410,17 @@ describe('a server that does not accept keys', () => {
   it('rejects a wrong password and stops if the user cancels', async () => {
     const server = await serve({ login: password })
     const wrong = connect(to(server, auto))
-    wrong.answer((await asked(wrong)).askId, ['x'])
+    wrong.answer((await waitForPrompt(wrong)).askId, ['x'])
     await expect(wrong.ready(new AbortController().signal)).rejects.toMatchObject({
       code: 'ssh.authFailed',
       message: expect.stringContaining('did not accept the password'),
     })
-    const left = connect(to(server, auto))
-    left.answer((await asked(left)).askId, null)
-    await expect(left.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'cancelled' })
+    const canceled = connect(to(server, auto))
+    canceled.answer((await waitForPrompt(canceled)).askId, null)
+    await expect(canceled.ready(new AbortController().signal)).rejects.toMatchObject({ code: 'cancelled' })
   })
   it('suggests password authentication in a connection test', async () => {
-    expect(await failure(to(await serve({ login: password }), auto))).toMatchObject({
+    expect(await getConnectError(to(await serve({ login: password }), auto))).toMatchObject({
       code: 'ssh.authFailed',
       hint: expect.stringContaining('Choose Password'),
       details: { accepts: ['password'] },

@@ -15,16 +15,16 @@ export interface CommandResult {
   readonly stderr: string
 }
 
-const maxOutput = 64 * 1024
+const MAX_OUTPUT_CHARS = 64 * 1024
 /** How long sshd may keep counting a session after it has closed. */
-const tidyMs = 2000
+const SESSION_RELEASE_MS = 2000
 
 /** A handle to an SSH session that may be shared with other handles. */
 export class SshLink {
   readonly #session: SshSession
   readonly #stopListening: Array<() => void> = []
   /** Closes the channels opened through this handle, because a shared session may outlive it. */
-  readonly #open = new Set<() => void>()
+  readonly #cleanups = new Set<() => void>()
   #closed = false
 
   private constructor(session: SshSession) {
@@ -52,21 +52,21 @@ export class SshLink {
   }
 
   /** Whether reconnecting would prompt the user again. */
-  get costsAnswer(): boolean {
-    return this.#session.costsAnswer
+  get requiresPrompt(): boolean {
+    return this.#session.requiresPrompt
   }
 
   /** True if the session is shared and cannot forward sockets, so its users compete for sshd's 10 MaxSessions. */
-  get isCrowded(): boolean {
+  get competesForSessions(): boolean {
     return this.#session.isShared && !this.#session.forwardsSockets
   }
 
   /** The listener is called once if the connection ends for any reason other than close(). */
   onLost(listener: (error: AppError) => void): void {
-    let told = false
+    let notified = false
     const lost = (): void => {
-      if (told || this.#closed) return
-      told = true
+      if (notified || this.#closed) return
+      notified = true
       this.close()
       listener(new AppError('link.lost', 'The SSH connection was closed.'))
     }
@@ -78,12 +78,12 @@ export class SshLink {
   async streamLocal(path: string, signal: AbortSignal): Promise<Channel> {
     const channel = await this.#session.client.streamLocal(path, signal)
     this.#session.forwardsSockets = true
-    return this.#hold(channel)
+    return this.#track(channel)
   }
 
   /** Opens a TCP connection from the remote host. */
   async forward(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
-    return this.#hold(await this.#session.client.forward(host, port, signal))
+    return this.#track(await this.#session.client.forward(host, port, signal))
   }
 
   /**
@@ -91,12 +91,12 @@ export class SshLink {
    * slot slightly later, so a rejected channel is retried for two seconds.
    */
   async exec(command: string, signal: AbortSignal): Promise<Channel> {
-    return this.#hold(await onceTidy(() => this.#session.client.exec(command, signal), signal))
+    return this.#track(await retryWhileRefused(() => this.#session.client.exec(command, signal), signal))
   }
 
   /** Like `exec`, but with a TTY. */
   async terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel> {
-    return this.#hold(await onceTidy(() => this.#session.client.terminal(command, size, signal), signal))
+    return this.#track(await retryWhileRefused(() => this.#session.client.terminal(command, size, signal), signal))
   }
 
   /**
@@ -106,9 +106,9 @@ export class SshLink {
   async listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void> {
     try {
       const stop = await this.#session.client.listen(port, onConnection)
-      this.#open.add(stop)
+      this.#cleanups.add(stop)
       return () => {
-        this.#open.delete(stop)
+        this.#cleanups.delete(stop)
         stop()
       }
     } catch (cause) {
@@ -146,11 +146,11 @@ export class SshLink {
         reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
       }
       signal.addEventListener('abort', stop, { once: true })
-      const keep = (name: 'stdout' | 'stderr') => (chunk: Buffer) => {
-        if (text[name].length < maxOutput) text[name] += chunk.toString('utf8')
+      const collect = (name: 'stdout' | 'stderr') => (chunk: Buffer) => {
+        if (text[name].length < MAX_OUTPUT_CHARS) text[name] += chunk.toString('utf8')
       }
-      channel.on('data', keep('stdout'))
-      channel.stderr.on('data', keep('stderr'))
+      channel.on('data', collect('stdout'))
+      channel.stderr.on('data', collect('stderr'))
       // Use 'close', because a short command may emit 'exit' before the listener is attached.
       channel.on('close', (code?: number | null) => {
         signal.removeEventListener('abort', stop)
@@ -161,38 +161,38 @@ export class SshLink {
   }
 
   close(): void {
-    this.#leave(false)
+    this.#release(false)
   }
 
   /** Closes without a disconnect message, for a peer that is unresponsive or gone. */
   destroy(): void {
-    this.#leave(true)
+    this.#release(true)
   }
 
-  #hold<T extends Duplex>(channel: T): T {
+  #track<T extends Duplex>(channel: T): T {
     const end = (): void => {
       channel.destroy()
       channel.resume() // Unread data would keep the channel open.
     }
-    this.#open.add(end)
-    channel.once('close', () => this.#open.delete(end))
+    this.#cleanups.add(end)
+    channel.once('close', () => this.#cleanups.delete(end))
     return channel
   }
 
-  #leave(isSilent: boolean): void {
+  #release(isSilent: boolean): void {
     if (this.#closed) return
     this.#closed = true
     for (const stop of this.#stopListening) stop()
-    if (this.#session.isShared) for (const end of this.#open) end()
-    this.#session.leave(isSilent)
+    if (this.#session.isShared) for (const end of this.#cleanups) end()
+    this.#session.release(isSilent)
   }
 }
 
-async function onceTidy<T>(open: () => Promise<T>, signal: AbortSignal): Promise<T> {
+async function retryWhileRefused<T>(open: () => Promise<T>, signal: AbortSignal): Promise<T> {
   return retry(open, {
     isRetryable: isRefused,
     intervalMs: 50,
-    timeoutMs: tidyMs,
+    timeoutMs: SESSION_RELEASE_MS,
     signal,
     attemptAfterAbort: true,
   })

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { streamFailure } from './streamFailure.ts'
+import { getStreamError } from './streamFailure.ts'
 
 it.each([
   [{ errorDetail: { message: 'no space left' } }, 'no space left'],
@@ -7,4 +7,4 @@ it.each([
   [{ errorDetail: { code: 1, message: 'the detail' }, error: 'the short' }, 'the detail'],
   [{ status: 'Pulling' }, null],
   [null, null],
-])('extracts from %j the error %s', (message, failure) => expect(streamFailure(message)).toBe(failure))
+])('extracts from %j the error %s', (message, failure) => expect(getStreamError(message)).toBe(failure))

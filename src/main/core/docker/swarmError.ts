@@ -5,51 +5,51 @@
 import { AppError } from '../../../shared/errors.ts'
 import { toAppError } from './toAppError.ts'
 
-export function swarmError(error: unknown, about: string): AppError {
+export function toSwarmError(error: unknown, about: string): AppError {
   if (error instanceof AppError) return error
-  const words = error instanceof Error ? error.message : ''
-  if (/\bis ambiguous\b|\bmatches found\b/i.test(words)) {
+  const message = error instanceof Error ? error.message : ''
+  if (/\bis ambiguous\b|\bmatches found\b/i.test(message)) {
     return new AppError('input.invalid', `More than one object matches ${about}.`, {
       hint: 'Use the full ID.',
       cause: error,
     })
   }
-  if (/code = DeadlineExceeded/.test(words)) {
+  if (/code = DeadlineExceeded/.test(message)) {
     return new AppError('timeout', `Docker timed out on the request for ${about}.`, {
       hint: 'Managers may not respond for a minute or two while they elect a leader. Check whether the change was applied, then try again.',
       cause: error,
     })
   }
-  const known = toAppError(error, about.charAt(0).toUpperCase() + about.slice(1))
-  const extras = { cause: error, ...(known.details === undefined ? {} : { details: known.details }) }
-  switch (known.code) {
+  const appError = toAppError(error, about.charAt(0).toUpperCase() + about.slice(1))
+  const extras = { cause: error, ...(appError.details === undefined ? {} : { details: appError.details }) }
+  switch (appError.code) {
     case 'engine.notFound':
       // A list returns 404 only if the object in its filter does not exist.
       return new AppError(
-        known.code,
+        appError.code,
         about === 'the tasks' ? 'The service or node no longer exists.' : `There is no ${about}.`,
         extras,
       )
     case 'swarm.none':
-      return new AppError(known.code, 'This server is not part of a swarm.', extras)
+      return new AppError(appError.code, 'This server is not part of a swarm.', extras)
     case 'swarm.notManager':
-      return new AppError(known.code, 'This node is a worker, not a manager.', extras)
+      return new AppError(appError.code, 'This node is a worker, not a manager.', extras)
     case 'swarm.locked':
-      return new AppError(known.code, 'This manager has been locked since Docker restarted.', extras)
+      return new AppError(appError.code, 'This manager has been locked since Docker restarted.', extras)
     case 'swarm.noQuorum':
-      return noQuorum(words)
+      return createNoQuorumError(message)
     default:
-      return known
+      return appError
   }
 }
 
 /** @param message Docker's original error message */
-export const noQuorum = (words: string): AppError =>
-  /manager is being prepared/i.test(words)
+export const createNoQuorumError = (message: string): AppError =>
+  /manager is being prepared/i.test(message)
     ? new AppError('swarm.noQuorum', 'This manager is still starting or cannot reach the other managers.', {
         hint: 'Wait a minute. If the problem persists, bring the other managers back online or open 2377/tcp between them.',
-        details: { engine: words },
+        details: { engine: message },
       })
     : new AppError('swarm.noQuorum', 'The swarm has no leader: too few managers are responding.', {
-        details: { engine: words },
+        details: { engine: message },
       })

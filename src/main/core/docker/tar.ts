@@ -18,18 +18,18 @@ export interface TarEntry {
 }
 
 /** Throws if a file's actual size differs from the size in its entry. */
-export async function* tarOf(
+export async function* createTarStream(
   entries: AsyncIterable<TarEntry> | Iterable<TarEntry>,
 ): AsyncGenerator<Uint8Array> {
   const archive = pack()
-  fill(archive, entries).then(
+  addEntries(archive, entries).then(
     () => archive.finalize(),
     (error: unknown) => archive.destroy(error instanceof Error ? error : new Error(String(error))),
   )
-  for await (const piece of archive) if (piece instanceof Uint8Array) yield piece
+  for await (const chunk of archive) if (chunk instanceof Uint8Array) yield chunk
 }
 
-async function fill(archive: Pack, entries: AsyncIterable<TarEntry> | Iterable<TarEntry>): Promise<void> {
+async function addEntries(archive: Pack, entries: AsyncIterable<TarEntry> | Iterable<TarEntry>): Promise<void> {
   // A fixed default mtime keeps the archive reproducible.
   for await (const { path, mode, owner, mtime = new Date(0), content } of entries) {
     const common = { name: path, mode, mtime, ...owner }
@@ -37,19 +37,19 @@ async function fill(archive: Pack, entries: AsyncIterable<TarEntry> | Iterable<T
     else if (content.kind === 'link') archive.entry({ ...common, type: 'symlink', linkname: content.target })
     else {
       const file = archive.entry({ ...common, size: content.size })
-      await pipeline(Readable.from(asLong(path, content)), file)
+      await pipeline(Readable.from(readExactSize(path, content)), file)
     }
   }
 }
 
-async function* asLong(
+async function* readExactSize(
   path: string,
   file: { readonly size: number; read(): AsyncIterable<Uint8Array> },
 ): AsyncGenerator<Uint8Array> {
   let length = 0
-  for await (const piece of file.read()) {
-    length += piece.length
-    if (length <= file.size) yield piece
+  for await (const chunk of file.read()) {
+    length += chunk.length
+    if (length <= file.size) yield chunk
   }
   if (length !== file.size)
     throw new Error(`${path} changed while it was being read: ${length} of ${file.size} bytes`)

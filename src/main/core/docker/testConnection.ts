@@ -30,35 +30,35 @@ export async function testConnection(
   signal: AbortSignal,
 ): Promise<ConnectionTest> {
   const link = await openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null })
-  const limited = AbortSignal.any([signal, AbortSignal.timeout(5000)])
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(5000)])
   // dockerode's info() takes no signal, so abort it by closing the connection.
-  const cut = (): void => link.close(true)
-  limited.addEventListener('abort', cut, { once: true })
+  const abort = (): void => link.close(true)
+  deadline.addEventListener('abort', abort, { once: true })
   try {
     const { docker, engineVersion, apiVersion } = link.engine
-    const answer: unknown = await docker.info()
-    const info = infoRecord.safeParse(answer)
+    const response: unknown = await docker.info()
+    const info = infoRecord.safeParse(response)
     if (!info.success) throw new AppError('docker.notAnEngine', 'Docker returned invalid system information.')
-    await link.ping(limited) // Not measured, because it also opens the socket.
-    const latencyMs = Math.round((await link.ping(limited)) * 10) / 10
+    await link.ping(deadline) // Not measured, because it also opens the socket.
+    const latencyMs = Math.round((await link.ping(deadline)) * 10) / 10
     return {
       via: link.via,
       latencyMs,
       engineVersion,
       apiVersion,
       nodeName: info.data.Name,
-      swarm: swarmOf(info.data.Swarm),
+      swarm: getSwarmRole(info.data.Swarm),
       swarmId: info.data.Swarm?.Cluster?.ID ?? null,
     }
   } catch (error) {
-    throw toAppError(limited.aborted ? limited.reason : error, 'Reading Docker system information')
+    throw toAppError(deadline.aborted ? deadline.reason : error, 'Reading Docker system information')
   } finally {
-    limited.removeEventListener('abort', cut)
+    deadline.removeEventListener('abort', abort)
     link.close()
   }
 }
 
-function swarmOf(swarm: z.infer<typeof infoRecord>['Swarm']): ConnectionTest['swarm'] {
+function getSwarmRole(swarm: z.infer<typeof infoRecord>['Swarm']): ConnectionTest['swarm'] {
   if (swarm?.LocalNodeState === 'locked') return 'locked'
   if (!swarm || swarm.LocalNodeState === 'inactive' || swarm.LocalNodeState === '') return 'none'
   return swarm.ControlAvailable ? 'manager' : 'worker'

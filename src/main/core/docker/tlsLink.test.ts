@@ -15,9 +15,9 @@ import { openTls } from './tlsLink.ts'
 import { testConnection } from './testConnection.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-tls-'))
-const at = (name: string): string => join(folder, name)
-const openssl = (...words: string[]): void =>
-  void execFileSync('openssl', words, { cwd: folder, stdio: 'ignore' })
+const pathOf = (name: string): string => join(folder, name)
+const openssl = (...args: string[]): void =>
+  void execFileSync('openssl', args, { cwd: folder, stdio: 'ignore' })
 const hasOpenssl = (() => {
   try {
     execFileSync('openssl', ['version'], { stdio: 'ignore' })
@@ -27,7 +27,7 @@ const hasOpenssl = (() => {
   }
 })()
 
-function authority(name: string): void {
+function createCa(name: string): void {
   openssl(
     'req',
     '-x509',
@@ -46,7 +46,7 @@ function authority(name: string): void {
     `${name}.pem`,
   )
 }
-function certificate(name: string, ca: string, names: string): void {
+function createCertificate(name: string, ca: string, names: string): void {
   openssl(
     'req',
     '-newkey',
@@ -61,7 +61,7 @@ function certificate(name: string, ca: string, names: string): void {
     '-out',
     `${name}.csr`,
   )
-  writeFileSync(at('ext'), `subjectAltName=${names}`)
+  writeFileSync(pathOf('ext'), `subjectAltName=${names}`)
   openssl(
     'x509',
     '-req',
@@ -83,11 +83,11 @@ function certificate(name: string, ca: string, names: string): void {
 
 describe.skipIf(!hasOpenssl)('a TLS connection', () => {
   beforeAll(() => {
-    for (const name of ['ca', 'otherca']) authority(name)
-    certificate('server', 'ca', 'IP:127.0.0.1')
-    certificate('stranger', 'ca', 'DNS:elsewhere.example')
-    certificate('client', 'ca', 'DNS:client')
-    certificate('impostor', 'otherca', 'DNS:client')
+    for (const name of ['ca', 'otherca']) createCa(name)
+    createCertificate('server', 'ca', 'IP:127.0.0.1')
+    createCertificate('stranger', 'ca', 'DNS:elsewhere.example')
+    createCertificate('client', 'ca', 'DNS:client')
+    createCertificate('impostor', 'otherca', 'DNS:client')
   })
   afterAll(() => rmSync(folder, { recursive: true }))
   const servers: net.Server[] = []
@@ -95,34 +95,34 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
     for (const server of servers.splice(0)) server.close()
   })
 
-  async function listening(server: net.Server): Promise<number> {
+  async function listen(server: net.Server): Promise<number> {
     servers.push(server.listen(0, '127.0.0.1'))
     await once(server, 'listening')
     const address = server.address()
     return typeof address === 'object' && address ? address.port : 0
   }
-  const engineAs = (name: string, requestCert = true): Promise<number> => {
+  const startEngine = (name: string, requestCert = true): Promise<number> => {
     const engine = new FakeEngine(handshake)
     const pem = {
-      key: readFileSync(at(`${name}.key`)),
-      cert: readFileSync(at(`${name}.pem`)),
-      ca: readFileSync(at('ca.pem')),
+      key: readFileSync(pathOf(`${name}.key`)),
+      cert: readFileSync(pathOf(`${name}.pem`)),
+      ca: readFileSync(pathOf('ca.pem')),
     }
     const secured = https.createServer(
       { ...pem, requestCert, rejectUnauthorized: requestCert },
       (request, response) => engine.server.emit('request', request, response),
     )
-    return listening(secured)
+    return listen(secured)
   }
-  const to = (port: number, more: object = {}): Endpoint =>
+  const createEndpoint = (port: number, overrides: object = {}): Endpoint =>
     endpoint.parse({
       kind: 'tls',
       host: '127.0.0.1',
       port,
-      ca: at('ca.pem'),
-      cert: at('client.pem'),
-      key: at('client.key'),
-      ...more,
+      ca: pathOf('ca.pem'),
+      cert: pathOf('client.pem'),
+      key: pathOf('client.key'),
+      ...overrides,
     })
   const deps: LinkDeps = {
     homeDir: folder,
@@ -135,11 +135,11 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
   const test = (target: Endpoint) => testConnection(target, { hops: [] }, deps, new AbortController().signal)
 
   it('connects with valid files and expands ~ in paths', async () => {
-    const port = await engineAs('server')
-    expect(await test(to(port, { ca: '~/ca.pem' }))).toMatchObject({ via: 'tls', nodeName: 'fake' })
+    const port = await startEngine('server')
+    expect(await test(createEndpoint(port, { ca: '~/ca.pem' }))).toMatchObject({ via: 'tls', nodeName: 'fake' })
   })
   it('reports the earliest certificate expiry', async () => {
-    const target = to(await engineAs('server'))
+    const target = createEndpoint(await startEngine('server'))
     if (target.kind !== 'tls') throw new Error('no TLS')
     const link = await openTls(target, deps, new AbortController().signal)
     const days = (Date.parse(link.certificateUntil ?? '') - Date.now()) / 86_400_000
@@ -148,55 +148,55 @@ describe.skipIf(!hasOpenssl)('a TLS connection', () => {
   })
   it('connects without a client certificate unless the server requires one', async () => {
     const none = { cert: '', key: '' }
-    expect(await test(to(await engineAs('server', false), none))).toMatchObject({ nodeName: 'fake' })
-    await expect(test(to(await engineAs('server'), none))).rejects.toMatchObject({
+    expect(await test(createEndpoint(await startEngine('server', false), none))).toMatchObject({ nodeName: 'fake' })
+    await expect(test(createEndpoint(await startEngine('server'), none))).rejects.toMatchObject({
       code: 'tls.mismatch',
       message: expect.stringContaining('requires a client certificate'),
     })
   })
   it('rejects a server certificate from another CA', async () => {
-    const target = to(await engineAs('server'), { ca: at('otherca.pem') })
+    const target = createEndpoint(await startEngine('server'), { ca: pathOf('otherca.pem') })
     await expect(test(target)).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
   it('rejects a server certificate for a different hostname', async () => {
-    const target = to(await engineAs('stranger'))
+    const target = createEndpoint(await startEngine('stranger'))
     await expect(test(target)).rejects.toMatchObject({
       code: 'tls.mismatch',
       message: expect.stringContaining('different hostname'),
     })
   })
   it('reports a rejected client certificate', async () => {
-    const target = to(await engineAs('server'), { cert: at('impostor.pem'), key: at('impostor.key') })
+    const target = createEndpoint(await startEngine('server'), { cert: pathOf('impostor.pem'), key: pathOf('impostor.key') })
     await expect(test(target)).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
   it('reports tls.mismatch for a plain HTTP server', async () => {
-    const target = to(await listening(http.createServer((_, response) => response.end('{}'))))
+    const target = createEndpoint(await listen(http.createServer((_, response) => response.end('{}'))))
     await expect(test(target)).rejects.toMatchObject({
       code: 'tls.mismatch',
       message: expect.stringContaining('does not use TLS'),
     })
   })
   it('reports tls.mismatch before the attempt times out if the handshake stalls', async () => {
-    const target = to(await listening(net.createServer(() => {})))
+    const target = createEndpoint(await listen(net.createServer(() => {})))
     await expect(test(target)).rejects.toMatchObject({
       code: 'tls.mismatch',
       message: expect.stringContaining('did not complete the TLS handshake'),
     })
   })
   it('fails before connecting if the certificate does not match the key', async () => {
-    await expect(test(to(1, { key: at('impostor.key') }))).rejects.toMatchObject({ code: 'tls.mismatch' })
+    await expect(test(createEndpoint(1, { key: pathOf('impostor.key') }))).rejects.toMatchObject({ code: 'tls.mismatch' })
   })
   it('fails before connecting if a file is missing or not PEM', async () => {
-    await expect(test(to(1, { ca: at('none.pem') }))).rejects.toMatchObject({
+    await expect(test(createEndpoint(1, { ca: pathOf('none.pem') }))).rejects.toMatchObject({
       code: 'tls.fileUnreadable',
       field: 'endpoint.ca',
     })
-    await expect(test(to(1, { key: at('ext') }))).rejects.toMatchObject({
+    await expect(test(createEndpoint(1, { key: pathOf('ext') }))).rejects.toMatchObject({
       code: 'tls.fileUnreadable',
       field: 'endpoint.key',
     })
   })
   it('reports docker.unreachable if nothing is listening', async () => {
-    await expect(test(to(1))).rejects.toMatchObject({ code: 'docker.unreachable' })
+    await expect(test(createEndpoint(1))).rejects.toMatchObject({ code: 'docker.unreachable' })
   })
 })

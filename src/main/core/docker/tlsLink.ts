@@ -8,9 +8,9 @@ import type { Endpoint } from '../../../shared/model/connection.ts'
 import { localNetworkHint } from '../platform/localNetwork.ts'
 import { expandPath } from '../platform/paths.ts'
 import { bareHost, hostAndPort } from '../endpoints/endpoint.ts'
-import { linkOver, type EngineLink } from './engineLink.ts'
+import { createEngineLink, type EngineLink } from './engineLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { socketCount } from './socketCount.ts'
+import { createSocketTracker } from './socketCount.ts'
 
 type TlsEndpoint = Extract<Endpoint, { kind: 'tls' }>
 
@@ -26,11 +26,11 @@ export async function openTls(
     endpoint.key === '' ? undefined : readPem('key', endpoint.key, deps),
   ])
   const host = bareHost(endpoint.host)
-  const where = hostAndPort(host, endpoint.port)
-  const secureContext = contextOf({ ca, cert, key })
-  const sockets = socketCount()
+  const address = hostAndPort(host, endpoint.port)
+  const secureContext = createSecureContext({ ca, cert, key })
+  const sockets = createSocketTracker()
   let secured = false
-  const ends = cert === undefined ? [] : [new X509Certificate(cert).validTo]
+  const expiryDates = cert === undefined ? [] : [new X509Certificate(cert).validTo]
   const dial = (): tls.TLSSocket => {
     const socket = tls.connect({
       host,
@@ -40,24 +40,24 @@ export async function openTls(
     })
     socket.setNoDelay(true)
     // A non-TLS server may wait for more data instead of failing. Time out early so that the error is specific.
-    let silence: NodeJS.Timeout | undefined
+    let handshakeTimer: NodeJS.Timeout | undefined
     socket.once('connect', () => {
-      silence = setTimeout(() => socket.destroy(silent(where)), handshakeMs)
+      handshakeTimer = setTimeout(() => socket.destroy(createHandshakeTimeoutError(address)), HANDSHAKE_TIMEOUT_MS)
     })
     socket.once('secureConnect', () => {
-      clearTimeout(silence)
+      clearTimeout(handshakeTimer)
       secured = true
-      ends[1] = socket.getPeerCertificate().valid_to
+      expiryDates[1] = socket.getPeerCertificate().valid_to
     })
-    socket.once('close', () => clearTimeout(silence))
+    socket.once('close', () => clearTimeout(handshakeTimer))
     return sockets.add(socket)
   }
   try {
-    return await linkOver(
+    return await createEngineLink(
       {
         via: 'tls',
         dial,
-        certificateUntil: () => earliest(ends),
+        certificateUntil: () => earliest(expiryDates),
         bytesRead: sockets.bytesRead,
         onLost: () => {},
         close: sockets.destroyAll,
@@ -67,7 +67,7 @@ export async function openTls(
   } catch (error) {
     sockets.destroyAll()
     if (signal.aborted) throw error
-    throw tlsFailure(error, where, { secured, hasCertificate: cert !== undefined }, deps.platform)
+    throw toTlsError(error, address, { secured, hasCertificate: cert !== undefined }, deps.platform)
   }
 }
 
@@ -80,12 +80,12 @@ function earliest(dates: readonly (string | undefined)[]): string | null {
   return times.length === 0 ? null : new Date(Math.min(...times)).toISOString()
 }
 
-const handshakeMs = 4000
+const HANDSHAKE_TIMEOUT_MS = 4000
 
-const silent = (where: string): AppError =>
+const createHandshakeTimeoutError = (address: string): AppError =>
   new AppError(
     'tls.mismatch',
-    `${where} accepted the connection but did not complete the TLS handshake within ${handshakeMs / 1000} s. It does not use TLS or is not responding.`,
+    `${address} accepted the connection but did not complete the TLS handshake within ${HANDSHAKE_TIMEOUT_MS / 1000} s. It does not use TLS or is not responding.`,
   )
 
 async function readPem(
@@ -108,7 +108,7 @@ async function readPem(
   })
 }
 
-function contextOf(pem: {
+function createSecureContext(pem: {
   ca: Buffer
   cert: Buffer | undefined
   key: Buffer | undefined
@@ -117,37 +117,37 @@ function contextOf(pem: {
     return tls.createSecureContext(pem)
   } catch (cause) {
     const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
-    const why = code.includes('KEY_VALUES_MISMATCH')
+    const reason = code.includes('KEY_VALUES_MISMATCH')
       ? 'The certificate does not match the key.'
       : 'The certificate or the key is damaged, or the key is encrypted.'
-    throw new AppError('tls.mismatch', why, { cause })
+    throw new AppError('tls.mismatch', reason, { cause })
   }
 }
 
-function tlsFailure(
+function toTlsError(
   cause: unknown,
-  where: string,
+  address: string,
   { secured, hasCertificate }: { readonly secured: boolean; readonly hasCertificate: boolean },
   platform: NodeJS.Platform,
 ): unknown {
   if (cause instanceof AppError) return cause
   const error = cause instanceof Error ? cause : new Error(String(cause))
   const code = 'code' in error ? String(error.code) : ''
-  const unreachable = (why: string): AppError =>
-    new AppError('docker.unreachable', `${where} ${why}.`, { cause, hint: localNetworkHint(cause, platform) })
+  const unreachable = (reason: string): AppError =>
+    new AppError('docker.unreachable', `${address} ${reason}.`, { cause, hint: localNetworkHint(cause, platform) })
   if (code === 'ECONNREFUSED') return unreachable('refused the connection: nothing is listening on that port')
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return unreachable('cannot be resolved to an address')
   if (code === 'ETIMEDOUT') return unreachable('is not responding')
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH')
     return unreachable('is unreachable: no route to host')
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return new AppError('tls.mismatch', `The certificate of ${where} was issued for a different hostname.`, {
+    return new AppError('tls.mismatch', `The certificate of ${address} was issued for a different hostname.`, {
       cause,
     })
   if (code === 'CERT_HAS_EXPIRED')
-    return new AppError('tls.mismatch', `The certificate of ${where} has expired.`, { cause })
+    return new AppError('tls.mismatch', `The certificate of ${address} has expired.`, { cause })
   if (/SELF_SIGNED|UNABLE_TO_(?:VERIFY|GET_ISSUER)/.test(code))
-    return new AppError('tls.mismatch', `The certificate of ${where} is not signed by the configured CA.`, {
+    return new AppError('tls.mismatch', `The certificate of ${address} is not signed by the configured CA.`, {
       cause,
     })
   // This failure has a specific code on a read. On a write it is EPROTO, and only the message identifies it.
@@ -157,15 +157,15 @@ function tlsFailure(
       `${code} ${error.message}`,
     )
   )
-    return new AppError('tls.mismatch', `${where} does not use TLS.`, { cause })
+    return new AppError('tls.mismatch', `${address} does not use TLS.`, { cause })
   // TLS 1.3 checks the client certificate after the handshake, and some servers then just disconnect.
   if (secured || /ALERT|ERR_SSL|ERR_TLS|EPROTO|CERT/.test(code))
     return new AppError(
       'tls.mismatch',
       hasCertificate
-        ? `${where} rejected the client certificate, or the TLS versions are incompatible.`
-        : `${where} requires a client certificate, or the TLS versions are incompatible.`,
+        ? `${address} rejected the client certificate, or the TLS versions are incompatible.`
+        : `${address} requires a client certificate, or the TLS versions are incompatible.`,
       { cause },
     )
-  return new AppError('docker.notAnEngine', `${where} closed the connection without responding.`, { cause })
+  return new AppError('docker.notAnEngine', `${address} closed the connection without responding.`, { cause })
 }

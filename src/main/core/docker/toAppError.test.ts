@@ -3,13 +3,13 @@ import { AppError } from '../../../shared/errors.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
 import { toAppError } from './toAppError.ts'
 
-const refusal = (statusCode: number, message: string): Error =>
+const apiError = (statusCode: number, message: string): Error =>
   Object.assign(new Error(`(HTTP code ${statusCode}) unexpected - ${message} `), {
     statusCode,
     reason: 'x',
     json: { message },
   })
-const system = (code: string, message = code): Error => Object.assign(new Error(message), { code })
+const systemError = (code: string, message = code): Error => Object.assign(new Error(message), { code })
 
 describe('a Docker API error', () => {
   it.each([
@@ -43,15 +43,15 @@ describe('a Docker API error', () => {
     [400, 'client version 1.40 is too old. Minimum supported API version is 1.44', 'docker.tooNew'],
     [400, 'client version 1.52 is too new. Maximum supported API version is 1.41', 'docker.tooOld'],
   ])('%d %s is %s', (status, text, code) => {
-    const error = toAppError(refusal(status, text), 'Scaling web')
+    const error = toAppError(apiError(status, text), 'Scaling web')
     expect(error).toMatchObject({ code, details: { status } })
     expect(error.message.startsWith(`Scaling web: ${text}`)).toBe(true)
     // docker-modem does not parse the response of a stream request.
-    const ofStream = Object.assign(refusal(status, text), { json: null, reason: undefined })
-    expect(toAppError(ofStream, 'Scaling web')).toMatchObject({ code, message: error.message })
+    const streamError = Object.assign(apiError(status, text), { json: null, reason: undefined })
+    expect(toAppError(streamError, 'Scaling web')).toMatchObject({ code, message: error.message })
   })
   it('with status 403 is not retryable and mentions socket proxies', () => {
-    const error = toAppError(refusal(403, 'forbidden by administrative rules'), 'Creating the network')
+    const error = toAppError(apiError(403, 'forbidden by administrative rules'), 'Creating the network')
     expect(error).toMatchObject({ code: 'engine.invalid', retryable: false })
     expect(error.hint).toContain('socket proxy')
   })
@@ -64,15 +64,15 @@ describe('a Docker API error', () => {
 
 describe('a transport error', () => {
   it.each([
-    [system('ECONNRESET', 'socket hang up'), 'link.lost'],
+    [systemError('ECONNRESET', 'socket hang up'), 'link.lost'],
     [new Error('Not connected'), 'link.lost'],
     [new Error('(SSH) Channel open failure: open failed'), 'link.lost'],
     [new CommandEnded(0, ''), 'link.lost'],
     [new CommandEnded(1, 'error while Copy (stream to stdout): connection reset by peer'), 'link.lost'],
-    [system('ECONNREFUSED'), 'docker.notRunning'],
+    [systemError('ECONNREFUSED'), 'docker.notRunning'],
     [new CommandEnded(1, 'Cannot connect to the Docker daemon'), 'docker.notRunning'],
-    [system('EACCES'), 'docker.permission'],
-    [system('HPE_INVALID_CONSTANT'), 'docker.notAnEngine'],
+    [systemError('EACCES'), 'docker.permission'],
+    [systemError('HPE_INVALID_CONSTANT'), 'docker.notAnEngine'],
     [new DOMException('stop', 'AbortError'), 'cancelled'],
     [new DOMException('late', 'TimeoutError'), 'timeout'],
     [new Error('what'), 'internal'],
@@ -81,8 +81,8 @@ describe('a transport error', () => {
     expect(toAppError(thrown, 'Reading nodes').code).toBe(code)
   })
   it('is returned unchanged if it is an AppError, even a wrapped one', () => {
-    const named = new AppError('ssh.unreachable', 'x')
-    expect(toAppError(named, 'y')).toBe(named)
-    expect(toAppError(new Error('wrapped', { cause: named }), 'y')).toBe(named)
+    const appError = new AppError('ssh.unreachable', 'x')
+    expect(toAppError(appError, 'y')).toBe(appError)
+    expect(toAppError(new Error('wrapped', { cause: appError }), 'y')).toBe(appError)
   })
 })

@@ -4,7 +4,7 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { CommandEnded } from '../ssh/channelSocket.ts'
 
 /** The error that docker-modem throws for an unsuccessful response. */
-const engineRefusal = z.object({
+const modemErrorSchema = z.object({
   statusCode: z.number(),
   json: z.object({ message: z.string() }).nullish().catch(null),
   reason: z.string().nullish().catch(null),
@@ -21,56 +21,56 @@ const engineRefusal = z.object({
  */
 export function toAppError(error: unknown, about: string): AppError {
   if (error instanceof AppError) return error
-  const refusal = engineRefusal.safeParse(error)
-  if (refusal.success) {
-    const { statusCode, json, reason, message } = refusal.data
+  const modemError = modemErrorSchema.safeParse(error)
+  if (modemError.success) {
+    const { statusCode, json, reason, message } = modemError.data
     const text = (json?.message ?? message ?? reason ?? `HTTP status ${statusCode}`).trim()
     const code = codeOf(statusCode, text)
-    const isBarred = code === 'engine.invalid' && (statusCode === 401 || statusCode === 403)
-    return new AppError(code, sentence(about, text), {
+    const isForbidden = code === 'engine.invalid' && (statusCode === 401 || statusCode === 403)
+    return new AppError(code, formatMessage(about, text), {
       cause: error,
       details: { status: statusCode },
-      ...(isBarred ? { hint: barredHint } : {}),
+      ...(isForbidden ? { hint: forbiddenHint } : {}),
     })
   }
   if (!(error instanceof Error))
-    return new AppError('internal', sentence(about, String(error)), { cause: error })
+    return new AppError('internal', formatMessage(about, String(error)), { cause: error })
   // An AppError may arrive wrapped: as the reason of an abort, or as the cause of a broken stream.
   if (error.cause instanceof AppError) return error.cause
   if (error.name === 'AbortError')
-    return new AppError('cancelled', sentence(about, 'the request was canceled'), { cause: error })
+    return new AppError('cancelled', formatMessage(about, 'the request was canceled'), { cause: error })
   if (error.name === 'TimeoutError')
-    return new AppError('timeout', sentence(about, 'the request timed out'), { cause: error })
+    return new AppError('timeout', formatMessage(about, 'the request timed out'), { cause: error })
   const code = 'code' in error ? String(error.code) : ''
   if (
-    lostCodes.has(code) ||
-    brokeOff(error) ||
+    connectionLostCodes.has(code) ||
+    isInterruptedDial(error) ||
     /socket hang up|^aborted$|Not connected|Channel open failure|No response from server/i.test(error.message)
   )
-    return new AppError('link.lost', sentence(about, 'the connection to Docker was lost'), { cause: error })
+    return new AppError('link.lost', formatMessage(about, 'the connection to Docker was lost'), { cause: error })
   // An exit of `docker system dial-stdio` is the equivalent of a refused socket connection.
   if (code === 'ENOENT' || code === 'ECONNREFUSED' || error instanceof CommandEnded)
-    return new AppError('docker.notRunning', sentence(about, 'Docker is not accepting connections'), {
+    return new AppError('docker.notRunning', formatMessage(about, 'Docker is not accepting connections'), {
       cause: error,
     })
   if (code === 'EACCES' || code === 'EPERM')
     return new AppError(
       'docker.permission',
-      sentence(about, 'this account does not have permission to use Docker'),
+      formatMessage(about, 'this account does not have permission to use Docker'),
       {
         cause: error,
       },
     )
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
-    return new AppError('docker.unreachable', sentence(about, 'the hostname cannot be resolved'), {
+    return new AppError('docker.unreachable', formatMessage(about, 'the hostname cannot be resolved'), {
       cause: error,
     })
   if (code.startsWith('HPE_'))
-    return new AppError('docker.notAnEngine', sentence(about, 'the response is not HTTP'), { cause: error })
-  return new AppError('internal', sentence(about, error.message), { cause: error })
+    return new AppError('docker.notAnEngine', formatMessage(about, 'the response is not HTTP'), { cause: error })
+  return new AppError('internal', formatMessage(about, error.message), { cause: error })
 }
 
-const lostCodes: ReadonlySet<string> = new Set([
+const connectionLostCodes: ReadonlySet<string> = new Set([
   'ECONNRESET',
   'EPIPE',
   'ECONNABORTED',
@@ -82,10 +82,10 @@ const lostCodes: ReadonlySet<string> = new Set([
 ])
 
 /** `docker system dial-stdio` exited after it reached Docker, so the request may still have taken effect. */
-const brokeOff = (error: Error): boolean =>
+const isInterruptedDial = (error: Error): boolean =>
   error instanceof CommandEnded && ((error.exitCode ?? 0) === 0 || /error while copy/i.test(error.stderr))
 
-const barredHint =
+const forbiddenHint =
   'If Docker is behind a socket proxy or an authorization plugin, allow this request there. Otherwise, fix the problem named in the error.'
 
 /** Docker's status codes are coarse, so swarm conditions are detected from moby/swarmkit error messages. */
@@ -108,4 +108,4 @@ function codeOf(status: number, text: string): ErrorCode {
   return 'engine.failed'
 }
 
-const sentence = (about: string, text: string): string => `${about}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`
+const formatMessage = (about: string, text: string): string => `${about}: ${text}${/[.!?]$/.test(text) ? '' : '.'}`

@@ -13,7 +13,7 @@ const lost = new AppError('link.lost', 'The link to node1 is lost.')
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
 
-function link(state: LinkState) {
+function createFakeConnection(state: LinkState) {
   const listeners = new Set<(state: LinkState) => void>()
   return {
     state,
@@ -52,37 +52,37 @@ const reconnecting = (since: string, attempt = 1): LinkState => ({
 })
 
 it('waits for the connection to recover after a Docker restart', async () => {
-  const here = link(reconnecting(ago(200)))
-  const asked = waitUntilReady(here, never)
+  const connection = createFakeConnection(reconnecting(ago(200)))
+  const result = waitUntilReady(connection, never)
   await vi.advanceTimersByTimeAsync(1500)
-  here.become(reconnecting(here.state.state === 'reconnecting' ? here.state.since : '', 2))
+  connection.become(reconnecting(connection.state.state === 'reconnecting' ? connection.state.since : '', 2))
   await vi.advanceTimersByTimeAsync(1500)
-  here.become(connected())
-  expect(await asked).toBe(engine)
-  expect(here.listeners.size).toBe(0)
+  connection.become(connected())
+  expect(await result).toBe(engine)
+  expect(connection.listeners.size).toBe(0)
 })
 
 it('rejects five seconds after the connection was lost, regardless of when it was called', async () => {
-  const here = link(reconnecting(ago(3000)))
-  const asked = expect(waitUntilReady(here, never)).rejects.toBe(lost)
+  const connection = createFakeConnection(reconnecting(ago(3000)))
+  const result = expect(waitUntilReady(connection, never)).rejects.toBe(lost)
   await vi.advanceTimersByTimeAsync(1900)
-  expect(here.listeners.size).toBe(1)
+  expect(connection.listeners.size).toBe(1)
   await vi.advanceTimersByTimeAsync(200)
-  await asked
-  expect(here.listeners.size).toBe(0)
+  await result
+  expect(connection.listeners.size).toBe(0)
 })
 
 it('rejects immediately if the grace period has passed', async () => {
-  const here = link(reconnecting(ago(60_000)))
-  await expect(waitUntilReady(here, never)).rejects.toBe(lost)
-  expect(here.connect).not.toHaveBeenCalled()
+  const connection = createFakeConnection(reconnecting(ago(60_000)))
+  await expect(waitUntilReady(connection, never)).rejects.toBe(lost)
+  expect(connection.connect).not.toHaveBeenCalled()
 })
 
 it('stops waiting when the signal aborts', async () => {
-  const here = link(reconnecting(ago(0)))
-  const gone = new AbortController()
-  const asked = expect(waitUntilReady(here, gone.signal)).rejects.toMatchObject({ code: 'cancelled' })
-  gone.abort()
-  await asked
+  const connection = createFakeConnection(reconnecting(ago(0)))
+  const controller = new AbortController()
+  const result = expect(waitUntilReady(connection, controller.signal)).rejects.toMatchObject({ code: 'cancelled' })
+  controller.abort()
+  await result
   expect(vi.getTimerCount()).toBe(0)
 })

@@ -15,12 +15,12 @@ interface Waitable {
  * How long to wait for a lost connection to recover. This covers a Docker restart, so that requests made during
  * the restart succeed.
  */
-const graceMs = 5000
+const RECONNECT_GRACE_MS = 5000
 
 /** @throws AppError see EngineConnection.ready */
-export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitMs = 10_000): Promise<Engine> {
+export function waitUntilReady(connection: Waitable, signal: AbortSignal, timeoutMs = 10_000): Promise<Engine> {
   return new Promise((resolve, reject) => {
-    const end = (): void => {
+    const cleanUp = (): void => {
       clearTimeout(timer)
       clearTimeout(grace)
       stopListening()
@@ -29,14 +29,14 @@ export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitM
     const settle = (state: LinkState): void => {
       if (state.state !== 'connected' && state.state !== 'failed' && state.state !== 'reconnecting') return
       if (state.state === 'reconnecting') {
-        const left = Date.parse(state.since) + graceMs - Date.now()
-        if (left > 0) {
+        const remainingMs = Date.parse(state.since) + RECONNECT_GRACE_MS - Date.now()
+        if (remainingMs > 0) {
           clearTimeout(grace)
-          grace = setTimeout(() => settle(connection.state), left)
+          grace = setTimeout(() => settle(connection.state), remainingMs)
           return
         }
       }
-      end()
+      cleanUp()
       if (state.state === 'failed') return reject(AppError.fromData(state.error))
       try {
         resolve(connection.engine()) // Throws link.lost while reconnecting.
@@ -45,11 +45,11 @@ export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitM
       }
     }
     const onAbort = (): void => {
-      end()
+      cleanUp()
       reject(toAppError(signal.reason, 'Connecting'))
     }
     const timer = setTimeout(() => {
-      end()
+      cleanUp()
       reject(
         connection.state.state === 'asking'
           ? new AppError(
@@ -59,9 +59,9 @@ export function waitUntilReady(connection: Waitable, signal: AbortSignal, limitM
                 hint: 'Answer the login prompt in Swarmdeck.',
               },
             )
-          : new AppError('timeout', `The connection timed out after ${limitMs / 1000} s.`),
+          : new AppError('timeout', `The connection timed out after ${timeoutMs / 1000} s.`),
       )
-    }, limitMs)
+    }, timeoutMs)
     let grace: NodeJS.Timeout | undefined
     let stopListening = (): void => {}
     signal.addEventListener('abort', onAbort, { once: true })

@@ -2,7 +2,7 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 
-export const usualSocket = '/var/run/docker.sock'
+export const DEFAULT_DOCKER_SOCKET = '/var/run/docker.sock'
 
 /**
  * Formats an endpoint for display, for example `ssh deploy@10.20.0.11 through bastion.ams`. A custom socket path
@@ -18,7 +18,7 @@ export function addressOf(endpoint: Endpoint): string {
       return 'demo swarm on this computer'
     case 'ssh': {
       const through = endpoint.jump.map((hop) => hostAndPort(hop.host, hop.port, 22)).join(', ')
-      const socket = endpoint.socket === usualSocket ? '' : endpoint.socket
+      const socket = endpoint.socket === DEFAULT_DOCKER_SOCKET ? '' : endpoint.socket
       return `ssh ${hopName(endpoint)}${socket}${through && ` through ${through}`}`
     }
     default:
@@ -31,9 +31,9 @@ export const socketOf = (endpoint: Endpoint): string | null =>
   endpoint.kind === 'local' || endpoint.kind === 'ssh' ? endpoint.socket : null
 
 /** Formats `host:port` with IPv6 addresses in brackets. Omits the default port. */
-export function hostAndPort(host: string, port: number, usual?: number): string {
+export function hostAndPort(host: string, port: number, defaultPort?: number): string {
   const bare = bareHost(host)
-  if (port === usual) return bare
+  if (port === defaultPort) return bare
   return `${bare.includes(':') ? `[${bare}]` : bare}:${port}`
 }
 
@@ -41,7 +41,7 @@ export function hostAndPort(host: string, port: number, usual?: number): string 
 export const bareHost = (host: string): string => host.replace(/^\[(.*)\]$/, '$1')
 
 /** Parses `[ssh://][user@]host[:port][/path]`, the destination format of ssh and docker. */
-export function sshTarget(text: string): {
+export function parseSshTarget(text: string): {
   readonly host: string
   readonly port: number | null
   readonly user: string | null

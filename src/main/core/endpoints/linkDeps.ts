@@ -19,14 +19,14 @@ export interface LinkDeps {
 }
 
 /** A keyboard-interactive prompt from an SSH server. */
-export interface Question {
+export interface AuthPrompt {
   readonly host: string
   readonly title: string
   readonly prompts: ReadonlyArray<{ readonly text: string; readonly echo: boolean }>
 }
 
 /** Resolves to the answers in prompt order, or null if the user cancels. */
-export type Ask = (question: Question) => Promise<readonly string[] | null>
+export type PromptUser = (question: AuthPrompt) => Promise<readonly string[] | null>
 
 /** The context of one connection attempt. */
 export interface Attempt {
@@ -34,9 +34,9 @@ export interface Attempt {
   /** Reports progress text. */
   readonly onStep: (step: string) => void
   /** Null if the user cannot be prompted, as in a connection test. */
-  readonly ask: Ask | null
+  readonly ask: PromptUser | null
   /** The timeout for establishing each TCP connection. */
   readonly tcpTimeoutMs: number
   /** Runs local work that should not count toward the attempt timeout. */
-  readonly unhurried: <T>(work: () => Promise<T>) => Promise<T>
+  readonly withTimeoutPaused: <T>(work: () => Promise<T>) => Promise<T>
 }

@@ -4,15 +4,15 @@ import { mkdtemp, realpath, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { AppError } from '../../../shared/errors.ts'
-import { mostCommits, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
+import { MAX_COMMITS, type RepositoryCommit, type RepositoryRefs } from '../../../shared/model/app.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { isInsideFolder } from '../platform/paths.ts'
 import { isProgramMissing, runProcess } from '../platform/processes.ts'
 import { completeClone } from './completeClone.ts'
-import { checkedAddress, gitServerOf, isLocalRepository, shown } from './gitAddress.ts'
+import { validateGitAddress, gitServerOf, isLocalRepository, redactUrl } from './gitAddress.ts'
 import { mergeGitIndexes, readGitIndex, resolveLinks, type GitIndex } from './gitIndex.ts'
 
-export interface GitPlace {
+export interface GitLocation {
   readonly url: string
   /** A branch, tag, full or abbreviated commit, or pull request ref. Empty for the default branch. */
   readonly ref: string
@@ -31,10 +31,10 @@ export interface GitDeps {
 }
 
 /** Matches refs such as `refs/pull/12/head`, which `git clone` does not accept. */
-const isOfPullRequest = (ref: string): boolean => /^refs\/(?:pull|merge-requests)\/\d+\/head$/.test(ref)
+const isPullRequestRef = (ref: string): boolean => /^refs\/(?:pull|merge-requests)\/\d+\/head$/.test(ref)
 
-const limitMs = 120_000
-const askMs = 30_000
+const CLONE_TIMEOUT_MS = 120_000
+const QUERY_TIMEOUT_MS = 30_000
 
 /**
  * Clones a repository, calls `callback` with the resolved path and a git runner for the clone, and always removes the
@@ -44,50 +44,50 @@ const askMs = 30_000
  * in the repository.
  */
 export async function withClone<T>(
-  place: GitPlace,
+  location: GitLocation,
   deps: GitDeps,
   signal: AbortSignal,
-  then: (path: string, root: string, git: Git, index: GitIndex) => Promise<T>,
+  callback: (path: string, root: string, git: Git, index: GitIndex) => Promise<T>,
 ): Promise<T> {
-  const given = checkedAddress(place.url)
-  checkedRef(place.ref)
+  const inputUrl = validateGitAddress(location.url)
+  validateRef(location.ref)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
   try {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(limitMs)])
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(CLONE_TIMEOUT_MS)])
     const clone = join(folder, 'clone')
     // completeClone fetches Git LFS files later.
-    const env: Run['env'] = place.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
-    const run = { folder, deps, limit, signal, url: given, what: 'cloned', limitMs, env } as const
-    const git = (...words: string[]) => runGit(words, run)
-    const isPlain = await isPlainFolder(given)
-    const url = isPlain ? await committed(given, folder, git) : given
-    if (/^[0-9a-f]{40}$/.test(place.ref) || isOfPullRequest(place.ref)) {
+    const env: RunOptions['env'] = location.whole === true ? { GIT_LFS_SKIP_SMUDGE: '1' } : {}
+    const run = { folder, deps, limit, signal, url: inputUrl, what: 'cloned', limitMs: CLONE_TIMEOUT_MS, env } as const
+    const git = (...args: string[]) => runGit(args, run)
+    const isPlain = await isPlainFolder(inputUrl)
+    const url = isPlain ? await snapshotFolder(inputUrl, folder, git) : inputUrl
+    if (/^[0-9a-f]{40}$/.test(location.ref) || isPullRequestRef(location.ref)) {
       await git('init', '-q', '--', clone)
-      await git('-C', clone, 'fetch', '-q', '--depth', '1', '--', url, place.ref)
+      await git('-C', clone, 'fetch', '-q', '--depth', '1', '--', url, location.ref)
       await git('-C', clone, 'checkout', '-q', 'FETCH_HEAD', '--')
     } else {
-      const branch = place.ref === '' ? [] : ['--branch', place.ref]
+      const branch = location.ref === '' ? [] : ['--branch', location.ref]
       try {
         await git('clone', '-q', '--depth', '1', '--single-branch', '--no-tags', ...branch, '--', url, clone)
       } catch (error) {
-        if (limit.aborted || !/^[0-9a-f]{4,39}$/i.test(place.ref)) throw error
+        if (limit.aborted || !/^[0-9a-f]{4,39}$/i.test(location.ref)) throw error
         // Servers cannot resolve an abbreviated commit, so fetch the full history without file contents.
         await git('clone', '-q', '--filter=blob:none', '--no-checkout', '--', url, clone)
-        await git('-C', clone, 'checkout', '-q', place.ref, '--')
+        await git('-C', clone, 'checkout', '-q', location.ref, '--')
       }
     }
     const root = await realpath(clone)
-    const inClone: Git = (words, more) => runGit(['-C', clone, ...words], { ...run, ...more })
-    const submodules = place.whole === true ? await completeClone(root, given, inClone) : []
+    const inClone: Git = (args, options) => runGit(['-C', clone, ...args], { ...run, ...options })
+    const submodules = location.whole === true ? await completeClone(root, inputUrl, inClone) : []
     const merged = mergeGitIndexes([await readGitIndex(root, inClone), ...submodules])
     const index = isPlain && process.platform === 'win32' ? { ...merged, executables: null } : merged
-    const wanted = await resolveLinks(resolve(root, place.path), index)
-    if (wanted === null || !isInsideFolder(root, wanted))
-      throw new AppError('input.invalid', `There is no ${place.path} in ${shown(given)}.`, {
+    const target = await resolveLinks(resolve(root, location.path), index)
+    if (target === null || !isInsideFolder(root, target))
+      throw new AppError('input.invalid', `There is no ${location.path} in ${redactUrl(inputUrl)}.`, {
         hint: 'Check the branch and the path. The files may have been moved.',
         field: 'path',
       })
-    return await then(wanted, root, inClone, index)
+    return await callback(target, root, inClone, index)
   } finally {
     await removeClone(folder)
   }
@@ -111,21 +111,21 @@ const isPlainFolder = async (url: string): Promise<boolean> =>
  * Commits the current contents of a plain folder to a temporary repository, honoring its .gitignore. The same files
  * always produce the same commit. @returns the repository's path
  */
-async function committed(
+async function snapshotFolder(
   folder: string,
-  beside: string,
-  git: (...words: string[]) => Promise<string>,
+  tempFolder: string,
+  git: (...args: string[]) => Promise<string>,
 ): Promise<string> {
-  const repository = join(beside, 'folder')
-  const ignored = join(beside, 'ignored')
+  const repository = join(tempFolder, 'folder')
+  const ignored = join(tempFolder, 'ignored')
   await writeFile(ignored, 'node_modules/\n.venv/\n__pycache__/\n')
   await git('init', '-q', '--bare', '--', repository)
-  const on = ['--git-dir', repository, '--work-tree', folder, '-c', `core.excludesFile=${ignored}`]
-  await git(...on, '-C', folder, 'add', '--all', '.')
+  const workTreeArgs = ['--git-dir', repository, '--work-tree', folder, '-c', `core.excludesFile=${ignored}`]
+  await git(...workTreeArgs, '-C', folder, 'add', '--all', '.')
   const tree = (await git('--git-dir', repository, 'write-tree')).trim()
-  const who = ['-c', 'user.name=Swarmdeck', '-c', 'user.email=swarmdeck@localhost']
+  const authorArgs = ['-c', 'user.name=Swarmdeck', '-c', 'user.email=swarmdeck@localhost']
   const message = ['-m', `${basename(folder)} as it is`]
-  const commit = (await git('--git-dir', repository, ...who, 'commit-tree', ...message, tree)).trim()
+  const commit = (await git('--git-dir', repository, ...authorArgs, 'commit-tree', ...message, tree)).trim()
   await git('--git-dir', repository, 'update-ref', 'HEAD', commit)
   return repository
 }
@@ -134,43 +134,43 @@ async function committed(
  * Resolves a branch, a tag or the default branch to a commit without cloning.
  * Errors: see `withClone`; also `git.failed` if the branch or tag does not exist.
  */
-export async function newestCommit(
-  { url: given, ref }: Pick<GitPlace, 'url' | 'ref'>,
+export async function getLatestCommit(
+  { url: inputUrl, ref }: Pick<GitLocation, 'url' | 'ref'>,
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<string> {
   if (/^[0-9a-f]{40}$/.test(ref)) return ref
-  const url = checkedAddress(given)
-  checkedRef(ref)
-  await refusePlainFolder(url)
+  const url = validateGitAddress(inputUrl)
+  validateRef(ref)
+  await rejectPlainFolder(url)
   // The same order as `git clone --branch`. The `^{}` suffix resolves an annotated tag to its commit.
   const names =
-    ref === '' || isOfPullRequest(ref)
+    ref === '' || isPullRequestRef(ref)
       ? [ref || 'HEAD']
       : [`refs/heads/${ref}`, `refs/tags/${ref}^{}`, `refs/tags/${ref}`]
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
-  const answer = await runGit(['ls-remote', '--', url, ...names], {
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
+  const output = await runGit(['ls-remote', '--', url, ...names], {
     folder: tmpdir(),
     deps,
     limit,
     signal,
     url,
-    what: 'read',
-    limitMs: askMs,
+    operation: 'read',
+    timeoutMs: QUERY_TIMEOUT_MS,
   })
   const found = new Map(
-    answer.split('\n').map((line): [string, string] => {
+    output.split('\n').map((line): [string, string] => {
       const [commit = '', name = ''] = line.split('\t')
       return [name, commit]
     }),
   )
   const commit = names.map((name) => found.get(name)).find((each) => each !== undefined)
   if (commit === undefined)
-    throw new AppError('git.failed', `${shown(url)} has no branch or tag ${ref || 'HEAD'}.`, { field: 'ref' })
+    throw new AppError('git.failed', `${redactUrl(url)} has no branch or tag ${ref || 'HEAD'}.`, { field: 'ref' })
   return commit
 }
 
-async function refusePlainFolder(url: string): Promise<void> {
+async function rejectPlainFolder(url: string): Promise<void> {
   if (!(await isPlainFolder(url))) return
   throw new AppError('git.failed', `${url} is not a Git repository, so it has no commits.`, {
     hint: 'Deploy it again after its files change.',
@@ -179,11 +179,11 @@ async function refusePlainFolder(url: string): Promise<void> {
 
 /** Runs git and returns its stdout. `options.env` extends the default environment. */
 export type Git = (
-  words: readonly string[],
-  more?: Partial<Pick<Run, 'env' | 'what' | 'url' | 'fullOutput'>>,
+  args: readonly string[],
+  options?: Partial<Pick<RunOptions, 'env' | 'operation' | 'url' | 'fullOutput'>>,
 ) => Promise<string>
 
-interface Part {
+interface HistoryOptions {
   /** The number of commits to fetch. */
   readonly depth: number
   /** Objects to omit, if the server supports partial clones. */
@@ -195,48 +195,48 @@ interface Part {
  * Errors: see `withClone`.
  */
 export async function withHistory<T>(
-  { url: given, ref }: Pick<GitPlace, 'url' | 'ref'>,
-  { depth, filter }: Part,
+  { url: inputUrl, ref }: Pick<GitLocation, 'url' | 'ref'>,
+  { depth, filter }: HistoryOptions,
   deps: GitDeps,
   signal: AbortSignal,
-  then: (git: Git, folder: string) => Promise<T>,
+  callback: (git: Git, folder: string) => Promise<T>,
 ): Promise<T> {
-  const url = checkedAddress(given)
-  checkedRef(ref)
-  await refusePlainFolder(url)
+  const url = validateGitAddress(inputUrl)
+  validateRef(ref)
+  await rejectPlainFolder(url)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-git-'))
-  const git: Git = (words, more) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
-    return runGit(words, { folder, deps, limit, signal, url, what: 'read', limitMs: askMs, ...more })
+  const git: Git = (args, options) => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
+    return runGit(args, { folder, deps, limit, signal, url, operation: 'read', timeoutMs: QUERY_TIMEOUT_MS, ...options })
   }
   try {
     const history = ['--bare', '--no-local', '--depth', String(depth), `--filter=${filter}`]
     const branch = ref === '' ? [] : ['--branch', ref]
-    if (isOfPullRequest(ref)) {
+    if (isPullRequestRef(ref)) {
       await git(['init', '-q', '--bare', '--', 'log'])
       await git(['-C', 'log', 'fetch', '-q', '--no-tags', '--depth', String(depth), '--', url, ref])
       await git(['-C', 'log', 'update-ref', 'HEAD', 'FETCH_HEAD'])
     } else await git(['clone', '-q', ...history, '--single-branch', '--no-tags', ...branch, '--', url, 'log'])
-    return await then((words, more) => git(['-C', 'log', ...words], more), folder)
+    return await callback((args, options) => git(['-C', 'log', ...args], options), folder)
   } finally {
     await removeClone(folder)
   }
 }
 
 /** Sorted newest first. Errors: see `withClone`. */
-export const newestCommits = (
-  place: Pick<GitPlace, 'url' | 'ref'>,
+export const listRecentCommits = (
+  location: Pick<GitLocation, 'url' | 'ref'>,
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<RepositoryCommit[]> =>
-  withHistory(place, { depth: mostCommits, filter: 'tree:0' }, deps, signal, async (git) =>
-    loggedBy(await git(['log', logFormat])),
+  withHistory(location, { depth: MAX_COMMITS, filter: 'tree:0' }, deps, signal, async (git) =>
+    parseCommitLog(await git(['log', logFormat])),
   )
 
 const logFormat = '--format=%H%x00%an%x00%cI%x00%s'
 
-const loggedBy = (printed: string): RepositoryCommit[] =>
-  printed
+const parseCommitLog = (output: string): RepositoryCommit[] =>
+  output
     .split('\n')
     .filter((line) => line !== '')
     .map((line) => {
@@ -250,23 +250,23 @@ const loggedBy = (printed: string): RepositoryCommit[] =>
  */
 export const commitsSince = (
   commit: string,
-  place: Pick<GitPlace, 'url' | 'ref'>,
+  location: Pick<GitLocation, 'url' | 'ref'>,
   files: readonly string[],
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<RepositoryCommit[]> =>
-  withHistory(place, { depth: mostCommits, filter: 'blob:none' }, deps, signal, async (git) => {
+  withHistory(location, { depth: MAX_COMMITS, filter: 'blob:none' }, deps, signal, async (git) => {
     const recent = (await git(['rev-list', 'HEAD'])).split('\n')
     if (!recent.includes(commit)) return []
-    return loggedBy(await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]))
+    return parseCommitLog(await git(['--literal-pathspecs', 'log', logFormat, `${commit}..HEAD`, '--', ...files]))
   })
 
 /** Lists branch and tag names. A folder that is not a repository has none. Errors: see `getLatestCommit`. */
-export async function refsOf(given: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryRefs> {
-  const url = checkedAddress(given)
+export async function listRefs(inputUrl: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryRefs> {
+  const url = validateGitAddress(inputUrl)
   if (await isPlainFolder(url)) return { head: '', branches: [], tags: [] }
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
-  const run = { folder: tmpdir(), deps, limit, signal, url, what: 'read', limitMs: askMs } as const
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
+  const run = { folder: tmpdir(), deps, limit, signal, url, what: 'read', limitMs: QUERY_TIMEOUT_MS } as const
   const lines = (await runGit(['ls-remote', '--symref', '--', url], run)).split('\n')
   const named = (kind: string): string[] =>
     lines.flatMap((line) => {
@@ -289,62 +289,62 @@ export interface Branches {
 }
 
 /** @param only queries a single branch, because a list of thousands is truncated. Errors: see `getLatestCommit`. */
-export async function branchesOf(
-  given: string,
+export async function listBranches(
+  inputUrl: string,
   deps: GitDeps,
   signal: AbortSignal,
   only?: string,
 ): Promise<Branches> {
-  const url = checkedAddress(given)
-  checkedRef(only ?? '')
-  await refusePlainFolder(url)
-  const git = gitIn(tmpdir(), deps, signal)
-  const printed = await git(['ls-remote', '--symref', '--', url, 'HEAD', `refs/heads/${only ?? '*'}`], {
+  const url = validateGitAddress(inputUrl)
+  validateRef(only ?? '')
+  await rejectPlainFolder(url)
+  const git = createGitRunner(tmpdir(), deps, signal)
+  const output = await git(['ls-remote', '--symref', '--', url, 'HEAD', `refs/heads/${only ?? '*'}`], {
     url,
   })
-  const found = [...printed.matchAll(/^([0-9a-f]+)\trefs\/heads\/(.+)\n/gm)]
+  const found = [...output.matchAll(/^([0-9a-f]+)\trefs\/heads\/(.+)\n/gm)]
   return {
-    head: /^ref: refs\/heads\/(.+)\tHEAD$/m.exec(printed)?.[1] ?? '',
+    head: /^ref: refs\/heads\/(.+)\tHEAD$/m.exec(output)?.[1] ?? '',
     commits: new Map(found.map(([, commit = '', name = '']) => [name, commit])),
   }
 }
 
-export const gitIn =
+export const createGitRunner =
   (folder: string, deps: GitDeps, signal: AbortSignal): Git =>
-  (words, more) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(askMs)])
-    return runGit(words, { folder, deps, limit, signal, url: folder, what: 'read', limitMs: askMs, ...more })
+  (args, options) => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(QUERY_TIMEOUT_MS)])
+    return runGit(args, { folder, deps, limit, signal, url: folder, operation: 'read', timeoutMs: QUERY_TIMEOUT_MS, ...options })
   }
 
-export async function commitIn(root: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryCommit> {
-  const printed = await gitIn(root, deps, signal)(['log', '-1', '--format=%H%n%s%n%an%n%cI'])
-  const [commit = '', subject = '', by = '', at = ''] = printed.split('\n')
+export async function getHeadCommit(root: string, deps: GitDeps, signal: AbortSignal): Promise<RepositoryCommit> {
+  const output = await createGitRunner(root, deps, signal)(['log', '-1', '--format=%H%n%s%n%an%n%cI'])
+  const [commit = '', subject = '', by = '', at = ''] = output.split('\n')
   return { commit, subject, by, at }
 }
 
-function checkedRef(ref: string): void {
+function validateRef(ref: string): void {
   if (ref === '' || /^[A-Za-z0-9_][A-Za-z0-9_./+@-]*$/.test(ref)) return
   throw new AppError('git.failed', `${ref} is not a valid branch, tag or commit name.`, {
     field: 'ref',
   })
 }
 
-interface Run {
+interface RunOptions {
   readonly folder: string
   readonly deps: GitDeps
   readonly limit: AbortSignal
   readonly signal: AbortSignal
   readonly url: string
   /** Completes "could not be …" in error messages. */
-  readonly what: 'cloned' | 'read' | 'written to'
-  readonly limitMs: number
+  readonly operation: 'cloned' | 'read' | 'written to'
+  readonly timeoutMs: number
   readonly env?: Readonly<Record<string, string>>
   /** Lifts the limit on the length of the output. */
   readonly fullOutput?: true
 }
 
 /** Passes credentials in the environment, which other users cannot read. Git sends them only to this server. */
-function loginIn(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
+function getCredentialEnv(url: string, { env, gitLogin }: GitDeps): Record<string, string> {
   const server = gitServerOf(url)
   const login = server === null ? null : (gitLogin?.(server) ?? null)
   if (login === null) return {}
@@ -358,18 +358,18 @@ function loginIn(url: string, { env, gitLogin }: GitDeps): Record<string, string
 
 /** The ssh command that git would use by default, in batch mode because nobody can answer a prompt. */
 async function sshCommand(env: GitDeps['env'], folder: string): Promise<string> {
-  const own = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
+  const fallback = env['GIT_SSH'] === undefined ? 'ssh' : shellQuote(env['GIT_SSH'])
   const command =
     env['GIT_SSH_COMMAND'] ??
     (await runProcess(['git', 'config', '--get', 'core.sshCommand'], { cwd: folder, env }).then(
-      ({ stdout }) => stdout.trim() || own,
-      () => own,
+      ({ stdout }) => stdout.trim() || fallback,
+      () => fallback,
     ))
   return `${command} ${/plink/i.test(command) ? '-batch' : '-o BatchMode=yes'}`
 }
 
 /** Longer output is truncated at a line break. */
-const mostPrinted = 100_000
+const MAX_OUTPUT_CHARS = 100_000
 
 const GIT_OPTIONS = [
   // A repository must not be able to run programs.
@@ -384,8 +384,8 @@ const GIT_OPTIONS = [
 
 /** @returns stdout */
 async function runGit(
-  words: readonly string[],
-  { folder, deps, limit, signal, url, what, limitMs: longest, env: more, fullOutput }: Run,
+  args: readonly string[],
+  { folder, deps, limit, signal, url, operation, timeoutMs, env: options, fullOutput }: RunOptions,
 ): Promise<string> {
   const env = {
     ...deps.env,
@@ -402,14 +402,14 @@ async function runGit(
     GIT_AUTHOR_DATE: '2000-01-01T00:00:00Z',
     GIT_COMMITTER_DATE: '2000-01-01T00:00:00Z',
     GIT_CONFIG_NOSYSTEM: deps.env['GIT_CONFIG_NOSYSTEM'] ?? '0',
-    ...loginIn(url, deps),
-    ...more,
+    ...getCredentialEnv(url, deps),
+    ...options,
   }
   const {
     code,
     stdout,
-    stderr: said,
-  } = await runProcess(['git', ...GIT_OPTIONS, ...words], { cwd: folder, env, signal: limit }).catch(
+    stderr,
+  } = await runProcess(['git', ...GIT_OPTIONS, ...args], { cwd: folder, env, signal: limit }).catch(
     (cause: unknown) => {
       throw isProgramMissing(cause)
         ? new AppError('git.missing', 'Git was not found on this computer.', { cause })
@@ -418,40 +418,40 @@ async function runGit(
   )
   if (signal.aborted) throw new AppError('cancelled', 'Cancelled.')
   if (limit.aborted)
-    throw new AppError('git.failed', `${shown(url)} could not be ${what} within ${longest / 1000} s.`, {
+    throw new AppError('git.failed', `${redactUrl(url)} could not be ${operation} within ${timeoutMs / 1000} s.`, {
       hint: 'Check the network connection to the repository.',
     })
   const server = gitServerOf(url)
-  if (code !== 0 && server !== null && /could not read Username|Authentication failed|error: 403/.test(said))
+  if (code !== 0 && server !== null && /could not read Username|Authentication failed|error: 403/.test(stderr))
     throw new AppError(
       'git.loginNeeded',
       deps.gitLogin?.(server)
         ? `${server} rejected the saved credentials.`
-        : `${shown(url)} is private or does not exist.`,
+        : `${redactUrl(url)} is private or does not exist.`,
       { field: 'url' },
     )
   if (code !== 0)
-    throw new AppError('git.failed', `${shown(url)} could not be ${what}: ${reason(said)}.`, {
-      ...hintFor(said, url),
-      details: { said: said.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
+    throw new AppError('git.failed', `${redactUrl(url)} could not be ${operation}: ${parseFailureReason(stderr)}.`, {
+      ...getSshHint(stderr, url),
+      details: { said: stderr.replaceAll(/\/\/[^/@\s]*@/g, '//…@') },
     })
-  const isTooLong = stdout.length > mostPrinted && fullOutput !== true
-  return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', mostPrinted) + 1) : stdout
+  const isTooLong = stdout.length > MAX_OUTPUT_CHARS && fullOutput !== true
+  return isTooLong ? stdout.slice(0, stdout.lastIndexOf('\n', MAX_OUTPUT_CHARS) + 1) : stdout
 }
 
 /** Suggests a fix for SSH failures. In a terminal, ssh can show the prompts that batch mode suppresses. */
-function hintFor(said: string, url: string): { hint?: string } {
-  const test = `git ls-remote ${shellQuote(shown(url))}`
-  const changed = /Host key for (\S+) has changed/.exec(said)?.[1]
+function getSshHint(stderr: string, url: string): { hint?: string } {
+  const test = `git ls-remote ${shellQuote(redactUrl(url))}`
+  const changed = /Host key for (\S+) has changed/.exec(stderr)?.[1]
   if (changed !== undefined)
     return {
       hint: `Find out why the server’s key changed. If the change is expected, run this on the computer that runs Swarmdeck, then clone again: ssh-keygen -R ${shellQuote(changed)} && ${test}`,
     }
-  if (said.includes('Host key verification failed'))
+  if (stderr.includes('Host key verification failed'))
     return {
       hint: `Run this once on the computer that runs Swarmdeck, as the same user, and compare the fingerprint before you accept it: ${test}`,
     }
-  if (/Permission denied \(.*publickey/.test(said))
+  if (/Permission denied \(.*publickey/.test(stderr))
     return {
       hint: `Add this computer’s public key to the Git server. If the key has a passphrase, load it with ssh-add. Then test it on this computer: ${test}`,
     }
@@ -459,8 +459,8 @@ function hintFor(said: string, url: string): { hint?: string } {
 }
 
 /** Extracts the cause from stderr. For connection failures, the cause is on the line before git's generic message. */
-function reason(said: string): string {
-  const all = said
+function parseFailureReason(stderr: string): string {
+  const all = stderr
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => /[a-z]/i.test(line.replace(/^remote:/, '')))

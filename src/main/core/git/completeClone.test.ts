@@ -10,10 +10,10 @@ import { withClone } from './cloneGit.ts'
 const home = mkdtempSync(join(tmpdir(), 'whole-'))
 afterAll(() => rmSync(home, { recursive: true, force: true }))
 const env = { PATH: process.env['PATH'], HOME: home, GIT_CONFIG_NOSYSTEM: '1' }
-const git = (folder: string, ...words: string[]): string =>
+const git = (folder: string, ...args: string[]): string =>
   execFileSync(
     'git',
-    ['-c', 'user.name=t', '-c', 'user.email=t@t', '-c', 'protocol.file.allow=always', ...words],
+    ['-c', 'user.name=t', '-c', 'user.email=t@t', '-c', 'protocol.file.allow=always', ...args],
     {
       cwd: folder,
       env,
@@ -21,7 +21,7 @@ const git = (folder: string, ...words: string[]): string =>
     },
   ).trim()
 
-function repository(name: string, files: Readonly<Record<string, string>>): string {
+function createRepository(name: string, files: Readonly<Record<string, string>>): string {
   const folder = join(home, name)
   mkdirSync(folder)
   git(folder, 'init', '-q')
@@ -33,17 +33,17 @@ function repository(name: string, files: Readonly<Record<string, string>>): stri
   git(folder, 'commit', '-qm', 'one')
   return folder
 }
-const read = (url: string, path: string, own = env): Promise<string> =>
-  withClone({ url, ref: '', path: '', whole: true }, { env: own }, new AbortController().signal, async (at) =>
+const read = (url: string, path: string, gitEnv = env): Promise<string> =>
+  withClone({ url, ref: '', path: '', whole: true }, { env: gitEnv }, new AbortController().signal, async (at) =>
     readFileSync(join(at, path), 'utf8'),
   )
 
 it('checks out submodules at their pinned commits and names a submodule that cannot be fetched', async () => {
-  repository('icons', { 'a.svg': 'first' })
-  const ui = repository('ui', { 'ui.js': 'first' })
+  createRepository('icons', { 'a.svg': 'first' })
+  const ui = createRepository('ui', { 'ui.js': 'first' })
   git(ui, 'submodule', 'add', '-q', '../icons', 'icons')
   git(ui, 'commit', '-qm', 'icons')
-  const shop = repository('shop', { 'index.js': '' })
+  const shop = createRepository('shop', { 'index.js': '' })
   git(shop, 'submodule', 'add', '-q', '../ui', 'libs/ui')
   git(shop, 'commit', '-qm', 'ui')
   writeFileSync(join(ui, 'ui.js'), 'second')
@@ -62,7 +62,7 @@ const attributes = { '.gitattributes': '*.jpg filter=lfs diff=lfs merge=lfs -tex
 const hasLfs = spawnSync('git', ['lfs', 'version']).status === 0
 
 it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
-  const shop = repository('large', attributes)
+  const shop = createRepository('large', attributes)
   git(shop, 'lfs', 'install', '--local')
   writeFileSync(join(shop, 'photo.jpg'), 'a photo')
   git(shop, 'add', '.')
@@ -72,7 +72,7 @@ it.skipIf(!hasLfs)('a file in Git LFS is fetched', async () => {
 })
 
 it.skipIf(isWindows)('names the file and suggests a fix if git-lfs is not installed', async () => {
-  const shop = repository('photos', { ...attributes, 'web/photo.jpg': pointer })
+  const shop = createRepository('photos', { ...attributes, 'web/photo.jpg': pointer })
   const bare = join(home, 'bin')
   mkdirSync(bare)
   symlinkSync(execFileSync('which', ['git'], { encoding: 'utf8' }).trim(), join(bare, 'git'))

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { AppError } from '../../../shared/errors.ts'
 import { toPosixPath } from '../../../shared/text/localPath.ts'
 import type { Git } from './cloneGit.ts'
-import { checkedAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
+import { validateGitAddress, gitServerOf, isLocalRepository } from './gitAddress.ts'
 import { readGitIndex, type GitIndex } from './gitIndex.ts'
 
 /**
@@ -16,40 +16,40 @@ import { readGitIndex, type GitIndex } from './gitIndex.ts'
 export async function completeClone(root: string, url: string, git: Git): Promise<GitIndex[]> {
   await fetchLargeFiles(url, git)
   const indexes: GitIndex[] = []
-  for (const { path, address, commit } of await submodulesIn(root, url, git)) {
+  for (const { path, address, commit } of await listSubmodules(root, url, git)) {
     const folder = join(root, path)
-    const within: Git = (words, more) => git(['-C', path, ...words], { url: address, ...more })
+    const submoduleGit: Git = (args, options) => git(['-C', path, ...args], { url: address, ...options })
     try {
       // A repository must not cause reads or writes outside its clone.
       if ((await realpath(folder)) !== folder) throw new AppError('git.failed', `${path} is a symbolic link.`)
       if (isLocalRepository(address) && !isLocalRepository(url))
         throw new AppError('git.failed', `${address} is a local folder.`)
-      const checked = checkedAddress(address)
-      await within(['init', '-q'])
-      await within(['fetch', '-q', '--depth', '1', '--', checked, commit])
-      await within(['checkout', '-q', 'FETCH_HEAD', '--'])
-      indexes.push(await readGitIndex(folder, within), ...(await completeClone(folder, checked, within)))
+      const checked = validateGitAddress(address)
+      await submoduleGit(['init', '-q'])
+      await submoduleGit(['fetch', '-q', '--depth', '1', '--', checked, commit])
+      await submoduleGit(['checkout', '-q', 'FETCH_HEAD', '--'])
+      indexes.push(await readGitIndex(folder, submoduleGit), ...(await completeClone(folder, checked, submoduleGit)))
       await rm(join(folder, '.git'), { recursive: true, force: true })
     } catch (error) {
       throw error instanceof AppError && error.code.startsWith('git.')
-        ? missing(path, url, address, error)
+        ? toSubmoduleError(path, url, address, error)
         : error
     }
   }
   return indexes
 }
 
-function missing(
+function toSubmoduleError(
   path: string,
   url: string,
   address: string,
   { code, message, hint, details }: AppError,
 ): AppError {
   const server = gitServerOf(address)
-  const isElsewhere = code === 'git.loginNeeded' && server !== gitServerOf(url)
-  return new AppError(isElsewhere ? 'git.failed' : code, `The submodule ${path} is missing: ${message}`, {
+  const isOtherServer = code === 'git.loginNeeded' && server !== gitServerOf(url)
+  return new AppError(isOtherServer ? 'git.failed' : code, `The submodule ${path} is missing: ${message}`, {
     field: 'url',
-    hint: isElsewhere
+    hint: isOtherServer
       ? `Read a repository on ${server} first and save your credentials for that server. Then read this repository again.`
       : hint,
     ...(details === undefined ? {} : { details }),
@@ -62,7 +62,7 @@ interface Submodule {
   readonly commit: string
 }
 
-async function submodulesIn(root: string, url: string, git: Git): Promise<Submodule[]> {
+async function listSubmodules(root: string, url: string, git: Git): Promise<Submodule[]> {
   const file = await lstat(join(root, '.gitmodules')).catch(() => null)
   if (file?.isFile() !== true) return []
   const settings = await git(['config', '-z', '-f', '.gitmodules', '--list'])
@@ -77,14 +77,14 @@ async function submodulesIn(root: string, url: string, git: Git): Promise<Submod
       const commit = /^160000 commit ([0-9a-f]{40})\t/.exec(entry)?.[1]
       return commit === undefined || update === 'none'
         ? []
-        : [{ path, address: addressFrom(url, address), commit }]
+        : [{ path, address: resolveSubmoduleUrl(url, address), commit }]
     }),
   )
   return found.flat()
 }
 
 /** A relative URL such as `../lib.git` is resolved against the URL of the parent repository. */
-function addressFrom(url: string, address: string): string {
+function resolveSubmoduleUrl(url: string, address: string): string {
   if (!/^\.\.?\//.test(address)) return address
   let base = toPosixPath(url, process.platform).replace(/\/+$/, '')
   let rest = address
@@ -95,12 +95,12 @@ function addressFrom(url: string, address: string): string {
   return base.endsWith(':') ? `${base}${rest}` : `${base}/${rest}`
 }
 
-const pointer = '^version https://git-lfs.github.com/spec/v1$'
+const LFS_POINTER_PATTERN = '^version https://git-lfs.github.com/spec/v1$'
 
 /** Errors: `git.failed`, naming the file, if git-lfs is not installed or the download fails. */
 async function fetchLargeFiles(url: string, git: Git): Promise<void> {
   // Without a match, `git grep` fails with no output.
-  const pointers = await git(['grep', '-lIe', pointer]).catch((error: unknown) => {
+  const pointers = await git(['grep', '-lIe', LFS_POINTER_PATTERN]).catch((error: unknown) => {
     if (error instanceof AppError && error.details?.['said'] === '') return ''
     throw error
   })

@@ -13,24 +13,24 @@ export function gitServerOf(url: string): string | null {
 export const isLocalRepository = (url: string): boolean => isAbsoluteLocalPath(cleanTypedPath(url))
 
 /** Accepts only Git's built-in transports: https, http, ssh, git, `user@host:path`, or an absolute local path. */
-export function checkedAddress(given: string, platform = process.platform): string {
-  const url = cleanTypedPath(given)
+export function validateGitAddress(input: string, platform = process.platform): string {
+  const url = cleanTypedPath(input)
   const isKnown =
     /^(https?|ssh|git):\/\/[^\s-][^\s]*$/i.test(url) ||
     /^[A-Za-z0-9_.][A-Za-z0-9_.-]*@[A-Za-z0-9][A-Za-z0-9.-]*:(?!:)[^\s]+$/.test(url) ||
     // Except on Windows, Git would take `C:\src` for a path on the SSH host C.
     (isAbsoluteLocalPath(url, platform) && !/[\0\n]/.test(url))
   if (isKnown && !url.includes('::')) return url
-  throw new AppError('git.failed', `${shown(url)} is not an address that Swarmdeck can clone.`, {
+  throw new AppError('git.failed', `${redactUrl(url)} is not an address that Swarmdeck can clone.`, {
     hint: 'Use a URL that starts with https://, http:// or ssh://, an address like git@host:team/stack.git, or an absolute path on this computer.',
     field: 'url',
   })
 }
 
 /** Hides any credentials in the URL. */
-export const shown = (url: string): string => url.replace(/\/\/[^/@\s]*@/, '//…@')
+export const redactUrl = (url: string): string => url.replace(/\/\/[^/@\s]*@/, '//…@')
 
-export interface RepositoryAt {
+export interface ParsedRepositoryUrl {
   /** The server's web and API origin, such as `https://github.com`. Null for a local folder. */
   readonly origin: string | null
   /** For example, `shop/web`. */
@@ -39,11 +39,11 @@ export interface RepositoryAt {
   readonly login: string | null
 }
 
-export function repositoryAt(given: string): RepositoryAt {
-  const url = isLocalRepository(given)
+export function parseRepositoryUrl(input: string): ParsedRepositoryUrl {
+  const url = isLocalRepository(input)
     ? null
-    : URL.parse(given.trim().replace(/^([^/@:]+@[^/:]+):\/?/, 'ssh://$1/'))
-  const path = (url?.pathname ?? toPosixPath(given, process.platform))
+    : URL.parse(input.trim().replace(/^([^/@:]+@[^/:]+):\/?/, 'ssh://$1/'))
+  const path = (url?.pathname ?? toPosixPath(input, process.platform))
     .replace(/^\/+/, '')
     .replace(/(?:\/?\.git)?\/*$/, '')
   if (url === null) return { origin: null, path, login: null }

@@ -4,10 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { contextOfFolder } from '../../features/images/buildContext.ts'
-import { gitIn, withClone } from './cloneGit.ts'
-import { checkedAddress, repositoryAt } from './gitAddress.ts'
-import { merged } from '../../features/stacks/files/newestFiles.ts'
+import { contextFromFolder } from '../../features/images/buildContext.ts'
+import { createGitRunner, withClone } from './cloneGit.ts'
+import { validateGitAddress, parseRepositoryUrl } from './gitAddress.ts'
+import { mergeFiles } from '../../features/stacks/files/newestFiles.ts'
 import { readStackFolder } from '../../features/stacks/files/readStackFolder.ts'
 
 const { signal } = new AbortController()
@@ -74,7 +74,7 @@ test('a build gets symbolic links and executable bits from the index, also in su
     { url, ref: '', path: '', whole: true },
     { env },
     signal,
-    (path, _root, _git, index) => contextOfFolder(path, signal, { index }),
+    (path, _root, _git, index) => contextFromFolder(path, signal, { index }),
   )
   expect(Object.fromEntries(entries.map((entry) => [entry.path, entry]))).toMatchObject({
     conf: { mode: 0o755 },
@@ -87,11 +87,11 @@ test('a build gets symbolic links and executable bits from the index, also in su
 
 test('a file that was deployed with CRLF keeps its edits, but not its line endings', async () => {
   const [ours, base, theirs] = [{ text: 'A\r\nb\r\nc\r\n' }, { text: 'a\nb\nc\n' }, { text: 'a\nb\nC\n' }]
-  expect(await merged(ours, base, theirs, home, gitIn(home, { env }, signal))).toBe('A\nb\nC\n')
+  expect(await mergeFiles(ours, base, theirs, home, createGitRunner(home, { env }, signal))).toBe('A\nb\nC\n')
 })
 
 test('a path with a drive letter is a local repository, and only on Windows', () => {
-  expect(checkedAddress('"C:\\src\\my site"', 'win32')).toBe('C:\\src\\my site')
-  expect(() => checkedAddress('C:\\src\\site', 'linux')).toThrow('not an address')
-  expect(repositoryAt('C:\\src\\site').origin).toBeNull()
+  expect(validateGitAddress('"C:\\src\\my site"', 'win32')).toBe('C:\\src\\my site')
+  expect(() => validateGitAddress('C:\\src\\site', 'linux')).toThrow('not an address')
+  expect(parseRepositoryUrl('C:\\src\\site').origin).toBeNull()
 })

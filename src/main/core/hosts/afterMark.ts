@@ -1,43 +1,43 @@
 // Skips output that precedes a script's start marker, such as messages from the user's shell profile.
 import type { ShellCommand } from './shellCommand.ts'
 
-export interface Marked {
-  readonly pieces: AsyncIterable<Uint8Array>
+export interface ScriptOutput {
+  readonly chunks: AsyncIterable<Uint8Array>
   /** Whether the script has started. */
-  begun(): boolean
+  hasStarted(): boolean
   /** Whether sh ran at all. */
-  reached(): boolean
+  reachedShell(): boolean
   /** The output between the start of sh and the start of the script, which comes from sudo. */
-  before(): string
+  preamble(): string
 }
 
-const mostBefore = 64 * 1024
+const MAX_PREAMBLE_BYTES = 64 * 1024
 
-export function afterMark(stream: AsyncIterable<unknown>, { started, reached }: ShellCommand): Marked {
+export function skipPreamble(stream: AsyncIterable<unknown>, { scriptMarker, shellMarker }: ShellCommand): ScriptOutput {
   let head = Buffer.alloc(0)
-  let begun = false
-  async function* pieces(): AsyncGenerator<Uint8Array> {
+  let hasStarted = false
+  async function* readChunks(): AsyncGenerator<Uint8Array> {
     for await (const chunk of stream) {
       if (!(chunk instanceof Uint8Array)) continue
-      if (begun) {
+      if (hasStarted) {
         yield chunk
         continue
       }
       head = Buffer.concat([head, chunk])
-      const at = head.indexOf(`${started}\n`)
+      const at = head.indexOf(`${scriptMarker}\n`)
       if (at >= 0) {
-        begun = true
-        const rest = head.subarray(at + started.length + 1)
+        hasStarted = true
+        const rest = head.subarray(at + scriptMarker.length + 1)
         head = head.subarray(0, at)
         if (rest.length > 0) yield rest
-      } else if (head.length > mostBefore) head = head.subarray(head.length - mostBefore)
+      } else if (head.length > MAX_PREAMBLE_BYTES) head = head.subarray(head.length - MAX_PREAMBLE_BYTES)
     }
   }
   const text = (): string => head.toString('utf8')
   return {
-    pieces: pieces(),
-    begun: () => begun,
-    reached: () => begun || text().includes(`${reached}\n`),
-    before: () => text().split(`${reached}\n`).at(-1) ?? '',
+    chunks: readChunks(),
+    hasStarted: () => hasStarted,
+    reachedShell: () => hasStarted || text().includes(`${shellMarker}\n`),
+    preamble: () => text().split(`${shellMarker}\n`).at(-1) ?? '',
   }
 }

@@ -21,7 +21,7 @@ async function localHost(platform: NodeJS.Platform, info: object) {
 
 test.skipIf(process.platform === 'win32')('this computer is the node if the engine runs on it', async () => {
   const shell = await (await localHost('linux', thisComputer)).shell(signal)
-  expect(await shell.must('echo hello', { signal })).toBe('hello\n')
+  expect(await shell.runOrThrow('echo hello', { signal })).toBe('hello\n')
 })
 
 test.each(['darwin', 'linux'] as const)(

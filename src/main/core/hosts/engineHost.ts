@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { startProcess, stopProcessTree } from '../platform/processes.ts'
-import { askJson } from '../docker/ask.ts'
+import { requestJson } from '../docker/ask.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
@@ -15,10 +15,10 @@ import { openLink } from '../docker/openLink.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
 import type { ShellCommand } from './shellCommand.ts'
-import { shellOver, type Running } from './shellOver.ts'
-import { StandingEngine } from './standingEngine.ts'
-import { terminalHere } from './localTerminal.ts'
-import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
+import { createShell, type RunningCommand } from './shellOver.ts'
+import { CachedEngine } from './standingEngine.ts'
+import { openLocalTerminal } from './localTerminal.ts'
+import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
 
 const INFO_TIMEOUT_MS = 5000
 const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
@@ -27,24 +27,24 @@ const engineInfo = z.object({ Name: z.string(), KernelVersion: z.string() })
 export class EngineHost implements Host {
   readonly address: string
   readonly #shell: Shell | AppError
-  readonly #engine: StandingEngine
+  readonly #engine: CachedEngine
   readonly #env: LinkDeps['env']
   /** Whether the engine runs directly on this computer; null until it has responded. */
   #isNode: boolean | null
   #closed = false
 
-  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: LinkDeps, wrong: WrongPasswords) {
+  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: LinkDeps, rejectedPasswords: RejectedPasswords) {
     this.address = hostAddress(endpoint)
     this.#env = deps.env
     this.#isNode = endpoint.kind === 'local' && deps.platform === 'linux' ? null : false
-    this.#engine = new StandingEngine((signal) =>
+    this.#engine = new CachedEngine((signal) =>
       openLink(endpoint, secrets, deps, { signal, onStep: () => {}, ask: null }),
     )
     if (endpoint.kind === 'local' && deps.platform !== 'win32')
-      this.#shell = shellOver(
+      this.#shell = createShell(
         hostname(),
-        (command, signal) => startHere(command, signal, deps.env),
-        new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), wrong),
+        (command, signal) => startLocalCommand(command, signal, deps.env),
+        new SudoPassword(sudoPasswordOf(endpoint, secrets), hostname(), rejectedPasswords),
       )
     else this.#shell = new AppError('host.noShell', `Commands cannot be run over ${this.address}.`)
   }
@@ -66,7 +66,7 @@ export class EngineHost implements Host {
     if (this.#isNode !== null) return this.#isNode
     const limit = AbortSignal.any([signal, AbortSignal.timeout(INFO_TIMEOUT_MS)])
     try {
-      const response = await askJson(
+      const response = await requestJson(
         await this.engine(limit),
         { path: '/info', about: 'system information' },
         limit,
@@ -83,19 +83,19 @@ export class EngineHost implements Host {
 
   async clientShell(signal: AbortSignal): Promise<Shell> {
     signal.throwIfAborted()
-    if (this.#closed) throw gone()
+    if (this.#closed) throw createClosedError()
     if (this.#shell instanceof AppError) throw this.#shell
     return this.#shell
   }
 
   async engine(signal: AbortSignal): Promise<Engine> {
-    if (this.#closed) throw gone()
+    if (this.#closed) throw createClosedError()
     return this.#engine.get(signal)
   }
 
-  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+  async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
     await this.shell(signal)
-    return terminalHere(words, size, this.#env)
+    return openLocalTerminal(argv, size, this.#env)
   }
 
   async listen(
@@ -133,29 +133,29 @@ export class EngineHost implements Host {
 
   async leave(): Promise<void> {
     this.#closed = true
-    await this.#engine.leave()
+    await this.#engine.drain()
   }
 
   async close(): Promise<void> {
     this.#closed = true
-    this.#engine.close(gone())
+    this.#engine.close(createClosedError())
   }
 }
 
-const gone = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')
+const createClosedError = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')
 
-async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<Running> {
+async function startLocalCommand(command: ShellCommand, signal: AbortSignal, env: LinkDeps['env']): Promise<RunningCommand> {
   signal.throwIfAborted()
-  const child = startProcess(['/bin/sh', ...command.words], { env })
-  let over = false
+  const child = startProcess(['/bin/sh', ...command.args], { env })
+  let hasExited = false
   const status = new Promise<number | null>((resolve) => child.once('exit', resolve))
   const ended = new Promise<number | null>((resolve, reject) => {
     child.once('error', (cause) => {
-      over = true
+      hasExited = true
       reject(new AppError('host.noShell', 'Could not start /bin/sh on this computer.', { cause }))
     })
     child.once('close', (code) => {
-      over = true
+      hasExited = true
       resolve(code)
     })
   })
@@ -170,7 +170,7 @@ async function startHere(command: ShellCommand, signal: AbortSignal, env: LinkDe
       child.stdout.resume()
       child.stderr.resume()
       // A command with a watchdog stops itself when its stdin closes.
-      if (!over && !command.lifeline) stopProcessTree(child, { env })
+      if (!hasExited && !command.hasWatchdog) stopProcessTree(child, { env })
     },
   }
 }

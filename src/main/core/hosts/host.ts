@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { Ask } from '../endpoints/linkDeps.ts'
+import type { PromptUser } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 
 export interface ShellResult {
@@ -28,7 +28,7 @@ export interface ShellOptions {
    * Marks a long-running script, such as the metrics reader. Each host has one dedicated slot for these, so they
    * never block other scripts.
    */
-  readonly lasting?: boolean
+  readonly longRunning?: boolean
   readonly onOutput?: (text: string, from: 'stdout' | 'stderr') => void
 }
 
@@ -49,7 +49,7 @@ export interface Shell {
    */
   run(script: string, options: ShellOptions): Promise<ShellResult>
   /** Returns stdout. On a nonzero exit code, throws `host.commandFailed` with the tail of stderr. */
-  must(script: string, options: ShellOptions): Promise<string>
+  runOrThrow(script: string, options: ShellOptions): Promise<string>
   /** Streams stdout with backpressure. Throws `host.commandFailed` at the end if the exit code is nonzero. */
   bytes(script: string, options: ShellOptions): AsyncIterable<Uint8Array>
 }
@@ -100,7 +100,7 @@ export interface Host {
    * Runs /bin/sh with a TTY as the login user. Arguments must not contain a single quote, a newline or a `!`.
    * Errors: `ssh.*`, `host.noShell`, `terminal.tooMany` (at most 3 at once over SSH).
    */
-  terminal?(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal>
+  terminal?(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal>
   /**
    * Opens a TCP connection from the host, for example to one of its containers. Absent if unsupported.
    * Errors: `ssh.*`, `port.closed`.
@@ -113,4 +113,4 @@ export interface Host {
 }
 
 /** @param getPrompter called on each connect to get the handler for login prompts, if any */
-export type OpenHost = (endpoint: Endpoint, secrets: EndpointSecrets, asker?: () => Ask | null) => Host
+export type OpenHost = (endpoint: Endpoint, secrets: EndpointSecrets, getPrompter?: () => PromptUser | null) => Host

@@ -10,20 +10,20 @@ import { startProcess } from '../platform/processes.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { HostTerminal } from './host.ts'
 
-export async function terminalHere(
-  words: readonly string[],
+export async function openLocalTerminal(
+  argv: readonly string[],
   { cols, rows }: TerminalSize,
   env: LinkDeps['env'],
 ): Promise<HostTerminal> {
-  if (process.platform !== 'linux') throw unavailable()
-  const line = `stty rows ${rows} cols ${cols}; exec /bin/sh ${words.map(shellQuote).join(' ')}`
+  if (process.platform !== 'linux') throw createUnavailableError()
+  const line = `stty rows ${rows} cols ${cols}; exec /bin/sh ${argv.map(shellQuote).join(' ')}`
   const child = startProcess(['script', '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'], {
     env: { ...env, TERM: 'xterm-256color' },
   })
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve))
   await new Promise<void>((resolve, reject) => {
     child.once('spawn', resolve)
-    child.once('error', (cause) => reject(unavailable(cause)))
+    child.once('error', (cause) => reject(createUnavailableError(cause)))
   })
   child.stderr.resume()
   return {
@@ -34,7 +34,7 @@ export async function terminalHere(
   }
 }
 
-const unavailable = (cause?: unknown): AppError =>
+const createUnavailableError = (cause?: unknown): AppError =>
   new AppError('host.noShell', 'Swarmdeck cannot open a shell on this computer.', {
     cause,
     hint: 'Use a terminal app on this computer, or connect to it over SSH.',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { machineAddresses } from './machineAddresses.ts'
+import { readServerAddresses } from './machineAddresses.ts'
 
 const never = new AbortController().signal
 
@@ -17,16 +17,16 @@ it('lists the default route’s address first and skips container interfaces', a
       ].join('\n'),
     }),
   })
-  expect(await machineAddresses(host, never)).toEqual(['10.20.0.5', '192.168.7.5'])
+  expect(await readServerAddresses(host, never)).toEqual(['10.20.0.5', '192.168.7.5'])
 })
 
 it('returns an empty list if the host has no shell', async () => {
-  expect(await machineAddresses(fakeHost({}), never)).toEqual([])
+  expect(await readServerAddresses(fakeHost({}), never)).toEqual([])
 })
 
 it('throws if the host is unreachable', async () => {
   const host = {
     shell: () => Promise.reject(new AppError('ssh.unreachable', 'No answer.')),
   }
-  await expect(machineAddresses(host, never)).rejects.toMatchObject({ code: 'ssh.unreachable' })
+  await expect(readServerAddresses(host, never)).rejects.toMatchObject({ code: 'ssh.unreachable' })
 })

@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { MachineFacts } from '../../../shared/model/setup.ts'
 import type { Host } from './host.ts'
-import { Lines } from './scriptLines.ts'
+import { ScriptLines } from './scriptLines.ts'
 
 /** The address-related subset of the setup probe script. */
 const addressScript = String.raw`
@@ -17,11 +17,11 @@ exit 0
 `
 
 /** Returns the best candidate first, or an empty list if there is no shell. Errors: `ssh.*`, `link.lost`. */
-export async function machineAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
+export async function readServerAddresses(host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<string[]> {
   try {
     const shell = await host.shell(signal)
     const { stdout } = await shell.run(addressScript, { signal })
-    return addressesOf(new Lines(stdout)).map(({ address }) => address)
+    return parseAddresses(new ScriptLines(stdout)).map(({ address }) => address)
   } catch (error) {
     if (error instanceof AppError && error.code === 'host.noShell') return []
     throw error
@@ -31,10 +31,10 @@ export async function machineAddresses(host: Pick<Host, 'shell'>, signal: AbortS
 type Address = MachineFacts['addresses'][number]
 
 /** Container and VM interfaces, which other servers cannot reach. */
-const inner =
+const internalInterfacePattern =
   /^(lo|docker\d+|docker_gwbridge|br-[0-9a-f]{12}|veth.*|vnet\d+|virbr.*|(lxc|lxd|incus)br.*|podman\d*|cni.*|flannel.*|cali.*|cilium.*|kube-.*|nodelocaldns|dummy\d+|ifb\d+)$/
 
-interface Found {
+interface InterfaceAddress {
   readonly address: string
   readonly interface: string
   /** An additional address on the interface, not its primary one. */
@@ -42,7 +42,7 @@ interface Found {
 }
 
 /** Sorted by suitability: the default route's interface first, IPv4 before IPv6, secondary addresses last. */
-export function addressesOf(lines: Lines): Address[] {
+export function parseAddresses(lines: ScriptLines): Address[] {
   const mtus = new Map(
     lines.all('mtu').map((line) => {
       const [name = '', mtu = ''] = line.split(' ')
@@ -50,14 +50,14 @@ export function addressesOf(lines: Lines): Address[] {
     }),
   )
   const routes = { 4: defaultInterfaces4(lines.all('route')), 6: defaultInterfaces6(lines.all('route6')) }
-  const found = fromIp(lines.all('addr'))
-  const rank = (each: Found): number => {
-    const six = each.address.includes(':')
-    const place = routes[six ? 6 : 4].indexOf(each.interface)
-    return (six ? 100_000 : 0) + (each.secondary ? 10_000 : 0) + (place < 0 ? 1000 : place)
+  const found = parseIpOutput(lines.all('addr'))
+  const rank = (each: InterfaceAddress): number => {
+    const isIpv6 = each.address.includes(':')
+    const routeIndex = routes[isIpv6 ? 6 : 4].indexOf(each.interface)
+    return (isIpv6 ? 100_000 : 0) + (each.secondary ? 10_000 : 0) + (routeIndex < 0 ? 1000 : routeIndex)
   }
   return found
-    .filter((each) => !inner.test(each.interface))
+    .filter((each) => !internalInterfacePattern.test(each.interface))
     .toSorted((one, other) => rank(one) - rank(other))
     .map((each) => ({
       address: each.address,
@@ -68,8 +68,8 @@ export function addressesOf(lines: Lines): Address[] {
 }
 
 /** `2: eth0    inet 10.0.0.5/24 brd 10.0.0.255 scope global dynamic eth0\ …`; busybox writes flags as a number. */
-function fromIp(lines: readonly string[]): Found[] {
-  return lines.flatMap((line): Found[] => {
+function parseIpOutput(lines: readonly string[]): InterfaceAddress[] {
+  return lines.flatMap((line): InterfaceAddress[] => {
     const match = /^\d+:\s+([^\s@]+)\S*\s+inet6?\s+([0-9a-fA-F.:]+)\S*\s(.*)$/.exec(line)
     const [, name = '', address = '', rest = ''] = match ?? []
     if (match === null || !/\bscope (global|site)\b/.test(rest)) return []
@@ -85,13 +85,13 @@ function fromIp(lines: readonly string[]): Found[] {
 const defaultInterfaces4 = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))
-    .filter((words) => words[1] === '00000000' && words[7] === '00000000')
+    .filter((columns) => columns[1] === '00000000' && columns[7] === '00000000')
     .toSorted((one, other) => Number(one[6]) - Number(other[6]))
-    .map((words) => words[0] ?? '')
+    .map((columns) => columns[0] ?? '')
 
 /** In /proc/net/ipv6_route, the metric is hexadecimal and the interface is the last column. */
 const defaultInterfaces6 = (lines: readonly string[]): string[] =>
   lines
     .map((line) => line.trim().split(/\s+/))
     .toSorted((one, other) => Number.parseInt(one[5] ?? '0', 16) - Number.parseInt(other[5] ?? '0', 16))
-    .map((words) => words.at(-1) ?? '')
+    .map((columns) => columns.at(-1) ?? '')

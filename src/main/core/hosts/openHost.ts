@@ -3,22 +3,22 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { OpenHost } from './host.ts'
 import { EngineHost } from './engineHost.ts'
 import { SshHost } from './sshHost.ts'
-import { WrongPasswords } from './sudoPassword.ts'
+import { RejectedPasswords } from './sudoPassword.ts'
 
 /**
  * Returns a factory for hosts, which connect lazily. A login that requires a prompt, such as a one-time code,
  * reuses an already authenticated session. Without one it fails with `ssh.secretNeeded`.
  */
 export function openHost(deps: LinkDeps): OpenHost {
-  const wrong = new WrongPasswords()
-  return (endpoint, secrets, asker = () => null) => {
+  const rejectedPasswords = new RejectedPasswords()
+  return (endpoint, secrets, getPrompter = () => null) => {
     switch (endpoint.kind) {
       case 'ssh':
-        return new SshHost(endpoint, secrets, deps, { wrong, asker })
+        return new SshHost(endpoint, secrets, deps, { rejectedPasswords, getPrompter })
       case 'local':
       case 'tls':
       case 'demo':
-        return new EngineHost(endpoint, secrets, deps, wrong)
+        return new EngineHost(endpoint, secrets, deps, rejectedPasswords)
       default:
         return assertNever(endpoint)
     }

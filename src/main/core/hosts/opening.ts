@@ -4,14 +4,14 @@
  * Concurrent callers share one attempt, which is canceled only when all of them have aborted. A failure is
  * reported to all waiting callers and is not cached.
  */
-export class Opening<T> {
+export class SharedResource<T> {
   readonly #open: (signal: AbortSignal) => Promise<T>
-  readonly #discard: (it: T) => void
+  readonly #discard: (resource: T) => void
   #value: { readonly it: T } | null = null
-  #underway: { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } | null = null
+  #pending: { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } | null = null
 
   /** @param discard closes a resource that finished opening after all callers had aborted */
-  constructor(open: (signal: AbortSignal) => Promise<T>, discard: (it: T) => void) {
+  constructor(open: (signal: AbortSignal) => Promise<T>, discard: (resource: T) => void) {
     this.#open = open
     this.#discard = discard
   }
@@ -23,61 +23,61 @@ export class Opening<T> {
   async get(signal: AbortSignal): Promise<T> {
     signal.throwIfAborted()
     if (this.#value) return this.#value.it
-    const underway = (this.#underway ??= this.#begin())
-    underway.waiting += 1
-    let leave: () => void = () => {}
+    const pending = (this.#pending ??= this.#startOpening())
+    pending.waiting += 1
+    let onAbort: () => void = () => {}
     try {
       return await Promise.race([
-        underway.promise,
+        pending.promise,
         new Promise<never>((_, reject) => {
-          leave = () => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
-          signal.addEventListener('abort', leave, { once: true })
+          onAbort = () => reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
+          signal.addEventListener('abort', onAbort, { once: true })
         }),
       ])
     } finally {
-      signal.removeEventListener('abort', leave)
-      underway.waiting -= 1
-      if (underway.waiting === 0) {
-        underway.stop.abort(signal.reason)
+      signal.removeEventListener('abort', onAbort)
+      pending.waiting -= 1
+      if (pending.waiting === 0) {
+        pending.stop.abort(signal.reason)
         // The next caller starts a new attempt.
-        if (this.#underway === underway) this.#underway = null
+        if (this.#pending === pending) this.#pending = null
       }
     }
   }
 
   /** Replaces the resource and returns the previous one. */
-  put(it: T): T | null {
+  replace(resource: T): T | null {
     const { current } = this
-    this.#underway?.stop.abort(new Error('replaced'))
-    this.#underway = null
-    this.#value = { it }
+    this.#pending?.stop.abort(new Error('replaced'))
+    this.#pending = null
+    this.#value = { it: resource }
     return current
   }
 
   /** Drops the resource if it is still the current one, so that the next caller reopens it. */
-  lost(it: T): void {
-    if (this.#value?.it === it) this.#value = null
+  invalidate(resource: T): void {
+    if (this.#value?.it === resource) this.#value = null
   }
 
   /** Cancels any pending attempt and returns the resource that was open. */
   close(reason: Error): T | null {
-    this.#underway?.stop.abort(reason)
-    this.#underway = null
+    this.#pending?.stop.abort(reason)
+    this.#pending = null
     const { current } = this
     this.#value = null
     return current
   }
 
-  #begin(): { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } {
+  #startOpening(): { readonly promise: Promise<T>; readonly stop: AbortController; waiting: number } {
     const stop = new AbortController()
-    const promise = this.#open(stop.signal).then((it) => {
-      if (stop.signal.aborted) this.#discard(it)
-      else this.#value = { it }
-      if (this.#underway?.stop === stop) this.#underway = null
-      return it
+    const promise = this.#open(stop.signal).then((resource) => {
+      if (stop.signal.aborted) this.#discard(resource)
+      else this.#value = { it: resource }
+      if (this.#pending?.stop === stop) this.#pending = null
+      return resource
     })
     promise.catch(() => {
-      if (this.#underway?.stop === stop) this.#underway = null
+      if (this.#pending?.stop === stop) this.#pending = null
     })
     return { promise, stop, waiting: 0 }
   }

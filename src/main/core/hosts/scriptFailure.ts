@@ -1,13 +1,13 @@
 // Builds the errors for scripts that failed or could not start.
 import { AppError } from '../../../shared/errors.ts'
-import type { Marked } from './afterMark.ts'
-import { sudoAsks } from './sudoPassword.ts'
+import type { ScriptOutput } from './afterMark.ts'
+import { classifySudoError } from './sudoPassword.ts'
 
-export function unbegun(login: string, asRoot: boolean, stdout: Marked, stderr: Marked): AppError {
+export function createNotStartedError(login: string, asRoot: boolean, stdout: ScriptOutput, stderr: ScriptOutput): AppError {
   // Use only the last paragraph, because sudo may print its lecture before the first prompt.
-  const said = (stderr.before().trim().split('\n\n').at(-1) ?? '').slice(-500)
-  if (stdout.reached() && asRoot) {
-    const sudo = sudoAsks(said)
+  const said = (stderr.preamble().trim().split('\n\n').at(-1) ?? '').slice(-500)
+  if (stdout.reachedShell() && asRoot) {
+    const sudo = classifySudoError(said)
     return new AppError(
       'host.rootNeeded',
       sudo === 'refused'
@@ -28,10 +28,10 @@ export function unbegun(login: string, asRoot: boolean, stdout: Marked, stderr: 
 export const commandFailed = (login: string, code: number | null, stderr: string): AppError => {
   const said = stderr.trim().slice(-2000)
   const last = said.split('\n').at(-1)?.trim() ?? ''
-  const how = code === null ? 'was killed by a signal' : `exited with status ${code}`
+  const outcome = code === null ? 'was killed by a signal' : `exited with status ${code}`
   return new AppError(
     'host.commandFailed',
-    `A command on ${login} ${how}${last === '' ? '.' : `: ${last.replace(/\.$/, '')}.`}`,
+    `A command on ${login} ${outcome}${last === '' ? '.' : `: ${last.replace(/\.$/, '')}.`}`,
     {
       details: { login, code, said },
     },

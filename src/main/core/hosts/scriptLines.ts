@@ -1,24 +1,24 @@
 /** Indexes a script's output lines by their first word. */
-export class Lines {
+export class ScriptLines {
   readonly #lines = new Map<string, string[]>()
 
   constructor(text: string) {
     for (const line of text.split('\n')) {
       const space = line.indexOf(' ')
       if (space <= 0) continue
-      const word = line.slice(0, space)
-      const told = this.#lines.get(word)
-      if (told) told.push(line.slice(space + 1))
-      else this.#lines.set(word, [line.slice(space + 1)])
+      const key = line.slice(0, space)
+      const values = this.#lines.get(key)
+      if (values) values.push(line.slice(space + 1))
+      else this.#lines.set(key, [line.slice(space + 1)])
     }
   }
-  all(word: string): string[] {
-    return this.#lines.get(word) ?? []
+  all(key: string): string[] {
+    return this.#lines.get(key) ?? []
   }
-  first(word: string): string {
-    return this.all(word)[0]?.trim() ?? ''
+  first(key: string): string {
+    return this.all(key)[0]?.trim() ?? ''
   }
-  has(word: string): boolean {
-    return this.first(word) !== ''
+  has(key: string): boolean {
+    return this.first(key) !== ''
   }
 }

@@ -13,11 +13,11 @@ const never = new AbortController().signal
 
 it('a terminal stays open after Docker closes idle sockets', async () => {
   const engine = new FakeEngine(handshake)
-  const kept = new Set<Socket>()
+  const pooled = new Set<Socket>()
   let isStale = false
   engine.server.prependListener('request', ({ socket }) => {
-    if (isStale && kept.has(socket)) socket.destroy()
-    else kept.add(socket)
+    if (isStale && pooled.has(socket)) socket.destroy()
+    else pooled.add(socket)
   })
   engine.server.on('upgrade', (_request, socket) => {
     socket.write('HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n')

@@ -6,30 +6,30 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 /** Describes how to start a script and how to separate its output from that of the user's shell profile. */
 export interface ShellCommand {
   /** Arguments for `/bin/sh`. For portability, none contains a single quote, a newline or a `!` before a letter. */
-  readonly words: readonly string[]
+  readonly args: readonly string[]
   /** The start of stdin: the sudo password twice (if known), the marker, the script and any text input. */
   readonly preface: string
   /** The rest of stdin, which is then closed. If null, stdin stays open until the script exits. */
   readonly stream: string | AsyncIterable<Uint8Array> | null
   /** Whether a watchdog stops the script when stdin closes. */
-  readonly lifeline: boolean
+  readonly hasWatchdog: boolean
   /** The line printed to stdout and stderr just before the script starts. */
-  readonly started: string
+  readonly scriptMarker: string
   /** An earlier line that shows that sh started, even if sudo then failed. */
-  readonly reached: string
+  readonly shellMarker: string
 }
 
 /**
  * Switches to root if requested. Arguments: the inner script, the marker, the script's line count, the stdin
  * mode and the text input's line count.
  */
-const outer = (asRoot: boolean, hasPassword: boolean): string =>
+const buildOuterScript = (asRoot: boolean, hasPassword: boolean): string =>
   [
     'LC_ALL=C; export LC_ALL; s=$1; shift; echo; echo "$1-"; echo >&2; echo "$1-" >&2',
     // Pass $$ as the process group to kill. It stays valid because sudo replaces this process through exec.
     ...(asRoot
       ? [
-          `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${hasPassword ? byPassword : ''}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
+          `if [ "$(id -u)" -ne 0 ]; then command -v sudo >/dev/null || { echo there is no sudo >&2; exit 1; }; ${hasPassword ? sudoWithPassword : ''}exec sudo -n /bin/sh -c "$s" sh "$@" $$; fi`,
         ]
       : []),
     'exec /bin/sh -c "$s" sh "$@" $$',
@@ -40,7 +40,7 @@ const outer = (asRoot: boolean, hasPassword: boolean): string =>
  * consume the script, so a separate sudo verifies the password first. That sudo is killed as soon as it prompts
  * again, because EOF would count as another failure, and three failures lock the account.
  */
-const byPassword = [
+const sudoWithPassword = [
   'sudo -n /bin/sh -c : </dev/null >/dev/null 2>&1 || { (unset p; IFS= read -r p;',
   '{ printf "%s\\n" "$p"; sleep 15 </dev/null 2>/dev/null & } |',
   '{ /bin/sh -c "echo \\$\\$; exec sudo -k -S -p \\"\\" /bin/sh -c :" 2>&1; c=$?; echo; echo "=$c"; } 2>/dev/null |',
@@ -59,7 +59,7 @@ const byPassword = [
  * A shell defers signals while it spawns a child (vfork in dash) and then exits without stopping that child. A
  * SIGHUP 3 s later catches such orphans, so a script that needs longer to clean up must ignore SIGHUP.
  */
-const inner = [
+const innerScript = [
   'echo "$1+"; echo "$1+" >&2',
   'PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin:/snap/bin; export PATH',
   'LC_ALL=C; export LC_ALL',
@@ -75,13 +75,13 @@ const inner = [
 ].join('; ')
 
 /** Input up to this size is held in a shell variable. Larger or binary input is streamed. */
-const mostText = 256 * 1024
+const MAX_TEXT_INPUT_CHARS = 256 * 1024
 
 /**
  * @param options.input the script's stdin, or null for none
  * @param options.password the single-line sudo password, or null if unknown
  */
-export function shellCommand(
+export function buildShellCommand(
   script: string,
   options: {
     asRoot: boolean
@@ -91,20 +91,20 @@ export function shellCommand(
 ): ShellCommand {
   const { asRoot, input } = options
   const password = asRoot ? options.password : null
-  const mark = randomBytes(12).toString('hex')
-  const text = typeof input === 'string' && input.length <= mostText && !input.includes('\0') ? input : null
+  const marker = randomBytes(12).toString('hex')
+  const text = typeof input === 'string' && input.length <= MAX_TEXT_INPUT_CHARS && !input.includes('\0') ? input : null
   const mode = input === null ? 'alone' : text === null ? 'stream' : 'text'
-  const count = (of: string | null): string => String(of === null ? 0 : of.split('\n').length)
+  const countLines = (value: string | null): string => String(value === null ? 0 : value.split('\n').length)
   return {
-    words: ['-c', outer(asRoot, password !== null), 'sh', inner, mark, count(script), mode, count(text)],
-    preface: `${password === null ? '' : `${password}\n${password}\n`}${mark}\n${script}\n${text === null ? '' : `${text}\n`}`,
+    args: ['-c', buildOuterScript(asRoot, password !== null), 'sh', innerScript, marker, countLines(script), mode, countLines(text)],
+    preface: `${password === null ? '' : `${password}\n${password}\n`}${marker}\n${script}\n${text === null ? '' : `${text}\n`}`,
     stream: input !== null && text === null ? input : null,
-    lifeline: mode !== 'stream',
-    started: `${mark}+`,
-    reached: `${mark}-`,
+    hasWatchdog: mode !== 'stream',
+    scriptMarker: `${marker}+`,
+    shellMarker: `${marker}-`,
   }
 }
 
 /** Formats the command so that any login shell can run it. */
-export const commandLine = (command: ShellCommand): string =>
-  `exec /bin/sh ${command.words.map(shellQuote).join(' ')}`
+export const formatCommandLine = (command: ShellCommand): string =>
+  `exec /bin/sh ${command.args.map(shellQuote).join(' ')}`

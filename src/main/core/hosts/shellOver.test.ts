@@ -22,26 +22,26 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
 describe('a script', () => {
   it('returns its exit code, stdout and stderr', async () => {
-    const said = await shell.run('echo out; echo err >&2; exit 3', { signal: never })
-    expect(said).toEqual({ code: 3, stdout: 'out\n', stderr: 'err\n' })
+    const result = await shell.run('echo out; echo err >&2; exit 3', { signal: never })
+    expect(result).toEqual({ code: 3, stdout: 'out\n', stderr: 'err\n' })
   })
   it('can contain quotes, multiple lines and here-documents, with no trailing newline', async () => {
     const script = `a='it''s'\ncat <<'END'\n$a "\\n" !x ü\nEND\nprintf '%s|' "$a" "$#" "$@"`
-    expect(await shell.must(script, { signal: never })).toBe('$a "\\n" !x ü\nits|0|')
+    expect(await shell.runOrThrow(script, { signal: never })).toBe('$a "\\n" !x ü\nits|0|')
   })
   it('runs with /usr/sbin in PATH and the C locale', async () => {
-    const path = await shell.must('echo "$PATH $LC_ALL"', { signal: never })
+    const path = await shell.runOrThrow('echo "$PATH $LC_ALL"', { signal: never })
     expect(path).toContain(':/usr/sbin:')
     expect(path).toMatch(/ C\n$/)
   })
   it('has an empty stdin by default', async () => {
-    expect(await shell.must('cat; echo end', { signal: never })).toBe('end\n')
+    expect(await shell.runOrThrow('cat; echo end', { signal: never })).toBe('end\n')
   })
   it('does not appear in the process list, and neither does its input', async () => {
     let seen = ''
     const go = join(folder, 'go')
     const script = `read -r line\necho ready\n: a secret of the script\nwhile [ ! -e ${go} ]; do sleep 0.02; done`
-    await shell.must(script, {
+    await shell.runOrThrow(script, {
       signal: never,
       input: 'a secret of the input\n',
       onOutput: () => {
@@ -54,24 +54,24 @@ describe('a script', () => {
   })
   it('fails with the last line of stderr', async () => {
     await expect(
-      shell.must('echo first >&2; echo "no such thing" >&2; exit 4', { signal: never }),
+      shell.runOrThrow('echo first >&2; echo "no such thing" >&2; exit 4', { signal: never }),
     ).rejects.toMatchObject({
       code: 'host.commandFailed',
       message: expect.stringContaining('status 4: no such thing.'),
     })
   })
   it('fails with host.commandFailed on a syntax error', async () => {
-    await expect(shell.must('if then', { signal: never })).rejects.toMatchObject({
+    await expect(shell.runOrThrow('if then', { signal: never })).rejects.toMatchObject({
       code: 'host.commandFailed',
     })
   })
   it('reports output as it arrives', async () => {
-    const heard: string[] = []
+    const output: string[] = []
     await shell.run('echo a; echo b >&2', {
       signal: never,
-      onOutput: (text, from) => heard.push(`${from} ${text}`),
+      onOutput: (text, from) => output.push(`${from} ${text}`),
     })
-    expect(heard.sort()).toEqual(['stderr b\n', 'stdout a\n'])
+    expect(output.sort()).toEqual(['stderr b\n', 'stdout a\n'])
   })
   it('runs to completion with its output truncated at 1 MiB', async () => {
     const { code, stdout } = await shell.run('head -c 3000000 /dev/zero | tr "\\0" x; exit 5', {
@@ -82,22 +82,22 @@ describe('a script', () => {
   })
   it('can have thousands of lines', async () => {
     const lines = Array.from({ length: 3000 }, (_, at) => `x=$((x+${at}))`)
-    expect(await shell.must([...lines, 'echo $x'].join('\n'), { signal: never })).toBe('4498500\n')
+    expect(await shell.runOrThrow([...lines, 'echo $x'].join('\n'), { signal: never })).toBe('4498500\n')
   })
   it('returns null if it is killed, and 128 plus the signal if its child is', async () => {
     expect(await shell.run('kill -9 $$', { signal: never })).toMatchObject({ code: null })
     expect(await shell.run('sh -c "kill -9 \\$\\$"', { signal: never })).toMatchObject({ code: 137 })
   })
   it('finishes even if it leaves a background process running', async () => {
-    const said = await shell.run('sleep 60 & echo "$!"; exit 7', { signal: never })
-    expect(said.code).toBe(7)
-    process.kill(Number(said.stdout))
+    const result = await shell.run('sleep 60 & echo "$!"; exit 7', { signal: never })
+    expect(result.code).toBe(7)
+    process.kill(Number(result.stdout))
   })
 })
 
 describe('script input', () => {
   it('is passed unchanged, without an added newline', async () => {
-    expect(await shell.must('od -An -c | tr -d " \\n"', { signal: never, input: 'a\nb%s\\' })).toBe(
+    expect(await shell.runOrThrow('od -An -c | tr -d " \\n"', { signal: never, input: 'a\nb%s\\' })).toBe(
       'a\\nb%s\\',
     )
   })
@@ -105,13 +105,13 @@ describe('script input', () => {
     async function* bytes(): AsyncGenerator<Uint8Array> {
       for (let n = 0; n < 50; n += 1) yield new Uint8Array(100_000).fill(n)
     }
-    expect(await shell.must('wc -c', { signal: never, input: bytes() })).toMatch(/^\s*5000000\n/)
+    expect(await shell.runOrThrow('wc -c', { signal: never, input: bytes() })).toMatch(/^\s*5000000\n/)
   })
   it('does not have to be consumed', async () => {
     async function* endless(): AsyncGenerator<Uint8Array> {
       for (;;) yield new Uint8Array(100_000)
     }
-    expect(await shell.must('head -c 10 | wc -c', { signal: never, input: endless() })).toMatch(/^\s*10\n/)
+    expect(await shell.runOrThrow('head -c 10 | wc -c', { signal: never, input: endless() })).toMatch(/^\s*10\n/)
   })
   it('stops the script if it throws', async () => {
     async function* failing(): AsyncGenerator<Uint8Array> {
@@ -125,60 +125,60 @@ describe('script input', () => {
 describe('streamed output', () => {
   it('arrives in full', async () => {
     let sum = 0
-    for await (const piece of shell.bytes('head -c 9000000 /dev/urandom', { signal: never }))
-      sum += piece.length
+    for await (const chunk of shell.bytes('head -c 9000000 /dev/urandom', { signal: never }))
+      sum += chunk.length
     expect(sum).toBe(9_000_000)
   })
   it('waits for a slow reader', async () => {
     const count = join(folder, 'count')
     const script = `for i in 1 2 3 4 5 6 7 8 9 10; do head -c 1000000 /dev/zero; echo $i >${count}; done`
-    const pieces = shell.bytes(script, { signal: never })[Symbol.asyncIterator]()
-    await pieces.next()
+    const chunks = shell.bytes(script, { signal: never })[Symbol.asyncIterator]()
+    await chunks.next()
     await new Promise((resolve) => setTimeout(resolve, 300))
     expect(Number(readFileSync(count, { encoding: 'utf8', flag: 'a+' }))).toBeLessThan(5)
-    await pieces.return?.()
+    await chunks.return?.()
   })
   it('throws at the end if the script failed', async () => {
     const read = async (): Promise<void> => {
-      for await (const piece of shell.bytes('echo half; exit 9', { signal: never }))
-        expect(piece.length).toBe(5)
+      for await (const chunk of shell.bytes('echo half; exit 9', { signal: never }))
+        expect(chunk.length).toBe(5)
     }
     await expect(read()).rejects.toMatchObject({ code: 'host.commandFailed', details: { code: 9 } })
   })
 })
 
 describe('an aborted script', () => {
-  const running = (mark: string): boolean => {
+  const isRunning = (mark: string): boolean => {
     return processes()
       .split('\n')
       .some((line) => line.startsWith(`sleep ${mark}`))
   }
-  const until = async (holds: () => boolean): Promise<void> => {
-    while (!holds()) await new Promise((resolve) => setTimeout(resolve, 20))
+  const until = async (condition: () => boolean): Promise<void> => {
+    while (!condition()) await new Promise((resolve) => setTimeout(resolve, 20))
   }
   it('rejects with the abort reason and kills its child processes', async () => {
     const stop = new AbortController()
-    const said = shell.run('sleep 4711 | cat', { signal: stop.signal })
-    await until(() => running('4711'))
+    const result = shell.run('sleep 4711 | cat', { signal: stop.signal })
+    await until(() => isRunning('4711'))
     stop.abort(new Error('enough'))
-    await expect(said).rejects.toThrow('enough')
-    await until(() => !running('4711'))
+    await expect(result).rejects.toThrow('enough')
+    await until(() => !isRunning('4711'))
   })
   it('can clean up before it exits', async () => {
     const stop = new AbortController()
     const mark = join(folder, 'cleaned')
-    const said = shell.run(`trap 'echo yes >${mark}; exit' TERM\necho ready\nsleep 4712 & wait`, {
+    const result = shell.run(`trap 'echo yes >${mark}; exit' TERM\necho ready\nsleep 4712 & wait`, {
       signal: stop.signal,
       onOutput: () => stop.abort(),
     })
-    await expect(said).rejects.toThrow()
+    await expect(result).rejects.toThrow()
     await until(() => readFileSync(mark, { encoding: 'utf8', flag: 'a+' }) === 'yes\n')
   })
   it('stops when the caller stops reading its output', async () => {
-    for await (const piece of shell.bytes('echo a; sleep 4713', { signal: never })) {
-      expect(piece.length).toBe(2)
+    for await (const chunk of shell.bytes('echo a; sleep 4713', { signal: never })) {
+      expect(chunk.length).toBe(2)
       break
     }
-    await until(() => !running('4713'))
+    await until(() => !isRunning('4713'))
   })
 })

@@ -4,12 +4,12 @@ import { StringDecoder } from 'node:string_decoder'
 import { setTimeout as pause } from 'node:timers/promises'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 import type { Shell, ShellOptions, ShellResult } from './host.ts'
-import { shellCommand, type ShellCommand } from './shellCommand.ts'
-import { afterMark } from './afterMark.ts'
-import { commandFailed, unbegun } from './scriptFailure.ts'
+import { buildShellCommand, type ShellCommand } from './shellCommand.ts'
+import { skipPreamble } from './afterMark.ts'
+import { commandFailed, createNotStartedError } from './scriptFailure.ts'
 import type { SudoPassword } from './sudoPassword.ts'
 
-export interface Running {
+export interface RunningCommand {
   readonly stdin: Writable
   readonly stdout: Readable
   readonly stderr: Readable
@@ -22,62 +22,62 @@ export interface Running {
 }
 
 /** @param longRunning see ShellOptions */
-export type Start = (command: ShellCommand, signal: AbortSignal, lasting: boolean) => Promise<Running>
+export type StartCommand = (command: ShellCommand, signal: AbortSignal, longRunning: boolean) => Promise<RunningCommand>
 
-const mostKept = 1024 * 1024
+const MAX_OUTPUT_CHARS = 1024 * 1024
 /** If a background process holds the output open after exit, stop waiting this long after the last output. */
-const graceMs = 3000
+const OUTPUT_GRACE_MS = 3000
 
 /** @param login the user and host for error messages, for example `ops@10.20.0.12` */
-export function shellOver(login: string, start: Start, sudo: SudoPassword): Shell {
-  const runAtOnce = async (script: string, options: ShellOptions): Promise<ShellResult> => {
-    const session = await begin(login, start, script, options, sudo)
+export function createShell(login: string, start: StartCommand, sudo: SudoPassword): Shell {
+  const runScript = async (script: string, options: ShellOptions): Promise<ShellResult> => {
+    const session = await startSession(login, start, script, options, sudo)
     try {
-      const stdout = new Text('stdout', options)
-      const stderr = new Text('stderr', options)
+      const stdout = new OutputCollector('stdout', options)
+      const stderr = new OutputCollector('stderr', options)
       const all = Promise.all([stdout.read(session.stdout), stderr.read(session.stderr)])
-      const whole = all.then(() => session.ended)
-      const silent = session.status.then(async (code) => {
-        while (Math.max(stdout.heardAt, stderr.heardAt) + graceMs > performance.now()) await pause(200)
+      const completed = all.then(() => session.ended)
+      const exitedAndQuiet = session.status.then(async (code) => {
+        while (Math.max(stdout.lastOutputAt, stderr.lastOutputAt) + OUTPUT_GRACE_MS > performance.now()) await pause(200)
         return code
       })
-      const code = await session.outcome(Promise.race([whole, silent, session.ended.then(() => whole)]))
-      session.check()
-      return { code, stdout: stdout.kept, stderr: stderr.kept }
+      const code = await session.outcome(Promise.race([completed, exitedAndQuiet, session.ended.then(() => completed)]))
+      session.assertStarted()
+      return { code, stdout: stdout.text, stderr: stderr.text }
     } finally {
       session.close()
     }
   }
-  const mayBegin = async ({ signal, asRoot = false }: ShellOptions): Promise<void> => {
-    if (asRoot) await sudo.prove(() => runAtOnce(':', { signal, asRoot }), signal)
+  const verifySudo = async ({ signal, asRoot = false }: ShellOptions): Promise<void> => {
+    if (asRoot) await sudo.verify(() => runScript(':', { signal, asRoot }), signal)
   }
   const run = async (script: string, options: ShellOptions): Promise<ShellResult> => {
-    await mayBegin(options)
-    return runAtOnce(script, options)
+    await verifySudo(options)
+    return runScript(script, options)
   }
   return {
     run,
-    must: async (script, options) => {
+    runOrThrow: async (script, options) => {
       const { code, stdout, stderr } = await run(script, options)
       if (code !== 0) throw commandFailed(login, code, stderr)
       return stdout
     },
     bytes: async function* (script, options) {
-      await mayBegin(options)
-      const session = await begin(login, start, script, options, sudo)
+      await verifySudo(options)
+      const session = await startSession(login, start, script, options, sudo)
       try {
-        const stderr = new Text('stderr', options)
-        const heard = stderr.read(session.stderr)
-        heard.catch(() => {})
-        const pieces = session.stdout[Symbol.asyncIterator]()
+        const stderr = new OutputCollector('stderr', options)
+        const stderrDone = stderr.read(session.stderr)
+        stderrDone.catch(() => {})
+        const chunks = session.stdout[Symbol.asyncIterator]()
         for (;;) {
-          const next = await session.outcome(pieces.next())
+          const next = await session.outcome(chunks.next())
           if (next.done === true) break
           yield next.value
         }
-        const [code] = await session.outcome(Promise.all([session.ended, heard]))
-        session.check()
-        if (code !== 0) throw commandFailed(login, code, stderr.kept)
+        const [code] = await session.outcome(Promise.all([session.ended, stderrDone]))
+        session.assertStarted()
+        if (code !== 0) throw commandFailed(login, code, stderr.text)
       } finally {
         session.close()
       }
@@ -93,20 +93,20 @@ interface Session {
   /** Awaits `work`, but rejects if the signal aborts, the connection drops or the input fails first. */
   outcome<T>(work: Promise<T>): Promise<T>
   /** @throws AppError if the script never started */
-  check(): void
+  assertStarted(): void
   close(): void
 }
 
-async function begin(
+async function startSession(
   login: string,
-  start: Start,
+  start: StartCommand,
   script: string,
   options: ShellOptions,
   sudo: SudoPassword,
 ): Promise<Session> {
-  const { signal, asRoot = false, input = null, lasting = false } = options
-  const command = shellCommand(script, { asRoot, input, password: sudo.password })
-  const running = await start(command, signal, lasting)
+  const { signal, asRoot = false, input = null, longRunning = false } = options
+  const command = buildShellCommand(script, { asRoot, input, password: sudo.password })
+  const running = await start(command, signal, longRunning)
   const stopped = new AbortController()
   const stop = (reason: unknown): void => stopped.abort(reason)
   const onAbort = (): void => stop(signal.reason)
@@ -120,19 +120,19 @@ async function begin(
   const outcome = raceAgainst(broken)
   if (signal.aborted) onAbort()
   running.ended.catch(stop)
-  feed(running.stdin, command, stopped.signal).catch(stop)
-  const stdout = afterMark(running.stdout, command)
-  const stderr = afterMark(running.stderr, command)
+  writeInput(running.stdin, command, stopped.signal).catch(stop)
+  const stdout = skipPreamble(running.stdout, command)
+  const stderr = skipPreamble(running.stderr, command)
   return {
-    stdout: stdout.pieces,
-    stderr: stderr.pieces,
+    stdout: stdout.chunks,
+    stderr: stderr.chunks,
     status: running.status,
     ended: running.ended,
     outcome,
-    check: () => {
-      if (stdout.begun()) return
-      const error = unbegun(login, asRoot, stdout, stderr)
-      sudo.heed(error)
+    assertStarted: () => {
+      if (stdout.hasStarted()) return
+      const error = createNotStartedError(login, asRoot, stdout, stderr)
+      sudo.recordFailure(error)
       throw error
     },
     close: () => {
@@ -143,39 +143,39 @@ async function begin(
 }
 
 /** Writes the script and its input. It is not an error if the command exits without reading everything. */
-async function feed(stdin: Writable, { preface, stream }: ShellCommand, signal: AbortSignal): Promise<void> {
+async function writeInput(stdin: Writable, { preface, stream }: ShellCommand, signal: AbortSignal): Promise<void> {
   stdin.on('error', () => {})
   stdin.write(preface)
   if (stream === null) return
-  for await (const piece of typeof stream === 'string' ? [stream] : stream) {
+  for await (const chunk of typeof stream === 'string' ? [stream] : stream) {
     if (!stdin.writable) return
-    if (!stdin.write(piece)) await drained(stdin, signal)
+    if (!stdin.write(chunk)) await waitForDrain(stdin, signal)
     if (signal.aborted) return
   }
   stdin.end()
 }
 
 /** Also resolves if the stream closes or the signal aborts. */
-function drained(stdin: Writable, signal: AbortSignal): Promise<void> {
+function waitForDrain(stdin: Writable, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
-      for (const event of endings) stdin.off(event, done)
+      for (const event of drainEvents) stdin.off(event, done)
       signal.removeEventListener('abort', done)
       resolve()
     }
-    for (const event of endings) stdin.once(event, done)
+    for (const event of drainEvents) stdin.once(event, done)
     signal.addEventListener('abort', done, { once: true })
     if (signal.aborted || !stdin.writable || !stdin.writableNeedDrain) done()
   })
 }
-const endings = ['drain', 'close', 'error'] as const
+const drainEvents = ['drain', 'close', 'error'] as const
 
 /** Stores the first 1 MiB of a stream. The rest is still read and passed to `onOutput`. */
-class Text {
+class OutputCollector {
   readonly #name: 'stdout' | 'stderr'
   readonly #onOutput: ShellOptions['onOutput']
-  kept = ''
-  heardAt = performance.now()
+  text = ''
+  lastOutputAt = performance.now()
 
   constructor(name: 'stdout' | 'stderr', { onOutput }: ShellOptions) {
     this.#name = name
@@ -184,16 +184,16 @@ class Text {
 
   async read(from: AsyncIterable<Uint8Array>): Promise<void> {
     const decoder = new StringDecoder('utf8')
-    for await (const piece of from) {
-      this.heardAt = performance.now()
-      this.#hear(decoder.write(Buffer.from(piece.buffer, piece.byteOffset, piece.length)))
+    for await (const chunk of from) {
+      this.lastOutputAt = performance.now()
+      this.#append(decoder.write(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)))
     }
-    this.#hear(decoder.end())
+    this.#append(decoder.end())
   }
 
-  #hear(text: string): void {
+  #append(text: string): void {
     if (text === '') return
     this.#onOutput?.(text, this.#name)
-    if (this.kept.length < mostKept) this.kept = (this.kept + text).slice(0, mostKept)
+    if (this.text.length < MAX_OUTPUT_CHARS) this.text = (this.text + text).slice(0, MAX_OUTPUT_CHARS)
   }
 }

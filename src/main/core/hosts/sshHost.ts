@@ -5,15 +5,15 @@ import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
-import type { Ask, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { PromptUser, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openSshLink } from '../docker/openLink.ts'
 import { hostAddress } from './address.ts'
 import type { Host, HostTerminal, Shell } from './host.ts'
-import { Opening } from './opening.ts'
-import { shellOver } from './shellOver.ts'
-import { SshStanding } from './sshStanding.ts'
-import { SudoPassword, sudoPasswordOf, type WrongPasswords } from './sudoPassword.ts'
+import { SharedResource } from './opening.ts'
+import { createShell } from './shellOver.ts'
+import { SshHostConnection } from './sshStanding.ts'
+import { SudoPassword, sudoPasswordOf, type RejectedPasswords } from './sudoPassword.ts'
 
 /** An idle connection is closed after this time and reopened on the next use. */
 const IDLE_TIMEOUT_MS = 15 * 60_000
@@ -21,9 +21,9 @@ const IDLE_TIMEOUT_MS = 15 * 60_000
 export class SshHost implements Host {
   readonly address: string
   readonly overSsh = true
-  readonly #standing: Opening<SshStanding>
+  readonly #connection: SharedResource<SshHostConnection>
   /** Includes draining connections, which accept no new work but are still in use. */
-  readonly #all = new Set<SshStanding>()
+  readonly #allConnections = new Set<SshHostConnection>()
   readonly #shell: Shell
   #closed = false
 
@@ -31,34 +31,34 @@ export class SshHost implements Host {
     endpoint: SshEndpoint,
     secrets: EndpointSecrets,
     deps: LinkDeps,
-    options: { wrong: WrongPasswords; asker?: () => Ask | null; idleMs?: number },
+    options: { rejectedPasswords: RejectedPasswords; getPrompter?: () => PromptUser | null; idleMs?: number },
   ) {
     this.address = hostAddress(endpoint)
-    this.#standing = new Opening(
+    this.#connection = new SharedResource(
       async (signal) => {
         const ssh = await openSshLink(endpoint, secrets, deps, {
           signal,
           onStep: () => {},
-          ask: options.asker?.() ?? null,
+          ask: options.getPrompter?.() ?? null,
         })
-        const standing: SshStanding = new SshStanding(
+        const connection: SshHostConnection = new SshHostConnection(
           ssh,
           endpoint,
           deps,
-          () => this.#standing.lost(standing),
+          () => this.#connection.invalidate(connection),
           options.idleMs ?? IDLE_TIMEOUT_MS,
         )
-        this.#all.add(standing)
-        void standing.ended.then(() => this.#all.delete(standing))
-        return standing
+        this.#allConnections.add(connection)
+        void connection.ended.then(() => this.#allConnections.delete(connection))
+        return connection
       },
-      (standing) => standing.close(),
+      (connection) => connection.close(),
     )
     const login = hopName(endpoint)
-    this.#shell = shellOver(
+    this.#shell = createShell(
       login,
-      async (command, signal, lasting) => (await this.#get(signal)).start(command, signal, lasting),
-      new SudoPassword(sudoPasswordOf(endpoint, secrets), login, options.wrong),
+      async (command, signal, longRunning) => (await this.#get(signal)).start(command, signal, longRunning),
+      new SudoPassword(sudoPasswordOf(endpoint, secrets), login, options.rejectedPasswords),
     )
   }
 
@@ -71,8 +71,8 @@ export class SshHost implements Host {
     return (await this.#get(signal)).engine(signal)
   }
 
-  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
-    return (await this.#get(signal)).terminal(words, size, signal)
+  async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+    return (await this.#get(signal)).terminal(argv, size, signal)
   }
 
   async listen(
@@ -89,20 +89,20 @@ export class SshHost implements Host {
 
   async leave(): Promise<void> {
     this.#closed = true
-    this.#standing.close(gone())?.leave()
-    await Promise.all([...this.#all].map(({ ended }) => ended))
+    this.#connection.close(createClosedError())?.drain()
+    await Promise.all([...this.#allConnections].map(({ ended }) => ended))
   }
 
   async close(): Promise<void> {
     this.#closed = true
-    this.#standing.close(gone())
-    for (const standing of this.#all) standing.close()
+    this.#connection.close(createClosedError())
+    for (const connection of this.#allConnections) connection.close()
   }
 
-  async #get(signal: AbortSignal): Promise<SshStanding> {
-    if (this.#closed) throw gone()
-    return this.#standing.get(signal)
+  async #get(signal: AbortSignal): Promise<SshHostConnection> {
+    if (this.#closed) throw createClosedError()
+    return this.#connection.get(signal)
   }
 }
 
-const gone = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')
+const createClosedError = (): AppError => new AppError('cancelled', 'The connection to the host was closed.')

@@ -16,26 +16,26 @@ afterEach(async () => {
 })
 
 /** Starts an SSH server that builds each command's result by calling `respond` with the output marker. */
-async function machine(
-  says: (mark: string) => { stdout: string; stderr: string; status: number },
+async function startHost(
+  respond: (marker: string) => { stdout: string; stderr: string; status: number },
   refused = 0,
 ): Promise<Host> {
   server = await startSshServer({
     login: (context) => context.accept(),
-    command: (line) => says(/ ([0-9a-f]{24}) /.exec(line.replaceAll("'", ''))?.[1] ?? ''),
+    command: (line) => respond(/ ([0-9a-f]{24}) /.exec(line.replaceAll("'", ''))?.[1] ?? ''),
     refused,
   })
   return hostAt(server, folder)
 }
 
 it('an immediate command failure is not reported as a lost connection', async () => {
-  const host = await machine((mark) => ({
-    stdout: `\n${mark}-\n`,
-    stderr: `\n${mark}-\nthere is no sudo\n`,
+  const host = await startHost((marker) => ({
+    stdout: `\n${marker}-\n`,
+    stderr: `\n${marker}-\nthere is no sudo\n`,
     status: 1,
   }))
   const shell = await host.shell(never)
-  await expect(shell.must(':', { signal: never, asRoot: true })).rejects.toMatchObject({
+  await expect(shell.runOrThrow(':', { signal: never, asRoot: true })).rejects.toMatchObject({
     code: 'host.rootNeeded',
     message: expect.stringContaining('there is no sudo'),
   })
@@ -43,21 +43,21 @@ it('an immediate command failure is not reported as a lost connection', async ()
 })
 
 it('retries while the server still counts closed sessions', async () => {
-  const host = await machine(
-    (mark) => ({ stdout: `\n${mark}-\n${mark}+\nhere\n`, stderr: `\n${mark}-\n${mark}+\n`, status: 0 }),
+  const host = await startHost(
+    (marker) => ({ stdout: `\n${marker}-\n${marker}+\nhere\n`, stderr: `\n${marker}-\n${marker}+\n`, status: 0 }),
     3,
   )
   const shell = await host.shell(never)
-  expect(await shell.must('echo here', { signal: never })).toBe('here\n')
+  expect(await shell.runOrThrow('echo here', { signal: never })).toBe('here\n')
   await host.close()
 })
 
 it('releases script slots if the server rejects every session', async () => {
-  const host = await machine(() => ({ stdout: '', stderr: '', status: 0 }), Number.POSITIVE_INFINITY)
+  const host = await startHost(() => ({ stdout: '', stderr: '', status: 0 }), Number.POSITIVE_INFINITY)
   const shell = await host.shell(never)
   for (const _ of [1, 2]) {
     // Fill every script slot.
-    const all = await Promise.allSettled(Array.from({ length: 5 }, () => shell.must(':', { signal: never })))
+    const all = await Promise.allSettled(Array.from({ length: 5 }, () => shell.runOrThrow(':', { signal: never })))
     for (const each of all)
       expect(each).toMatchObject({
         status: 'rejected',
@@ -68,17 +68,17 @@ it('releases script slots if the server rejects every session', async () => {
 })
 
 it('releases the slot when a reader stops early', async () => {
-  const host = await machine((mark) => ({
-    stdout: `\n${mark}-\n${mark}+\n${'here '.repeat(100_000)}`,
-    stderr: `\n${mark}-\n${mark}+\n`,
+  const host = await startHost((marker) => ({
+    stdout: `\n${marker}-\n${marker}+\n${'here '.repeat(100_000)}`,
+    stderr: `\n${marker}-\n${marker}+\n`,
     status: 0,
   }))
   const shell = await host.shell(never)
   for (const _ of [1, 2]) {
     // Only one long-running script can run at a time.
     const stop = AbortSignal.timeout(4000)
-    for await (const piece of shell.bytes('yes here', { signal: stop, lasting: true })) {
-      expect(Buffer.from(piece).toString()).toMatch(/^here/)
+    for await (const chunk of shell.bytes('yes here', { signal: stop, longRunning: true })) {
+      expect(Buffer.from(chunk).toString()).toMatch(/^here/)
       break
     }
   }

@@ -2,8 +2,8 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Channel } from '../ssh/hopClient.ts'
 import { isRefused, type SshLink } from '../docker/sshLink.ts'
-import { commandLine, type ShellCommand } from './shellCommand.ts'
-import type { Running } from './shellOver.ts'
+import { formatCommandLine, type ShellCommand } from './shellCommand.ts'
+import type { RunningCommand } from './shellOver.ts'
 
 /**
  * @param name the user and host for error messages
@@ -12,43 +12,43 @@ import type { Running } from './shellOver.ts'
  * @param release called when the session is free again or could not be opened
  * @throws AppError link.lost, or the signal's reason
  */
-export async function startOver(
+export async function startSshCommand(
   ssh: SshLink,
   name: string,
   command: ShellCommand,
   signal: AbortSignal,
   silence: AbortSignal,
   release: () => void,
-): Promise<Running> {
+): Promise<RunningCommand> {
   let channel: Channel
   try {
-    channel = await ssh.exec(commandLine(command), AbortSignal.any([signal, silence]))
+    channel = await ssh.exec(formatCommandLine(command), AbortSignal.any([signal, silence]))
   } catch (cause) {
     release()
     if (signal.aborted) throw cause
-    const why = isRefused(cause) ? 'the SSH server does not allow more sessions' : 'the connection was lost'
-    throw new AppError('link.lost', `Could not start a command on ${name}: ${why}.`, { cause })
+    const reason = isRefused(cause) ? 'the SSH server does not allow more sessions' : 'the connection was lost'
+    throw new AppError('link.lost', `Could not start a command on ${name}: ${reason}.`, { cause })
   }
-  let isOver = false
+  let hasExited = false
   const status = new Promise<number | null>((resolve) => {
     channel.on('exit', (code: number | null) => {
-      isOver = true
+      hasExited = true
       resolve(code)
     })
   })
   channel.on('error', () => {}) // Failures are reported through `ended`
   channel.stderr.on('error', () => {})
   const ended = new Promise<number | null>((resolve, reject) => {
-    const lost = (): void => {
+    const onLost = (): void => {
       release()
       reject(new AppError('link.lost', `The connection to ${name} was lost while a command was running.`))
     }
-    silence.addEventListener('abort', lost, { once: true })
+    silence.addEventListener('abort', onLost, { once: true })
     // 'close' repeats the exit code. A command that fails immediately emits 'exit' before we can listen.
     channel.on('close', (code?: number | null) => {
-      silence.removeEventListener('abort', lost)
-      isOver = true
-      if (code === undefined) return lost()
+      silence.removeEventListener('abort', onLost)
+      hasExited = true
+      if (code === undefined) return onLost()
       release()
       resolve(code)
     })
@@ -61,7 +61,7 @@ export async function startOver(
     ended,
     kill: () => {
       // Commands with a watchdog stop when stdin closes. OpenSSH 7.9+ forwards signals while stdin is open.
-      if (!isOver && !command.lifeline) channel.signal('TERM')
+      if (!hasExited && !command.hasWatchdog) channel.signal('TERM')
       channel.close()
       // Unread data would keep the channel and its session open. An abandoned reader leaves a 'readable'
       // listener behind, which prevents the stream from flowing.

@@ -3,51 +3,51 @@ import type { Duplex } from 'node:stream'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { withinAttempt } from '../docker/attempt.ts'
+import { runAttempt } from '../docker/attempt.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
 import { startHeartbeat } from '../docker/heartbeat.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { engineOver } from '../docker/sshAgent.ts'
+import { connectEngineOverSsh } from '../docker/sshAgent.ts'
 import type { SshLink } from '../docker/sshLink.ts'
 import type { ShellCommand } from './shellCommand.ts'
-import type { Running } from './shellOver.ts'
-import { Slots } from '../jobs/slots.ts'
+import type { RunningCommand } from './shellOver.ts'
+import { Semaphore } from '../jobs/slots.ts'
 import { startPeriodicJob } from '../jobs/periodicJob.ts'
-import { startOver } from './sshRunning.ts'
-import { terminalOver } from './sshTerminal.ts'
-import { StandingEngine } from './standingEngine.ts'
+import { startSshCommand } from './sshRunning.ts'
+import { openSshTerminal } from './sshTerminal.ts'
+import { CachedEngine } from './standingEngine.ts'
 import type { HostTerminal } from './host.ts'
 
 /**
  * sshd allows 10 sessions per connection (MaxSessions): 5 for scripts, 1 for a long-running script, 3 for
  * Docker's dial-stdio and 1 for its ping.
  */
-const scripts = 5
-const lastingScripts = 1
-const dialStdio = 3
+const MAX_SCRIPTS = 5
+const MAX_LONG_RUNNING_SCRIPTS = 1
+const MAX_DIAL_STDIO_SESSIONS = 3
 /** The shorter idle timeout that applies after a long-running script exits. */
-const afterLastingMs = 60_000
+const SHORT_IDLE_TIMEOUT_MS = 60_000
 /** Lower limits for when the cluster connection shares this SSH connection and uses the other sessions. */
-const crowded = { scripts: 3, dialStdio: 1 }
+const sharedSessionLimits = { scripts: 3, dialStdio: 1 }
 /** Terminals use script slots but must leave this many free. */
-const besideTerminals = 2
+const RESERVED_SCRIPT_SLOTS = 2
 /** How long builds, pulls and uploads survive while the host is not responding. */
-const transfersMs = 60_000
-const lookEveryMs = 500
+const TRANSFER_GRACE_MS = 60_000
+const POLL_INTERVAL_MS = 500
 
 /**
  * When the host stops responding, the next caller opens a new connection. Terminals and forwarded ports cannot
  * be moved, so they stay on this connection until TCP times out, as they would with the ssh command.
  */
-export class SshStanding {
+export class SshHostConnection {
   readonly #ssh: SshLink
   readonly #endpoint: SshEndpoint
-  readonly #slots: Slots
-  readonly #mostTerminals: number
-  readonly #lastingSlots = new Slots(lastingScripts)
-  readonly #engine: StandingEngine
-  readonly #onLeft: () => void
+  readonly #slots: Semaphore
+  readonly #maxTerminals: number
+  readonly #longRunningSlots = new Semaphore(MAX_LONG_RUNNING_SCRIPTS)
+  readonly #engine: CachedEngine
+  readonly #onDrain: () => void
   readonly #idleMs: number
   readonly #log: LinkDeps['log']
   readonly #onResume: LinkDeps['onResume']
@@ -59,39 +59,39 @@ export class SshStanding {
   readonly #streams = new Set<Duplex>()
   /** Resolves when the connection closes. */
   readonly ended: Promise<void>
-  #tellEnd = (): void => {}
-  #isLeft = false
-  #isOver = false
+  #resolveEnded = (): void => {}
+  #isDraining = false
+  #isClosed = false
   /** The number of running or queued scripts and pending engine requests. */
   #busy = 0
   #usedAt = performance.now()
-  #patienceMs: number
+  #currentIdleTimeoutMs: number
   #terminals = 0
 
   /**
    * @param onDrain called once, when the connection stops accepting new work
    * @param idleMs how long the connection stays open after its last use
    */
-  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onLeft: () => void, idleMs: number) {
+  constructor(ssh: SshLink, endpoint: SshEndpoint, deps: LinkDeps, onDrain: () => void, idleMs: number) {
     this.#ssh = ssh
     this.#endpoint = endpoint
-    this.#onLeft = onLeft
+    this.#onDrain = onDrain
     // Stay connected if the login needed a one-time code, so that the user is not prompted again.
-    this.#idleMs = ssh.costsAnswer ? Number.POSITIVE_INFINITY : idleMs
+    this.#idleMs = ssh.requiresPrompt ? Number.POSITIVE_INFINITY : idleMs
     this.#log = deps.log
     this.#onResume = deps.onResume
-    this.#patienceMs = this.#idleMs
-    const places = ssh.isCrowded ? crowded : { scripts, dialStdio }
-    this.#slots = new Slots(places.scripts)
-    this.#mostTerminals = places.scripts - besideTerminals
+    this.#currentIdleTimeoutMs = this.#idleMs
+    const limits = ssh.competesForSessions ? sharedSessionLimits : { scripts: MAX_SCRIPTS, dialStdio: MAX_DIAL_STDIO_SESSIONS }
+    this.#slots = new Semaphore(limits.scripts)
+    this.#maxTerminals = limits.scripts - RESERVED_SCRIPT_SLOTS
     this.ended = new Promise((resolve) => {
-      this.#tellEnd = resolve
+      this.#resolveEnded = resolve
     })
-    this.#engine = new StandingEngine((signal) =>
-      withinAttempt(
+    this.#engine = new CachedEngine((signal) =>
+      runAttempt(
         `Looking for Docker on ${endpoint.host}`,
         { signal, onStep: () => {}, ask: null },
-        (attempt) => engineOver(ssh, endpoint, deps, attempt, places.dialStdio),
+        (attempt) => connectEngineOverSsh(ssh, endpoint, deps, attempt, limits.dialStdio),
       ),
     )
     this.#stopIdleCheck = this.#startCheck(Math.min(idleMs, 60_000), () => {
@@ -101,15 +101,15 @@ export class SshStanding {
       this.#log('info', 'connection to host lost', { to: hopName(endpoint) })
       this.#end(true)
     })
-    this.#listen()
+    this.#startHeartbeat()
   }
 
   /** @throws AppError link.lost, or the signal's reason */
-  async start(command: ShellCommand, signal: AbortSignal, lasting = false): Promise<Running> {
+  async start(command: ShellCommand, signal: AbortSignal, longRunning = false): Promise<RunningCommand> {
     const done = this.#use()
     try {
-      const release = await (lasting ? this.#lastingSlots : this.#slots).take(signal)
-      return await startOver(
+      const release = await (longRunning ? this.#longRunningSlots : this.#slots).acquire(signal)
+      return await startSshCommand(
         this.#ssh,
         hopName(this.#endpoint),
         command,
@@ -119,8 +119,8 @@ export class SshStanding {
           release()
           done()
           // Nobody is viewing metrics anymore, so avoid keeping a connection to every node open.
-          if (lasting && Number.isFinite(this.#idleMs))
-            this.#patienceMs = Math.min(this.#idleMs, afterLastingMs)
+          if (longRunning && Number.isFinite(this.#idleMs))
+            this.#currentIdleTimeoutMs = Math.min(this.#idleMs, SHORT_IDLE_TIMEOUT_MS)
         },
       )
     } catch (error) {
@@ -130,12 +130,12 @@ export class SshStanding {
   }
 
   /** @throws AppError terminal.tooMany, link.lost, or the signal's reason */
-  async terminal(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
+  async terminal(argv: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<HostTerminal> {
     const name = hopName(this.#endpoint)
-    if (this.#terminals >= this.#mostTerminals)
+    if (this.#terminals >= this.#maxTerminals)
       throw new AppError(
         'terminal.tooMany',
-        `${formatShells(this.#mostTerminals)} open on ${name}: its SSH server allows a limited number of sessions.`,
+        `${formatShells(this.#maxTerminals)} open on ${name}: its SSH server allows a limited number of sessions.`,
       )
     this.#terminals += 1
     const done = this.#use()
@@ -147,9 +147,9 @@ export class SshStanding {
     }
     try {
       const until = this.#untilSilent(signal)
-      release = await this.#slots.take(until)
-      const terminal = await terminalOver(this.#ssh, name, words, size, until, end)
-      this.#hold(terminal.stream)
+      release = await this.#slots.acquire(until)
+      const terminal = await openSshTerminal(this.#ssh, name, argv, size, until, end)
+      this.#trackStream(terminal.stream)
       return terminal
     } catch (error) {
       end()
@@ -163,7 +163,7 @@ export class SshStanding {
     try {
       const channel = await this.#ssh.forward(address, port, this.#untilSilent(signal))
       channel.once('close', done)
-      this.#hold(channel)
+      this.#trackStream(channel)
       return channel
     } catch (cause) {
       done()
@@ -204,13 +204,13 @@ export class SshStanding {
   }
 
   /** Stops accepting new work and closes the connection once it is no longer in use. */
-  leave(): void {
-    if (this.#isLeft) return
-    this.#isLeft = true
-    this.#onLeft()
-    void this.#engine.leave()
-    const stop = this.#startCheck(lookEveryMs, () => {
-      if (!this.#isOver && this.#isInUse()) return
+  drain(): void {
+    if (this.#isDraining) return
+    this.#isDraining = true
+    this.#onDrain()
+    void this.#engine.drain()
+    const stop = this.#startCheck(POLL_INTERVAL_MS, () => {
+      if (!this.#isClosed && this.#isInUse()) return
       stop()
       this.#end(false)
     })
@@ -229,45 +229,45 @@ export class SshStanding {
     })
   }
 
-  #listen(): void {
+  #startHeartbeat(): void {
     this.#stopHeartbeat = startHeartbeat(
       { ping: (stop) => this.#ssh.ping(stop), bytesRead: () => this.#ssh.bytesRead },
       () => {},
-      () => this.#fallSilent(),
+      () => this.#handleUnresponsive(),
       { onResume: this.#onResume },
     )
   }
 
-  #fallSilent(): void {
-    if (this.#isOver) return
+  #handleUnresponsive(): void {
+    if (this.#isClosed) return
     this.#log('info', 'host is not responding', { to: hopName(this.#endpoint) })
-    this.leave()
+    this.drain()
     this.#silence.abort(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
-    this.#tellSilence(true)
+    this.#setSilent(true)
     // Give pending requests a tick to fail before checking whether the connection is still in use.
     setImmediate(() => this.#isInUse() || this.#end(true))
     const since = performance.now()
-    const heard = this.#ssh.bytesRead
-    const stop = this.#startCheck(lookEveryMs, () => {
-      const speaks = this.#ssh.bytesRead !== heard
-      if (!speaks && !this.#isOver) {
-        if (performance.now() - since > transfersMs)
+    const bytesBefore = this.#ssh.bytesRead
+    const stop = this.#startCheck(POLL_INTERVAL_MS, () => {
+      const hasRecovered = this.#ssh.bytesRead !== bytesBefore
+      if (!hasRecovered && !this.#isClosed) {
+        if (performance.now() - since > TRANSFER_GRACE_MS)
           this.#engine.endRequests(new AppError('link.lost', `${hopName(this.#endpoint)} is not responding.`))
         return
       }
       stop()
-      if (this.#isOver) return
-      this.#tellSilence(false)
-      this.#listen()
+      if (this.#isClosed) return
+      this.#setSilent(false)
+      this.#startHeartbeat()
     })
   }
 
-  #tellSilence(isSilent: boolean): void {
+  #setSilent(isSilent: boolean): void {
     this.#engine.setSilent(isSilent)
     for (const stream of this.#streams) stream.emit('silent', isSilent)
   }
 
-  #hold(stream: Duplex): void {
+  #trackStream(stream: Duplex): void {
     this.#streams.add(stream)
     stream.once('close', () => this.#streams.delete(stream))
   }
@@ -278,7 +278,7 @@ export class SshStanding {
 
   #use(): () => void {
     this.#busy += 1
-    this.#patienceMs = this.#idleMs
+    this.#currentIdleTimeoutMs = this.#idleMs
     let isDone = false
     return () => {
       if (isDone) return
@@ -294,16 +294,16 @@ export class SshStanding {
 
   #isIdle(): boolean {
     if (this.#isInUse()) this.#usedAt = performance.now()
-    return performance.now() - this.#usedAt >= this.#patienceMs
+    return performance.now() - this.#usedAt >= this.#currentIdleTimeoutMs
   }
 
   #end(abrupt: boolean): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#stopHeartbeat()
     this.#stopIdleCheck()
-    this.leave()
-    this.#tellEnd()
+    this.drain()
+    this.#resolveEnded()
     this.#engine.close(new AppError('link.lost', 'The connection to the host was closed.'))
     if (abrupt) this.#ssh.destroy()
     else this.#ssh.close()

@@ -9,15 +9,15 @@ import type { HostTerminal } from './host.ts'
  * @param release called once, when the session is free again
  * @throws AppError link.lost, or the signal's reason
  */
-export async function terminalOver(
+export async function openSshTerminal(
   ssh: SshLink,
   name: string,
-  words: readonly string[],
+  argv: readonly string[],
   size: TerminalSize,
   signal: AbortSignal,
   release: () => void,
 ): Promise<HostTerminal> {
-  const line = `exec /bin/sh ${words.map(shellQuote).join(' ')}`
+  const line = `exec /bin/sh ${argv.map(shellQuote).join(' ')}`
   const channel = await ssh.terminal(line, size, signal).catch((cause: unknown) => {
     if (signal.aborted) throw cause
     throw new AppError('link.lost', `Could not open a terminal on ${name}.`, { cause })

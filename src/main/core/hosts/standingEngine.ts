@@ -3,18 +3,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { EngineLink } from '../docker/engineLink.ts'
-import { Opening } from './opening.ts'
+import { SharedResource } from './opening.ts'
 
-const patienceMs = 4000
-const lookEveryMs = 1000
+const PING_TIMEOUT_MS = 4000
+const POLL_INTERVAL_MS = 1000
 
-export class StandingEngine {
-  readonly #opening: Opening<EngineLink>
+export class CachedEngine {
+  readonly #connection: SharedResource<EngineLink>
   /** Connections that accept no new work but are still used by terminals, builds or pulls. */
-  readonly #left = new Set<EngineLink>()
+  readonly #draining = new Set<EngineLink>()
 
   constructor(open: (signal: AbortSignal) => Promise<EngineLink>) {
-    this.#opening = new Opening(open, (link) => link.close())
+    this.#connection = new SharedResource(open, (link) => link.close())
   }
 
   get inUse(): boolean {
@@ -23,18 +23,18 @@ export class StandingEngine {
 
   /** @throws AppError docker.*, or the signal's reason */
   async get(signal: AbortSignal): Promise<Engine> {
-    const known = this.#opening.current
-    if (known) {
-      if (await answersStill(known, signal)) return known.engine
-      void this.#leave(known)
+    const cached = this.#connection.current
+    if (cached) {
+      if (await isResponding(cached, signal)) return cached.engine
+      void this.#drain(cached)
     }
-    return (await this.#opening.get(signal)).engine
+    return (await this.#connection.get(signal)).engine
   }
 
   /** Stops handing out the current connection. Resolves once it is idle and has been closed. */
-  async leave(): Promise<void> {
-    const { current } = this.#opening
-    if (current) await this.#leave(current)
+  async drain(): Promise<void> {
+    const { current } = this.#connection
+    if (current) await this.#drain(current)
   }
 
   /** See EngineLink.setSilent. Pending reads fail, terminals are notified and other requests keep waiting. */
@@ -48,22 +48,22 @@ export class StandingEngine {
   }
 
   close(reason: AppError): void {
-    this.#opening.close(reason)?.close(true)
-    for (const link of this.#left) link.close(true)
-    this.#left.clear()
+    this.#connection.close(reason)?.close(true)
+    for (const link of this.#draining) link.close(true)
+    this.#draining.clear()
   }
 
   #links(): EngineLink[] {
-    const { current } = this.#opening
-    return current ? [current, ...this.#left] : [...this.#left]
+    const { current } = this.#connection
+    return current ? [current, ...this.#draining] : [...this.#draining]
   }
 
-  async #leave(link: EngineLink): Promise<void> {
-    this.#opening.lost(link)
-    if (this.#left.has(link)) return
-    this.#left.add(link)
-    while (this.#left.has(link) && link.inUse()) await pause(lookEveryMs, null, { ref: false })
-    if (this.#left.delete(link)) link.close(true)
+  async #drain(link: EngineLink): Promise<void> {
+    this.#connection.invalidate(link)
+    if (this.#draining.has(link)) return
+    this.#draining.add(link)
+    while (this.#draining.has(link) && link.inUse()) await pause(POLL_INTERVAL_MS, null, { ref: false })
+    if (this.#draining.delete(link)) link.close(true)
   }
 }
 
@@ -71,14 +71,14 @@ export class StandingEngine {
  * A ping that times out still counts as a success if other data arrived, for example during a large download.
  * Throws the signal's reason if the caller aborts.
  */
-async function answersStill(link: EngineLink, signal: AbortSignal): Promise<boolean> {
-  const heard = link.bytesRead()
-  const limit = AbortSignal.timeout(patienceMs)
+async function isResponding(link: EngineLink, signal: AbortSignal): Promise<boolean> {
+  const bytesBefore = link.bytesRead()
+  const limit = AbortSignal.timeout(PING_TIMEOUT_MS)
   try {
     await link.ping(AbortSignal.any([signal, limit]))
     return true
   } catch {
     signal.throwIfAborted()
-    return limit.aborted && link.inUse() && link.bytesRead() > heard
+    return limit.aborted && link.inUse() && link.bytesRead() > bytesBefore
   }
 }

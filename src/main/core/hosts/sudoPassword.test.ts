@@ -9,15 +9,15 @@ import type { Shell } from './host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { sshTo } from '../../../testing/lab/labMachines.ts'
 import { openHost } from './openHost.ts'
-import { sudoAsks, SudoPassword, sudoPasswordOf, WrongPasswords } from './sudoPassword.ts'
+import { classifySudoError, SudoPassword, sudoPasswordOf, RejectedPasswords } from './sudoPassword.ts'
 
 const never = new AbortController().signal
 const asRoot = { signal: never, asRoot: true }
 let folder = ''
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'swarmdeck-sudo-'))
-  program('id', 'echo 1000')
-  program(
+  writeExecutable('id', 'echo 1000')
+  writeExecutable(
     'sudo',
     `{ printf '%s\\n' "$*"; env; } >>${folder}/seen
 lecture='We trust you have received the usual lecture.'
@@ -37,11 +37,11 @@ exit 1`,
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-const program = (name: string, script: string): void => {
+const writeExecutable = (name: string, script: string): void => {
   writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`)
   chmodSync(join(folder, name), 0o755)
 }
-const tried = (): string[] =>
+const readAttempts = (): string[] =>
   existsSync(join(folder, 'tried'))
     ? readFileSync(join(folder, 'tried'), 'utf8').split('\n').slice(0, -1)
     : []
@@ -61,19 +61,19 @@ describe('a script that needs root', () => {
     'authenticates with the password %j and receives all of its input',
     async (password) => {
       const shell = await shellWith(password, password)
-      expect(await shell.must('cat; echo done', { ...asRoot, input: 'fed\n' })).toBe('fed\ndone\n')
-      async function* pieces(): AsyncGenerator<Uint8Array> {
+      expect(await shell.runOrThrow('cat; echo done', { ...asRoot, input: 'fed\n' })).toBe('fed\ndone\n')
+      async function* chunks(): AsyncGenerator<Uint8Array> {
         for (let n = 0; n < 30; n += 1) yield new Uint8Array(100_000)
       }
-      expect(await shell.must('wc -c', { ...asRoot, input: pieces() })).toMatch(/^\s*3000000\n/)
-      expect(new Set(tried())).toEqual(new Set([password]))
+      expect(await shell.runOrThrow('wc -c', { ...asRoot, input: chunks() })).toMatch(/^\s*3000000\n/)
+      expect(new Set(readAttempts())).toEqual(new Set([password]))
     },
   )
   it('does not receive the password if sudo does not prompt', async () => {
     writeFileSync(join(folder, 'free'), '')
     const shell = await shellWith('hunter2', 'hunter2')
     expect(await shell.run('cat; echo done', asRoot)).toEqual({ code: 0, stdout: 'done\n', stderr: '' })
-    expect(tried()).toEqual([])
+    expect(readAttempts()).toEqual([])
   })
   it('tries a wrong password only once, even with concurrent scripts', async () => {
     const shell = await shellWith('hunter2', 'hunter3')
@@ -87,12 +87,12 @@ describe('a script that needs root', () => {
           details: { sudo: 'refused' },
         },
       })
-    expect(tried()).toEqual(['hunter3'])
+    expect(readAttempts()).toEqual(['hunter3'])
     await expect(shell.run(':', asRoot)).rejects.toMatchObject({ details: { sudo: 'refused' } })
     // Enable passwordless sudo.
     writeFileSync(join(folder, 'free'), '')
     expect(await shell.run('echo done', asRoot)).toMatchObject({ stdout: 'done\n' })
-    expect(tried()).toEqual(['hunter3'])
+    expect(readAttempts()).toEqual(['hunter3'])
   })
   it('reports that a password is required if none is known', async () => {
     const shell = await shellWith('hunter2', null)
@@ -103,48 +103,48 @@ describe('a script that needs root', () => {
   })
   it('does not expose the password in arguments, the environment or output', async () => {
     const shell = await shellWith('hunter2', 'hunter2')
-    const said = await shell.run('env; set', asRoot)
-    const seen = `${readFileSync(join(folder, 'seen'), 'utf8')}${JSON.stringify(said)}`
+    const result = await shell.run('env; set', asRoot)
+    const seen = `${readFileSync(join(folder, 'seen'), 'utf8')}${JSON.stringify(result)}`
     expect(seen).toContain('-k -S -p  /bin/sh -c')
     expect(seen).not.toContain('hunter2')
   })
 })
 
 describe('a password that sudo rejected', () => {
-  const refusal = (sudo?: 'refused'): AppError =>
+  const sudoError = (sudo?: 'refused'): AppError =>
     new AppError('host.rootNeeded', 'No.', { details: sudo === undefined ? {} : { sudo } })
   it('is withheld on later logins, but only for the same password and host', () => {
-    const wrong = new WrongPasswords()
-    new SudoPassword('hunter3', 'ops@a', wrong).heed(refusal('refused'))
-    expect(new SudoPassword('hunter3', 'ops@a', wrong).password).toBeNull()
-    expect(new SudoPassword('hunter2', 'ops@a', wrong).password).toBe('hunter2')
-    expect(new SudoPassword('hunter3', 'ops@b', wrong).password).toBe('hunter3')
+    const rejectedPasswords = new RejectedPasswords()
+    new SudoPassword('hunter3', 'ops@a', rejectedPasswords).recordFailure(sudoError('refused'))
+    expect(new SudoPassword('hunter3', 'ops@a', rejectedPasswords).password).toBeNull()
+    expect(new SudoPassword('hunter2', 'ops@a', rejectedPasswords).password).toBe('hunter2')
+    expect(new SudoPassword('hunter3', 'ops@b', rejectedPasswords).password).toBe('hunter3')
   })
   it('is not remembered if sudo failed for another reason', () => {
-    const wrong = new WrongPasswords()
-    new SudoPassword('hunter3', 'ops@a', wrong).heed(refusal())
-    expect(new SudoPassword('hunter3', 'ops@a', wrong).password).toBe('hunter3')
+    const rejectedPasswords = new RejectedPasswords()
+    new SudoPassword('hunter3', 'ops@a', rejectedPasswords).recordFailure(sudoError())
+    expect(new SudoPassword('hunter3', 'ops@a', rejectedPasswords).password).toBe('hunter3')
   })
 })
 
 describe('the sudo password', () => {
   const byPassword = sshTo(1, { user: 'ops', auth: { kind: 'password' } })
   const byKey = sshTo(1, { user: 'ops', auth: { kind: 'key', path: '~/.ssh/id' } })
-  const of = (endpoint: typeof byKey, secrets: EndpointSecrets) => sudoPasswordOf(endpoint, secrets)
+  const getPassword = (endpoint: typeof byKey, secrets: EndpointSecrets) => sudoPasswordOf(endpoint, secrets)
 
   it('defaults to the SSH password, but never to a key passphrase', () => {
-    expect(of(byPassword, { hops: ['swarm'] })).toBe('swarm')
-    expect(of(byPassword, { hops: ['swarm'], sudo: 'other' })).toBe('other')
-    expect(of(byKey, { hops: ['open sesame'] })).toBeNull()
-    expect(of(byKey, { hops: ['open sesame'], sudo: 'other' })).toBe('other')
+    expect(getPassword(byPassword, { hops: ['swarm'] })).toBe('swarm')
+    expect(getPassword(byPassword, { hops: ['swarm'], sudo: 'other' })).toBe('other')
+    expect(getPassword(byKey, { hops: ['open sesame'] })).toBeNull()
+    expect(getPassword(byKey, { hops: ['open sesame'], sudo: 'other' })).toBe('other')
   })
   it('is ignored if it has multiple lines', () => {
-    expect(of(byPassword, { hops: ['two\nlines'] })).toBeNull()
+    expect(getPassword(byPassword, { hops: ['two\nlines'] })).toBeNull()
   })
   it('is detected as missing from both sudo and sudo-rs messages', () => {
-    expect(sudoAsks('sudo: a password is required')).toBe('missing')
-    expect(sudoAsks('sudo: interactive authentication is required')).toBe('missing')
-    expect(sudoAsks('ops is not in the sudoers file.')).toBeNull()
+    expect(classifySudoError('sudo: a password is required')).toBe('missing')
+    expect(classifySudoError('sudo: interactive authentication is required')).toBe('missing')
+    expect(classifySudoError('ops is not in the sudoers file.')).toBeNull()
   })
   it.each([
     ['is tried at most twice in 15 minutes if it is wrong', { sudo: 'refused' }, 10],
@@ -152,8 +152,8 @@ describe('the sudo password', () => {
   ])('%s', (_, details, minutes) => {
     const clock = vi.spyOn(performance, 'now').mockReturnValue(0)
     try {
-      const sudo = new SudoPassword('hunter3', 'ops@a', new WrongPasswords())
-      sudo.heed(new AppError('host.rootNeeded', 'No.', { details }))
+      const sudo = new SudoPassword('hunter3', 'ops@a', new RejectedPasswords())
+      sudo.recordFailure(new AppError('host.rootNeeded', 'No.', { details }))
       clock.mockReturnValue(minutes * 60_000 - 1)
       expect(sudo.password).toBeNull()
       clock.mockReturnValue(minutes * 60_000)

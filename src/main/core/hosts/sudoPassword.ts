@@ -3,12 +3,12 @@ import { createHmac, randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { Slots } from '../jobs/slots.ts'
+import { Semaphore } from '../jobs/slots.ts'
 
 /** How long the password is withheld after sudo fails. */
-const restMs = 60_000
+const COOLDOWN_MS = 60_000
 /** A wrong password is withheld longer: pam_faillock locks an account after three failures in 15 minutes. */
-const wrongRestMs = 10 * 60_000
+const WRONG_PASSWORD_COOLDOWN_MS = 10 * 60_000
 
 /** Returns the sudo password, falling back to the SSH password. Null if unknown or not a single line. */
 export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecrets): string | null {
@@ -21,29 +21,29 @@ export function sudoPasswordOf(endpoint: Endpoint, { sudo, hops }: EndpointSecre
  * Returns `missing` if sudo requires a password, `refused` if the password was wrong, and null for other errors.
  * Also matches the messages of sudo-rs (Ubuntu 25.10).
  */
-export function sudoAsks(said: string): 'missing' | 'refused' | null {
-  if (/incorrect (password|authentication)|try again/i.test(said)) return 'refused'
-  return /password is required|authentication is required/i.test(said) ? 'missing' : null
+export function classifySudoError(output: string): 'missing' | 'refused' | null {
+  if (/incorrect (password|authentication)|try again/i.test(output)) return 'refused'
+  return /password is required|authentication is required/i.test(output) ? 'missing' : null
 }
 
-interface Refusal {
+interface Rejection {
   readonly error: AppError
   /** A `performance.now()` timestamp. */
   readonly until: number
 }
 
 /** Remembers across logins which passwords sudo rejected. Stores only keyed hashes, never the passwords. */
-export class WrongPasswords {
+export class RejectedPasswords {
   readonly #key = randomBytes(32)
-  readonly #refusals = new Map<string, Refusal>()
+  readonly #rejections = new Map<string, Rejection>()
 
   /** @param login for example `ops@10.20.0.12` */
-  get(login: string, password: string): Refusal | null {
-    return this.#refusals.get(this.#digest(login, password)) ?? null
+  get(login: string, password: string): Rejection | null {
+    return this.#rejections.get(this.#digest(login, password)) ?? null
   }
 
-  set(login: string, password: string, refusal: Refusal): void {
-    this.#refusals.set(this.#digest(login, password), refusal)
+  set(login: string, password: string, rejection: Rejection): void {
+    this.#rejections.set(this.#digest(login, password), rejection)
   }
 
   #digest(login: string, password: string): string {
@@ -55,57 +55,57 @@ export class WrongPasswords {
 
 /** Verifies the password with a single script before other scripts may use it. */
 export class SudoPassword {
-  readonly #given: string | null
+  readonly #password: string | null
   readonly #login: string
-  readonly #wrong: WrongPasswords
-  readonly #alone = new Slots(1)
-  #isProven = false
-  #refused: Refusal | null = null
+  readonly #rejectedPasswords: RejectedPasswords
+  readonly #lock = new Semaphore(1)
+  #isVerified = false
+  #rejection: Rejection | null = null
 
   /** @param login for example `ops@10.20.0.12` */
-  constructor(password: string | null, login: string, wrong: WrongPasswords) {
-    this.#given = password
+  constructor(password: string | null, login: string, rejectedPasswords: RejectedPasswords) {
+    this.#password = password
     this.#login = login
-    this.#wrong = wrong
-    this.#refused = password === null ? null : wrong.get(login, password)
+    this.#rejectedPasswords = rejectedPasswords
+    this.#rejection = password === null ? null : rejectedPasswords.get(login, password)
   }
 
   /** Null if the password is unknown or is in its cooldown after a rejection. */
   get password(): string | null {
-    return this.#refusal() === null ? this.#given : null
+    return this.#getCooldownError() === null ? this.#password : null
   }
 
   /**
    * @param attempt runs any command as root
    * @throws AppError `host.rootNeeded`; during the cooldown, the original error is rethrown
    */
-  async prove(attempt: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
-    if (this.#given === null || this.#isProven) return
-    const release = await this.#alone.take(signal)
-    const refusal = this.#refusal()
+  async verify(attempt: () => Promise<unknown>, signal: AbortSignal): Promise<void> {
+    if (this.#password === null || this.#isVerified) return
+    const release = await this.#lock.acquire(signal)
+    const rejection = this.#getCooldownError()
     try {
       // During the cooldown this runs without the password, in case passwordless sudo has been enabled.
-      if (!this.#isProven) await attempt()
-      this.#isProven = true
-      this.#refused = null
+      if (!this.#isVerified) await attempt()
+      this.#isVerified = true
+      this.#rejection = null
     } catch (error) {
-      throw refusal !== null && needsRoot(error) ? refusal : error
+      throw rejection !== null && needsRoot(error) ? rejection : error
     } finally {
       release()
     }
   }
 
   /** Starts the cooldown after a sudo failure. Even a verified password may have been changed on the server. */
-  heed(error: unknown): void {
-    if (this.#given === null || !needsRoot(error) || this.#refusal() !== null) return
-    this.#isProven = false
+  recordFailure(error: unknown): void {
+    if (this.#password === null || !needsRoot(error) || this.#getCooldownError() !== null) return
+    this.#isVerified = false
     const isWrong = error.details?.['sudo'] === 'refused'
-    this.#refused = { error, until: performance.now() + (isWrong ? wrongRestMs : restMs) }
-    if (isWrong) this.#wrong.set(this.#login, this.#given, this.#refused)
+    this.#rejection = { error, until: performance.now() + (isWrong ? WRONG_PASSWORD_COOLDOWN_MS : COOLDOWN_MS) }
+    if (isWrong) this.#rejectedPasswords.set(this.#login, this.#password, this.#rejection)
   }
 
-  #refusal(): AppError | null {
-    return this.#refused !== null && performance.now() < this.#refused.until ? this.#refused.error : null
+  #getCooldownError(): AppError | null {
+    return this.#rejection !== null && performance.now() < this.#rejection.until ? this.#rejection.error : null
   }
 }
 

@@ -1,5 +1,5 @@
 /** Docker's AuthConfig format. */
-export interface Login {
+export interface RegistryAuthConfig {
   readonly username?: string
   readonly password?: string
   readonly identitytoken?: string
@@ -8,4 +8,4 @@ export interface Login {
 }
 
 /** Returns the X-Registry-Auth value for an image's registry, or null if this computer has no credentials for it. */
-export type RegistryLogins = (image: string) => Promise<string | null>
+export type RegistryAuthProvider = (image: string) => Promise<string | null>

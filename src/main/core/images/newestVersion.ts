@@ -21,7 +21,7 @@ const BUILD_COUNTER = /(?<=-(?:r|ls))\d+(?=-|$)/g
 const toNumbers = (text = ''): number[] => (text === '' ? [] : text.split(/[.-]/).map(Number))
 
 /** Null for `latest`, `stable`, dates such as `20240101`, and commits. @param path the repository, such as `library/postgres` */
-function versionIn(tag: string, path = ''): Version | null {
+function parseVersion(tag: string, path = ''): Version | null {
   // PostGIS tags hold the PostgreSQL version and then their own, as in `16-3.4`.
   const postgis = /(?:^|\/)postgis$/.test(path) ? /^()(\d+-\d+(?:\.\d+)+)(-.*)?$/.exec(tag) : null
   const [, prefix = '', text = '', variant = ''] =
@@ -43,9 +43,9 @@ function versionIn(tag: string, path = ''): Version | null {
   }
 }
 
-export const looksLikeVersion = (tag: string): boolean => versionIn(tag) !== null
+export const looksLikeVersion = (tag: string): boolean => parseVersion(tag) !== null
 
-export const isNewerVersion = (tag: string, than: string): boolean => newerThan(than, [tag], '').length > 0
+export const isNewerVersion = (tag: string, than: string): boolean => findNewerVersions(than, [tag], '').length > 0
 
 /**
  * The tags to offer, best first: the newest within the same major version, or else the newest of each later major version.
@@ -56,7 +56,7 @@ export function newestVersions(
   tags: readonly string[],
   path = '',
 ): Array<{ tag: string; step: Step }> {
-  const newer = newerThan(tag, tags, path)
+  const newer = findNewerVersions(tag, tags, path)
   const sameMajor = newer.find(({ step }) => step !== 'major')
   const found =
     sameMajor === undefined
@@ -72,19 +72,19 @@ export const newestWithin = (
   step: 'patch' | 'minor',
   path = '',
 ): string =>
-  newerThan(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
+  findNewerVersions(tag, tags, path).find((each) => each.step === 'patch' || each.step === step)?.tag ?? tag
 
 /** Comparable tags only, newest first. */
-function newerThan(
+function findNewerVersions(
   tag: string,
   tags: readonly string[],
   path: string,
 ): Array<Version & { readonly step: Step }> {
-  const current = versionIn(tag, path)
+  const current = parseVersion(tag, path)
   if (current === null) return []
   return tags
     .flatMap((each) => {
-      const version = versionIn(each, path)
+      const version = parseVersion(each, path)
       if (version?.kind !== current.kind || compareVersions(version, current) <= 0) return []
       if (compare(version.alpine, current.alpine) < 0) return []
       const changed = version.numbers.findIndex((number, at) => number !== current.numbers[at])
@@ -97,6 +97,6 @@ const compareVersions = (a: Version, b: Version): number =>
   compare(a.numbers, b.numbers) || compare(a.alpine, b.alpine) || compare(a.builds, b.builds)
 
 function compare(a: readonly number[], b: readonly number[]): number {
-  const place = a.findIndex((number, at) => number !== b[at])
-  return place === -1 ? 0 : (a[place] ?? 0) - (b[place] ?? 0)
+  const index = a.findIndex((number, at) => number !== b[at])
+  return index === -1 ? 0 : (a[index] ?? 0) - (b[index] ?? 0)
 }

@@ -7,10 +7,10 @@ const { signal } = new AbortController()
 let fake: FakeEngine | null = null
 afterEach(() => fake?.close())
 
-async function registry(lets: (login: string | null) => boolean) {
+async function startRegistry(isAuthorized: (login: string | null) => boolean) {
   fake = await fakeEngine(({ path, registryAuth }) =>
     path.startsWith('/distribution/')
-      ? lets(registryAuth ?? null)
+      ? isAuthorized(registryAuth ?? null)
         ? { body: { Descriptor: { digest }, Platforms: [] } }
         : { status: 401, body: { message: 'unauthorized: authentication required' } }
       : undefined,
@@ -19,7 +19,7 @@ async function registry(lets: (login: string | null) => boolean) {
 }
 
 test('looks up a public image anonymously and flags expired credentials', async () => {
-  const engine = await registry((login) => login === null)
+  const engine = await startRegistry((login) => login === null)
   expect(await resolveImage(engine, 'nginx:1', 'ZXhwaXJlZA==', signal)).toEqual({
     image: `nginx:1@${digest}`,
     platforms: null,
@@ -29,7 +29,7 @@ test('looks up a public image anonymously and flags expired credentials', async 
 })
 
 test('distinguishes rejected credentials from missing credentials for a private image', async () => {
-  const engine = await registry(() => false)
+  const engine = await startRegistry(() => false)
   const refused = await resolveImage(engine, 'ghcr.io/a/b:1', 'ZXhwaXJlZA==', signal)
   expect(refused).toMatchObject({ image: 'ghcr.io/a/b:1', isLoginRefused: true })
   expect(refused.warning).toContain('ghcr.io rejected the saved credentials')
@@ -39,12 +39,12 @@ test('distinguishes rejected credentials from missing credentials for a private 
 })
 
 test('distinguishes a missing image from an unreachable registry', async () => {
-  let answer = { status: 404, body: { message: 'manifest unknown: manifest unknown' } }
-  fake = await fakeEngine(({ path }) => (path.startsWith('/distribution/') ? answer : undefined))
+  let response = { status: 404, body: { message: 'manifest unknown: manifest unknown' } }
+  fake = await fakeEngine(({ path }) => (path.startsWith('/distribution/') ? response : undefined))
   const { engine } = fake
   expect(await resolveImage(engine, 'ghcr.io/a/b:9', undefined, signal)).toMatchObject({
     missing: 'ghcr.io has no image ghcr.io/a/b:9',
   })
-  answer = { status: 500, body: { message: 'dial tcp: lookup ghcr.io: no such host' } }
+  response = { status: 500, body: { message: 'dial tcp: lookup ghcr.io: no such host' } }
   expect((await resolveImage(engine, 'ghcr.io/a/b:9', undefined, signal)).missing).toBeUndefined()
 })

@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Engine } from '../docker/engine.ts'
 import { engineRequest } from '../docker/engineRequest.ts'
-import { familiarImage, parseImage } from '../docker/imageReference.ts'
+import { toFamiliarImage, parseImage } from '../docker/imageReference.ts'
 
 export interface ResolvedImage {
   /** The reference for the spec: `name:tag@sha256:…`, or `name:tag` if the lookup failed. */
@@ -22,7 +22,7 @@ export interface ResolvedImage {
   readonly failure?: { readonly kind: 'unreachable' | 'refused' | 'missing'; readonly reason: string }
 }
 
-const distribution = z.looseObject({
+const distributionSchema = z.looseObject({
   Descriptor: z.looseObject({ digest: z.string() }),
   Platforms: z
     .array(z.looseObject({ architecture: z.string().nullish(), os: z.string().nullish() }))
@@ -35,27 +35,27 @@ const distribution = z.looseObject({
  */
 export async function resolveImage(
   engine: Engine,
-  asked: string,
+  requestedImage: string,
   registryAuth: string | undefined,
   signal: AbortSignal,
 ): Promise<ResolvedImage> {
-  const image = familiarImage(asked)
+  const image = toFamiliarImage(requestedImage)
   const { registry } = parseImage(image)
   try {
     return await lookUp(engine, image, registryAuth, signal)
   } catch (error) {
     signal.throwIfAborted()
-    const isRefused = refusesLogin.test(errorMessage(error))
+    const isRefused = AUTH_ERROR_PATTERN.test(errorMessage(error))
     if (isRefused && registryAuth !== undefined) {
-      const open = await lookUp(engine, image, undefined, signal).catch(() => null)
+      const anonymous = await lookUp(engine, image, undefined, signal).catch(() => null)
       signal.throwIfAborted()
-      const because = `${registry} rejected the saved credentials`
-      return open === null
-        ? { ...unresolved(image, 'refused', `${because}: ${errorMessage(error)}`), isLoginRefused: true }
-        : { ...open, isLoginRefused: true, warning: `${because}, so ${image} was looked up anonymously.` }
+      const reason = `${registry} rejected the saved credentials`
+      return anonymous === null
+        ? { ...unresolvedImage(image, 'refused', `${reason}: ${errorMessage(error)}`), isLoginRefused: true }
+        : { ...anonymous, isLoginRefused: true, warning: `${reason}, so ${image} was looked up anonymously.` }
     }
     const isMissing =
-      (error instanceof AppError && error.code === 'engine.notFound') || noSuchImage.test(errorMessage(error))
+      (error instanceof AppError && error.code === 'engine.notFound') || NOT_FOUND_PATTERN.test(errorMessage(error))
     if (isMissing || isRefused) {
       const missing = isMissing
         ? `${registry} has no image ${image}`
@@ -64,18 +64,18 @@ export async function resolveImage(
       const failure = { kind: isMissing ? 'missing' : 'refused', reason: missing } as const
       return { image, platforms: null, missing, warning, failure }
     }
-    return unresolved(image, 'unreachable', errorMessage(error))
+    return unresolvedImage(image, 'unreachable', errorMessage(error))
   }
 }
 
 /** Messages that registries and Docker return for wrong or missing credentials. */
-const refusesLogin =
+const AUTH_ERROR_PATTERN =
   /unauthorized|authentication required|access denied|\bdenied:|no basic auth|incorrect username/i
 /** `manifest unknown`, `name unknown: repository name not known to registry`, `docker.io/library/web:9: not found` */
-const noSuchImage =
+const NOT_FOUND_PATTERN =
   /manifest unknown|name unknown|manifest for .* not found|no such manifest|not known to registry|:\S+: not found/i
 
-export const unresolved = (
+export const unresolvedImage = (
   image: string,
   kind: 'unreachable' | 'refused',
   reason: string,
@@ -92,20 +92,20 @@ async function lookUp(
   registryAuth: string | undefined,
   signal: AbortSignal,
 ): Promise<ResolvedImage> {
-  const answer = distribution.parse(
+  const response = distributionSchema.parse(
     await engineRequest(
       engine,
       { method: 'GET', path: `/distribution/${image}/json`, registryAuth, about: `image ${image}` },
       signal,
     ),
   )
-  const platforms = (answer.Platforms ?? []).map((each) => ({
+  const platforms = (response.Platforms ?? []).map((each) => ({
     // Registries report `arm` but nodes report `armv7l`, so no node would match (swarmkit issue 2294).
     Architecture: each.architecture?.toLowerCase() === 'arm' ? '' : (each.architecture ?? ''),
     OS: each.os ?? '',
   }))
   return {
-    image: image.includes('@') ? image : `${image}@${answer.Descriptor.digest}`,
+    image: image.includes('@') ? image : `${image}@${response.Descriptor.digest}`,
     platforms: platforms.length === 0 ? null : platforms,
     warning: null,
   }

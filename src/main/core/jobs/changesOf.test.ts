@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import { pollChanges, changesOf } from './changesOf.ts'
+import { pollChanges, watchChanges } from './changesOf.ts'
 
 test('yields immediately, coalesces changes, and stops on abort', async () => {
   const end = new AbortController()
   let change: (() => void) | undefined
   let unsubscribed = false
-  const ticks = changesOf((listener) => {
+  const ticks = watchChanges((listener) => {
     change = listener
     return () => {
       unsubscribed = true

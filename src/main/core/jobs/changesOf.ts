@@ -6,10 +6,10 @@ import { pause } from '../../../shared/util/pause.ts'
  * Yields immediately and then after each change, at most once per `throttleMs`, until `signal` aborts. Changes that
  * happen while the consumer is busy are coalesced.
  */
-export async function* changesOf(
+export async function* watchChanges(
   subscribe: (listener: () => void) => () => void,
   signal: AbortSignal,
-  quietMs = 0,
+  throttleMs = 0,
 ): AsyncGenerator<void> {
   let dirty = true
   let wake: () => void = () => {}
@@ -30,7 +30,7 @@ export async function* changesOf(
       }
       dirty = false
       yield
-      if (quietMs > 0) await pause(quietMs, signal)
+      if (throttleMs > 0) await pause(throttleMs, signal)
     }
   } finally {
     unsubscribe()

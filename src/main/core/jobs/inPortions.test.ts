@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import { inPortions, type Work } from './inPortions.ts'
+import { runInSlices, type SliceableWork } from './inPortions.ts'
 
 afterEach(() => vi.restoreAllMocks())
 
@@ -10,7 +10,7 @@ test.each([
   let now = 0
   vi.spyOn(performance, 'now').mockImplementation(() => now)
   const done: string[] = []
-  function* work(): Work<string> {
+  function* work(): SliceableWork<string> {
     for (let step = 0; step < 3; step++) {
       now += stepMs
       done.push('work')
@@ -19,7 +19,7 @@ test.each([
     return 'result'
   }
   const other = new Promise((resolve) => setImmediate(() => resolve(done.push('other'))))
-  expect(await inPortions(work())).toBe('result')
+  expect(await runInSlices(work())).toBe('result')
   await other
   expect(done).toEqual(order)
 })

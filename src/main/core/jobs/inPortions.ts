@@ -2,17 +2,17 @@
 import { setImmediate } from 'node:timers/promises'
 
 /** Yields at each point where the work can be paused. */
-export type Work<Result> = Generator<void, Result, void>
+export type SliceableWork<Result> = Generator<void, Result, void>
 
-const portionMs = 10
+const SLICE_MS = 10
 
 /** Work that fits in one slice runs without a pause. */
-export async function inPortions<Result>(work: Work<Result>): Promise<Result> {
-  for (let since = performance.now(); ;) {
+export async function runInSlices<Result>(work: SliceableWork<Result>): Promise<Result> {
+  for (let sliceStart = performance.now(); ;) {
     const step = work.next()
     if (step.done === true) return step.value
-    if (performance.now() - since < portionMs) continue
+    if (performance.now() - sliceStart < SLICE_MS) continue
     await setImmediate()
-    since = performance.now()
+    sliceStart = performance.now()
   }
 }

@@ -1,13 +1,13 @@
 // A sleep that can be ended early. Polling loops use it between iterations.
 
-export class Pulse {
-  #wake: (() => void) | null = null
+export class WakeableTimer {
+  #endWait: (() => void) | null = null
   #pending = false
 
   /** Ends the current wait. If there is none, the next wait returns immediately. */
-  beat(): void {
+  wake(): void {
     this.#pending = true
-    this.#wake?.()
+    this.#endWait?.()
   }
 
   /** Resolves after the delay, on `wake()`, or when the signal aborts. Never rejects. */
@@ -16,7 +16,7 @@ export class Pulse {
       const end = (): void => {
         clearTimeout(timer)
         signal.removeEventListener('abort', end)
-        this.#wake = null
+        this.#endWait = null
         this.#pending = false
         resolve()
       }
@@ -25,7 +25,7 @@ export class Pulse {
         end()
         return
       }
-      this.#wake = end
+      this.#endWait = end
       signal.addEventListener('abort', end)
     })
   }

@@ -1,6 +1,6 @@
 // Tracks work that quitting would interrupt. Work that must clean up when canceled registers here, and shutdown waits for it.
 import { AppError } from '../../../shared/errors.ts'
-import { changesOf } from './changesOf.ts'
+import { watchChanges } from './changesOf.ts'
 
 export interface RunningWork {
   readonly title: string
@@ -60,7 +60,7 @@ export class WorkTracker {
     this.#shutdown.abort(shuttingDown())
     const deadline = new AbortController()
     const timer = setTimeout(() => deadline.abort(), timeoutMs)
-    for await (const _ of changesOf((listener) => this.onChange(listener), deadline.signal))
+    for await (const _ of watchChanges((listener) => this.onChange(listener), deadline.signal))
       if (this.#running.size === 0) break
     clearTimeout(timer)
   }

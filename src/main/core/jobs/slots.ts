@@ -1,6 +1,6 @@
 // A first-in, first-out counting semaphore.
 
-export class Slots {
+export class Semaphore {
   #free: number
   readonly #waiting: Array<() => void> = []
 
@@ -9,32 +9,32 @@ export class Slots {
   }
 
   /** @returns a function that releases the slot. Throws the signal's reason if it aborts while waiting. */
-  async take(signal: AbortSignal): Promise<() => void> {
+  async acquire(signal: AbortSignal): Promise<() => void> {
     signal.throwIfAborted()
     if (this.#free > 0) this.#free -= 1
-    else await this.#turn(signal)
-    let given = false
+    else await this.#waitForSlot(signal)
+    let isReleased = false
     return () => {
-      if (given) return
-      given = true
+      if (isReleased) return
+      isReleased = true
       const next = this.#waiting.shift()
       if (next) next()
       else this.#free += 1
     }
   }
 
-  #turn(signal: AbortSignal): Promise<void> {
+  #waitForSlot(signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
-      const turn = (): void => {
-        signal.removeEventListener('abort', leave)
+      const onAvailable = (): void => {
+        signal.removeEventListener('abort', onAbort)
         resolve()
       }
-      const leave = (): void => {
-        this.#waiting.splice(this.#waiting.indexOf(turn), 1)
+      const onAbort = (): void => {
+        this.#waiting.splice(this.#waiting.indexOf(onAvailable), 1)
         reject(signal.reason instanceof Error ? signal.reason : new Error('stopped'))
       }
-      this.#waiting.push(turn)
-      signal.addEventListener('abort', leave, { once: true })
+      this.#waiting.push(onAvailable)
+      signal.addEventListener('abort', onAbort, { once: true })
     })
   }
 }

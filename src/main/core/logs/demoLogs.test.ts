@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { readLogs } from './logs.ts'
-import { searchPast } from './searchPast.ts'
+import { searchHistory } from './searchPast.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -22,8 +22,8 @@ beforeAll(async () => {
 afterAll(() => demo.close())
 
 const linesOf = (item: LogItem): LogLine[] => (item.kind === 'lines' ? item.lines : [])
-const read = (target: LogQuery['target'], follow: boolean, signal: AbortSignal, of = engine) =>
-  readLogs(async () => of, { target, follow, tail: 20, since: undefined }, signal)
+const read = (target: LogQuery['target'], follow: boolean, signal: AbortSignal, source = engine) =>
+  readLogs(async () => source, { target, follow, tail: 20, since: undefined }, signal)
 
 it.each([
   ['one stream per service', undefined],
@@ -44,13 +44,13 @@ it.each([
   const services = [...new Set(live.map((line) => line.serviceId))]
   expect(services.length).toBeGreaterThan(2)
 
-  const told = new Map<string, string[]>()
+  const expectedByTask = new Map<string, string[]>()
   for (const id of services) {
     for await (const item of read({ kind: 'service', id }, false, new AbortController().signal))
-      for (const line of linesOf(item)) told.set(line.taskId, [...(told.get(line.taskId) ?? []), line.at])
+      for (const line of linesOf(item)) expectedByTask.set(line.taskId, [...(expectedByTask.get(line.taskId) ?? []), line.at])
   }
   let compared = 0
-  for (const [task, all] of told) {
+  for (const [task, all] of expectedByTask) {
     const shown = [...past, ...live].filter((line) => line.taskId === task).map((line) => line.at)
     const last = shown.at(-1) ?? ''
     // Compare only the range that both reads cover.
@@ -84,7 +84,7 @@ it('searches locally and adds a note if a node has no shell', async () => {
     since: '24h',
   } as const
   const items: LogItem[] = []
-  for await (const item of searchPast(cluster, query, new AbortController().signal)) items.push(item)
+  for await (const item of searchHistory(cluster, query, new AbortController().signal)) items.push(item)
   const lines = items.flatMap(linesOf)
   expect(lines.length).toBeGreaterThan(5)
   expect(lines.filter((line) => !line.text.includes('slow query'))).toEqual([])

@@ -11,25 +11,25 @@ export interface Frame {
 /** Accepts chunks split at any byte and returns complete frames. A truncated final frame is dropped. */
 export class FrameReader {
   #rest: Buffer = Buffer.alloc(0)
-  #bare: boolean | null = null
+  #isRaw: boolean | null = null
 
   push(chunk: Uint8Array): Frame[] {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
     this.#rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes])
     const [first] = this.#rest
     if (first === undefined) return []
-    this.#bare ??= first > 3
-    return this.#bare ? this.#lines() : this.#framed()
+    this.#isRaw ??= first > 3
+    return this.#isRaw ? this.#readRawLines() : this.#readFrames()
   }
 
   /** Returns a final raw line that has no line break. */
   end(): Frame[] {
     const rest = this.#rest
     this.#rest = Buffer.alloc(0)
-    return this.#bare === true && rest.length > 0 ? [{ source: 'stdout', payload: rest }] : []
+    return this.#isRaw === true && rest.length > 0 ? [{ source: 'stdout', payload: rest }] : []
   }
 
-  #framed(): Frame[] {
+  #readFrames(): Frame[] {
     const frames: Frame[] = []
     let at = 0
     while (this.#rest.length - at >= 8) {
@@ -43,7 +43,7 @@ export class FrameReader {
     return frames
   }
 
-  #lines(): Frame[] {
+  #readRawLines(): Frame[] {
     const frames: Frame[] = []
     let from = 0
     for (let end = this.#rest.indexOf(0x0a); end >= 0; end = this.#rest.indexOf(0x0a, from)) {

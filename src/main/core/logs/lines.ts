@@ -4,36 +4,36 @@ import type { Frame } from './frames.ts'
 
 export type Line = Omit<LogLine, 'seq'>
 
-export const longest = 1_048_576
+export const MAX_LINE_BYTES = 1_048_576
 /** Docker splits longer lines into pieces of this size. */
-export const pieceSize = 16_384
+export const PIECE_BYTES = 16_384
 
-interface Parsed extends Writer {
+interface ParsedFrame extends LineOrigin {
   readonly at: string
   readonly text: Buffer
 }
 
-interface Unfinished {
-  readonly head: Parsed
+interface PartialLine {
+  readonly head: ParsedFrame
   readonly stream: Line['stream']
   readonly pieces: Buffer[]
   bytes: number
 }
 
 /** Must be supplied for container logs, whose lines do not identify their task. */
-export type Writer = Pick<Line, 'taskId' | 'serviceId' | 'nodeId'>
+export type LineOrigin = Pick<Line, 'taskId' | 'serviceId' | 'nodeId'>
 
 /** Parses the frames of one response, in order. */
 export class LineReader {
-  readonly #writer: Writer | null
+  readonly #writer: LineOrigin | null
   /** Keyed by task and stream. The pieces of a long line share a timestamp, and only the last has a line break. */
-  readonly #unfinished = new Map<string, Unfinished>()
+  readonly #unfinished = new Map<string, PartialLine>()
   /** A cache, keyed by the raw details string. */
-  readonly #writers = new Map<string, Writer>()
+  readonly #writers = new Map<string, LineOrigin>()
   /** The number of pieces read so far. Docker's `tail` counts pieces, not lines. */
   pieces = 0
 
-  constructor(writer: Writer | null = null) {
+  constructor(writer: LineOrigin | null = null) {
     this.#writer = writer
   }
 
@@ -56,10 +56,10 @@ export class LineReader {
     const continues = line !== undefined
     line ??= { head: parsed, stream, pieces: [], bytes: 0 }
     // Bytes beyond the limit are counted but not stored.
-    if (line.bytes <= longest) line.pieces.push(parsed.text)
+    if (line.bytes <= MAX_LINE_BYTES) line.pieces.push(parsed.text)
     line.bytes += parsed.text.length
     // Only a full-size piece starts a split line. A shorter one is a final line without a line break.
-    if (!ended && (continues || parsed.text.length >= pieceSize)) this.#unfinished.set(key, line)
+    if (!ended && (continues || parsed.text.length >= PIECE_BYTES)) this.#unfinished.set(key, line)
     else {
       this.#unfinished.delete(key)
       lines.push(toLine(line))
@@ -73,25 +73,25 @@ export class LineReader {
     return lines
   }
 
-  #parse(payload: Buffer): Parsed | null {
+  #parse(payload: Buffer): ParsedFrame | null {
     const timeEnd = payload.indexOf(0x20)
     if (timeEnd < 0) return null
     const at = payload.toString('latin1', 0, timeEnd)
     if (!/^\d{4}-\d{2}-\d{2}T/.test(at)) return null
-    if (this.#writer !== null) return { at, ...this.#writer, text: joinedPieces(payload, timeEnd + 1) }
+    if (this.#writer !== null) return { at, ...this.#writer, text: joinPieces(payload, timeEnd + 1) }
     let detailsEnd = payload.indexOf(0x20, timeEnd + 1)
     if (detailsEnd < 0) detailsEnd = payload.length
     const details = payload.toString('utf8', timeEnd + 1, detailsEnd)
-    const writer = this.#writers.get(details) ?? writerOf(details)
+    const writer = this.#writers.get(details) ?? parseOrigin(details)
     if (writer === null)
       return { at, taskId: '', serviceId: '', nodeId: '', text: payload.subarray(timeEnd + 1) }
     this.#writers.set(details, writer)
-    return { at, ...writer, text: joinedPieces(payload, detailsEnd + 1) }
+    return { at, ...writer, text: joinPieces(payload, detailsEnd + 1) }
   }
 }
 
 /** Parses `com.docker.swarm.node.id=…,com.docker.swarm.service.id=…`. Returns null if there is no task ID. */
-function writerOf(details: string): Writer | null {
+function parseOrigin(details: string): LineOrigin | null {
   const named = new Map(
     details.split(',').map((pair): [string, string] => {
       const cut = pair.indexOf('=')
@@ -108,9 +108,9 @@ function writerOf(details: string): Writer | null {
 }
 
 /** In raw TTY output, each piece of a long line repeats the timestamp and details. This removes the repeats. */
-function joinedPieces(payload: Buffer, textFrom: number): Buffer {
+function joinPieces(payload: Buffer, textFrom: number): Buffer {
   const text = payload.subarray(textFrom)
-  if (text.length < pieceSize) return text
+  if (text.length < PIECE_BYTES) return text
   const head = payload.subarray(0, textFrom)
   const pieces: Buffer[] = []
   let from = 0
@@ -121,20 +121,20 @@ function joinedPieces(payload: Buffer, textFrom: number): Buffer {
   return Buffer.concat([...pieces, text.subarray(from)])
 }
 
-function toLine({ head, stream, pieces, bytes }: Unfinished): Line {
-  const cut = bytes > longest
+function toLine({ head, stream, pieces, bytes }: PartialLine): Line {
+  const cut = bytes > MAX_LINE_BYTES
   const [first = Buffer.alloc(0)] = pieces
   const whole = pieces.length === 1 ? first : Buffer.concat(pieces)
   // `stream: true` drops a multibyte character that was split by the truncation.
   const text = cut
-    ? new TextDecoder().decode(whole.subarray(0, longest), { stream: true })
+    ? new TextDecoder().decode(whole.subarray(0, MAX_LINE_BYTES), { stream: true })
     : whole.toString('utf8')
   const { at, taskId, serviceId, nodeId } = head
   return { at, stream, taskId, serviceId, nodeId, text, cut }
 }
 
 /** Pads a timestamp to nanoseconds so that it sorts as a string. `Date` only has millisecond precision. */
-export function stamp(at: string): string {
+export function toSortKey(at: string): string {
   // Fast path for Docker's format, which already has nine digits.
   if (at.length === 30) return at.slice(0, 29)
   const [, seconds = at, fraction = ''] = /^([^.Z]+)(?:\.(\d+))?Z$/.exec(at) ?? []

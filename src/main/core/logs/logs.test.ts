@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { FrameReader } from './frames.ts'
-import { LineReader, longest, pieceSize, stamp, type Line } from './lines.ts'
-import { LineWindow, splitRipe } from './lineWindow.ts'
+import { LineReader, MAX_LINE_BYTES, PIECE_BYTES, toSortKey, type Line } from './lines.ts'
+import { ReorderBuffer, splitReady } from './lineWindow.ts'
 import { mergeByTime } from './mergeByTime.ts'
-import { plainReason } from './past.ts'
+import { simplifyManagerError } from './past.ts'
 import { SeenLines } from './seenLines.ts'
-import { sinceTime } from './sinceTime.ts'
-import { whyUnreadable } from './unreadable.ts'
+import { parseSince } from './sinceTime.ts'
+import { findLogDriverProblem } from './unreadable.ts'
 
 const details = (task: string): string =>
   `com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s1,com.docker.swarm.task.id=${task}`
@@ -28,7 +28,7 @@ function read(bytes: Buffer, size: number): Line[] {
   for (const each of frames.end()) found.push(...lines.push(each))
   return [...found, ...lines.end()]
 }
-const line = (n: number, taskId = 't1', part: Partial<Line> = {}): Line => ({
+const line = (n: number, taskId = 't1', overrides: Partial<Line> = {}): Line => ({
   at: at(n),
   stream: 'stdout',
   taskId,
@@ -36,7 +36,7 @@ const line = (n: number, taskId = 't1', part: Partial<Line> = {}): Line => ({
   nodeId: 'n1',
   text: `${taskId} ${n}`,
   cut: false,
-  ...part,
+  ...overrides,
 })
 
 describe('log parsing', () => {
@@ -69,17 +69,17 @@ describe('log parsing', () => {
   })
 
   it('separates Docker system messages from log lines', () => {
-    const [own] = new FrameReader().push(frame(3, 'Error grabbing logs'))
-    expect(own).toMatchObject({ source: 'system' })
+    const [systemFrame] = new FrameReader().push(frame(3, 'Error grabbing logs'))
+    expect(systemFrame).toMatchObject({ source: 'system' })
   })
 
   it('strips RPC details from manager errors', () => {
-    const said =
+    const message =
       'Error grabbing logs: rpc error: code = Unknown desc = warning: incomplete log stream. some logs could not be retrieved for the following reasons: '
-    expect(plainReason(`${said}node n9 disconnected unexpectedly`)).toBe(
+    expect(simplifyManagerError(`${message}node n9 disconnected unexpectedly`)).toBe(
       'the manager has lost its connection to that node',
     )
-    expect(plainReason(`${said}no such file`)).toBe('no such file')
+    expect(simplifyManagerError(`${message}no such file`)).toBe('no such file')
   })
 
   it('attributes container logs without details to the given task', () => {
@@ -90,12 +90,12 @@ describe('log parsing', () => {
   })
 
   it('tolerates binary data and missing timestamps', () => {
-    const odd = Buffer.concat([
+    const binary = Buffer.concat([
       Buffer.from(`${at(1)} ${details('t1')} `),
       Buffer.from([0xff, 0x00, 0xfe]),
       Buffer.from('\n'),
     ])
-    expect(read(frame(1, odd), 3)[0]?.text).toBe('\uFFFD\0\uFFFD')
+    expect(read(frame(1, binary), 3)[0]?.text).toBe('\uFFFD\0\uFFFD')
     expect(read(frame(1, 'no time at all\n'), 100)).toEqual([])
   })
 })
@@ -103,7 +103,7 @@ describe('log parsing', () => {
 describe('a long line', () => {
   const head = `${at(1)} ${details('t1')} `
   const piece = (text: string): Buffer => frame(1, head + text)
-  const full = 'a'.repeat(pieceSize)
+  const full = 'a'.repeat(PIECE_BYTES)
 
   it('is joined from pieces with the same timestamp', () => {
     const long = Buffer.concat([
@@ -129,10 +129,10 @@ describe('a long line', () => {
   })
 
   it('is truncated at 1 MiB on a character boundary and flagged', () => {
-    const text = `${'a'.repeat(longest - 1)}é and more`
-    const pieces = text.match(/.{1,16384}/gu)?.map((part) => piece(part)) ?? []
+    const text = `${'a'.repeat(MAX_LINE_BYTES - 1)}é and more`
+    const pieces = text.match(/.{1,16384}/gu)?.map((overrides) => piece(overrides)) ?? []
     const lines = read(Buffer.concat([...pieces, piece('\n')]), 100_000)
-    expect(lines.map((each) => [each.cut, each.text.length])).toEqual([[true, longest - 1]])
+    expect(lines.map((each) => [each.cut, each.text.length])).toEqual([[true, MAX_LINE_BYTES - 1]])
   })
 
   it('is flushed at the end of the stream if it has no line break', () => {
@@ -145,30 +145,30 @@ describe('SeenLines', () => {
   it('drops replayed lines, even if several share a timestamp', () => {
     const seen = new SeenLines(null)
     const first = [line(1), line(2), line(2)]
-    expect(first.filter(seen.pass())).toHaveLength(3)
+    expect(first.filter(seen.createFilter())).toHaveLength(3)
     const again = [line(1), line(2), line(2), line(2), line(3)]
-    expect(again.filter(seen.pass())).toEqual([line(2), line(3)])
+    expect(again.filter(seen.createFilter())).toEqual([line(2), line(3)])
     expect(seen.newestOf('t1')).toBe(at(3))
     expect(seen.newestOf('t2')).toBeNull()
   })
 
   it('tracks each task and stream separately', () => {
     const seen = new SeenLines(null)
-    const isNew = seen.pass()
+    const isNew = seen.createFilter()
     expect([line(5), line(4, 't2'), line(3, 't1', { stream: 'stderr' })].every(isNew)).toBe(true)
   })
 
   it('drops lines before the requested range', () => {
     const seen = new SeenLines('2026-01-31T10:00:00.000Z')
     seen.setFloor('t1', at(10))
-    const isNew = seen.pass()
+    const isNew = seen.createFilter()
     expect([line(9), line(10), line(9, 't2')].map(isNew)).toEqual([false, true, true])
     expect(isNew({ ...line(1, 't3'), at: '2026-01-31T09:59:59.9Z' })).toBe(false)
   })
 
   it('sorts timestamps of any precision', () => {
     const times = ['2026-01-31T10:00:00.5Z', '2026-01-31T10:00:00Z', '2026-01-31T10:00:00.45Z']
-    expect(times.map(stamp).sort()).toEqual([times[1], times[2], times[0]].map((each) => stamp(each ?? '')))
+    expect(times.map(toSortKey).sort()).toEqual([times[1], times[2], times[0]].map((each) => toSortKey(each ?? '')))
   })
 })
 
@@ -176,7 +176,7 @@ describe('mergeByTime', () => {
   it('merges logs in time order and opens each log lazily', async () => {
     const opened: string[] = []
     const source = (name: string, from: number, numbers: number[]) => ({
-      from: stamp(at(from)),
+      from: toSortKey(at(from)),
       open: async function* () {
         opened.push(name)
         for (const n of numbers) yield [line(n, name)]
@@ -203,17 +203,17 @@ describe('live lines', () => {
   it('wait for those of other nodes and come out in order', () => {
     const arrived = [line(3), line(1, 't2'), line(2), line(9)].map((each, i) => ({
       line: each,
-      stamp: stamp(each.at),
+      stamp: toSortKey(each.at),
       at: i * 100,
     }))
-    const { ripe, unripe } = splitRipe(arrived, 50)
-    expect(ripe.map((each) => each.at)).toEqual([at(1), at(2), at(3)])
-    expect(unripe.map((each) => each.line.at)).toEqual([at(9)])
+    const { ready, pending } = splitReady(arrived, 50)
+    expect(ready.map((each) => each.at)).toEqual([at(1), at(2), at(3)])
+    expect(pending.map((each) => each.line.at)).toEqual([at(9)])
   })
 
   it('apply backpressure to the source and are never dropped', async () => {
     const { signal } = new AbortController()
-    const window = new LineWindow()
+    const window = new ReorderBuffer()
     let put = 0
     const filling = (async () => {
       for (let n = 0; n < 10_000; n += 1) {
@@ -242,29 +242,29 @@ describe('since', () => {
     ['1.5s', now / 1000 - 1.5],
     ['2026-01-31T09:00:00Z', now / 1000 - 3600],
     ['1700000000', 1700000000],
-  ])('%s', (since, seconds) => expect(Number(sinceTime(since, now))).toBe(seconds))
+  ])('%s', (since, seconds) => expect(Number(parseSince(since, now))).toBe(seconds))
 })
 
 describe('a log driver', () => {
   const web = { name: 'shop_web', stack: 'shop' }
-  const why = (name: string, options = {}, engineVersion = '29.1.3') =>
-    whyUnreadable({ name, options }, web, [{ hostname: 'node1', engineVersion }])
+  const explain = (name: string, options = {}, engineVersion = '29.1.3') =>
+    findLogDriverProblem({ name, options }, web, [{ hostname: 'node1', engineVersion }])
 
   it.each(['json-file', 'local', 'journald', 'gelf'])('%s can be read', (name) => {
-    expect(why(name)).toBeNull()
+    expect(explain(name)).toBeNull()
   })
 
   it('that stores no logs is reported with a fix and a command', () => {
-    const none = why('none')
+    const none = explain('none')
     expect(none?.text).toContain('Docker keeps no logs')
     expect(none?.text).toContain('the Compose file of stack shop too')
     expect(none?.command).toBe('docker service update --log-driver json-file shop_web')
-    expect(why('gelf', {}, '19.03.15')?.text).toContain('19.03.15 on node1 keeps no copy')
+    expect(explain('gelf', {}, '19.03.15')?.text).toContain('19.03.15 on node1 keeps no copy')
   })
 
   it('with a disabled cache gets a command that preserves its other options and hides tokens', () => {
     const options = { 'cache-disabled': 'true', 'splunk-url': 'https://logs:8088', 'splunk-token': 'hush' }
-    expect(why('splunk', options)?.command).toBe(
+    expect(explain('splunk', options)?.command).toBe(
       "docker service update --log-driver splunk --log-opt splunk-url=https://logs:8088 --log-opt 'splunk-token=…' shop_web",
     )
   })

@@ -1,6 +1,6 @@
 // Merges sorted logs. Each log is opened only when the merge reaches its start time and is read incrementally, so memory
 // use does not grow with the length of the logs.
-import { stamp, type Line } from './lines.ts'
+import { toSortKey, type Line } from './lines.ts'
 
 export interface TimedSource {
   /** A sort key. No line is older than this. */
@@ -8,14 +8,14 @@ export interface TimedSource {
   open(): AsyncIterable<readonly Line[]>
 }
 
-const chunk = 500
-const heavy = 1_000_000
+const BATCH_LINES = 500
+const BATCH_CHARS = 1_000_000
 
 export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenerator<Line[], void, undefined> {
   const waiting = [...sources].sort((a, b) => (a.from < b.from ? -1 : 1))
   const open: Cursor[] = []
   let out: Line[] = []
-  let weight = 0
+  let chars = 0
   try {
     for (;;) {
       let next = earliest(open)
@@ -28,11 +28,11 @@ export async function* mergeByTime(sources: readonly TimedSource[]): AsyncGenera
       }
       if (next === null || next.line === null) break
       out.push(next.line)
-      weight += next.line.text.length
-      if (out.length >= chunk || weight >= heavy) {
+      chars += next.line.text.length
+      if (out.length >= BATCH_LINES || chars >= BATCH_CHARS) {
         yield out
         out = []
-        weight = 0
+        chars = 0
       }
       if (!next.step()) await next.advance()
       if (next.line === null) open.splice(open.indexOf(next), 1)
@@ -60,7 +60,7 @@ class Cursor {
     if (line === undefined) return false
     this.#at += 1
     this.line = line
-    this.stamp = stamp(line.at)
+    this.stamp = toSortKey(line.at)
     return true
   }
 

@@ -3,16 +3,16 @@ import type { IncomingMessage } from 'node:http'
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Engine } from '../docker/engine.ts'
-import { askStream } from '../docker/ask.ts'
-import { swarmError } from '../docker/swarmError.ts'
+import { requestStream } from '../docker/ask.ts'
+import { toSwarmError } from '../docker/swarmError.ts'
 import { FrameReader } from './frames.ts'
-import { LineReader, type Line, type Writer } from './lines.ts'
+import { LineReader, type Line, type LineOrigin } from './lines.ts'
 
 export interface LogRequest {
   readonly kind: 'service' | 'task' | 'container'
   readonly id: string
   /** Only for container logs. */
-  readonly writer?: Writer
+  readonly writer?: LineOrigin
   readonly follow: boolean
   readonly tail: number | 'all'
   /** Unix time in fractional seconds. */
@@ -43,25 +43,25 @@ export async function openLog(
   }
   const path = `/${kind}s/${encodeURIComponent(id)}/logs`
   const about = `log of ${kind} ${id}`
-  const answer = await withinSilence(askStream(engine, { path, query, about }, signal), request)
-  return { batches: batchesOf(answer, request, about, signal) }
+  const response = await withIdleTimeout(requestStream(engine, { path, query, about }, signal), request)
+  return { batches: readBatches(response, request, about, signal) }
 }
 
-async function* batchesOf(
-  answer: IncomingMessage,
+async function* readBatches(
+  response: IncomingMessage,
   request: LogRequest,
   about: string,
   signal: AbortSignal,
 ): AsyncGenerator<Line[], number, undefined> {
   const frames = new FrameReader()
   const lines = new LineReader(request.writer)
-  const chunks: AsyncIterator<unknown, unknown> = answer[Symbol.asyncIterator]()
-  let complaint: string | null = null
+  const chunks: AsyncIterator<unknown, unknown> = response[Symbol.asyncIterator]()
+  let systemError: string | null = null
   try {
     for (;;) {
-      const { done, value } = await withinSilence(chunks.next(), request)
+      const { done, value } = await withIdleTimeout(chunks.next(), request)
       const complete = done === true ? frames.end() : value instanceof Uint8Array ? frames.push(value) : []
-      for (const frame of complete) if (frame.source === 'system') complaint = frame.payload.toString().trim()
+      for (const frame of complete) if (frame.source === 'system') systemError = frame.payload.toString().trim()
       const batch = complete.flatMap((frame) => lines.push(frame))
       if (done === true) batch.push(...lines.end())
       if (batch.length > 0) yield batch
@@ -69,17 +69,17 @@ async function* batchesOf(
     }
   } catch (error) {
     if (signal.aborted) throw new AppError('cancelled', 'Cancelled.', { cause: error })
-    throw swarmError(error, about)
+    throw toSwarmError(error, about)
   } finally {
-    answer.destroy()
+    response.destroy()
   }
-  if (complaint !== null) throw new AppError('engine.failed', complaint)
+  if (systemError !== null) throw new AppError('engine.failed', systemError)
   return lines.pieces
 }
 
 /** A node's engine serves logs by container, and a manager serves them by task. */
-export const logOf = (task: Task, isOwn: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
-  isOwn && task.containerId !== null
+export const getLogSource = (task: Task, isDirect: boolean): Pick<LogRequest, 'kind' | 'id' | 'writer'> =>
+  isDirect && task.containerId !== null
     ? {
         kind: 'container',
         id: task.containerId,
@@ -87,7 +87,7 @@ export const logOf = (task: Task, isOwn: boolean): Pick<LogRequest, 'kind' | 'id
       }
     : { kind: 'task', id: task.id }
 
-function withinSilence<T>(promise: Promise<T>, { silence }: LogRequest): Promise<T> {
+function withIdleTimeout<T>(promise: Promise<T>, { silence }: LogRequest): Promise<T> {
   if (silence === null) return promise
   return new Promise((resolve, reject) => {
     const timer = setTimeout(
@@ -99,4 +99,4 @@ function withinSilence<T>(promise: Promise<T>, { silence }: LogRequest): Promise
 }
 
 /** Formats epoch milliseconds for the `since` parameter. */
-export const secondsOf = (milliseconds: number): string => Math.max(0, milliseconds / 1000).toFixed(3)
+export const toUnixSeconds = (milliseconds: number): string => Math.max(0, milliseconds / 1000).toFixed(3)

@@ -7,28 +7,28 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { terminalLine } from '../../../shared/text/terminalLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
-import { longest, stamp, type Line } from './lines.ts'
+import { MAX_LINE_BYTES, toSortKey, type Line } from './lines.ts'
 import { openLog } from './openLog.ts'
-import { noteOf } from './past.ts'
-import { findTarget, isReachable, nodeName, readScene } from './scene.ts'
-import { sinceTime } from './sinceTime.ts'
+import { describeReadFailure } from './past.ts'
+import { findTarget, isReachable, nodeName, readLogContext } from './scene.ts'
+import { parseSince } from './sinceTime.ts'
 
 /** The limit across all nodes. */
-const mostHits = 10_000
-const nodesAtOnce = 6
-const silence = 60_000
+const MAX_MATCHES = 10_000
+const MAX_CONCURRENT_NODES = 6
+const IDLE_TIMEOUT_MS = 60_000
 /** The script's exit code if the SSH user cannot run docker. */
-const noDocker = 93
+const NO_DOCKER_EXIT_CODE = 93
 
 export interface SearchedCluster {
   readonly engine: (signal: AbortSignal) => Promise<Engine>
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
 }
 
-type Wanted = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
+type SearchCriteria = Pick<LogSearchQuery, 'holds' | 'matchCase'> & { readonly since: string | null }
 
 /** Ends once all nodes were searched. @throws AppError `engine.notFound`, `link.lost` */
-export async function* searchPast(
+export async function* searchHistory(
   cluster: SearchedCluster,
   query: Pick<LogSearchQuery, 'target' | 'holds' | 'matchCase' | 'since'>,
   signal: AbortSignal,
@@ -36,50 +36,50 @@ export async function* searchPast(
   const start = performance.now()
   const note = (text: string): LogItem => ({ kind: 'note', at: new Date().toISOString(), text })
   const engine = await cluster.engine(signal)
-  const scene = await readScene(engine, await findTarget(engine, query.target, signal), signal)
-  yield { kind: 'tasks', tasks: [...scene.tasks] }
-  const wanted = {
+  const context = await readLogContext(engine, await findTarget(engine, query.target, signal), signal)
+  yield { kind: 'tasks', tasks: [...context.tasks] }
+  const criteria = {
     holds: query.holds,
     matchCase: query.matchCase,
-    since: query.since === undefined ? null : sinceTime(query.since, Date.now()),
+    since: query.since === undefined ? null : parseSince(query.since, Date.now()),
   }
-  const byNode = Map.groupBy(scene.tasks, (task) => task.nodeId ?? '')
+  const byNode = Map.groupBy(context.tasks, (task) => task.nodeId ?? '')
   const waiting = [...byNode]
   const found: Line[] = []
   const notes: string[] = []
-  const slow: string[] = []
+  const fallbackNodes: string[] = []
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [nodeId, tasks] = next
-      const name = nodeName(scene, nodeId)
-      if (!tasks.every((task) => isReachable(scene, task))) {
+      const name = nodeName(context, nodeId)
+      if (!tasks.every((task) => isReachable(context, task))) {
         notes.push(`${name} is unreachable, so its logs are missing`)
         continue
       }
-      const hits = await searchNode(cluster, nodeId, tasks, wanted, signal)
+      const hits = await searchNode(cluster, nodeId, tasks, criteria, signal)
       if (hits !== null) for (const line of hits) found.push(line)
       else {
-        slow.push(name)
+        fallbackNodes.push(name)
         for (const task of tasks) {
-          const why = await searchTask(engine, task, name, wanted, found, signal)
-          if (why !== null && !notes.includes(why)) notes.push(why)
+          const failure = await searchTask(engine, task, name, criteria, found, signal)
+          if (failure !== null && !notes.includes(failure)) notes.push(failure)
         }
       }
     }
   }
-  await Promise.all(Array.from({ length: nodesAtOnce }, worker))
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_NODES }, worker))
   for (const text of notes) yield note(text)
-  const all = found.map((line) => ({ line, stamp: stamp(line.at) }))
+  const all = found.map((line) => ({ line, stamp: toSortKey(line.at) }))
   all.sort((a, b) => (a.stamp < b.stamp ? -1 : a.stamp > b.stamp ? 1 : 0))
-  for (let from = 0; from < Math.min(all.length, mostHits); from += 500) {
-    const part = all.slice(from, Math.min(from + 500, mostHits))
+  for (let from = 0; from < Math.min(all.length, MAX_MATCHES); from += 500) {
+    const part = all.slice(from, Math.min(from + 500, MAX_MATCHES))
     yield { kind: 'lines', lines: part.map(({ line }, index) => ({ seq: from + index, ...line })) }
   }
-  if (all.length >= mostHits)
-    yield note(`Showing only the first ${mostHits.toLocaleString('en')} lines. Choose a shorter time range`)
-  if (slow.length > 0)
+  if (all.length >= MAX_MATCHES)
+    yield note(`Showing only the first ${MAX_MATCHES.toLocaleString('en')} lines. Choose a shorter time range`)
+  if (fallbackNodes.length > 0)
     yield note(
-      `Could not run docker in a shell on ${slow.join(', ')}, so the logs were downloaded and searched locally`,
+      `Could not run docker in a shell on ${fallbackNodes.join(', ')}, so the logs were downloaded and searched locally`,
     )
   const seconds = ((performance.now() - start) / 1000).toFixed(1)
   yield note(`${byNode.size} ${byNode.size === 1 ? 'node' : 'nodes'} searched in ${seconds} s`)
@@ -90,7 +90,7 @@ async function searchNode(
   { host }: SearchedCluster,
   nodeId: string,
   tasks: readonly Task[],
-  wanted: Wanted,
+  criteria: SearchCriteria,
   signal: AbortSignal,
 ): Promise<Line[] | null> {
   try {
@@ -98,10 +98,10 @@ async function searchNode(
     const lines: Line[] = []
     const script = searchScript(
       tasks.map(({ containerId }) => containerId ?? ''),
-      wanted,
+      criteria,
     )
-    for await (const line of linesOf(shell.bytes(script, { signal }))) {
-      const read = readHit(line, tasks)
+    for await (const line of splitLines(shell.bytes(script, { signal }))) {
+      const read = parseMatch(line, tasks)
       if (read !== null) lines.push(read)
     }
     return lines
@@ -116,39 +116,39 @@ async function searchNode(
  * `docker logs` writes a container's stderr to its own stderr. Each match starts with the container's index and the
  * stream: `0 o 2026-01-31T10:00:00.123456789Z text`.
  */
-export function searchScript(containers: readonly string[], { holds, matchCase, since }: Wanted): string {
-  const words = holds.map((each) => `-e ${shellQuote(each)}`).join(' ')
+export function searchScript(containers: readonly string[], { holds, matchCase, since }: SearchCriteria): string {
+  const terms = holds.map((each) => `-e ${shellQuote(each)}`).join(' ')
   // Color codes are stripped because they can appear in the middle of a search term.
   const grep =
     holds.length === 0
       ? 'cat'
-      : `sed "s/$(printf '\\033')\\[[0-9;]*m//g" | grep -F ${matchCase ? '' : '-i '}${words}`
+      : `sed "s/$(printf '\\033')\\[[0-9;]*m//g" | grep -F ${matchCase ? '' : '-i '}${terms}`
   const logs = `docker logs --timestamps ${since === null ? '' : `--since ${since} `}"$2"`
   return [
-    `docker ps -q >/dev/null 2>&1 || exit ${noDocker}`,
+    `docker ps -q >/dev/null 2>&1 || exit ${NO_DOCKER_EXIT_CODE}`,
     `hits() { ${grep} | sed "s/^/$1 /"; }`,
     `search() { { { ${logs} 2>&3 | hits "$1 o" >&4; } 3>&1 | hits "$1 e" >&4; } 4>&1; }`,
-    `{ ${containers.map((id, index) => `search ${index} ${shellQuote(id)}`).join('; ')}; } | head -n ${mostHits}`,
+    `{ ${containers.map((id, index) => `search ${index} ${shellQuote(id)}`).join('; ')}; } | head -n ${MAX_MATCHES}`,
   ].join('\n')
 }
 
-async function* linesOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
-  let begun: Buffer[] = []
+async function* splitLines(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
+  let partial: Buffer[] = []
   for await (const piece of pieces) {
     const bytes = Buffer.from(piece)
     let from = 0
     for (let end = bytes.indexOf(0x0a); end >= 0; end = bytes.indexOf(0x0a, from)) {
-      yield Buffer.concat([...begun, bytes.subarray(from, end)]).toString('utf8')
-      begun = []
+      yield Buffer.concat([...partial, bytes.subarray(from, end)]).toString('utf8')
+      partial = []
       from = end + 1
     }
-    if (from < bytes.length) begun.push(bytes.subarray(from))
+    if (from < bytes.length) partial.push(bytes.subarray(from))
   }
-  if (begun.length > 0) yield Buffer.concat(begun).toString('utf8')
+  if (partial.length > 0) yield Buffer.concat(partial).toString('utf8')
 }
 
 /** Returns null for messages from docker itself, which have no timestamp. */
-function readHit(line: string, tasks: readonly Task[]): Line | null {
+function parseMatch(line: string, tasks: readonly Task[]): Line | null {
   const [, number = '', stream, at = '', text = ''] = /^(\d+) ([oe]) (\d{4}-\S+Z) ?([^]*)$/.exec(line) ?? []
   const task = tasks[Number(number)]
   if (stream === undefined || task === undefined) return null
@@ -158,8 +158,8 @@ function readHit(line: string, tasks: readonly Task[]): Line | null {
     taskId: task.id,
     serviceId: task.serviceId,
     nodeId: task.nodeId ?? '',
-    text: text.slice(0, longest),
-    cut: text.length > longest,
+    text: text.slice(0, MAX_LINE_BYTES),
+    cut: text.length > MAX_LINE_BYTES,
   }
 }
 
@@ -168,24 +168,24 @@ async function searchTask(
   engine: Engine,
   task: Task,
   node: string,
-  { holds, matchCase, since }: Wanted,
+  { holds, matchCase, since }: SearchCriteria,
   found: Line[],
   signal: AbortSignal,
 ): Promise<string | null> {
-  const plain = (text: string): string => (matchCase ? text : text.toLowerCase())
-  const words = holds.map(plain)
+  const normalize = (text: string): string => (matchCase ? text : text.toLowerCase())
+  const terms = holds.map(normalize)
   try {
-    const request = { kind: 'task', id: task.id, follow: false, tail: 'all', since, silence } as const
+    const request = { kind: 'task', id: task.id, follow: false, tail: 'all', since, silence: IDLE_TIMEOUT_MS } as const
     for await (const batch of (await openLog(engine, request, signal)).batches) {
       for (const line of batch) {
-        if (found.length >= mostHits) return null
-        const text = plain(terminalLine(line.text).text)
-        if (words.length === 0 || words.some((word) => text.includes(word))) found.push(line)
+        if (found.length >= MAX_MATCHES) return null
+        const text = normalize(terminalLine(line.text).text)
+        if (terms.length === 0 || terms.some((word) => text.includes(word))) found.push(line)
       }
     }
     return null
   } catch (error) {
     signal.throwIfAborted()
-    return noteOf(error, node)
+    return describeReadFailure(error, node)
   }
 }

@@ -1,6 +1,6 @@
 // Deduplicates lines that a reopened log stream repeats. Docker preserves order within one task and stream, so it is
 // enough to track the newest timestamp and the number of lines that have it.
-import { stamp, type Line } from './lines.ts'
+import { toSortKey, type Line } from './lines.ts'
 
 interface Newest {
   stamp: string
@@ -14,12 +14,12 @@ export class SeenLines {
 
   /** @param since older lines are excluded. Null includes all lines. */
   constructor(since: string | null) {
-    this.#floor = since === null ? '' : stamp(since)
+    this.#floor = since === null ? '' : toSortKey(since)
   }
 
   /** Excludes the task's lines before `at`. */
   setFloor(taskId: string, at: string): void {
-    this.#floors.set(taskId, stamp(at))
+    this.#floors.set(taskId, toSortKey(at))
   }
 
   /** The timestamp of the task's newest delivered line, in Docker's format. */
@@ -31,7 +31,7 @@ export class SeenLines {
 
   /** Whether the line was excluded on purpose, and so does not count as missing. */
   isOld(line: Line): boolean {
-    return this.#isBefore(line.taskId, stamp(line.at))
+    return this.#isBefore(line.taskId, toSortKey(line.at))
   }
 
   #isBefore(taskId: string, at: string): boolean {
@@ -39,29 +39,29 @@ export class SeenLines {
   }
 
   /** Create one filter per response. The filter records each line and returns whether it is new. */
-  pass(): (line: Line) => boolean {
+  createFilter(): (line: Line) => boolean {
     const sources = new Map<string, Newest & { readonly key: string }>()
     /** Cached from the previous line, because consecutive lines usually have the same source. */
     let taskId = ''
     let stream = ''
-    let here = { key: '', stamp: '', count: 0 }
+    let current = { key: '', stamp: '', count: 0 }
     return (line) => {
-      if (line.taskId !== taskId || line.stream !== stream || here.key === '') {
+      if (line.taskId !== taskId || line.stream !== stream || current.key === '') {
         ;({ taskId, stream } = line)
         const key = `${taskId}/${stream}`
-        here = sources.get(key) ?? { key, stamp: '', count: 0 }
-        sources.set(key, here)
+        current = sources.get(key) ?? { key, stamp: '', count: 0 }
+        sources.set(key, current)
       }
-      const at = stamp(line.at)
-      here.count = here.stamp === at ? here.count + 1 : 1
-      here.stamp = at
+      const at = toSortKey(line.at)
+      current.count = current.stamp === at ? current.count + 1 : 1
+      current.stamp = at
       if (this.#isBefore(taskId, at)) return false
-      const newest = this.#newest.get(here.key)
-      if (newest === undefined) this.#newest.set(here.key, { stamp: at, count: here.count })
+      const newest = this.#newest.get(current.key)
+      if (newest === undefined) this.#newest.set(current.key, { stamp: at, count: current.count })
       else {
-        if (at < newest.stamp || (at === newest.stamp && here.count <= newest.count)) return false
+        if (at < newest.stamp || (at === newest.stamp && current.count <= newest.count)) return false
         newest.stamp = at
-        newest.count = here.count
+        newest.count = current.count
       }
       return true
     }

@@ -3,15 +3,15 @@ import { z } from 'zod'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
-import { askJson } from '../docker/ask.ts'
-import type { Scene } from './scene.ts'
+import { requestJson } from '../docker/ask.ts'
+import type { LogContext } from './scene.ts'
 
 export interface LogDriver {
   readonly name: string
   readonly options: Readonly<Record<string, string>>
 }
 
-export interface Unreadable {
+export interface LogDriverProblem {
   /** Explains the problem and the fix. */
   readonly text: string
   /** The docker command that applies the fix. */
@@ -41,63 +41,63 @@ export const driverOfTask = (raw: unknown): LogDriver | null =>
  * Returns the swarm's default driver, or else that of the connected engine. Returns null if the tasks run on other nodes,
  * because a manager does not know their defaults. GET /swarm, GET /info.
  */
-export async function defaultDriver(
+export async function getDefaultDriver(
   engine: Engine,
-  scene: Scene,
+  context: LogContext,
   signal: AbortSignal,
 ): Promise<LogDriver | null> {
-  const swarm = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
-  const ofSwarm = swarmRecord.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
-  if (ofSwarm !== null) return ofSwarm
+  const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const swarmDefault = swarmRecord.safeParse(swarm).data?.Spec.TaskDefaults.LogDriver ?? null
+  if (swarmDefault !== null) return swarmDefault
   const info = infoRecord.safeParse(
-    await askJson(engine, { path: '/info', about: 'system information' }, signal),
+    await requestJson(engine, { path: '/info', about: 'system information' }, signal),
   ).data
-  const isItsOwn = scene.tasks.length > 0 && scene.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
-  return info !== undefined && isItsOwn ? { name: info.LoggingDriver, options: {} } : null
+  const runsOnConnectedNode = context.tasks.length > 0 && context.tasks.every((task) => task.nodeId === info?.Swarm.NodeID)
+  return info !== undefined && runsOnConnectedNode ? { name: info.LoggingDriver, options: {} } : null
 }
 
 /** These drivers support reading. For all others, Docker 20.10 and later keeps a local cache (dual logging). */
-const readers: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
-const keepsCopies = (version: string): boolean => {
+const READABLE_DRIVERS: ReadonlySet<string> = new Set(['json-file', 'local', 'journald'])
+const supportsDualLogging = (version: string): boolean => {
   const [major = 0, minor = 0] = version.split('.').map(Number)
   return major > 20 || (major === 20 && minor >= 10)
 }
 
 /** Returns null if the logs are readable. @param nodes the nodes that run the service's tasks */
-export function whyUnreadable(
+export function findLogDriverProblem(
   { name, options }: LogDriver,
   service: { readonly name: string; readonly stack: string | null },
   nodes: readonly Pick<SwarmNode, 'hostname' | 'engineVersion'>[],
-): Unreadable | null {
+): LogDriverProblem | null {
   const update = ['docker', 'service', 'update']
-  const alsoInFile =
+  const stackHint =
     service.stack === null
       ? ''
       : ` Change it in the Compose file of stack ${service.stack} too, or the next deploy undoes it.`
   const switchDriver = shellLine([...update, '--log-driver', 'json-file', service.name])
   if (name === 'none') {
     return {
-      text: `The log driver of ${service.name} is none, so Docker keeps no logs. Switch to json-file to read them here; this restarts the tasks.${alsoInFile}`,
+      text: `The log driver of ${service.name} is none, so Docker keeps no logs. Switch to json-file to read them here; this restarts the tasks.${stackHint}`,
       command: switchDriver,
     }
   }
-  if (readers.has(name)) return null
+  if (READABLE_DRIVERS.has(name)) return null
   if (/^(?:1|t|true)$/i.test(options['cache-disabled'] ?? '')) {
-    const kept = Object.entries(options).filter(([key]) => key !== 'cache-disabled')
-    const flags = kept.flatMap(([key, value]) => [
+    const remaining = Object.entries(options).filter(([key]) => key !== 'cache-disabled')
+    const flags = remaining.flatMap(([key, value]) => [
       '--log-opt',
       // Secrets are masked. The user must fill them in.
       `${key}=${/token|password|secret|key/i.test(key) ? '…' : value}`,
     ])
     return {
-      text: `Docker sends the logs of ${service.name} to ${name} and keeps no copy, because of the log option cache-disabled. Remove that option to read them here too; this restarts the tasks.${alsoInFile}`,
+      text: `Docker sends the logs of ${service.name} to ${name} and keeps no copy, because of the log option cache-disabled. Remove that option to read them here too; this restarts the tasks.${stackHint}`,
       command: shellLine([...update, '--log-driver', name, ...flags, service.name]),
     }
   }
-  const old = nodes.find((node) => node.engineVersion !== '' && !keepsCopies(node.engineVersion))
+  const old = nodes.find((node) => node.engineVersion !== '' && !supportsDualLogging(node.engineVersion))
   if (old === undefined) return null
   return {
-    text: `Docker sends the logs of ${service.name} to ${name}, and version ${old.engineVersion} on ${old.hostname} keeps no copy. Update Docker there to 20.10 or later, or switch to json-file to read them here; this restarts the tasks.${alsoInFile}`,
+    text: `Docker sends the logs of ${service.name} to ${name}, and version ${old.engineVersion} on ${old.hostname} keeps no copy. Update Docker there to 20.10 or later, or switch to json-file to read them here; this restarts the tasks.${stackHint}`,
     command: switchDriver,
   }
 }

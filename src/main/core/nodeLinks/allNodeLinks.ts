@@ -1,6 +1,6 @@
 // Manages the node connections of all clusters.
 import { isDeepStrictEqual } from 'node:util'
-import { changesOf } from '../jobs/changesOf.ts'
+import { watchChanges } from '../jobs/changesOf.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
@@ -8,15 +8,15 @@ import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
 import type { Store } from '../store/store.ts'
-import { ConnectionLinks } from './connectionLinks.ts'
-import type { KnownNode, NodeLinks, NodesSeen, OtherManager } from './nodeLinks.ts'
-import type { PresentWay } from './nodeWays.ts'
+import { ClusterNodeLinks } from './connectionLinks.ts'
+import type { KnownNode, NodeLinks, NodesSnapshot, FallbackManager } from './nodeLinks.ts'
+import type { CurrentRoute } from './nodeWays.ts'
 import { nodeLinkTable, type NodeLinkTable } from './nodeLinkTable.ts'
 
 export interface LinkedClusters {
   all(): ReadonlyArray<{ readonly id: string }>
-  way(id: string): PresentWay
-  picture(id: string): NodesSeen | null
+  way(id: string): CurrentRoute
+  picture(id: string): NodesSnapshot | null
   engine(id: string, signal: AbortSignal): Promise<Engine>
   onChange(listener: () => void): () => void
 }
@@ -27,67 +27,67 @@ export class AllNodeLinks implements NodeLinks {
   readonly #openHost: OpenHost
   readonly #linkDeps: LinkDeps
   readonly #table: NodeLinkTable
-  readonly #of = new Map<string, ConnectionLinks>()
+  readonly #byConnection = new Map<string, ClusterNodeLinks>()
   readonly #stopListening: () => void
 
-  constructor(parts: {
+  constructor(deps: {
     clusters: LinkedClusters
     store: Pick<Store, 'database' | 'secrets'>
     openHost: OpenHost
     linkDeps: LinkDeps
   }) {
-    this.#clusters = parts.clusters
-    this.#store = parts.store
-    this.#openHost = parts.openHost
-    this.#linkDeps = parts.linkDeps
-    this.#table = nodeLinkTable(parts.store.database)
-    this.#stopListening = parts.clusters.onChange(() => this.#follow())
+    this.#clusters = deps.clusters
+    this.#store = deps.store
+    this.#openHost = deps.openHost
+    this.#linkDeps = deps.linkDeps
+    this.#table = nodeLinkTable(deps.store.database)
+    this.#stopListening = deps.clusters.onChange(() => this.#sync())
   }
 
   async host(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {
-    return this.#links(connectionId).host(nodeId, signal)
+    return this.#getLinks(connectionId).host(nodeId, signal)
   }
 
   async hostUnlessRefused(connectionId: string, nodeId: string, signal: AbortSignal): Promise<Host> {
-    return this.#links(connectionId).hostUnlessRefused(nodeId, signal)
+    return this.#getLinks(connectionId).hostUnlessRefused(nodeId, signal)
   }
 
   async connectedHost(connectionId: string, signal: AbortSignal): Promise<Host> {
     signal.throwIfAborted()
-    return this.#links(connectionId).connectedHost(signal)
+    return this.#getLinks(connectionId).connectedHost(signal)
   }
 
   /**
    * Returns the first fallback manager that responds, or null if none is known. Rejected credentials are not
    * retried. Throws `NoFallbackManagerError` if all of them fail.
    */
-  async otherManager(connectionId: string, signal: AbortSignal): Promise<OtherManager | null> {
-    return this.#links(connectionId).otherManager(signal)
+  async otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null> {
+    return this.#getLinks(connectionId).otherManager(signal)
   }
 
   /** Tests the routes to managers that have never been reached, so that they are ready for failover. */
-  proveManagers(connectionId: string): void {
-    this.#quietly(this.#links(connectionId).proveManagers())
+  verifyManagerRoutes(connectionId: string): void {
+    this.#runInBackground(this.#getLinks(connectionId).verifyManagerRoutes())
   }
 
   /** Whether the other managers have quorum without the manager at the saved address. */
   couldLead(connectionId: string): boolean {
-    return this.#links(connectionId).otherManagers().length >= 2
+    return this.#getLinks(connectionId).otherManagers().length >= 2
   }
 
   /** Returns the hostname of the manager at the saved address, or null if it has never been seen. */
   savedName(connectionId: string): string | null {
-    return this.#links(connectionId).savedName()
+    return this.#getLinks(connectionId).savedName()
   }
 
   async *watch(connectionId: string, signal: AbortSignal): AsyncGenerator<NodeLink[]> {
-    const links = this.#links(connectionId)
+    const links = this.#getLinks(connectionId)
     let shown: NodeLink[] | null = null
-    for await (const _ of changesOf((listener) => links.onChange(listener), signal, 100)) {
-      const now = await links.links()
-      if (shown !== null && isDeepStrictEqual(now, shown)) continue
-      shown = now
-      yield now
+    for await (const _ of watchChanges((listener) => links.onChange(listener), signal, 100)) {
+      const current = await links.links()
+      if (shown !== null && isDeepStrictEqual(current, shown)) continue
+      shown = current
+      yield current
     }
   }
 
@@ -95,13 +95,13 @@ export class AllNodeLinks implements NodeLinks {
     connectionId: string,
     nodeId: string | undefined,
     signal: AbortSignal,
-    mayAsk = false,
+    canPrompt = false,
   ): Promise<NodeLink[]> {
-    return this.#links(connectionId).test(nodeId, signal, mayAsk)
+    return this.#getLinks(connectionId).test(nodeId, signal, canPrompt)
   }
 
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void {
-    this.#links(connectionId).answer(nodeId, askId, answers)
+    this.#getLinks(connectionId).answer(nodeId, askId, answers)
   }
 
   /**
@@ -109,7 +109,7 @@ export class AllNodeLinks implements NodeLinks {
    * user or retries rejected credentials. The result appears in each node connection's state.
    */
   connectAll(connectionId: string): void {
-    this.#quietly(this.#links(connectionId).connectAll())
+    this.#runInBackground(this.#getLinks(connectionId).connectAll())
   }
 
   async set(
@@ -118,7 +118,7 @@ export class AllNodeLinks implements NodeLinks {
     endpoint: Endpoint,
     signal: AbortSignal,
   ): Promise<NodeLink> {
-    return this.#links(connectionId).set(nodeId, endpoint, signal)
+    return this.#getLinks(connectionId).set(nodeId, endpoint, signal)
   }
 
   async setLogin(
@@ -127,75 +127,75 @@ export class AllNodeLinks implements NodeLinks {
     login: SshHop,
     signal: AbortSignal,
   ): Promise<NodeLink> {
-    return this.#links(connectionId).setLogin(nodeId, login, signal)
+    return this.#getLinks(connectionId).setLogin(nodeId, login, signal)
   }
 
   async clear(connectionId: string, nodeId: string): Promise<NodeLink> {
-    return this.#links(connectionId).clear(nodeId)
+    return this.#getLinks(connectionId).clear(nodeId)
   }
 
   async remember(
     connectionId: string,
     node: KnownNode,
-    own: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+    custom: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
   ): Promise<void> {
-    await this.#links(connectionId).remember(node, own)
+    await this.#getLinks(connectionId).remember(node, custom)
   }
 
   known(connectionId: string): readonly KnownNode[] {
-    return this.#links(connectionId).known()
+    return this.#getLinks(connectionId).known()
   }
 
   retryUntrusted(): void {
-    for (const links of this.#of.values()) this.#quietly(links.retryUntrusted())
+    for (const links of this.#byConnection.values()) this.#runInBackground(links.retryUntrusted())
   }
 
   async forget(connectionId: string): Promise<void> {
-    const links = this.#of.get(connectionId)
-    this.#of.delete(connectionId)
-    this.#store.secrets.forgetFamily(`node:${connectionId}:`)
+    const links = this.#byConnection.get(connectionId)
+    this.#byConnection.delete(connectionId)
+    this.#store.secrets.forgetByPrefix(`node:${connectionId}:`)
     await links?.close()
   }
 
   async close(): Promise<void> {
     this.#stopListening()
-    await Promise.all([...this.#of.values()].map((links) => links.close()))
-    this.#of.clear()
+    await Promise.all([...this.#byConnection.values()].map((links) => links.close()))
+    this.#byConnection.clear()
   }
 
   /** Errors: `connection.notFound`. */
-  #links(connectionId: string): ConnectionLinks {
+  #getLinks(connectionId: string): ClusterNodeLinks {
     this.#clusters.way(connectionId)
-    const known = this.#of.get(connectionId)
+    const known = this.#byConnection.get(connectionId)
     if (known) return known
     const clusters = this.#clusters
-    const links = new ConnectionLinks({
+    const links = new ClusterNodeLinks({
       connectionId,
       table: this.#table,
       secrets: this.#store.secrets,
       openHost: this.#openHost,
       linkDeps: this.#linkDeps,
-      way: () => clusters.way(connectionId),
-      picture: () => clusters.picture(connectionId),
+      route: () => clusters.way(connectionId),
+      snapshot: () => clusters.picture(connectionId),
       engine: (signal) => clusters.engine(connectionId, signal),
     })
-    this.#of.set(connectionId, links)
-    this.#quietly(links.follow())
+    this.#byConnection.set(connectionId, links)
+    this.#runInBackground(links.sync())
     return links
   }
 
   /** Updates the known nodes of active connections and cleans up after removed connections. */
-  #follow(): void {
+  #sync(): void {
     const ids = new Set(this.#clusters.all().map(({ id }) => id))
-    for (const id of this.#of.keys()) if (!ids.has(id)) this.#quietly(this.forget(id))
+    for (const id of this.#byConnection.keys()) if (!ids.has(id)) this.#runInBackground(this.forget(id))
     for (const id of ids) {
-      const known = this.#of.get(id)
-      if (known) this.#quietly(known.follow())
-      else if (this.#clusters.picture(id)?.synced) this.#links(id)
+      const known = this.#byConnection.get(id)
+      if (known) this.#runInBackground(known.sync())
+      else if (this.#clusters.picture(id)?.synced) this.#getLinks(id)
     }
   }
 
-  #quietly(work: Promise<void>): void {
+  #runInBackground(work: Promise<void>): void {
     work.catch((error: unknown) =>
       this.#linkDeps.log('warn', 'Failed to update the node connections', { error: String(error) }),
     )

@@ -11,9 +11,9 @@ export function connectNodes(
   const done = new Map<string, string>()
   return clusters.onChange(() => {
     for (const { id } of clusters.all()) {
-      const picture = clusters.picture(id)
-      if (!isLive(picture)) continue
-      const { since } = picture.link
+      const state = clusters.picture(id)
+      if (!isLive(state)) continue
+      const { since } = state.link
       if (done.get(id) === since) continue
       done.set(id, since)
       links.connectAll(id)

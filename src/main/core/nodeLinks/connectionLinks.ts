@@ -2,88 +2,88 @@
 import { AppError } from '../../../shared/errors.ts'
 import { isLive, type Endpoint, type SshHop, type UnusableManager } from '../../../shared/model/connection.ts'
 import type { NodeLink, NodeLinkState } from '../../../shared/model/nodeLink.ts'
-import { isUndecided } from '../docker/backoff.ts'
+import { isInconclusiveAuthFailure } from '../docker/backoff.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
 import type { Host, OpenHost } from '../hosts/host.ts'
-import { Slots } from '../jobs/slots.ts'
-import { readStanding, type Standing } from '../docker/membership.ts'
+import { Semaphore } from '../jobs/slots.ts'
+import { readMembership, type SwarmMembership } from '../docker/membership.ts'
 import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { Secrets } from '../store/secrets.ts'
 import { inspectNode } from './inspectNode.ts'
 import { KnownNodes } from './knownNodes.ts'
-import { NoOtherManager, type KnownNode, type NodesSeen, type OtherManager } from './nodeLinks.ts'
+import { NoFallbackManagerError, type KnownNode, type NodesSnapshot, type FallbackManager } from './nodeLinks.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
-import { NodeWays, type PresentWay } from './nodeWays.ts'
-import type { Candidate } from './ways.ts'
-import { OneNode } from './oneNode.ts'
-import { reachNode, type ReachParts } from './reachNode.ts'
-import { completed, OwnWays } from './ownWays.ts'
+import { NodeRoutes, type CurrentRoute } from './nodeWays.ts'
+import type { RouteCandidate } from './ways.ts'
+import { NodeConnection } from './oneNode.ts'
+import { reachNode, type ReachNodeDeps } from './reachNode.ts'
+import { fillMissingSecrets, CustomRoutes } from './ownWays.ts'
 import { simulatedHost } from './simulatedHost.ts'
 
-export interface ConnectionParts {
+export interface ClusterNodeLinksDeps {
   readonly connectionId: string
   readonly table: NodeLinkTable
   readonly secrets: Secrets
   readonly openHost: OpenHost
   readonly linkDeps: LinkDeps
   /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
-  way(): PresentWay
-  picture(): NodesSeen | null
+  route(): CurrentRoute
+  snapshot(): NodesSnapshot | null
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 
 /** Must exceed the 20 s that a manager takes to respond when the swarm has no leader. */
-const takeOverMs = 25_000
+const FAILOVER_TIMEOUT_MS = 25_000
 /** A manager responds within this time if the swarm has a leader. */
-const soonMs = 1_500
-const together = 12
-const retryMs = 60_000
+const MEMBERSHIP_CHECK_TIMEOUT_MS = 1_500
+const MAX_CONCURRENT_NODES = 12
+const BACKGROUND_TEST_TIMEOUT_MS = 60_000
 /** A booting server drops every login, so an inconclusive failure is retried after this delay. */
-const undecidedMs = 60_000
+const INCONCLUSIVE_AUTH_RETRY_MS = 60_000
 
 type Failed = Extract<NodeLinkState, { state: 'failed' }>
 
 const isRefused = ({ error, testedAt }: Failed): boolean =>
   (error.code === 'ssh.authFailed' &&
-    !(isUndecided(error) && Date.now() - Date.parse(testedAt) >= undecidedMs)) ||
+    !(isInconclusiveAuthFailure(error) && Date.now() - Date.parse(testedAt) >= INCONCLUSIVE_AUTH_RETRY_MS)) ||
   error.code === 'ssh.secretNeeded'
 
 /** Only an active manager can report the state of the swarm. */
-function refuseIdle(name: string, { state, manager }: Standing): void {
+function assertActiveManager(name: string, { state, manager }: SwarmMembership): void {
   if (state === 'locked')
     throw new AppError('swarm.locked', `${name} has been locked since Docker restarted.`)
   if (state === 'active' && manager) return
   throw new AppError('swarm.notManager', `${name} is not currently an active manager.`)
 }
 
-export class ConnectionLinks {
-  readonly #parts: ConnectionParts
+export class ClusterNodeLinks {
+  readonly #deps: ClusterNodeLinksDeps
   readonly #known: KnownNodes
-  readonly #own: OwnWays
-  readonly #ways: NodeWays
+  readonly #customRoutes: CustomRoutes
+  readonly #routes: NodeRoutes
   /** Nodes of a demo swarm. */
   readonly #simulated = new Set<string>()
-  readonly #nodes = new Map<string, OneNode>()
+  readonly #nodes = new Map<string, NodeConnection>()
   readonly #listeners = new Set<() => void>()
-  readonly #slots = new Slots(together)
+  readonly #slots = new Semaphore(MAX_CONCURRENT_NODES)
   #connected: Host | null = null
-  #nodesSeen: NodesSeen['nodes'] | null = null
+  #lastNodes: NodesSnapshot['nodes'] | null = null
   /** Nodes that were not ready in the last snapshot. */
-  #away: ReadonlySet<string> = new Set()
+  #notReady: ReadonlySet<string> = new Set()
 
-  constructor(parts: ConnectionParts) {
-    this.#parts = parts
-    this.#known = new KnownNodes(parts.connectionId, parts.table)
-    this.#own = new OwnWays(parts.connectionId, this.#known, parts.secrets)
-    this.#ways = new NodeWays({
-      linkDeps: parts.linkDeps,
-      way: () => parts.way(),
+  constructor(deps: ClusterNodeLinksDeps) {
+    this.#deps = deps
+    this.#known = new KnownNodes(deps.connectionId, deps.table)
+    this.#customRoutes = new CustomRoutes(deps.connectionId, this.#known, deps.secrets)
+    this.#routes = new NodeRoutes({
+      linkDeps: deps.linkDeps,
+      route: () => deps.route(),
       connected: () => this.#savedNode(),
-      own: this.#own,
+      customRoutes: this.#customRoutes,
     })
   }
 
@@ -106,13 +106,13 @@ export class ConnectionLinks {
    * Applies changes to the cluster state, the endpoint or the manual-disconnect flag. State is updated
    * synchronously; the promise resolves once obsolete connections are closed.
    */
-  async follow(): Promise<void> {
+  async sync(): Promise<void> {
     const closing: Array<Promise<void>> = []
-    const moved = this.#ways.moved()
-    if (moved) this.#known.forgetWays()
-    if (moved || this.#parts.way().parked) closing.push(this.#dropAll())
-    const picture = this.#parts.picture()
-    if (isLive(picture)) closing.push(...this.#see(picture), ...this.#retryReturned(picture))
+    const moved = this.#routes.hasEndpointChanged()
+    if (moved) this.#known.clearRoutes()
+    if (moved || this.#deps.route().parked) closing.push(this.#dropAll())
+    const snapshot = this.#deps.snapshot()
+    if (isLive(snapshot)) closing.push(...this.#applySnapshot(snapshot), ...this.#retryRecovered(snapshot))
     await Promise.all(closing)
   }
 
@@ -130,7 +130,7 @@ export class ConnectionLinks {
 
   async host(node: string, signal: AbortSignal): Promise<Host> {
     const { nodeId } = this.#known.get(node)
-    this.#refuseParked()
+    this.#assertNotDisconnected()
     return this.#node(nodeId).host(signal)
   }
 
@@ -142,7 +142,7 @@ export class ConnectionLinks {
 
   /** Returns the host that the cluster connection currently uses, which may be a fallback manager. */
   async connectedHost(signal: AbortSignal): Promise<Host> {
-    const { other } = this.#parts.way()
+    const { other } = this.#deps.route()
     return other === null ? this.#savedHost() : this.host(other.nodeId, signal)
   }
 
@@ -153,39 +153,39 @@ export class ConnectionLinks {
   }
 
   /** See AllNodeLinks.otherManager. */
-  async otherManager(signal: AbortSignal): Promise<OtherManager | null> {
+  async otherManager(signal: AbortSignal): Promise<FallbackManager | null> {
     const others = this.otherManagers()
     if (others.length === 0) return null
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(takeOverMs)])
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(FAILOVER_TIMEOUT_MS)])
     const failed: UnusableManager[] = []
-    const asked = others.map(async (row) => {
+    const attempts = others.map(async (row) => {
       const { nodeId, hostname: name } = row
       try {
-        const { endpoint, secrets } = (await this.#provenWay(row, limit)) ?? (await this.#newWay(row, limit))
+        const { endpoint, secrets } = (await this.#tryKnownRoute(row, limit)) ?? (await this.#findNewRoute(row, limit))
         return { nodeId, name, endpoint, secrets }
       } catch (thrown) {
         const error = limit.aborted
-          ? new AppError('timeout', `${name} did not respond within ${takeOverMs / 1000} s.`)
+          ? new AppError('timeout', `${name} did not respond within ${FAILOVER_TIMEOUT_MS / 1000} s.`)
           : toAppError(thrown, `Connecting to ${name}`)
         failed.push({ nodeId, name, error: error.toData() })
         throw error
       }
     })
     try {
-      return await Promise.any(asked)
+      return await Promise.any(attempts)
     } catch {
       signal.throwIfAborted()
-      throw new NoOtherManager(failed.sort((one, other) => one.name.localeCompare(other.name, 'en')))
+      throw new NoFallbackManagerError(failed.sort((one, other) => one.name.localeCompare(other.name, 'en')))
     }
   }
 
   /** Tests the routes to managers that have never been reached. */
-  async proveManagers(): Promise<void> {
-    const unproven = this.#known.all().filter(({ manager, way }) => manager && way === null)
-    for (const { nodeId } of unproven) {
+  async verifyManagerRoutes(): Promise<void> {
+    const unverified = this.#known.all().filter(({ manager, way }) => manager && way === null)
+    for (const { nodeId } of unverified) {
       if (this.#nodes.has(nodeId)) continue
       // The error is recorded in the node's state.
-      await this.hostUnlessRefused(nodeId, AbortSignal.timeout(retryMs)).catch(() => {})
+      await this.hostUnlessRefused(nodeId, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
     }
   }
 
@@ -193,29 +193,29 @@ export class ConnectionLinks {
    * Checks that Docker responds on the route that last reached this manager. Returns null if there is no such
    * route. Skips the node identity check, which takes 20 s without a leader.
    */
-  async #provenWay(row: LinkRow, signal: AbortSignal): Promise<Candidate | null> {
-    const way = (await this.#ways.to(row)).find(
+  async #tryKnownRoute(row: LinkRow, signal: AbortSignal): Promise<RouteCandidate | null> {
+    const way = (await this.#routes.getCandidates(row)).find(
       (each) => each.way === 'own' || (each.way === row.way && each.way !== 'connection'),
     )
     if (way === undefined) return null
-    const host = this.#parts.openHost(way.endpoint, way.secrets)
+    const host = this.#deps.openHost(way.endpoint, way.secrets)
     try {
       const engine = await host.engine(signal)
-      const soon = AbortSignal.timeout(soonMs)
-      const standing = await readStanding(engine, AbortSignal.any([signal, soon])).catch((error: unknown) => {
-        if (soon.aborted) return null
+      const checkTimeout = AbortSignal.timeout(MEMBERSHIP_CHECK_TIMEOUT_MS)
+      const membership = await readMembership(engine, AbortSignal.any([signal, checkTimeout])).catch((error: unknown) => {
+        if (checkTimeout.aborted) return null
         throw error
       })
-      if (standing !== null) refuseIdle(row.hostname, standing)
+      if (membership !== null) assertActiveManager(row.hostname, membership)
       return way
     } finally {
       await host.close()
     }
   }
 
-  async #newWay({ nodeId, hostname }: LinkRow, signal: AbortSignal): Promise<Candidate> {
+  async #findNewRoute({ nodeId, hostname }: LinkRow, signal: AbortSignal): Promise<RouteCandidate> {
     const host = await this.hostUnlessRefused(nodeId, signal)
-    refuseIdle(hostname, await readStanding(await host.engine(signal), signal))
+    assertActiveManager(hostname, await readMembership(await host.engine(signal), signal))
     const way = this.#nodes.get(nodeId)?.candidate
     if (!way) throw new AppError('link.lost', `The connection to ${hostname} was closed.`)
     return way
@@ -229,28 +229,28 @@ export class ConnectionLinks {
 
   /** Returns the ID of the node at the saved address, even during a failover. */
   #savedNode(): string | null {
-    return this.#parts.way().nodeId ?? this.#known.connected
+    return this.#deps.route().nodeId ?? this.#known.connected
   }
 
   #savedHost(): Host {
-    this.#refuseParked()
-    const { endpoint, secrets } = this.#parts.way()
+    this.#assertNotDisconnected()
+    const { endpoint, secrets } = this.#deps.route()
     this.#connected ??=
       endpoint.kind === 'demo'
-        ? simulatedHost(hostAddress(endpoint), null, this.#parts.engine)
-        : this.#parts.openHost(endpoint, secrets)
+        ? simulatedHost(hostAddress(endpoint), null, this.#deps.engine)
+        : this.#deps.openHost(endpoint, secrets)
     return this.#connected
   }
 
-  async test(node: string | undefined, signal: AbortSignal, mayAsk: boolean): Promise<NodeLink[]> {
-    this.#refuseParked()
+  async test(node: string | undefined, signal: AbortSignal, canPrompt: boolean): Promise<NodeLink[]> {
+    this.#assertNotDisconnected()
     const rows = node === undefined ? this.#known.all() : [this.#known.get(node)]
     await Promise.all(
       rows.map(async ({ nodeId }) => {
-        const release = await this.#slots.take(signal)
+        const release = await this.#slots.acquire(signal)
         try {
           const one = this.#node(nodeId)
-          await (mayAsk ? one.withUser(() => one.test(signal)) : one.test(signal))
+          await (canPrompt ? one.runInteractive(() => one.test(signal)) : one.test(signal))
         } finally {
           release()
         }
@@ -275,38 +275,38 @@ export class ConnectionLinks {
         (state.state === 'failed' && state.error.code !== 'ssh.authFailed')
       )
     }
-    const nodes = [...(this.#parts.picture()?.nodes.values() ?? [])]
+    const nodes = [...(this.#deps.snapshot()?.nodes.values() ?? [])]
     const missing = nodes.filter(({ id, state }) => state === 'ready' && isMissing(id))
     await Promise.all(
       missing.map(async ({ id }) => {
-        const release = await this.#slots.take(new AbortController().signal)
+        const release = await this.#slots.acquire(new AbortController().signal)
         // The error is recorded in the node's state.
-        await this.host(id, AbortSignal.timeout(retryMs)).catch(() => {})
+        await this.host(id, AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS)).catch(() => {})
         release()
       }),
     )
   }
 
   async retryUntrusted(): Promise<void> {
-    if (this.#parts.way().parked) return
+    if (this.#deps.route().parked) return
     const waiting = [...this.#nodes.values()].filter(({ state }) => {
       return state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'
     })
-    await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(retryMs))))
+    await Promise.all(waiting.map((node) => node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))))
   }
 
   /** Tests before saving. Omitted secrets come from the same login in the previous route or the cluster's route. */
   async set(name: string, given: Endpoint, signal: AbortSignal): Promise<NodeLink> {
     const row = this.#known.get(name)
     const { endpoint, ...typed } = splitEndpoint(given)
-    const before = this.#own.of(row)
-    const secrets = completed(endpoint, typed, [...(before ? [before] : []), this.#parts.way()])
+    const before = this.#customRoutes.get(row)
+    const secrets = fillMissingSecrets(endpoint, typed, [...(before ? [before] : []), this.#deps.route()])
     const node = this.#node(row.nodeId)
-    const host = this.#parts.openHost(endpoint, secrets, node.asker)
+    const host = this.#deps.openHost(endpoint, secrets, node.getPrompter)
     try {
-      const finding = await node.withUser(() => inspectNode(host, row.nodeId, false, signal, () => {}))
-      await this.#own.keep(row, { endpoint, secrets })
-      await node.take({ candidate: { way: 'own', endpoint, secrets }, host, finding })
+      const finding = await node.runInteractive(() => inspectNode(host, row.nodeId, false, signal, () => {}))
+      await this.#customRoutes.save(row, { endpoint, secrets })
+      await node.adopt({ candidate: { way: 'own', endpoint, secrets }, host, finding })
     } catch (error) {
       await host.close()
       throw error
@@ -322,25 +322,25 @@ export class ConnectionLinks {
         'nodeLink.none',
         'You cannot log in to the nodes of the demo swarm because they are simulated.',
       )
-    const present = this.#parts.way()
-    const straight: Endpoint = { ...given, kind: 'ssh', jump: [], socket: '' }
-    const { endpoint, ...typed } = splitEndpoint(straight)
-    const before = this.#own.of(row)
-    const { hops } = completed(endpoint, typed, [...(before ? [before] : []), present])
+    const current = this.#deps.route()
+    const direct: Endpoint = { ...given, kind: 'ssh', jump: [], socket: '' }
+    const { endpoint, ...typed } = splitEndpoint(direct)
+    const before = this.#customRoutes.get(row)
+    const { hops } = fillMissingSecrets(endpoint, typed, [...(before ? [before] : []), current])
     const [login = given] = hopsOf(endpoint)
     const node = this.#node(row.nodeId)
-    const ways = await this.#ways.withLogin(login, hops[0] ?? null)
-    const parts: ReachParts = {
-      open: (way) => this.#parts.openHost(way.endpoint, way.secrets, node.asker),
+    const routes = await this.#routes.withLogin(login, hops[0] ?? null)
+    const deps: ReachNodeDeps = {
+      open: (way) => this.#deps.openHost(way.endpoint, way.secrets, node.getPrompter),
       release: (_, host) => host.close(),
-      isProven: () => false,
+      isVerified: () => false,
       onStep: () => {},
-      hasAsked: node.hasAsked,
+      hasPrompted: node.hasPrompted,
     }
-    const reached = await node.withUser(() => reachNode(row.nodeId, ways, parts, signal))
+    const reached = await node.runInteractive(() => reachNode(row.nodeId, routes, deps, signal))
     try {
-      await this.#own.keep(row, reached.candidate)
-      await node.take(reached)
+      await this.#customRoutes.save(row, reached.candidate)
+      await node.adopt(reached)
     } catch (error) {
       await reached.host.close()
       throw error
@@ -350,17 +350,17 @@ export class ConnectionLinks {
 
   async clear(node: string): Promise<NodeLink> {
     const row = this.#known.get(node)
-    this.#own.forget(row)
+    this.#customRoutes.forget(row)
     await this.#node(row.nodeId).drop()
     return this.link(row.nodeId)
   }
 
-  async remember(node: KnownNode, own: { endpoint: Endpoint; secrets: EndpointSecrets }): Promise<void> {
-    const { endpoint } = splitEndpoint(own.endpoint)
+  async remember(node: KnownNode, custom: { endpoint: Endpoint; secrets: EndpointSecrets }): Promise<void> {
+    const { endpoint } = splitEndpoint(custom.endpoint)
     const row: LinkRow = { ...node, way: 'own', own: endpoint, seenAt: '' }
-    await this.#own.keep(row, { endpoint, secrets: own.secrets })
+    await this.#customRoutes.save(row, { endpoint, secrets: custom.secrets })
     await this.#nodes.get(node.nodeId)?.drop()
-    this.#tell()
+    this.#notify()
   }
 
   async close(): Promise<void> {
@@ -369,65 +369,65 @@ export class ConnectionLinks {
   }
 
   #describe(rows: readonly LinkRow[]): Promise<NodeLink[]> {
-    return this.#ways.describe(rows, (nodeId) => this.#nodes.get(nodeId))
+    return this.#routes.describe(rows, (nodeId) => this.#nodes.get(nodeId))
   }
 
-  #node(nodeId: string): OneNode {
+  #node(nodeId: string): NodeConnection {
     const known = this.#nodes.get(nodeId)
     if (known) return known
-    const node = new OneNode(nodeId, {
-      candidates: () => this.#ways.to(this.#known.get(nodeId)),
+    const node = new NodeConnection(nodeId, {
+      candidates: () => this.#routes.getCandidates(this.#known.get(nodeId)),
       open: ({ way, endpoint, secrets }) => {
         // Demo nodes have fake addresses, regardless of the endpoint used to reach the demo.
         if (this.#simulated.has(nodeId))
-          return simulatedHost(hostAddress(endpoint), nodeId, this.#parts.engine)
+          return simulatedHost(hostAddress(endpoint), nodeId, this.#deps.engine)
         if (way === 'connection') return this.#savedHost()
         return endpoint.kind === 'demo'
-          ? simulatedHost(hostAddress(endpoint), nodeId, this.#parts.engine)
-          : this.#parts.openHost(endpoint, secrets, node.asker)
+          ? simulatedHost(hostAddress(endpoint), nodeId, this.#deps.engine)
+          : this.#deps.openHost(endpoint, secrets, node.asker)
       },
       release: async ({ way }, host) => {
         if (way !== 'connection') await host.close()
       },
-      leave: async ({ way }, host) => {
+      drain: async ({ way }, host) => {
         if (way !== 'connection') await (host.leave?.() ?? host.close())
       },
-      isProven: ({ way }) => way === 'own' || this.#known.find(nodeId)?.way === way,
-      worked: ({ way }) => this.#known.worked(nodeId, way),
-      changed: () => this.#tell(),
+      isVerified: ({ way }) => way === 'own' || this.#known.find(nodeId)?.way === way,
+      onConnected: ({ way }) => this.#known.recordWorkingRoute(nodeId, way),
+      onChange: () => this.#notify(),
     })
     this.#nodes.set(nodeId, node)
     return node
   }
 
-  #see(picture: NodesSeen): Array<Promise<void>> {
-    const gone = this.#known.see(picture.nodes)
-    for (const { id, engineLabels } of picture.nodes.values())
+  #applySnapshot(snapshot: NodesSnapshot): Array<Promise<void>> {
+    const removed = this.#known.update(snapshot.nodes)
+    for (const { id, engineLabels } of snapshot.nodes.values())
       if (engineLabels['swarmdeck.demo'] === 'true') this.#simulated.add(id)
-    const connected = this.#parts.way().nodeId
+    const connected = this.#deps.route().nodeId
     if (connected !== null && this.#known.find(connected)?.way === null)
-      this.#known.worked(connected, 'connection')
-    if (gone === null) return []
-    const closing = gone.flatMap((nodeId) => {
-      this.#own.forgetSecrets(nodeId)
+      this.#known.recordWorkingRoute(connected, 'connection')
+    if (removed === null) return []
+    const closing = removed.flatMap((nodeId) => {
+      this.#customRoutes.forgetSecrets(nodeId)
       const node = this.#nodes.get(nodeId)
       this.#nodes.delete(nodeId)
       return node ? [node.drop()] : []
     })
-    this.#tell()
+    this.#notify()
     return closing
   }
 
   /** Retests unreachable nodes when the swarm reports them as ready again. */
-  #retryReturned({ nodes }: NodesSeen): Array<Promise<void>> {
-    if (nodes === this.#nodesSeen) return []
-    this.#nodesSeen = nodes
-    const back = [...this.#away].filter((nodeId) => nodes.get(nodeId)?.state === 'ready')
-    this.#away = new Set([...nodes.values()].flatMap(({ id, state }) => (state === 'ready' ? [] : [id])))
-    return back.flatMap((nodeId) => {
+  #retryRecovered({ nodes }: NodesSnapshot): Array<Promise<void>> {
+    if (nodes === this.#lastNodes) return []
+    this.#lastNodes = nodes
+    const recovered = [...this.#notReady].filter((nodeId) => nodes.get(nodeId)?.state === 'ready')
+    this.#notReady = new Set([...nodes.values()].flatMap(({ id, state }) => (state === 'ready' ? [] : [id])))
+    return recovered.flatMap((nodeId) => {
       const node = this.#nodes.get(nodeId)
       return node?.state.state === 'failed' && !isRefused(node.state)
-        ? [node.test(AbortSignal.timeout(retryMs))]
+        ? [node.test(AbortSignal.timeout(BACKGROUND_TEST_TIMEOUT_MS))]
         : []
     })
   }
@@ -438,12 +438,12 @@ export class ConnectionLinks {
     await Promise.all([...[...this.#nodes.values()].map((node) => node.drop()), connected?.close()])
   }
 
-  #refuseParked(): void {
-    if (this.#parts.way().parked)
+  #assertNotDisconnected(): void {
+    if (this.#deps.route().parked)
       throw new AppError('connection.notConnected', 'This connection was disconnected manually.')
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of this.#listeners) listener()
   }
 }

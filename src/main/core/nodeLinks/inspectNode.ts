@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
-import { askJson } from '../docker/ask.ts'
+import { requestJson } from '../docker/ask.ts'
 import { parseRecord, text } from '../docker/fields.ts'
 
 export interface NodeFacts {
@@ -14,7 +14,7 @@ export interface NodeFacts {
 }
 
 /** `shellOnly` means that commands work but Docker is not responding; `error` gives the reason. */
-export type Finding =
+export type NodeInspection =
   | { readonly kind: 'node'; readonly facts: NodeFacts }
   | { readonly kind: 'shellOnly'; readonly error: AppError }
 
@@ -32,29 +32,29 @@ const infoRecord = z.object({
 export async function inspectNode(
   host: Host,
   nodeId: string,
-  proven: boolean,
+  verified: boolean,
   signal: AbortSignal,
   onStep: (step: string) => void,
-): Promise<Finding> {
+): Promise<NodeInspection> {
   onStep(`Connecting to ${host.address}`)
   let engine: Engine
   try {
-    engine = await confirmNode(host, nodeId, proven, signal)
+    engine = await confirmNode(host, nodeId, verified, signal)
   } catch (error) {
     if (signal.aborted) throw error
-    const told = toAppError(error, `Connecting to ${host.address}`)
-    if (!proven || !told.code.startsWith('docker.')) throw told
+    const appError = toAppError(error, `Connecting to ${host.address}`)
+    if (!verified || !appError.code.startsWith('docker.')) throw appError
     const shell = await host.shell(signal)
     await shell.run(':', { signal })
-    return { kind: 'shellOnly', error: told }
+    return { kind: 'shellOnly', error: appError }
   }
   onStep('Checking permissions')
   return {
     kind: 'node',
     facts: {
-      latencyMs: await latencyOf(engine),
+      latencyMs: await measureLatency(engine),
       engineVersion: engine.engineVersion,
-      root: await rightsOn(host, signal),
+      root: await checkRootAccess(host, signal),
     },
   }
 }
@@ -66,16 +66,16 @@ export async function inspectNode(
 export async function confirmNode(
   host: Host,
   nodeId: string,
-  proven: boolean,
+  verified: boolean,
   signal: AbortSignal,
 ): Promise<Engine> {
   const engine = await host.engine(signal)
-  const answer = await askJson(engine, { path: '/info', about: 'system information' }, signal)
-  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, answer, 'system information')
+  const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const { Name: name, Swarm: swarm } = parseRecord(infoRecord, response, 'system information')
   const found = swarm?.NodeID ?? ''
   // A node does not report its ID while it is locked, pending or in an error state.
-  const isSilent = found === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
-  if (found === nodeId || (proven && isSilent)) return engine
+  const isIdUnavailable = found === '' && ['locked', 'error', 'pending'].includes(swarm?.LocalNodeState ?? '')
+  if (found === nodeId || (verified && isIdUnavailable)) return engine
   const machine = name === '' ? 'a server' : name
   throw new AppError(
     'nodeLink.otherMachine',
@@ -87,7 +87,7 @@ export async function confirmNode(
 }
 
 /** Measures the second ping, because the first one may have to open a socket. */
-async function latencyOf(engine: Engine): Promise<number | null> {
+async function measureLatency(engine: Engine): Promise<number | null> {
   try {
     await engine.docker.ping()
     const start = performance.now()
@@ -98,15 +98,15 @@ async function latencyOf(engine: Engine): Promise<number | null> {
   }
 }
 
-async function rightsOn(host: Host, signal: AbortSignal): Promise<NodeFacts['root']> {
+async function checkRootAccess(host: Host, signal: AbortSignal): Promise<NodeFacts['root']> {
   try {
     const shell = await host.shell(signal)
     if ((await shell.run('[ "$(id -u)" -eq 0 ]', { signal })).code === 0) return 'root'
-    await shell.must(':', { signal, asRoot: true })
+    await shell.runOrThrow(':', { signal, asRoot: true })
     return 'sudo'
   } catch (error) {
-    const known = error instanceof AppError && error.code.startsWith('host.')
-    if (known) return 'none'
+    const isHostError = error instanceof AppError && error.code.startsWith('host.')
+    if (isHostError) return 'none'
     throw error
   }
 }

@@ -2,11 +2,11 @@
 import { byName } from '../../../shared/text/byName.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeWay } from '../../../shared/model/nodeLink.ts'
+import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
 import type { LinkRow, NodeLinkTable } from './nodeLinkTable.ts'
 
 /** How long a node registered during setup may take to appear in the node list. */
-const graceMs = 60_000
+const NEW_NODE_GRACE_MS = 60_000
 
 export class KnownNodes {
   readonly #connectionId: string
@@ -17,7 +17,7 @@ export class KnownNodes {
   constructor(connectionId: string, table: NodeLinkTable) {
     this.#connectionId = connectionId
     this.#table = table
-    this.#rows = new Map(table.of(connectionId).map((row) => [row.nodeId, row]))
+    this.#rows = new Map(table.list(connectionId).map((row) => [row.nodeId, row]))
   }
 
   /** Sorted by hostname. */
@@ -48,7 +48,7 @@ export class KnownNodes {
     this.#rows.set(row.nodeId, row)
   }
 
-  worked(nodeId: string, way: NodeWay): void {
+  recordWorkingRoute(nodeId: string, way: NodeRoute): void {
     const row = this.#rows.get(nodeId)
     if (!row || row.way === way) return
     if (way === 'connection') {
@@ -57,8 +57,8 @@ export class KnownNodes {
     this.put({ ...row, way })
   }
 
-  forgetWays(): void {
-    this.#table.forgetWays(this.#connectionId)
+  clearRoutes(): void {
+    this.#table.clearRoutes(this.#connectionId)
     for (const row of this.all()) if (row.way !== 'own') this.#rows.set(row.nodeId, { ...row, way: null })
   }
 
@@ -66,7 +66,7 @@ export class KnownNodes {
    * Applies the complete node list, adding new nodes and deleting removed ones.
    * @returns the IDs of the removed nodes, or null if nothing changed
    */
-  see(nodes: ReadonlyMap<string, SwarmNode>): readonly string[] | null {
+  update(nodes: ReadonlyMap<string, SwarmNode>): readonly string[] | null {
     if (nodes === this.#seen) return null
     const now = new Date()
     const changed = [...nodes.values()].flatMap((node) => {
@@ -74,7 +74,7 @@ export class KnownNodes {
       const row: LinkRow = {
         nodeId: node.id,
         hostname: node.hostname || (before?.hostname ?? ''),
-        address: addressIn(node) || (before?.address ?? ''),
+        address: getNodeAddress(node) || (before?.address ?? ''),
         manager: node.role === 'manager',
         way: before?.way ?? null,
         own: before?.own ?? null,
@@ -84,24 +84,24 @@ export class KnownNodes {
         before?.hostname === row.hostname && before.address === row.address && before.manager === row.manager
       return same ? [] : [row]
     })
-    const gone = this.all()
-      .filter(({ nodeId, seenAt }) => !nodes.has(nodeId) && this.#isSettled(nodeId, seenAt, now))
+    const removed = this.all()
+      .filter(({ nodeId, seenAt }) => !nodes.has(nodeId) && this.#canRemove(nodeId, seenAt, now))
       .map(({ nodeId }) => nodeId)
     this.#table.put(this.#connectionId, changed)
-    this.#table.remove(this.#connectionId, gone)
+    this.#table.remove(this.#connectionId, removed)
     for (const row of changed) this.#rows.set(row.nodeId, row)
-    for (const nodeId of gone) this.#rows.delete(nodeId)
+    for (const nodeId of removed) this.#rows.delete(nodeId)
     this.#seen = nodes
-    return changed.length > 0 || gone.length > 0 ? gone : null
+    return changed.length > 0 || removed.length > 0 ? removed : null
   }
 
-  #isSettled(nodeId: string, seenAt: string, now: Date): boolean {
-    return (this.#seen?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > graceMs
+  #canRemove(nodeId: string, seenAt: string, now: Date): boolean {
+    return (this.#seen?.has(nodeId) ?? false) || now.getTime() - Date.parse(seenAt) > NEW_NODE_GRACE_MS
   }
 }
 
 /** A manager may report 0.0.0.0 as its address. In that case, use the address from its manager status. */
-export function addressIn(node: Pick<SwarmNode, 'address' | 'manager'>): string {
+export function getNodeAddress(node: Pick<SwarmNode, 'address' | 'manager'>): string {
   if (node.address !== '' && node.address !== '0.0.0.0' && node.address !== '::') return node.address
   const [, address = ''] = /^\[?(.*?)\]?:\d+$/.exec(node.manager?.address ?? '') ?? []
   return address

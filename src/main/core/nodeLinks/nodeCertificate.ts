@@ -22,18 +22,18 @@ export async function readNodeCertificate(
   const path = `${dockerRootDir}/swarm/certificates/swarm-node.crt`
   const { code, stdout } = await shell.run(`cat ${shellQuote(path)}`, { signal, asRoot: true })
   if (code !== 0) throw new AppError('engine.notFound', `There is no certificate at ${path}.`)
-  return certificateDates(stdout, path)
+  return parseCertificateDates(stdout, path)
 }
 
 /** @param pem a certificate chain that starts with the node's certificate @param path used in error messages */
-export function certificateDates(pem: string, where: string): CertificateDates {
+export function parseCertificateDates(pem: string, path: string): CertificateDates {
   try {
     const certificate = new X509Certificate(pem)
-    return { from: iso(certificate.validFrom), until: iso(certificate.validTo) }
+    return { from: toIsoTime(certificate.validFrom), until: toIsoTime(certificate.validTo) }
   } catch (cause) {
-    throw new AppError('engine.failed', `${where} is not a valid certificate.`, { cause })
+    throw new AppError('engine.failed', `${path} is not a valid certificate.`, { cause })
   }
 }
 
 /** Node.js formats certificate dates as `Jan 31 10:00:00 2026 GMT`. */
-const iso = (date: string): string => new Date(date).toISOString()
+const toIsoTime = (date: string): string => new Date(date).toISOString()

@@ -2,13 +2,13 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
-import { nodeWay, type NodeWay } from '../../../shared/model/nodeLink.ts'
-import { inStore } from '../store/database.ts'
+import { nodeRoute, type NodeRoute } from '../../../shared/model/nodeLink.ts'
+import { withStoreErrors } from '../store/database.ts'
 import type { KnownNode } from './nodeLinks.ts'
 
 export interface LinkRow extends KnownNode {
   /** The last route that worked. */
-  readonly way: NodeWay | null
+  readonly way: NodeRoute | null
   /** The custom endpoint for this node, without secrets. */
   readonly own: Endpoint | null
   /** When this row last changed, as an ISO time. */
@@ -17,13 +17,13 @@ export interface LinkRow extends KnownNode {
 
 /** All functions throw `store.failed` on SQLite errors. */
 export interface NodeLinkTable {
-  of(connectionId: string): LinkRow[]
+  list(connectionId: string): LinkRow[]
   /** Looks up a node's hostname across all connections. Returns null if unknown. */
   readonly nameOf: (nodeId: string) => string | null
   put(connectionId: string, rows: readonly LinkRow[]): void
   remove(connectionId: string, nodeIds: readonly string[]): void
   /** Clears the remembered routes, except custom ones. Call it after the connection's endpoint changes. */
-  forgetWays(connectionId: string): void
+  clearRoutes(connectionId: string): void
 }
 
 const row = z.object({
@@ -31,14 +31,14 @@ const row = z.object({
   hostname: z.string(),
   address: z.string(),
   manager: z.number(),
-  way: nodeWay.nullable().catch(null),
+  way: nodeRoute.nullable().catch(null),
   own: z.string().nullable(),
   seen_at: z.string(),
 })
 
 export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
-  const together = (what: string, work: () => void): void =>
-    inStore(what, () => {
+  const inTransaction = (operation: string, work: () => void): void =>
+    withStoreErrors(operation, () => {
       database.exec('BEGIN IMMEDIATE')
       try {
         work()
@@ -49,15 +49,15 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
       }
     })
   return {
-    of: (connectionId) =>
-      inStore('read the node connections', () =>
+    list: (connectionId) =>
+      withStoreErrors('read the node connections', () =>
         database
           .prepare('SELECT * FROM node_links WHERE connection_id = ? ORDER BY hostname, node_id')
           .all(connectionId)
           .map(readRow),
       ),
     nameOf: (nodeId) =>
-      inStore('read the node connections', () => {
+      withStoreErrors('read the node connections', () => {
         const found = database
           .prepare(
             `SELECT * FROM node_links WHERE node_id = ? AND hostname <> '' ORDER BY seen_at DESC LIMIT 1`,
@@ -67,7 +67,7 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
       }),
     put: (connectionId, rows) => {
       if (rows.length === 0) return
-      together('save the node connections', () => {
+      inTransaction('save the node connections', () => {
         const insert = database.prepare(
           `INSERT OR REPLACE INTO node_links (connection_id, node_id, hostname, address, manager, way, own, seen_at)
            VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -81,13 +81,13 @@ export function nodeLinkTable(database: DatabaseSync): NodeLinkTable {
     },
     remove: (connectionId, nodeIds) => {
       if (nodeIds.length === 0) return
-      together('remove node connections', () => {
-        const one = database.prepare('DELETE FROM node_links WHERE connection_id = ? AND node_id = ?')
-        for (const nodeId of nodeIds) one.run(connectionId, nodeId)
+      inTransaction('remove node connections', () => {
+        const statement = database.prepare('DELETE FROM node_links WHERE connection_id = ? AND node_id = ?')
+        for (const nodeId of nodeIds) statement.run(connectionId, nodeId)
       })
     },
-    forgetWays: (connectionId) =>
-      inStore('save the node connections', () => {
+    clearRoutes: (connectionId) =>
+      withStoreErrors('save the node connections', () => {
         database
           .prepare(`UPDATE node_links SET way = NULL WHERE connection_id = ? AND way <> 'own'`)
           .run(connectionId)

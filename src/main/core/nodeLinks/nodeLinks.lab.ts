@@ -53,9 +53,9 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     )
     return found.map((link) => link)
   }
-  const one = async (node: string): Promise<NodeLink> => (await test(node))[0]!
+  const testNode = async (node: string): Promise<NodeLink> => (await test(node))[0]!
   /** Runs `work` while node3 accepts SSH only from other nodes, not from this computer. */
-  async function walledOff(work: () => Promise<void>): Promise<void> {
+  async function withNode3Firewalled(work: () => Promise<void>): Promise<void> {
     const rule = [
       'INPUT',
       '-s',
@@ -89,19 +89,19 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
   })
   it('reuse the cluster’s password and report that the user is not root', async () => {
     await connect(sshTo(1, { user: 'ops', auth: password('swarm') }))
-    expect(await one('node2')).toMatchObject({ way: 'direct', state: { state: 'ready', root: 'none' } })
+    expect(await testNode('node2')).toMatchObject({ way: 'direct', state: { state: 'ready', root: 'none' } })
   })
   it('work if sshd denies forwarding', async () => {
     await connect(sshTo(1, { port: 2222 }))
-    expect(await one('node2')).toMatchObject({
+    expect(await testNode('node2')).toMatchObject({
       address: `root@${addressOfNode(2)}:2222`,
       state: { state: 'ready' },
     })
   })
   it('go through the manager if the node is not directly reachable', async () => {
     await connect(sshTo(1))
-    await walledOff(async () => {
-      expect(await one('node3')).toMatchObject({
+    await withNode3Firewalled(async () => {
+      expect(await testNode('node3')).toMatchObject({
         way: 'throughManager',
         address: `root@${addressOfNode(3)} through root@${addressOfNode(1)}`,
         state: { state: 'ready', root: 'root' },
@@ -110,8 +110,8 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
   })
   it('list every attempted route if all of them fail', async () => {
     await connect(sshTo(1, { port: 2222 }))
-    await walledOff(async () => {
-      const { state } = await one('node3')
+    await withNode3Firewalled(async () => {
+      const { state } = await testNode('node3')
       expect(state).toMatchObject({ state: 'failed', error: { code: 'ssh.jumpFailed' } })
       const tried = state.state === 'failed' ? state.error.details?.['tried'] : null
       expect(tried).toMatchObject([
@@ -128,14 +128,14 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     deps = await labDeps([1])
     app = await startApp()
     await connect(sshTo(1))
-    const { state } = await one('node2')
+    const { state } = await testNode('node2')
     expect(state).toMatchObject({
       state: 'failed',
       error: { code: 'ssh.hostKeyUnknown', details: { host: addressOfNode(2) } },
     })
     const key = { host: addressOfNode(2), port: 22, key: hostKeyOfNode(2), remember: 'app' } as const
     await app.handlers.connections.trustHostKey(key, context)
-    expect((await one('node2')).state.state).toBe('ready')
+    expect((await testNode('node2')).state.state).toBe('ready')
   })
   it('accept a custom route, unless it leads to a different node', async () => {
     await connect(sshTo(1))
@@ -156,14 +156,14 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     expect(await app.handlers.nodes.clearLink({ connectionId, node: 'node3' }, context)).toMatchObject({
       own: null,
     })
-    expect((await one('node3')).way).toBe('direct')
+    expect((await testNode('node3')).way).toBe('direct')
   })
   it('return the node’s system details and the certificate expiry that openssl reports', async () => {
     await connect(sshTo(1))
     const machine = await app.handlers.nodes.machine({ connectionId, node: 'node2' }, context)
     const crt = '/var/lib/docker/swarm/certificates/swarm-node.crt'
-    const told = labScript('exec', 'node2', 'openssl', 'x509', '-in', crt, '-noout', '-enddate')
-    expect(machine.certificate?.until).toBe(new Date(told.trim().replace('notAfter=', '')).toISOString())
+    const output = labScript('exec', 'node2', 'openssl', 'x509', '-in', crt, '-noout', '-enddate')
+    expect(machine.certificate?.until).toBe(new Date(output.trim().replace('notAfter=', '')).toISOString())
     expect(machine).toMatchObject({ storageDriver: 'overlay2', dockerRootDir: '/var/lib/docker', notes: [] })
     // Retry, because the offset is only accurate if the response is fast.
     await eventually(async () => {
@@ -190,14 +190,14 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     } finally {
       labScript('start', 'node3')
     }
-    await eventually(async () => expect((await one('node3')).state.state).toBe('ready'))
+    await eventually(async () => expect((await testNode('node3')).state.state).toBe('ready'))
   })
   it('still reach a node’s shell while Docker is stopped', async () => {
     await connect(sshTo(1))
-    expect((await one('node3')).state.state).toBe('ready')
+    expect((await testNode('node3')).state.state).toBe('ready')
     labScript('exec', 'node3', 'service', 'docker', 'stop')
     try {
-      expect((await one('node3')).state).toMatchObject({
+      expect((await testNode('node3')).state).toMatchObject({
         state: 'failed',
         error: { code: 'docker.notRunning' },
       })
@@ -208,7 +208,7 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     } finally {
       labScript('exec', 'node3', 'service', 'docker', 'start')
     }
-    await eventually(async () => expect((await one('node3')).state.state).toBe('ready'))
+    await eventually(async () => expect((await testNode('node3')).state.state).toBe('ready'))
   })
   it('still work after an app restart while Docker is down on the manager', async () => {
     await connect(sshTo(1))
@@ -225,6 +225,6 @@ describe.skipIf(!hasLab)('node connections in the lab', () => {
     } finally {
       labScript('exec', 'node1', 'service', 'docker', 'start')
     }
-    await eventually(async () => expect((await one('node1')).state.state).toBe('ready'))
+    await eventually(async () => expect((await testNode('node1')).state.state).toBe('ready'))
   })
 })

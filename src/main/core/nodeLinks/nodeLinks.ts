@@ -6,7 +6,7 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import type { Host } from '../hosts/host.ts'
 
 /** The subset of the cluster state that node connections need. */
-export interface NodesSeen {
+export interface NodesSnapshot {
   readonly synced: boolean
   readonly problem: unknown
   readonly link: LinkState
@@ -24,7 +24,7 @@ export interface KnownNode {
 }
 
 /** A fallback manager and a route to it that has just worked. */
-export interface OtherManager {
+export interface FallbackManager {
   readonly nodeId: string
   readonly name: string
   readonly endpoint: Endpoint
@@ -32,7 +32,7 @@ export interface OtherManager {
 }
 
 /** Lists the reason why each fallback manager is unusable. */
-export class NoOtherManager extends Error {
+export class NoFallbackManagerError extends Error {
   readonly others: readonly UnusableManager[]
 
   constructor(others: readonly UnusableManager[]) {
@@ -66,7 +66,7 @@ export interface NodeLinks {
     connectionId: string,
     nodeId: string | undefined,
     signal: AbortSignal,
-    mayAsk?: boolean,
+    canPrompt?: boolean,
   ): Promise<NodeLink[]>
   /** Answers the prompt of a node in the `asking` state; null cancels it. */
   answer(connectionId: string, nodeId: string, askId: string, answers: readonly string[] | null): void
@@ -79,7 +79,7 @@ export interface NodeLinks {
   remember(
     connectionId: string,
     node: KnownNode,
-    own: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
+    custom: { readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
   ): Promise<void>
   /** Returns the last known nodes, from the database if there is no live cluster state. */
   known(connectionId: string): readonly KnownNode[]

@@ -5,70 +5,70 @@ import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hostAddress } from '../hosts/address.ts'
-import { connectionWay } from './connectionWay.ts'
-import type { OtherManager } from './nodeLinks.ts'
+import { resolveConnectionRoute } from './connectionWay.ts'
+import type { FallbackManager } from './nodeLinks.ts'
 import type { LinkRow } from './nodeLinkTable.ts'
-import type { OneNode } from './oneNode.ts'
-import type { OwnWays } from './ownWays.ts'
-import { waysTo, waysWith, type Candidate, type ConnectionWay } from './ways.ts'
+import type { NodeConnection } from './oneNode.ts'
+import type { CustomRoutes } from './ownWays.ts'
+import { getRouteCandidates, getRoutesForLogin, type RouteCandidate, type ConnectionRoute } from './ways.ts'
 
 /** The current route of a cluster connection. `parked` means that the user disconnected it. */
-export interface PresentWay {
+export interface CurrentRoute {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
   readonly parked: boolean
   /** The node at this endpoint, or null if it has not been reached since Swarmdeck started. */
   readonly nodeId: string | null
   /** The fallback manager in use while the saved endpoint is not responding. */
-  readonly other: OtherManager | null
+  readonly other: FallbackManager | null
 }
 
-export interface WaysParts {
+export interface NodeRoutesDeps {
   readonly linkDeps: LinkDeps
   /** Returns the cluster connection's current route. Errors: `connection.notFound`. */
-  way(): PresentWay
+  route(): CurrentRoute
   /** Returns the ID of the node at the cluster connection's endpoint, if known. */
   readonly connected: () => string | null
-  readonly own: OwnWays
+  readonly customRoutes: CustomRoutes
 }
 
-export class NodeWays {
-  readonly #parts: WaysParts
-  #found: { readonly key: string; readonly way: Promise<ConnectionWay> } | null = null
-  #seen: string | null = null
+export class NodeRoutes {
+  readonly #deps: NodeRoutesDeps
+  #cached: { readonly key: string; readonly route: Promise<ConnectionRoute> } | null = null
+  #lastKey: string | null = null
 
-  constructor(parts: WaysParts) {
-    this.#parts = parts
+  constructor(deps: NodeRoutesDeps) {
+    this.#deps = deps
   }
 
   /** Whether the endpoint or secrets have changed since the last call. */
-  moved(): boolean {
-    const before = this.#seen
-    this.#seen = keyOf(this.#parts.way())
-    return before !== null && before !== this.#seen
+  hasEndpointChanged(): boolean {
+    const before = this.#lastKey
+    this.#lastKey = keyOf(this.#deps.route())
+    return before !== null && before !== this.#lastKey
   }
 
   /** @throws AppError `nodeLink.none` if no route can be derived */
-  async to(row: LinkRow): Promise<readonly Candidate[]> {
-    const ways = this.#guess(row, await this.#connection())
-    if (ways.length === 0) throw noWay(row, this.#parts.way().endpoint)
-    return ways
+  async getCandidates(row: LinkRow): Promise<readonly RouteCandidate[]> {
+    const routes = this.#deriveRoutes(row, await this.#connection())
+    if (routes.length === 0) throw createNoRouteError(row, this.#deps.route().endpoint)
+    return routes
   }
 
   /** Returns the routes for a node's custom SSH login. */
-  async withLogin(login: SshHop, secret: string | null): Promise<readonly Candidate[]> {
-    return waysWith(login, secret, { ...(await this.#connection()), standIn: this.#parts.way().other })
+  async withLogin(login: SshHop, secret: string | null): Promise<readonly RouteCandidate[]> {
+    return getRoutesForLogin(login, secret, { ...(await this.#connection()), fallbackManager: this.#deps.route().other })
   }
 
   /** @param nodeOf returns the node's live connection, if any */
   async describe(
     rows: readonly LinkRow[],
-    nodeOf: (nodeId: string) => OneNode | undefined,
+    nodeOf: (nodeId: string) => NodeConnection | undefined,
   ): Promise<NodeLink[]> {
     const connection = await this.#connection()
     return rows.map((row) => {
       const node = nodeOf(row.nodeId)
-      const candidate = node?.candidate ?? this.#guess(row, connection)[0]
+      const candidate = node?.candidate ?? this.#deriveRoutes(row, connection)[0]
       const state = node?.state ?? { state: 'untested' }
       const { nodeId, hostname, own } = row
       const base = { nodeId, hostname, own }
@@ -76,33 +76,33 @@ export class NodeWays {
       const none = {
         state: 'failed',
         testedAt: row.seenAt,
-        error: noWay(row, connection.endpoint).toData(),
+        error: createNoRouteError(row, connection.endpoint).toData(),
       } as const
       return { ...base, way: null, address: '', state: state.state === 'failed' ? state : none }
     })
   }
 
-  #guess(row: LinkRow, connection: ConnectionWay): readonly Candidate[] {
+  #deriveRoutes(row: LinkRow, connection: ConnectionRoute): readonly RouteCandidate[] {
     const { address, way: remembered, nodeId } = row
-    const { own, connected } = this.#parts
-    return waysTo(
-      { address, own: own.of(row), remembered, connected: connected() === nodeId },
-      { ...connection, standIn: this.#parts.way().other },
+    const { customRoutes, connected } = this.#deps
+    return getRouteCandidates(
+      { address, custom: customRoutes.get(row), remembered, connected: connected() === nodeId },
+      { ...connection, fallbackManager: this.#deps.route().other },
     )
   }
 
-  #connection(): Promise<ConnectionWay> {
-    const present = this.#parts.way()
-    const key = keyOf(present)
-    if (this.#found?.key !== key)
-      this.#found = { key, way: connectionWay(present.endpoint, present.secrets, this.#parts.linkDeps) }
-    return this.#found.way
+  #connection(): Promise<ConnectionRoute> {
+    const current = this.#deps.route()
+    const key = keyOf(current)
+    if (this.#cached?.key !== key)
+      this.#cached = { key, route: resolveConnectionRoute(current.endpoint, current.secrets, this.#deps.linkDeps) }
+    return this.#cached.route
   }
 }
 
-const keyOf = ({ endpoint, secrets }: PresentWay): string => JSON.stringify([endpoint, secrets])
+const keyOf = ({ endpoint, secrets }: CurrentRoute): string => JSON.stringify([endpoint, secrets])
 
-function noWay({ hostname }: LinkRow, { kind }: Endpoint): AppError {
+function createNoRouteError({ hostname }: LinkRow, { kind }: Endpoint): AppError {
   const name = hostname === '' ? 'this node' : hostname
   if (kind === 'tls')
     return new AppError(

@@ -3,48 +3,48 @@ import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeLinkState } from '../../../shared/model/nodeLink.ts'
 import { toAppError } from '../docker/toAppError.ts'
-import type { Ask, Question } from '../endpoints/linkDeps.ts'
+import type { PromptUser, AuthPrompt } from '../endpoints/linkDeps.ts'
 import type { Host } from '../hosts/host.ts'
-import { Opening } from '../hosts/opening.ts'
-import { confirmNode, inspectNode, type Finding } from './inspectNode.ts'
-import { reachNode, type Reached } from './reachNode.ts'
-import type { Candidate } from './ways.ts'
+import { SharedResource } from '../hosts/opening.ts'
+import { confirmNode, inspectNode, type NodeInspection } from './inspectNode.ts'
+import { reachNode, type ReachedNode } from './reachNode.ts'
+import type { RouteCandidate } from './ways.ts'
 
-export interface NodeSurroundings {
-  candidates(): Promise<readonly Candidate[]>
-  open(candidate: Candidate): Host
+export interface NodeConnectionDeps {
+  candidates(): Promise<readonly RouteCandidate[]>
+  open(candidate: RouteCandidate): Host
   /** Closes a host that is no longer needed, unless it is shared. */
-  release(candidate: Candidate, host: Host): Promise<void>
+  release(candidate: RouteCandidate, host: Host): Promise<void>
   /** Like `release`, but waits for active work to finish. */
-  leave(candidate: Candidate, host: Host): Promise<void>
-  isProven(candidate: Candidate): boolean
-  worked(candidate: Candidate): void
-  changed(): void
+  drain(candidate: RouteCandidate, host: Host): Promise<void>
+  isVerified(candidate: RouteCandidate): boolean
+  onConnected(candidate: RouteCandidate): void
+  onChange(): void
 }
 
 /** A node's identity is not verified again within this time. */
-const freshMs = 5_000
+const IDENTITY_CACHE_MS = 5_000
 
-export class OneNode {
+export class NodeConnection {
   readonly #nodeId: string
-  readonly #around: NodeSurroundings
-  readonly #opening: Opening<Reached>
+  readonly #deps: NodeConnectionDeps
+  readonly #connection: SharedResource<ReachedNode>
   #state: NodeLinkState = { state: 'untested' }
   #confirmedAt = 0
   /** Previous connections that are still in use. */
-  readonly #left = new Set<Reached>()
+  readonly #draining = new Set<ReachedNode>()
   /** The number of running operations that may prompt the user. */
-  #listeners = 0
-  #hasAsked = false
+  #interactiveOperations = 0
+  #hasPrompted = false
   #question: { readonly askId: string; readonly answer: (answers: readonly string[] | null) => void } | null =
     null
 
-  constructor(nodeId: string, around: NodeSurroundings) {
+  constructor(nodeId: string, deps: NodeConnectionDeps) {
     this.#nodeId = nodeId
-    this.#around = around
-    this.#opening = new Opening(
-      (signal) => this.#reach(signal),
-      ({ candidate, host }) => void around.release(candidate, host),
+    this.#deps = deps
+    this.#connection = new SharedResource(
+      (signal) => this.#connect(signal),
+      ({ candidate, host }) => void deps.release(candidate, host),
     )
   }
 
@@ -53,33 +53,33 @@ export class OneNode {
   }
 
   /** The route of the open connection. */
-  get candidate(): Candidate | null {
-    return this.#opening.current?.candidate ?? null
+  get candidate(): RouteCandidate | null {
+    return this.#connection.current?.candidate ?? null
   }
 
   /** @throws AppError if no route works */
   async host(signal: AbortSignal): Promise<Host> {
-    const { current } = this.#opening
-    if (current && (await this.#stillLeadsThere(current, signal))) return current.host
-    return (await this.#opening.get(signal)).host
+    const { current } = this.#connection
+    if (current && (await this.#isStillValid(current, signal))) return current.host
+    return (await this.#connection.get(signal)).host
   }
 
   /** Returns the prompt handler while a user is waiting for this node, and null otherwise. */
-  readonly asker = (): Ask | null => (this.#listeners > 0 ? (question) => this.#ask(question) : null)
+  readonly getPrompter = (): PromptUser | null => (this.#interactiveOperations > 0 ? (question) => this.#ask(question) : null)
 
-  readonly hasAsked = (): boolean => this.#listeners > 0 && this.#hasAsked
+  readonly hasPrompted = (): boolean => this.#interactiveOperations > 0 && this.#hasPrompted
 
   /** Runs a user-initiated operation, during which login prompts are allowed. */
-  async withUser<T>(work: () => Promise<T>): Promise<T> {
+  async runInteractive<T>(work: () => Promise<T>): Promise<T> {
     const before = this.#state
-    this.#listeners += 1
-    this.#hasAsked = false
+    this.#interactiveOperations += 1
+    this.#hasPrompted = false
     try {
       return await work()
     } finally {
-      this.#listeners -= 1
+      this.#interactiveOperations -= 1
       this.#question?.answer(null)
-      if (this.#hasAsked && this.#state.state === 'testing') this.#become(before)
+      if (this.#hasPrompted && this.#state.state === 'testing') this.#setState(before)
     }
   }
 
@@ -89,76 +89,76 @@ export class OneNode {
 
   /** Retests the node, starting with the open connection. Throws only if the signal aborts. */
   async test(signal: AbortSignal): Promise<void> {
-    const { current } = this.#opening
+    const { current } = this.#connection
     try {
       if (current) {
         const finding = await this.#inspect(current, signal)
-        if (finding) return this.#found(finding)
+        if (finding) return this.#applyInspection(finding)
       }
-      await this.#opening.get(signal)
+      await this.#connection.get(signal)
     } catch (error) {
       if (signal.aborted) throw error
     }
   }
 
   /** Replaces the current connection with a newly verified one. */
-  async take(reached: Reached): Promise<void> {
-    const before = this.#opening.put(reached)
-    this.#found(reached.finding)
-    if (before) this.#leave(before)
+  async adopt(reached: ReachedNode): Promise<void> {
+    const before = this.#connection.replace(reached)
+    this.#applyInspection(reached.finding)
+    if (before) this.#drain(before)
   }
 
   /** Closes all connections and resets the state to `untested`. */
   async drop(): Promise<void> {
-    const before = this.#opening.close(new AppError('cancelled', 'The route to this node changed.'))
-    this.#become({ state: 'untested' })
-    const all = before ? [before, ...this.#left] : [...this.#left]
-    await Promise.all(all.map(({ candidate, host }) => this.#around.release(candidate, host)))
+    const before = this.#connection.close(new AppError('cancelled', 'The route to this node changed.'))
+    this.#setState({ state: 'untested' })
+    const all = before ? [before, ...this.#draining] : [...this.#draining]
+    await Promise.all(all.map(({ candidate, host }) => this.#deps.release(candidate, host)))
   }
 
-  async #reach(signal: AbortSignal): Promise<Reached> {
+  async #connect(signal: AbortSignal): Promise<ReachedNode> {
     const before = this.#state
-    const around = this.#around
+    const deps = this.#deps
     try {
       const reached = await reachNode(
         this.#nodeId,
-        await around.candidates(),
+        await deps.candidates(),
         {
-          open: (candidate) => around.open(candidate),
-          release: (candidate, host) => around.release(candidate, host),
-          isProven: (candidate) => around.isProven(candidate),
-          hasAsked: this.hasAsked,
-          onStep: (step) => signal.aborted || this.#become({ state: 'testing', step }),
+          open: (candidate) => deps.open(candidate),
+          release: (candidate, host) => deps.release(candidate, host),
+          isVerified: (candidate) => deps.isVerified(candidate),
+          hasPrompted: this.hasPrompted,
+          onStep: (step) => signal.aborted || this.#setState({ state: 'testing', step }),
         },
         signal,
       )
-      around.worked(reached.candidate)
-      this.#found(reached.finding)
+      deps.onConnected(reached.candidate)
+      this.#applyInspection(reached.finding)
       return reached
     } catch (error) {
-      if (!signal.aborted) this.#failed(toAppError(error, 'Connecting to the node'))
-      else if (this.#state.state === 'testing' || this.#state.state === 'asking') this.#become(before)
+      if (!signal.aborted) this.#setFailed(toAppError(error, 'Connecting to the node'))
+      else if (this.#state.state === 'testing' || this.#state.state === 'asking') this.#setState(before)
       throw error
     }
   }
 
   /** Rechecks the open connection. Returns null if it no longer reaches the node. */
-  async #inspect(current: Reached, signal: AbortSignal): Promise<Finding | null> {
+  async #inspect(current: ReachedNode, signal: AbortSignal): Promise<NodeInspection | null> {
     const before = this.#state
     try {
       return await inspectNode(current.host, this.#nodeId, true, signal, (step) =>
-        this.#become({ state: 'testing', step }),
+        this.#setState({ state: 'testing', step }),
       )
     } catch (error) {
-      this.#become(before)
+      this.#setState(before)
       if (signal.aborted) throw error
-      this.#leave(current)
+      this.#drain(current)
       return null
     }
   }
 
-  async #stillLeadsThere(current: Reached, signal: AbortSignal): Promise<boolean> {
-    if (this.#state.state === 'ready' && performance.now() - this.#confirmedAt < freshMs) return true
+  async #isStillValid(current: ReachedNode, signal: AbortSignal): Promise<boolean> {
+    if (this.#state.state === 'ready' && performance.now() - this.#confirmedAt < IDENTITY_CACHE_MS) return true
     try {
       await confirmNode(current.host, this.#nodeId, true, signal)
       this.#confirmedAt = performance.now()
@@ -174,50 +174,50 @@ export class OneNode {
           () => false,
         )
         if (hasShell) {
-          this.#failed(error)
+          this.#setFailed(error)
           return true
         }
       }
       signal.throwIfAborted()
-      this.#leave(current)
+      this.#drain(current)
       return false
     }
   }
 
   /** Drains instead of closing, because one failed request should not interrupt other work. */
-  #leave(reached: Reached): void {
-    this.#opening.lost(reached)
-    this.#left.add(reached)
-    void this.#around.leave(reached.candidate, reached.host).then(() => this.#left.delete(reached))
+  #drain(reached: ReachedNode): void {
+    this.#connection.invalidate(reached)
+    this.#draining.add(reached)
+    void this.#deps.drain(reached.candidate, reached.host).then(() => this.#draining.delete(reached))
   }
 
-  #ask(question: Question): Promise<readonly string[] | null> {
-    this.#hasAsked = true
+  #ask(question: AuthPrompt): Promise<readonly string[] | null> {
+    this.#hasPrompted = true
     this.#question?.answer(null)
     const askId = randomUUID()
     return new Promise((resolve) => {
       const answer = (answers: readonly string[] | null): void => {
         this.#question = null
-        if (this.#state.state === 'asking') this.#become({ state: 'testing', step: 'Checking the answers' })
+        if (this.#state.state === 'asking') this.#setState({ state: 'testing', step: 'Checking the answers' })
         resolve(answers)
       }
       this.#question = { askId, answer }
-      this.#become({ state: 'asking', askId, ...question, prompts: [...question.prompts] })
+      this.#setState({ state: 'asking', askId, ...question, prompts: [...question.prompts] })
     })
   }
 
-  #found(finding: Finding): void {
-    if (finding.kind === 'shellOnly') return this.#failed(finding.error)
+  #applyInspection(finding: NodeInspection): void {
+    if (finding.kind === 'shellOnly') return this.#setFailed(finding.error)
     this.#confirmedAt = performance.now()
-    this.#become({ state: 'ready', testedAt: new Date().toISOString(), ...finding.facts })
+    this.#setState({ state: 'ready', testedAt: new Date().toISOString(), ...finding.facts })
   }
 
-  #failed(error: AppError): void {
-    this.#become({ state: 'failed', testedAt: new Date().toISOString(), error: error.toData() })
+  #setFailed(error: AppError): void {
+    this.#setState({ state: 'failed', testedAt: new Date().toISOString(), error: error.toData() })
   }
 
-  #become(state: NodeLinkState): void {
+  #setState(state: NodeLinkState): void {
     this.#state = state
-    this.#around.changed()
+    this.#deps.onChange()
   }
 }

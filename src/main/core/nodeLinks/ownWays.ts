@@ -1,17 +1,17 @@
 // Stores custom routes to nodes. The endpoint goes in the node's row and its secrets go in the secret store.
-import { sudoHop, type Endpoint } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, type Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { hopsOf, keepsSecret, strangersOn } from '../store/endpointSecrets.ts'
+import { hopsOf, canReuseSecret, findStaleSecretHops } from '../store/endpointSecrets.ts'
 import { owners, type Secrets } from '../store/secrets.ts'
 import type { KnownNodes } from './knownNodes.ts'
 import type { LinkRow } from './nodeLinkTable.ts'
 
-export interface Place {
+export interface EndpointWithSecrets {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
 }
 
-export class OwnWays {
+export class CustomRoutes {
   readonly #connectionId: string
   readonly #known: KnownNodes
   readonly #secrets: Secrets
@@ -22,16 +22,16 @@ export class OwnWays {
     this.#secrets = secrets
   }
 
-  of({ nodeId, own }: LinkRow): Place | null {
-    return own === null ? null : { endpoint: own, secrets: this.#secrets.of(this.#owner(nodeId), own) }
+  get({ nodeId, own }: LinkRow): EndpointWithSecrets | null {
+    return own === null ? null : { endpoint: own, secrets: this.#secrets.forEndpoint(this.#owner(nodeId), own) }
   }
 
   /** @param endpoint without secrets */
-  async keep(row: LinkRow, { endpoint, secrets }: Place): Promise<void> {
+  async save(row: LinkRow, { endpoint, secrets }: EndpointWithSecrets): Promise<void> {
     const owner = this.#owner(row.nodeId)
     this.#known.put({ ...row, own: endpoint, way: 'own', seenAt: new Date().toISOString() })
     this.#secrets.forgetAll(owner)
-    await this.#secrets.keepAll(owner, secrets)
+    await this.#secrets.saveAll(owner, secrets)
   }
 
   forget(row: LinkRow): void {
@@ -49,20 +49,20 @@ export class OwnWays {
 }
 
 /** Fills in omitted secrets from the same login in one of the saved routes. */
-export function completed(
+export function fillMissingSecrets(
   endpoint: Endpoint,
   given: EndpointSecrets,
-  places: readonly Place[],
+  savedRoutes: readonly EndpointWithSecrets[],
 ): EndpointSecrets {
-  const known = places.flatMap((place) =>
-    hopsOf(place.endpoint).map((hop, at) => ({ hop, secret: place.secrets.hops[at] ?? null })),
+  const known = savedRoutes.flatMap((route) =>
+    hopsOf(route.endpoint).map((hop, at) => ({ hop, secret: route.secrets.hops[at] ?? null })),
   )
-  const sameLogin = places.filter((place) => !strangersOn(endpoint, place.endpoint).includes(sudoHop))
+  const sameLogin = savedRoutes.filter((route) => !findStaleSecretHops(endpoint, route.endpoint).includes(SUDO_HOP))
   return {
     hops: hopsOf(endpoint).map(
       (wanted, at) =>
         given.hops[at] ??
-        known.find(({ hop, secret }) => secret !== null && keepsSecret(hop, wanted))?.secret ??
+        known.find(({ hop, secret }) => secret !== null && canReuseSecret(hop, wanted))?.secret ??
         null,
     ),
     sudo: given.sudo ?? sameLogin.find(({ secrets }) => secrets.sudo)?.secrets.sudo ?? null,

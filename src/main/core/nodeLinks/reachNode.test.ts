@@ -1,19 +1,19 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
-import { id, never, threeNodes, type ThreeNodes } from '../../../testing/docker/threeNodesFixture.ts'
+import { id, never, createThreeNodes, type ThreeNodes } from '../../../testing/docker/threeNodesFixture.ts'
 
-let ground: ThreeNodes
+let fixture: ThreeNodes
 beforeEach(async () => {
-  ground = await threeNodes()
+  fixture = await createThreeNodes()
 })
-afterEach(() => ground.close())
+afterEach(() => fixture.close())
 
 describe('a node connection test', () => {
   it('reaches each node by its first working route, using the connection’s secret', async () => {
-    ground.machines.delete('ops@10.0.0.12')
-    ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
-    const found = await ground.links.test(id, undefined, never)
+    fixture.machines.delete('ops@10.0.0.12')
+    fixture.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
+    const found = await fixture.links.test(id, undefined, never)
     expect(
       found.map(({ hostname, way: by, address, state }) => [hostname, by, address, state.state]),
     ).toEqual([
@@ -21,27 +21,27 @@ describe('a node connection test', () => {
       ['node2', 'throughManager', 'ops@10.0.0.12 through ops@10.0.0.11', 'ready'],
       ['node3', 'direct', 'ops@10.0.0.13', 'ready'],
     ])
-    expect(ground.opened.find(({ address }) => address.includes('through'))?.secrets.hops).toEqual([
+    expect(fixture.opened.find(({ address }) => address.includes('through'))?.secrets.hops).toEqual([
       'secret',
       'secret',
     ])
   })
   it('reports the user’s root access', async () => {
-    expect((await ground.one('n2')).state).toMatchObject({
+    expect((await fixture.testNode('n2')).state).toMatchObject({
       state: 'ready',
       engineVersion: '26.1',
       root: 'sudo',
     })
   })
   it('tries the next route if a different node responds at the address', async () => {
-    ground.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
-    ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
-    expect(await ground.one('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
-    expect(ground.opened.find(({ address }) => address === 'ops@10.0.0.12')?.host.closed).toBe(true)
+    fixture.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
+    fixture.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
+    expect(await fixture.testNode('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
+    expect(fixture.opened.find(({ address }) => address === 'ops@10.0.0.12')?.host.closed).toBe(true)
   })
   it('reports the wrong node if no other route is left', async () => {
-    ground.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
-    expect((await ground.one('n2')).state).toMatchObject({
+    fixture.machines.set('ops@10.0.0.12', { nodeId: 'n3' })
+    expect((await fixture.testNode('n2')).state).toMatchObject({
       state: 'failed',
       error: {
         code: 'nodeLink.otherMachine',
@@ -50,59 +50,59 @@ describe('a node connection test', () => {
     })
   })
   it('does not retry a rejected password through the manager', async () => {
-    ground.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
-    expect((await ground.one('n2')).state).toMatchObject({
+    fixture.machines.set('ops@10.0.0.12', new AppError('ssh.authFailed', 'Refused.'))
+    expect((await fixture.testNode('n2')).state).toMatchObject({
       state: 'failed',
       error: { code: 'ssh.authFailed' },
     })
-    expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
+    expect(fixture.addresses()).toEqual(['ops@10.0.0.12'])
   })
   it('stops at an unknown host key and reports its fingerprint', async () => {
     const details = { host: '10.0.0.12', port: 22, fingerprint: 'SHA256:x', key: 'ssh-ed25519 AAAA' }
-    ground.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.', { details }))
-    expect((await ground.one('n2')).state).toMatchObject({
+    fixture.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.', { details }))
+    expect((await fixture.testNode('n2')).state).toMatchObject({
       state: 'failed',
       error: { code: 'ssh.hostKeyUnknown', details },
     })
-    expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
+    expect(fixture.addresses()).toEqual(['ops@10.0.0.12'])
   })
   it('does not wait for an unresponsive route if another one works', async () => {
-    ground.machines.set('ops@10.0.0.12', 'silent')
-    ground.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
-    expect(await ground.one('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
+    fixture.machines.set('ops@10.0.0.12', 'silent')
+    fixture.machines.set('ops@10.0.0.12 through ops@10.0.0.11', { nodeId: 'n2' })
+    expect(await fixture.testNode('n2')).toMatchObject({ way: 'throughManager', state: { state: 'ready' } })
   })
   it('is repeated automatically after a host key is trusted', async () => {
-    ground.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.'))
-    ground.machines.delete('ops@10.0.0.13')
-    await ground.links.test(id, undefined, never)
-    ground.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
-    ground.opened.length = 0
-    ground.links.retryUntrusted()
-    for await (const [, second] of ground.links.watch(id, never)) if (second?.state.state === 'ready') break
-    expect(ground.addresses()).toEqual(['ops@10.0.0.12'])
+    fixture.machines.set('ops@10.0.0.12', new AppError('ssh.hostKeyUnknown', 'Not known.'))
+    fixture.machines.delete('ops@10.0.0.13')
+    await fixture.links.test(id, undefined, never)
+    fixture.machines.set('ops@10.0.0.12', { nodeId: 'n2' })
+    fixture.opened.length = 0
+    fixture.links.retryUntrusted()
+    for await (const [, second] of fixture.links.watch(id, never)) if (second?.state.state === 'ready') break
+    expect(fixture.addresses()).toEqual(['ops@10.0.0.12'])
   })
   it('lists every route that it tried', async () => {
-    ground.machines.delete('ops@10.0.0.12')
-    const { state } = await ground.one('n2')
+    fixture.machines.delete('ops@10.0.0.12')
+    const { state } = await fixture.testNode('n2')
     expect(state).toMatchObject({
       error: { details: { tried: [{ way: 'direct' }, { way: 'throughManager' }] } },
     })
   })
   it('reaches only the connected node over TLS', async () => {
-    ground.way = {
-      ...ground.way,
+    fixture.route = {
+      ...fixture.route,
       endpoint: endpoint.parse({ kind: 'tls', host: 'h', ca: 'a', cert: 'b', key: 'c' }),
       secrets: { hops: [] },
     }
-    ground.machines.set('tls h:2376', { nodeId: 'n1' })
-    expect((await ground.one('n1')).state.state).toBe('ready')
-    expect(await ground.one('n2')).toMatchObject({
+    fixture.machines.set('tls h:2376', { nodeId: 'n1' })
+    expect((await fixture.testNode('n1')).state.state).toBe('ready')
+    expect(await fixture.testNode('n2')).toMatchObject({
       way: null,
       address: '',
       state: { state: 'failed', error: { code: 'nodeLink.none' } },
     })
   })
   it('rejects an unknown node', async () => {
-    await expect(ground.links.test(id, 'n9', never)).rejects.toMatchObject({ code: 'engine.notFound' })
+    await expect(fixture.links.test(id, 'n9', never)).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 })

@@ -3,17 +3,17 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
 import { hostAddress } from '../hosts/address.ts'
-import { inspectNode, type Finding } from './inspectNode.ts'
-import { loginOf, routeOf, type Candidate } from './ways.ts'
+import { inspectNode, type NodeInspection } from './inspectNode.ts'
+import { getLoginKey, getRouteKey, type RouteCandidate } from './ways.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-export interface Reached {
-  readonly candidate: Candidate
+export interface ReachedNode {
+  readonly candidate: RouteCandidate
   readonly host: Host
-  readonly finding: Finding
+  readonly finding: NodeInspection
 }
 
-const silences: readonly ErrorCode[] = [
+const noResponseCodes: readonly ErrorCode[] = [
   'ssh.unreachable',
   'ssh.jumpFailed',
   'ssh.protocol',
@@ -21,10 +21,10 @@ const silences: readonly ErrorCode[] = [
   'link.lost',
   'docker.unreachable',
 ]
-const silent: ReadonlySet<ErrorCode> = new Set(silences)
+const noResponseFailures: ReadonlySet<ErrorCode> = new Set(noResponseCodes)
 /** The node was not found on this route, but another route may work. */
 const routeFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  ...silences,
+  ...noResponseCodes,
   'ssh.hostKeyChanged',
   'nodeLink.otherMachine',
 ])
@@ -39,21 +39,21 @@ const loginFailures: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 /** If a route takes longer than this, the next one is tried in parallel. */
-const patienceMs = 2500
+const NEXT_ROUTE_DELAY_MS = 2500
 
-export interface ReachParts {
-  readonly open: (candidate: Candidate) => Host
+export interface ReachNodeDeps {
+  readonly open: (candidate: RouteCandidate) => Host
   /** Closes the host of a candidate that was not chosen. */
-  readonly release: (candidate: Candidate, host: Host) => Promise<void>
+  readonly release: (candidate: RouteCandidate, host: Host) => Promise<void>
   /** Whether a candidate has reached the node before. */
-  readonly isProven: (candidate: Candidate) => boolean
+  readonly isVerified: (candidate: RouteCandidate) => boolean
   readonly onStep: (step: string) => void
   /** Once the user has been prompted, no further routes are started in parallel. */
-  readonly hasAsked: () => boolean
+  readonly hasPrompted: () => boolean
 }
 
 interface Failure {
-  readonly candidate: Candidate
+  readonly candidate: RouteCandidate
   readonly error: AppError
 }
 
@@ -63,12 +63,12 @@ interface Failure {
  */
 export async function reachNode(
   nodeId: string,
-  candidates: readonly Candidate[],
-  parts: ReachParts,
+  candidates: readonly RouteCandidate[],
+  deps: ReachNodeDeps,
   signal: AbortSignal,
-): Promise<Reached> {
+): Promise<ReachedNode> {
   const queue = [...candidates]
-  const underway = new Map<Promise<Reached | null>, string>()
+  const pending = new Map<Promise<ReachedNode | null>, string>()
   const deadRoutes = new Set<string>()
   const refusedLogins = new Set<string>()
   const failures: Failure[] = []
@@ -76,13 +76,13 @@ export async function reachNode(
   const until = AbortSignal.any([signal, settled.signal])
 
   const onStep = (step: string): void => {
-    if (!until.aborted) parts.onStep(step)
+    if (!until.aborted) deps.onStep(step)
   }
 
-  const attempt = async (candidate: Candidate): Promise<Reached | null> => {
-    const host = parts.open(candidate)
+  const attempt = async (candidate: RouteCandidate): Promise<ReachedNode | null> => {
+    const host = deps.open(candidate)
     try {
-      const finding = await inspectNode(host, nodeId, parts.isProven(candidate), until, onStep)
+      const finding = await inspectNode(host, nodeId, deps.isVerified(candidate), until, onStep)
       if (!until.aborted) {
         settled.abort(new AppError('cancelled', 'Another route was faster.'))
         return { candidate, host, finding }
@@ -90,46 +90,46 @@ export async function reachNode(
     } catch (thrown) {
       const error = toAppError(thrown, `Connecting to ${hostAddress(candidate.endpoint)}`)
       if (!until.aborted) failures.push({ candidate, error })
-      if (routeFailures.has(error.code)) deadRoutes.add(routeOf(candidate))
-      else if (loginFailures.has(error.code)) refusedLogins.add(loginOf(candidate))
+      if (routeFailures.has(error.code)) deadRoutes.add(getRouteKey(candidate))
+      else if (loginFailures.has(error.code)) refusedLogins.add(getLoginKey(candidate))
       else queue.length = 0 // Other errors, such as an untrusted host key, would affect every route.
     }
-    await parts.release(candidate, host)
+    await deps.release(candidate, host)
     return null
   }
-  const next = (): Candidate | undefined => {
-    const open = queue.filter((each) => !deadRoutes.has(routeOf(each)) && !refusedLogins.has(loginOf(each)))
-    const routes = new Set(underway.values())
-    const found = open.find((each) => !routes.has(routeOf(each)))
+  const next = (): RouteCandidate | undefined => {
+    const open = queue.filter((each) => !deadRoutes.has(getRouteKey(each)) && !refusedLogins.has(getLoginKey(each)))
+    const routes = new Set(pending.values())
+    const found = open.find((each) => !routes.has(getRouteKey(each)))
     queue.splice(0, queue.length, ...open.filter((each) => each !== found))
     return found
   }
 
   for (;;) {
-    const candidate = underway.size > 0 && parts.hasAsked() ? undefined : next()
+    const candidate = pending.size > 0 && deps.hasPrompted() ? undefined : next()
     if (candidate) {
       const trying = attempt(candidate)
-      underway.set(trying, routeOf(candidate))
-      trying.finally(() => underway.delete(trying)).catch(() => {})
+      pending.set(trying, getRouteKey(candidate))
+      trying.finally(() => pending.delete(trying)).catch(() => {})
     }
-    if (underway.size === 0) break
-    const patience = new AbortController()
-    const slow = pause(patienceMs, AbortSignal.any([signal, patience.signal])).then(() => null)
-    const reached = await Promise.race([...underway.keys(), ...(queue.length > 0 ? [slow] : [])])
-    patience.abort()
+    if (pending.size === 0) break
+    const delay = new AbortController()
+    const slow = pause(NEXT_ROUTE_DELAY_MS, AbortSignal.any([signal, delay.signal])).then(() => null)
+    const reached = await Promise.race([...pending.keys(), ...(queue.length > 0 ? [slow] : [])])
+    delay.abort()
     if (reached) return reached
     signal.throwIfAborted()
   }
-  throw summary(failures)
+  throw summarizeFailures(failures)
 }
 
 /** Prefers the last error from a host that responded, then the last specific network error, then any last error. */
-function summary(failures: readonly Failure[]): AppError {
-  const telling =
-    failures.findLast(({ error }) => !silent.has(error.code)) ??
+function summarizeFailures(failures: readonly Failure[]): AppError {
+  const mostInformative =
+    failures.findLast(({ error }) => !noResponseFailures.has(error.code)) ??
     failures.findLast(({ error }) => error.code !== 'timeout' && error.code !== 'link.lost') ??
     failures.at(-1)
-  if (!telling)
+  if (!mostInformative)
     return new AppError(
       'nodeLink.none',
       'Swarmdeck could not determine a route to this node from the cluster connection.',
@@ -140,6 +140,6 @@ function summary(failures: readonly Failure[]): AppError {
     code: error.code,
     message: error.message,
   }))
-  const { code, message, hint, details } = telling.error
-  return new AppError(code, message, { hint, details: { ...details, tried }, cause: telling.error })
+  const { code, message, hint, details } = mostInformative.error
+  return new AppError(code, message, { hint, details: { ...details, tried }, cause: mostInformative.error })
 }

@@ -9,7 +9,7 @@ import {
   type FakeEngine,
 } from '../../../testing/engine/fakeEngine.ts'
 import { fakeNodeLinks } from '../../../testing/docker/fakeNodeLinks.ts'
-import { certificateDates } from './nodeCertificate.ts'
+import { parseCertificateDates } from './nodeCertificate.ts'
 import { readMachine } from './readMachine.ts'
 import { watchCertificates } from './watchCertificates.ts'
 
@@ -118,19 +118,19 @@ describe('readMachine', () => {
 })
 
 it('rejects an invalid certificate file', () => {
-  expect(certificateDates(pem, 'x')).toEqual(dates)
-  expect(() => certificateDates('-----BEGIN CERTIFICATE-----\nAAAA\n', '/x.crt')).toThrow(
+  expect(parseCertificateDates(pem, 'x')).toEqual(dates)
+  expect(() => parseCertificateDates('-----BEGIN CERTIFICATE-----\nAAAA\n', '/x.crt')).toThrow(
     expect.objectContaining({ code: 'engine.failed', message: '/x.crt is not a valid certificate.' }),
   )
 })
 
 describe('node certificates', () => {
   const tls = (root: string, issuer = root) => ({ TrustRoot: root, CertIssuerPublicKey: issuer })
-  const node = (id: string, of: object) => ({ ID: id, Description: { Hostname: id, TLSInfo: of } })
-  const read = (links: ReturnType<typeof fakeNodeLinks>, signal: AbortSignal, again = {}) =>
+  const node = (id: string, tlsInfo: object) => ({ ID: id, Description: { Hostname: id, TLSInfo: tlsInfo } })
+  const read = (links: ReturnType<typeof fakeNodeLinks>, signal: AbortSignal, intervals = {}) =>
     watchCertificates(
       'c1',
-      { engine: async () => engine.engine, links, again: { signersMs: 50, ...again } },
+      { engine: async () => engine.engine, links, intervals: { signersMs: 50, ...intervals } },
       signal,
     )
 
@@ -167,10 +167,10 @@ describe('node certificates', () => {
     const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
     const stop = new AbortController()
     const seen: NodeCertificate[] = []
-    for await (const [one] of read(links, stop.signal)) {
-      if (one) seen.push(one)
-      if (one?.until) engine.stub('/nodes', { body: [node('n1', tls('old', 'new'))] })
-      if (one?.error) stop.abort()
+    for await (const [certificate] of read(links, stop.signal)) {
+      if (certificate) seen.push(certificate)
+      if (certificate?.until) engine.stub('/nodes', { body: [node('n1', tls('old', 'new'))] })
+      if (certificate?.error) stop.abort()
     }
     expect(seen.find(({ until }) => until !== null)?.currentRoot).toBe(false)
     expect(seen.at(-1)).toMatchObject({ currentRoot: true, error: { code: 'engine.notFound' } })
@@ -183,16 +183,16 @@ describe('node certificates', () => {
     const run = () => ((reads += 1) === 2 ? { stdout: pem } : { code: 1 })
     const links = fakeNodeLinks({ n1: fakeHost({ engine: engine.engine, run }) })
     const seen: string[] = []
-    for await (const [one] of read(links, never, { failedMs: 50, readMs: 100 })) {
-      seen.push(one?.error?.code ?? one?.until ?? 'not yet')
+    for await (const [certificate] of read(links, never, { failedMs: 50, readMs: 100 })) {
+      seen.push(certificate?.error?.code ?? certificate?.until ?? 'not yet')
       if (seen.length === 4) break
     }
     expect(seen).toEqual(['not yet', 'engine.notFound', dates.until, 'engine.notFound'])
     reads = 0
     const renamed = { ID: 'n1', Description: { Hostname: 'renamed', TLSInfo: tls('a') } }
-    for await (const [one] of read(links, never, { failedMs: 50 })) {
-      if (one?.hostname === 'renamed') break
-      if (one?.until) setTimeout(() => engine.stub('/nodes', { body: [renamed] }), 300)
+    for await (const [certificate] of read(links, never, { failedMs: 50 })) {
+      if (certificate?.hostname === 'renamed') break
+      if (certificate?.until) setTimeout(() => engine.stub('/nodes', { body: [renamed] }), 300)
     }
     expect(reads).toBe(2)
   })

@@ -6,7 +6,7 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host, Shell } from '../hosts/host.ts'
-import { askJson } from '../docker/ask.ts'
+import { requestJson } from '../docker/ask.ts'
 import { parseRecord, text } from '../docker/fields.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
 
@@ -21,7 +21,7 @@ const infoRecord = z.object({
 })
 type Info = z.infer<typeof infoRecord>
 
-const usualRootDir = '/var/lib/docker'
+const DEFAULT_ROOT_DIR = '/var/lib/docker'
 
 /**
  * Calls GET /info, then reads /proc/uptime, df and the node certificate through the shell.
@@ -29,26 +29,26 @@ const usualRootDir = '/var/lib/docker'
  */
 export async function readMachine(host: Host, signal: AbortSignal): Promise<NodeMachine> {
   const notes: string[] = []
-  const note = (what: string, error: AppError): void => void notes.push(`${what}: ${error.message}`)
-  const attempt = async <T>(what: string, work: () => Promise<T>): Promise<T | null> => {
+  const note = (label: string, error: AppError): void => void notes.push(`${label}: ${error.message}`)
+  const attempt = async <T>(label: string, work: () => Promise<T>): Promise<T | null> => {
     try {
       return await work()
     } catch (error) {
       if (signal.aborted) throw error
-      note(what, toAppError(error, what))
+      note(label, toAppError(error, label))
       return null
     }
   }
   const engine = await attempt('Docker', () => host.engine(signal))
   const shell = await attempt('Shell access', () => host.shell(signal))
-  const timed = engine && (await attempt('Docker', () => timedInfo(engine, signal)))
+  const timed = engine && (await attempt('Docker', () => readInfoAndClockOffset(engine, signal)))
   const info = timed?.info ?? null
-  const rootDir = info?.DockerRootDir || usualRootDir
+  const rootDir = info?.DockerRootDir || DEFAULT_ROOT_DIR
   const facts = await attempt('Disk and uptime', async () =>
     shell !== null
-      ? await shellFacts(shell, rootDir, signal)
+      ? await readShellFacts(shell, rootDir, signal)
       : host.simulated !== undefined
-        ? simulatedFacts(await host.simulated('counters', signal))
+        ? parseSimulatedFacts(await host.simulated('counters', signal))
         : null,
   )
   const certificate =
@@ -71,17 +71,17 @@ export async function readMachine(host: Host, signal: AbortSignal): Promise<Node
 }
 
 /** Derives the clock offset from Docker's system time. It is accurate to half the round-trip time. */
-async function timedInfo(
+async function readInfoAndClockOffset(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly info: Info; readonly clockOffsetMs: number | null }> {
-  await askJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket.
-  const asked = Date.now()
-  const answer = await askJson(engine, { path: '/info', about: 'system information' }, signal)
-  const between = (asked + Date.now()) / 2
-  const info = parseRecord(infoRecord, answer, 'system information')
-  const there = Date.parse(info.SystemTime)
-  return { info, clockOffsetMs: Number.isNaN(there) ? null : Math.round(there - between) }
+  await requestJson(engine, { path: '/version', about: 'version information' }, signal) // Opens the socket.
+  const startedAt = Date.now()
+  const response = await requestJson(engine, { path: '/info', about: 'system information' }, signal)
+  const midpoint = (startedAt + Date.now()) / 2
+  const info = parseRecord(infoRecord, response, 'system information')
+  const remoteTime = Date.parse(info.SystemTime)
+  return { info, clockOffsetMs: Number.isNaN(remoteTime) ? null : Math.round(remoteTime - midpoint) }
 }
 
 const simulatedRecord = z.object({
@@ -89,10 +89,10 @@ const simulatedRecord = z.object({
 })
 
 /** Demo nodes have no shell, so their values come from the simulated counters. */
-function simulatedFacts(answer: unknown): ShellFacts {
+function parseSimulatedFacts(response: unknown): ShellFacts {
   const { uptimeSeconds, diskUsed, diskTotal } = parseRecord(
     simulatedRecord,
-    answer,
+    response,
     'the simulated counters',
   ).machine
   const disk = { totalBytes: diskTotal, freeBytes: diskTotal - diskUsed }
@@ -100,7 +100,7 @@ function simulatedFacts(answer: unknown): ShellFacts {
 }
 
 /** Checks whether IPVS is loaded, loadable or built in, then tries the kernel config. Prints nothing if unknown. */
-const lookForIpvs = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
+const ipvsCheckScript = `release=$(uname -r); deps=/lib/modules/$release/modules.dep
 conf() { { gzip -dc /proc/config.gz || cat "/boot/config-$release"; } 2>/dev/null | grep 'CONFIG_IP_VS[ =]'; }
 if [ -d /sys/module/ip_vs ]; then echo ipvs:yes
 elif [ -r "$deps" ]; then
@@ -115,30 +115,30 @@ interface ShellFacts {
   readonly clockOffsetMs: number | null
 }
 
-async function shellFacts(shell: Shell, rootDir: string, signal: AbortSignal): Promise<ShellFacts> {
-  const asked = Date.now()
-  const said = await shell.must(
+async function readShellFacts(shell: Shell, rootDir: string, signal: AbortSignal): Promise<ShellFacts> {
+  const startedAt = Date.now()
+  const output = await shell.runOrThrow(
     `date +now:%s; uname -r | sed s/^/kernel:/; sed s/^/uptime:/ /proc/uptime; df -Pk ${shellQuote(rootDir)} 2>/dev/null | sed s/^/df:/
-${lookForIpvs}`,
+${ipvsCheckScript}`,
     { signal },
   )
-  const between = (asked + Date.now()) / 2
-  const one = (name: string): string | null =>
-    said
+  const midpoint = (startedAt + Date.now()) / 2
+  const getField = (name: string): string | null =>
+    output
       .split('\n')
       .findLast((line) => line.startsWith(`${name}:`))
       ?.slice(name.length + 1) ?? null
   const number = (value: string | undefined | null): number | null =>
     value && Number.isFinite(Number(value)) ? Number(value) : null
   // POSIX columns: Filesystem 1024-blocks Used Available Capacity Mounted-on. The first may contain spaces.
-  const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(one('df') ?? '') ?? []
-  const now = number(one('now'))
+  const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(getField('df') ?? '') ?? []
+  const now = number(getField('now'))
   return {
-    kernel: one('kernel'),
-    ipvs: one('ipvs') === null ? null : one('ipvs') === 'yes',
-    uptimeSeconds: number(one('uptime')?.split(' ')[0]),
+    kernel: getField('kernel'),
+    ipvs: getField('ipvs') === null ? null : getField('ipvs') === 'yes',
+    uptimeSeconds: number(getField('uptime')?.split(' ')[0]),
     disk: total && free ? { totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 } : null,
     // `date` truncates to whole seconds, so add 500 ms on average.
-    clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - between),
+    clockOffsetMs: now === null ? null : Math.round(now * 1000 + 500 - midpoint),
   }
 }

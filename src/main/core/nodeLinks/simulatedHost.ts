@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import { duplexPair } from 'node:stream'
 import { demoNodeHeader } from '../../../shared/swarm/demoNode.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../docker/ask.ts'
+import { requestJson } from '../docker/ask.ts'
 import { withHeader } from '../docker/dockerClient.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { Host } from '../hosts/host.ts'
@@ -14,32 +14,32 @@ export const simulatedHost = (
   nodeId: string | null,
   engine: (signal: AbortSignal) => Promise<Engine>,
 ): Host => {
-  const ownEngine = async (signal: AbortSignal): Promise<Engine> => {
-    const own = await engine(signal)
-    return nodeId === null ? own : withHeader(own, demoNodeHeader, nodeId)
+  const getNodeEngine = async (signal: AbortSignal): Promise<Engine> => {
+    const base = await engine(signal)
+    return nodeId === null ? base : withHeader(base, demoNodeHeader, nodeId)
   }
   return {
     address,
     shell: async () => {
-      throw noMachine()
+      throw createNoShellError()
     },
     terminal: async () => {
-      throw noMachine()
+      throw createNoShellError()
     },
     connect: async () => {
-      const [near, far] = duplexPair()
-      page.emit('connection', far)
-      return near
+      const [client, server] = duplexPair()
+      placeholderServer.emit('connection', server)
+      return client
     },
-    engine: ownEngine,
+    engine: getNodeEngine,
     simulated: async (what, signal) =>
-      askJson(await ownEngine(signal), { path: `/demo/${what}`, about: 'the simulated node' }, signal),
+      requestJson(await getNodeEngine(signal), { path: `/demo/${what}`, about: 'the simulated node' }, signal),
     close: async () => {},
   }
 }
 
 /** Served on every port of a simulated container. */
-const page = createServer((_request, response) => {
+const placeholderServer = createServer((_request, response) => {
   response.setHeader('Content-Type', 'text/html; charset=utf-8')
   response.end(
     '<!doctype html><title>Demo swarm</title><body style="font: 16px/1.5 system-ui; margin: 4em auto; max-width: 34em">' +
@@ -47,7 +47,7 @@ const page = createServer((_request, response) => {
   )
 })
 
-const noMachine = (): AppError =>
+const createNoShellError = (): AppError =>
   new AppError('host.noShell', 'The demo swarm is simulated, so there is no server to run commands on.', {
     hint: 'On a real cluster, this works over SSH. In the demo, you can open a terminal in a task.',
   })

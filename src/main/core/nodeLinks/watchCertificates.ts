@@ -6,9 +6,9 @@ import type { NodeCertificate } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../docker/engine.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import type { Host } from '../hosts/host.ts'
-import { Slots } from '../jobs/slots.ts'
-import { askJson } from '../docker/ask.ts'
-import { Pulse } from '../jobs/pulse.ts'
+import { Semaphore } from '../jobs/slots.ts'
+import { requestJson } from '../docker/ask.ts'
+import { WakeableTimer } from '../jobs/pulse.ts'
 import { list, parseRecord, text } from '../docker/fields.ts'
 import { readNodeCertificate } from './nodeCertificate.ts'
 import type { NodeLinks } from './nodeLinks.ts'
@@ -24,7 +24,7 @@ const nodesRecord = list(
 const swarmRecord = z.object({ TLSInfo: tlsInfo })
 const infoRecord = z.object({ DockerRootDir: text })
 
-const usual = {
+const defaultIntervals = {
   /** How often issuers are checked. A root CA rotation takes seconds to minutes. */
   signersMs: 5_000,
   /** The retry delay after a failed read, because the node may have become reachable. */
@@ -32,10 +32,10 @@ const usual = {
   /** The refresh interval after a successful read, because nodes renew certificates with the same issuer. */
   readMs: 3_600_000,
 }
-const together = 12
-const usualRootDir = '/var/lib/docker'
+const MAX_CONCURRENT_READS = 12
+const DEFAULT_ROOT_DIR = '/var/lib/docker'
 
-interface Signed {
+interface NodeIssuer {
   readonly nodeId: string
   readonly hostname: string
   readonly currentRoot: boolean
@@ -43,9 +43,9 @@ interface Signed {
   readonly ready: boolean
 }
 
-type Found = Pick<NodeCertificate, 'from' | 'until' | 'error'>
+type ReadResult = Pick<NodeCertificate, 'from' | 'until' | 'error'>
 
-const notYet: Found = { from: null, until: null, error: null }
+const pendingResult: ReadResult = { from: null, until: null, error: null }
 
 /**
  * Yields all nodes after each change until `signal` aborts. Polls GET /nodes and GET /swarm, and reads each
@@ -58,61 +58,61 @@ export async function* watchCertificates(
   parts: {
     readonly engine: (signal: AbortSignal) => Promise<Engine>
     readonly links: Pick<NodeLinks, 'hostUnlessRefused'>
-    readonly again?: Partial<typeof usual>
+    readonly intervals?: Partial<typeof defaultIntervals>
   },
   signal: AbortSignal,
 ): AsyncGenerator<NodeCertificate[]> {
-  const slots = new Slots(together)
-  const again = { ...usual, ...parts.again }
-  const asked = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
+  const slots = new Semaphore(MAX_CONCURRENT_READS)
+  const intervals = { ...defaultIntervals, ...parts.intervals }
+  const reads = new Map<string, { readonly issuer: string; readonly dueAt: number }>()
   /** Nodes that were not ready in the last poll. They are read as soon as they recover. */
-  const away = new Set<string>()
-  const answers = new Map<string, Found>()
-  const changed = new Pulse()
-  const ask = async ({ nodeId, issuer }: Signed): Promise<void> => {
-    const question = { issuer, dueAt: Infinity }
-    asked.set(nodeId, question)
-    const found = await readOne(connectionId, nodeId, parts.links, slots, signal)
+  const notReady = new Set<string>()
+  const results = new Map<string, ReadResult>()
+  const changed = new WakeableTimer()
+  const refresh = async ({ nodeId, issuer }: NodeIssuer): Promise<void> => {
+    const read = { issuer, dueAt: Infinity }
+    reads.set(nodeId, read)
+    const found = await readCertificate(connectionId, nodeId, parts.links, slots, signal)
     // A newer read has started, for example because the issuer changed.
-    if (asked.get(nodeId) !== question) return
-    const restMs = found.error === null ? again.readMs : again.failedMs
-    asked.set(nodeId, { issuer, dueAt: performance.now() + restMs })
-    answers.set(nodeId, found)
-    changed.beat()
+    if (reads.get(nodeId) !== read) return
+    const delayMs = found.error === null ? intervals.readMs : intervals.failedMs
+    reads.set(nodeId, { issuer, dueAt: performance.now() + delayMs })
+    results.set(nodeId, found)
+    changed.wake()
   }
-  const isDue = ({ nodeId, issuer, ready }: Signed): boolean => {
-    const last = asked.get(nodeId)
-    const isBack = ready && away.delete(nodeId)
-    if (!ready) away.add(nodeId)
-    return last?.issuer !== issuer || isBack || performance.now() >= last.dueAt
+  const isDue = ({ nodeId, issuer, ready }: NodeIssuer): boolean => {
+    const last = reads.get(nodeId)
+    const hasRecovered = ready && notReady.delete(nodeId)
+    if (!ready) notReady.add(nodeId)
+    return last?.issuer !== issuer || hasRecovered || performance.now() >= last.dueAt
   }
   let shown: readonly NodeCertificate[] | null = null
   while (!signal.aborted) {
-    const nodes = await readSigned(await parts.engine(signal), signal)
-    for (const node of nodes) if (isDue(node)) void ask(node)
-    const until = performance.now() + again.signersMs
+    const nodes = await readIssuers(await parts.engine(signal), signal)
+    for (const node of nodes) if (isDue(node)) void refresh(node)
+    const until = performance.now() + intervals.signersMs
     do {
-      const now = nodes.map(({ nodeId, hostname, currentRoot }) => ({
+      const current = nodes.map(({ nodeId, hostname, currentRoot }) => ({
         nodeId,
         hostname,
         currentRoot,
-        ...(answers.get(nodeId) ?? notYet),
+        ...(results.get(nodeId) ?? pendingResult),
       }))
-      if (!isDeepStrictEqual(now, shown)) yield (shown = now)
+      if (!isDeepStrictEqual(current, shown)) yield (shown = current)
       await changed.wait(Math.max(0, until - performance.now()), signal)
     } while (!signal.aborted && performance.now() < until)
   }
 }
 
-async function readOne(
+async function readCertificate(
   connectionId: string,
   nodeId: string,
   links: Pick<NodeLinks, 'hostUnlessRefused'>,
-  slots: Slots,
+  slots: Semaphore,
   signal: AbortSignal,
-): Promise<Found> {
+): Promise<ReadResult> {
   try {
-    const release = await slots.take(signal)
+    const release = await slots.acquire(signal)
     try {
       const host = await links.hostUnlessRefused(connectionId, nodeId, signal)
       const shell = await host.shell(signal)
@@ -122,30 +122,30 @@ async function readOne(
       release()
     }
   } catch (error) {
-    return { ...notYet, error: toAppError(error, 'Reading the certificate').toData() }
+    return { ...pendingResult, error: toAppError(error, 'Reading the certificate').toData() }
   }
 }
 
 /** Falls back to the default directory if Docker is not responding. */
 async function rootDirOf(host: Host, signal: AbortSignal): Promise<string> {
   try {
-    const answer = await askJson(
+    const response = await requestJson(
       await host.engine(signal),
       { path: '/info', about: 'system information' },
       signal,
     )
-    return parseRecord(infoRecord, answer, 'system information').DockerRootDir || usualRootDir
+    return parseRecord(infoRecord, response, 'system information').DockerRootDir || DEFAULT_ROOT_DIR
   } catch (error) {
     if (signal.aborted) throw error
-    return usualRootDir
+    return DEFAULT_ROOT_DIR
   }
 }
 
 /** During a rotation, the swarm reports the new issuer first and the new root last. Nodes adopt them in that order. */
-async function readSigned(engine: Engine, signal: AbortSignal): Promise<Signed[]> {
+async function readIssuers(engine: Engine, signal: AbortSignal): Promise<NodeIssuer[]> {
   const [rawNodes, rawSwarm] = await Promise.all([
-    askJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
-    askJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
+    requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
+    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
   ])
   const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm').TLSInfo
   return parseRecord(nodesRecord, rawNodes, 'the nodes')

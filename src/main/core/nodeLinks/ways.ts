@@ -1,17 +1,17 @@
 // Pure functions that list the possible routes to a node, in the order in which to try them.
 import type { Endpoint, SshEndpoint, SshHop } from '../../../shared/model/connection.ts'
-import type { NodeWay } from '../../../shared/model/nodeLink.ts'
+import type { NodeRoute } from '../../../shared/model/nodeLink.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { hopName } from '../endpoints/endpoint.ts'
 
-export interface Candidate {
-  readonly way: NodeWay
+export interface RouteCandidate {
+  readonly way: NodeRoute
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
 }
 
 /** The route of the cluster connection, including settings from ~/.ssh/config. */
-export interface ConnectionWay {
+export interface ConnectionRoute {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
   /** Includes jump hosts that the SSH config defines for an alias. */
@@ -21,81 +21,81 @@ export interface ConnectionWay {
   /** The local OS user, which a local connection uses to log in to the other nodes. */
   readonly user: string
   /** During a failover, the manager to use as the jump host instead of the saved one. */
-  readonly standIn?: Omit<Candidate, 'way'> | null
+  readonly fallbackManager?: Omit<RouteCandidate, 'way'> | null
 }
 
 export interface NodeToReach {
   /** The node's swarm address, or an empty string if unknown. */
   readonly address: string
-  readonly own: Omit<Candidate, 'way'> | null
+  readonly custom: Omit<RouteCandidate, 'way'> | null
   /** The last route that worked. */
-  readonly remembered: NodeWay | null
+  readonly remembered: NodeRoute | null
   /** Whether the cluster connection points to this node. */
   readonly connected: boolean
 }
 
-const sshPort = 22
+const DEFAULT_SSH_PORT = 22
 
 /** Returns an empty list if no route can be derived. */
-export function waysTo(node: NodeToReach, connection: ConnectionWay): readonly Candidate[] {
-  const guessed = [
+export function getRouteCandidates(node: NodeToReach, connection: ConnectionRoute): readonly RouteCandidate[] {
+  const derived = [
     ...(node.connected
       ? [{ way: 'connection' as const, endpoint: connection.endpoint, secrets: connection.secrets }]
       : []),
-    ...byAddress(node, connection),
+    ...getRoutesByAddress(node, connection),
   ]
-  const preferred = guessed.filter(({ way }) => way === node.remembered)
-  const others = guessed.filter(({ way }) => way !== node.remembered)
-  const own = node.own === null ? [] : [{ way: 'own' as const, ...node.own }]
-  return [...own, ...preferred, ...others]
+  const preferred = derived.filter(({ way }) => way === node.remembered)
+  const others = derived.filter(({ way }) => way !== node.remembered)
+  const custom = node.custom === null ? [] : [{ way: 'own' as const, ...node.custom }]
+  return [...custom, ...preferred, ...others]
 }
 
-function byAddress(node: NodeToReach, connection: ConnectionWay): readonly Candidate[] {
+function getRoutesByAddress(node: NodeToReach, connection: ConnectionRoute): readonly RouteCandidate[] {
   const { endpoint, secrets } = connection
   // One simulated engine serves all nodes.
   if (endpoint.kind === 'demo') return node.connected ? [] : [{ way: 'direct', endpoint, secrets }]
   if (!isUsable(node.address)) return []
   if (endpoint.kind === 'local')
-    return node.connected ? [] : [direct(plainLogin(connection.user), node.address, connection, null)]
+    return node.connected ? [] : [createDirectRoute(plainLogin(connection.user), node.address, connection, null)]
   if (endpoint.kind !== 'ssh') return []
-  const logins = loginsLike(endpoint, connection.keyFiles)
+  const logins = getLoginVariants(endpoint, connection.keyFiles)
   const secret = secrets.hops[0] ?? null
-  const straight = logins.map((login) => direct(login, node.address, connection, secret))
-  if (node.connected) return node.address === endpoint.host ? [] : straight
-  return [...straight, ...straight.map((way) => throughManager(way, connection))]
+  const withoutManager = logins.map((login) => createDirectRoute(login, node.address, connection, secret))
+  if (node.connected) return node.address === endpoint.host ? [] : withoutManager
+  return [...withoutManager, ...withoutManager.map((way) => throughManager(way, connection))]
 }
 
 /** Returns the routes for a node's custom login: first direct, then through the current manager. */
-export function waysWith(
+export function getRoutesForLogin(
   login: SshHop,
   secret: string | null,
-  connection: ConnectionWay,
-): readonly Candidate[] {
-  const straight = direct(login, login.host, connection, secret)
+  connection: ConnectionRoute,
+): readonly RouteCandidate[] {
+  const withoutManager = createDirectRoute(login, login.host, connection, secret)
   const routes =
-    connection.endpoint.kind === 'ssh' ? [straight, throughManager(straight, connection)] : [straight]
+    connection.endpoint.kind === 'ssh' ? [withoutManager, throughManager(withoutManager, connection)] : [withoutManager]
   // Omit the sudo password, which belongs to the cluster connection's user.
   return routes.map(({ endpoint, secrets }) => ({ way: 'own', endpoint, secrets: { hops: secrets.hops } }))
 }
 
-function throughManager({ endpoint, secrets }: ReturnType<typeof direct>, connection: ConnectionWay) {
-  const gate = gateOf(connection)
+function throughManager({ endpoint, secrets }: ReturnType<typeof createDirectRoute>, connection: ConnectionRoute) {
+  const managerJumps = getManagerJumps(connection)
   return {
     way: 'throughManager' as const,
-    endpoint: { ...endpoint, jump: gate.jump },
-    secrets: { ...secrets, hops: [secrets.hops[0] ?? null, ...gate.secrets] },
+    endpoint: { ...endpoint, jump: managerJumps.jump },
+    secrets: { ...secrets, hops: [secrets.hops[0] ?? null, ...managerJumps.secrets] },
   }
 }
 
 /** Returns the jump hosts up to and including the current manager, with their secrets. */
-function gateOf({ endpoint, secrets, jumps, standIn }: ConnectionWay): {
+function getManagerJumps({ endpoint, secrets, jumps, fallbackManager }: ConnectionRoute): {
   readonly jump: SshHop[]
   readonly secrets: ReadonlyArray<string | null>
 } {
-  const manager = standIn?.endpoint.kind === 'ssh' ? standIn.endpoint : endpoint
+  const manager = fallbackManager?.endpoint.kind === 'ssh' ? fallbackManager.endpoint : endpoint
   if (manager.kind !== 'ssh') return { jump: [], secrets: [] }
   const before = manager === endpoint ? jumps : manager.jump
-  const { hops } = manager === endpoint ? secrets : (standIn?.secrets ?? secrets)
+  const { hops } = manager === endpoint ? secrets : (fallbackManager?.secrets ?? secrets)
   return {
     jump: [...before, hopOf(manager)],
     secrets: [...before.map((_, at) => hops[at + 1] ?? null), hops[0] ?? null],
@@ -103,18 +103,18 @@ function gateOf({ endpoint, secrets, jumps, standIn }: ConnectionWay): {
 }
 
 /** Combines the connection's login with its own port and port 22, and with each key file of its alias. */
-function loginsLike(endpoint: SshEndpoint, keyFiles: readonly string[]): readonly SshHop[] {
+function getLoginVariants(endpoint: SshEndpoint, keyFiles: readonly string[]): readonly SshHop[] {
   const login = hopOf(endpoint)
   const keys = endpoint.auth.kind === 'auto' ? keyFiles : []
   const auths = [login.auth, ...keys.map((path) => ({ kind: 'key' as const, path }))]
-  const ports = [...new Set([endpoint.port, sshPort])]
+  const ports = [...new Set([endpoint.port, DEFAULT_SSH_PORT])]
   return ports.flatMap((port) => auths.map((auth) => ({ ...login, port, auth, hostKey: null })))
 }
 
-function direct(
+function createDirectRoute(
   login: SshHop,
   address: string,
-  { endpoint, jumps, secrets }: ConnectionWay,
+  { endpoint, jumps, secrets }: ConnectionRoute,
   secret: string | null,
 ): { way: 'direct'; endpoint: SshEndpoint; secrets: EndpointSecrets } {
   const socket = endpoint.kind === 'ssh' ? endpoint.socket : '/var/run/docker.sock'
@@ -137,7 +137,7 @@ const hopOf = ({ host, port, user, auth, hostKey }: SshEndpoint): SshHop => ({
 })
 const plainLogin = (user: string): SshHop => ({
   host: '',
-  port: sshPort,
+  port: DEFAULT_SSH_PORT,
   user,
   auth: { kind: 'auto' },
   hostKey: null,
@@ -152,11 +152,11 @@ const isUsable = (address: string): boolean =>
   !address.startsWith('127.')
 
 /** Candidates with the same key use the same hosts and ports, so if one is unreachable, all are. */
-export const routeOf = ({ endpoint }: Candidate): string =>
+export const getRouteKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh'
     ? [...endpoint.jump, endpoint].map(({ host, port }) => `${host} ${port}`).join('>')
     : JSON.stringify(endpoint)
 
 /** Candidates with the same key use the same credentials, so if one is rejected, all are. */
-export const loginOf = ({ endpoint }: Candidate): string =>
+export const getLoginKey = ({ endpoint }: RouteCandidate): string =>
   endpoint.kind === 'ssh' ? `${hopName(endpoint)} ${JSON.stringify(endpoint.auth)}` : JSON.stringify(endpoint)

@@ -6,14 +6,14 @@ import { fetchThroughProxy } from './fetchThroughProxy.ts'
 
 let server: Server
 let address = ''
-const asked: string[] = []
+const proxiedUrls: string[] = []
 beforeEach(async () => {
   server = createServer((request, response) => {
-    if (request.url !== '/') asked.push(request.url ?? '')
+    if (request.url !== '/') proxiedUrls.push(request.url ?? '')
     response.end('here')
   })
   server.on('connect', (request, socket) => {
-    asked.push(request.url ?? '')
+    proxiedUrls.push(request.url ?? '')
     socket.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
   })
   server.listen(0, '127.0.0.1')
@@ -29,9 +29,9 @@ afterEach(() => {
 it('sends requests through the proxy, except for localhost and NO_PROXY hosts', async () => {
   expect(fetchThroughProxy({ HTTPS_PROXY: address, NO_PROXY: 'inside.invalid' })).toBeNull()
   await expect(fetch('https://hooks.invalid/x')).rejects.toThrow()
-  expect(asked).toEqual(['hooks.invalid:443'])
+  expect(proxiedUrls).toEqual(['hooks.invalid:443'])
   await expect(fetch('https://inside.invalid/')).rejects.toThrow()
   await expect(fetch(address.replace('http:', 'https:'))).rejects.toThrow()
   expect(await (await fetch(address)).text()).toBe('here')
-  expect(asked).toEqual(['hooks.invalid:443'])
+  expect(proxiedUrls).toEqual(['hooks.invalid:443'])
 })

@@ -4,7 +4,7 @@ import https from 'node:https'
 
 type Env = Readonly<Record<string, string | undefined>>
 
-const namesProxy = (env: Env): boolean =>
+const hasProxy = (env: Env): boolean =>
   ['http_proxy', 'https_proxy', 'HTTP_PROXY', 'HTTPS_PROXY'].some((name) => (env[name] ?? '') !== '')
 
 /**
@@ -13,7 +13,7 @@ const namesProxy = (env: Env): boolean =>
  * @returns instructions for the user if this Node version needs manual setup, otherwise null
  */
 export function fetchThroughProxy(env: Env): string | null {
-  if (!namesProxy(env)) return null
+  if (!hasProxy(env)) return null
   // Added in Node 24.14.
   if (!('setGlobalProxyFromEnv' in http))
     return env['NODE_USE_ENV_PROXY'] === '1'

@@ -1,7 +1,7 @@
 // Lenient JSON parsing for third-party or truncated files.
 
 /** Returns null if the text is not valid JSON. */
-export function jsonOf(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
@@ -10,8 +10,8 @@ export function jsonOf(text: string): unknown {
 }
 
 /** Also accepts comments and trailing commas, as Deno and .NET do. */
-export const jsoncOf = (text: string): unknown =>
-  jsonOf(
+export const tryParseJsonc = (text: string): unknown =>
+  tryParseJson(
     text
       .replaceAll(/("(?:[^"\\]|\\.)*")|\/\/.*|\/\*[\s\S]*?\*\//g, '$1')
       .replaceAll(/("(?:[^"\\]|\\.)*")|,(?=\s*[\]}])/g, '$1'),

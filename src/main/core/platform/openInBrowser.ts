@@ -22,7 +22,7 @@ export function openInBrowser(address: string): void {
     .unref()
 }
 
-interface Here {
+interface LocalSystem {
   /** The OS user name. */
   readonly user: string
   readonly platform: NodeJS.Platform
@@ -35,11 +35,11 @@ interface Here {
  * Returns an ssh command that forwards the port of `address` to the user's computer. Returns null if a browser is
  * available and this is not an SSH session. Both are checked because `sudo` and `tmux` hide an SSH session.
  */
-export function forwardCommand(address: URL, { user, platform, env, name }: Here): string | null {
+export function forwardCommand(address: URL, { user, platform, env, name }: LocalSystem): string | null {
   const [, , server = name, sshPort = '22'] = (env.SSH_CONNECTION ?? '').split(' ')
   if (env.SSH_CONNECTION === undefined && openerFor(platform, env) !== null) return null
-  const at = sshPort === '22' ? [] : ['-p', sshPort]
-  return shellLine(['ssh', '-L', `${address.port}:${address.host}`, ...at, `${user}@${server}`])
+  const portArgs = sshPort === '22' ? [] : ['-p', sshPort]
+  return shellLine(['ssh', '-L', `${address.port}:${address.host}`, ...portArgs, `${user}@${server}`])
 }
 
 type Opener = (file: string) => Command

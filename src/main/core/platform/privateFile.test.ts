@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { expectMode, isWindows } from '../../../testing/platform/platformFixture.ts'
-import { privateText } from './privateFile.ts'
+import { readPrivateFile } from './privateFile.ts'
 
 let folder: string
 beforeEach(() => {
@@ -16,10 +16,10 @@ const token = { option: '--token-file', credential: 'swarmdeck.token', fresh: ()
 
 it('creates a private file and reuses it', () => {
   const path = join(folder, 'new', 'token')
-  const first = privateText(token, path, {})
+  const first = readPrivateFile(token, path, {})
   expect(first).toMatchObject({ path, isNew: true })
   expectMode(path, 0o600)
-  expect(privateText(token, path, {})).toEqual({ path, text: first?.text, isNew: false })
+  expect(readPrivateFile(token, path, {})).toEqual({ path, text: first?.text, isNew: false })
 })
 
 it.skipIf(isWindows)('rejects a file that others can read and suggests chmod', () => {
@@ -27,23 +27,23 @@ it.skipIf(isWindows)('rejects a file that others can read and suggests chmod', (
   writeFileSync(path, 'T')
   for (const mode of [0o640, 0o604]) {
     chmodSync(path, mode)
-    expect(() => privateText(token, path, {})).toThrow(`chmod 600 ${path}`)
+    expect(() => readPrivateFile(token, path, {})).toThrow(`chmod 600 ${path}`)
   }
 })
 
 it('reports why a file cannot be used', () => {
-  expect(() => privateText(token, folder, {})).toThrow(/^--token-file .* cannot be used: EISDIR/)
+  expect(() => readPrivateFile(token, folder, {})).toThrow(/^--token-file .* cannot be used: EISDIR/)
 })
 
 it('falls back to the systemd credential and does not check its mode', () => {
   const credentials = join(folder, 'credentials')
   const env = { CREDENTIALS_DIRECTORY: credentials }
-  expect(privateText(token, null, {})).toBeNull()
+  expect(readPrivateFile(token, null, {})).toBeNull()
   mkdirSync(credentials)
-  expect(privateText(token, null, env)).toBeNull()
+  expect(readPrivateFile(token, null, env)).toBeNull()
   const path = join(credentials, 'swarmdeck.token')
   writeFileSync(path, 'given\n')
   chmodSync(path, 0o440)
-  expect(privateText(token, null, env)?.text).toBe('given')
-  expect(privateText(token, path, env)?.text).toBe('given')
+  expect(readPrivateFile(token, null, env)?.text).toBe('given')
+  expect(readPrivateFile(token, path, env)?.text).toBe('given')
 })

@@ -4,43 +4,43 @@ import { dirname, join } from 'node:path'
 import { isAccessibleToOthers } from './fileModes.ts'
 
 /** `option` is the CLI flag that names the file, and `generate` returns the content for a new file. */
-export interface PrivateText {
+export interface PrivateFileSpec {
   readonly option: string
   /** The name of the systemd credential. */
   readonly credential: string
-  readonly fresh: () => string
+  readonly generate: () => string
 }
 
 /**
  * Reads `path`, creating it with mode 600 if it is missing. Without `path`, reads the systemd credential, or returns null
  * if there is none. Error messages are meant for the user.
  */
-export function privateText(
-  { option, credential, fresh }: PrivateText,
+export function readPrivateFile(
+  { option, credential, generate }: PrivateFileSpec,
   path: string | null,
   env: Readonly<Record<string, string | undefined>>,
 ): { readonly path: string; readonly text: string; readonly isNew: boolean } | null {
   const credentials = env['CREDENTIALS_DIRECTORY']
   if (path === null) {
     // The mode is not checked: systemd protects the folder, and its ACLs look like group permissions.
-    const given = credentials === undefined ? null : join(credentials, credential)
-    const text = given === null ? null : readIfThere(given)
-    return given === null || text === null ? null : { path: given, text: text.trim(), isNew: false }
+    const credentialPath = credentials === undefined ? null : join(credentials, credential)
+    const text = credentialPath === null ? null : readIfExists(credentialPath)
+    return credentialPath === null || text === null ? null : { path: credentialPath, text: text.trim(), isNew: false }
   }
   try {
-    const known = readIfThere(path, (mode, owner) => {
+    const existing = readIfExists(path, (mode, owner) => {
       const isForeign = process.getuid !== undefined && owner !== process.getuid() && owner !== 0
-      const isSystemds = credentials !== undefined && path.startsWith(join(credentials, '/'))
-      if (isSystemds || (!isAccessibleToOthers(mode) && !isForeign)) return
+      const isSystemdCredential = credentials !== undefined && path.startsWith(join(credentials, '/'))
+      if (isSystemdCredential || (!isAccessibleToOthers(mode) && !isForeign)) return
       throw new Error(
         isForeign
           ? `${path} belongs to another account.`
           : `Other accounts can read ${path}. Run \`chmod 600 ${path}\`, or choose another file for ${option}.`,
       )
     })
-    if (known !== null) return { path, text: known.trim(), isNew: false }
+    if (existing !== null) return { path, text: existing.trim(), isNew: false }
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-    const text = fresh()
+    const text = generate()
     writeFileSync(path, `${text}\n`, { mode: 0o600, flag: 'wx' })
     return { path, text, isNew: true }
   } catch (error) {
@@ -49,7 +49,7 @@ export function privateText(
   }
 }
 
-function readIfThere(path: string, check: (mode: number, owner: number) => void = () => {}): string | null {
+function readIfExists(path: string, check: (mode: number, owner: number) => void = () => {}): string | null {
   let file: number
   try {
     file = openSync(path, 'r')

@@ -1,15 +1,15 @@
 // Adapts an open client or server WebSocket to a transport. Terminates the socket if it stops responding to pings.
 import type { WebSocket } from 'ws'
-import { WireListeners, type Wire } from '../../../shared/rpc/wire.ts'
+import { TransportListeners, type RpcTransport } from '../../../shared/rpc/wire.ts'
 
-export function wireOf(socket: WebSocket, pingEveryMs = 30_000): Wire {
-  const listeners = new WireListeners()
+export function createSocketTransport(socket: WebSocket, pingIntervalMs = 30_000): RpcTransport {
+  const listeners = new TransportListeners()
   let alive = true
   const ping = setInterval(() => {
     if (!alive) return socket.terminate()
     alive = false
     socket.ping()
-  }, pingEveryMs)
+  }, pingIntervalMs)
   ping.unref()
 
   socket.on('pong', () => (alive = true))

@@ -2,19 +2,19 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { isTraefik, settingsIn } from '../../../shared/apps/proxyService.ts'
+import { isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { ActionTools } from '../actions/tools.ts'
 import type { Engine } from '../docker/engine.ts'
-import { execIn } from '../docker/execIn.ts'
+import { execInContainer } from '../docker/execIn.ts'
 import type { ClusterState } from '../state/clusterState.ts'
 import { readService } from '../state/read/rawService.ts'
-import { proxyOf, type Proxy } from './proxy.ts'
+import { parseProxyConfig, type Proxy } from './proxy.ts'
 import {
-  filesOf,
-  optionsOfArgs,
-  optionsOfFile,
-  optionsOfVariables,
+  getConfigPaths,
+  parseTraefikArgs,
+  parseTraefikFile,
+  parseTraefikEnv,
   type TraefikOptions,
 } from './traefikOptions.ts'
 
@@ -22,18 +22,18 @@ const textList = z
   .array(z.string())
   .nullish()
   .transform((list) => list ?? [])
-const mounted = z.array(z.looseObject({})).nullish()
-const started = z.object({
+const mountsSchema = z.array(z.looseObject({})).nullish()
+const containerSpecSchema = z.object({
   Args: textList,
   Command: textList,
   Env: textList,
-  Mounts: mounted,
-  Configs: mounted,
-  Secrets: mounted,
+  Mounts: mountsSchema,
+  Configs: mountsSchema,
+  Secrets: mountsSchema,
 })
 
 type FindTools = Pick<ActionTools, 'nodeHost'>
-type Around = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 'nodes'>
+type ProxyClusterState = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 'nodes'>
 
 /**
  * Returns null if no Traefik service has a Swarm or Docker provider.
@@ -41,7 +41,7 @@ type Around = Pick<ClusterState, 'services' | 'networks' | 'tasks' | 'nodes'>
  */
 export async function findProxy(
   engine: Engine,
-  state: Around,
+  state: ProxyClusterState,
   tools: FindTools,
   signal: AbortSignal,
 ): Promise<Proxy | null> {
@@ -54,56 +54,56 @@ export async function findProxy(
     })
     if (read === null) continue
     const { Spec: spec } = read
-    const container = started.parse(spec.TaskTemplate.ContainerSpec ?? {})
-    const isOurs = settingsIn(service.labels) !== null
-    const options = isOurs
-      ? optionsOfArgs(container.Args)
-      : await optionsOf(service, container, state, tools, signal)
-    const found = proxyOf(options, service.image)
+    const container = containerSpecSchema.parse(spec.TaskTemplate.ContainerSpec ?? {})
+    const isManaged = readProxySettings(service.labels) !== null
+    const options = isManaged
+      ? parseTraefikArgs(container.Args)
+      : await readOptions(service, container, state, tools, signal)
+    const found = parseProxyConfig(options, service.image)
     if (found === null) continue
     // If no network is configured, use one that the Traefik service is attached to.
-    const own = service.networks.map((id) => state.networks.get(id)).find((each) => each?.ingress === false)
+    const attached = service.networks.map((id) => state.networks.get(id)).find((each) => each?.ingress === false)
     return {
       ...found,
-      network: found.network || (own?.name ?? ''),
+      network: found.network || (attached?.name ?? ''),
       // Traefik's HTTPS redirect takes priority over the HTTP route, so it can be toggled without updating the apps.
-      plainEntryPoint: isOurs ? 'web' : null,
+      plainEntryPoint: isManaged ? 'web' : null,
     }
   }
   return null
 }
 
 /** A configuration file takes precedence over arguments, and arguments over environment variables. */
-async function optionsOf(
+async function readOptions(
   service: Service,
-  { Args, Command, Env, ...mounts }: z.infer<typeof started>,
-  state: Around,
+  { Args, Command, Env, ...mounts }: z.infer<typeof containerSpecSchema>,
+  state: ProxyClusterState,
   tools: FindTools,
   signal: AbortSignal,
 ): Promise<TraefikOptions> {
   const args = [...Command, ...Args]
-  const given = optionsOfArgs(args)
-  const variables = optionsOfVariables(Env)
-  const hasMounts = Object.values(mounts).some((each) => (each ?? []).some(isForFile))
-  const hasFile = hasMounts || given.has('configfile') || variables.has('configfile')
-  if (hasFile || (given.size === 0 && variables.size === 0)) {
-    const file = await readFile(service, filesOf(args, Env), state, tools, signal)
+  const argOptions = parseTraefikArgs(args)
+  const variables = parseTraefikEnv(Env)
+  const hasMounts = Object.values(mounts).some((each) => (each ?? []).some(mayHoldConfigFile))
+  const hasFile = hasMounts || argOptions.has('configfile') || variables.has('configfile')
+  if (hasFile || (argOptions.size === 0 && variables.size === 0)) {
+    const file = await readConfigFile(service, getConfigPaths(args, Env), state, tools, signal)
     if (file !== null) return file
   }
-  return given.size > 0 ? given : variables
+  return argOptions.size > 0 ? argOptions : variables
 }
 
 /** Ignores unrelated mounts such as the Docker socket and certificates. */
-const isForFile = (mount: unknown): boolean =>
+const mayHoldConfigFile = (mount: unknown): boolean =>
   /\btraefik\b[^"]*"|\.(?:ya?ml|toml)"/i.test(JSON.stringify(mount))
 
 const script = 'for file; do [ -f "$file" ] && echo "$file" && exec cat "$file"; done'
 
 /** Reads the file inside the container, which works for any mount type. Returns null if there is no file. */
-async function readFile(
+async function readConfigFile(
   { id, name }: Service,
   paths: readonly string[],
-  { tasks, nodes }: Around,
+  { tasks, nodes }: ProxyClusterState,
   { nodeHost }: FindTools,
   signal: AbortSignal,
 ): Promise<TraefikOptions | null> {
@@ -113,13 +113,13 @@ async function readFile(
     if (!task?.nodeId || !task.containerId) throw new Error('the service is not running')
     const engine = await (await nodeHost(task.nodeId, signal)).engine(signal)
     const command = ['/bin/sh', '-c', script, 'sh', ...paths]
-    const said = (await execIn(engine, task.containerId, command, { signal })).stdout.toString('utf8')
-    const end = said.indexOf('\n')
-    return end === -1 ? null : optionsOfFile(said.slice(0, end), said.slice(end + 1))
+    const output = (await execInContainer(engine, task.containerId, command, { signal })).stdout.toString('utf8')
+    const end = output.indexOf('\n')
+    return end === -1 ? null : parseTraefikFile(output.slice(0, end), output.slice(end + 1))
   } catch (error) {
     signal.throwIfAborted()
-    const why = errorMessage(error).replace(/\.$/, '')
-    throw new AppError('engine.failed', `The settings of ${name} cannot be read: ${why}.`, {
+    const reason = errorMessage(error).replace(/\.$/, '')
+    throw new AppError('engine.failed', `The settings of ${name} cannot be read: ${reason}.`, {
       hint: `Traefik reads its settings from a file in its container${node === undefined ? '' : ` on ${node.hostname}`}. Connect that node, or leave the domain empty and add the Traefik labels manually.`,
     })
   }

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest'
-import { addressIn } from '../../../shared/apps/appAddress.ts'
+import { readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { proxyArgs, proxyImage } from '../../../shared/apps/proxyService.ts'
-import { proxyOf, retriesOf, routeLabels } from './proxy.ts'
-import { optionsOfArgs, optionsOfFile, optionsOfVariables } from './traefikOptions.ts'
-import { triedLabels } from '../../../testing/apps/triedLabels.ts'
+import { parseProxyConfig, getRetryMode, routeLabels } from './proxy.ts'
+import { parseTraefikArgs, parseTraefikFile, parseTraefikEnv } from './traefikOptions.ts'
+import { verifiedTraefikLabels } from '../../../testing/apps/triedLabels.ts'
 
 const settings = { node: 'node1', email: 'ops@example.com', staging: true, redirect: true, domain: '' }
 
 const open = { domains: ['shop.example.com'], path: '', user: '', headers: {} }
 
 test('an address round-trips through its labels, which include the password hash', () => {
-  const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
+  const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)
   const address = {
     domains: ['shop.example.com', 'www.shop.example.com'],
     path: '/admin',
@@ -25,19 +25,19 @@ test('an address round-trips through its labels, which include the password hash
     'traefik.http.middlewares.shop-login.basicauth.users': 'mia:$2b$10$x',
     'traefik.http.middlewares.shop-headers.headers.customresponseheaders.X-Frame-Options': 'DENY',
   })
-  expect(addressIn('shop', labels)).toEqual(address)
-  expect(addressIn('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' })).toBeNull()
+  expect(readAppAddress('shop', labels)).toEqual(address)
+  expect(readAppAddress('shop', { ...labels, 'traefik.http.routers.shop.rule': 'HostRegexp(`.+`)' })).toBeNull()
 })
 
 test('an app gets the labels that were verified against a real Traefik', () => {
-  const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
+  const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)
   if (proxy === null) throw new Error('no Traefik was read')
   const route = { address: open, login: '', port: 80 }
-  expect(routeLabels('shop', route, { ...proxy, plainEntryPoint: 'web' })).toEqual(triedLabels)
+  expect(routeLabels('shop', route, { ...proxy, plainEntryPoint: 'web' })).toEqual(verifiedTraefikLabels)
 })
 
 test('reads the Traefik that Swarmdeck sets up', () => {
-  expect(proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)).toEqual({
+  expect(parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)).toEqual({
     provider: 'swarm',
     network: 'traefik',
     entryPoint: 'websecure',
@@ -49,8 +49,8 @@ test('reads the Traefik that Swarmdeck sets up', () => {
 })
 
 test('reads a Traefik 2 configuration without HTTPS and uses the version 2 network label', () => {
-  const found = proxyOf(
-    optionsOfArgs([
+  const found = parseProxyConfig(
+    parseTraefikArgs([
       '--providers.docker.swarmMode=true',
       '--providers.docker.network=public',
       '--entrypoints.http.address=:80',
@@ -69,7 +69,7 @@ test('reads a Traefik 2 configuration without HTTPS and uses the version 2 netwo
 
 test('ignores a Traefik without a Swarm or Docker provider', () => {
   expect(
-    proxyOf(optionsOfArgs(['--providers.file.filename=/routes.yml', '--entrypoints.web.address=:80'])),
+    parseProxyConfig(parseTraefikArgs(['--providers.file.filename=/routes.yml', '--entrypoints.web.address=:80'])),
   ).toBeNull()
 })
 
@@ -89,12 +89,12 @@ test('reads the same configuration from environment variables, YAML and TOML', (
     'TRAEFIK_ENTRYPOINTS_HTTPS_ADDRESS=:443',
     'TRAEFIK_CERTIFICATESRESOLVERS_LE_ACME_EMAIL=ops@example.com',
   ]
-  expect(proxyOf(optionsOfVariables(variables))).toMatchObject(expected)
+  expect(parseProxyConfig(parseTraefikEnv(variables))).toMatchObject(expected)
   const yaml = `
 providers: { swarm: { network: public, constraints: "${constraint}" } }
 entryPoints: { https: { address: ":443/tcp" } }
 certificatesResolvers: { le: { acme: { email: ops@example.com } } }`
-  expect(proxyOf(optionsOfFile('/etc/traefik/traefik.yml', yaml))).toMatchObject(expected)
+  expect(parseProxyConfig(parseTraefikFile('/etc/traefik/traefik.yml', yaml))).toMatchObject(expected)
   const toml = `
 [providers.swarm]
 network = "public"
@@ -103,11 +103,11 @@ constraints = "${constraint}"
 address = ":443"
 [certificatesResolvers.le.acme]
 email = "ops@example.com"`
-  expect(proxyOf(optionsOfFile('/traefik.toml', toml))).toMatchObject(expected)
-  expect(proxyOf(optionsOfFile('/traefik.yml', 'providers: { swarm: {} }'))?.provider).toBe('swarm')
+  expect(parseProxyConfig(parseTraefikFile('/traefik.toml', toml))).toMatchObject(expected)
+  expect(parseProxyConfig(parseTraefikFile('/traefik.yml', 'providers: { swarm: {} }'))?.provider).toBe('swarm')
 })
 
 test('enables only the retries that the Traefik version supports', () => {
   const images = ['traefik:v2.11', 'traefik:v3.6.4', 'traefik:v3.7.2', 'traefik:v3.7.9', 'traefik:v3']
-  expect(images.map(retriesOf)).toEqual(['untaken', 'untaken', 'none', 'unanswered', 'untaken'])
+  expect(images.map(getRetryMode)).toEqual(['untaken', 'untaken', 'none', 'unanswered', 'untaken'])
 })

@@ -1,9 +1,9 @@
 // Builds the Traefik labels that route domains to apps.
 import {
   middlewareLabels,
-  middlewareOf,
-  routerOf,
-  ruleOf,
+  middlewareLabelPrefix,
+  routerLabelPrefix,
+  toRouterRule,
   type AppAddress,
 } from '../../../shared/apps/appAddress.ts'
 import type { TraefikOptions } from './traefikOptions.ts'
@@ -23,14 +23,14 @@ export interface Proxy {
   readonly certificates: string | null
   /** Traefik ignores services without these labels. */
   readonly constraints: Readonly<Record<string, string>>
-  readonly retries: Retries
+  readonly retries: RetryMode
 }
 
 /** Which requests Traefik retries on another task. `untaken`: failed connections. `unanswered`: also interrupted requests. */
-export type Retries = 'untaken' | 'unanswered' | 'none'
+export type RetryMode = 'untaken' | 'unanswered' | 'none'
 
 /** Traefik 3.7.0 added retries for interrupted requests, which broke WebSockets until 3.7.8. */
-export function retriesOf(image: string): Retries {
+export function getRetryMode(image: string): RetryMode {
   const [, major = NaN, minor = NaN, patch = NaN] = (
     /traefik:v?(\d+)(?:\.(\d+))?(?:\.(\d+))?/.exec(image) ?? []
   ).map(Number)
@@ -39,17 +39,17 @@ export function retriesOf(image: string): Retries {
 }
 
 /** The labels that an expression such as ``Label(`traefik.constraint-label`, `public`)`` requires. */
-function constraintsIn(expression: string): Record<string, string> {
+function parseConstraints(expression: string): Record<string, string> {
   // One side of an `||` is enough.
   const [first = ''] = expression.split('||')
-  const asked = first.matchAll(/(!?\s*)\bLabel\(\s*[`"']([^`"']+)[`"']\s*,\s*[`"']([^`"']*)[`"']\s*\)/g)
+  const matches = first.matchAll(/(!?\s*)\bLabel\(\s*[`"']([^`"']+)[`"']\s*,\s*[`"']([^`"']*)[`"']\s*\)/g)
   return Object.fromEntries(
-    [...asked].flatMap(([, not = '', key = '', value = '']) => (not.startsWith('!') ? [] : [[key, value]])),
+    [...matches].flatMap(([, not = '', key = '', value = '']) => (not.startsWith('!') ? [] : [[key, value]])),
   )
 }
 
 /** @param image the Traefik image @returns null if no Swarm or Docker provider is configured */
-export function proxyOf(options: TraefikOptions, image = ''): Proxy | null {
+export function parseProxyConfig(options: TraefikOptions, image = ''): Proxy | null {
   const find = (name: RegExp, value = /^/): string | undefined =>
     [...options].find(([key, found]) => name.test(key) && value.test(found))?.[0]
   const optionAt = (name: string): string | undefined =>
@@ -68,8 +68,8 @@ export function proxyOf(options: TraefikOptions, image = ''): Proxy | null {
     entryPoint: secure ?? entryAt('80') ?? 'web',
     plainEntryPoint: null,
     certificates: secure === undefined ? null : (resolver ?? ''),
-    constraints: constraintsIn(optionAt(`providers.${provider}.constraints`) ?? ''),
-    retries: retriesOf(image),
+    constraints: parseConstraints(optionAt(`providers.${provider}.constraints`) ?? ''),
+    retries: getRetryMode(image),
   }
 }
 
@@ -85,13 +85,13 @@ export interface Route {
 export const portKey = (app: string): string => `traefik.http.services.${app}.loadbalancer.server.port`
 
 /** Traefik briefly keeps sending requests to a stopping task. Retries pass them to another task. */
-const retryLabels = (app: string, retries: Retries): Record<string, string> =>
+const retryLabels = (app: string, retries: RetryMode): Record<string, string> =>
   retries === 'none'
     ? {}
     : {
-        [`${middlewareOf(app)}-retry.retry.attempts`]: '5',
-        [`${middlewareOf(app)}-retry.retry.initialinterval`]: '50ms',
-        ...(retries === 'unanswered' ? { [`${middlewareOf(app)}-retry.retry.status`]: '502' } : {}),
+        [`${middlewareLabelPrefix(app)}-retry.retry.attempts`]: '5',
+        [`${middlewareLabelPrefix(app)}-retry.retry.initialinterval`]: '50ms',
+        ...(retries === 'unanswered' ? { [`${middlewareLabelPrefix(app)}-retry.retry.status`]: '502' } : {}),
       }
 
 /** @param others middlewares that were added outside Swarmdeck */
@@ -101,20 +101,20 @@ export function routeLabels(
   proxy: Proxy,
   others: readonly string[] = [],
 ): Record<string, string> {
-  const router = routerOf(app)
-  const rule = ruleOf(address)
+  const router = routerLabelPrefix(app)
+  const rule = toRouterRule(address)
   const { provider, network, entryPoint, plainEntryPoint, certificates, constraints, retries } = proxy
   const { labels, names } = middlewareLabels(app, address, login)
   // Retry comes last, so that requests rejected by another middleware are not retried.
   const all = [...others, ...names, ...(retries === 'none' ? [] : [`${app}-retry`])]
-  const through = (name: string): Record<string, string> =>
+  const middlewaresLabel = (name: string): Record<string, string> =>
     all.length === 0 ? {} : { [`${name}.middlewares`]: all.join(',') }
   return {
     'traefik.enable': 'true',
     ...constraints,
     [`${router}.rule`]: rule,
     [`${router}.entrypoints`]: entryPoint,
-    ...through(router),
+    ...middlewaresLabel(router),
     ...(certificates === null ? {} : { [`${router}.tls`]: 'true' }),
     ...(certificates ? { [`${router}.tls.certresolver`]: certificates } : {}),
     ...(plainEntryPoint === null
@@ -122,7 +122,7 @@ export function routeLabels(
       : {
           [`${router}-http.rule`]: rule,
           [`${router}-http.entrypoints`]: plainEntryPoint,
-          ...through(`${router}-http`),
+          ...middlewaresLabel(`${router}-http`),
         }),
     ...labels,
     ...retryLabels(app, retries),
@@ -131,8 +131,8 @@ export function routeLabels(
   }
 }
 
-const written = ['rule', 'entrypoints', 'middlewares', 'tls', 'tls.certresolver']
-const isOwnMiddleware = (app: string, name: string): boolean =>
+const MANAGED_ROUTER_KEYS = ['rule', 'entrypoints', 'middlewares', 'tls', 'tls.certresolver']
+const isManagedMiddleware = (app: string, name: string): boolean =>
   ['login', 'headers', 'retry'].some((kind) => name === `${app}-${kind}`)
 
 /** Removes the labels that `routeLabels` writes. `others` lists the middlewares that were added outside Swarmdeck. */
@@ -140,23 +140,23 @@ export function withoutRoute(
   app: string,
   labels: Readonly<Record<string, string>>,
 ): { readonly labels: Record<string, string>; readonly others: readonly string[] } {
-  const router = routerOf(app)
-  const own = new Set([
+  const router = routerLabelPrefix(app)
+  const managedKeys = new Set([
     'traefik.enable',
     'traefik.swarm.network',
     'traefik.docker.network',
     portKey(app),
-    ...written.flatMap((part) => [`${router}.${part}`, `${router}-http.${part}`]),
+    ...MANAGED_ROUTER_KEYS.flatMap((part) => [`${router}.${part}`, `${router}-http.${part}`]),
   ])
-  const isOwn = (key: string): boolean =>
-    own.has(key) ||
-    (key.startsWith(`${middlewareOf(app)}-`) &&
-      isOwnMiddleware(app, key.slice('traefik.http.middlewares.'.length).split('.')[0] ?? ''))
+  const isManaged = (key: string): boolean =>
+    managedKeys.has(key) ||
+    (key.startsWith(`${middlewareLabelPrefix(app)}-`) &&
+      isManagedMiddleware(app, key.slice('traefik.http.middlewares.'.length).split('.')[0] ?? ''))
   return {
-    labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !isOwn(key))),
+    labels: Object.fromEntries(Object.entries(labels).filter(([key]) => !isManaged(key))),
     others: (labels[`${router}.middlewares`] ?? '')
       .split(',')
       .map((name) => name.trim())
-      .filter((name) => name !== '' && !isOwnMiddleware(app, name)),
+      .filter((name) => name !== '' && !isManagedMiddleware(app, name)),
   }
 }

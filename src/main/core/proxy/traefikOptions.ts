@@ -6,14 +6,14 @@ import { parse as parseYaml } from 'yaml'
 /** Keys look like `providers.swarm.network`. Keys from a file keep their case, because labels must match entry point names. */
 export type TraefikOptions = ReadonlyMap<string, string>
 
-export function optionsOfArgs(args: readonly string[]): TraefikOptions {
+export function parseTraefikArgs(args: readonly string[]): TraefikOptions {
   const options = new Map<string, string>()
   for (const [index, arg] of args.entries()) {
     if (!arg.startsWith('-')) continue
     const [name = '', ...value] = arg.replace(/^--?/, '').split('=')
     const next = args[index + 1]
-    const apart = next === undefined || next.startsWith('-') ? 'true' : next
-    options.set(name.toLowerCase(), value.length === 0 ? apart : value.join('='))
+    const nextValue = next === undefined || next.startsWith('-') ? 'true' : next
+    options.set(name.toLowerCase(), value.length === 0 ? nextValue : value.join('='))
   }
   return options
 }
@@ -21,7 +21,7 @@ export function optionsOfArgs(args: readonly string[]): TraefikOptions {
 const variable = /^TRAEFIK_([^=]+)=(.*)$/s
 
 /** @param env entries such as `TRAEFIK_PROVIDERS_SWARM_NETWORK=public` */
-export const optionsOfVariables = (env: readonly string[]): TraefikOptions =>
+export const parseTraefikEnv = (env: readonly string[]): TraefikOptions =>
   new Map(
     env.flatMap((each): [string, string][] => {
       const [, name, value] = variable.exec(each) ?? []
@@ -32,13 +32,13 @@ export const optionsOfVariables = (env: readonly string[]): TraefikOptions =>
   )
 
 /** Throws if the YAML or TOML is invalid. */
-export function optionsOfFile(path: string, text: string): TraefikOptions {
+export function parseTraefikFile(path: string, text: string): TraefikOptions {
   const options = new Map<string, string>()
   const add = (name: string, value: unknown): void => {
-    const parts = typeof value === 'object' && value !== null ? Object.entries(value) : []
-    for (const [key, part] of parts) add(name === '' ? key : `${name}.${key}`, part)
+    const entries = typeof value === 'object' && value !== null ? Object.entries(value) : []
+    for (const [key, part] of entries) add(name === '' ? key : `${name}.${key}`, part)
     // An empty section such as `swarm: {}` enables the feature.
-    if (parts.length === 0 && name !== '')
+    if (entries.length === 0 && name !== '')
       options.set(name, typeof value === 'string' ? value : (JSON.stringify(value) ?? 'true'))
   }
   add('', path.endsWith('.toml') ? parseToml(text) : parseYaml(text))
@@ -46,12 +46,12 @@ export function optionsOfFile(path: string, text: string): TraefikOptions {
 }
 
 const folders = ['/etc/traefik', '/root/.config/traefik', '.']
-const usualFiles = folders.flatMap((folder) =>
-  ['toml', 'yaml', 'yml'].map((ending) => `${folder}/traefik.${ending}`),
+const DEFAULT_CONFIG_PATHS = folders.flatMap((folder) =>
+  ['toml', 'yaml', 'yml'].map((extension) => `${folder}/traefik.${extension}`),
 )
 
 /** The paths that Traefik searches for its configuration file, in order. */
-export function filesOf(args: readonly string[], env: readonly string[]): readonly string[] {
-  const named = optionsOfArgs(args).get('configfile') ?? optionsOfVariables(env).get('configfile')
-  return named === undefined ? usualFiles : [named, ...usualFiles]
+export function getConfigPaths(args: readonly string[], env: readonly string[]): readonly string[] {
+  const named = parseTraefikArgs(args).get('configfile') ?? parseTraefikEnv(env).get('configfile')
+  return named === undefined ? DEFAULT_CONFIG_PATHS : [named, ...DEFAULT_CONFIG_PATHS]
 }

@@ -8,8 +8,8 @@ import ssh2, {
   type SigningRequestOptions,
 } from 'ssh2'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { publicKeyOf } from './privateKey.ts'
-import { usualAgent } from './sshSettings.ts'
+import { readPublicKey } from './privateKey.ts'
+import { DEFAULT_AGENT } from './sshSettings.ts'
 
 export interface FoundAgent {
   readonly agent: BaseAgent
@@ -30,20 +30,20 @@ const windowsPipe = '\\\\.\\pipe\\openssh-ssh-agent'
  * by the OpenSSH pipe and Pageant)
  */
 export async function findAgent(
-  wanted: string | null,
+  identityAgent: string | null,
   deps: Pick<LinkDeps, 'env' | 'platform'>,
 ): Promise<FoundAgent | NoAgent> {
-  if (wanted === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
-  const address = wanted === usualAgent ? await agentAddress(deps) : wanted
+  if (identityAgent === null) return { agent: null, reason: 'IdentityAgent is set to none in the SSH config' }
+  const address = identityAgent === DEFAULT_AGENT ? await agentAddress(deps) : identityAgent
   if (address === null) return { agent: null, reason: 'SSH_AUTH_SOCK is not set' }
   const agent = ssh2.createAgent(address)
   return new Promise((resolve) => {
-    const give = (reason: string): void => resolve({ agent: null, reason })
-    const timer = setTimeout(() => give(`the agent at ${address} is not responding`), 2000)
+    const respond = (reason: string): void => resolve({ agent: null, reason })
+    const timer = setTimeout(() => respond(`the agent at ${address} is not responding`), 2000)
     agent.getIdentities((error, keys) => {
       clearTimeout(timer)
-      if (error) give(`no agent is listening on ${address}`)
-      else resolve({ agent, keys: (keys ?? []).flatMap(parsed) })
+      if (error) respond(`no agent is listening on ${address}`)
+      else resolve({ agent, keys: (keys ?? []).flatMap(parseListedKey) })
     })
   })
 }
@@ -51,21 +51,21 @@ export async function findAgent(
 /** The key formats that ssh2 agents can return. */
 type ListedKey = string | Buffer | ParsedKey | { readonly pubKey: ListedKey }
 
-function parsed(key: ListedKey): ParsedKey[] {
-  if (typeof key === 'object' && 'pubKey' in key) return parsed(key.pubKey)
+function parseListedKey(key: ListedKey): ParsedKey[] {
+  if (typeof key === 'object' && 'pubKey' in key) return parseListedKey(key.pubKey)
   const read = ssh2.utils.parseKey(key)
   return read instanceof Error ? [] : [read]
 }
 
 /** Splits key files into the keys that the agent holds, in file order, and the remaining files. */
-export async function keysOfFiles(
+export async function matchAgentKeys(
   files: readonly string[],
   found: FoundAgent | NoAgent,
 ): Promise<{ readonly held: readonly ParsedKey[]; readonly others: readonly string[] }> {
   if (found.agent === null) return { held: [], others: files }
   const held = new Map<string, ParsedKey>()
   for (const file of files) {
-    const publicKey = await publicKeyOf(file)
+    const publicKey = await readPublicKey(file)
     const key = found.keys.find((each) => publicKey?.equals(each.getPublicSSH()) === true)
     if (key !== undefined) held.set(file, key)
   }
@@ -84,8 +84,8 @@ export class AgentKey extends ssh2.BaseAgent<ParsedKey> {
     this.#key = key
   }
 
-  getIdentities(give: IdentityCallback<ParsedKey>): void {
-    give(null, [this.#key])
+  getIdentities(respond: IdentityCallback<ParsedKey>): void {
+    respond(null, [this.#key])
   }
 
   sign(key: ParsedKey, data: Buffer, options: SigningRequestOptions | SignCallback, done?: SignCallback) {

@@ -2,7 +2,7 @@
 import { Duplex } from 'node:stream'
 import type { Channel } from './hopClient.ts'
 
-const maxStderr = 4096
+const MAX_STDERR_CHARS = 4096
 
 /** A remote command exited without output, as `docker system dial-stdio` does if it cannot reach Docker. */
 export class CommandEnded extends Error {
@@ -22,15 +22,15 @@ export class CommandEnded extends Error {
  * calls. `open` is called immediately, and its signal aborts if the socket is destroyed first.
  */
 export class ChannelSocket extends Duplex {
-  readonly #abandon = new AbortController()
+  readonly #abortOpen = new AbortController()
   #channel: Channel | null = null
   #whenOpen: (() => void) | null = null
-  #answered = false
+  #hasReceivedData = false
   #stderr = ''
 
   constructor(open: (signal: AbortSignal) => Promise<Channel>) {
     super({ allowHalfOpen: true })
-    open(this.#abandon.signal).then(
+    open(this.#abortOpen.signal).then(
       (channel) => this.#attach(channel),
       (error: unknown) => this.destroy(error instanceof Error ? error : new Error(String(error))),
     )
@@ -73,7 +73,7 @@ export class ChannelSocket extends Duplex {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    this.#abandon.abort()
+    this.#abortOpen.abort()
     this.#channel?.close()
     this.#channel?.resume() // Unread data would keep the channel open.
     done(error)
@@ -92,11 +92,11 @@ export class ChannelSocket extends Duplex {
     }
     this.#channel = channel
     channel.on('data', (chunk: Buffer) => {
-      this.#answered = true
+      this.#hasReceivedData = true
       if (!this.destroyed && !this.push(chunk)) channel.pause()
     })
     channel.stderr.on('data', (chunk: Buffer) => {
-      if (this.#stderr.length < maxStderr) this.#stderr += chunk.toString('utf8')
+      if (this.#stderr.length < MAX_STDERR_CHARS) this.#stderr += chunk.toString('utf8')
     })
     channel.on('error', (error: Error) => this.destroy(error))
     channel.on('end', () => {
@@ -106,7 +106,7 @@ export class ChannelSocket extends Duplex {
     // Take the exit code from 'close', because 'exit' may have fired before the listeners were attached.
     channel.on('close', (exitCode?: number | null) => {
       if (this.destroyed) return
-      if (exitCode !== undefined && !this.#answered)
+      if (exitCode !== undefined && !this.#hasReceivedData)
         this.destroy(new CommandEnded(exitCode, this.#stderr.trim()))
       else if (this.readableEnded) this.destroy()
       else {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
-import { configuredWay } from './configuredWay.ts'
+import { resolveSshRoute } from './configuredWay.ts'
 
 let home = ''
 beforeEach(() => {
@@ -18,10 +18,10 @@ async function hops(config: string, given: Record<string, unknown>, env: Record<
   const typed = endpoint.parse({ kind: 'ssh', user: 'ops', ...given })
   if (typed.kind !== 'ssh') throw new Error('Expected an SSH endpoint.')
   const deps = { homeDir: home, env: { USER: 'me', PATH: process.env['PATH'], ...env }, log: () => {} }
-  return configuredWay(typed, deps)
+  return resolveSshRoute(typed, deps)
 }
-const way = async (...words: Parameters<typeof hops>) =>
-  (await hops(...words)).map(({ hop, host, port, index, knownAs }) => [
+const route = async (...args: Parameters<typeof hops>) =>
+  (await hops(...args)).map(({ hop, host, port, index, knownAs }) => [
     `${hop.user}@${host}:${port}`,
     index,
     `${knownAs.host}:${knownAs.port}`,
@@ -34,14 +34,14 @@ it('takes the address, port and jump host from the config, and the user from the
     ['gate@10.0.0.9:2222', 1, '10.0.0.9:2222'],
     ['ops@10.0.0.1:2200', 0, '10.0.0.1:2200'],
   ]
-  expect(await way(alias + edge, { host: 'prod' })).toEqual(expected)
+  expect(await route(alias + edge, { host: 'prod' })).toEqual(expected)
   // Without ssh on the PATH.
-  expect(await way(alias + edge, { host: 'prod', user: 'ops' }, { PATH: home })).toEqual(expected)
+  expect(await route(alias + edge, { host: 'prod', user: 'ops' }, { PATH: home })).toEqual(expected)
 })
 
 it('prefers the connection’s port and jump hosts', async () => {
   const jump = [{ host: 'edge', user: 'own' }]
-  expect(await way(alias + edge, { host: 'prod', port: 2022, jump })).toEqual([
+  expect(await route(alias + edge, { host: 'prod', port: 2022, jump })).toEqual([
     ['own@10.0.0.9:2222', 1, '10.0.0.9:2222'],
     ['ops@10.0.0.1:2022', 0, '10.0.0.1:2022'],
   ])
@@ -50,7 +50,7 @@ it('prefers the connection’s port and jump hosts', async () => {
 it('applies the config to the first jump host without creating a loop', async () => {
   const jump = [{ host: 'edge', user: 'own' }]
   const config = `${edge} ProxyJump outer\nHost *\n ProxyJump outer\n`
-  expect((await way(config, { host: '10.0.0.1', jump })).map(([each]) => each)).toEqual([
+  expect((await route(config, { host: '10.0.0.1', jump })).map(([each]) => each)).toEqual([
     'me@outer:22',
     'own@10.0.0.9:2222',
     'ops@10.0.0.1:22',
@@ -71,14 +71,14 @@ it.each([
   ['ProxyCommand after ProxyJump none', 'Host db\n ProxyJump none\nHost *\n ProxyCommand lead %h %p\n'],
   ['token expansion', 'Host db\n HostName %h.ex%%h\n ProxyJump ops@%h-gate:23\n'],
 ])('resolves the same route with and without ssh: %s', async (_, config) => {
-  const led = async (env: Record<string, string>) =>
+  const resolveWith = async (env: Record<string, string>) =>
     (await hops(config, { host: 'db' }, env)).map(({ hop, host, port, proxyCommand }) => [
       `${hop.user}@${host}:${port}`,
       proxyCommand,
     ])
-  const bySsh = await led({})
+  const bySsh = await resolveWith({})
   expect(bySsh.at(-1)?.[0]).toMatch(/^ops@db/)
-  expect(await led({ PATH: home })).toEqual(bySsh)
+  expect(await resolveWith({ PATH: home })).toEqual(bySsh)
 })
 
 it('scopes a host key to its jump host or proxy command unless HostKeyAlias is set', async () => {
@@ -93,12 +93,12 @@ it('scopes a host key to its jump host or proxy command unless HostKeyAlias is s
 
 it('looks up a HostKeyAlias without a port, like ssh', async () => {
   const config = 'Host prod\n HostName 10.0.0.1\n Port 2200\n HostKeyAlias prod.example\n'
-  expect(await way(config, { host: 'prod' })).toEqual([['ops@10.0.0.1:2200', 0, 'prod.example:22']])
+  expect(await route(config, { host: 'prod' })).toEqual([['ops@10.0.0.1:2200', 0, 'prod.example:22']])
 })
 
 it('leaves an unconfigured host unchanged, even if it looks like an option', async () => {
-  expect(await way('', { host: '[fd00::1]', port: 2022 })).toEqual([['ops@fd00::1:2022', 0, 'fd00::1:2022']])
-  expect(await way('', { host: '-oProxyCommand' })).toEqual([
+  expect(await route('', { host: '[fd00::1]', port: 2022 })).toEqual([['ops@fd00::1:2022', 0, 'fd00::1:2022']])
+  expect(await route('', { host: '-oProxyCommand' })).toEqual([
     ['ops@-oProxyCommand:22', 0, '-oProxyCommand:22'],
   ])
 })

@@ -28,7 +28,7 @@ export interface HopClient {
   terminal(command: string, size: TerminalSize, signal: AbortSignal): Promise<TerminalChannel>
   /** Accepts connections on 127.0.0.1:`port` of the remote host until the returned function is called. */
   listen(port: number, onConnection: (socket: Duplex) => void): Promise<() => void>
-  ping(onAnswer: () => void): void
+  ping(onResponse: () => void): void
   /** The listener may be called more than once. */
   onEnd(listener: () => void): void
   end(): void
@@ -36,7 +36,7 @@ export interface HopClient {
   destroy(): void
 }
 
-export function bySsh2(client: Client): HopClient {
+export function wrapSsh2Client(client: Client): HopClient {
   const listeners = new Map<number, (socket: Duplex) => void>()
   client.on('tcp connection', ({ destPort }, accept, reject) => {
     const listener = listeners.get(destPort)
@@ -71,7 +71,7 @@ export function bySsh2(client: Client): HopClient {
       }
     },
     // This works as a ping: every server rejects the request immediately, and it needs no channel.
-    ping: (onAnswer) => void client.unforwardIn('127.0.0.1', 1, onAnswer),
+    ping: (onResponse) => void client.unforwardIn('127.0.0.1', 1, onResponse),
     onEnd: (listener) => void client.once('close', listener).once('end', listener),
     end: () => void client.end(),
     destroy: () => void client.destroy(),

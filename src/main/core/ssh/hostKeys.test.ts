@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { expectMode } from '../../../testing/platform/platformFixture.ts'
 import {
-  hostKeyOf,
+  parseHostKey,
   readHostKeyRecord,
-  recordFrom,
-  refuseHostKey,
+  buildHostKeyRecord,
+  getHostKeyError,
   trustHostKey,
   type HostKey,
 } from './hostKeys.ts'
@@ -18,17 +18,17 @@ import { parseKnownHosts } from './knownHosts.ts'
 const newKey = (type: 'ed25519' | 'ecdsa' = 'ed25519'): { key: HostKey; line: string } => {
   const pair = keyPair(type)
   const [name = '', base64 = ''] = pair.public.split(' ')
-  return { key: hostKeyOf(Buffer.from(base64, 'base64')), line: `${name} ${base64}` }
+  return { key: parseHostKey(Buffer.from(base64, 'base64')), line: `${name} ${base64}` }
 }
 const first = newKey()
 const second = newKey()
 const ecdsa = newKey('ecdsa')
 const verdict = (text: string, key: HostKey, host = 'node1', port = 22) =>
-  recordFrom(parseKnownHosts(text, 'kh'), { host, port }).verdict(key).kind
+  buildHostKeyRecord(parseKnownHosts(text, 'kh'), { host, port }).verdict(key).kind
 
 it('reads the fingerprint as ssh-keygen prints it', () => {
   const base64 = 'AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl' // GitHub's
-  expect(hostKeyOf(Buffer.from(base64, 'base64'))).toEqual({
+  expect(parseHostKey(Buffer.from(base64, 'base64'))).toEqual({
     type: 'ssh-ed25519',
     base64,
     fingerprint: 'SHA256:+DiY3wvvV6TuJJhbpZisF/zLDA0zPMSvHdkr4UvCOqU',
@@ -80,38 +80,38 @@ describe('a host key', () => {
 
 describe('a private address behind a jump host', () => {
   const behind = (text: string, key: HostKey, gate: string | null = 'edge-b') =>
-    recordFrom(parseKnownHosts(text, 'kh'), { host: '10.0.0.12', port: 22, gate }).verdict(key).kind
-  const met = `10.0.0.12,10.0.0.12/behind/edge-a ${first.line}`
+    buildHostKeyRecord(parseKnownHosts(text, 'kh'), { host: '10.0.0.12', port: 22, gate }).verdict(key).kind
+  const savedEntry = `10.0.0.12,10.0.0.12/behind/edge-a ${first.line}`
 
   it('can belong to a different server behind another jump host', () => {
-    expect(behind(met, second.key)).toBe('unknown')
-    expect(behind(`${met}\n10.0.0.12/behind/edge-b ${second.line}`, second.key)).toBe('known')
+    expect(behind(savedEntry, second.key)).toBe('unknown')
+    expect(behind(`${savedEntry}\n10.0.0.12/behind/edge-b ${second.line}`, second.key)).toBe('known')
   })
   it('must match its own saved key and any key saved without a jump host', () => {
-    expect(behind(met, second.key, 'edge-a')).toBe('changed')
-    expect(behind(met, second.key, null)).toBe('changed')
+    expect(behind(savedEntry, second.key, 'edge-a')).toBe('changed')
+    expect(behind(savedEntry, second.key, null)).toBe('changed')
     expect(behind(`10.0.0.12 ${first.line}`, second.key)).toBe('changed')
-    expect(behind(`${met}\n10.0.0.12/behind/edge-b ${second.line}`, ecdsa.key)).toBe('changed')
+    expect(behind(`${savedEntry}\n10.0.0.12/behind/edge-b ${second.line}`, ecdsa.key)).toBe('changed')
   })
 })
 
 it('offers the algorithms of known keys first', () => {
-  const record = recordFrom(parseKnownHosts(`node1 ${ecdsa.line}`, 'kh'), { host: 'node1', port: 22 })
+  const record = buildHostKeyRecord(parseKnownHosts(`node1 ${ecdsa.line}`, 'kh'), { host: 'node1', port: 22 })
   expect(record.algorithms[0]).toBe('ecdsa-sha2-nistp256')
   expect(record.algorithms).toContain('ssh-ed25519')
-  const rsa = recordFrom(parseKnownHosts('node1 ssh-rsa AAAA', 'kh'), { host: 'node1', port: 22 })
+  const rsa = buildHostKeyRecord(parseKnownHosts('node1 ssh-rsa AAAA', 'kh'), { host: 'node1', port: 22 })
   expect(rsa.algorithms.slice(0, 3)).toEqual(['rsa-sha2-512', 'rsa-sha2-256', 'ssh-rsa'])
 })
 
 describe('a host key error', () => {
-  const refuse = (text: string, pinned: string | null) =>
-    refuseHostKey(first.key, recordFrom(parseKnownHosts(text, 'kh'), { host: 'node1', port: 22 }), {
+  const getError = (text: string, pinned: string | null) =>
+    getHostKeyError(first.key, buildHostKeyRecord(parseKnownHosts(text, 'kh'), { host: 'node1', port: 22 }), {
       host: 'node1',
       port: 22,
       pinned,
     })
   it('includes the details needed to trust an unknown key', () => {
-    expect(refuse('', null)).toMatchObject({
+    expect(getError('', null)).toMatchObject({
       code: 'ssh.hostKeyUnknown',
       details: {
         fingerprint: first.key.fingerprint,
@@ -123,16 +123,16 @@ describe('a host key error', () => {
     })
   })
   it('is not raised for a pinned key, with or without padding', () => {
-    expect(refuse('', first.key.fingerprint)).toBeNull()
-    expect(refuse('', `${first.key.fingerprint}=`)).toBeNull()
+    expect(getError('', first.key.fingerprint)).toBeNull()
+    expect(getError('', `${first.key.fingerprint}=`)).toBeNull()
   })
   it('is raised if the key differs from the pin or conflicts with known_hosts', () => {
-    expect(refuse(`node1 ${first.line}`, second.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
-    expect(refuse(`node1 ${second.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
-    expect(refuse(`@revoked node1 ${first.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyRevoked')
+    expect(getError(`node1 ${first.line}`, second.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
+    expect(getError(`node1 ${second.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyChanged')
+    expect(getError(`@revoked node1 ${first.line}`, first.key.fingerprint)?.code).toBe('ssh.hostKeyRevoked')
   })
   it('names the conflicting known_hosts line', () => {
-    expect(refuse(`\nnode1 ${second.line}`, null)?.details?.['places']).toEqual(['kh:2'])
+    expect(getError(`\nnode1 ${second.line}`, null)?.details?.['places']).toEqual(['kh:2'])
   })
 })
 

@@ -6,10 +6,10 @@ import type { ServerHostKeyAlgorithm } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
-import { knownName, nameBehind, parseKnownHosts, type KnownHost } from './knownHosts.ts'
+import { toKnownHostsName, toJumpScopedName, parseKnownHosts, type KnownHost } from './knownHosts.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'dataDir' | 'platform'>
+type HostKeyDeps = Pick<LinkDeps, 'homeDir' | 'dataDir' | 'platform'>
 
 export interface HostKey {
   /** For example `ssh-ed25519`. */
@@ -32,11 +32,11 @@ export interface HostKeyRecord {
   /** Algorithms of known keys come first, so that the server presents a key that can be verified. */
   readonly algorithms: readonly ServerHostKeyAlgorithm[]
   /** Whether other connections pin this host. A pinned key may not be the type that the server presents first. */
-  readonly vouched: boolean
+  readonly isPinnedElsewhere: boolean
 }
 
 /** Parses a public key in wire format, whose first string is the type (RFC 4253, 6.6). */
-export function hostKeyOf(raw: Buffer): HostKey {
+export function parseHostKey(raw: Buffer): HostKey {
   const length = raw.length >= 4 ? raw.readUInt32BE(0) : 0
   return {
     type: raw.subarray(4, 4 + length).toString('latin1'),
@@ -50,7 +50,7 @@ export const fingerprintOf = (raw: Buffer): string =>
   `SHA256:${createHash('sha256').update(raw).digest('base64').replace(/=+$/, '')}`
 
 /** Identifies a host in known_hosts. */
-export interface HostKeyPlace {
+export interface HostKeyTarget {
   readonly host: string
   readonly port: number
   /** The known_hosts name of the first jump host, if the address is only meaningful behind it. */
@@ -63,49 +63,49 @@ export interface HostKeyPlace {
  * @param files the files that ssh uses for this host. If set, the default files can likewise only confirm a key.
  */
 export async function readHostKeyRecord(
-  at: HostKeyPlace,
-  deps: Facts,
-  vouching: readonly string[] = [],
+  target: HostKeyTarget,
+  deps: HostKeyDeps,
+  otherPins: readonly string[] = [],
   files: readonly string[] | null = null,
 ): Promise<HostKeyRecord> {
-  const usual = usualFiles(deps)
+  const defaults = getDefaultFiles(deps)
   const read = async (each: readonly string[]): Promise<KnownHost[]> =>
     (await Promise.all(each.map(readEntries))).flat()
-  const entries = await read([...(files ?? usual), join(deps.dataDir, 'known_hosts')])
-  const aside = files === null ? [] : await read(usual.filter((file) => !files.includes(file)))
-  return recordFrom(entries, at, vouching, aside)
+  const entries = await read([...(files ?? defaults), join(deps.dataDir, 'known_hosts')])
+  const fallbackEntries = files === null ? [] : await read(defaults.filter((file) => !files.includes(file)))
+  return buildHostKeyRecord(entries, target, otherPins, fallbackEntries)
 }
 
 /** `fallbackEntries` can confirm a key but never reject it. */
-export function recordFrom(
+export function buildHostKeyRecord(
   entries: readonly KnownHost[],
-  { host, port, gate = null }: HostKeyPlace,
-  vouching: readonly string[] = [],
-  aside: readonly KnownHost[] = [],
+  { host, port, gate = null }: HostKeyTarget,
+  otherPins: readonly string[] = [],
+  fallbackEntries: readonly KnownHost[] = [],
 ): HostKeyRecord {
-  const name = knownName(host, port)
-  const routed = gate === null ? null : nameBehind(name, gate)
-  const here = entries.filter((entry) => entry.matches(name) || (routed !== null && entry.matches(routed)))
+  const name = toKnownHostsName(host, port)
+  const routed = gate === null ? null : toJumpScopedName(name, gate)
+  const matching = entries.filter((entry) => entry.matches(name) || (routed !== null && entry.matches(routed)))
   // Like ssh, let an entry without a port confirm a key on other ports, but never reject one.
-  const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(knownName(host, 22)))
-  const types = [...here, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
+  const bare = port === 22 ? [] : entries.filter((entry) => entry.matches(toKnownHostsName(host, 22)))
+  const types = [...matching, ...bare].filter((entry) => !entry.revoked).map((entry) => entry.keyType)
   return {
     algorithms: [...allAlgorithms].sort((a, b) => rank(a, types) - rank(b, types)),
-    vouched: vouching.length > 0,
+    isPinnedElsewhere: otherPins.length > 0,
     verdict(key) {
       const same = (entry: KnownHost): boolean => entry.key === key.base64
-      const revoked = [...here, ...bare].filter((entry) => entry.revoked && same(entry))
-      if (revoked.length > 0) return { kind: 'revoked', places: revoked.map((entry) => entry.place) }
-      const onRecord = here.filter((entry) => !entry.revoked)
+      const revoked = [...matching, ...bare].filter((entry) => entry.revoked && same(entry))
+      if (revoked.length > 0) return { kind: 'revoked', places: revoked.map((entry) => entry.location) }
+      const onRecord = matching.filter((entry) => !entry.revoked)
       if (onRecord.some(same)) return { kind: 'known' }
       // Private addresses are reused across networks, so ignore keys recorded behind a different jump host.
-      const against = onRecord.filter((entry) => routed === null || !entry.isBehind || entry.matches(routed))
-      if (against.length > 0) return { kind: 'changed', places: against.map((entry) => entry.place) }
-      const vouched =
+      const conflicting = onRecord.filter((entry) => routed === null || !entry.isJumpScoped || entry.matches(routed))
+      if (conflicting.length > 0) return { kind: 'changed', places: conflicting.map((entry) => entry.location) }
+      const isConfirmed =
         bare.some((entry) => !entry.revoked && same(entry)) ||
-        aside.some((entry) => !entry.revoked && same(entry) && entry.matches(name)) ||
-        vouching.some((pin) => samePin(pin, key))
-      return vouched ? { kind: 'known' } : { kind: 'unknown' }
+        fallbackEntries.some((entry) => !entry.revoked && same(entry) && entry.matches(name)) ||
+        otherPins.some((pin) => matchesPin(pin, key))
+      return isConfirmed ? { kind: 'known' } : { kind: 'unknown' }
     },
   }
 }
@@ -115,63 +115,63 @@ export function recordFrom(
  * key but never overrides known_hosts. A key that differs from the pin counts as changed.
  * Error details: fingerprint, key (`type base64`), keyType, host, port, gate, places.
  */
-export function refuseHostKey(
+export function getHostKeyError(
   key: HostKey,
   record: HostKeyRecord,
-  at: HostKeyPlace & { readonly pinned: string | null },
+  target: HostKeyTarget & { readonly pinned: string | null },
 ): AppError | null {
   const verdict = record.verdict(key)
-  const where = hostAndPort(at.host, at.port, 22)
-  const name = knownName(at.host, at.port)
+  const address = hostAndPort(target.host, target.port, 22)
+  const name = toKnownHostsName(target.host, target.port)
   const places = 'places' in verdict ? verdict.places : []
-  const gate = at.gate ?? null
+  const gate = target.gate ?? null
   const details = {
     fingerprint: key.fingerprint,
     key: `${key.type} ${key.base64}`,
     keyType: key.type,
-    host: at.host,
-    port: at.port,
+    host: target.host,
+    port: target.port,
     ...(gate === null ? {} : { gate }),
     ...(places.length > 0 ? { places } : {}),
   }
-  const on = places.length > 0 ? ` (${places.join(', ')})` : ''
+  const locations = places.length > 0 ? ` (${places.join(', ')})` : ''
   if (verdict.kind === 'revoked')
-    return new AppError('ssh.hostKeyRevoked', `The host key of ${where} is marked as revoked${on}.`, {
+    return new AppError('ssh.hostKeyRevoked', `The host key of ${address} is marked as revoked${locations}.`, {
       details,
     })
   if (verdict.kind === 'changed')
     return new AppError(
       'ssh.hostKeyChanged',
-      `The host key of ${where} does not match the saved key${on}. The server may have been reinstalled, or someone may be intercepting the connection.`,
+      `The host key of ${address} does not match the saved key${locations}. The server may have been reinstalled, or someone may be intercepting the connection.`,
       {
         details,
         ...(gate === null
           ? {}
           : {
-              hint: `Find out why the key changed before you remove the old line. If that line belongs to another server with the same private address, replace its first field with ${name},${nameBehind(name, 'ITS-JUMP-HOST')} instead.`,
+              hint: `Find out why the key changed before you remove the old line. If that line belongs to another server with the same private address, replace its first field with ${name},${toJumpScopedName(name, 'ITS-JUMP-HOST')} instead.`,
             }),
       },
     )
-  if (at.pinned !== null && !samePin(at.pinned, key))
+  if (target.pinned !== null && !matchesPin(target.pinned, key))
     return new AppError(
       'ssh.hostKeyChanged',
-      `The host key of ${where} does not match the fingerprint pinned for this connection (${at.pinned}).`,
+      `The host key of ${address} does not match the fingerprint pinned for this connection (${target.pinned}).`,
       {
         details,
         hint: 'Find out why the key changed before you edit the connection and enter the new fingerprint.',
       },
     )
-  if (verdict.kind === 'unknown' && at.pinned === null)
+  if (verdict.kind === 'unknown' && target.pinned === null)
     return new AppError(
       'ssh.hostKeyUnknown',
-      `The host key of ${where} is unknown: ${key.type} ${key.fingerprint}.`,
+      `The host key of ${address} is unknown: ${key.type} ${key.fingerprint}.`,
       { details },
     )
   return null
 }
 
 /** Ignores base64 padding in the pinned fingerprint. */
-export const samePin = (pinned: string, key: HostKey): boolean =>
+export const matchesPin = (pinned: string, key: HostKey): boolean =>
   pinned.replace(/=+$/, '') === key.fingerprint
 
 /**
@@ -180,11 +180,11 @@ export const samePin = (pinned: string, key: HostKey): boolean =>
  * @throws AppError ssh.hostKeyChanged, ssh.hostKeyRevoked, store.failed; input.invalid if the key is malformed
  */
 export async function trustHostKey(
-  trust: HostKeyPlace & { readonly key: string; readonly remember: 'app' | 'user' },
-  deps: Facts,
+  trust: HostKeyTarget & { readonly key: string; readonly remember: 'app' | 'user' },
+  deps: HostKeyDeps,
 ): Promise<void> {
   const [type = '', base64 = ''] = trust.key.trim().split(/\s+/)
-  const key = hostKeyOf(Buffer.from(base64, 'base64'))
+  const key = parseHostKey(Buffer.from(base64, 'base64'))
   if (
     key.type !== type ||
     key.base64.replace(/=+$/, '') !== base64.replace(/=+$/, '') ||
@@ -195,14 +195,14 @@ export async function trustHostKey(
     })
   const record = await readHostKeyRecord(trust, deps)
   if (record.verdict(key).kind === 'known') return
-  const refusal = refuseHostKey(key, record, { ...trust, pinned: key.fingerprint })
-  if (refusal) throw refusal
-  const name = knownName(trust.host, trust.port)
+  const error = getHostKeyError(key, record, { ...trust, pinned: key.fingerprint })
+  if (error) throw error
+  const name = toKnownHostsName(trust.host, trust.port)
   const gate = trust.gate ?? null
   // If another server already uses this address, adding the plain name would make both keys valid for it.
   const direct = gate === null ? null : await readHostKeyRecord({ host: trust.host, port: trust.port }, deps)
   const isTaken = direct?.verdict(key).kind === 'changed'
-  const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [nameBehind(name, gate)])]
+  const names = [...(isTaken ? [] : [name]), ...(gate === null ? [] : [toJumpScopedName(name, gate)])]
   // ssh does not understand jump-scoped names, so an entry with only that name goes in Swarmdeck's file.
   const folder = trust.remember === 'user' && !isTaken ? join(deps.homeDir, '.ssh') : deps.dataDir
   await append(folder, `${names.join(',')} ${key.type} ${key.base64}\n`)
@@ -240,10 +240,10 @@ export const keyTypeOf = (algorithm: string): string =>
 const rank = (algorithm: string, types: readonly string[]): number =>
   types.includes(keyTypeOf(algorithm)) ? 0 : 1
 
-function usualFiles(deps: Facts): string[] {
-  const machine = deps.platform === 'win32' ? [] : ['/etc/ssh/ssh_known_hosts', '/etc/ssh/ssh_known_hosts2']
+function getDefaultFiles(deps: HostKeyDeps): string[] {
+  const system = deps.platform === 'win32' ? [] : ['/etc/ssh/ssh_known_hosts', '/etc/ssh/ssh_known_hosts2']
   const user = ['known_hosts', 'known_hosts2'].map((name) => join(deps.homeDir, '.ssh', name))
-  return [...user, ...machine]
+  return [...user, ...system]
 }
 
 const readEntries = async (file: string): Promise<KnownHost[]> =>

@@ -7,17 +7,17 @@ export interface KnownHost {
   readonly matches: (name: string) => boolean
   readonly keyType: string
   readonly key: string
-  readonly place: string
+  readonly location: string
   /** Saved for a host behind a jump host (see `toJumpScopedName`). Other networks may reuse the address. */
-  readonly isBehind: boolean
+  readonly isJumpScoped: boolean
 }
 
 /** Skips comments, malformed lines and @cert-authority entries. See SSH_KNOWN_HOSTS in sshd(8). */
 export function parseKnownHosts(text: string, file: string): KnownHost[] {
   return text.split(/\r?\n/).flatMap((line, index) => {
-    const words = line.trim().split(/\s+/)
-    const marker = words[0]?.startsWith('@') ? words.shift() : null
-    const [names, keyType, key] = words
+    const fields = line.trim().split(/\s+/)
+    const marker = fields[0]?.startsWith('@') ? fields.shift() : null
+    const [names, keyType, key] = fields
     if (!names || names.startsWith('#') || !keyType || !key) return []
     if (marker !== null && marker !== '@revoked') return []
     if (!/^[A-Za-z0-9+/]+=*$/.test(key)) return []
@@ -28,26 +28,26 @@ export function parseKnownHosts(text: string, file: string): KnownHost[] {
         keyType,
         key,
         place: `${file}:${index + 1}`,
-        isBehind: names.includes(behind),
+        isBehind: names.includes(jumpSeparator),
       },
     ]
   })
 }
 
 /** Returns the lowercase host, as `[host]:port` unless the port is 22. */
-export function knownName(host: string, port: number): string {
+export function toKnownHostsName(host: string, port: number): string {
   const name = host.replace(/^\[(.*)\]$/, '$1').toLowerCase()
   return port === 22 ? name : `[${name}]:${port}`
 }
 
-const behind = '/behind/'
+const jumpSeparator = '/behind/'
 
 /**
  * Builds a name for an address that is only meaningful behind a jump host, such as a private address. It is not
  * a valid hostname, so ssh ignores it.
  * @param jumpHost the known_hosts name of the first jump host
  */
-export const nameBehind = (name: string, gate: string): string => `${name}${behind}${gate}`
+export const toJumpScopedName = (name: string, jumpHost: string): string => `${name}${jumpSeparator}${jumpHost}`
 
 /** `|1|base64 salt|base64 HMAC-SHA1(salt, name)`. */
 function hashedName(field: string): (name: string) => boolean {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
-import { pinnedKeys } from './pinnedKeys.ts'
+import { findPinnedKeys } from './pinnedKeys.ts'
 
 const pin = (letter: string): string => `SHA256:${letter.repeat(43)}`
 const to = (host: string, more: Partial<SshEndpoint> = {}): SshEndpoint => ({
@@ -30,7 +30,7 @@ it('finds the pins of saved connections and their jump hosts for the exact host 
     to('10.0.0.2', { jump: [jump] }),
     { kind: 'local', socket: '/var/run/docker.sock' } as const,
   ]
-  expect(pinnedKeys(saved, '10.0.0.1', 22)).toEqual([pin('A'), pin('J')])
-  expect(pinnedKeys(saved, '10.0.0.1', 2222)).toEqual([pin('B')])
-  expect(pinnedKeys(saved, '10.0.0.2', 22)).toEqual([])
+  expect(findPinnedKeys(saved, '10.0.0.1', 22)).toEqual([pin('A'), pin('J')])
+  expect(findPinnedKeys(saved, '10.0.0.1', 2222)).toEqual([pin('B')])
+  expect(findPinnedKeys(saved, '10.0.0.2', 22)).toEqual([])
 })

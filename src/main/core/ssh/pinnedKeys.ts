@@ -2,7 +2,7 @@
 import type { Endpoint } from '../../../shared/model/connection.ts'
 
 /** Includes the pins of both targets and jump hosts. */
-export function pinnedKeys(endpoints: readonly Endpoint[], host: string, port: number): string[] {
+export function findPinnedKeys(endpoints: readonly Endpoint[], host: string, port: number): string[] {
   const hops = endpoints.flatMap((endpoint) => (endpoint.kind === 'ssh' ? [endpoint, ...endpoint.jump] : []))
   const pins = hops.flatMap((hop) =>
     hop.host.toLowerCase() === host.toLowerCase() && hop.port === port && typeof hop.hostKey === 'string'

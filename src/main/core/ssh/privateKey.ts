@@ -22,7 +22,7 @@ export async function openPrivateKey(
       details: { path, hop },
     })
   })
-  const unusable = unusableKind(data.toString('latin1'))
+  const unusable = detectUnusableKey(data.toString('latin1'))
   if (unusable)
     throw new AppError(unusable.code, `The key ${path} ${unusable.why}.`, { details: { path, hop } })
   const parsed = parse(data, passphrase)
@@ -58,7 +58,7 @@ export async function openPrivateKey(
  * Returns the public key in SSH wire format, from the key file or else its `.pub` file. Returns null if neither
  * can be read without a passphrase.
  */
-export async function publicKeyOf(path: string): Promise<Buffer | null> {
+export async function readPublicKey(path: string): Promise<Buffer | null> {
   for (const file of [path, `${path}.pub`]) {
     const key = await readFile(file).then(
       (data) => parse(data, null),
@@ -84,7 +84,7 @@ const isParsedKey = (value: unknown): value is ParsedKey =>
   typeof value === 'object' && value !== null && 'isPrivateKey' in value
 
 /** Detects keys that ssh2 cannot use before decrypting. The OpenSSH format stores the key type unencrypted. */
-function unusableKind(
+function detectUnusableKey(
   text: string,
 ): { code: 'ssh.keyUnsupported' | 'ssh.keyUnreadable'; why: string } | null {
   const sk = 'is a FIDO security key, which only the ssh command can use'
@@ -93,8 +93,8 @@ function unusableKind(
   if (/^(?:ssh-(?:rsa|ed25519|dss)|ecdsa-sha2-\S+|sk-(?:ssh|ecdsa)-\S+) AAAA/.test(text))
     return { code: 'ssh.keyUnreadable', why: 'is a public key; choose the private key instead' }
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([\s\S]+?)-----END/.exec(text)?.[1]
-  const open = body === undefined ? '' : Buffer.from(body, 'base64').subarray(0, 400).toString('latin1')
-  return /sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com/.test(open)
+  const header = body === undefined ? '' : Buffer.from(body, 'base64').subarray(0, 400).toString('latin1')
+  return /sk-(?:ssh-ed25519|ecdsa-sha2-nistp256)@openssh\.com/.test(header)
     ? { code: 'ssh.keyUnsupported', why: sk }
     : null
 }

@@ -18,48 +18,48 @@ export interface Proxy {
  */
 export function openProxy(
   command: string,
-  to: { readonly name: string; readonly host: string; readonly port: number; readonly user: string },
+  target: { readonly name: string; readonly host: string; readonly port: number; readonly user: string },
   deps: Pick<LinkDeps, 'env' | 'platform'>,
 ): Proxy {
-  const where = hostAndPort(to.host, to.port, 22)
-  if (!/^[\w.:%[\]][\w.:%[\]-]*$/.test(to.host) || !/^[\w.@+][\w.@+-]*$/.test(to.user))
+  const address = hostAndPort(target.host, target.port, 22)
+  if (!/^[\w.:%[\]][\w.:%[\]-]*$/.test(target.host) || !/^[\w.@+][\w.@+-]*$/.test(target.user))
     throw new AppError(
       'ssh.jumpFailed',
-      `The ProxyCommand for ${where} cannot be run because the hostname or username contains unsupported characters.`,
+      `The ProxyCommand for ${address} cannot be run because the hostname or username contains unsupported characters.`,
     )
   const child = startProcess({ shell: deps.platform === 'win32' ? command : `exec ${command}` }, deps)
-  let said = ''
+  let stderr = ''
   child.stderr.on('data', (chunk: Buffer) => {
-    said = (said + chunk.toString('utf8')).slice(-2000)
+    stderr = (stderr + chunk.toString('utf8')).slice(-2000)
   })
-  let over = false
+  let hasExited = false
   const ended = new Promise<number | null>((resolve) => {
     child.once('error', (error) => {
-      said = error.message
-      over = true
+      stderr = error.message
+      hasExited = true
       resolve(127)
     })
     child.once('close', (code) => {
-      over = true
+      hasExited = true
       resolve(code)
     })
   })
   const end = (): void => {
-    if (!over) stopProcessTree(child, deps)
+    if (!hasExited) stopProcessTree(child, deps)
   }
   return {
     channel: new PipeChannel({ readable: child.stdout, writable: child.stdin, ended, end }),
     failure: async () => {
       // The output closes slightly before the process exits.
       if ((await Promise.race([ended, pause(500, null)])) === null) return null
-      const reason = said.trim().split(/\r?\n/).at(-1) ?? ''
+      const reason = stderr.trim().split(/\r?\n/).at(-1) ?? ''
       return new AppError(
         'ssh.jumpFailed',
-        `The ProxyCommand for ${where} in your SSH config exited${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
+        `The ProxyCommand for ${address} in your SSH config exited${reason === '' ? '' : `: ${reason.replace(/\.$/, '')}`}.`,
         {
-          hint: `Run ssh ${to.name} in a terminal to see the command’s prompts and errors.`,
+          hint: `Run ssh ${target.name} in a terminal to see the command’s prompts and errors.`,
           // A nested ssh prints this when sshd drops the connection because of MaxStartups.
-          details: { hungUp: /kex_exchange_identification/.test(said) },
+          details: { hungUp: /kex_exchange_identification/.test(stderr) },
         },
       )
     },

@@ -23,15 +23,15 @@ afterEach(async () => {
 })
 
 const write = (name: string, text: string): void => writeFileSync(join(home, '.ssh', name), text)
-const parsed = (pair: { readonly private: string }) => {
+const parseKey = (pair: { readonly private: string }) => {
   const key = ssh2.utils.parseKey(pair.private)
   if (key instanceof Error) throw key
   return key
 }
 const publicOf = (line: string): string => line.split(' ')[1] ?? ''
 
-async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Promise<string> {
-  const keys = pairs.map(parsed)
+async function startAgent(pairs: ReadonlyArray<{ readonly private: string }>): Promise<string> {
+  const keys = pairs.map(parseKey)
   const server = net.createServer((socket) => {
     const agent = new ssh2.AgentProtocol(false)
     agent.on('identities', (request) => agent.getIdentitiesReply(request, keys))
@@ -50,7 +50,7 @@ async function agentWith(pairs: ReadonlyArray<{ readonly private: string }>): Pr
 }
 
 /** Logs in to a server that accepts only `accepted`, and returns the offered keys in order. */
-async function offered(right: { readonly public: string }, agent: string): Promise<readonly string[]> {
+async function getOfferedKeys(accepted: { readonly public: string }, agent: string): Promise<readonly string[]> {
   const seen: string[] = []
   const server = await startSshServer({
     engine: new FakeEngine(handshake),
@@ -58,7 +58,7 @@ async function offered(right: { readonly public: string }, agent: string): Promi
       if (context.method !== 'publickey') return context.reject(['publickey'])
       const key = context.key.data.toString('base64')
       if (!context.signature) seen.push(key)
-      return key === publicOf(right.public) ? context.accept() : context.reject(['publickey'])
+      return key === publicOf(accepted.public) ? context.accept() : context.reject(['publickey'])
     },
   })
   cleanUp.push(() => server.close())
@@ -79,7 +79,7 @@ const others = Array.from({ length: 7 }, () => keyPair())
 const mine = keyPair()
 
 it('offers all agent keys by default', async () => {
-  expect(await offered(mine, await agentWith([...others, mine]))).toHaveLength(8)
+  expect(await getOfferedKeys(mine, await startAgent([...others, mine]))).toHaveLength(8)
 })
 
 it('offers configured keys first, whether or not the agent holds them', async () => {
@@ -87,15 +87,15 @@ it('offers configured keys first, whether or not the agent holds them', async ()
   const [held = mine, ...rest] = others
   write('held.pub', held.public)
   write('mine', mine.private)
-  expect(await offered(mine, await agentWith([...rest, held]))).toEqual(
+  expect(await getOfferedKeys(mine, await startAgent([...rest, held]))).toEqual(
     [held, mine].map((each) => publicOf(each.public)),
   )
 })
 
 it('uses the agent set by IdentityAgent', async () => {
-  const agent = await agentWith([mine])
+  const agent = await startAgent([mine])
   write('config', `Host 127.*\n IdentityAgent "${agent}"\n`)
-  expect(await offered(mine, join(home, 'none'))).toEqual([publicOf(mine.public)])
+  expect(await getOfferedKeys(mine, join(home, 'none'))).toEqual([publicOf(mine.public)])
 })
 
 it('offers only the configured keys, once each, with IdentitiesOnly', async () => {
@@ -104,7 +104,7 @@ it('offers only the configured keys, once each, with IdentitiesOnly', async () =
   write('held', 'its private half lies in the agent')
   write('held.pub', held.public)
   write('mine', mine.private)
-  const agent = await agentWith([...rest, held])
-  expect(await offered(mine, agent)).toEqual([publicOf(held.public), publicOf(mine.public)])
-  expect(await offered(held, agent)).toEqual([publicOf(held.public)])
+  const agent = await startAgent([...rest, held])
+  expect(await getOfferedKeys(mine, agent)).toEqual([publicOf(held.public), publicOf(mine.public)])
+  expect(await getOfferedKeys(held, agent)).toEqual([publicOf(held.public)])
 })

@@ -5,19 +5,19 @@ import type { Client } from 'ssh2'
 import { AppError } from '../../../shared/errors.ts'
 import type { SshEndpoint } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { Slots } from '../jobs/slots.ts'
-import { configuredWay, type WayHop } from './configuredWay.ts'
+import { Semaphore } from '../jobs/slots.ts'
+import { resolveSshRoute, type RouteHop } from './configuredWay.ts'
 import { hopName, hostAndPort } from '../endpoints/endpoint.ts'
-import { bySsh2, type HopClient } from './hopClient.ts'
-import { readHostKeyRecord, refuseHostKey, type HostKey, type HostKeyRecord } from './hostKeys.ts'
+import { wrapSsh2Client, type HopClient } from './hopClient.ts'
+import { readHostKeyRecord, getHostKeyError, type HostKey, type HostKeyRecord } from './hostKeys.ts'
 import type { Attempt, LinkDeps } from '../endpoints/linkDeps.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { openProxy } from './proxyCommand.ts'
 import { SharedLogin } from './sharedLogins.ts'
 import { prepareLogin } from './sshAuth.ts'
-import { logIn, OtherKeyType, withoutKeyTypes, type HopLogin } from './sshHop.ts'
-import { SshSession, type Carrier } from './sshSession.ts'
-import { logInBySystem } from './systemSsh.ts'
+import { logIn, KeyTypeMismatchError, withoutKeyTypes, type HopLogin } from './sshHop.ts'
+import { SshSession, type SshTransport } from './sshSession.ts'
+import { logInWithSystemSsh } from './systemSsh.ts'
 import { openTcp } from './tcp.ts'
 
 /**
@@ -31,89 +31,89 @@ export async function openChain(
   deps: LinkDeps,
   attempt: Attempt,
 ): Promise<SshSession> {
-  const way = await configuredWay(endpoint, deps)
-  const known = way.map(({ index }) => secrets.hops[index] ?? null)
-  const steps = way.map((hop, at) => {
-    const wanted = { way: way.slice(0, at + 1), secrets: known }
-    const shared = new SharedLogin(wanted, (each, key) => trusts(each, key, deps), attempt)
-    const prepare = (sshSaid: AppError | null): Promise<HopLogin> =>
-      prepareHop(hop, known[at] ?? null, deps, { ...attempt, ask: shared.ask }, sshSaid)
+  const route = await resolveSshRoute(endpoint, deps)
+  const known = route.map(({ index }) => secrets.hops[index] ?? null)
+  const steps = route.map((hop, at) => {
+    const request = { way: route.slice(0, at + 1), secrets: known }
+    const shared = new SharedLogin(request, (each, key) => isTrusted(each, key, deps), attempt)
+    const prepare = (systemSshError: AppError | null): Promise<HopLogin> =>
+      prepareHop(hop, known[at] ?? null, deps, { ...attempt, ask: shared.ask }, systemSshError)
     return { hop, shared, prepare }
   })
-  let { session, next } = await lastPresent(steps)
+  let { session, next } = await findLastSharedSession(steps)
   try {
     // Prepare all hops first, so that local problems are reported before connecting.
-    const left = steps.slice(next)
-    const prepared = await Promise.all(left.map(({ prepare }) => prepare(null)))
-    for (const [at, { hop, shared, prepare }] of left.entries()) {
-      const before = session
+    const remaining = steps.slice(next)
+    const prepared = await Promise.all(remaining.map(({ prepare }) => prepare(null)))
+    for (const [at, { hop, shared, prepare }] of remaining.entries()) {
+      const previous = session
       const login = prepared[at]
       if (login === undefined) break
-      let own: SshSession | null = null
+      let newSession: SshSession | null = null
       const open = async (): Promise<SshSession> =>
-        (own = await logInBehind(before, hop, login, prepare, deps, attempt))
+        (newSession = await connectHop(previous, hop, login, prepare, deps, attempt))
       // Connections to many servers may go through this host at once.
-      const isGate = at < left.length - 1 || hop.proxyCommand !== null
-      session = await shared.open(() => (isGate ? inTurn(hop, open, attempt) : open()))
+      const isJumpHost = at < remaining.length - 1 || hop.proxyCommand !== null
+      session = await shared.open(() => (isJumpHost ? throttleLogin(hop, open, attempt) : open()))
       // A shared session already holds its own reference to a jump host.
-      if (session !== own) before?.leave()
+      if (session !== newSession) previous?.release()
     }
   } catch (error) {
-    session?.leave(true)
-    throw withUnsupported(error, way)
+    session?.release(true)
+    throw addUnsupportedOptionsHint(error, route)
   }
   if (!session) throw new AppError('internal', 'An SSH connection needs at least one hop.')
   return session
 }
 
-async function lastPresent(
+async function findLastSharedSession(
   steps: ReadonlyArray<{ readonly shared: SharedLogin }>,
 ): Promise<{ session: SshSession | null; next: number }> {
   for (let next = steps.length; next > 0; next -= 1) {
-    const session = (await steps[next - 1]?.shared.present()) ?? null
+    const session = (await steps[next - 1]?.shared.joinExisting()) ?? null
     if (session) return { session, next }
   }
   return { session: null, next: 0 }
 }
 
 /** Connects to a hop, through the previous hop if there is one, and authenticates. */
-async function logInBehind(
-  before: SshSession | null,
-  hop: WayHop,
+async function connectHop(
+  previous: SshSession | null,
+  hop: RouteHop,
   login: HopLogin,
-  again: (reason: AppError) => Promise<HopLogin>,
+  prepareRetry: (reason: AppError) => Promise<HopLogin>,
   deps: LinkDeps,
   attempt: Attempt,
 ): Promise<SshSession> {
-  let carrier = before?.carrier ?? null
+  let carrier = previous?.carrier ?? null
   let hostKey: HostKey | null = null
   const connect = async (): Promise<Stream> => {
     const name = hostAndPort(hop.host, hop.port, 22)
-    attempt.onStep(before ? `Opening a tunnel to ${name}` : `Connecting to ${name}`)
-    const stream = before
-      ? { duplex: await forward(before.client, hop, attempt.signal) }
-      : await openCarrier(hop, deps, attempt)
+    attempt.onStep(previous ? `Opening a tunnel to ${name}` : `Connecting to ${name}`)
+    const stream = previous
+      ? { duplex: await forward(previous.client, hop, attempt.signal) }
+      : await openTransport(hop, deps, attempt)
     if ('carrier' in stream) carrier = stream.carrier
     attempt.onStep(`Logging in to ${hopName(hop.hop)}`)
     return stream
   }
   try {
-    const client = await logInAnyWay(login, connect, again, (key) => (hostKey = key), deps, attempt)
+    const client = await logInWithFallbacks(login, connect, prepareRetry, (key) => (hostKey = key), deps, attempt)
     if (!carrier) throw new AppError('internal', 'An SSH session needs a connection.')
-    return new SshSession({ client, before, carrier, hostKey })
+    return new SshSession({ client, before: previous, carrier, hostKey })
   } catch (error) {
-    if (!before) carrier?.destroy()
+    if (!previous) carrier?.destroy()
     throw error
   }
 }
 
-async function trusts(hop: WayHop, key: HostKey, deps: LinkDeps): Promise<boolean> {
+async function isTrusted(hop: RouteHop, key: HostKey, deps: LinkDeps): Promise<boolean> {
   const at = { ...hop.knownAs, pinned: hop.hop.hostKey ?? null }
-  return refuseHostKey(key, await recordOf(hop, deps), at) === null
+  return getHostKeyError(key, await recordOf(hop, deps), at) === null
 }
 
 /** Adds a hint if the SSH config uses an unsupported option that could explain the failure. */
-function withUnsupported(error: unknown, way: readonly WayHop[]): unknown {
+function addUnsupportedOptionsHint(error: unknown, route: readonly RouteHop[]): unknown {
   if (!(error instanceof AppError)) return error
   const { code, message, hint, details, cause } = error
   const accepts = Array.isArray(details?.['accepts']) ? details['accepts'] : []
@@ -122,26 +122,26 @@ function withUnsupported(error: unknown, way: readonly WayHop[]): unknown {
     PKCS11Provider: code === 'ssh.authFailed',
     GSSAPIAuthentication: accepts.includes('gssapi-with-mic'),
   }
-  const settings = way.find(({ index }) => index === details?.['hop'])?.settings
-  const options = settings?.notFollowed.filter((option) => wouldHelp[option]) ?? []
+  const settings = route.find(({ index }) => index === details?.['hop'])?.settings
+  const options = settings?.unsupportedOptions.filter((option) => wouldHelp[option]) ?? []
   if (options.length === 0) return error
   const named = `Swarmdeck does not support ${options.join(' and ')}, which your SSH config uses.`
   return new AppError(code, message, { hint: `${hint} ${named}`, details, cause })
 }
 
-const recordOf = ({ knownAs, settings }: WayHop, deps: LinkDeps): Promise<HostKeyRecord> => {
+const recordOf = ({ knownAs, settings }: RouteHop, deps: LinkDeps): Promise<HostKeyRecord> => {
   const pins = deps.pinnedElsewhere?.(knownAs.host, knownAs.port)
   return readHostKeyRecord(knownAs, deps, pins, settings.knownHostsFiles)
 }
 
 async function prepareHop(
-  way: WayHop,
+  route: RouteHop,
   secret: string | null,
   deps: LinkDeps,
   attempt: Attempt,
-  sshSaid: AppError | null,
+  systemSshError: AppError | null,
 ): Promise<HopLogin> {
-  const { hop, index, host, port, knownAs, settings } = way
+  const { hop, index, host, port, knownAs, settings } = route
   return {
     host,
     port,
@@ -149,29 +149,29 @@ async function prepareHop(
     user: hop.user,
     pinned: hop.hostKey ?? null,
     index,
-    record: await recordOf(way, deps),
-    login: await prepareLogin(hop, { index, secret, ask: attempt.ask, settings, sshSaid, deps }),
+    record: await recordOf(route, deps),
+    login: await prepareLogin(hop, { index, secret, ask: attempt.ask, settings, systemSshError, deps }),
   }
 }
 
 /** By default, sshd randomly drops connections once 10 logins from any users are pending (MaxStartups). */
-const atOnce = 4
-const turns = new Map<string, Slots>()
-const pauses = [300, 800, 2000]
+const MAX_CONCURRENT_LOGINS = 4
+const loginSlots = new Map<string, Semaphore>()
+const RETRY_DELAYS_MS = [300, 800, 2000]
 
 /** Limits concurrent logins to a jump host and retries if it drops the connection. */
-async function inTurn<T>(
-  { host, port, proxyCommand }: WayHop,
+async function throttleLogin<T>(
+  { host, port, proxyCommand }: RouteHop,
   logInOnce: () => Promise<T>,
   attempt: Attempt,
 ): Promise<T> {
   // Remove the target's name, so that all hosts behind the same ProxyCommand share one limit.
   const gate = proxyCommand === null ? `${host} ${port}` : proxyCommand.replaceAll(host, '')
-  const slots = turns.get(gate) ?? new Slots(atOnce)
-  turns.set(gate, slots)
-  const leave = await attempt.unhurried(() => slots.take(attempt.signal))
+  const slots = loginSlots.get(gate) ?? new Semaphore(MAX_CONCURRENT_LOGINS)
+  loginSlots.set(gate, slots)
+  const release = await attempt.withTimeoutPaused(() => slots.acquire(attempt.signal))
   try {
-    for (const wait of pauses) {
+    for (const wait of RETRY_DELAYS_MS) {
       try {
         return await logInOnce()
       } catch (error) {
@@ -181,7 +181,7 @@ async function inTurn<T>(
     }
     return await logInOnce()
   } finally {
-    leave()
+    release()
   }
 }
 
@@ -191,11 +191,11 @@ interface Stream {
   readonly failure?: () => Promise<AppError | null>
 }
 
-async function openCarrier(
-  hop: WayHop,
+async function openTransport(
+  hop: RouteHop,
   deps: LinkDeps,
   attempt: Attempt,
-): Promise<Stream & { readonly carrier: Carrier }> {
+): Promise<Stream & { readonly carrier: SshTransport }> {
   if (hop.proxyCommand === null) {
     const socket = await openTcp(hop.host, hop.port, attempt, deps.platform)
     return { duplex: socket, carrier: socket }
@@ -209,10 +209,10 @@ async function openCarrier(
 }
 
 /** Tries ssh2, then the system's ssh for credentials that ssh2 does not support, then interactive prompts. */
-async function logInAnyWay(
+async function logInWithFallbacks(
   login: HopLogin,
   connect: () => Promise<Stream>,
-  again: (reason: AppError) => Promise<HopLogin>,
+  prepareRetry: (reason: AppError) => Promise<HopLogin>,
   onHostKey: (key: HostKey) => void,
   deps: LinkDeps,
   attempt: Attempt,
@@ -223,20 +223,20 @@ async function logInAnyWay(
     onHostKey(key)
   }
   try {
-    return bySsh2(await withPinRetries(login, attempt.signal, connect, note))
+    return wrapSsh2Client(await withPinRetries(login, attempt.signal, connect, note))
   } catch (error) {
-    const left = isLoginRefused(error) ? await login.login.leftToSsh() : null
+    const remaining = isLoginRefused(error) ? await login.login.getSystemSshFallback() : null
     const { hostKey } = known
-    if (left === null || hostKey === null || attempt.signal.aborted) throw error
+    if (remaining === null || hostKey === null || attempt.signal.aborted) throw error
     const { duplex } = await connect()
     try {
       // Pause the timeout while the user touches a security key.
-      return await attempt.unhurried(() =>
-        logInBySystem({ ...login, ...left, hostKey }, duplex, deps, attempt.signal),
+      return await attempt.withTimeoutPaused(() =>
+        logInWithSystemSsh({ ...login, ...remaining, hostKey }, duplex, deps, attempt.signal),
       )
     } catch (reason) {
       if (!(reason instanceof AppError) || attempt.signal.aborted) throw reason
-      return bySsh2(await withPinRetries(await again(reason), attempt.signal, connect, note))
+      return wrapSsh2Client(await withPinRetries(await prepareRetry(reason), attempt.signal, connect, note))
     }
   }
 }
@@ -260,8 +260,8 @@ async function withPinRetries(
     try {
       return await logIn(hop, stream.duplex, algorithms, signal, onHostKey)
     } catch (error) {
-      if (error instanceof OtherKeyType) {
-        first ??= error.refusal
+      if (error instanceof KeyTypeMismatchError) {
+        first ??= error.hostKeyError
         unwanted.add(error.keyType)
       } else if (error instanceof AppError && error.code === 'ssh.protocol')
         throw first ?? (await stream.failure?.()) ?? error
@@ -270,7 +270,7 @@ async function withPinRetries(
   }
 }
 
-async function forward(from: HopClient, to: WayHop, signal: AbortSignal): Promise<Duplex> {
+async function forward(from: HopClient, to: RouteHop, signal: AbortSignal): Promise<Duplex> {
   try {
     return await from.forward(to.host, to.port, signal)
   } catch (cause) {

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { configuredOptions, configuredUsers, namedHosts } from './sshConfig.ts'
+import { configuredOptions, configuredUsers, listNamedHosts } from './sshConfig.ts'
 
 let home = ''
 const deps = () => ({ homeDir: home, env: { USER: 'me' } })
@@ -18,7 +18,7 @@ const options = async (host: string) => {
   const { host: _, ...found } = Object.fromEntries(await configuredOptions(host, deps()))
   return found
 }
-const aliases = async () => (await namedHosts(deps())).map(({ alias }) => alias)
+const aliases = async () => (await listNamedHosts(deps())).map(({ alias }) => alias)
 
 it('lists each host once and skips patterns', async () => {
   write('config', 'Host *.example !x one two?\nHost three\nHost one\n')

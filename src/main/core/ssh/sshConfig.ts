@@ -8,7 +8,7 @@ import { readTextFile } from '../platform/textFiles.ts'
 import { bareHost } from '../endpoints/endpoint.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'env'>
+type SshConfigDeps = Pick<LinkDeps, 'homeDir' | 'env'>
 
 /** All values of each option for one host, keyed by the lowercase option name. */
 export type SshOptions = ReadonlyMap<string, readonly string[]>
@@ -18,28 +18,28 @@ export interface NamedHost {
   readonly options: SshOptions
 }
 
-const maxIncludeDepth = 16
+const MAX_INCLUDE_DEPTH = 16
 
 /** Lists the host aliases in file order, skipping patterns. Never runs commands from the config. */
-export async function namedHosts(deps: Facts): Promise<readonly NamedHost[]> {
+export async function listNamedHosts(deps: SshConfigDeps): Promise<readonly NamedHost[]> {
   const config = await readConfig(deps)
   const names = [...new Set(hostPatterns(config).flat())].filter((name) => name !== '' && !/[*?!]/.test(name))
   return names.map((alias) => ({ alias, options: optionsOf(config, alias) }))
 }
 
 /** Whether a Host line matches this host by name or by a pattern other than a catch-all. */
-export async function isNamedHost(host: string, deps: Facts): Promise<boolean> {
+export async function isNamedHost(host: string, deps: SshConfigDeps): Promise<boolean> {
   return hostPatterns(await readConfig(deps)).some((patterns) => {
-    const particular = patterns.filter((each) => each.startsWith('!') || !/^[*?]*$/.test(each))
+    const specific = patterns.filter((each) => each.startsWith('!') || !/^[*?]*$/.test(each))
     return matchesPattern(
-      particular.map((each) => each.toLowerCase()),
+      specific.map((each) => each.toLowerCase()),
       host.toLowerCase(),
     )
   })
 }
 
 /** Equivalent to `ssh -G`, except for options that require a command or a DNS lookup. */
-export const configuredOptions = async (host: string, deps: Facts): Promise<SshOptions> =>
+export const configuredOptions = async (host: string, deps: SshConfigDeps): Promise<SshOptions> =>
   optionsOf(await readConfig(deps), host)
 
 /**
@@ -48,7 +48,7 @@ export const configuredOptions = async (host: string, deps: Facts): Promise<SshO
  */
 export async function configuredUsers(
   hosts: readonly string[],
-  deps: Facts,
+  deps: SshConfigDeps,
 ): Promise<Record<string, string>> {
   const found: [string, string][] = []
   for (const host of new Set(hosts)) {
@@ -59,7 +59,7 @@ export async function configuredUsers(
 }
 
 /** Returns the OS username, which is ssh's default user. */
-export function osLogin(deps: Pick<LinkDeps, 'env'>): string {
+export function getOsUsername(deps: Pick<LinkDeps, 'env'>): string {
   const named = deps.env['USER'] ?? deps.env['LOGNAME'] ?? deps.env['USERNAME']
   return named || (osAccount()?.username ?? 'root')
 }
@@ -103,23 +103,23 @@ function optionsOf(config: SSHConfig, host: string): SshOptions {
   return options
 }
 
-const parsedBefore = new Map<string, SSHConfig>()
+const parseCache = new Map<string, SSHConfig>()
 
 /** Reads the user and system config files. Parse results are cached by content. */
-async function readConfig(deps: Facts): Promise<SSHConfig> {
+async function readConfig(deps: SshConfigDeps): Promise<SSHConfig> {
   const files = [join(deps.homeDir, '.ssh', 'config')]
   if (isHomeOfAccount(deps.homeDir)) files.push('/etc/ssh/ssh_config')
   const text = (await Promise.all(files.map((file) => readExpanded(file, deps, 0)))).join('\nHost *\n')
-  const known = parsedBefore.get(text)
-  if (known) return known
+  const cached = parseCache.get(text)
+  if (cached) return cached
   const config = parseTolerantly(text)
-  if (parsedBefore.size >= 8) parsedBefore.clear()
-  parsedBefore.set(text, config)
+  if (parseCache.size >= 8) parseCache.clear()
+  parseCache.set(text, config)
   return config
 }
 
 /** Reads a config file and expands its Include directives. A missing file counts as empty. */
-async function readExpanded(path: string, deps: Facts, depth: number): Promise<string> {
+async function readExpanded(path: string, deps: SshConfigDeps, depth: number): Promise<string> {
   const text = (await readTextFile(path)) ?? ''
   const lines: string[] = []
   let section = 'Host *'
@@ -129,7 +129,7 @@ async function readExpanded(path: string, deps: Facts, depth: number): Promise<s
     if (/^\s*canonical/i.test(line)) continue
     const include = /^\s*Include\s*[\s=]\s*(.+?)\s*$/i.exec(line)?.[1]
     if (include === undefined) lines.push(line)
-    else if (depth < maxIncludeDepth) {
+    else if (depth < MAX_INCLUDE_DEPTH) {
       for (const pattern of include.match(/"[^"]+"|[^\s"]+/g) ?? [])
         for (const file of await filesOf(pattern.replaceAll('"', ''), dirname(path), deps))
           lines.push(await readExpanded(file, deps, depth + 1))
@@ -140,7 +140,7 @@ async function readExpanded(path: string, deps: Facts, depth: number): Promise<s
   return lines.join('\n')
 }
 
-async function filesOf(pattern: string, folder: string, deps: Facts): Promise<string[]> {
+async function filesOf(pattern: string, folder: string, deps: SshConfigDeps): Promise<string[]> {
   const expanded = expandPath(pattern, deps.homeDir)
   const base = folder.startsWith('/etc/ssh') ? '/etc/ssh' : join(deps.homeDir, '.ssh')
   const full = isAbsolute(expanded) ? expanded : join(base, expanded)

@@ -12,13 +12,13 @@ const hop: HopLogin = {
   user: 'ann',
   pinned: null,
   index: 1,
-  record: { verdict: () => ({ kind: 'unknown' }), algorithms: ['ssh-ed25519'], vouched: false },
+  record: { verdict: () => ({ kind: 'unknown' }), algorithms: ['ssh-ed25519'], isPinnedElsewhere: false },
   login: {
     next: () => false,
-    refusal: () => new AppError('ssh.authFailed', 'Refused.'),
-    keysRefused: () => 0,
-    givenUp: new AbortController().signal,
-    leftToSsh: async () => null,
+    getError: () => new AppError('ssh.authFailed', 'Refused.'),
+    countRejectedKeys: () => 0,
+    canceled: new AbortController().signal,
+    getSystemSshFallback: async () => null,
   },
 }
 

@@ -4,8 +4,8 @@ import ssh2, { type AnyAuthMethod, type Client, type ServerHostKeyAlgorithm } fr
 import { AppError } from '../../../shared/errors.ts'
 import type { KnownAs } from './configuredWay.ts'
 import { hostAndPort } from '../endpoints/endpoint.ts'
-import { type HostKey, hostKeyOf, keyTypeOf, refuseHostKey, samePin, type HostKeyRecord } from './hostKeys.ts'
-import { keepKeyObjects } from './packetKeys.ts'
+import { type HostKey, parseHostKey, keyTypeOf, getHostKeyError, matchesPin, type HostKeyRecord } from './hostKeys.ts'
+import { cacheKeyObjects } from './packetKeys.ts'
 import type { Login } from './sshAuth.ts'
 
 export interface HopLogin {
@@ -22,16 +22,16 @@ export interface HopLogin {
 }
 
 /** A server that sends something has this long to identify itself as an SSH server. */
-const greetingMs = 6000
+const BANNER_TIMEOUT_MS = 6000
 
 /** Thrown internally if the pinned key may be of another type. The handshake is retried without this type. */
-export class OtherKeyType extends Error {
+export class KeyTypeMismatchError extends Error {
   readonly keyType: string
-  readonly refusal: AppError
-  constructor(keyType: string, refusal: AppError) {
+  readonly hostKeyError: AppError
+  constructor(keyType: string, hostKeyError: AppError) {
     super('unexpected host key type')
     this.keyType = keyType
-    this.refusal = refusal
+    this.hostKeyError = hostKeyError
   }
 }
 
@@ -48,10 +48,10 @@ export function logIn(
   onHostKey: (key: HostKey) => void,
 ): Promise<Client> {
   const client = new ssh2.Client()
-  const where = hostAndPort(hop.host, hop.port, 22)
-  let refusal: AppError | OtherKeyType | null = null
+  const address = hostAndPort(hop.host, hop.port, 22)
+  let hostKeyError: AppError | KeyTypeMismatchError | null = null
   let authenticating = false
-  const { said, hasGreeted } = firstWords(sock)
+  const { firstLine, hasGreeted } = captureGreeting(sock)
   return new Promise<Client>((resolve, reject) => {
     let settled = false
     const fail = (error: unknown): void => {
@@ -59,38 +59,38 @@ export function logIn(
       settled = true
       clearTimeout(greeting)
       signal.removeEventListener('abort', onAbort)
-      hop.login.givenUp.removeEventListener('abort', onGivenUp)
+      hop.login.canceled.removeEventListener('abort', onCanceled)
       client.destroy()
       sock.destroy()
       reject(error instanceof Error ? error : new Error(String(error)))
     }
     const onAbort = (): void => fail(signal.reason)
-    const onGivenUp = (): void => fail(hop.login.givenUp.reason)
+    const onCanceled = (): void => fail(hop.login.canceled.reason)
 
     // ssh2 would wait forever for a non-SSH server to send a banner. The attempt timeout covers silent servers
     // and slow key exchanges.
     const greeting = setTimeout(() => {
       if ('bytesRead' in sock && sock.bytesRead !== 0 && !hasGreeted())
-        fail(meaning(new Error('no greeting'), false, hop, where, said()))
-    }, greetingMs)
+        fail(toSshError(new Error('no greeting'), false, hop, address, firstLine()))
+    }, BANNER_TIMEOUT_MS)
     client.on('handshake', () => {
       clearTimeout(greeting)
       authenticating = true
-      keepKeyObjects(client)
+      cacheKeyObjects(client)
     })
     // ssh2 may emit several errors for one failure, plus one per unresponsive agent. Use the first fatal one.
     client.on('error', (error) => {
       if (error.level === 'agent') return
-      fail(refusal ?? meaning(error, authenticating, hop, where, said()))
+      fail(hostKeyError ?? toSshError(error, authenticating, hop, address, firstLine()))
     })
     client.on('close', () =>
-      fail(refusal ?? meaning(new Error('closed'), authenticating, hop, where, said())),
+      fail(hostKeyError ?? toSshError(new Error('closed'), authenticating, hop, address, firstLine())),
     )
     client.on('change password', () =>
       fail(
         new AppError(
           'ssh.authFailed',
-          `The password for ${hop.user}@${where} has expired. Change it on the server first.`,
+          `The password for ${hop.user}@${address} has expired. Change it on the server first.`,
         ),
       ),
     )
@@ -100,7 +100,7 @@ export function logIn(
       resolve(client)
     })
     signal.addEventListener('abort', onAbort, { once: true })
-    hop.login.givenUp.addEventListener('abort', onGivenUp, { once: true })
+    hop.login.canceled.addEventListener('abort', onCanceled, { once: true })
     if (signal.aborted) return onAbort()
     try {
       client.connect({
@@ -114,23 +114,23 @@ export function logIn(
         agentForward: false,
         algorithms: { serverHostKey: [...algorithms] },
         hostVerifier: (raw: Buffer) => {
-          const key = hostKeyOf(raw)
-          const refused = refuseHostKey(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
+          const key = parseHostKey(raw)
+          const refused = getHostKeyError(key, hop.record, { ...hop.knownAs, pinned: hop.pinned })
           if (!refused) {
             onHostKey(key)
             return true
           }
           const details = { ...refused.details, hop: hop.index }
-          const told = new AppError(refused.code, refused.message, { hint: refused.hint, details })
-          const mayHaveOther = hop.pinned === null ? hop.record.vouched : !samePin(hop.pinned, key)
+          const hopError = new AppError(refused.code, refused.message, { hint: refused.hint, details })
+          const mayHaveOther = hop.pinned === null ? hop.record.isPinnedElsewhere : !matchesPin(hop.pinned, key)
           const otherType = mayHaveOther && hop.record.verdict(key).kind === 'unknown'
-          refusal = otherType ? new OtherKeyType(key.type, told) : told
+          hostKeyError = otherType ? new KeyTypeMismatchError(key.type, hopError) : hopError
           return false
         },
         authHandler: (accepted, partial, next) => {
           const offer = (method: AnyAuthMethod | false): void => {
             // ssh2 documents `false` as "no methods left", but its types do not allow it.
-            if (method === false) fail(hop.login.refusal())
+            if (method === false) fail(hop.login.getError())
             else if (!settled) next(method)
           }
           const method = hop.login.next(accepted, partial ?? false)
@@ -150,20 +150,20 @@ export const withoutKeyTypes = (
 ): ServerHostKeyAlgorithm[] => algorithms.filter((algorithm) => !types.has(keyTypeOf(algorithm)))
 
 /** Captures the printable part of the first line that a server sends before or instead of its SSH banner. */
-function firstWords(sock: Duplex): { readonly said: () => string; readonly hasGreeted: () => boolean } {
+function captureGreeting(sock: Duplex): { readonly firstLine: () => string; readonly hasGreeted: () => boolean } {
   let text = ''
-  const hear = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer): void => {
     text += chunk.toString('latin1')
-    if (text.length > 200) sock.off('data', hear)
+    if (text.length > 200) sock.off('data', onData)
   }
   // Attach only when ssh2 does, because the first 'data' listener starts the stream flowing.
   const join = (event: string): void => {
     if (event !== 'data') return
     sock.off('newListener', join)
-    sock.on('data', hear)
+    sock.on('data', onData)
   }
   sock.on('newListener', join)
-  const said = (): string => {
+  const firstLine = (): string => {
     const [line = ''] = text.split(/[\r\n]/)
     return line.startsWith('SSH-')
       ? ''
@@ -172,46 +172,46 @@ function firstWords(sock: Duplex): { readonly said: () => string; readonly hasGr
           .slice(0, 120)
           .trim()
   }
-  return { said, hasGreeted: () => /^SSH-/m.test(text) }
+  return { firstLine, hasGreeted: () => /^SSH-/m.test(text) }
 }
 
-function meaning(
+function toSshError(
   error: Error & { level?: string; code?: unknown },
   authenticating: boolean,
   hop: HopLogin,
-  where: string,
-  said: string,
+  address: string,
+  firstLine: string,
 ): AppError {
   const text = error.message
-  if (error.level === 'client-authentication') return hop.login.refusal()
+  if (error.level === 'client-authentication') return hop.login.getError()
   // Some servers report too many keys and others just disconnect. A booting server also disconnects, but
   // after the first key that it accepts.
-  if (/too many authentication failures/i.test(text) || (authenticating && hop.login.keysRefused() > 2))
-    return hop.login.refusal(true)
+  if (/too many authentication failures/i.test(text) || (authenticating && hop.login.countRejectedKeys() > 2))
+    return hop.login.getError(true)
   if (authenticating)
     return new AppError(
       'ssh.authFailed',
-      `${where} closed the connection before it accepted or rejected the login for ${hop.user}.`,
+      `${address} closed the connection before it accepted or rejected the login for ${hop.user}.`,
       {
         cause: error,
         details: { hop: hop.index, undecided: true },
       },
     )
   // OpenSSH 9.8 and later (PerSourcePenalties).
-  const isShutOut = /^Not allowed at this time/i.test(said)
-  const hungUp = !isShutOut && /closed|lost before handshake|ECONNRESET/i.test(text)
+  const isBlocked = /^Not allowed at this time/i.test(firstLine)
+  const hungUp = !isBlocked && /closed|lost before handshake|ECONNRESET/i.test(text)
   const reason =
-    said !== ''
-      ? `it responded with "${said}"`
+    firstLine !== ''
+      ? `it responded with "${firstLine}"`
       : hungUp
         ? 'it accepted the connection and closed it immediately'
         : /no matching/i.test(text)
           ? `no common algorithm (${text})`
           : 'the service on that port is not an SSH server'
-  return new AppError('ssh.protocol', `Could not start an SSH session with ${where}: ${reason}.`, {
+  return new AppError('ssh.protocol', `Could not start an SSH session with ${address}: ${reason}.`, {
     cause: error,
     details: { hop: hop.index, hungUp },
-    ...(isShutOut && {
+    ...(isBlocked && {
       hint: 'The SSH server has temporarily blocked your address after failed logins. Check your credentials, wait a few minutes and try again.',
     }),
   })

@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { accountHome } from './sshConfig.ts'
-import { namedIdentities, parseOptions, settingsFrom, usualAgent } from './sshSettings.ts'
+import { getCustomIdentityFiles, parseOptions, settingsFrom, DEFAULT_AGENT } from './sshSettings.ts'
 
 const env = { USER: 'me', WORK: '/srv/agent', XDG: '/run/user/7' }
 const settings = (text: string, hop: { port?: number; user?: string | null } = {}) =>
@@ -14,7 +14,7 @@ const settings = (text: string, hop: { port?: number; user?: string | null } = {
 
 it.skipIf(isWindows)('uses defaults if nothing is configured', () => {
   const found = settings('')
-  expect(found).toMatchObject({ hostName: 'prod', port: 22, user: 'ops', identityAgent: usualAgent })
+  expect(found).toMatchObject({ hostName: 'prod', port: 22, user: 'ops', identityAgent: DEFAULT_AGENT })
   expect(found).toMatchObject({
     proxyJump: [],
     proxyCommand: null,
@@ -22,7 +22,7 @@ it.skipIf(isWindows)('uses defaults if nothing is configured', () => {
     knownHostsFiles: null,
   })
   expect(found.identityFiles).toContain('/home/me/.ssh/id_ed25519')
-  expect(namedIdentities(found, '/home/me')).toEqual([])
+  expect(getCustomIdentityFiles(found, '/home/me')).toEqual([])
 })
 
 it('uses the configured port and user unless they are given explicitly', () => {
@@ -36,7 +36,7 @@ it.skipIf(isWindows)('lists key files in order and expands tokens, variables and
     'hostname real\nidentityfile ~/.ssh/id_rsa\nidentityfile %d/my keys/%r@%h\ncertificatefile ${XDG}/c.pub\nidentitiesonly yes\n'
   const found = settings(text)
   expect(found.identityFiles).toEqual(['/home/me/.ssh/id_rsa', '/home/me/my keys/ops@real'])
-  expect(namedIdentities(found, '/home/me')).toEqual(['/home/me/my keys/ops@real'])
+  expect(getCustomIdentityFiles(found, '/home/me')).toEqual(['/home/me/my keys/ops@real'])
   expect(found).toMatchObject({ certificateFiles: ['/run/user/7/c.pub'], identitiesOnly: true })
 })
 
@@ -46,7 +46,7 @@ it('resolves IdentityAgent from a path, a variable or none', () => {
     '/home/me/Library/Group Containers/agent.sock',
   )
   expect(agent('$WORK')).toBe('/srv/agent')
-  expect(agent('SSH_AUTH_SOCK')).toBe(usualAgent)
+  expect(agent('SSH_AUTH_SOCK')).toBe(DEFAULT_AGENT)
   expect(agent('none')).toBeNull()
 })
 
@@ -63,7 +63,7 @@ it('parses ProxyJump and expands tokens in ProxyCommand', () => {
 })
 
 it('lists unsupported options', () => {
-  expect(settings('gssapiauthentication yes\npkcs11provider none\n').notFollowed).toEqual([
+  expect(settings('gssapiauthentication yes\npkcs11provider none\n').unsupportedOptions).toEqual([
     'GSSAPIAuthentication',
   ])
 })

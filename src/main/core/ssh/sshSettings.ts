@@ -9,15 +9,15 @@ import {
   configuredOptions,
   isHomeOfAccount,
   isNamedHost,
-  namedHosts,
-  osLogin,
+  listNamedHosts,
+  getOsUsername,
   type SshOptions,
 } from './sshConfig.ts'
 
-type Facts = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
+type SshSettingsDeps = Pick<LinkDeps, 'homeDir' | 'env' | 'log'>
 
 /** If `user` is null, the user from the SSH config applies. */
-interface Wanted {
+interface HopTarget {
   readonly host: string
   readonly port: number
   readonly user: string | null
@@ -43,49 +43,49 @@ export interface SshSettings {
   /** A shell command with its tokens expanded. Null if unset or if ProxyJump is used. */
   readonly proxyCommand: string | null
   /** The names of configured options that Swarmdeck does not support. */
-  readonly notFollowed: readonly string[]
+  readonly unsupportedOptions: readonly string[]
 }
 
 /** Selects the agent at SSH_AUTH_SOCK, or the default agent on Windows. */
-export const usualAgent = 'SSH_AUTH_SOCK'
+export const DEFAULT_AGENT = 'SSH_AUTH_SOCK'
 
 /** The key files that ssh tries by default. */
-const usualKeys = ['id_rsa', 'id_ecdsa', 'id_ecdsa_sk', 'id_ed25519', 'id_ed25519_sk', 'id_xmss', 'id_dsa']
+const defaultKeyNames = ['id_rsa', 'id_ecdsa', 'id_ecdsa_sk', 'id_ed25519', 'id_ed25519_sk', 'id_xmss', 'id_dsa']
 
 /** Returns the configured key files, excluding the defaults. */
-export const namedIdentities = ({ identityFiles }: SshSettings, homeDir: string): readonly string[] =>
-  identityFiles.filter((file) => !usualKeys.some((name) => file === join(homeDir, '.ssh', name)))
+export const getCustomIdentityFiles = ({ identityFiles }: SshSettings, homeDir: string): readonly string[] =>
+  identityFiles.filter((file) => !defaultKeyNames.some((name) => file === join(homeDir, '.ssh', name)))
 
 /**
  * A port other than 22 is treated as explicit. If no Host line matches the address but an alias resolves to it with
  * the same user and port, that alias's settings apply, because earlier versions saved the resolved address.
  */
-export async function sshSettings(hop: Wanted, deps: Facts): Promise<SshSettings> {
+export async function resolveSshSettings(hop: HopTarget, deps: SshSettingsDeps): Promise<SshSettings> {
   const host = bareHost(hop.host)
   const name = (await aliasOf({ ...hop, host }, deps)) ?? host
-  return settingsFrom(await askSsh({ ...hop, host: name }, deps), { ...hop, host: name }, deps)
+  return settingsFrom(await querySshOptions({ ...hop, host: name }, deps), { ...hop, host: name }, deps)
 }
 
-async function aliasOf(hop: Wanted, deps: Facts): Promise<string | null> {
+async function aliasOf(hop: HopTarget, deps: SshSettingsDeps): Promise<string | null> {
   if (hop.user === null || (await isNamedHost(hop.host, deps))) return null
-  const one = (options: SshOptions, name: string): string | undefined => options.get(name)?.[0]
-  const found = (await namedHosts(deps)).find(
+  const getOption = (options: SshOptions, name: string): string | undefined => options.get(name)?.[0]
+  const found = (await listNamedHosts(deps)).find(
     ({ options }) =>
-      one(options, 'hostname') === hop.host &&
-      (one(options, 'user') ?? osLogin(deps)) === hop.user &&
-      Number(one(options, 'port') ?? 22) === hop.port,
+      getOption(options, 'hostname') === hop.host &&
+      (getOption(options, 'user') ?? getOsUsername(deps)) === hop.user &&
+      Number(getOption(options, 'port') ?? 22) === hop.port,
   )
   return found?.alias ?? null
 }
 
 /** Allows time for `Match exec` commands in the config. */
-const longestMs = 5000
+const SSH_TIMEOUT_MS = 5000
 /** Servers behind the same jump host request its settings at almost the same time. */
-const keptMs = 1000
-const asked = new Map<string, Promise<SshOptions>>()
+const CACHE_TTL_MS = 1000
+const optionsCache = new Map<string, Promise<SshOptions>>()
 
-function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
-  const words = [
+function querySshOptions(hop: HopTarget, deps: SshSettingsDeps): Promise<SshOptions> {
+  const args = [
     '-G',
     ...(isHomeOfAccount(deps.homeDir) ? [] : ['-F', join(deps.homeDir, '.ssh', 'config')]),
     ...(hop.user === null ? [] : ['-l', hop.user]),
@@ -93,15 +93,15 @@ function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
     '--',
     hop.host,
   ]
-  const key = JSON.stringify(words)
-  const known = asked.get(key)
+  const key = JSON.stringify(args)
+  const known = optionsCache.get(key)
   if (known) return known
   const warn = (reason: string): null => {
     deps.log('warn', 'ssh cannot read its configuration', { host: hop.host, reason })
     return null
   }
   // A missing ssh or a missing configuration file needs no warning.
-  const answer = runProcess(['ssh', ...words], { env: deps.env, timeoutMs: longestMs })
+  const result = runProcess(['ssh', ...args], { env: deps.env, timeoutMs: SSH_TIMEOUT_MS })
     .then(
       ({ code, stdout, stderr, stopped }) => {
         if (code === 0) return stdout
@@ -111,9 +111,9 @@ function askSsh(hop: Wanted, deps: Facts): Promise<SshOptions> {
       (error: unknown) => (isProgramMissing(error) ? null : warn(String(error))),
     )
     .then((text) => (text === null ? configuredOptions(hop.host, deps) : parseOptions(text)))
-  asked.set(key, answer)
-  setTimeout(() => asked.delete(key), keptMs).unref()
-  return answer
+  optionsCache.set(key, result)
+  setTimeout(() => optionsCache.delete(key), CACHE_TTL_MS).unref()
+  return result
 }
 
 /** Parses the output of `ssh -G`, which has one option per line. Options may repeat. */
@@ -130,19 +130,19 @@ export function parseOptions(text: string): SshOptions {
 /** Pure, except that it looks up the OS account. */
 export function settingsFrom(
   options: SshOptions,
-  hop: Wanted,
-  deps: Pick<Facts, 'homeDir' | 'env'>,
+  hop: HopTarget,
+  deps: Pick<SshSettingsDeps, 'homeDir' | 'env'>,
 ): SshSettings {
   const all = (name: string): string[] =>
     (options.get(name) ?? []).filter((value) => value !== '' && value.toLowerCase() !== 'none')
-  const [hostNamed = hop.host] = all('hostname')
-  const [portNamed = '22'] = all('port')
+  const [configuredHost = hop.host] = all('hostname')
+  const [configuredPort = '22'] = all('port')
   const [hostKeyAlias = null] = all('hostkeyalias')
   const [jump = null] = all('proxyjump')
   const [command = null] = all('proxycommand')
-  const user = hop.user ?? all('user')[0] ?? osLogin(deps)
-  const hostName = bareHost(hostNamed)
-  const port = hop.port === 22 && /^\d{1,5}$/.test(portNamed) ? Number(portNamed) : hop.port
+  const user = hop.user ?? all('user')[0] ?? getOsUsername(deps)
+  const hostName = bareHost(configuredHost)
+  const port = hop.port === 22 && /^\d{1,5}$/.test(configuredPort) ? Number(configuredPort) : hop.port
   const tokens: Readonly<Record<string, string>> = {
     '%%': '%',
     '%d': deps.homeDir,
@@ -151,7 +151,7 @@ export function settingsFrom(
     '%n': hop.host,
     '%p': String(port),
     '%r': user,
-    '%u': osLogin(deps),
+    '%u': getOsUsername(deps),
   }
   const expand = (text: string): string => text.replace(/%[%dhknpru]/g, (token) => tokens[token] ?? token)
   const file = (text: string): string => {
@@ -171,7 +171,7 @@ export function settingsFrom(
     port,
     user,
     identityFiles:
-      identityFiles.length > 0 ? identityFiles : usualKeys.map((name) => join(deps.homeDir, '.ssh', name)),
+      identityFiles.length > 0 ? identityFiles : defaultKeyNames.map((name) => join(deps.homeDir, '.ssh', name)),
     certificateFiles: all('certificatefile').map(file),
     identitiesOnly: /^(?:yes|true)$/i.test(all('identitiesonly')[0] ?? ''),
     identityAgent: agentOf(options.get('identityagent')?.[0] ?? '', file, deps.env),
@@ -181,21 +181,21 @@ export function settingsFrom(
       known.length === 0 ? null : known.flatMap((line) => line.split(/ (?=[/~%$]|[A-Za-z]:)/)).map(file),
     proxyJump: jump === null ? [] : jump.split(',').map((each) => expand(each.trim())),
     proxyCommand: jump === null && command !== null ? expand(command) : null,
-    notFollowed: notFollowed
+    unsupportedOptions: unsupportedOptions
       .filter(({ option, is }) => is.test(all(option.toLowerCase())[0] ?? ''))
       .map(({ option }) => option),
   }
 }
 
-const notFollowed = [
+const unsupportedOptions = [
   { option: 'GSSAPIAuthentication', is: /^yes$/i },
   { option: 'PKCS11Provider', is: /./ },
   { option: 'KnownHostsCommand', is: /./ },
 ]
 
 /** IdentityAgent is a path or one of the special values `SSH_AUTH_SOCK`, `$NAME` and `none`. */
-function agentOf(value: string, file: (path: string) => string, env: Facts['env']): string | null {
+function agentOf(value: string, file: (path: string) => string, env: SshSettingsDeps['env']): string | null {
   if (value === 'none') return null
-  if (value === '' || value === 'SSH_AUTH_SOCK') return usualAgent
+  if (value === '' || value === 'SSH_AUTH_SOCK') return DEFAULT_AGENT
   return value.startsWith('$') && !value.startsWith('${') ? (env[value.slice(1)] ?? null) : file(value)
 }

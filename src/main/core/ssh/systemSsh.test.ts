@@ -12,21 +12,21 @@ import { EngineConnection } from '../docker/connection.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../hosts/openHost.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
-import { osLogin } from './sshConfig.ts'
+import { getOsUsername } from './sshConfig.ts'
 import { endpointAt } from '../../../testing/docker/sshServerFixture.ts'
 import { FakeEngine, handshake } from '../../../testing/engine/fakeEngine.ts'
 import { testConnection } from '../docker/testConnection.ts'
 
 const sshd = '/usr/sbin/sshd'
 const never = new AbortController().signal
-const user = osLogin({ env: {} })
+const user = getOsUsername({ env: {} })
 
 describe.skipIf(!existsSync(sshd))('sshd', () => {
   let home = ''
   const ports = new Map<string, number>()
   const cleanUp: Array<() => unknown> = []
-  const keygen = (...words: string[]): void =>
-    void execFileSync('ssh-keygen', ['-q', ...words], { cwd: home })
+  const keygen = (...args: string[]): void =>
+    void execFileSync('ssh-keygen', ['-q', ...args], { cwd: home })
 
   /** Starts an sshd and adds a Host entry for it to the SSH config. */
   async function start(
@@ -38,7 +38,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     const port = await freePort()
     ports.set(name, port)
     const file = join(home, `sshd-${name}`)
-    const usual = [
+    const defaults = [
       `ListenAddress 127.0.0.1:${port}`,
       `HostKey ${home}/host`,
       'PasswordAuthentication no',
@@ -48,7 +48,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       'UsePAM no',
       'PidFile none',
     ]
-    writeFileSync(file, `${[...options, ...usual].join('\n')}\n`)
+    writeFileSync(file, `${[...options, ...defaults].join('\n')}\n`)
     const server = spawn(program, ['-D', '-e', '-f', file], { stdio: ['ignore', 'ignore', 'pipe'] })
     cleanUp.push(() => server.kill())
     await once(server.stderr, 'data')
@@ -97,10 +97,10 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
     rmSync(home, { recursive: true })
   })
 
-  const to = (host: string, more: Record<string, unknown> = {}) =>
-    endpoint.parse({ kind: 'ssh', host, user, socket: join(home, 'docker.sock'), ...more })
-  const test = (...where: Parameters<typeof to>) =>
-    testConnection(to(...where), { hops: [] }, localDeps(home), never)
+  const to = (host: string, overrides: Record<string, unknown> = {}) =>
+    endpoint.parse({ kind: 'ssh', host, user, socket: join(home, 'docker.sock'), ...overrides })
+  const test = (...args: Parameters<typeof to>) =>
+    testConnection(to(...args), { hops: [] }, localDeps(home), never)
 
   it('reaches Docker with a certificate, directly and through a jump host', async () => {
     for (const jump of [[], [{ host: 'corp', user }]])
@@ -206,22 +206,22 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       await link.ready(never)
       return link
     }
-    const timesAsked = (): number => readFileSync(join(home, 'asked'), 'utf8').length
+    const countPrompts = (): number => readFileSync(join(home, 'asked'), 'utf8').length
 
     it.each([
       ['the agent', { host: 'coded', auth: { kind: 'agent' } }],
       ['a key file', { host: 'coded', auth: { kind: 'key', path: '~/plain' } }],
       ['a certificate', { host: 'codedCorp' }],
       ['the agent, as a jump host', { host: 'inner', jump: [{ host: 'coded', user }] }],
-    ])('prompts only once for all connections, with %s', async (_, { host: name, ...more }) => {
-      const target = to(name, more)
+    ])('prompts only once for all connections, with %s', async (_, { host: name, ...overrides }) => {
+      const target = to(name, overrides)
       await connect(target, '123456')
       const host = openHost(agentDeps())(target, { hops: [] })
       opened.push(host)
       const shell = await host.shell(never)
-      expect(await shell.must('echo in', { signal: never })).toBe('in\n')
+      expect(await shell.runOrThrow('echo in', { signal: never })).toBe('in\n')
       expect((await host.engine(never)).engineVersion).toBe('28.5.1')
-      expect(timesAsked()).toBe(1)
+      expect(countPrompts()).toBe(1)
     })
 
     it('closing a host stops its scripts but keeps the shared session open', async () => {
@@ -235,19 +235,19 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       await host.close()
       await vi.waitFor(() => expect(() => process.kill(pid, 0)).toThrow(), 10_000)
       expect(await link.engine().docker.info()).toMatchObject({ Name: 'fake' })
-      expect(timesAsked()).toBe(1)
+      expect(countPrompts()).toBe(1)
     })
 
     it('does not prompt again if the session survives a network outage', async () => {
-      const line = await startLine(ports.get('coded') ?? 0)
-      cleanUp.push(() => line.close())
-      const at = { port: line.port, hostKeys: [readFileSync(join(home, 'host.pub'), 'utf8')] }
+      const proxy = await startProxy(ports.get('coded') ?? 0)
+      cleanUp.push(() => proxy.close())
+      const at = { port: proxy.port, hostKeys: [readFileSync(join(home, 'host.pub'), 'utf8')] }
       const link = await connect(endpointAt(at, { user, socket: join(home, 'docker.sock') }), '123456')
-      line.cut()
+      proxy.cut()
       await vi.waitFor(() => expect(link.state.state).toBe('reconnecting'), 15_000)
-      line.heal()
+      proxy.heal()
       await vi.waitFor(() => expect(link.state.state).toBe('connected'), 15_000)
-      expect(timesAsked()).toBe(1)
+      expect(countPrompts()).toBe(1)
     }, 40_000)
 
     it('prompts again after the session closes, once for two concurrent connections', async () => {
@@ -255,7 +255,7 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
       const first = await connect(target, '123456')
       await first.close()
       await Promise.all([connect(target, '123456'), connect(target, '123456')])
-      expect(timesAsked()).toBe(2)
+      expect(countPrompts()).toBe(2)
     })
   })
 
@@ -288,15 +288,15 @@ describe.skipIf(!existsSync(sshd))('sshd', () => {
 })
 
 /** Starts a TCP proxy to a local port that can simulate an unplugged cable. */
-async function startLine(to: number) {
+async function startProxy(to: number) {
   const pairs = new Set<readonly [net.Socket, net.Socket]>()
   let isCut = false
-  const server = net.createServer((near) => {
-    const far = net.connect(to, '127.0.0.1')
-    const pair = [near, far] as const
+  const server = net.createServer((client) => {
+    const upstream = net.connect(to, '127.0.0.1')
+    const pair = [client, upstream] as const
     pairs.add(pair)
     for (const end of pair) end.on('error', () => {}).once('close', () => pairs.delete(pair))
-    if (!isCut) near.pipe(far).pipe(near)
+    if (!isCut) client.pipe(upstream).pipe(client)
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -305,14 +305,14 @@ async function startLine(to: number) {
     port: typeof at === 'object' && at ? at.port : 0,
     cut: () => {
       isCut = true
-      for (const [near, far] of pairs) {
-        near.unpipe(far)
-        far.unpipe(near)
+      for (const [client, upstream] of pairs) {
+        client.unpipe(upstream)
+        upstream.unpipe(client)
       }
     },
     heal: () => {
       isCut = false
-      for (const [near, far] of pairs) near.pipe(far).pipe(near)
+      for (const [client, upstream] of pairs) client.pipe(upstream).pipe(client)
     },
     close: () => {
       for (const pair of pairs) for (const end of pair) end.destroy()
@@ -346,8 +346,8 @@ function securityKey() {
     const dataAt = 5 + request.readUInt32BE(1)
     const data = request.subarray(dataAt + 4, dataAt + 4 + request.readUInt32BE(dataAt))
     const touched = Buffer.from([1, 0, 0, 0, 7]) // flags and counter
-    const proof = sign(null, Buffer.concat([sha256('ssh:'), touched, sha256(data)]), privateKey)
-    return string(Buffer.concat([string(skType), string(proof), touched]))
+    const signature = sign(null, Buffer.concat([sha256('ssh:'), touched, sha256(data)]), privateKey)
+    return string(Buffer.concat([string(skType), string(signature), touched]))
   }
   const reply = (request: Buffer): Buffer => {
     if (request[0] === 11)
@@ -357,14 +357,14 @@ function securityKey() {
   return {
     blob,
     answer: (socket: net.Socket): void => {
-      let waiting = Buffer.alloc(0)
+      let buffered = Buffer.alloc(0)
       socket.on('error', () => {})
       socket.on('data', (chunk: Buffer) => {
-        waiting = Buffer.concat([waiting, chunk])
-        while (waiting.length >= 4 && waiting.length >= 4 + waiting.readUInt32BE(0)) {
-          const end = 4 + waiting.readUInt32BE(0)
-          socket.write(string(reply(waiting.subarray(4, end))))
-          waiting = waiting.subarray(end)
+        buffered = Buffer.concat([buffered, chunk])
+        while (buffered.length >= 4 && buffered.length >= 4 + buffered.readUInt32BE(0)) {
+          const end = 4 + buffered.readUInt32BE(0)
+          socket.write(string(reply(buffered.subarray(4, end))))
+          buffered = buffered.subarray(end)
         }
       })
     },

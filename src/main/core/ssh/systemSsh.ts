@@ -11,22 +11,22 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runProcess, startProcess, stopProcessTree } from '../platform/processes.ts'
 import type { HopClient } from './hopClient.ts'
 import type { HostKey } from './hostKeys.ts'
-import type { Ask, LinkDeps } from '../endpoints/linkDeps.ts'
+import type { PromptUser, LinkDeps } from '../endpoints/linkDeps.ts'
 import { PipeChannel } from './pipeChannel.ts'
-import { usualAgent, type SshSettings } from './sshSettings.ts'
+import { DEFAULT_AGENT, type SshSettings } from './sshSettings.ts'
 
-type Facts = Pick<LinkDeps, 'env' | 'platform'>
+type SystemSshDeps = Pick<LinkDeps, 'env' | 'platform'>
 
 /** Describes the credentials that only ssh can use. Like ssh, looks for a certificate next to each key. */
-export async function onlyForSsh(
+export async function findSystemSshCredentials(
   { identityFiles, certificateFiles, identityAgent }: SshSettings,
   securityKeys: readonly string[],
-  { env }: Facts,
+  { env }: SystemSshDeps,
 ): Promise<readonly string[]> {
-  const beside = identityFiles.map((file) => `${file}-cert.pub`)
+  const adjacent = identityFiles.map((file) => `${file}-cert.pub`)
   const certificates: string[] = []
-  for (const file of new Set([...certificateFiles, ...beside]))
-    if (await isThere(file)) certificates.push(`the certificate ${basename(file)}`)
+  for (const file of new Set([...certificateFiles, ...adjacent]))
+    if (await exists(file)) certificates.push(`the certificate ${basename(file)}`)
   return [
     ...certificates,
     ...securityKeys.map((file) => `the security key ${basename(file)}`),
@@ -34,14 +34,14 @@ export async function onlyForSsh(
   ]
 }
 
-const isThere = (file: string): Promise<boolean> =>
+const exists = (file: string): Promise<boolean> =>
   access(file).then(
     () => true,
     () => false,
   )
 
 /** Uses ssh-add, because ssh2 omits agent keys that it does not support. */
-async function specialKeysOf(agent: string | null, env: Facts['env']): Promise<readonly string[]> {
+async function specialKeysOf(agent: string | null, env: SystemSshDeps['env']): Promise<readonly string[]> {
   if (agent === null) return []
   const result = await runProcess(['ssh-add', '-L'], { env: withAgent(agent, env), timeoutMs: 2000 }).catch(
     () => null,
@@ -53,11 +53,11 @@ async function specialKeysOf(agent: string | null, env: Facts['env']): Promise<r
   ]
 }
 
-const withAgent = (agent: string, env: Facts['env']): NodeJS.ProcessEnv =>
-  agent === usualAgent ? { ...env } : { ...env, SSH_AUTH_SOCK: agent }
+const withAgent = (agent: string, env: SystemSshDeps['env']): NodeJS.ProcessEnv =>
+  agent === DEFAULT_AGENT ? { ...env } : { ...env, SSH_AUTH_SOCK: agent }
 
 /** Allows time to touch a security key. */
-const longestMs = 30_000
+const LOGIN_TIMEOUT_MS = 30_000
 
 export interface SystemLogin {
   readonly name: string
@@ -70,7 +70,7 @@ export interface SystemLogin {
   /** The result of `findSystemSshCredentials`. */
   readonly proofs: readonly string[]
   /** Null if the user cannot be prompted. */
-  readonly ask: Ask | null
+  readonly ask: PromptUser | null
   /** True if a prompt can only be a second factor after a key. Otherwise prompts are disabled. */
   readonly asksNext: boolean
 }
@@ -80,40 +80,40 @@ export interface SystemLogin {
  * to it as a local port, so jump hosts and ProxyCommand work as they do with ssh2. Prompts use SSH_ASKPASS.
  * @throws AppError ssh.authFailed, ssh.keyUnsupported, or the signal's reason
  */
-export async function logInBySystem(
+export async function logInWithSystemSsh(
   login: SystemLogin,
   stream: Duplex,
-  deps: Facts,
+  deps: SystemSshDeps,
   signal: AbortSignal,
 ): Promise<HopClient> {
-  const refused = (code: 'ssh.authFailed' | 'ssh.keyUnsupported', why: string): AppError =>
-    new AppError(code, `Cannot log in to ${login.name} with ${login.proofs.join(' and ')}: ${why}.`, {
+  const createError = (code: 'ssh.authFailed' | 'ssh.keyUnsupported', reason: string): AppError =>
+    new AppError(code, `Cannot log in to ${login.name} with ${login.proofs.join(' and ')}: ${reason}.`, {
       hint: 'Run ssh -v in a terminal for details. If the key has a passphrase, first add it to the SSH agent with ssh-add.',
       details: { hop: login.index },
     })
   if (deps.platform === 'win32')
-    throw refused('ssh.keyUnsupported', 'ssh on Windows cannot share its connection with other programs')
+    throw createError('ssh.keyUnsupported', 'ssh on Windows cannot share its connection with other programs')
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-'))
   const control = ['-F', 'none', '-o', fileOption('ControlPath', join(folder, 'c'))]
-  const entrance = net.createServer({ noDelay: true }, (socket) => {
-    entrance.close()
+  const relay = net.createServer({ noDelay: true }, (socket) => {
+    relay.close()
     pipeline(socket, stream, socket, () => {})
   })
   try {
     const knownHosts = join(folder, 'known_hosts')
     await writeFile(knownHosts, `${target} ${login.hostKey.type} ${login.hostKey.base64}\n`, { mode: 0o600 })
-    entrance.listen(0, '127.0.0.1')
-    await once(entrance, 'listening')
-    const at = entrance.address()
+    relay.listen(0, '127.0.0.1')
+    await once(relay, 'listening')
+    const at = relay.address()
     const port = typeof at === 'object' && at ? at.port : 0
-    const words = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
-    const env = withAgent(login.settings.identityAgent ?? usualAgent, deps.env)
-    const asking = login.ask && login.asksNext ? await prepareQuestions(folder, deps) : null
-    const master = startProcess(['ssh', ...words], { env: { ...env, ...asking?.env } })
+    const args = [...control, ...masterOptions(login, knownHosts), '-p', String(port), '--', '127.0.0.1']
+    const env = withAgent(login.settings.identityAgent ?? DEFAULT_AGENT, deps.env)
+    const askpass = login.ask && login.asksNext ? await createAskpass(folder, deps) : null
+    const master = startProcess(['ssh', ...args], { env: { ...env, ...askpass?.env } })
     master.stdin.end()
-    const givenUp = new AbortController()
-    const tooLong = new AbortController()
-    const startClock = (): NodeJS.Timeout => setTimeout(() => tooLong.abort(), longestMs)
+    const canceled = new AbortController()
+    const timeout = new AbortController()
+    const startClock = (): NodeJS.Timeout => setTimeout(() => timeout.abort(), LOGIN_TIMEOUT_MS)
     let clock = startClock()
     const answer = async (text: string): Promise<void> => {
       clearTimeout(clock)
@@ -122,38 +122,38 @@ export async function logInBySystem(
         const answers = await login.ask?.({ host: login.host, title: '', prompts })
         if (!answers) throw new AppError('cancelled', `The login prompt for ${login.name} was not answered.`)
         clock = startClock()
-        await asking?.answer(answers[0] ?? '')
+        await askpass?.answer(answers[0] ?? '')
       } catch (error) {
-        givenUp.abort(error)
+        canceled.abort(error)
       }
     }
-    let said = ''
+    let output = ''
     master.stderr.on('data', (chunk: Buffer) => {
-      said = (said + chunk.toString('utf8')).slice(-2000)
-      const [whole, text] = asking?.pattern.exec(said) ?? []
+      output = (output + chunk.toString('utf8')).slice(-2000)
+      const [whole, text] = askpass?.pattern.exec(output) ?? []
       if (whole === undefined || text === undefined) return
-      said = said.replace(whole, '')
+      output = output.replace(whole, '')
       void answer(text)
     })
     const ended = new Promise<string>((resolve) => {
       master.once('error', () => resolve('ssh is not installed on this computer'))
-      master.once('close', () => resolve(reasonIn(said)))
+      master.once('close', () => resolve(extractReason(output)))
     })
     // Stop the whole tree, including a waiting askpass script.
     const stop = (): void => stopProcessTree(master, deps)
-    const limited = AbortSignal.any([signal, givenUp.signal, tooLong.signal])
+    const limited = AbortSignal.any([signal, canceled.signal, timeout.signal])
     limited.addEventListener('abort', stop, { once: true })
     // LocalCommand prints a line after the login.
     const failure = await Promise.race([once(master.stdout, 'data').then(() => null), ended])
     limited.removeEventListener('abort', stop)
     clearTimeout(clock)
     signal.throwIfAborted()
-    givenUp.signal.throwIfAborted()
-    if (failure !== null) throw refused('ssh.authFailed', limited.aborted ? 'the login timed out' : failure)
+    canceled.signal.throwIfAborted()
+    if (failure !== null) throw createError('ssh.authFailed', limited.aborted ? 'the login timed out' : failure)
     void ended.then(() => rm(folder, { recursive: true, force: true }))
     return clientOf({ folder, control, env, ended, stop, stream })
   } catch (error) {
-    entrance.close()
+    relay.close()
     stream.destroy()
     await rm(folder, { recursive: true, force: true })
     throw error
@@ -166,7 +166,7 @@ const target = 'target'
 /** Quotes the path and escapes `%`, so that ssh does not expand it as a token. */
 const fileOption = (name: string, path: string): string => `${name}="${path.replaceAll('%', '%%')}"`
 
-interface Questions {
+interface Askpass {
   readonly env: NodeJS.ProcessEnv
   /** Matches a prompt in ssh's stderr. */
   readonly pattern: RegExp
@@ -174,7 +174,7 @@ interface Questions {
 }
 
 /** Creates an askpass script that prints the prompt to ssh's stderr and reads the answer from a named pipe. */
-async function prepareQuestions(folder: string, deps: Facts): Promise<Questions> {
+async function createAskpass(folder: string, deps: SystemSshDeps): Promise<Askpass> {
   const program = join(folder, 'ask')
   const pipe = join(folder, 'answer')
   const mark = randomUUID()
@@ -220,8 +220,8 @@ const masterOptions = ({ user, settings, ask, asksNext }: SystemLogin, knownHost
   ].flatMap((option) => ['-o', option]),
 ]
 
-const reasonIn = (said: string): string => {
-  const lines = said.trim().split(/\r?\n/)
+const extractReason = (output: string): string => {
+  const lines = output.trim().split(/\r?\n/)
   return (lines.at(-1) || 'ssh exited').replace(/^.*?127\.0\.0\.1: /, '').replace(/\.$/, '')
 }
 
@@ -237,37 +237,37 @@ interface Master {
 
 function clientOf({ folder, control: options, env, ended, stop, stream }: Master): HopClient {
   // ProxyCommand=false stops ssh from connecting to a host named "target" if the master has exited.
-  const through = (words: readonly string[]) => {
-    const all = [...options, '-q', '-o', 'ProxyCommand=false', ...words]
+  const spawnViaMaster = (args: readonly string[]) => {
+    const all = [...options, '-q', '-o', 'ProxyCommand=false', ...args]
     return startProcess(['ssh', ...all], { env })
   }
   const sockets = new Map<string, Promise<string>>()
   /** A local socket that is forwarded to a socket or port of the server. */
-  const socketTo = (place: string): Promise<string> => {
-    const known = sockets.get(place)
+  const socketTo = (destination: string): Promise<string> => {
+    const known = sockets.get(destination)
     if (known) return known
     const path = join(folder, `s${sockets.size}`)
-    const made = control('-O', 'forward', '-L', `${path}:${place}`).then(() => path)
-    sockets.set(place, made)
-    return made
+    const pending = control('-O', 'forward', '-L', `${path}:${destination}`).then(() => path)
+    sockets.set(destination, pending)
+    return pending
   }
-  const control = (...words: string[]): Promise<void> =>
+  const control = (...args: string[]): Promise<void> =>
     new Promise((resolve, reject) => {
-      const child = through([...words, target])
+      const child = spawnViaMaster([...args, target])
       child.once('error', reject)
       child.once('close', (code) =>
         code === 0 ? resolve() : reject(new Error('ssh could not set up forwarding')),
       )
     })
-  const forward = async (place: string, signal: AbortSignal): Promise<PipeChannel> => {
-    const socket = net.connect(await socketTo(place))
+  const forward = async (destination: string, signal: AbortSignal): Promise<PipeChannel> => {
+    const socket = net.connect(await socketTo(destination))
     await once(socket, 'connect', { signal })
     const closed = new Promise<undefined>((resolve) => socket.once('close', () => resolve(undefined)))
     return new PipeChannel({ readable: socket, writable: socket, ended: closed, end: () => socket.destroy() })
   }
-  const run = (words: readonly string[], signal: AbortSignal): PipeChannel => {
+  const run = (args: readonly string[], signal: AbortSignal): PipeChannel => {
     signal.throwIfAborted()
-    const child = through(words)
+    const child = spawnViaMaster(args)
     const status = new Promise<number | null>((resolve) => {
       child.once('error', () => resolve(null))
       child.once('close', resolve)
@@ -291,20 +291,20 @@ function clientOf({ folder, control: options, env, ended, stop, stream }: Master
       const path = join(folder, `r${port}`)
       const server = net.createServer(onConnection).listen(path)
       await once(server, 'listening')
-      const place = `127.0.0.1:${port}:${path}`
+      const destination = `127.0.0.1:${port}:${path}`
       try {
-        await control('-O', 'forward', '-R', place)
+        await control('-O', 'forward', '-R', destination)
       } catch (error) {
         server.close()
         throw error
       }
       return () => {
         server.close()
-        control('-O', 'cancel', '-R', place).catch(() => {})
+        control('-O', 'cancel', '-R', destination).catch(() => {})
       }
     },
     // ssh sends its own keepalives (ServerAliveInterval), so any incoming data counts as a response.
-    ping: (onAnswer) => void stream.once('data', onAnswer),
+    ping: (onResponse) => void stream.once('data', onResponse),
     onEnd: (listener) => void ended.then(() => listener()),
     end: stop,
     destroy: stop,

@@ -23,7 +23,7 @@ export function openTcp(
       keepAlive: true,
       autoSelectFamilyAttemptTimeout: 2000,
     })
-    const where = hostAndPort(host, port)
+    const address = hostAndPort(host, port)
     const fail = (error: unknown): void => {
       clearTimeout(timer)
       attempt.signal.removeEventListener('abort', onAbort)
@@ -35,11 +35,11 @@ export function openTcp(
     const onAbort = (): void => fail(attempt.signal.reason)
     const timer = setTimeout(() => {
       const seconds = Math.round(attempt.tcpTimeoutMs / 1000)
-      fail(unreachable(`${where} is not responding (waited ${seconds} s).`, 'timeout'))
+      fail(unreachable(`${address} is not responding (waited ${seconds} s).`, 'timeout'))
     }, attempt.tcpTimeoutMs)
     attempt.signal.addEventListener('abort', onAbort, { once: true })
     if (attempt.signal.aborted) return onAbort()
-    socket.once('error', (error) => fail(tcpFailure(error, host, where, platform)))
+    socket.once('error', (error) => fail(toTcpError(error, host, address, platform)))
     socket.once('connect', () => {
       clearTimeout(timer)
       attempt.signal.removeEventListener('abort', onAbort)
@@ -50,20 +50,20 @@ export function openTcp(
   })
 }
 
-function tcpFailure(error: Error, host: string, where: string, platform: NodeJS.Platform): AppError {
+function toTcpError(error: Error, host: string, address: string, platform: NodeJS.Platform): AppError {
   const code = 'code' in error ? error.code : undefined
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN')
     return unreachable(`The hostname ${host} cannot be resolved.`, 'name', error)
   if (code === 'ECONNREFUSED')
     return unreachable(
-      `${where} refused the connection: nothing is listening on that port.`,
+      `${address} refused the connection: nothing is listening on that port.`,
       'refused',
       error,
     )
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH' || code === 'EHOSTDOWN')
-    return unreachable(`There is no route to ${where}.`, 'route', error, localNetworkHint(error, platform))
-  if (code === 'ETIMEDOUT') return unreachable(`${where} is not responding.`, 'timeout', error)
-  return unreachable(`${where} cannot be reached: ${error.message}.`, 'other', error)
+    return unreachable(`There is no route to ${address}.`, 'route', error, localNetworkHint(error, platform))
+  if (code === 'ETIMEDOUT') return unreachable(`${address} is not responding.`, 'timeout', error)
+  return unreachable(`${address} cannot be reached: ${error.message}.`, 'other', error)
 }
 
 const unreachable = (message: string, reason: string, cause?: unknown, hint?: string): AppError =>

@@ -1,8 +1,8 @@
 // Reads the progress of a root CA rotation: which nodes have a certificate from the new CA.
 import { z } from 'zod'
 import type { Engine } from '../docker/engine.ts'
-import { askJson } from '../docker/ask.ts'
-import { flag, listOf, parseRecord, text, whole } from '../docker/fields.ts'
+import { requestJson } from '../docker/ask.ts'
+import { flag, parseList, parseRecord, text, numberOrZero } from '../docker/fields.ts'
 
 export interface CaRotation {
   readonly rotating: boolean
@@ -24,7 +24,7 @@ export interface CaNode {
 
 const tlsInfo = z.object({ TrustRoot: text, CertIssuerPublicKey: text }).nullish()
 const swarmRecord = z.object({
-  Spec: z.object({ CAConfig: z.object({ ForceRotate: whole }).nullish() }).nullish(),
+  Spec: z.object({ CAConfig: z.object({ ForceRotate: numberOrZero }).nullish() }).nullish(),
   TLSInfo: tlsInfo,
   RootRotationInProgress: flag,
 })
@@ -37,8 +37,8 @@ const nodeRecord = z.object({
 /** GET /swarm and GET /nodes. @throws AppError `swarm.*` */
 export async function readCaRotation(engine: Engine, signal: AbortSignal): Promise<CaRotation> {
   const [rawSwarm, rawNodes] = await Promise.all([
-    askJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
-    askJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
+    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
+    requestJson(engine, { path: '/nodes', about: 'the nodes' }, signal),
   ])
   const swarm = parseRecord(swarmRecord, rawSwarm, 'the swarm')
   return {
@@ -46,7 +46,7 @@ export async function readCaRotation(engine: Engine, signal: AbortSignal): Promi
     round: swarm.Spec?.CAConfig?.ForceRotate ?? 0,
     trustRoot: swarm.TLSInfo?.TrustRoot ?? '',
     issuer: swarm.TLSInfo?.CertIssuerPublicKey ?? '',
-    nodes: listOf(rawNodes, 'the nodes').map((raw) => {
+    nodes: parseList(rawNodes, 'the nodes').map((raw) => {
       const node = parseRecord(nodeRecord, raw, 'a node')
       return {
         id: node.ID,

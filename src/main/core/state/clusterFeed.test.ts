@@ -9,7 +9,7 @@ import {
   type FakeEngine,
 } from '../../../testing/engine/fakeEngine.ts'
 import { FakeLink } from '../../../testing/state/fakeLink.ts'
-import { glance } from './health/glance.ts'
+import { summarizeCluster } from './health/glance.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import networks from '../../../testing/data/engine/networks.json' with { type: 'json' }
@@ -21,7 +21,7 @@ import { sleep, startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-const well = { '/info': info, '/swarm': swarm, '/nodes': nodes, '/services': services, '/networks': networks }
+const healthyBodies = { '/info': info, '/swarm': swarm, '/nodes': nodes, '/services': services, '/networks': networks }
 const web = services.filter((each) => each.Spec.Name === 'read_web')
 const [webId = ''] = web.map((each) => each.ID)
 const event = (action: string, id: string): object => ({
@@ -35,18 +35,18 @@ const event = (action: string, id: string): object => ({
 let fake: FakeEngine
 let link: FakeLink
 let feed: ClusterFeed
-let ending: AbortController
+let controller: AbortController
 
 beforeEach(async () => {
   fake = await fakeEngine(
-    bodiesByPath({ ...well, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) }),
+    bodiesByPath({ ...healthyBodies, '/services': web, '/tasks': tasks.filter((t) => t.ServiceID === webId) }),
   )
   link = new FakeLink(fake.engine)
   feed = new ClusterFeed(link, () => {})
-  ending = new AbortController()
+  controller = new AbortController()
 })
 afterEach(async () => {
-  ending.abort()
+  controller.abort()
   feed.close()
   await fake.close()
 })
@@ -56,7 +56,7 @@ const streams = (): string[] => fake.urls().filter((each) => each.startsWith('/e
 function collect(): ClusterChange[] {
   const changes: ClusterChange[] = []
   const watching = async (): Promise<void> => {
-    for await (const change of feed.watch(ending.signal)) changes.push(change)
+    for await (const change of feed.watch(controller.signal)) changes.push(change)
   }
   void watching()
   return changes
@@ -67,7 +67,7 @@ describe('the cluster feed', () => {
     const changes = collect()
     await eventually(() => expect(changes[0]).toMatchObject({ reset: true, synced: false }))
     link.connect()
-    const state = await feed.synced(ending.signal)
+    const state = await feed.synced(controller.signal)
     expect(state.nodes.size).toBe(3)
     expect([...state.services.values()][0]?.name).toBe('read_web')
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
@@ -77,7 +77,7 @@ describe('the cluster feed', () => {
 
   it('requests the full task list once and never polls it', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     await eventually(
       () => expect(fake.urls().filter((each) => each.startsWith('/services')).length).toBeGreaterThan(2),
       8000,
@@ -94,12 +94,12 @@ describe('the cluster feed', () => {
       late.promise.then((body) => ({ body })),
     )
     link.connect()
-    const early = await feed.current(ending.signal)
+    const early = await feed.current(controller.signal)
     expect([...early.services.values()]).toMatchObject([{ name: 'read_web', health: 'running' }])
     expect(early).toMatchObject({ synced: false, tasks: new Map() })
     await eventually(() => expect(changes.at(-1)).toMatchObject({ synced: false, services: [{ id: webId }] }))
     late.resolve(tasks.filter((t) => t.ServiceID === webId))
-    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
+    expect((await feed.synced(controller.signal)).tasks.size).toBeGreaterThan(0)
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, synced: true }))
   })
 
@@ -107,14 +107,14 @@ describe('the cluster feed', () => {
     const counts = { RunningTasks: 30_000, DesiredTasks: 30_000 }
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, Nodes: 500 } } })
     fake.stub('/services', { body: web.map((each) => ({ ...each, ServiceStatus: counts })) })
-    let askedBefore: readonly string[] | undefined
+    let earlierUrls: readonly string[] | undefined
     feed.onDifference((change) => {
-      if (change.services?.length === 1) askedBefore ??= fake.urls()
+      if (change.services?.length === 1) earlierUrls ??= fake.urls()
     })
     link.connect()
-    expect((await feed.synced(ending.signal)).tasks.size).toBeGreaterThan(0)
-    expect(askedBefore).toContain('/services?status=true')
-    expect(askedBefore).not.toContain('/tasks')
+    expect((await feed.synced(controller.signal)).tasks.size).toBeGreaterThan(0)
+    expect(earlierUrls).toContain('/services?status=true')
+    expect(earlierUrls).not.toContain('/tasks')
     expect(fake.urls()).toContain('/tasks')
   })
 
@@ -127,7 +127,7 @@ describe('the cluster feed', () => {
       })
       fake.stub('/nodes', { body: all })
     }
-    const asked = (): string[] => fake.urls().filter((each) => each.startsWith('/tasks'))
+    const requests = (): string[] => fake.urls().filter((each) => each.startsWith('/tasks'))
     beforeEach(() => {
       const ServiceStatus = { RunningTasks: 300, DesiredTasks: 300 }
       const settled = Array.from({ length: 80 }, (_, at) => ({
@@ -142,15 +142,15 @@ describe('the cluster feed', () => {
 
     it('evaluates health without the tasks of stable services, and loads them on demand', async () => {
       link.connect()
-      const state = await feed.glanced(ending.signal)
-      expect(glance('large', state)).toMatchObject({
+      const state = await feed.partiallySynced(controller.signal)
+      expect(summarizeCluster('large', state)).toMatchObject({
         overall: 'healthy',
         figures: { phases: { running: 24_003 } },
       })
-      expect(asked()).not.toContain('/tasks')
+      expect(requests()).not.toContain('/tasks')
       const changes = collect()
-      expect((await feed.synced(ending.signal)).partial).toBeUndefined()
-      expect(asked()).toContain('/tasks')
+      expect((await feed.synced(controller.signal)).partial).toBeUndefined()
+      expect(requests()).toContain('/tasks')
       await eventually(() => expect(changes.at(-1)?.synced).toBe(true))
       expect(changes[0]).toMatchObject({ reset: true, synced: false })
     })
@@ -160,18 +160,18 @@ describe('the cluster feed', () => {
       async (when) => {
         if (when === 'before') serve(lost)
         link.connect()
-        await feed.glanced(ending.signal)
+        await feed.partiallySynced(controller.signal)
         serve(lost)
         feed.refresh()
         await eventually(() => expect(feed.state.services.get(webId)?.running).toBe(2))
-        expect(asked()).not.toContain('/tasks')
+        expect(requests()).not.toContain('/tasks')
       },
     )
   })
 
   it('publishes a change right after its event, without unchanged records', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const changes = collect()
     await eventually(() => expect(changes).toHaveLength(1))
     const changed = structuredClone(web)
@@ -190,7 +190,7 @@ describe('the cluster feed', () => {
 
   it('detects a change from the task counts, without an event', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const changed = structuredClone(web)
     for (const each of changed) each.ServiceStatus.RunningTasks = 1
     const ended = structuredClone(tasks.filter((t) => t.ServiceID === webId))
@@ -203,44 +203,44 @@ describe('the cluster feed', () => {
 
   it('keeps the state while disconnected and resyncs afterward', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const changes = collect()
     const error = { code: 'link.lost', message: 'The link broke.', hint: '', retryable: true } as const
     const since = new Date().toISOString()
-    const away = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
-    link.become({ state: 'reconnecting', ...away })
-    await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'link.lost' })
+    const outage = { since, lastLiveAt: since, attempt: 1, nextTryAt: null, error }
+    link.become({ state: 'reconnecting', ...outage })
+    await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'link.lost' })
     expect(feed.state.services.size).toBe(1)
     await eventually(() => expect(changes.at(-1)?.link).toMatchObject({ state: 'reconnecting' }))
     fake.stub('/services', { body: [] })
     link.connect()
-    expect((await feed.synced(ending.signal)).services.size).toBe(0)
+    expect((await feed.synced(controller.signal)).services.size).toBe(0)
     await eventually(() => expect(changes.at(-1)).toMatchObject({ reset: true, services: [] }))
   })
 
   it('resumes a closed event stream from the last event, without a full resync', async () => {
     const past = event('update', webId)
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     fake.emit(past)
-    const heard = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
+    const sinceParam = `since=${(Math.floor(Number(Reflect.get(past, 'timeNano')) / 1e6) / 1000).toFixed(3)}`
     await eventually(() => expect(streams()).toHaveLength(1))
     await sleep(200)
     fake.stub('/nodes', { body: nodes.slice(0, 2) })
     fake.dropStreams()
     await eventually(() => expect(feed.state.nodes.size).toBe(2))
-    expect(streams()[1]).toContain(heard)
+    expect(streams()[1]).toContain(sinceParam)
     expect(fake.urls().filter((each) => each === '/tasks')).toHaveLength(1)
     expect(feed.state.problem).toBeNull()
   })
 
   it('backs off if the event stream keeps closing, and continues to poll', async () => {
     link.connect()
-    await feed.synced(ending.signal)
-    const cutting = setInterval(() => fake.dropStreams(), 10)
+    await feed.synced(controller.signal)
+    const dropTimer = setInterval(() => fake.dropStreams(), 10)
     const before = fake.urls().filter((each) => each.startsWith('/services')).length
     await sleep(4000)
-    clearInterval(cutting)
+    clearInterval(dropTimer)
     // With delays of 0.3, 0.6, 1.2 and 2.4 s, at most four retries fit. A fixed 0.3 s would allow a dozen.
     expect(streams().length).toBeGreaterThan(2)
     expect(streams().length).toBeLessThan(7)
@@ -252,7 +252,7 @@ describe('the cluster feed', () => {
   it('reports why the swarm cannot be read, and recovers automatically', async () => {
     fake.stub('/info', { body: { ...info, Swarm: { ...info.Swarm, LocalNodeState: 'locked' } } })
     link.connect()
-    await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
+    await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.locked' })
     expect(feed.state.problem?.code).toBe('swarm.locked')
     fake.stub('/info', { body: info })
     await eventually(() => expect(feed.state).toMatchObject({ problem: null, synced: true }))
@@ -264,21 +264,21 @@ describe('the cluster feed', () => {
     it('detects a new swarm immediately and never returns the old error', async () => {
       fake.stub('/info', { body: none })
       link.connect()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       const changes = collect()
       fake.stub('/info', { body: info })
       feed.reread()
-      expect((await feed.synced(ending.signal)).nodes.size).toBe(3)
+      expect((await feed.synced(controller.signal)).nodes.size).toBe(3)
       await eventually(() => expect(changes.at(-1)).toMatchObject({ problem: null, synced: true }))
     })
 
     it('detects immediately that the node has left the swarm', async () => {
       link.connect()
-      await feed.synced(ending.signal)
+      await feed.synced(controller.signal)
       const changes = collect()
       fake.stub('/info', { body: none })
       feed.reread()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       expect(feed.state).toMatchObject({ synced: false, info: null })
       expect(feed.state.nodes.size).toBe(0)
       await eventually(() => expect(changes.at(-1)?.problem).toMatchObject({ code: 'swarm.none' }))
@@ -287,22 +287,22 @@ describe('the cluster feed', () => {
     it('rejects waiting callers if the problem is unchanged', async () => {
       fake.stub('/info', { body: none })
       link.connect()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       feed.reread()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
     })
 
     it('publishes a persistent problem once, not on every poll', async () => {
       fake.stub('/info', { body: none })
       link.connect()
-      await expect(feed.synced(ending.signal)).rejects.toMatchObject({ code: 'swarm.none' })
+      await expect(feed.synced(controller.signal)).rejects.toMatchObject({ code: 'swarm.none' })
       const changes = collect()
       await eventually(() => expect(changes).toHaveLength(1))
-      for (let look = 0; look < 3; look += 1) {
-        const asked = fake.urls().filter((each) => each === '/info').length
+      for (let poll = 0; poll < 3; poll += 1) {
+        const requests = fake.urls().filter((each) => each === '/info').length
         feed.refresh()
         await eventually(
-          () => expect(fake.urls().filter((each) => each === '/info').length).toBeGreaterThan(asked),
+          () => expect(fake.urls().filter((each) => each === '/info').length).toBeGreaterThan(requests),
           1000,
         )
       }
@@ -320,7 +320,7 @@ describe('the cluster feed', () => {
     feed.close()
     feed = new ClusterFeed(link, () => {}, { restartMs: 1500 })
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const lost = errorResponse(503, 'rpc error: code = Unknown desc = The swarm does not have a leader.')
     fake.stub('/services', lost)
     fake.stub('/swarm', lost)
@@ -336,10 +336,10 @@ describe('the cluster feed', () => {
 
   it('streams the tasks of a watched service, including stopped tasks, until it is removed', async () => {
     link.connect()
-    await feed.synced(ending.signal)
+    await feed.synced(controller.signal)
     const seen: number[] = []
     const watching = (async () => {
-      for await (const list of feed.watchTasks(webId, ending.signal)) seen.push(list.length)
+      for await (const list of feed.watchTasks(webId, controller.signal)) seen.push(list.length)
     })()
     const ofWeb = tasks.filter((each) => each.ServiceID === webId)
     await eventually(() => expect(seen).toEqual([ofWeb.length]))

@@ -5,34 +5,34 @@ import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ClusterChange, SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
-import type { BrokenWay } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { Log } from '../deps.ts'
 import type { Engine } from '../docker/engine.ts'
 import {
   clusterTime,
   emptyClusterState,
-  isWhole,
+  isFullySynced,
   type ClusterState,
   type ServiceBackups,
 } from './clusterState.ts'
-import { mayPass, restarting, restartMs } from './engineRestart.ts'
+import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
 import { changeSource } from './feed/changeSource.ts'
-import { differences, wholePicture } from './feed/clusterChanges.ts'
-import { followCluster, type FollowParts } from './feed/followCluster.ts'
-import type { LiveReading } from './feed/liveReading.ts'
-import type { Picture } from './feed/picture.ts'
-import { Pulse } from '../jobs/pulse.ts'
-import { TaskAgenda } from './feed/taskAgenda.ts'
+import { diffStates, toResetChange } from './feed/clusterChanges.ts'
+import { followCluster, type FollowClusterDeps } from './feed/followCluster.ts'
+import type { ClusterPoller } from './feed/liveReading.ts'
+import type { FeedSnapshot } from './feed/picture.ts'
+import { WakeableTimer } from '../jobs/pulse.ts'
+import { TaskPollScheduler } from './feed/taskAgenda.ts'
 import { noExits, type Exits } from './health/restarts.ts'
-import type { Strain } from './health/strain.ts'
-import { swarmError } from '../docker/swarmError.ts'
+import type { ResourcePressure } from './health/strain.ts'
+import { toSwarmError } from '../docker/swarmError.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** The subset of EngineConnection that the feed uses. */
-export interface FeedLink {
+export interface FeedConnection {
   readonly state: LinkState
   onState(listener: (state: LinkState) => void): () => void
   engine(): Engine
@@ -41,10 +41,10 @@ export interface FeedLink {
 }
 
 /** Retry interval for a cluster that cannot be read. */
-const retryProblem = 5_000
-const retryRestart = 1_000
+const PROBLEM_RETRY_MS = 5_000
+const RESTART_RETRY_MS = 1_000
 /** The cluster counts as watched for this long after a request, because more requests are likely. */
-const interestMs = 30_000
+const WATCHED_FOR_MS = 30_000
 
 export interface FeedOptions {
   /** Whether the connection reached a swarm the last time Swarmdeck ran. */
@@ -52,29 +52,29 @@ export interface FeedOptions {
   /** How long errors that a Docker restart can cause are treated as temporary. */
   readonly restartMs?: number
   /** Loads the task exits that an earlier Swarmdeck run recorded, by service id. */
-  readonly exitsOf?: (swarmId: string) => Picture['exitsOf']
+  readonly exitsOf?: (swarmId: string) => FeedSnapshot['exitsOf']
 }
 /** A round that lasts this long resets the backoff. Each shorter round doubles it. */
-const steady = 10_000
-const longestPause = 10_000
+const STABLE_ROUND_MS = 10_000
+const MAX_BACKOFF_MS = 10_000
 
 export class ClusterFeed {
-  readonly #link: FeedLink
+  readonly #link: FeedConnection
   readonly #log: Log
-  readonly #agenda = new TaskAgenda()
-  readonly #pulse = new Pulse()
+  readonly #scheduler = new TaskPollScheduler()
+  readonly #pulse = new WakeableTimer()
   readonly #listeners = new Set<() => void>()
-  readonly #turnEnds = new Set<() => void>()
+  readonly #pollListeners = new Set<() => void>()
   readonly #watchers = new Set<(change: ClusterChange) => void>()
   readonly #eventListeners = new Set<(event: SwarmEvent | null) => void>()
   readonly #unsubscribe: () => void
-  #picture: Picture
-  #goneAddress: GoneAddress | null = null
-  #strains: readonly Strain[] = []
-  #brokenWays: readonly BrokenWay[] = []
+  #snapshot: FeedSnapshot
+  #goneAddress: LostAddress | null = null
+  #pressures: readonly ResourcePressure[] = []
+  #brokenRoutes: readonly BrokenRoute[] = []
   #shares: readonly MountedShare[] = []
   #backups: ServiceBackups | null = null
-  #live: LiveReading | null = null
+  #poller: ClusterPoller | null = null
   #reading: AbortController | null = null
   /** The engine being read. The connection can fail over to another manager at any time. */
   #engine: Engine | null = null
@@ -85,31 +85,31 @@ export class ClusterFeed {
   /** Early state from the current connection, while the tasks of a large swarm are still loading. */
   #preview: ClusterState | null = null
   /** False if the published problem predates the last reconnect or `reread`. */
-  #judged = false
+  #isProblemCurrent = false
   /** The engine has been a manager, so a "not a manager" error may only mean a restart. */
   #wasManager: boolean
   readonly #restartMs: number
   readonly #earlierExits: NonNullable<FeedOptions['exitsOf']>
   /** When the state was last requested. */
-  #askedAt = performance.now()
+  #requestedAt = performance.now()
   /** When the engine first reported that it is not a manager, from `performance.now()`. */
   #restartsSince: number | null = null
 
   /** Starts reading automatically whenever the connection is up. */
-  constructor(link: FeedLink, log: Log, options: FeedOptions = {}) {
+  constructor(link: FeedConnection, log: Log, options: FeedOptions = {}) {
     this.#wasManager = options.wasManager ?? false
-    this.#restartMs = options.restartMs ?? restartMs
+    this.#restartMs = options.restartMs ?? RESTART_GRACE_MS
     this.#earlierExits = options.exitsOf ?? (() => new Map())
     this.#link = link
     this.#log = log
-    this.#picture = { state: emptyClusterState(link.state), tasksOf: new Map(), exitsOf: new Map() }
+    this.#snapshot = { state: emptyClusterState(link.state), tasksOf: new Map(), exitsOf: new Map() }
     this.#unsubscribe = link.onState((state) => this.#onLink(state))
     if (link.state.state === 'connected') this.#start()
   }
 
   /** An immutable snapshot, replaced on change. */
   get state(): ClusterState {
-    return this.#picture.state
+    return this.#snapshot.state
   }
 
   /** Whether the state was read over the current connection. */
@@ -119,12 +119,12 @@ export class ClusterFeed {
 
   /** The service's restart history. @param serviceId the full id */
   exits(serviceId: string): Exits {
-    return this.#picture.exitsOf.get(serviceId) ?? noExits
+    return this.#snapshot.exitsOf.get(serviceId) ?? noExits
   }
 
   /** Restart histories by service id. Services without any are omitted. */
-  get exitsOf(): Picture['exitsOf'] {
-    return this.#picture.exitsOf
+  get exitsOf(): FeedSnapshot['exitsOf'] {
+    return this.#snapshot.exitsOf
   }
 
   /** The time on the manager's clock, in milliseconds. Task and event timestamps use this clock. */
@@ -143,37 +143,37 @@ export class ClusterFeed {
    * @throws AppError the connection error, or the reason why the swarm cannot be read
    */
   synced(signal: AbortSignal): Promise<ClusterState> {
-    this.#attend()
-    return this.#known(signal, () => (this.#isWhole ? this.state : null))
+    this.#markWatched()
+    return this.#waitForState(signal, () => (this.#isFullySynced ? this.state : null))
   }
 
   /** Like `synced`, but accepts a partial state and does not mark the cluster as watched. */
-  glanced(signal: AbortSignal): Promise<ClusterState> {
-    return this.#known(signal, () => (this.#fresh ? this.state : null))
+  partiallySynced(signal: AbortSignal): Promise<ClusterState> {
+    return this.#waitForState(signal, () => (this.#fresh ? this.state : null))
   }
 
   /** Requests the tasks that a partial snapshot lacks. */
-  complete(): void {
-    if (this.#isWhole || this.#needsAll) return
+  loadAllTasks(): void {
+    if (this.#isFullySynced || this.#needsAll) return
     this.#needsAll = true
-    if (this.#fresh) this.#pulse.beat()
+    if (this.#fresh) this.#pulse.wake()
   }
 
-  get #isWhole(): boolean {
-    return this.#fresh && isWhole(this.state)
+  get #isFullySynced(): boolean {
+    return this.#fresh && isFullySynced(this.state)
   }
 
-  async #known(signal: AbortSignal, known: () => ClusterState | null): Promise<ClusterState> {
-    const changed = new Pulse()
-    const unsubscribe = this.onChange(() => changed.beat())
+  async #waitForState(signal: AbortSignal, getState: () => ClusterState | null): Promise<ClusterState> {
+    const changed = new WakeableTimer()
+    const unsubscribe = this.onChange(() => changed.wake())
     try {
       while (!signal.aborted) {
         const { link, problem } = this.state
         if (link.state === 'failed' || link.state === 'reconnecting') throw AppError.fromData(link.error)
         if (link.state === 'idle')
           throw new AppError('connection.notConnected', 'This connection is not open.')
-        if (link.state === 'connected' && problem !== null && this.#judged) throw AppError.fromData(problem)
-        const state = link.state === 'connected' ? known() : null
+        if (link.state === 'connected' && problem !== null && this.#isProblemCurrent) throw AppError.fromData(problem)
+        const state = link.state === 'connected' ? getState() : null
         if (state !== null) return state
         await changed.wait(60_000, signal)
       }
@@ -188,32 +188,32 @@ export class ClusterFeed {
    * During the first sync of a large swarm, running services use Docker's task counts.
    */
   async current(signal: AbortSignal): Promise<ClusterState> {
-    const asked = performance.now()
-    this.#attend()
-    const turned = new Pulse()
-    const beat = (): void => turned.beat()
+    const requestedAt = performance.now()
+    this.#markWatched()
+    const polled = new WakeableTimer()
+    const beat = (): void => polled.wake()
     const unsubscribe = this.onChange(beat)
-    this.#turnEnds.add(beat)
+    this.#pollListeners.add(beat)
     try {
-      for (let wanted: LiveReading | null = null; ; await turned.wait(60_000, signal)) {
-        const state = await this.#known(signal, () => (this.#fresh ? this.state : this.#preview))
-        const live = this.#live
-        if (live === null || live.isCurrent(asked)) return state
-        if (wanted === live) continue
-        wanted = live
-        live.want({ services: true })
-        this.#pulse.beat()
+      for (let wanted: ClusterPoller | null = null; ; await polled.wait(60_000, signal)) {
+        const state = await this.#waitForState(signal, () => (this.#fresh ? this.state : this.#preview))
+        const poller = this.#poller
+        if (poller === null || poller.isCurrent(requestedAt)) return state
+        if (wanted === poller) continue
+        wanted = poller
+        poller.request({ services: true })
+        this.#pulse.wake()
       }
     } finally {
       unsubscribe()
-      this.#turnEnds.delete(beat)
+      this.#pollListeners.delete(beat)
     }
   }
 
   /** Streams the full state, then coalesced changes, until `signal` aborts. */
   watch(signal: AbortSignal): CoalescedSource<ClusterChange> {
     return changeSource(
-      () => wholePicture(this.state),
+      () => toResetChange(this.state),
       (listener) => this.onDifference(listener),
       signal,
     )
@@ -221,7 +221,7 @@ export class ClusterFeed {
 
   /** Subscribes to changes and marks the cluster as watched. Returns an unsubscribe function. */
   onDifference(listener: (change: ClusterChange) => void): () => void {
-    this.#attend()
+    this.#markWatched()
     this.#watchers.add(listener)
     return () => this.#watchers.delete(listener)
   }
@@ -232,14 +232,14 @@ export class ClusterFeed {
    * @throws AppError `engine.notFound` once the service is removed
    */
   async *watchTasks(serviceId: string, signal: AbortSignal): AsyncGenerator<Task[], void, undefined> {
-    const changed = new Pulse()
-    const unsubscribe = this.onChange(() => changed.beat())
-    this.#agenda.hold(serviceId)
-    this.#pulse.beat()
+    const changed = new WakeableTimer()
+    const unsubscribe = this.onChange(() => changed.wake())
+    this.#scheduler.hold(serviceId)
+    this.#pulse.wake()
     let shown: readonly Task[] | undefined
     try {
       while (!signal.aborted) {
-        const tasks = this.#picture.tasksOf.get(serviceId)
+        const tasks = this.#snapshot.tasksOf.get(serviceId)
         if (this.#fresh && !this.state.services.has(serviceId)) {
           throw new AppError('engine.notFound', `The service ${serviceId} no longer exists.`)
         }
@@ -250,7 +250,7 @@ export class ClusterFeed {
       }
     } finally {
       unsubscribe()
-      this.#agenda.release(serviceId)
+      this.#scheduler.release(serviceId)
     }
   }
 
@@ -264,53 +264,53 @@ export class ClusterFeed {
   }
 
   /** This and the following setters add findings from outside the Docker API. They survive a resync. */
-  setGoneAddress(gone: GoneAddress | null): void {
+  setGoneAddress(gone: LostAddress | null): void {
     if ((this.state.goneAddress ?? null) === gone) return
     this.#goneAddress = gone
-    this.#show({ ...this.#picture, state: { ...this.state, goneAddress: gone } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, goneAddress: gone } })
   }
 
-  setStrains(strains: readonly Strain[]): void {
-    if (isDeepStrictEqual(this.#strains, strains)) return
-    this.#strains = strains
-    this.#show({ ...this.#picture, state: { ...this.state, strains } })
+  setPressures(strains: readonly ResourcePressure[]): void {
+    if (isDeepStrictEqual(this.#pressures, strains)) return
+    this.#pressures = strains
+    this.#publish({ ...this.#snapshot, state: { ...this.state, pressures: strains } })
   }
 
-  setBrokenWays(brokenWays: readonly BrokenWay[]): void {
-    if (isDeepStrictEqual(this.#brokenWays, brokenWays)) return
-    this.#brokenWays = brokenWays
-    this.#show({ ...this.#picture, state: { ...this.state, brokenWays } })
+  setBrokenRoutes(brokenWays: readonly BrokenRoute[]): void {
+    if (isDeepStrictEqual(this.#brokenRoutes, brokenWays)) return
+    this.#brokenRoutes = brokenWays
+    this.#publish({ ...this.#snapshot, state: { ...this.state, brokenRoutes: brokenWays } })
   }
 
   setShares(shares: readonly MountedShare[]): void {
     if (isDeepStrictEqual(this.#shares, shares)) return
     this.#shares = shares
-    this.#show({ ...this.#picture, state: { ...this.state, shares } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, shares } })
   }
 
   setBackups(backups: ServiceBackups | null): void {
     if (isDeepStrictEqual(this.#backups, backups)) return
     this.#backups = backups
-    this.#show({ ...this.#picture, state: { ...this.state, backups } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, backups } })
   }
 
   get #isWatched(): boolean {
-    return this.#watchers.size > 0 || performance.now() - this.#askedAt < interestMs
+    return this.#watchers.size > 0 || performance.now() - this.#requestedAt < WATCHED_FOR_MS
   }
 
   /** An unwatched cluster is polled slowly, so refresh it when a consumer appears. */
-  #attend(): void {
+  #markWatched(): void {
     const wasWatched = this.#isWatched
-    this.#askedAt = performance.now()
-    this.complete()
+    this.#requestedAt = performance.now()
+    this.loadAllTasks()
     if (!wasWatched) this.refresh()
   }
 
   /** Polls immediately, such as after an action. @param serviceId a service whose tasks to poll more often */
   refresh(serviceId?: string): void {
-    if (serviceId !== undefined) this.#agenda.touch(serviceId, Date.now())
-    this.#live?.want({ services: true, nodes: true })
-    this.#pulse.beat()
+    if (serviceId !== undefined) this.#scheduler.touch(serviceId, Date.now())
+    this.#poller?.request({ services: true, nodes: true })
+    this.#pulse.wake()
   }
 
   /**
@@ -332,7 +332,7 @@ export class ClusterFeed {
   #onLink(link: LinkState): void {
     const connected = link.state === 'connected'
     if (!connected) this.#stop()
-    this.#show({ ...this.#picture, state: { ...this.state, link } })
+    this.#publish({ ...this.#snapshot, state: { ...this.state, link } })
     if (!connected) return
     if (this.#reading !== null && this.#link.engine() !== this.#engine) this.#stop()
     if (this.#reading === null) this.#start()
@@ -348,13 +348,13 @@ export class ClusterFeed {
   #stop(): void {
     this.#reading?.abort()
     this.#reading = null
-    this.#readsAnew()
-    this.#judged = false
+    this.#resetSync()
+    this.#isProblemCurrent = false
     this.#restartsSince = null
   }
 
-  #readsAnew(): void {
-    this.#live = null
+  #resetSync(): void {
+    this.#poller = null
     this.#fresh = false
     this.#preview = null
   }
@@ -365,124 +365,124 @@ export class ClusterFeed {
     let shortRounds = 0
     while (!signal.aborted) {
       const followed = { turns: 0 }
-      const began = performance.now()
+      const startedAt = performance.now()
       try {
         const engine = this.#link.engine()
-        await followCluster(engine, this.#parts(followed), signal)
-        if (!signal.aborted) this.#readsAnew()
+        await followCluster(engine, this.#createDeps(followed), signal)
+        if (!signal.aborted) this.#resetSync()
       } catch (error) {
         if (signal.aborted) return
         failures = followed.turns > 0 ? 1 : failures + 1
-        shortRounds = performance.now() - began >= steady ? 0 : shortRounds + 1
-        const problem = swarmError(error, 'the cluster')
+        shortRounds = performance.now() - startedAt >= STABLE_ROUND_MS ? 0 : shortRounds + 1
+        const problem = toSwarmError(error, 'the cluster')
         this.#log('warn', 'reading the cluster failed', { code: problem.code, reason: problem.message })
-        this.#readsAnew()
-        if (this.#mayRestart(problem)) {
-          await this.#pulse.wait(retryRestart, signal)
+        this.#resetSync()
+        if (this.#mayBeRestarting(problem)) {
+          await this.#pulse.wait(RESTART_RETRY_MS, signal)
           continue
         }
-        const lasting = problem.code.startsWith('swarm.') || failures >= 3
-        if (lasting) this.#showProblem(problem)
-        if (lasting) await this.#pulse.wait(retryProblem, signal)
-        else await pause(Math.min(150 * 2 ** shortRounds, longestPause), signal)
+        const isPersistent = problem.code.startsWith('swarm.') || failures >= 3
+        if (isPersistent) this.#publishProblem(problem)
+        if (isPersistent) await this.#pulse.wait(PROBLEM_RETRY_MS, signal)
+        else await pause(Math.min(150 * 2 ** shortRounds, MAX_BACKOFF_MS), signal)
       }
     }
   }
 
   /** Whether the error may only mean that Docker is restarting on a manager. */
-  #mayRestart(problem: AppError): boolean {
+  #mayBeRestarting(problem: AppError): boolean {
     if (!this.#wasManager) return false
     if (problem.code === 'swarm.locked') this.#link.doubt?.(problem)
-    if (!mayPass(problem)) return false
+    if (!mayIndicateRestart(problem)) return false
     this.#link.doubt?.(problem)
     this.#restartsSince ??= performance.now()
     // Report sooner before the first sync: a stopping engine would not have accepted the new connection.
-    const patience = this.state.synced ? this.#restartMs : this.#restartMs / 3
-    if (performance.now() - this.#restartsSince >= patience) {
+    const graceMs = this.state.synced ? this.#restartMs : this.#restartMs / 3
+    if (performance.now() - this.#restartsSince >= graceMs) {
       this.#wasManager = false
       return false
     }
     // Before the first sync, there is nothing to mark as stale.
-    if (this.state.synced) this.#showProblem(restarting(this.state.info?.nodeName))
+    if (this.state.synced) this.#publishProblem(restartingError(this.state.info?.nodeName))
     // Keep callers waiting instead of rejecting them.
-    this.#judged = false
+    this.#isProblemCurrent = false
     return true
   }
 
-  #parts(followed: { turns: number }): FollowParts {
+  #createDeps(followed: { turns: number }): FollowClusterDeps {
     return {
-      agenda: this.#agenda,
+      scheduler: this.#scheduler,
       pulse: this.#pulse,
-      current: () => this.#picture,
+      current: () => this.#snapshot,
       isWatched: () => this.#isWatched,
       needsAll: () => this.#needsAll || this.#watchers.size > 0,
-      show: (picture) => this.#show(picture),
+      publish: (snapshot) => this.#publish(snapshot),
       exitsOf: (swarmId) =>
-        this.state.info?.swarmId === swarmId ? this.#picture.exitsOf : this.#earlierExits(swarmId),
-      preview: (picture) => {
-        this.#preview = { ...picture.state, link: this.#link.state }
+        this.state.info?.swarmId === swarmId ? this.#snapshot.exitsOf : this.#earlierExits(swarmId),
+      preview: (snapshot) => {
+        this.#preview = { ...snapshot.state, link: this.#link.state }
         // The state from before a reconnect is more complete than the preview.
-        if (!this.state.synced) this.#show({ ...picture, state: this.#preview }, true)
+        if (!this.state.synced) this.#publish({ ...snapshot, state: this.#preview }, true)
         else for (const listener of this.#listeners) listener()
       },
-      begin: (picture, live) => {
-        this.#live = live
+      onSynced: (snapshot, poller) => {
+        this.#poller = poller
         this.#fresh = true
-        if (isWhole(picture.state)) this.#needsAll = false
+        if (isFullySynced(snapshot.state)) this.#needsAll = false
         this.#preview = null
         this.#wasManager = true
         this.#restartsSince = null
-        this.#show(
+        this.#publish(
           {
-            ...picture,
+            ...snapshot,
             state: {
-              ...picture.state,
+              ...snapshot.state,
               link: this.#link.state,
               goneAddress: this.#goneAddress,
-              strains: this.#strains,
-              brokenWays: this.#brokenWays,
+              pressures: this.#pressures,
+              brokenRoutes: this.#brokenRoutes,
               shares: this.#shares,
               backups: this.#backups,
             },
           },
           true,
         )
-        this.#tell(null)
+        this.#emitEvent(null)
       },
-      turned: () => {
+      onPolled: () => {
         followed.turns += 1
-        for (const heard of this.#turnEnds) heard()
+        for (const listener of this.#pollListeners) listener()
       },
-      heard: (event) => this.#tell(event),
-      missed: () => this.#tell(null),
+      onEvent: (event) => this.#emitEvent(event),
+      onEventsMissed: () => this.#emitEvent(null),
     }
   }
 
-  #tell(event: SwarmEvent | null): void {
+  #emitEvent(event: SwarmEvent | null): void {
     for (const listener of this.#eventListeners) listener(event)
   }
 
   /** Clears the state if the node has left the swarm or is no longer a manager. Otherwise keeps the last state. */
-  #showProblem(problem: AppError): void {
+  #publishProblem(problem: AppError): void {
     const gone = problem.code === 'swarm.none' || problem.code === 'swarm.notManager'
-    const { state } = this.#picture
-    const told = state.problem?.code === problem.code && state.problem.message === problem.message
-    const first = !this.#judged
-    this.#judged = true
-    if (told) {
+    const { state } = this.#snapshot
+    const isReported = state.problem?.code === problem.code && state.problem.message === problem.message
+    const first = !this.#isProblemCurrent
+    this.#isProblemCurrent = true
+    if (isReported) {
       // Wake the waiting callers, even though the problem is unchanged.
       if (first) for (const listener of this.#listeners) listener()
     } else if (gone) {
       const empty = { ...emptyClusterState(state.link), problem: problem.toData() }
-      this.#show({ state: empty, tasksOf: new Map(), exitsOf: new Map() }, true)
-    } else this.#show({ ...this.#picture, state: { ...state, problem: problem.toData() } })
+      this.#publish({ state: empty, tasksOf: new Map(), exitsOf: new Map() }, true)
+    } else this.#publish({ ...this.#snapshot, state: { ...state, problem: problem.toData() } })
   }
 
-  #show(next: Picture, reset = false): void {
-    const before = this.#picture.state
-    const tasksBefore = this.#picture.tasksOf
-    this.#picture = next
-    const change = reset ? wholePicture(next.state) : differences(before, next.state)
+  #publish(next: FeedSnapshot, reset = false): void {
+    const before = this.#snapshot.state
+    const tasksBefore = this.#snapshot.tasksOf
+    this.#snapshot = next
+    const change = reset ? toResetChange(next.state) : diffStates(before, next.state)
     if (change === null && tasksBefore === next.tasksOf) return
     if (change !== null) for (const watcher of this.#watchers) watcher(change)
     for (const listener of this.#listeners) listener()

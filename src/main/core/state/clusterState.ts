@@ -3,15 +3,15 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
 import type { Network } from '../../../shared/model/network.ts'
-import type { BrokenWay } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Task, TaskState } from '../../../shared/model/task.ts'
-import { openFailures } from './health/reason.ts'
-import type { Strain } from './health/strain.ts'
-import { placeOf } from './taskOrder.ts'
+import { findUnresolvedFailures } from './health/reason.ts'
+import type { ResourcePressure } from './health/strain.ts'
+import { getSlotKey } from './taskOrder.ts'
 import { hasEnded } from './taskPhase.ts'
 
 export interface ClusterState {
@@ -33,11 +33,11 @@ export interface ClusterState {
   readonly problem: AppErrorData | null
   readonly link: LinkState
   /** The manager in use advertises an address that it no longer has. */
-  readonly goneAddress?: GoneAddress | null
+  readonly goneAddress?: LostAddress | null
   /** Resource pressure found in the metrics. Empty or missing if metrics are not being collected. */
-  readonly strains?: readonly Strain[]
+  readonly pressures?: readonly ResourcePressure[]
   /** Routes between nodes that lost all packets in several consecutive network tests. */
-  readonly brokenWays?: readonly BrokenWay[]
+  readonly brokenRoutes?: readonly BrokenRoute[]
   /** Empty until the background check has found a mounted share. */
   readonly shares?: readonly MountedShare[]
   /** Null or missing if no service stores data on a node's local disk. */
@@ -64,18 +64,18 @@ export const emptyClusterState = (link: LinkState): ClusterState => ({
 })
 
 /** Whether all tasks are known. */
-export const isWhole = ({ synced, partial }: ClusterState): boolean => synced && partial !== true
+export const isFullySynced = ({ synced, partial }: ClusterState): boolean => synced && partial !== true
 
 /** Converts local time to the manager's clock, which timestamps tasks, services and events. In milliseconds. */
 export const clusterTime = (info: Pick<ClusterInfo, 'clockAhead'> | null, now: number): number =>
   now + (info?.clockAhead ?? 0) * 1000
 
 /** Selects the tasks of a service to keep in the state. The result is bounded, however long the history is. */
-export function keptTasks(tasks: readonly Task[]): Task[] {
-  const kept = tasks.filter((task) => !hasEnded(task.phase))
+export function selectRetainedTasks(tasks: readonly Task[]): Task[] {
+  const active = tasks.filter((task) => !hasEnded(task.phase))
   const failed = new Map<string, Task>()
-  for (const task of openFailures(tasks)) if (!failed.has(placeOf(task))) failed.set(placeOf(task), task)
-  return [...kept, ...failed.values()]
+  for (const task of findUnresolvedFailures(tasks)) if (!failed.has(getSlotKey(task))) failed.set(getSlotKey(task), task)
+  return [...active, ...failed.values()]
 }
 
 export function countStates(tasks: readonly Task[]): Partial<Record<TaskState, number>> {

@@ -6,11 +6,11 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { toSocketPath } from '../../../shared/text/localPath.ts'
 import { connectionDraft, type Connection } from '../../../shared/model/connection.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import { hostKeyOf } from '../ssh/hostKeys.ts'
+import { parseHostKey } from '../ssh/hostKeys.ts'
 import { startSshServer } from '../../../testing/docker/sshServerFixture.ts'
 
 let home: string
-let program: TestApp
+let app: TestApp
 let silent: Server
 const sockets = new Set<Socket>()
 let openedAt: number[] = []
@@ -18,14 +18,14 @@ let openedAt: number[] = []
 const path = (): string => toSocketPath(join(home, 'silent.sock'), process.platform)
 
 const start = async (): Promise<void> => {
-  program = await testApp({ homeDir: home, worksInBackground: true })
+  app = await testApp({ homeDir: home, worksInBackground: true })
 }
 const addSilent = (name: string): Promise<Connection> =>
-  program.handlers.connections.add(
+  app.handlers.connections.add(
     connectionDraft.parse({ name, endpoint: { kind: 'local', socket: path() } }),
-    program.context,
+    app.context,
   )
-const isConnected = (): boolean => program.logged.some((line) => line.includes('"connected"'))
+const isConnected = (): boolean => app.logged.some((line) => line.includes('"connected"'))
 
 beforeEach(async () => {
   home = mkdtempSync(join(tmpdir(), 'clusters-'))
@@ -38,39 +38,39 @@ beforeEach(async () => {
   await start()
 })
 afterEach(async () => {
-  await program.close()
+  await app.close()
   for (const socket of sockets) socket.destroy()
   silent.close()
   rmSync(home, { recursive: true })
 })
 
 it('connects saved clusters at startup, unless the user disconnected them', async () => {
-  const { id } = await program.handlers.connections.openDemo({ nodes: 1, services: 1 }, program.context)
-  await program.close()
+  const { id } = await app.handlers.connections.openDemo({ nodes: 1, services: 1 }, app.context)
+  await app.close()
   await start()
-  await vi.waitFor(() => expect(program.logged.join()).toContain('"connected"'), 15_000)
+  await vi.waitFor(() => expect(app.logged.join()).toContain('"connected"'), 15_000)
 
-  await program.handlers.connections.disconnect({ id }, program.context)
-  await program.close()
+  await app.handlers.connections.disconnect({ id }, app.context)
+  await app.close()
   await start()
-  await expect(program.handlers.cluster.info({ connectionId: id }, program.context)).rejects.toMatchObject({
+  await expect(app.handlers.cluster.info({ connectionId: id }, app.context)).rejects.toMatchObject({
     code: 'connection.notConnected',
   })
   expect(isConnected()).toBe(false)
 
-  await program.handlers.connections.connect({ id }, program.context)
-  await program.close()
+  await app.handlers.connections.connect({ id }, app.context)
+  await app.close()
   await start()
-  await vi.waitFor(() => expect(program.logged.join()).toContain('"connected"'), 15_000)
+  await vi.waitFor(() => expect(app.logged.join()).toContain('"connected"'), 15_000)
 
-  await program.handlers.connections.disconnect({ id }, program.context)
-  await program.handlers.connections.connectAll(undefined, program.context)
+  await app.handlers.connections.disconnect({ id }, app.context)
+  await app.handlers.connections.connectAll(undefined, app.context)
   expect(isConnected()).toBe(true)
 })
 
 it('connects only a few clusters at a time', async () => {
   for (let n = 1; n <= 9; n += 1) await addSilent(`cluster ${n}`)
-  await program.close()
+  await app.close()
   openedAt = []
   await start()
   // The fifth must not wait forever for the four that never respond.
@@ -93,12 +93,12 @@ it('does not retry a rejected password on every use', async () => {
     host: '127.0.0.1',
     port: server.port,
     user: 'ops',
-    hostKey: hostKeyOf(key).fingerprint,
+    hostKey: parseHostKey(key).fingerprint,
     auth: { kind: 'password', password: 'wrong' },
   } as const
   const draft = connectionDraft.parse({ name: 'locked out', endpoint })
-  const { id } = await program.handlers.connections.add(draft, program.context)
-  const use = (): Promise<unknown> => program.handlers.cluster.info({ connectionId: id }, program.context)
+  const { id } = await app.handlers.connections.add(draft, app.context)
+  const use = (): Promise<unknown> => app.handlers.cluster.info({ connectionId: id }, app.context)
   const refused = { code: 'ssh.authFailed' }
   await expect(use()).rejects.toMatchObject(refused)
   const start = Date.now() - performance.now()

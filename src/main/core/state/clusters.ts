@@ -6,27 +6,27 @@ import type {
   ConnectionTest,
   Endpoint,
 } from '../../../shared/model/connection.ts'
-import type { BrokenWay } from '../../../shared/model/networkTest.ts'
+import type { BrokenRoute } from '../../../shared/model/networkTest.ts'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
 import type { Host } from '../hosts/host.ts'
-import { changesOf } from '../jobs/changesOf.ts'
+import { watchChanges } from '../jobs/changesOf.ts'
 import { ConnectionList, type ConnectionPatch } from './connectionList.ts'
 import { addressOf } from '../endpoints/endpoint.ts'
 import type { Engine } from '../docker/engine.ts'
-import { Slots } from '../jobs/slots.ts'
+import { Semaphore } from '../jobs/slots.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
 import { testConnection } from '../docker/testConnection.ts'
-import type { OtherManager } from '../nodeLinks/nodeLinks.ts'
-import type { PresentWay } from '../nodeLinks/nodeWays.ts'
+import type { FallbackManager } from '../nodeLinks/nodeLinks.ts'
+import type { CurrentRoute } from '../nodeLinks/nodeWays.ts'
 import { OpenCluster, type Recorder } from './openCluster.ts'
 import { hopsOf, splitEndpoint } from '../store/endpointSecrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
 import type { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState, ServiceBackups } from './clusterState.ts'
-import type { LiveGlance } from './health/glance.ts'
-import type { Strain } from './health/strain.ts'
+import type { LiveSummary } from './health/glance.ts'
+import type { ResourcePressure } from './health/strain.ts'
 
 export interface Cluster {
   readonly connection: Connection
@@ -37,30 +37,30 @@ export interface Cluster {
 export interface ManagerFinder {
   savedName(connectionId: string): string | null
   couldLead(connectionId: string): boolean
-  otherManager(connectionId: string, signal: AbortSignal): Promise<OtherManager | null>
+  otherManager(connectionId: string, signal: AbortSignal): Promise<FallbackManager | null>
   proveManagers(connectionId: string): void
   connectedHost(connectionId: string, signal: AbortSignal): Promise<Host>
 }
 
 /** After a permanent failure, such as a changed host key, using the connection retries at most this often. */
-const retryByUseMs = 15_000
+const RETRY_ON_USE_MS = 15_000
 /** Longer after a rejected password, because servers lock an account after a few failures in 15 minutes. */
-const retryPasswordMs = 15 * 60_000
+const PASSWORD_RETRY_MS = 15 * 60_000
 /** Timeout for reading a host's addresses. */
-const addressMs = 8_000
+const ADDRESS_TIMEOUT_MS = 8_000
 /** A shared bastion host rejects too many simultaneous logins (MaxStartups in sshd). */
-const openingTogether = 4
+const MAX_PARALLEL_CONNECTS = 4
 /** After this long, a slow connection frees its slot for the next one. */
-const turnMs = 3_000
+const CONNECT_SLOT_MS = 3_000
 
 /** Hooks that features attach to open clusters. */
 export interface ClusterObservers {
   /** Records the cluster's activity. Null disables recording. */
   recorder(connectionId: string): Recorder | null
   /** Finds an address that the manager advertises but no longer has, or returns null. */
-  goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<GoneAddress | null>
+  goneAddress(engine: Engine, host: Pick<Host, 'shell'>, signal: AbortSignal): Promise<LostAddress | null>
 }
-const nobody: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
+const noObservers: ClusterObservers = { recorder: () => null, goneAddress: async () => null }
 
 /** Owns every connection and feed. Methods that take an id throw `connection.notFound`. */
 export class Clusters {
@@ -72,8 +72,8 @@ export class Clusters {
   readonly #open = new Map<string, OpenCluster>()
   readonly #saved: Store['connections']
   /** Connections that the user disconnected. They stay closed until the user connects them, even after a restart. */
-  readonly #parked: Set<string>
-  readonly #turns = new Slots(openingTogether)
+  readonly #disconnected: Set<string>
+  readonly #connectSlots = new Semaphore(MAX_PARALLEL_CONNECTS)
   /** When each queued connection started waiting for a slot. */
   readonly #waiting = new Map<string, string>()
   readonly #closed = new AbortController()
@@ -85,13 +85,13 @@ export class Clusters {
     store: Pick<Store, 'connections' | 'secrets' | 'swarms'>,
     linkDeps: LinkDeps,
     managers: () => ManagerFinder | null = () => null,
-    observers: ClusterObservers = nobody,
+    observers: ClusterObservers = noObservers,
   ) {
     this.#observers = observers
     this.#managers = managers
     this.#list = new ConnectionList(store)
     this.#saved = store.connections
-    this.#parked = new Set(store.connections.disconnected())
+    this.#disconnected = new Set(store.connections.disconnected())
     this.#swarms = store.swarms
     this.#linkDeps = linkDeps
   }
@@ -107,51 +107,51 @@ export class Clusters {
 
   /** Starts connecting on first use, unless the user disconnected the cluster. */
   get(id: string): Cluster {
-    const { link, feed } = this.#opened(id)
+    const { link, feed } = this.#getOrOpen(id)
     // Connect only from idle. A failed connection has its own retry schedule or needs user input.
-    if (!this.#parked.has(id) && link.state.state === 'idle') link.connect()
+    if (!this.#disconnected.has(id) && link.state.state === 'idle') link.connect()
     return { connection: this.connection(id), feed }
   }
 
   /** Connects if needed, waiting up to 10 s. Errors: the connection error, `connection.notConnected`. */
   async engine(id: string, signal: AbortSignal): Promise<Engine> {
-    const { link } = this.#opened(id)
-    if (this.#parked.has(id)) {
+    const { link } = this.#getOrOpen(id)
+    if (this.#disconnected.has(id)) {
       throw new AppError('connection.notConnected', `${this.#list.get(id).name} is disconnected.`)
     }
     const { state } = link
     // Without a cooldown, every use would attempt another login.
     if (state.state === 'failed' && state.nextTryAt === null) {
       const isPassword = state.error.code === 'ssh.authFailed' && this.#usesPassword(id)
-      const rest = isPassword ? retryPasswordMs : retryByUseMs
-      if (Date.now() - Date.parse(state.since) < rest) throw AppError.fromData(state.error)
+      const cooldownMs = isPassword ? PASSWORD_RETRY_MS : RETRY_ON_USE_MS
+      if (Date.now() - Date.parse(state.since) < cooldownMs) throw AppError.fromData(state.error)
     }
     return link.ready(signal)
   }
 
   /** How a connection reaches its engine. Contains secrets, so it must never leave the main process. */
-  way(id: string): PresentWay {
+  route(id: string): CurrentRoute {
     const saved = this.#list.get(id)
     const open = this.#open.get(id)
     return {
       endpoint: saved.endpoint,
       secrets: this.#list.secretsOf(saved),
-      parked: this.#parked.has(id),
+      parked: this.#disconnected.has(id),
       nodeId: open?.savedNode ?? null,
       other: open?.link.other ?? null,
     }
   }
 
   /** Null if the connection has not been opened. Never opens it. */
-  picture(id: string): ClusterState | null {
+  snapshot(id: string): ClusterState | null {
     return this.#open.get(id)?.feed.state ?? null
   }
 
   /** For callers that need all tasks. If the snapshot is partial, starts loading the rest and returns null. */
-  completePicture(id: string): ClusterState | null {
+  fullSnapshot(id: string): ClusterState | null {
     const feed = this.#open.get(id)?.feed
     if (feed?.state.partial !== true) return feed?.state ?? null
-    feed.complete()
+    feed.loadAllTasks()
     return null
   }
 
@@ -160,8 +160,8 @@ export class Clusters {
     return this.#open.get(id)?.isOffline ?? false
   }
 
-  setStrains(id: string, strains: readonly Strain[]): void {
-    this.#open.get(id)?.feed.setStrains(strains)
+  setPressures(id: string, pressures: readonly ResourcePressure[]): void {
+    this.#open.get(id)?.feed.setPressures(pressures)
   }
 
   setBackups(id: string, backups: ServiceBackups | null): void {
@@ -172,16 +172,16 @@ export class Clusters {
     this.#open.get(id)?.feed.setShares(shares)
   }
 
-  setBrokenWays(id: string, ways: readonly BrokenWay[]): void {
-    this.#open.get(id)?.feed.setBrokenWays(ways)
+  setBrokenRoutes(id: string, routes: readonly BrokenRoute[]): void {
+    this.#open.get(id)?.feed.setBrokenRoutes(routes)
   }
 
   /** Finds an address that the current manager advertises but no longer has. Also null if the check cannot run. */
-  async goneAddress(id: string, signal: AbortSignal): Promise<GoneAddress | null> {
+  async goneAddress(id: string, signal: AbortSignal): Promise<LostAddress | null> {
     const managers = this.#managers()
     const { endpoint } = this.#list.get(id)
     if (managers === null || endpoint.kind === 'demo' || endpoint.kind === 'tls') return null
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(addressMs)])
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(ADDRESS_TIMEOUT_MS)])
     try {
       const host = await managers.connectedHost(id, limit)
       return await this.#observers.goneAddress(await this.engine(id, limit), host, limit)
@@ -193,8 +193,8 @@ export class Clusters {
   }
 
   /** Other connections last seen in this swarm. `engine` is null if disconnected. Opens nothing. */
-  elsewhere(id: string, swarmId: string): Array<{ readonly name: string; readonly engine: Engine | null }> {
-    const others = this.#list.all().filter((each) => each.id !== id && this.#swarms.of(each.id) === swarmId)
+  findOtherConnections(id: string, swarmId: string): Array<{ readonly name: string; readonly engine: Engine | null }> {
+    const others = this.#list.all().filter((each) => each.id !== id && this.#swarms.get(each.id) === swarmId)
     return others.map((other) => {
       const open = this.#open.get(other.id)
       return { name: other.name, engine: open?.state.state === 'connected' ? open.link.engine() : null }
@@ -228,23 +228,23 @@ export class Clusters {
     this.#list.remove(id)
     const open = this.#open.get(id)
     this.#open.delete(id)
-    this.#parked.delete(id)
-    if (open !== undefined) this.#await(open.close())
+    this.#disconnected.delete(id)
+    if (open !== undefined) this.#trackClose(open.close())
     await Promise.all(this.#closing)
     // Notify last, so that listeners find the removal in the audit log.
     this.#changed()
   }
 
   connect(id: string): void {
-    this.#park(id, false)
-    const { link } = this.#opened(id)
+    this.#setDisconnected(id, false)
+    const { link } = this.#getOrOpen(id)
     link.retryNow()
     this.#changed()
   }
 
   async disconnect(id: string): Promise<void> {
-    const { link } = this.#opened(id)
-    this.#park(id, true)
+    const { link } = this.#getOrOpen(id)
+    this.#setDisconnected(id, true)
     await link.disconnect()
     this.#changed()
   }
@@ -252,7 +252,7 @@ export class Clusters {
   /** Connects all clusters that the user has not disconnected, a few at a time. Resolves once all were tried. */
   async connectAll(): Promise<void> {
     const wanted = this.#list.all().filter(({ id }) => {
-      const isWanted = !this.#parked.has(id) && this.#opened(id).state.state === 'idle'
+      const isWanted = !this.#disconnected.has(id) && this.#getOrOpen(id).state.state === 'idle'
       return isWanted && !this.#waiting.has(id)
     })
     for (const { id } of wanted) this.#waiting.set(id, new Date().toISOString())
@@ -260,8 +260,8 @@ export class Clusters {
   }
 
   /** Like `connectAll`, but also connects the matching clusters that the user disconnected. */
-  connectEvery(isMeant: (id: string) => boolean): Promise<void> {
-    for (const id of this.#parked) if (isMeant(id)) this.#park(id, false)
+  connectIncludingDisconnected(shouldConnect: (id: string) => boolean): Promise<void> {
+    for (const id of this.#disconnected) if (shouldConnect(id)) this.#setDisconnected(id, false)
     const connecting = this.connectAll()
     this.#changed()
     return connecting
@@ -269,15 +269,15 @@ export class Clusters {
 
   /** Saves a missing password or passphrase (`hop` 0 is the target itself), then connects with it. */
   async provideSecret(id: string, secret: string, hop = 0): Promise<void> {
-    await this.#list.keepSecret(id, secret, hop)
-    this.#park(id, false)
+    await this.#list.saveSecret(id, secret, hop)
+    this.#setDisconnected(id, false)
     if (this.#open.has(id)) this.#relink(this.#list.get(id))
     this.get(id)
     this.#changed()
   }
 
   answer(id: string, askId: string, answers: readonly string[] | null): void {
-    this.#opened(id).link.answer(askId, answers)
+    this.#getOrOpen(id).link.answer(askId, answers)
   }
 
   /** Retries the connections that are waiting for a host key to be trusted. */
@@ -285,12 +285,12 @@ export class Clusters {
     for (const [id, { link }] of this.#open) {
       const { state } = link
       const waits = state.state === 'failed' && state.error.code === 'ssh.hostKeyUnknown'
-      if (waits && !this.#parked.has(id)) link.retryNow()
+      if (waits && !this.#disconnected.has(id)) link.retryNow()
     }
   }
 
   /** Retries the connections that lack a password or passphrase. Call it once the keychain is available. */
-  retrySecretless(): void {
+  retryMissingSecrets(): void {
     for (const saved of this.#list.all()) if (this.#waitsForSecret(saved.id)) this.#relink(saved)
     this.#changed()
   }
@@ -301,18 +301,18 @@ export class Clusters {
   }
 
   /** Tests a draft or a saved connection without saving anything. Takes at most 10 s. */
-  async test(what: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
-    if ('id' in what) {
-      const saved = this.#list.get(what.id)
+  async test(target: { id: string } | ConnectionDraft, signal: AbortSignal): Promise<ConnectionTest> {
+    if ('id' in target) {
+      const saved = this.#list.get(target.id)
       const tested = await testConnection(saved.endpoint, this.#list.secretsOf(saved), this.#linkDeps, signal)
-      const open = this.#open.get(what.id)
-      if (open?.state.state === 'failed' && !this.#parked.has(what.id)) open.link.retryNow()
+      const open = this.#open.get(target.id)
+      if (open?.state.state === 'failed' && !this.#disconnected.has(target.id)) open.link.retryNow()
       return tested
     }
-    const { endpoint, hops } = splitEndpoint(what.endpoint)
+    const { endpoint, hops } = splitEndpoint(target.endpoint)
     const tested = await testConnection(endpoint, { hops }, this.#linkDeps, signal)
     const { swarmId } = tested
-    const same = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.of(id) === swarmId)
+    const same = this.#list.all().find(({ id }) => swarmId !== null && this.#swarms.get(id) === swarmId)
     return same === undefined ? tested : { ...tested, savedAs: same.id }
   }
 
@@ -322,62 +322,62 @@ export class Clusters {
     const existing = this.#list.all().find((saved) => saved.endpoint.kind === 'demo')
     const sized = size.nodes !== undefined || size.services !== undefined
     if (existing !== undefined && sized) await this.update(existing.id, { endpoint })
-    const name = existing?.name ?? this.#list.freeName('Demo swarm')
+    const name = existing?.name ?? this.#list.findFreeName('Demo swarm')
     const id = existing?.id ?? (await this.add({ name, readOnly: false, endpoint })).id
     this.connect(id)
     return this.connection(id)
   }
 
   /** Yields all connections with their summaries after each burst of changes. Also calls `connectAll`. */
-  async *watch(signal: AbortSignal): AsyncGenerator<Array<{ connection: Connection; glance: LiveGlance }>> {
+  async *watch(signal: AbortSignal): AsyncGenerator<Array<{ connection: Connection; glance: LiveSummary }>> {
     void this.connectAll()
-    for await (const _ of changesOf((listener) => this.onChange(listener), signal, 200)) {
+    for await (const _ of watchChanges((listener) => this.onChange(listener), signal, 200)) {
       yield this.all().map((connection) => ({
         connection,
-        glance: this.#glance(connection.id),
+        glance: this.#summarize(connection.id),
       }))
     }
   }
 
   async close(): Promise<void> {
     this.#closed.abort()
-    for (const open of this.#open.values()) this.#await(open.close())
+    for (const open of this.#open.values()) this.#trackClose(open.close())
     this.#listeners.clear()
     await Promise.all(this.#closing)
   }
 
   async #connectInTurn(id: string): Promise<void> {
-    const release = await this.#turns.take(this.#closed.signal).catch(() => null)
+    const release = await this.#connectSlots.acquire(this.#closed.signal).catch(() => null)
     this.#waiting.delete(id)
     const open = this.#open.get(id)
     // The connection may have been removed, disconnected or opened while it was queued.
-    if (release !== null && open?.state.state === 'idle' && !this.#parked.has(id)) {
-      const turn = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(turnMs)])
+    if (release !== null && open?.state.state === 'idle' && !this.#disconnected.has(id)) {
+      const turn = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(CONNECT_SLOT_MS)])
       // Errors are reported through the connection state.
       await open.link
         .ready(turn)
-        .then(() => open.feed.glanced(turn))
+        .then(() => open.feed.partiallySynced(turn))
         .catch(() => {})
     }
     release?.()
   }
 
-  #glance(id: string): LiveGlance {
-    const glance = this.#opened(id).glance(id)
+  #summarize(id: string): LiveSummary {
+    const glance = this.#getOrOpen(id).summary(id)
     const since = this.#waiting.get(id)
     if (since === undefined || glance.link.state !== 'idle') return glance
     return { ...glance, link: { state: 'connecting', since, step: 'Waiting for other clusters to connect' } }
   }
 
-  #park(id: string, isParked: boolean): void {
-    if (this.#parked.has(id) === isParked) return
-    this.#saved.setDisconnected(id, isParked)
-    if (!isParked) return void this.#parked.delete(id)
-    this.#parked.add(id)
+  #setDisconnected(id: string, isDisconnected: boolean): void {
+    if (this.#disconnected.has(id) === isDisconnected) return
+    this.#saved.setDisconnected(id, isDisconnected)
+    if (!isDisconnected) return void this.#disconnected.delete(id)
+    this.#disconnected.add(id)
     this.#waiting.delete(id)
   }
 
-  #opened(id: string): OpenCluster {
+  #getOrOpen(id: string): OpenCluster {
     const known = this.#open.get(id)
     if (known !== undefined) return known
     const saved = this.#list.get(id)
@@ -392,36 +392,36 @@ export class Clusters {
         goneAddress: (signal) => this.goneAddress(id, signal),
       },
       this.#linkDeps,
-      this.#swarms.of(id) !== null,
+      this.#swarms.get(id) !== null,
       this.#observers.recorder(id),
     )
     open.link.onState(() => this.#changed())
     open.feed.onChange(() => {
-      this.#remember(id, open.feed)
+      this.#saveSwarmId(id, open.feed)
       this.#changed()
     })
     this.#open.set(id, open)
     return open
   }
 
-  #remember(id: string, feed: ClusterFeed): void {
+  #saveSwarmId(id: string, feed: ClusterFeed): void {
     const swarmId = feed.state.info?.swarmId
     // State from a previous endpoint may belong to a different swarm.
     if (!feed.fresh || swarmId === undefined) return
     try {
-      this.#swarms.see(id, swarmId)
+      this.#swarms.record(id, swarmId)
     } catch (error) {
       this.#linkDeps.log('warn', 'The swarm of a connection could not be saved', { error: String(error) })
     }
   }
 
   #relink(saved: SavedConnection): void {
-    const open = this.#opened(saved.id)
-    this.#await(open.relink(saved.endpoint, this.#list.secretsOf(saved)))
-    if (!this.#parked.has(saved.id)) open.link.connect()
+    const open = this.#getOrOpen(saved.id)
+    this.#trackClose(open.relink(saved.endpoint, this.#list.secretsOf(saved)))
+    if (!this.#disconnected.has(saved.id)) open.link.connect()
   }
 
-  #await(closing: Promise<void>): void {
+  #trackClose(closing: Promise<void>): void {
     const settled = closing.catch((error: unknown) => {
       this.#linkDeps.log('warn', 'A connection did not close cleanly', { error: String(error) })
     })
@@ -435,12 +435,12 @@ export class Clusters {
 
   #waitsForSecret(id: string): boolean {
     const state = this.#open.get(id)?.state
-    const asked = state?.state === 'failed' ? state.error.code : null
-    return asked === 'ssh.secretNeeded' || asked === 'ssh.passphraseNeeded'
+    const code = state?.state === 'failed' ? state.error.code : null
+    return code === 'ssh.secretNeeded' || code === 'ssh.passphraseNeeded'
   }
 
   #describe(saved: SavedConnection): Connection {
-    const swarmId = this.#swarms.of(saved.id)
+    const swarmId = this.#swarms.get(saved.id)
     return {
       ...saved,
       demo: saved.endpoint.kind === 'demo',

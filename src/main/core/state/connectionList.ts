@@ -4,8 +4,8 @@ import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { ConnectionDraft, Endpoint, SecretState } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../store/endpointSecrets.ts'
-import { placeOf } from './samePlace.ts'
-import { hopsOf, splitEndpoint, strangersOn } from '../store/endpointSecrets.ts'
+import { getEndpointKey } from './samePlace.ts'
+import { hopsOf, splitEndpoint, findStaleSecretHops } from '../store/endpointSecrets.ts'
 import { owners } from '../store/secrets.ts'
 import type { SavedConnection } from '../store/savedConnections.ts'
 import type { Store } from '../store/store.ts'
@@ -38,7 +38,7 @@ export class ConnectionList {
   }
 
   async add(draft: ConnectionDraft): Promise<SavedConnection> {
-    this.#refuseTakenName(draft.name)
+    this.#assertNameIsFree(draft.name)
     const { endpoint, ...secrets } = splitEndpoint(draft.endpoint)
     const saved: SavedConnection = {
       id: randomUUID(),
@@ -49,14 +49,14 @@ export class ConnectionList {
     }
     this.#store.connections.insert(saved)
     this.#saved.set(saved.id, saved)
-    await this.#store.secrets.keepAll(saved.id, secrets)
+    await this.#store.secrets.saveAll(saved.id, secrets)
     return saved
   }
 
   /** `moved` is true if the endpoint or a secret changed. */
   async change(id: string, patch: ConnectionPatch): Promise<{ saved: SavedConnection; moved: boolean }> {
     const before = this.get(id)
-    if (patch.name !== undefined) this.#refuseTakenName(patch.name, id)
+    if (patch.name !== undefined) this.#assertNameIsFree(patch.name, id)
     const split = patch.endpoint === undefined ? null : splitEndpoint(patch.endpoint)
     const saved: SavedConnection = {
       ...before,
@@ -67,8 +67,8 @@ export class ConnectionList {
     this.#store.connections.update(saved)
     this.#saved.set(id, saved)
     if (split === null) return { saved, moved: false }
-    for (const hop of strangersOn(split.endpoint, before.endpoint)) this.#store.secrets.forget(id, hop)
-    await this.#store.secrets.keepAll(id, split)
+    for (const hop of findStaleSecretHops(split.endpoint, before.endpoint)) this.#store.secrets.forget(id, hop)
+    await this.#store.secrets.saveAll(id, split)
     const same = JSON.stringify(before.endpoint) === JSON.stringify(split.endpoint)
     return { saved, moved: !same || [...split.hops, split.sudo].some((secret) => secret !== null) }
   }
@@ -77,23 +77,23 @@ export class ConnectionList {
   remove(id: string): void {
     this.get(id)
     this.#store.secrets.forgetAll(id)
-    this.#store.secrets.forgetFamily(owners.app(id, ''))
+    this.#store.secrets.forgetByPrefix(owners.app(id, ''))
     this.#store.secrets.forgetAll(owners.webhook(id))
     this.#store.connections.remove(id)
     this.#saved.delete(id)
   }
 
   /** @param hop 0 for the target, 1 and up for jump hosts, or `sudoHop` for the target's sudo password */
-  async keepSecret(id: string, secret: string, hop: number): Promise<void> {
+  async saveSecret(id: string, secret: string, hop: number): Promise<void> {
     const { name, endpoint } = this.get(id)
     if (hop >= hopsOf(endpoint).length) {
       throw new AppError('input.invalid', `${name} has no such jump host.`, { field: 'hop' })
     }
-    await this.#store.secrets.keep(id, hop, secret)
+    await this.#store.secrets.save(id, hop, secret)
   }
 
   secretsOf({ id, endpoint }: SavedConnection): EndpointSecrets {
-    return this.#store.secrets.of(id, endpoint)
+    return this.#store.secrets.forEndpoint(id, endpoint)
   }
 
   secretState({ id, endpoint }: SavedConnection): SecretState {
@@ -102,18 +102,18 @@ export class ConnectionList {
 
   /** The id of a saved connection with the same engine and user, or null. */
   savedAs(endpoint: Endpoint): string | null {
-    const wanted = placeOf(endpoint)
-    return this.all().find((saved) => placeOf(saved.endpoint) === wanted)?.id ?? null
+    const wanted = getEndpointKey(endpoint)
+    return this.all().find((saved) => getEndpointKey(saved.endpoint) === wanted)?.id ?? null
   }
 
   /** Appends a number if the name is taken. */
-  freeName(wanted: string): string {
+  findFreeName(wanted: string): string {
     let name = wanted
     for (let n = 2; this.#nameTaken(name); n += 1) name = `${wanted} ${n}`
     return name
   }
 
-  #refuseTakenName(name: string, except?: string): void {
+  #assertNameIsFree(name: string, except?: string): void {
     if (this.#nameTaken(name, except)) {
       throw new AppError('input.invalid', `Another connection is named ${name}.`, { field: 'name' })
     }

@@ -5,12 +5,12 @@ import { AppError, type ErrorCode } from '../../../shared/errors.ts'
  * While Docker stops, it reports that it is not in a swarm for up to 15 s before the connection drops.
  * While it starts, it is briefly not a manager.
  */
-export const restartMs = 16_000
+export const RESTART_GRACE_MS = 16_000
 
-const passing: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['swarm.none', 'swarm.notManager'])
-export const mayPass = ({ code }: { readonly code: ErrorCode }): boolean => passing.has(code)
+const RESTART_ERROR_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['swarm.none', 'swarm.notManager'])
+export const mayIndicateRestart = ({ code }: { readonly code: ErrorCode }): boolean => RESTART_ERROR_CODES.has(code)
 
-export const restarting = (name = 'the manager'): AppError =>
+export const restartingError = (name = 'the manager'): AppError =>
   new AppError('docker.notRunning', `Docker on ${name} is restarting.`, {
     hint: 'Wait a moment. Swarmdeck retries automatically.',
   })

@@ -3,47 +3,47 @@ import { assertNever } from '../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
 
-type Words = Pick<SwarmEvent, 'text' | 'tone'>
+type Description = Pick<SwarmEvent, 'text' | 'tone'>
 type Attributes = Readonly<Record<string, string>>
 
 /** @param attributes Actor.Attributes, which lists changes as `key.old` and `key.new` */
-export function eventInWords(type: SwarmEvent['type'], action: string, attributes: Attributes): Words {
+export function describeEvent(type: SwarmEvent['type'], action: string, attributes: Attributes): Description {
   switch (type) {
     case 'service':
-      return serviceWords(action, attributes)
+      return describeServiceEvent(action, attributes)
     case 'node':
-      return nodeWords(action, attributes)
+      return describeNodeEvent(action, attributes)
     case 'secret':
     case 'config':
     case 'network':
     case 'task':
     case 'record':
     case 'other':
-      return plainWords(action)
+      return describeGenericEvent(action)
     default:
       return assertNever(type)
   }
 }
 
-function serviceWords(action: string, attributes: Attributes): Words {
-  if (action !== 'update') return plainWords(action)
-  const parts: Words[] = []
+function describeServiceEvent(action: string, attributes: Attributes): Description {
+  if (action !== 'update') return describeGenericEvent(action)
+  const clauses: Description[] = []
   const state = attributes['updatestate.new']
-  if (state !== undefined) parts.push(updateWords(state))
+  if (state !== undefined) clauses.push(describeUpdateState(state))
   const replicas = attributes['replicas.new']
   if (replicas !== undefined) {
     const before = attributes['replicas.old']
-    parts.push({
+    clauses.push({
       text: `scaled ${before === undefined ? '' : `from ${before} `}to ${replicas}`,
       tone: 'busy',
     })
   }
   const image = attributes['image.new']
-  if (image !== undefined) parts.push({ text: `image set to ${withoutDigest(image)}`, tone: 'busy' })
-  return joined(parts, { text: 'updated', tone: 'busy' })
+  if (image !== undefined) clauses.push({ text: `image set to ${withoutDigest(image)}`, tone: 'busy' })
+  return joinClauses(clauses, { text: 'updated', tone: 'busy' })
 }
 
-function updateWords(state: string): Words {
+function describeUpdateState(state: string): Description {
   switch (state) {
     case 'updating':
       return { text: 'update started', tone: 'busy' }
@@ -62,44 +62,44 @@ function updateWords(state: string): Words {
   }
 }
 
-function nodeWords(action: string, attributes: Attributes): Words {
+function describeNodeEvent(action: string, attributes: Attributes): Description {
   if (action === 'create') return { text: 'joined', tone: 'ok' }
   if (action === 'remove') return { text: 'removed from the swarm', tone: 'idle' }
-  if (action !== 'update') return plainWords(action)
-  const parts: Words[] = []
+  if (action !== 'update') return describeGenericEvent(action)
+  const clauses: Description[] = []
   switch (attributes['availability.new']) {
     case undefined:
       break
     case 'drain':
-      parts.push({ text: 'set to drain', tone: 'hold' })
+      clauses.push({ text: 'set to drain', tone: 'hold' })
       break
     case 'pause':
-      parts.push({ text: 'paused for new tasks', tone: 'hold' })
+      clauses.push({ text: 'paused for new tasks', tone: 'hold' })
       break
     case 'active':
-      parts.push({ text: 'set to active', tone: 'ok' })
+      clauses.push({ text: 'set to active', tone: 'ok' })
       break
     default:
-      parts.push({ text: `set to ${attributes['availability.new']}`, tone: 'idle' })
+      clauses.push({ text: `set to ${attributes['availability.new']}`, tone: 'idle' })
   }
   const state = attributes['state.new']
-  if (state === 'ready') parts.push({ text: 'is ready', tone: 'ok' })
-  else if (state === 'down') parts.push({ text: 'is down', tone: 'bad' })
-  else if (state === 'disconnected') parts.push({ text: 'is disconnected', tone: 'warn' })
-  else if (state !== undefined) parts.push({ text: `is ${state}`, tone: 'idle' })
+  if (state === 'ready') clauses.push({ text: 'is ready', tone: 'ok' })
+  else if (state === 'down') clauses.push({ text: 'is down', tone: 'bad' })
+  else if (state === 'disconnected') clauses.push({ text: 'is disconnected', tone: 'warn' })
+  else if (state !== undefined) clauses.push({ text: `is ${state}`, tone: 'idle' })
   const role = attributes['role.new']
-  if (role === 'manager') parts.push({ text: 'promoted to manager', tone: 'busy' })
-  else if (role === 'worker') parts.push({ text: 'demoted to worker', tone: 'busy' })
+  if (role === 'manager') clauses.push({ text: 'promoted to manager', tone: 'busy' })
+  else if (role === 'worker') clauses.push({ text: 'demoted to worker', tone: 'busy' })
   const reachability = attributes['reachability.new']
-  if (reachability === 'reachable') parts.push({ text: 'is reachable as manager', tone: 'ok' })
-  else if (reachability === 'unreachable') parts.push({ text: 'is unreachable as manager', tone: 'bad' })
+  if (reachability === 'reachable') clauses.push({ text: 'is reachable as manager', tone: 'ok' })
+  else if (reachability === 'unreachable') clauses.push({ text: 'is unreachable as manager', tone: 'bad' })
   const leader = attributes['leader.new']
-  if (leader === 'true') parts.push({ text: 'became the leader', tone: 'busy' })
-  else if (leader === 'false') parts.push({ text: 'is no longer the leader', tone: 'idle' })
-  return joined(parts, { text: 'updated', tone: 'idle' })
+  if (leader === 'true') clauses.push({ text: 'became the leader', tone: 'busy' })
+  else if (leader === 'false') clauses.push({ text: 'is no longer the leader', tone: 'idle' })
+  return joinClauses(clauses, { text: 'updated', tone: 'idle' })
 }
 
-function plainWords(action: string): Words {
+function describeGenericEvent(action: string): Description {
   switch (action) {
     case 'create':
       return { text: 'created', tone: 'ok' }
@@ -114,9 +114,9 @@ function plainWords(action: string): Words {
 }
 
 /** Joins several changes from one event and uses the most severe tone. */
-function joined(parts: readonly Words[], none: Words): Words {
-  if (parts.length === 0) return none
-  const order: ReadonlyArray<Words['tone']> = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']
-  const tone = order.find((each) => parts.some((part) => part.tone === each)) ?? none.tone
-  return { text: parts.map((part) => part.text).join(', '), tone }
+function joinClauses(clauses: readonly Description[], fallback: Description): Description {
+  if (clauses.length === 0) return fallback
+  const order: ReadonlyArray<Description['tone']> = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']
+  const tone = order.find((each) => clauses.some((part) => part.tone === each)) ?? fallback.tone
+  return { text: clauses.map((part) => part.text).join(', '), tone }
 }

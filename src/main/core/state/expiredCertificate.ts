@@ -1,21 +1,21 @@
 // Parses Docker's error for an expired node certificate. A node renews its certificate while it can reach a
 // manager. If it is offline for longer than the validity period (90 days by default), it no longer can.
 
-const form = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
+const EXPIRED_PATTERN = /certificate \(\d+ - \S+\) not valid after (.+?), and it is currently (.+?): /
 
 /**
  * Returns one sentence without a period, or null for any other error. Includes the node's time, because a
  * wrong clock may be the real cause.
  * @param error the swarm error from GET /info
  */
-export function expiredInWords(error: string): string | null {
-  const [, until, now] = form.exec(error) ?? []
+export function describeExpiredCertificate(error: string): string | null {
+  const [, until, now] = EXPIRED_PATTERN.exec(error) ?? []
   if (until === undefined || now === undefined) return null
-  return `Its certificate expired on ${minute(until)}, and its clock says ${minute(now)}`
+  return `Its certificate expired on ${formatToMinute(until)}, and its clock says ${formatToMinute(now)}`
 }
 
 /** Turns `Sat, 31 Jan 2026 10:00:00 UTC` into `2026-01-31 10:00 UTC`. Returns an unparsable date unchanged. */
-function minute(date: string): string {
+function formatToMinute(date: string): string {
   const time = Date.parse(date)
   if (Number.isNaN(time)) return date
   const iso = new Date(time).toISOString()

@@ -2,7 +2,7 @@
 // subscribed.
 import type { Endpoint, LinkState } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
-import type { GoneAddress } from '../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../shared/model/swarm.ts'
 import { EngineConnection } from '../docker/connection.ts'
 import type { Engine } from '../docker/engine.ts'
 import type { LinkDeps } from '../endpoints/linkDeps.ts'
@@ -10,10 +10,10 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { ClusterFeed } from './clusterFeed.ts'
 import type { ClusterState } from './clusterState.ts'
-import { glance, steadyLink, type LiveGlance } from './health/glance.ts'
-import { clusterInfo } from './read/info.ts'
+import { summarizeCluster, stabilizeConnectionState, type LiveSummary } from './health/glance.ts'
+import { readClusterInfo } from './read/info.ts'
 import type { Exits } from './health/restarts.ts'
-import { SwarmLink, type OtherManagers } from './swarmLink.ts'
+import { SwarmConnection, type OtherManagers } from './swarmLink.ts'
 
 /** Stores a cluster's history for longer than Docker does. */
 export interface Recorder {
@@ -24,41 +24,41 @@ export interface Recorder {
 }
 
 export class OpenCluster {
-  readonly link: SwarmLink
+  readonly link: SwarmConnection
   readonly feed: ClusterFeed
   #savedNode: string | null = null
   readonly #closing = new AbortController()
   readonly #stopRecording: () => void
   /** No other node is ready. */
   #alone = false
-  #seen: { readonly state: ClusterState; readonly glance: LiveGlance } | null = null
+  #summaryCache: { readonly state: ClusterState; readonly summary: LiveSummary } | null = null
   /** The connection state for summaries, with retries hidden. */
-  #steadyLink: LinkState | null = null
+  #displayedState: LinkState | null = null
 
   constructor(
     connection: { readonly name: string; readonly endpoint: Endpoint; readonly secrets: EndpointSecrets },
     others: OtherManagers & {
       /** Whether the manager in use advertises an address that it no longer has. */
-      goneAddress(signal: AbortSignal): Promise<GoneAddress | null>
+      goneAddress(signal: AbortSignal): Promise<LostAddress | null>
     },
     deps: LinkDeps,
     /** Whether the connection reached a swarm before Swarmdeck started. */
     wasInSwarm: boolean,
     recorder: Recorder | null,
   ) {
-    this.link = new SwarmLink(connection.endpoint, connection.secrets, {
+    this.link = new SwarmConnection(connection.endpoint, connection.secrets, {
       name: connection.name,
-      open: (endpoint, secrets) => new EngineConnection({ endpoint, secrets, deps, stoodBefore: wasInSwarm }),
+      open: (endpoint, secrets) => new EngineConnection({ endpoint, secrets, deps, connectedBefore: wasInSwarm }),
       others,
       check: async (engine, signal) => {
-        const { swarmId } = await clusterInfo(engine, signal)
+        const { swarmId } = await readClusterInfo(engine, signal)
         const shown = this.feed.state.info?.swarmId
         if (shown !== undefined && shown !== swarmId)
           throw new AppError('swarm.none', 'This node now belongs to a different swarm.')
       },
     })
     this.link.onState((state) => {
-      this.#steadyLink = steadyLink(state, this.#steadyLink)
+      this.#displayedState = stabilizeConnectionState(state, this.#displayedState)
     })
     this.feed = new ClusterFeed(this.link, deps.log, {
       wasManager: wasInSwarm,
@@ -68,12 +68,12 @@ export class OpenCluster {
     let managers = ''
     this.feed.onChange(() => {
       const { info, nodes } = this.feed.state
-      if (this.feed.fresh && info !== null) this.#lookAtAddress((signal) => others.goneAddress(signal))
+      if (this.feed.fresh && info !== null) this.#checkAddress((signal) => others.goneAddress(signal))
       if (!this.feed.fresh || this.link.other !== null || info === null) return
       this.#savedNode = info.nodeId
-      const present = [...nodes.values()].flatMap(({ id, manager }) => (manager === null ? [] : [id])).join()
-      if (present !== managers) others.prepare()
-      managers = present
+      const current = [...nodes.values()].flatMap(({ id, manager }) => (manager === null ? [] : [id])).join()
+      if (current !== managers) others.prepare()
+      managers = current
     })
   }
 
@@ -89,39 +89,39 @@ export class OpenCluster {
 
   /** Stays true during the attempts to reconnect. */
   get isOffline(): boolean {
-    return isOffline(this.#steadyLink ?? this.link.state)
+    return isOffline(this.#displayedState ?? this.link.state)
   }
 
   /** Switches to a new endpoint without connecting. Resolves when the old connection is closed. */
   relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
     this.#savedNode = null
     this.#alone = false
-    this.#steadyLink = null
+    this.#displayedState = null
     return this.link.relink(endpoint, secrets)
   }
 
   /** If no other node can reach the manager, its advertised address may be outdated. */
-  #lookAtAddress(look: (signal: AbortSignal) => Promise<GoneAddress | null>): void {
+  #checkAddress(check: (signal: AbortSignal) => Promise<LostAddress | null>): void {
     const { nodes, info } = this.feed.state
     const others = [...nodes.values()].filter(({ id }) => id !== info?.nodeId)
     const isAlone = others.length > 0 && others.every(({ state }) => state !== 'ready')
     if (isAlone === this.#alone) return
     this.#alone = isAlone
     if (!isAlone) return this.feed.setGoneAddress(null)
-    look(this.#closing.signal).then(
+    check(this.#closing.signal).then(
       (gone) => this.feed.setGoneAddress(this.#alone ? gone : null),
       () => {},
     )
   }
 
   /** Computed once per snapshot. */
-  glance(connectionId: string): LiveGlance {
+  summary(connectionId: string): LiveSummary {
     const { state } = this.feed
-    if (this.#seen?.state !== state) {
-      const link = this.#steadyLink ?? state.link
-      this.#seen = { state, glance: { ...glance(connectionId, state), link } }
+    if (this.#summaryCache?.state !== state) {
+      const link = this.#displayedState ?? state.link
+      this.#summaryCache = { state, summary: { ...summarizeCluster(connectionId, state), link } }
     }
-    return this.#seen.glance
+    return this.#summaryCache.summary
   }
 
   async close(): Promise<void> {

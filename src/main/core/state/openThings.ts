@@ -3,10 +3,10 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import { changesOf } from '../jobs/changesOf.ts'
+import { watchChanges } from '../jobs/changesOf.ts'
 import type { AuditLog } from '../store/auditLog.ts'
 
-export interface OpenThingsParts {
+export interface SessionRegistryDeps {
   readonly clusters: {
     connection(id: string): Connection
     onChange(listener: () => void): () => void
@@ -14,7 +14,7 @@ export interface OpenThingsParts {
   readonly audit: Pick<AuditLog, 'add' | 'settle'>
 }
 
-export interface Noted {
+export interface AuditSubject {
   readonly connectionId: string
   /** As in `terminal.open`. */
   readonly what: string
@@ -22,10 +22,10 @@ export interface Noted {
   readonly text: string
 }
 
-export class OpenThings<Thing extends { readonly connectionId: string }> {
-  readonly all = new Map<string, Thing>()
-  readonly #parts: OpenThingsParts
-  readonly #whyNot: string
+export class SessionRegistry<Session extends { readonly connectionId: string }> {
+  readonly all = new Map<string, Session>()
+  readonly #deps: SessionRegistryDeps
+  readonly #readOnlyReason: string
   readonly #listeners = new Set<() => void>()
   readonly #stopListening: () => void
 
@@ -33,13 +33,13 @@ export class OpenThings<Thing extends { readonly connectionId: string }> {
    * @param readOnlyReason the end of the error sentence for a read-only connection
    * @param close closes a session by id
    */
-  constructor(parts: OpenThingsParts, whyNot: string, close: (id: string) => void) {
-    this.#parts = parts
-    this.#whyNot = whyNot
-    this.#stopListening = parts.clusters.onChange(() => {
+  constructor(deps: SessionRegistryDeps, readOnlyReason: string, close: (id: string) => void) {
+    this.#deps = deps
+    this.#readOnlyReason = readOnlyReason
+    this.#stopListening = deps.clusters.onChange(() => {
       for (const [id, { connectionId }] of this.all) {
         try {
-          this.refuseReadOnly(connectionId)
+          this.assertWritable(connectionId)
         } catch {
           close(id)
         }
@@ -48,53 +48,53 @@ export class OpenThings<Thing extends { readonly connectionId: string }> {
   }
 
   async *watch<Shown>(
-    show: (thing: Thing, id: string) => Shown,
+    show: (session: Session, id: string) => Shown,
     signal: AbortSignal,
   ): AsyncGenerator<Shown[]> {
     const listen = (listener: () => void) => {
       this.#listeners.add(listener)
       return () => this.#listeners.delete(listener)
     }
-    for await (const _ of changesOf(listen, signal, 30))
-      yield [...this.all].map(([id, thing]) => show(thing, id))
+    for await (const _ of watchChanges(listen, signal, 30))
+      yield [...this.all].map(([id, session]) => show(session, id))
   }
 
   /** Call after every change that watchers should see. */
-  tell(): void {
+  notify(): void {
     for (const listener of this.#listeners) listener()
   }
 
   /** Errors: `connection.readOnly`, `connection.notFound`. */
-  refuseReadOnly(connectionId: string): void {
-    const { name, readOnly } = this.#parts.clusters.connection(connectionId)
-    if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only: ${this.#whyNot}.`)
+  assertWritable(connectionId: string): void {
+    const { name, readOnly } = this.#deps.clusters.connection(connectionId)
+    if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only: ${this.#readOnlyReason}.`)
   }
 
   /** @returns a function that records the outcome */
-  note(noted: Noted, caller: Caller): (error: AppError | null) => void {
-    return noteBegun(this.#parts, noted, caller, 'closed')
+  audit(subject: AuditSubject, caller: Caller): (error: AppError | null) => void {
+    return startAuditEntry(this.#deps, subject, caller, 'closed')
   }
 
-  end(): void {
+  dispose(): void {
     this.#stopListening()
   }
 }
 
 /** Adds a `running` audit entry for long-lived work. @returns a function that records the outcome */
-export function noteBegun(
+export function startAuditEntry(
   {
     clusters,
     audit,
-  }: { clusters: Pick<OpenThingsParts['clusters'], 'connection'> } & Pick<OpenThingsParts, 'audit'>,
-  { connectionId, ...about }: Noted,
+  }: { clusters: Pick<SessionRegistryDeps['clusters'], 'connection'> } & Pick<SessionRegistryDeps, 'audit'>,
+  { connectionId, ...about }: AuditSubject,
   { user: who, via }: Caller,
-  done = '',
+  successDetail = '',
 ): (error: AppError | null) => void {
   const connectionName = clusters.connection(connectionId).name
   const entry = { connectionId, connectionName, who, via, command: null, detail: '', ...about }
   const id = audit.add({ ...entry, outcome: 'running' })
   return (error) => {
     const outcome = error === null ? 'done' : error.code === 'cancelled' ? 'stopped' : 'failed'
-    audit.settle(id, outcome, error?.message ?? done)
+    audit.settle(id, outcome, error?.message ?? successDetail)
   }
 }

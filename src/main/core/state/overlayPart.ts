@@ -6,18 +6,18 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../docker/engine.ts'
-import { askJson } from '../docker/ask.ts'
-import { readStanding } from '../docker/membership.ts'
+import { requestJson } from '../docker/ask.ts'
+import { readMembership } from '../docker/membership.ts'
 import { listNetworks } from './read/networks.ts'
 import { list, parseRecord } from '../docker/fields.ts'
 import { waitUntil } from '../jobs/waitUntil.ts'
 
 /** A node normally joins the overlay networks 100 ms after an unlock, but later on a busy host. */
-const usuallyMs = 6000
-const lookEveryMs = 200
+const OVERLAY_JOIN_TIMEOUT_MS = 6000
+const POLL_INTERVAL_MS = 200
 
 /** Each restart needs another unlock, which can trigger the bug again (observed in two of five unlocks). */
-export const mostStarts = 6
+export const MAX_DOCKER_RESTARTS = 6
 
 const peersRecord = z.object({ Peers: list(z.unknown()) })
 
@@ -29,13 +29,13 @@ const peersRecord = z.object({ Peers: list(z.unknown()) })
 export async function lacksOverlays(
   engine: Engine,
   signal: AbortSignal,
-  withinMs = usuallyMs,
+  timeoutMs = OVERLAY_JOIN_TIMEOUT_MS,
 ): Promise<boolean> {
   const isPeer = await waitUntil({
     read: () => isIngressPeer(engine, signal),
     isDone: Boolean,
-    intervalMs: lookEveryMs,
-    timeoutMs: withinMs,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs,
     signal,
   })
   return isPeer === false
@@ -47,7 +47,7 @@ async function isIngressPeer(engine: Engine, signal: AbortSignal): Promise<boole
   if (mesh === undefined) return null
   const about = 'the ingress network'
   try {
-    const raw = await askJson(engine, { path: `/networks/${encodeURIComponent(mesh.id)}`, about }, signal)
+    const raw = await requestJson(engine, { path: `/networks/${encodeURIComponent(mesh.id)}`, about }, signal)
     return parseRecord(peersRecord, raw, about).Peers.length > 0
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.notFound') return null
@@ -62,10 +62,10 @@ export const overlaysHint =
  * Replaces the error from POST /networks/create if the node has this bug. Docker's own errors are misleading:
  * that it is not in a swarm (20.10), or `no VNI provided` (28.5).
  */
-export async function overlayRefusal(engine: Engine, error: unknown, signal: AbortSignal): Promise<unknown> {
+export async function explainOverlayError(engine: Engine, error: unknown, signal: AbortSignal): Promise<unknown> {
   if (!(error instanceof AppError)) return error
   try {
-    const { name, state, manager } = await readStanding(engine, signal)
+    const { name, state, manager } = await readMembership(engine, signal)
     if (state !== 'active' || !manager || !(await lacksOverlays(engine, signal, 0))) return error
     const message = `${name} is a swarm manager, but Docker cannot create overlay networks there.`
     return new AppError('engine.failed', message, { hint: overlaysHint, cause: error })

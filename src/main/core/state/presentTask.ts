@@ -2,12 +2,12 @@
 import type { Task } from '../../../shared/model/task.ts'
 
 /** The task itself, or its running replacement. */
-export function presentTask(tasks: readonly Task[], id: string, before: Task | null): Task | null {
+export function findCurrentTask(tasks: readonly Task[], id: string, before: Task | null): Task | null {
   const same = tasks.find((task) => task.id === id) ?? null
   if (same?.phase === 'running') return same
   const known = same ?? before
   if (known === null) return null
-  const heirs = tasks.filter(({ serviceId, slot, nodeId, phase }) => {
+  const replacements = tasks.filter(({ serviceId, slot, nodeId, phase }) => {
     return (
       phase === 'running' &&
       serviceId === known.serviceId &&
@@ -15,5 +15,5 @@ export function presentTask(tasks: readonly Task[], id: string, before: Task | n
       (slot !== null || nodeId === known.nodeId)
     )
   })
-  return heirs[0] ?? same
+  return replacements[0] ?? same
 }

@@ -2,12 +2,12 @@ import { assertNever } from '../../../shared/errors.ts'
 import type { Endpoint, SshHop } from '../../../shared/model/connection.ts'
 
 /** Equal for endpoints with the same engine and user. A different jump host implies a different target host. */
-export function placeOf(endpoint: Endpoint): string {
+export function getEndpointKey(endpoint: Endpoint): string {
   switch (endpoint.kind) {
     case 'local':
       return `local ${endpoint.socket}`
     case 'ssh':
-      return `ssh ${[...endpoint.jump, endpoint].map(loginAt).join(' ')} ${endpoint.socket}`
+      return `ssh ${[...endpoint.jump, endpoint].map(formatHop).join(' ')} ${endpoint.socket}`
     case 'tls':
       return `tls ${endpoint.host}:${endpoint.port}`
     case 'demo':
@@ -17,4 +17,4 @@ export function placeOf(endpoint: Endpoint): string {
   }
 }
 
-const loginAt = ({ user, host, port }: SshHop): string => `${user}@${host}:${port}`
+const formatHop = ({ user, host, port }: SshHop): string => `${user}@${host}:${port}`

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { advertised, fitting, hostOf, portOf, savedAddresses } from './savedAddresses.ts'
+import { chooseAdvertiseAddress, adaptAddresses, hostOf, portOf, parseSavedAddresses } from './savedAddresses.ts'
 
-const kept = { listen: '0.0.0.0:2377', advertise: '10.0.0.11:2377', dataPath: '' }
+const saved = { listen: '0.0.0.0:2377', advertise: '10.0.0.11:2377', dataPath: '' }
 
 describe('saved swarm addresses', () => {
   it('are split into host and port, for IPv4, IPv6 and interface names', () => {
@@ -22,33 +22,33 @@ describe('saved swarm addresses', () => {
 
   it('are parsed from the state file', () => {
     const text = '{"LocalAddr":"","ListenAddr":"10.0.0.11:2377","DataPathPort":4790}'
-    expect(savedAddresses(text)).toEqual({ listen: '10.0.0.11:2377', advertise: '', dataPath: '' })
-    expect(savedAddresses('{')).toBeNull()
-    expect(savedAddresses('[]')).toBeNull()
+    expect(parseSavedAddresses(text)).toEqual({ listen: '10.0.0.11:2377', advertise: '', dataPath: '' })
+    expect(parseSavedAddresses('{')).toBeNull()
+    expect(parseSavedAddresses('[]')).toBeNull()
   })
 
   it('fall back to all interfaces and the same port on a different host', () => {
-    const own = ['10.0.0.14']
-    expect(fitting({ ...kept, listen: '10.0.0.11:2378', dataPath: '10.0.0.11' }, own, '10.0.0.14')).toEqual({
+    const localAddresses = ['10.0.0.14']
+    expect(adaptAddresses({ ...saved, listen: '10.0.0.11:2378', dataPath: '10.0.0.11' }, localAddresses, '10.0.0.14')).toEqual({
       listen: '0.0.0.0:2378',
       advertise: '10.0.0.14',
       dataPath: '',
     })
-    expect(fitting({ ...kept, listen: '' }, own, '10.0.0.14').listen).toBe('0.0.0.0:2377')
+    expect(adaptAddresses({ ...saved, listen: '' }, localAddresses, '10.0.0.14').listen).toBe('0.0.0.0:2377')
   })
 
   it('are unchanged on a host that has them', () => {
-    const own = ['10.0.0.11', 'fd00::1']
+    const localAddresses = ['10.0.0.11', 'fd00::1']
     for (const listen of ['10.0.0.11:2378', '0.0.0.0:2377', '[::]:2377', '[fd00::1]:2377']) {
-      expect(fitting({ ...kept, listen }, own, '10.0.0.11').listen).toBe(listen)
+      expect(adaptAddresses({ ...saved, listen }, localAddresses, '10.0.0.11').listen).toBe(listen)
     }
-    expect(fitting({ ...kept, dataPath: '10.0.0.11' }, own, 'x').dataPath).toBe('10.0.0.11')
+    expect(adaptAddresses({ ...saved, dataPath: '10.0.0.11' }, localAddresses, 'x').dataPath).toBe('10.0.0.11')
   })
 
   it('advertise the requested address, then the previous one, then that of the default route', () => {
-    expect(advertised('10.9.9.9', '10.0.0.11', ['10.0.0.11'])).toBe('10.9.9.9')
-    expect(advertised(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.11'])).toBe('10.0.0.11')
-    expect(advertised(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.14'])).toBe('192.168.0.2')
-    expect(advertised(undefined, '10.0.0.11', [])).toBeNull()
+    expect(chooseAdvertiseAddress('10.9.9.9', '10.0.0.11', ['10.0.0.11'])).toBe('10.9.9.9')
+    expect(chooseAdvertiseAddress(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.11'])).toBe('10.0.0.11')
+    expect(chooseAdvertiseAddress(undefined, '10.0.0.11', ['192.168.0.2', '10.0.0.14'])).toBe('192.168.0.2')
+    expect(chooseAdvertiseAddress(undefined, '10.0.0.11', [])).toBeNull()
   })
 })

@@ -1,6 +1,6 @@
 // The listen and advertise addresses that Docker saves in `swarm/docker-state.json`.
 import { z } from 'zod'
-import { jsonOf } from '../platform/jsonOf.ts'
+import { tryParseJson } from '../platform/jsonOf.ts'
 
 const saved = z.object({
   ListenAddr: z.string().catch(''),
@@ -17,8 +17,8 @@ export interface SavedAddresses {
 }
 
 /** Null if the text is not a valid state file. */
-export function savedAddresses(text: string): SavedAddresses | null {
-  const found = saved.safeParse(jsonOf(text))
+export function parseSavedAddresses(text: string): SavedAddresses | null {
+  const found = saved.safeParse(tryParseJson(text))
   if (!found.success) return null
   const { ListenAddr: listen, AdvertiseAddr: advertise, DataPathAddr: dataPath } = found.data
   return { listen, advertise, dataPath }
@@ -32,28 +32,28 @@ export function hostOf(address: string): string {
 }
 
 /** Puts IPv6 addresses in brackets, as in `[::1]:2377`. */
-export const withHost = (host: string, port: string): string =>
+export const joinHostPort = (host: string, port: string): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
-const swarmPort = '2377'
+const DEFAULT_SWARM_PORT = '2377'
 export const portOf = (address: string): string =>
-  /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? swarmPort
+  /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(address)?.[1] ?? DEFAULT_SWARM_PORT
 
 /** Prefers the requested address, then the previous one, then the default route's. Null if the host has none. */
-export const advertised = (
-  asked: string | undefined,
+export const chooseAdvertiseAddress = (
+  requested: string | undefined,
   before: string,
-  own: readonly string[],
-): string | null => asked ?? (own.includes(before) ? before : (own[0] ?? null))
+  localAddresses: readonly string[],
+): string | null => requested ?? (localAddresses.includes(before) ? before : (localAddresses[0] ?? null))
 
 /** If this host does not have the saved listen address, listens on all interfaces with the same port. */
-export function fitting(kept: SavedAddresses, own: readonly string[], advertise: string): SavedAddresses {
-  const has = (address: string): boolean => own.includes(hostOf(address))
-  const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(kept.listen))
+export function adaptAddresses(stored: SavedAddresses, localAddresses: readonly string[], advertise: string): SavedAddresses {
+  const has = (address: string): boolean => localAddresses.includes(hostOf(address))
+  const isAnywhere = ['', '0.0.0.0', '::'].includes(hostOf(stored.listen))
   return {
     listen:
-      kept.listen !== '' && (isAnywhere || has(kept.listen)) ? kept.listen : `0.0.0.0:${portOf(kept.listen)}`,
+      stored.listen !== '' && (isAnywhere || has(stored.listen)) ? stored.listen : `0.0.0.0:${portOf(stored.listen)}`,
     advertise,
-    dataPath: kept.dataPath === '' || has(kept.dataPath) ? kept.dataPath : '',
+    dataPath: stored.dataPath === '' || has(stored.dataPath) ? stored.dataPath : '',
   }
 }

@@ -44,11 +44,11 @@ export function summarize(
   networks: readonly Network[],
 ): StackSummary {
   const members = services.filter((service) => service.stack === name)
-  const own = networks.filter((network) => network.stack === name)
+  const stackNetworks = networks.filter((network) => network.stack === name)
   return {
     name,
     services: members.length,
-    ...stackTotals(members, own),
-    networks: own.map((network) => network.name).sort(byName),
+    ...stackTotals(members, stackNetworks),
+    networks: stackNetworks.map((network) => network.name).sort(byName),
   }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sampleNetwork } from '../../../testing/shared/samples.ts'
 import { emptyClusterState } from './clusterState.ts'
-import { glance } from './health/glance.ts'
+import { summarizeCluster } from './health/glance.ts'
 import {
   connected,
   sampleManager,
@@ -80,7 +80,7 @@ describe('cluster statistics', () => {
 
 describe('the cluster summary', () => {
   it('is empty for a cluster that has never synced', () => {
-    expect(glance('c1', emptyClusterState(connected))).toMatchObject({
+    expect(summarizeCluster('c1', emptyClusterState(connected))).toMatchObject({
       connectionId: 'c1',
       overall: null,
       summary: null,
@@ -89,7 +89,7 @@ describe('the cluster summary', () => {
   })
 
   it('puts the two most serious findings on one line and counts the rest', () => {
-    expect(glance('c1', state)).toMatchObject({
+    expect(summarizeCluster('c1', state)).toMatchObject({
       overall: 'critical',
       summary: 'w1 is down; web runs 2 of 3 replicas; and 2 more',
       figures: { nodes: 4, services: 3, running: 6, desired: 7, phases: { running: 2, failed: 1 } },
@@ -97,7 +97,7 @@ describe('the cluster summary', () => {
   })
 
   it('reports no problems for a healthy cluster', () => {
-    expect(glance('c1', sampleState({})).summary).toBe('No problems')
+    expect(summarizeCluster('c1', sampleState({})).summary).toBe('No problems')
   })
 })
 

@@ -2,7 +2,7 @@
 import { isJob } from '../../../shared/model/service.ts'
 import type { ClusterStatistics } from '../../../shared/model/cluster.ts'
 import type { ClusterState } from './clusterState.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 import { stackNames } from './stacks.ts'
 
 /** Jobs count toward the tasks, but not toward the replicas. */
@@ -11,7 +11,7 @@ export const clusterStatistics = (state: ClusterState): ClusterStatistics => ({
   asOf: state.asOf ?? new Date(0).toISOString(),
 })
 
-const count = remembered(countAll)
+const count = memoize(countAll)
 
 function countAll(
   ...[serviceMap, nodeMap, networks, taskStates]: [
@@ -23,7 +23,7 @@ function countAll(
 ): Omit<ClusterStatistics, 'asOf'> {
   const nodes = [...nodeMap.values()]
   const services = [...serviceMap.values()]
-  const lasting = services.filter((service) => !isJob(service))
+  const longRunning = services.filter((service) => !isJob(service))
   const byState: Record<string, number> = {}
   for (const counts of taskStates.values()) {
     for (const [name, count] of Object.entries(counts)) byState[name] = (byState[name] ?? 0) + count
@@ -43,11 +43,11 @@ function countAll(
       total: services.length,
       replicated: services.filter((service) => service.mode.kind === 'replicated').length,
       global: services.filter((service) => service.mode.kind === 'global').length,
-      jobs: services.length - lasting.length,
+      jobs: services.length - longRunning.length,
     },
     replicas: {
-      desired: sum(lasting.map((service) => service.desired)),
-      running: sum(lasting.map((service) => service.running)),
+      desired: sum(longRunning.map((service) => service.desired)),
+      running: sum(longRunning.map((service) => service.running)),
     },
     tasks: { total: sum(Object.values(byState)), byState },
     stacks: stackNames(services, [...networks.values()]).length,

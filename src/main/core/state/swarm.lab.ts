@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import type { Engine } from '../docker/engine.ts'
 import { ClusterFeed } from './clusterFeed.ts'
-import { pastEvents } from './read/events.ts'
-import { clusterInfo } from './read/info.ts'
+import { readPastEvents } from './read/events.ts'
+import { readClusterInfo } from './read/info.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerCli, labConnection, registry } from '../../../testing/lab/labLink.ts'
 import { readLogs } from '../logs/logs.ts'
@@ -33,8 +33,8 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     await create('lab-read-tty', '-t', `${registry}/chatty:1.0`)
     // Docker keeps only its last 256 events, and every container exit adds some. Keep the crashing service
     // off the node whose events are read.
-    const away = ['--constraint', 'node.hostname!=node1']
-    await create('lab-read-crash', '--restart-delay', '1s', ...away, `${registry}/crash:1.0`)
+    const notOnNode1 = ['--constraint', 'node.hostname!=node1']
+    await create('lab-read-crash', '--restart-delay', '1s', ...notOnNode1, `${registry}/crash:1.0`)
     await create('lab-read-chatty', '--replicas', '2', '--env', 'RATE=1000', `${registry}/chatty:1.0`)
     await eventually(async () => {
       expect(await getService(engine, 'lab-read-web', signal)).toMatchObject({ running: 2 })
@@ -55,9 +55,9 @@ describe.skipIf(!hasLab)('a real swarm', () => {
 
   it('lists the same objects as the Docker CLI', async () => {
     const nodes = await listNodes(engine, signal)
-    const told = await dockerCli('node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.Availability}}')
+    const output = await dockerCli('node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.Availability}}')
     expect(nodes.map((n) => `${n.hostname} ${n.state} ${n.availability}`).sort()).toEqual(
-      told.toLowerCase().split('\n').sort(),
+      output.toLowerCase().split('\n').sort(),
     )
     // The networks of previously removed stacks may still be disappearing.
     await eventually(async () => {
@@ -71,7 +71,7 @@ describe.skipIf(!hasLab)('a real swarm', () => {
       )
       expect(networks.map((n) => `${n.name} ${n.driver} ${n.scope}`).sort()).toEqual(names.split('\n').sort())
     })
-    expect(await clusterInfo(engine, signal)).toMatchObject({ nodeName: 'node1', nodes: nodes.length })
+    expect(await readClusterInfo(engine, signal)).toMatchObject({ nodeName: 'node1', nodes: nodes.length })
     const web = await getService(engine, 'lab-read-web', signal)
     expect(web).toMatchObject({ running: 2, desired: 2, health: 'running', reason: null })
     const tasks = await listServiceTasks(engine, 'lab-read-web', signal)
@@ -112,10 +112,10 @@ describe.skipIf(!hasLab)('a real swarm', () => {
   })
 
   it('describes past events', async () => {
-    const { events } = await pastEvents(engine, signal)
-    const of = events.filter((each) => each.actorName === 'lab-read-web').map((each) => each.text)
-    expect(of).toContain('created')
-    expect(of).toContain('scaled from 2 to 3')
+    const { events } = await readPastEvents(engine, signal)
+    const texts = events.filter((each) => each.actorName === 'lab-read-web').map((each) => each.text)
+    expect(texts).toContain('created')
+    expect(texts).toContain('scaled from 2 to 3')
   })
 
   it('returns the requested number of past lines per task, in time order', async () => {
@@ -124,25 +124,25 @@ describe.skipIf(!hasLab)('a real swarm', () => {
     await eventually(async () => {
       lines = (await readAll({ id: 'lab-read-chatty', tail: 200 })).flatMap(linesOf)
       const perTask = Map.groupBy(lines, (each) => each.taskId)
-      expect([...perTask.values()].map((own) => own.length)).toEqual([200, 200])
+      expect([...perTask.values()].map((taskLines) => taskLines.length)).toEqual([200, 200])
     })
     expect(lines.map((each) => each.at)).toEqual(lines.map((each) => each.at).sort())
     expect(lines.map((each) => each.seq)).toEqual(lines.map((_, i) => i))
   })
 
   it('follows 1000 lines per second per task without gaps or duplicates', async () => {
-    const ending = new AbortController()
+    const controller = new AbortController()
     const texts = new Map<string, number[]>()
     let live = false
     const isEnough = () => texts.size === 2 && [...texts.values()].every((numbers) => numbers.length > 3000)
-    const late = Date.now() + 120_000
-    for await (const item of open({ id: 'lab-read-chatty', follow: true, tail: 50 }, ending.signal)) {
+    const deadline = Date.now() + 120_000
+    for await (const item of open({ id: 'lab-read-chatty', follow: true, tail: 50 }, controller.signal)) {
       live ||= item.kind === 'live'
       for (const { taskId, text } of linesOf(item)) {
         if (!texts.has(taskId)) texts.set(taskId, [])
         texts.get(taskId)?.push(Number(/^line (\d+)/.exec(text)?.[1]))
       }
-      if (isEnough() || Date.now() > late) ending.abort()
+      if (isEnough() || Date.now() > deadline) controller.abort()
     }
     expect(live).toBe(true)
     expect(texts.size).toBe(2)
@@ -154,15 +154,15 @@ describe.skipIf(!hasLab)('a real swarm', () => {
   })
 
   it('follows the new tasks of a crashing service without duplicate lines', async () => {
-    const ending = new AbortController()
+    const controller = new AbortController()
     const byTask = new Map<string, number>()
-    const timer = setTimeout(() => ending.abort(), 120_000)
-    for await (const item of open({ id: 'lab-read-crash', follow: true, tail: 0 }, ending.signal)) {
+    const timer = setTimeout(() => controller.abort(), 120_000)
+    for await (const item of open({ id: 'lab-read-crash', follow: true, tail: 0 }, controller.signal)) {
       for (const line of linesOf(item)) {
         expect(line).toMatchObject({ stream: 'stderr', text: 'about to fail' })
         byTask.set(line.taskId, (byTask.get(line.taskId) ?? 0) + 1)
       }
-      if (byTask.size >= 2) ending.abort()
+      if (byTask.size >= 2) controller.abort()
     }
     clearTimeout(timer)
     // Lines from a third task may arrive in the same batch as those from the second.
@@ -192,10 +192,10 @@ describe.skipIf(!hasLab)('a real swarm', () => {
 
   function open(
     { id, follow = false, tail }: { id: string; follow?: boolean; tail: number },
-    until: AbortSignal,
+    abortSignal: AbortSignal,
   ): AsyncGenerator<LogItem> {
     const query = { target: { kind: 'service', id }, follow, tail, since: undefined } as const
-    return readLogs((s) => link.ready(s), query, until)
+    return readLogs((s) => link.ready(s), query, abortSignal)
   }
   async function readAll(query: { id: string; tail: number }): Promise<LogItem[]> {
     const items: LogItem[] = []

@@ -3,29 +3,29 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint, type Endpoint, type LinkState } from '../../../shared/model/connection.ts'
 import type { Engine } from '../docker/engine.ts'
-import { NoOtherManager, type OtherManager } from '../nodeLinks/nodeLinks.ts'
-import { SwarmLink, type ManagerLink } from './swarmLink.ts'
+import { NoFallbackManagerError, type FallbackManager } from '../nodeLinks/nodeLinks.ts'
+import { SwarmConnection, type ManagerConnection } from './swarmLink.ts'
 
 const at = (host: string): Endpoint => endpoint.parse({ kind: 'ssh', host, user: 'root' })
 const noSecrets = { hops: [null] }
-const node2: OtherManager = { nodeId: 'n2', name: 'node2', endpoint: at('10.0.0.12'), secrets: noSecrets }
+const node2: FallbackManager = { nodeId: 'n2', name: 'node2', endpoint: at('10.0.0.12'), secrets: noSecrets }
 const silence = new AppError('link.lost', 'Nothing has been heard from the engine for 5 s.').toData()
 
 /** A connection whose state the test sets. */
-class FakeLink implements ManagerLink {
+class FakeLink implements ManagerConnection {
   readonly host: string
   readonly listeners = new Set<(state: LinkState) => void>()
-  readonly own: Engine
+  readonly fakeEngine: Engine
   state: LinkState = { state: 'idle' }
   closed = false
   /** Whether `connect` succeeds. */
-  answers: boolean
+  isReachable: boolean
 
-  constructor(host: string, answers: boolean) {
+  constructor(host: string, isReachable: boolean) {
     this.host = host
-    this.answers = answers
+    this.isReachable = isReachable
     // Only compared by identity, never called.
-    this.own = Object.create({ engineVersion: host })
+    this.fakeEngine = Object.create({ engineVersion: host })
   }
   become(state: LinkState): void {
     this.state = state
@@ -56,12 +56,12 @@ class FakeLink implements ManagerLink {
     return () => void this.listeners.delete(listener)
   }
   connect(): void {
-    if (this.answers) this.up()
+    if (this.isReachable) this.up()
     else this.become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: now(), error: silence })
   }
   retryNow = (): void => this.connect()
   disconnect = async (): Promise<void> => this.become({ state: 'idle' })
-  engine = (): Engine => this.own
+  engine = (): Engine => this.fakeEngine
   answer = (): void => {}
   close = async (): Promise<void> => void (this.closed = true)
 }
@@ -69,21 +69,21 @@ const now = (): string => new Date().toISOString()
 
 const links: FakeLink[] = []
 const down = new Set<string>()
-let find: () => Promise<OtherManager | null>
-let fault: AppError | null
+let find: () => Promise<FallbackManager | null>
+let savedError: AppError | null
 let couldLead: boolean
-let otherFault: AppError | null
-let link: SwarmLink
+let otherError: AppError | null
+let link: SwarmConnection
 
 beforeEach(() => {
   vi.useFakeTimers()
   links.length = 0
   down.clear()
   find = async () => node2
-  fault = null
+  savedError = null
   couldLead = true
-  otherFault = null
-  link = new SwarmLink(at('10.0.0.11'), noSecrets, {
+  otherError = null
+  link = new SwarmConnection(at('10.0.0.11'), noSecrets, {
     name: 'prod',
     open: (to) => {
       const host = to.kind === 'ssh' ? to.host : to.kind
@@ -93,7 +93,7 @@ beforeEach(() => {
     },
     others: { savedName: () => 'node1', couldLead: () => couldLead, find: () => find(), prepare: () => {} },
     check: async (engine) => {
-      const found = engine === links[0]?.own ? fault : otherFault
+      const found = engine === links[0]?.fakeEngine ? savedError : otherError
       if (found !== null) throw found
     },
   })
@@ -104,151 +104,151 @@ afterEach(async () => {
 })
 
 const saved = (): FakeLink => links[0] ?? expect.fail('no link was opened')
-const shown = (): string | undefined =>
+const inUse = (): string | undefined =>
   link.state.state === 'connected' ? (link.state.failover?.to ?? 'saved') : link.state.state
-const pass = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000)
+const advance = (seconds: number) => vi.advanceTimersByTimeAsync(seconds * 1000)
 
 test('fails over immediately if the manager has already been silent for a few seconds', async () => {
   link.connect()
-  expect(shown()).toBe('saved')
+  expect(inUse()).toBe('saved')
   saved().lost(new Date(Date.now() - 5_000).toISOString())
-  await pass(0)
+  await advance(0)
   expect(link.state).toMatchObject({
     state: 'connected',
     failover: { from: 'node1', to: 'node2', address: 'root@10.0.0.12', error: silence, answers: false },
   })
-  expect(link.engine()).toBe(links[1]?.own)
+  expect(link.engine()).toBe(links[1]?.fakeEngine)
 })
 
 test('does not fail over after a brief outage', async () => {
   link.connect()
   saved().lost()
-  await pass(3)
+  await advance(3)
   saved().up()
-  await pass(60)
+  await advance(60)
   expect(links).toHaveLength(1)
-  expect(shown()).toBe('saved')
+  expect(inUse()).toBe('saved')
 })
 
 test('fails back once the saved manager is stable, and waits longer the next time', async () => {
   link.connect()
   saved().lost()
-  await pass(5)
-  expect(shown()).toBe('node2')
+  await advance(5)
+  expect(inUse()).toBe('node2')
   saved().up()
-  await pass(10)
-  expect(shown(), 'it has only just come back').toBe('node2')
+  await advance(10)
+  expect(inUse(), 'it has only just come back').toBe('node2')
   saved().lost()
-  await pass(1)
+  await advance(1)
   saved().up()
-  await pass(10)
-  expect(shown(), 'it disconnected in between').toBe('node2')
-  await pass(8)
-  expect(shown()).toBe('saved')
+  await advance(10)
+  expect(inUse(), 'it disconnected in between').toBe('node2')
+  await advance(8)
+  expect(inUse()).toBe('saved')
   expect(links[1]?.closed, 'requests in progress can finish').toBe(false)
-  await pass(31)
+  await advance(31)
   expect(links[1]?.closed).toBe(true)
 
   saved().lost()
-  await pass(5)
+  await advance(5)
   saved().up()
-  await pass(20)
-  expect(shown(), 'the required stable time has doubled').toBe('node2')
-  await pass(15)
-  expect(shown()).toBe('saved')
+  await advance(20)
+  expect(inUse(), 'the required stable time has doubled').toBe('node2')
+  await advance(15)
+  expect(inUse()).toBe('saved')
 })
 
 test('reports a locked saved manager, and uses it only if the user requests it', async () => {
   link.connect()
   saved().lost()
-  await pass(5)
-  fault = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
+  await advance(5)
+  savedError = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
   saved().up()
-  await pass(60)
+  await advance(60)
   expect(link.state).toMatchObject({ failover: { answers: true, error: { code: 'swarm.locked' } } })
   link.retryNow()
-  expect(shown()).toBe('saved')
+  expect(inUse()).toBe('saved')
 })
 
 test('if no other manager is usable, reports each error and keeps searching', async () => {
   const error = new AppError('ssh.hostKeyUnknown', 'The key of 10.0.0.12 is not known.').toData()
-  find = () => Promise.reject(new NoOtherManager([{ nodeId: 'n2', name: 'node2', error }]))
+  find = () => Promise.reject(new NoFallbackManagerError([{ nodeId: 'n2', name: 'node2', error }]))
   link.connect()
   saved().lost()
-  await pass(5)
+  await advance(5)
   expect(link.state).toMatchObject({ state: 'reconnecting', others: [{ name: 'node2', error }] })
   find = async () => node2
-  await pass(6)
-  expect(shown()).toBe('node2')
+  await advance(6)
+  expect(inUse()).toBe('node2')
 })
 
 test('fails over if the saved manager is down from the start, and again if the fallback is lost', async () => {
-  saved().answers = false
+  saved().isReachable = false
   link.connect()
-  await pass(0)
-  expect(shown()).toBe('node2')
+  await advance(0)
+  expect(inUse()).toBe('node2')
   find = async () => ({ ...node2, nodeId: 'n3', name: 'node3', endpoint: at('10.0.0.13') })
   links[1]?.lost()
-  await pass(0)
-  expect(shown()).toBe('node3')
+  await advance(0)
+  expect(inUse()).toBe('node3')
   expect(links[1]?.closed).toBe(true)
 })
 
 test('does not fail over after an authentication failure or a manual disconnect', async () => {
   const error = new AppError('ssh.authFailed', 'Wrong password.').toData()
   saved().become({ state: 'failed', since: now(), lastLiveAt: null, nextTryAt: null, error })
-  await pass(60)
+  await advance(60)
   expect(links).toHaveLength(1)
   saved().lost()
   await link.disconnect()
-  await pass(60)
+  await advance(60)
   expect(links).toHaveLength(1)
-  expect(shown()).toBe('idle')
+  expect(inUse()).toBe('idle')
 })
 
 test('immediately leaves a manager that cannot read the swarm, but lets the user switch back', async () => {
   const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
-  fault = locked
+  savedError = locked
   link.connect()
   couldLead = false
   link.doubt(locked)
-  await pass(0)
-  expect(shown(), 'one of two managers is not a quorum').toBe('saved')
+  await advance(0)
+  expect(inUse(), 'one of two managers is not a quorum').toBe('saved')
   couldLead = true
   link.doubt(locked)
-  await pass(0)
+  await advance(0)
   expect(link.state).toMatchObject({
     failover: { to: 'node2', answers: true, error: { code: 'swarm.locked' } },
   })
   link.retryNow()
   link.doubt(locked)
-  await pass(10)
-  expect(shown()).toBe('saved')
+  await advance(10)
+  expect(inUse()).toBe('saved')
 })
 
 test('returns to the saved manager if the fallback cannot read the swarm either', async () => {
   const locked = new AppError('swarm.locked', 'The swarm on node1 is locked since its engine started.')
   link.connect()
   saved().lost()
-  await pass(5)
-  expect(shown()).toBe('node2')
-  fault = locked
-  otherFault = new AppError('swarm.noQuorum', 'The swarm has no leader.')
+  await advance(5)
+  expect(inUse()).toBe('node2')
+  savedError = locked
+  otherError = new AppError('swarm.noQuorum', 'The swarm has no leader.')
   saved().up()
-  await pass(3)
-  expect(shown()).toBe('saved')
+  await advance(3)
+  expect(inUse()).toBe('saved')
   link.doubt(locked)
-  await pass(60)
-  expect(shown()).toBe('saved')
+  await advance(60)
+  expect(inUse()).toBe('saved')
 })
 
 test('reports "not part of a swarm" as a restart, unless the error persists', async () => {
   const left = new AppError('swarm.none', 'node1 is not part of a swarm.')
-  fault = left
+  savedError = left
   link.connect()
   link.doubt(left)
-  await pass(10)
+  await advance(10)
   expect(link.state).toMatchObject({ failover: { to: 'node2', error: { code: 'docker.notRunning' } } })
-  await pass(10)
+  await advance(10)
   expect(link.state).toMatchObject({ failover: { to: 'node2', error: { code: 'swarm.none' } } })
 })

@@ -8,11 +8,11 @@ import type { EndpointSecrets } from '../store/endpointSecrets.ts'
 import { toAppError } from '../docker/toAppError.ts'
 import { waitUntilReady } from '../docker/waitUntilReady.ts'
 import { hostAddress } from '../hosts/address.ts'
-import { NoOtherManager, type OtherManager } from '../nodeLinks/nodeLinks.ts'
-import { mayPass, restarting, restartMs } from './engineRestart.ts'
+import { NoFallbackManagerError, type FallbackManager } from '../nodeLinks/nodeLinks.ts'
+import { mayIndicateRestart, restartingError, RESTART_GRACE_MS } from './engineRestart.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-export type ManagerLink = Pick<
+export type ManagerConnection = Pick<
   EngineConnection,
   'state' | 'onState' | 'connect' | 'retryNow' | 'disconnect' | 'engine' | 'answer' | 'close'
 >
@@ -23,16 +23,16 @@ export interface OtherManagers {
   savedName(): string | null
   /** Whether the other managers have a quorum without the saved manager. */
   couldLead(): boolean
-  /** Finds a responding manager. Null if no other is known. Throws `NoOtherManager` if none is usable. */
-  find(signal: AbortSignal): Promise<OtherManager | null>
+  /** Finds a responding manager. Null if no other is known. Throws `NoFallbackManagerError` if none is usable. */
+  find(signal: AbortSignal): Promise<FallbackManager | null>
   /** Tests the routes to managers that were never reached, before a failover needs them. */
   prepare(): void
 }
 
-export interface SwarmLinkParts {
+export interface SwarmConnectionDeps {
   /** The connection's name. */
   readonly name: string
-  readonly open: (endpoint: Endpoint, secrets: EndpointSecrets) => ManagerLink
+  readonly open: (endpoint: Endpoint, secrets: EndpointSecrets) => ManagerConnection
   readonly others: OtherManagers
   /** Throws if the engine is not a working manager of the current swarm. */
   readonly check: (engine: Engine, signal: AbortSignal) => Promise<void>
@@ -56,39 +56,39 @@ export const failoverTiming = {
   drain: 30_000,
 } as const
 
-interface InUse {
-  readonly manager: OtherManager
-  readonly link: ManagerLink
+interface Fallback {
+  readonly manager: FallbackManager
+  readonly link: ManagerConnection
 }
 
 /** Owns the connections to the saved manager and to the fallback manager. */
-export class SwarmLink {
-  readonly #parts: SwarmLinkParts
+export class SwarmConnection {
+  readonly #deps: SwarmConnectionDeps
   readonly #listeners = new Set<(state: LinkState) => void>()
-  readonly #draining = new Map<ManagerLink, NodeJS.Timeout>()
-  #saved: ManagerLink
+  readonly #draining = new Map<ManagerConnection, NodeJS.Timeout>()
+  #saved: ManagerConnection
   #stopListening: () => void = () => {}
-  #other: InUse | null = null
+  #fallback: Fallback | null = null
   /** Ends the search for another manager. */
   #search: AbortController | null = null
   /** Ends the checks of the saved manager while another one is in use. */
   #checks: AbortController | null = null
   /** Why the saved manager is not in use: a connection error or a swarm error. */
-  #fault: AppErrorData | null = null
+  #savedError: AppErrorData | null = null
   /** When the saved manager began reporting an error that a restart can cause (see `mayIndicateRestart`). */
-  #passingSince: number | null = null
+  #mayRestartSince: number | null = null
   #tried: readonly UnusableManager[] = []
   /** Whether the saved manager's connection was down at its last state change. */
-  #wasAway = false
+  #wasDisconnected = false
   /** The user chose the saved manager, regardless of its state. */
-  #insists = false
-  #steady: number = failoverTiming.steady
+  #isSavedForced = false
+  #stableMs: number = failoverTiming.steady
   #returnedAt = -Infinity
   #state: LinkState
 
-  constructor(endpoint: Endpoint, secrets: EndpointSecrets, parts: SwarmLinkParts) {
-    this.#parts = parts
-    this.#saved = parts.open(endpoint, secrets)
+  constructor(endpoint: Endpoint, secrets: EndpointSecrets, deps: SwarmConnectionDeps) {
+    this.#deps = deps
+    this.#saved = deps.open(endpoint, secrets)
     this.#state = this.#saved.state
     this.#listen()
   }
@@ -99,8 +99,8 @@ export class SwarmLink {
   }
 
   /** The fallback manager, or null while the saved manager is in use. */
-  get other(): OtherManager | null {
-    return this.#other?.manager ?? null
+  get other(): FallbackManager | null {
+    return this.#fallback?.manager ?? null
   }
 
   onState(listener: (state: LinkState) => void): () => void {
@@ -110,7 +110,7 @@ export class SwarmLink {
 
   /** @throws AppError if not connected, like `EngineConnection.engine` */
   engine(): Engine {
-    return (this.#other?.link ?? this.#saved).engine()
+    return (this.#fallback?.link ?? this.#saved).engine()
   }
 
   /** See `EngineConnection.ready`. */
@@ -124,22 +124,22 @@ export class SwarmLink {
 
   /** Retries the saved manager, or fails back immediately if it is already connected. */
   retryNow(): void {
-    if (this.#other !== null && this.#saved.state.state === 'connected') {
-      this.#insists = true
-      this.#return()
+    if (this.#fallback !== null && this.#saved.state.state === 'connected') {
+      this.#isSavedForced = true
+      this.#failBack()
     } else this.#saved.retryNow()
   }
 
   /** Starts a failover because the saved manager responds but is restarting or locked. */
   doubt(error: AppError): void {
-    if (this.#insists || this.#other !== null || this.#search !== null) return
-    if (this.#saved.state.state !== 'connected' || !this.#parts.others.couldLead()) return
-    this.#setFault(error.toData())
-    this.#begin(0)
+    if (this.#isSavedForced || this.#fallback !== null || this.#search !== null) return
+    if (this.#saved.state.state !== 'connected' || !this.#deps.others.couldLead()) return
+    this.#setSavedError(error.toData())
+    this.#startSearch(0)
   }
 
   async disconnect(): Promise<void> {
-    const other = this.#dropOther()
+    const other = this.#dropFallback()
     await Promise.all([this.#saved.disconnect(), other?.close()])
   }
 
@@ -151,8 +151,8 @@ export class SwarmLink {
   async relink(endpoint: Endpoint, secrets: EndpointSecrets): Promise<void> {
     const old = this.#saved
     this.#stopListening()
-    const other = this.#dropOther()
-    this.#saved = this.#parts.open(endpoint, secrets)
+    const other = this.#dropFallback()
+    this.#saved = this.#deps.open(endpoint, secrets)
     this.#listen()
     this.#publish()
     await Promise.all([old.close(), other?.close()])
@@ -161,7 +161,7 @@ export class SwarmLink {
   async close(): Promise<void> {
     this.#stopListening()
     this.#listeners.clear()
-    const other = this.#dropOther()
+    const other = this.#dropFallback()
     const draining = [...this.#draining].map(([link, timer]) => {
       clearTimeout(timer)
       return link.close()
@@ -178,17 +178,17 @@ export class SwarmLink {
     switch (state.state) {
       case 'connected':
         // Latency updates also arrive as `connected`, and must not cancel a search that `doubt` started.
-        if (this.#wasAway) this.#endSearch()
-        this.#wasAway = false
-        if (this.#other !== null && this.#checks === null) void this.#checkSaved()
+        if (this.#wasDisconnected) this.#endSearch()
+        this.#wasDisconnected = false
+        if (this.#fallback !== null && this.#checks === null) void this.#checkSaved()
         break
       case 'reconnecting':
-        this.#lost(Date.parse(state.lastLiveAt), state.error)
+        this.#onSavedLost(Date.parse(state.lastLiveAt), state.error)
         break
       case 'failed':
         // Without a scheduled retry, the connection needs a key or password. A failover would hide that.
         if (state.nextTryAt !== null)
-          this.#lost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
+          this.#onSavedLost(state.lastLiveAt === null ? null : Date.parse(state.lastLiveAt), state.error)
         else this.#endSearch()
         break
       case 'idle':
@@ -202,74 +202,74 @@ export class SwarmLink {
   }
 
   /** @param lastLiveAt Unix time in milliseconds of the saved manager's last response, or null if there was none */
-  #lost(lastLiveAt: number | null, error: AppErrorData): void {
+  #onSavedLost(lastLiveAt: number | null, error: AppErrorData): void {
     this.#checks?.abort()
     this.#checks = null
-    this.#setFault(error)
-    this.#wasAway = true
-    this.#insists = false
-    if (this.#other !== null || this.#search !== null) return
-    const wait = lastLiveAt === null ? 0 : lastLiveAt + failoverTiming.patience - Date.now()
-    this.#begin(Math.max(0, wait))
+    this.#setSavedError(error)
+    this.#wasDisconnected = true
+    this.#isSavedForced = false
+    if (this.#fallback !== null || this.#search !== null) return
+    const waitMs = lastLiveAt === null ? 0 : lastLiveAt + failoverTiming.patience - Date.now()
+    this.#startSearch(Math.max(0, waitMs))
   }
 
   /** @param waitMs how long to wait first, in case the saved manager comes back */
-  #begin(wait: number): void {
+  #startSearch(waitMs: number): void {
     if (performance.now() - this.#returnedAt < failoverTiming.remembered)
-      this.#steady = Math.min(this.#steady * 2, failoverTiming.longestSteady)
-    else this.#steady = failoverTiming.steady
+      this.#stableMs = Math.min(this.#stableMs * 2, failoverTiming.longestSteady)
+    else this.#stableMs = failoverTiming.steady
     this.#returnedAt = -Infinity
     const search = new AbortController()
     this.#search = search
-    void this.#findOther(wait, search.signal)
+    void this.#findOther(waitMs, search.signal)
   }
 
-  async #findOther(wait: number, signal: AbortSignal): Promise<void> {
-    await pause(wait, signal)
-    for (let rest: number = failoverTiming.rest; !signal.aborted; rest *= 2) {
+  async #findOther(waitMs: number, signal: AbortSignal): Promise<void> {
+    await pause(waitMs, signal)
+    for (let delayMs: number = failoverTiming.rest; !signal.aborted; delayMs *= 2) {
       try {
-        const manager = await this.#parts.others.find(signal)
+        const manager = await this.#deps.others.find(signal)
         if (manager === null && !signal.aborted) this.#endSearch()
         if (manager === null || (await this.#use(manager, signal))) return
       } catch (error) {
         if (signal.aborted) return
-        this.#tried = error instanceof NoOtherManager ? error.others : []
+        this.#tried = error instanceof NoFallbackManagerError ? error.others : []
         this.#publish()
       }
-      await pause(Math.min(rest, failoverTiming.longestRest), signal)
+      await pause(Math.min(delayMs, failoverTiming.longestRest), signal)
     }
   }
 
   /** Connects to another manager and switches to it, unless the saved manager has recovered by then. */
-  async #use(manager: OtherManager, signal: AbortSignal): Promise<boolean> {
-    const link = this.#parts.open(manager.endpoint, manager.secrets)
+  async #use(manager: FallbackManager, signal: AbortSignal): Promise<boolean> {
+    const link = this.#deps.open(manager.endpoint, manager.secrets)
     try {
       const engine = await waitUntilReady(link, signal)
       // If the saved manager is connected, switching helps only if the other can read the swarm.
-      if (this.#saved.state.state === 'connected') await this.#parts.check(engine, signal)
+      if (this.#saved.state.state === 'connected') await this.#deps.check(engine, signal)
     } catch (thrown) {
       await link.close()
       if (signal.aborted) return false
       const error = toAppError(thrown, `Connecting to ${manager.name}`).toData()
-      throw new NoOtherManager([{ nodeId: manager.nodeId, name: manager.name, error }])
+      throw new NoFallbackManagerError([{ nodeId: manager.nodeId, name: manager.name, error }])
     }
     if (signal.aborted) {
       await link.close()
       return false
     }
     this.#endSearch()
-    this.#other = { manager, link }
+    this.#fallback = { manager, link }
     link.onState((state) => this.#onOther(link, state))
     if (this.#saved.state.state === 'connected') void this.#checkSaved()
     this.#publish()
     return true
   }
 
-  #onOther(link: ManagerLink, state: LinkState): void {
-    if (this.#other?.link !== link) return
+  #onOther(link: ManagerConnection, state: LinkState): void {
+    if (this.#fallback?.link !== link) return
     if (state.state === 'connected') return this.#publish()
     // The fallback is lost too. Return to the saved manager or search for another.
-    this.#dropOther()
+    this.#dropFallback()
       ?.close()
       .catch(() => {})
     if (this.#saved.state.state === 'connected') this.#publish()
@@ -283,32 +283,32 @@ export class SwarmLink {
     const { signal } = checks
     let since: number | null = null
     while (!signal.aborted) {
-      const error = await this.#faultOf(this.#saved, signal)
-      const other = this.#other
+      const error = await this.#checkManager(this.#saved, signal)
+      const other = this.#fallback
       // If neither can read the swarm, show the saved manager's error, so that the user can fix it (by unlocking).
       const isNoBetter =
-        error !== null && other !== null && (await this.#faultOf(other.link, signal)) !== null
+        error !== null && other !== null && (await this.#checkManager(other.link, signal)) !== null
       if (signal.aborted) return
-      if (isNoBetter) return this.#return()
+      if (isNoBetter) return this.#failBack()
       since = error === null ? (since ?? performance.now()) : null
-      this.#setFault(error)
+      this.#setSavedError(error)
       this.#publish()
-      if (since !== null && performance.now() - since >= this.#steady) return this.#return()
+      if (since !== null && performance.now() - since >= this.#stableMs) return this.#failBack()
       await pause(failoverTiming.check, signal)
     }
   }
 
-  async #faultOf(link: ManagerLink, signal: AbortSignal): Promise<AppErrorData | null> {
+  async #checkManager(link: ManagerConnection, signal: AbortSignal): Promise<AppErrorData | null> {
     try {
-      await this.#parts.check(link.engine(), signal)
+      await this.#deps.check(link.engine(), signal)
       return null
     } catch (error) {
       return toAppError(error, 'Checking a manager').toData()
     }
   }
 
-  #return(): void {
-    const link = this.#dropOther()
+  #failBack(): void {
+    const link = this.#dropFallback()
     this.#returnedAt = performance.now()
     this.#publish()
     if (link === null) return
@@ -320,9 +320,9 @@ export class SwarmLink {
   }
 
   /** Stops the failover. The caller must close the returned connection. */
-  #dropOther(): ManagerLink | null {
-    const link = this.#other?.link ?? null
-    this.#other = null
+  #dropFallback(): ManagerConnection | null {
+    const link = this.#fallback?.link ?? null
+    this.#fallback = null
     this.#endSearch()
     this.#checks?.abort()
     this.#checks = null
@@ -335,25 +335,25 @@ export class SwarmLink {
     this.#tried = []
   }
 
-  #setFault(error: AppErrorData | null): void {
-    this.#fault = error
-    this.#passingSince = error !== null && mayPass(error) ? (this.#passingSince ?? performance.now()) : null
+  #setSavedError(error: AppErrorData | null): void {
+    this.#savedError = error
+    this.#mayRestartSince = error !== null && mayIndicateRestart(error) ? (this.#mayRestartSince ?? performance.now()) : null
   }
 
   #publish(): void {
-    const state = this.#present()
+    const state = this.#computeState()
     if (isDeepStrictEqual(state, this.#state)) return
     this.#state = state
     for (const listener of this.#listeners) listener(state)
   }
 
-  #present(): LinkState {
+  #computeState(): LinkState {
     const saved = this.#saved.state
-    const inUse = this.#other?.link.state
-    if (this.#other !== null && inUse?.state === 'connected') {
-      const { manager } = this.#other
-      const from = this.#parts.others.savedName() ?? this.#parts.name
-      const mayRestart = this.#passingSince !== null && performance.now() - this.#passingSince < restartMs
+    const inUse = this.#fallback?.link.state
+    if (this.#fallback !== null && inUse?.state === 'connected') {
+      const { manager } = this.#fallback
+      const from = this.#deps.others.savedName() ?? this.#deps.name
+      const mayRestart = this.#mayRestartSince !== null && performance.now() - this.#mayRestartSince < RESTART_GRACE_MS
       return {
         ...inUse,
         failover: {
@@ -361,7 +361,7 @@ export class SwarmLink {
           to: manager.name,
           address: hostAddress(manager.endpoint),
           answers: saved.state === 'connected',
-          error: mayRestart ? restarting(from).toData() : this.#fault,
+          error: mayRestart ? restartingError(from).toData() : this.#savedError,
         },
       }
     }

@@ -2,7 +2,7 @@
 import type { Task } from '../../../shared/model/task.ts'
 
 /** Identifies the task's slot. In a global service, the node acts as the slot. */
-export const placeOf = (task: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): string =>
+export const getSlotKey = (task: Pick<Task, 'serviceId' | 'slot' | 'nodeId'>): string =>
   `${task.serviceId}/${task.slot ?? task.nodeId ?? ''}`
 
 /** By slot (or node), then newest first. */

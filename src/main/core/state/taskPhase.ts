@@ -3,19 +3,19 @@ import { assertNever } from '../../../shared/errors.ts'
 import type { TaskPhase, TaskState } from '../../../shared/model/task.ts'
 
 /** Desired states that mean the task is being shut down. */
-const wantedGone: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])
+const SHUTDOWN_STATES: ReadonlySet<TaskState> = new Set<TaskState>(['shutdown', 'remove', 'orphaned'])
 
 /**
  * @param state Status.State @param desired DesiredState
  * @param isNodeDown Docker keeps reporting the last known state of tasks on a down node for a day
  */
-export function taskPhaseOf(state: TaskState, desired: TaskState, isLost = false): TaskPhase {
-  const phase = phaseThere(state, desired)
-  return isLost && !hasEnded(phase) ? 'ended' : phase
+export function taskPhaseOf(state: TaskState, desired: TaskState, isNodeDown = false): TaskPhase {
+  const phase = getReportedPhase(state, desired)
+  return isNodeDown && !hasEnded(phase) ? 'ended' : phase
 }
 
-function phaseThere(state: TaskState, desired: TaskState): TaskPhase {
-  const leaving = wantedGone.has(desired)
+function getReportedPhase(state: TaskState, desired: TaskState): TaskPhase {
+  const leaving = SHUTDOWN_STATES.has(desired)
   switch (state) {
     case 'new':
     case 'allocated':

@@ -1,6 +1,6 @@
 // Tests the requests and error handling of the read functions, against a fake engine over a real socket.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { pastEvents } from './read/events.ts'
+import { readPastEvents } from './read/events.ts'
 import {
   bodiesByPath,
   errorResponse,
@@ -129,15 +129,15 @@ describe('an aborted request', () => {
 describe('tasks of several services', () => {
   it('are read even if a removed service makes Docker reject the filter', async () => {
     fake.stub('/tasks', errorResponse(404, 'service x not found'))
-    const asked = services.map(normalizeService)
-    expect((await listTasksOf(fake.engine, asked, new Map(), signal)).size).toBe(services.length)
+    const requested = services.map(normalizeService)
+    expect((await listTasksOf(fake.engine, requested, new Map(), signal)).size).toBe(services.length)
     expect(fake.urls().filter((each) => each.startsWith('/tasks')).length).toBeGreaterThan(2)
   })
 })
 
 describe('past events', () => {
   it('are sorted oldest first, with the time from which the list is complete', async () => {
-    const { events, since } = await pastEvents(fake.engine, signal)
+    const { events, since } = await readPastEvents(fake.engine, signal)
     expect(events.map((each) => each.at)).toEqual(events.map((each) => each.at).sort())
     expect(since).toBe(events[0]?.at)
     // `until` uses the manager's clock, not the local clock.

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../docker/engine.ts'
-import { Pulse } from '../jobs/pulse.ts'
+import { WakeableTimer } from '../jobs/pulse.ts'
 import { listObjects } from './read/swarmObjects.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
@@ -12,9 +12,9 @@ interface Feed {
 }
 
 /** Events arrive in bursts, such as during a stack deploy. */
-const settleMs = 150
+const DEBOUNCE_MS = 150
 /** Also polls without an event, which retries a failed read. */
-const againMs = 30_000
+const POLL_INTERVAL_MS = 30_000
 
 /** Throws only if the first read fails. Later reads are retried. @param engine waits for the connection */
 export async function* watchObjects(
@@ -23,27 +23,27 @@ export async function* watchObjects(
   kind: ObjectKind,
   signal: AbortSignal,
 ): AsyncGenerator<SwarmObject[], void, undefined> {
-  const changed = new Pulse()
+  const changed = new WakeableTimer()
   let shown: SwarmObject[]
   const stopListening = feed.onEvent((event) => {
-    if (event === null || event.type === kind || event.type === 'service') changed.beat()
+    if (event === null || event.type === kind || event.type === 'service') changed.wake()
   })
   try {
     shown = await listObjects(await engine(signal), kind, signal)
     yield shown
     while (!signal.aborted) {
-      await changed.wait(againMs, signal)
-      await pause(settleMs, signal)
+      await changed.wait(POLL_INTERVAL_MS, signal)
+      await pause(DEBOUNCE_MS, signal)
       if (signal.aborted) return
-      let now: SwarmObject[]
+      let latest: SwarmObject[]
       try {
-        now = await listObjects(await engine(signal), kind, signal)
+        latest = await listObjects(await engine(signal), kind, signal)
       } catch {
         continue
       }
-      if (isDeepStrictEqual(now, shown)) continue
-      shown = now
-      yield now
+      if (isDeepStrictEqual(latest, shown)) continue
+      shown = latest
+      yield latest
     }
   } finally {
     stopListening()

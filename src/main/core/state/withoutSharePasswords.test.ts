@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withoutSharePasswords } from './withoutSharePasswords.ts'
+import { maskSharePasswords } from './withoutSharePasswords.ts'
 
 it('masks the share password of a service and changes nothing else', () => {
   const mounting = (o: string) => ({
@@ -12,7 +12,7 @@ it('masks the share password of a service and changes nothing else', () => {
     PreviousSpec: null,
     Version: { Index: 7 },
   })
-  expect(withoutSharePasswords(mounting('username=clerk,password=hunter2,ro'))).toEqual(
+  expect(maskSharePasswords(mounting('username=clerk,password=hunter2,ro'))).toEqual(
     mounting('username=clerk,password=…,ro'),
   )
 })

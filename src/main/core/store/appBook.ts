@@ -9,10 +9,10 @@ import {
   type AppCommits,
   type BuildLine,
 } from '../../../shared/model/app.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 /** All methods throw `store.failed` on SQLite errors. */
-export interface AppBook {
+export interface AppStore {
   commits(connectionId: string): AppCommits[]
   setCommits(connectionId: string, commits: AppCommits): void
   /** Newest first, optionally filtered by app. */
@@ -24,31 +24,31 @@ export interface AppBook {
   forget(connectionId: string, app: string): void
 }
 
-const keptBuilds = 30
+const MAX_BUILDS = 30
 /** Longer logs keep only their last lines. */
-const keptLines = 5000
+const MAX_LOG_LINES = 5000
 const row = z
   .object({ id: z.number(), document: z.string() })
   .transform(({ id, document }) => ({ ...withoutId.parse(JSON.parse(document)), id }))
 const withoutId = appBuild.omit({ id: true })
 
-export function appBook(database: DatabaseSync): AppBook {
+export function createAppStore(database: DatabaseSync): AppStore {
   return {
     commits: (connectionId) =>
-      inStore('read the commits of apps', () =>
+      withStoreErrors('read the commits of apps', () =>
         database
           .prepare('SELECT document FROM app_commits WHERE connection_id = ?')
           .all(connectionId)
           .map(({ document }) => appCommits.parse(JSON.parse(String(document)))),
       ),
     setCommits: (connectionId, commits) =>
-      inStore('save the commits of an app', () => {
+      withStoreErrors('save the commits of an app', () => {
         database
           .prepare('INSERT OR REPLACE INTO app_commits VALUES (?, ?, ?)')
           .run(connectionId, commits.app, JSON.stringify(commits))
       }),
     builds: (connectionId, app) =>
-      inStore('read the builds of apps', () =>
+      withStoreErrors('read the builds of apps', () =>
         database
           .prepare(
             `SELECT id, document FROM app_builds WHERE connection_id = ? AND app = coalesce(?, app)
@@ -58,26 +58,26 @@ export function appBook(database: DatabaseSync): AppBook {
           .map((each) => row.parse(each)),
       ),
     addBuild: (connectionId, build, log) =>
-      inStore('save a build', () => {
+      withStoreErrors('save a build', () => {
         database
           .prepare('INSERT INTO app_builds (connection_id, app, document, log) VALUES (?, ?, ?, ?)')
-          .run(connectionId, build.app, JSON.stringify(build), JSON.stringify(log.slice(-keptLines)))
+          .run(connectionId, build.app, JSON.stringify(build), JSON.stringify(log.slice(-MAX_LOG_LINES)))
         database
           .prepare(
             `DELETE FROM app_builds WHERE connection_id = ? AND app = ? AND id NOT IN
              (SELECT id FROM app_builds WHERE connection_id = ? AND app = ? ORDER BY id DESC LIMIT ?)`,
           )
-          .run(connectionId, build.app, connectionId, build.app, keptBuilds)
+          .run(connectionId, build.app, connectionId, build.app, MAX_BUILDS)
       }),
     log: (connectionId, buildId) =>
-      inStore('read the log of a build', () => {
+      withStoreErrors('read the log of a build', () => {
         const found = database
           .prepare('SELECT log FROM app_builds WHERE connection_id = ? AND id = ?')
           .get(connectionId, buildId)
         return found === undefined ? null : z.array(buildLine).parse(JSON.parse(String(found['log'])))
       }),
     forget: (connectionId, app) =>
-      inStore('delete the records of an app', () => {
+      withStoreErrors('delete the records of an app', () => {
         for (const table of ['app_commits', 'app_builds'])
           database.prepare(`DELETE FROM ${table} WHERE connection_id = ? AND app = ?`).run(connectionId, app)
       }),

@@ -3,7 +3,7 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
 import { auditEntry, type AuditEntry } from '../../../shared/model/audit.ts'
 import type { Log } from '../deps.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 export interface AuditLog {
   /**
@@ -21,7 +21,7 @@ export interface AuditLog {
   /** Failed or rolled-back entries after `since` that no later finished entry for the same target supersedes. */
   failed(connectionId: string, since: string): AuditEntry[]
   /** Marks entries that a killed process left `running` as `detached`. */
-  detachLeftovers(): void
+  detachInterrupted(): void
 }
 
 const row = z
@@ -89,7 +89,7 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
       )
     },
     list: ({ connectionId, limit, before }) =>
-      inStore('read the audit log', () => {
+      withStoreErrors('read the audit log', () => {
         const conditions: string[] = []
         const values: SQLInputValue[] = []
         if (connectionId !== undefined) {
@@ -107,7 +107,7 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
           .map((each) => row.parse(each))
       }),
     failed: (connectionId, since) =>
-      inStore('read the audit log', () =>
+      withStoreErrors('read the audit log', () =>
         database
           .prepare(
             `WITH latest AS (SELECT * FROM audit WHERE connection_id = ? ORDER BY id DESC LIMIT 300)
@@ -119,8 +119,8 @@ export function auditLog(database: DatabaseSync, log: Log): AuditLog {
           .all(connectionId, since)
           .map((each) => row.parse(each)),
       ),
-    detachLeftovers: () =>
-      inStore('write the audit log', () => {
+    detachInterrupted: () =>
+      withStoreErrors('write the audit log', () => {
         database
           .prepare(
             `UPDATE audit SET outcome = 'detached', detail = 'Swarmdeck exited before the action finished'

@@ -30,7 +30,7 @@ export function openDatabase(dataDir: string): DatabaseSync {
         { hint: 'Upgrade Swarmdeck, or start it with another data folder. The file was not changed.' },
       )
     }
-    if (!isSound(database)) throw new Error('the integrity check failed')
+    if (!passesIntegrityCheck(database)) throw new Error('the integrity check failed')
     database.exec('PRAGMA journal_mode = WAL')
     database.exec('PRAGMA synchronous = NORMAL')
     database.exec('PRAGMA foreign_keys = ON')
@@ -48,19 +48,19 @@ export function openDatabase(dataDir: string): DatabaseSync {
   }
 }
 
-export function passingDatabase(): DatabaseSync {
+export function openMemoryDatabase(): DatabaseSync {
   const database = new DatabaseSync(':memory:')
   migrate(database, 0)
   return database
 }
 
 /** Converts SQLite errors to `store.failed`. `operation` completes "The database could not …". */
-export function inStore<T>(what: string, work: () => T): T {
+export function withStoreErrors<T>(operation: string, work: () => T): T {
   try {
     return work()
   } catch (error) {
     if (error instanceof AppError) throw error
-    throw new AppError('store.failed', `The database could not ${what}: ${reasonOf(error)}.`, {
+    throw new AppError('store.failed', `The database could not ${operation}: ${reasonOf(error)}.`, {
       cause: error,
     })
   }
@@ -84,12 +84,12 @@ export function writeDurably<T>(database: DatabaseSync, write: () => T): T {
 export function storedDocument<T>(database: DatabaseSync, name: string, schema: ZodType<T>) {
   return {
     read: (): T | null =>
-      inStore(`read the ${name}`, () => {
+      withStoreErrors(`read the ${name}`, () => {
         const text = database.prepare('SELECT document FROM documents WHERE name = ?').get(name)?.['document']
         return typeof text === 'string' ? (schema.safeParse(JSON.parse(text)).data ?? null) : null
       }),
     write: (value: T | null): void =>
-      inStore(`save the ${name}`, () => {
+      withStoreErrors(`save the ${name}`, () => {
         database.prepare('INSERT OR REPLACE INTO documents VALUES (?, ?)').run(name, JSON.stringify(value))
       }),
   }
@@ -102,12 +102,12 @@ function prepareFolder(dataDir: string): void {
       return
     }
     const entries = readdirSync(dataDir)
-    const facts = statSync(dataDir)
+    const stats = statSync(dataDir)
     // Do not restrict a shared folder such as /tmp or a home folder. The database file itself is private.
     const isOurs = (name: string): boolean => name === 'chromium' || name.startsWith('swarmdeck.')
     const ours = entries.includes(fileName) || entries.every(isOurs)
     const shared =
-      (facts.mode & 0o1000) !== 0 || (process.getuid !== undefined && facts.uid !== process.getuid())
+      (stats.mode & 0o1000) !== 0 || (process.getuid !== undefined && stats.uid !== process.getuid())
     if (ours && !shared) chmodSync(dataDir, 0o700)
   } catch (error) {
     throw new AppError('store.failed', `The data folder ${dataDir} cannot be used: ${reasonOf(error)}.`, {
@@ -132,7 +132,7 @@ function versionOf(database: DatabaseSync): number {
   return version
 }
 
-const isSound = (database: DatabaseSync): boolean =>
+const passesIntegrityCheck = (database: DatabaseSync): boolean =>
   database.prepare('PRAGMA quick_check(1)').get()?.['quick_check'] === 'ok'
 
 const reasonOf = (error: unknown): string => errorMessage(error).replace(/\.$/, '')

@@ -1,6 +1,6 @@
 // Separates passwords and passphrases from the endpoint that they belong to.
 import { assertNever } from '../../../shared/errors.ts'
-import { sudoHop, type Endpoint, type SshAuth, type SshHop } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, type Endpoint, type SshAuth, type SshHop } from '../../../shared/model/connection.ts'
 
 /** Passwords and passphrases by hop: index 0 is the target itself, 1… the jump hosts in order. */
 export interface EndpointSecrets {
@@ -18,9 +18,9 @@ export interface SplitEndpoint {
 }
 
 /** Separates an endpoint from the secrets inside it. An empty secret counts as none. */
-export function splitEndpoint(given: Endpoint): SplitEndpoint {
-  if (given.kind !== 'ssh' && given.kind !== 'local') return { endpoint: given, hops: [], sudo: null }
-  const { sudoPassword, ...bare } = given
+export function splitEndpoint(input: Endpoint): SplitEndpoint {
+  if (input.kind !== 'ssh' && input.kind !== 'local') return { endpoint: input, hops: [], sudo: null }
+  const { sudoPassword, ...bare } = input
   const sudo = sudoPassword ? sudoPassword : null
   if (bare.kind === 'local') return { endpoint: bare, hops: [], sudo }
   return {
@@ -29,18 +29,18 @@ export function splitEndpoint(given: Endpoint): SplitEndpoint {
       auth: withoutSecret(bare.auth),
       jump: bare.jump.map((hop) => ({ ...hop, auth: withoutSecret(hop.auth) })),
     },
-    hops: hopsOf(given).map((hop) => secretOf(hop.auth)),
+    hops: hopsOf(input).map((hop) => secretOf(hop.auth)),
     sudo,
   }
 }
 
 /** The target followed by the jump hosts. Secrets use the same indexes. */
-export function hopsOf(given: Endpoint): readonly SshHop[] {
-  return given.kind === 'ssh' ? [given, ...given.jump] : []
+export function hopsOf(input: Endpoint): readonly SshHop[] {
+  return input.kind === 'ssh' ? [input, ...input.jump] : []
 }
 
 /** A saved secret may be reused only for the same host, port, user and authentication method. */
-export function keepsSecret(before: SshHop | undefined, after: SshHop): boolean {
+export function canReuseSecret(before: SshHop | undefined, after: SshHop): boolean {
   return (
     before !== undefined &&
     before.host === after.host &&
@@ -52,16 +52,16 @@ export function keepsSecret(before: SshHop | undefined, after: SshHop): boolean 
 }
 
 /**
- * Returns the hops whose secrets were saved for `before` and must not be sent to `after`. The sudo password (`sudoHop`)
+ * Returns the hops whose secrets were saved for `before` and must not be sent to `after`. The sudo password (`SUDO_HOP`)
  * belongs to the target's user.
  */
-export function strangersOn(after: Endpoint, before: Endpoint): number[] {
-  const now = hopsOf(after)
-  const strangers = [...hopsOf(before).entries()].flatMap(([hop, old]) => {
-    const same = now[hop]
-    return same !== undefined && keepsSecret(old, same) ? [] : [hop]
+export function findStaleSecretHops(after: Endpoint, before: Endpoint): number[] {
+  const newHops = hopsOf(after)
+  const stale = [...hopsOf(before).entries()].flatMap(([hop, old]) => {
+    const current = newHops[hop]
+    return current !== undefined && canReuseSecret(old, current) ? [] : [hop]
   })
-  return before.kind === after.kind && !strangers.includes(0) ? strangers : [sudoHop, ...strangers]
+  return before.kind === after.kind && !stale.includes(0) ? stale : [SUDO_HOP, ...stale]
 }
 
 function secretOf(auth: SshAuth): string | null {

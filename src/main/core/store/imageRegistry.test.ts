@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { imageRegistry, type ImageRegistry } from './imageRegistry.ts'
+import { createImageRegistry, type ImageRegistry } from './imageRegistry.ts'
 
 let folder: string
 let registry: ImageRegistry
@@ -13,7 +13,7 @@ let server: net.Server
 let base: string
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'registry-'))
-  registry = await imageRegistry(folder)
+  registry = await createImageRegistry(folder)
   server = net.createServer(registry.serve).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const at = server.address()
@@ -25,16 +25,16 @@ afterEach(() => {
 })
 
 const digestOf = (text: string): string => `sha256:${createHash('sha256').update(text).digest('hex')}`
-const ask = (path: string, init: RequestInit = {}) => {
+const request = (path: string, init: RequestInit = {}) => {
   const { username, password } = registry.login
   const Authorization = `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
   return fetch(new URL(path, base), { ...init, headers: { Authorization, Connection: 'close' } })
 }
 async function pushBlob(text: string): Promise<string> {
-  const begun = await ask('/v2/app/blobs/uploads/', { method: 'POST' })
-  const place = begun.headers.get('location') ?? ''
-  await ask(place, { method: 'PATCH', body: text.slice(0, 3) })
-  await ask(`${place}?digest=${digestOf(text)}`, { method: 'PUT', body: text.slice(3) })
+  const started = await request('/v2/app/blobs/uploads/', { method: 'POST' })
+  const location = started.headers.get('location') ?? ''
+  await request(location, { method: 'PATCH', body: text.slice(0, 3) })
+  await request(`${location}?digest=${digestOf(text)}`, { method: 'PUT', body: text.slice(3) })
   return digestOf(text)
 }
 async function pushImage(tag: string, layer: string): Promise<string> {
@@ -43,27 +43,27 @@ async function pushImage(tag: string, layer: string): Promise<string> {
     config: { digest: await pushBlob('{}  ') },
     layers: [{ digest: await pushBlob(layer) }],
   })
-  const answer = await ask(`/v2/app/manifests/${tag}`, { method: 'PUT', body: manifest })
-  expect(answer.status).toBe(201)
-  return answer.headers.get('docker-content-digest') ?? ''
+  const response = await request(`/v2/app/manifests/${tag}`, { method: 'PUT', body: manifest })
+  expect(response.status).toBe(201)
+  return response.headers.get('docker-content-digest') ?? ''
 }
 
 it('accepts a chunked push and serves the image by tag and by digest', async () => {
   const digest = await pushImage('one', 'a layer')
-  const byTag = await ask('/v2/app/manifests/one')
+  const byTag = await request('/v2/app/manifests/one')
   expect(byTag.headers.get('docker-content-digest')).toBe(digest)
-  expect(await (await ask(`/v2/app/manifests/${digest}`)).json()).toMatchObject({
+  expect(await (await request(`/v2/app/manifests/${digest}`)).json()).toMatchObject({
     layers: [{ digest: digestOf('a layer') }],
   })
-  expect(await (await ask(`/v2/app/blobs/${digestOf('a layer')}`)).text()).toBe('a layer')
-  expect((await ask(`/v2/app/blobs/${digestOf('none')}`, { method: 'HEAD' })).status).toBe(404)
+  expect(await (await request(`/v2/app/blobs/${digestOf('a layer')}`)).text()).toBe('a layer')
+  expect((await request(`/v2/app/blobs/${digestOf('none')}`, { method: 'HEAD' })).status).toBe(404)
 })
 
 it('rejects missing credentials and a layer that does not match its digest', async () => {
   expect((await fetch(`${base}/v2/`, { headers: { Connection: 'close' } })).status).toBe(401)
-  const begun = await ask('/v2/app/blobs/uploads/', { method: 'POST' })
-  const place = `${begun.headers.get('location')}?digest=${digestOf('else')}`
-  expect((await ask(place, { method: 'PUT', body: 'this' })).status).toBe(400)
+  const started = await request('/v2/app/blobs/uploads/', { method: 'POST' })
+  const location = `${started.headers.get('location')}?digest=${digestOf('else')}`
+  expect((await request(location, { method: 'PUT', body: 'this' })).status).toBe(400)
 })
 
 it('deletes blobs at startup that have been unused for two weeks', async () => {
@@ -72,7 +72,7 @@ it('deletes blobs at startup that have been unused for two weeks', async () => {
   const old = new Date(Date.now() - 15 * 24 * 60 * 60_000)
   const [first, second] = ['first layer', 'second layer'].map((text) => join(folder, digestOf(text).slice(7)))
   for (const path of [first, second]) if (path !== undefined) utimesSync(path, old, old)
-  await ask(`/v2/app/blobs/${digestOf('first layer')}`, { method: 'HEAD' })
-  await imageRegistry(folder)
+  await request(`/v2/app/blobs/${digestOf('first layer')}`, { method: 'HEAD' })
+  await createImageRegistry(folder)
   expect([first, second].map((path) => path !== undefined && existsSync(path))).toEqual([true, false])
 })

@@ -24,14 +24,14 @@ const manifest = z.object({
   manifests: z.array(descriptor).default([]),
   mediaType: z.string().optional(),
 })
-const digestForm = /^sha256:[0-9a-f]{64}$/
+const DIGEST_PATTERN = /^sha256:[0-9a-f]{64}$/
 /** Blobs that go unused for this long are deleted, and uploaded again when needed. */
-const keptMs = 14 * 24 * 60 * 60_000
-const dayMs = 24 * 60 * 60_000
-const unknown = { status: 404, code: 'NOT_FOUND' }
-const mostManifest = 4 * 1024 * 1024
+const RETENTION_MS = 14 * 24 * 60 * 60_000
+const DAY_MS = 24 * 60 * 60_000
+const NOT_FOUND = { status: 404, code: 'NOT_FOUND' }
+const MAX_MANIFEST_BYTES = 4 * 1024 * 1024
 
-export async function imageRegistry(folder: string): Promise<ImageRegistry> {
+export async function createImageRegistry(folder: string): Promise<ImageRegistry> {
   const uploads = join(folder, 'uploads')
   await rm(uploads, { recursive: true, force: true })
   await mkdir(uploads, { recursive: true })
@@ -43,16 +43,16 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
   const tags = new Map<string, string>()
   const blob = (digest: string): string => join(folder, digest.slice('sha256:'.length))
   const sizeOf = (digest: string): Promise<number | null> =>
-    digestForm.test(digest) ? sizeOfUsed(blob(digest)) : Promise.resolve(null)
+    DIGEST_PATTERN.test(digest) ? touchAndGetSize(blob(digest)) : Promise.resolve(null)
 
   const server = createServer((request, response) => {
-    answer(request, response).catch((error: unknown) => {
+    handleRequest(request, response).catch((error: unknown) => {
       // It is too late for an error status, so drop the connection to signal the failure.
       if (response.headersSent) {
         response.destroy()
         return
       }
-      const { status, code } = isRefusal(error) ? error : { status: 500, code: 'UNKNOWN' }
+      const { status, code } = isRegistryError(error) ? error : { status: 500, code: 'UNKNOWN' }
       response.writeHead(status, { 'Content-Type': 'application/json' })
       response.end(JSON.stringify({ errors: [{ code, message: String(error) }] }))
     })
@@ -60,7 +60,7 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
   // Large layers can take a long time on a slow connection.
   server.requestTimeout = 0
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const given = Buffer.from(request.headers.authorization ?? '')
     if (given.length !== expected.length || !timingSafeEqual(given, expected)) {
       response.setHeader('WWW-Authenticate', 'Basic realm="swarmdeck"')
@@ -71,12 +71,12 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
     const [, name = '', kind = '', rest = ''] =
       /^\/v2\/([a-z0-9/._-]+)\/(manifests|blobs)\/(.*)$/.exec(url.pathname) ?? []
     if (url.pathname === '/v2/') return response.end('{}')
-    if (name === '') throw unknown
+    if (name === '') throw NOT_FOUND
     const method = request.method ?? ''
     if (kind === 'manifests') return await manifests(request, response, method, `${name}:${rest}`, rest)
     if (rest.startsWith('uploads')) return await upload(request, response, method, name, url)
     const size = await sizeOf(rest)
-    if (size === null || (method !== 'GET' && method !== 'HEAD')) throw unknown
+    if (size === null || (method !== 'GET' && method !== 'HEAD')) throw NOT_FOUND
     response.writeHead(200, {
       'Content-Type': 'application/octet-stream',
       'Content-Length': size,
@@ -98,19 +98,19 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
       for await (const piece of request) {
         if (!(piece instanceof Uint8Array)) continue
         length += piece.length
-        if (length > mostManifest) throw { status: 413, code: 'MANIFEST_INVALID' }
+        if (length > MAX_MANIFEST_BYTES) throw { status: 413, code: 'MANIFEST_INVALID' }
         pieces.push(piece)
       }
       const bytes = Buffer.concat(pieces)
       const digest = `sha256:${createHash('sha256').update(bytes).digest('hex')}`
-      if (digestForm.test(reference) && reference !== digest) throw { status: 400, code: 'DIGEST_INVALID' }
+      if (DIGEST_PATTERN.test(reference) && reference !== digest) throw { status: 400, code: 'DIGEST_INVALID' }
       await writeFile(blob(digest), bytes)
       tags.set(tag, digest)
       response.writeHead(201, { 'Docker-Content-Digest': digest, Location: `/v2/manifests/${digest}` })
       return response.end()
     }
     const digest = tags.get(tag) ?? reference
-    if ((await sizeOf(digest)) === null) throw unknown
+    if ((await sizeOf(digest)) === null) throw NOT_FOUND
     const bytes = await readFile(blob(digest))
     const { mediaType = 'application/vnd.oci.image.manifest.v1+json' } = manifest.parse(
       JSON.parse(bytes.toString()),
@@ -132,11 +132,11 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
     url: URL,
   ): Promise<unknown> {
     const id = method === 'POST' ? randomUUID() : (url.pathname.split('/').at(-1) ?? '')
-    if (!/^[0-9a-f-]{36}$/.test(id)) throw unknown
+    if (!/^[0-9a-f-]{36}$/.test(id)) throw NOT_FOUND
     const path = join(uploads, id)
     if (method === 'POST') await writeFile(path, '')
     const before = await stat(path).catch(() => null)
-    if (before === null) throw unknown
+    if (before === null) throw NOT_FOUND
     await pipeline(request, createWriteStream(path, { flags: 'a' }))
     const { size } = await stat(path)
     const digest = url.searchParams.get('digest')
@@ -166,11 +166,11 @@ export async function imageRegistry(folder: string): Promise<ImageRegistry> {
 }
 
 /** Returns the file's size and marks it as recently used, or returns null if it does not exist. */
-async function sizeOfUsed(path: string): Promise<number | null> {
+async function touchAndGetSize(path: string): Promise<number | null> {
   try {
     const { size, mtimeMs } = await stat(path)
     const now = new Date()
-    if (now.getTime() - mtimeMs > dayMs) await utimes(path, now, now)
+    if (now.getTime() - mtimeMs > DAY_MS) await utimes(path, now, now)
     return size
   } catch {
     return null
@@ -182,13 +182,13 @@ async function removeUnused(folder: string): Promise<void> {
     const path = join(folder, name)
     // Another process that shares the folder may have deleted the file.
     const used = await stat(path).catch(() => null)
-    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > keptMs) await rm(path, { force: true })
+    if (used !== null && used.isFile() && Date.now() - used.mtimeMs > RETENTION_MS) await rm(path, { force: true })
   }
 }
 
-interface Refusal {
+interface RegistryError {
   readonly status: number
   readonly code: string
 }
-const isRefusal = (error: unknown): error is Refusal =>
+const isRegistryError = (error: unknown): error is RegistryError =>
   typeof error === 'object' && error !== null && 'status' in error && 'code' in error

@@ -1,7 +1,7 @@
 // Records which images each service has used and when they were last seen. Swarm itself only retains recent tasks.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 export interface ImageUse {
   /** The service name, which unlike the ID survives re-creating the service. */
@@ -15,31 +15,31 @@ export interface ImageUse {
 /** Both methods throw `store.failed` on SQLite errors. */
 export interface ImageUses {
   /** Keeps the latest time for each service and image. */
-  see(swarmId: string, uses: readonly ImageUse[]): void
-  of(swarmId: string): ImageUse[]
+  record(swarmId: string, uses: readonly ImageUse[]): void
+  list(swarmId: string): ImageUse[]
 }
 
 const row = z
   .object({ service: z.string(), image: z.string(), seen_at: z.string() })
   .transform(({ service, image, seen_at: seenAt }) => ({ service, image, seenAt }))
 
-const keptMs = 365 * 24 * 3_600_000
+const RETENTION_MS = 365 * 24 * 3_600_000
 
 export function imageUses(database: DatabaseSync): ImageUses {
-  const keep = `INSERT INTO image_uses (swarm_id, service, image, seen_at) VALUES (?, ?, ?, ?)
+  const upsertSql = `INSERT INTO image_uses (swarm_id, service, image, seen_at) VALUES (?, ?, ?, ?)
     ON CONFLICT DO UPDATE SET seen_at = max(seen_at, excluded.seen_at)`
   return {
-    see: (swarmId, uses) => {
+    record: (swarmId, uses) => {
       if (uses.length === 0) return
-      inStore('save image usage', () => {
-        const statement = database.prepare(keep)
+      withStoreErrors('save image usage', () => {
+        const statement = database.prepare(upsertSql)
         database.exec('BEGIN IMMEDIATE')
         try {
           for (const { service, image, seenAt } of uses)
             statement.run(swarmId, service, image, new Date(seenAt).toISOString())
           database
             .prepare('DELETE FROM image_uses WHERE seen_at < ?')
-            .run(new Date(Date.now() - keptMs).toISOString())
+            .run(new Date(Date.now() - RETENTION_MS).toISOString())
           database.exec('COMMIT')
         } catch (error) {
           database.exec('ROLLBACK')
@@ -47,8 +47,8 @@ export function imageUses(database: DatabaseSync): ImageUses {
         }
       })
     },
-    of: (swarmId) =>
-      inStore('read which images were used', () =>
+    list: (swarmId) =>
+      withStoreErrors('read which images were used', () =>
         database
           .prepare('SELECT service, image, seen_at FROM image_uses WHERE swarm_id = ?')
           .all(swarmId)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { keychain } from '../../../testing/appFixture.ts'
 import type { SecretStore } from '../deps.ts'
-import { freshKey, keyFileSecrets } from './keyFile.ts'
+import { generateKey, keyFileSecrets } from './keyFile.ts'
 import { openStore } from './store.ts'
 
 let dataDir: string
@@ -23,11 +23,11 @@ async function using<T>(secrets: SecretStore, work: (store: Awaited<ReturnType<t
 }
 
 it('decrypts with the same key, and distinguishes a wrong key from damaged data', async () => {
-  const key = freshKey()
+  const key = generateKey()
   const sealed = await keyFileSecrets(key).seal('hunter2 ü')
   expect(Buffer.from(sealed).includes('hunter2')).toBe(false)
   expect(await keyFileSecrets(key).open(sealed)).toBe('hunter2 ü')
-  await expect(keyFileSecrets(freshKey()).open(sealed)).rejects.toThrow('another key file')
+  await expect(keyFileSecrets(generateKey()).open(sealed)).rejects.toThrow('another key file')
   for (const at of [12, 30, sealed.length - 1]) {
     const damaged = Buffer.from(sealed)
     damaged[at] = (damaged[at] ?? 0) ^ 1
@@ -36,7 +36,7 @@ it('decrypts with the same key, and distinguishes a wrong key from damaged data'
   await expect(keyFileSecrets(key).open(sealed.subarray(0, 20))).rejects.toThrow('damaged')
 })
 
-it.each(['', 'secret', `${freshKey()}x`, Buffer.alloc(16).toString('base64')])(
+it.each(['', 'secret', `${generateKey()}x`, Buffer.alloc(16).toString('base64')])(
   'rejects %j as a key',
   (text) => {
     expect(() => keyFileSecrets(text)).toThrow('openssl rand -base64 32')
@@ -44,21 +44,21 @@ it.each(['', 'secret', `${freshKey()}x`, Buffer.alloc(16).toString('base64')])(
 )
 
 it('persists secrets across restarts without affecting the desktop’s secrets', async () => {
-  const file = keyFileSecrets(freshKey())
-  await using(keychain, ({ secrets }) => secrets.keep('c1', 0, 'of the desktop'))
+  const file = keyFileSecrets(generateKey())
+  await using(keychain, ({ secrets }) => secrets.save('c1', 0, 'of the desktop'))
   await using(file, async ({ secrets }) => {
-    expect(secrets.one('c1')).toBeNull()
-    await secrets.keep('c1', 0, 'of the browser host')
+    expect(secrets.get('c1')).toBeNull()
+    await secrets.save('c1', 0, 'of the browser host')
   })
-  await using(file, ({ secrets }) => expect(secrets.one('c1')).toBe('of the browser host'))
+  await using(file, ({ secrets }) => expect(secrets.get('c1')).toBe('of the browser host'))
   await using(keychain, async ({ secrets }) => {
-    expect(secrets.one('c1')).toBe('of the desktop')
-    await secrets.keep('c1', 0, 'newer')
+    expect(secrets.get('c1')).toBe('of the desktop')
+    await secrets.save('c1', 0, 'newer')
   })
   await using(file, ({ secrets }) => {
-    expect(secrets.one('c1')).toBe('of the browser host')
+    expect(secrets.get('c1')).toBe('of the browser host')
     // Both copies must be deleted, so that neither is sent to a different server.
     secrets.forget('c1', 0)
   })
-  await using(keychain, ({ secrets }) => expect(secrets.one('c1')).toBeNull())
+  await using(keychain, ({ secrets }) => expect(secrets.get('c1')).toBeNull())
 })

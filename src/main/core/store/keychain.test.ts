@@ -18,16 +18,16 @@ afterEach(() => {
 })
 
 /** Adds Chromium's version prefix, and decrypts only values that have this prefix or v10. */
-const safeStorage = (mark: 'v10' | 'v11' | 'v12', ready: Promise<void> = Promise.resolve()): SafeStorage => ({
+const safeStorage = (prefix: 'v10' | 'v11' | 'v12', ready: Promise<void> = Promise.resolve()): SafeStorage => ({
   isAsyncEncryptionAvailable: async () => ready.then(() => true),
   encryptStringAsync: async (secret) => {
     await ready
-    return Buffer.from(mark + Buffer.from(secret).toString('hex'))
+    return Buffer.from(prefix + Buffer.from(secret).toString('hex'))
   },
   decryptStringAsync: async (sealed) => {
     await ready
     const text = sealed.toString()
-    if (!['v10', mark].includes(text.slice(0, 3))) throw new Error('temporarily unavailable')
+    if (!['v10', prefix].includes(text.slice(0, 3))) throw new Error('temporarily unavailable')
     return { result: Buffer.from(text.slice(3), 'hex').toString() }
   },
 })
@@ -39,7 +39,7 @@ async function start(chosen: SafeStorage, platform: NodeJS.Platform = 'linux'): 
   return store
 }
 /** The version prefix of each saved secret, by owner. */
-function marks(): Record<string, string> {
+function savedPrefixes(): Record<string, string> {
   const database = new DatabaseSync(join(folder, 'swarmdeck.db'))
   const rows = database.prepare('SELECT owner, sealed FROM secrets').all()
   database.close()
@@ -54,66 +54,66 @@ function marks(): Record<string, string> {
 async function saveUnprotected(): Promise<void> {
   const store = await start(safeStorage('v10'), 'darwin')
   for (const owner of ['prod', 'swarm:s1', 'backup:b1', 'setup:u1:m1', 'setup:u1:node:swarm'])
-    await store.secrets.keep(owner, 0, `secret of ${owner}`)
+    await store.secrets.save(owner, 0, `secret of ${owner}`)
 }
 
 it('saves secrets with a keyring or the desktop portal on any desktop environment', async () => {
-  for (const mark of ['v11', 'v12'] as const) {
-    const store = await start(safeStorage(mark))
-    await store.secrets.keep('prod', 0, 'hunter2')
+  for (const prefix of ['v11', 'v12'] as const) {
+    const store = await start(safeStorage(prefix))
+    await store.secrets.save('prod', 0, 'hunter2')
     expect(store.secrets).toMatchObject({ persistent: true, reason: null })
-    expect(marks()).toEqual({ prod: mark })
+    expect(savedPrefixes()).toEqual({ prod: prefix })
   }
 })
 
 it('saves nothing on Linux without a keyring, and says why', async () => {
   const store = await start(safeStorage('v10'))
-  await store.secrets.keep('prod', 0, 'hunter2')
+  await store.secrets.save('prod', 0, 'hunter2')
   expect(store.secrets).toMatchObject({ persistent: false, reason: expect.stringContaining('keyring') })
-  expect(marks()).toEqual({})
+  expect(savedPrefixes()).toEqual({})
 })
 
 it('saves secrets on macOS and Windows, where v10 means the keychain', async () => {
   for (const platform of ['darwin', 'win32'] as const) {
     const store = await start(safeStorage('v10'), platform)
-    await store.secrets.keep(platform, 0, 'hunter2')
-    expect((await start(safeStorage('v10'), platform)).secrets.one(platform)).toBe('hunter2')
+    await store.secrets.save(platform, 0, 'hunter2')
+    expect((await start(safeStorage('v10'), platform)).secrets.get(platform)).toBe('hunter2')
   }
 })
 
 it('re-encrypts unprotected secrets once a keyring is available', async () => {
   await saveUnprotected()
   const store = await start(safeStorage('v11'))
-  expect(Object.values(marks())).toEqual(['v11', 'v11', 'v11', 'v11', 'v11'])
-  expect(store.secrets.one('prod')).toBe('secret of prod')
+  expect(Object.values(savedPrefixes())).toEqual(['v11', 'v11', 'v11', 'v11', 'v11'])
+  expect(store.secrets.get('prod')).toBe('secret of prod')
   expect(store.secrets.unsaved).toEqual([])
 })
 
 it('without a keyring, deletes unprotected passwords but keeps unlock keys', async () => {
   await saveUnprotected()
   const store = await start(safeStorage('v10'))
-  expect(marks()).toEqual({ 'swarm:s1': 'v10', 'backup:b1': 'v10', 'setup:u1:node:swarm': 'v10' })
+  expect(savedPrefixes()).toEqual({ 'swarm:s1': 'v10', 'backup:b1': 'v10', 'setup:u1:node:swarm': 'v10' })
   expect([...store.secrets.unsaved].sort()).toEqual(['prod', 'setup:u1:m1'])
   // They remain available for this session.
-  expect(store.secrets.one('prod')).toBe('secret of prod')
-  expect(store.secrets.one('backup:b1')).toBe('secret of backup:b1')
-  expect((await start(safeStorage('v10'))).secrets.one('prod')).toBeNull()
+  expect(store.secrets.get('prod')).toBe('secret of prod')
+  expect(store.secrets.get('backup:b1')).toBe('secret of backup:b1')
+  expect((await start(safeStorage('v10'))).secrets.get('prod')).toBeNull()
 })
 
 it('starts while the keyring is locked and adopts it once it is unlocked', async () => {
-  await (await start(safeStorage('v11'))).secrets.keep('prod', 0, 'hunter2')
+  await (await start(safeStorage('v11'))).secrets.save('prod', 0, 'hunter2')
   let unlock = (): void => {}
   const locked = safeStorage('v11', new Promise((resolve) => (unlock = resolve)))
   const { secrets, lateSecrets } = await keychainSecrets(locked, 'linux', 0)
   const store = await openStore({ dataDir: folder, secrets, log: () => {} })
   stores.push(store)
   expect(store.secrets).toMatchObject({ persistent: false, reason: expect.stringContaining('locked') })
-  await store.secrets.keep('stage', 0, 'typed meanwhile')
+  await store.secrets.save('stage', 0, 'typed meanwhile')
   unlock()
   if (lateSecrets !== undefined) await store.secrets.adopt(await lateSecrets)
   expect(store.secrets.persistent).toBe(true)
-  expect(store.secrets.one('prod')).toBe('hunter2')
-  expect(marks()).toEqual({ prod: 'v11', stage: 'v11' })
+  expect(store.secrets.get('prod')).toBe('hunter2')
+  expect(savedPrefixes()).toEqual({ prod: 'v11', stage: 'v11' })
 })
 
 it('starts even if safeStorage fails', async () => {

@@ -26,12 +26,12 @@ const NO_KEYRING = 'No unlocked keyring was found (GNOME Keyring, KWallet or ano
 export async function keychainSecrets(
   safeStorage: SafeStorage,
   platform: NodeJS.Platform,
-  patienceMs = 1500,
+  timeoutMs = 1500,
 ): Promise<Pick<AppDeps, 'secrets' | 'lateSecrets'>> {
   const opening = openKeychain(withAsyncCalls(safeStorage), platform)
   let timer: NodeJS.Timeout | undefined
-  const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, patienceMs, null)))
-  const secrets = await Promise.race([opening, late])
+  const timeout = new Promise<null>((resolve) => (timer = setTimeout(resolve, timeoutMs, null)))
+  const secrets = await Promise.race([opening, timeout])
   clearTimeout(timer)
   if (secrets !== null) return { secrets }
   return { secrets: sessionSecrets('The keyring is locked or is not responding.'), lateSecrets: opening }
@@ -59,12 +59,12 @@ function withAsyncCalls(safeStorage: SafeStorage): AsyncSafeStorage {
 async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Platform): Promise<SecretStore> {
   const open = async (sealed: Uint8Array): Promise<string> =>
     (await safeStorage.decryptStringAsync(Buffer.from(sealed))).result
-  const weak = platform === 'linux' ? { isWeak: hasPublicKey } : {}
+  const weak = platform === 'linux' ? { isWeak: usesHardcodedKey } : {}
   try {
     // On Linux, this is true even without a keyring, and `getSelectedStorageBackend` only reflects the desktop environment.
     if (await safeStorage.isAsyncEncryptionAvailable()) {
-      const sealsTruly = platform !== 'linux' || !hasPublicKey(await safeStorage.encryptStringAsync('probe'))
-      if (sealsTruly) {
+      const isSecure = platform !== 'linux' || !usesHardcodedKey(await safeStorage.encryptStringAsync('probe'))
+      if (isSecure) {
         const seal = (secret: string): Promise<Uint8Array> => safeStorage.encryptStringAsync(secret)
         return { persistent: true, reason: null, seal, open, ...weak }
       }
@@ -80,5 +80,5 @@ async function openKeychain(safeStorage: AsyncSafeStorage, platform: NodeJS.Plat
  * On Linux, Chromium prefixes ciphertext with v11 for a keyring key and v12 for a desktop portal key. Without either, it
  * uses a hardcoded key and the prefix v10. On other systems, v10 means the keychain.
  */
-const hasPublicKey = (sealed: Uint8Array): boolean =>
+const usesHardcodedKey = (sealed: Uint8Array): boolean =>
   Buffer.from(sealed.subarray(0, 3)).toString('latin1') === 'v10'

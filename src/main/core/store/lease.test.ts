@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { DatabaseSync } from 'node:sqlite'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { openDatabase } from './database.ts'
-import { lease } from './lease.ts'
+import { createLease } from './lease.ts'
 
 let folder = ''
 let database: DatabaseSync
@@ -26,7 +26,7 @@ const write = (pid: number | undefined, at = new Date()): void =>
 
 it('is acquired only after the current holder releases it', async () => {
   write(process.ppid)
-  const own = lease(database, 'background', 'browser', () => {}, { renewedMs: 10 })
+  const own = createLease(database, 'background', 'browser', () => {}, { renewIntervalMs: 10 })
   const changed = vi.fn()
   own.onChange(changed)
   expect([own.held, own.holder()]).toEqual([false, 'desktop'])
@@ -44,18 +44,18 @@ it('is acquired only after the current holder releases it', async () => {
 it('becomes available if its holder is killed, stops renewing it or releases it', () => {
   const { pid } = spawnSync(process.execPath, ['--version'])
   write(pid)
-  const afterKilled = lease(database, 'background', 'browser', () => {})
+  const afterKilled = createLease(database, 'background', 'browser', () => {})
   expect(afterKilled.held).toBe(true)
   afterKilled.close()
   expect(afterKilled.holder()).toBe(null)
   write(process.ppid, new Date(Date.now() - 90_000))
-  const afterHanging = lease(database, 'background', 'browser', () => {})
+  const afterHanging = createLease(database, 'background', 'browser', () => {})
   expect(afterHanging.held).toBe(true)
   afterHanging.close()
 })
 
 it('does not count as held after a sleep until it is renewed', () => {
-  const own = lease(database, 'background', 'browser', () => {})
+  const own = createLease(database, 'background', 'browser', () => {})
   const clock = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3_600_000)
   expect(own.held).toBe(false)
   clock.mockRestore()

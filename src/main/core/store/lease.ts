@@ -4,8 +4,8 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { Log } from '../deps.ts'
 import { startPeriodicJob } from '../jobs/periodicJob.ts'
-import { inStore } from './database.ts'
-import { isGone, thisProgram } from './program.ts'
+import { withStoreErrors } from './database.ts'
+import { hasInstanceExited, createInstanceId } from './program.ts'
 
 type HostKind = 'desktop' | 'browser'
 
@@ -20,41 +20,41 @@ export interface Lease {
   close(): void
 }
 
-const renewedMs = 15_000
+const RENEW_INTERVAL_MS = 15_000
 /** The lease expires if it is not renewed, for example because its process hangs or the computer sleeps. */
-const longestMs = 60_000
+const LEASE_TTL_MS = 60_000
 
 const row = z.object({ program: z.string(), host: z.enum(['desktop', 'browser']), at: z.string() })
 
 /** @param name identifies the work, such as `background` */
-export function lease(
+export function createLease(
   database: DatabaseSync,
   name: string,
   host: HostKind,
   log: Log,
-  options: { readonly renewedMs?: number } = {},
+  options: { readonly renewIntervalMs?: number } = {},
 ): Lease {
-  const own = thisProgram()
+  const instanceId = createInstanceId()
   const listeners = new Set<() => void>()
   let held = false
   let renewedAt = 0
 
-  const present = (): z.infer<typeof row> | null => {
+  const readCurrent = (): z.infer<typeof row> | null => {
     const found = database.prepare('SELECT program, host, at FROM leases WHERE name = ?').get(name)
     const read = found === undefined ? null : row.parse(found)
-    const isOver = read !== null && (isGone(read, own) || Date.now() - Date.parse(read.at) > longestMs)
-    return isOver ? null : read
+    const isExpired = read !== null && (hasInstanceExited(read, instanceId) || Date.now() - Date.parse(read.at) > LEASE_TTL_MS)
+    return isExpired ? null : read
   }
-  const take = (): boolean =>
-    inStore('acquire a lease', () => {
+  const tryAcquire = (): boolean =>
+    withStoreErrors('acquire a lease', () => {
       database.exec('BEGIN IMMEDIATE')
       try {
-        const other = present()
-        const isFree = other === null || other.program === own
+        const other = readCurrent()
+        const isFree = other === null || other.program === instanceId
         if (isFree)
           database
             .prepare('INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?)')
-            .run(name, own, host, new Date().toISOString())
+            .run(name, instanceId, host, new Date().toISOString())
         database.exec('COMMIT')
         return isFree
       } catch (error) {
@@ -66,7 +66,7 @@ export function lease(
     const before = held
     try {
       renewedAt = Date.now()
-      held = take()
+      held = tryAcquire()
     } catch (error) {
       held = false
       log('warn', 'A lease could not be acquired', { name, error: String(error) })
@@ -75,7 +75,7 @@ export function lease(
   }
   renew()
   const stopRenewing = startPeriodicJob({
-    intervalMs: options.renewedMs ?? renewedMs,
+    intervalMs: options.renewIntervalMs ?? RENEW_INTERVAL_MS,
     log,
     failureMessage: 'A lease listener failed',
     run: renew,
@@ -84,9 +84,9 @@ export function lease(
   return {
     get held() {
       // After a sleep, another process may take the lease before the next renewal runs.
-      return held && Date.now() - renewedAt <= longestMs
+      return held && Date.now() - renewedAt <= LEASE_TTL_MS
     },
-    holder: () => inStore('read a lease', () => present()?.host ?? null),
+    holder: () => withStoreErrors('read a lease', () => readCurrent()?.host ?? null),
     onChange: (listener) => {
       listeners.add(listener)
       return () => listeners.delete(listener)
@@ -96,7 +96,7 @@ export function lease(
       if (!held) return
       held = false
       try {
-        database.prepare('DELETE FROM leases WHERE name = ? AND program = ?').run(name, own)
+        database.prepare('DELETE FROM leases WHERE name = ? AND program = ?').run(name, instanceId)
       } catch (error) {
         log('warn', 'A lease could not be released', { name, error: String(error) })
       }

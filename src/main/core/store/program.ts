@@ -1,25 +1,25 @@
 // Identifies the Swarmdeck process that wrote a row, so that another process can take over after it exits.
 import { randomUUID } from 'node:crypto'
 
-export const thisProgram = (): string => `${process.pid} ${randomUUID()}`
+export const createInstanceId = (): string => `${process.pid} ${randomUUID()}`
 
 /** No operation takes this long. For older rows, assume that the PID has been reused. */
-const longestMs = 24 * 60 * 60_000
+const MAX_AGE_MS = 24 * 60 * 60_000
 
 /**
  * Whether the process that wrote the row has exited. `program` is its instance ID, and `at` is the time of the write.
  */
-export function isGone(
+export function hasInstanceExited(
   { program, at }: { readonly program: string; readonly at: string },
-  own: string,
-  lives: (pid: number) => boolean = processLives,
+  currentInstanceId: string,
+  isAlive: (pid: number) => boolean = isProcessAlive,
 ): boolean {
   const pid = Number(program.split(' ')[0])
-  if (program === own) return false
-  return pid === process.pid || Date.now() - Date.parse(at) > longestMs || !lives(pid)
+  if (program === currentInstanceId) return false
+  return pid === process.pid || Date.now() - Date.parse(at) > MAX_AGE_MS || !isAlive(pid)
 }
 
-function processLives(pid: number): boolean {
+function isProcessAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
     return true

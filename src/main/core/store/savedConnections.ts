@@ -3,7 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { endpoint, type Endpoint } from '../../../shared/model/connection.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 export interface SavedConnection {
   readonly id: string
@@ -47,14 +47,14 @@ export function savedConnections(database: DatabaseSync): SavedConnections {
   }
   return {
     list: () =>
-      inStore('read the connections', () =>
+      withStoreErrors('read the connections', () =>
         database
           .prepare('SELECT id, name, read_only, endpoint, created_at FROM connections ORDER BY rowid')
           .all()
           .map(readRow),
       ),
     insert: (each) =>
-      inStore('save the connection', () =>
+      withStoreErrors('save the connection', () =>
         write(
           `INSERT INTO connections (id, name, read_only, endpoint, created_at)
            VALUES ($id, $name, $read_only, $endpoint, $created_at)`,
@@ -62,7 +62,7 @@ export function savedConnections(database: DatabaseSync): SavedConnections {
         ),
       ),
     update: (each) =>
-      inStore('save the connection', () =>
+      withStoreErrors('save the connection', () =>
         write(
           `UPDATE connections SET name = $name, read_only = $read_only, endpoint = $endpoint, created_at = $created_at
            WHERE id = $id`,
@@ -70,18 +70,18 @@ export function savedConnections(database: DatabaseSync): SavedConnections {
         ),
       ),
     remove: (id) =>
-      inStore('remove the connection', () => {
+      withStoreErrors('remove the connection', () => {
         database.prepare('DELETE FROM connections WHERE id = ?').run(id)
       }),
     disconnected: () =>
-      inStore('read the connections', () =>
+      withStoreErrors('read the connections', () =>
         database
           .prepare('SELECT id FROM connections WHERE disconnected = 1')
           .all()
           .map((each) => z.object({ id: z.string() }).parse(each).id),
       ),
     setDisconnected: (id, isDisconnected) =>
-      inStore('save the connection', () => {
+      withStoreErrors('save the connection', () => {
         database
           .prepare('UPDATE connections SET disconnected = ? WHERE id = ?')
           .run(isDisconnected ? 1 : 0, id)

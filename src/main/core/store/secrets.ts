@@ -3,12 +3,12 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { hopsOf } from './endpointSecrets.ts'
-import { sudoHop, type Endpoint, type SecretState } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, type Endpoint, type SecretState } from '../../../shared/model/connection.ts'
 import type { Log, SecretStore } from '../deps.ts'
 import type { EndpointSecrets } from './endpointSecrets.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
-interface KeptSecret {
+interface CachedSecret {
   readonly secret: string
   /** False if the secret is only in memory. */
   readonly saved: boolean
@@ -55,25 +55,25 @@ export const owners = {
 }
 
 /** Unlock keys and revision variables may exist nowhere else, so the user cannot be asked for them again. */
-const isTyped = (owner: string): boolean => !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
+const canBeReentered = (owner: string): boolean => !/^(swarm|backup|revision):|^setup:[^:]*:node:swarm$/.test(owner)
 
 /** Holds all decrypted secrets in memory while Swarmdeck runs. */
 export class Secrets {
   readonly #database: DatabaseSync
-  #safe: SecretStore
+  #secretStore: SecretStore
   readonly #log: Log
-  readonly #kept = new Map<string, Map<number, KeptSecret>>()
+  readonly #cache = new Map<string, Map<number, CachedSecret>>()
   readonly #unsaved = new Set<string>()
 
-  constructor(database: DatabaseSync, safe: SecretStore, log: Log) {
+  constructor(database: DatabaseSync, secretStore: SecretStore, log: Log) {
     this.#database = database
-    this.#safe = safe
+    this.#secretStore = secretStore
     this.#log = log
   }
 
   /** Decrypts the saved secrets. A secret that cannot be decrypted counts as missing, so the user is prompted again. */
   async load(): Promise<void> {
-    const rows = inStore('read the secrets', () =>
+    const rows = withStoreErrors('read the secrets', () =>
       this.#database
         .prepare('SELECT owner, hop, sealed FROM secrets WHERE sealer = ?')
         .all(this.#sealer)
@@ -81,29 +81,29 @@ export class Secrets {
     )
     await Promise.all(
       rows.map(async ({ owner, hop, sealed }) => {
-        const isWeak = this.#safe.isWeak?.(sealed) ?? false
-        if (!this.#safe.persistent && !isWeak) return
+        const isWeak = this.#secretStore.isWeak?.(sealed) ?? false
+        if (!this.#secretStore.persistent && !isWeak) return
         let secret: string
         try {
-          secret = await this.#safe.open(sealed)
+          secret = await this.#secretStore.open(sealed)
         } catch (error) {
           this.#log('warn', 'A saved secret could not be decrypted', { owner, error: String(error) })
           return
         }
         this.#remember(owner, hop, { secret, saved: true })
-        if (isWeak) await this.#strengthen(owner, hop, secret)
+        if (isWeak) await this.#replaceWeakSecret(owner, hop, secret)
       }),
     )
   }
 
   /** Switches to a keychain that responded late. Loads its secrets, then saves those entered in the meantime. */
-  async adopt(safe: SecretStore): Promise<void> {
-    const typed = [...this.#kept].flatMap(([owner, hops]) =>
+  async adopt(secretStore: SecretStore): Promise<void> {
+    const typed = [...this.#cache].flatMap(([owner, hops]) =>
       [...hops].map(([hop, { secret }]) => ({ owner, hop, secret })),
     )
-    this.#safe = safe
+    this.#secretStore = secretStore
     await this.load()
-    for (const { owner, hop, secret } of typed) await this.keep(owner, hop, secret)
+    for (const { owner, hop, secret } of typed) await this.save(owner, hop, secret)
   }
 
   /** Owners whose secrets were saved with a publicly known key and now last only for this session. */
@@ -111,136 +111,136 @@ export class Secrets {
     return [...this.#unsaved]
   }
 
-  of(owner: string, endpoint: Endpoint): EndpointSecrets {
-    const kept = this.#kept.get(owner)
+  forEndpoint(owner: string, endpoint: Endpoint): EndpointSecrets {
+    const cached = this.#cache.get(owner)
     return {
-      hops: hopsOf(endpoint).map((_, hop) => kept?.get(hop)?.secret ?? null),
-      sudo: kept?.get(sudoHop)?.secret ?? null,
+      hops: hopsOf(endpoint).map((_, hop) => cached?.get(hop)?.secret ?? null),
+      sudo: cached?.get(SUDO_HOP)?.secret ?? null,
     }
   }
 
   /** Lists the owners that start with `prefix` and have a secret. */
-  family(prefix: string): string[] {
-    return [...this.#kept]
+  listOwners(prefix: string): string[] {
+    return [...this.#cache]
       .filter(([owner, { size }]) => owner.startsWith(prefix) && size > 0)
       .map(([owner]) => owner)
       .sort()
   }
 
-  one(owner: string, hop = 0): string | null {
-    return this.#kept.get(owner)?.get(hop)?.secret ?? null
+  get(owner: string, hop = 0): string | null {
+    return this.#cache.get(owner)?.get(hop)?.secret ?? null
   }
 
   get #sealer(): 'keychain' | 'keyFile' {
-    return this.#safe.sealer ?? 'keychain'
+    return this.#secretStore.sealer ?? 'keychain'
   }
 
   get persistent(): boolean {
-    return this.#safe.persistent
+    return this.#secretStore.persistent
   }
 
   /** Why secrets are not saved, or null if they are. */
   get reason(): string | null {
-    return this.#safe.reason
+    return this.#secretStore.reason
   }
 
   /**
    * Saves a secret encrypted if possible, and otherwise for this session only. The other host's copy is preserved, so
    * entering a password in the browser does not make the desktop app prompt again. Errors: `store.failed`.
    */
-  async keep(owner: string, hop: number, secret: string): Promise<void> {
+  async save(owner: string, hop: number, secret: string): Promise<void> {
     this.#remember(owner, hop, { secret, saved: false })
-    if (!this.#safe.persistent) return
-    const sealed = await this.#sealed(owner, secret)
+    if (!this.#secretStore.persistent) return
+    const sealed = await this.#tryEncrypt(owner, secret)
     // Otherwise, the outdated secret would be loaded at the next start.
-    if (sealed === null) return this.#deleteOwn(owner, hop)
-    this.#save(owner, hop, sealed)
+    if (sealed === null) return this.#deleteRow(owner, hop)
+    this.#writeRow(owner, hop, sealed)
     this.#remember(owner, hop, { secret, saved: true })
   }
 
   /** Null entries leave the existing secret unchanged. Errors: `store.failed`. */
-  async keepAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
-    for (const [hop, secret] of [...hops.entries(), [sudoHop, sudo] as const])
-      if (secret !== null) await this.keep(owner, hop, secret)
+  async saveAll(owner: string, { hops, sudo = null }: EndpointSecrets): Promise<void> {
+    for (const [hop, secret] of [...hops.entries(), [SUDO_HOP, sudo] as const])
+      if (secret !== null) await this.save(owner, hop, secret)
   }
 
   /** Does nothing if `to` has secrets. Copies the encrypted rows, including those that only the other host can decrypt. */
   copy(from: string, to: string): void {
-    inStore('copy the secrets', () => {
-      const isThere = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
-      if (isThere || this.#kept.has(to)) return
+    withStoreErrors('copy the secrets', () => {
+      const exists = this.#database.prepare('SELECT 1 FROM secrets WHERE owner = ?').get(to) !== undefined
+      if (exists || this.#cache.has(to)) return
       this.#database
         .prepare('INSERT INTO secrets SELECT ?, hop, sealer, sealed FROM secrets WHERE owner = ?')
         .run(to, from)
-      for (const [hop, kept] of this.#kept.get(from) ?? []) this.#remember(to, hop, kept)
+      for (const [hop, cached] of this.#cache.get(from) ?? []) this.#remember(to, hop, cached)
     })
   }
 
   forget(owner: string, hop: number): void {
-    this.#kept.get(owner)?.delete(hop)
-    inStore('remove the secret', () =>
+    this.#cache.get(owner)?.delete(hop)
+    withStoreErrors('remove the secret', () =>
       this.#database.prepare('DELETE FROM secrets WHERE owner = ? AND hop = ?').run(owner, hop),
     )
   }
 
   /** Deletes the secrets of all owners with this prefix, such as a connection's nodes, for both hosts. */
-  forgetFamily(prefix: string): void {
-    for (const owner of this.#kept.keys()) if (owner.startsWith(prefix)) this.#kept.delete(owner)
-    inStore('remove the secrets', () =>
+  forgetByPrefix(prefix: string): void {
+    for (const owner of this.#cache.keys()) if (owner.startsWith(prefix)) this.#cache.delete(owner)
+    withStoreErrors('remove the secrets', () =>
       this.#database.prepare('DELETE FROM secrets WHERE substr(owner, 1, length(?1)) = ?1').run(prefix),
     )
   }
 
   forgetAll(owner: string): void {
-    this.#kept.delete(owner)
-    inStore('remove the secrets', () =>
+    this.#cache.delete(owner)
+    withStoreErrors('remove the secrets', () =>
       this.#database.prepare('DELETE FROM secrets WHERE owner = ?').run(owner),
     )
   }
 
   /** How the endpoint's secrets are stored. `missing` means that a required password is not available. */
   state(owner: string, endpoint: Endpoint): SecretState {
-    const kept = this.#kept.get(owner)
+    const cached = this.#cache.get(owner)
     const hops = hopsOf(endpoint)
-    if (hops.some((hop, index) => hop.auth.kind === 'password' && !kept?.has(index))) return 'missing'
-    const held = [sudoHop, ...hops.keys()].flatMap((hop) => kept?.get(hop) ?? [])
+    if (hops.some((hop, index) => hop.auth.kind === 'password' && !cached?.has(index))) return 'missing'
+    const held = [SUDO_HOP, ...hops.keys()].flatMap((hop) => cached?.get(hop) ?? [])
     if (held.length === 0) return 'none'
     return held.every((each) => each.saved) ? 'saved' : 'session'
   }
 
   /** Clears the decrypted secrets from memory. */
   close(): void {
-    this.#kept.clear()
+    this.#cache.clear()
   }
 
   /** Re-encrypts a weakly encrypted secret. Without a keyring, deletes it from the database if the user can re-enter it. */
-  async #strengthen(owner: string, hop: number, secret: string): Promise<void> {
-    if (this.#safe.persistent) {
-      const sealed = await this.#sealed(owner, secret)
-      if (sealed !== null) this.#save(owner, hop, sealed)
+  async #replaceWeakSecret(owner: string, hop: number, secret: string): Promise<void> {
+    if (this.#secretStore.persistent) {
+      const sealed = await this.#tryEncrypt(owner, secret)
+      if (sealed !== null) this.#writeRow(owner, hop, sealed)
       return
     }
-    if (!isTyped(owner)) {
+    if (!canBeReentered(owner)) {
       this.#log('warn', 'A secret remains saved without a keyring because it may be the only copy', { owner })
       return
     }
-    this.#deleteOwn(owner, hop)
+    this.#deleteRow(owner, hop)
     this.#remember(owner, hop, { secret, saved: false })
     this.#unsaved.add(owner)
   }
 
   /** Returns null if encryption fails. */
-  async #sealed(owner: string, secret: string): Promise<Uint8Array | null> {
+  async #tryEncrypt(owner: string, secret: string): Promise<Uint8Array | null> {
     try {
-      return await this.#safe.seal(secret)
+      return await this.#secretStore.seal(secret)
     } catch {
       this.#log('warn', 'A secret could not be encrypted and is available for this session only', { owner })
       return null
     }
   }
 
-  #save(owner: string, hop: number, sealed: Uint8Array): void {
-    inStore('save the secret', () =>
+  #writeRow(owner: string, hop: number, sealed: Uint8Array): void {
+    withStoreErrors('save the secret', () =>
       this.#database
         .prepare('INSERT OR REPLACE INTO secrets (owner, hop, sealer, sealed) VALUES (?, ?, ?, ?)')
         .run(owner, hop, this.#sealer, sealed),
@@ -248,17 +248,17 @@ export class Secrets {
   }
 
   /** Deletes only this host's copy. */
-  #deleteOwn(owner: string, hop: number): void {
-    inStore('remove the secret', () =>
+  #deleteRow(owner: string, hop: number): void {
+    withStoreErrors('remove the secret', () =>
       this.#database
         .prepare('DELETE FROM secrets WHERE owner = ? AND hop = ? AND sealer = ?')
         .run(owner, hop, this.#sealer),
     )
   }
 
-  #remember(owner: string, hop: number, kept: KeptSecret): void {
-    const hops = this.#kept.get(owner) ?? new Map<number, KeptSecret>()
-    hops.set(hop, kept)
-    this.#kept.set(owner, hops)
+  #remember(owner: string, hop: number, cached: CachedSecret): void {
+    const hops = this.#cache.get(owner) ?? new Map<number, CachedSecret>()
+    hops.set(hop, cached)
+    this.#cache.set(owner, hops)
   }
 }

@@ -2,13 +2,13 @@
 // find the saved unlock key.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 export interface SeenSwarms {
   /** Null if the connection has never reached a manager. */
-  of(connectionId: string): string | null
+  get(connectionId: string): string | null
   /** Writes only changes. Errors: `store.failed`, in which case the ID is still cached in memory. */
-  see(connectionId: string, swarmId: string): void
+  record(connectionId: string, swarmId: string): void
   /** Call this when the connection's target changes. Errors: `store.failed`. */
   forget(connectionId: string): void
 }
@@ -17,7 +17,7 @@ const row = z.object({ connection_id: z.string(), swarm_id: z.string() })
 
 export function seenSwarms(database: DatabaseSync): SeenSwarms {
   const seen = new Map<string, string>()
-  const rows = inStore('read the swarms', () =>
+  const rows = withStoreErrors('read the swarms', () =>
     database.prepare('SELECT connection_id, swarm_id FROM seen_swarms').all(),
   )
   for (const each of rows) {
@@ -25,11 +25,11 @@ export function seenSwarms(database: DatabaseSync): SeenSwarms {
     seen.set(connectionId, swarmId)
   }
   return {
-    of: (connectionId) => seen.get(connectionId) ?? null,
-    see: (connectionId, swarmId) => {
+    get: (connectionId) => seen.get(connectionId) ?? null,
+    record: (connectionId, swarmId) => {
       if (seen.get(connectionId) === swarmId) return
       seen.set(connectionId, swarmId)
-      inStore('save the swarm', () =>
+      withStoreErrors('save the swarm', () =>
         database
           .prepare('INSERT OR REPLACE INTO seen_swarms (connection_id, swarm_id) VALUES (?, ?)')
           .run(connectionId, swarmId),
@@ -37,7 +37,7 @@ export function seenSwarms(database: DatabaseSync): SeenSwarms {
     },
     forget: (connectionId) => {
       if (!seen.delete(connectionId)) return
-      inStore('forget the swarm', () =>
+      withStoreErrors('forget the swarm', () =>
         database.prepare('DELETE FROM seen_swarms WHERE connection_id = ?').run(connectionId),
       )
     },

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { sudoHop } from '../../../shared/model/connection.ts'
+import { SUDO_HOP } from '../../../shared/model/connection.ts'
 import type { SecretStore } from '../deps.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
 import { openDatabase } from './database.ts'
-import { splitEndpoint, strangersOn } from './endpointSecrets.ts'
+import { splitEndpoint, findStaleSecretHops } from './endpointSecrets.ts'
 import { openStore } from './store.ts'
 
 let folder: string
@@ -19,19 +19,19 @@ beforeEach(() => {
 afterEach(() => rmSync(join(folder, '..'), { recursive: true, force: true }))
 
 const log = () => {}
-const sealing: SecretStore = {
+const encrypting: SecretStore = {
   persistent: true,
   reason: null,
   seal: async (secret) => Buffer.from(secret).map((byte) => byte ^ 0x5a),
   open: async (sealed) => Buffer.from(sealed.map((byte) => byte ^ 0x5a)).toString(),
 }
-const forgetful: SecretStore = {
+const sessionOnly: SecretStore = {
   persistent: false,
   reason: 'nothing here protects them',
   seal: async () => Promise.reject(new Error('never asked')),
   open: async () => Promise.reject(new Error('never asked')),
 }
-const open = (secrets: SecretStore = sealing) => openStore({ dataDir: folder, secrets, log })
+const open = (secrets: SecretStore = encrypting) => openStore({ dataDir: folder, secrets, log })
 const endpoint = {
   kind: 'ssh',
   host: 'node1',
@@ -52,12 +52,12 @@ const saved = {
 test('persists a connection and its encrypted secret across restarts', async () => {
   const first = await open()
   first.connections.insert(saved)
-  await first.secrets.keep('a', 0, 'correct horse')
+  await first.secrets.save('a', 0, 'correct horse')
   first.close()
 
   const second = await open()
   expect(second.connections.list()).toEqual([saved])
-  expect(second.secrets.of('a', saved.endpoint)).toEqual({ hops: ['correct horse'], sudo: null })
+  expect(second.secrets.forEndpoint('a', saved.endpoint)).toEqual({ hops: ['correct horse'], sudo: null })
   expect(second.secrets.state('a', saved.endpoint)).toBe('saved')
   second.close()
 })
@@ -66,27 +66,27 @@ test('stores the sudo password separately and does not reuse it for another host
   const store = await open()
   const { endpoint: bare, ...given } = splitEndpoint({ ...saved.endpoint, sudoPassword: 'battery staple' })
   expect(JSON.stringify(bare)).not.toContain('sudo')
-  await store.secrets.keepAll('a', given)
-  await store.secrets.keep('a', 0, 'correct horse')
-  expect(store.secrets.of('a', saved.endpoint)).toEqual({ hops: ['correct horse'], sudo: 'battery staple' })
+  await store.secrets.saveAll('a', given)
+  await store.secrets.save('a', 0, 'correct horse')
+  expect(store.secrets.forEndpoint('a', saved.endpoint)).toEqual({ hops: ['correct horse'], sudo: 'battery staple' })
   store.close()
-  const here = { kind: 'local', socket: '/var/run/docker.sock' } as const
-  expect(strangersOn(saved.endpoint, saved.endpoint)).toEqual([])
-  expect(strangersOn({ ...saved.endpoint, user: 'root' }, saved.endpoint)).toEqual([sudoHop, 0])
-  expect(strangersOn(saved.endpoint, here)).toEqual([sudoHop])
+  const local = { kind: 'local', socket: '/var/run/docker.sock' } as const
+  expect(findStaleSecretHops(saved.endpoint, saved.endpoint)).toEqual([])
+  expect(findStaleSecretHops({ ...saved.endpoint, user: 'root' }, saved.endpoint)).toEqual([SUDO_HOP, 0])
+  expect(findStaleSecretHops(saved.endpoint, local)).toEqual([SUDO_HOP])
 })
 
 test('holds a secret only in memory if encryption is unavailable', async () => {
-  const store = await open(forgetful)
+  const store = await open(sessionOnly)
   store.connections.insert(saved)
   expect(store.secrets.state('a', saved.endpoint)).toBe('missing')
-  await store.secrets.keep('a', 0, 'correct horse')
+  await store.secrets.save('a', 0, 'correct horse')
   expect(store.secrets.state('a', saved.endpoint)).toBe('session')
   store.close()
   for (const file of readdirSync(folder)) {
     expect(readFileSync(join(folder, file)).includes('correct horse')).toBe(false)
   }
-  const again = await open(forgetful)
+  const again = await open(sessionOnly)
   expect(again.secrets.state('a', saved.endpoint)).toBe('missing')
   again.close()
 })
@@ -94,7 +94,7 @@ test('holds a secret only in memory if encryption is unavailable', async () => {
 test('removing a connection deletes its saved secret', async () => {
   const store = await open()
   store.connections.insert(saved)
-  await store.secrets.keep('a', 0, 'x')
+  await store.secrets.save('a', 0, 'x')
   store.connections.remove('a')
   store.close()
   const database = new DatabaseSync(join(folder, 'swarmdeck.db'))
@@ -112,50 +112,50 @@ const owners = (): unknown[] => {
 test('deletes secrets by literal prefix, including those saved by the other host', async () => {
   const desktop = await open()
   for (const owner of ['setup:a_1:m1', 'setup:a_1:', 'setup:a%1:m1', 'setup:ab1:m1'])
-    await desktop.secrets.keep(owner, 0, 'x')
+    await desktop.secrets.save(owner, 0, 'x')
   desktop.close()
-  const browser = await open(forgetful)
-  browser.secrets.forgetFamily('setup:a_1:')
+  const browser = await open(sessionOnly)
+  browser.secrets.forgetByPrefix('setup:a_1:')
   browser.close()
   expect(owners()).toEqual(['setup:a%1:m1', 'setup:ab1:m1'])
 })
 
 test('a password entered in the browser host does not replace the desktop’s copy', async () => {
   const desktop = await open()
-  await desktop.secrets.keep('c1', 0, 'swarm')
+  await desktop.secrets.save('c1', 0, 'swarm')
   desktop.close()
-  const browser = await open(forgetful)
-  await browser.secrets.keep('c1', 0, 'swarm')
+  const browser = await open(sessionOnly)
+  await browser.secrets.save('c1', 0, 'swarm')
   browser.close()
   expect(owners()).toEqual(['c1'])
 })
 
 test('a secret that cannot be encrypted still replaces the older secret', async () => {
   const desktop = await open()
-  await desktop.secrets.keep('swarm:s2', 0, 'old key')
+  await desktop.secrets.save('swarm:s2', 0, 'old key')
   desktop.close()
   const broken = await open({
-    ...sealing,
+    ...encrypting,
     seal: async () => Promise.reject(new Error('the keyring is locked')),
   })
-  await broken.secrets.keep('swarm:s2', 0, 'new key')
-  expect(broken.secrets.one('swarm:s2')).toBe('new key')
+  await broken.secrets.save('swarm:s2', 0, 'new key')
+  expect(broken.secrets.get('swarm:s2')).toBe('new key')
   broken.close()
   expect(owners()).toEqual([])
 })
 
 test('copies a secret only to an owner without one, even if it cannot be decrypted', async () => {
   const desktop = await open()
-  await desktop.secrets.keep('swarm:s1', 0, 'key')
-  await desktop.secrets.keep('backup:old', 0, 'key before')
+  await desktop.secrets.save('swarm:s1', 0, 'key')
+  await desktop.secrets.save('backup:old', 0, 'key before')
   desktop.close()
-  const browser = await open(forgetful)
+  const browser = await open(sessionOnly)
   for (const owner of ['backup:old', 'backup:new']) browser.secrets.copy('swarm:s1', owner)
   browser.secrets.forgetAll('swarm:s1')
   browser.close()
   const again = await open()
-  expect(again.secrets.one('backup:new')).toBe('key')
-  expect(again.secrets.one('backup:old')).toBe('key before')
+  expect(again.secrets.get('backup:new')).toBe('key')
+  expect(again.secrets.get('backup:old')).toBe('key before')
   again.close()
 })
 
@@ -222,7 +222,7 @@ test('the audit log lists entries newest first, with filtering and paging', asyn
 
 test('can be shared by two processes, with a busy timeout for writers', async () => {
   const desktop = await open()
-  const browser = await open(forgetful)
+  const browser = await open(sessionOnly)
   desktop.connections.insert(saved)
   browser.connections.insert({ ...saved, id: 'b', name: 'stage' })
   expect(desktop.connections.list().map(({ id }) => id)).toEqual(['a', 'b'])

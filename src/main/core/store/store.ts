@@ -25,7 +25,7 @@ export async function openStore(deps: { dataDir: string; secrets: SecretStore; l
   let swarms: SeenSwarms
   try {
     await secrets.load()
-    audit.detachLeftovers()
+    audit.detachInterrupted()
     swarms = seenSwarms(database)
   } catch (error) {
     database.close()

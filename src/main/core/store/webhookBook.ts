@@ -1,10 +1,10 @@
 // Stores each cluster's webhook URL and the last delivery per repository. The signing secret is stored separately.
 import type { DatabaseSync } from 'node:sqlite'
 import { webhookDelivery, type WebhookDelivery } from '../../../shared/model/webhook.ts'
-import { inStore } from './database.ts'
+import { withStoreErrors } from './database.ts'
 
 /** All methods throw `store.failed` on SQLite errors. */
-export interface WebhookBook {
+export interface WebhookStore {
   /** Empty if not set. */
   address(connectionId: string): string
   setAddress(connectionId: string, address: string): void
@@ -14,9 +14,9 @@ export interface WebhookBook {
   forgetDeliveries(connectionId: string): void
 }
 
-export const webhookBook = (database: DatabaseSync): WebhookBook => ({
+export const createWebhookStore = (database: DatabaseSync): WebhookStore => ({
   address: (connectionId) =>
-    inStore('read the address of a webhook', () =>
+    withStoreErrors('read the address of a webhook', () =>
       String(
         database.prepare('SELECT address FROM webhooks WHERE connection_id = ?').get(connectionId)?.[
           'address'
@@ -24,11 +24,11 @@ export const webhookBook = (database: DatabaseSync): WebhookBook => ({
       ),
     ),
   setAddress: (connectionId, address) =>
-    inStore('save the address of a webhook', () => {
+    withStoreErrors('save the address of a webhook', () => {
       database.prepare('INSERT OR REPLACE INTO webhooks VALUES (?, ?)').run(connectionId, address)
     }),
   deliveries: (connectionId) =>
-    inStore('read the deliveries of a webhook', () =>
+    withStoreErrors('read the deliveries of a webhook', () =>
       database
         .prepare(
           'SELECT repository, document FROM webhook_deliveries WHERE connection_id = ? ORDER BY rowid DESC',
@@ -40,13 +40,13 @@ export const webhookBook = (database: DatabaseSync): WebhookBook => ({
         })),
     ),
   addDelivery: (connectionId, repository, delivery) =>
-    inStore('save a webhook delivery', () => {
+    withStoreErrors('save a webhook delivery', () => {
       database
         .prepare('INSERT OR REPLACE INTO webhook_deliveries VALUES (?, ?, ?)')
         .run(connectionId, repository, JSON.stringify(delivery))
     }),
   forgetDeliveries: (connectionId) =>
-    inStore('delete the webhook deliveries', () => {
+    withStoreErrors('delete the webhook deliveries', () => {
       database.prepare('DELETE FROM webhook_deliveries WHERE connection_id = ?').run(connectionId)
     }),
 })

@@ -3,61 +3,61 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { Pulse } from '../../core/jobs/pulse.ts'
+import { WakeableTimer } from '../../core/jobs/pulse.ts'
 import type { ClusterFeed } from '../../core/state/clusterFeed.ts'
 import type { Recorder } from '../../core/state/openCluster.ts'
-import type { ActivityBook, ActivityFilter } from './activityBook.ts'
-import { recordCluster, type ContainerEnd } from './recordCluster.ts'
+import type { ActivityStore, ActivityFilter } from './activityBook.ts'
+import { recordCluster, type ContainerExit } from './recordCluster.ts'
 
-export interface ActivityParts {
+export interface ActivityDeps {
   /** A demo cluster gets an in-memory store. */
-  readonly bookOf: (connectionId: string) => ActivityBook
+  readonly getStore: (connectionId: string) => ActivityStore
   /** The id of the swarm that the connection last reached. */
   readonly swarmOf: (connectionId: string) => string | null
-  readonly containerEnd: (connectionId: string, taskId: string, signal: AbortSignal) => Promise<ContainerEnd>
+  readonly containerEnd: (connectionId: string, taskId: string, signal: AbortSignal) => Promise<ContainerExit>
   readonly log: Log
 }
 
 /** How long a read waits for Docker's past events to be imported. */
-const longestMs = 5_000
+const CATCH_UP_TIMEOUT_MS = 5_000
 
 export class Activity {
-  readonly #parts: ActivityParts
+  readonly #deps: ActivityDeps
   readonly #listeners = new Map<string, Set<(events: readonly SwarmEvent[]) => void>>()
   /** Connections whose history is up to date. */
-  readonly #complete = new Set<string>()
+  readonly #caughtUp = new Set<string>()
 
-  constructor(parts: ActivityParts) {
-    this.#parts = parts
+  constructor(deps: ActivityDeps) {
+    this.#deps = deps
   }
 
   recorder(connectionId: string): Recorder {
-    const { bookOf, containerEnd, log } = this.#parts
-    const book = bookOf(connectionId)
+    const { getStore, containerEnd, log } = this.#deps
+    const store = getStore(connectionId)
     return {
       exitsOf: (swarmId) => {
         try {
-          return book.exitsOf(swarmId)
+          return store.exitsOf(swarmId)
         } catch (error) {
           log('warn', 'Earlier restarts could not be read', { error: String(error) })
           return new Map()
         }
       },
       follow: (feed: ClusterFeed, engine: () => Engine) => {
-        const tell = (events: readonly SwarmEvent[]): void => {
-          if (events.length === 0) this.#complete.add(connectionId)
+        const notify = (events: readonly SwarmEvent[]): void => {
+          if (events.length === 0) this.#caughtUp.add(connectionId)
           for (const listener of this.#listeners.get(connectionId) ?? []) listener(events)
         }
         const stop = recordCluster({
-          book,
+          store,
           feed,
           engine,
           log,
           containerEnd: (taskId, signal) => containerEnd(connectionId, taskId, signal),
-          tell,
+          notify,
         })
         return () => {
-          this.#complete.delete(connectionId)
+          this.#caughtUp.delete(connectionId)
           stop()
         }
       },
@@ -66,17 +66,17 @@ export class Activity {
 
   /** Oldest first. Errors: `store.failed`. */
   list(connectionId: string, filter: ActivityFilter): SwarmEvent[] {
-    const swarmId = this.#parts.swarmOf(connectionId)
-    return swarmId === null ? [] : this.#parts.bookOf(connectionId).list(swarmId, filter)
+    const swarmId = this.#deps.swarmOf(connectionId)
+    return swarmId === null ? [] : this.#deps.getStore(connectionId).list(swarmId, filter)
   }
 
   /** Like `list`, but first waits a limited time for Docker's past events to be imported. */
-  async listWhole(connectionId: string, filter: ActivityFilter, signal: AbortSignal): Promise<SwarmEvent[]> {
-    const changed = new Pulse()
-    const stop = this.#listen(connectionId, () => changed.beat())
-    const until = AbortSignal.any([signal, AbortSignal.timeout(longestMs)])
+  async listAfterCatchUp(connectionId: string, filter: ActivityFilter, signal: AbortSignal): Promise<SwarmEvent[]> {
+    const changed = new WakeableTimer()
+    const stop = this.#listen(connectionId, () => changed.wake())
+    const until = AbortSignal.any([signal, AbortSignal.timeout(CATCH_UP_TIMEOUT_MS)])
     try {
-      while (!this.#complete.has(connectionId) && !until.aborted) await changed.wait(longestMs, until)
+      while (!this.#caughtUp.has(connectionId) && !until.aborted) await changed.wait(CATCH_UP_TIMEOUT_MS, until)
     } finally {
       stop()
     }
@@ -84,9 +84,9 @@ export class Activity {
   }
 
   exitsSince(connectionId: string, serviceId: string, since: number): MetricsHistory['exits'] {
-    const swarmId = this.#parts.swarmOf(connectionId)
+    const swarmId = this.#deps.swarmOf(connectionId)
     if (swarmId === null) return { before: 0, list: [] }
-    return this.#parts.bookOf(connectionId).exitsSince(swarmId, serviceId, since)
+    return this.#deps.getStore(connectionId).exitsSince(swarmId, serviceId, since)
   }
 
   /** Yields recent events, then new ones. A series of exits is sent again under the same id each time it grows. */
@@ -95,11 +95,11 @@ export class Activity {
     filter: ActivityFilter,
     signal: AbortSignal,
   ): AsyncGenerator<SwarmEvent, void, undefined> {
-    const pulse = new Pulse()
+    const pulse = new WakeableTimer()
     const queue: SwarmEvent[] = []
     const stop = this.#listen(connectionId, (events) => {
       queue.push(...events.filter(({ actorName }) => filter.name === undefined || actorName === filter.name))
-      pulse.beat()
+      pulse.wake()
     })
     try {
       if (filter.limit > 0) yield* this.list(connectionId, filter)

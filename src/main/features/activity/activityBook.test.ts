@@ -1,23 +1,23 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
-import { exitOf, exitsWith, noExits, type Exit } from '../../core/state/health/restarts.ts'
+import { toExit, updateExits, noExits, type Exit } from '../../core/state/health/restarts.ts'
 import { sampleService, sampleTask } from '../../../testing/state/samples.ts'
-import { passingDatabase } from '../../core/store/database.ts'
-import { activityBook, type ActivityBook } from './activityBook.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
+import { createActivityStore, type ActivityStore } from './activityBook.ts'
 
 const now = Date.now()
-const minute = 60_000
+const MINUTE_MS = 60_000
 const service = { id: 's1', name: 'shop_web' }
 const nodeName = (): string => 'node1'
 let database: DatabaseSync
-let book: ActivityBook
+let store: ActivityStore
 beforeEach(() => {
-  database = passingDatabase()
-  book = activityBook(database)
+  database = openMemoryDatabase()
+  store = createActivityStore(database)
 })
 
-const event = (id: string, at: number, part: Partial<SwarmEvent> = {}): SwarmEvent => ({
+const event = (id: string, at: number, overrides: Partial<SwarmEvent> = {}): SwarmEvent => ({
   id,
   at: new Date(at).toISOString(),
   type: 'service',
@@ -27,11 +27,11 @@ const event = (id: string, at: number, part: Partial<SwarmEvent> = {}): SwarmEve
   text: 'updated',
   tone: 'busy',
   attributes: {},
-  ...part,
+  ...overrides,
 })
 /** `at` is in milliseconds after `now`. */
 const exit = (id: number, at: number, ranMs = 43_000): Exit =>
-  exitOf(
+  toExit(
     sampleTask({
       id: `t${id}`,
       name: 'shop_web.1',
@@ -44,62 +44,62 @@ const exit = (id: number, at: number, ranMs = 43_000): Exit =>
       since: new Date(now + at).toISOString(),
     }),
   )
-const loop = (count: number, everyMs: number): Exit[] =>
-  Array.from({ length: count }, (_, index) => exit(index, (index - count) * everyMs))
+const loop = (count: number, intervalMs: number): Exit[] =>
+  Array.from({ length: count }, (_, index) => exit(index, (index - count) * intervalMs))
 const add = (exits: readonly Exit[], ahead = 0): SwarmEvent[] =>
-  book.addExits('swarm', [{ service, exits, ahead, nodeName }])
+  store.addExits('swarm', [{ service, exits, clockSkewMs: ahead, nodeName }])
 
 const countSince = (since: number): number => {
-  const { before, list } = book.exitsSince('swarm', 's1', since)
+  const { before, list } = store.exitsSince('swarm', 's1', since)
   return (list.at(-1)?.number ?? before) - before
 }
 
 it('stores an event once, even if two processes report it', () => {
-  const other = activityBook(database)
-  book.add('swarm', [event('a', now, { text: 'first' })])
+  const other = createActivityStore(database)
+  store.add('swarm', [event('a', now, { text: 'first' })])
   const both = other.add('swarm', [event('a', now), event('b', now + 1)])
   expect(both.map(({ text }) => text)).toEqual(['first', 'updated'])
-  add(loop(3, minute))
-  other.addExits('swarm', [{ service, exits: loop(3, minute), ahead: 0, nodeName }])
+  add(loop(3, MINUTE_MS))
+  other.addExits('swarm', [{ service, exits: loop(3, MINUTE_MS), clockSkewMs: 0, nodeName }])
   expect(
-    book.list('swarm', { limit: 10, name: 'shop_web' }).filter(({ type }) => type === 'service'),
+    store.list('swarm', { limit: 10, name: 'shop_web' }).filter(({ type }) => type === 'service'),
   ).toHaveLength(2)
   expect(countSince(0)).toBe(3)
 })
 
 it('merges consecutive exits into one event, with the runtime of the last task', () => {
   add([exit(1, 0)])
-  add([exit(2, minute), exit(3, 2 * minute)])
-  add([exit(4, 60 * minute)])
-  expect(book.list('swarm', { limit: 10 }).map(({ text }) => text)).toEqual([
+  add([exit(2, MINUTE_MS), exit(3, 2 * MINUTE_MS)])
+  add([exit(4, 60 * MINUTE_MS)])
+  expect(store.list('swarm', { limit: 10 }).map(({ text }) => text)).toEqual([
     'failed 3 times in 2 min, last: exited with code 137 (killed) after 43 s on node1',
     'exited with code 137 (killed) after 43 s on node1',
   ])
 })
 
 it('converts times to the local clock', () => {
-  add([exit(1, 10 * minute)], 10 * minute)
-  expect(book.list('swarm', { limit: 1 })[0]?.at).toBe(new Date(now).toISOString())
+  add([exit(1, 10 * MINUTE_MS)], 10 * MINUTE_MS)
+  expect(store.list('swarm', { limit: 1 })[0]?.at).toBe(new Date(now).toISOString())
 })
 
 describe('a crash loop that lasts for days', () => {
   it('does not fill the disk or evict updates, and keeps the correct count', () => {
     const all = loop(6000, (5 * 60_000) / 10)
-    book.add('swarm', [event('update', now - 5 * 24 * 60 * minute)])
+    store.add('swarm', [event('update', now - 5 * 24 * 60 * MINUTE_MS)])
     for (let from = 0; from < all.length; from += 100) add(all.slice(from, from + 100))
     const rows = database.prepare('SELECT count(*) AS count FROM task_exits').get()?.['count']
     expect(rows).toBeLessThan(2000)
     expect(countSince(0)).toBe(6000)
-    const day = countSince(now - 24 * 60 * minute)
+    const day = countSince(now - 24 * 60 * MINUTE_MS)
     // Accurate to one hour.
     expect(Math.abs(day - 2880)).toBeLessThanOrEqual(120)
-    const events = book.list('swarm', { limit: 10 })
+    const events = store.list('swarm', { limit: 10 })
     expect(events.map(({ type }) => type)).toEqual(['service', 'task'])
     expect(events[1]?.text).toContain('failed 6000 times in 50 h')
   })
 
   it('keeps its restart count after Swarmdeck restarts', () => {
-    const tasks = loop(900, minute).map(({ taskId, at, createdAt }) =>
+    const tasks = loop(900, MINUTE_MS).map(({ taskId, at, createdAt }) =>
       sampleTask({
         id: taskId,
         serviceId: 's1',
@@ -110,9 +110,9 @@ describe('a crash loop that lasts for days', () => {
       }),
     )
     const read = { before: [], history: -1, nodes: new Map() }
-    const exits = exitsWith(noExits, sampleService(), tasks, read)
+    const exits = updateExits(noExits, sampleService(), tasks, read)
     add(exits.list)
-    const list = activityBook(database).exitsOf('swarm').get('s1')?.list ?? []
+    const list = createActivityStore(database).exitsOf('swarm').get('s1')?.list ?? []
     expect(list).toHaveLength(500)
     expect(list.at(-1)).toMatchObject({ count: { restarts: 900 }, series: { restarts: 900 } })
     const next = sampleTask({
@@ -121,25 +121,25 @@ describe('a crash loop that lasts for days', () => {
       since: new Date(now + 1).toISOString(),
       createdAt: new Date(now).toISOString(),
     })
-    const more = exitsWith({ ...noExits, list }, sampleService(), [next], read)
+    const more = updateExits({ ...noExits, list }, sampleService(), [next], read)
     expect(more.list.at(-1)?.count.restarts).toBe(901)
   })
 })
 
 it('marks the start of the history and its gaps', () => {
-  const hour = 60 * minute
-  book.watched('swarm', now - 5 * hour, now - 4 * hour)
-  book.watched('swarm', now - 4 * hour, now - 3 * hour)
-  book.watched('swarm', now - 3 * hour + 30_000, now - 2 * hour)
-  book.watched('swarm', now - hour, now)
-  const told = book
+  const hour = 60 * MINUTE_MS
+  store.markWatched('swarm', now - 5 * hour, now - 4 * hour)
+  store.markWatched('swarm', now - 4 * hour, now - 3 * hour)
+  store.markWatched('swarm', now - 3 * hour + 30_000, now - 2 * hour)
+  store.markWatched('swarm', now - hour, now)
+  const markers = store
     .list('swarm', { limit: 10 })
     .map(({ action, at, attributes }) => [action, at, attributes['since']])
   const time = (ms: number): string => new Date(ms).toISOString()
-  expect(told).toEqual([
+  expect(markers).toEqual([
     ['begin', time(now - 5 * hour), undefined],
     ['gap', time(now - hour), time(now - 2 * hour)],
   ])
-  expect(book.watchedUntil('swarm')).toBe(now)
-  expect(book.watchedUntil('other')).toBeNull()
+  expect(store.watchedUntil('swarm')).toBe(now)
+  expect(store.watchedUntil('other')).toBeNull()
 })

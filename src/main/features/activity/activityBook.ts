@@ -4,9 +4,9 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { z } from 'zod'
 import type { MetricsHistory } from '../../../shared/model/metrics.ts'
 import { swarmEvent, type SwarmEvent } from '../../../shared/model/cluster.ts'
-import { mostExits, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
-import { inStore } from '../../core/store/database.ts'
-import { exitsInWords } from './exitsInWords.ts'
+import { MAX_EXITS, noExits, type Exit, type Exits } from '../../core/state/health/restarts.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { toExitEvent } from './exitsInWords.ts'
 
 /** `name` limits the result to one service, node or other object. `since` is in milliseconds. */
 export interface ActivityFilter {
@@ -21,12 +21,12 @@ export interface NewExits {
   /** Oldest first. */
   readonly exits: readonly Exit[]
   /** How far the swarm's clock is ahead of this computer's. */
-  readonly ahead: number
+  readonly clockSkewMs: number
   readonly nodeName: (id: string) => string | undefined
 }
 
 /** Every function throws `store.failed` if SQLite fails. */
-export interface ActivityBook {
+export interface ActivityStore {
   /** Does not overwrite events that another process has written. @returns the events as stored */
   add(swarmId: string, events: readonly SwarmEvent[]): SwarmEvent[]
   /** Consecutive exits of a service are merged into one event. @returns the updated events */
@@ -37,26 +37,26 @@ export interface ActivityBook {
   exitsOf(swarmId: string): Map<string, Exits>
   /** A service's unexpected task exits. Times use this computer's clock. */
   exitsSince(swarmId: string, serviceId: string, since: number): MetricsHistory['exits']
-  watched(swarmId: string, since: number, until: number): void
+  markWatched(swarmId: string, since: number, until: number): void
   /** Null if the swarm was never watched. */
   watchedUntil(swarmId: string): number | null
 }
 
-const dayMs = 24 * 3_600_000
-const keptMs = 400 * dayMs
+const DAY_MS = 24 * 3_600_000
+const EVENT_RETENTION_MS = 400 * DAY_MS
 /** Per swarm. Enough for a year of 50 updates a day. */
-const mostEvents = 20_000
+const MAX_EVENTS = 20_000
 /** As far as charts go back. */
-const exitsKeptMs = 31 * dayMs
+const EXIT_RETENTION_MS = 31 * DAY_MS
 /** A hard limit per swarm. */
-const mostExitRows = 100_000
+const MAX_EXIT_ROWS = 100_000
 /** Old rows are pruned per swarm, and exits are downsampled per service. */
-const tidiedEvery = 20_000
-const thinnedEvery = 500
+const WRITES_PER_PRUNE = 20_000
+const EXITS_PER_DOWNSAMPLE = 500
 /** After a longer pause, the next exit starts a new event. */
-const seriesMs = 10 * 60_000
+const MAX_SERIES_GAP_MS = 10 * 60_000
 /** Shorter interruptions are not shown as gaps. */
-const shortestGapMs = 60_000
+const MIN_GAP_MS = 60_000
 
 const count = z.object({ restarts: z.number(), atLeast: z.boolean() })
 const exit: z.ZodType<Exit> = z.object({
@@ -80,7 +80,7 @@ const exitRow = z
   .transform((row) => ({ ...row, exit: exit.parse(JSON.parse(row.document)) }))
 const spanRow = z.object({ since: z.number(), until: z.number() })
 
-export function activityBook(database: DatabaseSync): ActivityBook {
+export function createActivityStore(database: DatabaseSync): ActivityStore {
   /** Writes since the last cleanup, by swarm id or service id. */
   const written = new Map<string, number>()
   const isDue = (id: string, size: number, every: number): boolean => {
@@ -91,11 +91,11 @@ export function activityBook(database: DatabaseSync): ActivityBook {
   }
 
   const write = <T>(swarmId: string, size: number, work: () => T): T =>
-    inStore('record the activity', () => {
+    withStoreErrors('record the activity', () => {
       database.exec('BEGIN IMMEDIATE')
       try {
         const result = work()
-        if (isDue(swarmId, size, tidiedEvery)) tidy(swarmId)
+        if (isDue(swarmId, size, WRITES_PER_PRUNE)) prune(swarmId)
         database.exec('COMMIT')
         return result
       } catch (error) {
@@ -104,12 +104,12 @@ export function activityBook(database: DatabaseSync): ActivityBook {
       }
     })
 
-  const tidy = (swarmId: string): void => {
+  const prune = (swarmId: string): void => {
     const now = Date.now()
-    for (const [table, time, kept, most] of [
-      ['activity', 'at', keptMs, mostEvents],
-      ['task_exits', 'at', exitsKeptMs, mostExitRows],
-      ['watched_times', 'until', keptMs, mostEvents],
+    for (const [table, time, kept, maxRows] of [
+      ['activity', 'at', EVENT_RETENTION_MS, MAX_EVENTS],
+      ['task_exits', 'at', EXIT_RETENTION_MS, MAX_EXIT_ROWS],
+      ['watched_times', 'until', EVENT_RETENTION_MS, MAX_EVENTS],
     ] as const) {
       database.prepare(`DELETE FROM ${table} WHERE swarm_id = ? AND ${time} < ?`).run(swarmId, now - kept)
       database
@@ -117,12 +117,12 @@ export function activityBook(database: DatabaseSync): ActivityBook {
           `DELETE FROM ${table} WHERE swarm_id = ?1 AND ${time} <
              (SELECT ${time} FROM ${table} WHERE swarm_id = ?1 ORDER BY ${time} DESC LIMIT 1 OFFSET ?2)`,
         )
-        .run(swarmId, most)
+        .run(swarmId, maxRows)
     }
   }
 
   /** Keeps only the first old exit of each hour. Its sequence number preserves the total count. */
-  const thinOut = (swarmId: string, serviceId: string): void => {
+  const downsampleExits = (swarmId: string, serviceId: string): void => {
     database
       .prepare(
         `DELETE FROM task_exits WHERE swarm_id = ?1 AND task_id IN (
@@ -132,13 +132,13 @@ export function activityBook(database: DatabaseSync): ActivityBook {
              FROM task_exits WHERE swarm_id = ?1 AND service_id = ?2)
            WHERE place > ?3 AND place_in_hour > 1)`,
       )
-      .run(swarmId, serviceId, mostExits)
+      .run(swarmId, serviceId, MAX_EXITS)
   }
 
-  const keep = (swarmId: string, event: SwarmEvent, how: 'IGNORE' | 'REPLACE'): boolean => {
+  const insertEvent = (swarmId: string, event: SwarmEvent, onConflict: 'IGNORE' | 'REPLACE'): boolean => {
     const { id, at, type, actorId, actorName } = event
     const { changes } = database
-      .prepare(`INSERT OR ${how} INTO activity VALUES (?, ?, ?, ?, ?, ?, ?)`)
+      .prepare(`INSERT OR ${onConflict} INTO activity VALUES (?, ?, ?, ?, ?, ?, ?)`)
       .run(swarmId, id, Date.parse(at), type, actorId, actorName, JSON.stringify(event))
     return changes > 0
   }
@@ -150,16 +150,16 @@ export function activityBook(database: DatabaseSync): ActivityBook {
 
   const addExit = (
     swarmId: string,
-    { service, ahead, nodeName }: NewExits,
-    ended: Exit,
+    { service, clockSkewMs, nodeName }: NewExits,
+    taskExit: Exit,
   ): SwarmEvent | null => {
-    const at = ended.at - ahead
+    const at = taskExit.at - clockSkewMs
     const { changes } = database
       .prepare(
         `INSERT OR IGNORE INTO task_exits VALUES (?1, ?2, ?3, ?4, 1 + coalesce(
            (SELECT max(number) FROM task_exits WHERE swarm_id = ?1 AND service_id = ?3), 0), ?5)`,
       )
-      .run(swarmId, ended.taskId, service.id, at, JSON.stringify(ended))
+      .run(swarmId, taskExit.taskId, service.id, at, JSON.stringify(taskExit))
     const found = database
       .prepare(
         `SELECT document FROM activity WHERE swarm_id = ? AND actor_name = ? AND type = 'task'
@@ -168,14 +168,14 @@ export function activityBook(database: DatabaseSync): ActivityBook {
       .get(swarmId, service.name)
     const last = found === undefined ? null : eventRow.parse(found)
     if (changes === 0) return last
-    const goesOn = last !== null && last.actorId === service.id && at - Date.parse(last.at) <= seriesMs
-    const event = exitsInWords(ended, {
+    const continuesSeries = last !== null && last.actorId === service.id && at - Date.parse(last.at) <= MAX_SERIES_GAP_MS
+    const event = toExitEvent(taskExit, {
       service,
       at,
-      node: nodeName(ended.nodeId ?? ''),
-      series: goesOn ? last : null,
+      node: nodeName(taskExit.nodeId ?? ''),
+      series: continuesSeries ? last : null,
     })
-    keep(swarmId, event, 'REPLACE')
+    insertEvent(swarmId, event, 'REPLACE')
     return event
   }
 
@@ -187,7 +187,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
     const gaps: SwarmEvent[] = []
     let until: number | null = null
     for (const span of spans) {
-      const isGap = until === null || span.since - until > shortestGapMs
+      const isGap = until === null || span.since - until > MIN_GAP_MS
       if (isGap && span.since >= since && (until !== null || since === 0)) gaps.push(gap(until, span.since))
       until = Math.max(until ?? 0, span.until)
     }
@@ -199,24 +199,24 @@ export function activityBook(database: DatabaseSync): ActivityBook {
       events.length === 0
         ? []
         : write(swarmId, events.length, () =>
-            events.map((event) => (keep(swarmId, event, 'IGNORE') ? event : kept(swarmId, event))),
+            events.map((event) => (insertEvent(swarmId, event, 'IGNORE') ? event : kept(swarmId, event))),
           ),
     addExits: (swarmId, all) => {
       const size = all.reduce((sum, { exits }) => sum + exits.length, 0)
       if (size === 0) return []
       return write(swarmId, size, () => {
-        const told = new Map<string, SwarmEvent>()
-        for (const some of all)
-          for (const ended of some.exits) {
-            const event = addExit(swarmId, some, ended)
-            if (event !== null) told.set(event.id, event)
-            if (isDue(some.service.id, 1, thinnedEvery)) thinOut(swarmId, some.service.id)
+        const updated = new Map<string, SwarmEvent>()
+        for (const batch of all)
+          for (const taskExit of batch.exits) {
+            const event = addExit(swarmId, batch, taskExit)
+            if (event !== null) updated.set(event.id, event)
+            if (isDue(batch.service.id, 1, EXITS_PER_DOWNSAMPLE)) downsampleExits(swarmId, batch.service.id)
           }
-        return [...told.values()]
+        return [...updated.values()]
       })
     },
     list: (swarmId, { name, since = 0, limit }) =>
-      inStore('read the activity', () => {
+      withStoreErrors('read the activity', () => {
         const values: SQLInputValue[] = [swarmId, since]
         if (name !== undefined) values.push(name)
         const events = database
@@ -232,7 +232,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
         return [...events, ...gapsIn(swarmId, from)].sort((a, b) => Date.parse(a.at) - Date.parse(b.at))
       }),
     exitsOf: (swarmId) =>
-      inStore('read the activity', () => {
+      withStoreErrors('read the activity', () => {
         const rows = database
           .prepare(
             `SELECT service_id, at, number, document FROM (
@@ -240,17 +240,17 @@ export function activityBook(database: DatabaseSync): ActivityBook {
                FROM task_exits WHERE swarm_id = ?)
              WHERE place <= ? ORDER BY at`,
           )
-          .all(swarmId, mostExits)
+          .all(swarmId, MAX_EXITS)
           .map((row) => exitRow.parse(row))
         return new Map(
-          [...Map.groupBy(rows, (row) => row.service_id)].map(([id, own]) => [
+          [...Map.groupBy(rows, (row) => row.service_id)].map(([id, serviceRows]) => [
             id,
-            { ...noExits, list: own.map((row) => row.exit) },
+            { ...noExits, list: serviceRows.map((row) => row.exit) },
           ]),
         )
       }),
     exitsSince: (swarmId, serviceId, since) =>
-      inStore('read the activity', () => {
+      withStoreErrors('read the activity', () => {
         const rows = database
           .prepare(
             `SELECT service_id, at, number, document FROM task_exits
@@ -278,8 +278,8 @@ export function activityBook(database: DatabaseSync): ActivityBook {
           })),
         }
       }),
-    watched: (swarmId, since, until) =>
-      inStore('record the activity', () => {
+    markWatched: (swarmId, since, until) =>
+      withStoreErrors('record the activity', () => {
         const { changes } = database
           .prepare(
             `UPDATE watched_times SET until = max(until, ?3) WHERE swarm_id = ?1 AND since =
@@ -290,7 +290,7 @@ export function activityBook(database: DatabaseSync): ActivityBook {
           database.prepare('INSERT OR REPLACE INTO watched_times VALUES (?, ?, ?)').run(swarmId, since, until)
       }),
     watchedUntil: (swarmId) =>
-      inStore('read the activity', () => {
+      withStoreErrors('read the activity', () => {
         const row = database
           .prepare('SELECT max(until) AS until FROM watched_times WHERE swarm_id = ?')
           .get(swarmId)

@@ -2,51 +2,51 @@
 import type { PlanField } from '../../../shared/model/stack.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { recordOf } from '../../../shared/util/json.ts'
-import { canonical, fieldDiff, hidden, serviceFields, type NetworkNames } from '../services/index.ts'
+import { canonicalizeSpec, diffFields, MASKED_VALUE, serviceFields, type NetworkNames } from '../services/index.ts'
 
 /** As in `image web:1.0 → web:2.0`. @param before PreviousSpec @param after Spec */
-export function serviceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {
-  const [was, is] = [before, after].map((spec) => serviceFields(canonical(recordOf(spec), networks)))
-  if (was === undefined || is === undefined) return []
+export function describeServiceChanges(before: unknown, after: unknown, networks: NetworkNames): string[] {
+  const [previous, current] = [before, after].map((spec) => serviceFields(canonicalizeSpec(recordOf(spec), networks)))
+  if (previous === undefined || current === undefined) return []
   return (
-    fieldDiff(was, is, undefined)
+    diffFields(previous, current, undefined)
       // Platforms change along with the image.
       .fields.filter(({ name }) => !name.startsWith('platforms.'))
-      .map(inWords)
+      .map(describeField)
   )
 }
 
 /** These fields can contain passwords, and there is no way to detect which part is one. */
 const mayHoldSecrets = /^(?:command|entrypoint|healthcheck\.test|deploy\.labels\.swarmdeck\.app\.previews)$/
-const longest = 80
+const MAX_VALUE_LENGTH = 80
 
-function inWords({ name, now, after }: PlanField): string {
+function describeField({ name, now, after }: PlanField): string {
   if (name === 'force_update') return 'restarted by force'
-  if (name === 'image') return `image ${imagesApart(now ?? '', after ?? '')}`
+  if (name === 'image') return `image ${formatImageChange(now ?? '', after ?? '')}`
   if (after === null) return `${name} removed`
-  const isSecret = mayHoldSecrets.test(name) || now === hidden || after === hidden
-  if (now === null) return isSecret ? `${name} set` : `${name} set to ${short(after)}`
-  return isSecret ? `${name} changed` : `${name} ${short(now)} → ${short(after)}`
+  const isSecret = mayHoldSecrets.test(name) || now === MASKED_VALUE || after === MASKED_VALUE
+  if (now === null) return isSecret ? `${name} set` : `${name} set to ${truncate(after)}`
+  return isSecret ? `${name} changed` : `${name} ${truncate(now)} → ${truncate(after)}`
 }
 
-const short = (value: string): string => (value.length > longest ? `${value.slice(0, longest)}…` : value)
+const truncate = (value: string): string => (value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}…` : value)
 
 /** Shows the digests only if the tag is unchanged. */
-export function imagesApart(before: string, after: string): string {
-  const [was, is] = [before, after].map((image) => image.replace(/@sha256:.*$/, ''))
-  return was === is ? `${before} → ${after}` : `${was} → ${is}`
+export function formatImageChange(before: string, after: string): string {
+  const [previous, current] = [before, after].map((image) => image.replace(/@sha256:.*$/, ''))
+  return previous === current ? `${before} → ${after}` : `${previous} → ${current}`
 }
 
 /** Details that Docker's node events omit, such as `label zone set to b`. */
-export function nodeChanges(before: SwarmNode, after: SwarmNode): string[] {
+export function describeNodeChanges(before: SwarmNode, after: SwarmNode): string[] {
   const names = new Set([...Object.keys(before.labels), ...Object.keys(after.labels)])
   const labels = [...names].flatMap((name) => {
-    const [was, is] = [before.labels[name], after.labels[name]]
-    if (was === is) return []
-    if (is === undefined) return `label ${name} removed`
-    return was === undefined
-      ? `label ${name} set to ${short(is)}`
-      : `label ${name} ${short(was)} → ${short(is)}`
+    const [previous, current] = [before.labels[name], after.labels[name]]
+    if (previous === current) return []
+    if (current === undefined) return `label ${name} removed`
+    return previous === undefined
+      ? `label ${name} set to ${truncate(current)}`
+      : `label ${name} ${truncate(previous)} → ${truncate(current)}`
   })
   const isNewEngine = before.engineVersion !== '' && before.engineVersion !== after.engineVersion
   return isNewEngine ? [...labels, `Docker ${before.engineVersion} → ${after.engineVersion}`] : labels

@@ -2,7 +2,7 @@
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { Exit } from '../../core/state/health/restarts.ts'
 
-export interface ExitFacts {
+export interface ExitEventContext {
   readonly service: { readonly id: string; readonly name: string }
   /** In milliseconds, by this computer's clock. */
   readonly at: number
@@ -12,11 +12,11 @@ export interface ExitFacts {
 }
 
 /** As in `failed 38 times in 1 h, last: exited with code 137 (killed) after 43 s on node1`. */
-export function exitsInWords(exit: Exit, { service, at, node, series }: ExitFacts): SwarmEvent {
+export function toExitEvent(exit: Exit, { service, at, node, series }: ExitEventContext): SwarmEvent {
   const times = Number(series?.attributes['times'] ?? 0) + 1
   const since = series?.attributes['since'] ?? new Date(at).toISOString()
-  const one = endInWords(exit, node)
-  const often = `failed ${times} times in ${spell(at - Date.parse(since))}, last: `
+  const description = describeExit(exit, node)
+  const prefix = `failed ${times} times in ${formatDuration(at - Date.parse(since))}, last: `
   return {
     id: series?.id ?? `exit-${exit.taskId}`,
     at: new Date(at).toISOString(),
@@ -24,15 +24,15 @@ export function exitsInWords(exit: Exit, { service, at, node, series }: ExitFact
     action: 'exit',
     actorId: service.id,
     actorName: service.name,
-    text: times === 1 ? one : `${often}${one}`,
+    text: times === 1 ? description : `${prefix}${description}`,
     tone: 'bad',
     attributes: { since, times: String(times), task: exit.name },
   }
 }
 
-function endInWords({ ran, why, startedAt, at }: Exit, node: string | undefined): string {
+function describeExit({ ran, why, startedAt, at }: Exit, node: string | undefined): string {
   const on = node === undefined ? '' : ` on ${node}`
-  const after = startedAt === null ? '' : ` after ${spell(at - startedAt)}`
+  const after = startedAt === null ? '' : ` after ${formatDuration(at - startedAt)}`
   const code = /^Exits with code (.+?)(?: right after start)?$/.exec(why)?.[1]
   if (code !== undefined) return `exited with code ${code}${after}${on}`
   if (why === 'Out of memory') return `ran out of memory${after}${on}`
@@ -42,7 +42,7 @@ function endInWords({ ran, why, startedAt, at }: Exit, node: string | undefined)
 }
 
 /** As in `43 s`, `12 min` or `3 h`. */
-function spell(ms: number): string {
+function formatDuration(ms: number): string {
   const seconds = Math.max(1, Math.round(ms / 1000))
   if (seconds < 120) return `${seconds} s`
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`

@@ -1,38 +1,38 @@
 // The event history and overview of each cluster.
 import type { Core } from '../../core/core.ts'
 import { clusterTime } from '../../core/state/clusterState.ts'
-import { passingDatabase } from '../../core/store/database.ts'
-import { containerEnd } from '../tasks/index.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
+import { readContainerExit } from '../tasks/index.ts'
 import { Activity } from './activity.ts'
-import { activityBook, type ActivityBook } from './activityBook.ts'
+import { createActivityStore, type ActivityStore } from './activityBook.ts'
 import { clusterHandlers } from './handlers.ts'
 
 export type { Activity } from './activity.ts'
 
 interface ActivityFeatureDeps {
-  readonly noteKill: (connectionId: string, serviceId: string, at: number) => void
+  readonly recordOomKill: (connectionId: string, serviceId: string, at: number) => void
 }
 
 export function createActivityFeature(
   { store, clusters, nodeLinks, deps }: Core,
-  { noteKill }: ActivityFeatureDeps,
+  { recordOomKill }: ActivityFeatureDeps,
 ) {
-  const recorded = activityBook(store.database)
-  let recordedOfDemo: ActivityBook | null = null
+  const activityStore = createActivityStore(store.database)
+  let demoStore: ActivityStore | null = null
   const activity = new Activity({
     // Must not throw for a connection that was just removed.
-    bookOf: (id) =>
+    getStore: (id) =>
       store.connections.list().find((saved) => saved.id === id)?.endpoint.kind === 'demo'
-        ? (recordedOfDemo ??= activityBook(passingDatabase()))
-        : recorded,
-    swarmOf: (id) => store.swarms.of(id),
+        ? (demoStore ??= createActivityStore(openMemoryDatabase()))
+        : activityStore,
+    swarmOf: (id) => store.swarms.get(id),
     containerEnd: async (id, taskId, signal) => {
       const host = nodeLinks.hostUnlessRefused.bind(nodeLinks)
-      const end = await containerEnd({ clusters, nodeLinks: { host } }, id, taskId, signal)
+      const end = await readContainerExit({ clusters, nodeLinks: { host } }, id, taskId, signal)
       // Container exits in the demo are simulated.
       if (end.outOfMemory && !clusters.connection(id).demo) {
-        const age = clusterTime(clusters.picture(id)?.info ?? null, Date.now()) - end.endedAt
-        noteKill(id, end.serviceId, Date.now() - age)
+        const age = clusterTime(clusters.snapshot(id)?.info ?? null, Date.now()) - end.endedAt
+        recordOomKill(id, end.serviceId, Date.now() - age)
       }
       return end
     },

@@ -9,9 +9,9 @@ import networks from '../../../testing/data/engine/networks.json' with { type: '
 import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
 import services from '../../../testing/data/engine/services.json' with { type: 'json' }
 import swarm from '../../../testing/data/engine/swarm.json' with { type: 'json' }
-import { passingDatabase } from '../../core/store/database.ts'
-import { activityBook, type ActivityBook } from './activityBook.ts'
-import { recordCluster, type ContainerEnd } from './recordCluster.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
+import { createActivityStore, type ActivityStore } from './activityBook.ts'
+import { recordCluster, type ContainerExit } from './recordCluster.ts'
 
 const web = services.find((each) => each.Spec.Name === 'read_web')
 const container = web?.Spec.TaskTemplate.ContainerSpec
@@ -33,7 +33,7 @@ const event = (action: string, attributes: object = {}, type = 'service', id = w
   Actor: { ID: id, Attributes: { name: 'read_web', ...attributes } },
 })
 
-const containerEnd = async (): Promise<ContainerEnd> => ({
+const containerEnd = async (): Promise<ContainerExit> => ({
   outOfMemory: true,
   startedAt: Date.parse(ended.at) - 43_000,
 })
@@ -56,10 +56,10 @@ const killed = {
 
 let fake: FakeEngine
 let link: FakeLink
-let book: ActivityBook
+let store: ActivityStore
 let feeds: ClusterFeed[]
 let stop: () => void
-let begun: number
+let startedAt: number
 beforeEach(async () => {
   fake = await fakeEngine(
     bodiesByPath({
@@ -73,9 +73,9 @@ beforeEach(async () => {
     }),
   )
   link = new FakeLink(fake.engine)
-  book = activityBook(passingDatabase())
+  store = createActivityStore(openMemoryDatabase())
   feeds = []
-  begun = Date.now()
+  startedAt = Date.now()
   watch()
 })
 afterEach(async () => {
@@ -87,18 +87,18 @@ afterEach(async () => {
 function watch(): void {
   const feed = new ClusterFeed(link, () => {})
   feeds.push(feed)
-  stop = recordCluster({ book, feed, engine: () => fake.engine, log: () => {}, containerEnd, tell: () => {} })
+  stop = recordCluster({ store, feed, engine: () => fake.engine, log: () => {}, containerEnd, notify: () => {} })
 }
 /** Excludes events from before the test started. */
 const listed = (): SwarmEvent[] =>
-  book.list(swarm.ID, { name: 'read_web', since: begun, limit: 100 }).filter(({ type }) => type === 'service')
-const isWatched = async (): Promise<void> => {
-  await eventually(() => expect(book.watchedUntil(swarm.ID)).not.toBeNull())
+  store.list(swarm.ID, { name: 'read_web', since: startedAt, limit: 100 }).filter(({ type }) => type === 'service')
+const waitUntilWatched = async (): Promise<void> => {
+  await eventually(() => expect(store.watchedUntil(swarm.ID)).not.toBeNull())
 }
 
 it('records the changes of an external update without secrets, and skips no-op updates', async () => {
   link.connect()
-  await isWatched()
+  await waitUntilWatched()
   fake.stub('/services', { body: [...services.filter(({ ID }) => ID !== web?.ID), updated] })
   fake.emit(event('update', { 'image.old': 'web:1.0', 'image.new': 'web:2.0' }))
   fake.emit(event('update', { 'updatestate.new': 'updating' }))
@@ -117,30 +117,30 @@ it('records the changes of an external update without secrets, and skips no-op u
 
 it('catches up after downtime, from Docker events and from the current state', async () => {
   link.connect()
-  await isWatched()
+  await waitUntilWatched()
   stop()
   feeds[0]?.close()
   // Times are compared by the millisecond.
-  const aMoment = () => new Promise((resolve) => setTimeout(resolve, 5))
-  await aMoment()
+  const tick = () => new Promise((resolve) => setTimeout(resolve, 5))
+  await tick()
   const missed = { ...updated, UpdatedAt: new Date().toISOString(), UpdateStatus: null }
   fake.stub('/services', { body: [...services.filter(({ ID }) => ID !== web?.ID), missed] })
-  await aMoment()
+  await tick()
   const removed = event('remove', { name: 'old_job' }, 'service', 'gone')
   fake.stub('/events', { body: Buffer.from(`${JSON.stringify(removed)}\n`) })
   watch()
   await eventually(() => expect(listed().at(-1)?.text).toMatch(/^updated: image web:1.0 → web:2.0/))
-  expect(book.list(swarm.ID, { name: 'old_job', limit: 5 }).at(-1)).toMatchObject({ text: 'removed' })
+  expect(store.list(swarm.ID, { name: 'old_job', limit: 5 }).at(-1)).toMatchObject({ text: 'removed' })
 })
 
 it("records a task's runtime and OOM kill, and restores the restart count in a new feed", async () => {
   fake.stub('/tasks', { body: [killed] })
   link.connect()
   const exits = (): SwarmEvent[] =>
-    book.list(swarm.ID, { name: 'read_web', limit: 10 }).filter(({ type }) => type === 'task')
+    store.list(swarm.ID, { name: 'read_web', limit: 10 }).filter(({ type }) => type === 'task')
   await eventually(() => expect(exits()[0]?.text).toBe('ran out of memory after 43 s on node1'))
   fake.stub('/tasks', { body: [] })
-  const next = new ClusterFeed(link, () => {}, { exitsOf: (swarmId) => book.exitsOf(swarmId) })
+  const next = new ClusterFeed(link, () => {}, { exitsOf: (swarmId) => store.exitsOf(swarmId) })
   feeds.push(next)
   await next.synced(AbortSignal.timeout(10_000))
   expect(next.exits(web?.ID ?? '').list).toMatchObject([{ taskId: 'killed', count: { restarts: 1 } }])

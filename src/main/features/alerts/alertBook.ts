@@ -9,21 +9,21 @@ import {
   type Alert,
   type AlertRule,
 } from '../../../shared/model/alert.ts'
-import { inStore } from '../../core/store/database.ts'
-import { firstOffered, startingRules } from './startingRules.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { FIRST_RELEASE_RULE_IDS, defaultAlertRules } from './startingRules.ts'
 
 const settings = z.object({
   rules: z.array(alertRule),
   /** Webhook URLs are secrets and are stored separately. */
   channels: z.array(alertChannel.omit({ usable: true })),
   /** Ids of the default rules that were already added once, so that a removed rule does not come back. */
-  offered: z.array(z.string()).default(firstOffered),
+  offered: z.array(z.string()).default(FIRST_RELEASE_RULE_IDS),
 })
 export type AlertSettings = Omit<z.infer<typeof settings>, 'offered'>
 
 /** The content of an alert before it is stored. */
-export type Found = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'>
-const told = alert.pick({
+export type AlertDetails = Pick<Alert, 'ruleName' | 'severity' | 'text' | 'because' | 'remedy' | 'link' | 'concerns'>
+const alertDetails = alert.pick({
   ruleName: true,
   severity: true,
   text: true,
@@ -33,7 +33,7 @@ const told = alert.pick({
   concerns: true,
 })
 
-export interface Lasting {
+export interface StoredAlert {
   /** The same for every alert about the same problem. */
   readonly key: string
   readonly alert: Alert
@@ -41,33 +41,33 @@ export interface Lasting {
   readonly told: Readonly<Record<string, string>>
 }
 
-export interface AlertBook {
+export interface AlertStore {
   settings(): AlertSettings
-  change(to: (before: AlertSettings) => AlertSettings): void
+  updateSettings(update: (before: AlertSettings) => AlertSettings): void
   /** Firing alerts by key. */
-  lasting(connectionId: string): Map<string, Lasting>
+  listFiring(connectionId: string): Map<string, StoredAlert>
   /** Alerts that were resolved in the last day and whose resolution has not yet reached every channel. */
-  ended(connectionId: string, now: number): Lasting[]
+  listPendingResolved(connectionId: string, now: number): StoredAlert[]
   /** Firing and recently resolved alerts, newest first. Includes alerts about Swarmdeck itself. */
-  latest(connectionId: string): Alert[]
+  listRecent(connectionId: string): Alert[]
   /** Alerts that were firing at any time after `since`, oldest first. */
-  past(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
+  listHistory(connectionId: string, since: string): { readonly key: string; readonly alert: Alert }[]
   /** Alerts of one rule with a higher id or a later start than `mark`, oldest first. */
-  after(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
+  listAfter(connectionId: string, ruleId: string, mark: Pick<Alert, 'id' | 'since'>): Alert[]
   /** Open alerts that are not muted. */
   countOpen(connectionId: string, now: number): number
   /** Across all clusters. 0 if there are no alerts. */
   newestId(): number
   /** Alerts in any cluster that fired or were resolved after `time`. */
-  since(time: string): Alert[]
+  listChangedSince(time: string): Alert[]
   find(id: number): Alert | undefined
-  begin(connectionId: string, key: string, found: Found, now: number): void
-  retell(id: number, found: Found): void
+  create(connectionId: string, key: string, details: AlertDetails, now: number): void
+  updateDetails(id: number, details: AlertDetails): void
   /** @param shouldNotify whether the channels that received the alert also receive its resolution */
-  end(id: number, now: number, isNews: boolean): void
+  resolve(id: number, now: number, shouldNotify: boolean): void
   mute(ids: readonly number[], until: string | null): void
   /** Records when a channel was notified. Null records that it has received the resolution. */
-  tell(ids: readonly number[], channelId: string, at: string | null): void
+  markNotified(ids: readonly number[], channelId: string, at: string | null): void
 }
 
 const row = z
@@ -81,11 +81,11 @@ const row = z
     document: z.string(),
     told: z.string(),
   })
-  .transform(({ id, connection_id, key, since, ended_at, muted_until, document, told: toldAt }) => ({
+  .transform(({ id, connection_id, key, since, ended_at, muted_until, document, told: notifiedAt }) => ({
     key,
-    told: z.record(z.string(), z.string()).parse(JSON.parse(toldAt)),
+    told: z.record(z.string(), z.string()).parse(JSON.parse(notifiedAt)),
     alert: {
-      ...told.parse(JSON.parse(document)),
+      ...alertDetails.parse(JSON.parse(document)),
       id,
       connectionId: connection_id ?? NO_CLUSTER,
       since,
@@ -96,63 +96,63 @@ const row = z
 
 /** NO_CLUSTER is stored as NULL. */
 const OF_CLUSTER = "connection_id IS nullif(?, '')"
-const mostEnded = 200
-const keptFor = 30
-const dayMs = 24 * 3_600_000
+const MAX_RESOLVED_ALERTS = 200
+const RETENTION_DAYS = 30
+const DAY_MS = 24 * 3_600_000
 
-export function alertBook(database: DatabaseSync): AlertBook {
-  const read = (rest: string, ...values: (string | number)[]): z.infer<typeof row>[] =>
-    inStore('read the alerts', () =>
+export function createAlertStore(database: DatabaseSync): AlertStore {
+  const read = (condition: string, ...values: (string | number)[]): z.infer<typeof row>[] =>
+    withStoreErrors('read the alerts', () =>
       database
-        .prepare(`SELECT * FROM alerts WHERE ${rest}`)
+        .prepare(`SELECT * FROM alerts WHERE ${condition}`)
         .all(...values)
         .map((each) => row.parse(each)),
     )
   const write = (statement: string, ...values: (string | number | null)[]): number =>
-    inStore('save the alerts', () => Number(database.prepare(statement).run(...values).lastInsertRowid))
+    withStoreErrors('save the alerts', () => Number(database.prepare(statement).run(...values).lastInsertRowid))
   const alerts = (rows: readonly z.infer<typeof row>[]): Alert[] => rows.map((each) => each.alert)
-  const present = (): AlertSettings =>
-    inStore('read the alert rules', () => {
-      const kept = database.prepare('SELECT document FROM alert_settings').get()
-      if (kept === undefined) return { rules: startingRules, channels: [] }
+  const readSettings = (): AlertSettings =>
+    withStoreErrors('read the alert rules', () => {
+      const stored = database.prepare('SELECT document FROM alert_settings').get()
+      if (stored === undefined) return { rules: defaultAlertRules, channels: [] }
       const { rules, channels, offered } = settings.parse(
-        JSON.parse(z.object({ document: z.string() }).parse(kept).document),
+        JSON.parse(z.object({ document: z.string() }).parse(stored).document),
       )
-      const toldOfAll = channels
+      const catchAllChannels = channels
         .map(({ id }) => id)
         .filter((id) => rules.every((rule) => rule.channels.includes(id)))
-      const fresh = startingRules.filter(({ id }) => !offered.includes(id))
-      return { rules: [...rules, ...fresh.map((rule) => ({ ...rule, channels: toldOfAll }))], channels }
+      const newDefaults = defaultAlertRules.filter(({ id }) => !offered.includes(id))
+      return { rules: [...rules, ...newDefaults.map((rule) => ({ ...rule, channels: catchAllChannels }))], channels }
     })
   return {
-    settings: present,
-    change: (to) =>
+    settings: readSettings,
+    updateSettings: (update) =>
       void write(
         'INSERT OR REPLACE INTO alert_settings (id, document) VALUES (1, ?)',
-        JSON.stringify({ ...to(present()), offered: startingRules.map(({ id }) => id) }),
+        JSON.stringify({ ...update(readSettings()), offered: defaultAlertRules.map(({ id }) => id) }),
       ),
-    lasting: (connectionId) =>
+    listFiring: (connectionId) =>
       new Map(read(`${OF_CLUSTER} AND ended_at IS NULL`, connectionId).map((each) => [each.key, each])),
-    ended: (connectionId, now) =>
+    listPendingResolved: (connectionId, now) =>
       read(
         `${OF_CLUSTER} AND ended_at > ? AND told <> '{}' AND document ->> 'endIsNews'`,
         connectionId,
-        new Date(now - dayMs).toISOString(),
+        new Date(now - DAY_MS).toISOString(),
       ),
-    latest: (connectionId) =>
+    listRecent: (connectionId) =>
       alerts([
         ...read(
           '(connection_id = ? OR connection_id IS NULL) AND ended_at IS NULL ORDER BY id DESC',
           connectionId,
         ),
         ...read(
-          `(connection_id = ? OR connection_id IS NULL) AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${mostEnded}`,
+          `(connection_id = ? OR connection_id IS NULL) AND ended_at IS NOT NULL ORDER BY ended_at DESC LIMIT ${MAX_RESOLVED_ALERTS}`,
           connectionId,
         ),
       ]),
-    past: (connectionId, since) =>
+    listHistory: (connectionId, since) =>
       read(`${OF_CLUSTER} AND (ended_at IS NULL OR ended_at > ?) ORDER BY id`, connectionId, since),
-    after: (connectionId, ruleId, { id, since }) =>
+    listAfter: (connectionId, ruleId, { id, since }) =>
       alerts(
         read(
           "(connection_id = ? OR connection_id IS NULL) AND instr(key || ' ', ?) = 1 AND (id > ? OR since > ?) ORDER BY id",
@@ -163,7 +163,7 @@ export function alertBook(database: DatabaseSync): AlertBook {
         ),
       ),
     countOpen: (connectionId, now) =>
-      inStore('count the alerts', () =>
+      withStoreErrors('count the alerts', () =>
         Number(
           database
             .prepare(
@@ -174,33 +174,33 @@ export function alertBook(database: DatabaseSync): AlertBook {
         ),
       ),
     newestId: () => read('TRUE ORDER BY id DESC LIMIT 1')[0]?.alert.id ?? 0,
-    since: (time) =>
+    listChangedSince: (time) =>
       alerts(read("since > ?1 OR (ended_at > ?1 AND document ->> 'endIsNews') ORDER BY id", time)),
     find: (id) => alerts(read('id = ?', id))[0],
-    begin: (connectionId, key, found, now) =>
+    create: (connectionId, key, details, now) =>
       void write(
         "INSERT INTO alerts (connection_id, key, since, document) VALUES (nullif(?, ''), ?, ?, ?)",
         connectionId,
         key,
         new Date(now).toISOString(),
-        JSON.stringify(found),
+        JSON.stringify(details),
       ),
-    retell: (id, found) =>
-      void write('UPDATE alerts SET document = ? WHERE id = ?', JSON.stringify(found), id),
-    end: (id, now, isNews) => {
+    updateDetails: (id, details) =>
+      void write('UPDATE alerts SET document = ? WHERE id = ?', JSON.stringify(details), id),
+    resolve: (id, now, shouldNotify) => {
       const at = new Date(now).toISOString()
       write(
         "UPDATE alerts SET ended_at = ?, document = json_set(document, '$.endIsNews', ?) WHERE id = ?",
         at,
-        Number(isNews),
+        Number(shouldNotify),
         id,
       )
-      write('DELETE FROM alerts WHERE ended_at < ?', new Date(now - keptFor * dayMs).toISOString())
+      write('DELETE FROM alerts WHERE ended_at < ?', new Date(now - RETENTION_DAYS * DAY_MS).toISOString())
     },
     mute: (ids, until) => {
       for (const id of ids) write('UPDATE alerts SET muted_until = ? WHERE id = ?', until, id)
     },
-    tell: (ids, channelId, at) => {
+    markNotified: (ids, channelId, at) => {
       const path = `$."${channelId}"`
       for (const id of ids) {
         if (at === null) write('UPDATE alerts SET told = json_remove(told, ?) WHERE id = ?', path, id)
@@ -210,7 +210,7 @@ export function alertBook(database: DatabaseSync): AlertBook {
   }
 }
 
-export const withRule = (rules: readonly AlertRule[], rule: AlertRule): AlertRule[] =>
+export const upsertRule = (rules: readonly AlertRule[], rule: AlertRule): AlertRule[] =>
   rules.some(({ id }) => id === rule.id)
     ? rules.map((each) => (each.id === rule.id ? rule : each))
     : [...rules, rule]

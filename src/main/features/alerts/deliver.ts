@@ -4,9 +4,9 @@ import { AppError } from '../../../shared/errors.ts'
 import { runProcess, sanitizeShellVariable } from '../../core/platform/processes.ts'
 import type { Message } from './message.ts'
 
-const patienceMs = 10_000
-const longestAnswer = 300
-const longestWaitMs = 3_600_000
+const WEBHOOK_TIMEOUT_MS = 10_000
+const MAX_RESPONSE_LENGTH = 300
+const MAX_RETRY_AFTER_MS = 3_600_000
 
 /** `fetch` refuses a URL with credentials, and quotes it in the error. They are sent as Basic authentication instead. */
 export function splitCredentials(address: string): {
@@ -27,36 +27,36 @@ export function splitCredentials(address: string): {
  * @returns the response status and body
  * @throws AppError `alert.undelivered`, which never includes the secret URL. `details.waitMs` holds any Retry-After.
  */
-export async function callWebhook(address: string, message: Message, fetching = fetch): Promise<string> {
+export async function callWebhook(address: string, message: Message, fetchUrl = fetch): Promise<string> {
   const { url, host, headers } = splitCredentials(address)
   const text = withoutMentions(message.text)
   let response: Response
   try {
-    response = await fetching(url, {
+    response = await fetchUrl(url, {
       method: 'POST',
       headers: { ...headers, 'Content-Type': 'application/json' },
       body: JSON.stringify({ ...message, text, content: text }),
       redirect: 'error',
-      signal: AbortSignal.timeout(patienceMs),
+      signal: AbortSignal.timeout(WEBHOOK_TIMEOUT_MS),
     })
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
-    const isLate = cause instanceof DOMException && cause.name === 'TimeoutError'
-    const why = isLate
+    const isTimeout = cause instanceof DOMException && cause.name === 'TimeoutError'
+    const reason = isTimeout
       ? 'no response within 10 s'
       : cause instanceof Error && !cause.message.includes('://')
         ? cause.message
         : 'no connection'
-    throw new AppError('alert.undelivered', `The message could not be delivered to ${host}: ${why}.`)
+    throw new AppError('alert.undelivered', `The message could not be delivered to ${host}: ${reason}.`)
   }
-  const answer = (await response.text().catch(() => '')).trim().slice(0, longestAnswer)
-  const said = `${response.status}${answer === '' ? '' : ` ${answer}`}`
-  if (response.ok) return said
-  const waitMs = waitOf(response.headers.get('Retry-After'))
-  if (waitMs === null) throw new AppError('alert.undelivered', `${host} rejected the message: ${said}`)
+  const body = (await response.text().catch(() => '')).trim().slice(0, MAX_RESPONSE_LENGTH)
+  const summary = `${response.status}${body === '' ? '' : ` ${body}`}`
+  if (response.ok) return summary
+  const waitMs = parseRetryAfter(response.headers.get('Retry-After'))
+  if (waitMs === null) throw new AppError('alert.undelivered', `${host} rejected the message: ${summary}`)
   throw new AppError(
     'alert.undelivered',
-    `${host} is not accepting messages for ${Math.ceil(waitMs / 1000)} s: ${said}`,
+    `${host} is not accepting messages for ${Math.ceil(waitMs / 1000)} s: ${summary}`,
     { details: { waitMs }, hint: 'No action is needed. Swarmdeck retries after that time.' },
   )
 }
@@ -66,11 +66,11 @@ const withoutMentions = (text: string): string =>
   text.replaceAll(/@(?=(?:all|channel|here|everyone)\b)/gi, '@\u200b').replaceAll('<!', '<\u200b!')
 
 /** Retry-After holds either seconds or a date. */
-function waitOf(retryAfter: string | null): number | null {
+function parseRetryAfter(retryAfter: string | null): number | null {
   if (retryAfter === null) return null
   const seconds = Number(retryAfter)
   const ms = Number.isNaN(seconds) ? Date.parse(retryAfter) - Date.now() : seconds * 1000
-  return Number.isNaN(ms) ? null : Math.min(Math.max(ms, 1_000), longestWaitMs)
+  return Number.isNaN(ms) ? null : Math.min(Math.max(ms, 1_000), MAX_RETRY_AFTER_MS)
 }
 
 /**
@@ -88,12 +88,12 @@ export async function runCommand(command: string, { cluster, state, text, url }:
   }
   const { code, stdout, stderr, stopped } = await runProcess(
     { shell: command },
-    { env, timeoutMs: 3 * patienceMs },
+    { env, timeoutMs: 3 * WEBHOOK_TIMEOUT_MS },
   ).catch((cause: unknown) => {
     throw new AppError('alert.undelivered', 'The shell for the command could not be started.', { cause })
   })
-  const output = (stdout.trim() || stderr.trim()).slice(0, longestAnswer)
+  const output = (stdout.trim() || stderr.trim()).slice(0, MAX_RESPONSE_LENGTH)
   if (code === 0 && !stopped) return output === '' ? 'The command succeeded.' : output
-  const how = stopped ? 'did not finish within 30 s' : `exited with code ${code ?? 'unknown'}`
-  throw new AppError('alert.undelivered', `The command ${how}${output === '' ? '.' : `: ${output}`}`)
+  const outcome = stopped ? 'did not finish within 30 s' : `exited with code ${code ?? 'unknown'}`
+  throw new AppError('alert.undelivered', `The command ${outcome}${output === '' ? '.' : `: ${output}`}`)
 }

@@ -3,8 +3,8 @@
 import { newCommitOf } from '../../../shared/apps/appRecord.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
-import { partsOfEntry, type AuditEntry } from '../../../shared/model/audit.ts'
-import type { Parts } from '../../../shared/access/stackParts.ts'
+import { auditEntryResources, type AuditEntry } from '../../../shared/model/audit.ts'
+import type { StackResources } from '../../../shared/access/stackParts.ts'
 
 export interface Failure {
   /** A key that is the same for repeated failures of one target. */
@@ -22,27 +22,27 @@ export interface Failure {
   /** The automation rule that failed. */
   readonly rule?: { readonly id: string; readonly name: string }
   /** Tokens that are limited to stacks see the alert only if these objects are theirs. */
-  readonly concerns?: Parts
+  readonly concerns?: StackResources
 }
 
 /** How long a failure alert fires if the operation is not retried. */
-export const failureLastsMs = 24 * 3_600_000
+export const FAILURE_ALERT_DURATION_MS = 24 * 3_600_000
 
 /** The audit log user for automation rules. Their failures are reported per rule instead. */
-export const ruleUser = 'a rule'
+export const RULE_USER = 'a rule'
 
-const deploys = new Set(['stack.deploy', 'stack.deployNewest', 'stack.restore', 'app.deploy', 'app.switch'])
+const DEPLOY_ACTIONS = new Set(['stack.deploy', 'stack.deployNewest', 'stack.restore', 'app.deploy', 'app.switch'])
 
 /**
  * @param entries the most recent audit entry of each target, if it failed
  * @param commits the last known state of the apps' repositories
  */
-export function failuresOf(
+export function findFailures(
   entries: readonly AuditEntry[],
   apps: readonly App[],
   commits: readonly AppCommits[],
 ): Failure[] {
-  const waiting = apps.flatMap((app): Failure[] => {
+  const undeployed = apps.flatMap((app): Failure[] => {
     const known = commits.find((each) => each.app === app.name)
     // A user who deploys manually already sees the error.
     if (!app.autoDeploy || known === undefined || known.problem === null || newCommitOf(app, known) === null)
@@ -52,7 +52,7 @@ export function failuresOf(
   })
   const failed = entries.map((entry): Failure => {
     const { what, target, text, outcome, detail } = entry
-    const isDeploy = deploys.has(what)
+    const isDeploy = DEPLOY_ACTIONS.has(what)
     const isBackup = what.startsWith('backup.')
     return {
       about: `${isDeploy ? 'deploy' : 'operation'} ${target}`,
@@ -63,8 +63,8 @@ export function failuresOf(
         : `${target}: could not ${text}`,
       because: detail === '' ? null : detail,
       isBackup,
-      concerns: partsOfEntry(entry),
+      concerns: auditEntryResources(entry),
     }
   })
-  return [...new Map([...waiting, ...failed].map((each) => [each.about, each])).values()]
+  return [...new Map([...undeployed, ...failed].map((each) => [each.about, each])).values()]
 }

@@ -3,27 +3,27 @@ import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { Core } from '../../core/core.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import type { Metrics } from '../metrics/index.ts'
-import type { AppBook } from '../../core/store/appBook.ts'
+import type { AppStore } from '../../core/store/appBook.ts'
 import type { Lease } from '../../core/store/lease.ts'
-import { alertBook } from './alertBook.ts'
+import { createAlertStore } from './alertBook.ts'
 import { Alerts } from './alerts.ts'
-import { failureLastsMs, failuresOf, ruleUser, type Failure } from './failures.ts'
+import { FAILURE_ALERT_DURATION_MS, findFailures, RULE_USER, type Failure } from './failures.ts'
 import { alertsHandlers } from './handlers.ts'
 import type { SelfChecks } from './observe.ts'
-import { troubleSince } from './troubleSince.ts'
-import { alerted } from '../../../shared/model/alert.ts'
+import { trackUnhealthySince } from './troubleSince.ts'
+import { alertResources } from '../../../shared/model/alert.ts'
 
-export type { AlertBook } from './alertBook.ts'
+export type { AlertStore } from './alertBook.ts'
 export { splitCredentials } from './deliver.ts'
-export { ruleUser, type Failure } from './failures.ts'
-export { oldMs, shareOf, type SelfCheck, type SelfChecks } from './observe.ts'
-export { mostOf } from './preview.ts'
-export { startingRules } from './startingRules.ts'
-export type { TroubleSince } from './troubleSince.ts'
+export { RULE_USER, type Failure } from './failures.ts'
+export { MAX_METRICS_AGE_MS, getTaskUsagePercent, type SelfCheck, type SelfChecks } from './observe.ts'
+export { getCapacity } from './preview.ts'
+export { defaultAlertRules } from './startingRules.ts'
+export type { UnhealthySince } from './troubleSince.ts'
 
 interface AlertsFeatureDeps {
   readonly metrics: Metrics
-  readonly commits: AppBook['commits']
+  readonly commits: AppStore['commits']
   /** Failed automation rules and unusable backup destinations. */
   readonly failedRules: (connectionId: string) => readonly Failure[]
   readonly selfChecks: () => SelfChecks
@@ -33,28 +33,28 @@ export function createAlertsFeature(
   { deps, store, clusters, wake }: Core,
   { metrics, commits, failedRules, selfChecks }: AlertsFeatureDeps,
 ) {
-  const book = alertBook(store.database)
+  const alertStore = createAlertStore(store.database)
   const alerts = new Alerts({
-    book,
+    alertStore,
     secrets: store.secrets,
     fetch: deps.fetch ?? fetch,
     clusters: () =>
       clusters.all().flatMap(({ id, name, demo }) => {
-        const state = clusters.picture(id)
+        const state = clusters.snapshot(id)
         if (state === null) return []
         const health = state.synced ? clusterHealth(state) : null
-        let known: readonly Failure[] | null = null
+        let cached: readonly Failure[] | null = null
         const failures = (): readonly Failure[] => {
-          if (known !== null) return known
+          if (cached !== null) return cached
           const newest = commits(id)
           // Apps are needed only if a commit could not be deployed.
           const apps = newest.some(({ problem }) => problem !== null)
             ? appsOf(state.services.values(), state.nodes.values())
             : []
-          const since = new Date(Date.now() - failureLastsMs).toISOString()
-          const entries = store.audit.failed(id, since).filter(({ who }) => who !== ruleUser)
-          known = [...failuresOf(entries, apps, newest), ...failedRules(id)]
-          return known
+          const since = new Date(Date.now() - FAILURE_ALERT_DURATION_MS).toISOString()
+          const entries = store.audit.failed(id, since).filter(({ who }) => who !== RULE_USER)
+          cached = [...findFailures(entries, apps, newest), ...failedRules(id)]
+          return cached
         }
         return [
           {
@@ -73,13 +73,13 @@ export function createAlertsFeature(
     log: deps.log,
   })
   return {
-    handlers: { alerts: alertsHandlers(alerts, book, metrics, deps.confirm) },
-    book,
+    handlers: { alerts: alertsHandlers(alerts, alertStore, metrics, deps.confirm) },
+    book: alertStore,
     find: (id: string) => {
-      const found = book.find(Number(id))
-      return found && { connectionId: found.connectionId, parts: alerted(found) }
+      const found = alertStore.find(Number(id))
+      return found && { connectionId: found.connectionId, parts: alertResources(found) }
     },
-    troubleSince: troubleSince(book),
+    troubleSince: trackUnhealthySince(alertStore),
     background: (lease: Lease) => alerts.start(() => lease.held, wake),
   }
 }

@@ -16,43 +16,43 @@ export interface Message {
   readonly total: number
 }
 
-export interface News {
+export interface AlertNotification {
   readonly alert: Alert
   /** The alert was sent before and is still firing. */
   readonly isReminder?: boolean
 }
 
 /** Discord's limit. Telegram allows 4,096 characters, Mattermost up to 16,383 and Slack 40,000. */
-export const longestText = 2_000
+export const MAX_TEXT_LENGTH = 2_000
 /** Applies to each alert in a message with several. */
-const longestLine = 300
-const mostListed = 100
+const MAX_LINE_LENGTH = 300
+const MAX_LISTED_ALERTS = 100
 
-interface Place {
+interface MessageContext {
   readonly cluster: { readonly id: string; readonly name: string }
   /** The URL of Swarmdeck, or empty if it is unknown. */
   readonly page: string
 }
 
-export function messageOf(
+export function buildMessage(
   state: 'firing' | 'resolved',
-  news: readonly News[],
-  { cluster, page }: Place,
-  longest = longestText,
+  notifications: readonly AlertNotification[],
+  { cluster, page }: MessageContext,
+  maxLength = MAX_TEXT_LENGTH,
 ): Message {
-  const sorted = news.toSorted((one, other) => rank(one) - rank(other))
+  const sorted = notifications.toSorted((one, other) => rank(one) - rank(other))
   const path = cluster.id === NO_CLUSTER ? 'settings' : `c/${encodeURIComponent(cluster.id)}/alerts`
   const url = page === '' ? null : `${page.replace(/[/#]*$/, '')}/#/${path}`
-  const before = `[${cluster.name}] `
-  const end = url === null ? '' : `\n${url}`
-  const body = bodyOf(state, sorted, longest - before.length - end.length)
+  const prefix = `[${cluster.name}] `
+  const suffix = url === null ? '' : `\n${url}`
+  const body = formatBody(state, sorted, maxLength - prefix.length - suffix.length)
   return {
     cluster: cluster.name,
     state,
-    text: `${before}${body}${end}`,
+    text: `${prefix}${body}${suffix}`,
     url,
     alerts: sorted
-      .slice(0, mostListed)
+      .slice(0, MAX_LISTED_ALERTS)
       .map(({ alert: { ruleName, severity, text, because, remedy, link, since, endedAt } }) => ({
         ruleName,
         severity,
@@ -68,46 +68,46 @@ export function messageOf(
 }
 
 /** Sorts new alerts before reminders, critical alerts first, and nodes before their services. */
-const rank = ({ alert: { severity, link }, isReminder = false }: News): number =>
+const rank = ({ alert: { severity, link }, isReminder = false }: AlertNotification): number =>
   (isReminder ? 4 : 0) + (severity === 'critical' ? 0 : 2) + (link?.kind === 'service' ? 1 : 0)
 
-function bodyOf(state: 'firing' | 'resolved', news: readonly News[], longest: number): string {
-  const [first] = news
+function formatBody(state: 'firing' | 'resolved', notifications: readonly AlertNotification[], maxLength: number): string {
+  const [first] = notifications
   if (first === undefined) return ''
-  if (news.length === 1) {
+  if (notifications.length === 1) {
     if (state === 'resolved')
-      return cut(`Resolved after ${lengthOf(first.alert)}: ${first.alert.text}`, longest)
-    const since = ` (since ${timeOf(first.alert.since)})`
-    return `${cut(inWords(first), longest - since.length)}${since}`
+      return truncate(`Resolved after ${formatDuration(first.alert)}: ${first.alert.text}`, maxLength)
+    const since = ` (since ${formatTime(first.alert.since)})`
+    return `${truncate(formatAlert(first), maxLength - since.length)}${since}`
   }
-  const since = news.map(({ alert }) => alert.since).reduce((one, other) => (one < other ? one : other))
+  const since = notifications.map(({ alert }) => alert.since).reduce((one, other) => (one < other ? one : other))
   const lines = [
-    state === 'resolved' ? `Resolved: ${news.length} alerts` : `${news.length} alerts since ${timeOf(since)}`,
+    state === 'resolved' ? `Resolved: ${notifications.length} alerts` : `${notifications.length} alerts since ${formatTime(since)}`,
   ]
-  let left = longest - (lines[0]?.length ?? 0)
-  for (const [index, each] of news.entries()) {
-    const words = state === 'resolved' ? `${each.alert.text} (${lengthOf(each.alert)})` : inWords(each)
-    const line = `- ${cut(words, longestLine)}`
-    const rest = `- and ${news.length - index} more`
+  let remaining = maxLength - (lines[0]?.length ?? 0)
+  for (const [index, each] of notifications.entries()) {
+    const text = state === 'resolved' ? `${each.alert.text} (${formatDuration(each.alert)})` : formatAlert(each)
+    const line = `- ${truncate(text, MAX_LINE_LENGTH)}`
+    const rest = `- and ${notifications.length - index} more`
     // Leave space for the "and N more" line, unless this is the last alert.
-    const needed = line.length + 1 + (index === news.length - 1 ? 0 : rest.length + 1)
-    if (needed > left) return [...lines, rest].join('\n')
+    const needed = line.length + 1 + (index === notifications.length - 1 ? 0 : rest.length + 1)
+    if (needed > remaining) return [...lines, rest].join('\n')
     lines.push(line)
-    left -= line.length + 1
+    remaining -= line.length + 1
   }
   return lines.join('\n')
 }
 
-function inWords({ alert: { text, because }, isReminder = false }: News): string {
+function formatAlert({ alert: { text, because }, isReminder = false }: AlertNotification): string {
   const why = because === null ? '' : `: ${because.replaceAll(/\s+/g, ' ').replace(/\.$/, '')}`
   return `${isReminder ? 'Still firing: ' : ''}${text}${why}`
 }
 
-const cut = (text: string, longest: number): string =>
-  text.length <= longest ? text : `${text.slice(0, longest - 1)}…`
+const truncate = (text: string, maxLength: number): string =>
+  text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`
 
 /** Local time, such as `23:14 GMT+1`. Includes the date if it is not today. */
-function timeOf(at: string): string {
+function formatTime(at: string): string {
   const date = new Date(at)
   const isToday = date.toDateString() === new Date().toDateString()
   return date.toLocaleString('en-GB', {
@@ -119,25 +119,25 @@ function timeOf(at: string): string {
 }
 
 /** For example, `12 min`. */
-function lengthOf({ since, endedAt }: Alert): string {
+function formatDuration({ since, endedAt }: Alert): string {
   const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
   if (minutes < 120) return `${minutes} min`
   return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} d`
 }
 
-export function noticeOf(
+export function buildDesktopNotification(
   state: 'firing' | 'resolved',
-  news: readonly News[],
+  notifications: readonly AlertNotification[],
   cluster: string,
 ): { title: string; body: string } {
-  const [first, ...others] = news.toSorted((one, other) => rank(one) - rank(other))
+  const [first, ...others] = notifications.toSorted((one, other) => rank(one) - rank(other))
   if (first === undefined) return { title: '', body: cluster }
   const { text, because } = first.alert
-  const before = state === 'resolved' ? 'Resolved: ' : first.isReminder === true ? 'Still firing: ' : ''
+  const prefix = state === 'resolved' ? 'Resolved: ' : first.isReminder === true ? 'Still firing: ' : ''
   if (others.length > 0)
     return {
-      title: `${before}${text}, and ${others.length} more`,
-      body: `${cluster} · ${cut(others.map(({ alert }) => alert.text).join('; '), longestLine)}`,
+      title: `${prefix}${text}, and ${others.length} more`,
+      body: `${cluster} · ${truncate(others.map(({ alert }) => alert.text).join('; '), MAX_LINE_LENGTH)}`,
     }
-  return { title: `${before}${text}`, body: `${cluster} · ${because ?? first.alert.ruleName}` }
+  return { title: `${prefix}${text}`, body: `${cluster} · ${because ?? first.alert.ruleName}` }
 }

@@ -6,79 +6,79 @@ import type { Alert, AlertChannel, AlertRule, QuietHours } from '../../../shared
 import type { Log } from '../../core/deps.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { AlertBook, Lasting } from './alertBook.ts'
+import type { AlertStore, StoredAlert } from './alertBook.ts'
 import { callWebhook, runCommand } from './deliver.ts'
-import { longestText, messageOf, type Message, type News } from './message.ts'
+import { MAX_TEXT_LENGTH, buildMessage, type Message, type AlertNotification } from './message.ts'
 
-export interface MessengerParts {
-  readonly book: Pick<AlertBook, 'settings' | 'tell'>
-  readonly secrets: Pick<Secrets, 'one'>
+export interface NotifierDeps {
+  readonly alertStore: Pick<AlertStore, 'settings' | 'markNotified'>
+  readonly secrets: Pick<Secrets, 'get'>
   readonly log: Log
   /** Uses the system proxy. */
   readonly fetch?: typeof fetch
 }
 
-export interface ClusterNews {
+export interface ClusterAlerts {
   readonly cluster: { readonly id: string; readonly name: string }
-  readonly lasting: readonly (Lasting & { readonly rule: AlertRule })[]
+  readonly firing: readonly (StoredAlert & { readonly rule: AlertRule })[]
   /** Resolved alerts whose resolution has not yet reached every channel. */
-  readonly ended: readonly Lasting[]
+  readonly resolved: readonly StoredAlert[]
 }
-interface Due {
-  readonly cluster: ClusterNews['cluster']
+interface DueMessage {
+  readonly cluster: ClusterAlerts['cluster']
   readonly state: 'firing' | 'resolved'
-  readonly news: readonly News[]
+  readonly notifications: readonly AlertNotification[]
 }
-interface Rest {
+interface Backoff {
   readonly until: number
-  readonly tries: number
+  readonly attempts: number
   /** Null if the channel is only rate limited. */
   readonly failure: { readonly clusterId: string; readonly error: AppError } | null
 }
 export type Channel = Omit<AlertChannel, 'usable'>
 
-const hourMs = 3_600_000
+const HOUR_MS = 3_600_000
 /** Doubles after each further failure. */
-const restMs = 60_000
-const longestRestMs = 15 * 60_000
+const INITIAL_BACKOFF_MS = 60_000
+const MAX_BACKOFF_MS = 15 * 60_000
 /** Slack accepts one message per second. */
-const paceMs = 1_100
+const SEND_INTERVAL_MS = 1_100
 /** An outage raises its alerts gradually, so they are sent once no new alert has fired for this long. */
-const calmMs = 10_000
+const GROUP_WAIT_MS = 10_000
 /** Measured from the first alert of a group. */
-const longestGatherMs = 30_000
+const MAX_GROUP_WAIT_MS = 30_000
 /** How long a resolved alert waits for others to resolve. */
-const endsWaitMs = 2 * 60_000
+const RESOLVED_GROUP_WAIT_MS = 2 * 60_000
 /** A retry is shorter, in case the message was rejected for its length. */
-const shortText = 500
+const RETRY_TEXT_LENGTH = 500
 
 /** Whether to wait for more alerts before sending the ones that fired at these times. */
-export function isGathering(times: readonly number[], now: number): boolean {
+export function isStillGrouping(times: readonly number[], now: number): boolean {
   const ages = times.map((time) => Math.abs(now - time))
-  return ages.length > 0 && Math.min(...ages) < calmMs && Math.max(...ages) < longestGatherMs
+  return ages.length > 0 && Math.min(...ages) < GROUP_WAIT_MS && Math.max(...ages) < MAX_GROUP_WAIT_MS
 }
 
-export class Messenger {
-  readonly #parts: MessengerParts
+export class Notifier {
+  readonly #deps: NotifierDeps
   /** By channel id. */
-  readonly #rests = new Map<string, Rest>()
+  readonly #backoffs = new Map<string, Backoff>()
   /** Ids of channels with a delivery in progress. */
   readonly #busy = new Set<string>()
 
-  constructor(parts: MessengerParts) {
-    this.#parts = parts
+  constructor(deps: NotifierDeps) {
+    this.#deps = deps
   }
 
   /** Sends each channel its new alerts, resolutions and due reminders. */
-  inform(all: readonly ClusterNews[], now: number): void {
-    for (const channel of this.#parts.book.settings().channels) {
-      if (this.#busy.has(channel.id) || now < (this.#rests.get(channel.id)?.until ?? 0)) continue
-      const due = all.flatMap((each) => dueOf(each, channel, now))
+  notify(all: readonly ClusterAlerts[], now: number): void {
+    for (const channel of this.#deps.alertStore.settings().channels) {
+      if (this.#busy.has(channel.id) || now < (this.#backoffs.get(channel.id)?.until ?? 0)) continue
+      const due = all.flatMap((each) => findDueMessages(each, channel, now))
       if (due.length === 0) continue
       this.#busy.add(channel.id)
       this.#send(channel, due, now)
         .catch((error: unknown) =>
-          this.#parts.log('error', 'The delivery of alerts could not be recorded', { error: String(error) }),
+          this.#deps.log('error', 'The delivery of alerts could not be recorded', { error: String(error) }),
         )
         .finally(() => this.#busy.delete(channel.id))
     }
@@ -86,19 +86,19 @@ export class Messenger {
 
   /** The channels that failed to receive this cluster's alerts. */
   failures(clusterId: string): { readonly channel: Channel; readonly error: AppError }[] {
-    return this.#parts.book.settings().channels.flatMap((channel) => {
-      const failure = this.#rests.get(channel.id)?.failure ?? null
+    return this.#deps.alertStore.settings().channels.flatMap((channel) => {
+      const failure = this.#backoffs.get(channel.id)?.failure ?? null
       return failure?.clusterId === clusterId ? [{ channel, error: failure.error }] : []
     })
   }
 
   /** @throws AppError `alert.undelivered` */
   async test(channelId: string): Promise<string> {
-    const channel = this.#parts.book.settings().channels.find(({ id }) => id === channelId)
+    const channel = this.#deps.alertStore.settings().channels.find(({ id }) => id === channelId)
     if (channel === undefined) throw new AppError('engine.notFound', 'This channel no longer exists.')
     const text = 'This is a test alert from Swarmdeck.'
     const url = channel.page === '' ? null : channel.page
-    const answer = await this.#deliver(channel, {
+    const response = await this.#deliver(channel, {
       cluster: '',
       state: 'test',
       text,
@@ -106,94 +106,94 @@ export class Messenger {
       alerts: [],
       total: 0,
     })
-    this.retry(channelId)
-    return answer
+    this.resetBackoff(channelId)
+    return response
   }
 
-  retry(channelId: string): void {
-    this.#rests.delete(channelId)
+  resetBackoff(channelId: string): void {
+    this.#backoffs.delete(channelId)
   }
 
   /** The command or webhook URL. Null if the URL is not available to this process. */
   address({ id, kind, target }: Pick<Channel, 'id' | 'kind' | 'target'>): string | null {
-    return kind === 'command' ? target : this.#parts.secrets.one(owners.alertChannel(id))
+    return kind === 'command' ? target : this.#deps.secrets.get(owners.alertChannel(id))
   }
 
-  async #send(channel: Channel, all: readonly Due[], now: number): Promise<void> {
-    for (const [index, { cluster, state, news }] of all.entries()) {
-      if (index > 0) await pause(paceMs)
-      const failure = this.#rests.get(channel.id)?.failure ?? null
-      const longest = failure === null ? longestText : shortText
+  async #send(channel: Channel, all: readonly DueMessage[], now: number): Promise<void> {
+    for (const [index, { cluster, state, notifications }] of all.entries()) {
+      if (index > 0) await pause(SEND_INTERVAL_MS)
+      const failure = this.#backoffs.get(channel.id)?.failure ?? null
+      const maxLength = failure === null ? MAX_TEXT_LENGTH : RETRY_TEXT_LENGTH
       try {
-        await this.#deliver(channel, messageOf(state, news, { cluster, page: channel.page }, longest))
+        await this.#deliver(channel, buildMessage(state, notifications, { cluster, page: channel.page }, maxLength))
       } catch (thrown) {
-        return this.#rest(channel, cluster.id, toAppError(thrown, `Notifying ${channel.name}`), now)
+        return this.#backOff(channel, cluster.id, toAppError(thrown, `Notifying ${channel.name}`), now)
       }
-      this.#rests.delete(channel.id)
+      this.#backoffs.delete(channel.id)
       const at = state === 'firing' ? new Date(now).toISOString() : null
-      this.#parts.book.tell(
-        news.map(({ alert }) => alert.id),
+      this.#deps.alertStore.markNotified(
+        notifications.map(({ alert }) => alert.id),
         channel.id,
         at,
       )
     }
   }
 
-  #rest({ id, name }: Channel, clusterId: string, error: AppError, now: number): void {
-    const { tries: before = 0, failure = null } = this.#rests.get(id) ?? {}
-    const tries = before + 1
+  #backOff({ id, name }: Channel, clusterId: string, error: AppError, now: number): void {
+    const { attempts: before = 0, failure = null } = this.#backoffs.get(id) ?? {}
+    const attempts = before + 1
     const waitMs = error.details?.['waitMs']
     // Rate limiting counts as a failure only if it persists.
-    if (typeof waitMs === 'number' && waitMs <= restMs && tries < 5) {
-      this.#rests.set(id, { until: now + waitMs, tries, failure })
+    if (typeof waitMs === 'number' && waitMs <= INITIAL_BACKOFF_MS && attempts < 5) {
+      this.#backoffs.set(id, { until: now + waitMs, attempts, failure })
       return
     }
-    const restsFor = typeof waitMs === 'number' ? waitMs : Math.min(restMs * 2 ** (tries - 1), longestRestMs)
-    this.#rests.set(id, { until: now + restsFor, tries, failure: { clusterId, error } })
-    this.#parts.log('warn', 'An alert could not be delivered', { channel: name, error: error.message })
+    const delayMs = typeof waitMs === 'number' ? waitMs : Math.min(INITIAL_BACKOFF_MS * 2 ** (attempts - 1), MAX_BACKOFF_MS)
+    this.#backoffs.set(id, { until: now + delayMs, attempts, failure: { clusterId, error } })
+    this.#deps.log('warn', 'An alert could not be delivered', { channel: name, error: error.message })
   }
 
   async #deliver(channel: Channel, message: Message): Promise<string> {
     const address = this.address(channel)
-    if (address === null) throw addressUnknown(channel)
+    if (address === null) throw missingAddressError(channel)
     return channel.kind === 'webhook'
-      ? callWebhook(address, message, this.#parts.fetch)
+      ? callWebhook(address, message, this.#deps.fetch)
       : runCommand(address, message)
   }
 }
 
-export const addressUnknown = ({ name }: Pick<Channel, 'name'>): AppError =>
+export const missingAddressError = ({ name }: Pick<Channel, 'name'>): AppError =>
   new AppError('alert.undelivered', `The address of ${name} was not saved when Swarmdeck closed.`, {
     hint: `Edit ${name} on the Alerts page and enter its address again.`,
   })
 
 /** Returns at most one firing and one resolved message. */
-function dueOf({ cluster, lasting, ended }: ClusterNews, channel: Channel, now: number): Due[] {
-  const own = lasting.filter(
+function findDueMessages({ cluster, firing, resolved }: ClusterAlerts, channel: Channel, now: number): DueMessage[] {
+  const subscribed = firing.filter(
     ({ rule, alert }) => rule.channels.includes(channel.id) && !isQuiet(channel.quiet, alert, now),
   )
-  const fresh = own.filter(({ told }) => told[channel.id] === undefined).map(({ alert }) => ({ alert }))
-  const reminders = own.flatMap(({ rule, alert, told }) => {
+  const unsent = subscribed.filter(({ told }) => told[channel.id] === undefined).map(({ alert }) => ({ alert }))
+  const reminders = subscribed.flatMap(({ rule, alert, told }) => {
     const last = told[channel.id]
     const isDue =
-      last !== undefined && rule.remindHours > 0 && now - Date.parse(last) >= rule.remindHours * hourMs
+      last !== undefined && rule.remindHours > 0 && now - Date.parse(last) >= rule.remindHours * HOUR_MS
     return isDue ? [{ alert, isReminder: true }] : []
   })
-  const over = ended.flatMap(({ alert, told }) =>
+  const resolutions = resolved.flatMap(({ alert, told }) =>
     told[channel.id] === undefined || isQuiet(channel.quiet, alert, now) ? [] : [{ alert }],
   )
-  const oldestEnd = Math.min(...over.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
-  const isLast = lasting.every(({ told }) => told[channel.id] === undefined)
+  const oldestEnd = Math.min(...resolutions.map(({ alert }) => Date.parse(alert.endedAt ?? alert.since)))
+  const isLast = firing.every(({ told }) => told[channel.id] === undefined)
   const isFiring =
-    fresh.length + reminders.length > 0 &&
-    !isGathering(
-      fresh.map(({ alert }) => Date.parse(alert.since)),
+    unsent.length + reminders.length > 0 &&
+    !isStillGrouping(
+      unsent.map(({ alert }) => Date.parse(alert.since)),
       now,
     )
   return [
-    ...(isFiring ? [{ cluster, state: 'firing' as const, news: [...fresh, ...reminders] }] : []),
-    ...(over.length > 0 && (isLast || now - oldestEnd >= endsWaitMs)
-      ? [{ cluster, state: 'resolved' as const, news: over }]
+    ...(isFiring ? [{ cluster, state: 'firing' as const, news: [...unsent, ...reminders] }] : []),
+    ...(resolutions.length > 0 && (isLast || now - oldestEnd >= RESOLVED_GROUP_WAIT_MS)
+      ? [{ cluster, state: 'resolved' as const, news: resolutions }]
       : []),
   ]
 }

@@ -1,68 +1,68 @@
 // Evaluates the alert rules against a snapshot of a cluster.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
-import type { TaskFigures } from '../../../shared/model/metrics.ts'
+import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Measured } from '../metrics/index.ts'
-import type { Found } from './alertBook.ts'
+import type { MetricsSnapshot } from '../metrics/index.ts'
+import type { AlertDetails } from './alertBook.ts'
 import type { Failure } from './failures.ts'
 
 export interface Observation {
   readonly rule: AlertRule
   /** Identifies the problem, even if its text changes. */
   readonly key: string
-  readonly found: Found
+  readonly details: AlertDetails
   /** Undefined if the observation does not come from a health finding. */
   readonly finding?: Finding
 }
 type Finding = ClusterHealth['reasons'][number]['kind']
 
-export interface Observed {
-  readonly holding: readonly Observation[]
+export interface Evaluation {
+  readonly active: readonly Observation[]
   /** Whether a problem cannot be evaluated right now, so its alert neither fires nor resolves. */
   readonly isUnknown: (key: string) => boolean
 }
 
-export interface Seen {
+export interface ClusterSnapshot {
   readonly name: string
   readonly state: ClusterState
   readonly health: ClusterHealth | null
   /** Null if no metrics are being collected. */
-  readonly figures: Measured | null
+  readonly metrics: MetricsSnapshot | null
   /** Operations that failed and have not succeeded since. */
   readonly failures: () => readonly Failure[]
 }
 
-const figureWords = { cpu: 'CPU', memory: 'memory', disk: 'disk' } as const
-export const oldMs = 3 * 60_000
+const METRIC_LABELS = { cpu: 'CPU', memory: 'memory', disk: 'disk' } as const
+export const MAX_METRICS_AGE_MS = 3 * 60_000
 
-export function observe(rules: readonly AlertRule[], seen: Seen, now: number): Observed {
-  const { state } = seen
-  const isAway = state.link.state === 'reconnecting' || (state.link.state === 'failed' && state.synced)
-  const isLive = state.link.state === 'connected' && state.problem === null && seen.health !== null
-  const used = usedOf(seen, now)
-  const holding = rules
+export function evaluateRules(rules: readonly AlertRule[], snapshot: ClusterSnapshot, now: number): Evaluation {
+  const { state } = snapshot
+  const isUnreachable = state.link.state === 'reconnecting' || (state.link.state === 'failed' && state.synced)
+  const isConnected = state.link.state === 'connected' && state.problem === null && snapshot.health !== null
+  const used = createUsageLookup(snapshot, now)
+  const active = rules
     .filter(({ on }) => on)
     .flatMap((rule) => {
       const { when } = rule
-      if (when.kind === 'away') return isAway ? [away(rule, seen)] : []
-      if (when.kind === 'failed') return failed(rule, when, seen)
-      if (when.kind === 'self' || !isLive) return []
-      return (when.kind === 'figure' ? overused(rule, when, seen, used) : findings(rule, when, seen)).filter(
-        ({ found }) => concerns(rule, found, state),
+      if (when.kind === 'away') return isUnreachable ? [observeUnreachable(rule, snapshot)] : []
+      if (when.kind === 'failed') return observeFailures(rule, when, snapshot)
+      if (when.kind === 'self' || !isConnected) return []
+      return (when.kind === 'figure' ? observeUsage(rule, when, snapshot, used) : observeFindings(rule, when, snapshot)).filter(
+        ({ details }) => isInRuleScope(rule, details, state),
       )
     })
   const kinds = new Map(rules.map(({ id, when }) => [id, when]))
   return {
-    holding,
+    active,
     isUnknown: (key) => {
       const [ruleId = '', subject = ''] = key.split(' ')
       const when = kinds.get(ruleId)
       if (when?.kind === 'away') return state.link.state === 'connecting'
       if (when?.kind === 'failed' || when?.kind === 'self') return false
-      if (!isLive) return true
+      if (!isConnected) return true
       return (
         when?.kind === 'figure' &&
         (state.nodes.has(subject) || state.services.has(subject)) &&
@@ -74,17 +74,17 @@ export function observe(rules: readonly AlertRule[], seen: Seen, now: number): O
 
 /** A problem of Swarmdeck itself, or null if there is none. Problems with different subjects are separate alerts. */
 export type SelfCheck =
-  (Pick<Found, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string }) | 'unknown' | null
-export type SelfChecks = Readonly<Record<When<'self'>['what'], SelfCheck>>
+  (Pick<AlertDetails, 'severity' | 'text' | 'because' | 'remedy'> & { readonly subject?: string }) | 'unknown' | null
+export type SelfChecks = Readonly<Record<Condition<'self'>['what'], SelfCheck>>
 
 /** @param isOffline nothing outside this computer can be checked */
-export function observeSelf(rules: readonly AlertRule[], checks: SelfChecks, isOffline: boolean): Observed {
+export function evaluateSelfRules(rules: readonly AlertRule[], checks: SelfChecks, isOffline: boolean): Evaluation {
   const checkOf = ({ when }: AlertRule): SelfCheck => {
     if (when.kind !== 'self') return null
     return isOffline && when.what !== 'downtime' ? 'unknown' : checks[when.what]
   }
   return {
-    holding: rules.flatMap((rule) => {
+    active: rules.flatMap((rule) => {
       const check = rule.on ? checkOf(rule) : null
       if (check === null || check === 'unknown') return []
       const { subject = 'self', ...found } = check
@@ -94,10 +94,10 @@ export function observeSelf(rules: readonly AlertRule[], checks: SelfChecks, isO
   }
 }
 
-const away = (rule: AlertRule, { name, state: { link } }: Seen): Observation => ({
+const observeUnreachable = (rule: AlertRule, { name, state: { link } }: ClusterSnapshot): Observation => ({
   rule,
   key: `${rule.id} cluster`,
-  found: {
+  details: {
     ruleName: rule.name,
     severity: 'critical',
     text: `${name} is unreachable`,
@@ -107,9 +107,9 @@ const away = (rule: AlertRule, { name, state: { link } }: Seen): Observation => 
   },
 })
 
-type When<K extends AlertRule['when']['kind']> = Extract<AlertRule['when'], { kind: K }>
+type Condition<K extends AlertRule['when']['kind']> = Extract<AlertRule['when'], { kind: K }>
 
-const findings = (rule: AlertRule, { findings: kinds }: When<'finding'>, { health }: Seen): Observation[] =>
+const observeFindings = (rule: AlertRule, { findings: kinds }: Condition<'finding'>, { health }: ClusterSnapshot): Observation[] =>
   (health?.reasons ?? [])
     .filter(({ kind }) => kinds.includes(kind) || (kind === 'nodeLeft' && kinds.includes('nodeDown')))
     .map(({ kind, severity, text, because, remedy, link, subject }) => ({
@@ -126,9 +126,9 @@ const findings = (rule: AlertRule, { findings: kinds }: When<'finding'>, { healt
 export const topicOf = (kind: Finding): Finding =>
   kind === 'managerUnreachable' || kind === 'nodeLeft' ? 'nodeDown' : kind
 
-const failed = (rule: AlertRule, { what }: When<'failed'>, { failures }: Seen): Observation[] =>
+const observeFailures = (rule: AlertRule, { what: usage }: Condition<'failed'>, { failures }: ClusterSnapshot): Observation[] =>
   failures()
-    .filter((each) => each.what === what)
+    .filter((each) => each.what === usage)
     .filter(({ target }) => rule.only.length === 0 || rule.only.includes(target))
     .map((failure) => ({
       rule,
@@ -139,11 +139,11 @@ const failed = (rule: AlertRule, { what }: When<'failed'>, { failures }: Seen): 
         text: failure.text,
         because: failure.because,
         concerns: failure.concerns,
-        ...helpFor(failure),
+        ...getRemedy(failure),
       },
     }))
 
-function helpFor({ stack, isBackup, rule, remedy }: Failure): Pick<Found, 'remedy' | 'link'> {
+function getRemedy({ stack, isBackup, rule, remedy }: Failure): Pick<AlertDetails, 'remedy' | 'link'> {
   if (stack !== undefined)
     return {
       remedy: 'Review the plan and deploy it manually.',
@@ -163,43 +163,43 @@ function helpFor({ stack, isBackup, rule, remedy }: Failure): Pick<Found, 'remed
 }
 
 /** Capitalizes the text of a finding, unless it starts with a name. */
-const asSentence = (text: string, link: Found['link']): string =>
+const asSentence = (text: string, link: AlertDetails['link']): string =>
   link !== null && text.startsWith(link.name) ? text : text.charAt(0).toUpperCase() + text.slice(1)
 
 export const subjectsOf = (
   of: 'node' | 'service',
   { nodes, services }: ClusterState,
-): NonNullable<Found['link']>[] =>
+): NonNullable<AlertDetails['link']>[] =>
   of === 'node'
     ? [...nodes.values()].map(({ id, hostname: name }) => ({ kind: 'node', id, name }))
     : [...services.values()].map(({ id, name }) => ({ kind: 'service', id, name }))
 
 /** The usage of a node, or of a service's busiest task, as a percentage of its limit. Null if unknown. */
-type Used = (id: string, figure: When<'figure'>['figure']) => number | null
+type UsageLookup = (id: string, metric: Condition<'figure'>['figure']) => number | null
 
-function overused(
+function observeUsage(
   rule: AlertRule,
-  { of, figure, over }: When<'figure'>,
-  { state }: Seen,
-  used: Used,
+  { of, figure: metric, over }: Condition<'figure'>,
+  { state }: ClusterSnapshot,
+  used: UsageLookup,
 ): Observation[] {
   return subjectsOf(of, state).flatMap((link): Observation[] => {
-    const percent = used(link.id, figure)
+    const percent = used(link.id, metric)
     if (percent === null || percent < over) return []
-    const what = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${figureWords[figure]}`
+    const usage = `${Math.floor(percent)}% of ${of === 'node' ? 'its' : 'the'} ${METRIC_LABELS[metric]}`
     return [
       {
         rule,
         key: `${rule.id} ${link.id}`,
-        found: {
+        details: {
           ruleName: rule.name,
           severity: percent >= 95 && of === 'node' ? 'critical' : 'degraded',
-          text: `${link.name} uses ${what}${of === 'node' ? '' : ' available to it'}`,
+          text: `${link.name} uses ${usage}${of === 'node' ? '' : ' available to it'}`,
           because: null,
           remedy:
             of === 'service'
               ? 'Increase its limit, or spread the work over more replicas.'
-              : figure === 'disk'
+              : metric === 'disk'
                 ? 'Open Machine on the node’s page to see disk usage and free up space.'
                 : null,
           link,
@@ -209,35 +209,35 @@ function overused(
   })
 }
 
-export function usedOf({ figures, state: { nodes, services } }: Seen, now: number): Used {
-  const byNode = new Map((figures?.nodes ?? []).map((node) => [node.nodeId, node]))
-  const isFresh = (at: string | undefined): boolean => at !== undefined && now - Date.parse(at) <= oldMs
-  return (id, figure) => {
+export function createUsageLookup({ metrics, state: { nodes, services } }: ClusterSnapshot, now: number): UsageLookup {
+  const byNode = new Map((metrics?.nodes ?? []).map((node) => [node.nodeId, node]))
+  const isFresh = (at: string | undefined): boolean => at !== undefined && now - Date.parse(at) <= MAX_METRICS_AGE_MS
+  return (id, metric) => {
     if (nodes.has(id)) {
       const node = byNode.get(id)
       // The last metrics of a lost node are stale.
       if (node === undefined || !isFresh(node.at) || nodes.get(id)?.state !== 'ready') return null
-      if (figure === 'cpu') return node.cpuPercent
-      return figure === 'memory'
-        ? share(node.memoryUsed, node.memoryTotal)
-        : share(node.diskUsed, node.diskTotal)
+      if (metric === 'cpu') return node.cpuPercent
+      return metric === 'memory'
+        ? toPercent(node.memoryUsed, node.memoryTotal)
+        : toPercent(node.diskUsed, node.diskTotal)
     }
-    if (figures === null || figure === 'disk' || !isFresh(figures.at)) return null
-    return highestShares(figures.tasks, services, nodes)[figure].get(id) ?? null
+    if (metrics === null || metric === 'disk' || !isFresh(metrics.at)) return null
+    return highestUsage(metrics.tasks, services, nodes)[metric].get(id) ?? null
   }
 }
 
 /** The highest usage percentage among each service's tasks, by service id. */
-const highestShares = remembered(
-  (tasks: Measured['tasks'], services: ClusterState['services'], nodes: ClusterState['nodes']) => {
+const highestUsage = memoize(
+  (tasks: MetricsSnapshot['tasks'], services: ClusterState['services'], nodes: ClusterState['nodes']) => {
     const highest = { cpu: new Map<string, number>(), memory: new Map<string, number>() }
     for (const task of tasks) {
       const service = services.get(task.serviceId)
       if (service === undefined) continue
-      for (const figure of ['cpu', 'memory'] as const) {
-        const used = shareOf(service, task, nodes, figure)
-        if (used !== null && used > (highest[figure].get(service.id) ?? -1))
-          highest[figure].set(service.id, used)
+      for (const metric of ['cpu', 'memory'] as const) {
+        const used = getTaskUsagePercent(service, task, nodes, metric)
+        if (used !== null && used > (highest[metric].get(service.id) ?? -1))
+          highest[metric].set(service.id, used)
       }
     }
     return highest
@@ -245,24 +245,24 @@ const highestShares = remembered(
 )
 
 /** Relative to the task's limit, or to its node's capacity if it has no limit. */
-export function shareOf(
+export function getTaskUsagePercent(
   { cpuLimit }: Pick<Service, 'cpuLimit'>,
-  task: TaskFigures,
+  task: TaskMetrics,
   nodes: ClusterState['nodes'],
-  figure: 'cpu' | 'memory',
+  metric: 'cpu' | 'memory',
 ): number | null {
   const node = nodes.get(task.nodeId)
-  return figure === 'cpu'
-    ? share(task.cpuPercent, (cpuLimit || (node?.nanoCpus ?? 0)) / 1e7)
-    : share(task.memoryUsed, task.memoryLimit ?? node?.memoryBytes ?? null)
+  return metric === 'cpu'
+    ? toPercent(task.cpuPercent, (cpuLimit || (node?.nanoCpus ?? 0)) / 1e7)
+    : toPercent(task.memoryUsed, task.memoryLimit ?? node?.memoryBytes ?? null)
 }
 
-const share = (used: number | null, total: number | null): number | null =>
+const toPercent = (used: number | null, total: number | null): number | null =>
   used === null || !total ? null : (100 * used) / total
 
-export function concerns(
+export function isInRuleScope(
   { only }: AlertRule,
-  { link }: Pick<Found, 'link'>,
+  { link }: Pick<AlertDetails, 'link'>,
   { services }: ClusterState,
 ): boolean {
   if (only.length === 0) return true

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest'
 import type { Alert } from '../../../shared/model/alert.ts'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../shared/model/connection.ts'
-import { troubleSince } from './troubleSince.ts'
+import { trackUnhealthySince } from './troubleSince.ts'
 
 const now = '2026-01-01T12:00:00.000Z'
 const before = '2026-01-01T09:00:00.000Z'
@@ -14,7 +14,7 @@ const link: LinkState = {
   engineVersion: '28',
   apiVersion: '1.51',
 }
-const about = (kind: HealthReason['kind'], id: string): HealthReason => ({
+const reason = (kind: HealthReason['kind'], id: string): HealthReason => ({
   severity: 'degraded',
   kind,
   text: '',
@@ -40,7 +40,7 @@ const alert = (since: string): { alert: Alert; told: {} } => ({
     mutedUntil: null,
   },
 })
-const glance = (worst: HealthReason | null, part: { link?: LinkState } = {}) => ({
+const summary = (worst: HealthReason | null, overrides: { link?: LinkState } = {}) => ({
   connectionId: 'c1',
   link,
   problem: null,
@@ -48,24 +48,24 @@ const glance = (worst: HealthReason | null, part: { link?: LinkState } = {}) => 
   summary: null,
   asOf: now,
   worst,
-  ...part,
+  ...overrides,
 })
 
 test('takes the start time from stored alerts, and queries them once per problem', () => {
-  const lasting = vi.fn(() => new Map([['rule web crashLooping', { ...alert(before), key: '' }]]))
-  const since = troubleSince({ lasting }, () => new Date(now))
-  expect(since(glance(about('crashLooping', 'web')))).toBe(before)
-  expect(since(glance(about('serviceDown', 'web')))).toBe(before)
-  expect(lasting).toHaveBeenCalledTimes(1)
-  expect(since(glance(about('serviceDown', 'db')))).toBe(now)
-  expect(since(glance(null))).toBeNull()
+  const listFiring = vi.fn(() => new Map([['rule web crashLooping', { ...alert(before), key: '' }]]))
+  const since = trackUnhealthySince({ listFiring }, () => new Date(now))
+  expect(since(summary(reason('crashLooping', 'web')))).toBe(before)
+  expect(since(summary(reason('serviceDown', 'web')))).toBe(before)
+  expect(listFiring).toHaveBeenCalledTimes(1)
+  expect(since(summary(reason('serviceDown', 'db')))).toBe(now)
+  expect(since(summary(null))).toBeNull()
 })
 
 test('an unreachable cluster is unhealthy since its last response', () => {
-  const since = troubleSince({ lasting: () => new Map() })
+  const since = trackUnhealthySince({ listFiring: () => new Map() })
   const error = { code: 'ssh.unreachable', message: '', hint: '', retryable: true } as const
   const failed: LinkState = { state: 'failed', since: now, lastLiveAt: before, nextTryAt: now, error }
-  expect(since(glance(null, { link: failed }))).toBe(before)
-  expect(since(glance(null, { link: { ...failed, lastLiveAt: null } }))).toBe(now)
-  expect(since(glance(null, { link: { state: 'idle' } }))).toBeNull()
+  expect(since(summary(null, { link: failed }))).toBe(before)
+  expect(since(summary(null, { link: { ...failed, lastLiveAt: null } }))).toBe(now)
+  expect(since(summary(null, { link: { state: 'idle' } }))).toBeNull()
 })

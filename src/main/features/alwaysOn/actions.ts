@@ -1,13 +1,13 @@
 // The move to the always-on host as an action, and the resumption of a move that was interrupted.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { counted } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
-import type { HostLink } from './hostLink.ts'
-import { moveStep, prepareMove, type Move, type MoveParts } from './move.ts'
+import { runSteps } from '../../core/actions/steps.ts'
+import type { HostConnection } from './hostLink.ts'
+import { moveStep, prepareMove, type Move, type MoveDeps } from './move.ts'
 import type { AlwaysOnTools } from './tools.ts'
 
 type MoveAction = ActionOf<'alwaysOn.move'>
@@ -19,13 +19,13 @@ const move = defineAction<'alwaysOn.move', AlwaysOnTools>({
 })
 
 export class Moves {
-  readonly #link: HostLink
-  readonly #parts: () => MoveParts
+  readonly #connection: HostConnection
+  readonly #deps: () => MoveDeps
   #isRunning = false
 
-  constructor(link: HostLink, parts: () => MoveParts) {
-    this.#link = link
-    this.#parts = parts
+  constructor(hostConnection: HostConnection, parts: () => MoveDeps) {
+    this.#connection = hostConnection
+    this.#deps = parts
   }
 
   get isRunning(): boolean {
@@ -35,7 +35,7 @@ export class Moves {
   tools({ id, name }: ActionTools['connection']): AlwaysOnTools['alwaysOn'] {
     return {
       preview: ({ resume, heartbeat }) => {
-        const host = this.#link.require().name
+        const host = this.#connection.require().name
         const text = resume
           ? `Rules that ${host} confirms are removed from this computer.`
           : `The rules of ${name}${heartbeat ? ' and the heartbeat' : ''} move to ${host}.`
@@ -64,9 +64,9 @@ export class Moves {
     }
   }
 
-  async #accept(connectionId: string, action: MoveAction, signal: AbortSignal): Promise<Accepted> {
-    const parts = this.#parts()
-    const { handovers, clusters } = parts
+  async #accept(connectionId: string, action: MoveAction, signal: AbortSignal): Promise<AcceptedAction> {
+    const deps = this.#deps()
+    const { handovers, clusters } = deps
     const connection = clusters.connection(connectionId)
     let operationId = ''
     const prepare = async (): Promise<Move> => {
@@ -76,9 +76,9 @@ export class Moves {
           hint: 'It finishes automatically once the host responds. Move again after that.',
         })
       // A host of another version could drop state that a rule needs.
-      const host = await this.#link.use((far) => this.#link.requireSameVersion(far))
+      const host = await this.#connection.use((remote) => this.#connection.requireSameVersion(remote))
       const options = { heartbeat: action.heartbeat, operationId: () => operationId, signal }
-      return prepareMove(connection, host, parts, options)
+      return prepareMove(connection, host, deps, options)
     }
     const { steps, closing } = action.resume ? this.#resume(connectionId) : await prepare()
     return {
@@ -86,9 +86,9 @@ export class Moves {
       target: { kind: 'cluster', id: connectionId, name: connection.name },
       warnings: [],
       undo: null,
-      follow: { kind: 'steps', run: (tools, stop) => takeSteps(steps, closing, tools, stop) },
-      begun: (id) => void (operationId = id),
-      ended: () => void (this.#isRunning = false),
+      follow: { kind: 'steps', run: (tools, stop) => runSteps(steps, closing, tools, stop) },
+      onStart: (id) => void (operationId = id),
+      onEnd: () => void (this.#isRunning = false),
       leftovers: () => {
         const unresolved = handovers.describe(connectionId)
         return unresolved === null ? [] : [`${unresolved}; to finish the move, start Swarmdeck again`]
@@ -97,17 +97,17 @@ export class Moves {
   }
 
   #resume(connectionId: string): Move {
-    const { handovers } = this.#parts()
-    const host = this.#link.require().name
+    const { handovers } = this.#deps()
+    const host = this.#connection.require().name
     let result = { moved: 0, problems: new Array<string>() }
-    const summary = (): string => `${counted(result.moved, 'rule')} moved to ${host}`
+    const summary = (): string => `${pluralize(result.moved, 'rule')} moved to ${host}`
     return {
       steps: [
         moveStep('Hand over the rules', async () => (result = await handovers.resume(connectionId)).problems),
       ],
       closing: {
         done: () => ({ state: result.problems.length === 0 ? 'converged' : 'failed', detail: summary() }),
-        standing: () => handovers.describe(connectionId) ?? summary(),
+        describeState: () => handovers.describe(connectionId) ?? summary(),
       },
     }
   }

@@ -13,7 +13,7 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 import { version } from '../../core/version.ts'
-import { gitServer } from '../../../testing/alwaysOn/gitServerFixture.ts'
+import { startGitServer } from '../../../testing/alwaysOn/gitServerFixture.ts'
 import { waitForEnd } from '../../../testing/alwaysOn/hostFixture.ts'
 import { removeService, startService } from '../../../testing/lab/labService.ts'
 
@@ -26,14 +26,14 @@ async function move(client: Client, connectionId: string): Promise<string[]> {
 
 describe.skipIf(!hasLab)('an always-on host', () => {
   let lab: LabApp
-  const end = (): void => void tryOn(2, 'sh', '-c', removeService)
+  const stopHost = (): void => void tryOn(2, 'sh', '-c', removeService)
   beforeAll(async () => {
     lab = await labApp([1, 2, 3], false, { version })
-    end()
+    stopHost()
     labScript('exec', 'node2', 'sh', '-c', startService(join(import.meta.dirname, '../../headless.ts')))
   })
   afterAll(async () => {
-    end()
+    stopHost()
     await lab.close()
   })
 
@@ -64,7 +64,7 @@ describe.skipIf(!hasLab)('an always-on host', () => {
       })
       expect(await move(client, connectionId)).toEqual([])
       expect(await plan()).toMatchObject({ isThere: true, rules: [] })
-      expect(tryOn(2, process.execPath, '-e', seen)).toBe(`By ${kind}\n3 nodes\n`)
+      expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe(`By ${kind}\n3 nodes\n`)
       if (kind === 'password') await client.connections.remove({ id: connectionId })
     },
   )
@@ -91,12 +91,12 @@ describe.skipIf(!hasLab)('an always-on host', () => {
     ])
     expect(await move(client, connectionId)).toEqual([])
     expect(await client.alwaysOn.plan()).toMatchObject([{ rules: [], staying: [{ name: 'To disk' }] }])
-    expect(tryOn(2, process.execPath, '-e', seen)).toBe('To vault\n3 nodes\n')
+    expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe('To vault\n3 nodes\n')
   })
 
   it('takes over stacks and their credentials, and follows their branch while this computer is off', async () => {
     const desktop = await labApp([1, 2, 3], false, { secrets: keychain, version })
-    const server = await gitServer('mia:git-token-4711')
+    const server = await startGitServer('mia:git-token-4711')
     onTestFinished(async () => {
       await desktop.close()
       server.close()
@@ -118,11 +118,11 @@ secrets: { key: { file: key.txt } }
     for (const [stack, url] of Object.entries({ shop: server.url, blog: server.folder, wiki: bySsh })) {
       const { git, ...read } = await client.stacks.readGit({ url: server.url, ref: '', path: '' })
       const source = { ...read, git: git && { ...git, url }, env: { KEY: 'variable-4711' } }
-      const ask = { connectionId, stack, source, prune: true, resolveImage: 'always' } as const
-      const deployed = await desktop.ended({
+      const request = { connectionId, stack, source, prune: true, resolveImage: 'always' } as const
+      const deployed = await desktop.runToEnd({
         kind: 'stack.deploy',
         stack,
-        plan: (await client.stacks.plan(ask)).id,
+        plan: (await client.stacks.plan(request)).id,
       })
       expect(deployed.state).toBe('converged')
       const actions = [{ kind: 'stack.deployNewest', stack } as const]
@@ -140,8 +140,8 @@ secrets: { key: { file: key.txt } }
         registryLogins: [registry],
       },
     ])
-    const troubles = await move(client, connectionId)
-    expect(troubles).toEqual([expect.stringMatching(/wiki.*ssh-ed25519 /s)])
+    const problems = await move(client, connectionId)
+    expect(problems).toEqual([expect.stringMatching(/wiki.*ssh-ed25519 /s)])
     expect(await client.alwaysOn.plan()).toMatchObject([
       { rules: ['wiki'], stacks: [], gitLogins: [], registryLogins: [] },
     ])
@@ -151,7 +151,7 @@ secrets: { key: { file: key.txt } }
     expect(await move(client, connectionId)).toHaveLength(1)
     const secrets = ['git-token-4711', 'pull-4711', 'variable-4711', 'secret-file-4711']
     expect(
-      secrets.filter((each) => JSON.stringify([plan, troubles]).includes(each) || desktop.wroteDown(each)),
+      secrets.filter((each) => JSON.stringify([plan, problems]).includes(each) || desktop.hasRecorded(each)),
     ).toEqual([])
     await desktop.close()
 
@@ -164,9 +164,9 @@ secrets: { key: { file: key.txt } }
         /web:2\.0\S* \[KEY=variable-4711\] shop_key$/,
       )
     }, 180_000)
-    const lying = tryOn(2, 'grep', '-rl', ...secrets.flatMap((each) => ['-e', each]), '/var/lib/swarmdeck')
-    expect(lying).toBe('')
-    expect(tryOn(2, process.execPath, '-e', seen)).toBe('shop\n3 nodes\n')
+    const filesWithSecrets = tryOn(2, 'grep', '-rl', ...secrets.flatMap((each) => ['-e', each]), '/var/lib/swarmdeck')
+    expect(filesWithSecrets).toBe('')
+    expect(tryOn(2, process.execPath, '-e', printAndResetScript)).toBe('shop\n3 nodes\n')
   }, 600_000)
 
   it('cannot be opened from a different Swarmdeck version', async () => {
@@ -181,7 +181,7 @@ secrets: { key: { file: key.txt } }
 })
 
 /** Prints the host's rules and node count, then removes its connection. */
-const seen = `const token = require('fs').readFileSync('/var/lib/swarmdeck/token', 'utf8').trim()
+const printAndResetScript = `const token = require('fs').readFileSync('/var/lib/swarmdeck/token', 'utf8').trim()
 const ask = async (path, method = 'GET') =>
   (await fetch('http://127.0.0.1:7781/api/' + path, { method, headers: { authorization: 'Bearer ' + token } })).json()
 void (async () => {

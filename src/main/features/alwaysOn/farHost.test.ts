@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
-import { clientOver } from '../../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
 import { withDeadline } from './farHost.ts'
 
@@ -10,14 +10,14 @@ const hang = (signal?: AbortSignal) =>
   })
 
 it('times out calls and streams to an unresponsive host, and names the host', async () => {
-  const silent = clientOver(contract, {
+  const silent = buildTypedClient(contract, {
     call: (_name, _method, _input, signal) => hang(signal),
     async *listen(_name, _method, _input, signal) {
       yield await hang(signal)
     },
   })
   const { client } = withDeadline(
-    { name: 'node1', account: 'root', key: null, pages: '', client: silent, wire: hang, close() {} },
+    { name: 'node1', account: 'root', key: null, uiUrl: '', client: silent, openTransport: hang, close() {} },
     20,
   )
   const error = { code: 'rpc.disconnected', message: 'node1 did not respond within 0.02 s.' }

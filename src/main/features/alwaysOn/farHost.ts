@@ -6,13 +6,13 @@ import { WebSocket } from 'ws'
 import { contract, type CallOptions, type Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { createClient } from '../../../shared/rpc/client.ts'
-import { clientOver } from '../../../shared/rpc/dispatch.ts'
-import type { Wire } from '../../../shared/rpc/wire.ts'
+import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
+import type { RpcTransport } from '../../../shared/rpc/wire.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { listenNear } from '../forwards/index.ts'
-import { wireOf } from '../../core/platform/socketWire.ts'
+import { listenOnPreferredPort } from '../forwards/index.ts'
+import { createSocketTransport } from '../../core/platform/socketWire.ts'
 
-export interface FarHost {
+export interface RemoteHost {
   /** The server's hostname. */
   readonly name: string
   /** The user that the service runs as. */
@@ -20,10 +20,10 @@ export interface FarHost {
   /** The account's public SSH key, or null if it has none. */
   readonly key: string | null
   /** The local, tunneled URL of the host's web UI, including the token. */
-  readonly pages: string
+  readonly uiUrl: string
   readonly client: Client
   /** Opens an additional connection. Errors: `rpc.disconnected` */
-  wire(): Promise<Wire>
+  openTransport(): Promise<RpcTransport>
   close(): void
 }
 
@@ -34,31 +34,31 @@ export const isInterruption = (error: unknown): boolean =>
 type Methods<Result> = Record<string, Record<string, (input: unknown, options: CallOptions) => Result>>
 
 /** The same host, with a timeout for each request. Errors: `rpc.disconnected` after the timeout, `cancelled` after `signal`. */
-export function withDeadline(far: FarHost, timeoutMs: number, signal?: AbortSignal): FarHost {
+export function withDeadline(remote: RemoteHost, timeoutMs: number, signal?: AbortSignal): RemoteHost {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- names and kinds come from the client's own contract
-  const methods = far.client as unknown as Methods<Promise<unknown> & AsyncIterable<unknown>>
-  const send = (name: string, input: unknown, own?: AbortSignal) => {
+  const methods = remote.client as unknown as Methods<Promise<unknown> & AsyncIterable<unknown>>
+  const send = (name: string, input: unknown, callSignal?: AbortSignal) => {
     const [domain = '', verb = ''] = name.split('.')
     const method = methods[domain]?.[verb]
     if (method === undefined) throw new AppError('internal', `There is no method ${name}.`)
     const timeout = AbortSignal.timeout(timeoutMs)
-    const any = AbortSignal.any([timeout, signal, own].filter((each) => each !== undefined))
+    const any = AbortSignal.any([timeout, signal, callSignal].filter((each) => each !== undefined))
     const fail = (cause: unknown): never => {
       if (!timeout.aborted && !(cause instanceof AppError && cause.code === 'rpc.disconnected')) throw cause
       const message = timeout.aborted
-        ? `${far.name} did not respond within ${timeoutMs / 1000} s.`
-        : `The connection to ${far.name} was lost.`
-      throw new AppError('rpc.disconnected', message, { hint: `Check that ${far.name} is running.`, cause })
+        ? `${remote.name} did not respond within ${timeoutMs / 1000} s.`
+        : `The connection to ${remote.name} was lost.`
+      throw new AppError('rpc.disconnected', message, { hint: `Check that ${remote.name} is running.`, cause })
     }
     return { result: method(input, { signal: any }), fail }
   }
-  const client = clientOver(contract, {
-    call: (name, _, input, own) => {
-      const { result, fail } = send(name, input, own)
+  const client = buildTypedClient(contract, {
+    call: (name, _, input, callSignal) => {
+      const { result, fail } = send(name, input, callSignal)
       return result.catch(fail)
     },
-    async *listen(name, _, input, own) {
-      const { result, fail } = send(name, input, own)
+    async *listen(name, _, input, callSignal) {
+      const { result, fail } = send(name, input, callSignal)
       try {
         yield* result
       } catch (error) {
@@ -66,11 +66,11 @@ export function withDeadline(far: FarHost, timeoutMs: number, signal?: AbortSign
       }
     },
   })
-  return { ...far, client }
+  return { ...remote, client }
 }
 
 /** Reads the files that `swarmdeck service install` creates. A manually written unit uses the same folder. */
-const readPlace = `
+const READ_INSTALLATION_SCRIPT = `
 set -- /var/lib/swarmdeck /etc/systemd/system/swarmdeck.service
 [ -s "$1/token" ] || exit 0
 account=$(sed -n 's/^User=//p' "$2")
@@ -81,26 +81,26 @@ echo "port $(sed -n 's/^ExecStart=.* --port \\([0-9]*\\).*/\\1/p' "$2")"
 echo "name $(uname -n)"
 sed 's/^/key /' "$home/.ssh/id_ed25519.pub" 2>/dev/null || true
 `
-const usualPort = 7780
+const DEFAULT_PORT = 7780
 /** An unresponsive host is detected within two intervals. */
-const pingMs = 15_000
-const connectMs = 20_000
+const PING_INTERVAL_MS = 15_000
+const CONNECT_TIMEOUT_MS = 20_000
 
 /** Errors: `ssh.*`, `host.*`, and `port.closed` if the service is not running. */
-export async function reachFarHost(host: Host, signal: AbortSignal): Promise<FarHost> {
+export async function connectRemoteHost(host: Host, signal: AbortSignal): Promise<RemoteHost> {
   const shell = await host.shell(signal)
-  const said = await shell.must(readPlace, { signal, asRoot: true })
-  const fact = (name: string): string => new RegExp(`^${name} (.+)$`, 'm').exec(said)?.[1]?.trim() ?? ''
-  const token = fact('token')
+  const output = await shell.runOrThrow(READ_INSTALLATION_SCRIPT, { signal, asRoot: true })
+  const readField = (name: string): string => new RegExp(`^${name} (.+)$`, 'm').exec(output)?.[1]?.trim() ?? ''
+  const token = readField('token')
   if (token === '')
     throw new AppError('host.commandFailed', `Swarmdeck is not installed as a service on ${host.address}.`, {
       hint: 'Run on that server: sudo swarmdeck service install',
     })
-  const port = Number(fact('port')) || usualPort
-  const connect = async (within: AbortSignal) => {
+  const port = Number(readField('port')) || DEFAULT_PORT
+  const connect = async (connectSignal: AbortSignal) => {
     if (host.connect === undefined)
       throw new AppError('host.noShell', `Ports cannot be reached through ${host.address}.`)
-    return host.connect('127.0.0.1', port, within)
+    return host.connect('127.0.0.1', port, connectSignal)
   }
   try {
     ;(await connect(signal)).destroy()
@@ -117,32 +117,32 @@ export async function reachFarHost(host: Host, signal: AbortSignal): Promise<Far
     sockets.add(socket)
     socket.on('error', () => socket.destroy())
     socket.once('close', () => sockets.delete(socket))
-    connect(AbortSignal.timeout(connectMs)).then(
-      (far) => pipeline(socket, far, socket, () => far.destroy()),
+    connect(AbortSignal.timeout(CONNECT_TIMEOUT_MS)).then(
+      (remote) => pipeline(socket, remote, socket, () => remote.destroy()),
       () => socket.destroy(),
     )
   })
-  const localPort = await listenNear(server, port)
+  const localPort = await listenOnPreferredPort(server, port)
   const close = (): void => {
     server.close()
     for (const socket of sockets) socket.destroy()
   }
   const address = `127.0.0.1:${localPort}`
-  const openWire = async (within: AbortSignal): Promise<Wire> => {
+  const connectTransport = async (connectSignal: AbortSignal): Promise<RpcTransport> => {
     const webSocket = new WebSocket(`ws://${address}/wire`, ['swarmdeck', `swarmdeck.token.${token}`])
-    const wire = wireOf(webSocket, pingMs)
-    await once(webSocket, 'open', { signal: within })
-    return wire
+    const transport = createSocketTransport(webSocket, PING_INTERVAL_MS)
+    await once(webSocket, 'open', { signal: connectSignal })
+    return transport
   }
   try {
     return {
-      name: fact('name') || host.address,
-      account: fact('account') || 'root',
-      key: fact('key') || null,
-      pages: `http://${address}/#token=${token}`,
-      client: createClient(contract, await openWire(signal)),
-      wire: () =>
-        openWire(AbortSignal.timeout(connectMs)).catch((cause: unknown) => {
+      name: readField('name') || host.address,
+      account: readField('account') || 'root',
+      key: readField('key') || null,
+      uiUrl: `http://${address}/#token=${token}`,
+      client: createClient(contract, await connectTransport(signal)),
+      openTransport: () =>
+        connectTransport(AbortSignal.timeout(CONNECT_TIMEOUT_MS)).catch((cause: unknown) => {
           throw new AppError('rpc.disconnected', `Swarmdeck on ${host.address} is not responding.`, { cause })
         }),
       close,

@@ -4,14 +4,14 @@
 import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import type { MovedRule } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationRule, AutomationState } from '../../../shared/model/automation.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { Failure } from '../alerts/index.ts'
-import { isInterruption, withDeadline, type FarHost } from './farHost.ts'
+import { isInterruption, withDeadline, type RemoteHost } from './farHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
-import type { HostLink } from './hostLink.ts'
+import type { HostConnection } from './hostLink.ts'
 import { digestUrl } from './moveAlerts.ts'
 
 export interface RuleTransfer {
@@ -68,7 +68,7 @@ interface Result {
 export interface HandoverDeps {
   readonly journal: Journal
   readonly rules: RuleTransfer
-  readonly link: Pick<HostLink, 'use' | 'chosen'>
+  readonly link: Pick<HostConnection, 'use' | 'chosen'>
   readonly heartbeat: Pick<Heartbeats, 'url' | 'remove'>
 }
 
@@ -100,7 +100,7 @@ export class Handovers {
   /** Can be canceled through `remoteHost` until the journal is written. */
   async start(
     operationId: string,
-    far: FarHost,
+    remoteHost: RemoteHost,
     {
       connectionId,
       ruleIds,
@@ -108,18 +108,18 @@ export class Handovers {
     }: Omit<HandoverState, 'host' | 'rules'> & { connectionId: string; ruleIds: readonly string[] },
   ): Promise<Result> {
     const { journal, rules } = this.#deps
-    const { rules: remote } = await readRules(far.client, options.remoteId)
+    const { rules: remote } = await readRules(remoteHost.client, options.remoteId)
     const local = ruleIds.flatMap((id) => rules.find(id) ?? [])
     const entries = local.map((rule) => {
       // A copy that is turned off here must not turn off the one that the host runs.
       const replaces = remote.some(({ id, on }) => id === rule.id && (rule.on || !on))
       const wanted = describeWork({ ...rule, actions: renameDestinations(rule, options.destinations) })
-      const twin = remote.find(
+      const duplicate = remote.find(
         (other) => !other.fromLabels && (other.on || !rule.on) && describeWork(other) === wanted,
       )
-      return { id: rule.id, wasOn: rule.on, replaces, ...(!replaces && twin && { twinId: twin.id }) }
+      return { id: rule.id, wasOn: rule.on, replaces, ...(!replaces && duplicate && { twinId: duplicate.id }) }
     })
-    const state = { ...options, host: far.name, rules: entries }
+    const state = { ...options, host: remoteHost.name, rules: entries }
     journal.setRecovery(operationId, state)
     for (const { id } of entries) rules.setEnabled(id, false)
     if (state.followsLabels) rules.followLabels(connectionId, false)
@@ -153,8 +153,8 @@ export class Handovers {
         journal.setRecovery(operationId, null)
         journal.forget(operationId)
       } else {
-        const why = isChosen && error !== null ? error : `${state.host} is no longer the always-on host.`
-        if (why !== state.error) journal.setRecovery(operationId, { ...state, error: why })
+        const reason = isChosen && error !== null ? error : `${state.host} is no longer the always-on host.`
+        if (reason !== state.error) journal.setRecovery(operationId, { ...state, error: reason })
       }
       return []
     })
@@ -170,7 +170,7 @@ export class Handovers {
     ]
     return names.length === 0
       ? `${state.host} has not confirmed the move`
-      : `${state.host} has not confirmed these rules, which were turned off here: ${listed(names, 5)}`
+      : `${state.host} has not confirmed these rules, which were turned off here: ${formatList(names, 5)}`
   }
 
   failures(connectionId: string): Failure[] {
@@ -201,28 +201,28 @@ export class Handovers {
     const { journal, link } = this.#deps
     const { operationId, state } = handover
     try {
-      const result = await link.use((far) => {
-        if (far.name === state.host) return this.#transfer(handover, withDeadline(far, REQUEST_TIMEOUT_MS))
+      const result = await link.use((remoteHost) => {
+        if (remoteHost.name === state.host) return this.#transfer(handover, withDeadline(remoteHost, REQUEST_TIMEOUT_MS))
         throw new AppError('engine.conflict', `${state.host} is no longer the always-on host.`)
       })
       journal.setRecovery(operationId, null)
       return result
     } catch (error) {
-      const why = error instanceof AppError ? error.message : 'The handover failed unexpectedly.'
-      journal.setRecovery(operationId, { ...state, error: why })
+      const reason = error instanceof AppError ? error.message : 'The handover failed unexpectedly.'
+      journal.setRecovery(operationId, { ...state, error: reason })
       throw error
     }
   }
 
   /** Safe to repeat from any point. */
-  async #transfer({ connectionId, state }: Handover, { client, name: host }: FarHost): Promise<Result> {
+  async #transfer({ connectionId, state }: Handover, { client, name: host }: RemoteHost): Promise<Result> {
     const { rules, heartbeat } = this.#deps
     const { remoteId } = state
-    const refusals = new Map<string, string>()
+    const rejections = new Map<string, string>()
     const attempt = (key: string, request: Promise<unknown>): Promise<unknown> =>
       request.catch((error: unknown) => {
         if (!(error instanceof AppError) || isInterruption(error)) throw error
-        refusals.set(key, error.message)
+        rejections.set(key, error.message)
       })
     const readRemote = async () => {
       const current = await readRules(client, remoteId)
@@ -235,15 +235,15 @@ export class Handovers {
       // A rule that is on again was kept here by the user, or the process died before turning it off.
       if (moved === null || moved.rule.on || (before.byId.has(id) && !replaces)) continue
       if (rules.isRunning(id))
-        refusals.set(id, 'It is currently running. Repeat the move when it has finished.')
+        rejections.set(id, 'It is currently running. Repeat the move when it has finished.')
       else if (twinId === undefined) {
         const actions = renameDestinations(moved.rule, state.destinations)
         const rule = { ...moved.rule, connectionId: remoteId, on: wasOn, actions }
         await attempt(id, client.alwaysOn.takeRule({ ...moved, rule }))
       } else {
-        const twin = before.byId.get(twinId)?.actions ?? []
-        const actions = withRejectedImages(twin, moved.rule.actions)
-        if (stable(actions) !== stable(twin))
+        const duplicate = before.byId.get(twinId)?.actions ?? []
+        const actions = withRejectedImages(duplicate, moved.rule.actions)
+        if (stableStringify(actions) !== stableStringify(duplicate))
           await attempt(id, client.automation.change({ id: twinId, to: { actions } }))
       }
     }
@@ -256,35 +256,35 @@ export class Handovers {
     const after = await readRemote()
     const hasHeartbeat = url !== null && (await client.alwaysOn.urlDigests()).heartbeat === digestUrl(url)
     const problems: string[] = []
-    const staysHere = (what: string, key: string): void =>
-      void problems.push(`${what} stays here. ${refusals.get(key) ?? `${host} did not confirm it.`}`)
+    const reportNotMoved = (what: string, key: string): void =>
+      void problems.push(`${what} stays here. ${rejections.get(key) ?? `${host} did not confirm it.`}`)
     let moved = 0
     for (const { id, wasOn, twinId } of state.rules) {
       const local = rules.find(id)
       if (local === null) continue
       const remote = after.byId.get(twinId ?? id)
       const mustRun = wasOn || local.on
-      if (remote !== undefined && !refusals.has(id) && (remote.on || !mustRun)) {
+      if (remote !== undefined && !rejections.has(id) && (remote.on || !mustRun)) {
         rules.remove(id)
         moved += 1
       } else {
         rules.setEnabled(id, mustRun && remote?.on !== true)
-        staysHere(`“${local.name}”`, id)
+        reportNotMoved(`“${local.name}”`, id)
       }
     }
     if (state.followsLabels) {
       rules.followLabels(connectionId, !after.followsLabels)
-      if (!after.followsLabels) staysHere('Following autoscaler labels', 'labels')
+      if (!after.followsLabels) reportNotMoved('Following autoscaler labels', 'labels')
     }
     if (hasHeartbeat) heartbeat.remove()
-    else if (url !== null) staysHere('The heartbeat', 'heartbeat')
+    else if (url !== null) reportNotMoved('The heartbeat', 'heartbeat')
     return { moved, problems }
   }
 }
 
 /** A key that is equal for rules with the same trigger and actions, ignoring their names and remembered state. */
 const describeWork = ({ when, actions }: AutomationRule): string =>
-  stable([
+  stableStringify([
     when,
     actions.map((action) =>
       // With `newest`, the image is only the tag that the service had when the rule was saved.
@@ -295,8 +295,8 @@ const describeWork = ({ when, actions }: AutomationRule): string =>
   ])
 
 /** The rule that takes over must not retry an image that was rolled back here. */
-const withRejectedImages = (twin: AutomationRule['actions'], local: AutomationRule['actions']) =>
-  twin.map((action, index) => {
+const withRejectedImages = (duplicate: AutomationRule['actions'], local: AutomationRule['actions']) =>
+  duplicate.map((action, index) => {
     const source = local[index]
     if (action.kind !== 'service.image' || source?.kind !== 'service.image' || !source.except?.length)
       return action

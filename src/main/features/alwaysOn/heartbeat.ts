@@ -26,12 +26,12 @@ export class Heartbeats {
 
   url(): string | null {
     const current = this.#document.read()
-    return current && this.#core.store.secrets.one(owners.heartbeat(current.id))
+    return current && this.#core.store.secrets.get(owners.heartbeat(current.id))
   }
 
   remove(): void {
     this.#document.write(null)
-    this.#core.store.secrets.forgetFamily(owners.heartbeat(''))
+    this.#core.store.secrets.forgetByPrefix(owners.heartbeat(''))
   }
 
   /** Call every few seconds, and only in the process that runs the rules. */
@@ -73,7 +73,7 @@ export class Heartbeats {
       get: async () => heartbeat.nullable().parse(this.#document.read()),
       set: async ({ url }, { caller }) => {
         const id = randomUUID()
-        await secrets.keep(owners.heartbeat(id), 0, url)
+        await secrets.save(owners.heartbeat(id), 0, url)
         const previous = this.#document.read()
         const next = { host: new URL(url).host, last: null, failures: 0 }
         this.#document.write({ ...next, id })
@@ -103,7 +103,7 @@ export class Heartbeats {
   /** @returns null if the heartbeat was removed or replaced during the request */
   async #send(id: string): Promise<Heartbeat | null> {
     const { deps, store, work } = this.#core
-    const url = store.secrets.one(owners.heartbeat(id))
+    const url = store.secrets.get(owners.heartbeat(id))
     const error =
       url === null
         ? 'Its URL is not available to the Swarmdeck that runs the rules. Enter it again there.'

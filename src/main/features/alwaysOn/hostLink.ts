@@ -6,30 +6,30 @@ import { endpoint as anyEndpoint, type Endpoint } from '../../../shared/model/co
 import type { Host } from '../../core/hosts/host.ts'
 import type { Core } from '../../core/core.ts'
 import { shuttingDown } from '../../core/jobs/runningWork.ts'
-import { inStore } from '../../core/store/database.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
 import { splitEndpoint, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { reachFarHost, withDeadline, type FarHost } from './farHost.ts'
+import { connectRemoteHost, withDeadline, type RemoteHost } from './farHost.ts'
 
-interface Chosen {
+interface ConfiguredHost {
   readonly name: string
   readonly endpoint: Endpoint
 }
 interface Connected {
   readonly host: Pick<Host, 'address' | 'close'>
-  readonly far: FarHost
+  readonly remote: RemoteHost
 }
 
 const row = z.object({ name: z.string(), endpoint: z.string() })
 const CONNECT_TIMEOUT_MS = 30_000
 const STATUS_TIMEOUT_MS = 8_000
 
-export async function readStatus(far: FarHost): Promise<NonNullable<AlwaysOnHost['running']>> {
-  const { version, since } = await withDeadline(far, STATUS_TIMEOUT_MS).client.app.info()
+export async function readStatus(remote: RemoteHost): Promise<NonNullable<AlwaysOnHost['running']>> {
+  const { version, since } = await withDeadline(remote, STATUS_TIMEOUT_MS).client.app.info()
   return { version, since }
 }
 
-export class HostLink {
+export class HostConnection {
   readonly #core: Pick<Core, 'deps' | 'store' | 'openHost'>
   #connected: Promise<Connected> | null = null
   #isDisposed = false
@@ -38,8 +38,8 @@ export class HostLink {
     this.#core = core
   }
 
-  chosen(): Chosen | null {
-    return inStore('read the always-on host', () => {
+  chosen(): ConfiguredHost | null {
+    return withStoreErrors('read the always-on host', () => {
       const found = this.#core.store.database.prepare('SELECT name, endpoint FROM always_on_host').get()
       if (found === undefined) return null
       const { name, endpoint } = row.parse(found)
@@ -48,7 +48,7 @@ export class HostLink {
   }
 
   /** Errors: `engine.notFound` */
-  require(): Chosen {
+  require(): ConfiguredHost {
     const chosen = this.chosen()
     if (chosen !== null) return chosen
     throw new AppError('engine.notFound', 'No always-on host is configured.', {
@@ -57,22 +57,22 @@ export class HostLink {
   }
 
   /** Runs `task` a second time if an open connection turns out to be broken. Errors: see `require` and `connect`. */
-  async use<T>(task: (far: FarHost) => Promise<T>): Promise<T> {
+  async use<T>(task: (remote: RemoteHost) => Promise<T>): Promise<T> {
     for (let isRetry = false; ; isRetry = true) {
       if (this.#isDisposed) throw shuttingDown()
       // The host may have been changed or forgotten since the first attempt.
       const { endpoint } = this.require()
       const wasOpen = this.#connected !== null
-      const secrets = this.#core.store.secrets.of(owners.alwaysOn, endpoint)
+      const secrets = this.#core.store.secrets.forEndpoint(owners.alwaysOn, endpoint)
       const used = (this.#connected ??= this.connect(endpoint, secrets))
       // Another caller may have opened the next connection already.
       const drop = () => (this.#connected === used ? this.close() : undefined)
-      const { far } = await used.catch(async (error: unknown) => {
+      const { remote } = await used.catch(async (error: unknown) => {
         await drop()
         throw error
       })
       try {
-        return await task(far)
+        return await task(remote)
       } catch (error) {
         const isBroken = !(error instanceof AppError) || error.code === 'rpc.disconnected'
         if (isBroken) await drop()
@@ -82,13 +82,13 @@ export class HostLink {
   }
 
   /** Errors: `host.otherVersion` */
-  async requireSameVersion(far: FarHost): Promise<FarHost> {
-    const { version } = await readStatus(far)
-    const own = this.#core.deps.version
-    if (version === own) return far
+  async requireSameVersion(remote: RemoteHost): Promise<RemoteHost> {
+    const { version } = await readStatus(remote)
+    const localVersion = this.#core.deps.version
+    if (version === localVersion) return remote
     throw new AppError(
       'host.otherVersion',
-      `${far.name} runs Swarmdeck ${version}, but this computer runs ${own}.`,
+      `${remote.name} runs Swarmdeck ${version}, but this computer runs ${localVersion}.`,
     )
   }
 
@@ -97,7 +97,7 @@ export class HostLink {
     const host = this.#core.openHost(endpoint, secrets)
     const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
     try {
-      return { host, far: await reachFarHost(host, signal) }
+      return { host, remote: await connectRemoteHost(host, signal) }
     } catch (error) {
       await host.close()
       if (!signal.aborted) throw error
@@ -106,10 +106,10 @@ export class HostLink {
   }
 
   /** Saves the host only after it has responded. */
-  async attach(given: Endpoint): Promise<AlwaysOnHost> {
+  async attach(input: Endpoint): Promise<AlwaysOnHost> {
     const { database, secrets } = this.#core.store
-    const { endpoint, hops, sudo } = splitEndpoint(given)
-    const known = secrets.of(owners.alwaysOn, endpoint)
+    const { endpoint, hops, sudo } = splitEndpoint(input)
+    const known = secrets.forEndpoint(owners.alwaysOn, endpoint)
     const isSame = JSON.stringify(this.chosen()?.endpoint) === JSON.stringify(endpoint)
     const credentials = {
       hops: hops.map((secret, hop) => secret ?? (isSame ? (known.hops[hop] ?? null) : null)),
@@ -118,20 +118,20 @@ export class HostLink {
     const next = await this.connect(endpoint, credentials)
     await this.close()
     this.#connected = Promise.resolve(next)
-    const { name } = next.far
-    inStore('save the always-on host', () =>
+    const { name } = next.remote
+    withStoreErrors('save the always-on host', () =>
       database
         .prepare('INSERT OR REPLACE INTO always_on_host VALUES (1, ?, ?)')
         .run(name, JSON.stringify(endpoint)),
     )
     secrets.forgetAll(owners.alwaysOn)
-    await secrets.keepAll(owners.alwaysOn, credentials)
-    return { name, address: next.host.address, endpoint, running: await readStatus(next.far), error: null }
+    await secrets.saveAll(owners.alwaysOn, credentials)
+    return { name, address: next.host.address, endpoint, running: await readStatus(next.remote), error: null }
   }
 
   async detach(): Promise<void> {
     const { database, secrets } = this.#core.store
-    inStore('forget the always-on host', () => database.prepare('DELETE FROM always_on_host').run())
+    withStoreErrors('forget the always-on host', () => database.prepare('DELETE FROM always_on_host').run())
     secrets.forgetAll(owners.alwaysOn)
     await this.close()
   }
@@ -145,7 +145,7 @@ export class HostLink {
     const before = this.#connected
     this.#connected = null
     const open = await before?.catch(() => null)
-    open?.far.close()
+    open?.remote.close()
     await open?.host.close()
   }
 }

@@ -15,11 +15,11 @@ import { alwaysOnActions, Moves } from './actions.ts'
 import { withDeadline } from './farHost.ts'
 import { Handovers, type HandoverDeps } from './handover.ts'
 import { Heartbeats } from './heartbeat.ts'
-import { HostLink, readStatus } from './hostLink.ts'
-import type { MoveParts } from './move.ts'
+import { HostConnection, readStatus } from './hostLink.ts'
+import type { MoveDeps } from './move.ts'
 import { planMove } from './movePlan.ts'
 import { Relay } from './relay.ts'
-import { takeHandlers } from './takeHandlers.ts'
+import { receiveHandlers } from './takeHandlers.ts'
 import { DowntimeWatch, HostWatch } from './watchers.ts'
 import type { AlwaysOnTools } from './tools.ts'
 
@@ -31,70 +31,70 @@ const PLAN_TIMEOUT_MS = 60_000
 const RESUME_RETRY_DELAY_MS = 5 * 60_000
 
 interface AlwaysOnFeatureDeps
-  extends Pick<MoveParts, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
+  extends Pick<MoveDeps, 'stacks' | 'keptLogin'>, Pick<HandoverDeps, 'journal' | 'rules'> {
   /** A client of this process. */
-  readonly own: () => Client
-  readonly adoptLogin: Registries['adopt']
+  readonly localClient: () => Client
+  readonly adoptCredentials: Registries['adopt']
   readonly run: RunAction
 }
 
 export function createAlwaysOnFeature(
   core: Core,
-  { own, stacks, keptLogin, adoptLogin, journal, rules, run }: AlwaysOnFeatureDeps,
+  { localClient, stacks, savedCredentials, adoptCredentials, journal, rules, run }: AlwaysOnFeatureDeps,
 ) {
   const { deps, store, openHost, wake, work } = core
   // Set by systemd for the main process of a service.
   const isService = deps.host === 'browser' && deps.env['SYSTEMD_EXEC_PID'] === String(process.pid)
   const relay = new Relay()
-  const link = new HostLink(core)
+  const hostConnection = new HostConnection(core)
   const heartbeat = new Heartbeats(core)
-  const hostWatch = new HostWatch(link)
+  const hostWatch = new HostWatch(hostConnection)
   const downtime = new DowntimeWatch(store.database, deps.host === 'browser', Date.now())
-  const handovers = new Handovers({ journal, rules, link, heartbeat })
-  const parts = (): MoveParts => ({ ...core, stacks, keptLogin, own: own(), heartbeat, handovers })
-  const moves = new Moves(link, parts)
+  const handovers = new Handovers({ journal, rules, link: hostConnection, heartbeat })
+  const getMoveDeps = (): MoveDeps => ({ ...core, stacks, savedCredentials, localClient: localClient(), heartbeat, handovers })
+  const moves = new Moves(hostConnection, getMoveDeps)
   const resumedAt = new Map<string, number>()
 
-  const wireTo = async (name: string) => {
+  const openTransportTo = async (name: string) => {
     // The UI works only with the API of its own version.
-    if (link.chosen()?.name === name)
-      return link.use(async (far) => (await link.requireSameVersion(far)).wire())
+    if (hostConnection.chosen()?.name === name)
+      return hostConnection.use(async (remote) => (await hostConnection.requireSameVersion(remote)).openTransport())
     throw new AppError('engine.notFound', `${name} is no longer the always-on host.`, {
       hint: 'Choose it again in the settings on this computer.',
     })
   }
 
   const handlers: Handlers['alwaysOn'] = {
-    ...takeHandlers({ ...core, stacks, adoptLogin, rules, heartbeat, own }),
+    ...receiveHandlers({ ...core, stacks, adoptCredentials, rules, heartbeat, localClient }),
     get: async () => {
-      const known = link.chosen()
-      if (known === null) return null
-      const { name, endpoint } = known
+      const configured = hostConnection.chosen()
+      if (configured === null) return null
+      const { name, endpoint } = configured
       const address = openHost(endpoint, { hops: [] }).address
       try {
-        return { name, address, endpoint, running: await link.use(readStatus), error: null }
+        return { name, address, endpoint, running: await hostConnection.use(readStatus), error: null }
       } catch (error) {
         return { name, address, endpoint, running: null, error: asAppError(error, name).toData() }
       }
     },
     attach: async ({ endpoint }) => {
-      const attached = await link.attach(endpoint)
+      const attached = await hostConnection.attach(endpoint)
       hostWatch.reset()
       return attached
     },
     detach: async () => {
-      await link.detach()
+      await hostConnection.detach()
       hostWatch.reset()
     },
-    wire: ({ name }, { signal }) => relay.carry(() => wireTo(name), signal),
+    wire: ({ name }, { signal }) => relay.forward(() => openTransportTo(name), signal),
     send: async ({ id, frame }) => relay.send(id, frame),
-    open: () => link.use(async ({ pages }) => openInBrowser(pages)),
+    open: () => hostConnection.use(async ({ uiUrl }) => openInBrowser(uiUrl)),
     plan: (_, { signal }) =>
-      link.use(async (host) => {
-        const far = withDeadline(await link.requireSameVersion(host), PLAN_TIMEOUT_MS, signal)
-        const there = await far.client.connections.list()
-        const all = (await own().connections.list()).filter(({ demo }) => !demo)
-        return Promise.all(all.map(async (each) => (await planMove(each, far, there, parts())).plan))
+      hostConnection.use(async (host) => {
+        const remote = withDeadline(await hostConnection.requireSameVersion(host), PLAN_TIMEOUT_MS, signal)
+        const remoteConnections = await remote.client.connections.list()
+        const all = (await localClient().connections.list()).filter(({ demo }) => !demo)
+        return Promise.all(all.map(async (each) => (await planMove(each, remote, remoteConnections, getMoveDeps())).plan))
       }),
   }
 
@@ -157,10 +157,10 @@ export function createAlwaysOnFeature(
     /** Where rules run. */
     machine: () => {
       if (isService) return { name: hostname(), here: true }
-      const known = link.chosen()
+      const configured = hostConnection.chosen()
       const status = hostWatch.status()
-      return known && { name: known.name, here: false, ...(status && { reachable: status.error === null }) }
+      return configured && { name: configured.name, here: false, ...(status && { reachable: status.error === null }) }
     },
-    close: () => void link.dispose(),
+    close: () => void hostConnection.dispose(),
   }
 }

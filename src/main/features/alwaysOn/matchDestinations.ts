@@ -1,6 +1,6 @@
 // Finds the always-on host's equivalent of each backup destination. It compares locations, because names can differ or clash.
-import { stable } from '../../../shared/util/json.ts'
-import type { BackupDestination, BackupPlace } from '../../../shared/model/backupDestination.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
+import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
 
 export interface DestinationMatch {
   readonly destination: BackupDestination
@@ -16,12 +16,12 @@ const LOOPBACK = /^(?:localhost|127\.[\d.]+|\[?::1\]?)$/i
 export const isLoopbackUrl = (url: string): boolean => LOOPBACK.test(URL.parse(url)?.hostname ?? '')
 
 /** @returns null for a location that means something else on another machine */
-function locationOf(place: BackupPlace): string | null {
+function locationOf(place: BackupLocation): string | null {
   if (place.kind === 's3') {
     const url = URL.parse(place.url)
     return url === null || LOOPBACK.test(url.hostname)
       ? null
-      : stable([url.origin, place.bucket, place.folder])
+      : stableStringify([url.origin, place.bucket, place.folder])
   }
   if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return null
   const hops = [...place.endpoint.jump, place.endpoint]
@@ -29,12 +29,12 @@ function locationOf(place: BackupPlace): string | null {
   // Only a path below the home folder depends on the user.
   const user = place.path.startsWith('~') ? place.endpoint.user : ''
   const route = hops.map(({ host, port }) => [host.toLowerCase(), port])
-  return stable([route, user, place.path.replace(/\/+$/, '')])
+  return stableStringify([route, user, place.path.replace(/\/+$/, '')])
 }
 
 /** @param local each destination, and its location with this computer's SSH aliases resolved */
 export function matchDestinations(
-  local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupPlace }>,
+  local: ReadonlyArray<{ readonly destination: BackupDestination; readonly resolved: BackupLocation }>,
   remote: readonly BackupDestination[],
 ): DestinationMatch[] {
   const remoteNames = new Set(remote.map(({ name }) => name))

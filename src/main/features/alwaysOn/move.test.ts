@@ -7,11 +7,11 @@ import { backupDestination, type BackupDestination } from '../../../shared/model
 import type { Connection } from '../../../shared/model/connection.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
+import { runSteps } from '../../core/actions/steps.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
 import { keychain, testApp, type TestApp } from '../../../testing/appFixture.ts'
-import { automationBook } from '../automation/automationBook.ts'
+import { createRuleStore } from '../automation/automationBook.ts'
 import { ruleTransfer } from '../automation/ruleTransfer.ts'
 import { openCore } from '../../core/core.ts'
 import { revisionTable } from '../stacks/revisionTable.ts'
@@ -37,7 +37,7 @@ interface Side {
 }
 
 describe('moving a cluster', () => {
-  let here: Side
+  let local: Side
   let host: Side
   let core: Awaited<ReturnType<typeof openCore>>
   /** The swarm that the host's connection test finds. */
@@ -76,8 +76,8 @@ describe('moving a cluster', () => {
 
   beforeEach(async () => {
     tested = 'swarm-a'
-    ;[here, host] = await Promise.all([openSide(), openSide()])
-    const { home } = here.app
+    ;[local, host] = await Promise.all([openSide(), openSide()])
+    const { home } = local.app
     core = await openCore(
       {
         host: 'browser',
@@ -96,34 +96,34 @@ describe('moving a cluster', () => {
   afterEach(async () => {
     await core.close()
     core.store.close()
-    await Promise.all([here.app.close(), host.app.close()])
+    await Promise.all([local.app.close(), host.app.close()])
   })
 
   /** @returns the problems of the failed steps */
   async function move(remote = host.connection): Promise<string[]> {
     const connections = { ...host.client.connections, list: async () => [remote] }
-    const far = fakeHost({ ...host.client, connections })
+    const remoteHost = fakeHost({ ...host.client, connections })
     const heartbeat = { url: () => null, remove: () => {} }
     const handovers = new Handovers({
       journal: { setRecovery: () => {}, recoveries: () => [], forget: () => {} },
       rules: ruleTransfer(core.store.database),
-      link: { use: (task) => task(far), chosen: () => null },
+      link: { use: (task) => task(remoteHost), chosen: () => null },
       heartbeat,
     })
     const parts = {
       ...core,
-      own: here.client,
+      own: local.client,
       stacks: { ...toolsWith({}).stacks, revisions: revisionTable(core.store.database) },
       keptLogin: () => null,
       heartbeat,
       handovers,
     }
-    const { signal } = here.app.context
+    const { signal } = local.app.context
     const options = { heartbeat: true, operationId: () => 'move', signal }
-    const { steps, closing } = await prepareMove(here.connection, far, parts, options)
+    const { steps, closing } = await prepareMove(local.connection, remoteHost, parts, options)
     const tools = { engine: vi.fn(), state: vi.fn() }
     let problems: string[] = []
-    for await (const seen of takeSteps(steps, closing, tools, signal))
+    for await (const seen of runSteps(steps, closing, tools, signal))
       problems = seen.steps.flatMap(({ state, detail }) => (state === 'failed' ? detail : []))
     return problems
   }
@@ -141,30 +141,30 @@ describe('moving a cluster', () => {
   }
 
   it('keeps the id of a rule, and uses the destination with the same location', async () => {
-    here.destinations.push(s3('backups', 'vault'))
+    local.destinations.push(s3('backups', 'vault'))
     host.destinations.push(folder('backups'), s3('offsite', 'vault'))
-    const { id } = await addRule(here)
+    const { id } = await addRule(local)
     expect(await move()).toEqual([])
     expect(await rulesOf(host)).toMatchObject([{ id, on: true, actions: [{ destination: 'offsite' }] }])
-    expect(await rulesOf(here)).toEqual([])
+    expect(await rulesOf(local)).toEqual([])
     expect(host.destinations).toHaveLength(2)
   })
 
   it('adds a destination under a free name if its name points elsewhere on the host', async () => {
-    here.destinations.push(s3('backups', 'vault'))
+    local.destinations.push(s3('backups', 'vault'))
     host.destinations.push(folder('backups'))
-    await addRule(here)
+    await addRule(local)
     expect(await move()).toEqual([])
     expect(host.destinations).toEqual([folder('backups'), s3('backups-2', 'vault')])
     expect(await rulesOf(host)).toMatchObject([{ actions: [{ destination: 'backups-2' }] }])
   })
 
   it('refuses another swarm at the same address', async () => {
-    await addRule(here)
+    await addRule(local)
     await expect(move({ ...host.connection, swarmId: 'swarm-b' })).rejects.toMatchObject({
       code: 'input.invalid',
     })
-    expect([(await rulesOf(here)).length, (await rulesOf(host)).length]).toEqual([1, 0])
+    expect([(await rulesOf(local)).length, (await rulesOf(host)).length]).toEqual([1, 0])
   })
 
   it.each([
@@ -172,27 +172,27 @@ describe('moving a cluster', () => {
     ['finds another swarm', 'swarm-b', 'engine.conflict'],
   ])('keeps the rules here if the connection test %s', async (_, result, code) => {
     tested = result
-    await addRule(here)
+    await addRule(local)
     await expect(move()).rejects.toMatchObject({ code })
-    expect([(await rulesOf(here)).length, (await rulesOf(host)).length]).toEqual([1, 0])
+    expect([(await rulesOf(local)).length, (await rulesOf(host)).length]).toEqual([1, 0])
   })
 
   it.each([true, false])(
     'leaves exactly one active rule if the host has a duplicate with on=%s',
     async (on) => {
       await addRule(host, on)
-      await addRule(here)
+      await addRule(local)
       expect(await move()).toEqual([])
       expect((await rulesOf(host)).filter((rule) => rule.on)).toHaveLength(1)
-      expect(await rulesOf(here)).toEqual([])
+      expect(await rulesOf(local)).toEqual([])
     },
   )
 
   it('keeps a rule enabled here if the host refuses it', async () => {
-    const { id } = await addRule(here)
+    const { id } = await addRule(local)
     await host.client.connections.update({ id: host.connection.id, readOnly: true })
     expect(await move()).toHaveLength(1)
-    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ id, on: true }], []])
+    expect([await rulesOf(local), await rulesOf(host)]).toMatchObject([[{ id, on: true }], []])
   })
 
   it.each([
@@ -202,27 +202,27 @@ describe('moving a cluster', () => {
     const { app, client, connection } = host
     const clusters = isLimited ? [connection.id] : null
     const { token } = await client.people.add(personDraft.parse({ name: 'ann', role, clusters }))
-    const caller = { via: 'browser', ...app.people.enter(token, 'a test', () => {})!.caller } as const
-    const moved = { rule: { ...(await addRule(here)), connectionId: connection.id }, nextAt: null, runs: [] }
+    const caller = { via: 'browser', ...app.people.authenticate(token, 'a test', () => {})!.caller } as const
+    const moved = { rule: { ...(await addRule(local)), connectionId: connection.id }, nextAt: null, runs: [] }
     await expect(localClient(contract, app.handlers, caller).alwaysOn.takeRule(moved)).rejects.toMatchObject({
       code: 'access.denied',
     })
   })
 
   it('keeps a rule here while it is running', async () => {
-    const rule = await addRule(here)
-    automationBook(core.store.database).begin(rule, { trigger: 'manual', why: '' }, null)
+    const rule = await addRule(local)
+    createRuleStore(core.store.database).startRun(rule, { trigger: 'manual', why: '' }, null)
     expect(await move()).toHaveLength(1)
-    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
+    expect([await rulesOf(local), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
   })
 
   it('moves the state and runs of a rule, but not its token', async () => {
-    const book = automationBook(core.store.database)
-    const rule = { ...(await addRule(here)), tokenId: 'token-of-this-computer' }
+    const ruleStore = createRuleStore(core.store.database)
+    const rule = { ...(await addRule(local)), tokenId: 'token-of-this-computer' }
     const due = new Date('2026-01-01T03:00:00Z')
-    book.save(rule, due)
+    ruleStore.save(rule, due)
     for (const commit of ['aaa', 'bbb'])
-      book.begin(rule, { trigger: 'commit', why: '', commit }, due, {
+      ruleStore.startRun(rule, { trigger: 'commit', why: '', commit }, due, {
         outcome: 'failed',
         detail: '',
         log: [],
@@ -245,9 +245,9 @@ describe('moving a cluster', () => {
           actions: [{ kind: 'service.image', service: 'web', image, newest: 'patch', except }],
         })
       if (hasTwin) await add(host, 'web:1.0.2', [])
-      await add(here, 'web:1.0.0', ['web:1.0.1'])
+      await add(local, 'web:1.0.0', ['web:1.0.1'])
       expect(await move()).toEqual([])
-      expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([
+      expect([await rulesOf(local), await rulesOf(host)]).toMatchObject([
         [],
         [{ actions: [{ except: ['web:1.0.1'] }] }],
       ])
@@ -257,7 +257,7 @@ describe('moving a cluster', () => {
   it.each([true, false])(
     'keeps a rule enabled if both sides have it and only one has it on; on locally: %s',
     async (on) => {
-      const rule = await addRule(here, on)
+      const rule = await addRule(local, on)
       await host.client.automation.add({
         ...rule,
         keepId: rule.id,
@@ -265,12 +265,12 @@ describe('moving a cluster', () => {
         on: !on,
       })
       expect(await move()).toEqual([])
-      expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[], [{ id: rule.id, on: true }]])
+      expect([await rulesOf(local), await rulesOf(host)]).toMatchObject([[], [{ id: rule.id, on: true }]])
     },
   )
 
   it('keeps a rule here that a custom alert about the host triggers', async () => {
-    const { client, connection } = here
+    const { client, connection } = local
     const builtIn = (await client.alerts.rules()).rules.find(({ id }) => id === 'host')!
     await client.alerts.saveRule({ ...builtIn, id: 'custom', minutes: 30 })
     await client.automation.add({
@@ -281,7 +281,7 @@ describe('moving a cluster', () => {
       actions: [{ kind: 'service.restart', service: 'web' }],
     })
     expect(await move()).toEqual([])
-    expect([await rulesOf(here), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
+    expect([await rulesOf(local), await rulesOf(host)]).toMatchObject([[{ on: true }], []])
   })
 })
 

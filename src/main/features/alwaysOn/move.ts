@@ -4,26 +4,26 @@ import { AppError } from '../../../shared/errors.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { counted } from '../../core/actions/consequence.ts'
-import type { Closing, Outcome, Step } from '../../core/actions/steps.ts'
-import { each as several } from '../../core/jobs/several.ts'
-import { isInterruption, withDeadline, type FarHost } from './farHost.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
+import type { StepsSummary, Outcome, Step } from '../../core/actions/steps.ts'
+import { forEachConcurrent as several } from '../../core/jobs/several.ts'
+import { isInterruption, withDeadline, type RemoteHost } from './farHost.ts'
 import type { Handovers } from './handover.ts'
 import { moveAlerts } from './moveAlerts.ts'
-import { moveStacks, whyNotRead } from './moveStacks.ts'
-import { addDestination, farEndpoint, letIn, trusting, trustNodes } from './moveAccess.ts'
-import { followedBy, missingFor, planMove, usedBy, type PlanDeps } from './movePlan.ts'
+import { moveStacks, checkRepositoryAccess } from './moveStacks.ts'
+import { addDestination, toRemoteEndpoint, authorizeHostKey, withHostKeyTrust, trustNodes } from './moveAccess.ts'
+import { stacksDeployedBy, findMissingDestinations, planMove, destinationsUsedBy, type PlanDeps } from './movePlan.ts'
 
-export interface MoveParts extends PlanDeps {
+export interface MoveDeps extends PlanDeps {
   readonly handovers: Handovers
 }
 
 const REQUEST_TIMEOUT_MS = 60_000
-const atOnce = 4
+const MAX_PARALLEL_REPO_CHECKS = 4
 
 export interface Move {
   readonly steps: readonly Step[]
-  readonly closing: Closing
+  readonly closing: StepsSummary
 }
 
 /**
@@ -32,24 +32,24 @@ export interface Move {
  */
 export async function prepareMove(
   connection: Connection,
-  host: FarHost,
-  parts: MoveParts,
+  host: RemoteHost,
+  deps: MoveDeps,
   options: { readonly heartbeat: boolean; readonly operationId: () => string; readonly signal: AbortSignal },
 ): Promise<Move> {
-  const { own, store, handovers } = parts
+  const { localClient, store, handovers } = deps
   const swarmId =
     connection.swarmId ??
-    (await own.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
+    (await localClient.connections.test({ id: connection.id }, { signal: options.signal })).swarmId
   if (swarmId === null)
     throw new AppError('input.invalid', `${connection.name} is not connected to a swarm manager.`, {
       hint: 'Connect to a manager, then move again.',
     })
   const planning = withDeadline(host, REQUEST_TIMEOUT_MS, options.signal)
-  const there = await planning.client.connections.list()
-  const planned = await planMove({ ...connection, swarmId }, planning, there, parts)
+  const remoteConnections = await planning.client.connections.list()
+  const planned = await planMove({ ...connection, swarmId }, planning, remoteConnections, deps)
   if (planned.plan.obstacle !== null) throw new AppError('input.invalid', `${planned.plan.obstacle}.`)
 
-  let remoteId = planned.there?.id ?? ''
+  let remoteId = planned.remoteConnection?.id ?? ''
   let moving = planned.rules
   let moved = 0
   let problemCount = 0
@@ -57,98 +57,98 @@ export async function prepareMove(
     moving = moving.filter((rule) => !stays(rule))
   }
   /** @param run returns the problems that do not prevent later steps */
-  const step = (title: string, run: (far: FarHost, signal: AbortSignal) => Promise<string[]>): Step =>
+  const step = (title: string, run: (remote: RemoteHost, signal: AbortSignal) => Promise<string[]>): Step =>
     moveStep(title, async (signal) => {
       const problems = await run(withDeadline(host, REQUEST_TIMEOUT_MS, signal), signal)
       problemCount += problems.length
       return problems
     })
 
-  async function connect(far: FarHost, signal: AbortSignal): Promise<string[]> {
+  async function connect(remote: RemoteHost, signal: AbortSignal): Promise<string[]> {
     const verify = async (target: Parameters<Client['connections']['test']>[0]): Promise<void> => {
-      const tested = await trusting(() => far.client.connections.test(target), far, parts).catch(
+      const tested = await withHostKeyTrust(() => remote.client.connections.test(target), remote, deps).catch(
         (cause: unknown) => {
           if (isInterruption(cause)) throw cause
           throw new AppError(
             'connection.notConnected',
-            `${far.name} cannot reach the cluster: ${errorMessage(cause)}`,
+            `${remote.name} cannot reach the cluster: ${errorMessage(cause)}`,
             {
-              hint: `Correct the connection on ${far.name}, then move again.`,
+              hint: `Correct the connection on ${remote.name}, then move again.`,
               cause,
             },
           )
         },
       )
       if (tested.swarmId !== swarmId)
-        throw new AppError('engine.conflict', `From ${far.name}, this address points to another swarm.`, {
+        throw new AppError('engine.conflict', `From ${remote.name}, this address points to another swarm.`, {
           hint: 'Use a manager address that both machines share.',
         })
     }
     const { endpoint, name, readOnly } = connection
-    if (planned.there !== undefined || endpoint.kind !== 'ssh') {
+    if (planned.remoteConnection !== undefined || endpoint.kind !== 'ssh') {
       await verify({ id: remoteId })
       return []
     }
-    const secrets = store.secrets.of(connection.id, endpoint)
+    const secrets = store.secrets.forEndpoint(connection.id, endpoint)
     const limit = () => AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
     const problems =
-      planned.plan.logins.length > 0 ? await letIn(connection, planned.way, secrets, far, parts, limit()) : []
-    const draft = { name, readOnly, endpoint: farEndpoint(endpoint, planned.way, secrets) }
+      planned.plan.logins.length > 0 ? await authorizeHostKey(connection, planned.route, secrets, remote, deps, limit()) : []
+    const draft = { name, readOnly, endpoint: toRemoteEndpoint(endpoint, planned.route, secrets) }
     try {
       await verify(draft)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'connection.notConnected') throw error
       // An unreachable connection is saved, so that it can be corrected on the host.
-      await far.client.connections.add(draft)
+      await remote.client.connections.add(draft)
       const message = [error.message, ...problems].join('\n')
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
-    remoteId = (await far.client.connections.add(draft)).id
-    await trustNodes(remoteId, far, parts, limit())
+    remoteId = (await remote.client.connections.add(draft)).id
+    await trustNodes(remoteId, remote, deps, limit())
     return problems
   }
 
-  async function copyDestinations(far: FarHost): Promise<string[]> {
+  async function copyDestinations(remote: RemoteHost): Promise<string[]> {
     const problems: string[] = []
-    for (const match of missingFor(moving, planned.destinations))
-      await addDestination(match, far, parts).catch((error: unknown) => {
+    for (const match of findMissingDestinations(moving, planned.destinations))
+      await addDestination(match, remote, deps).catch((error: unknown) => {
         if (isInterruption(error)) throw error
-        keepHere((rule) => usedBy(rule, [match]).length > 0)
+        keepHere((rule) => destinationsUsedBy(rule, [match]).length > 0)
         problems.push(
-          `${far.name} cannot use ${match.destination.name}, so its rules stay here: ${errorMessage(error)}`,
+          `${remote.name} cannot use ${match.destination.name}, so its rules stay here: ${errorMessage(error)}`,
         )
       })
     return problems
   }
 
-  async function copyStacks(far: FarHost): Promise<string[]> {
-    const unmoved = await moveStacks(planned.stacks, remoteId, far, parts)
-    const unread = new Map<string, string>()
-    const followed = [...new Set(moving.flatMap(followedBy))].filter((stack) => !unmoved.has(stack))
-    await several(followed, atOnce, async (stack) => {
-      const why = await whyNotRead(stack, planned.stacks, far)
-      if (why !== null) unread.set(stack, why)
+  async function copyStacks(remote: RemoteHost): Promise<string[]> {
+    const unmoved = await moveStacks(planned.stacks, remoteId, remote, deps)
+    const unreadable = new Map<string, string>()
+    const followed = [...new Set(moving.flatMap(stacksDeployedBy))].filter((stack) => !unmoved.has(stack))
+    await several(followed, MAX_PARALLEL_REPO_CHECKS, async (stack) => {
+      const reason = await checkRepositoryAccess(stack, planned.stacks, remote)
+      if (reason !== null) unreadable.set(stack, reason)
     })
-    keepHere((rule) => followedBy(rule).some((stack) => unmoved.has(stack) || unread.has(stack)))
+    keepHere((rule) => stacksDeployedBy(rule).some((stack) => unmoved.has(stack) || unreadable.has(stack)))
     return [
-      ...[...unmoved].map(([stack, why]) => `${stack} and its rules stay here. ${why}`),
-      ...[...unread].map(([stack, why]) => `The rule that deploys ${stack} stays here. ${why}`),
+      ...[...unmoved].map(([stack, reason]) => `${stack} and its rules stay here. ${reason}`),
+      ...[...unreadable].map(([stack, reason]) => `The rule that deploys ${stack} stays here. ${reason}`),
     ]
   }
 
-  async function copyAlerts(far: FarHost): Promise<string[]> {
-    const disabled = await moveAlerts(planned.alerts, far)
+  async function copyAlerts(remote: RemoteHost): Promise<string[]> {
+    const disabled = await moveAlerts(planned.alerts, remote)
     const problems = moving.flatMap(({ name, when }) =>
       when.kind === 'alert' && disabled.has(when.rule)
-        ? `“${name}” stays here, because the alert rule that triggers it is turned off on ${far.name}.`
+        ? `“${name}” stays here, because the alert rule that triggers it is turned off on ${remote.name}.`
         : [],
     )
     keepHere(({ when }) => when.kind === 'alert' && disabled.has(when.rule))
     return problems
   }
 
-  async function handOver(far: FarHost): Promise<string[]> {
-    const result = await handovers.start(options.operationId(), far, {
+  async function handOver(remote: RemoteHost): Promise<string[]> {
+    const result = await handovers.start(options.operationId(), remote, {
       connectionId: connection.id,
       remoteId,
       ruleIds: moving.map(({ id }) => id),
@@ -162,7 +162,7 @@ export async function prepareMove(
     return result.problems
   }
 
-  const summary = (): string => `${counted(moved, 'rule')} moved to ${host.name}`
+  const summary = (): string => `${pluralize(moved, 'rule')} moved to ${host.name}`
   return {
     steps: [
       // A node that the host cannot log in to does not keep the cluster from working there.
@@ -180,8 +180,8 @@ export async function prepareMove(
       done: () =>
         problemCount === 0
           ? summary()
-          : { state: 'failed', detail: `${summary()}, with ${counted(problemCount, 'problem')}` },
-      standing: () =>
+          : { state: 'failed', detail: `${summary()}, with ${pluralize(problemCount, 'problem')}` },
+      describeState: () =>
         handovers.describe(connection.id) ?? (moved === 0 ? 'The rules stay on this computer' : summary()),
     },
   }
@@ -197,7 +197,7 @@ export const moveStep = (
   withProblems: 'done' | 'failed' = 'failed',
 ): Step => ({
   title,
-  async *take(_, signal) {
+  async *run(_, signal) {
     yield { detail: '' }
     return await run(signal).then(
       (problems): Outcome => ({

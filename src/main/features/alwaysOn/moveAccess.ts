@@ -1,9 +1,9 @@
 // Gives the always-on host access to a cluster and its backup destinations: endpoints, host keys and authorized keys.
 import { z } from 'zod'
-import { configuredWay, type WayHop } from '../../core/ssh/configuredWay.ts'
-import { hostKeyOf, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
+import { resolveSshRoute, type RouteHop } from '../../core/ssh/configuredWay.ts'
+import { parseHostKey, readHostKeyRecord } from '../../core/ssh/hostKeys.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupPlace } from '../../../shared/model/backupDestination.ts'
+import type { BackupLocation } from '../../../shared/model/backupDestination.ts'
 import type { Connection, SshAuth, SshEndpoint } from '../../../shared/model/connection.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Host } from '../../core/hosts/host.ts'
@@ -11,15 +11,15 @@ import type { Core } from '../../core/core.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import type { FarHost } from './farHost.ts'
+import type { RemoteHost } from './farHost.ts'
 import type { DestinationMatch } from './matchDestinations.ts'
-import type { StackParts } from './moveStacks.ts'
+import type { StackDeps } from './moveStacks.ts'
 
 export type AccessDeps = Pick<Core, 'linkDeps' | 'openHost' | 'nodeLinks'> &
-  Pick<StackParts, 'store' | 'clusters'>
+  Pick<StackDeps, 'store' | 'clusters'>
 
 /** Appends a key to the user's authorized_keys, unless it is already there. */
-const acceptKey = `
+const AUTHORIZE_KEY_SCRIPT = `
 umask 077
 key=$(cat)
 file=~/.ssh/authorized_keys
@@ -31,49 +31,49 @@ printf '%s\\n' "$key" >>"$file"
 const SYNC_TIMEOUT_MS = 15_000
 
 /** The location without this computer's SSH aliases and keys. */
-export async function remotePlace(
-  place: BackupPlace,
+export async function toRemoteLocation(
+  place: BackupLocation,
   secrets: EndpointSecrets,
   { linkDeps }: AccessDeps,
-): Promise<BackupPlace> {
+): Promise<BackupLocation> {
   if (place.kind !== 'ssh' || place.endpoint.kind !== 'ssh') return place
-  const way = await configuredWay(place.endpoint, linkDeps)
-  return { ...place, endpoint: farEndpoint(place.endpoint, way, secrets) }
+  const route = await resolveSshRoute(place.endpoint, linkDeps)
+  return { ...place, endpoint: toRemoteEndpoint(place.endpoint, route, secrets) }
 }
 
 /** The host tests the destination before saving it. An SSH destination must already accept the host's key. */
 export async function addDestination(
   { destination: { name, place, encrypted }, remoteName }: DestinationMatch,
-  far: FarHost,
-  parts: AccessDeps,
+  remote: RemoteHost,
+  deps: AccessDeps,
 ): Promise<void> {
-  const { secrets } = parts.store
+  const { secrets } = deps.store
   const owner = owners.destination(name)
-  const passphrase = secrets.one(owners.destinationPassphrase(name)) ?? undefined
+  const passphrase = secrets.get(owners.destinationPassphrase(name)) ?? undefined
   if (encrypted && passphrase === undefined)
     throw new AppError('input.invalid', 'Its passphrase is not stored on this computer.')
   const draft = { name: remoteName, place, passphrase, isNew: true }
-  const there =
+  const overrides =
     place.kind === 'ssh'
-      ? { place: await remotePlace(place, secrets.of(owner, place.endpoint), parts) }
-      : { secretKey: secrets.one(owner) ?? undefined }
-  await trusting(() => far.client.backups.saveDestination({ ...draft, ...there }), far, parts)
+      ? { place: await toRemoteLocation(place, secrets.forEndpoint(owner, place.endpoint), deps) }
+      : { secretKey: secrets.get(owner) ?? undefined }
+  await withHostKeyTrust(() => remote.client.backups.saveDestination({ ...draft, ...overrides }), remote, deps)
 }
 
 /** This computer's private keys are never copied, because the host has its own key. */
-export const isByKey = ({ kind }: SshAuth): boolean => kind === 'auto' || kind === 'agent' || kind === 'key'
+export const usesKeyAuth = ({ kind }: SshAuth): boolean => kind === 'auto' || kind === 'agent' || kind === 'key'
 
 /** The same route, without this computer's SSH aliases and keys. */
-export function farEndpoint(
+export function toRemoteEndpoint(
   endpoint: SshEndpoint,
-  way: readonly WayHop[],
+  route: readonly RouteHop[],
   secrets: EndpointSecrets,
 ): SshEndpoint {
-  const hops = way.map(({ hop, host, port, index }) => ({
+  const hops = route.map(({ hop, host, port, index }) => ({
     ...hop,
     host,
     port,
-    auth: isByKey(hop.auth)
+    auth: usesKeyAuth(hop.auth)
       ? ({ kind: 'auto' } as const)
       : hop.auth.kind === 'password'
         ? ({ kind: 'password', password: secrets.hops[index] ?? null } as const)
@@ -93,25 +93,25 @@ const unknownKey = z.object({
 })
 
 /** Makes the always-on host trust an unknown SSH host key if this computer already trusts it. */
-async function trustKnown(error: unknown, far: FarHost, { linkDeps }: AccessDeps): Promise<boolean> {
+async function trustIfKnownLocally(error: unknown, remote: RemoteHost, { linkDeps }: AccessDeps): Promise<boolean> {
   if (!(error instanceof AppError) || error.code !== 'ssh.hostKeyUnknown') return false
   const { data: at } = unknownKey.safeParse(error.details)
   if (at === undefined) return false
   const pinned = linkDeps.pinnedElsewhere?.(at.host, at.port) ?? []
   const record = await readHostKeyRecord(at, linkDeps, pinned)
-  const key = hostKeyOf(Buffer.from(at.key.split(' ')[1] ?? '', 'base64'))
+  const key = parseHostKey(Buffer.from(at.key.split(' ')[1] ?? '', 'base64'))
   if (record.verdict(key).kind !== 'known') return false
-  await far.client.connections.trustHostKey({ ...at, remember: 'app' })
+  await remote.client.connections.trustHostKey({ ...at, remember: 'app' })
   return true
 }
 
 /** Retries `attempt` after each unknown SSH host key along the route that can be trusted. */
-export async function trusting<T>(attempt: () => Promise<T>, far: FarHost, parts: AccessDeps): Promise<T> {
+export async function withHostKeyTrust<T>(attempt: () => Promise<T>, remote: RemoteHost, deps: AccessDeps): Promise<T> {
   for (;;) {
     try {
       return await attempt()
     } catch (error) {
-      if (!(await trustKnown(error, far, parts))) throw error
+      if (!(await trustIfKnownLocally(error, remote, deps))) throw error
     }
   }
 }
@@ -119,11 +119,11 @@ export async function trusting<T>(attempt: () => Promise<T>, far: FarHost, parts
 /** Trusts the SSH host keys of the other nodes. The user confirms any remaining keys on the host's Nodes page. */
 export async function trustNodes(
   connectionId: string,
-  far: FarHost,
-  parts: AccessDeps,
+  remote: RemoteHost,
+  deps: AccessDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  const test = () => far.client.nodes.testLink({ connectionId }, { signal })
+  const test = () => remote.client.nodes.testLink({ connectionId }, { signal })
   try {
     // The host has only just connected, so it may not know the nodes yet.
     const links = await waitUntil({
@@ -134,55 +134,55 @@ export async function trustNodes(
       attemptAfterAbort: true,
     })
     const failed = links.flatMap(({ state }) => (state.state === 'failed' ? [state.error] : []))
-    const trusted = await Promise.all(failed.map((error) => trustKnown(AppError.fromData(error), far, parts)))
+    const trusted = await Promise.all(failed.map((error) => trustIfKnownLocally(AppError.fromData(error), remote, deps)))
     if (trusted.includes(true)) await test()
   } catch (error) {
-    parts.linkDeps.log('info', 'The node connections could not be tested on the always-on host', {
+    deps.linkDeps.log('info', 'The node connections could not be tested on the always-on host', {
       error: String(error),
     })
   }
 }
 
 /** Authorizes the host's public key on each hop of the route and on all nodes. Returns a message for each failure. */
-export async function letIn(
+export async function authorizeHostKey(
   { id, endpoint }: Connection,
-  way: readonly WayHop[],
+  route: readonly RouteHop[],
   secrets: EndpointSecrets,
-  { key, name }: FarHost,
+  { key, name }: RemoteHost,
   { clusters, openHost, nodeLinks }: AccessDeps,
   signal: AbortSignal,
 ): Promise<string[]> {
   if (key === null || endpoint.kind !== 'ssh') return []
-  const accept = async (host: Host): Promise<void> => {
-    await (await host.shell(signal)).must(acceptKey, { signal, input: key })
+  const authorize = async (host: Host): Promise<void> => {
+    await (await host.shell(signal)).runOrThrow(AUTHORIZE_KEY_SCRIPT, { signal, input: key })
   }
-  const onWay = way.flatMap(({ hop, index }, at) => {
-    if (!isByKey(hop.auth)) return []
+  const routeTargets = route.flatMap(({ hop, index }, at) => {
+    if (!usesKeyAuth(hop.auth)) return []
     // Hops from the SSH config resolve their own jump hosts.
-    const before = way.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
+    const before = route.slice(0, at).filter((each) => each.index <= endpoint.jump.length)
     const jump = index > endpoint.jump.length ? [] : before.map((each) => each.hop)
     const known = [index, ...before.map((each) => each.index)].map((each) => secrets.hops[each] ?? null)
     const reach = async (): Promise<void> => {
       const host = openHost({ ...endpoint, ...hop, jump }, { hops: known })
       try {
-        await accept(host)
+        await authorize(host)
       } finally {
         await host.close()
       }
     }
     return [{ where: hop.host, reach }]
   })
-  const soon = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
-  const picture = await clusters
+  const syncSignal = AbortSignal.any([signal, AbortSignal.timeout(SYNC_TIMEOUT_MS)])
+  const state = await clusters
     .get(id)
-    .feed.synced(soon)
+    .feed.synced(syncSignal)
     .catch(() => null)
-  const onNodes = [...(picture?.nodes.values() ?? [])].map((node) => ({
+  const nodeTargets = [...(state?.nodes.values() ?? [])].map((node) => ({
     where: node.hostname,
-    reach: async () => accept(await nodeLinks.host(id, node.id, signal)),
+    reach: async () => authorize(await nodeLinks.host(id, node.id, signal)),
   }))
-  const tried = await Promise.all(
-    [...onWay, ...onNodes].map(({ where, reach }) =>
+  const problems = await Promise.all(
+    [...routeTargets, ...nodeTargets].map(({ where, reach }) =>
       reach().then(
         () => [],
         (error: unknown) => [`The key of ${name} was not added to ${where}: ${errorMessage(error)}`],
@@ -190,6 +190,6 @@ export async function letIn(
     ),
   )
   const missed =
-    picture === null ? [`The nodes are unreachable, so the key of ${name} has not been added to them`] : []
-  return [...tried.flat(), ...missed]
+    state === null ? [`The nodes are unreachable, so the key of ${name} has not been added to them`] : []
+  return [...problems.flat(), ...missed]
 }

@@ -2,19 +2,19 @@
 // because this computer still reports on its clusters and on the host.
 import { createHash } from 'node:crypto'
 import type { Client } from '../../../shared/contract/index.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import type { AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
-import { startingRules } from '../alerts/index.ts'
+import { defaultAlertRules } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import { owners } from '../../core/store/secrets.ts'
-import type { FarHost } from './farHost.ts'
+import type { RemoteHost } from './farHost.ts'
 import type { Heartbeats } from './heartbeat.ts'
 import { isLoopbackUrl } from './matchDestinations.ts'
 
 export interface AlertDeps extends Pick<Core, 'store' | 'deps'> {
-  readonly own: Client
+  readonly localClient: Client
   readonly heartbeat: Pick<Heartbeats, 'url'>
 }
 
@@ -33,22 +33,22 @@ export interface AlertPlan {
 export const digestUrl = (url: string): string => createHash('sha256').update(url).digest('hex')
 
 const hasSameSettings = (one: AlertRule, other: AlertRule | undefined): boolean =>
-  stable({ ...one, channels: [] }) === stable({ ...other, channels: [] })
+  stableStringify({ ...one, channels: [] }) === stableStringify({ ...other, channels: [] })
 
 export async function planAlerts(
   moving: readonly AutomationState[],
-  { client }: FarHost,
-  { own, store, deps, heartbeat }: AlertDeps,
+  { client }: RemoteHost,
+  { localClient, store, deps, heartbeat }: AlertDeps,
 ): Promise<AlertPlan> {
   const [local, remote, digests] = await Promise.all([
-    own.alerts.rules(),
+    localClient.alerts.rules(),
     client.alerts.rules(),
     client.alwaysOn.urlDigests(),
   ])
   const localChannels =
     deps.host === 'desktop' ? [{ name: 'Desktop notifications', why: 'the host has no desktop' }] : []
   const portable = local.channels.flatMap((channel) => {
-    const url = store.secrets.one(owners.alertChannel(channel.id))
+    const url = store.secrets.get(owners.alertChannel(channel.id))
     if (url !== null && !isLoopbackUrl(url)) {
       const remoteId = Object.keys(digests.channels).find((id) => digests.channels[id] === digestUrl(url))
       return [{ channel, url, remoteId }]
@@ -73,7 +73,7 @@ export async function planAlerts(
     if (existing === undefined)
       return [{ ...rule, channels: subscribed(rule).flatMap(({ remoteId }) => remoteId ?? []) }]
     if (!rule.on || hasSameSettings(existing, rule)) return []
-    const isDefault = startingRules.some((each) => hasSameSettings(existing, each))
+    const isDefault = defaultAlertRules.some((each) => hasSameSettings(existing, each))
     if (isDefault) return [{ ...rule, channels: existing.channels }]
     keptAlertRules.push(existing.name)
     return []
@@ -118,7 +118,7 @@ export async function planAlerts(
 /** @returns the ids of triggers that are not enabled on the host */
 export async function moveAlerts(
   { rules, webhooks, triggerIds }: AlertPlan,
-  { client }: FarHost,
+  { client }: RemoteHost,
 ): Promise<ReadonlySet<string>> {
   for (const rule of rules) await client.alerts.saveRule(rule)
   for (const { channel, url, ruleIds } of webhooks) {

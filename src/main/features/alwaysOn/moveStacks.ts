@@ -1,29 +1,29 @@
 // Copies the revisions and the Git and registry credentials that stacks, apps and image rules need on the host.
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { CarriedRevision } from '../../../shared/model/alwaysOn.ts'
+import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import { registryNamed } from '../../../shared/model/registry.ts'
+import { normalizeRegistry } from '../../../shared/model/registry.ts'
 import { lastReadFromGit } from '../../../shared/model/stack.ts'
-import { maxClientFrameLength } from '../../../shared/rpc/frames.ts'
+import { MAX_CLIENT_FRAME_LENGTH } from '../../../shared/rpc/frames.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { Core } from '../../core/core.ts'
-import { carried, type KeptRevision, type KeptStacks } from '../stacks/index.ts'
-import { gitServerOf, isLocalRepository, shown } from '../../core/git/gitAddress.ts'
+import { exportRevision, type StoredRevision, type StackStores } from '../stacks/index.ts'
+import { gitServerOf, isLocalRepository, redactUrl } from '../../core/git/gitAddress.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { isInterruption, type FarHost } from './farHost.ts'
+import { isInterruption, type RemoteHost } from './farHost.ts'
 
-export interface StackParts extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'keptLogin'> {
-  readonly stacks: KeptStacks
+export interface StackDeps extends Pick<Core, 'store' | 'clusters'>, Pick<ActionTools, 'keptLogin'> {
+  readonly stacks: StackStores
 }
 
 export interface PlannedStacks {
   readonly swarmId: string
   /** The newest revision of each stack here. */
-  readonly newest: ReadonlyMap<string, KeptRevision>
+  readonly newest: ReadonlyMap<string, StoredRevision>
   /** The repository that each stack follows. After a rollback, it can differ from that of the newest revision. */
   readonly repositories: ReadonlyMap<string, string>
   /** Stacks with newer revisions than the host has, mapped to the start time of the host's newest revision. */
@@ -37,29 +37,29 @@ export interface PlannedStacks {
 export async function planStacks(
   { id, swarmId = '' }: Connection,
   rules: readonly AutomationState[],
-  { client }: FarHost,
-  { store, clusters, stacks, keptLogin }: StackParts,
+  { client }: RemoteHost,
+  { store, clusters, stacks, savedCredentials }: StackDeps,
 ): Promise<PlannedStacks> {
-  const [theirs, theirGit, theirRegistries] = await Promise.all([
+  const [remoteRevisions, remoteGitLogins, remoteRegistries] = await Promise.all([
     client.alwaysOn.newestRevisions({ swarmId }),
     client.apps.logins(),
     client.registries.list(),
   ])
-  const newest = new Map<string, KeptRevision>()
+  const newest = new Map<string, StoredRevision>()
   const repositories = new Map<string, string>()
   const ahead = new Map<string, string>()
   for (const { stack } of stacks.revisions.newest(swarmId)) {
     const history = stacks.revisions.list(swarmId, stack)
-    const since = theirs.find((each) => each.stack === stack)?.at ?? ''
+    const since = remoteRevisions.find((each) => each.stack === stack)?.at ?? ''
     if (history[0] !== undefined) newest.set(stack, history[0])
     const origin = lastReadFromGit(history.map(({ document }) => document.source))
     if (origin !== undefined) repositories.set(stack, origin.url)
-    if (endedSince(history, since).length > 0) ahead.set(stack, since)
+    if (finishedSince(history, since).length > 0) ahead.set(stack, since)
   }
   const documents = [...newest.values()].map(({ document }) => document)
-  const picture = clusters.picture(id)
-  const services = [...(picture?.services.values() ?? [])]
-  const apps = appsOf(services, picture?.nodes.values() ?? [])
+  const state = clusters.snapshot(id)
+  const services = [...(state?.services.values() ?? [])]
+  const apps = appsOf(services, state?.nodes.values() ?? [])
   const urls = [...repositories.values(), ...apps.map(({ source }) => source.url)]
   const images = [
     ...documents.flatMap((document) => Object.values(document.images)),
@@ -73,29 +73,29 @@ export async function planStacks(
     ahead,
     gitLogins: [...new Set(urls.flatMap((url) => gitServerOf(url) ?? []))].filter(
       (server) =>
-        store.secrets.one(owners.gitServer(server)) !== null &&
-        !theirGit.some((each) => each.server === server),
+        store.secrets.get(owners.gitServer(server)) !== null &&
+        !remoteGitLogins.some((each) => each.server === server),
     ),
-    registryLogins: [...new Set(images.map((image) => registryNamed(parseImage(image).registry)))].filter(
+    registryLogins: [...new Set(images.map((image) => normalizeRegistry(parseImage(image).registry)))].filter(
       (server) =>
-        keptLogin(server) !== null &&
-        !theirRegistries.some((each) => each.server === server && each.kept !== 'missing'),
+        savedCredentials(server) !== null &&
+        !remoteRegistries.some((each) => each.server === server && each.kept !== 'missing'),
     ),
   }
 }
 
 /** Oldest first. Skips running deploys, because only this process will learn their outcome. */
-const endedSince = (history: readonly KeptRevision[], since: string): KeptRevision[] =>
+const finishedSince = (history: readonly StoredRevision[], since: string): StoredRevision[] =>
   history.filter(({ revision }) => revision.at > since && revision.outcome !== 'running').toReversed()
 
 /** Why another machine cannot follow this stack's branch, with a remedy. Null if it can. */
-export function whyNotFollowed(stack: string, { newest, repositories }: PlannedStacks): string | null {
-  const kept = newest.get(stack)
+export function findFollowProblem(stack: string, { newest, repositories }: PlannedStacks): string | null {
+  const stored = newest.get(stack)
   const url = repositories.get(stack)
   if (url === undefined) return `${stack} was not deployed from a repository. Deploy it from Git first.`
   if (isLocalRepository(url))
     return `${url} is a folder on this computer. Push it to a Git server, deploy ${stack} from there, and move again.`
-  return kept?.revision.outcome === 'running'
+  return stored?.revision.outcome === 'running'
     ? `${stack} is being deployed. Repeat the move when the deploy has finished.`
     : null
 }
@@ -104,23 +104,23 @@ export function whyNotFollowed(stack: string, { newest, repositories }: PlannedS
 export async function moveStacks(
   { swarmId, ahead, gitLogins, registryLogins }: PlannedStacks,
   connectionId: string,
-  { client }: FarHost,
-  { store, stacks, keptLogin }: StackParts,
+  { client }: RemoteHost,
+  { store, stacks, savedCredentials }: StackDeps,
 ): Promise<Map<string, string>> {
   for (const server of gitLogins) {
-    const [username = '', ...token] = store.secrets.one(owners.gitServer(server))?.split(':') ?? []
+    const [username = '', ...token] = store.secrets.get(owners.gitServer(server))?.split(':') ?? []
     await client.apps.saveLogin({ url: server, username, token: token.join(':') })
   }
   for (const server of registryLogins) {
-    const { username = '', password, identitytoken = '' } = keptLogin(server) ?? {}
+    const { username = '', password, identitytoken = '' } = savedCredentials(server) ?? {}
     const secret = password === undefined ? { identitytoken } : { password }
     await client.alwaysOn.takeRegistryLogin({ server, username, secret })
   }
   const failed = new Map<string, string>()
   for (const [stack, since] of ahead) {
-    const all = endedSince(stacks.revisions.list(swarmId, stack), since).map((each) => carried(each, stacks))
+    const all = finishedSince(stacks.revisions.list(swarmId, stack), since).map((each) => exportRevision(each, stacks))
     try {
-      for (const revisions of inFrames(all))
+      for (const revisions of splitIntoFrames(all))
         await client.alwaysOn.takeRevisions({ connectionId, swarmId, revisions })
     } catch (error) {
       if (!(error instanceof AppError) || isInterruption(error)) throw error
@@ -131,33 +131,33 @@ export async function moveStacks(
 }
 
 /** Leaves room for the rest of the call. */
-const mostBytes = maxClientFrameLength - 4096
+const MAX_BATCH_BYTES = MAX_CLIENT_FRAME_LENGTH - 4096
 
 /** An oversized frame would close the connection. */
-function inFrames(all: readonly CarriedRevision[]): CarriedRevision[][] {
-  const frames: CarriedRevision[][] = []
-  let room = 0
+function splitIntoFrames(all: readonly TransferredRevision[]): TransferredRevision[][] {
+  const frames: TransferredRevision[][] = []
+  let remainingBytes = 0
   for (const each of all) {
     const bytes = Buffer.byteLength(JSON.stringify(each))
-    if (bytes > mostBytes)
+    if (bytes > MAX_BATCH_BYTES)
       throw new AppError('input.invalid', `Revision ${each.revision.number} is larger than 16 MB.`, {
         hint: 'Deploy the stack on the host instead.',
       })
-    if (bytes > room) {
+    if (bytes > remainingBytes) {
       frames.push([])
-      room = mostBytes
+      remainingBytes = MAX_BATCH_BYTES
     }
     frames.at(-1)?.push(each)
-    room -= bytes
+    remainingBytes -= bytes
   }
   return frames
 }
 
 /** Has the host read a stack's repository. Returns the error with a remedy, or null on success. */
-export async function whyNotRead(
+export async function checkRepositoryAccess(
   stack: string,
   { repositories }: PlannedStacks,
-  { client, name, account, key }: FarHost,
+  { client, name, account, key }: RemoteHost,
 ): Promise<string | null> {
   const url = repositories.get(stack) ?? ''
   try {
@@ -167,12 +167,12 @@ export async function whyNotRead(
     if (!(error instanceof AppError) || !error.code.startsWith('git.')) throw error
     if (error.code === 'git.missing')
       return `Git is not installed on ${name}. Install it, then repeat the move.`
-    const why = `${name} cannot read the repository: ${error.message}`
+    const reason = `${name} cannot read the repository: ${error.message}`
     if (error.code === 'git.loginNeeded')
-      return `${why} Switch to ${name}, enter the repository's credentials under New stack, then repeat the move.`
-    const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(shown(url))}`
+      return `${reason} Switch to ${name}, enter the repository's credentials under New stack, then repeat the move.`
+    const test = `sudo -Hu ${shellQuote(account)} git ls-remote ${shellQuote(redactUrl(url))}`
     return /^(?:https?|git):/i.test(url.trim())
-      ? `${why} Move again once this works on ${name}:\n${test}`
-      : `${why}\nGive the SSH key of ${name} read access to it${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the server’s key, then move again:\n${test}`
+      ? `${reason} Move again once this works on ${name}:\n${test}`
+      : `${reason}\nGive the SSH key of ${name} read access to it${key === null ? '.' : `:\n${key}`}\nRun this on ${name} once to accept the server’s key, then move again:\n${test}`
   }
 }

@@ -1,42 +1,42 @@
 // Relays RPC frames between the UI and the always-on host without parsing them. The host validates them itself.
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
-import type { Relayed } from '../../../shared/model/alwaysOn.ts'
-import type { Wire } from '../../../shared/rpc/wire.ts'
-import { changesOf } from '../../core/jobs/changesOf.ts'
+import type { RelayMessage } from '../../../shared/model/alwaysOn.ts'
+import type { RpcTransport } from '../../../shared/rpc/wire.ts'
+import { watchChanges } from '../../core/jobs/changesOf.ts'
 
 export class Relay {
-  readonly #wires = new Map<string, Wire>()
+  readonly #transports = new Map<string, RpcTransport>()
 
   /**
    * Yields the connection id, then the host's frames until either side closes. The buffer is bounded, because the
    * host sends only responses and stream items for which the UI has granted credit.
    */
-  async *carry(open: () => Promise<Wire>, signal: AbortSignal): AsyncGenerator<Relayed> {
-    const wire = await open()
+  async *forward(open: () => Promise<RpcTransport>, signal: AbortSignal): AsyncGenerator<RelayMessage> {
+    const transport = await open()
     const id = randomUUID()
-    const waiting: string[] = []
+    const buffered: string[] = []
     const closed = new AbortController()
-    wire.onMessage((frame) => waiting.push(frame))
-    wire.onClose(() => closed.abort())
-    this.#wires.set(id, wire)
+    transport.onMessage((frame) => buffered.push(frame))
+    transport.onClose(() => closed.abort())
+    this.#transports.set(id, transport)
     try {
       yield { id }
       const either = AbortSignal.any([signal, closed.signal])
-      for await (const _ of changesOf((listener) => wire.onMessage(listener), either))
-        if (waiting.length > 0) yield { frames: waiting.splice(0) }
-      if (waiting.length > 0) yield { frames: waiting }
+      for await (const _ of watchChanges((listener) => transport.onMessage(listener), either))
+        if (buffered.length > 0) yield { frames: buffered.splice(0) }
+      if (buffered.length > 0) yield { frames: buffered }
     } finally {
-      this.#wires.delete(id)
-      wire.close()
+      this.#transports.delete(id)
+      transport.close()
     }
   }
 
   /** @throws AppError `rpc.disconnected` */
   send(id: string, frame: string): void {
-    const wire = this.#wires.get(id)
-    if (wire === undefined)
+    const transport = this.#transports.get(id)
+    if (transport === undefined)
       throw new AppError('rpc.disconnected', 'The connection to the always-on host is closed.')
-    wire.send(frame)
+    transport.send(frame)
   }
 }

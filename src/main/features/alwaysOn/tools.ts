@@ -1,11 +1,11 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 export interface AlwaysOnTools extends ActionTools {
   readonly alwaysOn: {
     preview(action: ActionOf<'alwaysOn.move'>): PreviewBody
-    start(action: ActionOf<'alwaysOn.move'>, signal: AbortSignal): Promise<Accepted>
+    start(action: ActionOf<'alwaysOn.move'>, signal: AbortSignal): Promise<AcceptedAction>
   }
 }

@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { AppDeps } from '../../core/deps.ts'
 import {
   advance,
@@ -126,19 +126,19 @@ describe('the heartbeat', () => {
     const host = await startTestHost(instance.app.handlers)
     onTestFinished(() => host.close())
     const path = '/api/heartbeat'
-    expect(await askHost(host, 'PUT', path, { url: 'monitor' })).toMatchObject({
+    expect(await sendRequest(host, 'PUT', path, { url: 'monitor' })).toMatchObject({
       status: 400,
       json: { field: 'url' },
     })
-    expect(await askHost(host, 'PUT', path, { url: HEARTBEAT })).toMatchObject({ status: 200 })
-    expect(await askHost(host, 'POST', `${path}/test`)).toMatchObject({ status: 200 })
-    expect((await askHost(host, 'GET', path)).json?.['data']).toEqual({
+    expect(await sendRequest(host, 'PUT', path, { url: HEARTBEAT })).toMatchObject({ status: 200 })
+    expect(await sendRequest(host, 'POST', `${path}/test`)).toMatchObject({ status: 200 })
+    expect((await sendRequest(host, 'GET', path)).json?.['data']).toEqual({
       host: 'monitor.invalid',
       last: { at: expect.any(String), error: null },
       failures: 0,
     })
-    await askHost(host, 'DELETE', path)
-    expect(await askHost(host, 'POST', `${path}/test`)).toMatchObject({ status: 404 })
+    await sendRequest(host, 'DELETE', path)
+    expect(await sendRequest(host, 'POST', `${path}/test`)).toMatchObject({ status: 404 })
     expect(pings(instance)).toBe(1)
   })
 })
@@ -181,7 +181,7 @@ describe('an attached desktop', () => {
     await advance(3 * MINUTE)
     const countFor = async (name: string, limit: Partial<PersonDraft>) => {
       const { token } = await client.people.add(personDraft.parse({ name, role: 'operator', ...limit }))
-      const caller = { via: 'browser', ...app.people.enter(token, 'a test', () => {})!.caller } as const
+      const caller = { via: 'browser', ...app.people.authenticate(token, 'a test', () => {})!.caller } as const
       return (await firstOf(localClient(contract, app.handlers, caller).alerts.watch({ connectionId })))
         .length
     }

@@ -3,10 +3,10 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
-import { counted } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
 import type { SelfCheck } from '../alerts/index.ts'
 import { storedDocument } from '../../core/store/database.ts'
-import { readStatus, type HostLink } from './hostLink.ts'
+import { readStatus, type HostConnection } from './hostLink.ts'
 
 const CHECK_INTERVAL_MS = 30_000
 /** Servers lock an account after a few refused logins. */
@@ -19,12 +19,12 @@ interface HostStatus {
 }
 
 export class HostWatch {
-  readonly #link: Pick<HostLink, 'use' | 'chosen'>
+  readonly #link: Pick<HostConnection, 'use' | 'chosen'>
   #status: HostStatus | null = null
   #checkedAt = -Infinity
   #pending: object | null = null
 
-  constructor(link: Pick<HostLink, 'use' | 'chosen'>) {
+  constructor(link: Pick<HostConnection, 'use' | 'chosen'>) {
     this.#link = link
   }
 
@@ -131,7 +131,7 @@ export class DowntimeWatch {
     const outage = this.#document.read()?.lastOutage ?? null
     if (outage === null || Math.abs(now - outage.to) > REPORT_FOR_MS) return null
     const minutes = Math.round((outage.to - outage.from) / 60_000)
-    const duration = minutes < 120 ? counted(minutes, 'minute') : counted(Math.round(minutes / 60), 'hour')
+    const duration = minutes < 120 ? pluralize(minutes, 'minute') : pluralize(Math.round(minutes / 60), 'hour')
     return {
       subject: String(outage.to),
       severity: 'degraded',

@@ -1,10 +1,10 @@
 import { defineAction } from '../../core/actions/define.ts'
-import * as beside from './beside.ts'
+import * as canary from './beside.ts'
 import { changeApp, previewChange } from './changeApp.ts'
 import { deployApp } from './deployApp.ts'
 import { previewDeploy } from './previewDeploy.ts'
-import { changePreviews, previewChanging } from './previews/changePreviews.ts'
-import { makePreview, previewMaking } from './previews/makePreview.ts'
+import { changePreviews, previewChangePreviews } from './previews/changePreviews.ts'
+import { createPreview, previewCreatePreview } from './previews/makePreview.ts'
 import { previewRemoval, removeApp } from './removeApp.ts'
 import { previewSwitch, switchApp } from './switchApp.ts'
 import { previewProxy, setUpProxy } from './setUpProxy.ts'
@@ -12,61 +12,61 @@ import type { AppTools } from './tools.ts'
 import { setUpRegistry } from './registry/setUpRegistry.ts'
 
 const deploy = defineAction<'app.deploy', AppTools>({
-  preview: (wish, { engine, tools, signal }) => previewDeploy(engine, wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => deployApp(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) => previewDeploy(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => deployApp(engine, action, tools, signal),
 })
 
 const switchVersion = defineAction<'app.switch', AppTools>({
-  preview: (wish, { engine, tools, signal }) => previewSwitch(wish, engine, tools, signal),
-  run: (wish, { engine, tools, signal }) => switchApp(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) => previewSwitch(action, engine, tools, signal),
+  run: (action, { engine, tools, signal }) => switchApp(engine, action, tools, signal),
 })
 
-const startBeside = defineAction<'app.beside', AppTools>({
-  preview: (wish, { engine, tools, signal }) => beside.previewBeside(wish, engine, tools, signal),
-  run: (wish, { engine, tools, signal }) => beside.startBeside(engine, wish, tools, signal),
+const startCanary = defineAction<'app.beside', AppTools>({
+  preview: (action, { engine, tools, signal }) => canary.previewCanary(action, engine, tools, signal),
+  run: (action, { engine, tools, signal }) => canary.startCanary(engine, action, tools, signal),
 })
 
-const shareRequests = defineAction<'app.share', AppTools>({
-  preview: (wish) => beside.previewShare(wish),
-  run: (wish, { engine, tools, signal }) => beside.shareRequests(engine, wish, tools, signal),
+const splitTraffic = defineAction<'app.share', AppTools>({
+  preview: (action) => canary.previewTrafficSplit(action),
+  run: (action, { engine, tools, signal }) => canary.splitTraffic(engine, action, tools, signal),
 })
 
-const settle = defineAction<'app.settle', AppTools>({
-  preview: (wish) => beside.previewSettle(wish),
-  run: (wish, { engine, tools, signal }) => beside.settleApp(engine, wish, tools, signal),
+const finishCanary = defineAction<'app.settle', AppTools>({
+  preview: (action) => canary.previewFinishCanary(action),
+  run: (action, { engine, tools, signal }) => canary.finishCanary(engine, action, tools, signal),
 })
 
 const remove = defineAction<'app.remove', AppTools>({
-  preview: (wish, { tools, signal }) => previewRemoval(wish, tools, signal),
-  run: (wish, { tools, signal }) => removeApp(wish, tools, signal),
+  preview: (action, { tools, signal }) => previewRemoval(action, tools, signal),
+  run: (action, { tools, signal }) => removeApp(action, tools, signal),
 })
 
 const settings = defineAction<'app.settings', AppTools>({
-  preview: (wish, { engine, tools, signal }) => previewChange(engine, wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => changeApp(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) => previewChange(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => changeApp(engine, action, tools, signal),
 })
 
 const proxy = defineAction<'app.proxy', AppTools>({
-  preview: (wish, { engine, tools, signal }) => previewProxy(wish, engine, tools, signal),
-  run: (wish, { engine, tools, signal }) => setUpProxy(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) => previewProxy(action, engine, tools, signal),
+  run: (action, { engine, tools, signal }) => setUpProxy(engine, action, tools, signal),
 })
 
 const preview = defineAction<'app.preview', AppTools>({
-  preview: (wish, { engine, tools, signal }) => previewMaking(engine, wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => makePreview(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) => previewCreatePreview(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => createPreview(engine, action, tools, signal),
 })
 
 const previews = defineAction<'app.previews', AppTools>({
-  preview: (wish, { engine, tools, signal }) => previewChanging(engine, wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => changePreviews(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) => previewChangePreviews(engine, action, tools, signal),
+  run: (action, { engine, tools, signal }) => changePreviews(engine, action, tools, signal),
 })
 
 export const appActions = {
   'app.deploy': deploy,
   'app.switch': switchVersion,
-  'app.beside': startBeside,
-  'app.share': shareRequests,
-  'app.settle': settle,
+  'app.beside': startCanary,
+  'app.share': splitTraffic,
+  'app.settle': finishCanary,
   'app.remove': remove,
   'app.settings': settings,
   'app.proxy': proxy,

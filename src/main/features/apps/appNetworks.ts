@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -21,12 +21,12 @@ const withAttachments = (spec: RawSpec, networks: readonly Attachment[]): RawSpe
   TaskTemplate: { ...spec.TaskTemplate, Networks: networks },
 })
 
-type Named = Pick<Network, 'id' | 'name'>
+type NetworkRef = Pick<Network, 'id' | 'name'>
 
-export interface FoundNetworks {
-  readonly wanted: readonly Named[]
+export interface ResolvedNetworks {
+  readonly wanted: readonly NetworkRef[]
   /** Every network that a service can join. */
-  readonly all: readonly Named[]
+  readonly all: readonly NetworkRef[]
 }
 
 /** Throws `input.invalid` at `networks` if a network does not exist or services cannot join it. */
@@ -34,15 +34,15 @@ export async function findNetworks(
   engine: Engine,
   names: readonly string[],
   signal: AbortSignal,
-): Promise<FoundNetworks> {
+): Promise<ResolvedNetworks> {
   const known = await listNetworks(engine, signal)
   const all = known.filter(({ scope, ingress }) => scope === 'swarm' && !ingress)
   const wanted = [...new Set(names)].map((wanted) => {
-    const isIt = ({ id, name }: Named): boolean => name === wanted || id === wanted
-    const found = all.find(isIt)
+    const matches = ({ id, name }: NetworkRef): boolean => name === wanted || id === wanted
+    const found = all.find(matches)
     if (found !== undefined) return found
-    const other = known.find(isIt)
-    const [why, hint] =
+    const other = known.find(matches)
+    const [message, hint] =
       other === undefined
         ? [`There is no network ${wanted} in this swarm.`, 'Create it on the Networks page, or leave it out.']
         : other.ingress
@@ -54,7 +54,7 @@ export async function findNetworks(
               `${other.name} is local to one node.`,
               'Choose an overlay network, which connects all nodes of the swarm.',
             ]
-    throw new AppError('input.invalid', why, { field: 'networks', hint })
+    throw new AppError('input.invalid', message, { field: 'networks', hint })
   })
   return { wanted, all }
 }
@@ -63,30 +63,30 @@ export async function findNetworks(
  * Attaches the service to exactly these networks, plus Traefik's network.
  * @param proxyNetwork the network's name, or null if Traefik does not route to the service
  */
-export function withNetworks(spec: RawSpec, { wanted, all }: FoundNetworks, proxys: string | null): RawSpec {
-  const present = attachmentsOf(spec)
-  const staying = new Set([
-    proxys,
-    all.find(({ name }) => name === proxys)?.id,
+export function withNetworks(spec: RawSpec, { wanted, all }: ResolvedNetworks, proxyNetwork: string | null): RawSpec {
+  const current = attachmentsOf(spec)
+  const keptIds = new Set([
+    proxyNetwork,
+    all.find(({ name }) => name === proxyNetwork)?.id,
     ...wanted.map(({ id }) => id),
   ])
-  const kept = present.filter(({ Target: id }) => staying.has(id))
-  const added = wanted.filter(({ id }) => !present.some(({ Target }) => Target === id))
-  return kept.length === present.length && added.length === 0
+  const kept = current.filter(({ Target: id }) => keptIds.has(id))
+  const added = wanted.filter(({ id }) => !current.some(({ Target }) => Target === id))
+  return kept.length === current.length && added.length === 0
     ? spec
     : withAttachments(spec, [...kept, ...added.map(({ id }) => ({ Target: id }))])
 }
 
 /** @param network the network ID */
-export function attached(spec: RawSpec, network: string): RawSpec {
-  const present = attachmentsOf(spec)
-  return present.some(({ Target }) => Target === network)
+export function attachNetwork(spec: RawSpec, network: string): RawSpec {
+  const current = attachmentsOf(spec)
+  return current.some(({ Target }) => Target === network)
     ? spec
-    : withAttachments(spec, [...present, { Target: network }])
+    : withAttachments(spec, [...current, { Target: network }])
 }
 
 /** @param network the network ID */
-export const detached = (spec: RawSpec, network: string): RawSpec =>
+export const detachNetwork = (spec: RawSpec, network: string): RawSpec =>
   withAttachments(
     spec,
     attachmentsOf(spec).filter(({ Target }) => Target !== network),
@@ -99,38 +99,38 @@ export const withoutAliases = (template: RawSpec['TaskTemplate']): RawSpec['Task
 })
 
 /** Copies the canary's task template to the app's service, keeping the app's network aliases. */
-export function takenOver(present: RawSpec, next: RawSpec): RawSpec {
-  const own = attachmentsOf(present)
-  const networks = attachmentsOf(next).map((each) => own.find(({ Target }) => Target === each.Target) ?? each)
-  return withAttachments({ ...present, TaskTemplate: next.TaskTemplate }, networks)
+export function adoptTaskTemplate(current: RawSpec, next: RawSpec): RawSpec {
+  const currentNetworks = attachmentsOf(current)
+  const networks = attachmentsOf(next).map((each) => currentNetworks.find(({ Target }) => Target === each.Target) ?? each)
+  return withAttachments({ ...current, TaskTemplate: next.TaskTemplate }, networks)
 }
 
-export const joining = (app: string, networks: readonly Named[]): Consequence[] =>
+export const describeJoinedNetworks = (app: string, networks: readonly NetworkRef[]): Consequence[] =>
   networks.length === 0
     ? []
-    : [consequence('ok', `${app} joins ${listed(networks.map(({ name }) => name))}.`)]
+    : [consequence('ok', `${app} joins ${formatList(networks.map(({ name }) => name))}.`)]
 
 /** @param networks all networks in the swarm */
-export function moving(
+export function describeNetworkChanges(
   app: string,
   before: RawSpec,
   after: RawSpec,
-  networks: Iterable<Named>,
+  networks: Iterable<NetworkRef>,
 ): Consequence[] {
   const all = [...networks]
-  const only = (here: RawSpec, there: RawSpec): Named[] =>
-    attachmentsOf(here)
-      .filter(({ Target }) => !attachmentsOf(there).some((other) => other.Target === Target))
+  const difference = (spec: RawSpec, otherSpec: RawSpec): NetworkRef[] =>
+    attachmentsOf(spec)
+      .filter(({ Target }) => !attachmentsOf(otherSpec).some((other) => other.Target === Target))
       .map(({ Target }) => all.find(({ id }) => id === Target) ?? { id: Target, name: Target })
-  const left = only(before, after)
+  const left = difference(before, after)
   return [
-    ...joining(app, only(after, before)),
+    ...describeJoinedNetworks(app, difference(after, before)),
     ...(left.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${app} leaves ${listed(left.map(({ name }) => name))}.`,
+            `${app} leaves ${formatList(left.map(({ name }) => name))}.`,
             'It loses its connection to services that are only on those networks.',
           ),
         ]),

@@ -1,17 +1,17 @@
 import { expect, it } from 'vitest'
-import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts'
 import { rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
 import {
   labelsOf,
-  newSpec,
+  createAppSpec,
   withHealthCheck,
-  withPublished,
+  withAssignedPorts,
   withSettings,
-  type Around,
+  type AppResources,
   type Settings,
 } from './appSpec.ts'
-import { proxyOf } from '../../core/proxy/proxy.ts'
-import { optionsOfArgs } from '../../core/proxy/traefikOptions.ts'
+import { parseProxyConfig } from '../../core/proxy/proxy.ts'
+import { parseTraefikArgs } from '../../core/proxy/traefikOptions.ts'
 
 const record: AppRecord = {
   source: { url: 'https://git.example/shop', ref: '', path: '' },
@@ -35,10 +35,10 @@ const record: AppRecord = {
   buildSecrets: [],
   pinnedTo: '',
 }
-const around: Around = { proxy: null, network: null, secrets: null, volumes: null, networks: null, pace: {} }
+const resources: AppResources = { proxy: null, network: null, secrets: null, volumes: null, networks: null, healthTiming: {} }
 const local = { driver: 'local', options: {}, labels: {} }
-const first = newSpec({ app: 'shop', login: '' }, record, around)
-const wish = { app: 'shop', login: '' }
+const first = createAppSpec({ app: 'shop', login: '' }, record, resources)
+const settings = { app: 'shop', login: '' }
 
 it('a new app gets PORT, a published port and a constraint to the nodes with its image', () => {
   expect(first).toMatchObject({
@@ -51,7 +51,7 @@ it('a new app gets PORT, a published port and a constraint to the nodes with its
 })
 
 it('a new app uses the requested published port', () => {
-  const chosen = newSpec({ app: 'shop', login: '', publishedPort: 8080 }, record, around)
+  const chosen = createAppSpec({ app: 'shop', login: '', publishedPort: 8080 }, record, resources)
   expect(chosen).toMatchObject({
     EndpointSpec: { Ports: [{ TargetPort: 3000, PublishedPort: 8080, PublishMode: 'ingress' }] },
   })
@@ -62,19 +62,19 @@ it('changing the port updates every reference to it', () => {
     ...first,
     Labels: { ...labelsOf(first), 'traefik.http.services.shop.loadbalancer.server.port': '3000' },
   }
-  const moved = withSettings(routed, wish, { ...record, port: 8080 }, around)
+  const moved = withSettings(routed, settings, { ...record, port: 8080 }, resources)
   expect(moved).toMatchObject({
     EndpointSpec: { Ports: [{ TargetPort: 8080 }] },
     TaskTemplate: { ContainerSpec: { Env: ['PORT=8080'] } },
     Labels: { 'traefik.http.services.shop.loadbalancer.server.port': '8080' },
   })
-  expect(recordIn(labelsOf(moved))?.port).toBe(8080)
+  expect(readAppRecord(labelsOf(moved))?.port).toBe(8080)
 })
 
 it('keeps the published port that Docker assigned', () => {
   const Endpoint = { Ports: [{ Protocol: 'tcp', TargetPort: 3000, PublishedPort: 30002 }] }
-  const spec = withPublished({ ID: 'shop', Version: { Index: 1 }, Spec: first, Endpoint })
-  expect(withSettings(spec, wish, { ...record, port: 8080 }, around)).toMatchObject({
+  const spec = withAssignedPorts({ ID: 'shop', Version: { Index: 1 }, Spec: first, Endpoint })
+  expect(withSettings(spec, settings, { ...record, port: 8080 }, resources)).toMatchObject({
     EndpointSpec: { Ports: [{ TargetPort: 8080, PublishedPort: 30002 }] },
   })
 })
@@ -89,13 +89,13 @@ it('a local volume pins the app to its node until it is removed, and bind mounts
     },
   })
   const volumes = { wanted: [{ path: '/data', volume: { name: 'uploads', ...local } }], pinnedTo: 'node2' }
-  const pinned = withSettings(before, wish, record, { ...around, volumes })
+  const pinned = withSettings(before, settings, record, { ...resources, volumes })
   expect(pinned.TaskTemplate).toMatchObject({
     ContainerSpec: { Mounts: [bind, { Type: 'volume', Source: 'uploads', Target: '/data' }] },
     Placement: { Constraints: [expect.stringContaining('swarmdeck'), 'node.hostname==node2'] },
   })
-  const kept = recordIn(labelsOf(pinned)) ?? record
-  const free = withSettings(pinned, wish, kept, { ...around, volumes: { wanted: [], pinnedTo: '' } })
+  const kept = readAppRecord(labelsOf(pinned)) ?? record
+  const free = withSettings(pinned, settings, kept, { ...resources, volumes: { wanted: [], pinnedTo: '' } })
   expect(free.TaskTemplate).toMatchObject({
     ContainerSpec: { Mounts: [bind] },
     Placement: { Constraints: [expect.stringContaining('swarmdeck')] },
@@ -104,21 +104,21 @@ it('a local volume pins the app to its node until it is removed, and bind mounts
 
 it("attaches the listed networks, keeps aliases and always keeps Traefik's network", () => {
   const all = ['traefik', 'shop_backend', 'mail'].map((name) => ({ id: `${name}-id`, name }))
-  const on = (spec: RawSpec, names: readonly string[], wanted: Partial<Settings> = {}): RawSpec => {
+  const joinNetworks = (spec: RawSpec, names: readonly string[], wanted: Partial<Settings> = {}): RawSpec => {
     const networks = { all, wanted: all.filter(({ name }) => names.includes(name)) }
-    const proxy = proxyOf(
-      optionsOfArgs(['--providers.swarm.network=traefik', '--entryPoints.web.address=:80']),
+    const proxy = parseProxyConfig(
+      parseTraefikArgs(['--providers.swarm.network=traefik', '--entryPoints.web.address=:80']),
     )
-    return withSettings(spec, { ...wish, ...wanted }, record, {
-      ...around,
+    return withSettings(spec, { ...settings, ...wanted }, record, {
+      ...resources,
       proxy,
       network: 'traefik-id',
       networks,
     })
   }
-  const joined = on(first, ['shop_backend'], { domain: 'shop.example' })
+  const joined = joinNetworks(first, ['shop_backend'], { domain: 'shop.example' })
   expect(joined.TaskTemplate['Networks']).toEqual([{ Target: 'traefik-id' }, { Target: 'shop_backend-id' }])
-  expect(on(joined, ['shop_backend'])).toEqual(joined)
+  expect(joinNetworks(joined, ['shop_backend'])).toEqual(joined)
   const named = {
     ...joined,
     TaskTemplate: {
@@ -126,49 +126,49 @@ it("attaches the listed networks, keeps aliases and always keeps Traefik's netwo
       Networks: [{ Target: 'traefik-id' }, { Target: 'shop_backend-id', Aliases: ['web'] }],
     },
   }
-  expect(on(named, ['mail', 'shop_backend']).TaskTemplate['Networks']).toEqual([
+  expect(joinNetworks(named, ['mail', 'shop_backend']).TaskTemplate['Networks']).toEqual([
     { Target: 'traefik-id' },
     { Target: 'shop_backend-id', Aliases: ['web'] },
     { Target: 'mail-id' },
   ])
-  expect(on(named, []).TaskTemplate['Networks']).toEqual([{ Target: 'traefik-id' }])
-  expect(withSettings(named, wish, record, around).TaskTemplate).toEqual(named.TaskTemplate)
+  expect(joinNetworks(named, []).TaskTemplate['Networks']).toEqual([{ Target: 'traefik-id' }])
+  expect(withSettings(named, settings, record, resources).TaskTemplate).toEqual(named.TaskTemplate)
 })
 
 it('custom Traefik labels survive address changes, and removing the domain detaches the network', () => {
   const constraint = '--providers.swarm.constraints=Label(`traefik.constraint-label`, `public`)'
-  const proxy = proxyOf(optionsOfArgs([constraint, '--entryPoints.web.address=:80']))
-  const routed = { ...around, proxy, network: 'traefik-id' }
-  const led = withSettings(first, { ...wish, domain: 'shop.example' }, record, routed)
-  expect(labelsOf(led)).toMatchObject({ 'traefik.constraint-label': 'public' })
+  const proxy = parseProxyConfig(parseTraefikArgs([constraint, '--entryPoints.web.address=:80']))
+  const routed = { ...resources, proxy, network: 'traefik-id' }
+  const withDomain = withSettings(first, { ...settings, domain: 'shop.example' }, record, routed)
+  expect(labelsOf(withDomain)).toMatchObject({ 'traefik.constraint-label': 'public' })
 
-  const theirs = {
+  const customLabels = {
     'traefik.http.routers.shop.priority': '7',
     'traefik.http.middlewares.office.ipallowlist.sourcerange': '10.0.0.0/8',
   }
   const middlewares = 'traefik.http.routers.shop.middlewares'
-  const edited = { ...led, Labels: { ...labelsOf(led), ...theirs, [middlewares]: 'office,shop-retry' } }
+  const edited = { ...withDomain, Labels: { ...labelsOf(withDomain), ...customLabels, [middlewares]: 'office,shop-retry' } }
   const address = { domains: ['www.shop.example'], path: '', user: '', headers: { A: 'b' }, password: '' }
-  const moved = withSettings(edited, { ...wish, address }, record, routed)
+  const moved = withSettings(edited, { ...settings, address }, record, routed)
   expect(labelsOf(moved)).toMatchObject({
-    ...theirs,
+    ...customLabels,
     'traefik.http.routers.shop.rule': 'Host(`www.shop.example`)',
     [middlewares]: 'office,shop-headers,shop-retry',
   })
 
-  const gone = withSettings(moved, { ...wish, domain: '' }, record, {
-    ...around,
-    formerNetwork: 'traefik-id',
+  const withoutDomain = withSettings(moved, { ...settings, domain: '' }, record, {
+    ...resources,
+    previousNetwork: 'traefik-id',
   })
-  expect(labelsOf(gone)).toMatchObject(theirs)
-  expect(labelsOf(gone)).not.toHaveProperty(['traefik.enable'])
-  expect(gone.TaskTemplate['Networks']).toEqual([])
+  expect(labelsOf(withoutDomain)).toMatchObject(customLabels)
+  expect(labelsOf(withoutDomain)).not.toHaveProperty(['traefik.enable'])
+  expect(withoutDomain.TaskTemplate['Networks']).toEqual([])
 })
 
 it('sets and removes the memory limit', () => {
-  const limited = withSettings(first, { ...wish, memoryLimit: 2 ** 28 }, record, around)
+  const limited = withSettings(first, { ...settings, memoryLimit: 2 ** 28 }, record, resources)
   expect(limited.TaskTemplate).toMatchObject({ Resources: { Limits: { MemoryBytes: 2 ** 28 } } })
-  const free = withSettings(limited, { ...wish, memoryLimit: 0 }, record, around)
+  const free = withSettings(limited, { ...settings, memoryLimit: 0 }, record, resources)
   expect(free.TaskTemplate).not.toHaveProperty('Resources.Limits.MemoryBytes')
 })
 
@@ -177,6 +177,6 @@ it('adds a health check only if the image has a shell and no built-in check', ()
     withHealthCheck(first, record, { hasShell, hasCheck }, {}).TaskTemplate.ContainerSpec?.['Healthcheck']
   expect(checkOf(true, false)).toMatchObject({ Test: ['CMD-SHELL', expect.stringContaining('0BB8')] })
   expect([checkOf(true, true), checkOf(false, false)]).toEqual([undefined, undefined])
-  const asked = { ...record, healthCheck: '/healthz' }
-  expect(() => withHealthCheck(first, asked, { hasShell: false, hasCheck: false }, {})).toThrow('no shell')
+  const withHealthPath = { ...record, healthCheck: '/healthz' }
+  expect(() => withHealthCheck(first, withHealthPath, { hasShell: false, hasCheck: false }, {})).toThrow('no shell')
 })

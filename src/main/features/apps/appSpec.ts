@@ -1,17 +1,17 @@
 // Pure functions that build an app's service spec for a new app, a new version or changed settings.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { addressIn, loginKey, networkOfProxy } from '../../../shared/apps/appAddress.ts'
-import { imageLabels, recordIn, recordLabel, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { readAppAddress, basicAuthKey, getProxyNetwork } from '../../../shared/apps/appAddress.ts'
+import { imageLabelPrefix, readAppRecord, toAppRecordLabel, type AppRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import { serviceDraft } from '../../../shared/model/serviceSpec.ts'
 import { rawSpec, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { draftToSpec } from '../services/index.ts'
-import { attached, detached, withNetworks, type FoundNetworks } from './appNetworks.ts'
-import { withVolumes, type FoundVolumes } from './appVolumes.ts'
+import { attachNetwork, detachNetwork, withNetworks, type ResolvedNetworks } from './appNetworks.ts'
+import { withVolumes, type ResolvedVolumes } from './appVolumes.ts'
 import { healthCheckOf, type HealthCheck } from './healthCheck.ts'
-import type { ImageMeans } from './imageMeans.ts'
+import type { ImageCapabilities } from './imageMeans.ts'
 import {
   noAddress,
   portKey,
@@ -20,7 +20,7 @@ import {
   type Proxy,
   type Route,
 } from '../../core/proxy/proxy.ts'
-import { shippedName } from './shipImage.ts'
+import { localImageName } from './shipImage.ts'
 
 export type DeployApp = ActionOf<'app.deploy'>
 
@@ -28,12 +28,12 @@ export type DeployApp = ActionOf<'app.deploy'>
  * The label on nodes that have this version's image. Tasks start only on those nodes. Each version has its own
  * label, because changing the value of a shared label would stop running tasks.
  */
-export const versionLabels = (app: string, commit: string): string => `${imageLabels}${app}.${commit}`
-const placedBy = (app: string, commit: string): string => `node.labels.${versionLabels(app, commit)}==1`
-export const isPlacement = (app: string, constraint: string): boolean =>
-  constraint.startsWith(`node.labels.${versionLabels(app, '')}`)
+export const versionLabelKey = (app: string, commit: string): string => `${imageLabelPrefix}${app}.${commit}`
+const versionConstraint = (app: string, commit: string): string => `node.labels.${versionLabelKey(app, commit)}==1`
+export const isVersionConstraint = (app: string, constraint: string): boolean =>
+  constraint.startsWith(`node.labels.${versionLabelKey(app, '')}`)
 
-function newestOf({ versions: [newest] }: AppRecord): AppVersion {
+function getLatestVersion({ versions: [newest] }: AppRecord): AppVersion {
   if (newest === undefined) throw new AppError('internal', 'Cannot deploy an app that has no version.')
   return newest
 }
@@ -45,22 +45,22 @@ export interface SecretReference {
 }
 
 /** The swarm resources that the action refers to. */
-export interface Around {
+export interface AppResources {
   /** Null if the app has no domain. */
   readonly proxy: Proxy | null
   /** Traefik still has to be set up. */
-  readonly isProxyComing?: boolean
+  readonly needsProxySetup?: boolean
   /** ID or name of Traefik's network. Null if unknown or not needed. */
   readonly network: string | null
   /** ID of the network that Traefik used to reach the app before this change, or null. */
-  readonly formerNetwork?: string | null
+  readonly previousNetwork?: string | null
   /** Null leaves the secrets unchanged. */
   readonly secrets: readonly SecretReference[] | null
   /** Null leaves the volumes unchanged. */
-  readonly volumes: FoundVolumes | null
+  readonly volumes: ResolvedVolumes | null
   /** Null leaves the networks unchanged. */
-  readonly networks: FoundNetworks | null
-  readonly pace: Partial<HealthCheck>
+  readonly networks: ResolvedNetworks | null
+  readonly healthTiming: Partial<HealthCheck>
 }
 
 /** Settings shared by `app.deploy` and `app.settings`. Omitted fields stay unchanged. */
@@ -73,14 +73,14 @@ export type Settings = Pick<ActionOf<'app.settings'>, 'app' | 'env' | 'address' 
   }
 
 /** Builds the `POST /services/create` body for a new app. */
-export function newSpec(
-  { replicas = 1, publishedPort, ...wish }: Settings & Pick<DeployApp, 'replicas' | 'publishedPort'>,
+export function createAppSpec(
+  { replicas = 1, publishedPort, ...requested }: Settings & Pick<DeployApp, 'replicas' | 'publishedPort'>,
   record: AppRecord,
-  around: Around,
+  resources: AppResources,
 ): RawSpec {
-  const { image, commit } = newestOf(record)
+  const { image, commit } = getLatestVersion(record)
   const draft = serviceDraft.parse({
-    name: wish.app,
+    name: requested.app,
     image,
     mode: { kind: 'replicated', replicas },
     ports: publishedPort === undefined ? [] : [{ published: publishedPort, target: record.port }],
@@ -93,19 +93,19 @@ export function newSpec(
       maxFailureRatio: 0,
     },
   })
-  const bare = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
-  const first = { ...wish, env: wish.env ?? {}, domain: wish.domain ?? '' }
-  return withSettings(switched(bare, wish.app, { image, commit }), first, record, around)
+  const baseSpec = rawSpec.parse(draftToSpec(draft, { image, platforms: null }, []))
+  const first = { ...requested, env: requested.env ?? {}, domain: requested.domain ?? '' }
+  return withSettings(withVersion(baseSpec, requested.app, { image, commit }), first, record, resources)
 }
 
 /** Applies the new version. Settings that the action omits stay unchanged. */
-export function updated(
+export function updateAppSpec(
   spec: RawSpec,
-  { replicas, ...wish }: Settings & Pick<DeployApp, 'replicas'>,
+  { replicas, ...requested }: Settings & Pick<DeployApp, 'replicas'>,
   record: AppRecord,
-  around: Around,
+  resources: AppResources,
 ): RawSpec {
-  const next = withSettings(switched(spec, wish.app, newestOf(record)), wish, record, around)
+  const next = withSettings(withVersion(spec, requested.app, getLatestVersion(record)), requested, record, resources)
   return replicas === undefined
     ? next
     : { ...next, Mode: { ...next.Mode, Replicated: { ...next.Mode.Replicated, Replicas: replicas } } }
@@ -113,44 +113,44 @@ export function updated(
 
 /** Throws `input.invalid` at `address.password` if the user has no password yet. */
 export function withSettings(
-  given: RawSpec,
-  { app, env, address, domain, memoryLimit, login: typed, labels }: Settings,
+  baseSpec: RawSpec,
+  { app, env, address, domain, memoryLimit, login: newLogin, labels }: Settings,
   record: AppRecord,
-  { proxy, network, formerNetwork, secrets, volumes, networks }: Around,
+  { proxy, network, previousNetwork, secrets, volumes, networks }: AppResources,
 ): RawSpec {
-  const spec = { ...given, Labels: { ...labelsOf(given), ...labels } }
+  const spec = { ...baseSpec, Labels: { ...labelsOf(baseSpec), ...labels } }
   const { port } = record
-  const former = recordIn(labelsOf(spec))?.port ?? port
-  let next: RawSpec = port === former ? spec : withPort(spec, app, former, port)
+  const previousPort = readAppRecord(labelsOf(spec))?.port ?? port
+  let next: RawSpec = port === previousPort ? spec : withPort(spec, app, previousPort, port)
   if (env !== undefined) next = withEnv(next, { PORT: String(port), ...env })
   if (secrets !== null) next = withSecrets(next, secrets)
   if (memoryLimit !== undefined) next = withMemoryLimit(next, memoryLimit)
   let pinnedTo = record.pinnedTo
   if (volumes !== null) {
-    next = withVolumes(next, volumes, pinnedTo, (constraint) => isPlacement(app, constraint))
+    next = withVolumes(next, volumes, pinnedTo, (constraint) => isVersionConstraint(app, constraint))
     ;({ pinnedTo } = volumes)
   }
-  const present = addressIn(app, labelsOf(spec))
-  const renewed = proxy === null ? undefined : (present ?? undefined)
+  const current = readAppAddress(app, labelsOf(spec))
+  const renewed = proxy === null ? undefined : (current ?? undefined)
   const wanted =
     address ??
-    (domain === undefined ? renewed : { ...noAddress, ...present, domains: domain === '' ? [] : [domain] })
+    (domain === undefined ? renewed : { ...noAddress, ...current, domains: domain === '' ? [] : [domain] })
   if (wanted !== undefined) {
-    const kept = labelsOf(spec)[loginKey(app)] ?? ''
-    if (wanted.user !== '' && typed === '' && !kept.startsWith(`${wanted.user}:`))
+    const existing = labelsOf(spec)[basicAuthKey(app)] ?? ''
+    if (wanted.user !== '' && newLogin === '' && !existing.startsWith(`${wanted.user}:`))
       throw new AppError('input.invalid', `Enter a password for ${wanted.user}.`, {
         field: 'address.password',
       })
-    const login = wanted.user === '' ? '' : typed || kept
-    next = withAddress(next, { app, address: wanted, port, login, proxy, network, formerNetwork })
+    const login = wanted.user === '' ? '' : newLogin || existing
+    next = withAddress(next, { app, address: wanted, port, login, proxy, network, previousNetwork })
   }
-  if (networks !== null) next = withNetworks(next, networks, networkOfProxy(labelsOf(next)))
-  return withRecord(inOrder(next), { ...record, pinnedTo })
+  if (networks !== null) next = withNetworks(next, networks, getProxyNetwork(labelsOf(next)))
+  return withRecord(withValidUpdateOrder(next), { ...record, pinnedTo })
 }
 
 export const withRecord = (spec: RawSpec, record: AppRecord): RawSpec => ({
   ...spec,
-  Labels: { ...labelsOf(spec), ...recordLabel(record) },
+  Labels: { ...labelsOf(spec), ...toAppRecordLabel(record) },
 })
 
 export const withEnv = (spec: RawSpec, env: Readonly<Record<string, string>>): RawSpec =>
@@ -164,19 +164,19 @@ export const variablesOf = (spec: RawSpec): Record<string, string> =>
     }),
   )
 
-const kept = z.array(z.looseObject({ SecretID: z.string(), SecretName: z.string() })).nullish()
+const existing = z.array(z.looseObject({ SecretID: z.string(), SecretName: z.string() })).nullish()
 export const secretsOf = (spec: RawSpec): SecretReference[] =>
-  (kept.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []).map(
+  (existing.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []).map(
     ({ SecretID: id, SecretName: name }) => ({ id, name }),
   )
 
 /** Secrets that are already mounted keep their path in the container. */
 export function withSecrets(spec: RawSpec, secrets: readonly SecretReference[]): RawSpec {
-  const present = kept.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []
+  const current = existing.parse(spec.TaskTemplate.ContainerSpec?.['Secrets']) ?? []
   return withContainer(spec, {
     Secrets: secrets.map(
       ({ id, name }) =>
-        present.find(({ SecretID }) => SecretID === id) ?? {
+        current.find(({ SecretID }) => SecretID === id) ?? {
           File: { Name: name, UID: '0', GID: '0', Mode: 0o444 },
           SecretID: id,
           SecretName: name,
@@ -185,13 +185,13 @@ export function withSecrets(spec: RawSpec, secrets: readonly SecretReference[]):
   })
 }
 
-const resources = z
+const resourcesSchema = z
   .looseObject({ Limits: z.looseObject({}).nullish() })
   .nullish()
   .transform((found) => found ?? {})
 /** @param bytes 0 removes the limit */
 function withMemoryLimit(spec: RawSpec, bytes: number): RawSpec {
-  const { Limits, ...others } = resources.parse(spec.TaskTemplate['Resources'])
+  const { Limits, ...others } = resourcesSchema.parse(spec.TaskTemplate['Resources'])
   const { MemoryBytes: _, ...limits } = { MemoryBytes: 0, ...Limits }
   return {
     ...spec,
@@ -216,19 +216,19 @@ export const hasHealthCheck = (spec: RawSpec): boolean =>
  */
 export function withHealthCheck(
   spec: RawSpec,
-  { healthCheck: wish, port }: Pick<AppRecord, 'healthCheck' | 'port'>,
-  { hasShell, hasCheck }: ImageMeans,
-  pace: Partial<HealthCheck>,
+  { healthCheck: requested, port }: Pick<AppRecord, 'healthCheck' | 'port'>,
+  { hasShell, hasCheck }: ImageCapabilities,
+  healthTiming: Partial<HealthCheck>,
 ): RawSpec {
-  if (wish && !hasShell)
+  if (requested && !hasShell)
     throw new AppError('input.invalid', 'The image has no shell to run the health check.', {
       field: 'healthCheck',
       hint: 'Leave the health check empty, or start from an image with /bin/sh.',
     })
-  const present = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
-  const found = healthCheckOf(wish, port, pace, present, addressIn(spec.Name, labelsOf(spec))?.domains[0])
-  const isFit = wish !== undefined || found === present || (hasShell && !hasCheck)
-  return withContainer(spec, { Healthcheck: isFit ? (found ?? undefined) : undefined })
+  const current = health.parse(spec.TaskTemplate.ContainerSpec?.['Healthcheck'])
+  const found = healthCheckOf(requested, port, healthTiming, current, readAppAddress(spec.Name, labelsOf(spec))?.domains[0])
+  const isUsable = requested !== undefined || found === current || (hasShell && !hasCheck)
+  return withContainer(spec, { Healthcheck: isUsable ? (found ?? undefined) : undefined })
 }
 
 export const withContainer = (spec: RawSpec, part: Readonly<Record<string, unknown>>): RawSpec => ({
@@ -266,12 +266,12 @@ const published = z.looseObject({
  * Writes the published ports that Docker assigned into the spec. Otherwise Docker would assign new ones when a
  * target port changes, and the app's address would change.
  */
-export function withPublished({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
-  const { Ports: chosen } = published.catch({}).parse(endpoint)
-  const { Ports: asked, ...rest } = endpointSpec.parse(spec['EndpointSpec'])
-  if (!chosen || !asked) return spec
-  const Ports = asked.map((port) => ({
-    ...chosen.find(
+export function withAssignedPorts({ Spec: spec, Endpoint: endpoint }: RawService): RawSpec {
+  const { Ports: assigned } = published.catch({}).parse(endpoint)
+  const { Ports: requested, ...rest } = endpointSpec.parse(spec['EndpointSpec'])
+  if (!assigned || !requested) return spec
+  const Ports = requested.map((port) => ({
+    ...assigned.find(
       ({ TargetPort, Protocol }) => TargetPort === port.TargetPort && Protocol === port['Protocol'],
     ),
     ...port,
@@ -279,7 +279,7 @@ export function withPublished({ Spec: spec, Endpoint: endpoint }: RawService): R
   return { ...spec, EndpointSpec: { ...rest, Ports } }
 }
 
-interface Addressed extends Route, Pick<Around, 'proxy' | 'network' | 'formerNetwork'> {
+interface AddressOptions extends Route, Pick<AppResources, 'proxy' | 'network' | 'formerNetwork'> {
   readonly app: string
 }
 
@@ -289,7 +289,7 @@ interface Addressed extends Route, Pick<Around, 'proxy' | 'network' | 'formerNet
  */
 export function withAddress(
   spec: RawSpec,
-  { app, proxy, network, formerNetwork, ...route }: Addressed,
+  { app, proxy, network, previousNetwork, ...route }: AddressOptions,
 ): RawSpec {
   const { labels, others } = withoutRoute(app, labelsOf(spec))
   const isRouted = proxy !== null && route.address.domains.length > 0
@@ -301,12 +301,12 @@ export function withAddress(
     EndpointSpec: needsPort ? { ...endpoint, Ports: [port] } : spec['EndpointSpec'],
     Labels: { ...labels, ...(isRouted ? routeLabels(app, route, proxy, others) : {}) },
   }
-  if (isRouted) return network === null ? next : attached(next, network)
-  return formerNetwork ? detached(next, formerNetwork) : next
+  if (isRouted) return network === null ? next : attachNetwork(next, network)
+  return previousNetwork ? detachNetwork(next, previousNetwork) : next
 }
 
 /** The response to `POST /services/create`. */
-export const created = z.looseObject({ ID: z.string() })
+export const createResponse = z.looseObject({ ID: z.string() })
 
 const endpointSpec = z
   .looseObject({ Ports: z.array(z.looseObject({ TargetPort: z.number().nullish() })).nullish() })
@@ -327,34 +327,34 @@ const updateOrder = z
   .transform((found) => found ?? {})
 
 /** Falls back to stop-first if the published ports rule out start-first. */
-export const inOrder = (spec: RawSpec): RawSpec => {
+export const withValidUpdateOrder = (spec: RawSpec): RawSpec => {
   const config = updateOrder.parse(spec['UpdateConfig'])
   return config.Order !== 'start-first' || startsFirst(spec)
     ? spec
     : { ...spec, UpdateConfig: { ...config, Order: 'stop-first' } }
 }
 
-export const replacing = (spec: RawSpec): string =>
+export const describeUpdateOrder = (spec: RawSpec): string =>
   startsFirst(spec)
     ? 'New tasks start before the old ones stop.'
     : 'Old tasks stop before the new ones start, so the app is briefly unavailable.'
 
 /** Sets the version's image and restricts placement to the nodes that have it. */
-export function switched(
+export function withVersion(
   spec: RawSpec,
   app: string,
   { image, commit }: Pick<AppVersion, 'image' | 'commit'>,
 ): RawSpec {
   const { TaskTemplate: template } = spec
-  const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(app, each))
+  const others = (template.Placement?.Constraints ?? []).filter((each) => !isVersionConstraint(app, each))
   // An image in a registry can be pulled by any node.
-  const own = image.startsWith(shippedName(app)) ? [placedBy(app, commit)] : []
+  const versionConstraints = image.startsWith(localImageName(app)) ? [versionConstraint(app, commit)] : []
   return {
-    ...inOrder(spec),
+    ...withValidUpdateOrder(spec),
     TaskTemplate: {
       ...template,
       ContainerSpec: { ...template.ContainerSpec, Image: image },
-      Placement: { ...template.Placement, Constraints: [...others, ...own] },
+      Placement: { ...template.Placement, Constraints: [...others, ...versionConstraints] },
     },
   }
 }

@@ -5,15 +5,15 @@ import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { noBase } from '../../../../e2e/lab/freshLab.ts'
 import { hasLab, labInput, labScript } from '../../../testing/lab/labMachines.ts'
-import { imagesUsed } from '../images/dockerfile.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { findBaseImages } from '../images/dockerfile.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
-const patience = 1_200_000
+const TIMEOUT_MS = 1_200_000
 
 /** Returns an empty string if the program is not on the PATH. */
-function folderWith(program: string): string {
+function findProgramFolder(program: string): string {
   const path = spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim()
   return path === '' ? '' : dirname(realpathSync(path))
 }
@@ -22,11 +22,11 @@ function folderWith(program: string): string {
 const toolchains: Readonly<Record<string, () => string>> = {
   rustc: () =>
     `-C ${execFileSync('rustc', ['--print', 'sysroot'], { encoding: 'utf8' }).trim()} bin/cargo bin/rustc lib`,
-  dotnet: () => `-C ${folderWith('dotnet')} .`,
-  deno: () => `-C ${folderWith('deno')} deno`,
+  dotnet: () => `-C ${findProgramFolder('dotnet')} .`,
+  deno: () => `-C ${findProgramFolder('deno')} deno`,
 }
-const withDotnet = (parts: string): string =>
-  `${parts}\nENV PATH=/dotnet:$PATH DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=1 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1`
+const withDotnet = (lines: string): string =>
+  `${lines}\nENV PATH=/dotnet:$PATH DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=1 DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1`
 
 /** Substitutes for Docker Hub images, built from Debian packages and extra Dockerfile lines. */
 const images: Readonly<Record<string, readonly [packages: string, lines?: string]>> = {
@@ -70,16 +70,16 @@ CMD ["apachectl", "-D", "FOREGROUND"]`,
 
 interface Sample {
   readonly files: Readonly<Record<string, string>>
-  readonly says: string
+  readonly expectedText: string
   readonly env?: Readonly<Record<string, string>>
   /** The app's folder in the repository. */
   readonly path?: string
   /** The body of the app's 404 response. */
-  readonly lost?: string
+  readonly notFoundText?: string
   /** A key of `toolchains`. */
   readonly toolchain?: string
   /** A second commit, with the text it serves and the output of a build step that must be cached. */
-  readonly next?: { readonly files: Sample['files']; readonly says: string; readonly spares: RegExp }
+  readonly next?: { readonly files: Sample['files']; readonly expectedText: string; readonly cachedStep: RegExp }
 }
 
 const json = JSON.stringify
@@ -116,7 +116,7 @@ app.get('/', (c): Response => c.text('hello from Hono'))
 serve({ fetch: app.fetch, port: Number(process.env.PORT) })
 `,
     },
-    says: 'hello from Hono',
+    expectedText: 'hello from Hono',
   },
   'nodejs with static pages': {
     files: {
@@ -130,8 +130,8 @@ serve({ fetch: app.fetch, port: Number(process.env.PORT) })
       'public/404.html': 'nothing here',
     },
     env: { VITE_GREETING: 'hello from Vite' },
-    says: '<title>hello from Vite</title>',
-    lost: 'nothing here',
+    expectedText: '<title>hello from Vite</title>',
+    notFoundText: 'nothing here',
   },
   'nodejs in a workspace': {
     files: {
@@ -151,12 +151,12 @@ createServer((_, answer) => answer.end(require('is-number')(1) && require('words
       }),
     },
     path: 'apps/site',
-    says: 'hello from a workspace',
+    expectedText: 'hello from a workspace',
   },
   static: {
     files: { 'index.html': 'hello from a file', '404.html': 'nothing here', '.env': 'TOKEN=secret' },
-    says: 'hello from a file',
-    lost: 'nothing here',
+    expectedText: 'hello from a file',
+    notFoundText: 'nothing here',
   },
   python: {
     files: {
@@ -185,7 +185,7 @@ os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')
 application = get_wsgi_application()
 `,
     },
-    says: 'hello from Django',
+    expectedText: 'hello from Django',
   },
   go: {
     files: {
@@ -208,7 +208,7 @@ func main() {
 }
 `,
     },
-    says: 'hello from chi',
+    expectedText: 'hello from chi',
   },
   php: {
     files: {
@@ -240,7 +240,7 @@ require '../vendor/autoload.php';
 echo Composer\\Semver\\Comparator::greaterThan('2.10', '2.9') ? 'hello from Composer' : 'no';
 `,
     },
-    says: 'hello from Composer',
+    expectedText: 'hello from Composer',
   },
   java: {
     files: {
@@ -292,7 +292,7 @@ public class Shop {
 }
 `,
     },
-    says: 'hello from Spring',
+    expectedText: 'hello from Spring',
   },
   'ruby with rails': {
     files: {
@@ -329,22 +329,22 @@ end
         'class CreateOrders < ActiveRecord::Migration[6.1]\n  def change = create_table(:orders)\nend\n',
     },
     env: { SECRET_KEY_BASE: 'x' },
-    says: '0 orders, /assets/is-number/index-',
+    expectedText: '0 orders, /assets/is-number/index-',
   },
   'ruby with sinatra': {
     files: { Gemfile: "gem 'sinatra'\n", 'web.rb': "require 'sinatra'\nget('/') { 'hello from Sinatra' }\n" },
-    says: 'hello from Sinatra',
+    expectedText: 'hello from Sinatra',
   },
   'ruby with rack': {
     files: {
       Gemfile: "gem 'rack'\ngem 'puma'\n",
       'config.ru': "run ->(_) { [200, {}, ['hello from Rack']] }\n",
     },
-    says: 'hello from Rack',
+    expectedText: 'hello from Rack',
     next: {
       files: { 'config.ru': "run ->(_) { [200, {}, ['again']] }\n" },
-      says: 'again',
-      spares: /Bundle complete/,
+      expectedText: 'again',
+      cachedStep: /Bundle complete/,
     },
   },
   rust: {
@@ -365,11 +365,11 @@ words = { path = "../words" }
 `,
       'crates/shop/src/main.rs': axum('from Axum'),
     },
-    says: 'hello from Axum',
+    expectedText: 'hello from Axum',
     next: {
       files: { 'crates/shop/src/main.rs': axum('again') },
-      says: 'hello again',
-      spares: /Compiling axum/,
+      expectedText: 'hello again',
+      cachedStep: /Compiling axum/,
     },
   },
   dotnet: {
@@ -388,13 +388,13 @@ words = { path = "../words" }
       'Shop.Tests/Shop.Tests.csproj':
         '<Project Sdk="Microsoft.NET.Sdk.Web"><ItemGroup><PackageReference Include="xunit" Version="2.9.3" /></ItemGroup></Project>',
     },
-    says: 'hello from ASP.NET',
+    expectedText: 'hello from ASP.NET',
   },
   deno: {
     toolchain: 'deno',
     files: { 'deno.json': json({ imports: { hono: 'npm:hono@4.9.9' } }), 'main.ts': hono('hello from Deno') },
-    says: 'hello from Deno, start 1',
-    next: { files: { 'main.ts': hono('again') }, says: 'again, start 2', spares: /Download.*hono/ },
+    expectedText: 'hello from Deno, start 1',
+    next: { files: { 'main.ts': hono('again') }, expectedText: 'again, start 2', cachedStep: /Download.*hono/ },
   },
 }
 
@@ -406,8 +406,8 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
     for (const node of [2, 3]) dockerOn(node, 'swarm', 'leave')
     dockerOn(1, 'node', 'rm', '--force', 'node2', 'node3')
     lab = await labApp([1])
-    makeBases()
-  }, patience)
+    importBaseImages()
+  }, TIMEOUT_MS)
   afterAll(async () => {
     labScript('uplink', 'off')
     await lab?.close()
@@ -415,34 +415,34 @@ describe.skipIf(!hasLab || noBase('bare') !== null)('an app on the lab', () => {
 
   it.for(Object.entries(types))(
     'of type %s builds and serves its page',
-    { timeout: patience },
-    async ([name, { files, says, env = {}, path = '', lost, toolchain, next }], { skip }) => {
+    { timeout: TIMEOUT_MS },
+    async ([name, { files, expectedText, env = {}, path = '', notFoundText, toolchain, next }], { skip }) => {
       if (toolchain !== undefined) {
-        skip(folderWith(toolchain) === '', `${toolchain} is not on the PATH`)
-        imported(toolchains[toolchain]?.() ?? '', toolchain)
+        skip(findProgramFolder(toolchain) === '', `${toolchain} is not on the PATH`)
+        importImage(toolchains[toolchain]?.() ?? '', toolchain)
       }
       const app = name.replaceAll(' ', '-')
       const repository = labRepository(app, () => lab)
       onTestFinished(repository.remove)
       const source = { url: repository.folder, ref: '', path }
-      const deploy = async (changed: Sample['files'], answer: string) => {
-        repository.commit(answer, changed)
-        const wish = await repository.wish({ env, source, replicas: 1 })
-        expect(wish.type).toBe(name.split(' ')[0])
-        for (const image of imagesUsed(wish.dockerfile, {})) makeImage(image)
-        const done = await lab.ended(wish, patience)
-        expect(done.state, told(done)).toBe('converged')
-        await eventually(() => expect(request(app, wish.port)).toContain(answer))
-        return { port: wish.port, log: done.log.map(({ text }) => text).join('\n') }
+      const deploy = async (changed: Sample['files'], expected: string) => {
+        repository.commit(expected, changed)
+        const action = await repository.deployAction({ env, source, replicas: 1 })
+        expect(action.type).toBe(name.split(' ')[0])
+        for (const image of findBaseImages(action.dockerfile, {})) makeImage(image)
+        const done = await lab.runToEnd(action, TIMEOUT_MS)
+        expect(done.state, formatOperation(done)).toBe('converged')
+        await eventually(() => expect(request(app, action.port)).toContain(expected))
+        return { port: action.port, log: done.log.map(({ text }) => text).join('\n') }
       }
-      const { port, log } = await deploy(files, says)
-      if (lost !== undefined)
-        for (const path of ['nowhere', '.env']) expect(request(app, port, path)).toBe(`${lost}404`)
+      const { port, log } = await deploy(files, expectedText)
+      if (notFoundText !== undefined)
+        for (const path of ['nowhere', '.env']) expect(request(app, port, path)).toBe(`${notFoundText}404`)
       if (next !== undefined) {
-        expect(log).toMatch(next.spares)
-        expect((await deploy(next.files, next.says)).log).not.toMatch(next.spares)
+        expect(log).toMatch(next.cachedStep)
+        expect((await deploy(next.files, next.expectedText)).log).not.toMatch(next.cachedStep)
       }
-      await lab.ended({ kind: 'app.remove', app })
+      await lab.runToEnd({ kind: 'app.remove', app })
     },
   )
 })
@@ -451,22 +451,22 @@ function request(app: string, port: number, path = ''): string {
   const container = dockerOn(1, 'ps', '-q', '--filter', `label=com.docker.swarm.service.name=${app}`)
   const pid = dockerOn(1, 'inspect', '-f', '{{.State.Pid}}', container)
   const status = path === '' ? [] : ['-w', '%{http_code}']
-  const ask = ['curl', '-sm', '5', ...status, `http://127.0.0.1:${port}/${path}`]
-  return labScript('exec', 'node1', 'nsenter', '-t', pid, '-n', ...ask)
+  const command = ['curl', '-sm', '5', ...status, `http://127.0.0.1:${port}/${path}`]
+  return labScript('exec', 'node1', 'nsenter', '-t', pid, '-n', ...command)
 }
 
 /** Creates an image on node1 from files on this computer. */
-function imported(what: string, name: string): void {
+function importImage(tarArgs: string, name: string): void {
   if (dockerOn(1, 'images', '-q', `${name}:latest`) !== '') return
-  const tar = execFileSync('tar', ['-c', ...what.split(' ')], { maxBuffer: 2 ** 30 })
+  const tar = execFileSync('tar', ['-c', ...tarArgs.split(' ')], { maxBuffer: 2 ** 30 })
   labInput(tar, 'exec', 'node1', 'docker', 'import', '-', name)
 }
 
 /** Imports Debian, and this computer's Node.js and certificates, as images on node1. */
-function makeBases(): void {
-  const npm = dirname(folderWith('npm'))
-  imported(`-hC /etc/ssl certs -C ${dirname(process.execPath)} node -C ${dirname(npm)} npm`, 'tools')
-  imported(`-C /var/tmp/lab-base-bare --exclude=./var/cache/apt --exclude=./usr/share/locale .`, 'debian')
+function importBaseImages(): void {
+  const npm = dirname(findProgramFolder('npm'))
+  importImage(`-hC /etc/ssl certs -C ${dirname(process.execPath)} node -C ${dirname(npm)} npm`, 'tools')
+  importImage(`-C /var/tmp/lab-base-bare --exclude=./var/cache/apt --exclude=./usr/share/locale .`, 'debian')
 }
 
 function makeImage(name: string): void {

@@ -7,10 +7,10 @@ import { consequence } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { mountAt, mountedSpec, mountsOf, mountWish, type VolumeWish } from '../storage/index.ts'
+import { mountAt, mountedSpec, mountsOf, resolveVolume, type VolumeSpec } from '../storage/index.ts'
 
-export interface FoundVolumes {
-  readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeWish }>
+export interface ResolvedVolumes {
+  readonly wanted: ReadonlyArray<{ readonly path: string; readonly volume: VolumeSpec }>
   /** Hostname of the node that the app must stay on. Empty if it has no local volumes. */
   readonly pinnedTo: string
 }
@@ -27,9 +27,9 @@ export async function findVolumes(
     volumes,
   }: { readonly app: string; readonly volumes: NonNullable<ActionOf<'app.deploy'>['volumes']> },
   tools: ActionTools,
-  otherwise: string,
+  fallbackHostname: string,
   signal: AbortSignal,
-): Promise<FoundVolumes> {
+): Promise<ResolvedVolumes> {
   const found = await Promise.all(
     volumes.map(async ({ name, path }) => {
       const mount = {
@@ -43,9 +43,9 @@ export async function findVolumes(
         options: {},
         labels: {},
       } as const
-      const { wish, scene } = await mountWish(engine, state, mount, tools, signal)
-      const isShared = !onNode.has(volumeKind(wish.driver, wish.options))
-      return { path, volume: wish, places: isShared ? null : scene.held.map(({ node }) => node) }
+      const { volumeSpec: volume, usage: context } = await resolveVolume(engine, state, mount, tools, signal)
+      const isShared = !LOCAL_VOLUME_KINDS.has(volumeKind(volume.driver, volume.options))
+      return { path, volume, places: isShared ? null : context.instances.map(({ node }) => node) }
     }),
   )
   const local = found.flatMap(({ places }) => (places === null ? [] : [places]))
@@ -53,16 +53,16 @@ export async function findVolumes(
   const running = [...state.tasks.values()].find(
     ({ serviceId, phase }) => serviceId === service?.id && phase === 'running',
   )
-  const now = state.nodes.get(running?.nodeId ?? '')?.hostname ?? otherwise
-  const holding = local.flat().map(({ hostname }) => hostname)
-  const place = holding.includes(now) ? now : (holding[0] ?? now)
+  const currentHost = state.nodes.get(running?.nodeId ?? '')?.hostname ?? fallbackHostname
+  const hostsWithData = local.flat().map(({ hostname }) => hostname)
+  const targetHost = hostsWithData.includes(currentHost) ? currentHost : (hostsWithData[0] ?? currentHost)
   return {
     wanted: found.map(({ path, volume }) => ({ path, volume })),
-    pinnedTo: local.length === 0 ? '' : place,
+    pinnedTo: local.length === 0 ? '' : targetHost,
   }
 }
 
-export const staysThere = (app: string, hostname: string): Consequence =>
+export const pinnedWarning = (app: string, hostname: string): Consequence =>
   consequence(
     'warn',
     `${app} runs only on ${hostname}, where its data is stored.`,
@@ -70,8 +70,8 @@ export const staysThere = (app: string, hostname: string): Consequence =>
   )
 
 /** Kinds of volumes whose data does not move with a task. */
-const onNode = new Set(['local', 'bind', 'tmpfs'])
-const staysOn = (hostname: string): string => `node.hostname==${hostname}`
+const LOCAL_VOLUME_KINDS = new Set(['local', 'bind', 'tmpfs'])
+const hostnameConstraint = (hostname: string): string => `node.hostname==${hostname}`
 
 /**
  * Replaces the service's volumes and keeps its other mounts. A user's node constraint takes precedence over
@@ -80,9 +80,9 @@ const staysOn = (hostname: string): string => `node.hostname==${hostname}`
  */
 export function withVolumes(
   spec: RawSpec,
-  { wanted, pinnedTo }: FoundVolumes,
+  { wanted, pinnedTo }: ResolvedVolumes,
   pinned: string,
-  isPlacement: (constraint: string) => boolean,
+  isVersionConstraint: (constraint: string) => boolean,
 ): RawSpec {
   const isVolume = ({ Type }: { readonly Type?: string | null | undefined }): boolean =>
     (Type ?? 'volume') === 'volume'
@@ -95,25 +95,25 @@ export function withVolumes(
     },
   })
   const kept = wanted.map(({ path, volume }) => {
-    const there = mountAt(spec, path)
-    return there !== undefined && isVolume(there) && there.Source === volume.name ? there : null
+    const existing = mountAt(spec, path)
+    return existing !== undefined && isVolume(existing) && existing.Source === volume.name ? existing : null
   })
   const next = wanted.reduce(
-    (made, { path, volume }, index) =>
-      kept[index] === null ? mountedSpec(made, { target: path, readOnly: false }, volume) : made,
+    (result, { path, volume }, index) =>
+      kept[index] === null ? mountedSpec(result, { target: path, readOnly: false }, volume) : result,
     withMounts([...others, ...kept.filter((mount) => mount !== null)]),
   )
   const constraints = (next.TaskTemplate.Placement?.Constraints ?? []).filter(
-    (each) => pinned === '' || each !== staysOn(pinned),
+    (each) => pinned === '' || each !== hostnameConstraint(pinned),
   )
-  const isPlaced = constraints.some((each) => !isPlacement(each) && /node\.(?:hostname|id|labels)/.test(each))
+  const hasNodeConstraint = constraints.some((each) => !isVersionConstraint(each) && /node\.(?:hostname|id|labels)/.test(each))
   return {
     ...next,
     TaskTemplate: {
       ...next.TaskTemplate,
       Placement: {
         ...next.TaskTemplate.Placement,
-        Constraints: pinnedTo === '' || isPlaced ? constraints : [...constraints, staysOn(pinnedTo)],
+        Constraints: pinnedTo === '' || hasNodeConstraint ? constraints : [...constraints, hostnameConstraint(pinnedTo)],
       },
     },
   }

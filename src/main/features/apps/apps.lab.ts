@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { weightKey } from '../../../shared/apps/appRecord.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 
 describe.skipIf(!hasLab)('an app, on the lab', () => {
   let lab: LabApp
-  const { write, wish, deploy, remove } = labRepository('shop', () => lab)
+  const { write, deployAction: request, deploy, remove } = labRepository('shop', () => lab)
   beforeAll(async () => {
     lab = await labApp([1, 2, 3], true)
     tryOn(1, 'docker', 'service', 'rm', 'shop', 'proxy')
@@ -29,7 +29,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     )
 
   /** Retries, because old tasks may be slow to stop. */
-  const shows = (page: string) =>
+  const expectPage = (page: string) =>
     vi.waitFor(() => expect(pages()).toEqual([page, page, page]), { timeout: 60_000, interval: 1000 })
 
   it('is built on one node, copied to the others without a registry, and serves its page', async () => {
@@ -39,41 +39,41 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     expect(app).toMatchObject({ name: 'shop', port: 80, running: 3, desired: 3 })
     expect(app?.current).toMatch(/^127\.0\.0\.1:\d+\/shop@sha256:/)
     expect(app?.url).toMatch(/^http:\/\/[\d.]+:\d+$/)
-    await shows('first')
+    await expectPage('first')
     expect(labScript('exec', 'node3', 'docker', 'images', '--digests')).toContain(
       app?.current.split('@')[1] ?? '?',
     )
   })
 
   it('is copied again to a node that lost its image', async () => {
-    const scaled = await lab.ended({ kind: 'service.scale', service: 'shop', replicas: 1 })
-    expect(scaled.state, told(scaled)).toBe('converged')
+    const scaled = await lab.runToEnd({ kind: 'service.scale', service: 'shop', replicas: 1 })
+    expect(scaled.state, formatOperation(scaled)).toBe('converged')
     await vi.waitFor(() => expect(containers('shop')).toHaveLength(1), { timeout: 60_000, interval: 1000 })
     const node = [2, 3].find((each) => containersOn(each, 'shop').length === 0) ?? 2
     const [app] = await apps()
-    const has = (): boolean =>
+    const hasImage = (): boolean =>
       dockerOn(node, 'images', '--digests').includes(app?.current.split('@')[1] ?? '?')
     dockerOn(node, 'system', 'prune', '-af')
-    expect(has()).toBe(false)
-    await vi.waitFor(() => expect(has()).toBe(true), { timeout: 280_000, interval: 2000 })
-    const back = await lab.ended({ kind: 'service.scale', service: 'shop', replicas: 3 })
-    expect(back.state, told(back)).toBe('converged')
+    expect(hasImage()).toBe(false)
+    await vi.waitFor(() => expect(hasImage()).toBe(true), { timeout: 280_000, interval: 2000 })
+    const back = await lab.runToEnd({ kind: 'service.scale', service: 'shop', replicas: 3 })
+    expect(back.state, formatOperation(back)).toBe('converged')
   })
 
   it('deploys a new version and rolls back within seconds', async () => {
     write('second')
     await deploy()
-    await shows('second')
+    await expectPage('second')
     const [app] = await apps()
     const earlier = app?.versions[1]?.image ?? ''
-    const done = await lab.ended({ kind: 'app.switch', app: 'shop', image: earlier })
-    expect(done.state, told(done)).toBe('converged')
-    await shows('first')
+    const done = await lab.runToEnd({ kind: 'app.switch', app: 'shop', image: earlier })
+    expect(done.state, formatOperation(done)).toBe('converged')
+    await expectPage('first')
   })
 
   it('deploys a new commit automatically, once, and saves the build log', async () => {
-    const changed = await lab.ended({ kind: 'app.settings', app: 'shop', autoDeploy: true })
-    expect(changed.state, told(changed)).toBe('converged')
+    const changed = await lab.runToEnd({ kind: 'app.settings', app: 'shop', autoDeploy: true })
+    expect(changed.state, formatOperation(changed)).toBe('converged')
     write('third')
     await vi.waitFor(() => expect(pages()).toEqual(['third', 'third', 'third']), {
       timeout: 240_000,
@@ -94,23 +94,23 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     expect(log.map(({ text }) => text).join('\n')).toContain('COPY page.txt /www/page.txt')
 
     // After an older commit is deployed manually, auto-deploy must not replace it with the latest commit.
-    const { source, commit: newest } = await wish({})
-    const place = { path: '', ...source, ref: builds[1]?.commit ?? '' }
-    const older = await lab.app.handlers.apps.look(place, context)
+    const { source, commit: newest } = await request({})
+    const location = { path: '', ...source, ref: builds[1]?.commit ?? '' }
+    const older = await lab.app.handlers.apps.look(location, context)
     await deploy({ commit: older.commit, subject: older.subject, context: older.context })
     expect(await apps()).toMatchObject([{ autoDeploy: true, skipped: newest }])
-    await shows('second')
-    await lab.ended({ kind: 'app.settings', app: 'shop', autoDeploy: false })
+    await expectPage('second')
+    await lab.runToEnd({ kind: 'app.settings', app: 'shop', autoDeploy: false })
   })
 
   it('runs a pre-deploy command, and keeps the previous version if it fails', async () => {
     write('fourth')
     const done = await deploy({ before: 'echo moving the data to $(cat /www/page.txt)' })
     expect(done.log.map(({ text }) => text)).toContain('moving the data to fourth')
-    await shows('fourth')
+    await expectPage('fourth')
     write('fifth')
-    const failed = await lab.ended(await wish({ before: 'echo no such table; exit 3' }), 300_000)
-    expect(failed.state, told(failed)).toBe('failed')
+    const failed = await lab.runToEnd(await request({ before: 'echo no such table; exit 3' }), 300_000)
+    expect(failed.state, formatOperation(failed)).toBe('failed')
     expect(failed.error?.message).toContain('exit code 3')
     expect(failed.log.map(({ text }) => text)).toContain('no such table')
     expect(pages()).toEqual(['fourth', 'fourth', 'fourth'])
@@ -118,15 +118,15 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
   })
 
   it('changes variables and secrets without a new version', async () => {
-    const secret = await lab.ended({
+    const secret = await lab.runToEnd({
       kind: 'secret.create',
       name: 'shop_key',
       data: { from: 'text', text: 'open sesame' },
     })
-    expect(secret.state, told(secret)).toBe('converged')
+    expect(secret.state, formatOperation(secret)).toBe('converged')
     const env = { API_TOKEN: 'hello there' }
-    const done = await lab.ended({ kind: 'app.settings', app: 'shop', env, secrets: ['shop_key'] })
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'app.settings', app: 'shop', env, secrets: ['shop_key'] })
+    expect(done.state, formatOperation(done)).toBe('converged')
     const values = () =>
       [1, 2, 3].flatMap((node) =>
         containersOn(node, 'shop').map((id) =>
@@ -138,7 +138,7 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       timeout: 60_000,
       interval: 1000,
     })
-    expect(lab.wroteDown('hello there')).toBe(false)
+    expect(lab.hasRecorded('hello there')).toBe(false)
   })
 
   it('splits traffic with a canary using only labels, then promotes the canary', async () => {
@@ -160,11 +160,11 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     )
     const address = { domains: ['shop.example.com'] }
     await vi.waitFor(() => lab.preview({ kind: 'app.settings', app: 'shop', address }), { timeout: 30_000 })
-    const routed = await lab.ended({ kind: 'app.settings', app: 'shop', address })
-    expect(routed.state, told(routed)).toBe('converged')
+    const routed = await lab.runToEnd({ kind: 'app.settings', app: 'shop', address })
+    expect(routed.state, formatOperation(routed)).toBe('converged')
     await vi.waitFor(() => expect(pages()).toHaveLength(3), { timeout: 60_000, interval: 1000 })
     const [before] = pages()
-    const present = containers('shop')
+    const current = containers('shop')
     write('sixth')
     await deploy({ blueGreen: true, before: '' })
     expect(pages()).toEqual([before, before, before])
@@ -178,15 +178,15 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
       [100, ['0', '1']],
       [0, ['1', '0']],
     ] as const) {
-      const shared = await lab.ended({ kind: 'app.share', app: 'shop', percent })
-      expect(shared.state, told(shared)).toBe('converged')
+      const shared = await lab.runToEnd({ kind: 'app.share', app: 'shop', percent })
+      expect(shared.state, formatOperation(shared)).toBe('converged')
       expect([weightOf('shop'), weightOf('shop-next')]).toEqual(weights)
     }
-    expect([containers('shop'), containers('shop-next')]).toEqual([present, next])
+    expect([containers('shop'), containers('shop-next')]).toEqual([current, next])
 
-    const settled = await lab.ended({ kind: 'app.settle', app: 'shop', keep: 'next' })
-    expect(settled.state, told(settled)).toBe('converged')
-    await shows('sixth')
+    const settled = await lab.runToEnd({ kind: 'app.settle', app: 'shop', keep: 'next' })
+    expect(settled.state, formatOperation(settled)).toBe('converged')
+    await expectPage('sixth')
     expect(dockerOn(1, 'service', 'ls', '--format', '{{.Name}}').split('\n').sort()).toEqual([
       'proxy',
       'shop',
@@ -198,8 +198,8 @@ describe.skipIf(!hasLab)('an app, on the lab', () => {
     const images = (): string[] =>
       [1, 2, 3].map((node) => dockerOn(node, 'images', '-q', '--filter', 'reference=127.0.0.1:*/shop'))
     expect(images()).not.toContain('')
-    const done = await lab.ended({ kind: 'app.remove', app: 'shop' })
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'app.remove', app: 'shop' })
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(images()).toEqual(['', '', ''])
     expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Spec.Labels}}', 'node1', 'node2', 'node3')).not.toContain(
       'shop',

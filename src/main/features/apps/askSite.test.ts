@@ -2,16 +2,16 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { askSite } from './askSite.ts'
+import { probeSite } from './askSite.ts'
 
 const signal = new AbortController().signal
-const here = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
+const loopback = { resolve: async () => ({ address: '127.0.0.1', family: 4 }) }
 
 /** @param status null closes the port again */
-async function site(status: number | null, body = ''): Promise<string> {
+async function startSite(status: number | null, body = ''): Promise<string> {
   const server = createServer((request, response) => {
-    const isAsked = request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
-    response.writeHead(isAsked ? (status ?? 500) : 400)
+    const isExpected = request.url === '/shop' && request.headers.host?.startsWith('shop.example.com:') === true
+    response.writeHead(isExpected ? (status ?? 500) : 400)
     response.end(body)
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -23,23 +23,23 @@ async function site(status: number | null, body = ''): Promise<string> {
 }
 
 test("requests the domain at its resolved address and recognizes Traefik's 404", async () => {
-  const answer = { kind: 'answer', address: '127.0.0.1', certificate: null }
-  expect(await askSite(await site(200), here, signal)).toEqual({ ...answer, code: 200, isPlain404: false })
-  expect(await askSite(await site(404, '404 page not found\n'), here, signal)).toEqual({
-    ...answer,
+  const response = { kind: 'answer', address: '127.0.0.1', certificate: null }
+  expect(await probeSite(await startSite(200), loopback, signal)).toEqual({ ...response, code: 200, isPlain404: false })
+  expect(await probeSite(await startSite(404, '404 page not found\n'), loopback, signal)).toEqual({
+    ...response,
     code: 404,
     isPlain404: true,
   })
-  expect(await askSite(await site(404, 'No such shop'), here, signal)).toMatchObject({ isPlain404: false })
+  expect(await probeSite(await startSite(404, 'No such shop'), loopback, signal)).toMatchObject({ isPlain404: false })
 })
 
 test('distinguishes a missing record, a DNS failure and a closed port', async () => {
   const failing = (code: string) => ({
     resolve: () => Promise.reject(Object.assign(new Error(code), { code })),
   })
-  expect(await askSite('https://shop.example.com', failing('ENOTFOUND'), signal)).toEqual({
+  expect(await probeSite('https://shop.example.com', failing('ENOTFOUND'), signal)).toEqual({
     kind: 'noRecord',
   })
-  expect(await askSite('https://shop.example.com', failing('EAI_AGAIN'), signal)).toEqual({ kind: 'dns' })
-  expect(await askSite(await site(null), here, signal)).toEqual({ kind: 'refused', address: '127.0.0.1' })
+  expect(await probeSite('https://shop.example.com', failing('EAI_AGAIN'), signal)).toEqual({ kind: 'dns' })
+  expect(await probeSite(await startSite(null), loopback, signal)).toEqual({ kind: 'refused', address: '127.0.0.1' })
 })

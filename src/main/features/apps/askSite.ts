@@ -5,10 +5,10 @@ import https from 'node:https'
 import { TLSSocket } from 'node:tls'
 import { promisify } from 'node:util'
 import { z } from 'zod'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 
-const patienceMs = 8000
-const failed = z.object({ code: z.string() })
+const TIMEOUT_MS = 8000
+const errorWithCode = z.object({ code: z.string() })
 
 export interface Certificate {
   readonly trusted: boolean
@@ -18,7 +18,7 @@ export interface Certificate {
   readonly fingerprint: string
 }
 
-export type Heard =
+export type ProbeResult =
   /** DNS lookups do not work on this computer. */
   | { readonly kind: 'dns' }
   | { readonly kind: 'noRecord' }
@@ -33,27 +33,27 @@ export type Heard =
       readonly certificate: Certificate | null
     }
 
-export interface AskOptions {
+export interface ProbeOptions {
   readonly resolve?: (host: string) => Promise<LookupAddress>
   /** Connect to this address instead of resolving the hostname. */
   readonly at?: string | undefined
 }
 
 /** Sends one GET without following redirects. Rejects only if `signal` is aborted. */
-export async function askSite(
+export async function probeSite(
   url: string,
-  { resolve = promisify(lookUp), at }: AskOptions,
+  { resolve = promisify(lookUp), at }: ProbeOptions,
   signal: AbortSignal,
-): Promise<Heard> {
+): Promise<ProbeResult> {
   const { hostname, host, port, protocol, pathname } = new URL(url)
   let address = at ?? ''
   try {
     if (at === undefined) address = (await resolve(hostname)).address
   } catch (error) {
-    const code = failed.safeParse(error).data?.code
+    const code = errorWithCode.safeParse(error).data?.code
     return { kind: code === 'ENOTFOUND' || code === 'ENODATA' ? 'noRecord' : 'dns' }
   }
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
   try {
     const secure = protocol === 'https:'
     const request = (secure ? https : http).get({
@@ -61,29 +61,29 @@ export async function askSite(
       port: port || (secure ? 443 : 80),
       path: pathname,
       headers: { host },
-      signal: limit,
+      signal: deadline,
       agent: false,
       // Accept invalid certificates so that both the certificate problem and the response can be reported.
       ...(secure ? { servername: hostname, rejectUnauthorized: false } : {}),
     })
-    const answer = await new Promise<IncomingMessage>((done, fail) => {
+    const response = await new Promise<IncomingMessage>((done, fail) => {
       request.on('response', done).on('error', fail)
     })
-    const certificate = answer.socket instanceof TLSSocket ? certificateOf(answer.socket) : null
-    const code = answer.statusCode ?? 0
-    const isPlain404 = code === 404 && (await beginningOf(answer)).trim() === '404 page not found'
-    answer.destroy()
+    const certificate = response.socket instanceof TLSSocket ? certificateOf(response.socket) : null
+    const code = response.statusCode ?? 0
+    const isPlain404 = code === 404 && (await readFirstChunk(response)).trim() === '404 page not found'
+    response.destroy()
     return { kind: 'answer', address, code, isPlain404, certificate }
   } catch (error) {
     signal.throwIfAborted()
-    if (limit.aborted) return { kind: 'silent', address }
-    const code = failed.safeParse(error).data?.code
+    if (deadline.aborted) return { kind: 'silent', address }
+    const code = errorWithCode.safeParse(error).data?.code
     return { kind: code === 'ECONNREFUSED' ? 'refused' : 'unreachable', address }
   }
 }
 
-async function beginningOf(answer: IncomingMessage): Promise<string> {
-  for await (const piece of answer) return String(piece)
+async function readFirstChunk(response: IncomingMessage): Promise<string> {
+  for await (const chunk of response) return String(chunk)
   return ''
 }
 
@@ -91,8 +91,8 @@ function certificateOf(socket: TLSSocket): Certificate {
   const { subject, issuer, valid_to: validTo, fingerprint256: fingerprint } = socket.getPeerCertificate()
   return {
     trusted: socket.authorized,
-    subject: listed([subject?.CN ?? []].flat()),
-    issuer: listed([issuer?.O ?? issuer?.CN ?? []].flat()),
+    subject: formatList([subject?.CN ?? []].flat()),
+    issuer: formatList([issuer?.O ?? issuer?.CN ?? []].flat()),
     validTo: new Date(validTo),
     fingerprint,
   }

@@ -2,38 +2,38 @@
 // Traefik labels, and is then promoted or removed.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import {
-  nextIn,
-  nextLabel,
-  recordIn,
+  readCanaryRecord,
+  toCanaryLabel,
+  readAppRecord,
   weightKey,
   weightsFor,
-  type NextRecord,
+  type CanaryRecord,
 } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { followRemoval } from '../../core/actions/followRemoval.ts'
 import { followService } from '../../core/actions/followService.ts'
-import { takeSteps, watch, type Glimpse, type Step } from '../../core/actions/steps.ts'
+import { runSteps, watch, type StepProgress, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/index.ts'
-import { created, labelsOf, switched } from './appSpec.ts'
-import { besideSpec, nextName, refuseUnequal, replacedBy, withWeight } from './besideSpec.ts'
-import { errorLines } from './errorLines.ts'
+import { createResponse, labelsOf, withVersion } from './appSpec.ts'
+import { createCanarySpec, canaryName, assertSameRoute, promoteCanarySpec, withWeight } from './besideSpec.ts'
+import { countErrorLines } from './errorLines.ts'
 import { findProxy } from '../../core/proxy/findProxy.ts'
-import { followVersion, type NewVersion, type Start } from './followVersion.ts'
+import { followVersion, type NewVersion, type StartResult } from './followVersion.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** By default, Traefik polls the labels every 15 seconds. */
-const traefikMs = 20_000
+const TRAEFIK_REFRESH_MS = 20_000
 
-const untried = { grows: false, errorsBefore: null, wentBack: '' } as const
+const INITIAL_CANARY_STATE = { grows: false, errorsBefore: null, wentBack: '' } as const
 
 export async function findService(
   engine: Engine,
@@ -49,30 +49,30 @@ export async function findService(
 }
 
 /** Throws `engine.notFound` if the app has no canary. */
-async function both(engine: Engine, app: string, signal: AbortSignal) {
-  const next = await findService(engine, nextName(app), signal)
-  const record = next === null ? null : nextIn(labelsOf(next.Spec))
+async function readLiveAndCanary(engine: Engine, app: string, signal: AbortSignal) {
+  const next = await findService(engine, canaryName(app), signal)
+  const record = next === null ? null : readCanaryRecord(labelsOf(next.Spec))
   if (next === null || record?.app !== app)
     throw new AppError('engine.notFound', `Only one version of ${app} is running.`)
-  const present = await readService(engine, app, signal)
-  return { present, next, record }
+  const live = await readService(engine, app, signal)
+  return { present: live, next, record }
 }
 
-export const besideIn = ({ services }: Pick<ClusterState, 'services'>, app: string): boolean =>
-  [...services.values()].some(({ labels }) => nextIn(labels)?.app === app)
+export const hasCanary = ({ services }: Pick<ClusterState, 'services'>, app: string): boolean =>
+  [...services.values()].some(({ labels }) => readCanaryRecord(labels)?.app === app)
 
 /** For changes that would apply to only one of the two versions. */
-export const twoRun = (app: string): AppError =>
+export const canaryConflictError = (app: string): AppError =>
   new AppError('engine.conflict', `Two versions of ${app} are running.`, {
     hint: 'Replace the old version or remove the new one first.',
   })
 
-export async function refuseOldTraefik(
+export async function requireTraefik3(
   engine: Engine,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<void> {
-  const proxy = await findProxy(engine, await tools.picture(signal), tools, signal)
+  const proxy = await findProxy(engine, await tools.clusterState(signal), tools, signal)
   if (proxy?.provider !== 'swarm')
     throw new AppError(
       'input.invalid',
@@ -83,54 +83,54 @@ export async function refuseOldTraefik(
     )
 }
 
-interface BesideWish {
+interface CanaryOptions {
   readonly app: string
   readonly version: AppVersion
   /** Applies the version to the app's service spec. */
-  readonly wanted: (present: RawSpec) => RawSpec
+  readonly wanted: (live: RawSpec) => RawSpec
   /** The X-Registry-Auth header for the image. */
   readonly registryAuth: string | undefined
   readonly check: NewVersion['check']
 }
 
 /** Creates or updates the canary and waits until it is running. A new canary that fails to start is removed. */
-export async function* runBeside(
-  around: StepTools,
+export async function* runCanary(
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
-  { app, version, wanted, registryAuth, check }: BesideWish,
-  ending: AbortSignal,
-): AsyncGenerator<Glimpse, Exclude<Start, { state: 'superseded' }>> {
-  const engine = await around.engine(ending)
-  const { Spec: present } = await readService(engine, app, ending)
-  const body = besideSpec(present, wanted(present), {
+  { app, version, wanted, registryAuth, check }: CanaryOptions,
+  stopSignal: AbortSignal,
+): AsyncGenerator<StepProgress, Exclude<StartResult, { state: 'superseded' }>> {
+  const engine = await stepTools.engine(stopSignal)
+  const { Spec: live } = await readService(engine, app, stopSignal)
+  const body = createCanarySpec(live, wanted(live), {
     app,
     version,
     since: new Date().toISOString(),
-    ...untried,
+    ...INITIAL_CANARY_STATE,
   })
-  const known = await findService(engine, nextName(app), ending)
-  let id = known?.ID ?? ''
-  if (known === null) {
+  const existing = await findService(engine, canaryName(app), stopSignal)
+  let id = existing?.ID ?? ''
+  if (existing === null) {
     const request = {
       method: 'POST',
       path: '/services/create',
       body,
       registryAuth,
-      about: `service ${nextName(app)}`,
+      about: `service ${canaryName(app)}`,
     } as const
-    id = created.parse(await engineRequest(engine, request, ending)).ID
+    id = createResponse.parse(await engineRequest(engine, request, stopSignal)).ID
   } else {
     const apply = ({ Spec: spec }: RawService): RawSpec =>
       withWeight({ ...spec, ...body }, app, Number(labelsOf(spec)[weightKey(app)] ?? 0))
-    await changeService(engine, id, { apply, registryAuth }, ending)
+    await changeService(engine, id, { apply, registryAuth }, stopSignal)
   }
-  const service = { id, name: nextName(app) }
-  const next = { service, image: version.image, check, isNew: known === null }
-  const started = yield* followVersion(next, around, tools, ending)
+  const service = { id, name: canaryName(app) }
+  const next = { service, image: version.image, check, isNew: existing === null }
+  const started = yield* followVersion(next, stepTools, tools, stopSignal)
   // A later change, such as a new traffic split, is now responsible for the service.
   if (started.state === 'superseded') return { state: 'runs', finding: null }
-  if (started.state !== 'runs' && known === null)
-    await remove(await around.engine(AbortSignal.timeout(traefikMs)), id)
+  if (started.state !== 'runs' && existing === null)
+    await remove(await stepTools.engine(AbortSignal.timeout(TRAEFIK_REFRESH_MS)), id)
   return started
 }
 
@@ -138,13 +138,13 @@ const remove = (engine: Engine, id: string): Promise<unknown> =>
   engineRequest(
     engine,
     { method: 'DELETE', path: `/services/${id}`, about: 'the new version' },
-    AbortSignal.timeout(traefikMs),
+    AbortSignal.timeout(TRAEFIK_REFRESH_MS),
   )
 
 /** Throws `input.invalid` at `image` if no version of the app has this image. */
-export async function builtVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
+export async function findBuiltVersion(engine: Engine, app: string, image: string, signal: AbortSignal) {
   const { Spec: spec, ID: id } = await readService(engine, app, signal)
-  const record = recordIn(labelsOf(spec))
+  const record = readAppRecord(labelsOf(spec))
   const version = record?.versions.find((each) => each.image === image)
   if (record === null || version === undefined)
     throw new AppError('input.invalid', `${app} has no such version.`, { field: 'image' })
@@ -152,23 +152,23 @@ export async function builtVersion(engine: Engine, app: string, image: string, s
 }
 
 /** Throws `input.invalid` if the version does not exist or Traefik cannot split requests. */
-export async function startBeside(
+export async function startCanary(
   engine: Engine,
   action: ActionOf<'app.beside'>,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { app, image } = action
-  const { spec, id, version, record } = await builtVersion(engine, app, image, signal)
-  await refuseOldTraefik(engine, tools, signal)
-  const wanted = (present: RawSpec): RawSpec => switched(present, app, version)
-  besideSpec(spec, wanted(spec), { app, version, since: '', ...untried })
+  const { spec, id, version, record } = await findBuiltVersion(engine, app, image, signal)
+  await requireTraefik3(engine, tools, signal)
+  const wanted = (live: RawSpec): RawSpec => withVersion(live, app, version)
+  createCanarySpec(spec, wanted(spec), { app, version, since: '', ...INITIAL_CANARY_STATE })
   const registryAuth = (await tools.logins(image)) ?? undefined
   const start: Step = {
     title: `Start ${version.commit} as a canary`,
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       const next = { app, version, wanted, registryAuth, check: record }
-      const started = yield* runBeside(around, tools, next, ending)
+      const started = yield* runCanary(stepTools, tools, next, stopSignal)
       if (started.state === 'failed') throw started.error
       return started.state === 'stopped'
         ? started
@@ -179,15 +179,15 @@ export async function startBeside(
     target: { kind: 'service', id, name: app },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
-        takeSteps(
+      run: (stepTools, stopSignal) =>
+        runSteps(
           [start],
           {
             done: () => `Two versions of ${app} are running`,
-            standing: () => `The live version of ${app} receives all requests`,
+            describeState: () => `The live version of ${app} receives all requests`,
           },
-          around,
-          ending,
+          stepTools,
+          stopSignal,
         ),
     },
     warnings: [],
@@ -196,66 +196,66 @@ export async function startBeside(
   }
 }
 
-type Share = Pick<ActionOf<'app.share'>, 'percent' | 'grows' | 'why'>
-const plainly = (percent: number): Share => ({ percent, grows: false, why: '' })
+type TrafficSplit = Pick<ActionOf<'app.share'>, 'percent' | 'grows' | 'why'>
+const fixedSplit = (percent: number): TrafficSplit => ({ percent, grows: false, why: '' })
 
 /** Updates the version that gains traffic first, so that the weights are never both zero. */
-async function share(
+async function applySplit(
   engine: Engine,
   app: string,
-  { percent, grows, why }: Share,
+  { percent, grows, why }: TrafficSplit,
   signal: AbortSignal,
-): Promise<NextRecord> {
-  const { present, next, record } = await both(engine, app, signal)
-  refuseUnequal(app, present.Spec, next.Spec)
-  const tasks = { present: replicasOf(present.Spec) ?? 1, next: replicasOf(next.Spec) ?? 1 }
+): Promise<CanaryRecord> {
+  const { present: live, next, record } = await readLiveAndCanary(engine, app, signal)
+  assertSameRoute(app, live.Spec, next.Spec)
+  const tasks = { present: replicasOf(live.Spec) ?? 1, next: replicasOf(next.Spec) ?? 1 }
   const weights = weightsFor(percent, tasks)
   const weightOf = ({ Spec: spec }: RawService): number => Number(labelsOf(spec)[weightKey(app)] ?? 1)
-  const isHeld = !grows && weightOf(present) === weights.present && weightOf(next) === weights.next
-  const changed: NextRecord = {
+  const isUnchanged = !grows && weightOf(live) === weights.present && weightOf(next) === weights.next
+  const changed: CanaryRecord = {
     ...record,
-    since: isHeld ? record.since : new Date().toISOString(),
+    since: isUnchanged ? record.since : new Date().toISOString(),
     grows,
     wentBack: why,
     errorsBefore:
       percent > 0 && weightOf(next) === 0
-        ? await errorLines(async () => engine, present.ID, signal)
+        ? await countErrorLines(async () => engine, live.ID, signal)
         : record.errorsBefore,
   }
-  const ofNext = () =>
+  const updateCanary = () =>
     changeService(
       engine,
       next.ID,
       {
         apply: ({ Spec: spec }) => {
           const weighted = withWeight(spec, app, weights.next)
-          return { ...weighted, Labels: { ...labelsOf(weighted), ...nextLabel(changed) } }
+          return { ...weighted, Labels: { ...labelsOf(weighted), ...toCanaryLabel(changed) } }
         },
       },
       signal,
     )
-  const ofPresent = () =>
+  const updateLive = () =>
     changeService(
       engine,
-      present.ID,
+      live.ID,
       { apply: ({ Spec: spec }) => withWeight(spec, app, weights.present) },
       signal,
     )
-  const steps = isHeld ? [ofNext] : percent === 0 ? [ofPresent, ofNext] : [ofNext, ofPresent]
+  const steps = isUnchanged ? [updateCanary] : percent === 0 ? [updateLive, updateCanary] : [updateCanary, updateLive]
   for (const step of steps) await step()
   return changed
 }
 
 /** Throws `engine.notFound` if there is no canary, or `engine.conflict` if the Traefik labels differ. */
-export async function shareRequests(
+export async function splitTraffic(
   engine: Engine,
   action: ActionOf<'app.share'>,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { app, percent } = action
-  const before = [...(await tools.picture(signal)).services.values()].find(({ name }) => name === app)
-  const record = await share(engine, app, action, signal)
+  const before = [...(await tools.clusterState(signal)).services.values()].find(({ name }) => name === app)
+  const record = await applySplit(engine, app, action, signal)
   return {
     target: { kind: 'service', id: before?.id ?? null, name: app },
     follow: {
@@ -271,63 +271,63 @@ export async function shareRequests(
 }
 
 /** Promotes or removes the canary. Throws `engine.notFound` if there is none. */
-export async function settleApp(
+export async function finishCanary(
   engine: Engine,
   action: ActionOf<'app.settle'>,
   tools: Pick<ActionTools, 'logins'>,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { app, keep } = action
-  const { present, next, record } = await both(engine, app, signal)
+  const { present: live, next, record } = await readLiveAndCanary(engine, app, signal)
   const { version } = record
   const registryAuth = (await tools.logins(version.image)) ?? undefined
   const send = (title: string, percent: 0 | 100): Step => ({
     title,
-    async *take(around, ending) {
-      const { since } = await share(await around.engine(ending), app, plainly(percent), ending)
+    async *run(stepTools, stopSignal) {
+      const { since } = await applySplit(await stepTools.engine(stopSignal), app, fixedSplit(percent), stopSignal)
       yield { detail: 'Waiting for Traefik to apply the change' }
-      await pause(Math.max(0, Date.parse(since) + traefikMs - Date.now()), ending)
-      return ending.aborted ? { state: 'stopped' } : { state: 'done', detail: 'Applied by Traefik' }
+      await pause(Math.max(0, Date.parse(since) + TRAEFIK_REFRESH_MS - Date.now()), stopSignal)
+      return stopSignal.aborted ? { state: 'stopped' } : { state: 'done', detail: 'Applied by Traefik' }
     },
   })
   const replace: Step = {
     title: `Update ${app} to ${version.commit}`,
-    async *take(around, ending) {
-      const apply = ({ Spec: spec }: RawService): RawSpec => replacedBy(spec, next.Spec, app)
-      await changeService(await around.engine(ending), present.ID, { apply, registryAuth }, ending)
-      const ended = yield* watch(around, ending, followService(present.ID, false))
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state !== 'converged') throw new AppError('engine.failed', `${app}: ${ended.detail}.`)
+    async *run(stepTools, stopSignal) {
+      const apply = ({ Spec: spec }: RawService): RawSpec => promoteCanarySpec(spec, next.Spec, app)
+      await changeService(await stepTools.engine(stopSignal), live.ID, { apply, registryAuth }, stopSignal)
+      const outcome = yield* watch(stepTools, stopSignal, followService(live.ID, false))
+      if (outcome === null) return { state: 'stopped' }
+      if (outcome.state !== 'converged') throw new AppError('engine.failed', `${app}: ${outcome.detail}.`)
       return { state: 'done', detail: `${app} is running ${version.commit}` }
     },
   }
-  const clear: Step = {
-    title: `Remove ${nextName(app)}`,
-    async *take(around, ending) {
-      await remove(await around.engine(ending), next.ID)
-      const ended = yield* watch(around, ending, followRemoval(next.ID, nextName(app)))
-      return ended === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
+  const removeCanary: Step = {
+    title: `Remove ${canaryName(app)}`,
+    async *run(stepTools, stopSignal) {
+      await remove(await stepTools.engine(stopSignal), next.ID)
+      const outcome = yield* watch(stepTools, stopSignal, followRemoval(next.ID, canaryName(app)))
+      return outcome === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
     },
   }
-  const back = send(`Send all requests to ${app}`, 0)
+  const sendToLive = send(`Send all requests to ${app}`, 0)
   return {
-    target: { kind: 'service', id: present.ID, name: app },
+    target: { kind: 'service', id: live.ID, name: app },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
-        takeSteps(
+      run: (stepTools, stopSignal) =>
+        runSteps(
           keep === 'present'
-            ? [back, clear]
-            : [send(`Send all requests to ${nextName(app)}`, 100), replace, back, clear],
+            ? [sendToLive, removeCanary]
+            : [send(`Send all requests to ${canaryName(app)}`, 100), replace, sendToLive, removeCanary],
           {
             done: () =>
               keep === 'next'
                 ? `${app} is running only ${version.commit}`
                 : `Removed the new version of ${app}`,
-            standing: () => `Two versions of ${app} are still running`,
+            describeState: () => `Two versions of ${app} are still running`,
           },
-          around,
-          ending,
+          stepTools,
+          stopSignal,
         ),
     },
     warnings: [],
@@ -336,17 +336,17 @@ export async function settleApp(
   }
 }
 
-const plain = { intro: '', destructive: false, typedName: null } as const
+const previewDefaults = { intro: '', destructive: false, typedName: null } as const
 
-export const previewBeside = async (
+export const previewCanary = async (
   { app }: ActionOf<'app.beside'>,
   engine: Engine,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> => {
-  await refuseOldTraefik(engine, tools, signal)
+  await requireTraefik3(engine, tools, signal)
   return {
-    ...plain,
+    ...previewDefaults,
     title: `Start this version as a canary?`,
     consequences: [
       consequence('busy', `The canary starts with as many tasks as ${app}.`, 'They receive no requests yet.'),
@@ -357,18 +357,18 @@ export const previewBeside = async (
   }
 }
 
-export const previewShare = async ({ app, percent }: ActionOf<'app.share'>): Promise<PreviewBody> => ({
-  ...plain,
+export const previewTrafficSplit = async ({ app, percent }: ActionOf<'app.share'>): Promise<PreviewBody> => ({
+  ...previewDefaults,
   title: `Send ${percent}% of requests to the new version of ${app}?`,
   consequences: [consequence('ok', 'No task restarts.', 'Traefik applies the change within 15 seconds.')],
   confirm: `Send ${percent}%`,
   note: 'Can be changed at any time.',
 })
 
-export const previewSettle = async ({ app, keep }: ActionOf<'app.settle'>): Promise<PreviewBody> =>
+export const previewFinishCanary = async ({ app, keep }: ActionOf<'app.settle'>): Promise<PreviewBody> =>
   keep === 'next'
     ? {
-        ...plain,
+        ...previewDefaults,
         title: `Replace the old version of ${app}?`,
         consequences: [
           consequence('busy', 'The new version gets all requests, then the old tasks are replaced.'),
@@ -378,7 +378,7 @@ export const previewSettle = async ({ app, keep }: ActionOf<'app.settle'>): Prom
         note: 'Can be undone by switching back.',
       }
     : {
-        ...plain,
+        ...previewDefaults,
         title: `Remove the new version of ${app}?`,
         consequences: [consequence('ok', 'The old version gets all requests, then the new tasks stop.')],
         confirm: 'Remove new version',

@@ -1,20 +1,20 @@
 // Builds the canary's service spec. Traefik merges the tasks of both versions into one service only if their
 // Traefik labels match, apart from weight and port. Any other difference makes it drop the whole route.
-import { nextLabel, recordIn, weightKey, type NextRecord } from '../../../shared/apps/appRecord.ts'
+import { toCanaryLabel, readAppRecord, weightKey, type CanaryRecord } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
 import { mountAt, mountsOf, withMounts, type RawMount } from '../storage/index.ts'
-import { takenOver, withoutAliases } from './appNetworks.ts'
+import { adoptTaskTemplate, withoutAliases } from './appNetworks.ts'
 import { labelsOf, withPort, withRecord } from './appSpec.ts'
 import { portKey } from '../../core/proxy/proxy.ts'
 
-export const nextName = (app: string): string => `${app}-next`
+export const canaryName = (app: string): string => `${app}-next`
 
 /** On a canary: the paths at which the app had a mount that the canary was deployed without, one on each line. */
 const UNMOUNTED_LABEL = 'swarmdeck.app.unmounted'
 
-const missingMounts = (present: RawSpec, next: RawSpec): RawMount[] =>
-  mountsOf(present).filter(({ Target }) => mountAt(next, Target) === undefined)
+const missingMounts = (live: RawSpec, next: RawSpec): RawMount[] =>
+  mountsOf(live).filter(({ Target }) => mountAt(next, Target) === undefined)
 
 /** The Traefik labels, excluding the per-version weight and port. */
 const routeOf = (spec: RawSpec, app: string): [string, string][] =>
@@ -26,22 +26,22 @@ const routeOf = (spec: RawSpec, app: string): [string, string][] =>
  * Throws `input.invalid` if Traefik does not route to the app.
  * @param wanted the live spec with the new version applied
  */
-export function besideSpec(present: RawSpec, wanted: RawSpec, record: NextRecord): RawSpec {
+export function createCanarySpec(live: RawSpec, wanted: RawSpec, record: CanaryRecord): RawSpec {
   const { app } = record
-  const route = Object.fromEntries(routeOf(present, app))
+  const route = Object.fromEntries(routeOf(live, app))
   const port = labelsOf(wanted)[portKey(app)]
-  if (labelsOf(present)['traefik.enable'] !== 'true')
+  if (labelsOf(live)['traefik.enable'] !== 'true')
     throw new AppError('input.invalid', `Traefik does not route to ${app}.`, {
       hint: 'Splitting requests between two versions requires Traefik. Give the app a domain.',
     })
-  const unmounted = missingMounts(present, wanted).map(({ Target }) => Target)
+  const unmounted = missingMounts(live, wanted).map(({ Target }) => Target)
   return {
-    Name: nextName(app),
+    Name: canaryName(app),
     Labels: {
       ...route,
       ...(port === undefined ? {} : { [portKey(app)]: port }),
       [weightKey(app)]: '0',
-      ...nextLabel(record),
+      ...toCanaryLabel(record),
       ...(unmounted.length > 0 && { [UNMOUNTED_LABEL]: unmounted.join('\n') }),
     },
     TaskTemplate: withoutAliases(wanted.TaskTemplate),
@@ -62,38 +62,38 @@ export const withoutWeight = (spec: RawSpec, app: string): RawSpec => ({
 })
 
 /** Throws `engine.conflict` if Traefik would not merge the two services. */
-export function refuseUnequal(app: string, present: RawSpec, next: RawSpec): void {
+export function assertSameRoute(app: string, live: RawSpec, next: RawSpec): void {
   const route = (spec: RawSpec): string =>
     JSON.stringify(routeOf(spec, app).toSorted(([a], [b]) => a.localeCompare(b)))
-  if (route(present) !== route(next))
+  if (route(live) !== route(next))
     throw new AppError(
       'engine.conflict',
-      `${app} and ${nextName(app)} have different Traefik labels, so Traefik routes to neither of them.`,
+      `${app} and ${canaryName(app)} have different Traefik labels, so Traefik routes to neither of them.`,
       { hint: 'Give both services the same labels, or remove the new version.' },
     )
 }
 
 /** Gives the live service the canary's task template and container port. */
-export function replacedBy(present: RawSpec, next: RawSpec, app: string): RawSpec {
-  const record = recordIn(labelsOf(present))
+export function promoteCanarySpec(live: RawSpec, next: RawSpec, app: string): RawSpec {
+  const record = readAppRecord(labelsOf(live))
   const port = Number(labelsOf(next)[portKey(app)] ?? record?.port)
-  const led =
-    record === null ? present : withRecord(withPort(present, app, record.port, port), { ...record, port })
-  return takenOver(led, withPinsOf(present, withAddedMounts(present, next)))
+  const rerouted =
+    record === null ? live : withRecord(withPort(live, app, record.port, port), { ...record, port })
+  return adoptTaskTemplate(rerouted, withPinsOf(live, withAddedMounts(live, next)))
 }
 
 /** A volume may have been mounted in the app after the canary started. */
-function withAddedMounts(present: RawSpec, next: RawSpec): RawSpec {
+function withAddedMounts(live: RawSpec, next: RawSpec): RawSpec {
   const unmounted = labelsOf(next)[UNMOUNTED_LABEL]?.split('\n') ?? []
-  const added = missingMounts(present, next).filter(({ Target }) => !unmounted.includes(Target))
+  const added = missingMounts(live, next).filter(({ Target }) => !unmounted.includes(Target))
   return added.length === 0 ? next : withMounts(next, [...mountsOf(next), ...added])
 }
 
 const isPin = (constraint: string): boolean => /^node\.(?:hostname|id)\s*==/i.test(constraint)
 
 /** The app may have been pinned to the node with its data after the canary started. */
-function withPinsOf(present: RawSpec, next: RawSpec): RawSpec {
-  const pins = (present.TaskTemplate.Placement?.Constraints ?? []).filter(isPin)
+function withPinsOf(live: RawSpec, next: RawSpec): RawSpec {
+  const pins = (live.TaskTemplate.Placement?.Constraints ?? []).filter(isPin)
   const constraints = next.TaskTemplate.Placement?.Constraints ?? []
   if (pins.length === 0 || constraints.some(isPin)) return next
   const Placement = { ...next.TaskTemplate.Placement, Constraints: [...constraints, ...pins] }

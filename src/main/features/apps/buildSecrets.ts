@@ -1,63 +1,63 @@
 // Build secrets are stored because an automatic deploy cannot prompt for them.
 import { z } from 'zod'
-import { secretsUsed } from '../../../shared/apps/dockerfileParts.ts'
+import { findBuildSecrets } from '../../../shared/apps/dockerfileParts.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { jsonOf } from '../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../core/platform/jsonOf.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 /** Secrets that builds read with `RUN --mount=type=secret`. They are encrypted like passwords. */
 export interface BuildSecrets {
   /** Replaces all of an app's secrets. An empty value keeps the stored one. Throws `store.failed`. */
-  keep(app: string, values: Readonly<Record<string, string>>): Promise<void>
-  of(app: string): Readonly<Record<string, string>>
+  save(app: string, values: Readonly<Record<string, string>>): Promise<void>
+  get(app: string): Readonly<Record<string, string>>
 }
 
 const values = z.record(z.string(), z.string()).catch({})
 
-export function keptBuildSecrets(
-  secrets: Pick<Secrets, 'keep' | 'one' | 'forgetAll'>,
+export function createBuildSecretStore(
+  secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>,
   connectionId: string,
 ): BuildSecrets {
-  const of = (app: string): Record<string, string> =>
-    values.parse(jsonOf(secrets.one(owners.app(connectionId, app)) ?? '{}'))
+  const get = (app: string): Record<string, string> =>
+    values.parse(tryParseJson(secrets.get(owners.app(connectionId, app)) ?? '{}'))
   return {
-    of,
-    keep: async (app, given) => {
+    get,
+    save: async (app, given) => {
       const owner = owners.app(connectionId, app)
       if (Object.keys(given).length === 0) {
         secrets.forgetAll(owner)
         return
       }
-      await secrets.keep(owner, 0, JSON.stringify(merged(given, of(app))))
+      await secrets.save(owner, 0, JSON.stringify(mergeSecrets(given, get(app))))
     },
   }
 }
 
 /** An empty value keeps the stored one. */
-const merged = (
+const mergeSecrets = (
   given: Readonly<Record<string, string>>,
-  kept: Readonly<Record<string, string>>,
+  stored: Readonly<Record<string, string>>,
 ): Record<string, string> =>
-  Object.fromEntries(Object.entries(given).map(([name, value]) => [name, value || (kept[name] ?? '')]))
+  Object.fromEntries(Object.entries(given).map(([name, value]) => [name, value || (stored[name] ?? '')]))
 
-export interface SecretsWish {
+export interface BuildSecretsInput {
   readonly dockerfile: string
   /** The values that the user entered. If undefined, the stored values are used. */
   readonly given: Readonly<Record<string, string>> | undefined
-  readonly kept: Readonly<Record<string, string>>
+  readonly stored: Readonly<Record<string, string>>
 }
 
 /** `missing` lists the secrets that the Dockerfile uses but that have no value. */
-export function secretsFor({ dockerfile, given, kept }: SecretsWish): {
+export function resolveBuildSecrets({ dockerfile, given, stored }: BuildSecretsInput): {
   readonly secrets: Record<string, string>
   readonly missing: readonly string[]
 } {
-  const secrets = given === undefined ? { ...kept } : merged(given, kept)
-  return { secrets, missing: secretsUsed(dockerfile).filter((name) => !secrets[name]) }
+  const secrets = given === undefined ? { ...stored } : mergeSecrets(given, stored)
+  return { secrets, missing: findBuildSecrets(dockerfile).filter((name) => !secrets[name]) }
 }
 
 /** @param names the secrets used by earlier builds, which may have been started from another computer */
-export function refuseForgotten(missing: readonly string[], names: readonly string[]): void {
+export function assertSecretsSaved(missing: readonly string[], names: readonly string[]): void {
   const forgotten = missing.filter((name) => names.includes(name))
   if (forgotten.length === 0) return
   throw new AppError(

@@ -2,25 +2,25 @@
 import { AppError } from '../../../shared/errors.ts'
 import { relayService, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { buildFrom } from '../images/index.ts'
-import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
-import { versionLabels } from './appSpec.ts'
-import { refuseForgotten, secretsFor } from './buildSecrets.ts'
-import { imageMeans, type ImageMeans } from './imageMeans.ts'
-import { sentFor } from './lookAtSource.ts'
+import { buildDockerfile } from '../images/index.ts'
+import { streamOutput } from '../../core/actions/whileSpeaking.ts'
+import { versionLabelKey } from './appSpec.ts'
+import { assertSecretsSaved, resolveBuildSecrets } from './buildSecrets.ts'
+import { detectImageCapabilities, type ImageCapabilities } from './imageMeans.ts'
+import { prepareBuildContext } from './lookAtSource.ts'
 import type { DeployPlan } from './planDeploy.ts'
-import { checkRegistry, pushToRegistry, shippedInWords, shipOverLinks, type Shipped } from './shipImage.ts'
+import { checkRegistry, pushToRegistry, describeDistribution, distributeOverSsh, type DistributionResult } from './shipImage.ts'
 import type { AppTools } from './tools.ts'
 
 export interface BuiltVersion {
   /** Referenced by digest. */
   readonly image: string
-  readonly means: ImageMeans
+  readonly capabilities: ImageCapabilities
   /** Null if the nodes pull the image from a registry. */
-  readonly shipped: Shipped | null
+  readonly shipped: DistributionResult | null
 }
 
-export interface BuildOfVersion {
+export interface VersionBuild {
   readonly steps: readonly Step[]
   /** Call only after the steps have run. */
   readonly built: () => BuiltVersion
@@ -34,38 +34,38 @@ export interface BuildOfVersion {
 export async function buildVersion(
   {
     action,
-    known,
+    currentRecord,
     registry,
     builder: { node: builder },
-    others,
+    otherNodes,
     image: tag,
     target,
     env,
     buildArgs,
-    keptSecrets,
+    storedSecrets,
   }: DeployPlan,
-  login: string | null,
+  registryAuth: string | null,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<BuildOfVersion> {
+): Promise<VersionBuild> {
   const { app, dockerfile } = action
   const commit = action.commit.slice(0, 12)
-  const context = await sentFor(tools.context(action.context), dockerfile)
-  const { secrets, missing } = secretsFor({
+  const context = await prepareBuildContext(tools.context(action.context), dockerfile)
+  const { secrets, missing } = resolveBuildSecrets({
     dockerfile,
     given: action.buildSecrets,
-    kept: keptSecrets,
+    stored: storedSecrets,
   })
-  refuseForgotten(missing, known?.buildSecrets ?? [])
-  const unread = Object.keys(env).filter((name) => !(name in buildArgs))
+  assertSecretsSaved(missing, currentRecord?.buildSecrets ?? [])
+  const runtimeOnlyVariables = Object.keys(env).filter((name) => !(name in buildArgs))
   let image = ''
-  let means: ImageMeans = { hasShell: false, hasCheck: false }
-  let shipped: Shipped | null = null
-  const built = (): BuiltVersion => ({ image, means, shipped })
+  let capabilities: ImageCapabilities = { hasShell: false, hasCheck: false }
+  let shipped: DistributionResult | null = null
+  const built = (): BuiltVersion => ({ image, capabilities, shipped })
   const title = `Build ${app} on ${builder.hostname}`
   const done = { state: 'done', detail: `Built commit ${commit}` } as const
 
-  if (registry === swarmRegistry && login === null)
+  if (registry === swarmRegistry && registryAuth === null)
     throw new AppError(
       'registry.unreachable',
       'Could not read the swarm registry’s credentials from any node.',
@@ -73,42 +73,42 @@ export async function buildVersion(
         hint: `Check that ${relayService} is running and that Swarmdeck is connected to the nodes.`,
       },
     )
-  const way = registry === '' ? await tools.nodeHost(builder.id, signal) : null
-  if (way !== null && way.listen === undefined)
-    throw new AppError('ssh.forwardRefused', `Cannot copy images to the nodes through ${way.address}.`, {
+  const builderHost = registry === '' ? await tools.nodeHost(builder.id, signal) : null
+  if (builderHost !== null && builderHost.listen === undefined)
+    throw new AppError('ssh.forwardRefused', `Cannot copy images to the nodes through ${builderHost.address}.`, {
       hint: 'Connect to this swarm over SSH, or use a registry. Nodes in a demo swarm or behind a TLS endpoint cannot connect back to Swarmdeck.',
     })
   const build: Step = {
     title,
-    async *take(_, ending) {
-      const on = await (await tools.nodeHost(builder.id, ending)).engine(ending)
-      if (registry !== '') await checkRegistry(on, tag, login, ending)
-      yield* whileSpeaking((say) => {
-        const own = { context, dockerfile: 'Dockerfile', target, args: buildArgs, image: tag, secrets }
-        const what = { ...own, node: builder.hostname }
-        return buildFrom(on, dockerfile, what, tools.logins, say, ending).catch((error: unknown) => {
-          throw withUnread(error, unread)
+    async *run(_, stopSignal) {
+      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
+      if (registry !== '') await checkRegistry(builderEngine, tag, registryAuth, stopSignal)
+      yield* streamOutput((log) => {
+        const baseOptions = { context, dockerfile: 'Dockerfile', target, args: buildArgs, image: tag, secrets }
+        const buildOptions = { ...baseOptions, node: builder.hostname }
+        return buildDockerfile(builderEngine, dockerfile, buildOptions, tools.logins, log, stopSignal).catch((error: unknown) => {
+          throw withMissingArgHint(error, runtimeOnlyVariables)
         })
       })
-      means = await imageMeans(on, tag, ending)
+      capabilities = await detectImageCapabilities(builderEngine, tag, stopSignal)
       return done
     },
   }
   const push: Step = {
     title: `Push the image to ${registry === swarmRegistry ? 'the swarm’s registry' : registry}`,
-    async *take(_, ending) {
-      const on = await (await tools.nodeHost(builder.id, ending)).engine(ending)
-      image = yield* pushToRegistry(on, tag, login, ending)
+    async *run(_, stopSignal) {
+      const builderEngine = await (await tools.nodeHost(builder.id, stopSignal)).engine(stopSignal)
+      image = yield* pushToRegistry(builderEngine, tag, registryAuth, stopSignal)
       return { state: 'done', detail: `Pushed as ${image.split('@')[1] ?? image}` }
     },
   }
   const ship: Step = {
-    title: others.length === 0 ? 'Pin the image by digest' : `Copy the image to ${others.length + 1} nodes`,
-    async *take(around, ending) {
-      const shipment = { image: tag, builder, nodes: others, label: versionLabels(app, commit) }
-      shipped = yield* shipOverLinks(shipment, tools, (each) => around.engine(each), ending)
+    title: otherNodes.length === 0 ? 'Pin the image by digest' : `Copy the image to ${otherNodes.length + 1} nodes`,
+    async *run(stepTools, stopSignal) {
+      const shipment = { image: tag, builder, nodes: otherNodes, label: versionLabelKey(app, commit) }
+      shipped = yield* distributeOverSsh(shipment, tools, (each) => stepTools.engine(each), stopSignal)
       ;({ image } = shipped)
-      return { state: 'done', detail: shippedInWords(shipped) }
+      return { state: 'done', detail: describeDistribution(shipped) }
     },
   }
   return { steps: [build, registry === '' ? ship : push], built }
@@ -118,10 +118,10 @@ export async function buildVersion(
  * Adds a hint if a build error mentions a variable that is only set at runtime.
  * @param names the variables that were not passed to the build
  */
-export function withUnread(error: unknown, names: readonly string[]): unknown {
+export function withMissingArgHint(error: unknown, names: readonly string[]): unknown {
   if (!(error instanceof AppError) || error.code !== 'build.failed') return error
-  const said = `${error.message} ${error.hint}`
-  const name = names.find((each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(said))
+  const errorText = `${error.message} ${error.hint}`
+  const name = names.find((each) => /^\w{4,}$/.test(each) && new RegExp(String.raw`\b${each}\b`).test(errorText))
   return name === undefined
     ? error
     : AppError.fromData({

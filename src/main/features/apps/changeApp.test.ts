@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest'
-import { recordIn, recordLabel } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
@@ -11,7 +11,7 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
 it('changing a variable that the last build used requires a rebuild', async () => {
-  const Labels = recordLabel({
+  const Labels = toAppRecordLabel({
     source: { url: 'https://git.example/shop', ref: '', path: '' },
     type: 'dockerfile',
     port: 3000,
@@ -23,13 +23,13 @@ it('changing a variable that the last build used requires a rebuild', async () =
   fake = await fakeEngine(({ method }) =>
     method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec: spec } } : { body: {} },
   )
-  const tools = toolsWith({ picture: async () => emptyClusterState({ state: 'idle' }), figures: () => [] })
+  const tools = toolsWith({ clusterState: async () => emptyClusterState({ state: 'idle' }), nodeMetrics: () => [] })
   const { signal } = new AbortController()
   const env = { API_URL: 'https://new.example', GREETING: 'good day' }
-  const wish = { kind: 'app.settings', app: 'shop', env } as const
-  const { consequences } = await previewChange(fake.engine, wish, tools, signal)
+  const action = { kind: 'app.settings', app: 'shop', env } as const
+  const { consequences } = await previewChange(fake.engine, action, tools, signal)
   expect(consequences.map(({ text }) => text)).toContain('API_URL needs a new build.')
-  await changeApp(fake.engine, wish, tools, signal)
-  const changed = recordIn(labelsOf(rawSpec.parse(fake.requests.at(-1)?.body)))
+  await changeApp(fake.engine, action, tools, signal)
+  const changed = readAppRecord(labelsOf(rawSpec.parse(fake.requests.at(-1)?.body)))
   expect(changed?.unbuilt).toEqual(['API_URL'])
 })

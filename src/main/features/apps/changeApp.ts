@@ -1,13 +1,13 @@
 // Changes an app's deploy options, variables, secrets or address without building a new version.
 import { hash } from 'bcryptjs'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { markIn } from '../../../shared/apps/appPreviews.ts'
-import { recordIn, type AppRecord } from '../../../shared/apps/appRecord.ts'
-import { isForPages } from '../../../shared/apps/dockerfileParts.ts'
+import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import { readAppRecord, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { isClientVariable } from '../../../shared/apps/dockerfileParts.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
@@ -15,96 +15,96 @@ import { changeService } from '../services/index.ts'
 import {
   hasHealthCheck,
   labelsOf,
-  replacing,
+  describeUpdateOrder,
   variablesOf,
   withHealthCheck,
-  withPublished,
+  withAssignedPorts,
   withSettings,
 } from './appSpec.ts'
-import { moving } from './appNetworks.ts'
-import { staysThere } from './appVolumes.ts'
-import { besideIn, twoRun } from './beside.ts'
+import { describeNetworkChanges } from './appNetworks.ts'
+import { pinnedWarning } from './appVolumes.ts'
+import { hasCanary, canaryConflictError } from './beside.ts'
 import { withoutWeight } from './besideSpec.ts'
 import { chooseBuilder } from './chooseBuilder.ts'
-import { loginOf, lookAround } from './lookAround.ts'
-import { askingAgain } from './tendCertificates.ts'
+import { toHtpasswdEntry, resolveAppResources } from './lookAround.ts'
+import { certificateRetryLabel } from './tendCertificates.ts'
 import type { AppTools } from './tools.ts'
 
 export type ChangeApp = ActionOf<'app.settings'>
 
 function recordOf({ app }: ChangeApp, spec: RawSpec): AppRecord {
-  const record = recordIn(labelsOf(spec))
+  const record = readAppRecord(labelsOf(spec))
   if (record === null) throw new AppError('engine.notFound', `There is no app ${app}.`)
   return record
 }
 
-const changedRecord = (record: AppRecord, wish: ChangeApp): AppRecord => ({
+const changedRecord = (record: AppRecord, action: ChangeApp): AppRecord => ({
   ...record,
-  autoDeploy: wish.autoDeploy ?? record.autoDeploy,
+  autoDeploy: action.autoDeploy ?? record.autoDeploy,
   // Turning auto-deploy back on also deploys a previously skipped commit.
-  skipped: wish.autoDeploy === true ? undefined : record.skipped,
-  before: wish.before ?? record.before,
-  blueGreen: wish.blueGreen ?? record.blueGreen,
-  port: wish.port ?? record.port,
-  buildOn: wish.buildOn ?? record.buildOn,
-  target: wish.target ?? record.target,
-  registry: wish.registry ?? record.registry,
-  healthCheck: wish.healthCheck ?? record.healthCheck,
-  buildSecrets: wish.buildSecrets === undefined ? record.buildSecrets : Object.keys(wish.buildSecrets),
+  skipped: action.autoDeploy === true ? undefined : record.skipped,
+  before: action.before ?? record.before,
+  blueGreen: action.blueGreen ?? record.blueGreen,
+  port: action.port ?? record.port,
+  buildOn: action.buildOn ?? record.buildOn,
+  target: action.target ?? record.target,
+  registry: action.registry ?? record.registry,
+  healthCheck: action.healthCheck ?? record.healthCheck,
+  buildSecrets: action.buildSecrets === undefined ? record.buildSecrets : Object.keys(action.buildSecrets),
 })
 
 /** Changed variables that the last build used. The app serves the old values until it is rebuilt. */
-function unbuiltBy({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord, spec: RawSpec): string[] {
+function findStaleBuildVariables({ env }: ChangeApp, { type, buildVariables = [] }: AppRecord, spec: RawSpec): string[] {
   if (env === undefined) return []
   const before = variablesOf(spec)
   return [...new Set([...Object.keys(before), ...Object.keys(env)])].filter(
     (name) =>
       before[name] !== env[name] &&
-      (buildVariables.includes(name) || (type === 'nodejs' && isForPages(name))),
+      (buildVariables.includes(name) || (type === 'nodejs' && isClientVariable(name))),
   )
 }
 
 /** Throws `engine.notFound`, or `input.invalid` with the offending field. */
-export async function changeOf(
+export async function planSettingsChange(
   engine: Engine,
-  wish: ChangeApp,
+  action: ChangeApp,
   tools: ActionTools,
-  hashOf: (password: string) => Promise<string>,
+  hashPassword: (password: string) => Promise<string>,
   signal: AbortSignal,
 ): Promise<{ readonly apply: (spec: RawSpec) => RawSpec; readonly pinnedTo: string }> {
-  const { app } = wish
-  const state = await tools.picture(signal)
-  const hasTwo = besideIn(state, app)
-  if (hasTwo && holdsForOne.some((field) => wish[field] !== undefined)) throw twoRun(app)
-  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, figures: tools.figures() }
-  const roomy = wish.volumes?.length ? chooseBuilder(state.nodes.values(), choice).node.hostname : ''
-  const around = await lookAround(engine, state, wish, tools, roomy, signal)
-  const login = await loginOf(wish.address, hashOf)
+  const { app } = action
+  const state = await tools.clusterState(signal)
+  const isCanaryRunning = hasCanary(state, app)
+  if (isCanaryRunning && LOCKED_DURING_CANARY.some((field) => action[field] !== undefined)) throw canaryConflictError(app)
+  const choice = { buildOn: '', builtOn: '', connected: state.info?.nodeId, figures: tools.nodeMetrics() }
+  const fallbackHostname = action.volumes?.length ? chooseBuilder(state.nodes.values(), choice).node.hostname : ''
+  const resources = await resolveAppResources(engine, state, action, tools, fallbackHostname, signal)
+  const login = await toHtpasswdEntry(action.address, hashPassword)
   const apply = (spec: RawSpec): RawSpec => {
-    const known = recordOf(wish, spec)
-    if (wish.autoDeploy === true && markIn(labelsOf(spec))?.isFork === true)
+    const currentRecord = recordOf(action, spec)
+    if (action.autoDeploy === true && readPreviewMark(labelsOf(spec))?.isFork === true)
       throw new AppError('input.invalid', 'Commits from a fork cannot be deployed automatically.', {
         field: 'autoDeploy',
         hint: 'Review each change, then deploy it manually.',
       })
-    const unbuilt = [...new Set([...(known.unbuilt ?? []), ...unbuiltBy(wish, known, spec)])]
-    const record = { ...changedRecord(known, wish), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
-    const next = withSettings(spec, { ...wish, login }, record, around)
-    const isChecked = wish.healthCheck !== undefined || wish.port !== undefined
+    const unbuilt = [...new Set([...(currentRecord.unbuilt ?? []), ...findStaleBuildVariables(action, currentRecord, spec)])]
+    const record = { ...changedRecord(currentRecord, action), ...(unbuilt.length === 0 ? {} : { unbuilt }) }
+    const next = withSettings(spec, { ...action, login }, record, resources)
+    const affectsHealthCheck = action.healthCheck !== undefined || action.port !== undefined
     // The build already determined whether the image supports a generated health check.
-    const means = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
-    const checked = isChecked ? withHealthCheck(next, record, means, around.pace) : next
+    const capabilities = { hasShell: true, hasCheck: !hasHealthCheck(spec) }
+    const checked = affectsHealthCheck ? withHealthCheck(next, record, capabilities, resources.healthTiming) : next
     const labels = labelsOf(checked)
-    const asking = wish.asksCertificates
-      ? { ...checked, Labels: { ...labels, ...askingAgain(app, labels) } }
+    const withCertificateRetry = action.asksCertificates
+      ? { ...checked, Labels: { ...labels, ...certificateRetryLabel(app, labels) } }
       : checked
-    return hasTwo ? checked : withoutWeight(asking, app)
+    return isCanaryRunning ? checked : withoutWeight(withCertificateRetry, app)
   }
-  return { apply, pinnedTo: around.volumes?.pinnedTo ?? '' }
+  return { apply, pinnedTo: resources.volumes?.pinnedTo ?? '' }
 }
 
 /** Locked while a canary is running, because the change would have to apply to both versions. */
-const holdsForOne = [
+const LOCKED_DURING_CANARY = [
   'address',
   'env',
   'secrets',
@@ -122,34 +122,34 @@ const replacesTasks = (before: RawSpec, after: RawSpec): boolean =>
 /** Throws the same errors as `changeApp`. */
 export async function previewChange(
   engine: Engine,
-  wish: ChangeApp,
+  action: ChangeApp,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { Spec: spec } = await readService(engine, wish.app, signal)
+  const { Spec: spec } = await readService(engine, action.app, signal)
   // The password hash does not affect the preview, so skip computing it.
-  const { apply, pinnedTo } = await changeOf(engine, wish, tools, async () => '…', signal)
+  const { apply, pinnedTo } = await planSettingsChange(engine, action, tools, async () => '…', signal)
   const after = apply(spec)
-  const { networks } = await tools.picture(signal)
-  const unbuilt = unbuiltBy(wish, recordOf(wish, spec), spec)
+  const { networks } = await tools.clusterState(signal)
+  const unbuilt = findStaleBuildVariables(action, recordOf(action, spec), spec)
   return {
-    title: `Change settings of ${wish.app}?`,
+    title: `Change settings of ${action.app}?`,
     intro: '',
     consequences: [
       replacesTasks(spec, after)
-        ? consequence('busy', replacing(after), 'If they fail, Docker rolls back.')
+        ? consequence('busy', describeUpdateOrder(after), 'If they fail, Docker rolls back.')
         : consequence('ok', 'No task restarts.'),
       ...(unbuilt.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${listed(unbuilt)} ${unbuilt.length === 1 ? 'needs' : 'need'} a new build.`,
+              `${formatList(unbuilt)} ${unbuilt.length === 1 ? 'needs' : 'need'} a new build.`,
               'The app keeps the values from its last build until it is rebuilt.',
             ),
           ]),
-      ...moving(wish.app, spec, after, networks.values()),
-      ...(pinnedTo === '' ? [] : [staysThere(wish.app, pinnedTo)]),
+      ...describeNetworkChanges(action.app, spec, after, networks.values()),
+      ...(pinnedTo === '' ? [] : [pinnedWarning(action.app, pinnedTo)]),
     ],
     confirm: 'Change settings',
     destructive: false,
@@ -161,24 +161,24 @@ export async function previewChange(
 /** Throws `engine.notFound` if the app does not exist, or `input.invalid` with the offending field. */
 export async function changeApp(
   engine: Engine,
-  wish: ChangeApp,
+  action: ChangeApp,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const { apply } = await changeOf(engine, wish, tools, (password) => hash(password, 10), signal)
-  if (wish.buildSecrets !== undefined) await tools.buildSecrets.keep(wish.app, wish.buildSecrets)
+): Promise<AcceptedAction> {
+  const { apply } = await planSettingsChange(engine, action, tools, (password) => hash(password, 10), signal)
+  if (action.buildSecrets !== undefined) await tools.buildSecrets.save(action.app, action.buildSecrets)
   const change = {
     apply: (service: RawService): RawSpec =>
-      apply(wish.port === undefined ? service.Spec : withPublished(service)),
+      apply(action.port === undefined ? service.Spec : withAssignedPorts(service)),
   }
-  const { before, warnings } = await changeService(engine, wish.app, change, signal)
+  const { before, warnings } = await changeService(engine, action.app, change, signal)
   return {
-    target: { kind: 'service', id: before.ID, name: wish.app },
+    target: { kind: 'service', id: before.ID, name: action.app },
     follow: replacesTasks(before.Spec, apply(before.Spec))
       ? { kind: 'serviceConverges', serviceId: before.ID, rollback: false }
       : { kind: 'nothing', detail: 'No task restarts' },
     warnings,
-    undo: { kind: 'service.rollback', service: wish.app },
-    action: wish,
+    undo: { kind: 'service.rollback', service: action.app },
+    action,
   }
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import type { NodeFigures } from '../../../shared/model/metrics.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
 import { nodeOf } from '../../../testing/services/sceneFixture.ts'
-import { chooseBuilder, type Choice } from './chooseBuilder.ts'
+import { chooseBuilder, type BuilderCriteria } from './chooseBuilder.ts'
 
 const nodes = [
   nodeOf('node1'),
@@ -9,7 +9,7 @@ const nodes = [
   nodeOf('node3', { availability: 'drain' }),
   nodeOf('node4', { state: 'down' }),
 ]
-const figure = (hostname: string, cpuPercent: number, memoryUsed: number): NodeFigures => ({
+const metricsFor = (hostname: string, cpuPercent: number, memoryUsed: number): NodeMetrics => ({
   nodeId: nodes.find((node) => node.hostname === hostname)?.id ?? '',
   at: '2026-12-01T10:00:00.000Z',
   cpuPercent,
@@ -28,15 +28,15 @@ const figure = (hostname: string, cpuPercent: number, memoryUsed: number): NodeF
   uptimeSeconds: null,
 })
 const idOf = (hostname: string): string => nodes.find((node) => node.hostname === hostname)?.id ?? ''
-const unasked: Choice = { buildOn: '', builtOn: '', connected: idOf('node1'), figures: [] }
+const defaults: BuilderCriteria = { buildOn: '', builtOn: '', connected: idOf('node1'), metrics: [] }
 
 it('prefers the chosen node, then the cached one, then the least loaded one, then the connected one', () => {
-  const figures = [figure('node1', 90, 1e9), figure('node2', 10, 4e9)]
-  const chosen = (choice: Partial<Choice>): string =>
-    chooseBuilder(nodes, { ...unasked, ...choice }).node.hostname
+  const metrics = [metricsFor('node1', 90, 1e9), metricsFor('node2', 10, 4e9)]
+  const chosen = (choice: Partial<BuilderCriteria>): string =>
+    chooseBuilder(nodes, { ...defaults, ...choice }).node.hostname
   expect(chosen({ buildOn: 'node3', builtOn: idOf('node2') })).toBe('node3')
-  expect(chosen({ builtOn: idOf('node1'), figures })).toBe('node1')
-  expect(chosen({ builtOn: idOf('node4'), figures })).toBe('node2')
+  expect(chosen({ builtOn: idOf('node1'), metrics })).toBe('node1')
+  expect(chosen({ builtOn: idOf('node4'), metrics })).toBe('node2')
   expect(chosen({})).toBe('node1')
   expect(() => chosen({ buildOn: 'node4' })).toThrow('The build node node4 is down.')
 })

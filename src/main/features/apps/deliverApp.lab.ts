@@ -3,10 +3,10 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { findLab } from '../../../../e2e/fixtures/lab.ts'
 import { dockerOn as dockerIn } from '../../../../e2e/fixtures/docker.ts'
-import { privateRegistry, type PrivateRegistry } from '../../../../e2e/fixtures/privateRegistry.ts'
+import { startPrivateRegistry, type PrivateRegistry } from '../../../../e2e/fixtures/privateRegistry.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 
 const spec = z.tuple([
@@ -31,18 +31,18 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     lab = await labApp()
     const machines = findLab()
     if ('missing' in machines) throw new Error(machines.missing)
-    registry = await privateRegistry(machines, dockerIn(machines), ['web:1.0'])
+    registry = await startPrivateRegistry(machines, dockerIn(machines), ['web:1.0'])
   })
   afterAll(async () => {
     await registry?.close()
     await lab?.close()
     repository.remove()
   })
-  const deploy = async (more: Partial<ActionOf<'app.deploy'>> = {}) =>
-    lab.ended(await repository.wish(more), 280_000)
-  const deployed = async (more: Partial<ActionOf<'app.deploy'>> = {}) => {
-    const done = await deploy(more)
-    expect(done.state, told(done)).toBe('converged')
+  const deploy = async (overrides: Partial<ActionOf<'app.deploy'>> = {}) =>
+    lab.runToEnd(await repository.deployAction(overrides), 280_000)
+  const expectDeployed = async (overrides: Partial<ActionOf<'app.deploy'>> = {}) => {
+    const done = await deploy(overrides)
+    expect(done.state, formatOperation(done)).toBe('converged')
     return done
   }
   const specOf = () => spec.parse(JSON.parse(dockerOn(1, 'service', 'inspect', 'store')))[0].Spec
@@ -54,7 +54,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
   it('detects a wrong port, which can be fixed without a rebuild', async () => {
     repository.commit('wrong port', { Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 8080\n' })
     const done = await deploy()
-    expect(done.state, told(done)).toBe('failed')
+    expect(done.state, formatOperation(done)).toBe('failed')
     expect(done.error).toMatchObject({
       message: expect.stringMatching(/8080.*\b80\b/),
       hint: expect.stringMatching(/\b80\b/),
@@ -62,8 +62,8 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const { connectionId, context } = lab
     const [build] = await lab.app.handlers.apps.builds({ connectionId, app: 'store' }, context)
     expect(build).toMatchObject({ state: 'failed', listensOn: 80 })
-    const mended = await lab.ended({ kind: 'app.settings', app: 'store', port: 80 })
-    expect(mended.state, told(mended)).toBe('converged')
+    const fixed = await lab.runToEnd({ kind: 'app.settings', app: 'store', port: 80 })
+    expect(fixed.state, formatOperation(fixed)).toBe('converged')
     expect(specOf()).toMatchObject({ EndpointSpec: { Ports: [{ TargetPort: 80 }] } })
   })
 
@@ -71,7 +71,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const run = 'RUN echo compiling && echo "main.ts:3 error: no such module" && echo giving up && exit 2'
     repository.commit('broken', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${run}\n` })
     const done = await deploy()
-    expect(done.error, told(done)).toMatchObject({
+    expect(done.error, formatOperation(done)).toMatchObject({
       code: 'build.failed',
       message: expect.stringMatching(/code 2: main.ts:3 error: no such module/),
     })
@@ -81,7 +81,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     const start = 'CMD ["sh", "-c", "echo no such database >&2; exit 3"]'
     repository.commit('ends', { Dockerfile: `FROM registry.lab:5000/web:1.0\n${start}\n` })
     const done = await deploy()
-    expect(done.error, told(done)).toMatchObject({ hint: expect.stringContaining('no such database') })
+    expect(done.error, formatOperation(done)).toMatchObject({ hint: expect.stringContaining('no such database') })
   })
 
   it('queues concurrent deploys', async () => {
@@ -89,7 +89,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     for (const each of others) each.write('x')
     await Promise.all(others.map((each) => each.deploy({ replicas: 3 })))
     for (const each of others) each.remove()
-    for (const app of ['one', 'two']) await lab.ended({ kind: 'app.remove', app })
+    for (const app of ['one', 'two']) await lab.runToEnd({ kind: 'app.remove', app })
   })
 
   it('resolves a service by name only while the app is on its network', async () => {
@@ -98,24 +98,24 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     // The lab does not support virtual IPs.
     const joined = ['--network', 'name=shop_back,alias=db', '--endpoint-mode', 'dnsrr']
     dockerOn(1, 'service', 'create', '-q', '--name', 'shop_db', ...joined, 'registry.lab:5000/web:1.0')
-    const look = "busybox nslookup db | busybox sed -n 's/^Address: //p'"
-    const ask = `at=$(${look}); test "$at" && wget -q -O - http://$at/`
-    const answers = (): string[] =>
+    const lookupCommand = "busybox nslookup db | busybox sed -n 's/^Address: //p'"
+    const fetchCommand = `at=$(${lookupCommand}); test "$at" && wget -q -O - http://$at/`
+    const responses = (): string[] =>
       [1, 2, 3].flatMap((node) => {
         const [id] = dockerOn(node, 'ps', '-q', '-f', 'label=com.docker.swarm.service.name=client').split(
           '\n',
         )
-        return id ? [dockerOn(node, 'exec', id, 'sh', '-c', `${ask} || echo none`)] : []
+        return id ? [dockerOn(node, 'exec', id, 'sh', '-c', `${fetchCommand} || echo none`)] : []
       })
     client.write('x')
-    const done = await client.deploy({ networks: ['shop_back'], before: ask, replicas: 1 })
+    const done = await client.deploy({ networks: ['shop_back'], before: fetchCommand, replicas: 1 })
     expect(done.log.map(({ text }) => text)).toContain('web 1.0')
-    expect(answers()).toEqual(['web 1.0'])
-    const left = await lab.ended({ kind: 'app.settings', app: 'client', networks: [] })
-    expect(left.state, told(left)).toBe('converged')
-    await vi.waitFor(() => expect(answers()).toEqual(['none']), { timeout: 90_000, interval: 1000 })
+    expect(responses()).toEqual(['web 1.0'])
+    const left = await lab.runToEnd({ kind: 'app.settings', app: 'client', networks: [] })
+    expect(left.state, formatOperation(left)).toBe('converged')
+    await vi.waitFor(() => expect(responses()).toEqual(['none']), { timeout: 90_000, interval: 1000 })
     client.remove()
-    await lab.ended({ kind: 'app.remove', app: 'client' })
+    await lab.runToEnd({ kind: 'app.remove', app: 'client' })
     dockerOn(1, 'service', 'rm', 'shop_db')
   })
 
@@ -125,31 +125,31 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       Dockerfile: `FROM ${server}/web:1.0\nRUN --mount=type=secret,id=token wc -c </run/secrets/token >/www/size\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`,
     }
     repository.commit('private', files)
-    const wish = {
+    const options = {
       registry: `${server}/team`,
       buildSecrets: { token: 'hush hush' },
       volumes: [{ name: 'store_data', path: '/data' }],
       memoryLimit: 64 * 2 ** 20,
       healthCheck: '/size',
     }
-    const refused = await deploy(wish)
-    expect(refused.state, told(refused)).toBe('failed')
+    const refused = await deploy(options)
+    expect(refused.state, formatOperation(refused)).toBe('failed')
     const { connectionId } = lab
     await lab.app.handlers.registries.logIn({ connectionId, server, username, password }, lab.context)
-    await deployed(wish)
+    await expectDeployed(options)
     const { TaskTemplate: template } = specOf()
     expect(template.ContainerSpec.Image).toMatch(new RegExp(`^${server}/team/store:[0-9a-f]{12}@sha256:`))
-    expect(template.Resources.Limits.MemoryBytes).toBe(wish.memoryLimit)
+    expect(template.Resources.Limits.MemoryBytes).toBe(options.memoryLimit)
     const { Constraints: constraints } = template.Placement
     expect(constraints).toEqual([expect.stringMatching(/^node\.hostname==node\d$/)])
     const node = Number(constraints[0]?.slice(-1))
     const [container = ''] = containersOn(node)
     expect(dockerOn(node, 'exec', container, 'sh', '-c', 'echo kept >/data/file; cat /www/size')).toBe('9')
-    expect(lab.wroteDown('hush hush')).toBe(false)
+    expect(lab.hasRecorded('hush hush')).toBe(false)
 
     // The next deploy must work without the build secrets being entered again.
     repository.commit('next', { ...files, page: 'next' })
-    await deployed()
+    await expectDeployed()
     const [next = ''] = containersOn(node)
     expect(dockerOn(node, 'exec', next, 'sh', '-c', 'cat /data/file /www/size')).toBe('kept\n9')
   })
@@ -159,21 +159,21 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nRUN dd if=/dev/urandom of=/www/big bs=1M count=20\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
     })
-    const small = '/var/lib/docker/tmp'
-    labScript('exec', 'node2', 'mount', '-t', 'tmpfs', '-o', 'size=8m', 'small', small)
-    const wish = { registry: '', volumes: [], replicas: 4, buildOn: 'node1', healthCheck: 'port' }
-    const begun = await lab.run(await repository.wish(wish))
-    await lab.until(begun, ({ detail }) => detail.startsWith('Sending missing layers'), 200_000)
+    const tmpFolder = '/var/lib/docker/tmp'
+    labScript('exec', 'node2', 'mount', '-t', 'tmpfs', '-o', 'size=8m', 'small', tmpFolder)
+    const options = { registry: '', volumes: [], replicas: 4, buildOn: 'node1', healthCheck: 'port' }
+    const started = await lab.run(await repository.deployAction(options))
+    await lab.until(started, ({ detail }) => detail.startsWith('Sending missing layers'), 200_000)
     labScript('kill', 'node3')
     try {
-      const done = await lab.until(begun, ({ state }) => state !== 'running', 120_000)
-      expect(done.state, told(done)).toBe('converged')
-      expect(told(done)).toMatch(/1 of 3.*node2.*disk.*node3/)
+      const done = await lab.until(started, ({ state }) => state !== 'running', 120_000)
+      expect(done.state, formatOperation(done)).toBe('converged')
+      expect(formatOperation(done)).toMatch(/1 of 3.*node2.*disk.*node3/)
     } finally {
-      labScript('exec', 'node2', 'umount', small)
+      labScript('exec', 'node2', 'umount', tmpFolder)
       labScript('start', 'node3')
     }
-    const where = dockerOn(
+    const taskNodes = dockerOn(
       1,
       'service',
       'ps',
@@ -183,7 +183,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       '{{.Node}}',
       'store',
     )
-    expect(where.split('\n')).toEqual(['node1', 'node1', 'node1', 'node1'])
+    expect(taskNodes.split('\n')).toEqual(['node1', 'node1', 'node1', 'node1'])
   })
 
   it('gives skipped or new nodes the image and tasks with the next version', async () => {
@@ -197,7 +197,7 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
     repository.commit('later', {
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n',
     })
-    expect(told(await deployed({ replicas: 4 }))).toContain('3 of 3 nodes')
+    expect(formatOperation(await expectDeployed({ replicas: 4 }))).toContain('3 of 3 nodes')
     expect([1, 2, 3].map((node) => containersOn(node).length)).not.toContain(0)
   })
 
@@ -206,12 +206,12 @@ describe.skipIf(!hasLab)('delivering an app, on the lab', () => {
       dockerOn(node, 'volume', 'ls', '-q', '-f', 'name=store_data') === '' ? [] : [node],
     )
     const node = dockerOn(1, 'node', 'inspect', '-f', '{{.ID}}', `node${volumes[0]}`)
-    const done = await lab.ended({
+    const done = await lab.runToEnd({
       kind: 'app.remove',
       app: 'store',
       volumes: [{ node, name: 'store_data' }],
     })
-    expect(done.state, told(done)).toBe('converged')
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(dockerOn(volumes[0] ?? 0, 'volume', 'ls', '-q', '-f', 'name=store_data')).toBe('')
   })
 })

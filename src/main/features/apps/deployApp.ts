@@ -1,28 +1,28 @@
 // Deploys an app: builds it on one node, distributes the image, and creates or updates its service.
 import { hash } from 'bcryptjs'
-import { claimIn, claimLabel, recordIn, type DeployClaim } from '../../../shared/apps/appRecord.ts'
+import { readDeployClaim, claimLabel, readAppRecord, type DeployClaim } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { takeSteps, type Step } from '../../core/actions/steps.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import { streamOutput } from '../../core/actions/whileSpeaking.ts'
 import { readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { isShutdown } from '../../core/jobs/runningWork.ts'
 import { changeService } from '../services/index.ts'
-import { created, labelsOf, withPublished, withRecord, type DeployApp } from './appSpec.ts'
-import { findService, refuseOldTraefik, runBeside } from './beside.ts'
-import { nextName } from './besideSpec.ts'
-import { clearVersions, keptOf } from './clearVersions.ts'
+import { createResponse, labelsOf, withAssignedPorts, withRecord, type DeployApp } from './appSpec.ts'
+import { findService, requireTraefik3, runCanary } from './beside.ts'
+import { canaryName } from './besideSpec.ts'
+import { pruneVersions, getRetainedVersions } from './clearVersions.ts'
 import { followVersion } from './followVersion.ts'
-import { loginOf } from './lookAround.ts'
-import { planDeploy, withStage } from './planDeploy.ts'
+import { toHtpasswdEntry } from './lookAround.ts'
+import { planDeploy, withStageHint } from './planDeploy.ts'
 import { proxyStep } from './proxyFirst.ts'
-import { isCutOff, recordBuild } from './recordBuild.ts'
-import { runBefore } from './runBefore.ts'
-import { newestBeside, withSkipped } from './skipNewest.ts'
-import { recordWith, specWith } from './versionSpec.ts'
+import { shouldResumeDeploy, recordBuild } from './recordBuild.ts'
+import { runPreDeployJob } from './runBefore.ts'
+import { findCommitToSkip, withSkipped } from './skipNewest.ts'
+import { buildAppRecord, buildVersionSpec } from './versionSpec.ts'
 import type { PortFinding } from './watchPort.ts'
 import type { AppTools } from './tools.ts'
 
@@ -32,78 +32,78 @@ import type { AppTools } from './tools.ts'
  */
 export async function deployApp(
   engine: Engine,
-  asked: DeployApp,
+  input: DeployApp,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const wish = asked.saveDockerfile ? await withSavedDockerfile(engine, asked, tools, signal) : asked
-  const plan = await planDeploy(engine, wish, tools, signal)
-  const { action, existing, known, registry, around: surroundings, image: tag } = plan
+): Promise<AcceptedAction> {
+  const resolvedInput = input.saveDockerfile ? await withSavedDockerfile(engine, input, tools, signal) : input
+  const plan = await planDeploy(engine, resolvedInput, tools, signal)
+  const { action, existing, currentRecord, registry, resources, image: tag } = plan
   const { app, port } = action
   const commit = action.commit.slice(0, 12)
-  const login = await tools.logins(tag)
-  const { steps: buildSteps, built } = await tools.buildVersion(plan, login, tools, signal)
-  const passwordHash = await loginOf(action.address, (password) => hash(password, 10))
-  const route =
-    surroundings.isProxyComing && action.proxy !== undefined
+  const credentials = await tools.logins(tag)
+  const { steps: buildSteps, built } = await tools.buildVersion(plan, credentials, tools, signal)
+  const passwordHash = await toHtpasswdEntry(action.address, (password) => hash(password, 10))
+  const proxySetup =
+    resources.needsProxySetup && action.proxy !== undefined
       ? await proxyStep(engine, action.proxy, tools, signal)
       : null
-  const isBeside = existing !== undefined && (action.blueGreen ?? known?.blueGreen ?? false)
-  if (isBeside) await refuseOldTraefik(engine, tools, signal)
+  const isCanary = existing !== undefined && (action.blueGreen ?? currentRecord?.blueGreen ?? false)
+  if (isCanary) await requireTraefik3(engine, tools, signal)
   const by = tools.caller.user
-  const resumes = isCutOff(tools.appBook.builds(tools.connection.id, app), commit)
-  const chosen = action.automatic && !resumes ? null : { skipped: newestBeside(tools, app, commit) }
+  const resumes = shouldResumeDeploy(tools.appStore.builds(tools.connection.id, app), commit)
+  const manual = action.automatic && !resumes ? null : { skipped: findCommitToSkip(tools, app, commit) }
   if (existing !== undefined)
-    await claim(engine, existing.id, { commit, by, at: new Date().toISOString() }, chosen, signal)
-  if (action.buildSecrets !== undefined) await tools.buildSecrets.keep(app, action.buildSecrets)
-  const registryAuth = registry === '' ? undefined : (login ?? undefined)
+    await claimCommit(engine, existing.id, { commit, by, at: new Date().toISOString() }, manual, signal)
+  if (action.buildSecrets !== undefined) await tools.buildSecrets.save(app, action.buildSecrets)
+  const registryAuth = registry === '' ? undefined : (credentials ?? undefined)
   const deployed = { plan, at: new Date().toISOString(), by, login: passwordHash }
-  const after = (present: RawSpec | null): RawSpec => specWith(built(), deployed, present)
+  const buildSpec = (current: RawSpec | null): RawSpec => buildVersionSpec(built(), deployed, current)
   let finding: PortFinding | null = null
   let serviceId = existing?.id ?? ''
-  const check = { port, healthCheck: action.healthCheck ?? known?.healthCheck }
+  const check = { port, healthCheck: action.healthCheck ?? currentRecord?.healthCheck }
 
-  const command = action.before ?? known?.before ?? ''
+  const command = action.before ?? currentRecord?.before ?? ''
   const prepare: Step = {
     title: `Run ${command}`,
-    async *take(around, ending) {
-      const now = await around.engine(ending)
-      const spec = after(existing === undefined ? null : (await readService(now, existing.id, ending)).Spec)
+    async *run(stepTools, stopSignal) {
+      const stepEngine = await stepTools.engine(stopSignal)
+      const spec = buildSpec(existing === undefined ? null : (await readService(stepEngine, existing.id, stopSignal)).Spec)
       const name = `${app}-before-${commit.slice(0, 7)}`
       const job = { name, command, template: spec.TaskTemplate, registryAuth }
-      yield* whileSpeaking((say) => runBefore((each) => around.engine(each), job, say, ending))
+      yield* streamOutput((log) => runPreDeployJob((each) => stepTools.engine(each), job, log, stopSignal))
       return { state: 'done', detail: 'Completed successfully' }
     },
   }
-  const beside: Step = {
+  const canaryStep: Step = {
     title: `Start the new version as a canary`,
-    async *take(around, ending) {
-      const [version] = recordWith(built(), deployed, null).versions
+    async *run(stepTools, stopSignal) {
+      const [version] = buildAppRecord(built(), deployed, null).versions
       if (version === undefined) throw new AppError('internal', 'The deploy did not produce a version.')
-      const next = { app, version, wanted: after, registryAuth, check }
-      const started = yield* runBeside(around, tools, next, ending)
+      const next = { app, version, wanted: buildSpec, registryAuth, check }
+      const started = yield* runCanary(stepTools, tools, next, stopSignal)
       if (started.state === 'stopped') return started
       ;({ finding } = started)
-      if (started.state === 'failed') throw withStage(started.error, plan)
+      if (started.state === 'failed') throw withStageHint(started.error, plan)
       // The live version keeps its current port.
       const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
-        const before = recordIn(labelsOf(spec))
-        return withRecord(spec, { ...recordWith(built(), deployed, before), port: before?.port ?? port })
+        const before = readAppRecord(labelsOf(spec))
+        return withRecord(spec, { ...buildAppRecord(built(), deployed, before), port: before?.port ?? port })
       }
-      await changeService(await around.engine(ending), app, { apply }, ending)
+      await changeService(await stepTools.engine(stopSignal), app, { apply }, stopSignal)
       return {
         state: 'done',
-        detail: `Commit ${commit} is running, but not receiving requests yet${inBrief(finding)}`,
+        detail: `Commit ${commit} is running, but not receiving requests yet${findingSuffix(finding)}`,
       }
     },
   }
   let wasSent = false
   const run: Step = {
     title: existing === undefined ? `Create ${app}` : `Update ${app}`,
-    async *take(around, ending) {
-      const now = await around.engine(ending)
+    async *run(stepTools, stopSignal) {
+      const stepEngine = await stepTools.engine(stopSignal)
       if (existing === undefined) {
-        const body = after(null)
+        const body = buildSpec(null)
         const request = {
           method: 'POST',
           path: '/services/create',
@@ -111,44 +111,44 @@ export async function deployApp(
           registryAuth,
           about: `service ${app}`,
         } as const
-        serviceId = created.parse(await engineRequest(now, request, ending)).ID
+        serviceId = createResponse.parse(await engineRequest(stepEngine, request, stopSignal)).ID
       } else {
         const apply = (service: RawService): RawSpec =>
-          after(port === known?.port ? service.Spec : withPublished(service))
-        await changeService(now, existing.id, { apply, registryAuth }, ending)
+          buildSpec(port === currentRecord?.port ? service.Spec : withAssignedPorts(service))
+        await changeService(stepEngine, existing.id, { apply, registryAuth }, stopSignal)
       }
       wasSent = true
       const started = yield* followVersion(
         { service: { id: serviceId, name: app }, image: built().image, check, isNew: existing === undefined },
-        around,
+        stepTools,
         tools,
-        ending,
+        stopSignal,
       )
       if (started.state === 'stopped' || started.state === 'superseded') return started
       ;({ finding } = started)
-      if (started.state === 'failed') throw withStage(started.error, plan)
-      return { state: 'done', detail: `${app} is running commit ${commit}${inBrief(finding)}` }
+      if (started.state === 'failed') throw withStageHint(started.error, plan)
+      return { state: 'done', detail: `${app} is running commit ${commit}${findingSuffix(finding)}` }
     },
   }
-  const tidy: Step = {
+  const pruneStep: Step = {
     title: 'Remove old versions',
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       yield { detail: '' }
-      const now = await around.engine(ending)
-      const services = await Promise.all([app, nextName(app)].map((name) => findService(now, name, ending)))
-      const kept = keptOf(
+      const stepEngine = await stepTools.engine(stopSignal)
+      const services = await Promise.all([app, canaryName(app)].map((name) => findService(stepEngine, name, stopSignal)))
+      const kept = getRetainedVersions(
         app,
         services.filter((each) => each !== null),
       )
-      const left = await clearVersions(now, tools, { app, kept }, ending)
-      return { state: 'done', detail: left.length === 0 ? 'Done' : `Could not clean up ${listed(left)}` }
+      const failedHosts = await pruneVersions(stepEngine, tools, { app, kept }, stopSignal)
+      return { state: 'done', detail: failedHosts.length === 0 ? 'Done' : `Could not clean up ${formatList(failedHosts)}` }
     },
   }
   return {
     target: { kind: 'service', id: existing?.id ?? null, name: app },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
+      run: (stepTools, stopSignal) =>
         recordBuild(
           {
             app,
@@ -157,25 +157,25 @@ export async function deployApp(
             by,
             node: plan.builder.node.hostname,
             listensOn: () => finding?.instead ?? null,
-            wasInterrupted: () => isShutdown(ending),
+            wasInterrupted: () => isShutdown(stopSignal),
           },
-          takeSteps(
+          runSteps(
             [
-              ...(route === null ? [] : [route]),
+              ...(proxySetup === null ? [] : [proxySetup]),
               ...buildSteps,
               ...(command === '' ? [] : [prepare]),
-              isBeside ? beside : run,
-              ...(existing === undefined ? [] : [tidy]),
+              isCanary ? canaryStep : run,
+              ...(existing === undefined ? [] : [pruneStep]),
             ].map(stoppable),
             {
               done: () =>
-                isBeside
-                  ? `Commit ${commit} is running as a canary of ${app}${inBrief(finding)}`
-                  : `${app} is running commit ${commit}${inBrief(finding)}`,
-              standing: () =>
-                wasSent && ending.aborted
+                isCanary
+                  ? `Commit ${commit} is running as a canary of ${app}${findingSuffix(finding)}`
+                  : `${app} is running commit ${commit}${findingSuffix(finding)}`,
+              describeState: () =>
+                wasSent && stopSignal.aborted
                   ? `Docker already has commit ${commit} of ${app} and continues the rollout`
-                  : isBeside
+                  : isCanary
                     ? `The live version of ${app} is unchanged`
                     : existing !== undefined
                       ? `${app} is still running its previous version`
@@ -183,10 +183,10 @@ export async function deployApp(
                         ? `${app} has not been created`
                         : `${app} was created, but is not running correctly`,
             },
-            around,
-            ending,
+            stepTools,
+            stopSignal,
           ),
-          (...done) => tools.appBook.addBuild(tools.connection.id, ...done),
+          (...done) => tools.appStore.addBuild(tools.connection.id, ...done),
         ),
     },
     warnings: [],
@@ -195,16 +195,16 @@ export async function deployApp(
   }
 }
 
-const inBrief = (finding: PortFinding | null): string => (finding === null ? '' : `. ${finding.text}`)
+const findingSuffix = (finding: PortFinding | null): string => (finding === null ? '' : `. ${finding.text}`)
 
 /** Reports a canceled step as stopped instead of failed. */
 const stoppable = (step: Step): Step => ({
   ...step,
-  async *take(around, ending) {
+  async *run(stepTools, stopSignal) {
     try {
-      return yield* step.take(around, ending)
+      return yield* step.run(stepTools, stopSignal)
     } catch (error) {
-      if (ending.aborted) return { state: 'stopped' }
+      if (stopSignal.aborted) return { state: 'stopped' }
       throw error
     }
   },
@@ -217,7 +217,7 @@ async function withSavedDockerfile(
   tools: AppTools,
   signal: AbortSignal,
 ): Promise<DeployApp> {
-  if (tools.context(action.context).place !== undefined)
+  if (tools.context(action.context).appPath !== undefined)
     throw new AppError(
       'input.invalid',
       'This app is part of a workspace and is built from the repository root.',
@@ -243,23 +243,23 @@ async function withSavedDockerfile(
  * Throws `engine.conflict` for an automatic deploy if someone has already started deploying this commit.
  * @param manual null for an automatic deploy
  */
-function claim(
+function claimCommit(
   engine: Engine,
   service: string,
   wanted: DeployClaim,
-  chosen: { readonly skipped: string | undefined } | null,
+  manual: { readonly skipped: string | undefined } | null,
   signal: AbortSignal,
 ): Promise<unknown> {
   const apply = ({ Spec: spec }: { readonly Spec: RawSpec }): RawSpec => {
     const labels = labelsOf(spec)
-    const other = claimIn(labels)
-    if (chosen === null && other?.commit === wanted.commit)
+    const other = readDeployClaim(labels)
+    if (manual === null && other?.commit === wanted.commit)
       throw new AppError('engine.conflict', `${other.by} has already started deploying ${wanted.commit}.`, {
         details: { claimed: true },
       })
     const claimed = { ...spec, Labels: { ...labels, ...claimLabel(wanted) } }
     // An automatic deploy clears the skipped commit, so that a forced push back to it is deployed.
-    return withSkipped(claimed, chosen?.skipped)
+    return withSkipped(claimed, manual?.skipped)
   }
   return changeService(engine, service, { apply }, signal)
 }

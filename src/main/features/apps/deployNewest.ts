@@ -1,19 +1,19 @@
 // Deploys the latest commit of an app's repository unattended, using the saved settings.
 import { action, type Action } from '../../../shared/actions/index.ts'
 import type { App } from '../../../shared/model/app.ts'
-import type { BuildContext, Held } from '../images/index.ts'
+import type { BuildContext, ExpiringStore } from '../images/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
-import { lookAtSource } from './lookAtSource.ts'
+import { inspectSource } from './lookAtSource.ts'
 
-export interface DeployNewestParts {
+export interface DeployLatestCommitDeps {
   readonly git: GitDeps
-  readonly contexts: Held<BuildContext>
-  readonly run: (wish: Action) => Promise<unknown>
+  readonly contexts: ExpiringStore<BuildContext>
+  readonly run: (action: Action) => Promise<unknown>
 }
 
 /** @param dockerfile a custom Dockerfile saved with the app, which overrides the detected one */
-export const buildOf = (
-  { commit, subject, plan }: Omit<Awaited<ReturnType<typeof lookAtSource>>, 'context'>,
+export const toBuildFields = (
+  { commit, subject, plan }: Omit<Awaited<ReturnType<typeof inspectSource>>, 'context'>,
   dockerfile: App['dockerfile'],
 ) => ({
   commit,
@@ -24,19 +24,19 @@ export const buildOf = (
 })
 
 /** Resolves once the deploy has started. Throws `git.*`, or `engine.conflict` if it is already being deployed. */
-export async function deployNewest(
+export async function deployLatestCommit(
   { name, source, type, dockerfile, port }: App,
-  { git, contexts, run }: DeployNewestParts,
+  { git, contexts, run }: DeployLatestCommitDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await lookAtSource(source, { type, port }, git, signal)
+  const found = await inspectSource(source, { type, port }, git, signal)
   await run(
     action.parse({
       kind: 'app.deploy',
       app: name,
       source,
-      context: contexts.keep(found.context),
-      ...buildOf(found, dockerfile),
+      context: contexts.add(found.context),
+      ...toBuildFields(found, dockerfile),
       port,
       automatic: true,
     }),

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { pinnedImage } from '../../../shared/imageTags.ts'
-import type { AppWishes } from '../../../shared/model/app.ts'
+import type { AppOverrides } from '../../../shared/model/app.ts'
 import { detectApp } from './detectApp.ts'
-import { within } from './types/detect.ts'
+import { subfolderOf } from './types/detect.ts'
 
-const detect = (files: Readonly<Record<string, string>>, wishes?: AppWishes) =>
-  detectApp({ paths: new Set(Object.keys(files)), read: async (path) => files[path] ?? null }, wishes)
+const detect = (files: Readonly<Record<string, string>>, overrides?: AppOverrides) =>
+  detectApp({ paths: new Set(Object.keys(files)), read: async (path) => files[path] ?? null }, overrides)
 
 const json = JSON.stringify
 
@@ -211,9 +211,9 @@ describe('a repository', () => {
       'packages/base/package.json': json({ name: '@acme/base', scripts: { build: 'tsc' } }),
       'packages/other/package.json': json({ name: 'other', scripts: { build: 'tsc' } }),
     }
-    const whole = { paths: new Set(Object.keys(files)), read: async (path: string) => files[path] ?? null }
+    const root = { paths: new Set(Object.keys(files)), read: async (path: string) => files[path] ?? null }
     const place = 'apps/site/'
-    const { dockerfile } = await detectApp({ ...within(whole, place), workspace: { ...whole, place } })
+    const { dockerfile } = await detectApp({ ...subfolderOf(root, place), workspace: { ...root, place } })
     expect(dockerfile).toContain(`COPY . .
 RUN --mount=type=cache,target=/root/.local/share/pnpm/store pnpm install --frozen-lockfile --config.dangerouslyAllowAllBuilds=true --filter site... --filter .
 RUN cd packages/base && pnpm run build
@@ -264,14 +264,14 @@ CMD ["node", "server.js"]
   })
 
   it('applies user overrides and escapes their commands as shell text', async () => {
-    const wishes = {
+    const overrides = {
       version: '20',
       port: 8000,
       build: '--mount=type=secret x <<EOF \\',
       start: 'sleep 1; node "my app.js"',
     }
-    const plan = await detect(files, wishes)
-    expect(plan).toMatchObject(wishes)
+    const plan = await detect(files, overrides)
+    expect(plan).toMatchObject(overrides)
     expect(plan.dockerfile.split('\n')).toEqual(
       expect.arrayContaining([
         'FROM node:20-slim',

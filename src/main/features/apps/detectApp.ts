@@ -1,9 +1,9 @@
 // Detects the type of app in a folder and generates its Dockerfile, using only the paths and a few small files.
 import { AppError } from '../../../shared/errors.ts'
-import type { AppPlan, AppType, AppWishes } from '../../../shared/model/app.ts'
-import { dataIn } from './types/appData.ts'
+import type { AppPlan, AppType, AppOverrides } from '../../../shared/model/app.ts'
+import { detectAppData } from './types/appData.ts'
 import { deno } from './types/deno.ts'
-import { exampleNames, type AppFolder, type Detect } from './types/detect.ts'
+import { envExampleFiles, type AppFolder, type Detect } from './types/detect.ts'
 import { dotnet } from './types/dotnet.ts'
 import { go } from './types/go.ts'
 import { java } from './types/java.ts'
@@ -17,7 +17,7 @@ import { staticSite } from './types/staticSite.ts'
 const composeNames = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml', 'stack.yml']
 
 /** Finds the exposed HTTP port. If there are several, skips the SSH, SMTP, DNS and HTTPS ports. */
-function exposedIn(text: string): number | undefined {
+function findExposedPort(text: string): number | undefined {
   const values = new Map(
     [...text.matchAll(/^\s*(?:ARG|ENV)\s+(\w+)[= ]"?(\d+)"?\s*$/gim)].map(([, name, value]) => [name, value]),
   )
@@ -30,21 +30,21 @@ function exposedIn(text: string): number | undefined {
 }
 
 /** Guesses the port from the last stage's base image. */
-const usualPort = (text: string): number =>
+const guessPort = (text: string): number =>
   /^FROM\s.*\b(?:nginx|httpd|caddy|apache)\b(?!-unprivileged)/i.test(
     text.match(/^FROM\s.*$/gim)?.at(-1) ?? '',
   )
     ? 80
     : 8080
 
-const dockerfile: Detect = async ({ read }, wishes) => {
+const dockerfile: Detect = async ({ read }, overrides) => {
   const text = await read('Dockerfile')
   if (text === null) return null
-  const exposed = exposedIn(text)
+  const exposed = findExposedPort(text)
   return {
     title: 'Dockerfile',
     version: '',
-    port: wishes.port ?? exposed ?? usualPort(text),
+    port: overrides.port ?? exposed ?? guessPort(text),
     build: '',
     start: '',
     takes: [],
@@ -69,38 +69,38 @@ const detectors: ReadonlyArray<readonly [AppType, Detect]> = [
 ]
 
 /** Throws `input.invalid` at `type` if no app, or no app of the requested type, is found. */
-export async function detectApp(folder: AppFolder, wishes: AppWishes = {}): Promise<AppPlan> {
-  const web = await webProcess(folder)
+export async function detectApp(folder: AppFolder, overrides: AppOverrides = {}): Promise<AppPlan> {
+  const web = await readProcfileCommand(folder)
   // A file that one detector rejects may be incidental to another type of app, so keep trying. An index.html
   // alone is not enough evidence for that.
-  const refusals: AppError[] = []
+  const errors: AppError[] = []
   for (const [type, detect] of detectors) {
-    if (type === 'static' && refusals.length > 0) break
-    if (wishes.type !== undefined && type !== wishes.type) continue
+    if (type === 'static' && errors.length > 0) break
+    if (overrides.type !== undefined && type !== overrides.type) continue
     // Procfiles for other languages use commands that exist only on Heroku.
-    const isNamed = type === 'nodejs' || type === 'python' || type === 'ruby'
+    const usesProcfile = type === 'nodejs' || type === 'python' || type === 'ruby'
     const found = await detect(folder, {
-      ...wishes,
-      start: wishes.start || (isNamed ? web : undefined),
+      ...overrides,
+      start: overrides.start || (usesProcfile ? web : undefined),
     }).catch((error: unknown) => {
       if (!(error instanceof AppError)) throw error
-      refusals.push(error)
+      errors.push(error)
       return null
     })
     if (found === null) continue
     const { needs = [], ...plan } = found
-    const data = await dataIn(folder, { type, ...plan })
+    const data = await detectAppData(folder, { type, ...plan })
     return {
       type,
       ...plan,
-      variables: await variablesIn(folder, needs),
+      variables: await detectVariables(folder, needs),
       ...(type === 'nodejs' && folder.workspace !== undefined ? { inWorkspace: true } : {}),
       ...(data === null ? {} : { data }),
     }
   }
-  if (refusals[0] !== undefined) throw refusals[0]
+  if (errors[0] !== undefined) throw errors[0]
   const compose = composeNames.find((name) => folder.paths.has(name))
-  if (wishes.type === undefined && compose !== undefined)
+  if (overrides.type === undefined && compose !== undefined)
     throw new AppError(
       'input.invalid',
       `This folder contains ${compose}, which defines a stack instead of a single app.`,
@@ -112,14 +112,14 @@ export async function detectApp(folder: AppFolder, wishes: AppWishes = {}): Prom
     )
   throw new AppError(
     'input.invalid',
-    wishes.type === undefined
+    overrides.type === undefined
       ? 'No app was detected in this folder. It has no Dockerfile, no index.html, and no Node.js, Deno, Python, Ruby, PHP, Go, Rust, Java or .NET server.'
-      : `This folder contains no ${wishes.type} app.`,
+      : `This folder contains no ${overrides.type} app.`,
     { field: 'type', hint: 'Enter the app’s folder in the repository, or add a Dockerfile.' },
   )
 }
 
-const webProcess = async ({ read }: AppFolder): Promise<string | undefined> =>
+const readProcfileCommand = async ({ read }: AppFolder): Promise<string | undefined> =>
   /^web:\s*(.+?)\s*$/m.exec((await read('Procfile')) ?? '')?.[1]
 
 /** Matches secret-sounding names and URLs that contain a password. */
@@ -127,11 +127,11 @@ const maybeSecret = (name: string, value: string): boolean =>
   /secret|passw|pass$|pwd|token|credential|private|salt|(?:^|_)(?:key|dsn|auth)(?:$|_)/i.test(name) ||
   /:\/\/[^/\s]*:[^/\s]*@/.test(value)
 
-async function variablesIn(
+async function detectVariables(
   { paths, read }: AppFolder,
   needs: readonly string[],
 ): Promise<AppPlan['variables']> {
-  const file = exampleNames.find((name) => paths.has(name))
+  const file = envExampleFiles.find((name) => paths.has(name))
   const text = file === undefined ? '' : ((await read(file)) ?? '')
   const found = new Map(needs.map((name) => [name, '']))
   for (const [, name = '', rest = ''] of text.matchAll(

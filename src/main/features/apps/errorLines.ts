@@ -3,10 +3,10 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readLogs } from '../../core/logs/logs.ts'
 
 /** If a task logs more than this in a minute, only its most recent lines are counted. */
-const most = 5000
+const MAX_LINES_PER_TASK = 5000
 
 /** Counts the error lines that a service logged in the last minute. Returns null if the log cannot be read. */
-export async function errorLines(
+export async function countErrorLines(
   engine: (signal: AbortSignal) => Promise<Engine>,
   serviceId: string,
   signal: AbortSignal,
@@ -14,7 +14,7 @@ export async function errorLines(
   const query = {
     target: { kind: 'service' as const, id: serviceId },
     follow: false,
-    tail: most,
+    tail: MAX_LINES_PER_TASK,
     since: '1m',
   }
   let count = 0

@@ -1,12 +1,12 @@
 // Covers new versions that fail to start because of a wrong port or a failing health check.
 import { afterEach, expect, it, vi } from 'vitest'
-import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { runBeside } from './beside.ts'
+import { runCanary } from './beside.ts'
 import { followVersion } from './followVersion.ts'
 
 let fake: FakeEngine | undefined
@@ -20,7 +20,7 @@ const version = { image: 'shop@sha256:2', commit: 'b09e3d4a7f15', at, subject: '
 const source = { url: 'https://git.example/shop', ref: '', path: '' }
 const live = {
   Name: 'shop',
-  Labels: { 'traefik.enable': 'true', ...recordLabel({ source, type: 'nodejs', port: 8080, versions: [] }) },
+  Labels: { 'traefik.enable': 'true', ...toAppRecordLabel({ source, type: 'nodejs', port: 8080, versions: [] }) },
   TaskTemplate: { ContainerSpec: { Image: 'shop@sha256:1' } },
   Mode: { Replicated: { Replicas: 1 } },
 }
@@ -39,8 +39,8 @@ const task = {
 const listening = '  0: 00000000:0050 00000000:0000 0A 00000000:00000000 00:00000000 00000000 0 0 1'
 
 /** Advances the fake timers until the condition holds. */
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) {
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) {
     await vi.advanceTimersByTimeAsync(250)
     // The fake engine responds over a real socket, so let I/O run.
     await new Promise(setImmediate)
@@ -49,7 +49,7 @@ async function until(isSo: () => boolean): Promise<void> {
 
 it('removes a canary that listens on the wrong port and reports both ports', async () => {
   let created: unknown = null
-  const own = await fakeEngine(({ method, path, body }) => {
+  const server = await fakeEngine(({ method, path, body }) => {
     if (path === '/services/shop') return { body: { ID: 'live', Version: { Index: 1 }, Spec: live } }
     if (path === '/services/create') {
       created = body
@@ -60,13 +60,13 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
     if (path === '/tasks') return { body: [task] }
     return path === '/containers/c1/json' ? { body: { State: { Pid: 7 } } } : undefined
   })
-  fake = own
-  const around: StepTools = {
-    engine: async () => own.engine,
+  fake = server
+  const stepTools: StepTools = {
+    engine: async () => server.engine,
     state: () => emptyClusterState({ state: 'idle' }),
   }
-  const host = fakeHost({ engine: own.engine, run: () => ({ stdout: listening }) })
-  const wish = {
+  const host = fakeHost({ engine: server.engine, run: () => ({ stdout: listening }) })
+  const options = {
     app: 'shop',
     version,
     wanted: () => live,
@@ -74,19 +74,19 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
     check: { port: 8080, healthCheck: undefined },
   }
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
-  const steps = runBeside(
-    around,
+  const steps = runCanary(
+    stepTools,
     toolsWith({ nodeHost: async () => host }),
-    wish,
+    options,
     new AbortController().signal,
   )
-  const hasEnded = new AbortController()
+  const finished = new AbortController()
   const starting = (async () => {
     let next = await steps.next()
     while (next.done !== true) next = await steps.next()
     return next.value
-  })().finally(() => hasEnded.abort())
-  await until(() => hasEnded.signal.aborted)
+  })().finally(() => finished.abort())
+  await until(() => finished.signal.aborted)
   expect(await starting).toMatchObject({
     state: 'failed',
     finding: { instead: 80 },
@@ -95,44 +95,44 @@ it('removes a canary that listens on the wrong port and reports both ports', asy
       hint: 'Set its port to 80.',
     },
   })
-  expect(own.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/next' })
+  expect(server.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/services/next' })
 })
 
 it('reports a failing health check during startup after the second failure', async () => {
   const failed = { ExitCode: 1, Output: '404' }
   let log = [failed]
-  const own = await fakeEngine(({ path }) => {
+  const server = await fakeEngine(({ path }) => {
     if (path === '/services/next') return { body: { ID: 'next', Version: { Index: 1 }, Spec: live } }
     if (path === '/tasks') return { body: [task] }
     return path === '/containers/c1/json'
       ? { body: { State: { Pid: 7, Health: { Status: 'starting', Log: log } } } }
       : undefined
   })
-  fake = own
-  const host = fakeHost({ engine: own.engine, run: () => ({ stdout: listening }) })
-  const ending = new AbortController()
+  fake = server
+  const host = fakeHost({ engine: server.engine, run: () => ({ stdout: listening }) })
+  const controller = new AbortController()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
-  const glimpses = followVersion(
+  const updates = followVersion(
     {
       service: { id: 'next', name: 'shop' },
       image: version.image,
       check: { port: 80, healthCheck: '/healthz' },
       isNew: true,
     },
-    { engine: async () => own.engine, state: () => emptyClusterState({ state: 'idle' }) },
+    { engine: async () => server.engine, state: () => emptyClusterState({ state: 'idle' }) },
     toolsWith({ nodeHost: async () => host }),
-    ending.signal,
+    controller.signal,
   )
   let detail = ''
   const following = (async () => {
-    for await (const glimpse of glimpses) ({ detail } = glimpse)
+    for await (const progress of updates) ({ detail } = progress)
   })()
-  const looks = () => own.requests.filter(({ path }) => path === '/containers/c1/json').length
-  await until(() => looks() > 3)
+  const inspectCount = () => server.requests.filter(({ path }) => path === '/containers/c1/json').length
+  await until(() => inspectCount() > 3)
   expect(detail).toBe('0 of 1 running')
   log = [failed, failed]
   await until(() => detail !== '0 of 1 running')
   expect(detail).toBe('0 of 1 running. GET /healthz on port 80 has not succeeded yet')
-  ending.abort()
+  controller.abort()
   await following
 })

@@ -5,10 +5,10 @@ import type { StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { followService } from '../../core/actions/followService.ts'
 import type { Follower } from '../../core/actions/sighting.ts'
-import { watch, type Glimpse } from '../../core/actions/steps.ts'
+import { watch, type StepProgress } from '../../core/actions/steps.ts'
 import { isPath } from './healthCheck.ts'
-import { lastWords } from './linesOf.ts'
-import { portFinding, watchPort, type PortFinding } from './watchPort.ts'
+import { readFailedTaskLog } from './linesOf.ts'
+import { diagnosePort, watchPort, type PortFinding } from './watchPort.ts'
 
 export interface NewVersion {
   readonly service: { readonly id: string; readonly name: string }
@@ -19,7 +19,7 @@ export interface NewVersion {
 }
 
 /** `finding` describes a problem with the app's port. */
-export type Start =
+export type StartResult =
   | { readonly state: 'runs'; readonly finding: PortFinding | null }
   | { readonly state: 'failed'; readonly finding: PortFinding | null; readonly error: AppError }
   | { readonly state: 'superseded'; readonly detail: string }
@@ -27,42 +27,42 @@ export type Start =
 
 export async function* followVersion(
   { service, image, check, isNew }: NewVersion,
-  around: StepTools,
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
-  ending: AbortSignal,
-): AsyncGenerator<Glimpse, Start> {
+  stopSignal: AbortSignal,
+): AsyncGenerator<StepProgress, StartResult> {
   // An empty health check marks an app that serves no requests.
   const port = check.healthCheck === '' ? null : check.port
-  const ports = watchPort({ id: service.id, image, port }, around, tools)
+  const ports = watchPort({ id: service.id, image, port }, stepTools, tools)
   const follower = followService(service.id, false)
-  const look: Follower['look'] = async (...around) => {
-    const seen = await follower.look(...around)
-    const { done, total } = seen.progress ?? { done: 0, total: 0 }
-    if (seen.state !== 'running' || done === total || !ports.failsCheck) return seen
-    const finding = port === null ? null : portFinding(ports.found, port)
-    return { ...seen, detail: `${seen.detail}. ${finding?.text ?? checkedSoFar(check)}` }
+  const poll: Follower['poll'] = async (...stepTools) => {
+    const status = await follower.poll(...stepTools)
+    const { done, total } = status.progress ?? { done: 0, total: 0 }
+    if (status.state !== 'running' || done === total || !ports.failsCheck) return status
+    const finding = port === null ? null : diagnosePort(ports.listeners, port)
+    return { ...status, detail: `${status.detail}. ${finding?.text ?? describePendingCheck(check)}` }
   }
   try {
-    const until = isNew ? AbortSignal.any([ending, ports.isElsewhere]) : ending
-    const ended = yield* watch(around, until, { ...follower, look })
-    if (ending.aborted) return { state: 'stopped' }
-    if (ended?.state === 'superseded') return { state: 'superseded', detail: ended.detail }
-    if (ended?.state === 'converged') await ports.settled(ending)
-    const finding = port === null ? null : portFinding(ports.found, port)
-    if (ended?.state === 'converged') return { state: 'runs', finding }
+    const watchSignal = isNew ? AbortSignal.any([stopSignal, ports.wrongPortSignal]) : stopSignal
+    const outcome = yield* watch(stepTools, watchSignal, { ...follower, poll })
+    if (stopSignal.aborted) return { state: 'stopped' }
+    if (outcome?.state === 'superseded') return { state: 'superseded', detail: outcome.detail }
+    if (outcome?.state === 'converged') await ports.settled(stopSignal)
+    const finding = port === null ? null : diagnosePort(ports.listeners, port)
+    if (outcome?.state === 'converged') return { state: 'runs', finding }
     if (finding !== null) {
       const error = new AppError('engine.failed', `${finding.text}.`, { hint: portHint(finding) })
       return { state: 'failed', finding, error }
     }
-    const why = ended?.detail ?? 'failed to start'
-    const said = await lastWords(await around.engine(ending), service.id, ending)
-    yield { detail: why, log: said }
-    const output = said.length === 0 ? '' : `Last output: ${said.join(' ⏎ ').slice(-600)}`
-    const error = /unhealthy container/.test(why)
-      ? new AppError('engine.failed', `${service.name} fails its health check: ${checked(check)}.`, {
+    const reason = outcome?.detail ?? 'failed to start'
+    const lastLines = await readFailedTaskLog(await stepTools.engine(stopSignal), service.id, stopSignal)
+    yield { detail: reason, log: lastLines }
+    const output = lastLines.length === 0 ? '' : `Last output: ${lastLines.join(' ⏎ ').slice(-600)}`
+    const error = /unhealthy container/.test(reason)
+      ? new AppError('engine.failed', `${service.name} fails its health check: ${describeFailedCheck(check)}.`, {
           hint: `Fix the app, or change the health check in its settings. ${output}`.trimEnd(),
         })
-      : new AppError('engine.failed', `${service.name}: ${why}.`, output === '' ? {} : { hint: output })
+      : new AppError('engine.failed', `${service.name}: ${reason}.`, output === '' ? {} : { hint: output })
     return { state: 'failed', finding, error }
   } finally {
     ports.stop()
@@ -70,17 +70,17 @@ export async function* followVersion(
 }
 
 /** If the app has no health check configured, the failing check must be the image's. */
-function checked({ healthCheck, port }: NewVersion['check']): string {
+function describeFailedCheck({ healthCheck, port }: NewVersion['check']): string {
   if (healthCheck === undefined) return 'the check built into its image'
   return isPath(healthCheck)
     ? `GET ${healthCheck} on port ${port} has not succeeded`
     : `“${healthCheck}” has failed`
 }
 
-function checkedSoFar(check: NewVersion['check']): string {
+function describePendingCheck(check: NewVersion['check']): string {
   const { healthCheck = 'port' } = check
   if (healthCheck === 'port') return 'The health check has not passed yet'
-  return `${checked(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
+  return `${describeFailedCheck(check)} ${isPath(healthCheck) ? 'yet' : 'so far'}`
 }
 
 const portHint = ({ instead }: PortFinding): string =>

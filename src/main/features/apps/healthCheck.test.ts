@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
-import { healthCheckOf, listeningIn, paceOf } from './healthCheck.ts'
+import { healthCheckOf, parseListeners, getHealthTiming } from './healthCheck.ts'
 
 const servers: Server[] = []
 afterEach(() => {
   for (const server of servers.splice(0)) server.close()
 })
-async function listening(address: string): Promise<number> {
+async function listenOn(address: string): Promise<number> {
   const server = createServer()
   servers.push(server)
   await new Promise<void>((done) => {
@@ -22,15 +22,15 @@ async function listening(address: string): Promise<number> {
 it.runIf(process.platform === 'linux')(
   'a port is healthy only if it is reachable from outside the container',
   async () => {
-    const [open, own] = [await listening('0.0.0.0'), await listening('127.0.0.1')]
+    const [open, own] = [await listenOn('0.0.0.0'), await listenOn('127.0.0.1')]
     const isHealthy = (port: number): boolean => {
       const [, script = ''] = healthCheckOf(undefined, port, {})?.Test ?? []
       return spawnSync('sh', ['-c', script]).status === 0
     }
     expect([isHealthy(open), isHealthy(own), isHealthy(9)]).toEqual([true, false, false])
-    const seen = listeningIn(readFileSync('/proc/net/tcp', 'utf8'))
-    expect(seen).toContainEqual({ port: open, isLocal: false })
-    expect(seen).toContainEqual({ port: own, isLocal: true })
+    const listeners = parseListeners(readFileSync('/proc/net/tcp', 'utf8'))
+    expect(listeners).toContainEqual({ port: open, isLocal: false })
+    expect(listeners).toContainEqual({ port: own, isLocal: true })
   },
 )
 
@@ -39,9 +39,9 @@ it('ignores Docker’s DNS server and established connections', () => {
    0: 0B00007F:9C41 00000000:0000 0A 00000000:00000000
    1: 00000000000000000000000000000000:1F90 00000000000000000000000000000000:0000 0A 00000000:00000000
    2: 0200000A:0BB8 0100000A:C001 01 00000000:00000000`
-  expect(listeningIn(table)).toEqual([{ port: 8080, isLocal: false }])
-  const onOne = '   0: 0200000A:0BB8 00000000:0000 0A 00000000:00000000'
-  expect(listeningIn(onOne)).toEqual([{ port: 3000, isLocal: false, address: '10.0.0.2' }])
+  expect(parseListeners(table)).toEqual([{ port: 8080, isLocal: false }])
+  const singleInterface = '   0: 0200000A:0BB8 00000000:0000 0A 00000000:00000000'
+  expect(parseListeners(singleInterface)).toEqual([{ port: 3000, isLocal: false, address: '10.0.0.2' }])
 })
 
 it.each(['curl', 'node', 'python3'])(
@@ -71,18 +71,18 @@ it.each(['curl', 'node', 'python3'])(
 )
 
 it('supports path and command checks, and keeps an existing custom check', () => {
-  const pace = paceOf([{ engineVersion: '28.5.2' }])
-  expect(pace).toMatchObject({ Interval: 30e9, StartInterval: 1e9 })
-  expect(paceOf([{ engineVersion: '28.5.2' }, { engineVersion: '20.10.24' }])).not.toHaveProperty(
+  const timing = getHealthTiming([{ engineVersion: '28.5.2' }])
+  expect(timing).toMatchObject({ Interval: 30e9, StartInterval: 1e9 })
+  expect(getHealthTiming([{ engineVersion: '28.5.2' }, { engineVersion: '20.10.24' }])).not.toHaveProperty(
     'StartInterval',
   )
-  expect(healthCheckOf('/healthz', 3000, pace)?.Test[1]).toContain('http://127.0.0.1:3000/healthz')
-  expect(healthCheckOf('pg_isready', 3000, pace)).toMatchObject({
+  expect(healthCheckOf('/healthz', 3000, timing)?.Test[1]).toContain('http://127.0.0.1:3000/healthz')
+  expect(healthCheckOf('pg_isready', 3000, timing)).toMatchObject({
     Test: ['CMD-SHELL', 'pg_isready'],
-    ...pace,
+    ...timing,
   })
-  expect(healthCheckOf('', 3000, pace)).toEqual({ Test: ['NONE'] })
+  expect(healthCheckOf('', 3000, timing)).toEqual({ Test: ['NONE'] })
   const own = { Test: ['CMD', '/check'] }
-  expect(healthCheckOf(undefined, 3000, pace, own)).toBe(own)
-  expect(healthCheckOf(undefined, 3000, pace, healthCheckOf(undefined, 80, pace))?.Test[1]).toContain(':0BB8')
+  expect(healthCheckOf(undefined, 3000, timing, own)).toBe(own)
+  expect(healthCheckOf(undefined, 3000, timing, healthCheckOf(undefined, 80, timing))?.Test[1]).toContain(':0BB8')
 })

@@ -12,23 +12,23 @@ export interface HealthCheck {
   readonly StartInterval?: number
 }
 
-const second = 1e9
+const SECOND_NS = 1e9
 
-export function paceOf(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>>): Partial<HealthCheck> {
-  const isNew = ![...nodes].some(ignoresStartInterval)
+export function getHealthTiming(nodes: Iterable<Pick<SwarmNode, 'engineVersion'>>): Partial<HealthCheck> {
+  const supportsStartInterval = ![...nodes].some(ignoresStartInterval)
   return {
-    Interval: (isNew ? 30 : 5) * second,
-    Timeout: 5 * second,
+    Interval: (supportsStartInterval ? 30 : 5) * SECOND_NS,
+    Timeout: 5 * SECOND_NS,
     Retries: 3,
-    StartPeriod: 60 * second,
-    ...(isNew ? { StartInterval: second } : {}),
+    StartPeriod: 60 * SECOND_NS,
+    ...(supportsStartInterval ? { StartInterval: SECOND_NS } : {}),
   }
 }
 
-const kernelTable = '/proc/net/tcp'
+const TCP_TABLE_PATH = '/proc/net/tcp'
 /** State 0A is LISTEN. Loopback addresses are ignored: 127.x.x.x ends in 7F, and ::1 ends in 01000000. */
-const listens = (port: number): string =>
-  `for f in ${kernelTable} ${kernelTable}6; do [ -r $f ] && while read -r n at from state rest; do ` +
+const portCheckScript = (port: number): string =>
+  `for f in ${TCP_TABLE_PATH} ${TCP_TABLE_PATH}6; do [ -r $f ] && while read -r n at from state rest; do ` +
   `case "$at $state" in *7F:* | *0001000000:*) ;; *:${port.toString(16).toUpperCase().padStart(4, '0')}" 0A") exit 0 ;; esac; ` +
   `done <$f; done; exit 1`
 
@@ -36,7 +36,7 @@ const listens = (port: number): string =>
  * Uses the first HTTP client found in the image.
  * @param host the Host header, since some apps respond only to their own domain; empty to omit it
  */
-function answers(port: number, path: string, host: string): string {
+function httpCheckScript(port: number, path: string, host: string): string {
   const url = `'http://127.0.0.1:${port}${path.replaceAll("'", '%27')}'`
   const clients = [
     ['curl', `curl -fsS -m 4 -o /dev/null ${host && `-H 'Host: ${host}' `}${url}`],
@@ -55,7 +55,7 @@ function answers(port: number, path: string, host: string): string {
     ],
   ] as const
   const tries = clients.map(([program, line]) => `command -v ${program} >/dev/null && exec ${line}`)
-  return `${tries.join('; ')}; ${listens(port)}`
+  return `${tries.join('; ')}; ${portCheckScript(port)}`
 }
 
 export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
@@ -68,20 +68,20 @@ export const isPath = (check: string): boolean => /^\/\S*$/.test(check)
 export function healthCheckOf(
   check: string | undefined,
   port: number,
-  pace: Partial<HealthCheck>,
-  present?: HealthCheck | null,
+  timing: Partial<HealthCheck>,
+  current?: HealthCheck | null,
   host = '',
 ): HealthCheck | null {
   if (check === '') return { Test: ['NONE'] }
-  const listening = { Test: ['CMD-SHELL', listens(port)], ...pace }
+  const listening = { Test: ['CMD-SHELL', portCheckScript(port)], ...timing }
   if (check === 'port') return listening
   if (check !== undefined)
-    return { Test: ['CMD-SHELL', isPath(check) ? answers(port, check, host) : check], ...pace }
-  const isOwn = present?.Test.some((word) => word.includes(kernelTable)) ?? true
-  return isOwn ? listening : (present ?? null)
+    return { Test: ['CMD-SHELL', isPath(check) ? httpCheckScript(port, check, host) : check], ...timing }
+  const isGenerated = current?.Test.some((word) => word.includes(TCP_TABLE_PATH)) ?? true
+  return isGenerated ? listening : (current ?? null)
 }
 
-export interface Listening {
+export interface Listener {
   readonly port: number
   /** Bound to loopback, so only reachable from inside the container. */
   readonly isLocal: boolean
@@ -90,15 +90,15 @@ export interface Listening {
 }
 
 /** The kernel prints addresses in little-endian order. */
-const dotted = (hex: string): string =>
+const hexToIpv4 = (hex: string): string =>
   (hex.match(/../g) ?? [])
     .toReversed()
     .map((byte) => Number.parseInt(byte, 16))
     .join('.')
 
 /** @param table the contents of /proc/net/tcp and /proc/net/tcp6 */
-export function listeningIn(table: string): Listening[] {
-  const found = new Map<number, Listening>()
+export function parseListeners(table: string): Listener[] {
+  const found = new Map<number, Listener>()
   for (const line of table.split('\n')) {
     const [, address = '', hex = ''] = /^\s*\d+: ([0-9A-F]+):([0-9A-F]{4}) \S+ 0A /.exec(line) ?? []
     // Skip Docker's embedded DNS server.
@@ -107,8 +107,8 @@ export function listeningIn(table: string): Listening[] {
     const isLocal = address.endsWith('7F') || address === `${'0'.repeat(24)}01000000`
     const before = found.get(port)
     const isOnAll = /^0+$/.test(address)
-    const own = isLocal || isOnAll || address.length > 8 ? {} : { address: dotted(address) }
-    if (before === undefined || before.isLocal || isOnAll) found.set(port, { port, isLocal, ...own })
+    const binding = isLocal || isOnAll || address.length > 8 ? {} : { address: hexToIpv4(address) }
+    if (before === undefined || before.isLocal || isOnAll) found.set(port, { port, isLocal, ...binding })
   }
   return [...found.values()].sort((a, b) => a.port - b.port)
 }

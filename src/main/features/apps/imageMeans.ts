@@ -5,36 +5,36 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { statPath } from '../tasks/index.ts'
 
-export interface ImageMeans {
+export interface ImageCapabilities {
   readonly hasShell: boolean
   /** The image defines a HEALTHCHECK. */
   readonly hasCheck: boolean
 }
 
-const removingMs = 20_000
-const made = z.looseObject({ Id: z.string() })
-const inspected = z.looseObject({
+const REMOVE_TIMEOUT_MS = 20_000
+const createResponse = z.looseObject({ Id: z.string() })
+const inspectResponse = z.looseObject({
   Config: z.looseObject({ Healthcheck: z.looseObject({}).nullish() }).nullish(),
 })
 
 /** Inspects a temporary container that is never started. */
-export async function imageMeans(engine: Engine, image: string, signal: AbortSignal): Promise<ImageMeans> {
+export async function detectImageCapabilities(engine: Engine, image: string, signal: AbortSignal): Promise<ImageCapabilities> {
   const about = `image ${image}`
-  const looking = { method: 'GET', path: `/images/${image}/json`, about } as const
-  const { Config: config } = inspected.parse(await engineRequest(engine, looking, signal))
+  const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about } as const
+  const { Config: config } = inspectResponse.parse(await engineRequest(engine, inspectRequest, signal))
   const body = { Image: image, Entrypoint: ['/bin/sh'] }
-  const making = { method: 'POST', path: '/containers/create', body, about } as const
-  const { Id: id } = made.parse(await engineRequest(engine, making, signal))
+  const createRequest = { method: 'POST', path: '/containers/create', body, about } as const
+  const { Id: id } = createResponse.parse(await engineRequest(engine, createRequest, signal))
   try {
-    const hasShell = await isThere({ name: image, node: '', id, isRunning: false, engine }, '/bin/sh', signal)
+    const hasShell = await pathExists({ name: image, node: '', id, isRunning: false, engine }, '/bin/sh', signal)
     return { hasShell, hasCheck: Boolean(config?.Healthcheck) }
   } finally {
     const removal = { method: 'DELETE', path: `/containers/${id}`, query: { v: 1 }, about } as const
-    await engineRequest(engine, removal, AbortSignal.timeout(removingMs))
+    await engineRequest(engine, removal, AbortSignal.timeout(REMOVE_TIMEOUT_MS))
   }
 }
 
-async function isThere(
+async function pathExists(
   container: Parameters<typeof statPath>[0],
   path: string,
   signal: AbortSignal,

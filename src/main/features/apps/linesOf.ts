@@ -4,16 +4,16 @@ import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { openLog, type LogRequest } from '../../core/logs/openLog.ts'
 
-const silenceMs = 10_000
+const IDLE_TIMEOUT_MS = 10_000
 
 /** Returns the last `tail` lines of each task, or none if the log is unreadable, for example on a down node. */
-export async function linesOf(
+export async function readLogTail(
   engine: Engine,
   target: Pick<LogRequest, 'kind' | 'id'>,
   tail: number,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const request = { ...target, follow: false, tail, since: null, silence: silenceMs }
+  const request = { ...target, follow: false, tail, since: null, silence: IDLE_TIMEOUT_MS }
   const lines: string[] = []
   try {
     const { batches } = await openLog(engine, request, signal)
@@ -26,11 +26,11 @@ export async function linesOf(
 }
 
 /** Returns the last lines of the most recently failed task, or none if no task failed. */
-export async function lastWords(engine: Engine, service: string, signal: AbortSignal): Promise<string[]> {
+export async function readFailedTaskLog(engine: Engine, service: string, signal: AbortSignal): Promise<string[]> {
   const names = { service: () => undefined, nodeName: () => undefined }
   const tasks = await readTasks(engine, { service: [service] }, names, signal)
   const [newest] = tasks
     .filter(({ phase }) => phase === 'failed')
     .toSorted((a, b) => (a.since > b.since ? -1 : 1))
-  return newest === undefined ? [] : linesOf(engine, { kind: 'task', id: newest.id }, 20, signal)
+  return newest === undefined ? [] : readLogTail(engine, { kind: 'task', id: newest.id }, 20, signal)
 }

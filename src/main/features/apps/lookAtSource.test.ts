@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { lookAtSource, sentFor } from './lookAtSource.ts'
+import { inspectSource, prepareBuildContext } from './lookAtSource.ts'
 
 const folders: string[] = []
 afterEach(() => folders.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
@@ -16,8 +16,8 @@ function folderWith(files: Readonly<Record<string, string>>): string {
   }
   return folder
 }
-const look = (url: string, path: string) =>
-  lookAtSource({ url, ref: '', path }, {}, { env: process.env }, new AbortController().signal)
+const inspect = (url: string, path: string) =>
+  inspectSource({ url, ref: '', path }, {}, { env: process.env }, new AbortController().signal)
 
 it('the build context includes the whole workspace only if the Dockerfile needs it', async () => {
   const url = folderWith({
@@ -32,14 +32,14 @@ it('the build context includes the whole workspace only if the Dockerfile needs 
     'apps/old/package.json': '{}',
     'apps/old/index.js': '',
   })
-  const { plan, context } = await look(url, 'apps/site')
+  const { plan, context } = await inspect(url, 'apps/site')
   expect(plan).toMatchObject({ type: 'nodejs', inWorkspace: true })
   expect(plan.dockerfile).toContain('npm ci -w apps/site --include-workspace-root')
-  const sent = async (dockerfile: string) =>
-    (await sentFor(context, dockerfile)).entries
+  const contextPaths = async (dockerfile: string) =>
+    (await prepareBuildContext(context, dockerfile)).entries
       .filter(({ content }) => content.kind === 'file')
       .map(({ path }) => path)
-  expect(await sent(plan.dockerfile)).toEqual([
+  expect(await contextPaths(plan.dockerfile)).toEqual([
     '.dockerignore',
     'apps/old/index.js',
     'apps/old/package.json',
@@ -50,11 +50,11 @@ it('the build context includes the whole workspace only if the Dockerfile needs 
     'package.json',
     'Dockerfile',
   ])
-  expect(await sent('FROM node\nCOPY . .\n')).toEqual([
+  expect(await contextPaths('FROM node\nCOPY . .\n')).toEqual([
     '.dockerignore',
     'index.js',
     'package.json',
     'Dockerfile',
   ])
-  expect((await look(url, 'apps/old')).context.place).toBeUndefined()
+  expect((await inspect(url, 'apps/old')).context.appPath).toBeUndefined()
 })

@@ -1,99 +1,99 @@
 // Clones a repository and detects the app in its latest commit.
 import { dirname, join } from 'node:path'
 import { isRecord } from '../../../shared/util/json.ts'
-import type { AppPlan, AppSource, AppWishes, RepositoryCommit } from '../../../shared/model/app.ts'
+import type { AppPlan, AppSource, AppOverrides, RepositoryCommit } from '../../../shared/model/app.ts'
 import {
-  contextFor,
-  contextOfFolder,
-  inMemory,
-  partOf,
+  applyIgnoreFile,
+  contextFromFolder,
+  loadIntoMemory,
+  getSubcontext,
   readDockerignore,
-  textIn,
+  readContextFile,
   withFile,
   type BuildContext,
 } from '../images/index.ts'
-import { jsonOf } from '../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../core/platform/jsonOf.ts'
 import { relativePosixPath } from '../../core/platform/paths.ts'
 import { readTextFile } from '../../core/platform/textFiles.ts'
-import { commitIn, withClone, type GitDeps } from '../../core/git/cloneGit.ts'
-import { topOf } from '../stacks/index.ts'
+import { getHeadCommit, withClone, type GitDeps } from '../../core/git/cloneGit.ts'
+import { parseComposeRoot } from '../stacks/index.ts'
 import { detectApp } from './detectApp.ts'
-import { exampleNames, within, type AppFolder } from './types/detect.ts'
+import { envExampleFiles, subfolderOf, type AppFolder } from './types/detect.ts'
 
-export interface FoundApp extends RepositoryCommit {
+export interface InspectedSource extends RepositoryCommit {
   readonly plan: AppPlan
   readonly context: BuildContext
 }
 
 /** Throws `git.*`, or `input.invalid` at `type` if no app is detected. */
-export const lookAtSource = (
+export const inspectSource = (
   source: AppSource,
-  wishes: AppWishes,
+  overrides: AppOverrides,
   git: GitDeps,
   signal: AbortSignal,
-): Promise<FoundApp> =>
+): Promise<InspectedSource> =>
   withClone({ ...source, whole: true }, git, signal, async (folder, root, _git, index) => {
     const read = async (from: string, kept: readonly string[]): Promise<BuildContext> => {
-      const whole = await contextOfFolder(from, signal, { dockerfile: 'Dockerfile', kept, index })
+      const whole = await contextFromFolder(from, signal, { dockerfile: 'Dockerfile', alwaysInclude: kept, index })
       const entries = whole.entries.filter(({ path }) => path !== '.git' && !path.startsWith('.git/'))
-      return inMemory({ ...whole, entries })
+      return loadIntoMemory({ ...whole, entries })
     }
-    const commit = await commitIn(root, git, signal)
-    const own = await read(folder, exampleNames)
-    const plan = await planOf(own, wishes)
-    const above = plan.type === 'nodejs' ? await workspaceAbove(folder, root) : null
-    if (above === null) return { plan, context: own, ...commit }
-    const place = `${relativePosixPath(above, folder)}/`
+    const commit = await getHeadCommit(root, git, signal)
+    const appContext = await read(folder, envExampleFiles)
+    const plan = await detectAppInContext(appContext, overrides)
+    const workspaceRoot = plan.type === 'nodejs' ? await findWorkspaceRoot(folder, root) : null
+    if (workspaceRoot === null) return { plan, context: appContext, ...commit }
+    const place = `${relativePosixPath(workspaceRoot, folder)}/`
     const context = {
       ...(await read(
-        above,
-        exampleNames.map((name) => `${place}${name}`),
+        workspaceRoot,
+        envExampleFiles.map((name) => `${place}${name}`),
       )),
       place,
     }
-    return { plan: await planOf(context, wishes), context, ...commit }
+    return { plan: await detectAppInContext(context, overrides), context, ...commit }
   })
 
 /** Throws the same errors as `detectApp`. */
-export const planOf = (context: BuildContext, wishes: AppWishes): Promise<AppPlan> =>
-  detectApp(folderOf(context), wishes)
+export const detectAppInContext = (context: BuildContext, overrides: AppOverrides): Promise<AppPlan> =>
+  detectApp(folderOf(context), overrides)
 
 export function folderOf(context: BuildContext): AppFolder {
-  const { entries, place } = context
+  const { entries, appPath } = context
   const whole: AppFolder = {
     paths: new Set(entries.filter(({ content }) => content.kind === 'file').map(({ path }) => path)),
-    read: (path) => textIn(context, path),
+    read: (path) => readContextFile(context, path),
   }
-  return place === undefined ? whole : { ...within(whole, place), workspace: { ...whole, place } }
+  return appPath === undefined ? whole : { ...subfolderOf(whole, appPath), workspace: { ...whole, place: appPath } }
 }
 
 /** Includes the rest of the workspace only if the Dockerfile refers to the app's path within it. */
-export async function sentFor(context: BuildContext, dockerfile: string): Promise<BuildContext> {
-  const { place } = context
+export async function prepareBuildContext(context: BuildContext, dockerfile: string): Promise<BuildContext> {
+  const { appPath } = context
   const file = { path: 'Dockerfile', text: dockerfile, encoding: 'utf8' } as const
-  if (place === undefined) return contextFor(withFile(context, file), file.path)
-  if (!dockerfile.includes(`/${place.slice(0, -1)}`))
-    return contextFor(withFile(partOf(context, place), file), file.path)
+  if (appPath === undefined) return applyIgnoreFile(withFile(context, file), file.path)
+  if (!dockerfile.includes(`/${appPath.slice(0, -1)}`))
+    return applyIgnoreFile(withFile(getSubcontext(context, appPath), file), file.path)
   // The app folder's own .dockerignore still applies.
-  const ignores = readDockerignore((await textIn(context, `${place}.dockerignore`)) ?? '')
+  const ignores = readDockerignore((await readContextFile(context, `${appPath}.dockerignore`)) ?? '')
   const entries = context.entries.filter(
-    ({ path }) => !path.startsWith(place) || !ignores(path.slice(place.length)),
+    ({ path }) => !path.startsWith(appPath) || !ignores(path.slice(appPath.length)),
   )
-  return contextFor(withFile({ ...context, entries }, file), file.path)
+  return applyIgnoreFile(withFile({ ...context, entries }, file), file.path)
 }
 
 /** Searches up to `root` for a workspace that includes the app. Returns its folder, or null. */
-async function workspaceAbove(folder: string, root: string): Promise<string | null> {
+async function findWorkspaceRoot(folder: string, root: string): Promise<string | null> {
   const textOf = async (path: string): Promise<string> => (await readTextFile(path)) ?? ''
-  for (let above = folder; above !== root;) {
-    above = dirname(above)
-    const pnpm = topOf(await textOf(join(above, 'pnpm-workspace.yaml')))['packages']
-    const manifest = jsonOf(await textOf(join(above, 'package.json')))
-    const named = isRecord(manifest) ? manifest['workspaces'] : undefined
-    const patterns = pnpm ?? (isRecord(named) ? named['packages'] : named)
+  for (let workspaceRoot = folder; workspaceRoot !== root;) {
+    workspaceRoot = dirname(workspaceRoot)
+    const pnpm = parseComposeRoot(await textOf(join(workspaceRoot, 'pnpm-workspace.yaml')))['packages']
+    const manifest = tryParseJson(await textOf(join(workspaceRoot, 'package.json')))
+    const workspaces = isRecord(manifest) ? manifest['workspaces'] : undefined
+    const patterns = pnpm ?? (isRecord(workspaces) ? workspaces['packages'] : workspaces)
     // Workspace globs use the same syntax as .dockerignore.
     const texts = Array.isArray(patterns) ? patterns.filter((each) => typeof each === 'string') : []
-    if (readDockerignore(texts.join('\n'))(relativePosixPath(above, folder))) return above
+    if (readDockerignore(texts.join('\n'))(relativePosixPath(workspaceRoot, folder))) return workspaceRoot
   }
   return null
 }

@@ -6,15 +6,15 @@ import type { Service } from '../../../shared/model/service.ts'
 import { proxyLabels } from '../../../shared/apps/proxyService.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { engineAt, fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { contextOfFiles } from '../images/buildContext.ts'
+import { contextFromFiles } from '../images/buildContext.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { byId, manager, nodeOf, serviceOf } from '../../../testing/services/sceneFixture.ts'
-import { withUnread } from './buildVersion.ts'
-import { withStage } from './planDeploy.ts'
+import { withMissingArgHint } from './buildVersion.ts'
+import { withStageHint } from './planDeploy.ts'
 import { previewDeploy } from './previewDeploy.ts'
 
-const wish = (part: Readonly<Record<string, unknown>>) => {
-  const read = action.parse({
+const deployAction = (overrides: Readonly<Record<string, unknown>>) => {
+  const parsed = action.parse({
     kind: 'app.deploy',
     app: 'returns',
     source: { url: 'https://git.lab/returns.git', ref: 'main' },
@@ -26,13 +26,13 @@ const wish = (part: Readonly<Record<string, unknown>>) => {
     autoDeploy: true,
     env: { GREETING: 'hello' },
     address: { domains: ['returns.lab'] },
-    ...part,
+    ...overrides,
   })
-  if (read.kind !== 'app.deploy') throw new Error('expected an app.deploy action')
-  return read
+  if (parsed.kind !== 'app.deploy') throw new Error('expected an app.deploy action')
+  return parsed
 }
 function preview(
-  part: Readonly<Record<string, unknown>> = {},
+  overrides: Readonly<Record<string, unknown>> = {},
   engine = engineAt('/nowhere'),
   services: Service[] = [],
   unreached: string[] = [],
@@ -43,16 +43,16 @@ function preview(
     services: byId(services),
   }
   const tools = toolsWith({
-    picture: async () => state,
-    context: () => contextOfFiles([{ path: 'server.js', text: '', encoding: 'utf8' }]),
+    clusterState: async () => state,
+    context: () => contextFromFiles([{ path: 'server.js', text: '', encoding: 'utf8' }]),
     logins: async () => null,
-    unreached: () => new Set(unreached),
+    unreachableNodes: () => new Set(unreached),
   })
-  return previewDeploy(engine, wish(part), tools, new AbortController().signal)
+  return previewDeploy(engine, deployAction(overrides), tools, new AbortController().signal)
 }
 
-let stand: FakeEngine | undefined
-afterEach(() => stand?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 test('a domain requires Traefik, which is set up first if its settings are provided', async () => {
   await expect(preview()).rejects.toThrow('Cannot route returns.lab')
@@ -85,20 +85,20 @@ test('lists the build arguments and the stage, and names the stage in errors', a
   expect(consequences).toContainEqual(expect.objectContaining({ text: 'The build reads GREETING.' }))
   expect(consequences[0]?.detail).toContain('The Dockerfile stage production')
   expect(commands?.[1]).toContain('--target production --build-arg GREETING')
-  const plan = { action: { ...wish({}), type: 'dockerfile', dockerfile }, target: '' } as const
-  expect(withStage(new AppError('engine.failed', 'Nothing listens on port 80.'), plan)).toMatchObject({
+  const plan = { action: { ...deployAction({}), type: 'dockerfile', dockerfile }, target: '' } as const
+  expect(withStageHint(new AppError('engine.failed', 'Nothing listens on port 80.'), plan)).toMatchObject({
     message: 'Nothing listens on port 80. The image was built from the Dockerfile stage dev.',
     hint: expect.stringContaining('(production)'),
   })
 })
 
 test('rejects a published port that another service uses before building', async () => {
-  const part = { address: { domains: [] }, publishedPort: 8080 }
-  const { consequences, commands } = await preview(part)
+  const overrides = { address: { domains: [] }, publishedPort: 8080 }
+  const { consequences, commands } = await preview(overrides)
   expect(consequences.map(({ text }) => text)).toContain('The app is reachable on every node at port 8080.')
   expect(commands?.at(-1)).toContain('--publish 8080:3000')
   const ports: Service['ports'] = [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }]
-  await expect(preview(part, undefined, [serviceOf('web', { ports })])).rejects.toMatchObject({
+  await expect(preview(overrides, undefined, [serviceOf('web', { ports })])).rejects.toMatchObject({
     field: 'publishedPort',
     message: 'Port 8080/tcp is published by web already.',
   })
@@ -108,10 +108,10 @@ test('suggests an ARG if the build fails because of a missing variable', () => {
   const failure = new AppError('build.failed', 'Step 5/6 failed: Invalid environment variables.', {
     hint: 'Its last output: DATABASE_URL: Required',
   })
-  expect(withUnread(failure, ['HOST', 'DATABASE_URL'])).toMatchObject({
+  expect(withMissingArgHint(failure, ['HOST', 'DATABASE_URL'])).toMatchObject({
     hint: expect.stringMatching(/^DATABASE_URL is not passed to the build\..*“ARG DATABASE_URL”/),
   })
-  expect(withUnread(failure, ['API_URL'])).toBe(failure)
+  expect(withMissingArgHint(failure, ['API_URL'])).toBe(failure)
 })
 
 test('only nodes that can be reached get the image', async () => {
@@ -131,13 +131,13 @@ test("a new app defaults to a subdomain of Traefik's base domain", async () => {
     Version: { Index: 1 },
     Spec: { Name: 'traefik', Mode: {}, TaskTemplate: { ContainerSpec } },
   }
-  stand = await fakeEngine(({ path }) => (path === `/services/${traefik.id}` ? { body } : undefined))
-  const told = async (part: object) =>
-    (await preview({ address: undefined, ...part }, stand?.engine, [traefik])).consequences.map(
+  fake = await fakeEngine(({ path }) => (path === `/services/${traefik.id}` ? { body } : undefined))
+  const consequenceTexts = async (overrides: object) =>
+    (await preview({ address: undefined, ...overrides }, fake?.engine, [traefik])).consequences.map(
       ({ text }) => text,
     )
-  expect(await told({})).toContain('Traefik routes returns.apps.lab to it.')
-  expect(await told({ domain: '' })).toContain('The app is reachable on every node at a published port.')
+  expect(await consequenceTexts({})).toContain('Traefik routes returns.apps.lab to it.')
+  expect(await consequenceTexts({ domain: '' })).toContain('The app is reachable on every node at a published port.')
 })
 
 test("an app can join only the swarm's overlay networks", async () => {
@@ -147,19 +147,19 @@ test("an app can join only the swarm's overlay networks", async () => {
     { Id: 'n2', Name: 'ingress', Ingress: true, ...swarm },
     { Id: 'n3', Name: 'bridge', Scope: 'local', Driver: 'bridge' },
   ]
-  stand = await fakeEngine(({ path }) => (path === '/networks' ? { body } : undefined))
-  const { engine } = stand
-  const on = (...networks: string[]) => preview({ address: { domains: [] }, networks }, engine)
-  const { consequences, commands } = await on('shop_backend')
+  fake = await fakeEngine(({ path }) => (path === '/networks' ? { body } : undefined))
+  const { engine } = fake
+  const previewWithNetworks = (...networks: string[]) => preview({ address: { domains: [] }, networks }, engine)
+  const { consequences, commands } = await previewWithNetworks('shop_backend')
   expect(consequences.map(({ text }) => text)).toContain('returns joins shop_backend.')
   expect(commands?.at(-1)).toContain('--network shop_backend')
-  for (const [name, why] of [
+  for (const [name, message] of [
     ['gone', 'There is no network gone in this swarm.'],
     ['ingress', 'ingress only carries traffic for published ports'],
     ['bridge', 'bridge is local to one node.'],
   ] as const)
-    await expect(on('shop_backend', name)).rejects.toMatchObject({
+    await expect(previewWithNetworks('shop_backend', name)).rejects.toMatchObject({
       field: 'networks',
-      message: expect.stringContaining(why),
+      message: expect.stringContaining(message),
     })
 })

@@ -1,49 +1,49 @@
-import { recordIn } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import { storeIn, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { findRegistryStore, swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { sentFor } from './lookAtSource.ts'
-import { replacing, type DeployApp } from './appSpec.ts'
+import { prepareBuildContext } from './lookAtSource.ts'
+import { describeUpdateOrder, type DeployApp } from './appSpec.ts'
 import { noAddress, routeLabels } from '../../core/proxy/proxy.ts'
-import { joining } from './appNetworks.ts'
-import { staysThere } from './appVolumes.ts'
-import { secretsFor } from './buildSecrets.ts'
+import { describeJoinedNetworks } from './appNetworks.ts'
+import { pinnedWarning } from './appVolumes.ts'
+import { resolveBuildSecrets } from './buildSecrets.ts'
 import { planDeploy, type DeployPlan } from './planDeploy.ts'
-import { whyNotPushed } from './registry/useRegistry.ts'
-import { autoDeployWaits, newestBeside } from './skipNewest.ts'
+import { findPushBlocker } from './registry/useRegistry.ts'
+import { describeSkippedCommit, findCommitToSkip } from './skipNewest.ts'
 import type { AppTools } from './tools.ts'
 
 /** Throws the `deployApp` errors that can be detected before the build. */
 export async function previewDeploy(
   engine: Engine,
-  wish: DeployApp,
+  input: DeployApp,
   tools: AppTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { app, port } = wish
-  const plan = await planDeploy(engine, wish, tools, signal)
-  const { files, bytes } = await sentFor(tools.context(wish.context), plan.action.dockerfile)
-  const { action, existing, builder, others, registry, around, target, buildArgs, data } = plan
-  const store = registry === '' ? storeIn((await tools.picture(signal)).services.values()) : undefined
-  const notPushed = store === undefined ? null : whyNotPushed(store, builder.node)
-  const given = Object.keys(buildArgs)
-  const unreached = tools.unreached()
-  const apart = others.filter(({ id }) => unreached.has(id)).map(({ hostname }) => hostname)
-  const having = others.length + 1 - apart.length
-  const isThere = existing !== undefined
-  const record = recordIn(existing?.labels ?? {})
+  const { app, port } = input
+  const plan = await planDeploy(engine, input, tools, signal)
+  const { files, bytes } = await prepareBuildContext(tools.context(input.context), plan.action.dockerfile)
+  const { action, existing, builder, otherNodes, registry, resources, target, buildArgs, data } = plan
+  const store = registry === '' ? findRegistryStore((await tools.clusterState(signal)).services.values()) : undefined
+  const pushBlocker = store === undefined ? null : findPushBlocker(store, builder.node)
+  const argNames = Object.keys(buildArgs)
+  const unreached = tools.unreachableNodes()
+  const unreachableHosts = otherNodes.filter(({ id }) => unreached.has(id)).map(({ hostname }) => hostname)
+  const nodesWithImage = otherNodes.length + 1 - unreachableHosts.length
+  const exists = existing !== undefined
+  const record = readAppRecord(existing?.labels ?? {})
   const command = action.before ?? record?.before ?? ''
-  const kept = plan.keptSecrets
-  const { missing } = secretsFor({ dockerfile: action.dockerfile, given: action.buildSecrets, kept })
-  const pinnedTo = around.volumes?.pinnedTo ?? record?.pinnedTo ?? ''
+  const stored = plan.storedSecrets
+  const { missing } = resolveBuildSecrets({ dockerfile: action.dockerfile, given: action.buildSecrets, stored })
+  const pinnedTo = resources.volumes?.pinnedTo ?? record?.pinnedTo ?? ''
   const domains = action.address?.domains ?? (action.domain ? [action.domain] : [])
   const hasAddress = (action.address ?? action.domain) !== undefined
   return {
-    title: isThere ? `Deploy a new version of ${app}?` : `Create ${app}?`,
+    title: exists ? `Deploy a new version of ${app}?` : `Create ${app}?`,
     intro: `Commit ${action.commit.slice(0, 12)} of ${action.source.url}.`,
     consequences: [
       ...(action.saveDockerfile
@@ -55,7 +55,7 @@ export async function previewDeploy(
             ),
           ]
         : []),
-      ...(around.isProxyComing === true && action.proxy !== undefined
+      ...(resources.needsProxySetup === true && action.proxy !== undefined
         ? [
             consequence(
               'busy',
@@ -66,17 +66,17 @@ export async function previewDeploy(
         : []),
       consequence(
         'busy',
-        `${builder.node.hostname} builds the image from ${counted(files, 'file')} (${preciseBytes(bytes)}).`,
-        [builder.because, target === '' ? '' : `The Dockerfile stage ${target} becomes the image.`]
+        `${builder.node.hostname} builds the image from ${pluralize(files, 'file')} (${formatPreciseBytes(bytes)}).`,
+        [builder.reason, target === '' ? '' : `The Dockerfile stage ${target} becomes the image.`]
           .filter(Boolean)
           .join(' '),
       ),
-      ...(given.length === 0
+      ...(argNames.length === 0
         ? []
         : [
             consequence(
               'ok',
-              `The build reads ${listed(given)}.`,
+              `The build reads ${formatList(argNames)}.`,
               'A later change takes effect with the next build.',
             ),
           ]),
@@ -85,14 +85,14 @@ export async function previewDeploy(
         : [
             consequence(
               'warn',
-              `The Dockerfile reads ${counted(missing.length, 'secret')} that ${missing.length === 1 ? 'is' : 'are'} not set: ${listed(missing)}.`,
+              `The Dockerfile reads ${pluralize(missing.length, 'secret')} that ${missing.length === 1 ? 'is' : 'are'} not set: ${formatList(missing)}.`,
               'Enter them as build secrets. Otherwise their files will be empty.',
             ),
           ]),
       registry === ''
         ? consequence(
             'ok',
-            `${counted(having, 'node')} ${having === 1 ? 'has' : 'get'} the image${having === 1 ? '' : ' through SSH'}.`,
+            `${pluralize(nodesWithImage, 'node')} ${nodesWithImage === 1 ? 'has' : 'get'} the image${nodesWithImage === 1 ? '' : ' through SSH'}.`,
             'Only missing layers are copied. Nodes that join later get the image within minutes while Swarmdeck is running.',
           )
         : registry === swarmRegistry
@@ -108,12 +108,12 @@ export async function previewDeploy(
                 ? 'No credentials are saved for this registry, so the push is anonymous.'
                 : 'The saved credentials are used. Nodes that join later can also pull the image.',
             ),
-      ...(notPushed === null ? [] : [consequence('warn', notPushed, 'This version is not pushed there.')]),
-      ...(registry === '' && apart.length > 0
+      ...(pushBlocker === null ? [] : [consequence('warn', pushBlocker, 'This version is not pushed there.')]),
+      ...(registry === '' && unreachableHosts.length > 0
         ? [
             consequence(
               'warn',
-              `No task starts on ${listed(apart)}.`,
+              `No task starts on ${formatList(unreachableHosts)}.`,
               'Swarmdeck cannot copy the image there: connect these nodes first, or use a registry.',
             ),
           ]
@@ -130,13 +130,13 @@ export async function previewDeploy(
       existing !== undefined
         ? consequence(
             'busy',
-            replacing((await readService(engine, existing.id, signal)).Spec),
+            describeUpdateOrder((await readService(engine, existing.id, signal)).Spec),
             'If they fail, Docker rolls back.',
           )
         : consequence(
             'busy',
-            `${app} starts ${counted(action.replicas ?? 1, 'task')}.`,
-            `${action.memoryLimit ? `${preciseBytes(action.memoryLimit)} each. ` : ''}Requests go to port ${port}.`,
+            `${app} starts ${pluralize(action.replicas ?? 1, 'task')}.`,
+            `${action.memoryLimit ? `${formatPreciseBytes(action.memoryLimit)} each. ` : ''}Requests go to port ${port}.`,
           ),
       ...(data === null || (action.volumes?.length && (action.replicas ?? 1) < 2)
         ? []
@@ -153,27 +153,27 @@ export async function previewDeploy(
                   'The data is lost whenever a task is replaced. Add a volume for the data folder.',
                 ),
           ]),
-      ...joining(app, around.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? []),
-      ...(pinnedTo === '' ? [] : [staysThere(app, pinnedTo)]),
+      ...describeJoinedNetworks(app, resources.networks?.wanted.filter(({ id }) => !existing?.networks.includes(id)) ?? []),
+      ...(pinnedTo === '' ? [] : [pinnedWarning(app, pinnedTo)]),
       domains.length > 0
         ? consequence(
             'ok',
-            `Traefik routes ${listed(domains)} to it.`,
-            around.proxy?.certificates ? 'It gets a certificate once the domain points to this swarm.' : '',
+            `Traefik routes ${formatList(domains)} to it.`,
+            resources.proxy?.certificates ? 'It gets a certificate once the domain points to this swarm.' : '',
           )
         : consequence(
             'idle',
-            isThere && !hasAddress
+            exists && !hasAddress
               ? 'Its address does not change.'
               : `The app is reachable on every node at ${action.publishedPort === undefined ? 'a published port' : `port ${action.publishedPort}`}.`,
           ),
-      ...(isThere
-        ? autoDeployWaits(
+      ...(exists
+        ? describeSkippedCommit(
             action.autoDeploy ?? record?.autoDeploy ?? false,
-            newestBeside(tools, app, action.commit),
+            findCommitToSkip(tools, app, action.commit),
           )
         : []),
-      ...(!isThere && action.autoDeploy === true
+      ...(!exists && action.autoDeploy === true
         ? [
             consequence(
               'ok',
@@ -183,23 +183,23 @@ export async function previewDeploy(
           ]
         : []),
     ],
-    confirm: isThere ? `Deploy ${app}` : `Create ${app}`,
+    confirm: exists ? `Deploy ${app}` : `Create ${app}`,
     destructive: false,
     typedName: null,
-    ...(isThere ? {} : { commands: commandsFor(plan) }),
-    note: isThere ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
+    ...(exists ? {} : { commands: toEquivalentCommands(plan) }),
+    note: exists ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
   }
 }
 
 /** Variables are passed by name and read from the shell, which keeps their values off the command line. */
-function commandsFor({ action, image, registry, around, target, buildArgs }: DeployPlan): string[] {
+function toEquivalentCommands({ action, image, registry, resources, target, buildArgs }: DeployPlan): string[] {
   const { app, source, replicas = 1, memoryLimit = 0, env = {}, secrets = [], volumes = [], port } = action
   const published = action.publishedPort === undefined ? '' : `${action.publishedPort}:`
-  const networks = [around.proxy?.network ?? '', ...(around.networks?.wanted ?? []).map(({ name }) => name)]
+  const networks = [resources.proxy?.network ?? '', ...(resources.networks?.wanted ?? []).map(({ name }) => name)]
   const { domains = [] } = action.address ?? {}
   const address = { ...noAddress, ...action.address, domains }
-  const labels = around.proxy === null ? {} : routeLabels(app, { address, login: '', port }, around.proxy)
-  const each = (option: string, values: readonly string[]): string[] =>
+  const labels = resources.proxy === null ? {} : routeLabels(app, { address, login: '', port }, resources.proxy)
+  const repeatOption = (option: string, values: readonly string[]): string[] =>
     values.flatMap((value) => [option, value])
   return [
     shellLine(['git', 'clone', ...(source.ref === '' ? [] : ['--branch', source.ref]), source.url, app]),
@@ -209,7 +209,7 @@ function commandsFor({ action, image, registry, around, target, buildArgs }: Dep
       '-t',
       image,
       ...(target === '' ? [] : ['--target', target]),
-      ...each('--build-arg', Object.keys(buildArgs)),
+      ...repeatOption('--build-arg', Object.keys(buildArgs)),
       source.path === '' ? app : `${app}/${source.path}`,
     ]),
     ...(registry === '' ? [] : [shellLine(['docker', 'push', image])]),
@@ -221,19 +221,19 @@ function commandsFor({ action, image, registry, around, target, buildArgs }: Dep
       app,
       '--replicas',
       String(replicas),
-      ...(around.proxy === null || published !== '' ? ['--publish', `${published}${port}`] : []),
-      ...each(
+      ...(resources.proxy === null || published !== '' ? ['--publish', `${published}${port}`] : []),
+      ...repeatOption(
         '--network',
         [...new Set(networks)].filter((name) => name !== ''),
       ),
       ...(memoryLimit === 0 ? [] : ['--limit-memory', String(memoryLimit)]),
-      ...each('--env', [`PORT=${port}`, ...Object.keys(env)]),
-      ...each('--secret', secrets),
-      ...each(
+      ...repeatOption('--env', [`PORT=${port}`, ...Object.keys(env)]),
+      ...repeatOption('--secret', secrets),
+      ...repeatOption(
         '--mount',
         volumes.map(({ name, path }) => `type=volume,source=${name},target=${path}`),
       ),
-      ...each(
+      ...repeatOption(
         '--label',
         Object.entries(labels).map((label) => label.join('=')),
       ),

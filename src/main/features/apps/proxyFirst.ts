@@ -4,12 +4,12 @@ import { proxyArgs, proxyImage, proxyNetwork } from '../../../shared/apps/proxyS
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { proxyOf, type Proxy } from '../../core/proxy/proxy.ts'
+import { parseProxyConfig, type Proxy } from '../../core/proxy/proxy.ts'
 import { setUpProxy } from './setUpProxy.ts'
-import { optionsOfArgs } from '../../core/proxy/traefikOptions.ts'
+import { parseTraefikArgs } from '../../core/proxy/traefikOptions.ts'
 
-export const comingProxy = (settings: ProxySettings): Proxy | null => {
-  const proxy = proxyOf(optionsOfArgs(proxyArgs(settings)), proxyImage)
+export const getPlannedProxy = (settings: ProxySettings): Proxy | null => {
+  const proxy = parseProxyConfig(parseTraefikArgs(proxyArgs(settings)), proxyImage)
   return proxy === null ? null : { ...proxy, network: proxyNetwork.name, plainEntryPoint: 'web' }
 }
 
@@ -23,9 +23,9 @@ export async function proxyStep(
   const { follow } = await setUpProxy(engine, { kind: 'app.proxy', ...settings }, tools, signal)
   return {
     title: `Set up Traefik on ${settings.node}`,
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       if (follow.kind !== 'steps') return { state: 'skipped', detail: 'Already running' }
-      for await (const { detail, log, state } of follow.run(around, ending)) {
+      for await (const { detail, log, state } of follow.run(stepTools, stopSignal)) {
         if (state === 'stopped') return { state: 'stopped' }
         yield { detail, log }
       }

@@ -2,10 +2,10 @@
 import type { AppBuild, BuildLine } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
-import type { AppBook } from '../../core/store/appBook.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { AppStore } from '../../core/store/appBook.ts'
 
-interface About extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
+interface BuildInfo extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'node'> {
   /** Called when the deploy finishes. */
   readonly listensOn: () => AppBuild['listensOn']
   /** True if shutdown canceled the deploy. An automatic deploy then starts again after the restart. */
@@ -14,36 +14,36 @@ interface About extends Pick<AppBuild, 'app' | 'commit' | 'subject' | 'by' | 'no
 
 /** Passes the status updates through and calls `add` to save the build when they finish. */
 export async function* recordBuild(
-  { listensOn, wasInterrupted, ...about }: About,
-  sightings: AsyncIterable<StepSighting>,
-  add: (...build: Parameters<AppBook['addBuild']> extends [string, ...infer Rest] ? Rest : never) => void,
-): AsyncGenerator<StepSighting> {
-  const began = Date.now()
-  const seconds = (): number => (Date.now() - began) / 1000
+  { listensOn, wasInterrupted, ...info }: BuildInfo,
+  updates: AsyncIterable<StepStatus>,
+  add: (...build: Parameters<AppStore['addBuild']> extends [string, ...infer Rest] ? Rest : never) => void,
+): AsyncGenerator<StepStatus> {
+  const startedAt = Date.now()
+  const seconds = (): number => (Date.now() - startedAt) / 1000
   const log: BuildLine[] = []
-  const end = (state: AppBuild['state'], detail: string): void => {
+  const finish = (state: AppBuild['state'], detail: string): void => {
     try {
-      const at = new Date(began).toISOString()
+      const at = new Date(startedAt).toISOString()
       const outcome =
         state !== 'deployed' && wasInterrupted()
-          ? { state: 'stopped' as const, detail: cutOff }
+          ? { state: 'stopped' as const, detail: INTERRUPTED_DETAIL }
           : { state, detail }
-      add({ ...about, ...outcome, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
+      add({ ...info, ...outcome, at, seconds: Math.round(seconds()), listensOn: listensOn() }, log)
     } catch {
       // Failing to save the history must not fail the deploy.
     }
   }
   try {
-    for await (const sighting of sightings) {
-      for (const text of sighting.log) log.push({ at: seconds(), text })
-      if (sighting.state === 'converged') end('deployed', sighting.detail)
-      else if (sighting.state !== 'running') end('stopped', sighting.detail)
-      yield sighting
+    for await (const status of updates) {
+      for (const text of status.log) log.push({ at: seconds(), text })
+      if (status.state === 'converged') finish('deployed', status.detail)
+      else if (status.state !== 'running') finish('stopped', status.detail)
+      yield status
     }
   } catch (error) {
     const detail = errorMessage(error)
     log.push({ at: seconds(), text: detail })
-    end('failed', detail)
+    finish('failed', detail)
     throw error
   }
 }
@@ -55,32 +55,32 @@ interface Unfinished {
 }
 
 /** Stored in the build history and compared later, so the text must not change. */
-export const cutOff = 'Swarmdeck was closed in the middle'
+export const INTERRUPTED_DETAIL = 'Swarmdeck was closed in the middle'
 /** Prevents endless retries of a deploy that crashes Swarmdeck. */
-const mostCutOffs = 3
+const MAX_INTERRUPTIONS = 3
 
 /**
  * Whether the last deploy of this commit was interrupted by Swarmdeck exiting and should be retried.
  * @param builds newest first
  */
-export function isCutOff(builds: readonly AppBuild[], commit: string): boolean {
+export function shouldResumeDeploy(builds: readonly AppBuild[], commit: string): boolean {
   const same = builds.filter((each) => commit.startsWith(each.commit))
-  return same[0]?.detail === cutOff && same.filter(({ detail }) => detail === cutOff).length < mostCutOffs
+  return same[0]?.detail === INTERRUPTED_DETAIL && same.filter(({ detail }) => detail === INTERRUPTED_DETAIL).length < MAX_INTERRUPTIONS
 }
 
 /** Records deploys that were interrupted in the previous run. Their output is lost, but their steps are known. */
-export function recordCutOff(left: readonly Unfinished[], book: Pick<AppBook, 'builds' | 'addBuild'>): void {
-  for (const { operation, who: by } of left) {
+export function recordInterruptedBuilds(unfinished: readonly Unfinished[], store: Pick<AppStore, 'builds' | 'addBuild'>): void {
+  for (const { operation, who: by } of unfinished) {
     const { action, connectionId, startedAt: at, steps } = operation
     if (action.kind !== 'app.deploy') continue
     const { app, subject } = action
-    if (book.builds(connectionId, app).some((each) => each.at === at)) continue
+    if (store.builds(connectionId, app).some((each) => each.at === at)) continue
     const commit = action.commit.slice(0, 12)
-    const log = [...steps.map((step) => `${step.title}: ${step.detail || step.state}`), cutOff]
-    const about = { app, commit, subject, by, node: '', listensOn: null, seconds: 0 }
-    book.addBuild(
+    const log = [...steps.map((step) => `${step.title}: ${step.detail || step.state}`), INTERRUPTED_DETAIL]
+    const info = { app, commit, subject, by, node: '', listensOn: null, seconds: 0 }
+    store.addBuild(
       connectionId,
-      { ...about, state: 'stopped', detail: cutOff, at },
+      { ...info, state: 'stopped', detail: INTERRUPTED_DETAIL, at },
       log.map((text) => ({ at: 0, text })),
     )
   }

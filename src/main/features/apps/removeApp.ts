@@ -1,21 +1,21 @@
 // Removes an app's services, images and stored history. Its volumes are removed only if the action lists them.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { markIn, previewsOf } from '../../../shared/apps/appPreviews.ts'
-import { nextIn, recordIn } from '../../../shared/apps/appRecord.ts'
+import { readPreviewMark, previewsOf } from '../../../shared/apps/appPreviews.ts'
+import { readCanaryRecord, readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { databasesOf } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { followRemoval } from '../../core/actions/followRemoval.ts'
-import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
+import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { removingVolumes } from '../stacks/index.ts'
-import { clearVersions, namesOf } from './clearVersions.ts'
-import { dismissing, ownVolumes } from './previews/removal.ts'
+import { removeVolumesStep } from '../stacks/index.ts'
+import { pruneVersions, imageRepositoriesOf } from './clearVersions.ts'
+import { createDismissStep, findPreviewVolumes } from './previews/removal.ts'
 import type { AppTools } from './tools.ts'
 
 type RemoveApp = ActionOf<'app.remove'>
@@ -26,34 +26,34 @@ function servicesOf(
   { services }: Pick<ClusterState, 'services'>,
 ): readonly [Service, ...Service[]] {
   const all = [...services.values()]
-  const own = all.find(({ name, labels }) => name === app && recordIn(labels) !== null)
-  if (own === undefined) throw new AppError('engine.notFound', `There is no app ${app}.`)
-  return [own, ...all.filter(({ labels }) => nextIn(labels)?.app === app)]
+  const mainService = all.find(({ name, labels }) => name === app && readAppRecord(labels) !== null)
+  if (mainService === undefined) throw new AppError('engine.notFound', `There is no app ${app}.`)
+  return [mainService, ...all.filter(({ labels }) => readCanaryRecord(labels)?.app === app)]
 }
 
 /** The volumes listed in the action, plus those created for previews. */
-function goingVolumes({ volumes }: RemoveApp, own: Service, state: ClusterState): RemoveApp['volumes'] {
-  const made = [own, ...previewsOf(own.name, state.services.values())].flatMap((each) =>
-    ownVolumes(each, state),
+function getVolumesToRemove({ volumes }: RemoveApp, mainService: Service, state: ClusterState): RemoveApp['volumes'] {
+  const previewVolumes = [mainService, ...previewsOf(mainService.name, state.services.values())].flatMap((each) =>
+    findPreviewVolumes(each, state),
   )
-  return [...new Map([...volumes, ...made].map((each) => [`${each.node} ${each.name}`, each])).values()]
+  return [...new Map([...volumes, ...previewVolumes].map((each) => [`${each.node} ${each.name}`, each])).values()]
 }
 
 /** Throws `engine.notFound`. */
 export async function previewRemoval(
-  wish: RemoveApp,
+  action: RemoveApp,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { app } = wish
-  const state = await tools.picture(signal)
+  const { app } = action
+  const state = await tools.clusterState(signal)
   const services = servicesOf(app, state)
-  const volumes = goingVolumes(wish, services[0], state)
+  const volumes = getVolumesToRemove(action, services[0], state)
   const previews = previewsOf(app, state.services.values()).map(({ name }) => name)
-  const isPreview = markIn(services[0].labels) !== null
+  const isPreview = readPreviewMark(services[0].labels) !== null
   const used = services.flatMap(({ data }) => data.localVolumes)
-  const staying = used.filter((name) => !volumes.some((each) => each.name === name))
-  const record = recordIn(services[0].labels)
+  const keptVolumes = used.filter((name) => !volumes.some((each) => each.name === name))
+  const record = readAppRecord(services[0].labels)
   const tasks = services.reduce((sum, { running }) => sum + running, 0)
   return {
     title: `Remove ${app}?`,
@@ -61,17 +61,17 @@ export async function previewRemoval(
       ? 'The preview is permanently removed. Its branch is kept.'
       : 'The app, its settings and its versions are permanently removed.',
     consequences: [
-      consequence('bad', `${counted(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'}.`),
+      consequence('bad', `${pluralize(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'}.`),
       consequence('bad', 'The images of its versions are removed from the nodes.'),
       ...(previews.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${previews.length === 1 ? 'Its preview' : 'Its previews'} ${listed(previews)} ${previews.length === 1 ? 'is' : 'are'} also removed.`,
+              `${previews.length === 1 ? 'Its preview' : 'Its previews'} ${formatList(previews)} ${previews.length === 1 ? 'is' : 'are'} also removed.`,
             ),
           ]),
-      ...(dismissing(services[0], state) === null
+      ...(createDismissStep(services[0], state) === null
         ? []
         : [consequence('idle', 'The next commit on its branch recreates it.')]),
       ...volumes.map(({ name, node }) =>
@@ -80,12 +80,12 @@ export async function previewRemoval(
           `${name} on ${state.nodes.get(node)?.hostname ?? node} is deleted with all its data.`,
         ),
       ),
-      ...(staying.length === 0
+      ...(keptVolumes.length === 0
         ? []
         : [
             consequence(
               'ok',
-              `${listed(staying)} ${staying.length === 1 ? 'is' : 'are'} kept, with all data.`,
+              `${formatList(keptVolumes)} ${keptVolumes.length === 1 ? 'is' : 'are'} kept, with all data.`,
             ),
           ]),
       ...databasesOf(app, state.services.values()).map(({ service: { name } }) =>
@@ -102,7 +102,7 @@ export async function previewRemoval(
     ],
     confirm: isPreview ? 'Remove preview' : `Remove ${app}`,
     destructive: true,
-    typedName: isPreview && wish.volumes.length === 0 ? null : app,
+    typedName: isPreview && action.volumes.length === 0 ? null : app,
     note: 'Cannot be undone.',
   }
 }
@@ -110,72 +110,72 @@ export async function previewRemoval(
 /** Removes the services of one app, then its images. Throws `engine.notFound`. */
 function removalSteps(app: string, state: ClusterState, tools: AppTools): Step[] {
   const services = servicesOf(app, state)
-  const versions = recordIn(services[0].labels)?.versions ?? []
+  const versions = readAppRecord(services[0].labels)?.versions ?? []
   const removal = ({ id, name }: Service): Step => ({
     title: `Remove the service ${name}`,
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       const request = { method: 'DELETE', path: `/services/${id}`, about: `service ${name}` } as const
-      await engineRequest(await around.engine(ending), request, ending)
-      const ended = yield* watch(around, ending, followRemoval(id, name))
-      return ended === null ? { state: 'stopped' } : { state: 'done', detail: ended.detail }
+      await engineRequest(await stepTools.engine(stopSignal), request, stopSignal)
+      const outcome = yield* watch(stepTools, stopSignal, followRemoval(id, name))
+      return outcome === null ? { state: 'stopped' } : { state: 'done', detail: outcome.detail }
     },
   })
-  const clear: Step = {
+  const removeImages: Step = {
     title: `Remove the images of ${app} from the nodes`,
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       yield { detail: '' }
-      const names = namesOf(
+      const names = imageRepositoriesOf(
         app,
         versions.map(({ image }) => image),
       )
       const kept = { images: new Set<string>(), names, labels: new Set<string>() }
-      const missing = await clearVersions(await around.engine(ending), tools, { app, kept }, ending)
-      tools.appBook.forget(tools.connection.id, app)
-      await tools.buildSecrets.keep(app, {})
+      const failedHosts = await pruneVersions(await stepTools.engine(stopSignal), tools, { app, kept }, stopSignal)
+      tools.appStore.forget(tools.connection.id, app)
+      await tools.buildSecrets.save(app, {})
       return {
         state: 'done',
-        detail: missing.length === 0 ? 'Removed' : `Could not clean up ${listed(missing)}`,
+        detail: failedHosts.length === 0 ? 'Removed' : `Could not clean up ${formatList(failedHosts)}`,
       }
     },
   }
-  return [...services.toReversed().map(removal), clear]
+  return [...services.toReversed().map(removal), removeImages]
 }
 
 /** Throws `engine.notFound`. */
-export async function removeApp(wish: RemoveApp, tools: AppTools, signal: AbortSignal): Promise<Accepted> {
-  const { app, because } = wish
-  const state = await tools.picture(signal)
-  const [own] = servicesOf(app, state)
-  const volumes = goingVolumes(wish, own, state).map(({ node, name }) => ({
+export async function removeApp(action: RemoveApp, tools: AppTools, signal: AbortSignal): Promise<AcceptedAction> {
+  const { app, because } = action
+  const state = await tools.clusterState(signal)
+  const [mainService] = servicesOf(app, state)
+  const volumes = getVolumesToRemove(action, mainService, state).map(({ node, name }) => ({
     node,
     name,
     hostname: state.nodes.get(node)?.hostname ?? node,
   }))
-  const dismissal = because === undefined ? dismissing(own, state) : null
+  const dismissal = because === undefined ? createDismissStep(mainService, state) : null
   const steps = [
     ...(dismissal === null ? [] : [dismissal]),
-    ...[...previewsOf(app, state.services.values()), own].flatMap(({ name }) =>
+    ...[...previewsOf(app, state.services.values()), mainService].flatMap(({ name }) =>
       removalSteps(name, state, tools),
     ),
-    ...(volumes.length === 0 ? [] : [removingVolumes(volumes, tools, { said: [], stays: [] })]),
+    ...(volumes.length === 0 ? [] : [removeVolumesStep(volumes, tools, { removed: [], inUse: [] })]),
   ]
   return {
-    target: { kind: 'service', id: own.id, name: app },
+    target: { kind: 'service', id: mainService.id, name: app },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
-        takeSteps(
+      run: (stepTools, stopSignal) =>
+        runSteps(
           steps,
           {
             done: () => (because === undefined ? `${app} was removed` : `Removed, because ${because}`),
-            standing: () => `${app} was only partly removed`,
+            describeState: () => `${app} was only partly removed`,
           },
-          around,
-          ending,
+          stepTools,
+          stopSignal,
         ),
     },
     warnings: [],
     undo: null,
-    action: wish,
+    action,
   }
 }

@@ -1,5 +1,5 @@
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
-import { jobSpec, runBefore } from './runBefore.ts'
+import { jobSpec, runPreDeployJob } from './runBefore.ts'
 import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
@@ -56,7 +56,7 @@ test.each([
     onTestFinished(() => fake.close())
     const job = { name: 'job', command: 'migrate', template: { ContainerSpec: {} } }
     await expect(
-      runBefore(
+      runPreDeployJob(
         async () => fake.engine,
         job,
         () => {},

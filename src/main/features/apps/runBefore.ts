@@ -8,14 +8,14 @@ import { StallTimer } from '../../core/actions/sighting.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { created } from './appSpec.ts'
-import { linesOf } from './linesOf.ts'
+import { createResponse } from './appSpec.ts'
+import { readLogTail } from './linesOf.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-const everyMs = 1500
-const removingMs = 20_000
+const POLL_INTERVAL_MS = 1500
+const REMOVE_TIMEOUT_MS = 20_000
 /** Each poll rereads the log, up to this many lines from the end. */
-const mostLines = 2000
+const MAX_LOG_LINES = 2000
 
 const template = z.looseObject({
   ContainerSpec: z.looseObject({}),
@@ -23,7 +23,7 @@ const template = z.looseObject({
   Placement: z.looseObject({}).nullish(),
 })
 
-export interface RunBefore {
+export interface PreDeployJob {
   readonly name: string
   readonly command: string
   /** The TaskTemplate of the new version. */
@@ -33,13 +33,13 @@ export interface RunBefore {
 }
 
 /** Drops network aliases so that the job never receives the app's traffic. */
-export function jobSpec({ name, command, template: given }: RunBefore): Readonly<Record<string, unknown>> {
+export function jobSpec({ name, command, template: taskTemplate }: PreDeployJob): Readonly<Record<string, unknown>> {
   const {
     ContainerSpec: container,
     Networks: networks,
     Placement: placement,
     ...rest
-  } = template.parse(given)
+  } = template.parse(taskTemplate)
   return {
     Name: name,
     Labels: {},
@@ -63,31 +63,31 @@ export function jobSpec({ name, command, template: given }: RunBefore): Readonly
  * Streams the command's output to `log` and always removes the job afterward.
  * Throws `timeout`, or `engine.failed` if the command fails or cannot start.
  */
-export async function runBefore(
+export async function runPreDeployJob(
   engine: (signal: AbortSignal) => Promise<Engine>,
-  what: RunBefore,
-  say: (line: string) => void,
+  job: PreDeployJob,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const about = `the job ${what.name}`
-  const { registryAuth } = what
-  const body = jobSpec(what)
+  const about = `the job ${job.name}`
+  const { registryAuth } = job
+  const body = jobSpec(job)
   const request = { method: 'POST', path: '/services/create', body, registryAuth, about } as const
-  const { ID: id } = created.parse(await engineRequest(await engine(signal), request, signal))
+  const { ID: id } = createResponse.parse(await engineRequest(await engine(signal), request, signal))
   try {
-    let told = 0
-    const tell = async (): Promise<void> => {
-      const lines = await linesOf(await engine(signal), { kind: 'service', id }, mostLines, signal)
-      for (const line of lines.slice(told)) say(line)
-      told = Math.max(told, lines.length)
+    let loggedCount = 0
+    const forwardLog = async (): Promise<void> => {
+      const lines = await readLogTail(await engine(signal), { kind: 'service', id }, MAX_LOG_LINES, signal)
+      for (const line of lines.slice(loggedCount)) log(line)
+      loggedCount = Math.max(loggedCount, lines.length)
     }
     const stall = new StallTimer()
     for (;;) {
-      await pause(everyMs, signal)
+      await pause(POLL_INTERVAL_MS, signal)
       signal.throwIfAborted()
       const names = { service: () => undefined, nodeName: () => undefined }
       const [task] = await readTasks(await engine(signal), { service: [id] }, names, signal)
-      if (task !== undefined && task.phase !== 'pending') await tell()
+      if (task !== undefined && task.phase !== 'pending') await forwardLog()
       if (task === undefined || !hasEnded(task.phase)) {
         const isRunning = task?.phase === 'running'
         const waitedMs = stall.check(isRunning ? 'running' : 'starting', Date.now(), task && [task])
@@ -98,19 +98,19 @@ export async function runBefore(
         const problem = isRunning
           ? `did not finish within ${limit}`
           : `did not start within ${limit}: ${reason}`
-        throw new AppError('timeout', `“${what.command}” ${problem}.`, {
+        throw new AppError('timeout', `“${job.command}” ${problem}.`, {
           hint: 'The previous version keeps running.',
         })
       }
       if (task.phase === 'complete') return
-      const why = task.exitCode === null ? (task.error ?? task.message) : `exit code ${task.exitCode}`
-      throw new AppError('engine.failed', `“${what.command}” failed: ${why}.`, {
+      const cause = task.exitCode === null ? (task.error ?? task.message) : `exit code ${task.exitCode}`
+      throw new AppError('engine.failed', `“${job.command}” failed: ${cause}.`, {
         hint: 'The previous version keeps running. See the build log for the command’s output.',
       })
     }
   } finally {
-    const late = AbortSignal.timeout(removingMs)
+    const cleanupSignal = AbortSignal.timeout(REMOVE_TIMEOUT_MS)
     const removal = { method: 'DELETE', path: `/services/${id}`, about } as const
-    await engineRequest(await engine(late), removal, late)
+    await engineRequest(await engine(cleanupSignal), removal, cleanupSignal)
   }
 }

@@ -12,8 +12,8 @@ let url = ''
 let clone = ''
 let first = ''
 
-const git = (...words: string[]): string =>
-  execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=mia@lab', '-C', clone, ...words], {
+const git = (...args: string[]): string =>
+  execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=mia@lab', '-C', clone, ...args], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'ignore'],
   }).trim()
@@ -38,9 +38,9 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(home, { recursive: true, force: true }))
 
-const save = (on = first, part: { readonly ref?: string; readonly path?: string } = {}) =>
+const save = (baseCommit = first, overrides: { readonly ref?: string; readonly path?: string } = {}) =>
   saveDockerfile(
-    { source: { url, ref: 'main', path: 'web', ...part }, commit: on, text },
+    { source: { url, ref: 'main', path: 'web', ...overrides }, commit: baseCommit, text },
     { env: { PATH: process.env['PATH'], HOME: home } },
     new AbortController().signal,
   )

@@ -13,7 +13,7 @@ export interface NewDockerfile {
 }
 
 const subject = 'Add Dockerfile'
-const turnOff = 'Turn off “Save Dockerfile to the repository”. The app is still built with this Dockerfile.'
+const TURN_OFF_HINT = 'Turn off “Save Dockerfile to the repository”. The app is still built with this Dockerfile.'
 
 /** Throws `git.*` if the push fails, or `input.invalid` if a Dockerfile exists or `ref` is a tag. */
 export const saveDockerfile = (
@@ -23,40 +23,40 @@ export const saveDockerfile = (
 ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>> =>
   // Fetch the parent commit too, to detect whether the head is from an earlier attempt.
   withHistory(source, { depth: 2, filter: 'blob:none' }, deps, signal, async (git, folder) => {
-    const line = async (...words: string[]): Promise<string> => (await git(words)).trim()
-    const branch = await line('symbolic-ref', '--short', 'HEAD').catch(() => '')
+    const gitOutput = async (...args: string[]): Promise<string> => (await git(args)).trim()
+    const branch = await gitOutput('symbolic-ref', '--short', 'HEAD').catch(() => '')
     if (branch === '')
       throw new AppError('input.invalid', `Cannot commit to ${source.ref} because it is not a branch.`, {
         field: 'ref',
-        hint: turnOff,
+        hint: TURN_OFF_HINT,
       })
     const path = posix.join(source.path, 'Dockerfile').replace(/^\/+/, '')
     const file = join(folder, 'Dockerfile')
     await writeFile(file, text)
-    const blob = await line('hash-object', '-w', '--no-filters', '--', file)
-    const [newest = '', parent = ''] = (await line('log', '--format=%H')).split('\n')
-    const [present] = /[0-9a-f]{40}/.exec(await line('ls-tree', '--full-tree', 'HEAD', '--', path)) ?? []
+    const blob = await gitOutput('hash-object', '-w', '--no-filters', '--', file)
+    const [head = '', parent = ''] = (await gitOutput('log', '--format=%H')).split('\n')
+    const [existingBlob] = /[0-9a-f]{40}/.exec(await gitOutput('ls-tree', '--full-tree', 'HEAD', '--', path)) ?? []
     // An earlier attempt pushed the Dockerfile and then failed.
-    if (parent.startsWith(commit) && present === blob) return { commit: newest, subject }
-    if (!newest.startsWith(commit))
+    if (parent.startsWith(commit) && existingBlob === blob) return { commit: head, subject }
+    if (!head.startsWith(commit))
       throw new AppError('git.failed', `${branch} has new commits since the repository was read.`, {
         hint: 'Read the repository again.',
       })
-    if (present !== undefined)
-      throw new AppError('input.invalid', `${branch} already has a ${path}.`, { hint: turnOff })
+    if (existingBlob !== undefined)
+      throw new AppError('input.invalid', `${branch} already has a ${path}.`, { hint: TURN_OFF_HINT })
     await git(['read-tree', 'HEAD'])
     await git(['update-index', '--add', '--cacheinfo', `100644,${blob},${path}`])
-    const tree = await line('write-tree', '--missing-ok')
+    const tree = await gitOutput('write-tree', '--missing-ok')
     const now = new Date().toISOString()
     const env = { GIT_AUTHOR_DATE: now, GIT_COMMITTER_DATE: now }
-    const words = [...(await authorOf(git)), 'commit-tree', '-p', 'HEAD', '-m', subject, tree]
-    const made = (await git(words, { env })).trim()
-    await push(git, made, branch)
-    return { commit: made, subject }
+    const args = [...(await getAuthorOptions(git)), 'commit-tree', '-p', 'HEAD', '-m', subject, tree]
+    const newCommit = (await git(args, { env })).trim()
+    await push(git, newCommit, branch)
+    return { commit: newCommit, subject }
   })
 
 /** Returns Git options for a fallback author, or none if an identity is configured on this computer. */
-const authorOf = (git: Git): Promise<string[]> =>
+const getAuthorOptions = (git: Git): Promise<string[]> =>
   git(['-c', 'user.useConfigOnly=true', 'var', 'GIT_AUTHOR_IDENT']).then(
     () => [],
     () => ['-c', 'user.name=Swarmdeck', '-c', 'user.email=swarmdeck@localhost'],
@@ -65,12 +65,12 @@ const authorOf = (git: Git): Promise<string[]> =>
 async function push(git: Git, commit: string, branch: string): Promise<void> {
   try {
     await git(['push', '-q', '--recurse-submodules=no', 'origin', `${commit}:refs/heads/${branch}`], {
-      what: 'written to',
+      operation: 'written to',
     })
   } catch (error) {
     if (!(error instanceof AppError) || !error.code.startsWith('git.')) throw error
-    throw new AppError('git.failed', `The Dockerfile was not pushed to ${branch}: ${refusalIn(error)}.`, {
-      hint: turnOff,
+    throw new AppError('git.failed', `The Dockerfile was not pushed to ${branch}: ${getRejectionReason(error)}.`, {
+      hint: TURN_OFF_HINT,
       cause: error,
       ...(error.details === undefined ? {} : { details: error.details }),
     })
@@ -78,11 +78,11 @@ async function push(git: Git, commit: string, branch: string): Promise<void> {
 }
 
 /** Prefers the server's message and falls back to Git's. */
-function refusalIn({ code, message, details }: AppError): string {
+function getRejectionReason({ code, message, details }: AppError): string {
   if (code === 'git.loginNeeded') return 'no saved credentials have write access to the repository'
   const printed = details?.['said']
-  const said = typeof printed === 'string' ? printed : ''
-  const byServer = /^remote: (?:error: |GitLab: )?(.*[a-z].*?)\.?\s*$/im.exec(said)?.[1]
-  const byGit = /\[(?:remote )?rejected\].*\((.+)\)/.exec(said)?.[1]
+  const output = typeof printed === 'string' ? printed : ''
+  const byServer = /^remote: (?:error: |GitLab: )?(.*[a-z].*?)\.?\s*$/im.exec(output)?.[1]
+  const byGit = /\[(?:remote )?rejected\].*\((.+)\)/.exec(output)?.[1]
   return byServer ?? byGit ?? message.replace(/\.$/, '')
 }

@@ -14,18 +14,18 @@ const published = (port: number, mode: 'ingress' | 'host'): Pick<Service, 'ports
 })
 
 function preview(services: readonly Service[], nodes: readonly SwarmNode[] = [manager('node1')]) {
-  const wish = action.parse({ kind: 'app.proxy', ...settings })
-  if (wish.kind !== 'app.proxy') throw new Error('expected an app.proxy action')
+  const request = action.parse({ kind: 'app.proxy', ...settings })
+  if (request.kind !== 'app.proxy') throw new Error('expected an app.proxy action')
   const state = {
     ...emptyClusterState({ state: 'idle' }),
     nodes: byId(nodes),
     services: byId(services),
   }
   const tools = toolsWith({
-    picture: async () => state,
+    clusterState: async () => state,
     nodeHost: () => Promise.reject(new Error('no link')),
   })
-  return previewProxy(wish, engineAt('/nowhere'), tools, new AbortController().signal)
+  return previewProxy(request, engineAt('/nowhere'), tools, new AbortController().signal)
 }
 
 test('names the service that publishes port 80 on every node', async () => {

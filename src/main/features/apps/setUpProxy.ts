@@ -7,37 +7,37 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { proxySettings } from '../../../shared/model/proxy.ts'
 import {
-  changedArgs,
+  updateProxyArgs,
   isTraefik,
-  oldestEngine,
-  placedOn,
+  minEngineVersion,
+  hostnameConstraint,
   proxyDraft,
   proxyLabels,
   proxyName,
   proxyNetwork,
   proxyPorts,
   proxyVersion,
-  settingsIn,
+  readProxySettings,
 } from '../../../shared/apps/proxyService.ts'
 import { shellLine, shlexJoin } from '../../../shared/text/shellQuote.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { followService } from '../../core/actions/followService.ts'
-import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
+import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { createNetwork } from '../networks/index.ts'
 import { changeService, createService } from '../services/index.ts'
-import { lookAtNodes } from '../stacks/index.ts'
+import { inspectNodes } from '../stacks/index.ts'
 
 type SetUpProxy = ActionOf<'app.proxy'>
 
 const createNetworkAction = createNetworkDescription.schema.parse(proxyNetwork)
 
-interface Scene {
+interface ProxyContext {
   readonly node: SwarmNode
   /** The Traefik service that Swarmdeck set up earlier. */
   readonly existing: Service | null
@@ -45,7 +45,7 @@ interface Scene {
 }
 
 /** Throws `input.invalid` at `node`, or `engine.conflict` if another service conflicts with Traefik. */
-function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: ClusterState): Scene {
+function resolveProxyContext({ node: hostname }: SetUpProxy, { nodes, services, networks }: ClusterState): ProxyContext {
   const node = [...nodes.values()].find((each) => each.hostname === hostname && each.role === 'manager')
   if (node === undefined)
     throw new AppError('input.invalid', `There is no manager ${hostname} in this swarm.`, {
@@ -57,13 +57,13 @@ function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: 
       field: 'node',
       hint: 'Choose another manager, or activate it.',
     })
-  if (isOlder(node.engineVersion, oldestEngine))
+  if (isOlder(node.engineVersion, minEngineVersion))
     throw new AppError(
       'input.invalid',
-      `${proxyVersion} needs Docker Engine ${oldestEngine} or newer; ${hostname} has ${node.engineVersion}.`,
+      `${proxyVersion} needs Docker Engine ${minEngineVersion} or newer; ${hostname} has ${node.engineVersion}.`,
       { field: 'node', hint: 'Choose another manager, or upgrade Docker on this one.' },
     )
-  const existing = [...services.values()].find(({ labels }) => settingsIn(labels) !== null) ?? null
+  const existing = [...services.values()].find(({ labels }) => readProxySettings(labels) !== null) ?? null
   const other = [...services.values()].find(({ name, image }) => name === proxyName || isTraefik(image))
   if (existing === null && other !== undefined)
     throw new AppError(
@@ -78,59 +78,59 @@ function sceneOf({ node: hostname }: SetUpProxy, { nodes, services, networks }: 
 }
 
 /** Compares versions such as `20.10.24` and `19.03`. An unknown version counts as new enough. */
-export function isOlder(version: string, than: string): boolean {
+export function isOlder(version: string, minVersion: string): boolean {
   const [major = NaN, minor = 0] = version.split('.').map((part) => parseInt(part, 10))
-  const [leastMajor = 0, leastMinor = 0] = than.split('.').map(Number)
-  return major < leastMajor || (major === leastMajor && minor < leastMinor)
+  const [minMajor = 0, minMinor = 0] = minVersion.split('.').map(Number)
+  return major < minMajor || (major === minMajor && minor < minMinor)
 }
 
 /** Throws `engine.conflict`, naming the service or container that uses port 80 or 443 on the node. */
-async function refuseTakenPorts(
-  { node, existing }: Scene,
+async function assertPortsAvailable(
+  { node, existing }: ProxyContext,
   state: ClusterState,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<void> {
-  const meshed = [...state.services.values()].flatMap(({ id, name, ports }) =>
+  const ingressPorts = [...state.services.values()].flatMap(({ id, name, ports }) =>
     ports
       .filter(({ mode, protocol }) => mode === 'ingress' && protocol === 'tcp' && id !== existing?.id)
       .map(({ published }) => ({ port: `${published}/tcp`, holder: `Service ${name}` })),
   )
   const ports = new Set(proxyPorts.map((port) => `${port}/tcp`))
-  const only = { ...state, nodes: new Map([[node.id, node]]) }
-  const wish = { volumes: new Set<string>(), ports }
-  const seen = await lookAtNodes(only, '', wish, (id, ending) => tools.nodeHost(id, ending), signal)
-  const there = (seen.holders.get(node.id) ?? [])
+  const nodeState = { ...state, nodes: new Map([[node.id, node]]) }
+  const request = { volumes: new Set<string>(), ports }
+  const usage = await inspectNodes(nodeState, '', request, (id, stopSignal) => tools.nodeHost(id, stopSignal), signal)
+  const hostPorts = (usage.holders.get(node.id) ?? [])
     .filter(({ service }) => existing === null || service !== existing.name)
     .map(({ port, service, container }) => ({
       port,
       holder: service === null ? `Container ${container}` : `Service ${service}`,
     }))
-  const taken = [...meshed, ...there].filter(({ port }) => ports.has(port))
+  const taken = [...ingressPorts, ...hostPorts].filter(({ port }) => ports.has(port))
   if (taken.length === 0) return
   const holders = Map.groupBy(taken, ({ holder }) => holder)
-  const said = [...holders].map(([holder, held]) => {
+  const messages = [...holders].map(([holder, held]) => {
     const numbers = [...new Set(held.map(({ port }) => port.replace('/tcp', '')))]
-    return `${holder} uses port ${listed(numbers)} on ${node.hostname}.`
+    return `${holder} uses port ${formatList(numbers)} on ${node.hostname}.`
   })
-  throw new AppError('engine.conflict', said.join(' '), {
+  throw new AppError('engine.conflict', messages.join(' '), {
     hint: 'Free the port first, or choose another manager.',
   })
 }
 
 /** Throws the same errors as `setUpProxy`. */
 export async function previewProxy(
-  wish: SetUpProxy,
+  request: SetUpProxy,
   engine: Engine,
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const state = await tools.picture(signal)
-  const scene = sceneOf(wish, state)
-  const { node, existing, hasNetwork } = scene
-  await refuseTakenPorts(scene, state, tools, signal)
-  const moved = existing !== null && settingsIn(existing.labels)?.node !== wish.node
-  const isSame = existing !== null && hasSettings(existing.labels, wish)
+  const state = await tools.clusterState(signal)
+  const context = resolveProxyContext(request, state)
+  const { node, existing, hasNetwork } = context
+  await assertPortsAvailable(context, state, tools, signal)
+  const moved = existing !== null && readProxySettings(existing.labels)?.node !== request.node
+  const isSame = existing !== null && hasSameSettings(existing.labels, request)
   return {
     title:
       existing === null
@@ -150,7 +150,7 @@ export async function previewProxy(
       ...(moved
         ? [consequence('warn', `Certificates stay on the previous node.`, `${node.hostname} gets new ones.`)]
         : []),
-      wish.staging
+      request.staging
         ? consequence('warn', 'Staging certificates are for testing. Browsers do not trust them.')
         : consequence(
             'ok',
@@ -175,50 +175,50 @@ export async function previewProxy(
       existing === null
         ? [
             ...(hasNetwork ? [] : commandLine(createNetworkAction)),
-            ...commandLine({ kind: 'service.create', draft: proxyDraft(wish) }),
+            ...commandLine({ kind: 'service.create', draft: proxyDraft(request) }),
           ]
-        : updateCommands(wish, (await readService(engine, existing.id, signal)).Spec),
+        : updateCommands(request, (await readService(engine, existing.id, signal)).Spec),
   }
 }
 
 /** If the settings are the same, the action only updates Traefik's options to this release's defaults. */
-const hasSettings = (labels: Readonly<Record<string, string>>, wish: SetUpProxy): boolean =>
-  JSON.stringify(settingsIn(labels)) === JSON.stringify(proxySettings.parse(wish))
+const hasSameSettings = (labels: Readonly<Record<string, string>>, request: SetUpProxy): boolean =>
+  JSON.stringify(readProxySettings(labels)) === JSON.stringify(proxySettings.parse(request))
 
 const container = z.looseObject({ Args: z.array(z.string()).nullish() }).nullish()
 const argsOf = (spec: RawSpec): readonly string[] =>
   container.parse(spec.TaskTemplate.ContainerSpec)?.Args ?? []
 const textMap = z.record(z.string(), z.string()).catch({})
-const isPlacement = (constraint: string): boolean => constraint.startsWith(placedOn(''))
+const isPlacement = (constraint: string): boolean => constraint.startsWith(hostnameConstraint(''))
 
-function changedSpec(wish: SetUpProxy, spec: RawSpec): RawSpec {
+function changedSpec(request: SetUpProxy, spec: RawSpec): RawSpec {
   const { TaskTemplate: template } = spec
   const others = (template.Placement?.Constraints ?? []).filter((each) => !isPlacement(each))
   return {
     ...spec,
-    Labels: { ...textMap.parse(spec['Labels']), ...proxyLabels(wish) },
+    Labels: { ...textMap.parse(spec['Labels']), ...proxyLabels(request) },
     TaskTemplate: {
       ...template,
-      ContainerSpec: { ...template.ContainerSpec, Args: changedArgs(argsOf(spec), wish) },
-      Placement: { ...template.Placement, Constraints: [...others, placedOn(wish.node)] },
+      ContainerSpec: { ...template.ContainerSpec, Args: updateProxyArgs(argsOf(spec), request) },
+      Placement: { ...template.Placement, Constraints: [...others, hostnameConstraint(request.node)] },
     },
   }
 }
 
-function updateCommands(wish: SetUpProxy, spec: RawSpec): string[] {
+function updateCommands(request: SetUpProxy, spec: RawSpec): string[] {
   const before = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(isPlacement)
-  const after = placedOn(wish.node)
+  const after = hostnameConstraint(request.node)
   const isMoved = !before.includes(after)
   return [
     shellLine([
       'docker',
       'service',
       'update',
-      ...Object.entries(proxyLabels(wish)).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
+      ...Object.entries(proxyLabels(request)).flatMap(([key, value]) => ['--label-add', `${key}=${value}`]),
       ...(isMoved ? before.flatMap((each) => ['--constraint-rm', each]) : []),
       ...(isMoved ? ['--constraint-add', after] : []),
       '--args',
-      shlexJoin(changedArgs(argsOf(spec), wish)),
+      shlexJoin(updateProxyArgs(argsOf(spec), request)),
       spec.Name,
     ]),
   ]
@@ -227,67 +227,67 @@ function updateCommands(wish: SetUpProxy, spec: RawSpec): string[] {
 /** Throws `input.invalid` at `node`, or `engine.conflict` naming the conflicting service or container. */
 export async function setUpProxy(
   engine: Engine,
-  wish: SetUpProxy,
+  request: SetUpProxy,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const state = await tools.picture(signal)
-  const scene = sceneOf(wish, state)
-  await refuseTakenPorts(scene, state, tools, signal)
-  const { existing, hasNetwork } = scene
+): Promise<AcceptedAction> {
+  const state = await tools.clusterState(signal)
+  const context = resolveProxyContext(request, state)
+  await assertPortsAvailable(context, state, tools, signal)
+  const { existing, hasNetwork } = context
   if (existing !== null) {
-    const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(wish, spec)
+    const apply = ({ Spec: spec }: { readonly Spec: RawSpec }) => changedSpec(request, spec)
     const { before, warnings } = await changeService(engine, existing.id, { apply }, signal)
     const labels = textMap.parse(before.Spec['Labels'])
-    const earlier = hasSettings(labels, wish) ? null : settingsIn(labels)
+    const previous = hasSameSettings(labels, request) ? null : readProxySettings(labels)
     return {
       target: { kind: 'service', id: existing.id, name: existing.name },
       follow: { kind: 'serviceConverges', serviceId: existing.id, rollback: false },
       warnings,
-      undo: earlier === null ? null : { kind: 'app.proxy', ...earlier },
-      action: wish,
-      commands: updateCommands(wish, before.Spec),
+      undo: previous === null ? null : { kind: 'app.proxy', ...previous },
+      action: request,
+      commands: updateCommands(request, before.Spec),
     }
   }
   const network: Step = {
     title: `Create the network ${proxyNetwork.name}`,
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       yield { detail: '' }
       if (hasNetwork) return { state: 'skipped', detail: 'Already exists' }
-      await createNetwork(await around.engine(ending), createNetworkAction, ending)
+      await createNetwork(await stepTools.engine(stopSignal), createNetworkAction, stopSignal)
       return { state: 'done', detail: 'Created' }
     },
   }
   const service: Step = {
-    title: `Start ${proxyVersion} on ${wish.node}`,
-    async *take(around, ending) {
-      const draft = proxyDraft(wish)
+    title: `Start ${proxyVersion} on ${request.node}`,
+    async *run(stepTools, stopSignal) {
+      const draft = proxyDraft(request)
       const create = { kind: 'service.create', draft } as const
-      const { follow } = await createService(await around.engine(ending), create, tools.logins, ending)
+      const { follow } = await createService(await stepTools.engine(stopSignal), create, tools.logins, stopSignal)
       if (follow.kind !== 'serviceConverges') return { state: 'done', detail: 'Created' }
-      const ended = yield* watch(around, ending, followService(follow.serviceId, false))
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state !== 'converged') throw new AppError('engine.failed', `Traefik: ${ended.detail}.`)
-      return { state: 'done', detail: `Running on ${wish.node}` }
+      const outcome = yield* watch(stepTools, stopSignal, followService(follow.serviceId, false))
+      if (outcome === null) return { state: 'stopped' }
+      if (outcome.state !== 'converged') throw new AppError('engine.failed', `Traefik: ${outcome.detail}.`)
+      return { state: 'done', detail: `Running on ${request.node}` }
     },
   }
   return {
     target: { kind: 'service', id: null, name: proxyName },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
-        takeSteps(
+      run: (stepTools, stopSignal) =>
+        runSteps(
           [network, service],
           {
-            done: () => `Traefik is running on ${wish.node}`,
-            standing: () => 'Traefik may have been created but is not running',
+            done: () => `Traefik is running on ${request.node}`,
+            describeState: () => 'Traefik may have been created but is not running',
           },
-          around,
-          ending,
+          stepTools,
+          stopSignal,
         ),
     },
     warnings: [],
     undo: { kind: 'service.remove', service: proxyName },
-    action: wish,
+    action: request,
   }
 }

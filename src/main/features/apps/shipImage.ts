@@ -4,35 +4,35 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { formatTimeout } from '../../core/actions/deadlines.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { pushFrom } from '../images/index.ts'
+import { pushImage } from '../images/index.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
-import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import { streamOutput } from '../../core/actions/whileSpeaking.ts'
 import { changeNode } from '../nodes/index.ts'
-import { checkLogin, decodedLogin, encodedLogin } from '../registries/index.ts'
-import { each } from '../../core/jobs/several.ts'
+import { checkCredentials, decodeRegistryAuth, encodeRegistryAuth } from '../registries/index.ts'
+import { forEachConcurrent } from '../../core/jobs/several.ts'
 import type { ImageRegistry } from '../../core/store/imageRegistry.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
 /** Must be the same on every node, because it is part of the image name. */
-const port = 47_271
-export const shippedName = (app: string): string => `127.0.0.1:${port}/${app}`
+const TUNNEL_PORT = 47_271
+export const localImageName = (app: string): string => `127.0.0.1:${TUNNEL_PORT}/${app}`
 /** @param registry a prefix such as `registry.example.com/shop`, or empty for no registry */
 export const imageName = (app: string, registry: string): string =>
-  registry === '' ? shippedName(app) : `${registry}/${app}`
+  registry === '' ? localImageName(app) : `${registry}/${app}`
 
-const atOnce = 4
+const MAX_PARALLEL_PULLS = 4
 /** A node that takes longer to pull the image is skipped. */
-const patienceMs = 30 * 60_000
+const PULL_TIMEOUT_MS = 30 * 60_000
 /** Retry interval while another transfer is using the node's tunnel port. */
-const everyMs = 2000
+const PORT_RETRY_INTERVAL_MS = 2000
 
-export interface Shipment {
+export interface DistributeOptions {
   /** `NAME:TAG` on the builder. */
   readonly image: string
   readonly builder: SwarmNode
@@ -42,11 +42,11 @@ export interface Shipment {
   readonly label: string
 }
 
-export interface Shipped {
+export interface DistributionResult {
   /** Referenced by digest. */
   readonly image: string
   /** The nodes that have the image. */
-  readonly on: ReadonlySet<string>
+  readonly nodeIds: ReadonlySet<string>
   /** Hostnames of the skipped nodes, each with the reason. */
   readonly missing: readonly string[]
 }
@@ -55,29 +55,29 @@ export interface Shipped {
  * Skips nodes that cannot receive the image, so no task is scheduled there. Throws `ssh.*` or a push error.
  * @param manager returns a manager's engine, waiting for a reconnect if necessary
  */
-export async function* shipOverLinks(
-  { image, builder, nodes, label }: Shipment,
+export async function* distributeOverSsh(
+  { image, builder, nodes, label }: DistributeOptions,
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
   manager: (signal: AbortSignal) => Promise<Engine>,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Shipped> {
+): AsyncGenerator<StepProgress, DistributionResult> {
   const registry = await tools.imageRegistry()
   const from = await tools.nodeHost(builder.id, signal)
-  const pinned = yield* whileSpeaking(async (say) => {
-    const digest = await onLine(registry, from, say, signal, async () =>
-      pushFrom(await from.engine(signal), image, encodedLogin(loginOf(registry)), say, signal),
+  const pinned = yield* streamOutput(async (log) => {
+    const digest = await withRegistryTunnel(registry, from, log, signal, async () =>
+      pushImage(await from.engine(signal), image, encodeRegistryAuth(credentialsOf(registry)), log, signal),
     )
     return `${image.slice(0, image.lastIndexOf(':'))}@${digest}`
   })
-  await mark(manager, builder, label, true, signal)
-  yield { detail: `Sending missing layers to ${counted(nodes.length, 'node')}` }
-  const given = yield* whileSpeaking((say) =>
-    giveTo(nodes, { image: pinned, label }, { registry, tools, manager }, say, signal),
+  await setImageLabel(manager, builder, label, true, signal)
+  yield { detail: `Sending missing layers to ${pluralize(nodes.length, 'node')}` }
+  const pulled = yield* streamOutput((log) =>
+    pullOnNodes(nodes, { image: pinned, label }, { registry, tools, manager }, log, signal),
   )
-  return { image: pinned, on: given.on.add(builder.id), missing: given.missing }
+  return { image: pinned, nodeIds: pulled.nodeIds.add(builder.id), missing: pulled.missing }
 }
 
-interface Copy {
+interface CopyOptions {
   /** Referenced by digest. */
   readonly image: string
   /** A node that has the image, or null if none does. */
@@ -89,11 +89,11 @@ interface Copy {
 
 /** Copies a previously distributed image to more nodes. Throws `ssh.*` or a push error. */
 export async function copyImage(
-  { image, from, nodes, label }: Copy,
+  { image, from, nodes, label }: CopyOptions,
   tools: Pick<ActionTools, 'nodeHost' | 'imageRegistry'>,
   manager: (signal: AbortSignal) => Promise<Engine>,
   signal: AbortSignal,
-): Promise<Pick<Shipped, 'missing'>> {
+): Promise<Pick<DistributionResult, 'missing'>> {
   const registry = await tools.imageRegistry()
   const silent = (): void => {}
   if (from !== null) {
@@ -102,68 +102,68 @@ export async function copyImage(
     const [repo = '', digest = ''] = image.split('@')
     const tag = digest.slice('sha256:'.length).slice(0, 12)
     const engine = await host.engine(signal)
-    const named = {
+    const tagRequest = {
       method: 'POST',
       path: `/images/${image}/tag`,
       query: { repo, tag },
       about: image,
     } as const
-    await engineRequest(engine, named, signal)
-    await onLine(registry, host, silent, signal, () =>
-      pushFrom(engine, `${repo}:${tag}`, encodedLogin(loginOf(registry)), silent, signal),
+    await engineRequest(engine, tagRequest, signal)
+    await withRegistryTunnel(registry, host, silent, signal, () =>
+      pushImage(engine, `${repo}:${tag}`, encodeRegistryAuth(credentialsOf(registry)), silent, signal),
     )
   }
-  return giveTo(nodes, { image, label }, { registry, tools, manager }, silent, signal)
+  return pullOnNodes(nodes, { image, label }, { registry, tools, manager }, silent, signal)
 }
 
-interface Way {
+interface TransferDeps {
   readonly registry: ImageRegistry
   readonly tools: Pick<ActionTools, 'nodeHost'>
   readonly manager: (signal: AbortSignal) => Promise<Engine>
 }
 
 /** Pulls the image from the embedded registry on each node, skipping nodes that fail. */
-async function giveTo(
+async function pullOnNodes(
   nodes: readonly SwarmNode[],
-  { image, label }: Pick<Copy, 'image' | 'label'>,
-  { registry, tools, manager }: Way,
-  say: (line: string) => void,
+  { image, label }: Pick<CopyOptions, 'image' | 'label'>,
+  { registry, tools, manager }: TransferDeps,
+  log: (line: string) => void,
   signal: AbortSignal,
-): Promise<{ readonly on: Set<string>; readonly missing: readonly string[] }> {
-  const on = new Set<string>()
+): Promise<{ readonly nodeIds: Set<string>; readonly missing: readonly string[] }> {
+  const nodeIds = new Set<string>()
   const missing: string[] = []
-  const give = async (node: SwarmNode): Promise<void> => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  const pullOnNode = async (node: SwarmNode): Promise<void> => {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(PULL_TIMEOUT_MS)])
     try {
-      const host = await tools.nodeHost(node.id, limit)
-      await onLine(registry, host, say, limit, async () =>
-        pullImage(await host.engine(limit), image, async () => encodedLogin(loginOf(registry)), limit),
+      const host = await tools.nodeHost(node.id, deadline)
+      await withRegistryTunnel(registry, host, log, deadline, async () =>
+        pullImage(await host.engine(deadline), image, async () => encodeRegistryAuth(credentialsOf(registry)), deadline),
       )
-      await mark(manager, node, label, true, signal)
-      on.add(node.id)
-      say(`${node.hostname} has the image`)
+      await setImageLabel(manager, node, label, true, signal)
+      nodeIds.add(node.id)
+      log(`${node.hostname} has the image`)
     } catch (error) {
       signal.throwIfAborted()
-      const why = inShort(error)
-      missing.push(`${node.hostname} (${why})`)
-      say(`Skipped ${node.hostname}: ${why}`)
+      const reason = summarizeError(error)
+      missing.push(`${node.hostname} (${reason})`)
+      log(`Skipped ${node.hostname}: ${reason}`)
       // The label may be left over from an earlier build of the same commit.
-      if (node.labels[label] !== undefined) await mark(manager, node, label, false, signal)
+      if (node.labels[label] !== undefined) await setImageLabel(manager, node, label, false, signal)
     }
   }
-  await each(nodes, atOnce, give)
-  return { on, missing: missing.sort() }
+  await forEachConcurrent(nodes, MAX_PARALLEL_PULLS, pullOnNode)
+  return { nodeIds, missing: missing.sort() }
 }
 
 /** Example: `3 of 4 nodes have the image; skipped: node3 (its disk is full)`. */
-export const shippedInWords = ({ on, missing }: Shipped): string =>
-  `${on.size} of ${counted(on.size + missing.length, 'node')} have the image${missing.length === 0 ? '' : `; skipped: ${listed(missing)}`}`
+export const describeDistribution = ({ nodeIds, missing }: DistributionResult): string =>
+  `${nodeIds.size} of ${pluralize(nodeIds.size + missing.length, 'node')} have the image${missing.length === 0 ? '' : `; skipped: ${formatList(missing)}`}`
 
-const mark = async (
+const setImageLabel = async (
   manager: (signal: AbortSignal) => Promise<Engine>,
   node: SwarmNode,
   label: string,
-  hasIt: boolean,
+  hasImage: boolean,
   signal: AbortSignal,
 ): Promise<unknown> =>
   changeNode(
@@ -171,12 +171,12 @@ const mark = async (
     node.id,
     ({ Spec: spec }) => {
       const { [label]: _, ...others } = spec.Labels ?? {}
-      return { ...spec, Labels: hasIt ? { ...others, [label]: '1' } : others }
+      return { ...spec, Labels: hasImage ? { ...others, [label]: '1' } : others }
     },
     signal,
   )
 
-function inShort(error: unknown): string {
+function summarizeError(error: unknown): string {
   // A dropped SSH connection throws plain errors.
   if (!(error instanceof AppError))
     return /not connected|socket|connection/i.test(String(error)) ? 'it cannot be reached' : String(error)
@@ -194,8 +194,8 @@ export async function checkRegistry(
   login: string | null,
   signal: AbortSignal,
 ): Promise<void> {
-  const known = decodedLogin(login)
-  if (known !== null) await checkLogin(builder, image.split('/', 1)[0] ?? '', known, signal)
+  const credentials = decodeRegistryAuth(login)
+  if (credentials !== null) await checkCredentials(builder, image.split('/', 1)[0] ?? '', credentials, signal)
 }
 
 /** Returns the image reference with its digest. Throws `registry.refused` or `registry.unreachable`. */
@@ -204,9 +204,9 @@ export const pushToRegistry = (
   image: string,
   login: string | null,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, string> =>
-  whileSpeaking(async (say) => {
-    const push = () => pushFrom(builder, image, login, say, signal)
+): AsyncGenerator<StepProgress, string> =>
+  streamOutput(async (log) => {
+    const push = () => pushImage(builder, image, login, log, signal)
     const digest = await push().catch((error: unknown) => {
       // Garbage collection ran during the push and deleted layers that no manifest referenced yet.
       if (error instanceof AppError && /blob unknown|unknown blob/i.test(error.message)) return push()
@@ -215,17 +215,17 @@ export const pushToRegistry = (
     return `${image}@${digest}`
   })
 
-const loginOf = ({ login }: ImageRegistry) => ({ ...login, serveraddress: `127.0.0.1:${port}` })
+const credentialsOf = ({ login }: ImageRegistry) => ({ ...login, serveraddress: `127.0.0.1:${TUNNEL_PORT}` })
 
 /** Opens a reverse tunnel from the node to the embedded registry while `work` runs. */
-async function onLine<T>(
+async function withRegistryTunnel<T>(
   { serve }: ImageRegistry,
   host: Host,
-  say: (line: string) => void,
+  log: (line: string) => void,
   signal: AbortSignal,
   work: () => Promise<T>,
 ): Promise<T> {
-  const stop = await listen(host, serve, say, signal)
+  const stop = await listen(host, serve, log, signal)
   try {
     return await work()
   } finally {
@@ -239,7 +239,7 @@ const PORT_TIMEOUT_MS = 60 * 60_000
 async function listen(
   host: Host,
   serve: ImageRegistry['serve'],
-  say: (line: string) => void,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<() => void> {
   if (host.listen === undefined)
@@ -247,11 +247,11 @@ async function listen(
   let refusals = 0
   const tryListen = async (): Promise<(() => void) | undefined> => {
     try {
-      return await host.listen?.(port, serve, signal)
+      return await host.listen?.(TUNNEL_PORT, serve, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'ssh.forwardRefused') throw error
       // The port may have just been freed. Only a second refusal proves that forwarding is disabled.
-      refusals = (await answers(host, signal)) ? 0 : refusals + 1
+      refusals = (await isPortInUse(host, signal)) ? 0 : refusals + 1
       if (refusals === 2) throw error
       return undefined
     }
@@ -260,25 +260,25 @@ async function listen(
     read: tryListen,
     isDone: Boolean,
     onWait: (_, attempt) => {
-      if (attempt === 1) say(`Waiting for ${host.address}, which may be receiving another image`)
+      if (attempt === 1) log(`Waiting for ${host.address}, which may be receiving another image`)
     },
-    intervalMs: everyMs,
+    intervalMs: PORT_RETRY_INTERVAL_MS,
     timeoutMs: PORT_TIMEOUT_MS,
     signal,
   })
   if (close !== undefined) return close
   throw new AppError(
     'timeout',
-    `Port ${port} on ${host.address} was in use for ${formatTimeout(PORT_TIMEOUT_MS)}.`,
+    `Port ${TUNNEL_PORT} on ${host.address} was in use for ${formatTimeout(PORT_TIMEOUT_MS)}.`,
     {
       hint: 'Swarmdeck sends images through this port. Wait for the other transfer, or stop the program that uses the port.',
     },
   )
 }
 
-async function answers(host: Host, signal: AbortSignal): Promise<boolean> {
+async function isPortInUse(host: Host, signal: AbortSignal): Promise<boolean> {
   try {
-    const socket = await host.connect?.('127.0.0.1', port, signal)
+    const socket = await host.connect?.('127.0.0.1', TUNNEL_PORT, signal)
     socket?.destroy()
     return socket !== undefined
   } catch {

@@ -1,11 +1,11 @@
 // Turns the result of probing an app's URL into a diagnosis and a suggested fix.
 import { isIP } from 'node:net'
-import type { SiteAnswer } from '../../../shared/model/app.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Certificate, Heard } from './askSite.ts'
-import type { Listening } from './healthCheck.ts'
+import type { SiteCheck } from '../../../shared/model/app.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { Certificate, ProbeResult } from './askSite.ts'
+import type { Listener } from './healthCheck.ts'
 
-export interface Place {
+export interface NodeAddress {
   readonly hostname: string
   readonly address: string
 }
@@ -17,12 +17,12 @@ export interface Site {
   readonly url: URL
   /** Whether at least one task is running. */
   readonly isRunning: boolean
-  readonly nodes: readonly Place[]
+  readonly nodes: readonly NodeAddress[]
   /** The Traefik service that routes the domain. Null if the URL uses a published port. */
   readonly proxy: {
     readonly name: string
     /** The nodes where Traefik accepts requests. Empty if it is not running. */
-    readonly places: readonly Place[]
+    readonly nodes: readonly NodeAddress[]
     readonly staging: boolean
     /** Docker rejects this Traefik's API version, so it discovers no services. */
     readonly isTooOld: boolean
@@ -30,160 +30,160 @@ export interface Site {
 }
 
 /** Results of follow-up checks. Null means not checked or unknown. */
-export interface Clues {
+export interface Diagnostics {
   /** Whether the domain served the same certificate as this swarm's Traefik. */
-  readonly isOurs: boolean | null
-  readonly listeners: readonly Listening[] | null
+  readonly matchesOurCertificate: boolean | null
+  readonly listeners: readonly Listener[] | null
   /** The last error about this domain or app in Traefik's log. */
-  readonly complaint: string | null
+  readonly traefikError: string | null
 }
-export const noClues: Clues = { isOurs: null, listeners: null, complaint: null }
+export const noDiagnostics: Diagnostics = { matchesOurCertificate: null, listeners: null, traefikError: null }
 
-export const noCertificate = 'No certificate yet'
+export const NO_CERTIFICATE_TEXT = 'No certificate yet'
 
 const isDefault = ({ subject }: Pick<Certificate, 'subject'>): boolean =>
   /TRAEFIK DEFAULT CERT/i.test(subject)
 /** Traefik returns these codes when the app does not respond. */
-export const isUnanswered = (code: number): boolean => code === 502 || code === 504
+export const isGatewayError = (code: number): boolean => code === 502 || code === 504
 
-const day = 24 * 60 * 60_000
+const DAY_MS = 24 * 60 * 60_000
 /** Traefik's default for 90-day certificates. */
-const renewedBefore = 30 * day
+const RENEW_BEFORE_EXPIRY_MS = 30 * DAY_MS
 
-export function siteInWords(heard: Heard, site: Site, clues: Clues, now: number): SiteAnswer {
+export function diagnoseSite(probe: ProbeResult, site: Site, diagnostics: Diagnostics, now: number): SiteCheck {
   const { url, proxy, nodes } = site
   const { hostname } = url
-  const says = (
-    status: SiteAnswer['status'],
+  const result = (
+    status: SiteCheck['status'],
     text: string,
     hint = '',
-    more: Partial<SiteAnswer> = {},
-  ): SiteAnswer => ({ status, text, hint, record: null, certificate: null, ...more })
-  const [target] = proxy?.places ?? []
+    extra: Partial<SiteCheck> = {},
+  ): SiteCheck => ({ status, text, hint, record: null, certificate: null, ...extra })
+  const [target] = proxy?.nodes ?? []
   const record =
     target === undefined ? null : `${hostname} ${isIP(target.address) === 6 ? 'AAAA' : 'A'} ${target.address}`
-  const behind =
+  const privateAddressHint =
     target !== undefined && isPrivate(target.address)
       ? ` ${target.address} is private, so use the public address that forwards to it.`
       : ''
-  if (proxy !== null && proxy.places.length === 0)
-    return says('bad', `${proxy.name} is not running`, 'Nothing is serving this domain.')
-  if (heard.kind === 'noRecord')
-    return says(
+  if (proxy !== null && proxy.nodes.length === 0)
+    return result('bad', `${proxy.name} is not running`, 'Nothing is serving this domain.')
+  if (probe.kind === 'noRecord')
+    return result(
       'bad',
       'No DNS record',
-      `Create one that points to ${target?.hostname ?? 'the swarm'}.${behind}`,
+      `Create one that points to ${target?.hostname ?? 'the swarm'}.${privateAddressHint}`,
       {
         record,
       },
     )
-  if (heard.kind === 'dns')
-    return says(
+  if (probe.kind === 'dns')
+    return result(
       'warn',
       'DNS is unavailable',
       `DNS lookups are failing on this computer, so Swarmdeck cannot check ${hostname}.`,
     )
 
-  const { address } = heard
+  const { address } = probe
   const port = url.port || (url.protocol === 'https:' ? '443' : '80')
   const node = nodes.find((each) => each.address === address)
-  const leadsTo = node?.hostname ?? address
-  const isElsewhere = proxy !== null && !proxy.places.some((place) => place.address === address)
-  const elsewhere = (): SiteAnswer =>
-    says(
+  const destination = node?.hostname ?? address
+  const isElsewhere = proxy !== null && !proxy.nodes.some((proxyNode) => proxyNode.address === address)
+  const elsewhere = (): SiteCheck =>
+    result(
       'bad',
       node === undefined ? 'DNS points elsewhere' : `DNS points to ${node.hostname}`,
-      `${hostname} points to ${address}${node === undefined ? ', which is not a node in this swarm' : ''}; ${proxy?.name ?? ''} runs on ${listed((proxy?.places ?? []).map((place) => place.hostname))}.${behind}`,
+      `${hostname} points to ${address}${node === undefined ? ', which is not a node in this swarm' : ''}; ${proxy?.name ?? ''} runs on ${formatList((proxy?.nodes ?? []).map((proxyNode) => proxyNode.hostname))}.${privateAddressHint}`,
       { record },
     )
-  if (heard.kind !== 'answer') {
+  if (probe.kind !== 'answer') {
     if (isElsewhere) return elsewhere()
     if (proxy === null && !site.isRunning)
-      return says('warn', 'No running tasks', `This address responds once ${site.app} has a running task.`)
-    if (proxy === null && heard.kind === 'refused') return says('bad', ...whyRefused(site, clues, leadsTo))
-    if (heard.kind === 'refused')
-      return says(
+      return result('warn', 'No running tasks', `This address responds once ${site.app} has a running task.`)
+    if (proxy === null && probe.kind === 'refused') return result('bad', ...explainRefusal(site, diagnostics, destination))
+    if (probe.kind === 'refused')
+      return result(
         'bad',
         `Nothing listens on port ${port}`,
-        `${leadsTo} refused the connection. ${proxy?.name ?? ''} may still be starting, or may publish other ports.`,
+        `${destination} refused the connection. ${proxy?.name ?? ''} may still be starting, or may publish other ports.`,
       )
-    return says(
+    return result(
       'bad',
       `No response on port ${port}`,
-      `${leadsTo} ${heard.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
+      `${destination} ${probe.kind === 'silent' ? 'is not responding' : 'is unreachable'}. Check whether a firewall blocks the port.`,
     )
   }
 
-  const { code, certificate: held, isPlain404 } = heard
+  const { code, certificate: servedCertificate, isPlain404 } = probe
   // Behind a router or load balancer the address differs, so the certificate identifies the swarm.
-  const isOthers =
-    isElsewhere && (clues.isOurs === false || (clues.isOurs === null && held?.trusted === false))
-  if (isOthers) return elsewhere()
+  const isOtherServer =
+    isElsewhere && (diagnostics.matchesOurCertificate === false || (diagnostics.matchesOurCertificate === null && servedCertificate?.trusted === false))
+  if (isOtherServer) return elsewhere()
   const certificate =
-    held === null || isDefault(held)
+    servedCertificate === null || isDefault(servedCertificate)
       ? null
       : {
-          issuer: held.issuer || 'an unknown authority',
-          staging: /staging/i.test(held.issuer) || (proxy?.staging === true && !held.trusted),
-          validTo: held.validTo.toISOString(),
-          renewsAt: new Date(held.validTo.getTime() - renewedBefore).toISOString(),
+          issuer: servedCertificate.issuer || 'an unknown authority',
+          staging: /staging/i.test(servedCertificate.issuer) || (proxy?.staging === true && !servedCertificate.trusted),
+          validTo: servedCertificate.validTo.toISOString(),
+          renewsAt: new Date(servedCertificate.validTo.getTime() - RENEW_BEFORE_EXPIRY_MS).toISOString(),
         }
-  const more = { certificate }
-  if (isUnanswered(code))
-    return says('bad', ...whyUnanswered(site, clues.listeners, `Traefik returned ${code}`), more)
+  const extra = { certificate }
+  if (isGatewayError(code))
+    return result('bad', ...explainNoResponse(site, diagnostics.listeners, `Traefik returned ${code}`), extra)
   if (code === 503)
-    return says(
+    return result(
       'bad',
       'No healthy tasks',
       'No task is running, or none has passed its health check yet.',
-      more,
+      extra,
     )
-  if (code >= 500) return says('bad', `Responds with ${code}`, 'Check the app’s logs.', more)
+  if (code >= 500) return result('bad', `Responds with ${code}`, 'Check the app’s logs.', extra)
   if (isPlain404 && proxy?.isTooOld === true)
-    return says(
+    return result(
       'bad',
       'Traefik is too old',
       `Docker Engine 29 rejects this version, so Traefik cannot discover services. Update ${proxy.name} to 3.6.1 or newer.`,
-      more,
+      extra,
     )
-  if (isPlain404 && proxy !== null && clues.complaint !== null)
-    return says('bad', 'Traefik rejected the route', clues.complaint, more)
+  if (isPlain404 && proxy !== null && diagnostics.traefikError !== null)
+    return result('bad', 'Traefik rejected the route', diagnostics.traefikError, extra)
   if (isPlain404 && proxy !== null)
-    return says(
+    return result(
       'warn',
       'Traefik has no route yet',
       'Traefik picks up new labels within 15 seconds. If this persists, the 404 comes from the app.',
-      more,
+      extra,
     )
-  if (held !== null && isDefault(held))
-    return says(
+  if (servedCertificate !== null && isDefault(servedCertificate))
+    return result(
       'warn',
-      noCertificate,
-      clues.complaint ??
+      NO_CERTIFICATE_TEXT,
+      diagnostics.traefikError ??
         'Let’s Encrypt must reach this domain on port 80 from the internet. Issuing the certificate takes about a minute.',
     )
-  if (certificate !== null && held?.trusted === false) {
-    if (held.validTo.getTime() < now)
-      return says('bad', 'Certificate expired', clues.complaint ?? 'Check Traefik’s logs.', more)
+  if (certificate !== null && servedCertificate?.trusted === false) {
+    if (servedCertificate.validTo.getTime() < now)
+      return result('bad', 'Certificate expired', diagnostics.traefikError ?? 'Check Traefik’s logs.', extra)
     return certificate.staging
-      ? says(
+      ? result(
           'warn',
           'Staging certificate',
           'Browsers do not trust it. Turn off staging in Traefik’s settings.',
-          more,
+          extra,
         )
-      : says('warn', 'Certificate not trusted', `It was issued by ${certificate.issuer}.`, more)
+      : result('warn', 'Certificate not trusted', `It was issued by ${certificate.issuer}.`, extra)
   }
-  return says('ok', code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', more)
+  return result('ok', code === 401 ? 'Asks for a password' : `Responds with ${code}`, '', extra)
 }
 
 type Reason = [text: string, hint: string]
 
 /** A published port refuses connections if the app is not listening or if the routing mesh is broken. */
-function whyRefused(site: Site, { listeners }: Clues, node: string): Reason {
+function explainRefusal(site: Site, { listeners }: Diagnostics, node: string): Reason {
   const { app, port, url } = site
   if (listeners?.some((each) => each.port === port && !each.isLocal) !== true)
-    return whyUnanswered(site, listeners, `${node} refused the connection`)
+    return explainNoResponse(site, listeners, `${node} refused the connection`)
   return [
     `${node} is not forwarding requests`,
     `${app} is listening on port ${port}, but port ${url.port} on ${node} is not responding. Docker’s routing mesh needs the ip_vs kernel module on that node.`,
@@ -191,21 +191,21 @@ function whyRefused(site: Site, { listeners }: Clues, node: string): Reason {
 }
 
 /** @param symptom the observed failure, such as "Traefik returned 502" */
-function whyUnanswered({ app, port }: Site, listeners: readonly Listening[] | null, seen: string): Reason {
+function explainNoResponse({ app, port }: Site, listeners: readonly Listener[] | null, symptom: string): Reason {
   const text = `${app} is not responding on port ${port}`
   if (listeners === null)
-    return [text, `${seen}. Check that the app listens on that port on all addresses (0.0.0.0).`]
+    return [text, `${symptom}. Check that the app listens on that port on all addresses (0.0.0.0).`]
   if (listeners.length === 0) return [text, 'It is not listening on any port. Check its logs.']
-  const own = listeners.find((each) => each.port === port)
-  if (own?.isLocal === true)
+  const listener = listeners.find((each) => each.port === port)
+  if (listener?.isLocal === true)
     return [
       text,
       'It listens only on 127.0.0.1, which is unreachable from outside the container. Have it listen on 0.0.0.0.',
     ]
-  if (own?.address !== undefined)
-    return [text, `It listens only on ${own.address}, its address on one network. Have it listen on 0.0.0.0.`]
-  if (own !== undefined) return [text, `It listens on that port, but ${seen}. Check its logs.`]
-  const others = listed(listeners.map((each) => String(each.port)))
+  if (listener?.address !== undefined)
+    return [text, `It listens only on ${listener.address}, its address on one network. Have it listen on 0.0.0.0.`]
+  if (listener !== undefined) return [text, `It listens on that port, but ${symptom}. Check its logs.`]
+  const others = formatList(listeners.map((each) => String(each.port)))
   return [text, `It listens on port ${others}. Change the app’s port, or have it listen on $PORT.`]
 }
 

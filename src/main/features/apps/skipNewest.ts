@@ -1,5 +1,5 @@
 // Deploying an older commit is deliberate, so auto-deploy skips the branch's head and waits for a new commit.
-import { recordIn } from '../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
@@ -7,21 +7,21 @@ import { labelsOf, withRecord } from './appSpec.ts'
 import type { AppTools } from './tools.ts'
 
 /** Returns the last known head of the app's branch, or undefined if it is unknown or equals `commit`. */
-export function newestBeside(
-  { appBook, connection }: Pick<AppTools, 'appBook' | 'connection'>,
+export function findCommitToSkip(
+  { appStore, connection }: Pick<AppTools, 'appStore' | 'connection'>,
   app: string,
   commit: string,
 ): string | undefined {
-  const newest = appBook.commits(connection.id).find((each) => each.app === app)?.newest
+  const newest = appStore.commits(connection.id).find((each) => each.app === app)?.newest
   return newest?.startsWith(commit.slice(0, 12)) === false ? newest : undefined
 }
 
 export function withSkipped(spec: RawSpec, skipped: string | undefined): RawSpec {
-  const record = recordIn(labelsOf(spec))
+  const record = readAppRecord(labelsOf(spec))
   return record === null ? spec : withRecord(spec, { ...record, skipped })
 }
 
-export const autoDeployWaits = (autoDeploy: boolean, skipped: string | undefined): Consequence[] =>
+export const describeSkippedCommit = (autoDeploy: boolean, skipped: string | undefined): Consequence[] =>
   autoDeploy && skipped !== undefined
     ? [
         consequence(

@@ -1,65 +1,65 @@
 import { afterEach, expect, it } from 'vitest'
-import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { nodeOf } from '../../../testing/services/sceneFixture.ts'
-import { versionLabels } from './appSpec.ts'
+import { versionLabelKey } from './appSpec.ts'
 import { switchApp } from './switchApp.ts'
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
 const at = '2026-12-01T10:00:00.000Z'
-const [now, before] = ['b09e3d4a7f15', '74a2f1c03b9e'].map((commit) => ({
+const [current, previous] = ['b09e3d4a7f15', '74a2f1c03b9e'].map((commit) => ({
   image: `127.0.0.1:47271/shop@sha256:${commit}`,
   commit,
   at,
 }))
 const spec = {
   Name: 'shop',
-  Labels: recordLabel({
+  Labels: toAppRecordLabel({
     source: { url: 'https://git.example/shop', ref: '', path: '' },
     type: 'nodejs',
     port: 3000,
-    versions: [now, before].flatMap((version) => version ?? []),
+    versions: [current, previous].flatMap((version) => version ?? []),
   }),
-  TaskTemplate: { ContainerSpec: { Image: now?.image } },
+  TaskTemplate: { ContainerSpec: { Image: current?.image } },
   Mode: { Replicated: { Replicas: 1 } },
 }
 
 async function switchBack(hasImage: boolean): Promise<unknown> {
-  const own = await fakeEngine(({ path, method }) => {
+  const server = await fakeEngine(({ path, method }) => {
     if (path.startsWith('/images/')) return hasImage ? { body: {} } : undefined
     return method === 'GET' ? { body: { ID: 's1', Version: { Index: 1 }, Spec: spec } } : { body: {} }
   })
-  fake = own
-  const node = nodeOf('node1', { labels: { [versionLabels('shop', before?.commit ?? '')]: '1' } })
+  fake = server
+  const node = nodeOf('node1', { labels: { [versionLabelKey('shop', previous?.commit ?? '')]: '1' } })
   const commits = {
     app: 'shop',
-    newest: now?.commit.padEnd(40, '0') ?? '',
+    newest: current?.commit.padEnd(40, '0') ?? '',
     recent: [],
     readAt: at,
     problem: null,
   }
   const tools = toolsWith({
     logins: async () => null,
-    appBook: { addBuild: () => {}, builds: () => [], forget: () => {}, commits: () => [commits] },
-    picture: async () => ({ ...emptyClusterState({ state: 'idle' }), nodes: new Map([[node.id, node]]) }),
-    nodeHost: async () => fakeHost({ engine: own.engine }),
+    appStore: { addBuild: () => {}, builds: () => [], forget: () => {}, commits: () => [commits] },
+    clusterState: async () => ({ ...emptyClusterState({ state: 'idle' }), nodes: new Map([[node.id, node]]) }),
+    nodeHost: async () => fakeHost({ engine: server.engine }),
   })
-  const wish = { kind: 'app.switch', app: 'shop', image: before?.image ?? '' } as const
-  await switchApp(own.engine, wish, tools, new AbortController().signal)
-  return own.requests.at(-1)?.body
+  const action = { kind: 'app.switch', app: 'shop', image: previous?.image ?? '' } as const
+  await switchApp(server.engine, action, tools, new AbortController().signal)
+  return server.requests.at(-1)?.body
 }
 
 it('runs the version on the nodes that have its image, and makes auto-deploy skip the latest commit', async () => {
   expect(await switchBack(true)).toMatchObject({
-    Labels: { 'swarmdeck.app': expect.stringContaining(`"skipped":"${now?.commit}`) },
+    Labels: { 'swarmdeck.app': expect.stringContaining(`"skipped":"${current?.commit}`) },
     TaskTemplate: {
-      ContainerSpec: { Image: before?.image },
-      Placement: { Constraints: [`node.labels.swarmdeck.app.shop.${before?.commit}==1`] },
+      ContainerSpec: { Image: previous?.image },
+      Placement: { Constraints: [`node.labels.swarmdeck.app.shop.${previous?.commit}==1`] },
     },
   })
 })

@@ -2,21 +2,21 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeService } from '../services/index.ts'
-import { replacing, switched, versionLabels } from './appSpec.ts'
-import { besideIn, builtVersion, twoRun } from './beside.ts'
-import { shippedName } from './shipImage.ts'
-import { autoDeployWaits, newestBeside, withSkipped } from './skipNewest.ts'
+import { describeUpdateOrder, withVersion, versionLabelKey } from './appSpec.ts'
+import { hasCanary, findBuiltVersion, canaryConflictError } from './beside.ts'
+import { localImageName } from './shipImage.ts'
+import { describeSkippedCommit, findCommitToSkip, withSkipped } from './skipNewest.ts'
 import type { AppTools } from './tools.ts'
 
 /** Keeps rollbacks fast. A labeled node that does not respond in time is assumed to have the image. */
-const patienceMs = 4000
+const IMAGE_CHECK_TIMEOUT_MS = 4000
 
 /** Throws `input.invalid` at `image` for an unknown version, or `image.unresolved` if no node has its image. */
 export async function switchApp(
@@ -24,16 +24,16 @@ export async function switchApp(
   action: ActionOf<'app.switch'>,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { app, image } = action
-  const { spec, id, version } = await builtVersion(engine, app, image, signal)
-  const state = await tools.picture(signal)
-  if (besideIn(state, app)) throw twoRun(app)
-  const labelled = [...state.nodes.values()].filter(
+  const { spec, id, version } = await findBuiltVersion(engine, app, image, signal)
+  const state = await tools.clusterState(signal)
+  if (hasCanary(state, app)) throw canaryConflictError(app)
+  const labeledNodes = [...state.nodes.values()].filter(
     ({ state: condition, labels }) =>
-      condition === 'ready' && labels[versionLabels(app, version.commit)] !== undefined,
+      condition === 'ready' && labels[versionLabelKey(app, version.commit)] !== undefined,
   )
-  if (image.startsWith(shippedName(app)) && !(await isOnAny(labelled, image, tools, signal)))
+  if (image.startsWith(localImageName(app)) && !(await isImageOnAnyNode(labeledNodes, image, tools, signal)))
     throw new AppError(
       'image.unresolved',
       `The image for ${version.commit.slice(0, 7)} is no longer on any node.`,
@@ -42,10 +42,10 @@ export async function switchApp(
         details: { commit: version.commit },
       },
     )
-  const was = spec.TaskTemplate.ContainerSpec?.Image ?? ''
+  const previousImage = spec.TaskTemplate.ContainerSpec?.Image ?? ''
   const change = {
     apply: (service: { readonly Spec: typeof spec }) =>
-      withSkipped(switched(service.Spec, app, version), newestBeside(tools, app, version.commit)),
+      withSkipped(withVersion(service.Spec, app, version), findCommitToSkip(tools, app, version.commit)),
     registryAuth: (await tools.logins(image)) ?? undefined,
   }
   const { warnings } = await changeService(engine, id, change, signal)
@@ -53,7 +53,7 @@ export async function switchApp(
     target: { kind: 'service', id, name: app },
     follow: { kind: 'serviceConverges', serviceId: id, rollback: false },
     warnings,
-    undo: { kind: 'app.switch', app, image: was },
+    undo: { kind: 'app.switch', app, image: previousImage },
     action,
   }
 }
@@ -65,8 +65,8 @@ export async function previewSwitch(
   tools: AppTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { record, version, spec } = await builtVersion(engine, app, image, signal)
-  if (besideIn(await tools.picture(signal), app)) throw twoRun(app)
+  const { record, version, spec } = await findBuiltVersion(engine, app, image, signal)
+  if (hasCanary(await tools.clusterState(signal), app)) throw canaryConflictError(app)
   return {
     title: `Switch ${app} to another version?`,
     intro: '',
@@ -74,9 +74,9 @@ export async function previewSwitch(
       consequence(
         'busy',
         `${app} runs ${version.commit.slice(0, 7)} within seconds.`,
-        `The image is already built. ${replacing(spec)}`,
+        `The image is already built. ${describeUpdateOrder(spec)}`,
       ),
-      ...autoDeployWaits(record.autoDeploy, newestBeside(tools, app, version.commit)),
+      ...describeSkippedCommit(record.autoDeploy, findCommitToSkip(tools, app, version.commit)),
     ],
     confirm: `Switch ${app}`,
     destructive: false,
@@ -85,18 +85,18 @@ export async function previewSwitch(
   }
 }
 
-async function isOnAny(
+async function isImageOnAnyNode(
   nodes: readonly SwarmNode[],
   image: string,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(IMAGE_CHECK_TIMEOUT_MS)])
   const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
   const found = await Promise.all(
     nodes.map(async ({ id }) => {
       try {
-        await engineRequest(await (await tools.nodeHost(id, limit)).engine(limit), request, limit)
+        await engineRequest(await (await tools.nodeHost(id, deadline)).engine(deadline), request, deadline)
         return true
       } catch (error) {
         signal.throwIfAborted()

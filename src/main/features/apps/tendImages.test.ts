@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { tendImages } from './tendImages.ts'
-import { inTurns } from './tendVersions.ts'
+import { syncImages } from './tendImages.ts'
+import { forEachPeriodically } from './tendVersions.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -13,7 +13,7 @@ it('keeps running periodically after an error', async () => {
     })
   const work = vi.fn(async () => {}).mockRejectedValueOnce(new Error('node1 does not answer.'))
   const log = vi.fn()
-  const stop = inTurns({ every: 1000, all, isOurs: () => true, log }, work)
+  const stop = forEachPeriodically({ intervalMs: 1000, all, holdsLease: () => true, log }, work)
   await vi.advanceTimersByTimeAsync(3000)
   stop()
   expect(work).toHaveBeenCalledTimes(2)
@@ -21,15 +21,15 @@ it('keeps running periodically after an error', async () => {
 })
 
 it('copies no images on a read-only connection', async () => {
-  const refuse = () => Promise.reject(new Error('It was asked for.'))
+  const reject = () => Promise.reject(new Error('It was asked for.'))
   const tools = {
-    picture: refuse,
-    nodeHost: refuse,
-    imageRegistry: refuse,
+    picture: reject,
+    nodeHost: reject,
+    imageRegistry: reject,
     unreached: () => new Set<string>(),
   }
-  const place = { tools, engine: refuse }
+  const deps = { tools, engine: reject }
   const { signal } = new AbortController()
-  await expect(tendImages({ ...place, readOnly: false }, () => {}, signal)).rejects.toThrow('asked for')
-  await tendImages({ ...place, readOnly: true }, () => {}, signal)
+  await expect(syncImages({ ...deps, readOnly: false }, () => {}, signal)).rejects.toThrow('asked for')
+  await syncImages({ ...deps, readOnly: true }, () => {}, signal)
 })

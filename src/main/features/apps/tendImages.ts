@@ -4,90 +4,90 @@ import { z } from 'zod'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { each } from '../../core/jobs/several.ts'
-import { versionLabels } from './appSpec.ts'
-import { copyImage, shippedName } from './shipImage.ts'
+import { forEachConcurrent } from '../../core/jobs/several.ts'
+import { versionLabelKey } from './appSpec.ts'
+import { copyImage, localImageName } from './shipImage.ts'
 
-const atOnce = 4
-const lookingMs = 15_000
-const copyingMs = 30 * 60_000
+const CONCURRENCY = 4
+const LIST_TIMEOUT_MS = 15_000
+const COPY_TIMEOUT_MS = 30 * 60_000
 
-export interface ImagePlace {
-  readonly tools: Pick<ActionTools, 'picture' | 'nodeHost' | 'imageRegistry' | 'unreached'>
+export interface SyncImagesDeps {
+  readonly tools: Pick<ActionTools, 'clusterState' | 'nodeHost' | 'imageRegistry' | 'unreachableNodes'>
   readonly readOnly: boolean
   /** Returns a manager's engine. */
   readonly engine: (signal: AbortSignal) => Promise<Engine>
 }
 
-export async function tendImages(
-  { readOnly, tools, engine }: ImagePlace,
+export async function syncImages(
+  { readOnly, tools, engine }: SyncImagesDeps,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
   if (readOnly) return
-  const { services, nodes } = await tools.picture(signal)
+  const { services, nodes } = await tools.clusterState(signal)
   const wanted = appsOf(services.values(), nodes.values()).flatMap(({ name, current, versions, next }) =>
     [versions.find(({ image }) => image === current), next?.version].flatMap((version) =>
-      version?.image.startsWith(shippedName(name)) === true
-        ? [{ app: name, image: version.image, label: versionLabels(name, version.commit) }]
+      version?.image.startsWith(localImageName(name)) === true
+        ? [{ app: name, image: version.image, label: versionLabelKey(name, version.commit) }]
         : [],
     ),
   )
   if (wanted.length === 0) return
-  const unreached = tools.unreached()
-  const held = new Map<SwarmNode, ReadonlySet<string>>()
-  await each(
+  const unreached = tools.unreachableNodes()
+  const digestsByNode = new Map<SwarmNode, ReadonlySet<string>>()
+  await forEachConcurrent(
     [...nodes.values()].filter(({ id, state }) => state === 'ready' && !unreached.has(id)),
-    atOnce,
+    CONCURRENCY,
     async (node) => {
-      const digests = await digestsOn(node, tools, signal).catch(() => null)
+      const digests = await listDigests(node, tools, signal).catch(() => null)
       signal.throwIfAborted()
-      if (digests !== null) held.set(node, digests)
+      if (digests !== null) digestsByNode.set(node, digests)
     },
   )
   for (const { app, image, label } of wanted) {
-    const having = [...held].filter(([, digests]) => digests.has(image)).map(([node]) => node)
+    const nodesWithImage = [...digestsByNode].filter(([, digests]) => digests.has(image)).map(([node]) => node)
     // An image runs only on the platform it was built for, so the deploy may have skipped some nodes on purpose.
-    const [from] = having
-    const isFit = (node: SwarmNode): boolean =>
+    const [from] = nodesWithImage
+    const isCompatible = (node: SwarmNode): boolean =>
       from === undefined
         ? node.labels[label] !== undefined
         : node.os === from.os && node.architecture === from.architecture
-    const lacking = [...held.keys()].filter(
-      (node) => !having.includes(node) && node.availability === 'active' && isFit(node),
+    const nodesWithoutImage = [...digestsByNode.keys()].filter(
+      (node) => !nodesWithImage.includes(node) && node.availability === 'active' && isCompatible(node),
     )
-    if (lacking.length === 0) continue
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(copyingMs)])
+    if (nodesWithoutImage.length === 0) continue
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(COPY_TIMEOUT_MS)])
     const { missing } = await copyImage(
-      { image, from: from ?? null, nodes: lacking, label },
+      { image, from: from ?? null, nodes: nodesWithoutImage, label },
       tools,
       engine,
-      limit,
+      deadline,
     )
-    const names = listed(lacking.map(({ hostname }) => hostname))
+    const names = formatList(nodesWithoutImage.map(({ hostname }) => hostname))
     log(missing.length === 0 ? 'info' : 'warn', 'Nodes were missing an app image', {
       app,
       nodes: names,
-      missing: listed(missing),
+      missing: formatList(missing),
     })
   }
 }
 
 const images = z.array(z.looseObject({ RepoDigests: z.array(z.string()).nullish() }))
 
-async function digestsOn(
+async function listDigests(
   { id }: SwarmNode,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(lookingMs)])
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LIST_TIMEOUT_MS)])
   const request = { method: 'GET', path: '/images/json', about: 'the images' } as const
   const found = images.parse(
-    await engineRequest(await (await nodeHost(id, limit)).engine(limit), request, limit),
+    await engineRequest(await (await nodeHost(id, deadline)).engine(deadline), request, deadline),
   )
   return new Set(found.flatMap(({ RepoDigests: digests }) => digests ?? []))
 }

@@ -1,5 +1,5 @@
 import type { AppSource, RepositoryCommit } from '../../../shared/model/app.ts'
-import type { AppBook } from '../../core/store/appBook.ts'
+import type { AppStore } from '../../core/store/appBook.ts'
 import type { BuildContext, ImageTools } from '../images/index.ts'
 import type { StackActionTools } from '../stacks/index.ts'
 import type { buildVersion } from './buildVersion.ts'
@@ -7,7 +7,7 @@ import type { BuildSecrets } from './buildSecrets.ts'
 import type { Repositories } from './previews/repositories.ts'
 
 export interface AppTools extends ImageTools, StackActionTools {
-  readonly appBook: Pick<AppBook, 'addBuild' | 'builds' | 'commits' | 'forget'>
+  readonly appStore: Pick<AppStore, 'addBuild' | 'builds' | 'commits' | 'forget'>
   readonly buildSecrets: BuildSecrets
   /** Builds the image of a commit and delivers it to the nodes. */
   readonly buildVersion: typeof buildVersion
@@ -18,7 +18,7 @@ export interface AppTools extends ImageTools, StackActionTools {
   ): Promise<Pick<RepositoryCommit, 'commit' | 'subject'>>
   readonly repositories: Repositories
   /** Caches a build context and returns the ID to pass to `context`. */
-  keepContext(context: BuildContext): string
+  cacheContext(context: BuildContext): string
   /** Whether an operation on a service of this name is running in this process. */
   isChanging(name: string): boolean
 }

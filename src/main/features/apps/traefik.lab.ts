@@ -21,9 +21,9 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { proxyDraft } from '../../../shared/apps/proxyService.ts'
 import { addressOfNode, hasLab, labInput, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
-import { triedLabels } from '../../../testing/apps/triedLabels.ts'
+import { verifiedTraefikLabels } from '../../../testing/apps/triedLabels.ts'
 
 const traefik = process.env['TRAEFIK_PATH'] ?? ''
 /** Pebble is Let's Encrypt's test certificate authority. */
@@ -54,72 +54,72 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
   })
   const visit = (domain: string) =>
     lab.app.handlers.apps.ask({ connectionId: lab.connectionId, app: 'shop', domain }, lab.context)
-  const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 90_000, interval: 1000 })
-  const showsPage = (port: 80 | 443, page: string) =>
-    vi.waitFor(async () => expect(await ask(port, shop)).toMatchObject({ status: 200, text: page }), {
+  const waitFor = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 90_000, interval: 1000 })
+  const expectPage = (port: 80 | 443, page: string) =>
+    vi.waitFor(async () => expect(await getPage(port, shop)).toMatchObject({ status: 200, text: page }), {
       timeout: 60_000,
       interval: 1000,
     })
 
   it('responds at its domain', async () => {
-    const started = await lab.ended(settings)
-    expect(started.state, told(started)).toBe('converged')
+    const started = await lab.runToEnd(settings)
+    expect(started.state, formatOperation(started)).toBe('converged')
     write('first')
     await deploy({ port: 80, domain: shop })
-    await showsPage(443, 'first')
+    await expectPage(443, 'first')
     const labels = JSON.parse(dockerOn(1, 'service', 'inspect', '-f', '{{json .Spec.Labels}}', 'shop'))
-    expect(labels).toMatchObject(triedLabels)
-    expect(await ask(443, 'other.example.com')).toMatchObject({ status: 404 })
-    expect(await ask(80, shop)).toMatchObject({ status: 301, location: `https://${shop}/page.txt` })
+    expect(labels).toMatchObject(verifiedTraefikLabels)
+    expect(await getPage(443, 'other.example.com')).toMatchObject({ status: 404 })
+    expect(await getPage(80, shop)).toMatchObject({ status: 301, location: `https://${shop}/page.txt` })
 
-    const changed = await lab.ended({ ...settings, redirect: false })
-    expect(changed.state, told(changed)).toBe('converged')
-    await showsPage(80, 'first')
+    const changed = await lab.runToEnd({ ...settings, redirect: false })
+    expect(changed.state, formatOperation(changed)).toBe('converged')
+    await expectPage(80, 'first')
   })
 
   it('serves a preview on a subdomain, behind the same password', { timeout: 600_000 }, async () => {
-    const succeeds = async (input: ActionInput): Promise<void> => {
-      const done = await lab.ended(input, 300_000)
-      expect(done.state, told(done)).toBe('converged')
+    const expectSuccess = async (input: ActionInput): Promise<void> => {
+      const done = await lab.runToEnd(input, 300_000)
+      expect(done.state, formatOperation(done)).toBe('converged')
     }
-    const answers = (answer: object) =>
-      soon(async () => expect(await ask(443, `search.${shop}`)).toMatchObject(answer))
+    const expectResponse = (response: object) =>
+      waitFor(async () => expect(await getPage(443, `search.${shop}`)).toMatchObject(response))
     const preview = { kind: 'app.preview', app: 'shop', branch: 'search' } as const
     git('checkout', '-qb', 'search')
     write('search')
     git('checkout', '-q', 'main')
-    await succeeds({
+    await expectSuccess({
       kind: 'app.settings',
       app: 'shop',
       address: { domains: [shop], user: 'ada', password: 'sesame' },
     })
-    await succeeds(preview)
-    await answers({ status: 401 })
-    await succeeds({ kind: 'app.settings', app: 'shop', address: { domains: [shop] } })
-    await succeeds(preview)
-    await answers({ status: 200, text: 'search' })
-    await showsPage(443, 'first')
-    await succeeds({ kind: 'app.remove', app: 'shop-preview-search' })
-    await answers({ status: 404 })
+    await expectSuccess(preview)
+    await expectResponse({ status: 401 })
+    await expectSuccess({ kind: 'app.settings', app: 'shop', address: { domains: [shop] } })
+    await expectSuccess(preview)
+    await expectResponse({ status: 200, text: 'search' })
+    await expectPage(443, 'first')
+    await expectSuccess({ kind: 'app.remove', app: 'shop-preview-search' })
+    await expectResponse({ status: 404 })
   })
 
   it.skipIf(pebble === '')('gets a staging certificate, then a production certificate', async () => {
-    await soon(async () =>
+    await waitFor(async () =>
       expect(await visit(shop)).toMatchObject({
         text: 'Staging certificate',
         certificate: { issuer: expect.stringMatching('Pebble'), staging: true },
       }),
     )
-    const changed = await lab.ended({ ...settings, redirect: false, staging: false })
-    expect(changed.state, told(changed)).toBe('converged')
-    await soon(async () => expect((await visit(shop)).certificate).toMatchObject({ staging: false }))
+    const changed = await lab.runToEnd({ ...settings, redirect: false, staging: false })
+    expect(changed.state, formatOperation(changed)).toBe('converged')
+    await waitFor(async () => expect((await visit(shop)).certificate).toMatchObject({ staging: false }))
 
     // The certificate authority on node2 cannot resolve this name.
     const nowhere = 'nowhere.example.com'
     const address = { domains: [shop, nowhere] }
-    const added = await lab.ended({ kind: 'app.settings', app: 'shop', address })
-    expect(added.state, told(added)).toBe('converged')
-    await soon(async () =>
+    const added = await lab.runToEnd({ kind: 'app.settings', app: 'shop', address })
+    expect(added.state, formatOperation(added)).toBe('converged')
+    await waitFor(async () =>
       expect(await visit(nowhere)).toMatchObject({
         text: 'No certificate yet',
         hint: expect.stringMatching(/^Let’s Encrypt: .*nowhere/),
@@ -127,9 +127,9 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     )
     // The DNS record is added after the app is deployed.
     labInput(`${addressOfNode(1)} ${nowhere}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
-    const asked = await lab.ended({ kind: 'app.settings', app: 'shop', asksCertificates: true })
-    expect(asked).toMatchObject({ state: 'converged', detail: 'No task restarts' })
-    await soon(async () => expect((await visit(nowhere)).certificate).toMatchObject({ staging: false }))
+    const retried = await lab.runToEnd({ kind: 'app.settings', app: 'shop', asksCertificates: true })
+    expect(retried).toMatchObject({ state: 'converged', detail: 'No task restarts' })
+    await waitFor(async () => expect((await visit(nowhere)).certificate).toMatchObject({ staging: false }))
   })
 
   it('drops no requests while tasks start and stop', { timeout: 600_000 }, async () => {
@@ -139,14 +139,14 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     commit('abrupt', { 'page.txt': 'abrupt', Dockerfile })
     await deploy({ port: 80, replicas: 3 })
     const abrupt = JSON.parse(dockerOn(1, 'service', 'inspect', '-f', '{{json .Spec}}', 'shop'))
-    await showsPage(80, 'abrupt')
-    const asking = askAllTheWhile()
+    await expectPage(80, 'abrupt')
+    const traffic = startTraffic()
     const settled = async (input: ActionInput): Promise<void> => {
-      const done = await lab.ended(input)
-      expect(done.state, told(done)).toBe('converged')
+      const done = await lab.runToEnd(input)
+      expect(done.state, formatOperation(done)).toBe('converged')
       // The last tasks are still stopping.
       await pause(8000)
-      expect(asking.failed, input.kind).toEqual([])
+      expect(traffic.failed, input.kind).toEqual([])
     }
     commit('newer', { 'page.txt': 'newer' })
     await deploy({ port: 80 })
@@ -156,7 +156,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     await settled({ kind: 'node.availability', node: 'node2', availability: 'drain' })
     await settled({ kind: 'node.availability', node: 'node2', availability: 'active' })
     await settled({ kind: 'service.restart', service: 'shop' })
-    expect(await asking.stop()).toBeGreaterThan(500)
+    expect(await traffic.stop()).toBeGreaterThan(500)
   })
 
   it('splits traffic between two versions without dropping requests', async () => {
@@ -165,23 +165,23 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
     const Dockerfile = `FROM registry.lab:5000/web:1.0\nCOPY page.txt /www/page.txt\nEXPOSE 8080\n${serve}\n`
     commit('second', { 'page.txt': 'second', Dockerfile })
     await deploy({ port: 8080, blueGreen: true })
-    const { heard, failed, stop } = askAllTheWhile()
-    const hears = (...pages: string[]) =>
+    const { heard: seenPages, failed, stop } = startTraffic()
+    const expectPages = (...pages: string[]) =>
       vi.waitFor(
         async () => {
-          heard.clear()
+          seenPages.clear()
           await pause(1000)
-          expect([...heard].toSorted()).toEqual(pages)
+          expect([...seenPages].toSorted()).toEqual(pages)
         },
         { timeout: 60_000 },
       )
-    await hears('abrupt')
-    await lab.ended({ kind: 'app.share', app: 'shop', percent: 50 })
-    await hears('abrupt', 'second')
-    await lab.ended({ kind: 'app.share', app: 'shop', percent: 100 })
-    await hears('second')
-    const settled = await lab.ended({ kind: 'app.settle', app: 'shop', keep: 'next' })
-    expect(settled.state, told(settled)).toBe('converged')
+    await expectPages('abrupt')
+    await lab.runToEnd({ kind: 'app.share', app: 'shop', percent: 50 })
+    await expectPages('abrupt', 'second')
+    await lab.runToEnd({ kind: 'app.share', app: 'shop', percent: 100 })
+    await expectPages('second')
+    const settled = await lab.runToEnd({ kind: 'app.settle', app: 'shop', keep: 'next' })
+    expect(settled.state, formatOperation(settled)).toBe('converged')
     await stop()
     expect(failed).toEqual([])
   })
@@ -189,7 +189,7 @@ describe.skipIf(!hasLab || traefik === '')('an app behind Traefik, on the lab', 
   it('reports the port that the app actually listens on', async () => {
     const label = 'traefik.http.services.shop.loadbalancer.server.port=9090'
     dockerOn(1, 'service', 'update', '-d', '--label-add', label, 'shop')
-    await soon(async () =>
+    await waitFor(async () =>
       expect(await visit(shop)).toMatchObject({
         text: 'shop is not responding on port 9090',
         hint: expect.stringMatching('It listens on port 8080.'),
@@ -220,15 +220,15 @@ entryPoints: { plain: { address: ":80" } }`
     labInput(edgeFile, 'exec', 'node1', 'docker', 'config', 'create', 'edge', '-')
     const image = proxyDraft({ node: 'node1', email: '', staging: true, redirect: true, domain: '' }).image
     const socket = 'type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock'
-    const place = ['--network', 'traefik', '--constraint', 'node.hostname==node1', '--mount', socket]
+    const placement = ['--network', 'traefik', '--constraint', 'node.hostname==node1', '--mount', socket]
     const port = ['--publish', 'mode=host,published=80,target=80']
-    const how = ['--no-resolve-image', '--entrypoint', '/traefik', ...place, ...port, ...options]
-    dockerOn(1, 'service', 'create', '--name', 'edge', ...how, image)
+    const flags = ['--no-resolve-image', '--entrypoint', '/traefik', ...placement, ...port, ...options]
+    dockerOn(1, 'service', 'create', '--name', 'edge', ...flags, image)
     const address = { domains: [shop] }
     await vi.waitFor(() => lab.preview({ kind: 'app.settings', app: 'shop', address }), { timeout: 60_000 })
-    const led = await lab.ended({ kind: 'app.settings', app: 'shop', address })
-    expect(led.state, told(led)).toBe('converged')
-    await vi.waitFor(async () => expect(await ask(80, shop)).toMatchObject({ status: 200 }), {
+    const routed = await lab.runToEnd({ kind: 'app.settings', app: 'shop', address })
+    expect(routed.state, formatOperation(routed)).toBe('converged')
+    await vi.waitFor(async () => expect(await getPage(80, shop)).toMatchObject({ status: 200 }), {
       timeout: 60_000,
       interval: 1000,
     })
@@ -236,31 +236,31 @@ entryPoints: { plain: { address: ":80" } }`
 })
 
 /** Starts four clients that request the page continuously. */
-function askAllTheWhile() {
-  const heard = new Set<string>()
+function startTraffic() {
+  const seenPages = new Set<string>()
   const failed: unknown[] = []
-  const enough = new AbortController()
+  const controller = new AbortController()
   let count = 0
   const visitor = async (): Promise<void> => {
-    while (!enough.signal.aborted) {
+    while (!controller.signal.aborted) {
       count += 1
-      const began = Date.now()
-      const { status, text: page } = await ask(80, shop).catch((error: unknown) => ({
+      const startedAt = Date.now()
+      const { status, text: page } = await getPage(80, shop).catch((error: unknown) => ({
         status: String(error),
         text: '',
       }))
-      const seconds = (Date.now() - began) / 1000
+      const seconds = (Date.now() - startedAt) / 1000
       if (status !== 200 || seconds > 10) failed.push({ status, seconds, at: new Date().toISOString() })
-      else heard.add(page)
+      else seenPages.add(page)
     }
   }
   const visitors = Array.from({ length: 4 }, visitor)
   return {
-    heard,
+    heard: seenPages,
     failed,
     /** @returns the number of requests sent */
     stop: async (): Promise<number> => {
-      enough.abort()
+      controller.abort()
       await Promise.all(visitors)
       return count
     },
@@ -278,15 +278,15 @@ interface Authorities {
 /** Starts two certificate authorities on node2, which resolves the shop's domain through /etc/hosts. */
 function startAuthorities(program: string): Authorities {
   const address = addressOfNode(2)
-  const on = (...words: string[]): string => labScript('exec', 'node2', ...words)
+  const onNode2 = (...args: string[]): string => labScript('exec', 'node2', ...args)
   // A long-lived lab may still have Pebble processes from an earlier run.
-  on('sh', '-c', 'kill $(cat /pebble-*.pid 2>/dev/null) 2>/dev/null; rm -f /pebble')
+  onNode2('sh', '-c', 'kill $(cat /pebble-*.pid 2>/dev/null) 2>/dev/null; rm -f /pebble')
   labInput(readFileSync(program), 'exec', 'node2', 'sh', '-c', 'cat >/pebble')
   labInput(`${addressOfNode(1)} ${shop}\n`, 'exec', 'node2', 'tee', '-a', '/etc/hosts')
-  on('chmod', '+x', '/pebble')
+  onNode2('chmod', '+x', '/pebble')
   const names = `-subj /CN=pebble -addext subjectAltName=IP:${address}`
   const files = '-keyout /pebble.key -out /pebble.pem'
-  on('sh', '-c', `openssl req -x509 -nodes -newkey rsa:2048 -days 2 ${names} ${files}`)
+  onNode2('sh', '-c', `openssl req -x509 -nodes -newkey rsa:2048 -days 2 ${names} ${files}`)
   const [staging = '', trusted = ''] = [14_000, 14_100].map((port) => {
     const pebble = {
       listenAddress: `0.0.0.0:${port}`,
@@ -297,14 +297,14 @@ function startAuthorities(program: string): Authorities {
       tlsPort: 443,
     }
     labInput(JSON.stringify({ pebble }), 'exec', 'node2', 'tee', `/pebble-${port}.json`)
-    on(
+    onNode2(
       'sh',
       '-c',
       `PEBBLE_VA_NOSLEEP=1 /pebble -config /pebble-${port}.json >/pebble-${port}.log 2>&1 & echo $! >/pebble-${port}.pid`,
     )
     return `https://${address}:${port}/dir`
   })
-  return { staging, trusted, certificate: on('cat', '/pebble.pem') }
+  return { staging, trusted, certificate: onNode2('cat', '/pebble.pem') }
 }
 
 /** Builds the image that would normally be pulled. Without authorities, ACME requests go to a closed port. */
@@ -348,7 +348,7 @@ exec /traefik "$@" ${resolver}.caServer=$server
 }
 
 /** Sends a GET request for `host` to node1: HTTP on port 80, HTTPS on port 443. */
-async function ask(port: 80 | 443, host: string) {
+async function getPage(port: 80 | 443, host: string) {
   const { get } = port === 443 ? https : http
   const request = get({
     host: addressOfNode(1),
@@ -359,8 +359,8 @@ async function ask(port: 80 | 443, host: string) {
     rejectUnauthorized: false,
     agent: false,
   })
-  const answer = await new Promise<IncomingMessage>((done, fail) => {
+  const response = await new Promise<IncomingMessage>((done, fail) => {
     request.on('response', done).on('error', fail)
   })
-  return { status: answer.statusCode, location: answer.headers.location, text: await text(answer) }
+  return { status: response.statusCode, location: response.headers.location, text: await text(response) }
 }

@@ -1,27 +1,27 @@
 // Applies a newly built version to an app's record and service spec.
-import { recordIn, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
-import { argsIn } from '../../../shared/apps/dockerfileParts.ts'
-import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { readAppRecord, withVersion, type AppRecord } from '../../../shared/apps/appRecord.ts'
+import { findBuildArgs } from '../../../shared/apps/dockerfileParts.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AppVersion } from '../../../shared/model/app.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { swarmRegistry } from '../../../shared/apps/swarmRegistry.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { isPlacement, labelsOf, newSpec, updated, withHealthCheck } from './appSpec.ts'
+import { isVersionConstraint, labelsOf, createAppSpec, updateAppSpec, withHealthCheck } from './appSpec.ts'
 import type { BuiltVersion } from './buildVersion.ts'
 import type { DeployPlan } from './planDeploy.ts'
 
-export interface Deployed extends Pick<AppVersion, 'at' | 'by'> {
+export interface DeployInfo extends Pick<AppVersion, 'at' | 'by'> {
   readonly plan: DeployPlan
   /** The basic auth entry in `htpasswd` format. Empty if no password was entered. */
   readonly login: string
 }
 
 /** @param before the freshly read record, because settings may have changed during the build */
-export function recordWith(
+export function buildAppRecord(
   { image }: BuiltVersion,
-  { plan, at, by }: Deployed,
+  { plan, at, by }: DeployInfo,
   before: AppRecord | null,
 ): AppRecord {
   const { action, builder, registry, target } = plan
@@ -43,7 +43,7 @@ export function recordWith(
     healthCheck: action.healthCheck ?? before?.healthCheck,
     buildSecrets: buildSecrets === undefined ? (before?.buildSecrets ?? []) : Object.keys(buildSecrets),
     target: target || undefined,
-    buildVariables: argsIn(action.dockerfile),
+    buildVariables: findBuildArgs(action.dockerfile),
     pinnedTo: before?.pinnedTo ?? '',
     ...(action.keepsDockerfile ? { dockerfile: action.dockerfile } : {}),
   }
@@ -53,38 +53,38 @@ export function recordWith(
  * Throws `engine.conflict` if no eligible node has the image, because the tasks would stay pending forever.
  * @param current null for a new app
  */
-export function specWith(built: BuiltVersion, deployed: Deployed, present: RawSpec | null): RawSpec {
+export function buildVersionSpec(built: BuiltVersion, deployed: DeployInfo, current: RawSpec | null): RawSpec {
   const { plan, login } = deployed
-  const { action, around, builder, others, registry } = plan
+  const { action, resources, builder, otherNodes, registry } = plan
   const settings = { ...action, login, labels: plan.labels }
-  const record = recordWith(built, deployed, present === null ? null : recordIn(labelsOf(present)))
+  const record = buildAppRecord(built, deployed, current === null ? null : readAppRecord(labelsOf(current)))
   const spec =
-    present === null ? newSpec(settings, record, around) : updated(present, settings, record, around)
-  if (built.shipped !== null) refuseNowhere(spec, action.app, built.shipped, [builder.node, ...others])
-  const placed = registry === '' ? spec : onPlatform(spec, builder.node)
-  return withHealthCheck(placed, record, built.means, around.pace)
+    current === null ? createAppSpec(settings, record, resources) : updateAppSpec(current, settings, record, resources)
+  if (built.shipped !== null) assertSchedulable(spec, action.app, built.shipped, [builder.node, ...otherNodes])
+  const placed = registry === '' ? spec : restrictToPlatform(spec, builder.node)
+  return withHealthCheck(placed, record, built.capabilities, resources.healthTiming)
 }
 
-function refuseNowhere(
+function assertSchedulable(
   spec: RawSpec,
   app: string,
-  { on, missing }: NonNullable<BuiltVersion['shipped']>,
+  { nodeIds, missing }: NonNullable<BuiltVersion['shipped']>,
   nodes: readonly SwarmNode[],
 ): void {
   const constraints = (spec.TaskTemplate.Placement?.Constraints ?? []).filter(
-    (each) => !isPlacement(app, each),
+    (each) => !isVersionConstraint(app, each),
   )
-  const having = nodes.filter(({ id }) => on.has(id))
-  if (fittingNodes(having, constraints).length > 0) return
+  const nodesWithImage = nodes.filter(({ id }) => nodeIds.has(id))
+  if (eligibleNodes(nodesWithImage, constraints).length > 0) return
   throw new AppError('engine.conflict', `No node that may run ${app} has the image.`, {
     hint:
       missing.length === 0
-        ? `Its placement constraints are ${listed(constraints)}.`
-        : `Skipped nodes: ${listed(missing)}. Fix the problem, then deploy again.`,
+        ? `Its placement constraints are ${formatList(constraints)}.`
+        : `Skipped nodes: ${formatList(missing)}. Fix the problem, then deploy again.`,
   })
 }
 
-const onPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
+const restrictToPlatform = (spec: RawSpec, { architecture, os }: SwarmNode): RawSpec => ({
   ...spec,
   TaskTemplate: {
     ...spec.TaskTemplate,

@@ -1,15 +1,15 @@
 // Polls for new commits of apps and Git-backed stacks, and deploys apps that have auto-deploy on. A webhook
 // triggers an immediate check. Runs only in the process that holds the lease.
-import { claimIn, newCommitOf } from '../../../shared/apps/appRecord.ts'
+import { readDeployClaim, newCommitOf } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { App, AppBuild, AppCommits, RepositoryCommit } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { Log } from '../../core/deps.ts'
-import type { AppBook } from '../../core/store/appBook.ts'
+import type { AppStore } from '../../core/store/appBook.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
-import { isCutOff } from './recordBuild.ts'
+import { shouldResumeDeploy } from './recordBuild.ts'
 
 export interface WatchedApp {
   readonly connectionId: string
@@ -36,11 +36,11 @@ export interface FollowedBranch {
   /** Omitted if unknown. */
   readonly repository?: FollowedRepository | undefined
   /** Checks for new commits and handles them. `isPushed` is true if a webhook reported a change. */
-  readonly look: (signal: AbortSignal, isPushed: boolean) => Promise<void>
+  readonly check: (signal: AbortSignal, isPushed: boolean) => Promise<void>
 }
 
-export interface CommitWatchParts {
-  readonly book: Pick<AppBook, 'commits' | 'setCommits' | 'builds'>
+export interface CommitWatchDeps {
+  readonly store: Pick<AppStore, 'commits' | 'setCommits' | 'builds'>
   /** The apps of all connected clusters. */
   readonly apps: () => readonly WatchedApp[]
   /** Returns the full hash of the branch's latest commit. */
@@ -55,93 +55,93 @@ export interface CommitWatchParts {
   readonly log: Log
 }
 
-const turnMs = 10_000
-const everyMs = { autoDeploy: 60_000, other: 10 * 60_000 }
+const POLL_INTERVAL_MS = 10_000
+const CHECK_INTERVAL_MS = { autoDeploy: 60_000, other: 10 * 60_000 }
 /** How long to wait before retrying a deploy that could not start, for example because a node was down. */
-const againMs = 30 * 60_000
+const RETRY_DELAY_MS = 30 * 60_000
 const MAX_CONCURRENT_CHECKS = 4
 
 export class CommitWatch {
-  readonly #parts: CommitWatchParts
-  readonly #askedAt = new Map<string, number>()
+  readonly #deps: CommitWatchDeps
+  readonly #checkedAt = new Map<string, number>()
   /** Commits whose deploy could not be started. */
-  readonly #refused = new Map<
+  readonly #rejected = new Map<
     string,
     { readonly commit: string; readonly at: number; readonly why: string }
   >()
-  readonly #ending = new AbortController()
+  readonly #abortController = new AbortController()
   /** The ids of the checks that are running or queued. */
   readonly #inProgress = new Set<string>()
   readonly #queue: Array<() => void> = []
   #webhookCount = 0
-  #isOurs = (): boolean => false
+  #holdsLease = (): boolean => false
 
-  constructor(parts: CommitWatchParts) {
-    this.#parts = parts
+  constructor(deps: CommitWatchDeps) {
+    this.#deps = deps
   }
 
   /** Returns a function that stops polling. */
-  start(isOurs: () => boolean): () => void {
-    this.#isOurs = isOurs
+  start(holdsLease: () => boolean): () => void {
+    this.#holdsLease = holdsLease
     const stop = startPeriodicJob({
-      intervalMs: turnMs,
-      log: this.#parts.log,
+      intervalMs: POLL_INTERVAL_MS,
+      log: this.#deps.log,
       failureMessage: 'Could not check for new commits',
       // Does not wait for the checks, so that a slow repository does not delay the others.
-      run: () => this.#turn(),
+      run: () => this.#startPoll(),
     })
     return () => {
       stop()
-      this.#ending.abort()
+      this.#abortController.abort()
     }
   }
 
   /** Checks now. A repository that is being checked is checked again afterward. */
-  hurry(): void {
+  checkNow(): void {
     this.#webhookCount++
-    this.#turn()
+    this.#startPoll()
   }
 
-  #turn(): void {
-    if (!this.#isOurs() || this.#ending.signal.aborted) return
-    this.takeTurn().catch((error: unknown) =>
-      this.#parts.log('error', 'Could not check for new commits', { error: String(error) }),
+  #startPoll(): void {
+    if (!this.#holdsLease() || this.#abortController.signal.aborted) return
+    this.poll().catch((error: unknown) =>
+      this.#deps.log('error', 'Could not check for new commits', { error: String(error) }),
     )
   }
 
   repositories(): FollowedRepository[] {
     return [
-      ...this.#parts
+      ...this.#deps
         .apps()
         .map(({ connectionId, app }) => ({ connectionId, url: app.source.url, follower: app.name })),
-      ...this.#parts.followed().flatMap(({ repository }) => repository ?? []),
+      ...this.#deps.followed().flatMap(({ repository }) => repository ?? []),
     ]
   }
 
   /** Checks every repository that is due. */
-  async takeTurn(now = Date.now()): Promise<void> {
-    const { apps, followed, pushedAt } = this.#parts
-    const askedAt = (key: string): number => this.#askedAt.get(key) ?? 0
+  async poll(now = Date.now()): Promise<void> {
+    const { apps, followed, pushedAt } = this.#deps
+    const checkedAt = (key: string): number => this.#checkedAt.get(key) ?? 0
     const due = apps().filter(({ connectionId, app }) => {
-      const every = app.autoDeploy ? everyMs.autoDeploy : everyMs.other
-      const at = askedAt(keyOf(connectionId, app))
-      return now - at >= every || pushedAt(connectionId, app.source.url) > at
+      const intervalMs = app.autoDeploy ? CHECK_INTERVAL_MS.autoDeploy : CHECK_INTERVAL_MS.other
+      const at = checkedAt(keyOf(connectionId, app))
+      return now - at >= intervalMs || pushedAt(connectionId, app.source.url) > at
     })
     const checks = due.map((watched) => {
       const key = keyOf(watched.connectionId, watched.app)
       return this.#runCheck(`app ${key}`, async () => {
-        const commits = await this.look(watched.connectionId, watched.app, this.#ending.signal)
-        this.#askedAt.set(key, now)
+        const commits = await this.check(watched.connectionId, watched.app, this.#abortController.signal)
+        this.#checkedAt.set(key, now)
         await this.#deployNew(watched, commits, now)
       })
     })
-    const branchChecks = followed().map(async ({ id, repository, look }) => {
+    const branchChecks = followed().map(async ({ id, repository, check: checkBranch }) => {
       const isPushed =
-        repository !== undefined && pushedAt(repository.connectionId, repository.url) > askedAt(id)
-      if (!isPushed && now - askedAt(id) < everyMs.autoDeploy) return
+        repository !== undefined && pushedAt(repository.connectionId, repository.url) > checkedAt(id)
+      if (!isPushed && now - checkedAt(id) < CHECK_INTERVAL_MS.autoDeploy) return
       await this.#runCheck(`branch ${id}`, () => {
-        this.#askedAt.set(id, now)
-        return look(this.#ending.signal, isPushed)
+        this.#checkedAt.set(id, now)
+        return checkBranch(this.#abortController.signal, isPushed)
       })
     })
     await Promise.all([...checks, ...branchChecks])
@@ -155,80 +155,80 @@ export class CommitWatch {
     if (this.#inProgress.size > MAX_CONCURRENT_CHECKS)
       await new Promise<void>((resolve) => void this.#queue.push(resolve))
     try {
-      this.#ending.signal.throwIfAborted()
+      this.#abortController.signal.throwIfAborted()
       await check()
     } catch (error) {
-      if (!this.#ending.signal.aborted)
-        this.#parts.log('error', 'A followed branch could not be checked', { id, error: String(error) })
+      if (!this.#abortController.signal.aborted)
+        this.#deps.log('error', 'A followed branch could not be checked', { id, error: String(error) })
     } finally {
       this.#inProgress.delete(id)
       this.#queue.shift()?.()
-      if (webhookCount !== this.#webhookCount) this.#turn()
+      if (webhookCount !== this.#webhookCount) this.#startPoll()
     }
   }
 
   /** Checks one repository now. A failure is returned in `problem` instead of thrown. */
-  async look(connectionId: string, app: App, signal: AbortSignal): Promise<AppCommits> {
-    const { book, newest, recent } = this.#parts
-    const known = book.commits(connectionId).find((each) => each.app === app.name)
+  async check(connectionId: string, app: App, signal: AbortSignal): Promise<AppCommits> {
+    const { store, newest, recent } = this.#deps
+    const known = store.commits(connectionId).find((each) => each.app === app.name)
     let next: AppCommits
     try {
       const readAt = new Date().toISOString()
       const commit = await newest(app, signal)
       const problem = this.#problemOf(connectionId, app, commit)
       // A commit that is about to be deployed automatically does not count as pending.
-      const waits = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
+      const isPending = newCommitOf(app, { newest: commit }) !== null && (!app.autoDeploy || problem !== null)
       const isListed = known?.recent[0]?.commit === commit
       // The list is optional, because the latest commit is already known.
-      const list = !waits ? [] : isListed ? known.recent : await recent(app, signal).catch(() => [])
+      const list = !isPending ? [] : isListed ? known.recent : await recent(app, signal).catch(() => [])
       next = { app: app.name, newest: commit, recent: list, readAt, problem }
     } catch (error) {
       signal.throwIfAborted()
       next = { app: app.name, newest: null, recent: [], readAt: null, ...known, problem: errorMessage(error) }
     }
-    book.setCommits(connectionId, next)
+    store.setCommits(connectionId, next)
     // After a manual check, deploy on the next poll instead of waiting for the full interval.
-    if (app.autoDeploy && newCommitOf(app, next) !== null) this.#askedAt.delete(keyOf(connectionId, app))
+    if (app.autoDeploy && newCommitOf(app, next) !== null) this.#checkedAt.delete(keyOf(connectionId, app))
     return next
   }
 
   /** Lists the branch's recent commits and updates the app's stored commit status. Throws `git.*`. */
   async list(connectionId: string, app: App, signal: AbortSignal): Promise<RepositoryCommit[]> {
     const readAt = new Date().toISOString()
-    const recent = await this.#parts.recent(app, signal)
+    const recent = await this.#deps.recent(app, signal)
     const newest = recent[0]?.commit ?? null
     const problem = newest === null ? null : this.#problemOf(connectionId, app, newest)
-    const waits = newCommitOf(app, { newest }) !== null
-    const known = { app: app.name, newest, recent: waits ? recent : [], readAt, problem }
-    this.#parts.book.setCommits(connectionId, known)
+    const isPending = newCommitOf(app, { newest }) !== null
+    const known = { app: app.name, newest, recent: isPending ? recent : [], readAt, problem }
+    this.#deps.store.setCommits(connectionId, known)
     return recent
   }
 
   /** Returns the reason that this commit's deploy could not start, or null. */
   #problemOf(connectionId: string, app: App, commit: string): string | null {
-    const refused = this.#refused.get(keyOf(connectionId, app))
+    const refused = this.#rejected.get(keyOf(connectionId, app))
     return refused?.commit === commit ? refused.why : null
   }
 
   async #deployNew(watched: WatchedApp, commits: AppCommits, now: number): Promise<void> {
     const { connectionId, app } = watched
     const key = keyOf(connectionId, app)
-    const commit = commitToDeploy(watched, commits, this.#parts.book.builds(connectionId, app.name))
+    const commit = commitToDeploy(watched, commits, this.#deps.store.builds(connectionId, app.name))
     if (commit === null) return
-    const refused = this.#refused.get(key)
+    const refused = this.#rejected.get(key)
     const isRefused = refused?.commit === commit
     // The last check failed, so the commit may be outdated.
     if (commits.problem !== null && !isRefused) return
-    if (isRefused && now - refused.at < againMs) return
+    if (isRefused && now - refused.at < RETRY_DELAY_MS) return
     try {
-      await this.#parts.deploy(connectionId, app, this.#ending.signal)
+      await this.#deps.deploy(connectionId, app, this.#abortController.signal)
     } catch (error) {
-      this.#ending.signal.throwIfAborted()
+      this.#abortController.signal.throwIfAborted()
       // Another Swarmdeck instance, or another connection to the same swarm, claimed the commit first.
       if (error instanceof AppError && error.details?.['claimed'] === true) return
       const why = `${commit.slice(0, 12)} could not be deployed: ${errorMessage(error)}`
-      this.#refused.set(key, { commit, at: now, why })
-      this.#parts.book.setCommits(connectionId, { ...commits, problem: why })
+      this.#rejected.set(key, { commit, at: now, why })
+      this.#deps.store.setCommits(connectionId, { ...commits, problem: why })
     }
   }
 }
@@ -246,9 +246,9 @@ export function commitToDeploy(
   if (commit === null || commit === app.skipped || !app.autoDeploy || readOnly) return null
   if (app.preview?.isFork === true || isChanging === true) return null
   if (service.update.state === 'updating' || service.update.state === 'rollback_started') return null
-  const claim = claimIn(service.labels)
-  const isBegun = claim !== null && commit.startsWith(claim.commit) && !isCutOff(builds, commit)
-  return isBegun ? null : commit
+  const claim = readDeployClaim(service.labels)
+  const isClaimed = claim !== null && commit.startsWith(claim.commit) && !shouldResumeDeploy(builds, commit)
+  return isClaimed ? null : commit
 }
 
 const keyOf = (connectionId: string, { name }: App): string => `${connectionId} ${name}`

@@ -7,19 +7,19 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { listeningIn, type Listening } from './healthCheck.ts'
+import { parseListeners, type Listener } from './healthCheck.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-const everyMs = 3000
+const POLL_INTERVAL_MS = 3000
 /** An app that listens only on other ports for this long is assumed to use the wrong port. */
-const settledMs = 30_000
+const WRONG_PORT_AFTER_MS = 30_000
 /** Without a health check, a task counts as running before it starts listening. */
-const startingMs = 20_000
+const STARTUP_GRACE_MS = 20_000
 /** Stop watching after this many failed inspections. */
-const mostFailures = 3
+const MAX_FAILURES = 3
 
 /** The first health check may simply run too early. */
-const leastFailedChecks = 2
+const MIN_FAILED_CHECKS = 2
 
 const inspected = z.looseObject({
   State: z.looseObject({
@@ -32,17 +32,17 @@ type ContainerState = z.infer<typeof inspected>['State']
 
 export interface PortWatch {
   /** The ports that the newest task listens on. Null until known. */
-  found: readonly Listening[] | null
+  listeners: readonly Listener[] | null
   /** Whether the newest task's recent health checks failed. */
   failsCheck: boolean
   /** Aborts once the app is known to listen on a different port. */
-  readonly isElsewhere: AbortSignal
+  readonly wrongPortSignal: AbortSignal
   /** Resolves once the app listens on the expected port or the grace period ends. */
   settled(signal: AbortSignal): Promise<void>
   stop(): void
 }
 
-interface Watched {
+interface WatchedService {
   readonly id: string
   /** The new version's image. */
   readonly image: string
@@ -52,80 +52,80 @@ interface Watched {
 
 /** Polls the service's newest task. Stops reading ports once the expected one is open. */
 export function watchPort(
-  service: Watched,
-  around: StepTools,
+  service: WatchedService,
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
 ): PortWatch {
-  const ending = new AbortController()
-  const known = new AbortController()
-  const elsewhere = new AbortController()
+  const stopped = new AbortController()
+  const portConfirmed = new AbortController()
+  const wrongPort = new AbortController()
   const watch: PortWatch = {
-    found: null,
+    listeners: null,
     failsCheck: false,
-    isElsewhere: elsewhere.signal,
+    wrongPortSignal: wrongPort.signal,
     settled: async (signal) => {
-      await pause(startingMs, AbortSignal.any([signal, ending.signal, known.signal]))
+      await pause(STARTUP_GRACE_MS, AbortSignal.any([signal, stopped.signal, portConfirmed.signal]))
     },
-    stop: () => ending.abort(),
+    stop: () => stopped.abort(),
   }
-  const look = async (port: number): Promise<void> => {
+  const poll = async (port: number): Promise<void> => {
     let since: number | null = null
     let failures = 0
-    while (!ending.signal.aborted) {
-      await pause(everyMs, ending.signal)
-      const seen = await lookAt(service, around, tools, ending.signal, known.signal.aborted).catch(
+    while (!stopped.signal.aborted) {
+      await pause(POLL_INTERVAL_MS, stopped.signal)
+      const inspection = await inspectNewestTask(service, stepTools, tools, stopped.signal, portConfirmed.signal.aborted).catch(
         (error: unknown) => {
           // A missing shell is permanent, so give up immediately.
-          failures += error instanceof AppError && error.code === 'host.noShell' ? mostFailures : 1
+          failures += error instanceof AppError && error.code === 'host.noShell' ? MAX_FAILURES : 1
           return null
         },
       )
-      if (ending.signal.aborted) return
-      if (failures >= mostFailures) ending.abort()
-      watch.failsCheck = seen?.failsCheck ?? false
-      if (known.signal.aborted) continue
-      const ports = seen?.ports ?? null
-      if (ports !== null) watch.found = ports
-      if (ports !== null && isOpen(ports, port)) known.abort()
+      if (stopped.signal.aborted) return
+      if (failures >= MAX_FAILURES) stopped.abort()
+      watch.failsCheck = inspection?.failsCheck ?? false
+      if (portConfirmed.signal.aborted) continue
+      const ports = inspection?.ports ?? null
+      if (ports !== null) watch.listeners = ports
+      if (ports !== null && isOpen(ports, port)) portConfirmed.abort()
       since = ports?.some(({ isLocal }) => !isLocal) ? (since ?? Date.now()) : null
-      if (since !== null && Date.now() - since > settledMs) elsewhere.abort()
+      if (since !== null && Date.now() - since > WRONG_PORT_AFTER_MS) wrongPort.abort()
     }
   }
-  if (service.port === null) ending.abort()
-  else void look(service.port)
+  if (service.port === null) stopped.abort()
+  else void poll(service.port)
   return watch
 }
 
-const isOpen = (all: readonly Listening[], port: number): boolean =>
+const isOpen = (all: readonly Listener[], port: number): boolean =>
   all.some((each) => each.port === port && !each.isLocal)
 
-interface Look {
+interface TaskInspection {
   /** Null if the ports were not read, the container is not running, or /proc is unreadable. */
-  readonly ports: Listening[] | null
+  readonly ports: Listener[] | null
   readonly failsCheck: boolean
 }
 
 /** Returns null if no task has a container yet. */
-async function lookAt(
-  { id, image }: Watched,
-  around: StepTools,
+async function inspectNewestTask(
+  { id, image }: WatchedService,
+  stepTools: StepTools,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
   isPortKnown: boolean,
-): Promise<Look | null> {
+): Promise<TaskInspection | null> {
   const names = { service: () => undefined, nodeName: () => undefined }
   const filters = { service: [id], 'desired-state': ['running'] }
-  const tasks = await readTasks(await around.engine(signal), filters, names, signal)
+  const tasks = await readTasks(await stepTools.engine(signal), filters, names, signal)
   const task = tasks
     .filter((each) => each.image === image && each.containerId !== null)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))[0]
   if (task === undefined || task.nodeId === null || task.containerId === null) return null
   const host = await tools.nodeHost(task.nodeId, signal)
   const state = await stateOf(host, task.containerId, signal)
-  const last = (state.Health?.Log ?? []).slice(-leastFailedChecks)
+  const last = (state.Health?.Log ?? []).slice(-MIN_FAILED_CHECKS)
   return {
     ports: isPortKnown ? null : await portsOf(host, state, signal),
-    failsCheck: last.length === leastFailedChecks && last.every(({ ExitCode: code }) => code !== 0),
+    failsCheck: last.length === MIN_FAILED_CHECKS && last.every(({ ExitCode: code }) => code !== 0),
   }
 }
 
@@ -138,19 +138,19 @@ async function portsOf(
   host: Host,
   { Pid: pid }: ContainerState,
   signal: AbortSignal,
-): Promise<Listening[] | null> {
+): Promise<Listener[] | null> {
   if (pid === 0) return null
   const shell = await host.shell(signal)
   const { code, stdout } = await shell.run(`cat /proc/${pid}/net/tcp /proc/${pid}/net/tcp6`, { signal })
-  return code === 0 || stdout !== '' ? listeningIn(stdout) : null
+  return code === 0 || stdout !== '' ? parseListeners(stdout) : null
 }
 
 /** Returns null if the container is not running or /proc is unreadable. */
-export const listeningOn = async (
+export const readListeners = async (
   host: Host,
   container: string,
   signal: AbortSignal,
-): Promise<Listening[] | null> => portsOf(host, await stateOf(host, container, signal), signal)
+): Promise<Listener[] | null> => portsOf(host, await stateOf(host, container, signal), signal)
 
 export interface PortFinding {
   readonly text: string
@@ -159,7 +159,7 @@ export interface PortFinding {
 }
 
 /** Returns null if the app listens on the expected port or its ports are unknown. */
-export function portFinding(found: readonly Listening[] | null, port: number): PortFinding | null {
+export function diagnosePort(found: readonly Listener[] | null, port: number): PortFinding | null {
   if (found === null || isOpen(found, port)) return null
   if (found.some((each) => each.port === port))
     return {

@@ -1,7 +1,7 @@
 // Starts rules that run when an alert is raised.
 import { allNodes } from '../../../shared/actions/images.ts'
-import type { AlertMark, AutomationRule } from '../../../shared/model/automation.ts'
-import { counted } from '../../core/actions/consequence.ts'
+import type { AlertCursor, AutomationRule } from '../../../shared/model/automation.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import type { Runner } from './runner.ts'
 
@@ -24,13 +24,13 @@ export function checkAlerts(
       text: `The alert “${alertRuleId}” does not exist. Edit the rule and choose another.`,
     }
   if (rule.answered === undefined) {
-    deps.book.save(ignoringPastAlerts(deps, rule), null)
+    deps.ruleStore.save(ignoringPastAlerts(deps, rule), null)
     return null
   }
   const alerts = deps.alertsAfter(rule.connectionId, alertRuleId, rule.answered)
   const [first, ...others] = alerts
   if (first === undefined) return null
-  const answered = alerts.reduce<AlertMark>(
+  const answered = alerts.reduce<AlertCursor>(
     (mark, { id, since }) => ({ id: Math.max(mark.id, id), since: since > mark.since ? since : mark.since }),
     rule.answered,
   )
@@ -40,7 +40,7 @@ export function checkAlerts(
       ? { ...action, nodes }
       : action,
   )
-  const why = others.length === 0 ? first.text : `${first.text}; ${counted(others.length, 'more alert')}`
+  const why = others.length === 0 ? first.text : `${first.text}; ${pluralize(others.length, 'more alert')}`
   const reason = { trigger: 'alert', why } as const
   const blocker = runner.blocker(rule)
   if (blocker !== null) return runner.waitOrGiveUp({ ...rule, answered }, blocker, reason, null)

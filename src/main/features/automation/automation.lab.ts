@@ -23,8 +23,8 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
   beforeAll(async () => {
     lab = await labApp([1], true)
     const job = ['service', 'create', '--detach', '--mode', 'replicated-job', '--restart-condition', 'none']
-    const here = ['--constraint', 'node.hostname==node1']
-    dockerOn(1, ...job, ...here, '--name', 'report', image, 'sh', '-c', 'echo 42 orders counted')
+    const onNode1 = ['--constraint', 'node.hostname==node1']
+    dockerOn(1, ...job, ...onNode1, '--name', 'report', image, 'sh', '-c', 'echo 42 orders counted')
     dockerOn(1, ...job, '--name', 'broken', image, 'sh', '-c', 'echo no disk >&2; exit 3')
   }, 120_000)
   afterAll(async () => {
@@ -83,8 +83,8 @@ describe.skipIf(!hasLab)('a job on a schedule', () => {
 describe.skipIf(!hasLab)('a stack that follows its branch', () => {
   const stack = 'followed'
   let repository = ''
-  const git = (...words: string[]): string =>
-    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@m', '-C', repository, ...words], {
+  const git = (...args: string[]): string =>
+    execFileSync('git', ['-c', 'user.name=mia', '-c', 'user.email=m@m', '-C', repository, ...args], {
       encoding: 'utf8',
     })
   const commit = (subject: string, path: string, text: string): void => {
@@ -112,22 +112,22 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
     rmSync(repository, { recursive: true })
   }, 120_000)
 
-  async function deployManually(by: LabApp): Promise<void> {
-    const { app, connectionId, context } = by
+  async function deployManually(instance: LabApp): Promise<void> {
+    const { app, connectionId, context } = instance
     const source = await app.handlers.stacks.readGit({ url: repository, ref: '', path: 'shop' }, context)
     const request = { connectionId, stack, source, prune: true, resolveImage: 'always' } as const
     const { id: plan } = await app.handlers.stacks.plan(request, context)
-    await by.ended({ kind: 'stack.deploy', stack, plan })
+    await instance.runToEnd({ kind: 'stack.deploy', stack, plan })
   }
 
   it('is deployed once if two Swarmdeck instances see a commit at the same time', async () => {
     const other = await labApp([1])
     for (const each of [lab, other]) await deployManually(each)
     commit('Update web', 'shop/compose.yml', file('web', 'queue').replace('web:1.0', 'web:2.0'))
-    const ends = await Promise.allSettled(
-      [lab, other].map((each) => each.ended({ kind: 'stack.deployNewest', stack })),
+    const results = await Promise.allSettled(
+      [lab, other].map((each) => each.runToEnd({ kind: 'stack.deployNewest', stack })),
     )
-    expect(ends.map(({ status }) => status)).toContain('fulfilled')
+    expect(results.map(({ status }) => status)).toContain('fulfilled')
     expect(dockerOn(1, 'service', 'ps', '-q', `${stack}_web`).split('\n')).toHaveLength(2)
     await other.close()
   }, 300_000)
@@ -138,7 +138,7 @@ describe.skipIf(!hasLab)('a stack that follows its branch', () => {
     await deployManually(lab)
     dockerOn(1, 'service', 'scale', '--detach', `${stack}_queue=2`)
     commit('Add a worker', 'shop/compose.yml', file('web', 'queue', 'worker'))
-    const { state, log } = await lab.ended({ kind: 'stack.deployNewest', stack })
+    const { state, log } = await lab.runToEnd({ kind: 'stack.deployNewest', stack })
     expect(state).toBe('converged')
     expect(log.map(({ text }) => text)).toContainEqual(expect.stringMatching(/_queue.*replicas.*2.*1/))
     await eventually(() => expect(services()).toContain(`${stack}_queue 1/1`))
@@ -171,11 +171,11 @@ describe.skipIf(!hasLab)('rules that react to changes', () => {
     await lab.close()
   })
   const push = (from: string, to: string): void => {
-    for (const words of [
+    for (const args of [
       ['pull', '-q', `${registry}/${from}`],
       ['tag', `${registry}/${from}`, `${registry}/${to}`],
     ])
-      dockerOn(1, ...words)
+      dockerOn(1, ...args)
     dockerOn(1, 'push', '-q', `${registry}/${to}`)
   }
   const add = async (
@@ -270,9 +270,9 @@ describe.skipIf(!hasLab)('rules that react to changes', () => {
     const replicas = (): string =>
       dockerOn(1, 'service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', 'busy')
     // With a subscriber, metrics are sampled every few seconds.
-    const looking = new AbortController()
-    const signal = AbortSignal.any([looking.signal, lab.context.signal])
-    const look = async (): Promise<void> => {
+    const controller = new AbortController()
+    const signal = AbortSignal.any([controller.signal, lab.context.signal])
+    const watchMetrics = async (): Promise<void> => {
       const { connectionId, context, app } = lab
       for await (const _ of app.handlers.metrics.watch(
         { connectionId, tasksOf: null },
@@ -280,10 +280,10 @@ describe.skipIf(!hasLab)('rules that react to changes', () => {
       ))
         continue
     }
-    const looks = look()
+    const watching = watchMetrics()
     await eventually(() => expect(replicas()).toBe('3'), 120_000)
-    looking.abort()
-    await looks
+    controller.abort()
+    await watching
     await eventually(async () => {
       const all = await runs()
       expect(all.map(({ outcome }) => outcome)).toEqual(all.map(() => 'done'))

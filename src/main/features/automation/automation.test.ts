@@ -8,12 +8,12 @@ import type { AutomationDraft } from '../../../shared/model/automation.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { alertBook, type AlertBook } from '../alerts/alertBook.ts'
+import { createAlertStore, type AlertStore } from '../alerts/alertBook.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 import { Automation } from './automation.ts'
-import { automationBook, type AutomationBook } from './automationBook.ts'
-import type { Labelled, Load, Problem } from './deps.ts'
+import { createRuleStore, type RuleStore } from './automationBook.ts'
+import type { AutoscaledService, Load, Problem } from './deps.ts'
 
 const caller = { via: 'browser', user: 'ada' } as const
 const found = { ruleName: 'Disk filling', severity: 'degraded', because: '', remedy: '', link: null } as const
@@ -36,15 +36,15 @@ const nightly: AutomationDraft = {
 
 let folder: string
 let store: Store
-let book: AutomationBook
-let begun: Action[]
+let ruleStore: RuleStore
+let started: Action[]
 let ruleIds: Array<string | undefined>
 let isLive: boolean
 let stalled: string | null
 let load: Load | Problem | null
-let labelled: Labelled[]
-let alerts: AlertBook
-let end: (operation: Partial<Operation> | Error) => void
+let labeled: AutoscaledService[]
+let alerts: AlertStore
+let finish: (operation: Partial<Operation> | Error) => void
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'automation-'))
@@ -56,13 +56,13 @@ beforeEach(async () => {
   })
   const endpoint = { kind: 'local', socket: '/var/run/docker.sock' } as const
   store.connections.insert({ id: 'c1', name: 'lab', readOnly: false, endpoint, createdAt: '2026-01-01' })
-  begun = []
+  started = []
   ruleIds = []
   isLive = true
   stalled = null
-  alerts = alertBook(store.database)
+  alerts = createAlertStore(store.database)
   load = null
-  labelled = []
+  labeled = []
 })
 afterEach(() => {
   store.close()
@@ -70,17 +70,17 @@ afterEach(() => {
 })
 
 /** Simulates a new Swarmdeck process on the same database. */
-function program(): Automation {
-  book = automationBook(store.database)
+function startProcess(): Automation {
+  ruleStore = createRuleStore(store.database)
   return new Automation({
-    book,
+    ruleStore,
     track: (_, run) => run(),
     run: (_, action, { ruleId }) =>
       new Promise((resolve, reject) => {
-        begun.push(action)
+        started.push(action)
         ruleIds.push(ruleId)
-        end = (how) => {
-          if (how instanceof Error) reject(how)
+        finish = (result) => {
+          if (result instanceof Error) reject(result)
           else
             resolve(
               sampleOperation({
@@ -88,18 +88,18 @@ function program(): Automation {
                 title: 'Restarting web',
                 detail: '2 of 2 run',
                 log: [],
-                ...how,
+                ...result,
               }),
             )
         }
       }),
-    isUnderWay: () => false,
-    stalled: () => stalled,
+    isJobRunning: () => false,
+    getStallReason: () => stalled,
     loadOf: () => load,
-    labelled: () => labelled,
-    isLive: () => isLive,
-    alertsAfter: (...asked) =>
-      alerts.after(...asked).map((each) => ({ ...each, nodeId: each.text.split(' ')[0] ?? null })),
+    listAutoscaled: () => labeled,
+    isConnected: () => isLive,
+    alertsAfter: (...args) =>
+      alerts.listAfter(...args).map((each) => ({ ...each, nodeId: each.text.split(' ')[0] ?? null })),
     alertRules: () => alerts.settings().rules,
     tokens: () => [],
     audit: () => {},
@@ -111,25 +111,25 @@ function program(): Automation {
   })
 }
 
-function due(automation: Automation, draft: AutomationDraft = nightly, ago = 0): string {
+function addDueRule(automation: Automation, draft: AutomationDraft = nightly, agoMs = 0): string {
   const { id, ...rule } = automation.rules.add(draft, caller)
-  book.save({ ...rule, id }, new Date(Date.now() - ago))
+  ruleStore.save({ ...rule, id }, new Date(Date.now() - agoMs))
   return id
 }
-const outcomes = (): string[] => book.runs('c1', 10).map(({ outcome }) => outcome)
+const outcomes = (): string[] => ruleStore.runs('c1', 10).map(({ outcome }) => outcome)
 
 describe('a rule on a schedule', () => {
   it('runs once when it is due, and records the result', async () => {
-    const automation = program()
-    const id = due(automation)
+    const automation = startProcess()
+    const id = addDueRule(automation)
     automation.check(new Date())
     automation.check(new Date())
-    expect(begun).toEqual([restart])
+    expect(started).toEqual([restart])
     expect(ruleIds).toEqual([id])
-    expect(book.find(id)?.nextAt?.getUTCHours()).toBe(3)
-    end({ log: [{ at: '', text: 'web.1 is running' }] })
+    expect(ruleStore.find(id)?.nextAt?.getUTCHours()).toBe(3)
+    finish({ log: [{ at: '', text: 'web.1 is running' }] })
     await eventually(() => expect(outcomes()).toEqual(['done']))
-    expect(book.latest(id)).toMatchObject({
+    expect(ruleStore.latestRun(id)).toMatchObject({
       why: 'schedule',
       detail: '2 of 2 run',
       log: ['Restarting web', 'web.1 is running'],
@@ -137,46 +137,46 @@ describe('a rule on a schedule', () => {
   })
 
   it('is not repeated by the next process after a crash during the run', () => {
-    const automation = program()
-    due(automation)
+    const automation = startProcess()
+    addDueRule(automation)
     automation.check(new Date())
-    program().check(new Date())
-    expect(begun).toHaveLength(1)
-    expect(book.runs('c1', 10)).toMatchObject([{ outcome: 'failed', code: 'interrupted' }])
+    startProcess().check(new Date())
+    expect(started).toHaveLength(1)
+    expect(ruleStore.runs('c1', 10)).toMatchObject([{ outcome: 'failed', code: 'interrupted' }])
   })
 
   it('catches up once on missed runs, or only records them', () => {
-    const automation = program()
-    due(automation, nightly, 3 * 24 * 3_600_000)
-    due(automation, { ...nightly, when: { ...atThree, catchUp: false } }, 3_600_000)
+    const automation = startProcess()
+    addDueRule(automation, nightly, 3 * 24 * 3_600_000)
+    addDueRule(automation, { ...nightly, when: { ...atThree, catchUp: false } }, 3_600_000)
     automation.check(new Date())
     automation.check(new Date())
-    expect(begun).toHaveLength(1)
+    expect(started).toHaveLength(1)
     expect(outcomes().sort()).toEqual(['missed', 'running'])
   })
 
   it('reports why its job is stalled until the job starts', () => {
-    const automation = program()
-    const id = due(automation)
+    const automation = startProcess()
+    const id = addDueRule(automation)
     automation.check(new Date())
     stalled = 'No node fits'
     automation.check(new Date())
-    expect(book.find(id)?.rule.problem?.text).toBe('The job is stalled. No node fits')
+    expect(ruleStore.find(id)?.rule.problem?.text).toBe('The job is stalled. No node fits')
     stalled = null
     automation.check(new Date())
-    expect(book.find(id)?.rule.problem).toBeNull()
+    expect(ruleStore.find(id)?.rule.problem).toBeNull()
   })
 
   it('waits for an unreachable cluster', () => {
-    const automation = program()
-    const id = due(automation)
+    const automation = startProcess()
+    const id = addDueRule(automation)
     isLive = false
     automation.check(new Date())
     expect(outcomes()).toEqual([])
-    expect(book.find(id)?.rule.problem?.text).toContain('Waiting for the cluster')
+    expect(ruleStore.find(id)?.rule.problem?.text).toContain('Waiting for the cluster')
     isLive = true
     automation.check(new Date())
-    expect(book.find(id)?.rule.problem).toBeNull()
+    expect(ruleStore.find(id)?.rule.problem).toBeNull()
     expect(outcomes()).toEqual(['running'])
   })
 
@@ -184,29 +184,29 @@ describe('a rule on a schedule', () => {
     ['skip', ['skipped', 'running'], 1],
     ['wait', ['running', 'done'], 2],
   ] as const)('never overlaps with its previous run: %s', async (overlap, then, times) => {
-    const automation = program()
-    const id = due(automation, { ...nightly, overlap })
+    const automation = startProcess()
+    const id = addDueRule(automation, { ...nightly, overlap })
     automation.check(new Date())
     const again = (): void => {
-      const rule = book.find(id)?.rule
-      if (rule !== undefined) book.save(rule, new Date())
+      const rule = ruleStore.find(id)?.rule
+      if (rule !== undefined) ruleStore.save(rule, new Date())
       automation.check(new Date())
     }
     again()
     if (overlap === 'wait') {
-      end({})
+      finish({})
       await eventually(() => expect(outcomes()).toEqual(['done']))
       again()
     }
     expect(outcomes()).toEqual(then)
-    expect(begun).toHaveLength(times)
+    expect(started).toHaveLength(times)
   })
 
   it.each([
     ['skips an hour', '2026-03-28T23:00Z'],
     ['repeats an hour', '2026-10-24T23:00Z'],
   ])('runs once on the night when the clock %s', (_, from) => {
-    const automation = program()
+    const automation = startProcess()
     const when = { ...atThree, cron: '30 2 * * *', timeZone: 'Europe/Berlin' }
     vi.useFakeTimers({ toFake: ['Date'], now: new Date(from) })
     onTestFinished(() => void vi.useRealTimers())
@@ -219,108 +219,108 @@ describe('a rule on a schedule', () => {
   })
 
   it('follows a corrected clock, and does not run twice if the clock goes back slightly', () => {
-    const automation = program()
-    const id = due(automation)
+    const automation = startProcess()
+    const id = addDueRule(automation)
     const now = new Date()
     automation.check(now)
-    const next = book.find(id)?.nextAt
-    const rule = book.find(id)?.rule
+    const next = ruleStore.find(id)?.nextAt
+    const rule = ruleStore.find(id)?.rule
     automation.check(new Date(now.getTime() - 20_000))
-    expect(book.find(id)?.nextAt).toEqual(next)
-    if (rule !== undefined) book.save(rule, new Date(now.getTime() + 40 * 24 * 3_600_000))
+    expect(ruleStore.find(id)?.nextAt).toEqual(next)
+    if (rule !== undefined) ruleStore.save(rule, new Date(now.getTime() + 40 * 24 * 3_600_000))
     automation.check(now)
-    expect(book.find(id)?.nextAt).toEqual(next)
+    expect(ruleStore.find(id)?.nextAt).toEqual(next)
   })
 })
 
 it('an alert-triggered rule runs when the alert fires, on the affected nodes', async () => {
-  const automation = program()
+  const automation = startProcess()
   const freeSpace = action.parse({ kind: 'image.prune', nodes: ['*'] })
   const when = { kind: 'alert', rule: 'disk' } as const
   const full = (node: string, at = Date.now(), rule = 'disk'): void =>
-    alerts.begin('c1', `${rule} ${node}`, { ...found, text: `${node} is full` }, at)
+    alerts.create('c1', `${rule} ${node}`, { ...found, text: `${node} is full` }, at)
   full('n1')
   const id = automation.rules.add({ ...nightly, when, actions: [freeSpace], overlap: 'wait' }, caller).id
   full('n1', Date.now(), 'disk2')
   automation.check(new Date())
-  expect(begun).toEqual([])
+  expect(started).toEqual([])
   full('n2')
   full('n3')
   automation.check(new Date())
-  expect(book.latest(id)).toMatchObject({ why: 'n2 is full; 1 more alert', outcome: 'running' })
-  expect(begun).toEqual([{ ...freeSpace, nodes: ['n2', 'n3'] }])
+  expect(ruleStore.latestRun(id)).toMatchObject({ why: 'n2 is full; 1 more alert', outcome: 'running' })
+  expect(started).toEqual([{ ...freeSpace, nodes: ['n2', 'n3'] }])
   // An alert that fires during a run is handled afterward.
   full('n4')
   automation.check(new Date())
-  end({})
+  finish({})
   await eventually(() => expect(outcomes()).toEqual(['done']))
   automation.check(new Date())
-  expect(begun.at(-1)).toEqual({ ...freeSpace, nodes: ['n4'] })
+  expect(started.at(-1)).toEqual({ ...freeSpace, nodes: ['n4'] })
   // The same holds if the process is killed first, or if the clock was set back.
   full('n5', Date.now() - 3_600_000)
   automation.check(new Date())
-  const next = program()
+  const next = startProcess()
   next.check(new Date())
-  expect(begun.at(-1)).toEqual({ ...freeSpace, nodes: ['n5'] })
-  end({})
-  await eventually(() => expect(book.isRunning(id)).toBe(false))
-  for (const ago of [7_200_000, 7_198_000]) next.check(new Date(Date.now() - ago))
-  expect(begun).toHaveLength(3)
+  expect(started.at(-1)).toEqual({ ...freeSpace, nodes: ['n5'] })
+  finish({})
+  await eventually(() => expect(ruleStore.isRunning(id)).toBe(false))
+  for (const agoMs of [7_200_000, 7_198_000]) next.check(new Date(Date.now() - agoMs))
+  expect(started).toHaveLength(3)
 })
 
 it('scales by load once per measurement, within the capacity of the nodes', async () => {
-  const automation = program()
+  const automation = startProcess()
   const scale: Action = { kind: 'service.scale', service: 'web', replicas: 2 }
   const when = { kind: 'load', figure: 'cpu', target: 50, min: 2, max: 10 } as const
   const { id } = automation.rules.add({ ...nightly, actions: [scale], when }, caller)
   automation.check(new Date())
-  let room = 9
+  let capacity = 9
   const why = ['node1 has 1 GiB of memory free, web reserves 2 GiB']
   const measured = (at: number, percent: number, replicas: number): Load => ({
     at,
     percent,
     replicas,
-    roomFor: (more) => ({ placed: Math.min(more, room), why }),
+    checkCapacity: (more) => ({ placed: Math.min(more, capacity), reasons: why }),
   })
   load = measured(1, 100, 2)
   automation.check(new Date())
   automation.check(new Date())
-  expect(begun).toEqual([{ ...scale, replicas: 4, from: 2 }])
-  expect(book.latest(id)).toMatchObject({ why: 'CPU at 100%' })
+  expect(started).toEqual([{ ...scale, replicas: 4, from: 2 }])
+  expect(ruleStore.latestRun(id)).toMatchObject({ why: 'CPU at 100%' })
   expect(() => automation.runNow(id)).toThrow('runs only when the load changes')
-  end({})
-  await eventually(() => expect(book.isRunning(id)).toBe(false))
+  finish({})
+  await eventually(() => expect(ruleStore.isRunning(id)).toBe(false))
 
-  room = 1
+  capacity = 1
   load = measured(2, 100, 4)
   automation.check(new Date())
-  expect(begun.at(-1)).toEqual({ ...scale, replicas: 5, from: 4 })
-  end({})
-  await eventually(() => expect(book.isRunning(id)).toBe(false))
-  expect(book.latest(id)?.why).toContain('No node has room for another task: node1 has')
-  room = 0
+  expect(started.at(-1)).toEqual({ ...scale, replicas: 5, from: 4 })
+  finish({})
+  await eventually(() => expect(ruleStore.isRunning(id)).toBe(false))
+  expect(ruleStore.latestRun(id)?.why).toContain('No node has room for another task: node1 has')
+  capacity = 0
   for (const [at, percent] of [50, 100, 100].entries()) {
     load = measured(3 + at, percent, 5)
     automation.check(new Date())
   }
-  expect(begun).toHaveLength(2)
+  expect(started).toHaveLength(2)
   expect(outcomes()).toEqual(['skipped', 'done', 'done'])
-  expect(book.find(id)?.rule.problem?.text).toBe(`No node has room for another task: ${why[0]}`)
+  expect(ruleStore.find(id)?.rule.problem?.text).toBe(`No node has room for another task: ${why[0]}`)
   load = measured(6, 50, 5)
   automation.check(new Date())
-  expect(book.find(id)?.rule.problem).toBeNull()
+  expect(ruleStore.find(id)?.rule.problem).toBeNull()
   load = { code: 'serviceMissing', text: 'There is no replicated service web' }
   automation.check(new Date())
-  expect(book.find(id)?.rule.problem?.code).toBe('serviceMissing')
+  expect(ruleStore.find(id)?.rule.problem?.code).toBe('serviceMissing')
 })
 
 it('creates, updates and removes rules from service labels while that is enabled', () => {
-  const automation = program()
+  const automation = startProcess()
   const when = { kind: 'load', figure: 'cpu', target: 60, min: 2, max: 5 } as const
-  const names = (): string[] => book.rules('c1').map(({ rule }) => rule.name)
+  const names = (): string[] => ruleStore.rules('c1').map(({ rule }) => rule.name)
   const own = { kind: 'service.scale', service: 'own', replicas: 2 } as const
   automation.rules.add({ ...nightly, name: 'Mine', actions: [own], when }, caller)
-  labelled = [
+  labeled = [
     { service: 'web', when },
     { service: 'own', when },
   ]
@@ -329,10 +329,10 @@ it('creates, updates and removes rules from service labels while that is enabled
   automation.followLabels('c1', true)
   expect(names().sort()).toEqual(['Mine', 'Scale web between 2 and 5'])
   expect([...automation.scaledByLoad('c1')].sort()).toEqual(['own', 'web'])
-  const made = book.rules('c1').find(({ rule }) => rule.fromLabels)?.rule.id ?? ''
-  expect(() => automation.rules.change(made, { on: false }, caller)).toThrow('comes from labels')
-  expect(() => automation.rules.remove(made)).toThrow('comes from labels')
-  labelled = [{ service: 'web', when: { ...when, max: 9 } }]
+  const labelRuleId = ruleStore.rules('c1').find(({ rule }) => rule.fromLabels)?.rule.id ?? ''
+  expect(() => automation.rules.change(labelRuleId, { on: false }, caller)).toThrow('comes from labels')
+  expect(() => automation.rules.remove(labelRuleId)).toThrow('comes from labels')
+  labeled = [{ service: 'web', when: { ...when, max: 9 } }]
   automation.check(new Date(Date.now() + 60_000))
   expect(names()).toContain('Scale web between 2 and 9')
   automation.followLabels('c1', false)
@@ -340,40 +340,40 @@ it('creates, updates and removes rules from service labels while that is enabled
 })
 
 it('a one-time rule is removed after it succeeds', async () => {
-  const automation = program()
-  const id = due(automation, { ...nightly, when: { ...atThree, once: true } })
+  const automation = startProcess()
+  const id = addDueRule(automation, { ...nightly, when: { ...atThree, once: true } })
   automation.check(new Date())
-  end({ state: 'failed' })
+  finish({ state: 'failed' })
   await eventually(() => expect(outcomes()).toEqual(['failed']))
   automation.runNow(id)
-  end({})
-  await eventually(() => expect(book.find(id)).toBeNull())
+  finish({})
+  await eventually(() => expect(ruleStore.find(id)).toBeNull())
 })
 
 it('a failure is reported until the next run succeeds', async () => {
-  const automation = program()
-  const id = due(automation)
+  const automation = startProcess()
+  const id = addDueRule(automation)
   automation.check(new Date())
-  end(new AppError('engine.notFound', 'There is no service web.'))
+  finish(new AppError('engine.notFound', 'There is no service web.'))
   await eventually(() =>
     expect(automation.failures('c1')).toMatchObject([{ because: 'There is no service web.' }]),
   )
   automation.runNow(id)
   expect(() => automation.runNow(id)).toThrow('Restart web is still running.')
-  end({})
+  finish({})
   await eventually(() => expect(outcomes()).toEqual(['done', 'failed']))
   expect(automation.failures('c1')).toEqual([])
 })
 
 it('rejects an action that cannot be repeated', () => {
-  const automation = program()
+  const automation = startProcess()
   expect(() =>
     automation.rules.add({ ...nightly, actions: [{ kind: 'service.remove', service: 'web' }] }, caller),
   ).toThrow('cannot run automatically')
 })
 
 it('an image rule saves the current image of its service, and keeps it after an edit', () => {
-  const { rules } = program()
+  const { rules } = startProcess()
   const update = action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0' })
   const { id } = rules.add({ ...nightly, actions: [update] }, caller)
   rules.change(id, { actions: [restart, update] }, caller)

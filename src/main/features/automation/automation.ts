@@ -10,7 +10,7 @@ import { pause } from '../../../shared/util/pause.ts'
 import { pollChanges } from '../../core/jobs/changesOf.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import { checkAlerts } from './alertTrigger.ts'
-import { mostRuns, type KeptRule } from './automationBook.ts'
+import { MAX_RUNS_PER_RULE, type StoredRule } from './automationBook.ts'
 import { followedStacks, type FollowedStack } from './commitTrigger.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 import { scaledService, setFollowLabels, syncLabelRules } from './labelTrigger.ts'
@@ -71,9 +71,9 @@ export class Automation {
 
   /** Starts the rules that are due. */
   check(now: Date): void {
-    const { book, caller, log } = this.#deps
+    const { ruleStore, caller, log } = this.#deps
     // A run that a crash interrupted is not repeated.
-    book.endLeftovers({
+    ruleStore.finishInterruptedRuns({
       outcome: 'failed',
       code: 'interrupted',
       detail: 'Swarmdeck stopped during the run',
@@ -82,14 +82,14 @@ export class Automation {
     disableOrphanedRules(this.#deps, caller)
     if (Math.abs(now.getTime() - this.#labelsReadAt) >= LABEL_INTERVAL_MS) {
       this.#labelsReadAt = now.getTime()
-      for (const connectionId of book.followingLabels())
+      for (const connectionId of ruleStore.followingLabels())
         try {
           syncLabelRules(this.#deps, connectionId)
         } catch (error) {
           log('error', 'Autoscaler labels could not be read', { connectionId, error: String(error) })
         }
     }
-    for (const stored of book.rules())
+    for (const stored of ruleStore.rules())
       try {
         if (stored.rule.on) this.#runner.setProblem(stored.rule, this.#checkTrigger(stored, now))
       } catch (error) {
@@ -107,7 +107,7 @@ export class Automation {
       })
     if (this.#runner.isBusy(rule)) throw new AppError('engine.conflict', `${rule.name} is still running.`)
     this.#runner.start(rule, { trigger: 'manual', why: 'started manually' }, nextAt)
-    const [run] = this.#deps.book.runsOf([id], 1)
+    const [run] = this.#deps.ruleStore.runsOf([id], 1)
     if (run === undefined) throw new AppError('store.failed', 'The run was not saved.')
     return run
   }
@@ -124,10 +124,10 @@ export class Automation {
     return outcome ? { ...run, ...outcome, endedAt: new Date().toISOString() } : run
   }
 
-  stateOf({ rule, nextAt }: KeptRule): AutomationState {
-    const { book } = this.#deps
-    const last = book.latest(rule.id)
-    const result = last?.outcome === 'running' || last?.outcome === 'missed' ? book.lastResult(rule.id) : last
+  stateOf({ rule, nextAt }: StoredRule): AutomationState {
+    const { ruleStore } = this.#deps
+    const last = ruleStore.latestRun(rule.id)
+    const result = last?.outcome === 'running' || last?.outcome === 'missed' ? ruleStore.lastResult(rule.id) : last
     return {
       ...rule,
       nextAt: rule.on && rule.when.kind === 'schedule' ? (nextAt?.toISOString() ?? null) : null,
@@ -143,7 +143,7 @@ export class Automation {
 
   /** Names or ids of the services that an enabled load rule scales. */
   scaledByLoad(connectionId: string): ReadonlySet<string> {
-    const rules = this.#deps.book.rules(connectionId)
+    const rules = this.#deps.ruleStore.rules(connectionId)
     return new Set(rules.flatMap(({ rule }) => (rule.on ? (scaledService(rule) ?? []) : [])))
   }
 
@@ -153,13 +153,13 @@ export class Automation {
     runsOf?: string,
   ): AsyncGenerator<{ rules: AutomationState[]; runs: AutomationRun[]; followsLabels: boolean }> {
     const read = () => {
-      const { book } = this.#deps
-      const rules = book
+      const { ruleStore } = this.#deps
+      const rules = ruleStore
         .rules(connectionId)
         .map((stored) => this.stateOf(stored))
         .sort((a, b) => a.name.localeCompare(b.name))
-      const followsLabels = book.followingLabels().has(connectionId)
-      const runs = book.runs(connectionId, runsOf === undefined ? MAX_LISTED_RUNS : mostRuns, runsOf)
+      const followsLabels = ruleStore.followingLabels().has(connectionId)
+      const runs = ruleStore.runs(connectionId, runsOf === undefined ? MAX_LISTED_RUNS : MAX_RUNS_PER_RULE, runsOf)
       return { rules, runs, followsLabels }
     }
     yield* pollChanges(read, 1_000, signal)
@@ -168,9 +168,9 @@ export class Automation {
   /** Rules that need an alert: their last run failed, or their problem has lasted too long. */
   failures(connectionId: string): RuleFailure[] {
     const tokens = this.#deps.tokens()
-    return this.#deps.book.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
+    return this.#deps.ruleStore.rules(connectionId).flatMap(({ rule }): RuleFailure[] => {
       // The alert lasts while the rule retries, and after a missed run.
-      const run = rule.on ? this.#deps.book.lastResult(rule.id) : null
+      const run = rule.on ? this.#deps.ruleStore.lastResult(rule.id) : null
       if (run?.outcome === 'failed') return [{ rule, because: run.detail, hasRun: true }]
       const { problem } = rule
       const isDue =
@@ -189,10 +189,10 @@ export class Automation {
     readonly due: readonly Date[]
     readonly failed: string | null
   }> {
-    const { book } = this.#deps
-    return book.rules(connectionId).flatMap(({ rule: { id, on, name, actions, when } }) => {
+    const { ruleStore } = this.#deps
+    return ruleStore.rules(connectionId).flatMap(({ rule: { id, on, name, actions, when } }) => {
       if (!on) return []
-      const run = book.lastResult(id)
+      const run = ruleStore.lastResult(id)
       const due = when.kind === 'schedule' ? lastTimes(when, 2) : []
       return [{ name, actions, due, failed: run?.outcome === 'failed' ? run.detail : null }]
     })
@@ -203,7 +203,7 @@ export class Automation {
       ...stack,
       look: async (signal, ...rest) => {
         try {
-          await stack.look(signal, ...rest)
+          await stack.check(signal, ...rest)
         } catch (error) {
           signal.throwIfAborted()
           this.#reportError(this.rules.get(stack.id).rule, error)
@@ -216,7 +216,7 @@ export class Automation {
     this.#runner.close()
   }
 
-  #checkTrigger(stored: KeptRule, now: Date): Problem | null {
+  #checkTrigger(stored: StoredRule, now: Date): Problem | null {
     const { rule } = stored
     const { when } = rule
     // The commit watcher checks these rules on its own timer.

@@ -7,48 +7,48 @@ import {
   type AutomationRule,
   type AutomationRun,
 } from '../../../shared/model/automation.ts'
-import { inStore } from '../../core/store/database.ts'
-import { isGone, thisProgram } from '../../core/store/program.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
 
-export interface KeptRule {
+export interface StoredRule {
   readonly rule: AutomationRule
   readonly nextAt: Date | null
 }
-export type Outcome = Pick<
+export type RunOutcome = Pick<
   AutomationRun,
   'outcome' | 'code' | 'exitCode' | 'detail' | 'log' | 'results' | 'again'
 >
-export type Reason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
+export type RunReason = Pick<AutomationRun, 'trigger' | 'why' | 'commit'>
 
 /** Every method throws `store.failed` if SQLite fails. */
-export interface AutomationBook {
-  rules(connectionId?: string): KeptRule[]
-  find(id: string): KeptRule | null
+export interface RuleStore {
+  rules(connectionId?: string): StoredRule[]
+  find(id: string): StoredRule | null
   save(rule: AutomationRule, nextAt: Date | null): void
   remove(id: string): void
-  note(id: string, problem: AutomationRule['problem']): void
+  setProblem(id: string, problem: AutomationRule['problem']): void
   /** Records the run, the next due time and the handled alerts in one transaction, so that no run starts twice. */
-  begin(rule: AutomationRule, reason: Reason, nextAt: Date | null, ended?: Outcome): number
+  startRun(rule: AutomationRule, reason: RunReason, nextAt: Date | null, result?: RunOutcome): number
   /** Needs the rule's id too, because SQLite reuses the ids of runs that were removed with their rule. */
-  end(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: Outcome): void
+  finishRun(run: Pick<AutomationRun, 'id' | 'ruleId'>, outcome: RunOutcome): void
   /** Newest first. */
-  runs(connectionId: string, most: number, ruleId?: string): AutomationRun[]
+  runs(connectionId: string, limit: number, ruleId?: string): AutomationRun[]
   /** The latest runs of these rules, newest first. */
   runsOf(ruleIds: readonly string[], limit: number): AutomationRun[]
   /** The latest run that succeeded or failed. */
   lastResult(ruleId: string): AutomationRun | null
   /** Ignores skipped runs. */
-  latest(ruleId: string): AutomationRun | null
+  latestRun(ruleId: string): AutomationRun | null
   isRunning(ruleId: string): boolean
   /** Ids of the clusters in which service labels create rules. */
   followingLabels(): ReadonlySet<string>
   followLabels(connectionId: string, on: boolean): void
   /** Finishes the runs of processes that have exited. */
-  endLeftovers(outcome: Outcome): void
+  finishInterruptedRuns(outcome: RunOutcome): void
 }
 
 /** A run in progress and the last result are kept even if they are older. */
-export const mostRuns = 100
+export const MAX_RUNS_PER_RULE = 100
 const ruleRow = z.object({ next_at: z.string().nullable(), document: z.string() })
 const labelRow = z.object({ connection_id: z.string() })
 const runFields = z.looseObject({})
@@ -71,8 +71,8 @@ function legacyTrigger({ why, commit }: Record<string, unknown>): AutomationRun[
   return why === 'by hand' ? 'manual' : 'unknown'
 }
 
-export function automationBook(database: DatabaseSync, lives?: (pid: number) => boolean): AutomationBook {
-  const own = thisProgram()
+export function createRuleStore(database: DatabaseSync, isAlive?: (pid: number) => boolean): RuleStore {
+  const currentProcess = createInstanceId()
   // The same few queries run for every rule every two seconds.
   const statements = new Map<string, StatementSync>()
   const prepare = (sql: string): StatementSync => {
@@ -80,10 +80,10 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
     statements.set(sql, statement)
     return statement
   }
-  const write = (about: string, sql: string, ...values: SQLInputValue[]): number =>
-    inStore(about, () => Number(prepare(sql).run(...values).lastInsertRowid))
-  const rules = (where: string, ...values: SQLInputValue[]): KeptRule[] =>
-    inStore('read the rules', () =>
+  const write = (description: string, sql: string, ...values: SQLInputValue[]): number =>
+    withStoreErrors(description, () => Number(prepare(sql).run(...values).lastInsertRowid))
+  const rules = (where: string, ...values: SQLInputValue[]): StoredRule[] =>
+    withStoreErrors('read the rules', () =>
       prepare(`SELECT next_at, document FROM automation_rules WHERE ${where}`)
         .all(...values)
         .flatMap((each) => {
@@ -94,7 +94,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
         }),
     )
   const runs = (where: string, ...values: SQLInputValue[]) =>
-    inStore('read the runs of rules', () =>
+    withStoreErrors('read the runs of rules', () =>
       // Sorts and limits the ids alone, because the documents can hold long output.
       prepare(
         `SELECT * FROM automation_runs WHERE id IN (SELECT id FROM automation_runs WHERE ${where}) ORDER BY id DESC`,
@@ -121,7 +121,7 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
           return data === undefined ? [] : [{ run: data, program }]
         }),
     )
-  const end: AutomationBook['end'] = ({ id, ruleId }, outcome) =>
+  const finishRun: RuleStore['finishRun'] = ({ id, ruleId }, outcome) =>
     void write(
       'finish a run',
       'UPDATE automation_runs SET ended_at = ?, document = json_patch(document, ?) WHERE id = ? AND rule_id = ?',
@@ -145,17 +145,17 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
         JSON.stringify(rule),
       ),
     remove: (id) => void write('remove a rule', 'DELETE FROM automation_rules WHERE id = ?', id),
-    note: (id, problem) =>
+    setProblem: (id, problem) =>
       void write(
         'save the problem of a rule',
         "UPDATE automation_rules SET document = json_set(document, '$.problem', json(?)) WHERE id = ?",
         JSON.stringify(problem),
         id,
       ),
-    begin: (rule, reason, nextAt, ended) =>
-      inStore('start a run', () => {
+    startRun: (rule, reason, nextAt, result) =>
+      withStoreErrors('start a run', () => {
         const now = new Date().toISOString()
-        const run = ended ?? { outcome: 'running', detail: '', log: [] }
+        const run = result ?? { outcome: 'running', detail: '', log: [] }
         database.exec('BEGIN IMMEDIATE')
         try {
           write(
@@ -175,15 +175,15 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
             'start a run',
             'INSERT INTO automation_runs (rule_id, program, began_at, ended_at, document) VALUES (?, ?, ?, ?, ?)',
             rule.id,
-            own,
+            currentProcess,
             now,
-            ended === undefined ? null : now,
+            result === undefined ? null : now,
             JSON.stringify({ ...run, ruleName: rule.name, ...reason }),
           )
           write(
             'delete old runs',
             `DELETE FROM automation_runs WHERE rule_id = ?1 AND ended_at IS NOT NULL
-             AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${mostRuns})
+             AND id NOT IN (SELECT id FROM automation_runs WHERE rule_id = ?1 ORDER BY id DESC LIMIT ${MAX_RUNS_PER_RULE})
              AND id IS NOT (SELECT id FROM automation_runs WHERE rule_id = ?1 AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1)`,
             rule.id,
           )
@@ -194,13 +194,13 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
           throw error
         }
       }),
-    end,
-    runs: (connectionId, most, ruleId) =>
+    finishRun,
+    runs: (connectionId, limit, ruleId) =>
       runs(
         'rule_id IN (SELECT id FROM automation_rules WHERE connection_id = ? AND id = coalesce(?, id)) ORDER BY id DESC LIMIT ?',
         connectionId,
         ruleId ?? null,
-        most,
+        limit,
       ).map(({ run }) => run),
     runsOf: (ruleIds, limit) =>
       runs(
@@ -210,12 +210,12 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
       ).map(({ run }) => run),
     lastResult: (ruleId) =>
       runs(`rule_id = ? AND ${HAS_RESULT} ORDER BY id DESC LIMIT 1`, ruleId)[0]?.run ?? null,
-    latest: (ruleId) =>
+    latestRun: (ruleId) =>
       runs("rule_id = ? AND document ->> 'outcome' <> 'skipped' ORDER BY id DESC LIMIT 1", ruleId)[0]?.run ??
       null,
     isRunning: (ruleId) => runs('rule_id = ? AND ended_at IS NULL', ruleId).length > 0,
     followingLabels: () =>
-      inStore(
+      withStoreErrors(
         'read which clusters follow labels',
         () =>
           new Set(
@@ -233,9 +233,9 @@ export function automationBook(database: DatabaseSync, lives?: (pid: number) => 
           : 'DELETE FROM automation_labels WHERE connection_id = ?',
         connectionId,
       ),
-    endLeftovers: (outcome) => {
+    finishInterruptedRuns: (outcome) => {
       for (const { run, program } of runs('ended_at IS NULL'))
-        if (isGone({ program, at: run.beganAt }, own, lives)) end(run, outcome)
+        if (hasInstanceExited({ program, at: run.beganAt }, currentProcess, isAlive)) finishRun(run, outcome)
     },
   }
 }

@@ -1,21 +1,21 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { StackNews } from '../stacks/branchChanges.ts'
+import type { StackBranchStatus } from '../stacks/branchChanges.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
 
 const MINUTE_MS = 60_000
 
 type Fixture = Awaited<ReturnType<typeof testAutomation>>
 let automation: Fixture['automation']
-let book: Fixture['book']
+let ruleStore: Fixture['book']
 let started: Fixture['started']
 let finish: Fixture['finish']
 let id: string
-let news: StackNews | Error
+let branchState: StackBranchStatus | Error
 
 beforeEach(async () => {
-  const commits = () => (news instanceof Error ? Promise.reject(news) : Promise.resolve(news))
-  ;({ automation, book, started, finish } = await testAutomation({ commits }))
+  const commits = () => (branchState instanceof Error ? Promise.reject(branchState) : Promise.resolve(branchState))
+  ;({ automation, book: ruleStore, started, finish } = await testAutomation({ commits }))
   vi.useFakeTimers({ toFake: ['Date'] })
   const actions = [{ kind: 'stack.deployNewest', stack: 'shop' } as const]
   const draft = { connectionId: 'c1', name: 'Follow', on: true, overlap: 'skip', actions } as const
@@ -23,7 +23,7 @@ beforeEach(async () => {
 })
 afterEach(() => void vi.useRealTimers())
 
-const matches = (head: string, more: Partial<StackNews> = {}): StackNews => ({
+const matches = (head: string, more: Partial<StackBranchStatus> = {}): StackBranchStatus => ({
   head: head.repeat(40),
   commits: [],
   deployedAt: '2020-01-01T00:00:00.000Z',
@@ -31,19 +31,19 @@ const matches = (head: string, more: Partial<StackNews> = {}): StackNews => ({
   isStuck: false,
   ...more,
 })
-const differs = (head: string, more: Partial<StackNews> = {}): StackNews =>
+const differs = (head: string, more: Partial<StackBranchStatus> = {}): StackBranchStatus =>
   matches(head, {
     commits: [{ commit: head.repeat(40), subject: 'Redirect www', by: 'mia', at: '' }],
     ...more,
   })
 
-async function check(next: StackNews | Error, afterMinutes = 1): Promise<void> {
+async function check(next: StackBranchStatus | Error, afterMinutes = 1): Promise<void> {
   vi.setSystemTime(Date.now() + afterMinutes * MINUTE_MS)
-  news = next
-  await automation.followed()[0]?.look(new AbortController().signal, false)
+  branchState = next
+  await automation.followed()[0]?.check(new AbortController().signal, false)
 }
 const inOneSecond = (): string => new Date(Date.now() + 1000).toISOString()
-const outcomes = (): string[] => book.runs('c1', 10).map(({ outcome }) => outcome)
+const outcomes = (): string[] => ruleStore.runs('c1', 10).map(({ outcome }) => outcome)
 const blocked = new AppError('stack.blocked', 'It would remove shop_worker.')
 const unresolved = new AppError('image.unresolved', 'The registry is unreachable.')
 
@@ -55,7 +55,7 @@ it('deploys a commit again if the branch is forced back to it', async () => {
     await finish()
   }
   expect(outcomes()).toEqual(['done', 'done', 'done'])
-  expect(book.latest(id)?.why).toBe('commit 2222222 “Redirect www” by mia')
+  expect(ruleStore.latestRun(id)?.why).toBe('commit 2222222 “Redirect www” by mia')
 })
 
 it.each([
@@ -102,7 +102,7 @@ it('lets a newer commit replace a running deploy only if the deploy is stuck', a
   await check(matches('2', { isStuck: true, deployedAt: null }))
   expect(outcomes()).toEqual(['running'])
   await check(differs('3', { isStuck: true }))
-  expect(book.runs('c1', 10)).toMatchObject([
+  expect(ruleStore.runs('c1', 10)).toMatchObject([
     { outcome: 'running', commit: '3'.repeat(40) },
     { outcome: 'skipped', code: 'cancelled' },
   ])
@@ -119,10 +119,10 @@ it('checks again after losing a race with another deploy', async () => {
 it('reports an unreachable repository, and raises an alert after an hour', async () => {
   const unreachable = new AppError('git.failed', 'git.example could not be read.')
   await check(unreachable)
-  expect(book.find(id)?.rule.problem?.code).toBe('repository')
+  expect(ruleStore.find(id)?.rule.problem?.code).toBe('repository')
   expect(automation.failures('c1')).toEqual([])
   await check(unreachable, 60)
   expect(automation.failures('c1')).toMatchObject([{ because: unreachable.message }])
   await check(matches('1'))
-  expect(book.find(id)?.rule.problem).toBeNull()
+  expect(ruleStore.find(id)?.rule.problem).toBeNull()
 })

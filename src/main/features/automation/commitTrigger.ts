@@ -2,7 +2,7 @@
 import type { AutomationRule, AutomationRun } from '../../../shared/model/automation.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { FollowedBranch } from '../apps/index.ts'
-import type { StackNews } from '../stacks/index.ts'
+import type { StackBranchStatus } from '../stacks/index.ts'
 import type { AutomationDeps } from './deps.ts'
 import type { Runner } from './runner.ts'
 
@@ -15,51 +15,51 @@ export interface FollowedStack extends FollowedBranch {
 }
 
 export function followedStacks(deps: AutomationDeps, runner: Runner): FollowedStack[] {
-  return deps.book.rules().flatMap(({ rule }) => {
+  return deps.ruleStore.rules().flatMap(({ rule }) => {
     const { id, connectionId, on, when } = rule
     const [action] = rule.actions
     if (!on || when.kind !== 'commit' || action?.kind !== 'stack.deployNewest') return []
-    if (!deps.isLive(connectionId)) return []
-    const look = (signal: AbortSignal) => checkCommits(deps, runner, rule, action.stack, signal)
-    return [{ id, connectionId, stack: action.stack, look }]
+    if (!deps.isConnected(connectionId)) return []
+    const check = (signal: AbortSignal) => checkCommits(deps, runner, rule, action.stack, signal)
+    return [{ id, connectionId, stack: action.stack, look: check }]
   })
 }
 
 /** Starts a deploy if the branch's files differ from the deployed files. */
 async function checkCommits(
-  { book, commits }: AutomationDeps,
+  { ruleStore, commits }: AutomationDeps,
   runner: Runner,
   { id, connectionId }: AutomationRule,
   stack: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const news = await commits(connectionId, stack, signal).catch((error: unknown) => {
+  const branchState = await commits(connectionId, stack, signal).catch((error: unknown) => {
     signal.throwIfAborted()
     return errorMessage(error)
   })
   // The rule may have changed while the repository was read.
-  const rule = book.find(id)?.rule
-  if (rule?.on !== true || news === null) return
-  if (typeof news === 'string') return runner.setProblem(rule, { code: 'repository', text: news })
+  const rule = ruleStore.find(id)?.rule
+  if (rule?.on !== true || branchState === null) return
+  if (typeof branchState === 'string') return runner.setProblem(rule, { code: 'repository', text: branchState })
   runner.setProblem(rule, null)
-  const last = book.latest(id)
-  const [newest] = news.commits
+  const last = ruleStore.latestRun(id)
+  const [newest] = branchState.commits
   if (newest === undefined) {
-    const detail = describeRecovery(last, news)
+    const detail = describeRecovery(last, branchState)
     if (detail !== null)
-      book.begin(rule, { trigger: 'commit', why: 'branch check' }, null, { outcome: 'done', detail, log: [] })
+      ruleStore.startRun(rule, { trigger: 'commit', why: 'branch check' }, null, { outcome: 'done', detail, log: [] })
     return
   }
-  if (last?.outcome === 'failed' && last.commit === news.head && !isRetryDue(last, news)) return
+  if (last?.outcome === 'failed' && last.commit === branchState.head && !isRetryDue(last, branchState)) return
   const commit = `commit ${newest.commit.slice(0, 7)}`
   if (runner.isBusy(rule)) {
-    if (!news.isStuck || !(await runner.cancel(id, `The deploy was stuck, and ${commit} replaced it`))) return
+    if (!branchState.isStuck || !(await runner.cancel(id, `The deploy was stuck, and ${commit} replaced it`))) return
   }
   const why = `${commit} “${newest.subject}” by ${newest.by}`
-  runner.start(rule, { trigger: 'commit', why, commit: news.head }, null)
+  runner.start(rule, { trigger: 'commit', why, commit: branchState.head }, null)
 }
 
-function isRetryDue({ again, beganAt, endedAt }: AutomationRun, { rolledBackAt }: StackNews): boolean {
+function isRetryDue({ again, beganAt, endedAt }: AutomationRun, { rolledBackAt }: StackBranchStatus): boolean {
   // A retry would undo the rollback although the branch has not changed.
   if (rolledBackAt !== null && rolledBackAt > beganAt) return false
   return again === true && Date.now() - Date.parse(endedAt ?? '') >= RETRY_DELAY_MS
@@ -68,7 +68,7 @@ function isRetryDue({ again, beganAt, endedAt }: AutomationRun, { rolledBackAt }
 /** Why a failed run no longer needs its alert, now that no commit is waiting. Null if it still does. */
 function describeRecovery(
   last: AutomationRun | null,
-  { head, deployedAt, rolledBackAt }: StackNews,
+  { head, deployedAt, rolledBackAt }: StackBranchStatus,
 ): string | null {
   if (last?.outcome !== 'failed' || deployedAt === null) return null
   if (deployedAt > last.beganAt)

@@ -8,7 +8,7 @@ import {
   type CronjobProposals,
 } from '../../../shared/model/cronjob.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService } from '../../core/state/read/rawService.ts'
@@ -20,7 +20,7 @@ const isCronjobEnabled = ({ labels }: Pick<Service, 'labels'>): boolean =>
   isTrueLabel(labels['swarm.cronjob.enable'])
 
 const describeDoubleRun = (schedulers: ReadonlyArray<Pick<Service, 'name'>>): string =>
-  `swarm-cronjob still runs as ${listed(schedulers.map(({ name }) => name))}, so a job with a rule runs twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
+  `swarm-cronjob still runs as ${formatList(schedulers.map(({ name }) => name))}, so a job with a rule runs twice. Remove swarm-cronjob, or set swarm.cronjob.enable=false on the job.`
 
 /** @param timeZone the user's; applies if neither the label nor a running swarm-cronjob sets a time zone */
 export async function proposeCronjobRules(

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
-import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview } from '../../../shared/model/backupReading.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { DEMO_DESTINATION } from '../backups/index.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -38,7 +38,7 @@ test('the demo has rules, runs and backups that stay apart from real ones and en
   })
   const realFiles = readdirSync(path)
 
-  let reading: BackupsReading | undefined
+  let reading: BackupOverview | undefined
   for await (reading of client.backups.read({ connectionId })) if (reading.ended) break
   expect(reading?.data.find(({ name }) => name === 'auth_db')?.copies).toHaveLength(2)
   const samples = await rules()
@@ -50,7 +50,7 @@ test('the demo has rules, runs and backups that stay apart from real ones and en
   expect(app.status()).toMatchObject({ enabledRules: 0, openAlerts: 0 })
 
   const host = await startTestHost(app.handlers)
-  const { text } = await askHost(host, 'GET', '/metrics')
+  const { text } = await sendRequest(host, 'GET', '/metrics')
   await host.close()
   const age = /^swarmdeck_backup_age_seconds\{.*data="auth_db".*\} (\S+)$/m.exec(text)?.[1]
   const times =

@@ -1,18 +1,18 @@
 // What the rules, their triggers and the runner need from the rest of Swarmdeck.
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
-import type { AlertMark, AutomationRule, ByLoad, RuleProblem } from '../../../shared/model/automation.ts'
+import type { AlertCursor, AutomationRule, ByLoad, RuleProblem } from '../../../shared/model/automation.ts'
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { Log } from '../../core/deps.ts'
 import type { TokenState } from '../people/index.ts'
-import type { Room } from '../services/index.ts'
-import type { StackNews } from '../stacks/index.ts'
-import type { AutomationBook } from './automationBook.ts'
-import type { Seen } from './replicasByLoad.ts'
+import type { CapacityEstimate } from '../services/index.ts'
+import type { StackBranchStatus } from '../stacks/index.ts'
+import type { RuleStore } from './automationBook.ts'
+import type { LoadSample } from './replicasByLoad.ts'
 
 export interface AutomationDeps {
-  readonly book: AutomationBook
+  readonly ruleStore: RuleStore
   /** Runs an action and waits for its result. Aborting `signal` stops the operation. */
   readonly run: (
     connectionId: string,
@@ -23,20 +23,20 @@ export interface AutomationDeps {
   /** The latest measurement, or why there is none. Null if the service is scaled to 0. */
   readonly loadOf: (connectionId: string, service: string, metric: ByLoad['figure']) => Load | Problem | null
   /** Services with autoscaler labels, or null if the cluster is not connected. */
-  readonly labelled: (connectionId: string) => readonly Labelled[] | null
+  readonly listAutoscaled: (connectionId: string) => readonly AutoscaledService[] | null
   /** Whether the action would restart a job that is still running, no matter who started it. */
-  readonly isUnderWay: (connectionId: string, action: Action) => boolean
+  readonly isJobRunning: (connectionId: string, action: Action) => boolean
   /** If the action runs a job and none of its tasks can start, the reason. */
-  readonly stalled: (connectionId: string, action: Action) => string | null
-  readonly isLive: (connectionId: string) => boolean
+  readonly getStallReason: (connectionId: string, action: Action) => string | null
+  readonly isConnected: (connectionId: string) => boolean
   /** The alerts of one alert rule that were raised after `mark`, oldest first. */
-  readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertMark) => readonly RaisedAlert[]
+  readonly alertsAfter: (connectionId: string, ruleId: string, mark: AlertCursor) => readonly RaisedAlert[]
   readonly alertRules: () => ReadonlyArray<Pick<AlertRule, 'id' | 'name'>>
   /** Undefined if the cluster is not connected or has no such service. */
   readonly imageOf?: (connectionId: string, service: string) => string | undefined
   readonly newestAlertId: () => number
   /** How a stack's branch differs from the stack. Null if there is nothing to compare at the moment. */
-  readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackNews | null>
+  readonly commits: (connectionId: string, stack: string, signal: AbortSignal) => Promise<StackBranchStatus | null>
   /** Registers a run as running work, so that shutdown waits until its outcome is recorded. */
   readonly track: <T>(rule: AutomationRule, run: () => Promise<T>) => Promise<T>
   readonly tokens: () => readonly TokenState[]
@@ -49,19 +49,19 @@ export interface AutomationDeps {
 /** A problem before it is stored with the time that it started. */
 export type Problem = Omit<RuleProblem, 'since'>
 
-export interface RaisedAlert extends Readonly<AlertMark> {
+export interface RaisedAlert extends Readonly<AlertCursor> {
   readonly text: string
   /** Null if the alert is not about a node. */
   readonly nodeId: string | null
 }
 
-export interface Load extends Seen {
+export interface Load extends LoadSample {
   /** How many of `more` additional tasks fit on the nodes, and why the rest do not. */
-  readonly roomFor: (more: number) => Pick<Room, 'placed' | 'why'>
+  readonly checkCapacity: (more: number) => Pick<CapacityEstimate, 'placed' | 'reasons'>
 }
 
 /** A service whose labels request autoscaling. */
-export interface Labelled {
+export interface AutoscaledService {
   readonly service: string
   readonly when: ByLoad
 }

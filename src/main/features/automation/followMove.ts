@@ -1,6 +1,6 @@
 // Rewrites backup rules when a service's data moves to another volume or node, so that they do not back up the abandoned volume.
 import type { Action } from '../../../shared/actions/index.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
 import type { DataMove } from '../../core/actions/tools.ts'
 
@@ -17,7 +17,7 @@ export function actionsAfterMove(actions: readonly Action[], move: DataMove): re
       const node = isThere ? source.node : (move.nodes[0]?.reference ?? source.node)
       return [...(move.isOldInUse ? [source] : []), { ...source, volume: move.to, node }]
     })
-    return { ...action, sources: [...new Map(sources.map((each) => [stable(each), each])).values()] }
+    return { ...action, sources: [...new Map(sources.map((each) => [stableStringify(each), each])).values()] }
   })
-  return stable(rewritten) === stable(actions) ? actions : rewritten
+  return stableStringify(rewritten) === stableStringify(actions) ? actions : rewritten
 }

@@ -1,17 +1,17 @@
 // The handlers for rules: access checks that depend on a stored rule, and audit entries.
 import { isDeepStrictEqual } from 'node:util'
-import { admit } from '../../../shared/access/access.ts'
-import { needOf, type Action } from '../../../shared/actions/index.ts'
+import { assertAccess } from '../../../shared/access/access.ts'
+import { getRequiredAccess, type Action } from '../../../shared/actions/index.ts'
 import type { Caller, HandlerContext, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { partsOfRule, type AutomationRule } from '../../../shared/model/automation.ts'
+import { ruleResources, type AutomationRule } from '../../../shared/model/automation.ts'
 import { isLive } from '../../../shared/model/connection.ts'
-import { beyondStacks } from '../../../shared/access/stackParts.ts'
+import { allStacksRequiredMessage } from '../../../shared/access/stackParts.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { inspectService } from '../../core/state/read/services.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { Automation } from './automation.ts'
-import type { AutomationBook } from './automationBook.ts'
+import type { RuleStore } from './automationBook.ts'
 import { findService } from './findService.ts'
 import { nextTimes, readSchedule } from './readSchedule.ts'
 import { changesBehavior } from './rules.ts'
@@ -19,16 +19,16 @@ import { changesBehavior } from './rules.ts'
 const MAX_LISTED_RUNS = 500
 const SERVICE_LOOKUP_TIMEOUT_MS = 5_000
 
-interface Parts {
+interface AutomationHandlerDeps {
   readonly automation: Automation
-  readonly clusters: Pick<Clusters, 'connection' | 'picture' | 'engine'>
+  readonly clusters: Pick<Clusters, 'connection' | 'snapshot' | 'engine'>
   readonly audit: Pick<AuditLog, 'add'>
-  readonly book: AutomationBook
+  readonly ruleStore: RuleStore
 }
 
 /** The audit log lists a rule's actions under the user `a rule`. These entries name the person behind the rule. */
 export function recordRuleChange(
-  { clusters, audit }: Pick<Parts, 'clusters' | 'audit'>,
+  { clusters, audit }: Pick<AutomationHandlerDeps, 'clusters' | 'audit'>,
   { user: who, via }: Caller,
   { connectionId, name: target }: Pick<AutomationRule, 'connectionId' | 'name'>,
   what: string,
@@ -50,9 +50,9 @@ export function recordRuleChange(
 }
 
 export function automationHandlers(
-  parts: Parts,
+  deps: AutomationHandlerDeps,
 ): Omit<Handlers['automation'], 'previewLoad' | 'cronjobProposals'> {
-  const { automation, book, clusters } = parts
+  const { automation, ruleStore: store, clusters } = deps
   const { rules } = automation
   return {
     watch: ({ connectionId, runsOf }, { signal }) => automation.watch(connectionId, signal, runsOf),
@@ -60,25 +60,25 @@ export function automationHandlers(
     runs: async ({ connectionId, ruleId }, { caller: { access } }) => {
       // Throws for an unknown cluster, which would otherwise look like one without runs.
       clusters.connection(connectionId)
-      const ids = book
+      const ids = store
         .rules(connectionId)
         .filter(({ rule }) => ruleId === undefined || rule.id === ruleId)
-        .filter(({ rule }) => access?.stacks?.has(connectionId, partsOfRule(rule)) ?? true)
+        .filter(({ rule }) => access?.stacks?.has(connectionId, ruleResources(rule)) ?? true)
         .map(({ rule }) => rule.id)
-      return { connectionId, runs: book.runsOf(ids, MAX_LISTED_RUNS) }
+      return { connectionId, runs: store.runsOf(ids, MAX_LISTED_RUNS) }
     },
-    readSchedule: async ({ schedule: typed, timeZone }) => {
-      const schedule = readSchedule(typed, timeZone)
+    readSchedule: async ({ schedule: text, timeZone }) => {
+      const schedule = readSchedule(text, timeZone)
       return { ...schedule, next: nextTimes(schedule, new Date(), 3).map((time) => time.toISOString()) }
     },
     followLabels: async ({ connectionId, on }, { caller }) => {
-      if (on) refuseReadOnly(clusters.connection(connectionId))
-      const wasOn = book.followingLabels().has(connectionId)
+      if (on) assertWritable(clusters.connection(connectionId))
+      const wasOn = store.followingLabels().has(connectionId)
       automation.followLabels(connectionId, on)
       const text = `autoscaling by labels switched ${on ? 'on' : 'off'}`
       if (on !== wasOn)
         recordRuleChange(
-          parts,
+          deps,
           caller,
           { connectionId, name: 'Autoscaler labels' },
           'rule.followLabels',
@@ -86,38 +86,38 @@ export function automationHandlers(
         )
     },
     add: async (draft, { caller, signal }) => {
-      refuseReadOnly(clusters.connection(draft.connectionId))
+      assertWritable(clusters.connection(draft.connectionId))
       if (draft.keepId === undefined) await rejectMissingServices(clusters, draft, [], signal)
       const rule = rules.add(draft, caller)
-      recordRuleChange(parts, caller, rule, 'rule.add', 'rule created')
+      recordRuleChange(deps, caller, rule, 'rule.add', 'rule created')
       return rule
     },
     change: async ({ id, to }, context) => {
       const { rule } = rules.get(id)
       const next = { ...rule, ...to }
       if (changesBehavior(to)) {
-        refuseReadOnly(clusters.connection(rule.connectionId))
+        assertWritable(clusters.connection(rule.connectionId))
         await authorize(next, context)
         await rejectMissingServices(clusters, next, rule.actions, context.signal)
         // Otherwise the change would apply to actions that were not authorized.
-        if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw changedMeanwhile(rule)
+        if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw concurrentChangeError(rule)
       }
       rules.change(id, to, context.caller)
       const isSwitch = to.on !== undefined && Object.keys(to).length === 1
       const text = isSwitch ? `rule switched ${to.on === true ? 'on' : 'off'}` : 'rule changed'
-      recordRuleChange(parts, context.caller, next, 'rule.change', text)
+      recordRuleChange(deps, context.caller, next, 'rule.change', text)
     },
     remove: async ({ id }, { caller }) => {
       const { rule } = rules.get(id)
       rules.remove(id)
-      recordRuleChange(parts, caller, rule, 'rule.remove', 'rule removed')
+      recordRuleChange(deps, caller, rule, 'rule.remove', 'rule removed')
     },
     run: async ({ id, waitSeconds = 0 }, context) => {
       const { rule } = rules.get(id)
       await authorize(rule, context)
-      if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw changedMeanwhile(rule)
+      if (!isDeepStrictEqual(rules.get(id).rule.actions, rule.actions)) throw concurrentChangeError(rule)
       const run = automation.runNow(id)
-      recordRuleChange(parts, context.caller, rule, 'rule.run', 'rule run manually')
+      recordRuleChange(deps, context.caller, rule, 'rule.run', 'rule run manually')
       return automation.waitFor(run, waitSeconds * 1000, context.signal)
     },
   }
@@ -132,24 +132,24 @@ async function authorize(
   { caller: { access }, signal }: HandlerContext,
 ): Promise<void> {
   if (access === undefined) return
-  admit({ clusters: [rule.connectionId], ...needOf(rule.actions) }, access)
+  assertAccess({ clusters: [rule.connectionId], ...getRequiredAccess(rule.actions) }, access)
   if (access.stacks === null) return
-  const affected = partsOfRule(rule)
-  if (affected === null) throw new AppError('access.denied', `${beyondStacks}.`)
+  const affected = ruleResources(rule)
+  if (affected === null) throw new AppError('access.denied', `${allStacksRequiredMessage}.`)
   await access.stacks.check(rule.connectionId, affected, 'change', signal)
 }
 
-const changedMeanwhile = ({ name }: AutomationRule): AppError =>
+const concurrentChangeError = ({ name }: AutomationRule): AppError =>
   new AppError('engine.conflict', `“${name}” was changed at the same time.`, { hint: 'Try again.' })
 
 /** Checks the services that the rule did not use before. Accepts them if the cluster is unreachable. */
 async function rejectMissingServices(
-  clusters: Parts['clusters'],
+  clusters: AutomationHandlerDeps['clusters'],
   { connectionId, actions }: Pick<AutomationRule, 'connectionId' | 'actions'>,
   previous: readonly Action[],
   signal: AbortSignal,
 ): Promise<void> {
-  const state = clusters.picture(connectionId)
+  const state = clusters.snapshot(connectionId)
   if (!isLive(state)) return
   const serviceOf = (action: Action): string | undefined => ('service' in action ? action.service : undefined)
   const known = new Set(previous.map(serviceOf))
@@ -170,6 +170,6 @@ async function rejectMissingServices(
   }
 }
 
-function refuseReadOnly({ name, readOnly }: ReturnType<Clusters['connection']>): void {
+function assertWritable({ name, readOnly }: ReturnType<Clusters['connection']>): void {
   if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
 }

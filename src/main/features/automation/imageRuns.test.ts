@@ -12,7 +12,7 @@ import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { imageOf, rawSpec, type RawSpec } from '../../core/state/read/rawService.ts'
-import { automationBook, type AutomationBook } from './automationBook.ts'
+import { createRuleStore, type RuleStore } from './automationBook.ts'
 import { imageRuleTools, MAX_REJECTED_IMAGES, withImageMemory } from './imageRuns.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
 
@@ -24,7 +24,7 @@ const { signal } = new AbortController()
 let dataDir: string
 let store: Store
 let engine: FakeEngine
-let book: AutomationBook
+let ruleStore: RuleStore
 let service: { Spec: RawSpec; PreviousSpec: RawSpec | null; UpdateStatus: { State: string } | null }
 let tasks: Array<{ image: string; state: string }>
 /** By tag: a build, or the registry's error. */
@@ -51,7 +51,7 @@ beforeAll(async () => {
   store = await openStore({ dataDir, secrets, log: () => {} })
   const endpoint = { kind: 'local', socket: join(dataDir, 'unused.sock') } as const
   store.connections.insert({ id: 'c', name: 'lab', readOnly: false, endpoint, createdAt: '2026-01-01' })
-  book = automationBook(store.database)
+  ruleStore = createRuleStore(store.database)
 })
 afterAll(() => {
   store.close()
@@ -59,7 +59,7 @@ afterAll(() => {
 })
 
 beforeEach(async () => {
-  book.remove('rule')
+  ruleStore.remove('rule')
   const TaskTemplate = { ContainerSpec: { Image: pinned('web:1.0', 'a') } }
   service = {
     Spec: { Name: 'web', TaskTemplate, Mode: { Replicated: {} } },
@@ -99,28 +99,28 @@ afterEach(() => engine.close())
 type Fields = Partial<ActionOf<'service.image'>>
 const imageAction = (fields: Fields) =>
   action.parse({ kind: 'service.image', service: 'web', image: 'web:1.0', ...fields })
-const storedActions = () => book.find('rule')?.rule.actions ?? []
+const storedActions = () => ruleStore.find('rule')?.rule.actions ?? []
 
 /** Saves or edits the rule. `isLegacy`: as an earlier release stored it, without memory. */
 function saveRule(fields: Fields, { isLegacy = false, once = false } = {}): void {
   const given = [imageAction(fields)]
   const actions = isLegacy ? given : withImageMemory(given, storedActions(), current)
   const when = { kind: 'schedule', words: '', cron: '0 3 * * *', timeZone: 'UTC', once }
-  book.save(
+  ruleStore.save(
     automationRule.parse({ id: 'rule', connectionId: 'c', name: 'r', on: true, by: 'ada', when, actions }),
     null,
   )
 }
 
 /** @param ending null if Swarmdeck stops before the update ends */
-async function runRule(ending: OperationState | null = 'converged', more: Partial<ActionTools> = {}) {
-  const tools = toolsWith({ caller, logins: async () => null, ...imageRuleTools(book, caller), ...more })
+async function runRule(finalState: OperationState | null = 'converged', more: Partial<ActionTools> = {}) {
+  const tools = toolsWith({ caller, logins: async () => null, ...imageRuleTools(ruleStore, caller), ...more })
   const accepted = await runAction(action.parse(storedActions()[0]), { engine: engine.engine, tools, signal })
-  if (ending !== null) accepted.ended?.(ending, '')
+  if (finalState !== null) accepted.onEnd?.(finalState, '')
   return accepted.follow.kind
 }
 
-async function expectRefusal(code: string): Promise<void> {
+async function expectRejection(code: string): Promise<void> {
   const before = updates()
   await expect(runRule()).rejects.toMatchObject({ code })
   expect(updates()).toBe(before)
@@ -148,7 +148,7 @@ describe.each<Fields>([{ newest: 'build' }, {}])('a rule with %j', (fields) => {
     [401, 'unauthorized'],
   ])('changes nothing if the lookup fails with %i', async (status, message) => {
     registry['web:1.0'] = { status, message }
-    await expectRefusal('image.unresolved')
+    await expectRejection('image.unresolved')
   })
 
   test.each([
@@ -156,9 +156,9 @@ describe.each<Fields>([{ newest: 'build' }, {}])('a rule with %j', (fields) => {
     ['by a person', 'converged'],
     ['after it paused', 'paused'],
     ['while Swarmdeck was stopped', null],
-  ] as const)('does not retry a digest that was rolled back %s, even after an edit', async (_, ending) => {
+  ] as const)('does not retry a digest that was rolled back %s, even after an edit', async (_, finalState) => {
     registry['web:1.0'] = 'bad'
-    await runRule(ending)
+    await runRule(finalState)
     deploy(pinned('web:1.0', 'a'))
     scale()
     saveRule({ ...fields, withRegistryAuth: true })
@@ -185,9 +185,9 @@ describe('a rule that follows the tag of the service', () => {
   test('does not overwrite a release that arrives during the lookup, or one in progress', async () => {
     registry = { 'web:1.0': 'b', 'web:2.0': '2b' }
     duringLookup = () => deploy(pinned('web:2.0', '2a'), 'updating')
-    await expectRefusal('engine.conflict')
+    await expectRejection('engine.conflict')
     duringLookup = () => {}
-    await expectRefusal('engine.conflict')
+    await expectRejection('engine.conflict')
   })
 
   test('still notices a rollback after it is edited to name the tag', async () => {
@@ -222,12 +222,12 @@ describe('a rule that follows the tag of the service', () => {
     registry['web:1.0'] = 'bad'
     await runRule('paused')
     service.UpdateStatus = { State: 'paused' }
-    await expectRefusal('operation.failed')
+    await expectRejection('operation.failed')
   })
 
   test('does not restart a service that has no digest', async () => {
     deploy('web:1.0')
-    await expectRefusal('image.unresolved')
+    await expectRejection('image.unresolved')
   })
 
   test('does not move a service that is pinned by digest alone to latest', async () => {
@@ -251,7 +251,7 @@ describe('a rule that follows the tag of the service', () => {
   test('does not follow a floating database tag', async () => {
     deploy(pinned('postgres:latest', '17'))
     registry['postgres:latest'] = '18'
-    await expectRefusal('input.invalid')
+    await expectRejection('input.invalid')
   })
 
   test('asks the data guard before it changes anything', async () => {
@@ -265,7 +265,7 @@ describe('a rule that follows the tag of the service', () => {
     const images = Array.from({ length: MAX_REJECTED_IMAGES + 1 }, (_, index) =>
       pinned('web:1.0', `${index}`),
     )
-    for (const rejected of images) imageRuleTools(book, caller).imageRule?.remember('web', { rejected })
+    for (const rejected of images) imageRuleTools(ruleStore, caller).imageRule?.remember('web', { rejected })
     expect(z.object({ except: z.unknown() }).parse(storedActions()[0]).except).toEqual(images.slice(1))
   })
 })
@@ -275,9 +275,9 @@ describe('a rule that names a tag', () => {
     saveRule({}, { isLegacy })
     deploy(pinned('web:2.0', '2a'))
     scale()
-    await expectRefusal('engine.conflict')
+    await expectRejection('engine.conflict')
     saveRule({ withRegistryAuth: true })
-    await expectRefusal('engine.conflict')
+    await expectRejection('engine.conflict')
     saveRule({ newest: 'build' })
     await expectNothingSent()
   })
@@ -293,21 +293,21 @@ describe('a rule that names a tag', () => {
     await runRule()
     expect(current()).toBe(pinned(image, 'b'))
     deploy(pinned('web:1.0', 'a'))
-    await expectRefusal('engine.conflict')
+    await expectRejection('engine.conflict')
   })
 
   test('from an earlier release does not repeat an upgrade that a person reverted', async () => {
     saveRule({ image: 'web:2.0' }, { isLegacy: true })
-    const { rule } = book.find('rule')!
-    book.begin(rule, { trigger: 'schedule', why: 'schedule' }, null, { outcome: 'done', detail: '', log: [] })
-    await expectRefusal('engine.conflict')
+    const { rule } = ruleStore.find('rule')!
+    ruleStore.startRun(rule, { trigger: 'schedule', why: 'schedule' }, null, { outcome: 'done', detail: '', log: [] })
+    await expectRejection('engine.conflict')
   })
 
   test('fails until the tag has a fixed image, if its update was rolled back', async () => {
     saveRule({ image: 'web:2.0' })
     await runRule('rolledBack')
     deploy(pinned('web:1.0', 'a'))
-    await expectRefusal('operation.failed')
+    await expectRejection('operation.failed')
     registry['web:2.0'] = '2b'
     await runRule()
     expect(current()).toBe(pinned('web:2.0', '2b'))

@@ -5,7 +5,7 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { imageReference } from '../../../shared/model/serviceSpec.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { mostRuns, type AutomationBook } from './automationBook.ts'
+import { MAX_RUNS_PER_RULE, type RuleStore } from './automationBook.ts'
 
 type ImageAction = ActionOf<'service.image'>
 
@@ -21,16 +21,16 @@ function withRejected(action: ImageAction, images: readonly string[]): ImageActi
   return images.length === 0 ? action : { ...action, except }
 }
 
-export function imageRuleTools(book: AutomationBook, { ruleId }: Caller): Pick<ActionTools, 'imageRule'> {
-  const rule = ruleId === undefined ? undefined : book.find(ruleId)?.rule
+export function imageRuleTools(ruleStore: RuleStore, { ruleId }: Caller): Pick<ActionTools, 'imageRule'> {
+  const rule = ruleId === undefined ? undefined : ruleStore.find(ruleId)?.rule
   if (rule?.actions.some(isImageAction) !== true) return {}
   return {
     imageRule: {
       isOneTime: rule.when.kind === 'schedule' && rule.when.once === true,
-      hasSucceeded: book.runs(rule.connectionId, mostRuns, rule.id).some(({ outcome }) => outcome === 'done'),
+      hasSucceeded: ruleStore.runs(rule.connectionId, MAX_RUNS_PER_RULE, rule.id).some(({ outcome }) => outcome === 'done'),
       remember(service, { lastImage, rejected }) {
         // The rule may have been edited or removed during the run.
-        const stored = book.find(rule.id)
+        const stored = ruleStore.find(rule.id)
         if (stored === null) return
         const actions = stored.rule.actions.map((action) =>
           isImageAction(action) && action.service === service
@@ -40,7 +40,7 @@ export function imageRuleTools(book: AutomationBook, { ruleId }: Caller): Pick<A
               )
             : action,
         )
-        book.save({ ...stored.rule, actions }, stored.nextAt)
+        ruleStore.save({ ...stored.rule, actions }, stored.nextAt)
       },
     },
   }

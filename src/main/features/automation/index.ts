@@ -1,19 +1,19 @@
 // Connects the automation rules to clusters, operations, alerts and tokens.
 import { isLive } from '../../../shared/model/connection.ts'
 import { highestRole } from '../../../shared/access/access.ts'
-import { roleOf } from '../../../shared/actions/index.ts'
+import { getRequiredRole } from '../../../shared/actions/index.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { partsOfRule } from '../../../shared/model/automation.ts'
+import { ruleResources } from '../../../shared/model/automation.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { mostOf, ruleUser, type AlertBook, type Failure } from '../alerts/index.ts'
+import { getCapacity, RULE_USER, type AlertStore, type Failure } from '../alerts/index.ts'
 import type { Core } from '../../core/core.ts'
 import type { Metrics } from '../metrics/index.ts'
 import type { Operations } from '../operations/index.ts'
 import { tokenStates } from '../people/index.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { Automation, type RuleFailure } from './automation.ts'
-import { automationBook } from './automationBook.ts'
+import { createRuleStore } from './automationBook.ts'
 import { proposeCronjobRules } from './cronjobLabels.ts'
 import type { AutomationDeps } from './deps.ts'
 import { findService } from './findService.ts'
@@ -21,7 +21,7 @@ import { actionsAfterMove } from './followMove.ts'
 import { automationHandlers, recordRuleChange } from './handlers.ts'
 import { imageRuleTools } from './imageRuns.ts'
 import { jobRuns } from './jobRuns.ts'
-import { labelledIn } from './labelledIn.ts'
+import { parseAutoscalerLabels } from './labelledIn.ts'
 import { measureLoad } from './measureLoad.ts'
 import { previewLoad } from './previewLoad.ts'
 import { assignLegacyOwners, disableOrphanedRules, rulesByToken } from './ruleOwners.ts'
@@ -32,12 +32,12 @@ export { ruleTransfer } from './ruleTransfer.ts'
 
 interface AutomationFeatureDeps {
   readonly operations: Operations
-  readonly alerts: Pick<AlertBook, 'after' | 'newestId' | 'settings'>
-  readonly metrics: Pick<Metrics, 'latest' | 'past'>
+  readonly alerts: Pick<AlertStore, 'listAfter' | 'newestId' | 'settings'>
+  readonly metrics: Pick<Metrics, 'latest' | 'charts'>
   readonly commits: AutomationDeps['commits']
 }
 
-const dayMs = 24 * 3_600_000
+const DAY_MS = 24 * 3_600_000
 /** For reading a job's output and cleaning up. Logs never end if the job's node is unreachable. */
 const JOB_FINISH_TIMEOUT_MS = 2 * 60_000
 
@@ -46,9 +46,9 @@ export function createAutomationFeature(
   { operations, alerts, metrics, commits }: AutomationFeatureDeps,
 ) {
   const jobs = jobRuns({ clusters, nodeLinks })
-  const book = automationBook(store.database)
+  const ruleStore = createRuleStore(store.database)
   const automationDeps: AutomationDeps = {
-    book,
+    ruleStore,
     run: async (connectionId, action, caller, signal) => {
       const operation = await runOperation(operations, connectionId, action, caller, signal)
       return jobs.finish(
@@ -59,15 +59,15 @@ export function createAutomationFeature(
       )
     },
     loadOf: (...args) => measureLoad({ clusters, metrics }, ...args),
-    labelled: (connectionId) => {
-      const picture = clusters.picture(connectionId)
-      return isLive(picture) ? [...picture.services.values()].flatMap((each) => labelledIn(each) ?? []) : null
+    listAutoscaled: (connectionId) => {
+      const state = clusters.snapshot(connectionId)
+      return isLive(state) ? [...state.services.values()].flatMap((each) => parseAutoscalerLabels(each) ?? []) : null
     },
-    isUnderWay: jobs.isRunning,
-    stalled: jobs.stallReason,
-    isLive: (connectionId) => isLive(clusters.picture(connectionId)),
+    isJobRunning: jobs.isRunning,
+    getStallReason: jobs.stallReason,
+    isConnected: (connectionId) => isLive(clusters.snapshot(connectionId)),
     alertsAfter: (connectionId, ruleId, mark) =>
-      alerts.after(connectionId, ruleId, mark).map(({ id, since, text, link }) => ({
+      alerts.listAfter(connectionId, ruleId, mark).map(({ id, since, text, link }) => ({
         id,
         since,
         text,
@@ -75,8 +75,8 @@ export function createAutomationFeature(
       })),
     alertRules: () => alerts.settings().rules,
     imageOf: (connectionId, name) => {
-      const picture = clusters.picture(connectionId)
-      return isLive(picture) ? findService(picture, name)?.image : undefined
+      const state = clusters.snapshot(connectionId)
+      return isLive(state) ? findService(state, name)?.image : undefined
     },
     newestAlertId: () => alerts.newestId(),
     commits,
@@ -88,7 +88,7 @@ export function createAutomationFeature(
     tokens: () => tokenStates(store.database),
     audit: (caller, rule, text) =>
       recordRuleChange({ clusters, audit: store.audit }, caller, rule, 'rule.change', text),
-    caller: { ...self, user: ruleUser },
+    caller: { ...self, user: RULE_USER },
     log: deps.log,
   }
   assignLegacyOwners(automationDeps)
@@ -98,24 +98,24 @@ export function createAutomationFeature(
       connection: ActionTools['connection'],
       caller: Caller,
     ): Pick<ActionTools, 'followMove' | 'imageRule'> => ({
-      ...imageRuleTools(book, caller),
+      ...imageRuleTools(ruleStore, caller),
       followMove: (move) =>
-        book.rules(connection.id).flatMap(({ rule, nextAt }) => {
+        ruleStore.rules(connection.id).flatMap(({ rule, nextAt }) => {
           const actions = actionsAfterMove(rule.actions, move)
           if (actions === rule.actions) return []
-          book.save({ ...rule, actions: [...actions] }, nextAt)
+          ruleStore.save({ ...rule, actions: [...actions] }, nextAt)
           automationDeps.audit(caller, rule, `rule follows ${move.from} to ${move.to}`)
           return [rule.name]
         }),
     }),
     handlers: {
       automation: {
-        ...automationHandlers({ automation, book, clusters, audit: store.audit }),
+        ...automationHandlers({ automation, ruleStore, clusters, audit: store.audit }),
         cronjobProposals: async ({ connectionId, timeZone }, { signal }) =>
           proposeCronjobRules(
             await clusters.engine(connectionId, signal),
             await clusters.get(connectionId).feed.synced(signal),
-            book.rules(connectionId).map(({ rule }) => rule),
+            ruleStore.rules(connectionId).map(({ rule }) => rule),
             timeZone,
             signal,
           ),
@@ -125,34 +125,34 @@ export function createAutomationFeature(
           if (service?.mode.kind !== 'replicated')
             throw new AppError('engine.notFound', `There is no service ${reference} that can be scaled.`)
           const subject = { kind: 'service', id: service.id } as const
-          const past = await metrics.past(connectionId, subject, range === 'day' ? 'lately' : 'week', signal)
-          const seen = { state, figures: metrics.latest(connectionId) }
-          const most = mostOf(seen, 'service', when.figure, service.id)
-          const since = Date.now() - (range === 'day' ? 1 : 7) * dayMs
-          return previewLoad(when, past, most, since)
+          const history = await metrics.charts(connectionId, subject, range === 'day' ? 'lately' : 'week', signal)
+          const snapshot = { state, figures: metrics.latest(connectionId) }
+          const capacity = getCapacity(snapshot, 'service', when.figure, service.id)
+          const since = Date.now() - (range === 'day' ? 1 : 7) * DAY_MS
+          return previewLoad(when, history, capacity, since)
         },
       } satisfies Handlers['automation'],
     },
     tokenRules: {
-      byToken: () => rulesByToken(book),
+      byToken: () => rulesByToken(ruleStore),
       disableOrphaned: (caller: Caller) => disableOrphanedRules(automationDeps, caller),
     },
     scaledByLoad: (connectionId: string) => automation.scaledByLoad(connectionId),
     background: (lease: Lease) => automation.start(() => lease.held),
     find: (id: string) => {
-      const rule = book.find(id)?.rule
+      const rule = ruleStore.find(id)?.rule
       return (
         rule && {
           connectionId: rule.connectionId,
-          role: highestRole(rule.actions.map(roleOf)),
-          parts: partsOfRule(rule),
+          role: highestRole(rule.actions.map(getRequiredRole)),
+          parts: ruleResources(rule),
         }
       )
     },
     failures: (connectionId: string): Failure[] => automation.failures(connectionId).map(describeFailure),
     followed: () => automation.followed(),
     active: (connectionId?: string) => automation.active(connectionId),
-    countEnabled: (connectionId: string) => book.rules(connectionId).filter(({ rule }) => rule.on).length,
+    countEnabled: (connectionId: string) => ruleStore.rules(connectionId).filter(({ rule }) => rule.on).length,
     /** Runs at shutdown, before running work is canceled, so that no rule starts. */
     stop: () => automation.close(),
   }
@@ -160,7 +160,7 @@ export function createAutomationFeature(
 
 function describeFailure({ rule, because, hasRun, isExpiring }: RuleFailure): Failure {
   const { id, name, on, actions, problem } = rule
-  const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: partsOfRule(rule) }
+  const common = { about: `rule ${id}`, because, rule: { id, name }, concerns: ruleResources(rule) }
   if (isExpiring) {
     // A separate alert, so that a notification is sent again when the rule is disabled.
     const text = `The rule “${name}” will be disabled`

@@ -3,18 +3,18 @@ import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import { counted } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Core } from '../../core/core.ts'
 import { findService } from './findService.ts'
-import { tidyJob } from './tidyJob.ts'
+import { pruneJobContainers } from './tidyJob.ts'
 
 const CLEANUP_TIMEOUT_MS = 60_000
 
 export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLinks'>) {
   const jobOf = (connectionId: string, action: Action): Service | null => {
     if (action.kind !== 'service.restart') return null
-    const state = clusters.picture(connectionId)
+    const state = clusters.snapshot(connectionId)
     const service = state === null ? undefined : findService(state, action.service)
     return service !== undefined && runsToCompletion(service) ? service : null
   }
@@ -29,11 +29,11 @@ export function jobRuns({ clusters, nodeLinks }: Pick<Core, 'clusters' | 'nodeLi
       const counts = await Promise.all(
         [...new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []))].map(async (nodeId) => {
           const host = await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal)
-          return tidyJob(await host.engine(signal), job.id, signal)
+          return pruneJobContainers(await host.engine(signal), job.id, signal)
         }),
       )
       const count = counts.reduce((sum, each) => sum + each, 0)
-      return count === 0 ? [] : [`Removed ${counted(count, 'container')} of earlier runs`]
+      return count === 0 ? [] : [`Removed ${pluralize(count, 'container')} of earlier runs`]
     } catch (error) {
       return [`Containers of earlier runs were not removed: ${errorMessage(error)}`]
     }

@@ -2,17 +2,17 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
-import type { AutomationDeps, Labelled } from './deps.ts'
+import type { AutomationDeps, AutoscaledService } from './deps.ts'
 
 /** The name or id of the service that a load rule scales. */
 export const scaledService = ({ when, actions: [action] }: AutomationRule): string | null =>
   when.kind === 'load' && action?.kind === 'service.scale' ? action.service : null
 
 /** A load rule that a user created takes precedence over the service's labels. */
-export function syncLabelRules({ book, labelled }: AutomationDeps, connectionId: string): void {
-  const requested = labelled(connectionId)
+export function syncLabelRules({ ruleStore: store, listAutoscaled }: AutomationDeps, connectionId: string): void {
+  const requested = listAutoscaled(connectionId)
   if (requested === null) return
-  const rules = book.rules(connectionId).map(({ rule }) => rule)
+  const rules = store.rules(connectionId).map(({ rule }) => rule)
   const hasUserRule = new Set(rules.filter(({ fromLabels }) => !fromLabels).map(scaledService))
   const missing = new Map(
     requested.filter(({ service }) => !hasUserRule.has(service)).map((each) => [each.service, each]),
@@ -21,23 +21,23 @@ export function syncLabelRules({ book, labelled }: AutomationDeps, connectionId:
     const service = scaledService(rule) ?? ''
     const labels = missing.get(service)
     missing.delete(service)
-    if (labels === undefined) book.remove(rule.id)
-    else if (!isDeepStrictEqual(labels.when, rule.when)) book.save({ ...rule, ...ruleFields(labels) }, null)
+    if (labels === undefined) store.remove(rule.id)
+    else if (!isDeepStrictEqual(labels.when, rule.when)) store.save({ ...rule, ...ruleFields(labels) }, null)
   }
   for (const labels of missing.values()) {
     const rule = { id: randomUUID(), connectionId, on: true, overlap: 'skip', by: 'labels' } as const
-    book.save({ ...rule, ...ruleFields(labels), fromLabels: true, problem: null }, null)
+    store.save({ ...rule, ...ruleFields(labels), fromLabels: true, problem: null }, null)
   }
 }
 
 export function setFollowLabels(deps: AutomationDeps, connectionId: string, on: boolean): void {
-  const { book } = deps
-  book.followLabels(connectionId, on)
+  const { ruleStore: store } = deps
+  store.followLabels(connectionId, on)
   if (on) syncLabelRules(deps, connectionId)
-  else for (const { rule } of book.rules(connectionId)) if (rule.fromLabels) book.remove(rule.id)
+  else for (const { rule } of store.rules(connectionId)) if (rule.fromLabels) store.remove(rule.id)
 }
 
-const ruleFields = ({ service, when }: Labelled): Pick<AutomationRule, 'name' | 'when' | 'actions'> => ({
+const ruleFields = ({ service, when }: AutoscaledService): Pick<AutomationRule, 'name' | 'when' | 'actions'> => ({
   name: `Scale ${service} between ${when.min} and ${when.max}`,
   when,
   actions: [{ kind: 'service.scale', service, replicas: when.min }],

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { labelledIn } from './labelledIn.ts'
+import { parseAutoscalerLabels } from './labelledIn.ts'
 
-const labelled = (labels: Record<string, string>, kind: 'replicated' | 'global' = 'replicated') =>
-  labelledIn({ name: 'web', labels, mode: kind === 'global' ? { kind } : { kind, replicas: 3 } })
+const parse = (labels: Record<string, string>, kind: 'replicated' | 'global' = 'replicated') =>
+  parseAutoscalerLabels({ name: 'web', labels, mode: kind === 'global' ? { kind } : { kind, replicas: 3 } })
 
 it.each([
   [{ 'swarm.autoscaler': 'true' }, [1, 10]],
@@ -15,10 +15,10 @@ it.each([
   [{ 'swarm.autoscaler': 'false' }, undefined],
   [{}, undefined],
 ])('%j gives the replica limits %j', (labels, limits) => {
-  const when = labelled(labels)?.when
+  const when = parse(labels)?.when
   expect(when && [when.min, when.max]).toEqual(limits)
 })
 
 it('ignores the labels on a global service', () => {
-  expect(labelled({ 'swarm.autoscaler': 'true' }, 'global')).toBeNull()
+  expect(parse({ 'swarm.autoscaler': 'true' }, 'global')).toBeNull()
 })

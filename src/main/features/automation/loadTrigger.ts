@@ -1,8 +1,8 @@
 // Scales services by their load.
 import type { AutomationRule, ByLoad } from '../../../shared/model/automation.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { ReplicasByLoad } from './replicasByLoad.ts'
+import { Autoscaler } from './replicasByLoad.ts'
 import type { Runner } from './runner.ts'
 
 /** Metrics are briefly missing after every start, reconnect and scaling step. That is not reported. */
@@ -11,7 +11,7 @@ const GRACE_PERIOD_MS = 3 * 60_000
 interface ScalingState {
   /** The history of another service, metric or target does not apply. */
   readonly key: string
-  readonly scaler: ReplicasByLoad
+  readonly scaler: Autoscaler
   measuredAt: number
   blockedSince: number | null
 }
@@ -29,9 +29,9 @@ export class LoadTrigger {
 
   /** Scales the service at most once per measurement. @returns the rule's problem */
   check(rule: AutomationRule, when: ByLoad, now: Date): Problem | null {
-    const { book, loadOf } = this.#deps
+    const { ruleStore: store, loadOf } = this.#deps
     const [action] = rule.actions
-    if (action?.kind !== 'service.scale' || book.isRunning(rule.id)) return rule.problem
+    if (action?.kind !== 'service.scale' || store.isRunning(rule.id)) return rule.problem
     const load = loadOf(rule.connectionId, action.service, when.figure)
     if (load === null) return null
     const state = this.#stateOf(rule.id, `${action.service} ${when.figure} ${when.target}`)
@@ -45,15 +45,15 @@ export class LoadTrigger {
     state.measuredAt = load.at
     const change = state.scaler.next(when, load) - load.replicas
     const usage = `${when.figure === 'cpu' ? 'CPU' : 'memory'} at ${Math.round(load.percent)}%`
-    const { placed, why: reasons } = change > 0 ? load.roomFor(change) : { placed: change, why: [] }
+    const { placed, reasons } = change > 0 ? load.checkCapacity(change) : { placed: change, why: [] }
     const shortage =
-      placed === change ? null : `No node has room for another task: ${listed(reasons, 3) || 'none fits'}`
+      placed === change ? null : `No node has room for another task: ${formatList(reasons, 3) || 'none fits'}`
     if (placed !== 0) {
-      const why = shortage === null ? usage : `${usage}. ${shortage} after ${counted(placed, 'more')}`
+      const why = shortage === null ? usage : `${usage}. ${shortage} after ${pluralize(placed, 'more')}`
       const scale = { ...action, replicas: load.replicas + placed, from: load.replicas }
       this.#runner.start({ ...rule, actions: [scale] }, { trigger: 'load', why }, null)
     } else if (shortage !== null && rule.problem?.code !== 'noCapacity')
-      book.begin(rule, { trigger: 'load', why: usage }, null, {
+      store.startRun(rule, { trigger: 'load', why: usage }, null, {
         outcome: 'skipped',
         code: 'noCapacity',
         detail: shortage,
@@ -65,7 +65,7 @@ export class LoadTrigger {
   #stateOf(ruleId: string, key: string): ScalingState {
     const known = this.#states.get(ruleId)
     if (known?.key === key) return known
-    const state = { key, scaler: new ReplicasByLoad(), measuredAt: 0, blockedSince: null }
+    const state = { key, scaler: new Autoscaler(), measuredAt: 0, blockedSince: null }
     this.#states.set(ruleId, state)
     return state
   }

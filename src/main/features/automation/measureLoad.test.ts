@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { TaskFigures } from '../../../shared/model/metrics.ts'
+import type { TaskMetrics } from '../../../shared/model/metrics.ts'
 import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
@@ -14,7 +14,7 @@ interface Options {
   readonly cpu?: ReadonlyArray<number | null>
 }
 
-const UNMEASURED_TASK: TaskFigures = {
+const UNMEASURED_TASK: TaskMetrics = {
   taskId: 't1',
   serviceId: 's1',
   nodeId: 'n1',

@@ -1,17 +1,17 @@
 // Reads a service's load from the latest metrics, or says why that load cannot be trusted.
 import type { ByLoad } from '../../../shared/model/automation.ts'
 import { isLive } from '../../../shared/model/connection.ts'
-import { oldMs, shareOf } from '../alerts/index.ts'
+import { MAX_METRICS_AGE_MS, getTaskUsagePercent } from '../alerts/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
-import type { Measured } from '../metrics/index.ts'
-import { roomFor } from '../services/index.ts'
+import type { MetricsSnapshot } from '../metrics/index.ts'
+import { estimateCapacity } from '../services/index.ts'
 import type { Load, Problem } from './deps.ts'
 import { findService } from './findService.ts'
 import { CLUSTER_UNREACHABLE } from './runner.ts'
 
 interface Sources {
-  readonly clusters: Pick<Clusters, 'picture' | 'completePicture'>
-  readonly metrics: { latest(connectionId: string): Pick<Measured, 'at' | 'tasksOf'> | null }
+  readonly clusters: Pick<Clusters, 'snapshot' | 'fullSnapshot'>
+  readonly metrics: { latest(connectionId: string): Pick<MetricsSnapshot, 'at' | 'tasksOf'> | null }
 }
 
 /** Null if the service is scaled to 0, which a load rule leaves alone. */
@@ -21,12 +21,12 @@ export function measureLoad(
   name: string,
   metric: ByLoad['figure'],
 ): Load | Problem | null {
-  if (!isLive(clusters.picture(connectionId))) return CLUSTER_UNREACHABLE
+  if (!isLive(clusters.snapshot(connectionId))) return CLUSTER_UNREACHABLE
   const stale: Problem = {
     code: 'staleData',
     text: `Not scaling, because there are no current metrics for ${name}. Check the connections to its nodes.`,
   }
-  const state = clusters.completePicture(connectionId)
+  const state = clusters.fullSnapshot(connectionId)
   if (state === null) return stale
   const service = findService(state, name)
   if (service?.mode.kind !== 'replicated')
@@ -36,16 +36,16 @@ export function measureLoad(
   if (service.health !== 'running')
     return { code: 'serviceUnsettled', text: `Not scaling until all tasks of ${name} are running` }
   const measured = metrics.latest(connectionId)
-  if (measured === null || Date.now() - Date.parse(measured.at) > oldMs) return stale
+  if (measured === null || Date.now() - Date.parse(measured.at) > MAX_METRICS_AGE_MS) return stale
   const { nodes, services, tasks } = state
-  const shares = measured
+  const percents = measured
     .tasksOf({ kind: 'service', id: service.id })
-    .flatMap((task) => shareOf(service, task, nodes, metric) ?? [])
-  if (shares.length === 0) return stale
+    .flatMap((task) => getTaskUsagePercent(service, task, nodes, metric) ?? [])
+  if (percents.length === 0) return stale
   return {
     at: Date.parse(measured.at),
-    percent: shares.reduce((sum, each) => sum + each, 0) / shares.length,
+    percent: percents.reduce((sum, each) => sum + each, 0) / percents.length,
     replicas: service.mode.replicas,
-    roomFor: (more) => roomFor(service, more, nodes, services, tasks.values()),
+    checkCapacity: (more) => estimateCapacity(service, more, nodes, services, tasks.values()),
   }
 }

@@ -1,10 +1,10 @@
 // Simulates a load rule against the recorded metrics of its service.
 import type { ByLoad, LoadPreview } from '../../../shared/model/automation.ts'
 import type { Charts } from '../metrics/index.ts'
-import { replay } from './replicasByLoad.ts'
+import { simulateScaling } from './replicasByLoad.ts'
 
 /** More points do not fit in the dialog. */
-const mostPoints = 300
+const MAX_POINTS = 300
 
 /**
  * @param history the first series of each metric is the total of all tasks
@@ -12,41 +12,41 @@ const mostPoints = 300
  */
 export function previewLoad(
   when: ByLoad,
-  past: Pick<Charts, 'times' | 'cpu' | 'memory'>,
-  most: number | null,
+  history: Pick<Charts, 'times' | 'cpu' | 'memory'>,
+  taskLimit: number | null,
   since: number,
 ): LoadPreview {
   const from = Math.max(
     0,
-    past.times.findIndex((at) => at >= since),
+    history.times.findIndex((at) => at >= since),
   )
-  const times = past.times.slice(from)
-  const used = past[when.figure][0]?.values.slice(from) ?? []
+  const times = history.times.slice(from)
+  const used = history[when.figure][0]?.values.slice(from) ?? []
   const percents = times.map((_, at) => {
     const value = used[at] ?? null
-    return value === null || !most ? null : (100 * value) / most
+    return value === null || !taskLimit ? null : (100 * value) / taskLimit
   })
   // Start as if the rule had already been active.
   const first = Math.ceil((percents.find((percent) => percent !== null) ?? 0) / when.target)
-  const begin = Math.min(when.max, Math.max(when.min, first))
-  const replicas = replay(
+  const initialReplicas = Math.min(when.max, Math.max(when.min, first))
+  const replicas = simulateScaling(
     when,
     times.map((at, index) => ({ at, percent: percents[index] ?? null })),
-    begin,
+    initialReplicas,
   )
-  const step = Math.ceil(times.length / mostPoints)
-  const kept = times.flatMap((_, at) => (at % step === 0 ? [at] : []))
+  const step = Math.ceil(times.length / MAX_POINTS)
+  const sampled = times.flatMap((_, at) => (at % step === 0 ? [at] : []))
   // Downsample by taking the maximum of each step.
   const highest = (values: readonly (number | null)[], at: number): number | null => {
     const known = values.slice(at, at + step).flatMap((value) => value ?? [])
     return known.length === 0 ? null : Math.max(...known)
   }
   return {
-    times: kept.map((at) => times[at] ?? 0),
-    needed: kept.map((at) => {
+    times: sampled.map((at) => times[at] ?? 0),
+    needed: sampled.map((at) => {
       const percent = highest(percents, at)
       return percent === null ? null : percent / when.target
     }),
-    replicas: kept.map((at) => highest(replicas, at) ?? begin),
+    replicas: sampled.map((at) => highest(replicas, at) ?? initialReplicas),
   }
 }

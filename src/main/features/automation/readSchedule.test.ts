@@ -1,6 +1,6 @@
 // Schedules as people write them, and when they are due.
 import { describe, expect, it } from 'vitest'
-import { lastTimes, nextOf, nextTimes, readSchedule } from './readSchedule.ts'
+import { lastTimes, getNextTime, nextTimes, readSchedule } from './readSchedule.ts'
 
 const berlin = 'Europe/Berlin'
 /** A Wednesday. */
@@ -146,7 +146,7 @@ it('keeps the meaning of every stored time window', () => {
 })
 
 it('runs at the second that a six-field expression names', () => {
-  expect(nextOf(readSchedule('30 0 3 * * *', 'UTC'), now)).toEqual(new Date('2026-01-29T03:00:30Z'))
+  expect(getNextTime(readSchedule('30 0 3 * * *', 'UTC'), now)).toEqual(new Date('2026-01-29T03:00:30Z'))
 })
 
 describe('intervals', () => {

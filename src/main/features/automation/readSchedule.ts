@@ -14,7 +14,7 @@ type Timing = Omit<Schedule, 'words'>
  */
 export function readSchedule(text: string, timeZone: string, now = new Date()): Schedule {
   const { cron, words, interval } = parseSchedule(text)
-  const next = nextOf({ cron, timeZone }, now)
+  const next = getNextTime({ cron, timeZone }, now)
   if (next === null) throw invalidSchedule('This date never occurs.')
   if (interval === undefined) return { cron, words, timeZone }
 
@@ -35,7 +35,7 @@ export function readSchedule(text: string, timeZone: string, now = new Date()): 
 }
 
 /** The first time after `after`, or null if there is none. @throws as readSchedule */
-export function nextOf({ interval, ...timing }: Timing, after: Date): Date | null {
+export function getNextTime({ interval, ...timing }: Timing, after: Date): Date | null {
   if (interval === undefined) return nextCronTime(timing, after)
   const startMs = Date.parse(interval.start)
   if (after.getTime() < startMs) return new Date(startMs)
@@ -59,9 +59,9 @@ export function nextOf({ interval, ...timing }: Timing, after: Date): Date | nul
 export function nextTimes(schedule: Timing, after: Date, count: number): Date[] {
   const times: Date[] = []
   for (
-    let next = nextOf(schedule, after);
+    let next = getNextTime(schedule, after);
     next !== null && times.length < count;
-    next = nextOf(schedule, next)
+    next = getNextTime(schedule, next)
   )
     times.push(next)
   return times
@@ -73,8 +73,8 @@ export function lastTimes(schedule: Timing, count: number, now = new Date()): Da
   if (interval === undefined) return cronOf(schedule).previousRuns(count, now)
   const spanMs = (count + 1) * interval.count * (interval.unit === 'days' ? DAY_MS : MINUTE_MS)
   const times: Date[] = []
-  let next = nextOf(schedule, new Date(now.getTime() - spanMs))
-  for (; next !== null && next <= now; next = nextOf(schedule, next)) times.unshift(next)
+  let next = getNextTime(schedule, new Date(now.getTime() - spanMs))
+  for (; next !== null && next <= now; next = getNextTime(schedule, next)) times.unshift(next)
   return times.slice(0, count)
 }
 

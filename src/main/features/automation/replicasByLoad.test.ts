@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest'
-import { replay, ReplicasByLoad } from './replicasByLoad.ts'
+import { simulateScaling, Autoscaler } from './replicasByLoad.ts'
 
 const limits = { target: 60, min: 2, max: 12 }
-const minute = 60_000
+const MINUTE_MS = 60_000
 
 /** Returns the replicas after each sample. Samples are a minute apart. */
 function run(percents: readonly number[], replicas = 4): number[] {
-  const scaling = new ReplicasByLoad()
-  let now = replicas
+  const scaling = new Autoscaler()
+  let current = replicas
   return percents.map(
-    (percent, at) => (now = scaling.next(limits, { at: at * minute, percent, replicas: now })),
+    (percent, at) => (current = scaling.next(limits, { at: at * MINUTE_MS, percent, replicas: current })),
   )
 }
 
@@ -41,20 +41,20 @@ it('returns to its limits after the service was scaled manually', () => {
 })
 
 it('simulates scaling with the load spread over the simulated replicas', () => {
-  const past = [120, 600, null, 600, 120].map((percent, at) => ({ at: at * minute, percent }))
-  expect(replay(limits, past, 2)).toEqual([2, 6, 6, 10, 10])
+  const history = [120, 600, null, 600, 120].map((percent, at) => ({ at: at * MINUTE_MS, percent }))
+  expect(simulateScaling(limits, history, 2)).toEqual([2, 6, 6, 10, 10])
 })
 
 it.each([4.9, 6])('waits five more minutes to scale down after a gap of %d minutes', (gap) => {
-  const scaler = new ReplicasByLoad()
+  const scaler = new Autoscaler()
   scaler.next(limits, { at: 0, percent: 60, replicas: 10 })
   const after = [0, 1, 2, 3, 4, 5].map((minutes) =>
-    scaler.next(limits, { at: (gap + minutes) * minute, percent: 2, replicas: 10 }),
+    scaler.next(limits, { at: (gap + minutes) * MINUTE_MS, percent: 2, replicas: 10 }),
   )
   expect(after).toEqual([10, 10, 10, 10, 10, 2])
 })
 
 it('scales down in the preview of a history with few samples', () => {
-  const past = [600, 60, 60].map((percent, at) => ({ at: at * 30 * minute, percent }))
-  expect(replay(limits, past, 10)).toEqual([10, 2, 2])
+  const history = [600, 60, 60].map((percent, at) => ({ at: at * 30 * MINUTE_MS, percent }))
+  expect(simulateScaling(limits, history, 10)).toEqual([10, 2, 2])
 })

@@ -2,7 +2,7 @@
 // quickly, and scales down only after the load has stayed low for five minutes.
 import type { ByLoad } from '../../../shared/model/automation.ts'
 
-export interface Seen {
+export interface LoadSample {
   /** Epoch milliseconds. */
   readonly at: number
   /** The average usage of all tasks, as a percentage of one task's limit. */
@@ -10,14 +10,14 @@ export interface Seen {
   readonly replicas: number
 }
 
-const tolerance = 0.1
-const downMs = 5 * 60_000
+const TOLERANCE = 0.1
+const SCALE_DOWN_WINDOW_MS = 5 * 60_000
 /** Measurements arrive at least once a minute. After a longer gap than this, the load in between is unknown. */
 const MAX_GAP_MS = 150_000
 
-export class ReplicasByLoad {
+export class Autoscaler {
   /** The replica counts that were needed within the scale-down window. */
-  #needed: Array<{ readonly at: number; readonly replicas: number }> = []
+  #recommendations: Array<{ readonly at: number; readonly replicas: number }> = []
   readonly #maxGapMs: number
 
   constructor(maxGapMs = MAX_GAP_MS) {
@@ -27,19 +27,19 @@ export class ReplicasByLoad {
   /** Returns the replicas to run now. Call it once per sample. */
   next(
     { target, min, max }: Pick<ByLoad, 'target' | 'min' | 'max'>,
-    { at, percent, replicas }: Seen,
+    { at, percent, replicas }: LoadSample,
   ): number {
     const ratio = percent / target
-    const asked = Math.abs(ratio - 1) <= tolerance ? replicas : Math.ceil(replicas * ratio)
-    const atOnce = Math.max(2 * replicas, replicas + 4)
-    const needed = Math.min(max, Math.max(min, Math.min(asked, atOnce)))
+    const desired = Math.abs(ratio - 1) <= TOLERANCE ? replicas : Math.ceil(replicas * ratio)
+    const scaleUpLimit = Math.max(2 * replicas, replicas + 4)
+    const needed = Math.min(max, Math.max(min, Math.min(desired, scaleUpLimit)))
     // At the start and after a gap, the five minutes start again from the current count.
-    const last = this.#needed.at(-1)
-    if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs) this.#needed = [{ at, replicas }]
-    this.#needed.push({ at, replicas: needed })
-    this.#needed = this.#needed.filter((each) => at - each.at < downMs)
-    const most = Math.max(...this.#needed.map((each) => each.replicas))
-    return needed >= replicas ? needed : Math.min(max, replicas, most)
+    const last = this.#recommendations.at(-1)
+    if (last === undefined || Math.abs(at - last.at) > this.#maxGapMs) this.#recommendations = [{ at, replicas }]
+    this.#recommendations.push({ at, replicas: needed })
+    this.#recommendations = this.#recommendations.filter((each) => at - each.at < SCALE_DOWN_WINDOW_MS)
+    const recentMax = Math.max(...this.#recommendations.map((each) => each.replicas))
+    return needed >= replicas ? needed : Math.min(max, replicas, recentMax)
   }
 }
 
@@ -48,17 +48,17 @@ export class ReplicasByLoad {
  * @param history oldest first. `percent` is the total of all tasks relative to one task's limit, or null in a gap.
  * @param replicas the initial count
  */
-export function replay(
+export function simulateScaling(
   rule: Pick<ByLoad, 'target' | 'min' | 'max'>,
-  past: ReadonlyArray<{ readonly at: number; readonly percent: number | null }>,
+  history: ReadonlyArray<{ readonly at: number; readonly percent: number | null }>,
   replicas: number,
 ): number[] {
   // The history of a week has fewer samples than live measurements.
-  const stepMs = (past[1]?.at ?? 0) - (past[0]?.at ?? 0)
-  const follower = new ReplicasByLoad(Math.max(MAX_GAP_MS, 1.5 * stepMs))
-  let now = replicas
-  return past.map(({ at, percent }) => {
-    if (percent !== null) now = follower.next(rule, { at, percent: percent / now, replicas: now })
-    return now
+  const stepMs = (history[1]?.at ?? 0) - (history[0]?.at ?? 0)
+  const scaler = new Autoscaler(Math.max(MAX_GAP_MS, 1.5 * stepMs))
+  let current = replicas
+  return history.map(({ at, percent }) => {
+    if (percent !== null) current = scaler.next(rule, { at, percent: percent / current, replicas: current })
+    return current
   })
 }

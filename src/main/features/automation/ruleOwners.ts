@@ -3,7 +3,7 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import type { OwnedRule } from '../../../shared/model/person.ts'
 import type { TokenState } from '../people/index.ts'
-import type { AutomationBook } from './automationBook.ts'
+import type { RuleStore } from './automationBook.ts'
 import type { AutomationDeps } from './deps.ts'
 
 const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
@@ -12,18 +12,18 @@ const EXPIRY_WARNING_MS = 7 * 24 * 3_600_000
  * Earlier releases stored only the creator's name. It is matched once, so that a later token with the same name does not
  * inherit the rule. A rule without a valid token keeps running, because an upgrade must not stop backups.
  */
-export function assignLegacyOwners({ book, tokens }: Pick<AutomationDeps, 'book' | 'tokens'>): void {
-  for (const { rule, nextAt } of book.rules()) {
+export function assignLegacyOwners({ ruleStore, tokens }: Pick<AutomationDeps, 'ruleStore' | 'tokens'>): void {
+  for (const { rule, nextAt } of ruleStore.rules()) {
     if (rule.tokenId !== undefined || rule.fromLabels) continue
     const token = tokens().find(({ name, isExpired }) => name === rule.by && !isExpired)
-    book.save({ ...rule, tokenId: token?.id ?? null }, nextAt)
+    ruleStore.save({ ...rule, tokenId: token?.id ?? null }, nextAt)
   }
 }
 
 /** The enabled rules, by the id of the token that owns them. */
-export function rulesByToken(book: AutomationBook): Map<string, OwnedRule[]> {
+export function rulesByToken(ruleStore: RuleStore): Map<string, OwnedRule[]> {
   const owned = new Map<string, OwnedRule[]>()
-  for (const { rule } of book.rules()) {
+  for (const { rule } of ruleStore.rules()) {
     const { id, name, connectionId, on, tokenId } = rule
     if (on && tokenId) owned.set(tokenId, [...(owned.get(tokenId) ?? []), { id, name, connectionId }])
   }
@@ -37,8 +37,8 @@ export function expiryWarning({ on, tokenId }: AutomationRule, tokens: readonly 
   return `The token of ${token.name} expires on ${token.expiresAt.slice(0, 10)}. To take the rule over, switch it off and on with another token.`
 }
 
-export function disableOrphanedRules({ book, tokens, audit }: AutomationDeps, caller: Caller): void {
-  const owned = book.rules().filter(({ rule }) => rule.on && rule.tokenId)
+export function disableOrphanedRules({ ruleStore, tokens, audit }: AutomationDeps, caller: Caller): void {
+  const owned = ruleStore.rules().filter(({ rule }) => rule.on && rule.tokenId)
   if (owned.length === 0) return
   const byId = new Map(tokens().map((token) => [token.id, token]))
   for (const { rule } of owned) {
@@ -50,7 +50,7 @@ export function disableOrphanedRules({ book, tokens, audit }: AutomationDeps, ca
       text: `Disabled because ${reason}. Enable the rule to take it over, or remove it.`,
       since: new Date().toISOString(),
     } as const
-    book.save({ ...rule, on: false, problem }, null)
+    ruleStore.save({ ...rule, on: false, problem }, null)
     audit(caller, rule, `rule switched off because ${reason}`)
   }
 }

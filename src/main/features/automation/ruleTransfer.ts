@@ -2,27 +2,27 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { AppError } from '../../../shared/errors.ts'
 import type { RuleTransfer } from '../alwaysOn/index.ts'
-import { inStore, writeDurably } from '../../core/store/database.ts'
-import { automationBook, mostRuns } from './automationBook.ts'
+import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
+import { createRuleStore, MAX_RUNS_PER_RULE } from './automationBook.ts'
 
 /** Older runs move without their output, so that a rule fits into one request. */
 const RUNS_WITH_OUTPUT = 5
 
 export function ruleTransfer(database: DatabaseSync): RuleTransfer {
-  const book = automationBook(database)
+  const ruleStore = createRuleStore(database)
   return {
-    find: (id) => book.find(id)?.rule ?? null,
-    isRunning: (id) => book.isRunning(id),
+    find: (id) => ruleStore.find(id)?.rule ?? null,
+    isRunning: (id) => ruleStore.isRunning(id),
     setEnabled: (id, on) => {
-      const found = book.find(id)
-      if (found !== null) book.save({ ...found.rule, on }, found.nextAt)
+      const found = ruleStore.find(id)
+      if (found !== null) ruleStore.save({ ...found.rule, on }, found.nextAt)
     },
     export: (id) => {
-      const found = book.find(id)
+      const found = ruleStore.find(id)
       if (found === null) return null
       // Alert ids, tokens and problems belong to this computer.
       const { answered: _, ...rule } = found.rule
-      const runs = book.runs(rule.connectionId, mostRuns, id)
+      const runs = ruleStore.runs(rule.connectionId, MAX_RUNS_PER_RULE, id)
       return {
         rule: { ...rule, tokenId: null, problem: null },
         nextAt: found.nextAt?.toISOString() ?? null,
@@ -32,15 +32,15 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
       }
     },
     import: ({ rule, nextAt, runs }) =>
-      inStore('save a moved rule', () =>
+      withStoreErrors('save a moved rule', () =>
         writeDurably(database, () => {
-          const existing = book.find(rule.id)
+          const existing = ruleStore.find(rule.id)
           if (existing !== null && existing.rule.connectionId !== rule.connectionId)
             throw new AppError('engine.conflict', 'Another cluster on the host has a rule with its id.')
           // A repeated request must not make a run due again, or list runs twice.
-          const hasRuns = book.runs(rule.connectionId, 1, rule.id).length > 0
+          const hasRuns = ruleStore.runs(rule.connectionId, 1, rule.id).length > 0
           const due = hasRuns && existing?.rule.on === true ? existing.nextAt : nextAt && new Date(nextAt)
-          book.save(rule, due || null)
+          ruleStore.save(rule, due || null)
           const insert = database.prepare(
             "INSERT INTO automation_runs (rule_id, program, began_at, ended_at, document) VALUES (?, '', ?, ?, ?)",
           )
@@ -48,10 +48,10 @@ export function ruleTransfer(database: DatabaseSync): RuleTransfer {
             insert.run(rule.id, beganAt, endedAt ?? beganAt, JSON.stringify(run))
         }),
       ),
-    remove: (id) => book.remove(id),
+    remove: (id) => ruleStore.remove(id),
     followLabels: (connectionId, on) => {
-      book.followLabels(connectionId, on)
-      if (!on) for (const { rule } of book.rules(connectionId)) if (rule.fromLabels) book.remove(rule.id)
+      ruleStore.followLabels(connectionId, on)
+      if (!on) for (const { rule } of ruleStore.rules(connectionId)) if (rule.fromLabels) ruleStore.remove(rule.id)
     },
   }
 }

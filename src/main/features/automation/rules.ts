@@ -5,18 +5,18 @@ import {
   mayRepeat,
   storesSecretsInRule,
   verbOf,
-  withoutValues,
+  maskForAudit,
   type Action,
 } from '../../../shared/actions/index.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AutomationDraft, AutomationRule } from '../../../shared/model/automation.ts'
 import { ignoringPastAlerts } from './alertTrigger.ts'
-import type { KeptRule } from './automationBook.ts'
+import type { StoredRule } from './automationBook.ts'
 import type { AutomationDeps } from './deps.ts'
 import { withImageMemory } from './imageRuns.ts'
 import { invalidSchedule } from './parseSchedule.ts'
-import { nextOf } from './readSchedule.ts'
+import { getNextTime } from './readSchedule.ts'
 
 export class Rules {
   readonly #deps: AutomationDeps
@@ -26,8 +26,8 @@ export class Rules {
   }
 
   /** @throws AppError `engine.notFound` */
-  get(id: string): KeptRule {
-    const found = this.#deps.book.find(id)
+  get(id: string): StoredRule {
+    const found = this.#deps.ruleStore.find(id)
     if (found === null) throw new AppError('engine.notFound', 'This rule does not exist.')
     return found
   }
@@ -37,11 +37,11 @@ export class Rules {
     { keepId, ...draft }: AutomationDraft & { readonly keepId?: string | undefined },
     caller: Caller,
   ): AutomationRule {
-    const { book } = this.#deps
+    const { ruleStore: store } = this.#deps
     validateRule(draft)
     const when = keepId === undefined ? this.#resolveAlert(draft.when) : draft.when
     const id = keepId ?? randomUUID()
-    if (book.find(id) !== null)
+    if (store.find(id) !== null)
       throw new AppError('engine.conflict', `A rule with the id of “${draft.name}” already exists.`)
     const rule = ignoringPastAlerts(this.#deps, {
       ...draft,
@@ -53,13 +53,13 @@ export class Rules {
       fromLabels: false,
       problem: null,
     })
-    book.save(rule, nextRunTime(rule))
+    store.save(rule, nextRunTime(rule))
     return rule
   }
 
   /** The caller becomes the rule's owner. @throws AppError `engine.notFound`, `input.invalid` */
   change(id: string, to: Partial<AutomationDraft>, caller: Caller): void {
-    const { book } = this.#deps
+    const { ruleStore: store } = this.#deps
     const { rule, nextAt } = this.get(id)
     rejectIfFromLabels(rule)
     const when =
@@ -68,14 +68,14 @@ export class Rules {
     if (to.actions !== undefined) next.actions = this.#withImageMemory(next, rule.actions)
     if (changesBehavior(to)) validateRule(next)
     const hasSameTrigger = rule.on && next.on && isDeepStrictEqual(rule.when, next.when)
-    if (hasSameTrigger) book.save(next, nextAt)
-    else book.save(ignoringPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
+    if (hasSameTrigger) store.save(next, nextAt)
+    else store.save(ignoringPastAlerts(this.#deps, { ...next, problem: null }), nextRunTime(next))
   }
 
   /** @throws AppError `engine.notFound`, `input.invalid` */
   remove(id: string): void {
     rejectIfFromLabels(this.get(id).rule)
-    this.#deps.book.remove(id)
+    this.#deps.ruleStore.remove(id)
   }
 
   /** Accepts an alert's id or its name, and stores the id. */
@@ -105,7 +105,7 @@ export const changesBehavior = ({ on, when, actions, overlap }: Partial<Automati
   on === true || when !== undefined || actions !== undefined || overlap !== undefined
 
 const nextRunTime = ({ on, when }: Pick<AutomationRule, 'on' | 'when'>): Date | null =>
-  on && when.kind === 'schedule' ? nextOf(when, new Date()) : null
+  on && when.kind === 'schedule' ? getNextTime(when, new Date()) : null
 
 function rejectIfFromLabels({ name, fromLabels }: AutomationRule): void {
   if (!fromLabels) return
@@ -124,14 +124,14 @@ function validateRule({ when, actions }: Pick<AutomationRule, 'when' | 'actions'
     throw new AppError('input.invalid', 'A load rule needs exactly one action, which scales a service.', {
       field: 'actions',
     })
-  // `nextOf` also throws for an invalid expression or time zone.
-  if (when.kind === 'schedule' && nextOf(when, new Date()) === null)
+  // `getNextTime` also throws for an invalid expression or time zone.
+  if (when.kind === 'schedule' && getNextTime(when, new Date()) === null)
     throw invalidSchedule('This date never occurs.')
 }
 
 /** Rules are stored unencrypted, so an action that contains a secret is rejected too. A command line is the exception. */
 function rejectUnlessRepeatable(action: Action): void {
-  if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(withoutValues(action), action)))
+  if (mayRepeat(action) && (storesSecretsInRule(action) || isDeepStrictEqual(maskForAudit(action), action)))
     return
   throw new AppError('input.invalid', `“${verbOf(action)}” cannot run automatically.`, {
     hint: 'Rules scale, restart and update services, run commands, deploy stacks from Git, back up data, drain and activate nodes, pull images and free space.',

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { AutomationDraft } from '../../../shared/model/automation.ts'
-import { mostRuns } from './automationBook.ts'
+import { MAX_RUNS_PER_RULE } from './automationBook.ts'
 import { testAutomation, testCaller } from '../../../testing/automation/automationFixture.ts'
 import type { Load, Problem } from './deps.ts'
 import { assignLegacyOwners } from './ruleOwners.ts'
@@ -32,7 +32,7 @@ afterEach(() => void vi.useRealTimers())
 
 async function setup(...args: Parameters<typeof testAutomation>) {
   const fixture = await testAutomation(...args)
-  const { automation, book } = fixture
+  const { automation, book: ruleStore } = fixture
   return {
     ...fixture,
     add: (fields: Partial<AutomationDraft> = {}) => automation.rules.add({ ...draft, ...fields }, testCaller),
@@ -40,7 +40,7 @@ async function setup(...args: Parameters<typeof testAutomation>) {
       vi.advanceTimersByTime(minutes * MINUTE_MS)
       automation.check(new Date())
     },
-    problemOf: ({ id }: { id: string }) => book.find(id)?.rule.problem?.code,
+    problemOf: ({ id }: { id: string }) => ruleStore.find(id)?.rule.problem?.code,
     alerts: () => automation.failures('c1').map(({ rule }) => rule.id),
   }
 }
@@ -67,7 +67,7 @@ describe('one rule or action does not block the others', () => {
   })
 
   it('records a run that could not even start, so that the rule can run again', async () => {
-    const { add, automation, book, finish } = await setup({
+    const { add, automation, book: ruleStore, finish } = await setup({
       track: () => {
         throw new AppError('connection.notFound', 'There is no such connection.')
       },
@@ -75,38 +75,38 @@ describe('one rule or action does not block the others', () => {
     const { id } = add()
     automation.runNow(id)
     await finish()
-    expect(book.latest(id)?.outcome).toBe('failed')
-    expect(book.isRunning(id)).toBe(false)
+    expect(ruleStore.latestRun(id)?.outcome).toBe('failed')
+    expect(ruleStore.isRunning(id)).toBe(false)
   })
 
   it('continues after an action that timed out, and skips only the job that is still running', async () => {
-    const { add, checkAfter, started, finish, book } = await setup({
-      isUnderWay: (_, action) => action.kind === 'service.restart' && action.service === 'job',
+    const { add, checkAfter, started, finish, book: ruleStore } = await setup({
+      isJobRunning: (_, action) => action.kind === 'service.restart' && action.service === 'job',
     })
     const { id } = add({ actions: ['stuck', 'job', 'web'].map(restart) })
     checkAfter(1)
     await finish({ state: 'failed', error: new AppError('timeout', 'No progress.').toData() })
     await finish()
     expect(started).toEqual([restart('stuck'), restart('web')])
-    expect(book.latest(id)).toMatchObject({ outcome: 'failed', code: 'timeout', trigger: 'schedule' })
+    expect(ruleStore.latestRun(id)).toMatchObject({ outcome: 'failed', code: 'timeout', trigger: 'schedule' })
   })
 
   it('does not report the last of several actions as the result of the run', async () => {
-    const { add, checkAfter, finish, book } = await setup()
+    const { add, checkAfter, finish, book: ruleStore } = await setup()
     const { id } = add({ actions: ['web', 'api'].map(restart) })
     checkAfter(1)
     await finish({ detail: 'Updated' })
     await finish({ detail: 'Nothing changed' })
-    expect(book.latest(id)).toMatchObject({ outcome: 'done', detail: expect.stringContaining('2 actions') })
+    expect(ruleStore.latestRun(id)).toMatchObject({ outcome: 'done', detail: expect.stringContaining('2 actions') })
   })
 
   it('cancels a run without starting its remaining actions or raising an alert', async () => {
-    const { add, deps, started, book, alerts } = await setup()
+    const { add, deps, started, book: ruleStore, alerts } = await setup()
     const runner = new Runner(deps)
     const rule = add({ actions: ['a', 'b'].map(restart) })
     runner.start(rule, { trigger: 'manual', why: 'by hand' }, null)
     expect(await runner.cancel(rule.id, 'A newer commit arrived')).toBe(true)
-    expect(book.runs('c1', 5)).toMatchObject([{ outcome: 'skipped', code: 'cancelled' }])
+    expect(ruleStore.runs('c1', 5)).toMatchObject([{ outcome: 'skipped', code: 'cancelled' }])
     expect(started).toHaveLength(1)
     expect(alerts()).toEqual([])
   })
@@ -115,7 +115,7 @@ describe('one rule or action does not block the others', () => {
 describe('waits', () => {
   it('alerts after an hour without the cluster, and still catches up', async () => {
     let isLive = false
-    const { add, checkAfter, problemOf, alerts, book } = await setup({ isLive: () => isLive })
+    const { add, checkAfter, problemOf, alerts, book: ruleStore } = await setup({ isConnected: () => isLive })
     const rule = add()
     checkAfter(1)
     expect([problemOf(rule), alerts()]).toEqual(['clusterUnreachable', []])
@@ -123,14 +123,14 @@ describe('waits', () => {
     expect(alerts()).toEqual([rule.id])
     isLive = true
     checkAfter(1)
-    expect(book.runs('c1', 5)).toMatchObject([{ outcome: 'running', trigger: 'catchUp' }])
+    expect(ruleStore.runs('c1', 5)).toMatchObject([{ outcome: 'running', trigger: 'catchUp' }])
   })
 
   it('does not react to an alert a day late', async () => {
     let isLive = false
     const raised = { id: 1, since: '2026-05-04T08:00:00.000Z', text: 'node1 is full', nodeId: null }
-    const { add, checkAfter, started, book } = await setup({
-      isLive: () => isLive,
+    const { add, checkAfter, started, book: ruleStore } = await setup({
+      isConnected: () => isLive,
       alertsAfter: (_, __, mark) => (mark.id < raised.id ? [raised] : []),
     })
     add({ when: { kind: 'alert', rule: 'disk' } })
@@ -139,22 +139,22 @@ describe('waits', () => {
     isLive = true
     checkAfter(1)
     expect(started).toEqual([])
-    expect(book.runs('c1', 5)).toMatchObject([{ outcome: 'failed', code: 'timeout', trigger: 'alert' }])
+    expect(ruleStore.runs('c1', 5)).toMatchObject([{ outcome: 'failed', code: 'timeout', trigger: 'alert' }])
   })
 
   it('waits for the previous run for up to a day, also without catch-up', async () => {
-    const { add, checkAfter, problemOf, book } = await setup({ isUnderWay: () => true })
+    const { add, checkAfter, problemOf, book: ruleStore } = await setup({ isJobRunning: () => true })
     const rule = add({ overlap: 'wait', when: { ...hourly, catchUp: false } })
     checkAfter(1)
     checkAfter(30)
-    expect([problemOf(rule), book.runs('c1', 5)]).toEqual(['previousRun', []])
+    expect([problemOf(rule), ruleStore.runs('c1', 5)]).toEqual(['previousRun', []])
     checkAfter(24 * 60)
-    expect(book.runs('c1', 5)).toMatchObject([{ outcome: 'failed', code: 'timeout' }])
+    expect(ruleStore.runs('c1', 5)).toMatchObject([{ outcome: 'failed', code: 'timeout' }])
   })
 
   it('alerts if a job that never finishes makes the rule skip its runs', async () => {
     let isRunning = true
-    const { add, checkAfter, alerts } = await setup({ isUnderWay: () => isRunning })
+    const { add, checkAfter, alerts } = await setup({ isJobRunning: () => isRunning })
     const { id } = add()
     checkAfter(1)
     checkAfter(60)
@@ -167,19 +167,19 @@ describe('waits', () => {
 
 describe('recording runs', () => {
   it('keeps a long run and its result, however many runs are skipped meanwhile', async () => {
-    const { add, checkAfter, started, finish, alerts, book, database } = await setup()
+    const { add, checkAfter, started, finish, alerts, book: ruleStore, database } = await setup()
     database.exec('PRAGMA synchronous = OFF')
     const { id } = add({ when: { ...hourly, cron: '* * * * *' } })
-    for (let minute = 0; minute < mostRuns + 5; minute += 1) checkAfter(1)
+    for (let minute = 0; minute < MAX_RUNS_PER_RULE + 5; minute += 1) checkAfter(1)
     expect(started).toHaveLength(1)
     await finish({ state: 'failed' })
     checkAfter(1)
     expect(alerts()).toEqual([id])
-    expect(book.runsOf([id], 2 * mostRuns)).toHaveLength(mostRuns + 1)
+    expect(ruleStore.runsOf([id], 2 * MAX_RUNS_PER_RULE)).toHaveLength(MAX_RUNS_PER_RULE + 1)
   })
 
   it('does not record the result of a removed rule in the run that reuses its id', async () => {
-    const { add, deps, automation, book } = await setup()
+    const { add, deps, automation, book: ruleStore } = await setup()
     const runner = new Runner(deps)
     const removed = add()
     const runId = runner.start(removed, { trigger: 'manual', why: 'by hand' }, null)
@@ -187,20 +187,20 @@ describe('recording runs', () => {
     const { id } = add()
     expect(automation.runNow(id).id).toBe(runId)
     await runner.cancel(removed.id, 'Stopped')
-    expect(book.latest(id)?.outcome).toBe('running')
+    expect(ruleStore.latestRun(id)?.outcome).toBe('running')
   })
 
   it('saves a result again if the database was not writable', async () => {
     vi.useFakeTimers({ toFake: ['Date', 'setTimeout'] })
-    const { add, automation, database, finish, book } = await setup()
+    const { add, automation, database, finish, book: ruleStore } = await setup()
     const { id } = add()
     automation.runNow(id)
     database.exec('PRAGMA query_only = ON')
     await finish()
     database.exec('PRAGMA query_only = OFF')
-    expect(book.isRunning(id)).toBe(true)
+    expect(ruleStore.isRunning(id)).toBe(true)
     vi.advanceTimersByTime(MINUTE_MS)
-    expect(book.latest(id)?.outcome).toBe('done')
+    expect(ruleStore.latestRun(id)?.outcome).toBe('done')
   })
 })
 
@@ -221,12 +221,12 @@ it('refuses a schedule that is never due', async () => {
 })
 
 it('keeps the alert of a failed run while the next run is in progress', async () => {
-  const { add, checkAfter, finish, alerts, book, automation } = await setup()
+  const { add, checkAfter, finish, alerts, book: ruleStore, automation } = await setup()
   const { id } = add()
   checkAfter(1)
   const error = new AppError('operation.failed', 'It exited.', { details: { exitCode: 3 } }).toData()
   await finish({ state: 'failed', error })
-  expect(book.latest(id)).toMatchObject({ code: 'actionFailed', exitCode: 3 })
+  expect(ruleStore.latestRun(id)).toMatchObject({ code: 'actionFailed', exitCode: 3 })
   checkAfter(60)
   const isFailing = () => automation.stateOf(automation.rules.get(id)).isFailing
   expect([alerts(), isFailing()]).toEqual([[id], true])
@@ -256,7 +256,7 @@ it('does not scale without current metrics, and alerts if that lasts', async () 
   expect([problemOf(rule), alerts()]).toEqual(['staleData', []])
   checkAfter(15)
   expect(alerts()).toEqual([rule.id])
-  load = { at: Date.now(), percent: 2, replicas: 10, roomFor: (placed) => ({ placed, why: [] }) }
+  load = { at: Date.now(), percent: 2, replicas: 10, checkCapacity: (placed) => ({ placed, reasons: [] }) }
   checkAfter(0)
   expect([problemOf(rule), started]).toEqual([undefined, []])
 })
@@ -264,19 +264,19 @@ it('does not scale without current metrics, and alerts if that lasts', async () 
 it('warns before a token expires, then disables its rules before they run', async () => {
   let isExpired = false
   let expiresAt = '2026-06-01T00:00:00.000Z'
-  const { add, checkAfter, problemOf, alerts, started, book } = await setup({
+  const { add, checkAfter, problemOf, alerts, started, book: ruleStore } = await setup({
     tokens: () => [{ id: 't1', name: 'mia', expiresAt, isExpired }],
   })
   const rule = add()
-  book.save({ ...rule, tokenId: 't1' }, new Date(Date.now() + MINUTE_MS))
+  ruleStore.save({ ...rule, tokenId: 't1' }, new Date(Date.now() + MINUTE_MS))
   checkAfter(0)
   expect(alerts()).toEqual([])
   expiresAt = '2026-05-04T08:00:00.000Z'
   checkAfter(0)
-  expect([book.find(rule.id)?.rule.on, alerts()]).toEqual([true, [rule.id]])
+  expect([ruleStore.find(rule.id)?.rule.on, alerts()]).toEqual([true, [rule.id]])
   isExpired = true
   checkAfter(1)
-  expect(book.find(rule.id)?.rule.on).toBe(false)
+  expect(ruleStore.find(rule.id)?.rule.on).toBe(false)
   expect([problemOf(rule), alerts(), started]).toEqual(['tokenExpired', [rule.id], []])
 })
 
@@ -314,7 +314,7 @@ describe('data stored before rules had codes and owners', () => {
     [{ why: 'commit abc1234 “Fix” by mia', commit: 'abc1234' }, 'commit'],
     [{ why: 'CPU at 90 %' }, 'unknown'],
   ])('opens the run %j with the trigger %s', async (reason, trigger) => {
-    const { database, book } = await withStoredRules()
+    const { database, book: ruleStore } = await withStoredRules()
     const run = { outcome: 'done', detail: '2 of 2 run', log: ['Restarting web'], ruleName: 'x', ...reason }
     const at = '2026-05-04T03:00:00.000Z'
     database
@@ -322,7 +322,7 @@ describe('data stored before rules had codes and owners', () => {
         'INSERT INTO automation_runs (rule_id, program, began_at, ended_at, document) VALUES (?, ?, ?, ?, ?)',
       )
       .run('ada', 'gone', at, at, JSON.stringify(run))
-    expect(book.latest('ada')).toMatchObject({ ...run, trigger })
+    expect(ruleStore.latestRun('ada')).toMatchObject({ ...run, trigger })
   })
 
   it('matches the creator to a valid token by name, once', async () => {
@@ -330,11 +330,11 @@ describe('data stored before rules had codes and owners', () => {
       { id: 't1', name: 'mia', expiresAt: null, isExpired: false },
       { id: 't2', name: 'expired', expiresAt: '2026-01-01T00:00:00.000Z', isExpired: true },
     ]
-    const { deps, book } = await withStoredRules({ tokens: () => tokens })
+    const { deps, book: ruleStore } = await withStoredRules({ tokens: () => tokens })
     assignLegacyOwners(deps)
     tokens.push({ id: 't3', name: 'ada', expiresAt: null, isExpired: false })
     assignLegacyOwners(deps)
-    const owners = Object.fromEntries(book.rules().map(({ rule }) => [rule.id, rule.tokenId]))
+    const owners = Object.fromEntries(ruleStore.rules().map(({ rule }) => [rule.id, rule.tokenId]))
     expect(owners).toEqual({ mia: 't1', expired: null, ada: null })
   })
 })

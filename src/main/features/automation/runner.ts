@@ -1,10 +1,10 @@
 // Runs a rule's actions and records the run. The triggers decide when.
-import { inWords } from '../../../shared/actions/index.ts'
+import { getActionLabels } from '../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
 import { commandResults, storedResults, type Operation } from '../../../shared/model/operation.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
-import type { Outcome, Reason } from './automationBook.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { RunOutcome, RunReason } from './automationBook.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
 
 const MAX_LOG_LINES = 40
@@ -21,7 +21,7 @@ const PERMANENT_ERRORS = new Set<ErrorCode>([
 
 interface ActiveRun {
   readonly cancellation: AbortController
-  readonly recorded: Promise<Outcome>
+  readonly recorded: Promise<RunOutcome>
 }
 
 interface RunReport {
@@ -47,21 +47,21 @@ export class Runner {
 
   /** Whether the rule is running, or every one of its actions would restart a running job. */
   isBusy({ id, connectionId, actions }: AutomationRule): boolean {
-    const { book, isUnderWay } = this.#deps
-    return book.isRunning(id) || actions.every((action) => isUnderWay(connectionId, action))
+    const { ruleStore: store, isJobRunning } = this.#deps
+    return store.isRunning(id) || actions.every((action) => isJobRunning(connectionId, action))
   }
 
   /** Starts a run, or records a skipped run if the rule is busy. @returns the id of the run */
-  start(rule: AutomationRule, reason: Reason, nextAt: Date | null): number {
-    const { book } = this.#deps
+  start(rule: AutomationRule, reason: RunReason, nextAt: Date | null): number {
+    const { ruleStore: store } = this.#deps
     if (this.isBusy(rule))
-      return book.begin(rule, reason, nextAt, {
+      return store.startRun(rule, reason, nextAt, {
         outcome: 'skipped',
         code: 'overlap',
         detail: 'The previous run was still in progress',
         log: [],
       })
-    const runId = book.begin(rule, reason, nextAt)
+    const runId = store.startRun(rule, reason, nextAt)
     const cancellation = new AbortController()
     const recorded = this.#runAndRecord(runId, rule, cancellation.signal)
     this.#active.set(rule.id, { cancellation, recorded })
@@ -81,7 +81,7 @@ export class Runner {
   }
 
   /** Resolves when the rule's current run is recorded. Undefined if this process is not running the rule. */
-  result(ruleId: string): Promise<Outcome> | undefined {
+  result(ruleId: string): Promise<RunOutcome> | undefined {
     return this.#active.get(ruleId)?.recorded
   }
 
@@ -89,38 +89,38 @@ export class Runner {
   setProblem({ id, problem: current }: AutomationRule, problem: Problem | null): void {
     if (problem?.code === current?.code && problem?.text === current?.text) return
     const since = current?.since ?? new Date().toISOString()
-    this.#deps.book.note(id, problem === null ? null : { ...problem, since })
+    this.#deps.ruleStore.setProblem(id, problem === null ? null : { ...problem, since })
   }
 
   /** Why a run that is due cannot start yet. */
   blocker(rule: AutomationRule): Problem | null {
-    if (!this.#deps.isLive(rule.connectionId)) return CLUSTER_UNREACHABLE
+    if (!this.#deps.isConnected(rule.connectionId)) return CLUSTER_UNREACHABLE
     if (rule.overlap === 'wait' && this.isBusy(rule))
       return { code: 'previousRun', text: `Waiting for ${this.#describeBusy(rule)} to finish` }
     return null
   }
 
   /** If the rule has waited too long, records a failed run, which ends the wait. @returns the problem that remains */
-  waitOrGiveUp(rule: AutomationRule, blocker: Problem, reason: Reason, nextAt: Date | null): Problem | null {
+  waitOrGiveUp(rule: AutomationRule, blocker: Problem, reason: RunReason, nextAt: Date | null): Problem | null {
     const waitedMs = rule.problem === null ? 0 : Date.now() - Date.parse(rule.problem.since)
     if (waitedMs < MAX_WAIT_HOURS * 3_600_000) return blocker
     const detail = `The run could not start within ${MAX_WAIT_HOURS} hours. ${blocker.text}`
-    this.#deps.book.begin(rule, reason, nextAt, { outcome: 'failed', code: 'timeout', detail, log: [] })
+    this.#deps.ruleStore.startRun(rule, reason, nextAt, { outcome: 'failed', code: 'timeout', detail, log: [] })
     return null
   }
 
   /** Without this problem, a job that never finishes would make the rule skip every run unnoticed. */
   skipping(rule: AutomationRule): Problem | null {
-    if (!this.isBusy(rule) || this.#deps.book.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
+    if (!this.isBusy(rule) || this.#deps.ruleStore.runsOf([rule.id], 1)[0]?.code !== 'overlap') return null
     return { code: 'previousRun', text: `Runs are skipped until ${this.#describeBusy(rule)} finishes` }
   }
 
   /** A job whose node is down waits for that node, and so does its run. */
   stall({ id, connectionId, actions }: AutomationRule): Problem | null {
-    const { book, isLive, stalled } = this.#deps
-    if (!isLive(connectionId)) return null
-    const [reason] = actions.flatMap((action) => stalled(connectionId, action) ?? [])
-    if (reason === undefined || !book.isRunning(id)) return null
+    const { ruleStore: store, isConnected, getStallReason } = this.#deps
+    if (!isConnected(connectionId)) return null
+    const [reason] = actions.flatMap((action) => getStallReason(connectionId, action) ?? [])
+    if (reason === undefined || !store.isRunning(id)) return null
     return { code: 'jobStalled', text: `The job is stalled. ${reason}` }
   }
 
@@ -129,15 +129,15 @@ export class Runner {
   }
 
   #describeBusy({ id, actions }: AutomationRule): string {
-    if (this.#deps.book.isRunning(id)) return 'the previous run'
-    return `the job ${listed(
-      actions.map((action) => inWords(action).target.name),
+    if (this.#deps.ruleStore.isRunning(id)) return 'the previous run'
+    return `the job ${formatList(
+      actions.map((action) => getActionLabels(action).target.name),
       3,
     )}`
   }
 
   /** Never rejects: a run that is not recorded would block its rule. */
-  async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<Outcome> {
+  async #runAndRecord(runId: number, rule: AutomationRule, cancelled: AbortSignal): Promise<RunOutcome> {
     try {
       return await this.#deps.track(rule, async () =>
         this.#record(runId, rule, this.#summarize(rule, await this.#runActions(rule, cancelled), cancelled)),
@@ -148,18 +148,18 @@ export class Runner {
     }
   }
 
-  #record(runId: number, rule: AutomationRule, result: Outcome): Outcome {
+  #record(runId: number, rule: AutomationRule, result: RunOutcome): RunOutcome {
     this.#active.delete(rule.id)
     this.#save(runId, rule, result)
     return result
   }
 
-  #save(runId: number, rule: AutomationRule, result: Outcome): void {
-    const { book, log } = this.#deps
+  #save(runId: number, rule: AutomationRule, result: RunOutcome): void {
+    const { ruleStore: store, log } = this.#deps
     const { id, when } = rule
     try {
-      book.end({ id: runId, ruleId: id }, result)
-      if (when.kind === 'schedule' && when.once && result.outcome === 'done') book.remove(id)
+      store.finishRun({ id: runId, ruleId: id }, result)
+      if (when.kind === 'schedule' && when.once && result.outcome === 'done') store.remove(id)
     } catch (error) {
       // After the shutdown deadline the database is closed, and the next start records the run.
       if (this.#closing.signal.aborted) return
@@ -174,14 +174,14 @@ export class Runner {
     { id, connectionId, actions }: AutomationRule,
     cancelled: AbortSignal,
   ): Promise<RunReport> {
-    const { run, isUnderWay, caller } = this.#deps
+    const { run, isJobRunning, caller } = this.#deps
     const signal = AbortSignal.any([this.#closing.signal, cancelled])
     const report: RunReport = { lines: [], operations: [], failures: [] }
     for (const action of actions) {
       try {
         cancelled.throwIfAborted()
-        if (isUnderWay(connectionId, action)) {
-          report.lines.push(`Skipped ${inWords(action).target.name}, because the job is still running`)
+        if (isJobRunning(connectionId, action)) {
+          report.lines.push(`Skipped ${getActionLabels(action).target.name}, because the job is still running`)
           continue
         }
         const operation = await run(connectionId, action, { ...caller, ruleId: id }, signal)
@@ -202,7 +202,7 @@ export class Runner {
     { actions, when }: AutomationRule,
     { lines, operations, failures }: RunReport,
     cancelled: AbortSignal,
-  ): Outcome {
+  ): RunOutcome {
     const results = storedResults(operations.flatMap(commandResults))
     const output = { log: lines.slice(-MAX_LOG_LINES), ...(results.length > 0 && { results }) }
     const [first] = failures
@@ -220,7 +220,7 @@ export class Runner {
     if (cancelled.reason instanceof AppError)
       return { outcome: 'skipped', code: 'cancelled', detail: cancelled.reason.message, ...output }
     const count =
-      failures.length > 1 ? `; ${counted(failures.length, 'action')} of ${actions.length} failed` : ''
+      failures.length > 1 ? `; ${pluralize(failures.length, 'action')} of ${actions.length} failed` : ''
     const errorCode = first.error?.code
     const exitCode = first.exitCode ?? first.error?.details?.['exitCode']
     // Another Swarmdeck deployed the commit first, or somebody changed the stack at the same time. A conflict after the

@@ -1,8 +1,8 @@
 // Starts rules that run on a schedule.
 import type { AutomationRule } from '../../../shared/model/automation.ts'
-import type { AutomationBook, KeptRule, Reason } from './automationBook.ts'
+import type { RuleStore, StoredRule, RunReason } from './automationBook.ts'
 import type { AutomationDeps, Problem } from './deps.ts'
-import { nextOf } from './readSchedule.ts'
+import { getNextTime } from './readSchedule.ts'
 import type { Runner } from './runner.ts'
 
 type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
@@ -10,24 +10,24 @@ type Schedule = Extract<AutomationRule['when'], { kind: 'schedule' }>
 /** A run that starts later than this counts as missed. */
 const MISSED_RUN_AFTER_MS = 60_000
 const MAX_CLOCK_SKEW_MS = 3_600_000
-const ON_TIME: Reason = { trigger: 'schedule', why: 'schedule' }
-const LATE: Reason = { trigger: 'catchUp', why: 'schedule, late' }
+const ON_TIME: RunReason = { trigger: 'schedule', why: 'schedule' }
+const LATE: RunReason = { trigger: 'catchUp', why: 'schedule, late' }
 
 /** Starts the rule if it is due. @returns what it is waiting for */
 export function checkSchedule(
-  { book }: AutomationDeps,
+  { ruleStore }: AutomationDeps,
   runner: Runner,
-  { rule, nextAt }: KeptRule,
+  { rule, nextAt }: StoredRule,
   schedule: Schedule,
   now: Date,
 ): Problem | null {
-  const upcoming = nextOf(schedule, now)
+  const upcoming = getNextTime(schedule, now)
   // The usual case, which needs no query.
   if (nextAt !== null && nextAt.getTime() === upcoming?.getTime()) return null
-  const next = nextOf(schedule, notBeforeLastRun(book, rule, now))
+  const next = getNextTime(schedule, notBeforeLastRun(ruleStore, rule, now))
   // If the clock was ahead and has been corrected, the stored time is too far in the future.
   if (nextAt === null || (next !== null && nextAt > next)) {
-    book.save(rule, next)
+    ruleStore.save(rule, next)
     return null
   }
   if (nextAt > now) return null
@@ -37,7 +37,7 @@ export function checkSchedule(
   if (isLate && !schedule.catchUp && !isQueued) {
     const detail =
       waitedFor === 'clusterUnreachable' ? 'The cluster was unreachable' : 'Swarmdeck was not running'
-    book.begin(rule, ON_TIME, next, { outcome: 'missed', detail, log: [] })
+    ruleStore.startRun(rule, ON_TIME, next, { outcome: 'missed', detail, log: [] })
     return null
   }
   const reason = isLate ? LATE : ON_TIME
@@ -50,7 +50,7 @@ export function checkSchedule(
 }
 
 /** Keeps a clock that is set back slightly from making the same run due again. */
-function notBeforeLastRun(book: AutomationBook, rule: AutomationRule, now: Date): Date {
-  const lastStart = new Date(book.latest(rule.id)?.beganAt ?? 0)
+function notBeforeLastRun(ruleStore: RuleStore, rule: AutomationRule, now: Date): Date {
+  const lastStart = new Date(ruleStore.latestRun(rule.id)?.beganAt ?? 0)
   return lastStart > now && lastStart.getTime() - now.getTime() < MAX_CLOCK_SKEW_MS ? lastStart : now
 }

@@ -3,7 +3,7 @@ import { Decrypter, Encrypter } from 'age-encryption'
 import * as web from 'node:stream/web'
 import { parentPort } from 'node:worker_threads'
 
-interface Order {
+interface CryptRequest {
   readonly way: 'encrypt' | 'decrypt'
   readonly passphrase: string
   readonly data: ReadableStream<Uint8Array>
@@ -13,18 +13,18 @@ const port = parentPort
 if (port === null) throw new Error('ageWorker must run in a worker thread.')
 
 // Without a listener, the thread would end before the stream does.
-port.on('message', (order: Order) => void answer(order))
+port.on('message', (request: CryptRequest) => void handleRequest(request))
 
-async function answer(order: Order): Promise<void> {
+async function handleRequest(request: CryptRequest): Promise<void> {
   try {
-    const result = web.ReadableStream.from(await crypt(order))
+    const result = web.ReadableStream.from(await crypt(request))
     port?.postMessage(result, [result])
   } catch (error) {
     port?.postMessage(String(error), [])
   }
 }
 
-function crypt({ way, passphrase, data }: Order): Promise<ReadableStream<Uint8Array>> {
+function crypt({ way, passphrase, data }: CryptRequest): Promise<ReadableStream<Uint8Array>> {
   if (way === 'encrypt') {
     const encrypter = new Encrypter()
     encrypter.setPassphrase(passphrase)

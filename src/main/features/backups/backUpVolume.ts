@@ -6,16 +6,16 @@ import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { holdersOf, startingAgain, stopping, type Holder, type StoppedService } from '../storage/index.ts'
+import { listVolumeContainers, restartServicesStep, stopServiceStep, type VolumeContainer, type StoppedService } from '../storage/index.ts'
 import type { BackupAction, VolumeItem } from './backupPlan.ts'
-import type { KeptCopy, NewCopy } from './copies.ts'
+import type { StoredBackup, NewBackup } from './copies.ts'
 import { dataIdOf } from './identity.ts'
 import type { NodeCompressor } from './nodeCompression.ts'
-import { isScratch, tidyScratch } from './scratch.ts'
-import { readArchive, whileHeld } from './volumeFiles.ts'
-import type { Reading } from './whileReading.ts'
+import { isScratch, cleanUpScratch } from './scratch.ts'
+import { readArchive, withMountedVolume } from './volumeFiles.ts'
+import type { TransferProgress } from './whileReading.ts'
 import { refuseFloatingDatabases } from '../services/index.ts'
 import type { BackupTools } from './tools.ts'
 
@@ -28,7 +28,7 @@ export interface BackupContext {
   readonly compressorOf: (host: Host, signal: AbortSignal) => Promise<NodeCompressor | null>
 }
 
-type Use = VolumeItem['uses'][number]
+type VolumeUse = VolumeItem['uses'][number]
 
 /** A task's container may keep running for a while after its service was scaled to 0. */
 const STOP_TIMEOUT_MS = 60_000
@@ -45,136 +45,136 @@ export const isStoppable = (service: Service): boolean =>
 export async function backUpVolume(
   item: VolumeItem,
   context: BackupContext,
-  reading: Reading,
+  progress: TransferProgress,
   signal: AbortSignal,
-): Promise<KeptCopy> {
+): Promise<StoredBackup> {
   const { action, tools, steps } = context
-  const stops = item.services.flatMap(({ id }): StoppedService[] => {
+  const stoppedServices = item.services.flatMap(({ id }): StoppedService[] => {
     const service = action.meanwhile === 'stop' ? steps.state().services.get(id) : undefined
     return service?.mode.kind === 'replicated' && isStoppable(service)
       ? [{ id, name: service.name, replicas: service.mode.replicas }]
       : []
   })
-  if (stops.length === 0) return readFromAnyNode(item, context, reading, signal)
+  if (stoppedServices.length === 0) return readFromAnyNode(item, context, progress, signal)
   if (tools.caller.ruleId !== undefined)
     await refuseFloatingDatabases(
       await steps.engine(signal),
-      stops.map(({ id }) => id),
+      stoppedServices.map(({ id }) => id),
       'Or edit the backup rule to pause the service instead of stopping it.',
       signal,
     )
-  let kept: KeptCopy | undefined
+  let backup: StoredBackup | undefined
   try {
-    for (const service of stops) {
-      reading.say(`Stopping ${service.name}`)
-      await runToEnd(stopping(service, tools.secondTasks).take(steps, signal))
+    for (const service of stoppedServices) {
+      progress.setStatus(`Stopping ${service.name}`)
+      await runToEnd(stopServiceStep(service, tools.replicaJournal).run(steps, signal))
       signal.throwIfAborted()
     }
-    await waitUntilStopped(item.uses, stops, tools, signal)
-    reading.say(null)
-    kept = await readFromAnyNode(item, context, reading, signal)
-    return kept
+    await waitUntilStopped(item.uses, stoppedServices, tools, signal)
+    progress.setStatus(null)
+    backup = await readFromAnyNode(item, context, progress, signal)
+    return backup
   } finally {
-    reading.say('Restarting the stopped services')
-    await restart(stops, context, kept)
+    progress.setStatus('Restarting the stopped services')
+    await restart(stoppedServices, context, backup)
   }
 }
 
 async function restart(
-  stops: readonly StoppedService[],
+  stoppedServices: readonly StoppedService[],
   { tools, steps }: BackupContext,
-  kept: KeptCopy | undefined,
+  backup: StoredBackup | undefined,
 ): Promise<void> {
   try {
-    const step = startingAgain(stops, tools.secondTasks)
-    const { state } = await runToEnd(step.take(steps, AbortSignal.timeout(RESTART_TIMEOUT_MS)))
+    const step = restartServicesStep(stoppedServices, tools.replicaJournal)
+    const { state } = await runToEnd(step.run(steps, AbortSignal.timeout(RESTART_TIMEOUT_MS)))
     if (state !== 'stopped') return
-    const names = listed(stops.map(({ name }) => name))
+    const names = formatList(stoppedServices.map(({ name }) => name))
     throw new AppError(
       'operation.failed',
       `${names} could not be started again: the cluster is unreachable.`,
       {
-        hint: `Run on a manager: docker service scale ${stops.map(({ name, replicas }) => `${name}=${replicas}`).join(' ')}`,
+        hint: `Run on a manager: docker service scale ${stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`).join(' ')}`,
       },
     )
   } catch (error) {
-    if (kept === undefined || !(error instanceof AppError)) throw error
-    const message = `The backup of ${kept.name} was written. ${error.message}`
+    if (backup === undefined || !(error instanceof AppError)) throw error
+    const message = `The backup of ${backup.name} was written. ${error.message}`
     throw new AppError(error.code, message, { hint: error.hint, cause: error })
   }
 }
 
 /** A container that outlasts the timeout is paused instead. */
 async function waitUntilStopped(
-  uses: readonly Use[],
-  stops: readonly StoppedService[],
+  uses: readonly VolumeUse[],
+  stoppedServices: readonly StoppedService[],
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<void> {
   const deadline = Date.now() + STOP_TIMEOUT_MS
-  const isStopping = ({ name, task }: Holder): boolean =>
-    task && stops.some((service) => name.startsWith(`${service.name}.`))
+  const isStopping = ({ name, task }: VolumeContainer): boolean =>
+    task && stoppedServices.some((service) => name.startsWith(`${service.name}.`))
   for (const { volume, on } of uses) {
     const host = await tools.nodeHost(on.nodeId, signal)
-    while (Date.now() < deadline && (await runningHolders(host, volume, signal)).some(isStopping))
+    while (Date.now() < deadline && (await listRunningHolders(host, volume, signal)).some(isStopping))
       await pause(POLL_INTERVAL_MS, signal)
   }
 }
 
-const runningHolders = async (host: Host, volume: string, signal: AbortSignal): Promise<Holder[]> =>
-  (await holdersOf(await host.engine(signal), volume, signal)).filter(
+const listRunningHolders = async (host: Host, volume: string, signal: AbortSignal): Promise<VolumeContainer[]> =>
+  (await listVolumeContainers(await host.engine(signal), volume, signal)).filter(
     (holder) => holder.running && !isScratch(holder),
   )
 
 async function readFromAnyNode(
   item: VolumeItem,
   context: BackupContext,
-  reading: Reading,
+  progress: TransferProgress,
   signal: AbortSignal,
-): Promise<KeptCopy> {
+): Promise<StoredBackup> {
   let firstError: unknown
   for (const on of item.readers.slice(0, MAX_READERS)) {
     try {
-      return await readOn(on, item, context, reading, signal)
+      return await readOnNode(on, item, context, progress, signal)
     } catch (error) {
       const isNodeProblem = error instanceof AppError && !error.code.startsWith('backup.')
-      if (signal.aborted || reading.bytes > 0 || !isNodeProblem) throw error
+      if (signal.aborted || progress.bytes > 0 || !isNodeProblem) throw error
       firstError ??= error
     }
   }
   throw firstError
 }
 
-async function readOn(
+async function readOnNode(
   on: NodeVolume,
   { data, volume: { name: volume, services }, uses, databases }: VolumeItem,
   { action, tools, onPaused, compressorOf }: BackupContext,
-  reading: Reading,
+  progress: TransferProgress,
   signal: AbortSignal,
-): Promise<KeptCopy> {
-  const pauses = action.meanwhile !== 'run' || databases.length > 0
-  async function* held(use: Use, read: Parameters<typeof whileHeld>[3]): AsyncGenerator<Uint8Array> {
+): Promise<StoredBackup> {
+  const shouldPause = action.meanwhile !== 'run' || databases.length > 0
+  async function* holdVolume(use: VolumeUse, read: Parameters<typeof withMountedVolume>[3]): AsyncGenerator<Uint8Array> {
     const host = await tools.nodeHost(use.on.nodeId, signal)
-    await tidyScratch(await host.engine(signal), signal)
+    await cleanUpScratch(await host.engine(signal), signal)
     const options = {
       volume: use.volume,
-      paused: pauses ? (await runningHolders(host, use.volume, signal)).map(({ id }) => id) : [],
+      paused: shouldPause ? (await listRunningHolders(host, use.volume, signal)).map(({ id }) => id) : [],
       logins: tools.logins,
-      say: reading.say,
+      say: progress.setStatus,
       onPaused: (ids: readonly string[]) => onPaused(use.volume, use.on, ids),
     }
-    yield* whileHeld(host, options, signal, read)
+    yield* withMountedVolume(host, options, signal, read)
   }
   const compressor = await compressorOf(await tools.nodeHost(on.nodeId, signal), signal)
-  let files = held({ volume, on }, (engine, holder) =>
-    readArchive(engine, holder, { volume, compressor, onBytes: reading.add }, signal),
+  let files = holdVolume({ volume, on }, (engine, holder) =>
+    readArchive(engine, holder, { volume, compressor, onBytes: progress.add }, signal),
   )
   // Containers on other nodes write to a share, too.
-  for (const use of pauses ? uses.filter((each) => each.on !== on) : []) {
+  for (const use of shouldPause ? uses.filter((each) => each.on !== on) : []) {
     const inner = files
-    files = held(use, () => inner)
+    files = holdVolume(use, () => inner)
   }
-  const copy: NewCopy = {
+  const newBackup: NewBackup = {
     kind: 'volume',
     cluster: tools.connection.name,
     dataId: dataIdOf(data),
@@ -188,8 +188,8 @@ async function readOn(
   try {
     return await tools.copies.add(
       action.destination,
-      copy,
-      { zstd: files, bytes: () => reading.bytes },
+      newBackup,
+      { zstd: files, bytes: () => progress.bytes },
       signal,
     )
   } finally {

@@ -1,11 +1,11 @@
 // The backup status of each volume and database: whether a backup exists, is recent and is known to restore. Pure.
 import type { ClusterData, DataSource } from '../../../shared/model/backup.ts'
-import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { KeptCopy } from './copies.ts'
-import type { DataReading } from './findData.ts'
-import { belongsTo, dataIdOf, dataIdOfCopy, isLegacy, originOf, seriesIdOf, type Swarm } from './identity.ts'
-import { isDrop, protectedBackups, sizeDrops } from './retention.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupReading.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { StoredBackup } from './copies.ts'
+import type { DataSnapshot } from './findData.ts'
+import { belongsTo, dataIdOf, dataIdOfBackup, isLegacy, originOf, seriesIdOf, type Swarm } from './identity.ts'
+import { isDrop, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 export interface BackupRule {
   readonly name: string
@@ -19,67 +19,67 @@ export interface BackupRule {
   readonly failed: string | null
 }
 
-type Status = Pick<BackedData, 'state' | 'why'>
+type Status = Pick<DataWithBackups, 'state' | 'why'>
 
 /**
  * The data with its backups, followed by backups of data that is not in use.
  * @param others the other saved connections. Their backups are listed on their own pages; those of unknown swarms are listed here.
  * @param backups the backups of all swarms, newest first
  */
-export function backedData(
+export function getBackupStatuses(
   swarm: Swarm,
   others: readonly Swarm[],
-  { data, nodes }: Pick<DataReading, 'data' | 'nodes'>,
-  copies: readonly KeptCopy[],
+  { data, nodes }: Pick<DataSnapshot, 'data' | 'nodes'>,
+  backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
-): BackedData[] {
+): DataWithBackups[] {
   const own = Map.groupBy(
-    copies.filter((copy) => belongsTo(copy, swarm)),
-    dataIdOfCopy,
+    backups.filter((backup) => belongsTo(backup, swarm)),
+    dataIdOfBackup,
   )
   const foreign = Map.groupBy(
-    copies.filter((copy) => ![swarm, ...others].some((each) => belongsTo(copy, each))),
+    backups.filter((backup) => ![swarm, ...others].some((each) => belongsTo(backup, each))),
     seriesIdOf,
   )
   // A node with a hung share cannot list its volumes, but it is not lost.
   const hung = new Set(
     nodes.flatMap(({ hostname, error }) => (error?.code === 'volume.mountFailed' ? hostname : [])),
   )
-  const unreached = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
+  const unreachable = new Set(nodes.flatMap(({ hostname, error }) => (error === null ? [] : hostname)))
   const hostnames = new Set(nodes.map(({ hostname }) => hostname))
   // The first reading has no nodes yet.
   const isLost = (node: string): boolean =>
-    (unreached.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
-  const present = data.map((each): BackedData => {
+    (unreachable.has(node) && !hung.has(node)) || (hostnames.size > 0 && !hostnames.has(node))
+  const present = data.map((each): DataWithBackups => {
     const dataId = dataIdOf(each)
     const series = own.get(dataId) ?? []
     const covering = rules.filter(({ sources, stack = each.stack }) =>
-      sources.length === 0 ? stack === each.stack : sources.some((source) => names(source, each)),
+      sources.length === 0 ? stack === each.stack : sources.some((source) => matchesSource(source, each)),
     )
-    const status = lostDatabase(each, series, isLost) ?? stateOf(each, series, covering)
-    return { ...each, ...status, dataId, cluster: null, copies: summaries(series) }
+    const status = getLostDatabaseStatus(each, series, isLost) ?? stateOf(each, series, covering)
+    return { ...each, ...status, dataId, cluster: null, copies: toSummaries(series) }
   })
   for (const { dataId } of present) own.delete(dataId)
-  const absent = [...own.values(), ...foreign.values()].flatMap((series): BackedData[] => {
+  const absent = [...own.values(), ...foreign.values()].flatMap((series): DataWithBackups[] => {
     const [newest] = series
     if (newest === undefined) return []
     const { kind, node, service, image, bytes, swarmId, mounts = [] } = newest
     const origin = originOf(newest)
     const isOwn = belongsTo(newest, swarm)
-    const isUnreached = isOwn && kind === 'volume' && origin.share === null && unreached.has(node)
-    const status: Status = isUnreached
+    const isUnreachable = isOwn && kind === 'volume' && origin.share === null && unreachable.has(node)
+    const status: Status = isUnreachable
       ? {
           state: 'unreached',
           why: hung.has(node)
             ? `${node} cannot list its volumes, because a share is not responding.`
             : `${node} cannot be reached. If it is lost, restore this volume on another node.`,
         }
-      : { state: 'unused', why: isOwn ? (backupProblems(series)[0]?.why ?? null) : null }
+      : { state: 'unused', why: isOwn ? (findBackupProblems(series)[0]?.why ?? null) : null }
     return [
       {
         ...origin,
         ...status,
-        dataId: dataIdOfCopy(newest),
+        dataId: dataIdOfBackup(newest),
         kind,
         services: [...new Set([service ?? [], ...mounts.map((mount) => mount.service)].flat())],
         stack: null,
@@ -90,7 +90,7 @@ export function backedData(
         excluded: false,
         cluster: isOwn ? null : newest.cluster,
         ...(isOwn || swarmId === undefined ? {} : { otherSwarmId: swarmId }),
-        copies: summaries(series),
+        copies: toSummaries(series),
       },
     ]
   })
@@ -98,7 +98,7 @@ export function backedData(
 }
 
 /** A rule's source names the node that read a share, but any node can read it. */
-const names = (source: DataSource, { source: own, share }: ClusterData): boolean =>
+const matchesSource = (source: DataSource, { source: own, share }: ClusterData): boolean =>
   source.kind === 'volume'
     ? own.kind === 'volume' &&
       source.volume === own.volume &&
@@ -106,9 +106,9 @@ const names = (source: DataSource, { source: own, share }: ClusterData): boolean
     : own.kind === 'database' && source.service === own.service
 
 /** A database is listed as long as its service exists, even if the node with its data is gone. */
-function lostDatabase(
+function getLostDatabaseStatus(
   data: ClusterData,
-  series: readonly KeptCopy[],
+  series: readonly StoredBackup[],
   isLost: (node: string) => boolean,
 ): Status | null {
   const [newest] = series
@@ -126,8 +126,8 @@ function lostDatabase(
   }
 }
 
-const byDestination = (copies: readonly KeptCopy[]): KeptCopy[][] => [
-  ...Map.groupBy(copies, ({ destination }) => destination).values(),
+const groupByDestination = (backups: readonly StoredBackup[]): StoredBackup[][] => [
+  ...Map.groupBy(backups, ({ destination }) => destination).values(),
 ]
 
 export interface BackupProblem {
@@ -136,9 +136,9 @@ export interface BackupProblem {
 }
 
 /** What is wrong with the backups of one volume or database, worst first. Each problem is also an alert. */
-export function backupProblems(copies: readonly KeptCopy[]): BackupProblem[] {
+export function findBackupProblems(backups: readonly StoredBackup[]): BackupProblem[] {
   const problems: BackupProblem[] = []
-  const [newest] = copies
+  const [newest] = backups
   if (newest?.fileProblem !== undefined) {
     const problem = newest.fileProblem === 'missing' ? 'is missing' : 'has the wrong size'
     problems.push({
@@ -146,20 +146,20 @@ export function backupProblems(copies: readonly KeptCopy[]): BackupProblem[] {
       why: `The file of the newest backup in ${newest.destination} ${problem}. Back up again.`,
     })
   }
-  const tested = copies.find((copy) => copy.tested !== undefined)?.tested
+  const tested = backups.find((backup) => backup.tested !== undefined)?.tested
   if (tested?.passed === false)
     problems.push({
       state: 'untrusted',
       why: `The last test or restore failed. ${tested.detail} Test a newer backup.`,
     })
-  const [drop] = byDestination(copies).flatMap(sizeDrops)
+  const [drop] = groupByDestination(backups).flatMap(findSizeDrops)
   if (drop !== undefined) {
     const { full, small } = drop
-    const size = small.empty === true ? 'was empty' : `had only ${preciseBytes(small.bytes)}`
+    const size = small.empty === true ? 'was empty' : `had only ${formatPreciseBytes(small.bytes)}`
     const why =
       full === null
         ? 'The newest backup is empty. If that is expected, accept the size.'
-        : `A backup ${size} after one of ${preciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
+        : `A backup ${size} after one of ${formatPreciseBytes(full.bytes)}. The last full backup is kept until you accept the size or remove it.`
     problems.push({ state: 'undersized', why })
   }
   return problems
@@ -167,10 +167,10 @@ export function backupProblems(copies: readonly KeptCopy[]): BackupProblem[] {
 
 function stateOf(
   { excluded, node, share }: ClusterData,
-  copies: readonly KeptCopy[],
+  backups: readonly StoredBackup[],
   rules: readonly BackupRule[],
 ): Status {
-  const [newest] = copies
+  const [newest] = backups
   if (newest === undefined) {
     if (excluded) return { state: 'excluded', why: null }
     const failed = rules.find((rule) => rule.failed !== null)
@@ -190,33 +190,33 @@ function stateOf(
           : `The only copy is on ${node}. If its disk fails, the data is lost.`,
     }
   }
-  const [problem] = backupProblems(copies)
+  const [problem] = findBackupProblems(backups)
   if (problem !== undefined) return problem
   if (excluded) return { state: 'backedUp', why: null }
   const at = Date.parse(newest.createdAt)
-  const late = rules.find(({ due: [latest, before], failed }) => {
+  const overdueRule = rules.find(({ due: [latest, before], failed }) => {
     // The latest run may still be in progress.
     const needed = failed === null ? before : latest
     return needed !== undefined && at < needed.getTime()
   })
-  if (late === undefined) return { state: 'backedUp', why: null }
+  if (overdueRule === undefined) return { state: 'backedUp', why: null }
   return {
     state: 'outOfDate',
     why:
-      late.failed === null
-        ? `“${late.name}” has not backed it up on schedule.`
-        : `“${late.name}” failed: ${late.failed}`,
+      overdueRule.failed === null
+        ? `“${overdueRule.name}” has not backed it up on schedule.`
+        : `“${overdueRule.name}” failed: ${overdueRule.failed}`,
   }
 }
 
-function summaries(copies: readonly KeptCopy[]): CopySummary[] {
-  const guarded = new Set(byDestination(copies).flatMap((series) => [...protectedBackups(series)]))
-  const drops = byDestination(copies).flatMap(sizeDrops)
-  return copies.map((copy) => {
-    const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = copy
-    const { tested, earlierTest, empty, fileProblem } = copy
+function toSummaries(backups: readonly StoredBackup[]): BackupSummary[] {
+  const guarded = new Set(groupByDestination(backups).flatMap((series) => [...findProtectedBackups(series)]))
+  const drops = groupByDestination(backups).flatMap(findSizeDrops)
+  return backups.map((backup) => {
+    const { createdAt, node, bytes, storedBytes, encrypted, destination, path } = backup
+    const { tested, earlierTest, empty, fileProblem } = backup
     const undersized = drops.some(
-      ({ full, small }) => createdAt >= small.createdAt && (full === null || isDrop(full, copy)),
+      ({ full, small }) => createdAt >= small.createdAt && (full === null || isDrop(full, backup)),
     )
     return {
       createdAt,
@@ -226,13 +226,13 @@ function summaries(copies: readonly KeptCopy[]): CopySummary[] {
       encrypted,
       destination,
       path,
-      origin: isLegacy(copy) ? 'legacy' : copy.ruleId === undefined ? 'manual' : 'rule',
+      origin: isLegacy(backup) ? 'legacy' : backup.ruleId === undefined ? 'manual' : 'rule',
       ...(tested === undefined ? {} : { tested }),
       ...(earlierTest === undefined ? {} : { earlierTest }),
       ...(empty === undefined ? {} : { empty }),
       ...(fileProblem === undefined ? {} : { fileProblem }),
       ...(undersized ? { undersized } : {}),
-      ...(guarded.has(copy) ? { protected: true } : {}),
+      ...(guarded.has(backup) ? { protected: true } : {}),
     }
   })
 }

@@ -3,9 +3,9 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import type { ClusterData, DataSource, UnsupportedMount } from '../../../shared/model/backup.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import type { NodeReading, NodeVolume, Volume } from '../../../shared/model/volume.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { KeptCopy } from './copies.ts'
+import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { StoredBackup } from './copies.ts'
 import {
   describeVolume,
   findData,
@@ -18,15 +18,15 @@ import {
   type OtherMount,
   type SwarmObjects,
 } from './findData.ts'
-import { dataIdOf, dataIdOfCopy } from './identity.ts'
+import { dataIdOf, dataIdOfBackup } from './identity.ts'
 
 export type BackupAction = ActionOf<'backup.create'>
 
-type EarlierBackup = Pick<KeptCopy, 'dataId' | 'kind' | 'name' | 'node' | 'volume' | 'service'>
+type EarlierBackup = Pick<StoredBackup, 'dataId' | 'kind' | 'name' | 'node' | 'volume' | 'service'>
 
 export interface Inventory {
   readonly state: SwarmObjects
-  readonly nodes: readonly NodeReading[]
+  readonly nodes: readonly NodeReadStatus[]
   readonly volumes: readonly Volume[]
   readonly mounts: readonly OtherMount[]
 }
@@ -66,7 +66,7 @@ export interface BackupPlan {
 interface Context extends Inventory {
   readonly all: readonly ClusterData[]
   /** Nothing writes to volumes while they are read, so the files of a database are as good as its dump. */
-  readonly isStill: boolean
+  readonly isQuiesced: boolean
 }
 
 /** Data that is gone or unreachable becomes a `missing` item, so that the rest is still backed up. */
@@ -110,7 +110,7 @@ export function planBackup(
   return {
     items: withoutDuplicates([
       ...data.flatMap(({ source, excluded }) => (excluded ? [] : itemsOf(source, context))),
-      ...(failed.length > 0 ? failed : unmountedShares(services, context)),
+      ...(failed.length > 0 ? failed : findUnmountedShares(services, context)),
     ]),
     excluded: [
       ...new Set(data.flatMap(({ name, excluded }) => (excluded ? name : []))),
@@ -146,7 +146,7 @@ function mergeUsers(item: BackupItem, other: BackupItem): BackupItem {
   }
 }
 
-const missing = (name: string, error: AppError): BackupItem => ({ kind: 'missing', name, error })
+const missingItem = (name: string, error: AppError): BackupItem => ({ kind: 'missing', name, error })
 
 function itemsOf(source: DataSource, context: Context): BackupItem[] {
   return source.kind === 'database' ? databaseItems(source.service, context) : [namedVolume(source, context)]
@@ -155,7 +155,7 @@ function itemsOf(source: DataSource, context: Context): BackupItem[] {
 /** A database that is not running, or that is not dumped, is copied as files. */
 function databaseItems(reference: string, { state, volumes, all }: Context): BackupItem[] {
   const failed = (code: 'engine.notFound' | 'engine.conflict', text: string, hint: string): BackupItem[] => [
-    missing(reference, new AppError(code, text, { hint })),
+    missingItem(reference, new AppError(code, text, { hint })),
   ]
   const service = [...state.services.values()].find(({ id, name }) => id === reference || name === reference)
   if (service === undefined)
@@ -224,19 +224,19 @@ function volumeItem(volume: Volume, on: NodeVolume, state: SwarmObjects): Volume
 
 function namedVolume(
   { volume: name, node: reference }: Extract<DataSource, { kind: 'volume' }>,
-  { state, nodes, volumes, all, isStill }: Context,
+  { state, nodes, volumes, all, isQuiesced }: Context,
 ): BackupItem {
   const node = nodes.find(({ nodeId, hostname }) => nodeId === reference || hostname === reference)
   const volume = volumes.find((each) => each.name === name)
   const on = volume?.on.find(({ nodeId }) => nodeId === node?.nodeId) ?? anyReaderOfShare(volume)
   if (volume === undefined || on === undefined) {
-    if (node === undefined) return missing(name, gone(name, reference, 'The node is no longer in the swarm.'))
-    return missing(name, node.error === null ? gone(name, node.hostname) : unread(node, node.error, state))
+    if (node === undefined) return missingItem(name, volumeNotFoundError(name, reference, 'The node is no longer in the swarm.'))
+    return missingItem(name, node.error === null ? volumeNotFoundError(name, node.hostname) : unreadableNodeError(node, node.error, state))
   }
   const item = volumeItem(volume, on, state)
   const service = item.databases.find(({ database }) => database?.dumpedVolume === name)
   const data = all.find((each) => each.source.kind === 'database' && each.name === service?.name)
-  return service === undefined || data === undefined || data.node === null || isStill
+  return service === undefined || data === undefined || data.node === null || isQuiesced
     ? item
     : { kind: 'database', data, service }
 }
@@ -258,13 +258,13 @@ function markAbandoned(
   const current = items.flatMap((each) =>
     each.kind === 'missing' || (each.kind === 'volume' && each.isUnused) ? [] : each.data.services,
   )
-  const former = earlier.filter((copy) => dataIdOfCopy(copy) === dataIdOf(item.data))
+  const former = earlier.filter((backup) => dataIdOfBackup(backup) === dataIdOf(item.data))
   const names = new Set([...item.data.services, ...former.map(({ service }) => service)])
   const moved = [...state.services.values()].flatMap((service) =>
     names.has(service.name) && !current.includes(service.name) ? service.name : [],
   )
   if (moved.length === 0) return item
-  const message = `${name} on ${node} is no longer used by ${listed(moved)}, so it does not hold the current data.`
+  const message = `${name} on ${node} is no longer used by ${formatList(moved)}, so it does not hold the current data.`
   const hint = 'Choose the volume that is in use now. For a rule, edit its data in Automation.'
   return { ...item, abandoned: new AppError('engine.conflict', message, { hint }) }
 }
@@ -284,7 +284,7 @@ function checkUnreadNodes(
     if (node.error === null) continue
     const isDown = context.state.nodes.get(node.nodeId)?.state === 'down'
     if ((isAllData && !isDown) || mayHoldData(node.nodeId, services, context))
-      failed.push(missing(`volumes of ${node.hostname}`, unread(node, node.error, context.state)))
+      failed.push(missingItem(`volumes of ${node.hostname}`, unreadableNodeError(node, node.error, context.state)))
     else if (isAllData) skippedNodes.push(node.hostname)
   }
   return { failed, skippedNodes }
@@ -310,7 +310,7 @@ function mayHoldData(nodeId: string, services: readonly Service[], { state, volu
 }
 
 /** A service can define a share that no node has as a volume, for example after a prune. Its files still exist on the server. */
-const unmountedShares = (services: readonly Service[], { state, volumes }: Context): BackupItem[] =>
+const findUnmountedShares = (services: readonly Service[], { state, volumes }: Context): BackupItem[] =>
   volumes.flatMap((volume) => {
     if (volume.on.length > 0 || (volume.kind !== 'nfs' && volume.kind !== 'cifs')) return []
     const user = servicesOf(volume, state).find((each) => services.includes(each))
@@ -318,15 +318,15 @@ const unmountedShares = (services: readonly Service[], { state, volumes }: Conte
     if (user === undefined || volume.name.includes('{{')) return []
     const hint = `Start ${user.name}, or exclude it with the service label swarmdeck.backup=false.`
     const message = `No reachable node has the volume for the share ${volume.name}.`
-    return missing(volume.name, new AppError('engine.notFound', message, { hint }))
+    return missingItem(volume.name, new AppError('engine.notFound', message, { hint }))
   })
 
-const gone = (volume: string, node: string, why = ''): AppError =>
+const volumeNotFoundError = (volume: string, node: string, why = ''): AppError =>
   new AppError('engine.notFound', `The volume ${volume} no longer exists on ${node}.${why && ` ${why}`}`, {
     hint: 'Remove it from the backup, or choose the node that has it now.',
   })
 
-function unread({ nodeId, hostname }: NodeReading, error: AppErrorData, { nodes }: SwarmObjects): AppError {
+function unreadableNodeError({ nodeId, hostname }: NodeReadStatus, error: AppErrorData, { nodes }: SwarmObjects): AppError {
   if (error.code === 'volume.mountFailed') return AppError.fromData(error)
   return nodes.get(nodeId)?.state === 'down'
     ? new AppError('engine.conflict', `${hostname} is down, so its volumes cannot be read.`, {

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { action as actionSchema, type ActionInput } from '../../../shared/actions/index.ts'
 import type { DestinationDraft } from '../../../shared/model/backupDestination.ts'
-import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview } from '../../../shared/model/backupReading.ts'
 import { hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
 import { hasS3Server, startS3Server } from '../../../testing/backups/s3Fixture.ts'
 
@@ -41,7 +41,7 @@ secrets: { db: { file: ./db.txt } }
 `
 
 /** Runs a command in the service's task on any node. Throws unless exactly one task is running. */
-function inTask(service: string, ...words: string[]): string {
+function inTask(service: string, ...args: string[]): string {
   const filter = `name=${stack}_${service}.1.`
   const found = [1, 2, 3].flatMap((node) =>
     tryOn(node, 'docker', 'ps', '-q', '--filter', filter)
@@ -50,7 +50,7 @@ function inTask(service: string, ...words: string[]): string {
   )
   const [only, ...others] = found
   if (only === undefined || others.length > 0) throw new Error(`${service} runs ${found.length} times`)
-  return dockerOn(only.node, 'exec', only.id, ...words)
+  return dockerOn(only.node, 'exec', only.id, ...args)
 }
 const sql = (query: string): string =>
   inTask('db', 'psql', '-h', '127.0.0.1', 'postgresql://shop:geheim@127.0.0.1/shop', '-Atc', query)
@@ -66,8 +66,8 @@ const blog = (query: string): string =>
     '-Ne',
     query,
   )
-const redis = (...words: string[]): string =>
-  inTask('cache', 'redis-cli', '-a', 'secret', '--no-auth-warning', ...words)
+const redis = (...args: string[]): string =>
+  inTask('cache', 'redis-cli', '-a', 'secret', '--no-auth-warning', ...args)
 const removeVolumes = (): Promise<unknown> =>
   eventually(() => {
     for (const node of [1, 2, 3]) {
@@ -123,15 +123,15 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     rmSync(folder, { recursive: true })
   }, 120_000)
 
-  const done = async (action: ActionInput): Promise<void> => {
-    const operation = await lab.ended(action, 300_000)
-    expect(operation.state, told(operation)).toBe('converged')
+  const expectSuccess = async (action: ActionInput): Promise<void> => {
+    const operation = await lab.runToEnd(action, 300_000)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
   }
   const save = (draft: DestinationDraft): Promise<unknown> =>
     lab.app.handlers.backups.saveDestination({ ...draft, isNew: true }, lab.context)
-  const read = async (): Promise<BackupsReading['data']> => {
+  const read = async (): Promise<BackupOverview['data']> => {
     const { app, connectionId, context } = lab
-    let data: BackupsReading['data'] = []
+    let data: BackupOverview['data'] = []
     for await (const each of app.handlers.backups.read({ connectionId }, context)) ({ data } = each)
     return data
   }
@@ -158,9 +158,9 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
       ).trim()
     dockerOn(2, 'exec', '-d', ...psql, 'BEGIN; LOCK TABLE held; SELECT pg_sleep(300)')
     await eventually(() => expect(locks(true)).toBe('1'))
-    const had = copies('shop_db').length
+    const countBefore = copies('shop_db').length
     const running = await lab.run({ ...backUp, sources: [{ kind: 'database', service: 'shop_db' }] })
-    await eventually(async () => expect(locks(false), told(await lab.until(running, () => true))).toBe('1'))
+    await eventually(async () => expect(locks(false), formatOperation(await lab.until(running, () => true))).toBe('1'))
     labScript('cut', 'node2')
     dockerOn(
       2,
@@ -169,12 +169,12 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
       "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
     )
     await lab.until(running, ({ log }) => log.some(({ text }) => text.includes('shop_db was interrupted')))
-    const left = copies('shop_db')
+    const remaining = copies('shop_db')
     labScript('heal', 'node2')
     const operation = await lab.until(running, ({ state }) => state !== 'running')
-    expect(operation.state, told(operation)).toBe('converged')
-    expect(left).toHaveLength(had)
-    expect(copies('shop_db')).toHaveLength(had + 2)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
+    expect(remaining).toHaveLength(countBefore)
+    expect(copies('shop_db')).toHaveLength(countBefore + 2)
   }, 300_000)
 
   it('raises an alert if a destination is full or missing', async () => {
@@ -182,7 +182,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     onNode1('mkdir -p /mnt/small && mount -t tmpfs -o size=256k small /mnt/small')
     try {
       await save({ name: 'small', place: { kind: 'ssh', endpoint: sshTo(1), path: '/mnt/small' } })
-      await lab.ended({
+      await lab.runToEnd({
         ...backUp,
         destination: 'small',
         sources: [{ kind: 'database', service: 'shop_db' }],
@@ -192,7 +192,7 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     } finally {
       onNode1('umount /mnt/small')
     }
-    await lab.ended({
+    await lab.runToEnd({
       ...backUp,
       destination: 'small',
       sources: [{ kind: 'database', service: 'shop_blog' }],
@@ -213,21 +213,21 @@ describe.skipIf(!hasLab)('backups, on the lab', () => {
     const actions = [actionSchema.parse({ ...backUp, destination: place })]
     const rule = { connectionId, name: 'Nightly', on: true, when, actions, overlap: 'skip' } as const
     const { id } = await app.handlers.automation.add(rule, context)
-    const kept = async () =>
+    const saved = async () =>
       (await read()).flatMap(({ name, node, copies: all }) => {
         const copy = all.find((each) => each.destination === place)
         return copy === undefined ? [] : [{ name, node, copy }]
       })
-    await eventually(async () => expect(await kept()).toHaveLength(4), 300_000)
-    const lost = (await kept()).find(({ name }) => name === 'shop_db')?.node ?? ''
+    await eventually(async () => expect(await saved()).toHaveLength(4), 300_000)
+    const lost = (await saved()).find(({ name }) => name === 'shop_db')?.node ?? ''
     const node = lost === 'node2' ? 'node3' : 'node2'
     labScript('kill', lost)
     try {
       await eventually(async () => expect(await alerts()).toMatch(/Nightly/), 400_000)
       await app.handlers.automation.remove({ id }, context)
-      for (const { name, copy } of await kept()) {
+      for (const { name, copy } of await saved()) {
         const into = { kind: 'newVolume', volume: `${name}-${place}`, node, move: true } as const
-        await done({ kind: 'backup.restore', destination: place, copy: copy.path, name, into })
+        await expectSuccess({ kind: 'backup.restore', destination: place, copy: copy.path, name, into })
       }
       await eventually(() => expect(content()).toEqual(before), 60_000)
     } finally {
@@ -303,13 +303,13 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
     const now = (): string => String(Date.now() / 1000)
     for (const meanwhile of ['pause', 'stop'] as const) {
       const since = now()
-      const operation = await lab.ended({
+      const operation = await lab.runToEnd({
         kind: 'backup.create',
         sources: [...sources],
         destination,
         meanwhile,
       })
-      expect(operation.state, told(operation)).toBe('converged')
+      expect(operation.state, formatOperation(operation)).toBe('converged')
       // The backup can finish between two polls, so read the order from Docker's events.
       const filters = expectedEvents[meanwhile].map((event) => `--filter=event=${event}`)
       const events = dockerOn(
@@ -328,13 +328,13 @@ describe.skipIf(!hasLab)('the backup of a volume, on the lab', { tags: 'core' },
     write('second')
     const [manifest = ''] = readdirSync(join(folder, 'lab', 'notes')).filter((each) => each.endsWith('.json'))
     const copy = { destination, copy: `lab/notes/${manifest}`, name: 'notes' }
-    const restored = await lab.ended({ kind: 'backup.restore', ...copy, into: { kind: 'inPlace' } })
-    expect(restored.state, told(restored)).toBe('converged')
+    const restored = await lab.runToEnd({ kind: 'backup.restore', ...copy, into: { kind: 'inPlace' } })
+    expect(restored.state, formatOperation(restored)).toBe('converged')
     expect(file('notes')).toBe('first')
-    const kept = dockerOn(2, 'volume', 'ls', '-q')
+    const saved = dockerOn(2, 'volume', 'ls', '-q')
       .split('\n')
       .find((name) => name.startsWith('notes-before-'))
-    expect(file(kept ?? '')).toBe('second')
+    expect(file(saved ?? '')).toBe('second')
     await eventually(() =>
       expect(dockerOn(2, 'ps', '-a', '--filter', 'status=running', '--format', '{{.Names}}')).toMatch(
         /^notes/,

@@ -6,15 +6,15 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { backUpData } from '../../../shared/actions/backups.ts'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { backupManifest, type BackupManifest } from '../../../shared/model/backup.ts'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
-import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
-import { copyAt, LEGACY } from '../../../testing/backups/copyFixture.ts'
+import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
+import { backupAt, LEGACY } from '../../../testing/backups/copyFixture.ts'
 
 const destination = 'disk'
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-catalog-'))
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
     () => [],
   )
@@ -26,8 +26,8 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-async function row(name: string): Promise<BackedData | undefined> {
-  let found: BackedData | undefined
+async function row(name: string): Promise<DataWithBackups | undefined> {
+  let found: DataWithBackups | undefined
   for await (const { data } of demo.app.handlers.backups.read(
     { connectionId: demo.connectionId },
     demo.context,
@@ -49,7 +49,7 @@ async function backUp(service: string, ruleId: string | null, options: Options):
   const caller = { ...context.caller, ...(ruleId === null ? {} : { ruleId }) }
   const started = await app.handlers.actions.run({ connectionId, action: input }, { ...context, caller })
   const ended = await demo.until(started, ({ state }) => state !== 'running')
-  expect(ended.state, told(ended)).toBe('converged')
+  expect(ended.state, formatOperation(ended)).toBe('converged')
 }
 
 test('a rule tests its first backup, and a manual backup deletes nothing', async () => {
@@ -113,7 +113,7 @@ test('backups without ids stay with their swarm when its connection is renamed',
   const name = 'monitoring_prometheus'
   const stem = '2026-01-01T030000Z'
   const change = { ...LEGACY, cluster: 'lab', name, node: 'demo-node1', file: `${stem}.tar.zst` }
-  const manifest: BackupManifest = backupManifest.parse(copyAt('2026-01-01T03:00:00.000Z', change))
+  const manifest: BackupManifest = backupManifest.parse(backupAt('2026-01-01T03:00:00.000Z', change))
   mkdirSync(join(folder, 'lab', name))
   writeFileSync(join(folder, 'lab', name, manifest.file), 'x')
   writeFileSync(join(folder, 'lab', name, `${stem}.json`), JSON.stringify(manifest))

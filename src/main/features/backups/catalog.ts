@@ -10,17 +10,17 @@ import type { Core } from '../../core/core.ts'
 import type { Lease } from '../../core/store/lease.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Failure } from '../alerts/index.ts'
-import { backupProblems, type BackupProblem } from './backedData.ts'
-import type { KeptCopy } from './copies.ts'
-import { tellCoverage } from './coverage.ts'
-import { tidyCutOff } from './tidyCutOff.ts'
-import { destinationBook } from './destinationBook.ts'
+import { findBackupProblems, type BackupProblem } from './backedData.ts'
+import type { StoredBackup } from './copies.ts'
+import { publishCoverage } from './coverage.ts'
+import { cleanUpInterrupted } from './tidyCutOff.ts'
+import { createDestinationStore } from './destinationBook.ts'
 import { maskError } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
 import { backupsHandlers } from './handlers.ts'
-import { belongsTo, claimLegacyBackups, dataIdOfCopy } from './identity.ts'
-import { keptCopies } from './keptCopies.ts'
-import { swarmCopies } from './swarmCopies.ts'
+import { belongsTo, claimLegacyBackups, dataIdOfBackup } from './identity.ts'
+import { createBackupStore } from './keptCopies.ts'
+import { createScopedBackups } from './swarmCopies.ts'
 import type { BackupTools } from './tools.ts'
 
 const DESTINATION_CHECK_INTERVAL_MS = 30 * 60_000
@@ -53,19 +53,19 @@ export function openCatalog(
   database: DatabaseSync,
   serves: (connection: { readonly demo: boolean }) => boolean,
 ) {
-  const book = destinationBook(database)
+  const destinationStore = createDestinationStore(database)
   const destinations = new Destinations({
-    book,
+    destinationStore,
     secrets: store.secrets,
     openHost,
     homeDir: deps.homeDir,
     fetch: deps.fetch ?? fetch,
   })
-  const copies = keptCopies({ book, destinations, log: deps.log })
+  const backupStore = createBackupStore({ destinationStore, destinations, log: deps.log })
   const extendTools = (common: ActionTools): BackupTools => ({
     ...common,
-    copies: swarmCopies(
-      { store: copies, swarm: () => clusters.connection(common.connection.id), log: deps.log },
+    copies: createScopedBackups(
+      { store: backupStore, swarm: () => clusters.connection(common.connection.id), log: deps.log },
       common.caller,
     ),
   })
@@ -75,15 +75,15 @@ export function openCatalog(
     clusters,
     audit: store.audit,
     tools: (connection) => extendTools(tools(connection)),
-    book,
+    destinationStore,
     destinations,
-    copies,
+    backupStore,
     log: deps.log,
     rules: (connectionId) =>
       rules(connectionId).flatMap((rule) =>
         backupsOf(rule).map(({ sources, stack }) => ({ ...rule, sources, stack })),
       ),
-    rulesTo: (destination) =>
+    findRulesUsing: (destination) =>
       clusters
         .all()
         .filter(serves)
@@ -96,13 +96,13 @@ export function openCatalog(
    * Covers destinations that hold this cluster's backups or that its rules use. A destination is skipped if one
    * of those rules failed, because that failure is already reported.
    */
-  const destinationFailures = (connectionId: string, stored: readonly KeptCopy[]): Failure[] => {
-    const wanted = rules(connectionId).flatMap((rule) =>
+  const destinationFailures = (connectionId: string, stored: readonly StoredBackup[]): Failure[] => {
+    const ruleTargets = rules(connectionId).flatMap((rule) =>
       backupsOf(rule).map(({ destination }) => ({ destination, failed: rule.failed !== null })),
     )
-    return book.list().flatMap((saved): Failure[] => {
+    return destinationStore.list().flatMap((saved): Failure[] => {
       const { name, problem } = saved
-      const own = wanted.filter(({ destination }) => destination === name)
+      const own = ruleTargets.filter(({ destination }) => destination === name)
       if (problem === null || own.some(({ failed }) => failed)) return []
       if (own.length === 0 && !stored.some(({ destination }) => destination === name)) return []
       return [
@@ -121,10 +121,10 @@ export function openCatalog(
   }
   const failures = (connectionId: string): Failure[] => {
     const swarm = clusters.connection(connectionId)
-    const stored = copies.known().filter((copy) => belongsTo(copy, swarm))
-    const problems = [...Map.groupBy(stored, dataIdOfCopy)].flatMap(([dataId, series]) => {
+    const stored = backupStore.listCached().filter((backup) => belongsTo(backup, swarm))
+    const problems = [...Map.groupBy(stored, dataIdOfBackup)].flatMap(([dataId, series]) => {
       const name = series[0]?.name ?? ''
-      return backupProblems(series).map(({ state, why }): Failure => ({
+      return findBackupProblems(series).map(({ state, why }): Failure => ({
         about: `backup ${state} ${dataId}`,
         what: 'automation',
         target: name,
@@ -136,15 +136,15 @@ export function openCatalog(
     return [...destinationFailures(connectionId, stored), ...problems]
   }
   const claimLegacy = (): void => {
-    const unclaimed = copies.known().filter(({ swarmId }) => swarmId === undefined)
+    const unclaimed = backupStore.listCached().filter(({ swarmId }) => swarmId === undefined)
     for (const [name, stored] of Map.groupBy(unclaimed, ({ destination }) => destination)) {
       const claims = claimLegacyBackups(stored, clusters.all())
       // Saving calls this function again, which may already have claimed the backups at this destination.
-      const saved = claims.length === 0 ? undefined : book.list().find((each) => each.name === name)
+      const saved = claims.length === 0 ? undefined : destinationStore.list().find((each) => each.name === name)
       const owners = saved?.legacyOwners ?? []
       const added = claims.filter(({ cluster }) => !owners.some((owner) => owner.cluster === cluster))
       if (saved !== undefined && added.length > 0)
-        book.save({ ...saved, legacyOwners: [...owners, ...added] })
+        destinationStore.save({ ...saved, legacyOwners: [...owners, ...added] })
     }
   }
   claimLegacy()
@@ -156,28 +156,28 @@ export function openCatalog(
       failureMessage: 'Backup destinations could not be checked',
       run: (signal) => {
         // Each result is saved with its destination. Not awaited, so that one slow destination does not delay the others.
-        for (const { name } of book.list()) copies.list(name, signal).catch(() => {})
+        for (const { name } of destinationStore.list()) backupStore.list(name, signal).catch(() => {})
       },
     })
-  const stops = [
+  const disposers = [
     clusters.onChange(claimLegacy),
-    book.onChange(claimLegacy),
-    tellCoverage({ clusters, book, store: copies, serves }),
+    destinationStore.onChange(claimLegacy),
+    publishCoverage({ clusters, destinationStore, store: backupStore, serves }),
   ]
   return {
     extendTools,
     handlers,
-    book,
+    book: destinationStore,
     failures,
     background,
     /** Cleans up after operations that were interrupted when a previous process exited. */
-    cutOff: (left: ReadonlyArray<{ readonly operation: Operation }>) => {
-      const own = left.filter(({ operation }) => operation.action.kind.startsWith('backup.'))
+    cutOff: (interrupted: ReadonlyArray<{ readonly operation: Operation }>) => {
+      const own = interrupted.filter(({ operation }) => operation.action.kind.startsWith('backup.'))
       const ids = new Set(own.map(({ operation }) => operation.connectionId))
-      if (ids.size > 0) stops.push(tidyCutOff(ids, { clusters, tools, log: deps.log }))
+      if (ids.size > 0) disposers.push(cleanUpInterrupted(ids, { clusters, tools, log: deps.log }))
     },
     close: () => {
-      stops.forEach((stop) => stop())
+      disposers.forEach((stop) => stop())
       return destinations.close()
     },
   }

@@ -7,15 +7,15 @@ import type { ServiceBackups } from '../../core/state/clusterState.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { BackupStore } from './copies.ts'
 import { backupLabel } from './databaseImages.ts'
-import type { DestinationBook } from './destinationBook.ts'
-import { belongsTo, dataIdOfCopy, type Swarm } from './identity.ts'
+import type { DestinationStore } from './destinationBook.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
 
-type Copy = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
+type Backup = Pick<BackupManifest, 'kind' | 'name' | 'createdAt'>
 
 /** @param backups this cluster's backups only */
-export function coverage(services: Iterable<Service>, copies: readonly Copy[]): ServiceBackups {
+export function computeCoverage(services: Iterable<Service>, backups: readonly Backup[]): ServiceBackups {
   const newest = new Map<string, string>()
-  for (const { kind, name, createdAt } of copies) {
+  for (const { kind, name, createdAt } of backups) {
     const key = `${kind === 'volume' ? 'volume' : 'database'} ${name}`
     if (createdAt > (newest.get(key) ?? '')) newest.set(key, createdAt)
   }
@@ -35,42 +35,42 @@ export function coverage(services: Iterable<Service>, copies: readonly Copy[]): 
 }
 
 /** One entry per volume or database. Backups that are damaged or failed their test do not count. */
-export function newestBackups(copies: ReturnType<BackupStore['known']>, swarm: Swarm): NewestBackup[] {
+export function findNewestBackups(backups: ReturnType<BackupStore['listCached']>, swarm: Swarm): NewestBackup[] {
   const newest = new Map<string, NewestBackup>()
-  for (const copy of copies) {
-    if (!belongsTo(copy, swarm) || !isUsable(copy)) continue
-    const { kind, name, createdAt } = copy
-    const dataId = dataIdOfCopy(copy)
+  for (const backup of backups) {
+    if (!belongsTo(backup, swarm) || !isUsable(backup)) continue
+    const { kind, name, createdAt } = backup
+    const dataId = dataIdOfBackup(backup)
     if (createdAt > (newest.get(dataId)?.createdAt ?? ''))
       newest.set(dataId, { dataId, kind, name, createdAt })
   }
   return [...newest.values()]
 }
 
-interface Parts {
-  readonly clusters: Pick<Clusters, 'all' | 'picture' | 'setBackups' | 'onChange'>
-  readonly book: Pick<DestinationBook, 'onChange'>
-  readonly store: Pick<BackupStore, 'known'>
+interface CoverageDeps {
+  readonly clusters: Pick<Clusters, 'all' | 'snapshot' | 'setBackups' | 'onChange'>
+  readonly destinationStore: Pick<DestinationStore, 'onChange'>
+  readonly store: Pick<BackupStore, 'listCached'>
   /** Selects the clusters whose backups are in `store`. */
   readonly serves: (connection: { readonly demo: boolean }) => boolean
 }
 
 /** Recomputes coverage whenever services or backups change. Returns a function that unsubscribes. */
-export function tellCoverage({ clusters, book, store, serves }: Parts): () => void {
-  const told = new Map<string, readonly [services: unknown, copies: unknown]>()
-  const look = (): void => {
-    const copies = store.known()
+export function publishCoverage({ clusters, destinationStore: records, store, serves }: CoverageDeps): () => void {
+  const lastInputs = new Map<string, readonly [services: unknown, copies: unknown]>()
+  const update = (): void => {
+    const backups = store.listCached()
     for (const connection of clusters.all().filter(serves)) {
       const { id } = connection
-      const services = clusters.picture(id)?.services
-      const [before, copiesBefore] = told.get(id) ?? []
-      if (services === undefined || (before === services && copiesBefore === copies)) continue
-      told.set(id, [services, copies])
-      const own = copies.filter((copy) => belongsTo(copy, connection) && isUsable(copy))
-      const found = coverage(services.values(), own)
+      const services = clusters.snapshot(id)?.services
+      const [previousServices, previousBackups] = lastInputs.get(id) ?? []
+      if (services === undefined || (previousServices === services && previousBackups === backups)) continue
+      lastInputs.set(id, [services, backups])
+      const own = backups.filter((backup) => belongsTo(backup, connection) && isUsable(backup))
+      const found = computeCoverage(services.values(), own)
       clusters.setBackups(id, found.size > 0 ? found : null)
     }
   }
-  const stops = [clusters.onChange(look), book.onChange(look)]
-  return () => stops.forEach((stop) => stop())
+  const disposers = [clusters.onChange(update), records.onChange(update)]
+  return () => disposers.forEach((stop) => stop())
 }

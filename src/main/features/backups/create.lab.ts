@@ -10,7 +10,7 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import { hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { compressedExec, findCompressor } from './nodeCompression.ts'
 
 const IMAGE = 'registry.lab:5000/web:1.0'
@@ -70,15 +70,15 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     rmSync(folder, { recursive: true })
   })
 
-  const backupOf = (volume: string, more: object = {}): ActionInput => ({
+  const backupOf = (volume: string, overrides: object = {}): ActionInput => ({
     kind: 'backup.create',
     sources: [{ kind: 'volume', volume, node: 'node2' }],
     destination,
-    ...more,
+    ...overrides,
   })
-  async function done(action: ActionInput): Promise<Operation> {
-    const operation = await lab.ended(action)
-    expect(operation.state, told(operation)).toBe('converged')
+  async function expectSuccess(action: ActionInput): Promise<Operation> {
+    const operation = await lab.runToEnd(action)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
     return operation
   }
   async function runAsRule(input: ActionInput): Promise<Operation> {
@@ -96,7 +96,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
       .sort((a, b) => a.createdAt.localeCompare(b.createdAt))
   const newestArchive = (volume: string): Buffer =>
     zstdDecompressSync(readFileSync(join(folder, 'lab', volume, manifests(volume).at(-1)?.file ?? '')))
-  const untilPreviewed = (action: ActionInput, text: RegExp): Promise<unknown> =>
+  const waitForPreview = (action: ActionInput, text: RegExp): Promise<unknown> =>
     eventually(async () =>
       expect((await lab.preview(action)).consequences.map((each) => each.text).join('\n')).toMatch(text),
     )
@@ -120,13 +120,13 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     setOthers('active')
     const agent = dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.')
     const action = backupOf('notes', { meanwhile: 'stop' })
-    await untilPreviewed(action, /^writer is stopped.*\nagent is paused/m)
+    await waitForPreview(action, /^writer is stopped.*\nagent is paused/m)
 
-    const operation = await done(action)
-    expect(runningNodes('writer'), told(operation)).toEqual(['node2'])
+    const operation = await expectSuccess(action)
+    expect(runningNodes('writer'), formatOperation(operation)).toEqual(['node2'])
     expect(dockerOn(2, 'ps', '--quiet', '--filter', 'name=agent.', '--filter', 'status=running')).toBe(agent)
     expect(newestArchive('notes').includes('the-only-note')).toBe(true)
-    expect(told(operation)).toContain('writer at /docs')
+    expect(formatOperation(operation)).toContain('writer at /docs')
   })
 
   it("deletes only the previewed manual backups, and none of a rule's", { tags: 'data' }, async () => {
@@ -134,14 +134,14 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     onNode(2, `echo text >${pathOf('history')}/file`)
     const rule = backupOf('history', { keep: { copies: 2 } })
     for (let run = 0; run < 3; run += 1) expect((await runAsRule(rule)).state).toBe('converged')
-    await done(backupOf('history'))
-    await done(backupOf('history'))
+    await expectSuccess(backupOf('history'))
+    await expectSuccess(backupOf('history'))
     const before = manifests('history')
     expect(before.map(({ ruleId }) => ruleId)).toEqual(['nightly', 'nightly', undefined, undefined])
 
     const pruning = backupOf('history', { keep: { copies: 2 } })
-    await untilPreviewed(pruning, /^1 older backup is deleted/m)
-    await done(pruning)
+    await waitForPreview(pruning, /^1 older backup is deleted/m)
+    await expectSuccess(pruning)
     expect(manifests('history').slice(0, -1)).toEqual(before.toSpliced(2, 1))
   })
 
@@ -154,12 +154,12 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
       '--constraint',
       'node.hostname==node3',
     )
-    await untilPreviewed(backupOf('moved'), /no longer used by mover/)
+    await waitForPreview(backupOf('moved'), /no longer used by mover/)
     expect(await runAsRule(backupOf('moved'))).toMatchObject({
       state: 'failed',
       error: { code: 'engine.conflict' },
     })
-    await done(backupOf('moved'))
+    await expectSuccess(backupOf('moved'))
     expect(manifests('moved')).toHaveLength(1)
   })
 
@@ -169,7 +169,7 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     const sent = (): number => Number(/bytes.*\n\s*(\d+)[^\n]*$/.exec(onNode(2, 'ip -s link show eth0'))?.[1])
     async function backUp() {
       const before = sent()
-      await done(backupOf('text'))
+      await expectSuccess(backupOf('text'))
       const archive = newestArchive('text')
       expect(manifests('text').at(-1)?.bytes).toBe(archive.length)
       return { archive, isCompressed: sent() - before < archive.length / 2 }
@@ -228,8 +228,8 @@ describe.skipIf(!hasLab)('making backups, on the lab', () => {
     labScript('kill', 'node3')
     onTestFinished(() => void labScript('whole'))
     const action: ActionInput = { kind: 'backup.create', sources: [], destination }
-    await untilPreviewed(action, /1 node is down: node3/)
-    await done(action)
+    await waitForPreview(action, /1 node is down: node3/)
+    await expectSuccess(action)
     expect(manifests('alive')).toHaveLength(1)
   })
 })

@@ -3,29 +3,29 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
-import { passes } from '../../core/actions/follow.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
-import { takeEach, type Place } from '../../core/actions/takeEach.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import { runBatch, type BatchItem } from '../../core/actions/takeEach.ts'
 import { execStream } from '../../core/docker/execIn.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan } from './backupPlan.ts'
 import { backUpVolume, type BackupContext } from './backUpVolume.ts'
-import type { KeptCopy, NewCopy } from './copies.ts'
+import type { StoredBackup, NewBackup } from './copies.ts'
 import { dumpDatabase } from './dumpDatabase.ts'
 import { describeMount } from './findData.ts'
 import { finishBackup } from './finishBackup.ts'
 import { dataIdOf } from './identity.ts'
 import { compressedExec, findCompressor, type NodeCompressor } from './nodeCompression.ts'
 import { readPlan } from './readData.ts'
-import { whileReading, type Reading } from './whileReading.ts'
+import { withTransferProgress, type TransferProgress } from './whileReading.ts'
 import type { BackupTools } from './tools.ts'
 
-type Present = Extract<BackupItem, { kind: 'database' | 'volume' }>
+type ReadableItem = Extract<BackupItem, { kind: 'database' | 'volume' }>
 
 const MAX_ATTEMPTS = 3
 const RETRY_DELAY_MS = 5000
@@ -33,9 +33,9 @@ const RETRY_DELAY_MS = 5000
 const TASK_RESTART_TIMEOUT_MS = 5 * 60_000
 
 /** Errors: `input.invalid` if there is nothing to back up. The failures of single items are reported at the end. */
-export async function createBackups(action: BackupAction, asked: Asked<BackupTools>): Promise<Accepted> {
-  const { tools } = asked
-  const plan = await readPlan(action, asked)
+export async function createBackups(action: BackupAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await readPlan(action, context)
   checkNotEmpty(plan)
   const { items } = plan
   let bytes = 0
@@ -57,41 +57,41 @@ export async function createBackups(action: BackupAction, asked: Asked<BackupToo
       return format === undefined ? null : { format, shell: await host.shell(signal) }
     },
   }
-  const backups = items.map((item): Place => ({
+  const backups = items.map((item): BatchItem => ({
     title: `Back up ${nameOf(item)}${item.kind === 'volume' ? ` on ${item.data.node}` : ''}`,
-    async *take(stop, steps) {
+    async *run(signal, steps) {
       if (item.kind === 'missing') throw item.error
       const abandoned = item.kind === 'volume' ? item.abandoned : undefined
       // Backups of stale data would make the rule look healthy.
       if (abandoned !== undefined && tools.caller.ruleId !== undefined) throw abandoned
-      const kept = yield* backUp(item, { ...shared, steps }, stop)
-      bytes += kept.bytes
-      const notes = yield* finishBackup(kept, action, { tools, steps }, stop)
-      const size = `${preciseBytes(kept.bytes)}, ${preciseBytes(kept.storedBytes)} compressed`
+      const backup = yield* backUp(item, { ...shared, steps }, signal)
+      bytes += backup.bytes
+      const notes = yield* finishBackup(backup, action, { tools, steps }, signal)
+      const size = `${formatPreciseBytes(backup.bytes)}, ${formatPreciseBytes(backup.storedBytes)} compressed`
       const log = abandoned === undefined ? [] : [abandoned.message]
       return { state: 'done', detail: [size, ...notes].join('; '), log } as const
     },
   }))
   const omissions = describeOmissions(plan)
-  const reports = omissions.map(({ summary, names }): Place => ({
+  const reports = omissions.map(({ summary, names }): BatchItem => ({
     title: summary,
-    take: async () => ({
+    run: async () => ({
       state: 'skipped',
-      detail: listed(names),
+      detail: formatList(names),
       log: names.map((each) => `Not backed up: ${each}`),
     }),
   }))
-  const name = items.length === 1 ? nameOf(items[0]) : counted(items.length, 'item')
-  const words = (done: number): string =>
+  const name = items.length === 1 ? nameOf(items[0]) : pluralize(items.length, 'item')
+  const formatSummary = (done: number): string =>
     [
-      `Backed up ${done === 1 && items.length === 1 ? name : `${done} of ${counted(items.length, 'item')}`}${bytes === 0 ? '' : ` (${preciseBytes(bytes)})`}`,
+      `Backed up ${done === 1 && items.length === 1 ? name : `${done} of ${pluralize(items.length, 'item')}`}${bytes === 0 ? '' : ` (${formatPreciseBytes(bytes)})`}`,
       ...omissions.map(({ summary }) => summary),
     ].join('; ')
   return {
     target: { kind: 'volume', id: null, name },
     follow: {
       kind: 'steps',
-      run: (steps, stop) => takeEach([...backups, ...reports], words, steps, stop, { inTurn: true }),
+      run: (steps, signal) => runBatch([...backups, ...reports], formatSummary, steps, signal, { sequential: true }),
     },
     warnings: [],
     undo: null,
@@ -112,19 +112,19 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
   const all: Omission[] = [
     {
       tone: 'warn',
-      summary: `${counted(unsupported.length, 'mount is', 'mounts are')} not supported`,
+      summary: `${pluralize(unsupported.length, 'mount is', 'mounts are')} not supported`,
       names: unsupported.map(describeMount),
       advice: 'This data is not backed up. Move it to a named volume to back it up.',
     },
     {
       tone: 'idle',
-      summary: `${counted(excluded.length, 'item is', 'items are')} excluded by label`,
+      summary: `${pluralize(excluded.length, 'item is', 'items are')} excluded by label`,
       names: excluded,
       advice: '',
     },
     {
       tone: 'idle',
-      summary: `${counted(skippedNodes.length, 'node is', 'nodes are')} down`,
+      summary: `${pluralize(skippedNodes.length, 'node is', 'nodes are')} down`,
       names: skippedNodes,
       advice: 'No service has data there. The volumes of standalone containers there are not backed up.',
     },
@@ -134,7 +134,7 @@ export function describeOmissions({ excluded, unsupported, skippedNodes }: Backu
 
 export function checkNotEmpty(plan: BackupPlan): void {
   if (plan.items.length > 0) return
-  const omissions = describeOmissions(plan).map(({ summary, names }) => ` ${summary}: ${listed(names)}.`)
+  const omissions = describeOmissions(plan).map(({ summary, names }) => ` ${summary}: ${formatList(names)}.`)
   const reason =
     omissions.length > 0
       ? `.${omissions.join('')}`
@@ -144,31 +144,31 @@ export function checkNotEmpty(plan: BackupPlan): void {
 
 /** Starts over if the connection broke in the middle, because a partial backup is useless. */
 async function* backUp(
-  item: Present,
+  item: ReadableItem,
   context: BackupContext,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, KeptCopy> {
-  let begun = false
+): AsyncGenerator<StepProgress, StoredBackup> {
+  let hasStarted = false
   // A compressor on the node holds back the first megabytes, so a dump may be running although nothing has arrived.
-  const onStart = (): void => void (begun = true)
+  const onStart = (): void => void (hasStarted = true)
   for (let attempt = 1; ; attempt += 1) {
     const dump = { timeoutMs: attempt === 1 ? 0 : TASK_RESTART_TIMEOUT_MS, onStart }
     try {
-      return yield* whileReading(`Reading ${item.data.name}`, null, async (reading) => {
+      return yield* withTransferProgress(`Reading ${item.data.name}`, null, async (progress) => {
         try {
           return await (item.kind === 'database'
-            ? backUpDatabase(item.data, context, reading, signal, dump)
-            : backUpVolume(item, context, reading, signal))
+            ? backUpDatabase(item.data, context, progress, signal, dump)
+            : backUpVolume(item, context, progress, signal))
         } finally {
-          begun ||= reading.bytes > 0
+          hasStarted ||= progress.bytes > 0
         }
       })
     } catch (error) {
-      if (signal.aborted || !begun || attempt === MAX_ATTEMPTS || !passes(error)) throw error
-      const because = errorMessage(error)
+      if (signal.aborted || !hasStarted || attempt === MAX_ATTEMPTS || !isTransientError(error)) throw error
+      const reason = errorMessage(error)
       yield {
         detail: `Waiting to read ${item.data.name} again`,
-        log: [`The backup of ${item.data.name} was interrupted: ${because}`],
+        log: [`The backup of ${item.data.name} was interrupted: ${reason}`],
       }
       await pause(RETRY_DELAY_MS, signal)
     }
@@ -176,29 +176,29 @@ async function* backUp(
 }
 
 async function backUpDatabase(
-  data: Present['data'],
+  data: ReadableItem['data'],
   { action, tools, steps, compressorOf }: BackupContext,
-  reading: Reading,
+  progress: TransferProgress,
   signal: AbortSignal,
   { timeoutMs, onStart }: { readonly timeoutMs: number; readonly onStart: () => void },
-): Promise<KeptCopy> {
+): Promise<StoredBackup> {
   const { name, kind, image } = data
   if (kind === 'volume') throw new AppError('internal', `${name} is not a database.`)
   const task = await waitUntil({
-    read: () => runningTask(steps, name),
+    read: () => findRunningTask(steps, name),
     isDone: (running) => running !== undefined || signal.aborted,
-    onWait: () => reading.say(`Waiting for ${name} to restart`),
+    onWait: () => progress.setStatus(`Waiting for ${name} to restart`),
     intervalMs: RETRY_DELAY_MS,
     timeoutMs,
     signal,
     attemptAfterAbort: true,
   })
-  reading.say(null)
+  progress.setStatus(null)
   if (task === undefined || task.nodeId === null || task.containerId === null)
     throw new AppError('engine.conflict', `${name} is no longer running, so its database cannot be dumped.`)
   const { nodes } = steps.state()
   const host = await tools.nodeHost(task.nodeId, signal)
-  const copy: NewCopy = {
+  const newBackup: NewBackup = {
     kind,
     cluster: tools.connection.name,
     dataId: dataIdOf(data),
@@ -218,11 +218,11 @@ async function backUpDatabase(
     { container: task.containerId, kind, name, exec },
     signal,
   )
-  return tools.copies.add(action.destination, copy, reading.count(dump), signal)
+  return tools.copies.add(action.destination, newBackup, progress.count(dump), signal)
 }
 
 /** The task may have moved since the backup started. */
-function runningTask(steps: StepTools, name: string): Task | undefined {
+function findRunningTask(steps: StepTools, name: string): Task | undefined {
   const { services, tasks } = steps.state()
   const service = [...services.values()].find((each) => each.name === name)
   return [...tasks.values()].find(

@@ -1,16 +1,16 @@
 // Inspects the actual settings of the database server in a container: port, password option and data files.
 import { z } from 'zod'
-import { optionValue, serverWords, variableValue } from '../../../shared/databases/databaseCommand.ts'
+import { optionValue, serverArgs, variableValue } from '../../../shared/databases/databaseCommand.ts'
 import {
   dataLayout,
   hasRedisConfigFile,
-  mountHolding,
+  findContainingMount,
   type DataLayout,
 } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { execIn } from '../../core/docker/execIn.ts'
+import { execInContainer } from '../../core/docker/execIn.ts'
 import { list, parseRecord, text } from '../../core/docker/fields.ts'
 import { COPY_FILES_HINT, databaseError } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
@@ -25,8 +25,8 @@ export interface DatabaseContainer {
 
 export interface InspectedServer extends DataLayout {
   /** The mount that holds the data folder; `volume` is empty for other types. Undefined if the engine lists no mounts. */
-  readonly holder: { readonly volume: string; readonly target: string } | null | undefined
-  readonly words: readonly string[]
+  readonly dataMount: { readonly volume: string; readonly target: string } | null | undefined
+  readonly args: readonly string[]
   readonly hasRedisConfigFile: boolean
   /** Variables for the scripts of `databaseTools`. They may hold a password. */
   readonly clientEnv: readonly string[]
@@ -48,7 +48,7 @@ export async function inspectServer(
   signal: AbortSignal,
 ): Promise<InspectedServer> {
   const about = 'a container'
-  const raw = await askJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const raw = await requestJson(engine, { path: `/containers/${container}/json`, about }, signal)
   const { Config: config, Mounts } = parseRecord(containerRecord, raw, about)
   const mounts = Mounts?.map(({ Name, Destination }) => ({ volume: Name, target: Destination }))
   const command = [...config.Entrypoint, ...config.Cmd]
@@ -61,8 +61,8 @@ export async function inspectServer(
   const layout = dataLayout(kind, settings)
   return {
     ...layout,
-    holder: mounts && (mountHolding(layout.folder, mounts) ?? null),
-    words: serverWords(command, config.Env),
+    dataMount: mounts && (findContainingMount(layout.folder, mounts) ?? null),
+    args: serverArgs(command, config.Env),
     hasRedisConfigFile: kind === 'redis' && hasRedisConfigFile(settings),
     clientEnv: clientVariables(kind, command, config.Env),
   }
@@ -73,26 +73,26 @@ export function clientVariables(
   command: readonly string[],
   env: readonly string[],
 ): string[] {
-  const words = serverWords(command, env)
+  const args = serverArgs(command, env)
   const shortName = { postgres: ['-p'], mysql: ['-P'], mongodb: [], redis: [] }[kind]
-  const port = optionValue(words, '--port', ...shortName)?.replace(
+  const port = optionValue(args, '--port', ...shortName)?.replace(
     /^\$\{?(\w+)\}?$/,
     (_, name: string) => variableValue(env, name) ?? '',
   )
   return [
     ...(/^\d+$/.test(port ?? '') ? [`${kind === 'postgres' ? 'PGPORT' : 'SWARMDECK_PORT'}=${port}`] : []),
-    ...(kind === 'redis' ? redisPassword(command, words) : []),
+    ...(kind === 'redis' ? redisPassword(command, args) : []),
   ]
 }
 
 /** The password is usually an argument of the server, which hides it from the process list. */
-function redisPassword(command: readonly string[], words: readonly string[]): string[] {
+function redisPassword(command: readonly string[], args: readonly string[]): string[] {
   // In a shell script, as in `sh -c 'redis-server --requirepass "$(cat /run/secrets/redis)"'`, a shell must expand it again.
   const inScript = command.flatMap(
     (word) => /--requirepass[ =]+("[^"]*"|'[^']*'|\S+)/.exec(word)?.[1] ?? [],
   )[0]
   if (inScript !== undefined) return [`REDIS_PASSWORD_WORD=${inScript}`]
-  const password = optionValue(words, '--requirepass')
+  const password = optionValue(args, '--requirepass')
   return password === null ? [] : [`REDISCLI_AUTH=${password}`]
 }
 
@@ -112,7 +112,7 @@ export async function checkDataFiles(
   if (!server.hasRedisConfigFile) return
   const hint = `Set dir, dbfilename, appenddirname and appendfilename in the command instead of the file. For new backups, ${COPY_FILES_HINT}.`
   const options = { signal, env: server.clientEnv }
-  const { code, stdout, stderr } = await execIn(
+  const { code, stdout, stderr } = await execInContainer(
     engine,
     database.container,
     ['sh', '-c', REDIS_FILES_SCRIPT],
@@ -131,8 +131,8 @@ export async function checkDataFiles(
     dbfilename: server.marker,
     ...(isLoading && { appendonly: 'no' }),
     ...(isAppendOnly && {
-      appenddirname: optionValue(server.words, '--appenddirname') ?? 'appendonlydir',
-      appendfilename: optionValue(server.words, '--appendfilename') ?? 'appendonly.aof',
+      appenddirname: optionValue(server.args, '--appenddirname') ?? 'appendonlydir',
+      appendfilename: optionValue(server.args, '--appendfilename') ?? 'appendonly.aof',
     }),
   }
   const changed = Object.entries(expected).find(

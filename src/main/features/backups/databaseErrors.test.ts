@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { databaseError, loadError } from './databaseErrors.ts'
-import { failedTest } from './manifests.ts'
+import { toFailedTest } from './manifests.ts'
 
 const FALLBACK = 'fallback'
 const errorOf = (output: string, code = 1) => databaseError('Failed', { code, output }, FALLBACK)
@@ -60,6 +60,6 @@ it.each([
 ])(
   'a failed load counts against the backup only if the node is not the cause: %s (%i)',
   (output, code, counts) => {
-    expect(failedTest(loadError('Failed', { code, output }, FALLBACK), '') !== null).toBe(counts)
+    expect(toFailedTest(loadError('Failed', { code, output }, FALLBACK), '') !== null).toBe(counts)
   },
 )

@@ -11,15 +11,15 @@ export interface DatabaseTools {
   /** A dump that sends nothing for this long is stopped. Only PostgreSQL's tool has a lock timeout of its own. */
   readonly stallTimeoutMs: number
   /** Checks for the dump's end marker. @param tail the last bytes of the dump, at most `TAIL_BYTES` */
-  readonly isWhole: (tail: Buffer) => boolean
+  readonly isComplete: (tail: Buffer) => boolean
   /** Variables of a new, empty server in a scratch container. */
   readonly env: readonly string[]
   /** Service variables that a new server inherits, because they determine its file layout. */
-  readonly keptEnv: readonly string[]
+  readonly inheritedEnv: readonly string[]
   /** Whether a new server also inherits the service's arguments. */
-  readonly keepsArgs: boolean
+  readonly inheritsArgs: boolean
   /** Options that a new server needs even if it gets no other arguments. */
-  readonly keptOptions: readonly string[]
+  readonly inheritedOptions: readonly string[]
   /** The option that moves the data folder. */
   readonly folderOption: string | null
   /** Succeeds once the final server is up. Images first start a setup server, which accepts no TCP connections. */
@@ -30,10 +30,10 @@ export interface DatabaseTools {
   readonly load: string
 }
 
-export const tailBytes = 1000
+export const TAIL_BYTES = 1000
 
 /** `first A B` prints the value of A or the contents of the file named by A_FILE, and falls back to B. */
-const first = [
+const FIRST_VALUE_FUNCTION = [
   'first() {',
   '  for name in "$@"; do',
   '    eval "value=\\${$name:-} file=\\${${name}_FILE:-}"',
@@ -44,7 +44,7 @@ const first = [
   '}',
 ].join('\n')
 
-const lines = (...all: string[]): string => [first, ...all].join('\n')
+const buildScript = (...all: string[]): string => [FIRST_VALUE_FUNCTION, ...all].join('\n')
 
 const MINUTE_MS = 60_000
 const LOCK_TIMEOUT_MS = MINUTE_MS
@@ -54,8 +54,8 @@ const MAX_PACKET_BYTES = 2 ** 30
 const PID_FILE = '"/dev/shm/$SWARMDECK_DUMP"'
 
 /** Records the process group for `KILL_DUMP`, and prints only the end of the tool's messages, where its error is. */
-const killable = (...script: string[]): string =>
-  lines(
+const buildKillableScript = (...script: string[]): string =>
+  buildScript(
     `echo $$ 2>/dev/null >${PID_FILE}`,
     // The shell outlives the tool, so that no zombie is left to the server.
     'trap : TERM',
@@ -81,7 +81,7 @@ const redisLogin = [
 ]
 
 /** Prints `name=value` for each setting that names a data file. */
-export const REDIS_FILES_SCRIPT = lines(
+export const REDIS_FILES_SCRIPT = buildScript(
   ...redisLogin,
   'for name in dir dbfilename appendonly appenddirname appendfilename; do',
   '  redis-cli -p "${SWARMDECK_PORT:-6379}" config get $name | { read -r key; read -r value; if [ "$key" = $name ]; then echo "$name=$value"; else echo "$key" >&2; fi; }',
@@ -100,7 +100,7 @@ const mysqlScratch = `export MYSQL_PWD=${password}`
 
 export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
   postgres: {
-    dump: lines(
+    dump: buildScript(
       ...postgresLogin,
       // A new server is set up with the same superuser: see `preparePostgresDump`.
       'echo "-- Superuser: $user"',
@@ -108,18 +108,18 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
       `exec pg_dumpall -U "$user" --lock-wait-timeout=${LOCK_TIMEOUT_MS}`,
     ),
     // No signals: the server is process 1, and restarts all sessions if it inherits a process that was killed.
-    stop: lines(
+    stop: buildScript(
       ...postgresLogin,
       `end() { psql -U "$user" -d template1 -qXc "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = '$SWARMDECK_DUMP'"; }`,
       // The dump may be between two databases.
       'end; sleep 1; end',
     ),
     stallTimeoutMs: 30 * MINUTE_MS,
-    isWhole: (tail) => tail.includes('-- PostgreSQL database cluster dump complete'),
+    isComplete: (tail) => tail.includes('-- PostgreSQL database cluster dump complete'),
     env: [`POSTGRES_PASSWORD=${password}`, `POSTGRESQL_PASSWORD=${password}`, 'POSTGRES_DB=postgres'],
-    keptEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD'],
-    keepsArgs: true,
-    keptOptions: [],
+    inheritedEnv: ['PGDATA', 'POSTGRES_INITDB_ARGS', 'POSTGRES_HOST_AUTH_METHOD'],
+    inheritsArgs: true,
+    inheritedOptions: [],
     folderOption: null,
     ready: `PGPASSWORD=${password} psql -h 127.0.0.1 -U "$POSTGRES_USER" -d postgres -qc 'SELECT 1'`,
     loadsFile: false,
@@ -145,7 +145,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ].join('\n'),
   },
   mysql: {
-    dump: killable(
+    dump: buildKillableScript(
       ...mysqlPrograms,
       'export MYSQL_PWD',
       `set -- --single-transaction --quick --routines --events --triggers --default-character-set=utf8mb4 --max-allowed-packet=${MAX_PACKET_BYTES}`,
@@ -166,12 +166,12 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ),
     stop: KILL_DUMP,
     stallTimeoutMs: 5 * MINUTE_MS,
-    isWhole: (tail) => tail.includes('-- Dump completed'),
+    isComplete: (tail) => tail.includes('-- Dump completed'),
     env: [`MARIADB_ROOT_PASSWORD=${password}`, `MYSQL_ROOT_PASSWORD=${password}`],
-    keptEnv: [],
-    keepsArgs: true,
+    inheritedEnv: [],
+    inheritsArgs: true,
     // MariaDB's image writes the port into the data folder, for its health check.
-    keptOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
+    inheritedOptions: ['--port', '--lower-case-table-names', '--innodb-page-size'],
     folderOption: '--datadir',
     ready: [
       ...mysqlPrograms,
@@ -197,7 +197,7 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ].join('\n'),
   },
   mongodb: {
-    dump: killable(
+    dump: buildKillableScript(
       'set -- --archive --port "${SWARMDECK_PORT:-27017}"',
       'user=$(first MONGO_INITDB_ROOT_USERNAME MONGODB_ROOT_USER) || exec mongodump "$@"',
       "password=$(first MONGO_INITDB_ROOT_PASSWORD MONGODB_ROOT_PASSWORD | sed \"s/'/''/g\")",
@@ -207,11 +207,11 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,
-    isWhole: (tail) => tail.subarray(-4).equals(Buffer.alloc(4, 0xff)),
+    isComplete: (tail) => tail.subarray(-4).equals(Buffer.alloc(4, 0xff)),
     env: [],
-    keptEnv: ['GLIBC_TUNABLES'],
-    keepsArgs: false,
-    keptOptions: ['--directoryperdb', '--wiredTigerDirectoryForIndexes'],
+    inheritedEnv: ['GLIBC_TUNABLES'],
+    inheritsArgs: false,
+    inheritedOptions: ['--directoryperdb', '--wiredTigerDirectoryForIndexes'],
     folderOption: '--dbpath',
     ready: 'mongodump --quiet --db admin --collection none --archive=/dev/null',
     loadsFile: false,
@@ -221,17 +221,17 @@ export const databaseTools: Readonly<Record<DatabaseKind, DatabaseTools>> = {
     ].join('\n'),
   },
   redis: {
-    dump: killable(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
+    dump: buildKillableScript(...redisLogin, 'exec redis-cli --rdb - -p "${SWARMDECK_PORT:-6379}"'),
     stop: KILL_DUMP,
     stallTimeoutMs: 30 * MINUTE_MS,
     // An end marker and an 8-byte checksum. A diskless transfer appends 40 hex digits, which Redis ignores.
-    isWhole: (tail) =>
+    isComplete: (tail) =>
       tail.at(-9) === 0xff ||
       (tail.at(-49) === 0xff && /^[\da-f]{40}$/.test(tail.toString('latin1', tail.length - 40))),
     env: [],
-    keptEnv: [],
-    keepsArgs: false,
-    keptOptions: ['--dbfilename', '--appenddirname', '--appendfilename', '--databases'],
+    inheritedEnv: [],
+    inheritsArgs: false,
+    inheritedOptions: ['--dbfilename', '--appenddirname', '--appendfilename', '--databases'],
     folderOption: '--dir',
     ready: 'redis-cli ping | grep -q PONG',
     loadsFile: true,

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview } from '../../../shared/model/backupReading.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -15,7 +15,7 @@ const destination = 'disk'
 const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
     () => [],
   )
@@ -27,16 +27,16 @@ afterAll(async () => {
   rmSync(folder, { recursive: true })
 })
 
-async function read(): Promise<BackupsReading> {
-  let last: BackupsReading | null = null
+async function read(): Promise<BackupOverview> {
+  let last: BackupOverview | null = null
   for await (const each of demo.app.handlers.backups.read({ connectionId: demo.connectionId }, demo.context))
     last = each
   if (last === null) throw new Error('nothing was read')
   return last
 }
-async function done(action: ActionInput): Promise<Operation> {
-  const operation = await demo.ended(action)
-  expect(operation.state, told(operation)).toBe('converged')
+async function runAction(action: ActionInput): Promise<Operation> {
+  const operation = await demo.runToEnd(action)
+  expect(operation.state, formatOperation(operation)).toBe('converged')
   return operation
 }
 const newest = (name: string) => {
@@ -67,7 +67,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     'The backups go to disk.',
     'No existing backup is deleted.',
   ])
-  await done({ kind: 'backup.create', sources: [], destination })
+  await runAction({ kind: 'backup.create', sources: [], destination })
   expect((await read()).data.map(({ name, state }) => [name, state])).toEqual([
     ['auth_db', 'backedUp'],
     ['shop_cache', 'backedUp'],
@@ -84,7 +84,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
   )
   const details: string[] = []
   for (const name of ['auth_db', 'shop_cache', 'monitoring_prometheus'])
-    details.push((await done({ kind: 'backup.test', ...newest(name) })).detail)
+    details.push((await runAction({ kind: 'backup.test', ...newest(name) })).detail)
   expect(details).toEqual([
     'The backup of auth_db can be restored: 1 database, 14 tables',
     'The backup of shop_cache can be restored: 12840 keys',
@@ -99,9 +99,9 @@ test('backs up all data, then tests, restores and removes backups', async () => 
     'auth_db will run on demo-node5 only, where its data is.',
     'The stack file of auth does not include this change.',
   ])
-  const moved = await done({ kind: 'backup.restore', ...newest('auth_db'), into })
+  const moved = await runAction({ kind: 'backup.restore', ...newest('auth_db'), into })
   expect(moved.detail).toBe('auth_db-data on demo-node5 holds the backup; auth_db uses it')
-  const replaced = await done({
+  const replaced = await runAction({
     kind: 'backup.restore',
     ...newest('monitoring_prometheus'),
     into: { kind: 'inPlace' },
@@ -109,7 +109,7 @@ test('backs up all data, then tests, restores and removes backups', async () => 
   expect(replaced.detail).toMatch(
     /^monitoring_prometheus holds the backup, and monitoring_prometheus-before-\S+ holds the previous data$/,
   )
-  await done({ kind: 'backup.remove', copies: [newest('auth_db')] })
+  await runAction({ kind: 'backup.remove', copies: [newest('auth_db')] })
   expect((await read()).data[0]).toMatchObject({ name: 'auth_db', copies: [] })
 }, 120_000)
 
@@ -119,7 +119,7 @@ test('reports missing data as failed and still backs up the rest', async () => {
     { kind: 'volume', volume: 'old', node: 'demo-node2' },
     { kind: 'volume', volume: 'monitoring_prometheus', node: 'demo-node1' },
   ] as const
-  const { steps, state, error } = await demo.ended({
+  const { steps, state, error } = await demo.runToEnd({
     kind: 'backup.create',
     sources: [...sources],
     destination,

@@ -9,11 +9,11 @@ import {
 } from '../../../shared/model/backup.ts'
 import { backupDestination } from '../../../shared/model/backupDestination.ts'
 import { destinationState } from '../../../shared/model/backupReading.ts'
-import { inStore } from '../../core/store/database.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
 import { redactTest } from './manifests.ts'
 
 /** A cached manifest. `version` changes whenever its file does. */
-export interface SeenCopy {
+export interface CachedBackup {
   readonly path: string
   readonly version: string
   readonly manifest: BackupManifest
@@ -21,25 +21,25 @@ export interface SeenCopy {
 }
 
 /** A destination with the result of its last check. */
-const keptDestination = backupDestination.extend({
+const storedDestination = backupDestination.extend({
   seenAt: destinationState.shape.seenAt.default(null),
   problem: destinationState.shape.problem.default(null),
   /** Swarm ids by cluster name, for backups that record only the name. See `claimLegacyBackups`. */
   legacyOwners: z.array(z.object({ cluster: z.string(), swarmId: z.string() })).optional(),
 })
-export type KeptDestination = z.infer<typeof keptDestination>
+export type StoredDestination = z.infer<typeof storedDestination>
 
 /** Every method throws `store.failed` if SQLite fails. */
-export interface DestinationBook {
+export interface DestinationStore {
   /** Sorted by name. */
-  list(): KeptDestination[]
-  save(destination: KeptDestination): void
+  list(): StoredDestination[]
+  save(destination: StoredDestination): void
   /** Also removes the destination's cached manifests. */
   remove(name: string): void
   /** @param folder limits the result to this folder */
-  seen(destination: string, folder?: string): SeenCopy[]
-  see(destination: string, copies: readonly SeenCopy[]): void
-  forget(destination: string, paths: readonly string[]): void
+  listBackups(destination: string, folder?: string): CachedBackup[]
+  saveBackups(destination: string, backups: readonly CachedBackup[]): void
+  removeBackups(destination: string, paths: readonly string[]): void
   /** Changes whenever another process writes to the database. */
   externalVersion(): number
   /** Returns a function that unsubscribes. */
@@ -47,13 +47,13 @@ export interface DestinationBook {
 }
 
 const destinationRow = z.object({ document: z.string() })
-const copyDocument = backupManifest.extend({ fileProblem: fileProblem.optional() })
-const copyRow = z.object({ path: z.string(), version: z.string(), document: z.string() })
+const backupDocument = backupManifest.extend({ fileProblem: fileProblem.optional() })
+const backupRow = z.object({ path: z.string(), version: z.string(), document: z.string() })
 
-export function destinationBook(database: DatabaseSync): DestinationBook {
+export function createDestinationStore(database: DatabaseSync): DestinationStore {
   const listeners = new Set<() => void>()
-  const each = (about: string, sql: string, rows: readonly (readonly string[])[]): void => {
-    inStore(about, () => {
+  const runForRows = (description: string, sql: string, rows: readonly (readonly string[])[]): void => {
+    withStoreErrors(description, () => {
       const statement = database.prepare(sql)
       database.exec('BEGIN IMMEDIATE')
       try {
@@ -72,50 +72,50 @@ export function destinationBook(database: DatabaseSync): DestinationBook {
       return () => listeners.delete(listener)
     },
     externalVersion: () =>
-      inStore('read the version of the database', () =>
+      withStoreErrors('read the version of the database', () =>
         Number(database.prepare('PRAGMA data_version').get()?.['data_version']),
       ),
     list: () =>
-      inStore('read the backup destinations', () =>
+      withStoreErrors('read the backup destinations', () =>
         database
           .prepare('SELECT document FROM backup_destinations ORDER BY name')
           .all()
-          .map((row) => keptDestination.parse(JSON.parse(destinationRow.parse(row).document))),
+          .map((row) => storedDestination.parse(JSON.parse(destinationRow.parse(row).document))),
       ),
     save: (destination) =>
-      each(
+      runForRows(
         'save the backup destination',
         'INSERT INTO backup_destinations (name, document) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET document = excluded.document',
         [[destination.name, JSON.stringify(destination)]],
       ),
     remove: (name) =>
-      each('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
-    seen: (destination, folder = '') =>
-      inStore('read the list of backups', () =>
+      runForRows('remove the backup destination', 'DELETE FROM backup_destinations WHERE name = ?', [[name]]),
+    listBackups: (destination, folder = '') =>
+      withStoreErrors('read the list of backups', () =>
         database
           .prepare(
             'SELECT path, version, document FROM backup_copies WHERE destination = ?1 AND substr(path, 1, length(?2)) = ?2',
           )
           .all(destination, folder === '' ? '' : `${folder}/`)
           .map((row) => {
-            const { path, version, document } = copyRow.parse(row)
-            const { fileProblem: problem, ...manifest } = copyDocument.parse(JSON.parse(document))
+            const { path, version, document } = backupRow.parse(row)
+            const { fileProblem: problem, ...manifest } = backupDocument.parse(JSON.parse(document))
             return { path, version, manifest: redactTest(manifest), fileProblem: problem }
           }),
       ),
-    see: (destination, copies) =>
-      each(
+    saveBackups: (destination, backups) =>
+      runForRows(
         'record backups',
         'INSERT OR REPLACE INTO backup_copies (destination, path, version, document) VALUES (?, ?, ?, ?)',
-        copies.map((copy) => [
+        backups.map((backup) => [
           destination,
-          copy.path,
-          copy.version,
-          JSON.stringify({ ...copy.manifest, fileProblem: copy.fileProblem }),
+          backup.path,
+          backup.version,
+          JSON.stringify({ ...backup.manifest, fileProblem: backup.fileProblem }),
         ]),
       ),
-    forget: (destination, paths) =>
-      each(
+    removeBackups: (destination, paths) =>
+      runForRows(
         'record removed backups',
         'DELETE FROM backup_copies WHERE destination = ? AND path = ?',
         paths.map((path) => [destination, path]),

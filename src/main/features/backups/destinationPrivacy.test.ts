@@ -2,11 +2,11 @@ import { buffer } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import type { Access } from '../../../shared/access/access.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { backupPlace } from '../../../shared/model/backupDestination.ts'
+import { backupLocation } from '../../../shared/model/backupDestination.ts'
 import { destinationState } from '../../../shared/model/backupReading.ts'
-import { maskedPlace, visibleDestination } from './destinationPrivacy.ts'
-import type { Place } from './places/place.ts'
-import { s3Place } from './places/s3Place.ts'
+import { openMaskedStorage, visibleDestination } from './destinationPrivacy.ts'
+import type { BackupStorage } from './places/place.ts'
+import { createS3Storage } from './places/s3Place.ts'
 
 const { signal } = new AbortController()
 const PRIVATE = /acme|AKIAKEY|127\.0\.0|archivist/i
@@ -18,7 +18,7 @@ const bucket = {
   folder: '',
   accessKey: 'AKIAKEY',
 } as const
-const ssh = backupPlace.parse({
+const ssh = backupLocation.parse({
   kind: 'ssh',
   path: '/home/archivist',
   endpoint: { kind: 'ssh', host: 'acme-nas', user: 'archivist' },
@@ -33,9 +33,9 @@ test.each(['NoSuchBucket', 'InvalidAccessKeyId', 'AccessDenied', 'SomethingElse'
   'the S3 error %s does not reveal the address, bucket or key',
   async (code) => {
     const body = `<Error><Code>${code}</Code><Message>AKIAKEY may not use acme.vault</Message></Error>`
-    const s3 = s3Place(bucket, 'secret', { send: async () => new Response(body, { status: 403 }), tries: 1 })
+    const s3 = createS3Storage(bucket, 'secret', { send: async () => new Response(body, { status: 403 }), maxAttempts: 1 })
     const originals: AppError[] = []
-    const place = await maskedPlace(
+    const place = await openMaskedStorage(
       { name: 'offsite', place: bucket, encrypted: false },
       async () => s3,
       (error) => originals.push(error),
@@ -53,7 +53,7 @@ test('masks SSH errors from the destination, but not from the node', async () =>
     details: { host: 'acme-nas' },
   })
   const error = await failure(
-    maskedPlace(
+    openMaskedStorage(
       destination,
       () => Promise.reject(refused),
       () => {},
@@ -62,21 +62,21 @@ test('masks SSH errors from the destination, but not from the node', async () =>
   expect(error?.code).toBe('ssh.authFailed')
   expect(JSON.stringify(error)).not.toMatch(PRIVATE)
 
-  const ofNode = new AppError('link.lost', 'node2 went away.')
+  const nodeError = new AppError('link.lost', 'node2 went away.')
   async function* data(): AsyncIterable<Uint8Array> {
     yield Buffer.from('a')
-    throw ofNode
+    throw nodeError
   }
-  const reader: Place = {
-    ...s3Place(bucket, 'secret', { send: () => Promise.reject(ofNode), tries: 1 }),
+  const reader: BackupStorage = {
+    ...createS3Storage(bucket, 'secret', { send: () => Promise.reject(nodeError), maxAttempts: 1 }),
     write: async (_, source) => void (await buffer(source)),
   }
-  const place = await maskedPlace(
+  const place = await openMaskedStorage(
     destination,
     async () => reader,
     () => {},
   )
-  await expect(place.write('a', data(), signal)).rejects.toBe(ofNode)
+  await expect(place.write('a', data(), signal)).rejects.toBe(nodeError)
 })
 
 test.each([bucket, ssh])(

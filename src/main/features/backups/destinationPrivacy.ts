@@ -2,12 +2,12 @@
 // They can read operations, alerts and the audit log, so errors are masked before they get there.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupDestination, BackupPlace } from '../../../shared/model/backupDestination.ts'
+import type { BackupDestination, BackupLocation } from '../../../shared/model/backupDestination.ts'
 import type { DestinationState } from '../../../shared/model/backupReading.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
-import { Passage } from './packing.ts'
-import type { Place } from './places/place.ts'
+import { StreamMonitor } from './packing.ts'
+import type { BackupStorage } from './places/place.ts'
 
 const HIDDEN = 'hidden'
 
@@ -16,13 +16,13 @@ export function visibleDestination(state: DestinationState, { access }: Caller):
   const problem = state.problem && maskError(AppError.fromData(state.problem), state).toData()
   // The hint about damaged manifests names backups of all clusters.
   const visible = problem?.code === 'backup.damaged' ? { ...problem, hint: '' } : problem
-  return { ...state, place: hiddenPlace(state.place), problem: visible }
+  return { ...state, place: maskLocation(state.place), problem: visible }
 }
 
 /** The shape stays valid, so that scripts that read the list keep working. */
-function hiddenPlace(place: BackupPlace): BackupPlace {
-  if (place.kind === 'folder') return place
-  return place.kind === 's3'
+function maskLocation(storage: BackupLocation): BackupLocation {
+  if (storage.kind === 'folder') return storage
+  return storage.kind === 's3'
     ? { kind: 's3', url: `https://${HIDDEN}`, region: '', bucket: HIDDEN, folder: '', accessKey: HIDDEN }
     : {
         kind: 'ssh',
@@ -31,8 +31,8 @@ function hiddenPlace(place: BackupPlace): BackupPlace {
       }
 }
 
-export function maskError(error: AppError, { name, place }: BackupDestination): AppError {
-  if (place.kind === 'folder' || error.code === 'cancelled') return error
+export function maskError(error: AppError, { name, place: storage }: BackupDestination): AppError {
+  if (storage.kind === 'folder' || error.code === 'cancelled') return error
   const seeDetails = 'An admin can see the details under Storage ▸ Backups ▸ Destinations, or in the log.'
   // SSH errors also name resolved addresses, jump hosts and key files, which cannot be listed here.
   if (!error.code.startsWith('backup.')) {
@@ -43,9 +43,9 @@ export function maskError(error: AppError, { name, place }: BackupDestination): 
     })
   }
   const values =
-    place.kind === 's3'
-      ? [place.url, place.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, ''), place.bucket, place.accessKey]
-      : [place.path, ...hopsOf(place.endpoint).flatMap(({ host, user }) => [host, user])]
+    storage.kind === 's3'
+      ? [storage.url, storage.url.replaceAll(/^https?:\/\/|(?::\d+)?\/?$/g, ''), storage.bucket, storage.accessKey]
+      : [storage.path, ...hopsOf(storage.endpoint).flatMap(({ host, user }) => [host, user])]
   const escaped = values.map((value) => value.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
   const pattern = new RegExp(String.raw`[^\s@]+@\S*\w|(?<!\w)(?:${escaped.join('|')})(?!\w)`, 'gi')
   const mask = (text: string): string => text.replaceAll(pattern, `(${HIDDEN})`)
@@ -54,24 +54,24 @@ export function maskError(error: AppError, { name, place }: BackupDestination): 
 }
 
 /** Opens storage whose errors are masked. @param onError receives each error before it is masked */
-export async function maskedPlace(
+export async function openMaskedStorage(
   destination: BackupDestination,
-  open: () => Promise<Place>,
+  open: () => Promise<BackupStorage>,
   onError: (error: AppError) => void,
-): Promise<Place> {
+): Promise<BackupStorage> {
   const rethrow = (error: unknown): never => {
     if (!(error instanceof AppError)) throw error
     onError(error)
     throw maskError(error, destination)
   }
-  const place = await open().catch(rethrow)
+  const storage = await open().catch(rethrow)
   return {
-    ...place,
-    list: (folder, signal) => place.list(folder, signal).catch(rethrow),
-    remove: (paths, signal) => place.remove(paths, signal).catch(rethrow),
+    ...storage,
+    list: (folder, signal) => storage.list(folder, signal).catch(rethrow),
+    remove: (paths, signal) => storage.remove(paths, signal).catch(rethrow),
     write: async (path, data, ...rest) => {
-      const source = new Passage()
-      await place.write(path, source.over(data), ...rest).catch((error: unknown) => {
+      const source = new StreamMonitor()
+      await storage.write(path, source.tap(data), ...rest).catch((error: unknown) => {
         // An error of the source is about the node, not the destination.
         if (source.thrown !== null) throw source.thrown.error
         rethrow(error)
@@ -79,7 +79,7 @@ export async function maskedPlace(
     },
     async *read(path, signal) {
       try {
-        yield* place.read(path, signal)
+        yield* storage.read(path, signal)
       } catch (error) {
         rethrow(error)
       }

@@ -4,23 +4,23 @@ import { buffer } from 'node:stream/consumers'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type {
   BackupDestination,
-  BackupPlace,
+  BackupLocation,
   DestinationDraft,
 } from '../../../shared/model/backupDestination.ts'
 import { isAvailable } from '../../../shared/model/backupReading.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
-import { splitEndpoint, strangersOn, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
+import { splitEndpoint, findStaleSecretHops, type EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import type { DestinationBook, KeptDestination } from './destinationBook.ts'
-import { opensExistingBackups } from './manifests.ts'
-import { folderPlace } from './places/folderPlace.ts'
-import type { Place } from './places/place.ts'
-import { s3Place } from './places/s3Place.ts'
-import { sshPlace } from './places/sshPlace.ts'
+import type { DestinationStore, StoredDestination } from './destinationBook.ts'
+import { canDecryptExistingBackups } from './manifests.ts'
+import { createFolderStorage } from './places/folderPlace.ts'
+import type { BackupStorage } from './places/place.ts'
+import { createS3Storage } from './places/s3Place.ts'
+import { createSshStorage } from './places/sshPlace.ts'
 
-interface Parts {
-  readonly book: DestinationBook
+interface DestinationsDeps {
+  readonly destinationStore: DestinationStore
   readonly secrets: Secrets
   readonly openHost: OpenHost
   readonly homeDir: string
@@ -28,37 +28,37 @@ interface Parts {
 }
 
 /** Distinguishes the backup folder from the empty mount point of an unmounted disk. */
-export const marker = '.swarmdeck'
-const markerText = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
+export const MARKER_FILE = '.swarmdeck'
+const MARKER_TEXT = 'Backups by Swarmdeck. Without this file, their disk counts as not mounted.\n'
 
 export class Destinations {
-  readonly #parts: Parts
+  readonly #deps: DestinationsDeps
   /** SSH connections, which stay open between backups. */
   readonly #hosts = new Map<string, Host>()
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: DestinationsDeps) {
+    this.#deps = deps
   }
 
   /** Errors: `engine.notFound`. */
-  find(name: string): KeptDestination {
-    const found = this.#parts.book.list().find((each) => each.name === name)
+  find(name: string): StoredDestination {
+    const found = this.#deps.destinationStore.list().find((each) => each.name === name)
     if (found !== undefined) return found
     throw new AppError('engine.notFound', `There is no backup destination named ${name}.`)
   }
 
   /** Errors: `backup.destinationRefused` if the destination is unavailable, `ssh.*`. */
-  async open(name: string, signal: AbortSignal): Promise<Place> {
-    const { place: where } = this.find(name)
-    const place = this.#placeOf(where, this.#kept(name, where), name)
-    if (where.kind === 's3') return place
+  async open(name: string, signal: AbortSignal): Promise<BackupStorage> {
+    const { place: location } = this.find(name)
+    const place = this.#createStorage(location, this.#loadSecrets(name, location), name)
+    if (location.kind === 's3') return place
     try {
-      await buffer(place.read(marker, signal))
+      await buffer(place.read(MARKER_FILE, signal))
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'backup.notFound') throw error
       throw new AppError(
         'backup.destinationRefused',
-        `${where.path} is empty or is not the folder that was set up for ${name}. Its disk may not be mounted.`,
+        `${location.path} is empty or is not the folder that was set up for ${name}. Its disk may not be mounted.`,
         { hint: 'Mount the disk. If the folder is right, open the destination and save it again.' },
       )
     }
@@ -67,7 +67,7 @@ export class Destinations {
 
   /** Encrypts new backups and decrypts existing ones. Null if no passphrase is stored. */
   passphrase(name: string): string | null {
-    return this.#parts.secrets.one(owners.destinationPassphrase(name))
+    return this.#deps.secrets.get(owners.destinationPassphrase(name))
   }
 
   /**
@@ -75,14 +75,14 @@ export class Destinations {
    * Errors: `input.invalid` with the invalid field, `object.name`, `ssh.*`.
    */
   async save(draft: DestinationDraft, isNew: boolean, signal: AbortSignal): Promise<BackupDestination> {
-    const { book, secrets } = this.#parts
-    const taken = book.list().find(({ name }) => name.toLowerCase() === draft.name.toLowerCase())
-    if (isNew && taken !== undefined)
-      throw new AppError('object.name', `A destination named ${taken.name} already exists.`, {
+    const { destinationStore: store, secrets } = this.#deps
+    const existing = store.list().find(({ name }) => name.toLowerCase() === draft.name.toLowerCase())
+    if (isNew && existing !== undefined)
+      throw new AppError('object.name', `A destination named ${existing.name} already exists.`, {
         field: 'name',
       })
     const before = isNew ? null : this.find(draft.name)
-    const { place, login } = this.#split(draft, before)
+    const { place, credentials } = this.#extractSecrets(draft, before)
     const passphrase = draft.passphrase ?? null
     const known = before === null ? null : this.passphrase(draft.name)
     if (passphrase !== null && known !== null && passphrase !== known)
@@ -90,68 +90,68 @@ export class Destinations {
         field: 'passphrase',
         hint: 'To use another passphrase, add a destination with another folder.',
       })
-    await this.#tried(place, login, known === null ? passphrase : null, signal)
+    await this.#testAccess(place, credentials, known === null ? passphrase : null, signal)
     const saved = { name: draft.name, place, encrypted: passphrase !== null || before?.encrypted === true }
-    book.save({ ...before, ...saved, seenAt: before?.seenAt ?? null, problem: null })
-    await secrets.keepAll(owners.destination(draft.name), login)
-    if (passphrase !== null) await secrets.keep(owners.destinationPassphrase(draft.name), 0, passphrase)
-    await this.#letGo(draft.name)
+    store.save({ ...before, ...saved, seenAt: before?.seenAt ?? null, problem: null })
+    await secrets.saveAll(owners.destination(draft.name), credentials)
+    if (passphrase !== null) await secrets.save(owners.destinationPassphrase(draft.name), 0, passphrase)
+    await this.#disconnect(draft.name)
     return saved
   }
 
   /** Records the destination's current problem, or that it has none. */
-  note(name: string, error: AppError | null): void {
-    const { book } = this.#parts
-    const known = book.list().find((each) => each.name === name)
+  recordProblem(name: string, error: AppError | null): void {
+    const { destinationStore: store } = this.#deps
+    const known = store.list().find((each) => each.name === name)
     if (known === undefined) return
     const problem = error?.toData() ?? null
-    book.save({ ...known, seenAt: isAvailable(problem) ? new Date().toISOString() : known.seenAt, problem })
+    store.save({ ...known, seenAt: isAvailable(problem) ? new Date().toISOString() : known.seenAt, problem })
   }
 
   /** Does not delete the backups at the destination. */
   async remove(name: string): Promise<void> {
-    const { book, secrets } = this.#parts
-    book.remove(this.find(name).name)
+    const { destinationStore: store, secrets } = this.#deps
+    store.remove(this.find(name).name)
     secrets.forgetAll(owners.destination(name))
     secrets.forgetAll(owners.destinationPassphrase(name))
-    await this.#letGo(name)
+    await this.#disconnect(name)
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#hosts.keys()].map((name) => this.#letGo(name)))
+    await Promise.all([...this.#hosts.keys()].map((name) => this.#disconnect(name)))
   }
 
-  async #letGo(name: string): Promise<void> {
+  async #disconnect(name: string): Promise<void> {
     const host = this.#hosts.get(name)
     this.#hosts.delete(name)
     await host?.close()
   }
 
   /** Stored secrets are reused only for the same account at the same address. */
-  #split(
+  #extractSecrets(
     { name, place, secretKey }: DestinationDraft,
     before: BackupDestination | null,
-  ): { readonly place: BackupPlace; readonly login: EndpointSecrets } {
+  ): { readonly place: BackupLocation; readonly credentials: EndpointSecrets } {
     const old = before?.place
-    const kept = old === undefined ? null : this.#kept(name, old)
+    const stored = old === undefined ? null : this.#loadSecrets(name, old)
     switch (place.kind) {
       case 'folder':
-        return { place, login: { hops: [] } }
+        return { place, credentials: { hops: [] } }
       case 's3': {
         const isSame = old?.kind === 's3' && old.url === place.url && old.accessKey === place.accessKey
-        const key = secretKey ?? (isSame ? (kept?.hops[0] ?? null) : null)
+        const key = secretKey ?? (isSame ? (stored?.hops[0] ?? null) : null)
         if (key === null || key === '')
           throw new AppError('input.invalid', 'Enter the secret key.', { field: 'secretKey' })
-        return { place, login: { hops: [key] } }
+        return { place, credentials: { hops: [key] } }
       }
       case 'ssh': {
         const { endpoint, hops, sudo } = splitEndpoint(place.endpoint)
-        const strangers = old?.kind === 'ssh' ? strangersOn(endpoint, old.endpoint) : null
-        const keptHop = (hop: number): string | null =>
-          strangers === null || strangers.includes(hop) ? null : (kept?.hops[hop] ?? null)
+        const changedHops = old?.kind === 'ssh' ? findStaleSecretHops(endpoint, old.endpoint) : null
+        const storedHopSecret = (hop: number): string | null =>
+          changedHops === null || changedHops.includes(hop) ? null : (stored?.hops[hop] ?? null)
         return {
           place: { ...place, endpoint },
-          login: { hops: hops.map((secret, hop) => secret ?? keptHop(hop)), sudo },
+          credentials: { hops: hops.map((secret, hop) => secret ?? storedHopSecret(hop)), sudo },
         }
       }
       default:
@@ -159,49 +159,49 @@ export class Destinations {
     }
   }
 
-  #kept(name: string, place: BackupPlace): EndpointSecrets {
-    const { secrets } = this.#parts
+  #loadSecrets(name: string, place: BackupLocation): EndpointSecrets {
+    const { secrets } = this.#deps
     const owner = owners.destination(name)
-    return place.kind === 'ssh' ? secrets.of(owner, place.endpoint) : { hops: [secrets.one(owner)] }
+    return place.kind === 'ssh' ? secrets.forEndpoint(owner, place.endpoint) : { hops: [secrets.get(owner)] }
   }
 
   /** @param name the key under which the SSH connection is cached */
-  #placeOf(where: BackupPlace, login: EndpointSecrets, name: string, isTrial = false): Place {
-    const { openHost, homeDir, fetch: send } = this.#parts
-    switch (where.kind) {
+  #createStorage(location: BackupLocation, credentials: EndpointSecrets, name: string, isTest = false): BackupStorage {
+    const { openHost, homeDir, fetch: send } = this.#deps
+    switch (location.kind) {
       case 'folder':
-        return folderPlace(expandPath(where.path, homeDir))
+        return createFolderStorage(expandPath(location.path, homeDir))
       case 's3': {
-        const [secretKey = null] = login.hops
+        const [secretKey = null] = credentials.hops
         // A test does not retry, because the user is waiting for the form.
-        if (secretKey !== null) return s3Place(where, secretKey, { send, tries: isTrial ? 1 : 4 })
-        throw new AppError('backup.destinationRefused', `No secret key is stored for ${where.bucket}.`, {
+        if (secretKey !== null) return createS3Storage(location, secretKey, { send, maxAttempts: isTest ? 1 : 4 })
+        throw new AppError('backup.destinationRefused', `No secret key is stored for ${location.bucket}.`, {
           hint: 'Open the destination and enter its secret key again.',
         })
       }
       case 'ssh': {
-        const host = this.#hosts.get(name) ?? openHost(where.endpoint, login)
+        const host = this.#hosts.get(name) ?? openHost(location.endpoint, credentials)
         this.#hosts.set(name, host)
-        return sshPlace(host, where.path)
+        return createSshStorage(host, location.path)
       }
       default:
-        return assertNever(where)
+        return assertNever(location)
     }
   }
 
-  async #tried(
-    where: BackupPlace,
-    login: EndpointSecrets,
+  async #testAccess(
+    location: BackupLocation,
+    credentials: EndpointSecrets,
     newPassphrase: string | null,
     signal: AbortSignal,
   ): Promise<void> {
     const name = randomUUID()
     const path = `swarmdeck-test/${name}`
     try {
-      const place = this.#placeOf(where, login, name, true)
+      const place = this.#createStorage(location, credentials, name, true)
       // List first, because some servers create a missing bucket on the first write.
       await place.list('swarmdeck-test', signal)
-      await place.write(path, textOf(name), signal)
+      await place.write(path, toStream(name), signal)
       const files = await place.list('swarmdeck-test', signal)
       const read = await buffer(place.read(path, signal))
       await place.remove([path], signal)
@@ -210,7 +210,7 @@ export class Destinations {
           'backup.destinationRefused',
           'A test file was written to the destination, but could not be read back correctly.',
         )
-      if (newPassphrase !== null && !(await opensExistingBackups(place, newPassphrase, signal)))
+      if (newPassphrase !== null && !(await canDecryptExistingBackups(place, newPassphrase, signal)))
         throw new AppError(
           'input.invalid',
           'This passphrase does not decrypt the existing backups at this destination.',
@@ -219,17 +219,17 @@ export class Destinations {
             hint: 'Enter their passphrase. To use a new one, choose another folder.',
           },
         )
-      if (where.kind !== 's3') await place.write(marker, textOf(markerText), signal)
+      if (location.kind !== 's3') await place.write(MARKER_FILE, toStream(MARKER_TEXT), signal)
     } catch (error) {
       if (!(error instanceof AppError) || !/^backup\.|^host\.commandFailed$/.test(error.code)) throw error
-      const field = error.field ?? (where.kind === 's3' ? 'place.bucket' : 'place.path')
+      const field = error.field ?? (location.kind === 's3' ? 'place.bucket' : 'place.path')
       throw new AppError('input.invalid', error.message, { field, hint: error.hint, cause: error })
     } finally {
-      await this.#letGo(name)
+      await this.#disconnect(name)
     }
   }
 }
 
-async function* textOf(text: string): AsyncIterable<Uint8Array> {
+async function* toStream(text: string): AsyncIterable<Uint8Array> {
   yield Buffer.from(text)
 }

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { execIn, execStream, type ExecResult } from '../../core/docker/execIn.ts'
+import { execInContainer, execStream, type ExecResult } from '../../core/docker/execIn.ts'
 import { inspectServer, type DatabaseContainer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, LOCK_HINT } from './databaseErrors.ts'
-import { databaseTools, tailBytes } from './databaseTools.ts'
+import { databaseTools, TAIL_BYTES } from './databaseTools.ts'
 
 const STOP_TIMEOUT_MS = 15_000
 
@@ -32,7 +32,7 @@ export async function* dumpDatabase(
       stallTimeoutMs: tools.stallTimeoutMs,
       start: (until) => exec(engine, container, ['sh', '-c', tools.dump], { signal: until, env }),
       stop: () =>
-        execIn(engine, container, ['sh', '-c', tools.stop], {
+        execInContainer(engine, container, ['sh', '-c', tools.stop], {
           signal: AbortSignal.timeout(STOP_TIMEOUT_MS),
           env,
         }),
@@ -40,7 +40,7 @@ export async function* dumpDatabase(
     signal,
   )
   const { code, stderr, tail } = yield* dump
-  if (code === 0 && tools.isWhole(tail)) return
+  if (code === 0 && tools.isComplete(tail)) return
   throw databaseError(
     `The dump of ${name} ${code === 0 ? 'is incomplete' : 'failed'}`,
     { code, output: stderr },
@@ -87,7 +87,7 @@ export async function* superviseDump(
     let next = await read()
     while (next.done !== true) {
       yield next.value
-      tail = Buffer.concat([tail, next.value.subarray(-tailBytes)]).subarray(-tailBytes)
+      tail = Buffer.concat([tail, next.value.subarray(-TAIL_BYTES)]).subarray(-TAIL_BYTES)
       next = await read()
     }
     hasExited = next.value.code !== null

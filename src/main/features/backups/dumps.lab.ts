@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const REGISTRY = 'registry.lab:5000'
 const TIMEOUT_MS = 400_000
@@ -49,15 +49,15 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     })
   }
   const container = (): string => dockerOn(2, 'ps', '-q', '--filter', `name=${service}.1.`)
-  const inTask = (...words: string[]): string => dockerOn(2, 'exec', container(), ...words)
+  const inTask = (...args: string[]): string => dockerOn(2, 'exec', container(), ...args)
   const backUp = (): ActionInput => ({
     kind: 'backup.create',
     sources: [{ kind: 'database', service }],
     destination,
   })
   async function succeed(action: ActionInput): Promise<string> {
-    const operation = await lab.ended(action, TIMEOUT_MS)
-    expect(operation.state, `${operation.error?.message}\n${told(operation)}`).toBe('converged')
+    const operation = await lab.runToEnd(action, TIMEOUT_MS)
+    expect(operation.state, `${operation.error?.message}\n${formatOperation(operation)}`).toBe('converged')
     return operation.detail
   }
   function newestBackup() {
@@ -126,8 +126,8 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     // The server did not restart its other sessions.
     expect(sessions("wait_event = 'PgSleep'")).toBe('1')
 
-    const timedOut = await lab.ended(backUp(), TIMEOUT_MS)
-    expect(timedOut.error?.message, told(timedOut)).toContain('locked')
+    const timedOut = await lab.runToEnd(backUp(), TIMEOUT_MS)
+    expect(timedOut.error?.message, formatOperation(timedOut)).toContain('locked')
     expect(newestBackup().copy).toBe('')
   })
 
@@ -157,12 +157,12 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     const row = "SET check_constraint_checks = 0; INSERT INTO staff VALUES ('Jane Doe, salary 91000')"
     inTask(...mariadb, `CREATE TABLE staff (note TEXT CHECK (note = '')); ${row}`)
     await succeed(backUp())
-    const failed = await lab.ended({ kind: 'backup.test', ...newestBackup() }, TIMEOUT_MS)
-    expect(failed.error?.message, told(failed)).toContain('4025')
+    const failed = await lab.runToEnd({ kind: 'backup.test', ...newestBackup() }, TIMEOUT_MS)
+    expect(failed.error?.message, formatOperation(failed)).toContain('4025')
     expect(JSON.stringify(failed) + readFileSync(join(folder, newestBackup().copy), 'utf8')).not.toContain(
       'Jane',
     )
-    expect(lab.wroteDown('Jane Doe')).toBe(false)
+    expect(lab.hasRecorded('Jane Doe')).toBe(false)
 
     const sessions = (state: string): string =>
       inTask(...mariadb, `SELECT COUNT(*) FROM information_schema.processlist WHERE state LIKE '${state}'`)
@@ -189,7 +189,7 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
       '32',
     ]
     await create('renamed', '/data', `${REGISTRY}/redis:7`, 'redis-server', ...options)
-    const redis = (...words: string[]): string => inTask('redis-cli', '-p', '6400', '-n', '20', ...words)
+    const redis = (...args: string[]): string => inTask('redis-cli', '-p', '6400', '-n', '20', ...args)
     await eventually(() => expect(redis('set', 'a', '1')).toBe('OK'))
     await succeed(backUp())
     redis('del', 'a')
@@ -212,9 +212,9 @@ describe.skipIf(!hasLab)('dumps, on the lab', { timeout: 900_000 }, () => {
     )
     await eventually(() => expect(inTask('redis-cli', 'set', 'a', '1')).toBe('OK'))
     await succeed(backUp())
-    const error = await lab.ended(restore(), TIMEOUT_MS).then(
+    const error = await lab.runToEnd(restore(), TIMEOUT_MS).then(
       (operation) => operation.error,
-      (refusal: unknown) => refusal,
+      (rejection: unknown) => rejection,
     )
     expect(error).toMatchObject({ message: expect.stringContaining('dbfilename') })
     expect(inTask('redis-cli', 'get', 'a')).toBe('1')

@@ -15,12 +15,12 @@ export class EmptinessCheck {
   }
 
   /** Passes the compressed backup through, and keeps its start. */
-  async *over(zstd: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  async *tap(zstd: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let bytes = 0
-    for await (const piece of zstd) {
-      bytes += piece.length
-      if (bytes <= 2 * MAX_INSPECTED_BYTES) this.#head.push(Buffer.from(piece))
-      yield piece
+    for await (const chunk of zstd) {
+      bytes += chunk.length
+      if (bytes <= 2 * MAX_INSPECTED_BYTES) this.#head.push(Buffer.from(chunk))
+      yield chunk
     }
   }
 
@@ -37,13 +37,13 @@ export class EmptinessCheck {
 }
 
 function hasOnlyFolders(tar: Buffer): boolean {
-  let at = 0
-  while (at + TAR_BLOCK_BYTES <= tar.length) {
-    if (tar[at] === 0) return true
+  let offset = 0
+  while (offset + TAR_BLOCK_BYTES <= tar.length) {
+    if (tar[offset] === 0) return true
     // `5` is a folder; `x`, `g` and `L` describe the next entry.
-    if (!'5xgL'.includes(tar.toString('latin1', at + 156, at + 157))) return false
-    const size = Number.parseInt(tar.toString('latin1', at + 124, at + 136), 8)
-    at += TAR_BLOCK_BYTES * (1 + Math.ceil(Math.abs(size) / TAR_BLOCK_BYTES))
+    if (!'5xgL'.includes(tar.toString('latin1', offset + 156, offset + 157))) return false
+    const size = Number.parseInt(tar.toString('latin1', offset + 124, offset + 136), 8)
+    offset += TAR_BLOCK_BYTES * (1 + Math.ceil(Math.abs(size) / TAR_BLOCK_BYTES))
   }
   return false
 }

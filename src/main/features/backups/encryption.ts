@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { ReadableStream } from 'node:stream/web'
 import { Worker } from 'node:worker_threads'
 import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
-import { threadFile } from '../../core/platform/threadFile.ts'
-import { Passage } from './packing.ts'
+import { resolveWorkerFile } from '../../core/platform/threadFile.ts'
+import { StreamMonitor } from './packing.ts'
 
 type Bytes = AsyncIterable<Uint8Array>
 
@@ -14,36 +14,36 @@ type Bytes = AsyncIterable<Uint8Array>
  * Rethrows errors from `data`.
  * @param toError creates the error for a wrong passphrase or damaged data
  */
-export async function* crypted(
-  way: 'encrypt' | 'decrypt',
+export async function* cryptStream(
+  direction: 'encrypt' | 'decrypt',
   data: Bytes,
   passphrase: string,
-  refused: (cause: unknown) => Error,
+  toError: (cause: unknown) => Error,
   signal: AbortSignal,
 ): Bytes {
   signal.throwIfAborted()
-  const thread = new Worker(threadFile('ageWorker', join(import.meta.dirname, 'ageWorker.ts')))
-  const ended = once(thread, 'exit').then(() => {
+  const thread = new Worker(resolveWorkerFile('ageWorker', join(import.meta.dirname, 'ageWorker.ts')))
+  const exited = once(thread, 'exit').then(() => {
     throw new Error('The backup encryption thread exited.')
   })
-  const whileRunning = raceAgainst(ended)
+  const whileRunning = raceAgainst(exited)
   const stop = (): void => void thread.terminate()
   signal.addEventListener('abort', stop, { once: true })
-  const passage = new Passage()
-  const pieces = passage.over(data)
-  const own = async function* (): AsyncGenerator<Uint8Array> {
+  const monitor = new StreamMonitor()
+  const chunks = monitor.tap(data)
+  const copyChunks = async function* (): AsyncGenerator<Uint8Array> {
     // Posting a view of a larger buffer would copy the whole buffer.
-    for await (const piece of pieces)
-      yield piece.length === piece.buffer.byteLength ? piece : new Uint8Array(piece)
+    for await (const chunk of chunks)
+      yield chunk.length === chunk.buffer.byteLength ? chunk : new Uint8Array(chunk)
   }
-  const copied = own()
+  const copied = copyChunks()
   try {
-    const given = ReadableStream.from(copied)
-    thread.postMessage({ way, passphrase, data: given }, [given])
-    const answer = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
+    const input = ReadableStream.from(copied)
+    thread.postMessage({ way: direction, passphrase, data: input }, [input])
+    const response = new Promise<ReadableStream<Uint8Array> | string>((resolve) =>
       thread.once('message', resolve),
     )
-    const result = await whileRunning(answer)
+    const result = await whileRunning(response)
     if (typeof result === 'string') throw new Error(result)
     const reader = result.getReader()
     for (;;) {
@@ -53,7 +53,7 @@ export async function* crypted(
     }
   } catch (error) {
     signal.throwIfAborted()
-    throw passage.thrown === null ? refused(error) : passage.thrown.error
+    throw monitor.thrown === null ? toError(error) : monitor.thrown.error
   } finally {
     signal.removeEventListener('abort', stop)
     await thread.terminate()

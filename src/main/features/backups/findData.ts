@@ -2,16 +2,16 @@
 import type { ClusterData, UnsupportedMount } from '../../../shared/model/backup.ts'
 import type { DatabaseKind } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import type { NodeReading, NodeVolume, Volume } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus, NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { backupLabel } from './databaseImages.ts'
 import { shareOf } from './identity.ts'
 import { isScratch } from './scratch.ts'
 
-export interface DataReading {
+export interface DataSnapshot {
   /** Unreachable nodes are listed with their error. Their volumes may be missing from `data`. */
-  readonly nodes: readonly NodeReading[]
+  readonly nodes: readonly NodeReadStatus[]
   readonly data: readonly ClusterData[]
   readonly unsupported: readonly UnsupportedMount[]
   readonly ended: boolean
@@ -95,7 +95,7 @@ export function volumeData(volume: Volume, state: SwarmObjects): ClusterData[] {
   const running = volume.on.filter(isRunningOn)
   // Volumes that a running service left on other nodes are stale. If it is stopped, the current one is unknown.
   const isStopped = running.length === 0 && servicesOf(volume, state).length > 0
-  const idle = volume.on.filter((each) => !running.includes(each) && (isStopped || each.users.some(isOwn)))
+  const idle = volume.on.filter((each) => !running.includes(each) && (isStopped || each.users.some(isStandaloneContainer)))
   return [...running, ...idle].filter(isFirstOfShare).map((each) => describeVolume(volume, each, state))
 }
 
@@ -103,7 +103,7 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
   const { name, stack } = volume
   const users = servicesOf(volume, state)
   return {
-    source: { kind: 'volume', volume: name, node: referenceTo(on, state.nodes) },
+    source: { kind: 'volume', volume: name, node: getNodeReference(on, state.nodes) },
     kind: 'volume',
     name,
     services: users.map((service) => service.name),
@@ -118,7 +118,7 @@ export function describeVolume(volume: Volume, on: NodeVolume, state: SwarmObjec
 }
 
 /** A standalone container reuses its data when it is restarted. */
-const isOwn = (user: NodeVolume['users'][number]): boolean => user.service === null && !isScratch(user)
+const isStandaloneContainer = (user: NodeVolume['users'][number]): boolean => user.service === null && !isScratch(user)
 
 /** A share has the same files on every node. */
 function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVolume[]): boolean {
@@ -127,7 +127,7 @@ function isFirstOfShare(volume: NodeVolume, index: number, all: readonly NodeVol
 }
 
 /** Prefers the hostname, so that rules survive a rebuild of the node. Uses the id if the hostname is not unique. */
-const referenceTo = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
+const getNodeReference = ({ nodeId, hostname }: NodeVolume, nodes: SwarmObjects['nodes']): string =>
   [...nodes.values()].filter((node) => node.hostname === hostname).length === 1 ? hostname : nodeId
 
 /** Sockets, devices, kernel file systems and the time zone hold no data of a service. */

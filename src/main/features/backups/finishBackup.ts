@@ -3,11 +3,11 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
-import { counted } from '../../core/actions/consequence.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
-import type { KeptCopy } from './copies.ts'
-import { DAY_MS, latestTest, sizeDrops } from './retention.ts'
-import { runTest, testPlan } from './testCopy.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import type { StoredBackup } from './copies.ts'
+import { DAY_MS, latestTest, findSizeDrops } from './retention.ts'
+import { runTest, planTest } from './testCopy.ts'
 import type { BackupTools } from './tools.ts'
 
 const DEFAULT_TEST_EVERY_DAYS = 7
@@ -16,29 +16,29 @@ const TEST_MARGIN_MS = DAY_MS / 4
 
 /** After a failed test, every new backup is tested until one passes. */
 export function isTestDue(
-  copy: KeptCopy,
-  series: readonly KeptCopy[],
+  backup: StoredBackup,
+  series: readonly StoredBackup[],
   everyDays = DEFAULT_TEST_EVERY_DAYS,
 ): boolean {
-  if (copy.ruleId === undefined || copy.kind === 'volume' || everyDays === 0) return false
+  if (backup.ruleId === undefined || backup.kind === 'volume' || everyDays === 0) return false
   const last = latestTest(series)
   if (last?.passed !== true) return true
-  return Date.parse(copy.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
+  return Date.parse(backup.createdAt) - Date.parse(last.at) >= everyDays * DAY_MS - TEST_MARGIN_MS
 }
 
 /** Returns notes for the step's detail. Throws if the restore test fails. */
 export async function* finishBackup(
-  copy: KeptCopy,
+  backup: StoredBackup,
   { keep, testEveryDays }: Pick<ActionOf<'backup.create'>, 'keep' | 'testEveryDays'>,
   { tools, steps }: { readonly tools: BackupTools; readonly steps: StepTools },
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, string[]> {
-  const { destination, path, name } = copy
+): AsyncGenerator<StepProgress, string[]> {
+  const { destination, path, name } = backup
   const notes: string[] = []
-  if (isTestDue(copy, tools.copies.seriesOf(copy), testEveryDays)) {
+  if (isTestDue(backup, tools.copies.seriesOf(backup), testEveryDays)) {
     try {
       const engine = await steps.engine(signal)
-      const plan = await testPlan({ destination, copy: path, name }, { engine, tools, signal })
+      const plan = await planTest({ destination, copy: path, name }, { engine, tools, signal })
       notes.push(`restore tested: ${yield* runTest(plan, tools, signal)}`)
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
@@ -46,11 +46,11 @@ export async function* finishBackup(
       throw new AppError(error.code, message, { hint: error.hint, cause: error })
     }
   }
-  if (sizeDrops(tools.copies.seriesOf(copy)).some(({ small }) => small.path === path))
-    notes.push(copy.empty === true ? 'the backup is empty' : 'much smaller than the previous backup')
+  if (findSizeDrops(tools.copies.seriesOf(backup)).some(({ small }) => small.path === path))
+    notes.push(backup.empty === true ? 'the backup is empty' : 'much smaller than the previous backup')
   try {
-    const deleted = await tools.copies.prune(copy, keep, signal)
-    if (deleted.length > 0) notes.push(`deleted ${counted(deleted.length, 'older backup')}`)
+    const deleted = await tools.copies.prune(backup, keep, signal)
+    if (deleted.length > 0) notes.push(`deleted ${pluralize(deleted.length, 'older backup')}`)
   } catch (error) {
     if (!(error instanceof AppError) && !signal.aborted) throw error
     // The backup itself is complete, and the next run deletes the rest.

@@ -1,41 +1,41 @@
 // Handlers for a cluster's backups and for destinations. Changes are written to the audit log.
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { BackupsReading, DestinationState } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview, DestinationState } from '../../../shared/model/backupReading.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import { backedData, type BackupRule } from './backedData.ts'
+import { getBackupStatuses, type BackupRule } from './backedData.ts'
 import type { BackupStore } from './copies.ts'
-import { newestBackups } from './coverage.ts'
-import type { DestinationBook } from './destinationBook.ts'
+import { findNewestBackups } from './coverage.ts'
+import type { DestinationStore } from './destinationBook.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import type { Destinations } from './destinations.ts'
-import type { DataReading } from './findData.ts'
-import { belongsTo, dataIdOfCopy } from './identity.ts'
+import type { DataSnapshot } from './findData.ts'
+import { belongsTo, dataIdOfBackup } from './identity.ts'
 import { previewRetention } from './previewBackup.ts'
 import { readData } from './readData.ts'
-import { sizeDrops } from './retention.ts'
-import { swarmCopies } from './swarmCopies.ts'
+import { findSizeDrops } from './retention.ts'
+import { createScopedBackups } from './swarmCopies.ts'
 import type { BackupTools } from './tools.ts'
 
-interface Parts {
+interface BackupHandlerDeps {
   readonly clusters: Clusters
   readonly audit: Pick<AuditLog, 'add'>
   readonly tools: (connection: ActionTools['connection']) => BackupTools
-  readonly book: DestinationBook
+  readonly destinationStore: DestinationStore
   readonly destinations: Destinations
-  readonly copies: BackupStore
+  readonly backupStore: BackupStore
   readonly log: Log
   readonly rules: (connectionId: string) => readonly BackupRule[]
   /** Names of the rules, in any cluster, that back up to the destination. */
-  readonly rulesTo: (destination: string) => readonly string[]
+  readonly findRulesUsing: (destination: string) => readonly string[]
 }
 
-export function backupsHandlers(parts: Parts): Handlers['backups'] {
-  const { clusters, audit, book, destinations, copies } = parts
-  const record = (
+export function backupsHandlers(deps: BackupHandlerDeps): Handlers['backups'] {
+  const { clusters, audit, destinationStore: store, destinations, backupStore } = deps
+  const recordAudit = (
     caller: Caller,
     what: string,
     target: string,
@@ -55,29 +55,29 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
       detail: '',
     })
   }
-  const states = (caller: Caller): DestinationState[] =>
-    book.list().map((each) => {
-      const stored = copies
-        .known()
+  const listDestinationStates = (caller: Caller): DestinationState[] =>
+    store.list().map((each) => {
+      const stored = backupStore
+        .listCached()
         .filter(({ destination, fileProblem }) => destination === each.name && fileProblem !== 'missing')
-      const storedBytes = stored.reduce((sum, copy) => sum + copy.storedBytes, 0)
+      const storedBytes = stored.reduce((sum, backup) => sum + backup.storedBytes, 0)
       return visibleDestination({ ...each, copies: stored.length, storedBytes }, caller)
     })
-  const reading = (
+  const buildResponse = (
     connectionId: string,
     caller: Caller,
-    found: DataReading,
+    found: DataSnapshot,
     ended: boolean,
-  ): BackupsReading => {
+  ): BackupOverview => {
     const swarm = clusters.connection(connectionId)
-    const isForAll = (caller.access?.clusters ?? null) === null
-    const seen = copies.known().filter((copy) => isForAll || belongsTo(copy, swarm))
+    const canSeeAllClusters = (caller.access?.clusters ?? null) === null
+    const visible = backupStore.listCached().filter((backup) => canSeeAllClusters || belongsTo(backup, swarm))
     const others = clusters.all().filter(({ id }) => id !== connectionId)
     return {
       nodes: [...found.nodes],
-      data: backedData(swarm, others, found, seen, parts.rules(connectionId)),
+      data: getBackupStatuses(swarm, others, found, visible, deps.rules(connectionId)),
       unsupported: [...found.unsupported],
-      destinations: states(caller),
+      destinations: listDestinationStates(caller),
       ended,
     }
   }
@@ -86,39 +86,39 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
       const { id, name } = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
       const state = await clusters.get(connectionId).feed.synced(signal)
-      const asked = new Map(
-        book.list().map((each) => {
+      const pendingListings = new Map(
+        store.list().map((each) => {
           // The result is recorded on the destination.
-          const listed = copies.list(each.name, signal).then(
+          const listed = backupStore.list(each.name, signal).then(
             () => each.name,
             () => each.name,
           )
           return [each.name, listed]
         }),
       )
-      let found: DataReading = { nodes: [], data: [], unsupported: [], ended: false }
-      for await (found of readData({ engine, state, tools: parts.tools({ id, name }) }, false, signal))
-        yield reading(connectionId, caller, found, false)
-      while (asked.size > 0) {
-        asked.delete(await Promise.race(asked.values()))
+      let found: DataSnapshot = { nodes: [], data: [], unsupported: [], ended: false }
+      for await (found of readData({ engine, state, tools: deps.tools({ id, name }) }, false, signal))
+        yield buildResponse(connectionId, caller, found, false)
+      while (pendingListings.size > 0) {
+        pendingListings.delete(await Promise.race(pendingListings.values()))
         signal.throwIfAborted()
-        if (asked.size > 0) yield reading(connectionId, caller, found, false)
+        if (pendingListings.size > 0) yield buildResponse(connectionId, caller, found, false)
       }
-      yield reading(connectionId, caller, found, true)
+      yield buildResponse(connectionId, caller, found, true)
     },
-    newest: async ({ connectionId }) => newestBackups(copies.known(), clusters.connection(connectionId)),
+    newest: async ({ connectionId }) => findNewestBackups(backupStore.listCached(), clusters.connection(connectionId)),
     previewRetention: async ({ connectionId, ruleId, nextAt, action }, { signal, caller }) => {
       const connection = clusters.connection(connectionId)
       const engine = await clusters.engine(connectionId, signal)
       // More backups may have passed the age limit by the time of the run.
       const runsAt = new Date(Math.max(Date.now(), nextAt === null ? 0 : Date.parse(nextAt)))
-      const ofRule = swarmCopies(
-        { store: copies, swarm: () => clusters.connection(connectionId), log: parts.log, now: () => runsAt },
+      const ruleBackups = createScopedBackups(
+        { store: backupStore, swarm: () => clusters.connection(connectionId), log: deps.log, now: () => runsAt },
         { ...caller, ruleId },
       )
       return previewRetention(action, {
         engine,
-        tools: { ...parts.tools(connection), copies: ofRule },
+        tools: { ...deps.tools(connection), copies: ruleBackups },
         signal,
       })
     },
@@ -129,9 +129,9 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
           'connection.readOnly',
           `${connection.name} is read-only, so its backups cannot be changed.`,
         )
-      const own = copies
-        .known()
-        .filter((copy) => belongsTo(copy, connection) && dataIdOfCopy(copy) === dataId)
+      const own = backupStore
+        .listCached()
+        .filter((backup) => belongsTo(backup, connection) && dataIdOfBackup(backup) === dataId)
       if (own[0] === undefined)
         throw new AppError(
           'backup.notFound',
@@ -143,9 +143,9 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
         )
       for (const series of Map.groupBy(own, ({ destination }) => destination).values()) {
         const newest = series.find(({ fileProblem }) => fileProblem === undefined)
-        if (newest === undefined || sizeDrops(series).length === 0) continue
-        await copies.amend(newest, { sizeAcceptedAt: newest.createdAt }, signal)
-        record(
+        if (newest === undefined || findSizeDrops(series).length === 0) continue
+        await backupStore.updateManifest(newest, { sizeAcceptedAt: newest.createdAt }, signal)
+        recordAudit(
           caller,
           'backup.acceptSize',
           newest.name,
@@ -154,14 +154,14 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
         )
       }
     },
-    destinations: async (_, { caller }) => states(caller),
+    destinations: async (_, { caller }) => listDestinationStates(caller),
     saveDestination: async ({ isNew, ...draft }, { signal, caller }) => {
       const saved = await destinations.save(draft, isNew, signal)
-      record(caller, 'destination.save', saved.name, `${isNew ? 'added' : 'changed'} the backup destination`)
+      recordAudit(caller, 'destination.save', saved.name, `${isNew ? 'added' : 'changed'} the backup destination`)
       return saved
     },
     removeDestination: async ({ name }, { caller }) => {
-      const rules = parts.rulesTo(name)
+      const rules = deps.findRulesUsing(name)
       if (rules.length > 0)
         throw new AppError(
           'object.inUse',
@@ -171,7 +171,7 @@ export function backupsHandlers(parts: Parts): Handlers['backups'] {
           },
         )
       await destinations.remove(name)
-      record(
+      recordAudit(
         caller,
         'destination.remove',
         name,

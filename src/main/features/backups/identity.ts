@@ -14,8 +14,8 @@ type Identity = Pick<BackupManifest, 'cluster' | 'swarmId' | 'dataId' | 'kind' |
 
 export const isLegacy = ({ dataId }: Pick<BackupManifest, 'dataId'>): boolean => dataId === undefined
 
-export const belongsTo = (copy: Pick<BackupManifest, 'cluster' | 'swarmId'>, swarm: Swarm): boolean =>
-  copy.swarmId === undefined ? copy.cluster === swarm.name : copy.swarmId === swarm.swarmId
+export const belongsTo = (backup: Pick<BackupManifest, 'cluster' | 'swarmId'>, swarm: Swarm): boolean =>
+  backup.swarmId === undefined ? backup.cluster === swarm.name : backup.swarmId === swarm.swarmId
 
 /** The normalized address of an NFS or CIFS volume, as in `nas:/srv/data` or `//nas/team`. Null for other volumes. */
 export function shareOf(driver: string, options: Readonly<Record<string, string>>): string | null {
@@ -51,19 +51,19 @@ export const originOf = ({
   share: volume === null ? null : shareOf(volume.driver, volume.options),
 })
 
-export const dataIdOfCopy = (copy: Omit<Identity, 'cluster'>): string =>
-  copy.dataId ?? dataIdOf(originOf(copy))
+export const dataIdOfBackup = (backup: Omit<Identity, 'cluster'>): string =>
+  backup.dataId ?? dataIdOf(originOf(backup))
 
 /** Equal for backups of the same data in the same swarm. */
-export const seriesIdOf = (copy: Identity): string =>
-  JSON.stringify([copy.swarmId ?? [copy.cluster], dataIdOfCopy(copy)])
+export const seriesIdOf = (backup: Identity): string =>
+  JSON.stringify([backup.swarmId ?? [backup.cluster], dataIdOfBackup(backup)])
 
 /** The swarms that unclaimed legacy backups belong to by name. The caller stores them, so that a rename does not orphan the backups. */
 export function claimLegacyBackups(
-  copies: readonly Pick<BackupManifest, 'cluster' | 'swarmId'>[],
+  backups: readonly Pick<BackupManifest, 'cluster' | 'swarmId'>[],
   swarms: readonly Swarm[],
 ): Array<{ cluster: string; swarmId: string }> {
-  const names = new Set(copies.flatMap(({ cluster, swarmId }) => (swarmId === undefined ? cluster : [])))
+  const names = new Set(backups.flatMap(({ cluster, swarmId }) => (swarmId === undefined ? cluster : [])))
   return swarms.flatMap(({ name, swarmId }) =>
     swarmId !== undefined && names.has(name) ? [{ cluster: name, swarmId }] : [],
   )

@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Core } from '../../core/core.ts'
-import { passingDatabase } from '../../core/store/database.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
 import { bindTools } from '../../core/actions/define.ts'
-import { marker } from './destinations.ts'
+import { MARKER_FILE } from './destinations.ts'
 import { backupActions } from './actions.ts'
 import { openCatalog, type BackupsFeatureDeps } from './catalog.ts'
 
@@ -15,28 +15,28 @@ export { backupLabel, databaseStorage, type DatabaseKind } from './databaseImage
 export { databaseTools } from './databaseTools.ts'
 export { dumpDatabase } from './dumpDatabase.ts'
 export { loadDatabase, type NewServer } from './loadDatabase.ts'
-export { freeDisk } from './roomOn.ts'
-export { tidyScratch } from './scratch.ts'
-export { whileReading } from './whileReading.ts'
+export { getFreeDiskBytes } from './roomOn.ts'
+export { cleanUpScratch } from './scratch.ts'
+export { withTransferProgress } from './whileReading.ts'
 
 /** The only destination of the demo: a temporary folder. */
 export const DEMO_DESTINATION = 'Demo disk'
 
 /** The demo has its own catalog in memory. It cannot use the user's destinations, and other clusters never see its backups. */
-export function createBackupsFeature(core: Core, parts: BackupsFeatureDeps) {
+export function createBackupsFeature(core: Core, featureDeps: BackupsFeatureDeps) {
   const { deps, store, clusters } = core
   // Without background work, as in tests, the demo is treated as an ordinary cluster.
   const isSeparate = ({ demo }: { readonly demo: boolean }): boolean =>
     demo && deps.worksInBackground === true
   const isDemo = (connectionId: string | undefined): boolean =>
     connectionId !== undefined && isSeparate(clusters.connection(connectionId))
-  const real = openCatalog(core, parts, store.database, (connection) => !isSeparate(connection))
+  const real = openCatalog(core, featureDeps, store.database, (connection) => !isSeparate(connection))
   const openDemo = () => {
-    const database = passingDatabase()
-    const catalog = openCatalog(core, parts, database, isSeparate)
+    const database = openMemoryDatabase()
+    const catalog = openCatalog(core, featureDeps, database, isSeparate)
     const path = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
     // Synchronous, because the action that needs the destination may already be running.
-    writeFileSync(join(path, marker), '')
+    writeFileSync(join(path, MARKER_FILE), '')
     const place = { kind: 'folder', path } as const
     catalog.book.save({ name: DEMO_DESTINATION, place, encrypted: false, seenAt: null, problem: null })
     const close = (): Promise<void> => {

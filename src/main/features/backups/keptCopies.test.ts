@@ -22,17 +22,17 @@ import { pack } from 'tar-stream'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { passingDatabase } from '../../core/store/database.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
 import { Secrets } from '../../core/store/secrets.ts'
-import type { BackupStore, Copies, KeptCopy, NewCopy } from './copies.ts'
-import { destinationBook } from './destinationBook.ts'
+import type { BackupStore, ScopedBackups, StoredBackup, NewBackup } from './copies.ts'
+import { createDestinationStore } from './destinationBook.ts'
 import { visibleDestination } from './destinationPrivacy.ts'
 import { Destinations } from './destinations.ts'
-import { keptCopies } from './keptCopies.ts'
-import { swarmCopies } from './swarmCopies.ts'
+import { createBackupStore } from './keptCopies.ts'
+import { createScopedBackups } from './swarmCopies.ts'
 
 const { signal } = new AbortController()
-const volume: NewCopy = {
+const volume: NewBackup = {
   kind: 'volume',
   cluster: 'prod/eu',
   name: 'shop_uploads',
@@ -50,32 +50,32 @@ let folder: string
 let now: Date
 let store: BackupStore
 let openStore: () => BackupStore
-let copies: Copies
+let backups: ScopedBackups
 let destinations: Destinations
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'copies-'))
   now = new Date('2026-12-23T03:00:00.000Z')
-  const database = passingDatabase()
-  const book = destinationBook(database)
+  const database = openMemoryDatabase()
+  const destinationStore = createDestinationStore(database)
   const safe = { persistent: false, reason: null, seal: unexpected, open: unexpected }
   const secrets = new Secrets(database, safe, () => {})
-  destinations = new Destinations({ book, secrets, openHost: unexpected, homeDir: folder, fetch: unexpected })
-  openStore = () => keptCopies({ book, destinations, log: () => {}, now: () => now })
+  destinations = new Destinations({ destinationStore, secrets, openHost: unexpected, homeDir: folder, fetch: unexpected })
+  openStore = () => createBackupStore({ destinationStore, destinations, log: () => {}, now: () => now })
   store = openStore()
-  copies = copiesFor('swarm1')
+  backups = backupsFor('swarm1')
   await destinations.save({ name: 'nas', place: { kind: 'folder', path: folder } }, true, signal)
 })
 afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-const copiesFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume.cluster): Copies =>
-  swarmCopies(
+const backupsFor = (swarmId: string, caller: Partial<Caller> = {}, name = volume.cluster): ScopedBackups =>
+  createScopedBackups(
     { store, swarm: () => ({ swarmId, name }), log: () => {}, now: () => now },
     { via: 'rest', user: 'test', ...caller },
   )
-const dataFile = ({ path, file }: KeptCopy): string => join(folder, path, '..', file)
+const dataFile = ({ path, file }: StoredBackup): string => join(folder, path, '..', file)
 
-async function* pieces(...parts: readonly (Uint8Array | string)[]): AsyncIterable<Uint8Array> {
-  for (const part of parts) yield Buffer.from(part)
+async function* toStream(...chunks: readonly (Uint8Array | string)[]): AsyncIterable<Uint8Array> {
+  for (const part of chunks) yield Buffer.from(part)
 }
 const files = (): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -89,40 +89,40 @@ const nextDay = (): void => {
 
 test('stores a backup as zstd and reads it back unchanged', async () => {
   const data = randomBytes(5_000_000)
-  const copy = await copies.add('nas', volume, pieces(data.subarray(0, 10), data.subarray(10)), signal)
+  const backup = await backups.add('nas', volume, toStream(data.subarray(0, 10), data.subarray(10)), signal)
 
-  expect(copy.path).toMatch(/^prod_eu\/shop_uploads\/2026-12-23T030000Z-\w+\.json$/)
-  const file = join(folder, 'prod_eu/shop_uploads', copy.file)
+  expect(backup.path).toMatch(/^prod_eu\/shop_uploads\/2026-12-23T030000Z-\w+\.json$/)
+  const file = join(folder, 'prod_eu/shop_uploads', backup.file)
   expect(zstdDecompressSync(readFileSync(file)).equals(data)).toBe(true)
-  expect((await buffer(copies.read(copy, signal))).equals(data)).toBe(true)
-  expect(await copies.list('nas', signal)).toEqual([copy])
+  expect((await buffer(backups.read(backup, signal))).equals(data)).toBe(true)
+  expect(await backups.list('nas', signal)).toEqual([backup])
   const tested = { at: now.toISOString(), passed: true, detail: '3 files' }
-  await copies.recordLoad(copy, { holds: '3 files' })
-  expect(await copies.find(copy, signal)).toEqual({ ...copy, tested })
-  expect(await copies.list('nas', signal)).toEqual([{ ...copy, tested }])
+  await backups.recordLoad(backup, { holds: '3 files' })
+  expect(await backups.find(backup, signal)).toEqual({ ...backup, tested })
+  expect(await backups.list('nas', signal)).toEqual([{ ...backup, tested }])
 })
 
 test('encrypts if the destination has a passphrase, and decrypts only with that passphrase', async () => {
   const place = { kind: 'folder', path: folder } as const
   await destinations.save({ name: 'safe', place, passphrase: 'correct horse' }, true, signal)
   await destinations.save({ name: 'other', place, passphrase: 'wrong horse' }, true, signal)
-  const copy = await copies.add('safe', volume, pieces('secret data'), signal)
-  expect(copy.file).toMatch(/^2026-12-23T030000Z-\w+\.tar\.zst\.age$/)
-  const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', copy.file))
+  const backup = await backups.add('safe', volume, toStream('secret data'), signal)
+  expect(backup.file).toMatch(/^2026-12-23T030000Z-\w+\.tar\.zst\.age$/)
+  const stored = readFileSync(join(folder, 'prod_eu/shop_uploads', backup.file))
   expect(stored.toString('latin1')).toMatch(/^age-encryption\.org\/v1\n-> scrypt /)
-  expect((await buffer(copies.read(copy, signal))).toString()).toBe('secret data')
+  expect((await buffer(backups.read(backup, signal))).toString()).toBe('secret data')
 
   // The file's header sets the cost of scrypt, so the remaining attempts use a cheap one.
   const cheap = new Encrypter()
   cheap.setScryptWorkFactor(1)
   cheap.setPassphrase('correct horse')
-  writeFileSync(dataFile(copy), await cheap.encrypt('secret data'))
-  const error: unknown = await buffer(copies.read({ ...copy, destination: 'other' }, signal)).catch(
+  writeFileSync(dataFile(backup), await cheap.encrypt('secret data'))
+  const error: unknown = await buffer(backups.read({ ...backup, destination: 'other' }, signal)).catch(
     (thrown: unknown) => thrown,
   )
   expect(error).toMatchObject({ code: 'backup.destinationRefused' })
-  await copies.recordLoad(copy, { error })
-  expect((await copies.find(copy, signal)).tested).toBeUndefined()
+  await backups.recordLoad(backup, { error })
+  expect((await backups.find(backup, signal)).tested).toBeUndefined()
 
   await expect(
     destinations.save({ name: 'again', place, passphrase: 'wrong horse' }, true, signal),
@@ -138,7 +138,7 @@ test('leaves no files if the source fails, the backup is canceled or the folder 
     yield randomBytes(1_000_000)
     throw new Error('the link broke')
   }
-  await expect(copies.add('nas', volume, broken(), signal)).rejects.toThrow('the link broke')
+  await expect(backups.add('nas', volume, broken(), signal)).rejects.toThrow('the link broke')
 
   const stopping = new AbortController()
   async function* endless(): AsyncIterable<Uint8Array> {
@@ -147,46 +147,46 @@ test('leaves no files if the source fails, the backup is canceled or the folder 
       yield randomBytes(1_000_000)
     }
   }
-  await expect(copies.add('nas', volume, endless(), stopping.signal)).rejects.toThrow('stopped by the user')
+  await expect(backups.add('nas', volume, endless(), stopping.signal)).rejects.toThrow('stopped by the user')
   expect(files()).toEqual([])
 
   rmSync(folder, { recursive: true })
-  await expect(copies.add('nas', volume, pieces('a'), signal)).rejects.toMatchObject({
+  await expect(backups.add('nas', volume, toStream('a'), signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
   })
 })
 
 test('reports a damaged backup', async () => {
-  const copy = await copies.add('nas', volume, pieces(randomBytes(500_000)), signal)
-  const file = join(folder, 'prod_eu/shop_uploads', copy.file)
-  const whole = readFileSync(file)
+  const backup = await backups.add('nas', volume, toStream(randomBytes(500_000)), signal)
+  const file = join(folder, 'prod_eu/shop_uploads', backup.file)
+  const intact = readFileSync(file)
   truncateSync(file, 300_000)
-  await expect(buffer(copies.read(copy, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
-  whole[250_000] = (whole[250_000] ?? 0) ^ 1
-  writeFileSync(file, whole)
-  await expect(buffer(copies.read(copy, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
+  await expect(buffer(backups.read(backup, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
+  intact[250_000] = (intact[250_000] ?? 0) ^ 1
+  writeFileSync(file, intact)
+  await expect(buffer(backups.read(backup, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
   await expect(
-    buffer(copies.read({ ...copy, path: '../x/2026-12-23T030000Z.json' }, signal)),
+    buffer(backups.read({ ...backup, path: '../x/2026-12-23T030000Z.json' }, signal)),
   ).rejects.toMatchObject({ code: 'backup.notFound' })
 })
 
 test('stores a stream that is already compressed as it is', async () => {
   const zstd = zstdCompressSync('from the node')
-  const copy = await copies.add('nas', volume, { zstd: pieces(zstd), bytes: () => 13 }, signal)
-  expect(readFileSync(dataFile(copy))).toEqual(zstd)
-  expect((await buffer(copies.read(copy, signal))).toString()).toBe('from the node')
+  const backup = await backups.add('nas', volume, { zstd: toStream(zstd), bytes: () => 13 }, signal)
+  expect(readFileSync(dataFile(backup))).toEqual(zstd)
+  expect((await buffer(backups.read(backup, signal))).toString()).toBe('from the node')
 })
 
 test('flags a missing or truncated file until it is repaired', async () => {
-  const copy = await copies.add('nas', volume, pieces(randomBytes(5000)), signal)
-  const whole = readFileSync(dataFile(copy))
+  const backup = await backups.add('nas', volume, toStream(randomBytes(5000)), signal)
+  const intact = readFileSync(dataFile(backup))
   const problems = async () =>
-    [...(await copies.list('nas', signal)), ...store.known()].map(({ fileProblem }) => fileProblem)
-  truncateSync(dataFile(copy), 2500)
+    [...(await backups.list('nas', signal)), ...store.listCached()].map(({ fileProblem }) => fileProblem)
+  truncateSync(dataFile(backup), 2500)
   expect(await problems()).toEqual(['wrongSize', 'wrongSize'])
-  rmSync(dataFile(copy))
+  rmSync(dataFile(backup))
   expect(await problems()).toEqual(['missing', 'missing'])
-  writeFileSync(dataFile(copy), whole)
+  writeFileSync(dataFile(backup), intact)
   expect(await problems()).toEqual([undefined, undefined])
 })
 
@@ -202,27 +202,27 @@ test('fails if the destination stores less than it accepted', async () => {
       },
     }
   }
-  await expect(copies.add('nas', volume, pieces('data'), signal)).rejects.toMatchObject({
+  await expect(backups.add('nas', volume, toStream('data'), signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
   })
-  expect([files(), store.known()]).toEqual([[], []])
+  expect([files(), store.listCached()]).toEqual([[], []])
 })
 
 test('records a failed restore without its message, and redacts what earlier versions recorded', async () => {
-  const copy = await copies.add('nas', volume, pieces('data'), signal)
-  const manifest = join(folder, copy.path)
-  await copies.recordLoad(copy, { error: new AppError('link.lost', 'The link broke.') })
-  expect(store.known()[0]?.tested).toBeUndefined()
-  await copies.recordLoad(copy, { error: new AppError('host.commandFailed', 'INSERT Jane Doe') })
-  expect(store.known()[0]?.tested?.passed).toBe(false)
+  const backup = await backups.add('nas', volume, toStream('data'), signal)
+  const manifest = join(folder, backup.path)
+  await backups.recordLoad(backup, { error: new AppError('link.lost', 'The link broke.') })
+  expect(store.listCached()[0]?.tested).toBeUndefined()
+  await backups.recordLoad(backup, { error: new AppError('host.commandFailed', 'INSERT Jane Doe') })
+  expect(store.listCached()[0]?.tested?.passed).toBe(false)
   expect(readFileSync(manifest, 'utf8')).not.toContain('Jane')
 
   const listWith = async (detail: string) => {
     writeFileSync(
       manifest,
-      JSON.stringify({ ...copy, tested: { at: copy.createdAt, passed: false, detail } }),
+      JSON.stringify({ ...backup, tested: { at: backup.createdAt, passed: false, detail } }),
     )
-    return (await copies.list('nas', signal))[0]?.tested
+    return (await backups.list('nas', signal))[0]?.tested
   }
   expect(await listWith('INSERT Jane Doe')).toMatchObject({
     passed: false,
@@ -250,17 +250,17 @@ test('recognizes a backup without files, tables or keys', async () => {
   for (const [kind, ...contents] of samples) {
     const found = []
     for (const content of contents)
-      found.push((await copies.add('nas', { ...volume, kind }, pieces(content), signal)).empty)
+      found.push((await backups.add('nas', { ...volume, kind }, toStream(content), signal)).empty)
     expect([kind, ...found]).toEqual([kind, true, undefined])
   }
 })
 
 test('a test that finds nothing marks the backup as empty', async () => {
-  const copy = await copies.add('nas', { ...volume, kind: 'mysql' }, pieces('system tables'), signal)
-  await copies.recordLoad(copy, { holds: '1 database, 10 tables' })
-  expect(store.known()[0]?.empty).toBeUndefined()
-  await copies.recordLoad(copy, { holds: '0 databases, 0 tables' })
-  expect(store.known()[0]?.empty).toBe(true)
+  const backup = await backups.add('nas', { ...volume, kind: 'mysql' }, toStream('system tables'), signal)
+  await backups.recordLoad(backup, { holds: '1 database, 10 tables' })
+  expect(store.listCached()[0]?.empty).toBeUndefined()
+  await backups.recordLoad(backup, { holds: '0 databases, 0 tables' })
+  expect(store.listCached()[0]?.empty).toBe(true)
 })
 
 test('two swarms with the same name write concurrently and cannot prune or access the backups of the other', async () => {
@@ -271,14 +271,14 @@ test('two swarms with the same name write concurrently and cannot prune or acces
     stacks: null,
     find: () => ({}),
   } as const
-  const second = copiesFor('swarm2', { access })
+  const second = backupsFor('swarm2', { access })
   const [first] = await Promise.all(
-    [copies, second].map((each) => each.add('nas', volume, pieces('a'), signal)),
+    [backups, second].map((each) => each.add('nas', volume, toStream('a'), signal)),
   )
   nextDay()
-  const added = await second.add('nas', volume, pieces('b'), signal)
+  const added = await second.add('nas', volume, toStream('b'), signal)
   expect(await second.prune(added, { copies: 1, days: 0 }, signal)).toMatchObject([{ swarmId: 'swarm2' }])
-  expect(await copies.list('nas', signal)).toEqual([added, first])
+  expect(await backups.list('nas', signal)).toEqual([added, first])
   expect(await second.list('nas', signal)).toEqual([added])
   const foreign = { destination: 'nas', path: first?.path ?? '' }
   for (const attempt of [() => buffer(second.read(foreign, signal)), () => second.remove([foreign], signal)])
@@ -286,94 +286,94 @@ test('two swarms with the same name write concurrently and cannot prune or acces
 })
 
 test('prunes the previewed backups, including those from before a rename, and manual backups only on request', async () => {
-  const rule = copiesFor('swarm1', { ruleId: 'nightly' })
-  const ofRule = await rule.add('nas', volume, pieces('rule'), signal)
-  const otherNode = await copies.add('nas', { ...volume, node: 'node5' }, pieces('other'), signal)
+  const rule = backupsFor('swarm1', { ruleId: 'nightly' })
+  const ruleBackup = await rule.add('nas', volume, toStream('rule'), signal)
+  const otherNode = await backups.add('nas', { ...volume, node: 'node5' }, toStream('other'), signal)
   nextDay()
-  const manual = await copies.add('nas', volume, pieces('manual'), signal)
+  const manual = await backups.add('nas', volume, toStream('manual'), signal)
   nextDay()
-  const renamed = copiesFor('swarm1', {}, 'production')
+  const renamed = backupsFor('swarm1', {}, 'production')
   const keep = { copies: 1, days: 0 }
-  const preview = (asked?: typeof keep) => renamed.wouldDelete('nas', [manual.dataId ?? ''], asked, signal)
+  const preview = (retention?: typeof keep) => renamed.wouldDelete('nas', [manual.dataId ?? ''], retention, signal)
   expect([await preview(), await preview(keep)]).toEqual([[], [manual]])
-  const added = await renamed.add('nas', { ...volume, cluster: 'production' }, pieces('new'), signal)
+  const added = await renamed.add('nas', { ...volume, cluster: 'production' }, toStream('new'), signal)
   expect(await renamed.prune(added, undefined, signal)).toEqual([])
   expect(await renamed.prune(added, keep, signal)).toEqual([manual])
-  expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ofRule, otherNode]))
+  expect(new Set(await renamed.listOwn('nas', signal))).toEqual(new Set([added, ruleBackup, otherNode]))
 })
 
 test('removes the leftovers of an interrupted backup, and no other file', async () => {
-  await copies.add('nas', volume, pieces('1'), signal)
-  const left = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
-  writeFileSync(left, 'half')
+  await backups.add('nas', volume, toStream('1'), signal)
+  const leftover = join(folder, 'prod_eu/shop_uploads/2026-12-20T030000Z.tar.zst.part')
+  writeFileSync(leftover, 'half')
   writeFileSync(join(folder, 'prod_eu/shop_uploads/notes.txt'), 'mine')
   for (const name of files()) makeOld(join(folder, 'prod_eu/shop_uploads', name))
-  await copies.add('nas', volume, pieces('2'), signal)
+  await backups.add('nas', volume, toStream('2'), signal)
   expect(files()).toHaveLength(5)
 
-  await copies.remove(await copies.list('nas', signal), signal)
+  await backups.remove(await backups.list('nas', signal), signal)
   expect(files()).toEqual(['notes.txt'])
-  expect(await copies.list('nas', signal)).toEqual([])
+  expect(await backups.list('nas', signal)).toEqual([])
 })
 
 test('does not mistake backups for leftovers if the name of their folder contains .part', async () => {
   const partners = { ...volume, name: 'shop.partners' }
-  const first = await copies.add('nas', partners, pieces('1'), signal)
+  const first = await backups.add('nas', partners, toStream('1'), signal)
   makeOld(dataFile(first))
-  await copies.add('nas', partners, pieces('2'), signal)
+  await backups.add('nas', partners, toStream('2'), signal)
   nextDay()
-  await copies.add('nas', partners, pieces('3'), signal)
-  expect((await buffer(copies.read(first, signal))).toString()).toBe('1')
+  await backups.add('nas', partners, toStream('3'), signal)
+  expect((await buffer(backups.read(first, signal))).toString()).toBe('1')
   expect(files()).toHaveLength(6)
 })
 
 test('counts each backup once if a rename changed only the case and the file system ignores case', async () => {
-  const before = await copies.add('nas', { ...volume, cluster: 'prod' }, pieces('1'), signal)
+  const before = await backups.add('nas', { ...volume, cluster: 'prod' }, toStream('1'), signal)
   // On a case-sensitive file system, a link has the same effect.
   if (!existsSync(join(folder, 'Prod'))) symlinkSync('prod', join(folder, 'Prod'))
   nextDay()
-  const added = await copies.add('nas', { ...volume, cluster: 'Prod' }, pieces('2'), signal)
-  await copies.prune(added, { copies: 2, days: 0 }, signal)
-  expect([before, added].map((copy) => existsSync(dataFile(copy)))).toEqual([true, true])
-  await copies.prune(added, { copies: 1, days: 0 }, signal)
-  expect([before, added].map((copy) => existsSync(dataFile(copy)))).toEqual([false, true])
+  const added = await backups.add('nas', { ...volume, cluster: 'Prod' }, toStream('2'), signal)
+  await backups.prune(added, { copies: 2, days: 0 }, signal)
+  expect([before, added].map((backup) => existsSync(dataFile(backup)))).toEqual([true, true])
+  await backups.prune(added, { copies: 1, days: 0 }, signal)
+  expect([before, added].map((backup) => existsSync(dataFile(backup)))).toEqual([false, true])
 })
 
 test('lists a manifest that an editor saved with a byte order mark', async () => {
-  const copy = await copies.add('nas', volume, pieces('data'), signal)
-  const manifest = join(folder, copy.path)
+  const backup = await backups.add('nas', volume, toStream('data'), signal)
+  const manifest = join(folder, backup.path)
   writeFileSync(manifest, `\uFEFF${readFileSync(manifest, 'utf8')}`)
-  expect(await copies.list('nas', signal)).toEqual([copy])
+  expect(await backups.list('nas', signal)).toEqual([backup])
 })
 
 test('reports an unreadable manifest until it is repaired, keeps its data, and continues to back up', async () => {
-  const copy = await copies.add('nas', volume, pieces('1'), signal)
-  const manifest = join(folder, copy.path)
+  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const manifest = join(folder, backup.path)
   const intact = readFileSync(manifest)
   truncateSync(manifest, 20)
-  makeOld(dataFile(copy))
-  await copies.list('nas', signal)
-  await copies.add('nas', volume, pieces('2'), signal)
+  makeOld(dataFile(backup))
+  await backups.list('nas', signal)
+  await backups.add('nas', volume, toStream('2'), signal)
   const saved = destinations.find('nas')
-  expect(saved.problem).toMatchObject({ code: 'backup.damaged', hint: expect.stringContaining(copy.path) })
+  expect(saved.problem).toMatchObject({ code: 'backup.damaged', hint: expect.stringContaining(backup.path) })
   const access = { id: 't', role: 'admin', clusters: new Set(['c']), stacks: null, find: () => ({}) } as const
   const visible = visibleDestination(
     { ...saved, copies: 1, storedBytes: 1 },
     { via: 'rest', user: 't', access },
   )
-  expect(JSON.stringify(visible)).not.toContain(copy.name)
+  expect(JSON.stringify(visible)).not.toContain(backup.name)
 
   writeFileSync(manifest, intact)
-  await copies.list('nas', signal)
+  await backups.list('nas', signal)
   expect(destinations.find('nas').problem).toBeNull()
-  expect((await buffer(copies.read(copy, signal))).toString()).toBe('1')
+  expect((await buffer(backups.read(backup, signal))).toString()).toBe('1')
 })
 
 test('does not report a JSON file that has no matching data file', async () => {
-  await copies.add('nas', volume, pieces('1'), signal)
+  await backups.add('nas', volume, toStream('1'), signal)
   for (const name of ['notes.json', '2026-01-01T030000Z.json'])
     writeFileSync(join(folder, 'prod_eu/shop_uploads', name), '{}')
-  expect(await copies.list('nas', signal)).toHaveLength(1)
+  expect(await backups.list('nas', signal)).toHaveLength(1)
   expect(destinations.find('nas').problem).toBeNull()
 })
 
@@ -381,10 +381,10 @@ test.each([
   ['a volume and a database with the same name', () => store, 'postgres'],
   ['two processes', () => openStore(), 'volume'],
 ] as const)('keeps both backups that %s start in the same second', async (_, otherStore, kind) => {
-  const copy = { ...volume, swarmId: 'swarm1', dataId: 'first' }
+  const backup = { ...volume, swarmId: 'swarm1', dataId: 'first' }
   await Promise.all([
-    store.add('nas', copy, pieces('first'), signal),
-    otherStore().add('nas', { ...copy, kind, dataId: 'second' }, pieces('second'), signal),
+    store.add('nas', backup, toStream('first'), signal),
+    otherStore().add('nas', { ...backup, kind, dataId: 'second' }, toStream('second'), signal),
   ])
   const stored = await store.list('nas', signal)
   const contents = await Promise.all(
@@ -394,7 +394,7 @@ test.each([
 })
 
 test('does not mistake a backup for a leftover if its manifest arrives during another backup', async () => {
-  const other = await copies.add('nas', volume, pieces('1'), signal)
+  const other = await backups.add('nas', volume, toStream('1'), signal)
   makeOld(dataFile(other))
   const manifest = join(folder, other.path)
   renameSync(manifest, `${manifest}.part`)
@@ -403,37 +403,37 @@ test('does not mistake a backup for a leftover if its manifest arrives during an
     yield Buffer.from('2')
   }
   nextDay()
-  await copies.add('nas', volume, slow(), signal)
+  await backups.add('nas', volume, slow(), signal)
   expect(existsSync(dataFile(other))).toBe(true)
 })
 
 test('keeps the upload of another process if the clock is ahead of the destination', async () => {
-  const copy = await copies.add('nas', volume, pieces('1'), signal)
-  const upload = join(folder, copy.path, '../2026-12-23T040000Z-other.tar.zst.part')
+  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const upload = join(folder, backup.path, '../2026-12-23T040000Z-other.tar.zst.part')
   writeFileSync(upload, 'half')
   now = new Date('2099-01-01')
-  await copies.add('nas', volume, pieces('2'), signal)
+  await backups.add('nas', volume, toStream('2'), signal)
   expect(existsSync(upload)).toBe(true)
 })
 
 test('keeps data that was moved to a subfolder, or whose manifest was renamed', async () => {
-  const copy = await copies.add('nas', volume, pieces('1'), signal)
-  const own = join(folder, copy.path, '..')
-  renameSync(join(folder, copy.path), join(own, '2026-12-23T030000Z-good.json'))
+  const backup = await backups.add('nas', volume, toStream('1'), signal)
+  const own = join(folder, backup.path, '..')
+  renameSync(join(folder, backup.path), join(own, '2026-12-23T030000Z-good.json'))
   mkdirSync(join(own, 'keep'))
   const moved = join(own, 'keep/2020-01-01T030000Z.tar.zst')
   writeFileSync(moved, 'data')
-  for (const file of [moved, dataFile(copy)]) makeOld(file)
-  await copies.add('nas', volume, pieces('2'), signal)
-  expect([moved, dataFile(copy)].map((file) => existsSync(file))).toEqual([true, true])
+  for (const file of [moved, dataFile(backup)]) makeOld(file)
+  await backups.add('nas', volume, toStream('2'), signal)
+  expect([moved, dataFile(backup)].map((file) => existsSync(file))).toEqual([true, true])
 })
 
 test('keeps the history after a clock that was ahead is corrected', async () => {
   const keep = { copies: 2, days: 0 }
-  const deleted: KeptCopy[] = []
+  const deleted: StoredBackup[] = []
   for (const day of ['2099-01-01', '2099-01-02', '2026-12-23', '2026-12-24', '2026-12-25']) {
     now = new Date(day)
-    deleted.push(...(await copies.prune(await copies.add('nas', volume, pieces(day), signal), keep, signal)))
+    deleted.push(...(await backups.prune(await backups.add('nas', volume, toStream(day), signal), keep, signal)))
     if (day === '2026-12-24') expect(deleted).toEqual([])
   }
   expect(deleted).toMatchObject([{ createdAt: '2026-12-23T00:00:00.000Z' }])

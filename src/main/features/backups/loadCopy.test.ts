@@ -15,8 +15,8 @@ it('counts every file of an archive that arrives in one chunk, and picks files t
   tar.finalize()
   const archive = await buffer(tar)
   const summary: ArchiveSummary = { count: 0, samples: new Map() }
-  const passedOn = await buffer(summarizeArchive(Readable.from([archive]), summary))
-  expect(passedOn.equals(archive)).toBe(true)
+  const output = await buffer(summarizeArchive(Readable.from([archive]), summary))
+  expect(output.equals(archive)).toBe(true)
   expect(summary.count).toBe(202)
   expect([...summary.samples.values()]).toEqual([
     { path: '0', bytes: 10 },
@@ -26,9 +26,9 @@ it('counts every file of an archive that arrives in one chunk, and picks files t
 })
 
 it('passes an invalid archive through, so that Docker reports it', async () => {
-  const pieces = [Buffer.alloc(100_000, 'x'), Buffer.alloc(100_000, 'y')]
-  const passedOn = await buffer(summarizeArchive(Readable.from(pieces), { count: 0, samples: new Map() }))
-  expect(passedOn).toHaveLength(200_000)
+  const chunks = [Buffer.alloc(100_000, 'x'), Buffer.alloc(100_000, 'y')]
+  const output = await buffer(summarizeArchive(Readable.from(chunks), { count: 0, samples: new Map() }))
+  expect(output).toHaveLength(200_000)
 })
 
 it('reports a full disk without quoting Docker or blaming the backup', () => {

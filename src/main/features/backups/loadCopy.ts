@@ -4,25 +4,25 @@ import { z } from 'zod'
 import { backupLabel, databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { counted } from '../../core/actions/consequence.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { dropContainer } from '../../core/containers/makeContainer.ts'
+import { removeContainer } from '../../core/containers/makeContainer.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
-import type { KeptCopy } from './copies.ts'
+import type { StoredBackup } from './copies.ts'
 import { loadDatabase, type NewServer } from './loadDatabase.ts'
-import { tidyScratch } from './scratch.ts'
+import { cleanUpScratch } from './scratch.ts'
 import { isReservedName } from './swapShare.ts'
-import { makeHolder, putFiles, writeFiles } from './volumeFiles.ts'
-import { whileReading } from './whileReading.ts'
+import { createHelperContainer, putFiles, writeFiles } from './volumeFiles.ts'
+import { withTransferProgress } from './whileReading.ts'
 import type { BackupTools } from './tools.ts'
 
-export interface Loading {
-  readonly copy: KeptCopy
+export interface LoadSource {
+  readonly backup: StoredBackup
   /** Null for a backup of files. */
   readonly server: Omit<NewServer, 'volume'> | null
 }
@@ -42,9 +42,9 @@ export interface LoadTarget {
   readonly database: DatabaseStorage | null
 }
 
-export interface Loaded {
+export interface LoadResult {
   /** For example, `3 databases, 42 tables`. */
-  readonly holds: string
+  readonly summary: string
   readonly expected: readonly ExpectedFile[]
 }
 
@@ -53,51 +53,51 @@ type LoadTools = Pick<BackupTools, 'copies' | 'logins'>
 const REMOVE_TIMEOUT_MS = 20_000
 
 /** Rethrows errors from the backup, the database server and Docker. @param target null for a test */
-export async function* loadCopy(
+export async function* loadBackup(
   host: Host,
-  { copy, server }: Loading,
+  { backup, server }: LoadSource,
   target: LoadTarget | null,
   { copies, logins }: LoadTools,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Loaded> {
+): AsyncGenerator<StepProgress, LoadResult> {
   try {
-    return yield* whileReading(`Loading ${copy.name}`, copy.bytes, async (reading): Promise<Loaded> => {
+    return yield* withTransferProgress(`Loading ${backup.name}`, backup.bytes, async (progress): Promise<LoadResult> => {
       const engine = await host.engine(signal)
-      await tidyScratch(engine, signal)
-      const data = reading.count(copies.read(copy, signal))
+      await cleanUpScratch(engine, signal)
+      const data = progress.count(copies.read(backup, signal))
       if (server === null) {
         const files: ArchiveSummary = { count: 0, samples: new Map() }
         await unpack(engine, target, { data: summarizeArchive(data, files), logins }, signal)
-        const holds = `${counted(files.count, 'file')}, ${preciseBytes(copy.bytes)}`
-        return { holds, expected: [...new Set(files.samples.values())] }
+        const holds = `${pluralize(files.count, 'file')}, ${formatPreciseBytes(backup.bytes)}`
+        return { summary: holds, expected: [...new Set(files.samples.values())] }
       }
-      const dump = { data, bytes: copy.bytes }
+      const dump = { data, bytes: backup.bytes }
       if (target === null)
         return {
-          holds: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
+          summary: await loadDatabase(engine, { ...server, volume: null }, dump, logins, signal),
           expected: [],
         }
       const { mountAt, marker } = target.database ?? (await readImageLayout(engine, server, logins, signal))
       const volume = { name: target.volume, folder: mountAt }
       const holds = await loadDatabase(engine, { ...server, volume }, dump, logins, signal)
-      return { holds, expected: [{ path: marker, bytes: null }] }
+      return { summary: holds, expected: [{ path: marker, bytes: null }] }
     })
   } catch (error) {
-    throw explainLoadError(error, copy, (target?.folder ?? null) !== null)
+    throw explainLoadError(error, backup, (target?.folder ?? null) !== null)
   }
 }
 
 /** The target causes these failures, so their code must not mark the backup as damaged. */
 export function explainLoadError(
   error: unknown,
-  { bytes }: Pick<KeptCopy, 'bytes'>,
+  { bytes }: Pick<StoredBackup, 'bytes'>,
   isShare: boolean,
 ): unknown {
   if (!(error instanceof AppError) || error.code.startsWith('backup.')) return error
   if (/no space left on device|dis[ck] quota exceeded/i.test(error.message))
     return new AppError(
       'operation.failed',
-      `${isShare ? 'The share' : 'The node’s disk'} is full. The backup needs at least ${preciseBytes(bytes)}.`,
+      `${isShare ? 'The share' : 'The node’s disk'} is full. The backup needs at least ${formatPreciseBytes(bytes)}.`,
       { hint: isShare ? 'Free space on the share.' : 'Free space there, or restore on another node.' },
     )
   if (isShare && /operation not permitted|permission denied|read-only file system/i.test(error.message))
@@ -116,11 +116,11 @@ async function unpack(
   if (target === null || target.folder === null)
     return writeFiles(engine, target?.volume ?? null, { data, logins }, signal)
   const holder = { volume: target.volume, readOnly: false, paused: [], logins }
-  const container = await makeHolder(engine, holder, signal)
+  const container = await createHelperContainer(engine, holder, signal)
   try {
     await putFiles(engine, { container, path: `/volume/${target.folder}`, data }, signal)
   } finally {
-    await dropContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, container, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
       // The next backup or restore removes it.
     })
   }
@@ -140,10 +140,10 @@ export async function* summarizeArchive(
   const tar = extract()
   tar.on('entry', ({ type, name, size }, entry, next) => {
     if (type === 'file' || type === 'link') summary.count += 1
-    const [, ...parts] = name.split('/')
+    const [, ...segments] = name.split('/')
     // A name that is not valid UTF-8 cannot be looked up through the API.
-    if (type === 'file' && !isReservedName(parts[0] ?? '') && !name.includes('\uFFFD')) {
-      const file = { path: parts.join('/'), bytes: size }
+    if (type === 'file' && !isReservedName(segments[0] ?? '') && !name.includes('\uFFFD')) {
+      const file = { path: segments.join('/'), bytes: size }
       if (!samples.has('first')) samples.set('first', file)
       if (size > (samples.get('largest')?.bytes ?? 0)) samples.set('largest', file)
       samples.set('last', file)
@@ -159,9 +159,9 @@ export async function* summarizeArchive(
   tar.on('close', () => wake())
   const closed = new Promise<void>((resolve) => tar.once('close', () => resolve()))
   try {
-    for await (const piece of archive) {
-      if (!tar.destroyed && !tar.write(piece)) await nextEvent()
-      yield piece
+    for await (const chunk of archive) {
+      if (!tar.destroyed && !tar.write(chunk)) await nextEvent()
+      yield chunk
     }
     if (!tar.destroyed) tar.end(undefined)
     await closed
@@ -170,7 +170,7 @@ export async function* summarizeArchive(
   }
 }
 
-const inspected = z.object({
+const imageRecord = z.object({
   Config: z
     .object({ Env: z.array(z.string()).nullish(), Volumes: z.record(z.string(), z.unknown()).nullish() })
     .nullish(),
@@ -184,7 +184,7 @@ async function readImageLayout(
   signal: AbortSignal,
 ): Promise<DatabaseStorage> {
   const request = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
-  const inspect = async () => inspected.parse(await engineRequest(engine, request, signal)).Config
+  const inspect = async () => imageRecord.parse(await engineRequest(engine, request, signal)).Config
   const config = await inspect().catch(async (error: unknown) => {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
     await pullImage(engine, image, logins, signal)

@@ -10,14 +10,14 @@ import {
 } from '../../../shared/databases/databaseCommand.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { execIn } from '../../core/docker/execIn.ts'
-import { parseRecord, text, whole } from '../../core/docker/fields.ts'
-import { dropContainer, makeContainer } from '../../core/containers/makeContainer.ts'
-import { tarOf } from '../../core/docker/tar.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import { execInContainer } from '../../core/docker/execIn.ts'
+import { parseRecord, text, numberOrZero } from '../../core/docker/fields.ts'
+import { removeContainer, createContainer } from '../../core/containers/makeContainer.ts'
+import { createTarStream } from '../../core/docker/tar.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { checkDataFiles, inspectServer } from './databaseContainer.ts'
 import { COPY_FILES_HINT, databaseError, loadError, type ToolFailure } from './databaseErrors.ts'
 import type { DatabaseKind } from './databaseImages.ts'
@@ -42,11 +42,11 @@ interface Dump {
   readonly bytes: number
 }
 
-const startingMs = 5 * 60_000
-const everyMs = 500
+const START_TIMEOUT_MS = 5 * 60_000
+const POLL_INTERVAL_MS = 500
 /** A large database can take a long time to flush its data on shutdown. */
-const stopping = 300
-const removingMs = 60_000
+const STOP_TIMEOUT_SECONDS = 300
+const REMOVE_TIMEOUT_MS = 60_000
 /** Parallel index builds need more than Docker's 64 MiB. */
 const SHARED_MEMORY_BYTES = 256 * 2 ** 20
 
@@ -63,14 +63,14 @@ export async function loadDatabase(
   engine: Engine,
   server: NewServer,
   dump: Dump,
-  logins: RegistryLogins,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<string> {
   const { kind, image, volume, user } = server
   const tools = databaseTools[kind]
   const about = `a temporary ${image} server`
   const { superuser, data } =
-    kind === 'postgres' ? await forNewServer(dump.data) : { superuser: null, data: dump.data }
+    kind === 'postgres' ? await preparePostgresDump(dump.data) : { superuser: null, data: dump.data }
   const { Env, ...command } = serverSettings(server)
   const body = {
     Image: image,
@@ -92,36 +92,36 @@ export async function loadDatabase(
       ],
     },
   }
-  const id = await makeContainer(engine, body, { about, logins, name: scratchName() }, signal)
+  const id = await createContainer(engine, body, { about, logins, name: scratchName() }, signal)
   const post = (verb: string, query: Record<string, number> = {}): Promise<unknown> =>
     engineRequest(engine, { method: 'POST', path: `/containers/${id}/${verb}`, query, about }, signal)
   try {
-    const { folder, marker, holder, clientEnv } = await inspectServer(engine, { container: id, kind }, signal)
-    if (volume !== null && holder !== undefined && holder?.volume !== volume.name)
+    const { folder, marker, dataMount, clientEnv } = await inspectServer(engine, { container: id, kind }, signal)
+    if (volume !== null && dataMount !== undefined && dataMount?.volume !== volume.name)
       throw new AppError(
         'engine.conflict',
         `${image} stores its data in ${folder}, which is not in the volume mounted at ${volume.folder}.`,
-        { hint: `Mount the volume of the service at ${holder?.target ?? folder}, then try again.` },
+        { hint: `Mount the volume of the service at ${dataMount?.target ?? folder}, then try again.` },
       )
     if (tools.loadsFile) {
       const content = { kind: 'file', size: dump.bytes, read: () => data } as const
-      const root = holder?.target ?? folder
-      const archive = tarOf([{ path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content }])
+      const root = dataMount?.target ?? folder
+      const archive = createTarStream([{ path: `${folder}/${marker}`.slice(root.length + 1), mode: 0o644, content }])
       await putFiles(engine, { container: id, path: root, data: archive }, signal)
     }
     await post('start')
     const env = [...clientEnv, `SWARMDECK_FOLDER=${folder}`, `SWARMDECK_MARKER=${marker}`]
-    await untilReady(engine, { id, about, ready: tools.ready, env }, signal)
+    await waitUntilReady(engine, { id, about, ready: tools.ready, env }, signal)
     await checkDataFiles(engine, { container: id, kind, name: image }, signal, true)
     const script = volume === null ? tools.load : `${CHECK_MARKER}\n${tools.load}`
     const options = { signal, env, ...(tools.loadsFile ? {} : { input: data }) }
-    const { code, stdout, stderr } = await execIn(engine, id, ['sh', '-c', script], options)
+    const { code, stdout, stderr } = await execInContainer(engine, id, ['sh', '-c', script], options)
     if (code !== 0) throw loadError('The dump could not be loaded', { code, output: stderr }, FAILURE_HINT)
-    if (volume !== null) await post('stop', { t: stopping })
-    const holds = stdout.toString().trim().split('\n').at(-1) ?? ''
-    return holds.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
+    if (volume !== null) await post('stop', { t: STOP_TIMEOUT_SECONDS })
+    const summary = stdout.toString().trim().split('\n').at(-1) ?? ''
+    return summary.replaceAll(/\b1 (\w+)s\b/g, '1 $1')
   } finally {
-    await dropContainer(engine, id, AbortSignal.timeout(removingMs)).catch(() => {
+    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
       // The next backup removes it.
     })
   }
@@ -133,9 +133,9 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   readonly Cmd?: readonly string[]
   readonly WorkingDir?: string
 } {
-  const { keptEnv, keepsArgs, keptOptions, folderOption } = databaseTools[kind]
+  const { inheritedEnv, inheritsArgs, inheritedOptions, folderOption } = databaseTools[kind]
   // Without a volume, the image's default data folder is fine.
-  const names = volume === null || folderOption === null ? keptOptions : [...keptOptions, folderOption]
+  const names = volume === null || folderOption === null ? inheritedOptions : [...inheritedOptions, folderOption]
   const pickOptions = (words: readonly string[]): string[] =>
     names.flatMap((name) => {
       if (kind === 'mongodb' && name !== folderOption) return words.includes(name) ? [name] : []
@@ -146,7 +146,7 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   const words = commandWords(args)
   const postgresFolder = kind === 'postgres' ? optionValue(words, '-D', '--data-directory') : null
   const Env = [
-    ...keptEnv.flatMap((name) => {
+    ...inheritedEnv.flatMap((name) => {
       const value = (name === 'PGDATA' ? postgresFolder : null) ?? variableValue(env, name)
       return value === null ? [] : [`${name}=${value}`]
     }),
@@ -156,7 +156,7 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
     }),
   ]
   // Arguments with paths or variables refer to things that do not exist in the new container.
-  const Cmd = keepsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
+  const Cmd = inheritsArgs && !args.some((each) => /[/$]/.test(each)) ? args : pickOptions(words)
   // The Redis entrypoint gives the server's user ownership of the working directory only.
   const folder = kind === 'redis' ? optionValue(Cmd, '--dir') : null
   return {
@@ -166,9 +166,9 @@ export function serverSettings({ kind, volume, env, args }: NewServer): {
   }
 }
 
-const inspected = z.object({ State: z.object({ Status: text, ExitCode: whole }) })
+const containerState = z.object({ State: z.object({ Status: text, ExitCode: numberOrZero }) })
 
-async function untilReady(
+async function waitUntilReady(
   engine: Engine,
   {
     id,
@@ -178,11 +178,11 @@ async function untilReady(
   }: { readonly id: string; readonly about: string; readonly ready: string; readonly env: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
-  const until = Date.now() + startingMs
+  const deadline = Date.now() + START_TIMEOUT_MS
   let failure: ToolFailure = { code: null, output: '' }
-  while (Date.now() < until) {
-    const now = await askJson(engine, { path: `/containers/${id}/json`, about }, signal)
-    const { State } = parseRecord(inspected, now, about)
+  while (Date.now() < deadline) {
+    const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, signal)
+    const { State } = parseRecord(containerState, raw, about)
     if (State.Status !== 'running') {
       const query = { stdout: 'true', stderr: 'true', tail: '10' }
       const request = { method: 'GET', path: `/containers/${id}/logs`, query, about } as const
@@ -195,18 +195,18 @@ async function untilReady(
       )
     }
     try {
-      const { code, stderr } = await execIn(engine, id, ['sh', '-c', ready], { signal, env })
+      const { code, stderr } = await execInContainer(engine, id, ['sh', '-c', ready], { signal, env })
       if (code === 0) return
       failure = { code, output: stderr }
     } catch (error) {
       // The container has just exited; the next round reports why.
       if (!(error instanceof AppError) || error.code !== 'engine.conflict') throw error
     }
-    await pause(everyMs, signal)
+    await pause(POLL_INTERVAL_MS, signal)
     signal.throwIfAborted()
   }
   const { message, hint } = databaseError(
-    `The temporary database server did not start within ${startingMs / 60_000} minutes`,
+    `The temporary database server did not start within ${START_TIMEOUT_MS / 60_000} minutes`,
     failure,
     FAILURE_HINT,
   )
@@ -217,13 +217,13 @@ async function untilReady(
  * The first line of a PostgreSQL dump names its superuser. The new server is initialized with that user, so its
  * CREATE ROLE statement is removed. Roles come before all data in the dump.
  */
-export async function forNewServer(
+export async function preparePostgresDump(
   dump: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly superuser: string; readonly data: AsyncIterable<Uint8Array> }> {
-  const pieces = dump[Symbol.asyncIterator]()
+  const chunks = dump[Symbol.asyncIterator]()
   let head = ''
   while (!head.includes('\n\\connect ')) {
-    const next = await pieces.next()
+    const next = await chunks.next()
     if (next.done === true) break
     // latin1 maps each byte to one character.
     head += Buffer.from(next.value).toString('latin1')
@@ -235,7 +235,7 @@ export async function forNewServer(
     superuser: Buffer.from(name, 'latin1').toString(),
     data: (async function* () {
       yield Buffer.from(head, 'latin1')
-      yield* { [Symbol.asyncIterator]: () => pieces }
+      yield* { [Symbol.asyncIterator]: () => chunks }
     })(),
   }
 }

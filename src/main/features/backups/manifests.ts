@@ -1,8 +1,8 @@
 // Reads and writes manifests. They are not encrypted, so they must hold no user data.
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import { backupManifest, type BackupManifest, type CopyTest } from '../../../shared/model/backup.ts'
-import { crypted } from './encryption.ts'
-import type { Place } from './places/place.ts'
+import { backupManifest, type BackupManifest, type RestoreTest } from '../../../shared/model/backup.ts'
+import { cryptStream } from './encryption.ts'
+import type { BackupStorage } from './places/place.ts'
 
 /** The time, then suffixes that make the name unique. Legacy backups may have none. */
 const STEM = String.raw`\d{4}-\d{2}-\d{2}T\d{6}Z(?:-[a-z0-9]+){0,2}`
@@ -18,7 +18,7 @@ export const isManifestPath = (path: string): boolean => MANIFEST_PATH.test(path
 export const isDataPath = (path: string): boolean => DATA_NAME.test(path.slice(path.lastIndexOf('/') + 1))
 
 export function writeManifest(
-  place: Place,
+  storage: BackupStorage,
   path: string,
   manifest: BackupManifest,
   signal: AbortSignal,
@@ -26,24 +26,24 @@ export function writeManifest(
   async function* text(): AsyncIterable<Uint8Array> {
     yield Buffer.from(`${JSON.stringify(manifest, null, 2)}\n`)
   }
-  return place.write(path, text(), signal)
+  return storage.write(path, text(), signal)
 }
 
 /** Errors: `backup.notFound`, `backup.damaged`, and any storage error. */
-export async function readManifest(place: Place, path: string, signal: AbortSignal): Promise<BackupManifest> {
+export async function readManifest(storage: BackupStorage, path: string, signal: AbortSignal): Promise<BackupManifest> {
   if (!isManifestPath(path) || path.split('/').some((part) => part === '..'))
     throw new AppError('backup.notFound', `${path} is not the manifest of a backup.`)
-  const pieces: Uint8Array[] = []
+  const chunks: Uint8Array[] = []
   let bytes = 0
-  for await (const piece of place.read(path, signal)) {
-    bytes += piece.length
+  for await (const chunk of storage.read(path, signal)) {
+    bytes += chunk.length
     if (bytes > MAX_MANIFEST_BYTES)
       throw new AppError('backup.damaged', `${path} is too long for a manifest.`)
-    pieces.push(piece)
+    chunks.push(chunk)
   }
   try {
     // TextDecoder drops a byte order mark, which some editors add.
-    const manifest = backupManifest.parse(JSON.parse(new TextDecoder().decode(Buffer.concat(pieces))))
+    const manifest = backupManifest.parse(JSON.parse(new TextDecoder().decode(Buffer.concat(chunks))))
     if (DATA_NAME.test(manifest.file)) return redactTest(manifest)
     throw new Error('the manifest does not name a valid data file')
   } catch (error) {
@@ -62,7 +62,7 @@ const FAILURE_DETAILS: Partial<Record<ErrorCode, string>> = {
 }
 
 /** Null if the error is not the backup's fault, such as a lost connection, a wrong passphrase or a missing image. */
-export function failedTest(error: unknown, at: string): CopyTest | null {
+export function toFailedTest(error: unknown, at: string): RestoreTest | null {
   if (!(error instanceof AppError)) return null
   const detail = FAILURE_DETAILS[error.code]
   return detail === undefined ? null : { at, passed: false, detail, code: error.code }
@@ -77,18 +77,18 @@ export function redactTest(manifest: BackupManifest): BackupManifest {
 }
 
 /** @param summary from `loadBackup`, such as `1 database, 0 tables` */
-export const holdsNothing = (holds: string): boolean =>
-  /(?:^|, )0 (?:files|tables|documents|keys)\b/.test(holds)
+export const isEmptySummary = (summary: string): boolean =>
+  /(?:^|, )0 (?:files|tables|documents|keys)\b/.test(summary)
 
 export const isWrongPassphrase = (cause: unknown): boolean => String(cause).includes('no identity matched')
 
 /** True if the passphrase decrypts an existing backup, or if there is no readable encrypted backup to try it on. */
-export async function opensExistingBackups(
-  place: Place,
+export async function canDecryptExistingBackups(
+  storage: BackupStorage,
   passphrase: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const files = (await place.list('', signal))
+  const files = (await storage.list('', signal))
     .filter(({ path }) => isDataPath(path) && path.endsWith('.age'))
     .sort((a, b) => b.changedAt.getTime() - a.changedAt.getTime())
   // Clusters that share a destination may use different passphrases, and one cluster may have changed its own.
@@ -99,7 +99,7 @@ export async function opensExistingBackups(
     const unreadable = (cause: unknown): AppError =>
       new AppError('backup.damaged', `${path} cannot be decrypted.`, { cause })
     try {
-      for await (const _ of crypted('decrypt', place.read(path, signal), passphrase, unreadable, signal))
+      for await (const _ of cryptStream('decrypt', storage.read(path, signal), passphrase, unreadable, signal))
         break
       return true
     } catch (error) {

@@ -3,7 +3,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellLine, shellQuote } from '../../../shared/text/shellQuote.ts'
 import { execStream } from '../../core/docker/execIn.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
-import { decompressed, gunzipped, inLargePieces } from './packing.ts'
+import { decompressStream, gunzipStream, batchChunks } from './packing.ts'
 
 export interface NodeCompressor {
   readonly shell: Shell
@@ -24,14 +24,14 @@ export async function findCompressor(host: Host, signal: AbortSignal): Promise<N
   try {
     const shell = await host.shell(options.signal)
     const script = 'command -v docker >/dev/null && { command -v zstd || command -v gzip; }'
-    const program = (await shell.must(script, options)).trim()
+    const program = (await shell.runOrThrow(script, options)).trim()
     if (program.endsWith('zstd')) return { shell, format: 'zstd' }
     let start: number | undefined
     let bytes = 0
     try {
-      for await (const piece of shell.bytes(`head -c ${PROBE_BYTES} /dev/urandom`, options)) {
+      for await (const chunk of shell.bytes(`head -c ${PROBE_BYTES} /dev/urandom`, options)) {
         start ??= performance.now()
-        bytes += piece.length
+        bytes += chunk.length
       }
     } catch (error) {
       // A connection on which the probe times out is slow.
@@ -73,10 +73,10 @@ export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
     // Values are exported rather than passed as arguments, which the node's process list would show.
     const exports = env.map((variable) => `export ${shellQuote(variable)}; `).join('')
     const flags = env.flatMap((variable) => ['--env', variable.split('=')[0] ?? ''])
-    const words = shellLine(['docker', 'exec', ...flags, container, ...command])
+    const commandLine = shellLine(['docker', 'exec', ...flags, container, ...command])
     let stderr = ''
     let hasOutput = false
-    const packed = compressOnNode(compressor, exports + words, signal, (text) => {
+    const packed = compressOnNode(compressor, exports + commandLine, signal, (text) => {
       if (stderr.length < MAX_STDERR_LENGTH) stderr += text
     })
     let code: number | null = 0
@@ -90,10 +90,10 @@ export const compressedExec = (compressor: NodeCompressor): typeof execStream =>
         code = typeof status === 'number' ? status : null
       }
     }
-    const unpack = compressor.format === 'zstd' ? decompressed : gunzipped
-    for await (const piece of unpack(inLargePieces(untilFailure()), signal)) {
+    const unpack = compressor.format === 'zstd' ? decompressStream : gunzipStream
+    for await (const chunk of unpack(batchChunks(untilFailure()), signal)) {
       hasOutput = true
-      yield Buffer.from(piece.buffer, piece.byteOffset, piece.length)
+      yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
     }
     if (code === 0 || hasOutput) return { code, stderr }
     return yield* execStream(engine, container, command, options)

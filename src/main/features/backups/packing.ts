@@ -8,26 +8,26 @@ import { raceAgainst } from '../../../shared/util/raceAgainst.ts'
 type Bytes = AsyncIterable<Uint8Array>
 
 /** SSH delivers 32 KB at a time, and zlib waits for a thread for each chunk. */
-const PIECE_BYTES = 2 ** 20
+const CHUNK_BYTES = 2 ** 20
 /** A slow stream is flushed in smaller chunks, so that progress stays visible. */
-const MAX_PIECE_AGE_MS = 500
+const MAX_CHUNK_AGE_MS = 500
 
-export const compressed = (data: Bytes, signal: AbortSignal): Bytes =>
-  through(
+export const compressStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(
     data,
-    createZstdCompress({ chunkSize: PIECE_BYTES, params: { [constants.ZSTD_c_checksumFlag]: 1 } }),
+    createZstdCompress({ chunkSize: CHUNK_BYTES, params: { [constants.ZSTD_c_checksumFlag]: 1 } }),
     signal,
   )
 
-export const decompressed = (data: Bytes, signal: AbortSignal): Bytes =>
-  through(data, createZstdDecompress({ chunkSize: PIECE_BYTES }), signal)
+export const decompressStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(data, createZstdDecompress({ chunkSize: CHUNK_BYTES }), signal)
 
-export const gunzipped = (data: Bytes, signal: AbortSignal): Bytes =>
-  through(data, createGunzip({ chunkSize: PIECE_BYTES }), signal)
+export const gunzipStream = (data: Bytes, signal: AbortSignal): Bytes =>
+  pipeThrough(data, createGunzip({ chunkSize: CHUNK_BYTES }), signal)
 
 /** Passes a zstd stream on unchanged while it unpacks a copy for `onPlain`. Throws if the stream is corrupt. */
-export async function* inspected(zstd: Bytes, onPlain: (piece: Buffer) => void, signal: AbortSignal): Bytes {
-  const unpacker = addAbortSignal(signal, createZstdDecompress({ chunkSize: PIECE_BYTES })).on(
+export async function* inspectZstdStream(zstd: Bytes, onPlain: (chunk: Buffer) => void, signal: AbortSignal): Bytes {
+  const unpacker = addAbortSignal(signal, createZstdDecompress({ chunkSize: CHUNK_BYTES })).on(
     'data',
     onPlain,
   )
@@ -35,10 +35,10 @@ export async function* inspected(zstd: Bytes, onPlain: (piece: Buffer) => void, 
   const unlessFailed = raceAgainst(new Promise<never>((_, reject) => unpacker.on('error', reject)))
   try {
     let written: Promise<unknown> = Promise.resolve()
-    for await (const piece of zstd) {
+    for await (const chunk of zstd) {
       await unlessFailed(written)
-      written = new Promise((resolve) => unpacker.write(piece, resolve))
-      yield piece
+      written = new Promise((resolve) => unpacker.write(chunk, resolve))
+      yield chunk
     }
     await finished(unpacker.end())
   } catch (error) {
@@ -49,37 +49,37 @@ export async function* inspected(zstd: Bytes, onPlain: (piece: Buffer) => void, 
   }
 }
 
-export async function* inLargePieces(data: Bytes): AsyncGenerator<Uint8Array> {
-  let pieces: Uint8Array[] = []
+export async function* batchChunks(data: Bytes): AsyncGenerator<Uint8Array> {
+  let chunks: Uint8Array[] = []
   let length = 0
   let since = 0
-  for await (const piece of data) {
+  for await (const chunk of data) {
     if (length === 0) since = performance.now()
-    length += piece.length
-    pieces.push(piece)
-    if (length < PIECE_BYTES && performance.now() - since < MAX_PIECE_AGE_MS) continue
-    yield pieces.length === 1 ? piece : Buffer.concat(pieces)
-    pieces = []
+    length += chunk.length
+    chunks.push(chunk)
+    if (length < CHUNK_BYTES && performance.now() - since < MAX_CHUNK_AGE_MS) continue
+    yield chunks.length === 1 ? chunk : Buffer.concat(chunks)
+    chunks = []
     length = 0
   }
-  if (length > 0) yield Buffer.concat(pieces)
+  if (length > 0) yield Buffer.concat(chunks)
 }
 
-async function* through(data: Bytes, transform: Transform, signal: AbortSignal): Bytes {
-  const fed = pipeline(data, transform, { signal })
+async function* pipeThrough(data: Bytes, transform: Transform, signal: AbortSignal): Bytes {
+  const piping = pipeline(data, transform, { signal })
   // The reader gets the error from the transform.
-  fed.catch(() => {})
+  piping.catch(() => {})
   try {
     yield* transform
   } catch (error) {
     signal.throwIfAborted()
     throw error
   }
-  await fed
+  await piping
 }
 
 /** Records the size, hash and error of a stream. */
-export class Passage {
+export class StreamMonitor {
   readonly #hash: Hash | null
   bytes = 0
   /** The source's original error. A connection or worker thread downstream may replace it with another. */
@@ -89,12 +89,12 @@ export class Passage {
     this.#hash = hash
   }
 
-  async *over(data: Bytes): AsyncGenerator<Uint8Array> {
+  async *tap(data: Bytes): AsyncGenerator<Uint8Array> {
     try {
-      for await (const piece of data) {
-        this.bytes += piece.length
-        this.#hash?.update(piece)
-        yield piece
+      for await (const chunk of data) {
+        this.bytes += chunk.length
+        this.#hash?.update(chunk)
+        yield chunk
       }
     } catch (error) {
       this.thrown = { error }

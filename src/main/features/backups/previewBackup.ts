@@ -1,43 +1,43 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { dayOf } from '../cluster/index.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { formatUtcTime } from '../cluster/index.ts'
 import { nameOf, type BackupAction, type BackupItem, type BackupPlan, type VolumeItem } from './backupPlan.ts'
 import { isStoppable } from './backUpVolume.ts'
-import type { KeptCopy } from './copies.ts'
+import type { StoredBackup } from './copies.ts'
 import { checkNotEmpty, describeOmissions } from './createBackups.ts'
-import { dataIdOf, dataIdOfCopy } from './identity.ts'
+import { dataIdOf, dataIdOfBackup } from './identity.ts'
 import { readPlan } from './readData.ts'
 import type { BackupTools } from './tools.ts'
 
 const MAX_LISTED = 8
 
 /** Errors: `input.invalid` if there is nothing to back up. */
-export async function previewBackup(action: BackupAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
-  const plan = await readPlan(action, asked)
+export async function previewBackup(action: BackupAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+  const plan = await readPlan(action, context)
   checkNotEmpty(plan)
   const { items } = plan
-  const what =
+  const subject =
     items.length === 1
       ? nameOf(items[0])
       : action.sources.length === 0
         ? (action.stack ?? 'all data')
-        : counted(items.length, 'item')
+        : pluralize(items.length, 'item')
   return {
-    subject: what,
-    title: `Back up ${what}?`,
+    subject,
+    title: `Back up ${subject}?`,
     intro: '',
-    consequences: [...describePlan(plan, action), ...(await atDestination(items, action, asked))],
-    confirm: `Back up ${what}`,
+    consequences: [...describePlan(plan, action), ...(await describeDestination(items, action, context))],
+    confirm: `Back up ${subject}`,
     destructive: false,
     typedName: null,
     note: null,
   }
 }
 
-const be = (count: number): string => (count === 1 ? 'is' : 'are')
+const isOrAre = (count: number): string => (count === 1 ? 'is' : 'are')
 
 export function describePlan(
   plan: BackupPlan,
@@ -45,10 +45,10 @@ export function describePlan(
 ): Consequence[] {
   const { items } = plan
   const volumes = items.filter((item) => item.kind === 'volume')
-  const summary = (some: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
-    const names = listed([...new Set(some.map(nameOf))], MAX_LISTED)
-    const text = `${counted(some.length, noun)} ${be(some.length)} ${verb}: ${names}.`
-    return some.length === 0 ? [] : [consequence('ok', text)]
+  const summary = (group: readonly BackupItem[], noun: string, verb: string): Consequence[] => {
+    const names = formatList([...new Set(group.map(nameOf))], MAX_LISTED)
+    const text = `${pluralize(group.length, noun)} ${isOrAre(group.length)} ${verb}: ${names}.`
+    return group.length === 0 ? [] : [consequence('ok', text)]
   }
   return [
     ...summary(
@@ -60,7 +60,7 @@ export function describePlan(
     ...describeInterruptions(volumes, meanwhile),
     ...items.flatMap(describeProblem),
     ...describeOmissions(plan).map(({ tone, summary: text, names, advice }) =>
-      consequence(tone, `${text}: ${listed(names, MAX_LISTED)}.`, advice),
+      consequence(tone, `${text}: ${formatList(names, MAX_LISTED)}.`, advice),
     ),
   ]
 }
@@ -94,7 +94,7 @@ function describeInterruptions(
   }
   const databases = [...new Set(volumes.flatMap((item) => item.databases.map(({ name }) => name)))]
   const pauseReason = {
-    run: `${listed(databases)} ${be(databases.length)} copied as files, and the files of a running database are inconsistent. `,
+    run: `${formatList(databases)} ${isOrAre(databases.length)} copied as files, and the files of a running database are inconsistent. `,
     pause: '',
     stop: 'Global services, jobs and standalone containers are paused instead of stopped. ',
   }[meanwhile]
@@ -102,7 +102,7 @@ function describeInterruptions(
     const [is, its] = names.size === 1 ? ['is', 'its volume is'] : ['are', 'their volumes are']
     return names.size === 0
       ? []
-      : [consequence('warn', `${listed([...names])} ${is} ${verb} while ${its} copied.`, detail)]
+      : [consequence('warn', `${formatList([...names])} ${is} ${verb} while ${its} copied.`, detail)]
   }
   const running = [...groups.run].filter((name) => !groups.pause.has(name))
   return [
@@ -117,7 +117,7 @@ function describeInterruptions(
       : [
           consequence(
             'idle',
-            `${listed(running)} ${running.length === 1 ? 'keeps' : 'keep'} running.`,
+            `${formatList(running)} ${running.length === 1 ? 'keeps' : 'keep'} running.`,
             'Files that change during the copy may be inconsistent. Pause or stop the services if that matters.',
           ),
         ]),
@@ -130,32 +130,32 @@ const dataIdsOf = (items: readonly BackupItem[]): string[] =>
 /** `context.tools.backups` must be scoped to the rule. Rethrows errors from the destination. */
 export async function previewRetention(
   action: BackupAction,
-  asked: Asked<BackupTools>,
+  context: ActionContext<BackupTools>,
 ): Promise<Consequence> {
-  const { items } = await readPlan(action, asked)
+  const { items } = await readPlan(action, context)
   const { destination, keep } = action
-  const deleted = await asked.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, asked.signal)
+  const deleted = await context.tools.copies.wouldDelete(destination, dataIdsOf(items), keep, context.signal)
   return deleted.length === 0
     ? consequence('ok', 'The next run deletes no existing backup.')
     : consequence(
         'warn',
-        `The next run deletes ${counted(deleted.length, 'older backup')}.`,
+        `The next run deletes ${pluralize(deleted.length, 'older backup')}.`,
         listDeletions(deleted),
       )
 }
 
 /** Reports whether the destination responds, the size of the previous backups, and the backups that are deleted. */
-async function atDestination(
+async function describeDestination(
   items: readonly BackupItem[],
   { destination, keep }: BackupAction,
-  { tools, signal }: Asked<BackupTools>,
+  { tools, signal }: ActionContext<BackupTools>,
 ): Promise<Consequence[]> {
   const dataIds = dataIdsOf(items)
   try {
-    const copies = await tools.copies.listOwn(destination, signal)
-    const newest = new Map(copies.toReversed().map((copy) => [dataIdOfCopy(copy), copy.storedBytes]))
+    const backups = await tools.copies.listOwn(destination, signal)
+    const newest = new Map(backups.toReversed().map((backup) => [dataIdOfBackup(backup), backup.storedBytes]))
     const bytes = dataIds.reduce((sum, id) => sum + (newest.get(id) ?? 0), 0)
-    const size = bytes === 0 ? '' : `Last time, they used ${preciseBytes(bytes)}.`
+    const size = bytes === 0 ? '' : `Last time, they used ${formatPreciseBytes(bytes)}.`
     const deleted = await tools.copies.wouldDelete(destination, dataIds, keep, signal)
     return [consequence('ok', `The backups go to ${destination}.`, size), describeDeletions(deleted)]
   } catch (error) {
@@ -164,24 +164,24 @@ async function atDestination(
   }
 }
 
-function listDeletions(deleted: readonly KeptCopy[]): string {
-  const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, copies]) => {
-    const times = copies
+function listDeletions(deleted: readonly StoredBackup[]): string {
+  const groups = [...Map.groupBy(deleted, ({ name }) => name)].map(([name, backups]) => {
+    const times = backups
       .map(({ createdAt }) => createdAt)
       .sort()
-      .map(dayOf)
+      .map(formatUtcTime)
     return times.length <= 3
-      ? `${name}: ${listed(times)}.`
+      ? `${name}: ${formatList(times)}.`
       : `${name}: ${times.length} backups from ${times[0]} to ${times.at(-1)}.`
   })
   return groups.join(' ')
 }
 
-function describeDeletions(deleted: readonly KeptCopy[]): Consequence {
+function describeDeletions(deleted: readonly StoredBackup[]): Consequence {
   if (deleted.length === 0) return consequence('ok', 'No existing backup is deleted.')
   return consequence(
     'warn',
-    `${counted(deleted.length, 'older backup')} ${be(deleted.length)} deleted afterward.`,
+    `${pluralize(deleted.length, 'older backup')} ${isOrAre(deleted.length)} deleted afterward.`,
     listDeletions(deleted),
   )
 }

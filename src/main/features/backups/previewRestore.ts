@@ -1,9 +1,9 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { dayOf } from '../cluster/index.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { formatUtcTime } from '../cluster/index.ts'
 import { readService } from '../../core/state/read/rawService.ts'
 import { assessChanges } from '../services/index.ts'
 import { movedSpec, withStackFiles } from '../storage/index.ts'
@@ -11,26 +11,26 @@ import {
   findLostDatabases,
   moveOf,
   otherVolumeChanges,
-  pinnedTo,
-  restorePlan,
+  pinConstraints,
+  planRestore,
   type RestoreAction,
   type RestorePlan,
 } from './restorePlan.ts'
-import { roomOn } from './roomOn.ts'
+import { checkDiskSpace } from './roomOn.ts'
 import { SHARE_BEFORE_PREFIX } from './swapShare.ts'
 import type { BackupTools } from './tools.ts'
 
 /** Errors: see `planRestore`. */
-export async function previewRestore(action: RestoreAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
-  const { tools, signal } = asked
-  const state = await tools.picture(signal)
-  const plan = await restorePlan(action, asked)
-  const { copy, node, volume, isInPlace, share, leftShare, server, users, from } = plan
-  const names = listed(users.map(({ name }) => name))
+export async function previewRestore(action: RestoreAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+  const { tools, signal } = context
+  const state = await tools.clusterState(signal)
+  const plan = await planRestore(action, context)
+  const { backup, node, volume, isInPlace, share, leftShare, server, users, from } = plan
+  const names = formatList(users.map(({ name }) => name))
   const isOne = users.length === 1
-  const day = dayOf(copy.createdAt)
+  const day = formatUtcTime(backup.createdAt)
   const pins = users.flatMap((service) => {
-    const after = pinnedTo(node, service.constraints, state)
+    const after = pinConstraints(node, service.constraints, state)
     const removed = service.constraints.filter((each) => !after.includes(each))
     const added = after.filter((each) => !service.constraints.includes(each))
     return removed.length + added.length === 0 ? [] : [{ name: service.name, removed, added }]
@@ -68,8 +68,8 @@ export async function previewRestore(action: RestoreAction, asked: Asked<BackupT
         'warn',
         `${name} will run on ${node.hostname} only, where its data is.`,
         [
-          removed.length === 0 ? '' : `${listed(removed)} is removed from its constraints.`,
-          added.length === 0 ? '' : `${listed(added)} is added.`,
+          removed.length === 0 ? '' : `${formatList(removed)} is removed from its constraints.`,
+          added.length === 0 ? '' : `${formatList(added)} is added.`,
         ]
           .filter(Boolean)
           .join(' '),
@@ -96,15 +96,15 @@ export async function previewRestore(action: RestoreAction, asked: Asked<BackupT
   ]
   const lostDatabases = findLostDatabases(plan)
   const body: PreviewBody = {
-    subject: copy.name,
-    title: isInPlace ? `Restore ${copy.name} in place?` : `Restore ${copy.name} into ${volume}?`,
-    intro: `Backup of ${day}: ${preciseBytes(copy.bytes)} from ${copy.node}.`,
+    subject: backup.name,
+    title: isInPlace ? `Restore ${backup.name} in place?` : `Restore ${backup.name} into ${volume}?`,
+    intro: `Backup of ${day}: ${formatPreciseBytes(backup.bytes)} from ${backup.node}.`,
     consequences: [
       ...sourceWarnings(plan, tools),
       loaded,
       ...(isInPlace ? replaced : moved),
       // Files go straight to a share. A database is loaded on the node's disk first.
-      ...(share === null || server !== null ? roomOn(node, copy.bytes, tools) : []),
+      ...(share === null || server !== null ? checkDiskSpace(node, backup.bytes, tools) : []),
     ],
     confirm: !isInPlace
       ? 'Restore into new volume'
@@ -112,51 +112,51 @@ export async function previewRestore(action: RestoreAction, asked: Asked<BackupT
         ? 'Restore in place'
         : `Stop ${names} and restore`,
     destructive: isInPlace,
-    typedName: isInPlace ? copy.name : null,
+    typedName: isInPlace ? backup.name : null,
     note: null,
     ...(lostDatabases.length > 0 && { dataRisks: lostDatabases }),
   }
   if (isInPlace) return body
   const changes = await Promise.all(
     users.map(async (service) => {
-      const { Spec } = await readService(asked.engine, service.id, signal)
+      const { Spec } = await readService(context.engine, service.id, signal)
       return { id: service.id, specs: [Spec, movedSpec(Spec, moveOf(plan, service, state))] as const }
     }),
   )
-  const { assessments } = await assessChanges(await otherVolumeChanges(plan, state, asked), {
-    ...asked,
+  const { assessments } = await assessChanges(await otherVolumeChanges(plan, state, context), {
+    ...context,
     state,
     lastLocation: () => null,
   })
   const dataRisks = [...lostDatabases, ...assessments.flatMap(({ risks }) => risks)]
   return {
-    ...(await withStackFiles(body, asked, action.stackFile, changes, stale)),
+    ...(await withStackFiles(body, context, action.stackFile, changes, staleStackFileWarning)),
     ...(dataRisks.length > 0 && { dataRisks }),
   }
 }
 
 /** Reasons why the backup may not be the one that the user means. */
-function sourceWarnings({ copy, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
+function sourceWarnings({ backup, from }: RestorePlan, { copies }: BackupTools): Consequence[] {
   const warnings: Consequence[] = []
-  if (!copies.isOwn(copy))
+  if (!copies.isOwn(backup))
     warnings.push(
       consequence(
         'warn',
         'This backup is from another swarm.',
-        `It was made in “${copy.cluster}”${copy.swarmId === undefined ? '' : ` (swarm ID ${copy.swarmId})`}. Data with the same name here may be unrelated.`,
+        `It was made in “${backup.cluster}”${backup.swarmId === undefined ? '' : ` (swarm ID ${backup.swarmId})`}. Data with the same name here may be unrelated.`,
       ),
     )
-  if (copy.volume !== null && from !== null && from !== copy.volume.name)
+  if (backup.volume !== null && from !== null && from !== backup.volume.name)
     warnings.push(
-      consequence('warn', `This is a backup of ${copy.volume.name}, which ${from} has since replaced.`),
+      consequence('warn', `This is a backup of ${backup.volume.name}, which ${from} has since replaced.`),
     )
-  if (copy.tested?.passed === false)
+  if (backup.tested?.passed === false)
     warnings.push(consequence('bad', 'The last test or restore of this backup failed.'))
-  if (copy.empty === true) warnings.push(consequence('bad', 'This backup is empty.'))
+  if (backup.empty === true) warnings.push(consequence('bad', 'This backup is empty.'))
   return warnings
 }
 
-const stale = (stack: string) =>
+const staleStackFileWarning = (stack: string) =>
   [
     `The stack file of ${stack} does not include this change.`,
     'Update the volume and constraints in the file, or the next deploy will revert them.',

@@ -1,11 +1,11 @@
 // Reads the mounts of all services and the volumes of all nodes, for the Backups page and for a backup's plan.
 import { z } from 'zod'
-import type { Asked } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import { list, parseRecord, text } from '../../core/docker/fields.ts'
-import { fromServices, rawServices } from '../../core/state/read/rawServices.ts'
-import { byVolume, readVolumes, volumeMounts, type ReadVolumesParts } from '../storage/index.ts'
+import { collectFromServices, listRawServices } from '../../core/state/read/rawServices.ts'
+import { groupByVolume, readVolumes, volumeMounts, type ReadVolumesDeps } from '../storage/index.ts'
 import { planBackup, type BackupAction, type BackupPlan, type Inventory } from './backupPlan.ts'
-import { findData, findUnsupported, type DataReading, type OtherMount } from './findData.ts'
+import { findData, findUnsupported, type DataSnapshot, type OtherMount } from './findData.ts'
 import type { BackupTools } from './tools.ts'
 
 const mountRecord = z.object({ Type: text, Source: text, Target: text })
@@ -27,28 +27,28 @@ export function otherMounts(raw: unknown): OtherMount[] {
 }
 
 async function* readInventory(
-  deps: ReadVolumesParts,
-  sized: boolean,
+  deps: ReadVolumesDeps,
+  includeSizes: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<Inventory & { readonly ended: boolean }> {
-  const services = await fromServices(
+  const services = await collectFromServices(
     deps.engine,
     (raw) => ({ named: volumeMounts(raw), other: otherMounts(raw) }),
     signal,
   )
-  const mounts = byVolume(services.flatMap(({ named }) => named))
+  const mounts = groupByVolume(services.flatMap(({ named }) => named))
   const other = services.flatMap((service) => service.other)
-  for await (const { nodes, volumes, ended } of readVolumes({ ...deps, mounts }, sized, signal))
+  for await (const { nodes, volumes, ended } of readVolumes({ ...deps, mounts }, includeSizes, signal))
     yield { state: deps.state, nodes, volumes, mounts: other, ended }
 }
 
 /** Yields immediately, then after each node. Errors: see `readVolumes`. */
 export async function* readData(
-  deps: ReadVolumesParts,
-  sized: boolean,
+  deps: ReadVolumesDeps,
+  includeSizes: boolean,
   signal: AbortSignal,
-): AsyncGenerator<DataReading> {
-  for await (const { state, nodes, volumes, mounts, ended } of readInventory(deps, sized, signal))
+): AsyncGenerator<DataSnapshot> {
+  for await (const { state, nodes, volumes, mounts, ended } of readInventory(deps, includeSizes, signal))
     yield {
       nodes,
       data: findData(state, volumes),
@@ -63,16 +63,16 @@ const MAX_FILTER_IDS = 50
 /** Reads no node if the action names only running databases. */
 export async function readPlan(
   action: BackupAction,
-  { engine, tools, signal }: Asked<BackupTools>,
+  { engine, tools, signal }: ActionContext<BackupTools>,
 ): Promise<BackupPlan> {
-  const state = await tools.picture(signal)
+  const state = await tools.clusterState(signal)
   const running = new Set(findData(state, []).flatMap(({ name, node }) => (node === null ? [] : name)))
   const names = new Set(action.sources.map((source) => (source.kind === 'database' ? source.service : '')))
   let inventory: Inventory = { state, nodes: [], volumes: [], mounts: [] }
   const hasOnlyDatabases = [...names].every((name) => running.has(name)) && !action.reportedServices?.length
   if (names.size > 0 && names.size <= MAX_FILTER_IDS && hasOnlyDatabases) {
     const ids = [...state.services.values()].flatMap(({ id, name }) => (names.has(name) ? id : []))
-    inventory = { ...inventory, mounts: (await rawServices(engine, ids, signal)).flatMap(otherMounts) }
+    inventory = { ...inventory, mounts: (await listRawServices(engine, ids, signal)).flatMap(otherMounts) }
   } else for await (inventory of readInventory({ engine, state, tools }, false, signal)) continue
   signal.throwIfAborted()
   const plan = planBackup(inventory, action)

@@ -1,12 +1,12 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { takeEach } from '../../core/actions/takeEach.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { runBatch } from '../../core/actions/takeEach.ts'
 import { seriesIdOf } from './identity.ts'
-import { protectedBackups } from './retention.ts'
+import { findProtectedBackups } from './retention.ts'
 import type { BackupTools } from './tools.ts'
 
 type RemoveAction = ActionOf<'backup.remove'>
@@ -14,16 +14,16 @@ type RemoveAction = ActionOf<'backup.remove'>
 const describeSelection = ({ copies }: RemoveAction): string =>
   copies.length === 1 ? `1 backup of ${copies[0]?.name ?? ''}` : `${copies.length} backups`
 
-async function warningsAt(
+async function getRemovalWarnings(
   destination: string,
   { copies }: RemoveAction,
-  { tools, signal }: Asked<BackupTools>,
+  { tools, signal }: ActionContext<BackupTools>,
 ): Promise<Consequence[]> {
   const paths = new Set(copies.flatMap((each) => (each.destination === destination ? each.copy : [])))
   try {
     const stored = await tools.copies.list(destination, signal)
     const lastFull = [...Map.groupBy(stored, seriesIdOf).values()]
-      .flatMap((series) => [...protectedBackups(series)])
+      .flatMap((series) => [...findProtectedBackups(series)])
       .filter(({ path }) => paths.has(path))
     const foreign = stored.filter((copy) => paths.has(copy.path) && !tools.copies.isOwn(copy))
     return [
@@ -39,7 +39,7 @@ async function warningsAt(
         : [
             consequence(
               'warn',
-              `This includes ${counted(foreign.length, 'backup')} of another swarm.`,
+              `This includes ${pluralize(foreign.length, 'backup')} of another swarm.`,
               'That swarm may still need them.',
             ),
           ]),
@@ -50,34 +50,34 @@ async function warningsAt(
   }
 }
 
-export async function previewRemoval(action: RemoveAction, asked: Asked<BackupTools>): Promise<PreviewBody> {
-  const what = describeSelection(action)
-  const places = [...new Set(action.copies.map(({ destination }) => destination))]
+export async function previewRemoval(action: RemoveAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+  const subject = describeSelection(action)
+  const destinations = [...new Set(action.copies.map(({ destination }) => destination))]
   const names = [...new Set(action.copies.map(({ name }) => name))]
   return {
-    subject: what,
-    title: `Remove ${what}?`,
+    subject,
+    title: `Remove ${subject}?`,
     intro: '',
     consequences: [
       consequence(
         'bad',
-        `${counted(action.copies.length, 'backup')} of ${listed(names)} ${action.copies.length === 1 ? 'is' : 'are'} deleted from ${listed(places)}.`,
+        `${pluralize(action.copies.length, 'backup')} of ${formatList(names)} ${action.copies.length === 1 ? 'is' : 'are'} deleted from ${formatList(destinations)}.`,
       ),
-      ...(await Promise.all(places.map((destination) => warningsAt(destination, action, asked)))).flat(),
+      ...(await Promise.all(destinations.map((destination) => getRemovalWarnings(destination, action, context)))).flat(),
       consequence('ok', 'The data in the cluster is not affected.'),
     ],
-    confirm: `Remove ${what}`,
+    confirm: `Remove ${subject}`,
     destructive: true,
     typedName: null,
     note: 'Cannot be undone.',
   }
 }
 
-export async function removeCopies(action: RemoveAction, { tools }: Asked<BackupTools>): Promise<Accepted> {
-  const what = describeSelection(action)
-  const places = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
+export async function removeBackups(action: RemoveAction, { tools }: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const subject = describeSelection(action)
+  const destinations = [...Map.groupBy(action.copies, ({ destination }) => destination)].map(
     ([destination, copies]) => ({
-      title: `Remove ${counted(copies.length, 'backup')} from ${destination}`,
+      title: `Remove ${pluralize(copies.length, 'backup')} from ${destination}`,
       take: async (signal: AbortSignal) => {
         await tools.copies.remove(
           copies.map(({ copy: path }) => ({ destination, path })),
@@ -88,15 +88,15 @@ export async function removeCopies(action: RemoveAction, { tools }: Asked<Backup
     }),
   )
   return {
-    target: { kind: 'volume', id: null, name: what },
+    target: { kind: 'volume', id: null, name: subject },
     follow: {
       kind: 'steps',
-      run: (steps, stop) =>
-        takeEach(
-          places,
-          (done, all) => (done === all ? `Removed ${what}` : `Removed from ${done} of ${all} destinations`),
+      run: (steps, signal) =>
+        runBatch(
+          destinations,
+          (done, all) => (done === all ? `Removed ${subject}` : `Removed from ${done} of ${all} destinations`),
           steps,
-          stop,
+          signal,
         ),
     },
     warnings: [],

@@ -10,7 +10,7 @@ import { backupManifest, type DataSource } from '../../../shared/model/backup.ts
 import type { Operation } from '../../../shared/model/operation.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const WEB = 'registry.lab:5000/web:1.0'
 const POSTGRES = 'registry.lab:5000/postgres:15'
@@ -88,8 +88,8 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
   })
 
   async function succeed(action: ActionInput): Promise<Operation> {
-    const operation = await lab.ended(action, 240_000)
-    expect(operation.state, told(operation)).toBe('converged')
+    const operation = await lab.runToEnd(action, 240_000)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
     return operation
   }
 
@@ -225,7 +225,7 @@ describe.skipIf(!hasLab)('restores, on the lab', { timeout: 900_000 }, () => {
     const file = join(series, manifest().file)
     writeFileSync(file, readFileSync(file).fill(0, 100_000))
     for (const into of [inPlace, { kind: 'newVolume', volume: 'rs-partial', node: 'node3' }] as const)
-      expect((await lab.ended({ ...restore, into })).error?.code).toBe('backup.damaged')
+      expect((await lab.runToEnd({ ...restore, into })).error?.code).toBe('backup.damaged')
     expect(manifest().tested?.passed).toBe(false)
     expect(inTask(2, 'rs-damaged', 'cat /data/note')).toBe('later')
     expect([...volumesOn(2, 'rs-'), ...volumesOn(3, 'rs-')]).toEqual(['rs-damaged'])

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { stackSource, type StackSource } from '../../../shared/model/stack.ts'
-import { appAt } from '../../../testing/lab/labApp.ts'
+import { connectTestApp } from '../../../testing/lab/labApp.ts'
 
 test('updates the stack file when services move to a restored volume', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-demo-backups-'))
-  const demo = await appAt(
+  const demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
     () => [],
   )
@@ -22,7 +22,7 @@ test('updates the stack file when services move to a restored volume', async () 
   const place = { kind: 'folder', path: folder } as const
   await demo.app.handlers.backups.saveDestination({ name: destination, place, isNew: true }, context)
   const done = async (action: ActionInput) =>
-    expect(await demo.ended(action)).toMatchObject({ state: 'converged' })
+    expect(await demo.runToEnd(action)).toMatchObject({ state: 'converged' })
   const { stacks } = demo.app.handlers
   const stack = 'notes'
   const text = `services:

@@ -10,10 +10,10 @@ import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { rawSpec, replicasOf } from '../../core/state/read/rawService.ts'
 import { ScaledServices } from '../operations/quitCleanup.ts'
 import { byId, manager, serviceOf } from '../../../testing/services/sceneFixture.ts'
-import { copyAt } from '../../../testing/backups/copyFixture.ts'
+import { backupAt } from '../../../testing/backups/copyFixture.ts'
 import * as loading from './loadCopy.ts'
 import { previewRestore } from './previewRestore.ts'
-import { restoreCopy } from './restoreCopy.ts'
+import { restoreBackup } from './restoreCopy.ts'
 import * as planning from './restorePlan.ts'
 import * as swapShare from './swapShare.ts'
 import * as swapVolumes from './swapVolumes.ts'
@@ -39,7 +39,7 @@ let scaled: ScaledServices
 
 const planFor = (user: Service) =>
   vi.spyOn(planning, 'restorePlan').mockResolvedValue({
-    copy: copyAt('2026-01-01T00:00:00.000Z'),
+    backup: backupAt('2026-01-01T00:00:00.000Z'),
     node,
     volume: 'uploads',
     isInPlace: true,
@@ -70,13 +70,13 @@ beforeEach(async () => {
   planFor(serviceOf('web'))
   vi.spyOn(loading, 'loadCopy').mockImplementation(async function* () {
     yield { detail: 'Loading' }
-    return { holds: '1 file', expected: [] }
+    return { summary: '1 file', expected: [] }
   })
   vi.spyOn(swapVolumes, 'findImageWithShell').mockResolvedValue('web:1')
   vi.spyOn(verifyRestore, 'verifyVolume').mockResolvedValue()
   vi.spyOn(verifyRestore, 'verifyingServices').mockReturnValue({
     title: 'Check',
-    async *take() {
+    async *run() {
       yield { detail: 'Checking' }
       return { state: 'done', detail: '' }
     },
@@ -97,10 +97,10 @@ function context() {
   }
   const defaults = toolsWith({})
   const tools = toolsWith({
-    picture: async () => state,
+    clusterState: async () => state,
     nodeHost: async () => host,
     copies: { ...defaults.copies, recordLoad: async () => {} },
-    secondTasks: scaled.recording(defaults.secondTasks),
+    replicaJournal: scaled.recording(defaults.replicaJournal),
   })
   return { engine: fake.engine, tools, signal }
 }
@@ -111,7 +111,7 @@ describe('the swap on a share', () => {
 
   /** A status of null is a lost connection. */
   async function restore(statuses: Record<string, number | null>) {
-    const { follow, leftovers } = await restoreCopy(action, context())
+    const { follow, leftovers } = await restoreBackup(action, context())
     if (follow.kind !== 'steps') throw new Error('Expected a restore with steps')
     let duringSwap: object = {}
     vi.spyOn(swapShare, 'runShareScript').mockImplementation(async (_, script) => {
@@ -167,18 +167,18 @@ it('needs confirmation to restart a database whose data is in an anonymous volum
   planFor(serviceOf('db', { ...(database && { database }) }))
   const dataRisks = [{ text: 'db would restart with an empty database.' }]
   expect(await previewRestore(action, context())).toMatchObject({ dataRisks })
-  await expect(restoreCopy(action, context())).rejects.toMatchObject({
+  await expect(restoreBackup(action, context())).rejects.toMatchObject({
     code: 'data.atRisk',
     details: { dataRisks },
   })
-  const accepted = await restoreCopy({ ...action, acceptDataLoss: true }, context())
+  const accepted = await restoreBackup({ ...action, acceptDataLoss: true }, context())
   expect(accepted.action).toEqual(action)
 })
 
 it('does not wait for a job to keep running after the restore', async () => {
   planFor(idleJob)
-  vi.mocked(verifyRestore.verifyingServices).mockRestore()
-  const step = verifyRestore.verifyingServices(await planning.restorePlan(action, context()), context().tools)
+  vi.mocked(verifyRestore.verifyServicesStep).mockRestore()
+  const step = verifyRestore.verifyServicesStep(await planning.planRestore(action, context()), context().tools)
   const tools = { engine: async () => fake.engine, state: () => ({ ...state, services: byId([idleJob]) }) }
-  expect(await runToEnd(step.take(tools, signal))).toMatchObject({ state: 'done' })
+  expect(await runToEnd(step.run(tools, signal))).toMatchObject({ state: 'done' })
 })

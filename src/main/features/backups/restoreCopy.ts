@@ -3,36 +3,36 @@
 import { AppError } from '../../../shared/errors.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
-import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
-import { atRisk } from '../services/index.ts'
+import { dataAtRiskError } from '../services/index.ts'
 import {
   createVolume,
-  holdersOf,
+  listVolumeContainers,
   movedSpec,
-  moving,
+  moveServiceStep,
   removeVolume,
-  startingAgain,
-  stopping,
+  restartServicesStep,
+  stopServiceStep,
   suspendRecovery,
-  type FileKeeper,
+  type PrepareFileSave,
   type StoppedService,
 } from '../storage/index.ts'
 import { isStoppable } from './backUpVolume.ts'
-import { explainLoadError, loadCopy, type ExpectedFile, type Loaded } from './loadCopy.ts'
+import { explainLoadError, loadBackup, type ExpectedFile, type LoadResult } from './loadCopy.ts'
 import {
   findLostDatabases,
   hasStarted,
   moveOf,
   otherVolumeChanges,
-  restorePlan,
-  volumeExists,
+  planRestore,
+  volumeExistsError,
   type RestoreAction,
   type RestorePlan,
 } from './restorePlan.ts'
@@ -44,7 +44,7 @@ import {
   removeStaging,
   type Staging,
 } from './restoreStaging.ts'
-import { isScratch, tidyScratch } from './scratch.ts'
+import { isScratch, cleanUpScratch } from './scratch.ts'
 import { runShareScript, SHARE_BEFORE_PREFIX, shareStagingFolder } from './swapShare.ts'
 import {
   describeFileFailure,
@@ -53,7 +53,7 @@ import {
   type ScriptJob,
   type ScriptResult,
 } from './swapVolumes.ts'
-import { verifyingServices, verifyVolume } from './verifyRestore.ts'
+import { verifyServicesStep, verifyVolume } from './verifyRestore.ts'
 import type { BackupTools } from './tools.ts'
 
 /** A task's container can keep running for a while after its service was scaled to 0. */
@@ -64,39 +64,39 @@ const CHECK_TIMEOUT_MS = 30_000
 const FALLBACK_IMAGE = 'busybox:stable'
 
 /** Nothing is changed before the first step. Errors: `data.atRisk`, and see `planRestore`. */
-export async function restoreCopy(action: RestoreAction, asked: Asked<BackupTools>): Promise<Accepted> {
-  const { tools } = asked
-  const plan = await restorePlan(action, asked)
+export async function restoreBackup(action: RestoreAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await planRestore(action, context)
   const { volume, isInPlace, users } = plan
   const risks = findLostDatabases(plan)
   const isRule = tools.caller.ruleId !== undefined
-  if (risks.length > 0 && (isRule || action.acceptDataLoss !== true)) throw atRisk(risks, isRule)
-  const stops = users
+  if (risks.length > 0 && (isRule || action.acceptDataLoss !== true)) throw dataAtRiskError(risks, isRule)
+  const stoppedServices = users
     .filter(isStoppable)
     .flatMap(({ id, name, mode }) =>
       mode.kind === 'replicated' ? [{ id, name, replicas: mode.replicas }] : [],
     )
-  const restore = new Restore(plan, stops, tools)
+  const restore = new Restore(plan, stoppedServices, tools)
   const steps = [
-    restore.loading(),
+    restore.loadStep(),
     ...(isInPlace
       ? [
-          ...stops.map((service) => stopping(service, tools.secondTasks)),
-          restore.replacing(),
-          ...(stops.length === 0 ? [] : [restore.startingServices()]),
-          restore.cleaningUp(),
+          ...stoppedServices.map((service) => stopServiceStep(service, tools.replicaJournal)),
+          restore.replaceStep(),
+          ...(stoppedServices.length === 0 ? [] : [restore.startServicesStep()]),
+          restore.cleanUpStep(),
         ]
-      : [restore.cleaningUp(), ...(await moves(plan, action, asked))]),
-    ...(users.length === 0 ? [] : [verifyingServices(plan, tools)]),
+      : [restore.cleanUpStep(), ...(await createMoveSteps(plan, action, context))]),
+    ...(users.length === 0 ? [] : [verifyServicesStep(plan, tools)]),
   ]
   const moved =
     isInPlace || users.length === 0
       ? ''
-      : `; ${listed(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it`
-  const closing = { done: () => restore.describe() + moved, standing: () => restore.describe() }
+      : `; ${formatList(users.map(({ name }) => name))} ${users.length === 1 ? 'uses' : 'use'} it`
+  const summaries = { done: () => restore.describe() + moved, standing: () => restore.describe() }
   return {
     target: { kind: 'volume', id: volume, name: volume },
-    follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: risks.map(({ text }) => `Data loss was accepted: ${text}`),
     undo: null,
     // Repeating the operation must ask for confirmation again.
@@ -105,23 +105,23 @@ export async function restoreCopy(action: RestoreAction, asked: Asked<BackupTool
   }
 }
 
-async function moves(plan: RestorePlan, { stackFile }: RestoreAction, asked: Asked): Promise<Step[]> {
-  const { tools } = asked
-  const state = await tools.picture(asked.signal)
-  await tools.guardData?.(await otherVolumeChanges(plan, state, asked))
+async function createMoveSteps(plan: RestorePlan, { stackFile }: RestoreAction, context: ActionContext): Promise<Step[]> {
+  const { tools } = context
+  const state = await tools.clusterState(context.signal)
+  await tools.guardData?.(await otherVolumeChanges(plan, state, context))
   return plan.users.map((service) => {
     const move = moveOf(plan, service, state)
     const options = { service: service.id, stackFile }
-    const keeper: FileKeeper = (engine, signal) =>
-      tools.stackFile.keeper({ ...asked, engine, signal }, options, (spec) => movedSpec(spec, move))
-    return moving(service, move, () => {}, keeper, tools)
+    const keeper: PrepareFileSave = (engine, signal) =>
+      tools.stackFile.prepareWrite({ ...context, engine, signal }, options, (spec) => movedSpec(spec, move))
+    return moveServiceStep(service, move, () => {}, keeper, tools)
   })
 }
 
 /** The steps that change data, and the state that they share. */
 class Restore {
   readonly #plan: RestorePlan
-  readonly #stops: readonly StoppedService[]
+  readonly #stoppedServices: readonly StoppedService[]
   readonly #tools: BackupTools
   /** Set while a staging volume may exist. */
   #staging: Staging | null = null
@@ -134,9 +134,9 @@ class Restore {
   #mayBeMixed = false
   #expected: readonly ExpectedFile[] = []
 
-  constructor(plan: RestorePlan, stops: readonly StoppedService[], tools: BackupTools) {
+  constructor(plan: RestorePlan, stoppedServices: readonly StoppedService[], tools: BackupTools) {
     this.#plan = plan
-    this.#stops = stops
+    this.#stoppedServices = stoppedServices
     this.#tools = tools
     const stamp = new Date().toISOString().slice(0, 19).replace('T', '-').replaceAll(':', '')
     const prefix = plan.share === null ? `${plan.volume}-before-` : SHARE_BEFORE_PREFIX
@@ -157,13 +157,13 @@ class Restore {
 
   #describeMixedShare(): string {
     const { share, volume } = this.#plan
-    const stops = this.#stops
+    const stoppedServices = this.#stoppedServices
     const files = `${share?.address ?? volume} may hold a mix of earlier and restored files. Nothing was deleted: any other earlier files are in its folder ${this.#before ?? ''}, and any other files of the backup are in ${shareStagingFolder(this.#staging?.staging ?? '')}`
     const repair = 'Check the share. If it is incomplete, restore in place again or move the files manually'
-    if (stops.length === 0) return `${files}. ${repair}`
-    const names = listed(stops.map(({ name }) => name))
-    const counts = stops.map(({ name, replicas }) => `${name}=${replicas}`)
-    return `${files}. ${names} ${stops.length === 1 ? 'stays' : 'stay'} stopped. ${repair}. Then run: ${shellLine(['docker', 'service', 'scale', ...counts])}`
+    if (stoppedServices.length === 0) return `${files}. ${repair}`
+    const names = formatList(stoppedServices.map(({ name }) => name))
+    const counts = stoppedServices.map(({ name, replicas }) => `${name}=${replicas}`)
+    return `${files}. ${names} ${stoppedServices.length === 1 ? 'stays' : 'stay'} stopped. ${repair}. Then run: ${shellLine(['docker', 'service', 'scale', ...counts])}`
   }
 
   leftovers(): string[] {
@@ -176,40 +176,40 @@ class Restore {
       : []
   }
 
-  loading(): Step {
-    const { copy, node, volume, isInPlace } = this.#plan
+  loadStep(): Step {
+    const { backup, node, volume, isInPlace } = this.#plan
     return {
-      title: `Load the backup of ${copy.name} ${isInPlace ? 'next to' : 'into'} ${volume} on ${node.hostname}`,
-      take: (_, signal) => this.#unlessStopped(this.#load(signal), signal),
+      title: `Load the backup of ${backup.name} ${isInPlace ? 'next to' : 'into'} ${volume} on ${node.hostname}`,
+      run: (_, signal) => this.#unlessStopped(this.#load(signal), signal),
     }
   }
 
-  replacing(): Step {
+  replaceStep(): Step {
     return {
       title: `Replace the data of ${this.#plan.volume}`,
-      take: (_, signal) => this.#unlessStopped(this.#replace(signal), signal),
+      run: (_, signal) => this.#unlessStopped(this.#replace(signal), signal),
     }
   }
 
-  startingServices(): Step {
-    const step = startingAgain(this.#stops, this.#tools.secondTasks)
-    return { ...step, take: (tools, signal) => this.#startUnlessMixed(step.take(tools, signal)) }
+  startServicesStep(): Step {
+    const step = restartServicesStep(this.#stoppedServices, this.#tools.replicaJournal)
+    return { ...step, run: (tools, signal) => this.#startUnlessMixed(step.run(tools, signal)) }
   }
 
-  async *#startUnlessMixed(start: AsyncGenerator<Glimpse, Outcome>): AsyncGenerator<Glimpse, Outcome> {
+  async *#startUnlessMixed(start: AsyncGenerator<StepProgress, Outcome>): AsyncGenerator<StepProgress, Outcome> {
     if (!this.#mayBeMixed) return yield* start
-    for (const { id } of this.#stops) this.#tools.secondTasks.pins?.releaseLater(id)
+    for (const { id } of this.#stoppedServices) this.#tools.replicaJournal.pins?.releaseLater(id)
     return { state: 'skipped', detail: 'The services stay stopped, because the share may be incomplete' }
   }
 
-  cleaningUp(): Step {
-    return { title: 'Remove temporary data', always: true, take: (_, signal) => this.#cleanUp(signal) }
+  cleanUpStep(): Step {
+    return { title: 'Remove temporary data', always: true, run: (_, signal) => this.#cleanUp(signal) }
   }
 
   async *#unlessStopped(
-    work: AsyncGenerator<Glimpse, Outcome>,
+    work: AsyncGenerator<StepProgress, Outcome>,
     signal: AbortSignal,
-  ): AsyncGenerator<Glimpse, Outcome> {
+  ): AsyncGenerator<StepProgress, Outcome> {
     try {
       return yield* work
     } catch (error) {
@@ -218,8 +218,8 @@ class Restore {
     }
   }
 
-  async *#load(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-    const { copy, node, volume, share, server, database, isInPlace } = this.#plan
+  async *#load(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const { backup, node, volume, share, server, database, isInPlace } = this.#plan
     const { copies, logins } = this.#tools
     const host = await this.#tools.nodeHost(node.id, signal)
     const staging = await this.#prepare(host, signal)
@@ -231,14 +231,14 @@ class Restore {
       folder: isUpload ? folder : null,
       database: database?.mount ? database : null,
     }
-    let loaded: Loaded
+    let loaded: LoadResult
     try {
-      loaded = yield* loadCopy(host, this.#plan, target, this.#tools, signal)
+      loaded = yield* loadBackup(host, this.#plan, target, this.#tools, signal)
     } catch (error) {
-      if (!signal.aborted) await copies.recordLoad(copy, { error })
+      if (!signal.aborted) await copies.recordLoad(backup, { error })
       throw error
     }
-    const { holds, expected } = loaded
+    const { summary, expected } = loaded
     this.#expected = expected
     if (staging !== null && folder !== null && !isUpload) {
       yield { detail: `Copying the database to ${volume}` }
@@ -247,7 +247,7 @@ class Restore {
     const location =
       folder === null ? { volume: target.volume, folder: '' } : { volume, folder: `${folder}/volume` }
     await verifyVolume(await host.engine(signal), { ...location, expected, logins }, signal)
-    await copies.recordLoad(copy, { holds })
+    await copies.recordLoad(backup, { holds: summary })
     if (!isInPlace) {
       if (staging !== null) {
         await this.#createNewVolume(host, signal)
@@ -256,7 +256,7 @@ class Restore {
       this.#isPartial = false
       this.#phase = 'restored'
     }
-    return { state: 'done', detail: holds }
+    return { state: 'done', detail: summary }
   }
 
   /** @returns null if the node cannot run the swap script, and the backup goes straight into the new volume */
@@ -264,7 +264,7 @@ class Restore {
     const { volume, share, isInPlace } = this.#plan
     const { logins } = this.#tools
     const engine = await host.engine(signal)
-    await tidyScratch(engine, signal)
+    await cleanUpScratch(engine, signal)
     await removeAbandonedStaging(host, logins, signal).catch(() => {
       // Another restore's leftovers must not prevent this one.
     })
@@ -291,9 +291,9 @@ class Restore {
 
   /** Pulls only an image that the restore or a moving service needs on this node anyway. */
   async #findImage(engine: Engine, signal: AbortSignal): Promise<string | null> {
-    const { copy, server, users } = this.#plan
+    const { backup, server, users } = this.#plan
     const needed = server?.image ?? users[0]?.image
-    const images = [needed, copy.image, ...users.map(({ image }) => image), FALLBACK_IMAGE]
+    const images = [needed, backup.image, ...users.map(({ image }) => image), FALLBACK_IMAGE]
     const found = await findImageWithShell(
       engine,
       images.filter((image) => typeof image === 'string'),
@@ -307,23 +307,23 @@ class Restore {
   }
 
   async #createVolume(host: Host, name: string, signal: AbortSignal): Promise<boolean> {
-    const labels = this.#plan.copy.volume?.labels ?? {}
+    const labels = this.#plan.backup.volume?.labels ?? {}
     return createVolume(await host.engine(signal), { name, driver: 'local', options: {}, labels }, signal)
   }
 
   async #createNewVolume(host: Host, signal: AbortSignal): Promise<void> {
     const { node, volume } = this.#plan
-    if (!(await this.#createVolume(host, volume, signal))) throw volumeExists(node, volume)
+    if (!(await this.#createVolume(host, volume, signal))) throw volumeExistsError(node, volume)
     this.#isPartial = true
   }
 
-  async *#replace(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+  async *#replace(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume, share, mounted } = this.#plan
     const [staging, before] = [this.#staging, this.#before]
     if (staging === null || before === null) throw new AppError('internal', 'The backup was not loaded.')
     yield { detail: `Waiting until nothing uses ${volume}` }
     for (const each of mounted)
-      await untilFree(await this.#tools.nodeHost(each.nodeId, signal), each.volume, signal)
+      await waitUntilUnused(await this.#tools.nodeHost(each.nodeId, signal), each.volume, signal)
     const host = await this.#tools.nodeHost(node.id, signal)
     signal.throwIfAborted()
     if (
@@ -358,7 +358,7 @@ class Restore {
   }
 
   async #swapShare(host: Host, staging: Staging, signal: AbortSignal): Promise<ScriptResult> {
-    const resumeRecovery = suspendRecovery(this.#stops, this.#tools.secondTasks)
+    const resumeRecovery = suspendRecovery(this.#stoppedServices, this.#tools.replicaJournal)
     let result: ScriptResult | undefined
     try {
       result = await runShareScript(this.#job(host, staging), 'swap', staging, signal)
@@ -377,7 +377,7 @@ class Restore {
   async #isShareIntact(host: Host, staging: Staging): Promise<boolean> {
     const signal = AbortSignal.timeout(CHECK_TIMEOUT_MS)
     try {
-      const holders = await holdersOf(await host.engine(signal), staging.staging, signal)
+      const holders = await listVolumeContainers(await host.engine(signal), staging.staging, signal)
       if (holders.some(({ running }) => running)) return false
       return (await runShareScript(this.#job(host, staging), 'check', staging, signal)).status === 0
     } catch {
@@ -385,7 +385,7 @@ class Restore {
     }
   }
 
-  async *#cleanUp(signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+  async *#cleanUp(signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
     const { node, volume } = this.#plan
     const staging = this.#staging
     if (staging === null && !this.#isPartial) return { state: 'skipped', detail: '' }
@@ -401,9 +401,9 @@ class Restore {
       return { state: 'done', detail: '' }
     } catch (error) {
       const reason = errorMessage(error)
-      const [left = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`] =
+      const [leftover = `The next restore on ${node.hostname} tries again to remove ${staging?.staging ?? ''}`] =
         this.leftovers()
-      return { state: 'failed', detail: `${reason} ${left}` }
+      return { state: 'failed', detail: `${reason} ${leftover}` }
     } finally {
       if (staging !== null) releaseStaging(staging)
     }
@@ -415,7 +415,7 @@ class Restore {
 
   #check(result: ScriptResult): void {
     if (result.status === 0) return
-    const { copy, volume, share, isInPlace } = this.#plan
+    const { backup, volume, share, isInPlace } = this.#plan
     const error = new AppError(
       'host.commandFailed',
       `The backup could not be written to ${volume}: ${describeFileFailure(result)}.`,
@@ -423,16 +423,16 @@ class Restore {
         ? { hint: 'Restore into a new volume and move the services to it.' }
         : {},
     )
-    throw explainLoadError(error, copy, share !== null)
+    throw explainLoadError(error, backup, share !== null)
   }
 }
 
 /** Errors: `volume.inUse`. */
-async function untilFree(host: Host, volume: string, signal: AbortSignal): Promise<void> {
+async function waitUntilUnused(host: Host, volume: string, signal: AbortSignal): Promise<void> {
   const readHolders = async (): Promise<string[]> => {
     const engine = await host.engine(signal)
     const names: string[] = []
-    for (const holder of await holdersOf(engine, volume, signal)) {
+    for (const holder of await listVolumeContainers(engine, volume, signal)) {
       // A task's container is about to start, and a backup reads through a container that never starts.
       if (
         holder.running &&
@@ -447,7 +447,7 @@ async function untilFree(host: Host, volume: string, signal: AbortSignal): Promi
     isDone: (names) => names.length === 0,
     intervalMs: 500,
     timeoutMs: STOP_TIMEOUT_MS,
-    timeoutError: (names) => new AppError('volume.inUse', `${listed(names)} still uses ${volume}.`),
+    timeoutError: (names) => new AppError('volume.inUse', `${formatList(names)} still uses ${volume}.`),
     signal,
   })
 }

@@ -1,8 +1,8 @@
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
 import { byId, manager, nodeOf } from '../../../testing/services/sceneFixture.ts'
-import { forNewServer } from './loadDatabase.ts'
-import { pinnedTo } from './restorePlan.ts'
+import { preparePostgresDump } from './loadDatabase.ts'
+import { pinConstraints } from './restorePlan.ts'
 
 describe('the constraints of a service whose data is restored on node2', () => {
   const [node1, node2] = [manager('node1', { state: 'down' }), nodeOf('node2', { labels: { disk: 'ssd' } })]
@@ -16,7 +16,7 @@ describe('the constraints of a service whose data is restored on node2', () => {
       ['node.role==worker', 'node.labels.zone==a'],
       ['node.role==worker', 'node.hostname==node2'],
     ],
-  ])('%s', (_, before, after) => expect(pinnedTo(node2, before, { nodes })).toEqual(after))
+  ])('%s', (_, before, after) => expect(pinConstraints(node2, before, { nodes })).toEqual(after))
 })
 
 describe('preparePostgresDump', () => {
@@ -28,13 +28,13 @@ describe('preparePostgresDump', () => {
   ])('omits the role that the server is initialized with: %s', async (name, role) => {
     const text = Buffer.from(dump(name, role))
     // Chunk boundaries must not matter.
-    const pieces = async function* () {
+    const chunks = async function* () {
       for (let at = 0; at < text.length; at += 7) yield text.subarray(at, at + 7)
     }
-    const { superuser, data } = await forNewServer(pieces())
+    const { superuser, data } = await preparePostgresDump(chunks())
     expect(superuser).toBe(name)
-    const kept = (await buffer(data)).toString()
+    const output = (await buffer(data)).toString()
     // The same statement in the data section is preserved.
-    expect(kept).toBe(dump(name, role).replace(`CREATE ROLE ${role};\n`, ''))
+    expect(output).toBe(dump(name, role).replace(`CREATE ROLE ${role};\n`, ''))
   })
 })

@@ -9,31 +9,31 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { list, parseRecord, text } from '../../core/docker/fields.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
 import {
   movedSpec,
-  nodesOf,
-  placedTo,
+  resolveNodes,
+  compareLocations,
   readVolumes,
-  serviceMounts,
-  volumeOn,
-  volumeScene,
-  type HeldVolume,
-  type MadeOf,
+  readServiceMounts,
+  inspectVolume,
+  readVolumeUsage,
+  type VolumeInstance,
+  type DriverConfig,
   type ServiceMounts,
   type VolumeMove,
 } from '../storage/index.ts'
-import type { KeptCopy } from './copies.ts'
+import type { StoredBackup } from './copies.ts'
 import type { NewServer } from './loadDatabase.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 import { isScratch } from './scratch.ts'
-import { notSwappable } from './swapVolumes.ts'
+import { notSwappableError } from './swapVolumes.ts'
 import { verifyRunningServer } from './verifyRestore.ts'
 import type { BackupTools } from './tools.ts'
 
@@ -47,13 +47,13 @@ export interface VolumeUse {
 }
 
 export interface RestorePlan {
-  readonly copy: KeptCopy
+  readonly backup: StoredBackup
   readonly node: SwarmNode
   /** The volume that holds the restored data afterward. */
   readonly volume: string
   readonly isInPlace: boolean
   /** Set if a share is restored in place. */
-  readonly share: { readonly address: string; readonly volume: MadeOf } | null
+  readonly share: { readonly address: string; readonly volume: DriverConfig } | null
   /** The server that loads a dump. */
   readonly server: Omit<NewServer, 'volume'> | null
   /** Where the database's service keeps its data. Null if the service is gone. */
@@ -69,36 +69,36 @@ export interface RestorePlan {
   readonly mounted: ReadonlyArray<{ readonly nodeId: string; readonly volume: string }>
 }
 
-interface Context extends Asked<BackupTools> {
+interface Context extends ActionContext<BackupTools> {
   readonly state: ClusterState
   readonly mounts: ServiceMounts
 }
 
-type Source = Pick<RestorePlan, 'copy' | 'server' | 'database'>
+type Source = Pick<RestorePlan, 'backup' | 'server' | 'database'>
 type Target = Omit<RestorePlan, keyof Source>
 
 /** Errors: `engine.notFound`, `volume.inUse`, `input.invalid` if the volume is unsuitable, and destination errors. */
-export async function restorePlan(
+export async function planRestore(
   { destination, copy: path, into }: RestoreAction,
-  asked: Asked<BackupTools>,
+  actionContext: ActionContext<BackupTools>,
 ): Promise<RestorePlan> {
-  const { engine, tools, signal } = asked
-  const state = await tools.picture(signal)
-  const copy = await tools.copies.find({ destination, path }, signal)
-  const context = { ...asked, state, mounts: await serviceMounts(engine, signal) }
-  const service = [...state.services.values()].find(({ name }) => name === copy.service)
-  const server = copy.kind === 'volume' ? null : await serverOf(copy, copy.kind, service, asked)
-  const database = service?.database?.kind === copy.kind ? service.database : null
+  const { engine, tools, signal } = actionContext
+  const state = await tools.clusterState(signal)
+  const backup = await tools.copies.find({ destination, path }, signal)
+  const context = { ...actionContext, state, mounts: await readServiceMounts(engine, signal) }
+  const service = [...state.services.values()].find(({ name }) => name === backup.service)
+  const server = backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, actionContext)
+  const database = service?.database?.kind === backup.kind ? service.database : null
   const from =
-    copy.kind === 'volume'
-      ? findCurrentVolume(copy, context.mounts, service !== undefined)
-      : await findDumpVolume(copy, service, context)
+    backup.kind === 'volume'
+      ? findCurrentVolume(backup, context.mounts, service !== undefined)
+      : await findDumpVolume(backup, service, context)
   const target =
     into.kind === 'newVolume'
-      ? await planNewVolume(copy, into, from, context)
-      : await planInPlace(copy, from, context)
+      ? await planNewVolume(backup, into, from, context)
+      : await planInPlace(backup, from, context)
   for (const user of target.users) refuseDataLoss(user, target, database)
-  const plan = { copy, server, database, ...target }
+  const plan = { copy: backup, server, database, ...target }
   await verifyRunningServer(plan, context)
   return plan
 }
@@ -108,12 +108,12 @@ const mountOptions = z.object({
 })
 
 async function findDumpVolume(
-  copy: KeptCopy,
+  backup: StoredBackup,
   service: Service | undefined,
-  { engine, signal }: Asked,
+  { engine, signal }: ActionContext,
 ): Promise<string | AppError> {
-  if (service?.database?.kind !== copy.kind)
-    return new AppError('input.invalid', `No service runs the database ${copy.name}.`, {
+  if (service?.database?.kind !== backup.kind)
+    return new AppError('input.invalid', `No service runs the database ${backup.name}.`, {
       field: 'into',
       hint: 'Deploy the service first, or restore into a new volume without moving services.',
     })
@@ -151,41 +151,41 @@ function findUsers(
 }
 
 async function planNewVolume(
-  copy: KeptCopy,
+  backup: StoredBackup,
   { volume, node: reference, move }: Extract<RestoreAction['into'], { kind: 'newVolume' }>,
   from: string | AppError,
   context: Context,
 ): Promise<Target> {
   const { state, mounts, tools, signal } = context
-  const [node] = nodesOf(state, [reference])
+  const [node] = resolveNodes(state, [reference])
   if (node === undefined)
     throw new AppError('engine.notFound', `There is no node ${reference} in this swarm.`)
   const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
-  if ((await volumeOn(engine, volume, signal)) !== null) throw volumeExists(node, volume)
+  if ((await inspectVolume(engine, volume, signal)) !== null) throw volumeExistsError(node, volume)
   const common = { node, volume, isInPlace: false, share: null, mounted: [] }
   if (!move) return { ...common, users: [], uses: [], from: null, leftShare: null }
   if (from instanceof AppError)
     throw new AppError(from.code, from.message, { field: 'move', hint: from.hint })
   const { users, uses } = findUsers([from], context)
   if (users.length === 0)
-    throw new AppError('input.invalid', `No service mounts a volume with the data of ${copy.name}.`, {
+    throw new AppError('input.invalid', `No service mounts a volume with the data of ${backup.name}.`, {
       field: 'move',
       hint: 'Restore the volume without moving services, then mount it where it is needed.',
     })
-  const shareOptions = [...(mounts.get(from) ?? []), ...(copy.volume?.name === from ? [copy.volume] : [])]
+  const shareOptions = [...(mounts.get(from) ?? []), ...(backup.volume?.name === from ? [backup.volume] : [])]
     .map(({ options }) => options)
     .find((options) => isShare({ driver: 'local', options }))
   const leftShare = shareOptions === undefined ? null : shareAddress(shareOptions)
   return { ...common, users, uses: uses.map((use) => ({ ...use, volume })), from, leftShare }
 }
 
-export const volumeExists = ({ hostname }: SwarmNode, volume: string): AppError =>
+export const volumeExistsError = ({ hostname }: SwarmNode, volume: string): AppError =>
   new AppError('input.invalid', `${hostname} already has a volume named ${volume}.`, {
     field: 'volume',
     hint: 'Choose another name, or restore in place.',
   })
 
-const isShare = ({ driver, options }: MadeOf): boolean =>
+const isShare = ({ driver, options }: DriverConfig): boolean =>
   ['nfs', 'cifs'].includes(volumeKind(driver, options))
 
 const runningTasks = ({ tasks }: ClusterState, users: readonly Service[]) =>
@@ -193,21 +193,21 @@ const runningTasks = ({ tasks }: ClusterState, users: readonly Service[]) =>
     ({ serviceId, phase }) => phase === 'running' && users.some(({ id }) => id === serviceId),
   )
 
-async function planInPlace(copy: KeptCopy, from: string | AppError, context: Context): Promise<Target> {
+async function planInPlace(backup: StoredBackup, from: string | AppError, context: Context): Promise<Target> {
   if (from instanceof AppError) throw from
   const { engine, state, tools, signal } = context
   const all = findUsers([from], context)
   const tasks = runningTasks(state, all.users)
-  const current = findVolumeInUse(await volumeScene(engine, state, from, tools, signal), {
+  const current = findVolumeInUse(await readVolumeUsage(engine, state, from, tools, signal), {
     volume: from,
-    origin: copy.node,
+    origin: backup.node,
     users: all.users,
     taskNodeIds: new Set(tasks.flatMap(({ nodeId }) => nodeId ?? [])),
   })
   const { node } = current
   const common = { node, volume: from, from, isInPlace: true, leftShare: null }
   if (isShare(current)) return { ...common, ...(await planShare(from, current, context)) }
-  if (volumeKind(current.driver, current.options) !== 'local') throw notSwappable(from)
+  if (volumeKind(current.driver, current.options) !== 'local') throw notSwappableError(from)
   // A service that runs only on other nodes uses other volumes of this name.
   const users = all.users.filter(({ id, constraints }) => {
     const own = tasks.filter(({ serviceId }) => serviceId === id)
@@ -222,11 +222,11 @@ async function planInPlace(copy: KeptCopy, from: string | AppError, context: Con
 /** Services can mount a share, or a folder in it, under any volume name and on any node. */
 async function planShare(
   name: string,
-  { driver, options }: HeldVolume,
+  { driver, options }: VolumeInstance,
   context: Context,
 ): Promise<Pick<Target, 'users' | 'uses' | 'share' | 'mounted'>> {
   const share = { address: shareAddress(options) ?? name, volume: { driver, options } }
-  const isOnShare = (other: MadeOf): boolean => ['same', 'within'].includes(placedTo(share.volume, other))
+  const isOnShare = (other: DriverConfig): boolean => ['same', 'within'].includes(compareLocations(share.volume, other))
   let volumes: readonly Volume[] = []
   let unreachable: readonly string[] = []
   for await (const reading of readVolumes(context, false, context.signal)) {
@@ -262,10 +262,10 @@ async function planShare(
 const containerState = z.object({ State: z.object({ Status: text }) })
 
 /** A container that was created but never started has not mounted its volumes. */
-export async function hasStarted(engine: Asked['engine'], id: string, signal: AbortSignal): Promise<boolean> {
+export async function hasStarted(engine: ActionContext['engine'], id: string, signal: AbortSignal): Promise<boolean> {
   const about = 'a container'
   try {
-    const raw = await askJson(engine, { path: `/containers/${id}/json`, about }, signal)
+    const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, signal)
     return parseRecord(containerState, raw, about).State.Status !== 'created'
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.notFound') return false
@@ -274,8 +274,8 @@ export async function hasStarted(engine: Asked['engine'], id: string, signal: Ab
 }
 
 async function findStandaloneContainers(
-  { holders, node }: HeldVolume,
-  { tools, signal }: Asked,
+  { holders, node }: VolumeInstance,
+  { tools, signal }: ActionContext,
 ): Promise<string[]> {
   const engine = await (await tools.nodeHost(node.id, signal)).engine(signal)
   const names: string[] = []
@@ -291,7 +291,7 @@ function refuseUnstoppable(volume: string, users: readonly Service[], containers
   if (names.length === 0) return
   throw new AppError(
     'volume.inUse',
-    `${listed(names)} ${names.length === 1 ? 'uses' : 'use'} ${volume} and cannot be stopped from here.`,
+    `${formatList(names)} ${names.length === 1 ? 'uses' : 'use'} ${volume} and cannot be stopped from here.`,
     {
       hint:
         services.length > 0
@@ -352,16 +352,16 @@ const container = z.object({
 
 /** Uses the service's current settings, or the backup's image if the service is gone. */
 export async function serverOf(
-  copy: KeptCopy,
+  backup: StoredBackup,
   kind: DatabaseKind,
   service: Service | undefined,
-  { engine, signal }: Pick<Asked, 'engine' | 'signal'>,
+  { engine, signal }: Pick<ActionContext, 'engine' | 'signal'>,
 ): Promise<Omit<NewServer, 'volume'>> {
   if (service === undefined || service.database?.kind !== kind) {
-    if (copy.image !== null) return { kind, image: copy.image, env: [], args: [], user: null }
+    if (backup.image !== null) return { kind, image: backup.image, env: [], args: [], user: null }
     throw new AppError(
       'backup.damaged',
-      `The backup of ${copy.name} does not record which image can load it.`,
+      `The backup of ${backup.name} does not record which image can load it.`,
     )
   }
   const { Spec } = await readService(engine, service.id, signal)
@@ -385,7 +385,7 @@ export const moveOf = (
   from: from ?? volume,
   to: { name: volume, driver: 'local', options: {}, labels: {} },
   nodeIds: [node.id],
-  constraints: pinnedTo(node, constraints, state),
+  constraints: pinConstraints(node, constraints, state),
 })
 
 const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().nullish() })) })
@@ -394,7 +394,7 @@ const mountSources = z.object({ Mounts: list(z.looseObject({ Source: z.string().
 export async function otherVolumeChanges(
   plan: RestorePlan,
   state: ClusterState,
-  { engine, signal }: Asked,
+  { engine, signal }: ActionContext,
 ): Promise<SpecChange[]> {
   if (plan.isInPlace) return []
   return Promise.all(
@@ -415,7 +415,7 @@ export async function otherVolumeChanges(
 }
 
 /** Keeps the constraints that the node meets. If other nodes meet them too, adds one that names the node. Pure. */
-export function pinnedTo(
+export function pinConstraints(
   { id, hostname }: SwarmNode,
   constraints: readonly string[],
   { nodes }: Pick<ClusterState, 'nodes'>,
@@ -424,6 +424,6 @@ export function pinnedTo(
   const node = all.filter((each) => each.id === id)
   const kept = constraints.filter((each) => node.every((one) => meetsConstraints(one, [each])))
   if (all.every((each) => each.id === id || !meetsConstraints(each, kept))) return kept
-  const isOnly = all.filter((each) => each.hostname === hostname).length === 1
-  return [...kept, isOnly ? `node.hostname==${hostname}` : `node.id==${id}`]
+  const isUniqueHostname = all.filter((each) => each.hostname === hostname).length === 1
+  return [...kept, isUniqueHostname ? `node.hostname==${hostname}` : `node.id==${id}`]
 }

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { told } from '../../../testing/lab/labApp.ts'
+import { formatOperation } from '../../../testing/lab/labApp.ts'
 import {
   dockerIn,
   hasVm,
   image,
   inVm,
   nfsServer,
-  patience,
+  VM_TIMEOUT_MS,
   tryInVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
@@ -32,10 +32,10 @@ it.skipIf(!hasVm)(
       rmSync(backups, { recursive: true })
       for (const [name, node] of Object.entries(services)) {
         tryInVm('lab.sh', 'exec', 'node1', 'docker', 'service', 'rm', name)
-        await eventually(() => void dockerIn(node, 'volume', 'rm', '--force', name), patience)
+        await eventually(() => void dockerIn(node, 'volume', 'rm', '--force', name), VM_TIMEOUT_MS)
       }
       inVm('rm', '-rf', FOLDER)
-    }, patience)
+    }, VM_TIMEOUT_MS)
     inVm('mkdir', '-p', `${FOLDER}/photos`)
     onServer('echo backup >photos/note; chown -R 33:33 photos')
     for (const [name, node] of Object.entries(services)) {
@@ -51,23 +51,23 @@ it.skipIf(!hasVm)(
       ]
       dockerIn(1, 'service', 'create', '-d', ...flags, '--mount', mount, image)
     }
-    await eventually(() => expect(containers()).not.toContain(''), patience)
+    await eventually(() => expect(containers()).not.toContain(''), VM_TIMEOUT_MS)
     const place = { kind: 'folder', path: backups } as const
     await lab.app.handlers.backups.saveDestination({ name: 'disk', place, isNew: true }, lab.context)
     const source = { kind: 'volume', volume: 'restore-a', node: 'node2' } as const
-    const backup = await lab.ended(
+    const backup = await lab.runToEnd(
       { kind: 'backup.create', sources: [source], destination: 'disk' },
-      patience,
+      VM_TIMEOUT_MS,
     )
-    expect(backup.state, told(backup)).toBe('converged')
+    expect(backup.state, formatOperation(backup)).toBe('converged')
     onServer('echo later >photos/note; echo later >extra; chown 1026:100 .; chmod 2775 .')
     const earlier = containers()
 
     const copy =
       readdirSync(backups, { recursive: true, encoding: 'utf8' }).find((path) => path.endsWith('.json')) ?? ''
     const restore = { kind: 'backup.restore', destination: 'disk', copy, name: 'restore-a' } as const
-    const restored = await lab.ended({ ...restore, into: { kind: 'inPlace' } }, patience)
-    expect(restored.state, told(restored)).toBe('converged')
+    const restored = await lab.runToEnd({ ...restore, into: { kind: 'inPlace' } }, VM_TIMEOUT_MS)
+    expect(restored.state, formatOperation(restored)).toBe('converged')
 
     const current = containers()
     expect(current.filter((id) => earlier.includes(id))).toEqual([])
@@ -79,5 +79,5 @@ it.skipIf(!hasVm)(
     ])
     expect(onServer('cat .swarmdeck-before-*/photos/note .swarmdeck-before-*/extra')).toBe('later\nlater')
   },
-  3 * patience,
+  3 * VM_TIMEOUT_MS,
 )

@@ -2,11 +2,11 @@
 import { randomBytes } from 'node:crypto'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { labelMap, list, parseRecord } from '../../core/docker/fields.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import { createVolume, holdersOf, removeVolume, volumeOn } from '../storage/index.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { createVolume, listVolumeContainers, removeVolume, inspectVolume } from '../storage/index.ts'
 import { isAbandoned, scratchLabel, scratchLabels } from './scratch.ts'
 import { runShareScript, SHARE_IS_MIXED, shareStagingFolder } from './swapShare.ts'
 import { BEFORE_IS_UNUSED, describeFileFailure, runVolumeScript, type ScriptResult } from './swapVolumes.ts'
@@ -53,20 +53,20 @@ export const releaseStaging = ({ staging }: Staging): void => void active.delete
 export async function removeStaging(
   host: Host,
   staging: Staging,
-  { logins, needsRepair }: { readonly logins: RegistryLogins; readonly needsRepair: boolean },
+  { logins, needsRepair }: { readonly logins: RegistryAuthProvider; readonly needsRepair: boolean },
   signal: AbortSignal,
 ): Promise<{ readonly isUntouched: boolean }> {
   let isUntouched = false
   const { target, before, image, isShare } = staging
   const engine = await host.engine(signal)
-  if ((await volumeOn(engine, staging.staging, signal)) === null) return { isUntouched }
+  if ((await inspectVolume(engine, staging.staging, signal)) === null) return { isUntouched }
   const job = { host, image, logins, volume: target }
   const failure = (result: ScriptResult): AppError =>
     result.status === SHARE_IS_MIXED
-      ? mixedShare(staging)
+      ? mixedShareError(staging)
       : new AppError('host.commandFailed', `Cleaning up ${target} failed: ${describeFileFailure(result)}.`)
   // Mounting a volume that is gone would create an empty one.
-  if (isShare && (await volumeOn(engine, target, signal)) !== null) {
+  if (isShare && (await inspectVolume(engine, target, signal)) !== null) {
     const result = await runShareScript(job, 'clean', staging, signal)
     if (result.status !== 0) throw failure(result)
   } else if (!isShare && needsRepair) {
@@ -79,7 +79,7 @@ export async function removeStaging(
   return { isUntouched }
 }
 
-const mixedShare = ({ staging, target, before }: Staging): AppError =>
+const mixedShareError = ({ staging, target, before }: Staging): AppError =>
   new AppError(
     'host.commandFailed',
     `The restore of ${target} was interrupted while files were being moved. Nothing was deleted: the rest of the earlier content is in the share's folder ${before ?? ''}, and the rest of the backup is in ${shareStagingFolder(staging)}.`,
@@ -91,13 +91,13 @@ const volumeList = z.object({ Volumes: list(z.object({ Name: z.string(), Labels:
 /** Tries every staging volume that no running restore uses, then throws the first error. */
 export async function removeAbandonedStaging(
   host: Host,
-  logins: RegistryLogins,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
   const engine = await host.engine(signal)
   const about = 'the staging volumes of restores'
   const query = { filters: { label: [stagingLabel] } }
-  const raw = await askJson(engine, { path: '/volumes', query, about }, signal)
+  const raw = await requestJson(engine, { path: '/volumes', query, about }, signal)
   const errors: unknown[] = []
   for (const { Name, Labels } of parseRecord(volumeList, raw, about).Volumes) {
     const staging = parseStaging(Labels[stagingLabel] ?? '')
@@ -106,7 +106,7 @@ export async function removeAbandonedStaging(
     const isOwn = Labels[scratchLabel] === scratchLabels()[scratchLabel]
     if (!isOwn && !isAbandoned(Labels, staging.createdAt)) continue
     try {
-      if ((await holdersOf(engine, Name, signal)).length > 0) continue
+      if ((await listVolumeContainers(engine, Name, signal)).length > 0) continue
       await removeStaging(host, staging, { logins, needsRepair: true }, signal)
     } catch (error) {
       errors.push(error)

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { nodeOf } from '../../../testing/services/sceneFixture.ts'
-import { byVolume } from '../storage/serviceMounts.ts'
+import { groupByVolume } from '../storage/serviceMounts.ts'
 import { findCurrentVolume, findDatabaseVolume, findVolumeInUse } from './restoreTarget.ts'
 
 const outcome = (result: string | AppError): string => (result instanceof AppError ? result.code : result)
@@ -15,7 +15,7 @@ describe('the volume that a backup of files belongs to', () => {
   }
   const recorded = { ...backup, mounts: [{ service: 'web', target: '/files' }] }
   const mounts = (targets: Record<string, string>) =>
-    byVolume(
+    groupByVolume(
       Object.entries(targets).map(([volume, target]) => ({
         volume,
         by: { id: 'web', name: 'web', stack: null, target, readOnly: false, options: {}, passwordMark: '' },
@@ -65,8 +65,8 @@ describe('the node of a restore in place', () => {
   })
   it('is not an outdated volume while the service runs on an unreachable node', () => {
     const unreached = [{ node: nodeOf('node3'), error: new AppError('timeout', 'No response.') }]
-    const scene = { held: [held('node2')], unreached }
-    expect(() => findVolumeInUse(scene, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
+    const context = { held: [held('node2')], unreached }
+    expect(() => findVolumeInUse(context, { ...usage, taskNodeIds: new Set(['id-node3']) })).toThrow(
       expect.objectContaining({ code: 'input.invalid' }),
     )
   })

@@ -4,8 +4,8 @@ import { AppError } from '../../../shared/errors.ts'
 import type { BackupManifest } from '../../../shared/model/backup.ts'
 import type { DatabaseStorage } from '../../../shared/model/databaseStorage.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { placeOf, type HeldVolume, type ServiceMounts, type VolumeScene } from '../storage/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { getVolumeLocation, type VolumeInstance, type ServiceMounts, type VolumeUsage } from '../storage/index.ts'
 
 const MOUNT_BY_HAND = 'Restore into a new volume without moving services, then mount it'
 
@@ -61,31 +61,31 @@ interface Usage {
 
 /** Nodes can have outdated volumes of the same name, which a restore in place must not choose. */
 export function findVolumeInUse(
-  { held, unreached }: Pick<VolumeScene, 'held' | 'unreached'>,
+  { instances, unreachable }: Pick<VolumeUsage, 'instances' | 'unreachable'>,
   { volume, origin, users, taskNodeIds }: Usage,
-): HeldVolume {
+): VolumeInstance {
   const refuse = (message: string): AppError =>
     new AppError('input.invalid', message, {
       field: 'into',
       hint: 'Restore into a new volume on the node of your choice.',
     })
-  const running = held.filter(
+  const running = instances.filter(
     ({ node, holders }) => taskNodeIds.has(node.id) || holders.some((holder) => holder.running),
   )
-  const hidden = unreached.filter(({ node }) => taskNodeIds.has(node.id)).map(({ node }) => node.hostname)
-  const eligible = held.filter(
+  const hidden = unreachable.filter(({ node }) => taskNodeIds.has(node.id)).map(({ node }) => node.hostname)
+  const eligible = instances.filter(
     ({ node }) => users.length === 0 || users.some(({ constraints }) => meetsConstraints(node, constraints)),
   )
   const candidates = running.length > 0 || hidden.length > 0 ? running : eligible
   const [first] = candidates
-  const place = first === undefined ? null : placeOf(first)
-  if (first !== undefined && place !== null && candidates.every((each) => placeOf(each) === place))
+  const location = first === undefined ? null : getVolumeLocation(first)
+  if (first !== undefined && location !== null && candidates.every((each) => getVolumeLocation(each) === location))
     return first
   const atOrigin = candidates.find(({ node }) => node.hostname === origin)
   if (atOrigin !== undefined) return atOrigin
-  if (hidden.length > 0) throw refuse(`${volume} is in use on ${listed(hidden)}, which cannot be reached.`)
+  if (hidden.length > 0) throw refuse(`${volume} is in use on ${formatList(hidden)}, which cannot be reached.`)
   if (first === undefined)
     throw refuse(`No reachable node on which its services can run has the volume ${volume}.`)
   if (candidates.length === 1) return first
-  throw refuse(`${listed(candidates.map(({ node }) => node.hostname))} each have a volume ${volume}.`)
+  throw refuse(`${formatList(candidates.map(({ node }) => node.hostname))} each have a volume ${volume}.`)
 }

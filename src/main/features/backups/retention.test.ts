@@ -2,34 +2,34 @@ import { describe, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { Copies, KeptCopy } from './copies.ts'
-import { copyAt, LEGACY } from '../../../testing/backups/copyFixture.ts'
+import type { ScopedBackups, StoredBackup } from './copies.ts'
+import { backupAt, LEGACY } from '../../../testing/backups/copyFixture.ts'
 import { finishBackup, isTestDue } from './finishBackup.ts'
-import { carriedForward, DAY_MS, expiredBackups, protectedBackups, sizeDrops } from './retention.ts'
+import { getInheritedFields, DAY_MS, findExpiredBackups, findProtectedBackups, findSizeDrops } from './retention.ts'
 
 const timeOf = (day: number): string => new Date(Date.UTC(2026, 0, day)).toISOString()
-const days = (copies: Iterable<KeptCopy>): number[] =>
+const days = (copies: Iterable<StoredBackup>): number[] =>
   [...copies].map(({ createdAt }) => (Date.parse(createdAt) - Date.UTC(2026, 0, 0)) / DAY_MS)
 const result = (day: number, passed: boolean) => ({ tested: { at: timeOf(day), passed, detail: '' } })
 const SMALL = { bytes: 1536 }
 
 /** Makes one backup a day and applies retention after each, as a rule does. */
 class History {
-  series: KeptCopy[] = []
+  series: StoredBackup[] = []
   day = 0
 
   run(
     times: number,
     ruleId: string | undefined,
     copies: number,
-    change: Partial<KeptCopy> = {},
+    change: Partial<StoredBackup> = {},
     keepDays = 0,
   ): this {
     for (let count = 0; count < times; count += 1) {
       this.day += 1
-      const added = copyAt(timeOf(this.day), { ruleId, ...carriedForward(this.series), ...change })
+      const added = backupAt(timeOf(this.day), { ruleId, ...getInheritedFields(this.series), ...change })
       const all = [added, ...this.series]
-      const expired = expiredBackups(all, ruleId, { copies, days: keepDays }, new Date(added.createdAt))
+      const expired = findExpiredBackups(all, ruleId, { copies, days: keepDays }, new Date(added.createdAt))
       this.series = all.filter((copy) => !expired.includes(copy))
     }
     return this
@@ -78,7 +78,7 @@ describe('a much smaller backup', () => {
   test('protects the last full backup, however many small or regrown backups follow', () => {
     const history = new History().run(3, 'a', 2).run(20, 'a', 2, SMALL)
     expect(days(history.series)).toEqual([23, 22, 4, 3])
-    expect(days(protectedBackups(history.run(5, 'a', 2).series))).toEqual([3])
+    expect(days(findProtectedBackups(history.run(5, 'a', 2).series))).toEqual([3])
   })
 
   test('protects the full backup from another rule, too', () => {
@@ -89,27 +89,27 @@ describe('a much smaller backup', () => {
   test('stays accepted after the accepted backup is deleted, and a later drop counts again', () => {
     const history = new History().run(1, 'monthly', 9).run(1, 'a', 1).run(1, 'a', 1, { bytes: 100_000 })
     history.accept().run(3, 'a', 1, { bytes: 100_000 })
-    expect([days(history.series), sizeDrops(history.series)]).toEqual([[6, 1], []])
-    expect(days(protectedBackups(history.run(1, 'a', 1, SMALL).series))).toEqual([6])
+    expect([days(history.series), findSizeDrops(history.series)]).toEqual([[6, 1], []])
+    expect(days(findProtectedBackups(history.run(1, 'a', 1, SMALL).series))).toEqual([6])
   })
 
   test('keeps a full backup that failed its test, and the usable one before it', () => {
     const history = new History().run(1, 'a', 1).run(1, 'a', 1, result(2, false)).run(3, 'a', 1, SMALL)
-    expect(days(protectedBackups(history.series))).toEqual([2, 1])
+    expect(days(findProtectedBackups(history.series))).toEqual([2, 1])
   })
 
   test('is any empty backup, but not a small change of small data', () => {
     const small = () => new History().run(1, 'a', 1, { bytes: 4000 })
-    expect(sizeDrops(small().run(1, 'a', 1, SMALL).series)).toEqual([])
-    expect(days(protectedBackups(small().run(2, 'a', 1, { bytes: 3600, empty: true }).series))).toEqual([1])
+    expect(findSizeDrops(small().run(1, 'a', 1, SMALL).series)).toEqual([])
+    expect(days(findProtectedBackups(small().run(2, 'a', 1, { bytes: 3600, empty: true }).series))).toEqual([1])
     const alwaysEmpty = new History().run(3, 'a', 1, { empty: true })
-    expect(sizeDrops(alwaysEmpty.series)).toMatchObject([{ full: null }])
-    expect(sizeDrops(alwaysEmpty.accept().run(2, 'a', 1, { empty: true }).series)).toEqual([])
+    expect(findSizeDrops(alwaysEmpty.series)).toMatchObject([{ full: null }])
+    expect(findSizeDrops(alwaysEmpty.accept().run(2, 'a', 1, { empty: true }).series)).toEqual([])
   })
 })
 
 test('a rule tests a database weekly, even if the tested backup is deleted, and again after a failure', () => {
-  const isDue = ({ series }: History, change: Partial<KeptCopy> = {}, everyDays?: number): boolean =>
+  const isDue = ({ series }: History, change: Partial<StoredBackup> = {}, everyDays?: number): boolean =>
     series.slice(0, 1).some((copy) => isTestDue({ ...copy, kind: 'postgres', ...change }, series, everyDays))
   const untested = new History().run(1, 'a', 1)
   expect(isDue(untested)).toBe(true)
@@ -125,8 +125,8 @@ test('a rule tests a database weekly, even if the tested backup is deleted, and 
 })
 
 test('a restore test that does not pass fails the backup and deletes nothing', async () => {
-  const copy = copyAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
-  const prune = vi.fn<Copies['prune']>(async () => [])
+  const copy = backupAt(timeOf(1), { kind: 'postgres', ruleId: 'a' })
+  const prune = vi.fn<ScopedBackups['prune']>(async () => [])
   const tools = toolsWith({ copies: { ...toolsWith({}).copies, prune } })
   const steps = {
     engine: () => Promise.reject(new AppError('link.lost', 'The link broke.')),

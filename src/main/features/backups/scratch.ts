@@ -4,21 +4,21 @@ import { hostname } from 'node:os'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { labelMap, listOf, parseRecord, text, whole } from '../../core/docker/fields.ts'
-import { dropContainer } from '../../core/containers/makeContainer.ts'
-import { isGone, thisProgram } from '../../core/store/program.ts'
+import { labelMap, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fields.ts'
+import { removeContainer } from '../../core/containers/makeContainer.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
 
 export const scratchLabel = 'swarmdeck.backup-scratch'
 /** Lists the ids of the containers that stay paused while the labeled container exists. */
 const pausedLabel = 'swarmdeck.backup-paused'
 /** Marks containers that must run to completion, even if the process that started them has exited. */
 export const uninterruptibleLabel = 'swarmdeck.backup-uninterruptible'
-const own = thisProgram()
+const currentProcess = createInstanceId()
 
 export const scratchLabels = (paused: readonly string[] = []): Record<string, string> => ({
-  [scratchLabel]: `${hostname()} ${own}`,
+  [scratchLabel]: `${hostname()} ${currentProcess}`,
   ...(paused.length === 0 ? {} : { [pausedLabel]: paused.join(' ') }),
 })
 
@@ -27,30 +27,30 @@ const namePrefix = 'swarmdeck-backup-'
 export const scratchName = (): string => namePrefix + randomBytes(6).toString('hex')
 export const isScratch = ({ name }: { readonly name: string }): boolean => name.startsWith(namePrefix)
 
-const record = z.object({ Id: z.string(), Created: whole, State: text, Labels: labelMap })
+const containerRecord = z.object({ Id: z.string(), Created: numberOrZero, State: text, Labels: labelMap })
 
 /** Whether the process that created a container or volume with these labels is gone. */
 export function isAbandoned(labels: Readonly<Record<string, string>>, createdAt: string): boolean {
   const [host = '', ...program] = (labels[scratchLabel] ?? '').split(' ')
   // For a process on another machine, only the age can be checked.
-  const lives = host === hostname() ? undefined : () => true
-  return isGone({ program: program.join(' '), at: createdAt }, own, lives)
+  const isAlive = host === hostname() ? undefined : () => true
+  return hasInstanceExited({ program: program.join(' '), at: createdAt }, currentProcess, isAlive)
 }
 
 /** Removes the containers of processes that are gone, and unpauses the containers that those processes had paused. */
-export async function tidyScratch(engine: Engine, signal: AbortSignal): Promise<void> {
+export async function cleanUpScratch(engine: Engine, signal: AbortSignal): Promise<void> {
   const about = 'leftover backup containers'
   const query = { all: true, filters: { label: [scratchLabel] } }
-  const found = listOf(await askJson(engine, { path: '/containers/json', query, about }, signal), about)
-  for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(record, each, about))) {
+  const found = parseList(await requestJson(engine, { path: '/containers/json', query, about }, signal), about)
+  for (const { Id, Created, State, Labels } of found.map((each) => parseRecord(containerRecord, each, about))) {
     if (!isAbandoned(Labels, new Date(Created * 1000).toISOString())) continue
     if (State === 'running' && uninterruptibleLabel in Labels) continue
-    for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean)) await resume(engine, id, signal)
-    await dropContainer(engine, Id, signal)
+    for (const id of (Labels[pausedLabel] ?? '').split(' ').filter(Boolean)) await unpauseContainer(engine, id, signal)
+    await removeContainer(engine, Id, signal)
   }
 }
 
-const turn = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signal: AbortSignal) => {
+const setPauseState = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signal: AbortSignal) => {
   const request = { method: 'POST', path: `/containers/${id}/${verb}`, about: 'a container' } as const
   try {
     await engineRequest(engine, request, signal)
@@ -62,5 +62,5 @@ const turn = async (engine: Engine, id: string, verb: 'pause' | 'unpause', signa
   }
 }
 /** Docker freezes the container's processes and suspends its health checks. */
-export const hold = (engine: Engine, id: string, signal: AbortSignal) => turn(engine, id, 'pause', signal)
-export const resume = (engine: Engine, id: string, signal: AbortSignal) => turn(engine, id, 'unpause', signal)
+export const pauseContainer = (engine: Engine, id: string, signal: AbortSignal) => setPauseState(engine, id, 'pause', signal)
+export const unpauseContainer = (engine: Engine, id: string, signal: AbortSignal) => setPauseState(engine, id, 'unpause', signal)

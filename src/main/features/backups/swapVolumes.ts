@@ -3,13 +3,13 @@
 import { dirname } from 'node:path/posix'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { imageMeans } from '../apps/index.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { detectImageCapabilities } from '../apps/index.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { scratchLabels, uninterruptibleLabel } from './scratch.ts'
 
 /** Exit status of `repair`: the swap never started, and the volume for the earlier data is empty. */
@@ -42,7 +42,7 @@ export interface ScriptJob {
   readonly host: Host
   /** Must have a shell. */
   readonly image: string
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
   /** The volume name used in error messages. */
   readonly volume: string
 }
@@ -106,10 +106,10 @@ export async function runScript(
       Mounts: mounts,
     },
   }
-  const running = runContainer(host, body, { about: `volume ${volume}`, what: '', logins }, signal)
+  const running = runContainer(host, body, { about: `volume ${volume}`, description: '', logins }, signal)
   for (;;) {
     const next = await running.next()
-    if (next.done === true) return { status: next.value.status, output: next.value.said }
+    if (next.done === true) return { status: next.value.status, output: next.value.output }
   }
 }
 
@@ -120,7 +120,7 @@ export interface SwapNames {
   readonly before: string | null
 }
 
-const inspected = z.object({ Mountpoint: text })
+const volumeRecord = z.object({ Mountpoint: text })
 
 /** No running container may use the volumes. */
 export async function runVolumeScript(
@@ -131,14 +131,14 @@ export async function runVolumeScript(
 ): Promise<ScriptResult> {
   const about = `volume ${staging}`
   const path = `/volumes/${encodeURIComponent(staging)}`
-  const raw = await askJson(await job.host.engine(signal), { path, about }, signal)
-  const { Mountpoint } = parseRecord(inspected, raw, about)
-  if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappable(target)
+  const raw = await requestJson(await job.host.engine(signal), { path, about }, signal)
+  const { Mountpoint } = parseRecord(volumeRecord, raw, about)
+  if (!Mountpoint.endsWith(`/${staging}/_data`)) throw notSwappableError(target)
   const mount = { Type: 'bind', Source: dirname(dirname(Mountpoint)), Target: '/volumes' }
   return runScript(job, [volumeScripts[script], mount.Target, staging, target, before ?? ''], [mount], signal)
 }
 
-export const notSwappable = (volume: string): AppError =>
+export const notSwappableError = (volume: string): AppError =>
   new AppError(
     'input.invalid',
     `${volume} is neither a plain local volume nor an NFS or CIFS share, so its data cannot be replaced in place.`,
@@ -152,8 +152,8 @@ export async function findImageWithShell(
   signal: AbortSignal,
 ): Promise<string | null> {
   for (const image of new Set(images)) {
-    const means = await imageMeans(engine, image, signal).catch(() => null)
-    if (means?.hasShell === true) return image
+    const capabilities = await detectImageCapabilities(engine, image, signal).catch(() => null)
+    if (capabilities?.hasShell === true) return image
   }
   return null
 }

@@ -2,12 +2,12 @@
 // cluster-scoped tokens to this swarm's backups.
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { keepRule, type KeepRule } from '../../../shared/model/backup.ts'
+import { retentionPolicy, type RetentionPolicy } from '../../../shared/model/backup.ts'
 import type { Log } from '../../core/deps.ts'
-import type { BackupStore, Copies, CopyRef, KeptCopy } from './copies.ts'
-import { belongsTo, dataIdOfCopy, type Swarm } from './identity.ts'
-import { failedTest, folderOf, holdsNothing } from './manifests.ts'
-import { expiredBackups } from './retention.ts'
+import type { BackupStore, ScopedBackups, BackupRef, StoredBackup } from './copies.ts'
+import { belongsTo, dataIdOfBackup, type Swarm } from './identity.ts'
+import { toFailedTest, folderOf, isEmptySummary } from './manifests.ts'
+import { findExpiredBackups } from './retention.ts'
 
 interface Deps {
   readonly store: BackupStore
@@ -19,35 +19,35 @@ interface Deps {
 
 const RECORD_TIMEOUT_MS = 30_000
 
-export function swarmCopies(
+export function createScopedBackups(
   { store, swarm, log, now = () => new Date() }: Deps,
   { access, ruleId }: Caller,
-): Copies {
+): ScopedBackups {
   const isRestricted = (access?.clusters ?? null) !== null
-  const onlyOwn = (copies: readonly KeptCopy[]): KeptCopy[] => {
+  const onlyOwn = (backups: readonly StoredBackup[]): StoredBackup[] => {
     const current = swarm()
-    return copies.filter((copy) => belongsTo(copy, current))
+    return backups.filter((backup) => belongsTo(backup, current))
   }
-  const isOwn = (copy: KeptCopy): boolean => belongsTo(copy, swarm())
-  const listOwn: Copies['listOwn'] = async (destination, signal) =>
+  const isOwn = (backup: StoredBackup): boolean => belongsTo(backup, swarm())
+  const listOwn: ScopedBackups['listOwn'] = async (destination, signal) =>
     onlyOwn(await store.list(destination, signal))
-  const find: Copies['find'] = async (copy, signal) => {
-    const found = await store.find(copy, signal)
+  const find: ScopedBackups['find'] = async (backup, signal) => {
+    const found = await store.find(backup, signal)
     if (!isRestricted || isOwn(found)) return found
     throw new AppError(
       'access.denied',
       `This is not a backup of ${swarm().name}, and your token is limited to specific clusters.`,
     )
   }
-  const checkAccess = async (copy: CopyRef, signal: AbortSignal): Promise<void> => {
-    if (isRestricted) await find(copy, signal)
+  const checkAccess = async (backup: BackupRef, signal: AbortSignal): Promise<void> => {
+    if (isRestricted) await find(backup, signal)
   }
-  const sameData = (copies: readonly KeptCopy[], copy: KeptCopy): KeptCopy[] =>
-    onlyOwn(copies).filter(
-      (each) => each.destination === copy.destination && dataIdOfCopy(each) === dataIdOfCopy(copy),
+  const sameData = (backups: readonly StoredBackup[], backup: StoredBackup): StoredBackup[] =>
+    onlyOwn(backups).filter(
+      (each) => each.destination === backup.destination && dataIdOfBackup(each) === dataIdOfBackup(backup),
     )
-  const effectiveKeep = (keep: KeepRule | undefined): KeepRule | undefined =>
-    keep ?? (ruleId === undefined ? undefined : keepRule.parse({}))
+  const effectiveKeep = (keep: RetentionPolicy | undefined): RetentionPolicy | undefined =>
+    keep ?? (ruleId === undefined ? undefined : retentionPolicy.parse({}))
 
   return {
     isOwn,
@@ -55,58 +55,58 @@ export function swarmCopies(
     listOwn,
     list: (destination, signal) =>
       isRestricted ? listOwn(destination, signal) : store.list(destination, signal),
-    seriesOf: (copy) => sameData(store.known(), copy),
-    add: async (destination, copy, data, signal) => {
+    seriesOf: (backup) => sameData(store.listCached(), backup),
+    add: async (destination, backup, data, signal) => {
       const { swarmId, name } = swarm()
       if (swarmId === undefined)
         throw new AppError('connection.notConnected', `The swarm id of ${name} is not known yet.`)
-      const ids = { swarmId, dataId: dataIdOfCopy(copy), ...(ruleId === undefined ? {} : { ruleId }) }
-      return store.add(destination, { ...copy, ...ids }, data, signal)
+      const ids = { swarmId, dataId: dataIdOfBackup(backup), ...(ruleId === undefined ? {} : { ruleId }) }
+      return store.add(destination, { ...backup, ...ids }, data, signal)
     },
-    async *read(copy, signal) {
-      await checkAccess(copy, signal)
-      yield* store.read(copy, signal)
+    async *read(backup, signal) {
+      await checkAccess(backup, signal)
+      yield* store.read(backup, signal)
     },
-    remove: async (copies, signal) => {
-      for (const copy of copies) await checkAccess(copy, signal)
-      await store.remove(copies, signal)
+    remove: async (backups, signal) => {
+      for (const backup of backups) await checkAccess(backup, signal)
+      await store.remove(backups, signal)
     },
     wouldDelete: async (destination, dataIds, requested, signal) => {
       const keep = effectiveKeep(requested)
       if (keep === undefined) return []
-      const byData = Map.groupBy(await listOwn(destination, signal), dataIdOfCopy)
+      const byData = Map.groupBy(await listOwn(destination, signal), dataIdOfBackup)
       return [...new Set(dataIds)].flatMap((dataId) => {
         const series = byData.get(dataId) ?? []
         if (series[0] === undefined) return []
         // Assumes a healthy backup of the same size. Any other outcome deletes less.
         const { tested: _, fileProblem: __, empty: ___, ...newest } = series[0]
         const next = { ...newest, dataId, ruleId, createdAt: now().toISOString() }
-        return expiredBackups([next, ...series], ruleId, keep, now())
+        return findExpiredBackups([next, ...series], ruleId, keep, now())
       })
     },
     prune: async (added, requested, signal) => {
       const keep = effectiveKeep(requested)
       if (keep === undefined) return []
       // A series spans several folders after a connection or a share's volume was renamed.
-      const folders = [added, ...sameData(store.known(), added)].map(({ path }) => folderOf(path))
+      const folders = [added, ...sameData(store.listCached(), added)].map(({ path }) => folderOf(path))
       const series = sameData(await store.listFolders(added.destination, folders, signal), added)
       // If another run overlapped, the new backup is not the newest of its series.
-      const expired = expiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path)
+      const expired = findExpiredBackups(series, ruleId, keep, now()).filter(({ path }) => path !== added.path)
       await store.remove(expired, signal)
       return expired
     },
-    recordLoad: async (copy, result) => {
+    recordLoad: async (backup, result) => {
       const at = now().toISOString()
       const tested =
-        'holds' in result ? { at, passed: true, detail: result.holds } : failedTest(result.error, at)
+        'holds' in result ? { at, passed: true, detail: result.holds } : toFailedTest(result.error, at)
       if (tested === null) return
       const signal = AbortSignal.timeout(RECORD_TIMEOUT_MS)
       try {
-        await checkAccess(copy, signal)
-        await store.amend(copy, { tested, ...(holdsNothing(tested.detail) ? { empty: true } : {}) }, signal)
+        await checkAccess(backup, signal)
+        await store.updateManifest(backup, { tested, ...(isEmptySummary(tested.detail) ? { empty: true } : {}) }, signal)
       } catch (error) {
         log('warn', 'The result of a restore could not be recorded', {
-          path: copy.path,
+          path: backup.path,
           error: String(error),
         })
       }

@@ -2,63 +2,63 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { takeSteps, type Glimpse, type Step } from '../../core/actions/steps.ts'
-import { dayOf } from '../cluster/index.ts'
-import { reachOf } from '../nodes/index.ts'
-import type { KeptCopy } from './copies.ts'
-import { loadCopy, type Loading } from './loadCopy.ts'
-import { holdsNothing } from './manifests.ts'
-import { roomOn } from './roomOn.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { runSteps, type StepProgress, type Step } from '../../core/actions/steps.ts'
+import { formatUtcTime } from '../cluster/index.ts'
+import { checkReachability } from '../nodes/index.ts'
+import type { StoredBackup } from './copies.ts'
+import { loadBackup, type LoadSource } from './loadCopy.ts'
+import { isEmptySummary } from './manifests.ts'
+import { checkDiskSpace } from './roomOn.ts'
 import { serverOf } from './restorePlan.ts'
 import type { BackupTools } from './tools.ts'
 
-type Wish = ActionOf<'backup.test'>
+type TestAction = ActionOf<'backup.test'>
 
-interface Plan extends Loading {
+interface TestPlan extends LoadSource {
   readonly node: SwarmNode
 }
 
 /** Prefers the node that the backup came from, because that node has the image. */
-export async function testPlan(
-  { destination, copy: path, name }: Omit<Wish, 'kind'>,
-  { engine, tools, signal }: Pick<Asked<BackupTools>, 'engine' | 'tools' | 'signal'>,
-): Promise<Plan> {
-  const state = await tools.picture(signal)
-  const copy =
+export async function planTest(
+  { destination, copy: path, name }: Omit<TestAction, 'kind'>,
+  { engine, tools, signal }: Pick<ActionContext<BackupTools>, 'engine' | 'tools' | 'signal'>,
+): Promise<TestPlan> {
+  const state = await tools.clusterState(signal)
+  const backup =
     path === 'newest'
-      ? await newest(destination, name, { tools, signal })
+      ? await findNewestBackup(destination, name, { tools, signal })
       : await tools.copies.find({ destination, path }, signal)
-  const service = [...state.services.values()].find((each) => each.name === copy.service)
-  const server = copy.kind === 'volume' ? null : await serverOf(copy, copy.kind, service, { engine, signal })
+  const service = [...state.services.values()].find((each) => each.name === backup.service)
+  const server = backup.kind === 'volume' ? null : await serverOf(backup, backup.kind, service, { engine, signal })
   const ready = [...state.nodes.values()]
     .filter((each) => each.state === 'ready')
-    .toSorted((a, b) => Number(b.hostname === copy.node) - Number(a.hostname === copy.node))
+    .toSorted((a, b) => Number(b.hostname === backup.node) - Number(a.hostname === backup.node))
   for (const node of ready)
-    if ((await reachOf(tools, node.id, signal)).kind === 'reached') return { copy, server, node }
+    if ((await checkReachability(tools, node.id, signal)).kind === 'reached') return { backup, server, node }
   throw new AppError('engine.conflict', 'The backup cannot be tested, because no node is reachable.')
 }
 
-async function newest(
+async function findNewestBackup(
   destination: string,
   name: string,
-  { tools, signal }: Pick<Asked<BackupTools>, 'tools' | 'signal'>,
-): Promise<KeptCopy> {
-  const found = (await tools.copies.listOwn(destination, signal)).find((copy) => copy.name === name)
+  { tools, signal }: Pick<ActionContext<BackupTools>, 'tools' | 'signal'>,
+): Promise<StoredBackup> {
+  const found = (await tools.copies.listOwn(destination, signal)).find((backup) => backup.name === name)
   if (found !== undefined) return found
   throw new AppError('backup.notFound', `There is no backup of ${name} at ${destination}.`)
 }
 
-export async function previewTest(wish: Wish, asked: Asked<BackupTools>): Promise<PreviewBody> {
-  const { copy, server, node } = await testPlan(wish, asked)
-  const what = `the backup of ${copy.name}`
+export async function previewTest(action: TestAction, context: ActionContext<BackupTools>): Promise<PreviewBody> {
+  const { backup, server, node } = await planTest(action, context)
+  const subject = `the backup of ${backup.name}`
   return {
-    subject: copy.name,
-    title: `Test ${what}?`,
-    intro: `Backup from ${dayOf(copy.createdAt)}, ${preciseBytes(copy.bytes)}.`,
+    subject: backup.name,
+    title: `Test ${subject}?`,
+    intro: `Backup from ${formatUtcTime(backup.createdAt)}, ${formatPreciseBytes(backup.bytes)}.`,
     consequences: [
       consequence(
         'busy',
@@ -68,9 +68,9 @@ export async function previewTest(wish: Wish, asked: Asked<BackupTools>): Promis
         'The container is removed afterward.',
       ),
       consequence('ok', 'Services and their data are not touched.'),
-      ...roomOn(node, copy.bytes, asked.tools),
+      ...checkDiskSpace(node, backup.bytes, context.tools),
     ],
-    confirm: `Test ${what}`,
+    confirm: `Test ${subject}`,
     destructive: false,
     typedName: null,
     note: null,
@@ -79,49 +79,49 @@ export async function previewTest(wish: Wish, asked: Asked<BackupTools>): Promis
 
 /** Loads the backup, records the result in its manifest, and returns a summary of its contents. */
 export async function* runTest(
-  plan: Plan,
+  plan: TestPlan,
   tools: BackupTools,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, string> {
+): AsyncGenerator<StepProgress, string> {
   const host = await tools.nodeHost(plan.node.id, signal)
   try {
-    const { holds } = yield* loadCopy(host, plan, null, tools, signal)
-    await tools.copies.recordLoad(plan.copy, { holds })
-    return holds
+    const { summary } = yield* loadBackup(host, plan, null, tools, signal)
+    await tools.copies.recordLoad(plan.backup, { holds: summary })
+    return summary
   } catch (error) {
-    if (!signal.aborted) await tools.copies.recordLoad(plan.copy, { error })
+    if (!signal.aborted) await tools.copies.recordLoad(plan.backup, { error })
     throw error
   }
 }
 
 /** Errors: `backup.notFound`, destination errors. */
-export async function testCopy(wish: Wish, asked: Asked<BackupTools>): Promise<Accepted> {
-  const { tools } = asked
-  const plan = await testPlan(wish, asked)
-  const { copy, node } = plan
-  let holds = ''
+export async function testBackup(action: TestAction, context: ActionContext<BackupTools>): Promise<AcceptedAction> {
+  const { tools } = context
+  const plan = await planTest(action, context)
+  const { backup, node } = plan
+  let summary = ''
   const step: Step = {
     title: `Load the backup on ${node.hostname}`,
-    async *take(_, signal) {
+    async *run(_, signal) {
       try {
-        holds = yield* runTest(plan, tools, signal)
+        summary = yield* runTest(plan, tools, signal)
       } catch (error) {
         if (signal.aborted) return { state: 'stopped' }
         throw error
       }
-      return { state: 'done', detail: holds }
+      return { state: 'done', detail: summary }
     },
   }
   const closing = {
     done: () =>
-      `The backup of ${copy.name} ${copy.empty === true || holdsNothing(holds) ? 'is empty' : 'can be restored'}: ${holds}`,
+      `The backup of ${backup.name} ${backup.empty === true || isEmptySummary(summary) ? 'is empty' : 'can be restored'}: ${summary}`,
     standing: () => 'Services and their data were not touched',
   }
   return {
-    target: { kind: 'volume', id: null, name: copy.name },
-    follow: { kind: 'steps', run: (each, stop) => takeSteps([step], closing, each, stop) },
+    target: { kind: 'volume', id: null, name: backup.name },
+    follow: { kind: 'steps', run: (each, stop) => runSteps([step], closing, each, stop) },
     warnings: [],
     undo: null,
-    action: wish,
+    action,
   }
 }

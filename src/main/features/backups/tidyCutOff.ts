@@ -4,10 +4,10 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { removeAbandonedStaging } from './restoreStaging.ts'
-import { tidyScratch } from './scratch.ts'
+import { cleanUpScratch } from './scratch.ts'
 
-interface Parts {
-  readonly clusters: Pick<Clusters, 'connection' | 'picture' | 'onChange'>
+interface CleanupDeps {
+  readonly clusters: Pick<Clusters, 'connection' | 'snapshot' | 'onChange'>
   readonly tools: (connection: ActionTools['connection']) => Pick<ActionTools, 'nodeHost' | 'logins'>
   readonly log: Log
 }
@@ -19,21 +19,21 @@ const TIMEOUT_MS = 30 * 60_000
  * @param connectionIds the clusters with interrupted backups
  * @returns a function that unsubscribes
  */
-export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, log }: Parts): () => void {
-  const left = new Set(connectionIds)
-  const look = (): void => {
-    for (const id of left) {
-      const picture = clusters.picture(id)
-      if (picture?.synced !== true) continue
-      left.delete(id)
+export function cleanUpInterrupted(connectionIds: Iterable<string>, { clusters, tools, log }: CleanupDeps): () => void {
+  const pending = new Set(connectionIds)
+  const cleanUpConnected = (): void => {
+    for (const id of pending) {
+      const state = clusters.snapshot(id)
+      if (state?.synced !== true) continue
+      pending.delete(id)
       const { name } = clusters.connection(id)
-      for (const node of picture.nodes.values()) {
+      for (const node of state.nodes.values()) {
         const signal = AbortSignal.timeout(TIMEOUT_MS)
         const nodeTools = tools({ id, name })
         nodeTools
           .nodeHost(node.id, signal)
           .then(async (host) => {
-            await tidyScratch(await host.engine(signal), signal)
+            await cleanUpScratch(await host.engine(signal), signal)
             return removeAbandonedStaging(host, nodeTools.logins, signal)
           })
           .catch((error: unknown) =>
@@ -44,9 +44,9 @@ export function tidyCutOff(connectionIds: Iterable<string>, { clusters, tools, l
           )
       }
     }
-    if (left.size === 0) stop()
+    if (pending.size === 0) stop()
   }
-  const stop = clusters.onChange(look)
-  look()
+  const stop = clusters.onChange(cleanUpConnected)
+  cleanUpConnected()
   return stop
 }

@@ -1,6 +1,6 @@
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Copies } from './copies.ts'
+import type { ScopedBackups } from './copies.ts'
 
 export interface BackupTools extends ActionTools {
-  readonly copies: Copies
+  readonly copies: ScopedBackups
 }

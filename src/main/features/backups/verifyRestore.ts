@@ -1,27 +1,27 @@
 // A restore succeeds only if the volume holds the backup's data and the running services read their data from that volume.
 import { z } from 'zod'
-import { mountHolding } from '../../../shared/databases/databaseStorage.ts'
+import { findContainingMount } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { passes } from '../../core/actions/follow.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { insist, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { retryRequest, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord, text } from '../../core/docker/fields.ts'
-import { dropContainer } from '../../core/containers/makeContainer.ts'
+import { removeContainer } from '../../core/containers/makeContainer.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { reachOf } from '../nodes/index.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import { placedTo, volumeOn } from '../storage/index.ts'
+import { checkReachability } from '../nodes/index.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { compareLocations, inspectVolume } from '../storage/index.ts'
 import { statPath } from '../tasks/index.ts'
 import { checkDataFiles } from './databaseContainer.ts'
 import type { ExpectedFile } from './loadCopy.ts'
 import type { RestorePlan, VolumeUse } from './restorePlan.ts'
-import { makeHolder } from './volumeFiles.ts'
+import { createHelperContainer } from './volumeFiles.ts'
 
 const START_TIMEOUT_MS = 90_000
 const POLL_INTERVAL_MS = 500
@@ -32,7 +32,7 @@ interface VolumeContent {
   /** The folder in the volume that holds the files. Empty for its root. */
   readonly folder: string
   readonly expected: readonly ExpectedFile[]
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
 }
 
 const isNotFound = (error: unknown): boolean => error instanceof AppError && error.code === 'engine.notFound'
@@ -43,9 +43,9 @@ export async function verifyVolume(
   { volume, folder, expected, logins }: VolumeContent,
   signal: AbortSignal,
 ): Promise<void> {
-  if ((await volumeOn(engine, volume, signal)) === null)
+  if ((await inspectVolume(engine, volume, signal)) === null)
     throw new AppError('operation.failed', `The volume ${volume} was removed during the restore.`)
-  const id = await makeHolder(engine, { volume, readOnly: true, paused: [], logins }, signal)
+  const id = await createHelperContainer(engine, { volume, readOnly: true, paused: [], logins }, signal)
   const container = { name: volume, node: '', id, isRunning: false, engine }
   try {
     for (const { path, bytes } of expected) {
@@ -69,7 +69,7 @@ export async function verifyVolume(
           })
     }
   } finally {
-    await dropContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
+    await removeContainer(engine, id, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {
       // The next backup or restore removes it.
     })
   }
@@ -77,19 +77,19 @@ export async function verifyVolume(
 
 /** Before the restore: a running Redis must read the files that a load writes, whatever its configuration file says. */
 export async function verifyRunningServer(
-  { copy, users }: RestorePlan,
+  { backup, users }: RestorePlan,
   { state, tools, signal }: { state: ClusterState; tools: ActionTools; signal: AbortSignal },
 ): Promise<void> {
-  const service = users.find(({ name }) => name === copy.service)
-  if (copy.kind !== 'redis' || service === undefined) return
+  const service = users.find(({ name }) => name === backup.service)
+  if (backup.kind !== 'redis' || service === undefined) return
   const { nodeId = null, containerId = null } =
     [...state.tasks.values()].find(
       ({ serviceId, phase }) => serviceId === service.id && phase === 'running',
     ) ?? {}
-  if (nodeId === null || containerId === null || (await reachOf(tools, nodeId, signal)).kind !== 'reached')
+  if (nodeId === null || containerId === null || (await checkReachability(tools, nodeId, signal)).kind !== 'reached')
     return
   const engine = await (await tools.nodeHost(nodeId, signal)).engine(signal)
-  await checkDataFiles(engine, { container: containerId, kind: copy.kind, name: service.name }, signal).catch(
+  await checkDataFiles(engine, { container: containerId, kind: backup.kind, name: service.name }, signal).catch(
     (error: unknown) => {
       // A server that does not respond may be the reason for the restore. It is checked again at the end.
       if (
@@ -103,10 +103,10 @@ export async function verifyRunningServer(
 }
 
 /** The last step of a restore that stops or moves services. */
-export function verifyingServices(plan: RestorePlan, tools: ActionTools): Step {
+export function verifyServicesStep(plan: RestorePlan, tools: ActionTools): Step {
   return {
     title: 'Check that the services use the restored data',
-    async *take(steps: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(steps: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const details: string[] = []
       for (const service of plan.users) {
         if (runsToCompletion(service)) {
@@ -136,7 +136,7 @@ async function* verifyService(
   plan: RestorePlan,
   { tools, steps }: { readonly tools: ActionTools; readonly steps: StepTools },
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, string | null> {
+): AsyncGenerator<StepProgress, string | null> {
   const { node, share } = plan
   const hostnameOf = (id: string): string => steps.state().nodes.get(id)?.hostname ?? id
   const deadline = Date.now() + START_TIMEOUT_MS + service.healthCheckMs
@@ -145,7 +145,7 @@ async function* verifyService(
   const names = { service: () => undefined, nodeName: () => undefined }
   let reason = 'it has no running task'
   for (;;) {
-    const tasks = (yield* insist(steps, signal, (engine, limit) => readTasks(engine, filters, names, limit)))
+    const tasks = (yield* retryRequest(steps, signal, (engine, limit) => readTasks(engine, filters, names, limit)))
       ?.value
     if (tasks === undefined) return null
     const running = tasks.filter(({ state }) => state === 'running')
@@ -153,7 +153,7 @@ async function* verifyService(
     // Containers of a service on the same node have the same mounts.
     const containers = new Map(running.map((task) => [task.nodeId ?? '', task.containerId ?? '']))
     if (share === null && isSettled && !containers.has(node.id))
-      throw notUsed(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
+      throw dataNotUsedError(service, `it runs on ${hostnameOf(running[0]?.nodeId ?? '')}`, plan)
     const verified: string[] = []
     for (const [nodeId, container] of containers) {
       if (share === null ? nodeId !== node.id : !isSettled && Date.now() < deadline) continue
@@ -165,12 +165,12 @@ async function* verifyService(
         if (signal.aborted) return null
         if (!(error instanceof AppError) || error.code === 'operation.failed') throw error
         // A server that has just started may not respond yet.
-        if (!passes(error) && !isNotFound(error) && error.code !== 'host.commandFailed') throw error
+        if (!isTransientError(error) && !isNotFound(error) && error.code !== 'host.commandFailed') throw error
         reason = `its container on ${hostnameOf(nodeId)} could not be inspected`
       }
     }
     if (verified.length > 0) return `${service.name} uses it on ${verified.toSorted().join(', ')}`
-    if (Date.now() > deadline) throw notUsed(service, reason, plan)
+    if (Date.now() > deadline) throw dataNotUsedError(service, reason, plan)
     await pause(POLL_INTERVAL_MS, signal)
   }
 }
@@ -185,19 +185,19 @@ async function verifyContainer(
   signal: AbortSignal,
 ): Promise<void> {
   const about = `the container of ${service.name}`
-  const raw = await askJson(engine, { path: `/containers/${container}/json`, about }, signal)
+  const raw = await requestJson(engine, { path: `/containers/${container}/json`, about }, signal)
   const { Mounts } = parseRecord(containerRecord, raw, about)
   for (const use of plan.uses.filter(({ serviceId }) => serviceId === service.id)) {
     const problem = findMountProblem(Mounts, use)
-    if (problem !== null) throw notUsed(service, problem, plan)
+    if (problem !== null) throw dataNotUsedError(service, problem, plan)
     if (plan.share === null) continue
     // A node can have a different volume with the same name.
-    const found = await volumeOn(engine, use.volume, signal)
-    const place = found && placedTo(plan.share.volume, { driver: found.Driver, options: found.Options })
-    if (place !== 'same' && place !== 'within')
-      throw notUsed(service, `${use.volume} on ${hostname} is not on ${plan.share.address}`, plan)
+    const found = await inspectVolume(engine, use.volume, signal)
+    const relation = found && compareLocations(plan.share.volume, { driver: found.Driver, options: found.Options })
+    if (relation !== 'same' && relation !== 'within')
+      throw dataNotUsedError(service, `${use.volume} on ${hostname} is not on ${plan.share.address}`, plan)
   }
-  const { kind, service: name } = plan.copy
+  const { kind, service: name } = plan.backup
   if (kind !== 'volume' && name === service.name)
     await checkDataFiles(engine, { container, kind, name }, signal)
 }
@@ -208,22 +208,22 @@ export function findMountProblem(
   { volume, folder }: Pick<VolumeUse, 'volume' | 'folder'>,
 ): string | null {
   const trim = (path: string): string => path.replaceAll(/\/+/g, '/').replace(/\/$/, '')
-  const holder = mountHolding(
+  const dataMount = findContainingMount(
     trim(folder),
     mounts.map((mount) => ({ ...mount, target: trim(mount.Destination) })),
   )
-  if (holder === undefined) return `it mounts no volume at ${folder}`
-  if (holder.Type === 'volume' && holder.Name === volume) return null
+  if (dataMount === undefined) return `it mounts no volume at ${folder}`
+  if (dataMount.Type === 'volume' && dataMount.Name === volume) return null
   const source =
-    holder.Type !== 'volume'
-      ? `a ${holder.Type} mount`
-      : /^[\da-f]{64}$/.test(holder.Name)
+    dataMount.Type !== 'volume'
+      ? `a ${dataMount.Type} mount`
+      : /^[\da-f]{64}$/.test(dataMount.Name)
         ? 'an anonymous volume'
-        : `the volume ${holder.Name}`
-  return `it reads ${folder} from ${source} at ${holder.target}`
+        : `the volume ${dataMount.Name}`
+  return `it reads ${folder} from ${source} at ${dataMount.target}`
 }
 
-const notUsed = ({ name }: Service, reason: string, { node, share, volume }: RestorePlan): AppError =>
+const dataNotUsedError = ({ name }: Service, reason: string, { node, share, volume }: RestorePlan): AppError =>
   new AppError('operation.failed', `${name} does not use the restored data: ${reason}.`, {
     hint: `Check the tasks and mounts of ${name}. It must mount ${share === null ? `${volume} and run on ${node.hostname}` : share.address}.`,
   })

@@ -3,36 +3,36 @@ import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { askJson, askStream } from '../../core/docker/ask.ts'
+import { requestJson, requestStream } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { list, listOf, parseRecord, whole } from '../../core/docker/fields.ts'
+import { list, parseList, parseRecord, numberOrZero } from '../../core/docker/fields.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { dropContainer, makeContainer } from '../../core/containers/makeContainer.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import { removeContainer, createContainer } from '../../core/containers/makeContainer.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { volumeOn } from '../storage/index.ts'
+import { inspectVolume } from '../storage/index.ts'
 import { compressOnNode, type NodeCompressor } from './nodeCompression.ts'
-import { compressed, gunzipped, inLargePieces, inspected } from './packing.ts'
-import { hold, resume, scratchLabels, scratchName } from './scratch.ts'
+import { compressStream, gunzipStream, batchChunks, inspectZstdStream } from './packing.ts'
+import { pauseContainer, unpauseContainer, scratchLabels, scratchName } from './scratch.ts'
 import { describeFileFailure } from './swapVolumes.ts'
 
 /**
  * Archives include the volume's top folder to keep its owner and mode, which PostgreSQL checks.
  */
-const folder = 'volume'
-const removingMs = 20_000
-const resumingMs = 15 * 60_000
-const againMs = 2000
+const ARCHIVE_ROOT = 'volume'
+const REMOVE_TIMEOUT_MS = 20_000
+const UNPAUSE_TIMEOUT_MS = 15 * 60_000
+const RETRY_DELAY_MS = 2000
 const PAUSE_TIMEOUT_MS = 30_000
 
-interface ReadWish {
+interface ReadOptions {
   readonly volume: string
   /** IDs of the containers to pause during the read. */
   readonly paused: readonly string[]
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
   /** Reports progress while the connection is down and containers are still paused. */
-  readonly say: (detail: string) => void
+  readonly setStatus: (detail: string) => void
   /** Receives the IDs of the containers that may be paused, each time that list changes. */
   readonly onPaused: (ids: readonly string[]) => void
 }
@@ -48,61 +48,61 @@ interface ArchiveOptions {
  * Yields the output of `read` while a helper container mounts the volume and the given containers are paused.
  * Errors: `engine.notFound` if there is no such volume.
  */
-export async function* whileHeld(
+export async function* withMountedVolume(
   host: Host,
-  { volume, paused, logins, say, onPaused }: ReadWish,
+  { volume, paused, logins, setStatus, onPaused }: ReadOptions,
   signal: AbortSignal,
-  read: (engine: Engine, holder: string) => AsyncIterable<Uint8Array>,
+  read: (engine: Engine, helperId: string) => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
   const engine = await host.engine(signal)
   // Mounting a missing volume would create an empty one.
-  if ((await volumeOn(engine, volume, signal)) === null)
+  if ((await inspectVolume(engine, volume, signal)) === null)
     throw new AppError('engine.notFound', `There is no volume ${volume} on this node.`)
-  const holder = await makeHolder(engine, { volume, readOnly: true, paused, logins }, signal)
+  const helperId = await createHelperContainer(engine, { volume, readOnly: true, paused, logins }, signal)
   try {
     onPaused(paused)
     for (const id of paused) {
       signal.throwIfAborted()
       // A canceled request could still pause the container after the cleanup has tried to unpause it.
-      await hold(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
+      await pauseContainer(engine, id, AbortSignal.timeout(PAUSE_TIMEOUT_MS))
     }
-    yield* read(engine, holder)
+    yield* read(engine, helperId)
   } finally {
-    await letGo(host, holder, { paused, say, onPaused })
+    await releaseVolume(host, helperId, { paused, setStatus, onPaused })
   }
 }
 
 /** Yields the archive, compressed with zstd. Errors: `engine.conflict` if it is incomplete because files changed. */
 export async function* readArchive(
   engine: Engine,
-  holder: string,
+  helperId: string,
   { volume, compressor, onBytes }: ArchiveOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   let bytes = 0
   let tail = Buffer.alloc(0)
-  const onPlain = (piece: Uint8Array): void => {
-    bytes += piece.length
-    tail = Buffer.concat([tail, piece.subarray(-endBytes)]).subarray(-endBytes)
-    onBytes(piece.length)
+  const onPlain = (chunk: Uint8Array): void => {
+    bytes += chunk.length
+    tail = Buffer.concat([tail, chunk.subarray(-TAR_END_BYTES)]).subarray(-TAR_END_BYTES)
+    onBytes(chunk.length)
   }
   async function* observed(plain: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const piece of plain) {
-      onPlain(piece)
-      yield piece
+    for await (const chunk of plain) {
+      onPlain(chunk)
+      yield chunk
     }
   }
   let hasOutput = false
   if (compressor !== null) {
-    const command = `docker cp ${shellQuote(`${holder}:/${folder}`)} -`
+    const command = `docker cp ${shellQuote(`${helperId}:/${ARCHIVE_ROOT}`)} -`
     // If the CLI fails immediately, the compressor's empty frame is never yielded, because it does not fill a chunk.
-    const packed = inLargePieces(compressOnNode(compressor, command, signal))
+    const packed = batchChunks(compressOnNode(compressor, command, signal))
     try {
-      for await (const piece of compressor.format === 'zstd'
-        ? inspected(packed, onPlain, signal)
-        : compressed(observed(gunzipped(packed, signal)), signal)) {
+      for await (const chunk of compressor.format === 'zstd'
+        ? inspectZstdStream(packed, onPlain, signal)
+        : compressStream(observed(gunzipStream(packed, signal)), signal)) {
         hasOutput = true
-        yield piece
+        yield chunk
       }
     } catch (error) {
       if (signal.aborted || hasOutput || bytes > 0) throw error
@@ -110,9 +110,9 @@ export async function* readArchive(
     }
   }
   if (!hasOutput)
-    yield* compressed(observed(inLargePieces(requestArchive(engine, holder, volume, signal))), signal)
+    yield* compressStream(observed(batchChunks(requestArchive(engine, helperId, volume, signal))), signal)
   // If Docker cannot continue, it ends its response as if the archive were complete.
-  if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < endBytes || tail.some((byte) => byte !== 0))
+  if (bytes % TAR_BLOCK_BYTES !== 0 || tail.length < TAR_END_BYTES || tail.some((byte) => byte !== 0))
     throw new AppError('engine.conflict', `Files in ${volume} changed while they were read.`, {
       hint: 'Pause or stop its services for the backup.',
     })
@@ -120,59 +120,59 @@ export async function* readArchive(
 
 async function* requestArchive(
   engine: Engine,
-  holder: string,
+  helperId: string,
   volume: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   const about = `the files of ${volume}`
-  const query = { path: `/${folder}` }
-  const archive = await askStream(engine, { path: `/containers/${holder}/archive`, query, about }, signal)
+  const query = { path: `/${ARCHIVE_ROOT}` }
+  const archive = await requestStream(engine, { path: `/containers/${helperId}/archive`, query, about }, signal)
   try {
-    for await (const piece of archive) if (Buffer.isBuffer(piece)) yield piece
+    for await (const chunk of archive) if (Buffer.isBuffer(chunk)) yield chunk
   } catch (error) {
     throw toAppError(error, about)
   }
 }
 
 /** Reconnects if necessary, because paused containers must be unpaused. The next backup removes a leftover helper. */
-async function letGo(
+async function releaseVolume(
   host: Host,
-  holder: string,
-  { paused, say, onPaused }: Pick<ReadWish, 'paused' | 'say' | 'onPaused'>,
+  helperId: string,
+  { paused, setStatus, onPaused }: Pick<ReadOptions, 'paused' | 'setStatus' | 'onPaused'>,
 ): Promise<void> {
-  const late = AbortSignal.timeout(paused.length > 0 ? resumingMs : removingMs)
-  while (!late.aborted) {
+  const timeout = AbortSignal.timeout(paused.length > 0 ? UNPAUSE_TIMEOUT_MS : REMOVE_TIMEOUT_MS)
+  while (!timeout.aborted) {
     try {
-      const engine = await host.engine(late)
-      for (const id of paused) await resume(engine, id, late)
+      const engine = await host.engine(timeout)
+      for (const id of paused) await unpauseContainer(engine, id, timeout)
       onPaused([])
-      return await dropContainer(engine, holder, late)
+      return await removeContainer(engine, helperId, timeout)
     } catch (error) {
       if (paused.length === 0) return
-      say(
+      setStatus(
         `Waiting for ${host.address}, where containers are still paused: ${error instanceof Error ? error.message : ''}`,
       )
-      await pause(againMs, late)
+      await pause(RETRY_DELAY_MS, timeout)
     }
   }
 }
 
 const TAR_BLOCK_BYTES = 512
 /** A tar archive ends with two empty blocks. */
-const endBytes = 2 * TAR_BLOCK_BYTES
+const TAR_END_BYTES = 2 * TAR_BLOCK_BYTES
 
 /** @param volume null to write into the temporary container itself */
 export async function writeFiles(
   engine: Engine,
   volume: string | null,
-  { data, logins }: { readonly data: AsyncIterable<Uint8Array>; readonly logins: RegistryLogins },
+  { data, logins }: { readonly data: AsyncIterable<Uint8Array>; readonly logins: RegistryAuthProvider },
   signal: AbortSignal,
 ): Promise<void> {
-  const holder = await makeHolder(engine, { volume, readOnly: false, paused: [], logins }, signal)
+  const helperId = await createHelperContainer(engine, { volume, readOnly: false, paused: [], logins }, signal)
   try {
-    await putFiles(engine, { container: holder, path: '/', data }, signal)
+    await putFiles(engine, { container: helperId, path: '/', data }, signal)
   } finally {
-    await dropContainer(engine, holder, AbortSignal.timeout(removingMs)).catch(() => {})
+    await removeContainer(engine, helperId, AbortSignal.timeout(REMOVE_TIMEOUT_MS)).catch(() => {})
   }
 }
 
@@ -212,38 +212,38 @@ function withoutFileNames(error: AppError): AppError {
   })
 }
 
-interface Holder extends Pick<ReadWish, 'paused' | 'logins'> {
+interface HelperOptions extends Pick<ReadOptions, 'paused' | 'logins'> {
   readonly volume: string | null
   readonly readOnly: boolean
 }
 
-export async function makeHolder(
+export async function createHelperContainer(
   engine: Engine,
-  { volume, readOnly, paused, logins }: Holder,
+  { volume, readOnly, paused, logins }: HelperOptions,
   signal: AbortSignal,
 ): Promise<string> {
   const mount = {
     Type: 'volume',
     Source: volume,
-    Target: `/${folder}`,
+    Target: `/${ARCHIVE_ROOT}`,
     ReadOnly: readOnly,
     VolumeOptions: { NoCopy: true },
   }
   const body = {
-    Image: await anyImage(engine, signal),
+    Image: await pickHelperImage(engine, signal),
     Entrypoint: ['none'],
     Labels: scratchLabels(paused),
     HostConfig: { NetworkMode: 'none', Mounts: volume === null ? [] : [mount] },
   }
-  return makeContainer(engine, body, { about: `volume ${volume ?? ''}`, logins, name: scratchName() }, signal)
+  return createContainer(engine, body, { about: `volume ${volume ?? ''}`, logins, name: scratchName() }, signal)
 }
 
-const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size: whole })
+const imageRecord = z.object({ Id: z.string(), RepoTags: list(z.string()), Size: numberOrZero })
 
 /** The node's smallest image, or BusyBox if it has none. */
-async function anyImage(engine: Engine, signal: AbortSignal): Promise<string> {
+async function pickHelperImage(engine: Engine, signal: AbortSignal): Promise<string> {
   const about = 'the images'
-  const images = listOf(await askJson(engine, { path: '/images/json', about }, signal), about)
+  const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
   const smallest = images
     .map((raw) => parseRecord(imageRecord, raw, 'an image'))
     .sort((a, b) => a.Size - b.Size)[0]

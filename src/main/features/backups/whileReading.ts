@@ -1,18 +1,18 @@
 // Reports the progress of a large read or write once per second.
 import { pause } from '../../../shared/util/pause.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
-import { inLargePieces } from './packing.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import { batchChunks } from './packing.ts'
 
-const everyMs = 1000
+const REPORT_INTERVAL_MS = 1000
 
-export interface Reading {
+export interface TransferProgress {
   /** Passes the data through in large chunks and counts its bytes. */
   readonly count: (data: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array>
   /** Counts bytes that do not pass through `count`. */
   readonly add: (bytes: number) => void
   /** Overrides the progress text. Null restores the default. */
-  readonly say: (what: string | null) => void
+  readonly setStatus: (label: string | null) => void
   readonly bytes: number
 }
 
@@ -21,35 +21,35 @@ export interface Reading {
  * @param label for example, `Reading pgdata`
  * @param totalBytes null if unknown
  */
-export async function* whileReading<T>(
-  what: string,
-  total: number | null,
-  work: (reading: Reading) => Promise<T>,
-): AsyncGenerator<Glimpse, T> {
+export async function* withTransferProgress<T>(
+  label: string,
+  totalBytes: number | null,
+  work: (progress: TransferProgress) => Promise<T>,
+): AsyncGenerator<StepProgress, T> {
   let bytes = 0
-  let now: string | null = null
-  const ended = new AbortController()
-  const working = work({
+  let status: string | null = null
+  const finished = new AbortController()
+  const result = work({
     count: async function* (data) {
-      for await (const piece of inLargePieces(data)) {
-        bytes += piece.length
-        yield piece
+      for await (const chunk of batchChunks(data)) {
+        bytes += chunk.length
+        yield chunk
       }
     },
     add: (more) => void (bytes += more),
-    say: (said) => (now = said),
+    setStatus: (text) => (status = text),
     get bytes() {
       return bytes
     },
-  }).finally(() => ended.abort())
-  working.catch(() => {})
-  let told = ''
-  while (!ended.signal.aborted) {
-    const amount = total === null ? preciseBytes(bytes) : `${preciseBytes(bytes)} of ${preciseBytes(total)}`
-    const detail = now ?? (bytes === 0 ? what : `${what}: ${amount}`)
-    if (detail !== told) yield { detail }
-    told = detail
-    await pause(everyMs, ended.signal)
+  }).finally(() => finished.abort())
+  result.catch(() => {})
+  let lastDetail = ''
+  while (!finished.signal.aborted) {
+    const amount = totalBytes === null ? formatPreciseBytes(bytes) : `${formatPreciseBytes(bytes)} of ${formatPreciseBytes(totalBytes)}`
+    const detail = status ?? (bytes === 0 ? label : `${label}: ${amount}`)
+    if (detail !== lastDetail) yield { detail }
+    lastDetail = detail
+    await pause(REPORT_INTERVAL_MS, finished.signal)
   }
-  return await working
+  return await result
 }

@@ -6,9 +6,9 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { answers } from '../nodes/index.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { isAvailableManager } from '../nodes/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { changeSwarm, isAutolocked, readSwarm, unchanged } from './rawSwarm.ts'
 import type { ClusterTools } from './tools.ts'
 
@@ -21,31 +21,31 @@ export async function setAutolock(
   action: AutolockAction,
   { connection, unlockKeys }: Tools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const before = await changeSwarm(
     engine,
     ({ Spec }) => ({ ...Spec, EncryptionConfig: { ...Spec.EncryptionConfig, AutoLockManagers: action.on } }),
     {},
     signal,
   )
-  const was = isAutolocked(before)
+  const wasOn = isAutolocked(before)
   // Turning autolock on generates a new key. As with a rotation, it replaces a previously saved key.
-  const replaces = !was && unlockKeys.kept(before.ID) !== null
-  const told = action.on
+  const replaces = !wasOn && unlockKeys.current(before.ID) !== null
+  const message = action.on
     ? action.keepKey || replaces
-      ? await keepKey(engine, unlockKeys, before.ID, signal)
+      ? await saveKey(engine, unlockKeys, before.ID, signal)
       : null
-    : await letGo(engine, unlockKeys, before.ID, signal)
+    : await releaseKey(engine, unlockKeys, before.ID, signal)
   const state = action.on ? 'on' : 'off'
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: {
       kind: 'nothing',
-      detail: was === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
+      detail: wasOn === action.on ? `Autolock was already ${state}` : `Autolock is ${state}`,
     },
-    warnings: told === null ? [] : [told],
+    warnings: message === null ? [] : [message],
     // Turning autolock off cannot be undone, because that would generate a new key without showing or saving it.
-    undo: action.on && !was ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
+    undo: action.on && !wasOn ? { kind: 'swarm.autolock', on: false, keepKey: false } : null,
     action,
   }
 }
@@ -59,11 +59,11 @@ export async function rotateUnlockKey(
   action: RotateUnlockKeyAction,
   { connection, unlockKeys }: Tools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOff()
+): Promise<AcceptedAction> {
+  if (!isAutolocked(await readSwarm(engine, signal))) throw autolockOffError()
   const before = await changeSwarm(engine, unchanged, { rotateManagerUnlockKey: 'true' }, signal)
   const replaced =
-    unlockKeys.kept(before.ID) === null ? null : await keepKey(engine, unlockKeys, before.ID, signal)
+    unlockKeys.current(before.ID) === null ? null : await saveKey(engine, unlockKeys, before.ID, signal)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: { kind: 'nothing', detail: 'The unlock key was rotated' },
@@ -73,59 +73,59 @@ export async function rotateUnlockKey(
   }
 }
 
-export const autolockOff = (): AppError =>
+export const autolockOffError = (): AppError =>
   new AppError('engine.conflict', 'There is no unlock key because autolock is off.', {
     hint: 'Turn autolock on first.',
   })
 
 /** These managers miss any key change, so they still need the old key when they return. */
-export const awayManagers = (nodes: readonly SwarmNode[]): string[] =>
-  nodes.filter((node) => node.manager !== null && !answers(node)).map(({ hostname }) => hostname)
+export const unreachableManagers = (nodes: readonly SwarmNode[]): string[] =>
+  nodes.filter((node) => node.manager !== null && !isAvailableManager(node)).map(({ hostname }) => hostname)
 
-export const stillNeedKey = (away: readonly string[]): string =>
-  `${listed(away)} ${away.length === 1 ? 'is unreachable and still needs' : 'are unreachable and still need'} the old key`
+export const describeOldKeyUsers = (unreachable: readonly string[]): string =>
+  `${formatList(unreachable)} ${unreachable.length === 1 ? 'is unreachable and still needs' : 'are unreachable and still need'} the old key`
 
 /** Returns null if no manager needs the old key. */
-async function whyNeeded(engine: Engine, signal: AbortSignal): Promise<string | null> {
+async function findReasonToKeepKey(engine: Engine, signal: AbortSignal): Promise<string | null> {
   try {
-    const away = awayManagers(await listNodes(engine, signal))
-    return away.length === 0 ? null : stillNeedKey(away)
+    const unreachable = unreachableManagers(await listNodes(engine, signal))
+    return unreachable.length === 0 ? null : describeOldKeyUsers(unreachable)
   } catch {
     // The change has already been made, and keeping an extra key is harmless.
     return 'Swarmdeck could not check whether a manager still needs it'
   }
 }
 
-async function letGo(
+async function releaseKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const why = await whyNeeded(engine, signal)
-  if (why !== null) return unlockKeys.kept(swarmId) === null ? null : `The unlock key remains saved: ${why}`
+  const reason = await findReasonToKeepKey(engine, signal)
+  if (reason !== null) return unlockKeys.current(swarmId) === null ? null : `The unlock key remains saved: ${reason}`
   // Delete it even if this process cannot decrypt it, such as a key saved by the desktop app in browser mode.
   await unlockKeys.retire(swarmId)
   return null
 }
 
 /** The change has already been made, so a failure to save the key is only a warning. */
-async function keepKey(
+async function saveKey(
   engine: Engine,
   unlockKeys: ClusterTools['unlockKeys'],
   swarmId: string,
   signal: AbortSignal,
 ): Promise<string> {
   try {
-    const { persistent } = await unlockKeys.keep(swarmId, await readUnlockKey(engine, signal))
-    const told = persistent ? 'The unlock key is saved' : 'The unlock key is saved until Swarmdeck closes'
-    if (unlockKeys.all(swarmId).length < 2) return told
-    const why = await whyNeeded(engine, signal)
-    if (why !== null) return `${told}, along with the previous one: ${why}`
-    unlockKeys.settle(swarmId)
-    return told
+    const { persistent } = await unlockKeys.save(swarmId, await readUnlockKey(engine, signal))
+    const message = persistent ? 'The unlock key is saved' : 'The unlock key is saved until Swarmdeck closes'
+    if (unlockKeys.all(swarmId).length < 2) return message
+    const reason = await findReasonToKeepKey(engine, signal)
+    if (reason !== null) return `${message}, along with the previous one: ${reason}`
+    unlockKeys.clearFallbacks(swarmId)
+    return message
   } catch (error) {
-    const because = error instanceof AppError ? ` ${error.message}` : ''
-    return `The unlock key could not be saved.${because} View it on the Cluster page and store it somewhere safe.`
+    const cause = error instanceof AppError ? ` ${error.message}` : ''
+    return `The unlock key could not be saved.${cause} View it on the Cluster page and store it somewhere safe.`
   }
 }

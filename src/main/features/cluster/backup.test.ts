@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { clusterActions } from './actions.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
@@ -20,37 +20,37 @@ beforeEach(async () => {
 })
 afterEach(() => fake.close())
 
-const backUp = (connection: string): Promise<Accepted> =>
+const backUp = (connection: string): Promise<AcceptedAction> =>
   clusterActions['swarm.backup'].run(
     { kind: 'swarm.backup', node: 'node1', consent: false },
     {
       engine: fake.engine,
       tools: toolsWith({
         connection: { id: connection, name: connection },
-        picture: async () => sampleState({}),
+        clusterState: async () => sampleState({}),
         nodeHost: async (id) => hosts.get(id) ?? fakeHost({}),
       }),
       signal,
     },
   )
-function begun({ follow }: Accepted) {
+function startSteps({ follow }: AcceptedAction) {
   if (follow.kind !== 'steps') throw new Error('not in steps')
-  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
-  return follow.run(around, signal)[Symbol.asyncIterator]()
+  const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
+  return follow.run(stepTools, signal)[Symbol.asyncIterator]()
 }
 
 it('rejects a second backup of the same swarm from any connection until the first finishes', async () => {
   const accepted = await backUp('one')
   const late = await backUp('two')
-  const first = begun(accepted)
+  const first = startSteps(accepted)
   await first.next()
-  const refusal = {
+  const expectedError = {
     code: 'engine.conflict',
     message: expect.stringContaining('already in progress on node1'),
   }
-  await expect(backUp('two')).rejects.toMatchObject(refusal)
+  await expect(backUp('two')).rejects.toMatchObject(expectedError)
   // A backup that was accepted at the same time must not stop Docker either.
-  await expect(begun(late).next()).rejects.toMatchObject(refusal)
+  await expect(startSteps(late).next()).rejects.toMatchObject(expectedError)
   await first.return?.()
   await expect(backUp('two')).resolves.toBeDefined()
 })
@@ -58,11 +58,11 @@ it('rejects a second backup of the same swarm from any connection until the firs
 it('does not stop Docker if another manager is down but still listed as reachable', async () => {
   const stopped = new AppError('docker.notRunning', 'Nobody listens there.')
   hosts.set('node2', fakeHost({ engine: stopped }))
-  const steps = begun(await backUp('one'))
-  const toTheEnd = async (): Promise<void> => {
+  const steps = startSteps(await backUp('one'))
+  const runToEnd = async (): Promise<void> => {
     while ((await steps.next()).done !== true);
   }
-  await expect(toTheEnd()).rejects.toMatchObject({
+  await expect(runToEnd()).rejects.toMatchObject({
     code: 'swarm.quorumAtRisk',
     message: expect.stringContaining('1 of 3 managers are reachable, and quorum requires 2'),
   })

@@ -5,7 +5,7 @@ import { sampleState } from '../../../testing/state/samples.ts'
 import type { FakeRequest } from '../../../testing/engine/fakeEngine.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { managerNode } from '../../../testing/engine/swarmObjects.ts'
-import { plainStopping } from './backupContainers.ts'
+import { previewStandaloneContainers } from './backupContainers.ts'
 import { backupPreview } from './backupPreview.ts'
 
 const signal = new AbortController().signal
@@ -14,7 +14,7 @@ const containers = [
   { Id: 'c2', Names: ['/web.1.x'], Labels: { 'com.docker.swarm.task.id': 't1' } },
   { Id: 'c3', Names: ['/try'], Labels: null },
 ]
-const answer = ({ path }: FakeRequest) => {
+const respond = ({ path }: FakeRequest) => {
   if (path === '/containers/json') return { body: containers }
   if (path === '/nodes/node2') return { body: managerNode('node2') }
   if (path === '/tasks' || path === '/services') return { body: [] }
@@ -25,7 +25,7 @@ let fake: FakeSwarm
 beforeEach(async () => {
   fake = await fakeSwarm({
     nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)),
-    intercept: answer,
+    intercept: respond,
   })
 })
 afterEach(() => fake.close())
@@ -33,18 +33,18 @@ afterEach(() => fake.close())
 const texts = (all: readonly Consequence[]): string[] => all.map(({ text }) => text)
 
 it('lists standalone containers, and separately those that are deleted on stop', async () => {
-  const said = await plainStopping(async () => fake.engine, 'node1', signal)
-  expect(texts(said)).toEqual(['1 standalone container stops on node1: proxy.', 'try stops and is deleted.'])
+  const consequences = await previewStandaloneContainers(async () => fake.engine, 'node1', signal)
+  expect(texts(consequences)).toEqual(['1 standalone container stops on node1: proxy.', 'try stops and is deleted.'])
 })
 
 it('reports nothing if there are no standalone containers', async () => {
   fake.intercept = ({ path }) => (path === '/containers/json' ? { body: containers.slice(1, 2) } : undefined)
-  expect(await plainStopping(async () => fake.engine, 'node1', signal)).toEqual([])
+  expect(await previewStandaloneContainers(async () => fake.engine, 'node1', signal)).toEqual([])
 })
 
 it('shows a generic warning if the node is unreachable', async () => {
-  const said = await plainStopping((limit) => fakeHost({}).engine(limit), 'node2', signal)
-  expect(texts(said)).toEqual(['Any standalone containers on node2 also stop.'])
+  const consequences = await previewStandaloneContainers((limit) => fakeHost({}).engine(limit), 'node2', signal)
+  expect(texts(consequences)).toEqual(['Any standalone containers on node2 also stop.'])
 })
 
 it.each(['node1', 'node2'])(

@@ -2,30 +2,30 @@
 import { z } from 'zod'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { flag, labelMap, list, parseRecord, text } from '../../core/docker/fields.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 
 const running = list(z.object({ Id: text, Names: list(z.string()), Labels: labelMap }))
 const details = z.object({ HostConfig: z.object({ AutoRemove: flag }).nullish() })
 /** Keeps an unresponsive node from blocking the preview. */
-const limitMs = 8000
+const REQUEST_TIMEOUT_MS = 8000
 
-interface Plain {
+interface StandaloneContainer {
   readonly name: string
   /** Started with --rm, so it is deleted when it stops. */
-  readonly passing: boolean
+  readonly autoRemove: boolean
 }
 
 /** Returns a generic warning if the node is unreachable. Throws only if the signal aborts. */
-export async function plainStopping(
+export async function previewStandaloneContainers(
   engine: (signal: AbortSignal) => Promise<Engine>,
   name: string,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
   try {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(limitMs)])
-    return inWords(await plainOn(await engine(limit), limit), name)
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
+    return toConsequences(await listStandaloneContainers(await engine(deadline), deadline), name)
   } catch {
     signal.throwIfAborted()
     return [
@@ -38,39 +38,39 @@ export async function plainStopping(
   }
 }
 
-async function plainOn(engine: Engine, signal: AbortSignal): Promise<Plain[]> {
+async function listStandaloneContainers(engine: Engine, signal: AbortSignal): Promise<StandaloneContainer[]> {
   const about = 'its containers'
-  const all = parseRecord(running, await askJson(engine, { path: '/containers/json', about }, signal), about)
-  const plain = all.filter(({ Labels }) => Labels['com.docker.swarm.task.id'] === undefined)
+  const all = parseRecord(running, await requestJson(engine, { path: '/containers/json', about }, signal), about)
+  const standalone = all.filter(({ Labels }) => Labels['com.docker.swarm.task.id'] === undefined)
   return Promise.all(
-    plain.map(async ({ Id, Names }) => {
-      const raw = await askJson(engine, { path: `/containers/${Id}/json`, about }, signal)
+    standalone.map(async ({ Id, Names }) => {
+      const raw = await requestJson(engine, { path: `/containers/${Id}/json`, about }, signal)
       const { HostConfig } = parseRecord(details, raw, about)
       return { name: (Names[0] ?? Id).replace(/^\//, ''), passing: HostConfig?.AutoRemove ?? false }
     }),
   )
 }
 
-function inWords(plain: readonly Plain[], node: string): Consequence[] {
-  const names = (passing: boolean): string[] =>
-    plain.filter((each) => each.passing === passing).map(({ name }) => name)
-  const [staying, passing] = [names(false), names(true)]
+function toConsequences(standalone: readonly StandaloneContainer[], node: string): Consequence[] {
+  const names = (autoRemove: boolean): string[] =>
+    standalone.filter((each) => each.autoRemove === autoRemove).map(({ name }) => name)
+  const [restarted, autoRemove] = [names(false), names(true)]
   return [
-    ...(staying.length === 0
+    ...(restarted.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${counted(staying.length, 'standalone container')} ${staying.length === 1 ? 'stops' : 'stop'} on ${node}: ${listed(staying)}.`,
+            `${pluralize(restarted.length, 'standalone container')} ${restarted.length === 1 ? 'stops' : 'stop'} on ${node}: ${formatList(restarted)}.`,
             'Standalone containers are restarted once Docker is running again.',
           ),
         ]),
-    ...(passing.length === 0
+    ...(autoRemove.length === 0
       ? []
       : [
           consequence(
             'bad',
-            `${listed(passing)} ${passing.length === 1 ? 'stops and is' : 'stop and are'} deleted.`,
+            `${formatList(autoRemove)} ${autoRemove.length === 1 ? 'stops and is' : 'stop and are'} deleted.`,
             'Containers started with --rm are deleted when they stop.',
           ),
         ]),

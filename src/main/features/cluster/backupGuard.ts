@@ -1,9 +1,9 @@
 // Checks whether the swarm keeps quorum while Docker is stopped on one manager.
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { answers, quorumOf } from '../nodes/index.ts'
+import { isAvailableManager, quorumOf } from '../nodes/index.ts'
 
-export interface Meanwhile {
+export interface RemainingQuorum {
   readonly managers: number
   /** The number of other managers that are reachable. */
   readonly answering: number
@@ -12,15 +12,15 @@ export interface Meanwhile {
 }
 
 /** The stopped node still counts toward the total number of managers. */
-export function meanwhile(nodes: Iterable<SwarmNode>, id: string): Meanwhile {
+export function quorumWithout(nodes: Iterable<SwarmNode>, id: string): RemainingQuorum {
   const all = [...nodes]
   const { managers, needed } = quorumOf(all)
-  const answering = all.filter((node) => node.id !== id && answers(node)).length
+  const answering = all.filter((node) => node.id !== id && isAvailableManager(node)).length
   return { managers, answering, needed, holds: answering >= needed }
 }
 
 /** Throws `input.invalid`, `engine.conflict` or `swarm.quorumAtRisk`. */
-export function guardBackup(node: SwarmNode, left: Meanwhile, consent: boolean): void {
+export function assertCanBackUp(node: SwarmNode, remaining: RemainingQuorum, consent: boolean): void {
   const { hostname: name } = node
   if (node.manager === null) {
     throw new AppError('input.invalid', `${name} is a worker. Only managers store the swarm state.`, {
@@ -28,20 +28,20 @@ export function guardBackup(node: SwarmNode, left: Meanwhile, consent: boolean):
       hint: 'Choose a manager.',
     })
   }
-  if (!answers(node)) {
+  if (!isAvailableManager(node)) {
     throw new AppError('engine.conflict', `${name} is unreachable, so its swarm state may be out of date.`, {
       hint: 'Choose a reachable manager.',
     })
   }
-  if (left.holds || consent) return
+  if (remaining.holds || consent) return
   throw new AppError(
     'swarm.quorumAtRisk',
-    left.managers === 1
+    remaining.managers === 1
       ? `${name} is the only manager, so the swarm cannot be changed while Docker is stopped.`
-      : `Without ${name}, ${left.answering} of ${left.managers} managers are reachable, and quorum requires ${left.needed}.`,
+      : `Without ${name}, ${remaining.answering} of ${remaining.managers} managers are reachable, and quorum requires ${remaining.needed}.`,
     {
       hint: 'Add managers or bring them back online first, or accept that the swarm cannot be changed for a few seconds.',
-      details: { ...left },
+      details: { ...remaining },
     },
   )
 }

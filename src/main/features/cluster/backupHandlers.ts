@@ -6,7 +6,7 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import type { BackupKeys, UnlockKeys } from './backups/keptUnlockKeys.ts'
 
-export interface BackupParts {
+export interface BackupHandlerDeps {
   readonly backups: Backups
   readonly backupKeys: Pick<BackupKeys, 'forget'>
   readonly clusters: Pick<Clusters, 'connection'>
@@ -15,16 +15,16 @@ export interface BackupParts {
 }
 
 /** 256 KiB after base64 encoding. A multiple of three, so that only the last chunk has padding. */
-const pieceBytes = 192 * 1024
+const CHUNK_BYTES = 192 * 1024
 
 export function backupHandlers(
-  parts: BackupParts,
+  deps: BackupHandlerDeps,
 ): Pick<Handlers['swarm'], 'backups' | 'readBackup' | 'removeBackup'> {
-  const { backups, backupKeys, clusters, unlockKeys } = parts
-  const record = ({ user: who, via }: Caller, what: string, about: Backup, text: string): void => {
-    const { connectionName, node: target, path: detail } = about
+  const { backups, backupKeys, clusters, unlockKeys } = deps
+  const record = ({ user: who, via }: Caller, what: string, backup: Backup, text: string): void => {
+    const { connectionName, node: target, path: detail } = backup
     const entry = { who, via, what, text, target, connectionName, connectionId: null, command: null, detail }
-    parts.audit.add({ ...entry, outcome: 'done' })
+    deps.audit.add({ ...entry, outcome: 'done' })
   }
   return {
     backups: async ({ connectionId }) => {
@@ -37,19 +37,19 @@ export function backupHandlers(
       )
     },
     readBackup: async function* ({ id }, { signal, caller }) {
-      const about = await backups.get(id)
-      record(caller, 'backup.read', about, 'downloaded the Raft state backup')
+      const backup = await backups.get(id)
+      record(caller, 'backup.read', backup, 'downloaded the Raft state backup')
       for await (const bytes of backups.read(id, signal)) {
-        for (let at = 0; at < bytes.length; at += pieceBytes) {
-          yield Buffer.from(bytes.subarray(at, at + pieceBytes)).toString('base64')
+        for (let offset = 0; offset < bytes.length; offset += CHUNK_BYTES) {
+          yield Buffer.from(bytes.subarray(offset, offset + CHUNK_BYTES)).toString('base64')
         }
       }
     },
     removeBackup: async ({ id }, { caller }) => {
-      const about = await backups.get(id).catch(() => null)
+      const backup = await backups.get(id).catch(() => null)
       await backups.remove(id)
       backupKeys.forget(id)
-      if (about !== null) record(caller, 'backup.remove', about, 'deleted the Raft state backup')
+      if (backup !== null) record(caller, 'backup.remove', backup, 'deleted the Raft state backup')
     },
   }
 }

@@ -4,16 +4,16 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readStanding } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/membership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, counted } from '../../core/actions/consequence.ts'
+import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
-import { plainStopping } from './backupContainers.ts'
-import { guardBackup, meanwhile, type Meanwhile } from './backupGuard.ts'
+import { previewStandaloneContainers } from './backupContainers.ts'
+import { assertCanBackUp, quorumWithout, type RemainingQuorum } from './backupGuard.ts'
 import type { BackupAction } from './backupSwarm.ts'
-import { refuseSecond } from './oneBackup.ts'
+import { assertNoBackupRunning } from './oneBackup.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 
@@ -23,41 +23,41 @@ import { isAutolocked, readSwarm } from './rawSwarm.ts'
  */
 export async function backupPreview(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
+  getState: () => Promise<ClusterState>,
   action: BackupAction,
   signal: AbortSignal,
   tools?: Pick<ActionTools, 'nodeHost'>,
 ): Promise<PreviewBody> {
-  const [node, nodes, swarm, standing] = await Promise.all([
+  const [node, nodes, swarm, membership] = await Promise.all([
     getNode(engine, action.node, signal),
     listNodes(engine, signal),
     readSwarm(engine, signal),
-    readStanding(engine, signal),
+    readMembership(engine, signal),
   ])
-  refuseSecond(swarm.ID)
-  const left = meanwhile(nodes, node.id)
-  guardBackup(node, left, action.consent)
-  const { services } = await picture()
+  assertNoBackupRunning(swarm.ID)
+  const remaining = quorumWithout(nodes, node.id)
+  assertCanBackUp(node, remaining, action.consent)
+  const { services } = await getState()
   const tasks = liveTasks(await listNodeTasks(engine, node.id, signal))
-  const single = tasks.filter(({ serviceId }) => {
+  const singleReplicaCount = tasks.filter(({ serviceId }) => {
     const mode = services.get(serviceId)?.mode
     return mode?.kind === 'replicated' && mode.replicas === 1
   }).length
   const { hostname: name } = node
-  const ownEngine = async (limit: AbortSignal): Promise<Engine> => {
-    if (standing.nodeId === node.id) return engine
+  const ownEngine = async (deadline: AbortSignal): Promise<Engine> => {
+    if (membership.nodeId === node.id) return engine
     if (tools === undefined) throw new AppError('internal', 'There is no connection to that node.')
-    return (await tools.nodeHost(node.id, limit)).engine(limit)
+    return (await tools.nodeHost(node.id, deadline)).engine(deadline)
   }
-  const plain = await plainStopping(ownEngine, name, signal)
+  const standalone = await previewStandaloneContainers(ownEngine, name, signal)
   return {
     title: `Back up ${name}?`,
     intro: `Docker on ${name} stops for a few seconds while its Raft state is copied.`,
     consequences: [
-      quorumMeanwhile(node, left),
-      stopping(tasks.length, single, name),
-      ...plain,
-      ...(standing.nodeId === node.id
+      quorumConsequence(node, remaining),
+      taskConsequence(tasks.length, singleReplicaCount, name),
+      ...standalone,
+      ...(membership.nodeId === node.id
         ? [
             consequence(
               'hold',
@@ -71,7 +71,7 @@ export async function backupPreview(
         'Docker restarts automatically.',
         'This happens even if the connection drops, Swarmdeck exits or a step fails.',
       ),
-      ...(isAutolocked(swarm) ? autolocked(name) : []),
+      ...(isAutolocked(swarm) ? autolockConsequences(name) : []),
       consequence(
         'hold',
         'The backup contains all of the swarm’s secrets and its CA key.',
@@ -79,14 +79,14 @@ export async function backupPreview(
       ),
     ],
     confirm: `Back up ${name}`,
-    destructive: tasks.length > 0 || plain.length > 0 || !left.holds,
+    destructive: tasks.length > 0 || standalone.length > 0 || !remaining.holds,
     typedName: null,
     note: 'If you stop the backup, Docker is restarted.',
   }
 }
 
-function quorumMeanwhile({ hostname: name, manager }: SwarmNode, left: Meanwhile): Consequence {
-  const { managers, answering, needed, holds } = left
+function quorumConsequence({ hostname: name, manager }: SwarmNode, remaining: RemainingQuorum): Consequence {
+  const { managers, answering, needed, holds } = remaining
   if (managers === 1) {
     return consequence(
       'bad',
@@ -108,20 +108,20 @@ function quorumMeanwhile({ hostname: name, manager }: SwarmNode, left: Meanwhile
   )
 }
 
-function stopping(tasks: number, single: number, name: string): Consequence {
+function taskConsequence(tasks: number, singleReplicaCount: number, name: string): Consequence {
   if (tasks === 0) return consequence('ok', `No tasks are running on ${name}.`)
   const gap =
-    single === 0
+    singleReplicaCount === 0
       ? ''
-      : ` ${counted(single, 'service')} ${single === 1 ? 'has its' : 'have their'} only replica on this node.`
+      : ` ${pluralize(singleReplicaCount, 'service')} ${singleReplicaCount === 1 ? 'has its' : 'have their'} only replica on this node.`
   return consequence(
     'warn',
-    `${counted(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'} on ${name}.`,
+    `${pluralize(tasks, 'task')} ${tasks === 1 ? 'stops' : 'stop'} on ${name}.`,
     `Swarm restarts them on this node or another.${gap} Drain the node first to avoid downtime.`,
   )
 }
 
-const autolocked = (name: string): Consequence[] => [
+const autolockConsequences = (name: string): Consequence[] => [
   consequence(
     'warn',
     `${name} restarts locked, and Swarmdeck unlocks it immediately.`,

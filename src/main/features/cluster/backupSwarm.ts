@@ -3,11 +3,11 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { readUnlockKey } from './unlockKey.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
-import { guardBackup, meanwhile } from './backupGuard.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { runSteps } from '../../core/actions/steps.ts'
+import { assertCanBackUp, quorumWithout } from './backupGuard.ts'
 import { backupSteps } from './backupSteps.ts'
-import { inTurn, refuseSecond } from './oneBackup.ts'
+import { withBackupLock, assertNoBackupRunning } from './oneBackup.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 import type { ClusterTools } from './tools.ts'
 
@@ -19,16 +19,16 @@ export async function backUp(
   action: BackupAction,
   tools: ClusterTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   // Load the cluster state too, because node connections are derived from it.
   const [, node, nodes, swarm] = await Promise.all([
-    tools.picture(signal),
+    tools.clusterState(signal),
     getNode(engine, action.node, signal),
     listNodes(engine, signal),
     readSwarm(engine, signal),
   ])
-  refuseSecond(swarm.ID)
-  guardBackup(node, meanwhile(nodes, node.id), action.consent)
+  assertNoBackupRunning(swarm.ID)
+  assertCanBackUp(node, quorumWithout(nodes, node.id), action.consent)
   const autolock = isAutolocked(swarm)
   // The node restarts locked, so the key must be read first. It is held only in memory.
   const key = autolock ? await readUnlockKey(engine, signal) : ''
@@ -40,8 +40,8 @@ export async function backUp(
     target: { kind: 'node', id: node.id, name: node.hostname },
     follow: {
       kind: 'steps',
-      run: (around, ending) =>
-        inTurn(swarm.ID, node.hostname, () => takeSteps(steps, closing, around, ending)),
+      run: (stepTools, stopSignal) =>
+        withBackupLock(swarm.ID, node.hostname, () => runSteps(steps, closing, stepTools, stopSignal)),
     },
     warnings: [],
     undo: null,

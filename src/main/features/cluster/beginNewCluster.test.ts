@@ -1,9 +1,9 @@
 // Forcing a new cluster when Docker's response is lost or slow.
 import { connect } from 'node:net'
 import { afterEach, beforeAll, expect, it, vi } from 'vitest'
-import { dockerOver } from '../../core/docker/dockerClient.ts'
+import { createDockerClient } from '../../core/docker/dockerClient.ts'
 import { LinkAgent } from '../../core/docker/linkAgent.ts'
-import { beginNewCluster } from './newCluster.ts'
+import { startNewCluster } from './newCluster.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -19,21 +19,21 @@ it('waits for an init in progress after a lost connection, without sending it ag
   fake = await fakeSwarm()
   const { socketPath } = fake
   const agent = new LinkAgent(() => connect(socketPath))
-  const engine = { ...fake.engine, docker: dockerOver(agent, fake.engine.apiVersion) }
-  let looks = 0
+  const engine = { ...fake.engine, docker: createDockerClient(agent, fake.engine.apiVersion) }
+  let polls = 0
   fake.intercept = ({ path }) => {
     if (path === '/swarm/init') {
       Object.assign(fake, { state: 'pending', manager: false })
       agent.destroy()
     }
-    if (path === '/info' && fake.state === 'pending' && ++looks > 2)
+    if (path === '/info' && fake.state === 'pending' && ++polls > 2)
       Object.assign(fake, { state: 'active', manager: true })
     return undefined
   }
   const cluster = { name: 'node1', engine: async () => engine, advertise: '10.0.0.11', autolock: false }
-  const said: string[] = []
-  for await (const { detail } of beginNewCluster(cluster, new AbortController().signal)) said.push(detail)
-  expect(said).toContain('The connection was lost; checking the result')
+  const messages: string[] = []
+  for await (const { detail } of startNewCluster(cluster, new AbortController().signal)) messages.push(detail)
+  expect(messages).toContain('The connection was lost; checking the result')
   expect(fake.postsTo('/swarm/init')).toHaveLength(1)
 })
 
@@ -42,19 +42,19 @@ it('keeps waiting after a timeout if the init is still in progress', async () =>
   const { engine } = fake
   const limit = new AbortController()
   vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(limit.signal)
-  let looks = 0
+  let polls = 0
   fake.intercept = ({ path }) => {
     if (path === '/swarm/init') {
       Object.assign(fake, { state: 'pending', manager: false })
       limit.abort(new DOMException('too long', 'TimeoutError'))
     }
-    if (path === '/info' && fake.state === 'pending' && ++looks > 2)
+    if (path === '/info' && fake.state === 'pending' && ++polls > 2)
       Object.assign(fake, { state: 'active', manager: true })
     return undefined
   }
   const cluster = { name: 'node1', engine: async () => engine, advertise: '10.0.0.11', autolock: false }
-  const said: string[] = []
-  for await (const { detail } of beginNewCluster(cluster, new AbortController().signal)) said.push(detail)
-  expect(said).toContain('The request timed out; checking the result')
+  const messages: string[] = []
+  for await (const { detail } of startNewCluster(cluster, new AbortController().signal)) messages.push(detail)
+  expect(messages).toContain('The request timed out; checking the result')
   expect(fake.postsTo('/swarm/init')).toHaveLength(1)
 })

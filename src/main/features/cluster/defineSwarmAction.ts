@@ -1,17 +1,17 @@
 // Swarm actions receive join tokens and unlock keys, so those are scrubbed from all results and errors.
 import type { ActionKind, ActionOf } from '../../../shared/actions/index.ts'
-import type { Follow, StepSighting } from '../../core/actions/accepted.ts'
+import type { FollowPlan, StepStatus } from '../../core/actions/accepted.ts'
 import type { ActionDefinition } from '../../core/actions/define.ts'
-import { scrubbed, withoutSecrets } from '../../core/docker/secretTexts.ts'
+import { redactSwarmSecrets, withoutSecrets } from '../../core/docker/secretTexts.ts'
 import type { ClusterTools } from './tools.ts'
 
 export const defineSwarmAction = <Kind extends ActionKind>(
   definition: ActionDefinition<ActionOf<Kind>, ClusterTools>,
 ): ActionDefinition<ActionOf<Kind>, ClusterTools> => ({
-  preview: (wish, asked) => definition.preview(wish, asked).catch(rethrow),
-  run: async (wish, asked) => {
-    const accepted = await definition.run(wish, asked).catch(rethrow)
-    return { ...accepted, warnings: accepted.warnings.map(scrubbed), follow: scrubbedFollow(accepted.follow) }
+  preview: (request, context) => definition.preview(request, context).catch(rethrow),
+  run: async (request, context) => {
+    const accepted = await definition.run(request, context).catch(rethrow)
+    return { ...accepted, warnings: accepted.warnings.map(redactSwarmSecrets), follow: scrubFollow(accepted.follow) }
   },
 })
 
@@ -19,19 +19,19 @@ const rethrow = (error: unknown): never => {
   throw withoutSecrets(error)
 }
 
-const scrubbedFollow = (follow: Follow): Follow =>
+const scrubFollow = (follow: FollowPlan): FollowPlan =>
   follow.kind === 'steps'
-    ? { kind: 'steps', run: (tools, signal) => scrubbedSightings(follow.run(tools, signal)) }
+    ? { kind: 'steps', run: (tools, signal) => scrubStatuses(follow.run(tools, signal)) }
     : follow
 
-async function* scrubbedSightings(sightings: AsyncIterable<StepSighting>): AsyncGenerator<StepSighting> {
+async function* scrubStatuses(statuses: AsyncIterable<StepStatus>): AsyncGenerator<StepStatus> {
   try {
-    for await (const sighting of sightings) {
+    for await (const status of statuses) {
       yield {
-        ...sighting,
-        detail: scrubbed(sighting.detail),
-        log: sighting.log.map(scrubbed),
-        steps: sighting.steps.map((step) => ({ ...step, detail: scrubbed(step.detail) })),
+        ...status,
+        detail: redactSwarmSecrets(status.detail),
+        log: status.log.map(redactSwarmSecrets),
+        steps: status.steps.map((step) => ({ ...step, detail: redactSwarmSecrets(step.detail) })),
       }
     }
   } catch (error) {

@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { closeDetour, detourCommand, openDetour } from './detour.ts'
+import { removeRedirectScript, redirectCommand, addRedirectScript } from './detour.ts'
 
 const addresses = { told: '10.0.0.12:2377', now: '10.0.0.14:2377' }
 let folder = ''
@@ -32,25 +32,25 @@ const rules = (): string => readFileSync(join(folder, 'rules'), 'utf8').trim()
 
 describe('a redirect from an old address', () => {
   it('can be added and removed idempotently', () => {
-    run(openDetour(addresses))
-    run(openDetour(addresses))
+    run(addRedirectScript(addresses))
+    run(addRedirectScript(addresses))
     expect(rules()).toBe(
       'OUTPUT -p tcp -d 10.0.0.12 --dport 2377 -m comment --comment swarmdeck-old-address -j DNAT --to-destination 10.0.0.14:2377',
     )
-    run(closeDetour(addresses))
-    run(closeDetour(addresses))
+    run(removeRedirectScript(addresses))
+    run(removeRedirectScript(addresses))
     expect(rules()).toBe('')
   })
 
   it('removes itself after a delay', () => {
-    run(openDetour(addresses))
+    run(addRedirectScript(addresses))
     expect(existsSync(join(folder, 'later'))).toBe(true)
     run(readFileSync(join(folder, 'later'), 'utf8').replace('sleep 900; ', ''))
     expect(rules()).toBe('')
   })
 
   it('formats a command for the user, including for IPv6', () => {
-    expect(detourCommand('close', { told: '[fd00::2]:2377', now: '[fd00::4]:2377' })).toBe(
+    expect(redirectCommand('close', { told: '[fd00::2]:2377', now: '[fd00::4]:2377' })).toBe(
       'ip6tables -t nat -D OUTPUT -p tcp -d fd00::2 --dport 2377 -m comment --comment swarmdeck-old-address -j DNAT --to-destination [fd00::4]:2377',
     )
   })

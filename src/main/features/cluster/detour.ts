@@ -6,9 +6,9 @@ import type { OldAddress } from '../../../shared/model/swarm.ts'
 type Addresses = Pick<OldAddress, 'told' | 'now'>
 
 /** The rule removes itself after this time, even if Swarmdeck exits. */
-export const detourSeconds = 900
+export const REDIRECT_TTL_SECONDS = 900
 
-export const detourTool = (address: string): string =>
+export const iptablesBinary = (address: string): string =>
   hostOf(address).includes(':') ? 'ip6tables' : 'iptables'
 
 const rule = ({ told, now }: Addresses): string =>
@@ -20,21 +20,21 @@ const rule = ({ told, now }: Addresses): string =>
   ].join(' ')
 
 /** The command as the user would type it. */
-export const detourCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
-  `${detourTool(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${rule(addresses)}`
+export const redirectCommand = (verb: 'open' | 'close', addresses: Addresses): string =>
+  `${iptablesBinary(addresses.told)} -t nat ${verb === 'open' ? '-I' : '-D'} ${rule(addresses)}`
 
 /** Idempotent. The addresses are inserted unescaped, so they must be validated IP addresses with ports. */
-export function openDetour(addresses: Addresses): string {
-  const tool = `${detourTool(addresses.told)} -w -t nat`
-  const there = rule(addresses)
+export function addRedirectScript(addresses: Addresses): string {
+  const tool = `${iptablesBinary(addresses.told)} -w -t nat`
+  const ruleSpec = rule(addresses)
   return [
-    `${tool} -C ${there} 2>/dev/null || ${tool} -I ${there} || exit 1`,
-    `setsid sh -c 'sleep ${detourSeconds}; ${closeAll(addresses)}' </dev/null >/dev/null 2>&1 &`,
+    `${tool} -C ${ruleSpec} 2>/dev/null || ${tool} -I ${ruleSpec} || exit 1`,
+    `setsid sh -c 'sleep ${REDIRECT_TTL_SECONDS}; ${deleteRules(addresses)}' </dev/null >/dev/null 2>&1 &`,
   ].join('\n')
 }
 
 /** Succeeds even if the rule does not exist. */
-export const closeDetour = (addresses: Addresses): string => `${closeAll(addresses)}; true`
+export const removeRedirectScript = (addresses: Addresses): string => `${deleteRules(addresses)}; true`
 
-const closeAll = (addresses: Addresses): string =>
-  `while ${detourTool(addresses.told)} -w -t nat -D ${rule(addresses)} 2>/dev/null; do :; done`
+const deleteRules = (addresses: Addresses): string =>
+  `while ${iptablesBinary(addresses.told)} -w -t nat -D ${rule(addresses)} 2>/dev/null; do :; done`

@@ -1,10 +1,10 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import type { Standing } from '../../core/docker/membership.ts'
-import { leadsOrDemoted } from './engineBack.ts'
+import type { SwarmMembership } from '../../core/docker/membership.ts'
+import { createRejoinCheck } from './engineBack.ts'
 
 afterEach(() => void vi.useRealTimers())
 
-const standing = (manager: boolean, state: Standing['state'] = 'active'): Standing => ({
+const membership = (manager: boolean, state: SwarmMembership['state'] = 'active'): SwarmMembership => ({
   name: 'node1',
   engineId: 'engine1',
   state,
@@ -19,11 +19,11 @@ const standing = (manager: boolean, state: Standing['state'] = 'active'): Standi
 
 it('accepts a manager immediately, and a worker only after its role has settled', () => {
   vi.useFakeTimers()
-  const isBack = leadsOrDemoted()
-  expect(isBack(standing(false))).toBe(false)
-  expect(isBack(standing(true))).toBe(true)
-  const demoted = leadsOrDemoted()
-  expect([demoted(standing(false, 'pending')), demoted(standing(false))]).toEqual([false, false])
+  const isBack = createRejoinCheck()
+  expect(isBack(membership(false))).toBe(false)
+  expect(isBack(membership(true))).toBe(true)
+  const demoted = createRejoinCheck()
+  expect([demoted(membership(false, 'pending')), demoted(membership(false))]).toEqual([false, false])
   vi.advanceTimersByTime(11_000)
-  expect(demoted(standing(false))).toBe(true)
+  expect(demoted(membership(false))).toBe(true)
 })

@@ -1,8 +1,8 @@
 // Recovers from a lost quorum by making one manager the only manager.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { runSteps } from '../../core/actions/steps.ts'
 import { forceNewSteps } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivor.ts'
 import type { ClusterTools } from './tools.ts'
@@ -13,12 +13,12 @@ export async function forceNew(
   action: ForceNewAction,
   tools: ClusterTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const survivor = await readSurvivor(engine, action, tools, signal)
   const { steps, closing, leftovers } = forceNewSteps({ survivor, advertise: action.advertiseAddr }, tools)
   return {
     target: { kind: 'cluster', id: survivor.standing.swarmId, name: tools.connection.name },
-    follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+    follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal) },
     warnings: [],
     undo: null,
     leftovers,

@@ -1,8 +1,8 @@
 // Previews the effects of forcing a new cluster.
 import { forceExpiredCommands } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
-import { plainStopping } from './backupContainers.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { previewStandaloneContainers } from './backupContainers.ts'
 import { addressesOf } from './forceNewSteps.ts'
 import { readSurvivor, type ForceNewAction } from './survivor.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
@@ -30,7 +30,7 @@ export async function forceNewPreview(
         'bad',
         lost.length === 0
           ? 'The other managers lose their manager role.'
-          : `${listed(lost)} ${lost.length === 1 ? 'loses its' : 'lose their'} manager role.`,
+          : `${formatList(lost)} ${lost.length === 1 ? 'loses its' : 'lose their'} manager role.`,
         'Continue only if they are permanently lost. If they still have quorum among themselves, their recent changes are lost when they reconnect to this node.',
       ),
       outside
@@ -72,7 +72,7 @@ export async function forceNewPreview(
               'Autolock is on. The key is stored unencrypted on disk until the node becomes the leader and Swarm encrypts it again.',
             ),
           ]),
-      ...(outside || key !== null ? await plainStopping(async () => engine, name, signal) : []),
+      ...(outside || key !== null ? await previewStandaloneContainers(async () => engine, name, signal) : []),
     ],
     confirm: 'Force new cluster',
     destructive: true,

@@ -2,154 +2,154 @@
 // always encrypted again. If the node certificate has expired, Docker is first restarted outside the swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import { EngineDown } from './raftState/engineDown.ts'
+import { OfflineJob } from './raftState/engineDown.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { stoppable, type RaftMachine } from './raftState/look.ts'
-import { fitting, hostOf } from '../../core/state/savedAddresses.ts'
-import { unlockedKey } from './raftState/unlockedKey.ts'
-import type { Standing } from '../../core/docker/membership.ts'
+import { requireDockerService, type RaftMachine } from './raftState/look.ts'
+import { adaptAddresses, hostOf } from '../../core/state/savedAddresses.ts'
+import { decryptNodeKey } from './raftState/unlockedKey.ts'
+import type { SwarmMembership } from '../../core/docker/membership.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Closing, Step } from '../../core/actions/steps.ts'
-import { orStopped, untilStanding } from './engineBack.ts'
-import { onlyManagerTitle, outsideDetail } from './forcingWords.ts'
+import type { StepsSummary, Step } from '../../core/actions/steps.ts'
+import { stopOnAbort, waitForMembership } from './engineBack.ts'
+import { onlyManagerTitle, outsideSwarmDetail } from './forcingWords.ts'
 import {
-  beginNewCluster,
-  oldAddressInWords,
-  othersInWords,
-  untilLeading,
-  type NewCluster,
+  startNewCluster,
+  describeOldAddressFix,
+  describeRejoinSteps,
+  waitForLeadership,
+  type NewClusterOptions,
 } from './newCluster.ts'
-import { lockedAgain } from './openedKey.ts'
-import type { Survivor } from './survivor.ts'
+import { waitForKeyEncryption } from './openedKey.ts'
+import type { SurvivingManager } from './survivor.ts'
 
 /** Without quorum, Docker takes about 30 s to respond at all. */
-const startMs = 3 * 60_000
+const START_TIMEOUT_MS = 3 * 60_000
 
 /** Keeps the previous listen and advertise addresses unless another one is requested. */
 export function addressesOf(
-  { standing, machine }: Pick<Survivor, 'standing' | 'machine'>,
-  asked: string | undefined,
-): Pick<NewCluster, 'advertise' | 'listen' | 'dataPath'> {
+  { standing, machine }: Pick<SurvivingManager, 'standing' | 'machine'>,
+  requested: string | undefined,
+): Pick<NewClusterOptions, 'advertise' | 'listen' | 'dataPath'> {
   const saved = machine?.saved ?? { listen: '', advertise: '', dataPath: '' }
-  const advertise = asked ?? (saved.advertise || standing.nodeAddress)
-  return { ...fitting(saved, machine?.addresses ?? [], advertise), advertise }
+  const advertise = requested ?? (saved.advertise || standing.nodeAddress)
+  return { ...adaptAddresses(saved, machine?.addresses ?? [], advertise), advertise }
 }
 
 export function forceNewSteps(
-  { survivor, advertise: asked }: { readonly survivor: Survivor; readonly advertise: string | undefined },
+  { survivor, advertise: requested }: { readonly survivor: SurvivingManager; readonly advertise: string | undefined },
   { connectedHost }: Pick<ActionTools, 'connectedHost'>,
-): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
+): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { standing, machine, key, outside } = survivor
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
-  const down = new EngineDown(name, shell)
-  const addresses = addressesOf(survivor, asked)
-  let isReady = false
-  let leads = false
+  const job = new OfflineJob(name, shell)
+  const addresses = addressesOf(survivor, requested)
+  let isPrepared = false
+  let isLeader = false
 
-  const ready: Step = {
+  const prepare: Step = {
     title:
       key === null
         ? `Restart Docker on ${name} outside the swarm (expired certificate)`
         : `Decrypt the node key on ${name}`,
-    async *take(tools, signal) {
-      const { rootDir, service } = stopping(machine, name)
+    async *run(tools, signal) {
+      const { rootDir, service } = getJobTarget(machine, name)
       if (key !== null) {
-        const place = await down.place(rootDir, signal)
-        const locked = await place.run(`cat ${keyIn(rootDir)}`, signal)
-        await place.write('new.key', unlockedKey(locked, key), signal)
+        const workDir = await job.getWorkDir(rootDir, signal)
+        const locked = await workDir.run(`cat ${quotedKeyPath(rootDir)}`, signal)
+        await workDir.write('new.key', decryptNodeKey(locked, key), signal)
       }
-      yield* down.begin({ rootDir, service, ...changes.ready({ locked: key !== null, outside }) }, signal)
-      const reached = yield* down.follow('trying', signal)
+      yield* job.start({ rootDir, service, ...changes.ready({ locked: key !== null, outside }) }, signal)
+      const reached = yield* job.waitForPhase('trying', signal)
       if (reached.kind === 'running') {
         if (reached.error !== null) throw reached.error
         return { state: 'stopped' }
       }
-      isReady = true
+      isPrepared = true
       const engine = (each: AbortSignal) => tools.engine(each)
-      const isUp = ({ manager, state }: Standing): boolean =>
+      const isUp = ({ manager, state }: SwarmMembership): boolean =>
         outside ? state === 'inactive' : manager && state !== 'locked'
-      yield* untilStanding(isUp, { engine, name, key: '', signal, limitMs: startMs })
+      yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
       return {
         state: 'done',
         detail: outside
-          ? outsideDetail
+          ? outsideSwarmDetail
           : 'Docker is running with the decrypted key; Swarm will encrypt it again',
       }
     },
   }
   const force: Step = {
     title: onlyManagerTitle(name),
-    async *take(tools, signal) {
+    async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
-      if (isReady) {
+      if (isPrepared) {
         // Commit first. Once the node is the leader, Swarm encrypts the key, and a rollback must not restore the old one.
-        const kept = yield* down.keep(signal)
-        if (kept.kind === 'running') {
-          isReady = false
-          if (kept.error !== null) throw kept.error
+        const committed = yield* job.commit(signal)
+        if (committed.kind === 'running') {
+          isPrepared = false
+          if (committed.error !== null) throw committed.error
           return { state: 'stopped' }
         }
       }
-      yield* beginNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
-      leads = true
+      yield* startNewCluster({ name, engine, ...addresses, autolock: key !== null, outside }, signal)
+      isLeader = true
       return { state: 'done', detail: `The node is the leader and advertises ${addresses.advertise}` }
     },
   }
   const list: Step = {
     title: 'Wait for the node and service lists',
-    async *take(tools, signal) {
+    async *run(tools, signal) {
       const engine = (each: AbortSignal) => tools.engine(each)
-      const { others, services, known: told } = yield* untilLeading({ name, engine }, signal)
+      const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
       const { advertise } = addresses
       const known = standing.nodeAddress === '' || hostOf(advertise) === standing.nodeAddress
-      const words = othersInWords(others, { known, expired: outside, join: advertise })
+      const instructions = describeRejoinSteps(others, { known, expired: outside, join: advertise })
       yield {
         detail: 'Nodes and services are available',
-        log: [...words, ...oldAddressInWords(name, told, advertise)],
+        log: [...instructions, ...describeOldAddressFix(name, raftAddress, advertise)],
       }
       return { state: 'done', detail: `${services} services, ${others.length} other nodes` }
     },
   }
-  const settle: Step = {
+  const cleanUp: Step = {
     title: key === null ? 'Clean up' : 'Encrypt the node key again',
     always: true,
-    async *take(_, signal) {
-      const { rootDir, service } = stopping(machine, name)
-      if (leads && key !== null) yield* lockedAgain(shell, rootDir, name, signal)
-      else if (!leads && (isReady || down.unsettled)) {
-        yield* down.takeBack({ rootDir, service, ...changes.unready }, signal)
-        isReady = false
+    async *run(_, signal) {
+      const { rootDir, service } = getJobTarget(machine, name)
+      if (isLeader && key !== null) yield* waitForKeyEncryption(shell, rootDir, name, signal)
+      else if (!isLeader && (isPrepared || job.isPending)) {
+        yield* job.rollBack({ rootDir, service, ...changes.unready }, signal)
+        isPrepared = false
       }
-      yield* down.close(signal)
-      if (!leads) return { state: 'done', detail: 'The node is back in its previous state' }
+      yield* job.close(signal)
+      if (!isLeader) return { state: 'done', detail: 'The node is back in its previous state' }
       return { state: 'done', detail: key === null ? 'Temporary files deleted' : 'Encrypted by Swarm' }
     },
   }
-  const steps = key === null && !outside ? [force, list] : [ready, force, list, settle]
+  const steps = key === null && !outside ? [force, list] : [prepare, force, list, cleanUp]
   return {
     steps: steps.map((step) => ({
       ...step,
-      take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
+      take: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
-    leftovers: () => down.leftovers,
+    leftovers: () => job.leftovers,
     closing: {
       done: () => `${name} is the leader of a new cluster with its existing swarm state`,
-      standing: () => {
+      describeState: () => {
         const before = outside ? `${name} is unchanged` : `${name} is still a manager without quorum`
-        return down.unsettledInWords ?? (leads ? `${name} is the leader of a new cluster` : before)
+        return job.pendingMessage ?? (isLeader ? `${name} is the leader of a new cluster` : before)
       },
     },
   }
 }
 
-const keyIn = (rootDir: string): string =>
+const quotedKeyPath = (rootDir: string): string =>
   `'${rootDir.replaceAll("'", `'\\''`)}/swarm/certificates/swarm-node.key'`
 
-function stopping(
+function getJobTarget(
   machine: RaftMachine | null,
   name: string,
-): { rootDir: string; service: ReturnType<typeof stoppable> } {
+): { rootDir: string; service: ReturnType<typeof requireDockerService> } {
   if (machine === null) throw new AppError('host.noShell', `Swarmdeck has no shell access to ${name}.`)
-  return { rootDir: machine.rootDir, service: stoppable(machine, name) }
+  return { rootDir: machine.rootDir, service: requireDockerService(machine, name) }
 }

@@ -4,50 +4,50 @@ import type { Connection } from '../../../shared/model/connection.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { watchCertificates } from '../../core/nodeLinks/watchCertificates.ts'
-import { refuseGoneAddress } from './recovery/goneAddress.ts'
+import { assertAddressCurrent } from './recovery/goneAddress.ts'
 import { readRecovery } from './recovery/readRecovery.ts'
-import { machineAddresses } from '../../core/hosts/machineAddresses.ts'
-import { backupHandlers, type BackupParts } from './backupHandlers.ts'
-import { forgetKey, keepPresentKey, readUnlockKey } from './unlockKey.ts'
-import { joinTokenOf, standingOf, swarmDetails } from './swarmDetails.ts'
+import { readServerAddresses } from '../../core/hosts/machineAddresses.ts'
+import { backupHandlers, type BackupHandlerDeps } from './backupHandlers.ts'
+import { forgetKey, saveCurrentKey, readUnlockKey } from './unlockKey.ts'
+import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
 import type { ClusterTools } from './tools.ts'
 
-export interface SwarmParts
-  extends Pick<ClusterTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupParts, 'audit'> {
+export interface SwarmHandlerDeps
+  extends Pick<ClusterTools, 'unlockKeys' | 'backups' | 'backupKeys'>, Pick<BackupHandlerDeps, 'audit'> {
   readonly clusters: Clusters
   readonly nodeLinks: NodeLinks
 }
 
-export function swarmHandlers(parts: SwarmParts): Handlers['swarm'] {
-  const { clusters, nodeLinks, unlockKeys, backups } = parts
+export function swarmHandlers(deps: SwarmHandlerDeps): Handlers['swarm'] {
+  const { clusters, nodeLinks, unlockKeys, backups } = deps
   return {
     standing: async ({ connectionId }, { signal }) =>
-      standingOf(await clusters.engine(connectionId, signal), signal),
+      readSwarmRole(await clusters.engine(connectionId, signal), signal),
     addresses: async ({ connectionId }, { signal }) =>
-      machineAddresses(await nodeLinks.connectedHost(connectionId, signal), signal),
+      readServerAddresses(await nodeLinks.connectedHost(connectionId, signal), signal),
     details: async ({ connectionId }, { signal }) => {
       const [details, gone] = await Promise.all([
-        swarmDetails(await clusters.engine(connectionId, signal), unlockKeys, signal),
+        readSwarmDetails(await clusters.engine(connectionId, signal), unlockKeys, signal),
         clusters.goneAddress(connectionId, signal),
       ])
       return { ...details, goneAddress: gone }
     },
     joinToken: async ({ connectionId, role }, { signal }) => {
-      guardSecrets(clusters.connection(connectionId), 'its join tokens are')
-      refuseGoneAddress(await clusters.goneAddress(connectionId, signal))
+      assertSecretsAllowed(clusters.connection(connectionId), 'its join tokens are')
+      assertAddressCurrent(await clusters.goneAddress(connectionId, signal))
       return joinTokenOf(await clusters.engine(connectionId, signal), role, signal)
     },
     unlockKey: async ({ connectionId }, { signal }) => {
-      guardSecrets(clusters.connection(connectionId), 'its unlock key is')
+      assertSecretsAllowed(clusters.connection(connectionId), 'its unlock key is')
       return { key: await readUnlockKey(await clusters.engine(connectionId, signal), signal) }
     },
     keepUnlockKey: async ({ connectionId, keep }, { signal }) =>
       keep
-        ? keepPresentKey(await clusters.engine(connectionId, signal), unlockKeys, signal)
+        ? saveCurrentKey(await clusters.engine(connectionId, signal), unlockKeys, signal)
         : forgetKey(unlockKeys, unlockKeys.lastSwarm(connectionId)),
     hasKeptUnlockKey: async ({ connectionId }) => {
       const swarmId = unlockKeys.lastSwarm(connectionId)
-      return swarmId !== null && unlockKeys.kept(swarmId) !== null
+      return swarmId !== null && unlockKeys.current(swarmId) !== null
     },
     certificates: ({ connectionId }, { signal }) => {
       const engine = (until: AbortSignal) => clusters.engine(connectionId, until)
@@ -63,11 +63,11 @@ export function swarmHandlers(parts: SwarmParts): Handlers['swarm'] {
         .known(connectionId)
         .filter(({ manager, connected }) => manager && connected !== true)
         .map(({ nodeId, hostname, address }) => ({ nodeId, name: hostname, address })),
-    ...backupHandlers(parts),
+    ...backupHandlers(deps),
   }
 }
 
 /** A join token or unlock key gives full control, so a read-only connection must not reveal them. */
-function guardSecrets({ name, readOnly }: Connection, which: string): void {
-  if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only, so ${which} not available.`)
+function assertSecretsAllowed({ name, readOnly }: Connection, subject: string): void {
+  if (readOnly) throw new AppError('connection.readOnly', `${name} is read-only, so ${subject} not available.`)
 }

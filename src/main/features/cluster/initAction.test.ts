@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { made, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
+import { createTestSwarm, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
 
 const leaderless = {
   Name: 'node1',
@@ -16,8 +16,8 @@ const init = { kind: 'swarm.init', advertiseAddr: '10.0.0.11' } as const
 
 describe('creating a swarm', () => {
   it('sends the same request as docker swarm init and targets the new swarm', async () => {
-    const on = await made({ state: 'inactive' })
-    const accepted = await run(on, {
+    const swarm = await createTestSwarm({ state: 'inactive' })
+    const accepted = await run(swarm, {
       ...init,
       dataPathPort: 4790,
       defaultAddrPool: ['10.20.0.0/16'],
@@ -25,7 +25,7 @@ describe('creating a swarm', () => {
       autolock: true,
       availability: 'drain',
     })
-    expect(on.postsTo('/swarm/init')[0]?.body).toMatchObject({
+    expect(swarm.postsTo('/swarm/init')[0]?.body).toMatchObject({
       AdvertiseAddr: '10.0.0.11',
       ListenAddr: '0.0.0.0:2377',
       DataPathPort: 4790,
@@ -43,27 +43,27 @@ describe('creating a swarm', () => {
   })
 
   it('is rejected on a manager that is waiting for a leader', async () => {
-    const on = await made({ intercept: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
-    await expect(run(on, init)).rejects.toMatchObject({ message: 'node1 is already in a swarm.' })
+    const swarm = await createTestSwarm({ intercept: ({ path }) => (path === '/info' ? { body: leaderless } : undefined) })
+    await expect(run(swarm, init)).rejects.toMatchObject({ message: 'node1 is already in a swarm.' })
   })
 
   it.each(['active', 'locked', 'pending'] as const)('is rejected on a node that is %s', async (state) => {
-    const on = await made({ state })
-    await expect(run(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
-    await expect(preview(on, init)).rejects.toMatchObject({ code: 'swarm.already' })
-    expect(on.postsTo('/swarm/init')).toEqual([])
+    const swarm = await createTestSwarm({ state })
+    await expect(run(swarm, init)).rejects.toMatchObject({ code: 'swarm.already' })
+    await expect(preview(swarm, init)).rejects.toMatchObject({ code: 'swarm.already' })
+    expect(swarm.postsTo('/swarm/init')).toEqual([])
   })
 
   it('previews the effects, and is rejected if live-restore is on', async () => {
-    const on = await made({ state: 'inactive', containers: 2 })
-    const shown = await preview(on, { ...init, autolock: true, defaultAddrPool: ['10.20.0.0/16'] })
+    const swarm = await createTestSwarm({ state: 'inactive', containers: 2 })
+    const shown = await preview(swarm, { ...init, autolock: true, defaultAddrPool: ['10.20.0.0/16'] })
     expect(texts(shown)).toEqual([
       'node1 becomes the first manager of a new swarm.',
       'Overlay networks get their addresses from 10.20.0.0/16.',
       'Managers are locked whenever Docker restarts.',
       '2 running containers are not affected.',
     ])
-    on.liveRestore = true
-    await expect(preview(on, init)).rejects.toMatchObject({ code: 'engine.invalid' })
+    swarm.liveRestore = true
+    await expect(preview(swarm, init)).rejects.toMatchObject({ code: 'engine.invalid' })
   })
 })

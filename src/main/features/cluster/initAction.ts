@@ -1,24 +1,24 @@
 // Creates a swarm with the connected node as its first manager.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { initSwarm, readStanding } from '../../core/docker/membership.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { initSwarm, readMembership } from '../../core/docker/membership.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { inOne } from './joinAction.ts'
+import { alreadyInSwarmError } from './joinAction.ts'
 
 export type InitAction = ActionOf<'swarm.init'>
 
 /** Does not return the autolock key, which is requested separately. Throws `swarm.already`. */
-export async function makeSwarm(
+export async function createSwarm(
   engine: Engine,
   action: InitAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const before = await readStanding(engine, signal)
-  if (before.state !== 'inactive') throw inOne(before)
+): Promise<AcceptedAction> {
+  const before = await readMembership(engine, signal)
+  if (before.state !== 'inactive') throw alreadyInSwarmError(before)
   await initSwarm(engine, action, signal)
-  const { name, swarmId, error } = await readStanding(engine, signal)
+  const { name, swarmId, error } = await readMembership(engine, signal)
   return {
     target: { kind: 'cluster', id: swarmId, name: connection.name },
     follow: { kind: 'nothing', detail: `${name} is the first manager of a new swarm` },

@@ -1,6 +1,6 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { follow, made, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
+import { follow, createTestSwarm, preview, run } from '../../../testing/cluster/swarmActionFixture.ts'
 import { tokens } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -14,9 +14,9 @@ const join: ActionInput = {
 
 describe('joining a swarm', () => {
   it('joins in the role that the token grants', async () => {
-    const on = await made({ state: 'inactive' })
-    const accepted = await run(on, join)
-    expect(on.postsTo('/swarm/join')[0]?.body).toMatchObject({
+    const swarm = await createTestSwarm({ state: 'inactive' })
+    const accepted = await run(swarm, join)
+    expect(swarm.postsTo('/swarm/join')[0]?.body).toMatchObject({
       RemoteAddrs: ['10.0.0.1:2377'],
       JoinToken: tokens.Worker,
     })
@@ -37,42 +37,42 @@ describe('joining a swarm', () => {
       'docker.unreachable',
     ],
   ])('maps %i %s to %s', async (status, message, code) => {
-    const on = await made({
+    const swarm = await createTestSwarm({
       state: 'inactive',
       intercept: ({ path }) => (path === '/swarm/join' ? { status, body: { message } } : undefined),
     })
-    await expect(run(on, join)).rejects.toMatchObject({ code })
-    expect(on.state).toBe('inactive')
+    await expect(run(swarm, join)).rejects.toMatchObject({ code })
+    expect(swarm.state).toBe('inactive')
   })
 
   it('rolls back after a failed join', async () => {
-    const on = await made({ state: 'inactive' })
-    on.intercept = ({ path }) => {
+    const swarm = await createTestSwarm({ state: 'inactive' })
+    swarm.intercept = ({ path }) => {
       if (path !== '/swarm/join') return undefined
-      on.state = 'error'
+      swarm.state = 'error'
       return { status: 500, body: { message: 'manager stopped: something' } }
     }
-    await expect(run(on, join)).rejects.toMatchObject({ code: 'engine.failed' })
-    expect(on.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
-    expect(on.state).toBe('inactive')
+    await expect(run(swarm, join)).rejects.toMatchObject({ code: 'engine.failed' })
+    expect(swarm.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
+    expect(swarm.state).toBe('inactive')
   })
 
   it.each(['active', 'locked', 'error'] as const)('is rejected on a node that is %s', async (state) => {
-    const on = await made({ state })
-    await expect(run(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
-    await expect(preview(on, join)).rejects.toMatchObject({ code: 'swarm.already' })
+    const swarm = await createTestSwarm({ state })
+    await expect(run(swarm, join)).rejects.toMatchObject({ code: 'swarm.already' })
+    await expect(preview(swarm, join)).rejects.toMatchObject({ code: 'swarm.already' })
   })
 
   it('rejects a masked token before sending anything', async () => {
-    const on = await made({ state: 'inactive' })
+    const swarm = await createTestSwarm({ state: 'inactive' })
     const shortened: ActionInput = { ...join, joinToken: 'SWMTKN-1-…' }
-    await expect(run(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
-    await expect(preview(on, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
-    expect(on.postsTo('/swarm/join')).toEqual([])
+    await expect(run(swarm, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
+    await expect(preview(swarm, shortened)).rejects.toMatchObject({ code: 'input.invalid', field: 'joinToken' })
+    expect(swarm.postsTo('/swarm/join')).toEqual([])
   })
 
   describe('when Docker continues in the background', () => {
-    const goesOn = {
+    const backgroundJoinResponse = {
       status: 503,
       body: {
         message:
@@ -80,19 +80,19 @@ describe('joining a swarm', () => {
       },
     }
     const slow = async () => {
-      const on = await made({ state: 'inactive' })
-      on.intercept = ({ path }) => {
+      const swarm = await createTestSwarm({ state: 'inactive' })
+      swarm.intercept = ({ path }) => {
         if (path !== '/swarm/join') return undefined
-        on.state = 'pending'
-        return goesOn
+        swarm.state = 'pending'
+        return backgroundJoinResponse
       }
-      return { on, accepted: await run(on, join) }
+      return { on: swarm, accepted: await run(swarm, join) }
     }
 
     it('waits until the node has joined', async () => {
-      const { on, accepted } = await slow()
-      setTimeout(() => Object.assign(on, { state: 'active', manager: true }), 100)
-      const seen = await follow(on, accepted)
+      const { on: swarm, accepted } = await slow()
+      setTimeout(() => Object.assign(swarm, { state: 'active', manager: true }), 100)
+      const seen = await follow(swarm, accepted)
       expect(seen[0]).toMatchObject({ state: 'running', steps: [{ state: 'running' }] })
       expect(seen.at(-1)).toMatchObject({
         state: 'converged',
@@ -102,34 +102,34 @@ describe('joining a swarm', () => {
     })
 
     it('times out and rolls back if no manager responds', async () => {
-      const { on, accepted } = await slow()
-      const began = Date.now()
+      const { on: swarm, accepted } = await slow()
+      const startedAt = Date.now()
       // Only the clock is faked. The requests are real.
-      setTimeout(() => vi.setSystemTime(began + 61_000), 50)
-      await expect(follow(on, accepted)).rejects.toMatchObject({
+      setTimeout(() => vi.setSystemTime(startedAt + 61_000), 50)
+      await expect(follow(swarm, accepted)).rejects.toMatchObject({
         code: 'docker.unreachable',
         message:
           'node1 got no response from 10.0.0.1:2377. The attempt was rolled back, and the node is not in a swarm.',
       })
-      expect(on.state).toBe('inactive')
+      expect(swarm.state).toBe('inactive')
     })
 
     it('fails with the error that Docker reports', async () => {
-      const { on, accepted } = await slow()
-      Object.assign(on, { state: 'error', error: 'remote CA does not match fingerprint' })
-      await expect(follow(on, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
-      expect(on.state).toBe('inactive')
+      const { on: swarm, accepted } = await slow()
+      Object.assign(swarm, { state: 'error', error: 'remote CA does not match fingerprint' })
+      await expect(follow(swarm, accepted)).rejects.toMatchObject({ code: 'swarm.tokenRefused' })
+      expect(swarm.state).toBe('inactive')
     })
 
     it('rolls back when stopped', async () => {
-      const { on, accepted } = await slow()
-      const ending = new AbortController()
-      setTimeout(() => ending.abort(), 100)
-      expect((await follow(on, accepted, ending.signal)).at(-1)).toMatchObject({
+      const { on: swarm, accepted } = await slow()
+      const controller = new AbortController()
+      setTimeout(() => controller.abort(), 100)
+      expect((await follow(swarm, accepted, controller.signal)).at(-1)).toMatchObject({
         state: 'stopped',
         detail: 'Stopped; the node did not join the swarm',
       })
-      expect(on.state).toBe('inactive')
+      expect(swarm.state).toBe('inactive')
     })
   })
 })

@@ -4,85 +4,85 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import {
-  askToJoin,
+  requestJoin,
   leaveSwarm,
-  notJoined,
-  readStanding,
-  type Standing,
+  createJoinTimeoutError,
+  readMembership,
+  type SwarmMembership,
 } from '../../core/docker/membership.ts'
-import { joinError } from '../../core/docker/membershipError.ts'
-import type { Accepted, StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import { toJoinError } from '../../core/docker/membershipError.ts'
+import type { AcceptedAction, StepStatus, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { wholeSecret, withoutSecrets } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted, withoutSecrets } from '../../core/docker/secretTexts.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export type JoinAction = ActionOf<'swarm.join'>
 
-const patienceMs = 60_000
-const lookEveryMs = 1000
-const cleanUpMs = 15_000
+const JOIN_TIMEOUT_MS = 60_000
+const POLL_INTERVAL_MS = 1000
+const ROLLBACK_TIMEOUT_MS = 15_000
 
 /** Throws `swarm.already`, `swarm.tokenRefused` or `docker.unreachable`, and leaves the node unchanged. */
-export async function joinWith(
+export async function runJoin(
   engine: Engine,
   action: JoinAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
-  wholeSecret(action.joinToken, 'joinToken')
-  const before = await readStanding(engine, signal)
-  if (before.state !== 'inactive') throw inOne(before)
+): Promise<AcceptedAction> {
+  assertNotRedacted(action.joinToken, 'joinToken')
+  const before = await readMembership(engine, signal)
+  if (before.state !== 'inactive') throw alreadyInSwarmError(before)
   let joined: boolean
   try {
-    joined = await askToJoin(engine, action, signal)
+    joined = await requestJoin(engine, action, signal)
   } catch (error) {
-    await takeBack(engine)
+    await rollBack(engine)
     throw error
   }
-  const after = await readStanding(engine, signal)
+  const after = await readMembership(engine, signal)
   return {
     target: { kind: 'cluster', id: after.swarmId, name: connection.name },
     follow:
       joined && after.state === 'active'
-        ? { kind: 'nothing', detail: memberInWords(after) }
-        : { kind: 'steps', run: (tools, ending) => untilJoined(tools, action.remoteAddrs, ending) },
+        ? { kind: 'nothing', detail: describeMembership(after) }
+        : { kind: 'steps', run: (tools, stopSignal) => waitForJoin(tools, action.remoteAddrs, stopSignal) },
     warnings: [],
     undo: null,
     action,
   }
 }
 
-export function inOne({ name, state, manager, managers }: Standing): AppError {
+export function alreadyInSwarmError({ name, state, manager, managers }: SwarmMembership): AppError {
   if (state !== 'pending' || manager) return new AppError('swarm.already', `${name} is already in a swarm.`)
-  const at = managers.map(({ address }) => address).filter((address) => address !== '')
+  const addresses = managers.map(({ address }) => address).filter((address) => address !== '')
   return new AppError(
     'swarm.already',
-    `${name} is still trying to join ${at.length === 0 ? 'a swarm' : `the swarm at ${at.join(', ')}`}.`,
+    `${name} is still trying to join ${addresses.length === 0 ? 'a swarm' : `the swarm at ${addresses.join(', ')}`}.`,
     { hint: 'Wait for the join to finish, or leave the swarm to cancel it.' },
   )
 }
 
-const memberInWords = ({ name, manager }: Standing): string =>
+const describeMembership = ({ name, manager }: SwarmMembership): string =>
   `${name} is a ${manager ? 'manager' : 'worker'} of the swarm`
 
-type Look =
+type JoinStatus =
   | { readonly kind: 'in'; readonly detail: string }
   | { readonly kind: 'out'; readonly error: AppError }
   | { readonly kind: 'waiting'; readonly detail: string }
 
-const trying = 'Docker is still trying to join'
+const retryingDetail = 'Docker is still trying to join'
 
-function judge(standing: Standing, managers: readonly string[], late: boolean): Look {
-  const { state, nodeId, name, error } = standing
-  if (state === 'active' && nodeId !== null) return { kind: 'in', detail: memberInWords(standing) }
+function evaluateJoin(membership: SwarmMembership, managers: readonly string[], isTimedOut: boolean): JoinStatus {
+  const { state, nodeId, name, error } = membership
+  if (state === 'active' && nodeId !== null) return { kind: 'in', detail: describeMembership(membership) }
   if (state !== 'pending') {
     return {
       kind: 'out',
-      error: joinError(error || 'Docker stopped trying without giving a reason', managers),
+      error: toJoinError(error || 'Docker stopped trying without giving a reason', managers),
     }
   }
-  if (!late) return { kind: 'waiting', detail: error === '' ? trying : `Docker reports: ${error}` }
-  if (error !== '') return { kind: 'out', error: notJoined(standing, patienceMs) }
+  if (!isTimedOut) return { kind: 'waiting', detail: error === '' ? retryingDetail : `Docker reports: ${error}` }
+  if (error !== '') return { kind: 'out', error: createJoinTimeoutError(membership, JOIN_TIMEOUT_MS) }
   return {
     kind: 'out',
     error: new AppError('docker.unreachable', `${name} got no response from ${managers.join(', ')}.`, {
@@ -91,51 +91,51 @@ function judge(standing: Standing, managers: readonly string[], late: boolean): 
   }
 }
 
-export async function* untilJoined(
+export async function* waitForJoin(
   tools: Pick<StepTools, 'engine'>,
   managers: readonly string[],
   signal: AbortSignal,
-): AsyncGenerator<StepSighting> {
-  const deadline = Date.now() + patienceMs
+): AsyncGenerator<StepStatus> {
+  const deadline = Date.now() + JOIN_TIMEOUT_MS
   const title = `Join the swarm at ${managers.join(', ')}`
-  const sighting = (state: 'running' | 'converged' | 'stopped', detail: string): StepSighting => {
+  const toStatus = (state: 'running' | 'converged' | 'stopped', detail: string): StepStatus => {
     const step = { running: 'running', converged: 'done', stopped: 'skipped' } as const
-    const log = state === 'running' && detail !== trying ? [] : [detail]
+    const log = state === 'running' && detail !== retryingDetail ? [] : [detail]
     return { state, progress: null, detail, log, steps: [{ title, state: step[state], detail }] }
   }
   let engine: Engine | null = null
-  yield sighting('running', trying)
+  yield toStatus('running', retryingDetail)
   while (!signal.aborted) {
-    const late = Date.now() > deadline
-    let look: Look
+    const isTimedOut = Date.now() > deadline
+    let result: JoinStatus
     try {
       engine = await tools.engine(signal)
-      look = judge(await readStanding(engine, signal), managers, late)
+      result = evaluateJoin(await readMembership(engine, signal), managers, isTimedOut)
     } catch (error) {
       if (signal.aborted) break
       // Docker keeps trying even while the connection is down.
-      if (late) throw error
-      look = { kind: 'waiting', detail: 'Docker is not responding' }
+      if (isTimedOut) throw error
+      result = { kind: 'waiting', detail: 'Docker is not responding' }
     }
-    if (look.kind === 'out') throw (await takeBack(engine)) ? tookBack(look.error) : look.error
-    yield sighting(look.kind === 'in' ? 'converged' : 'running', look.detail)
-    if (look.kind === 'in') return
-    await pause(lookEveryMs, signal)
+    if (result.kind === 'out') throw (await rollBack(engine)) ? withRollbackNote(result.error) : result.error
+    yield toStatus(result.kind === 'in' ? 'converged' : 'running', result.detail)
+    if (result.kind === 'in') return
+    await pause(POLL_INTERVAL_MS, signal)
   }
-  yield sighting(
+  yield toStatus(
     'stopped',
-    (await takeBack(engine))
+    (await rollBack(engine))
       ? 'Stopped; the node did not join the swarm'
       : 'Stopped; Docker may still be trying to join',
   )
 }
 
 /** Cancels a pending join. Returns true if the node is now outside any swarm. */
-async function takeBack(engine: Engine | null): Promise<boolean> {
+async function rollBack(engine: Engine | null): Promise<boolean> {
   if (engine === null) return false
-  const signal = AbortSignal.timeout(cleanUpMs)
+  const signal = AbortSignal.timeout(ROLLBACK_TIMEOUT_MS)
   try {
-    const { state } = await readStanding(engine, signal)
+    const { state } = await readMembership(engine, signal)
     if (state === 'active') return false
     if (state !== 'inactive') await leaveSwarm(engine, { force: true }, signal)
     return true
@@ -144,8 +144,8 @@ async function takeBack(engine: Engine | null): Promise<boolean> {
   }
 }
 
-function tookBack(error: AppError): unknown {
+function withRollbackNote(error: AppError): unknown {
   const { code, message, hint, details } = error
-  const told = `${message} The attempt was rolled back, and the node is not in a swarm.`
-  return withoutSecrets(new AppError(code, told, { hint, ...(details === undefined ? {} : { details }) }))
+  const fullMessage = `${message} The attempt was rolled back, and the node is not in a swarm.`
+  return withoutSecrets(new AppError(code, fullMessage, { hint, ...(details === undefined ? {} : { details }) }))
 }

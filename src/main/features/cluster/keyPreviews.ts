@@ -3,8 +3,8 @@ import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { autolockOff, awayManagers, stillNeedKey, type AutolockAction } from './autolockAction.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { autolockOffError, unreachableManagers, describeOldKeyUsers, type AutolockAction } from './autolockAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { isAutolocked, readSwarm } from './rawSwarm.ts'
 import type { RotateTokenAction } from './rotateTokenAction.ts'
@@ -31,8 +31,8 @@ export async function autolockPreview(
     const consequences = [consequence('idle', 'Nothing changes.', `Autolock is already ${state}.`)]
     return { ...common, consequences, destructive: false, note: null }
   }
-  const isKept = unlockKeys.kept(swarm.ID) !== null
-  const away = on ? [] : awayManagers(await listNodes(engine, signal))
+  const isSaved = unlockKeys.current(swarm.ID) !== null
+  const unreachable = on ? [] : unreachableManagers(await listNodes(engine, signal))
   return {
     ...common,
     consequences: on
@@ -54,7 +54,7 @@ export async function autolockPreview(
                 'You can view the unlock key once autolock is on.',
                 'Without the key, a restarted manager cannot be unlocked.',
               ),
-          ...(isKept
+          ...(isSaved
             ? [
                 consequence(
                   'warn',
@@ -71,26 +71,26 @@ export async function autolockPreview(
             'Anyone who can read a manager’s disk can read the swarm’s secrets.',
           ),
           consequence('ok', 'Managers rejoin automatically after Docker restarts.'),
-          ...offKey(isKept, away),
+          ...keyConsequencesWhenOff(isSaved, unreachable),
         ],
     destructive: false,
     note: on ? 'Can be undone at any time.' : 'Can be turned on again at any time, with a new key.',
   }
 }
 
-function offKey(isKept: boolean, away: readonly string[]): Consequence[] {
-  if (away.length > 0) {
+function keyConsequencesWhenOff(isSaved: boolean, unreachable: readonly string[]): Consequence[] {
+  if (unreachable.length > 0) {
     return [
       consequence(
         'warn',
-        `${stillNeedKey(away)}.`,
-        isKept
+        `${describeOldKeyUsers(unreachable)}.`,
+        isSaved
           ? 'The key remains saved in Swarmdeck.'
           : 'View the key and store it somewhere safe first. You cannot retrieve it once autolock is off.',
       ),
     ]
   }
-  if (!isKept) return []
+  if (!isSaved) return []
   return [
     consequence(
       'hold',
@@ -107,9 +107,9 @@ export async function unlockKeyPreview(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const [swarm, nodes] = await Promise.all([readSwarm(engine, signal), listNodes(engine, signal)])
-  if (!isAutolocked(swarm)) throw autolockOff()
-  const away = awayManagers(nodes)
-  const isKept = unlockKeys.kept(swarm.ID) !== null
+  if (!isAutolocked(swarm)) throw autolockOffError()
+  const unreachable = unreachableManagers(nodes)
+  const isSaved = unlockKeys.current(swarm.ID) !== null
   return {
     title: 'Rotate the unlock key?',
     intro: '',
@@ -119,16 +119,16 @@ export async function unlockKeyPreview(
         'The old key stops working on all running managers.',
         'They switch to the new key.',
       ),
-      away.length === 0
+      unreachable.length === 0
         ? consequence('ok', 'All managers are reachable, so they get the new key immediately.')
         : consequence(
             'warn',
-            `${stillNeedKey(away)}.`,
-            isKept
+            `${describeOldKeyUsers(unreachable)}.`,
+            isSaved
               ? 'Swarmdeck keeps the old key and also tries it when unlocking a manager.'
               : 'Store the old key somewhere safe first. A manager gets the new key only after it is back online and unlocked.',
           ),
-      isKept
+      isSaved
         ? consequence(
             'hold',
             'Swarmdeck replaces the saved key with the new one.',
@@ -170,15 +170,15 @@ export async function tokenPreview(
 
 export async function caPreview(engine: Engine, signal: AbortSignal): Promise<PreviewBody> {
   const { nodes, rotating } = await readCaRotation(engine, signal)
-  const away = nodes.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
-  const isOne = away.length === 1
-  const more: Consequence[] =
-    away.length === 0
+  const unreachable = nodes.filter(({ ready }) => !ready).map(({ hostname }) => hostname)
+  const isOne = unreachable.length === 1
+  const blockers: Consequence[] =
+    unreachable.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${listed(away)} ${isOne ? 'is' : 'are'} not ready and ${isOne ? 'blocks' : 'block'} the rotation.`,
+            `${formatList(unreachable)} ${isOne ? 'is' : 'are'} not ready and ${isOne ? 'blocks' : 'block'} the rotation.`,
             `The old root stays trusted until ${isOne ? 'it is' : 'they are'} back or removed.`,
           ),
         ]
@@ -188,13 +188,13 @@ export async function caPreview(engine: Engine, signal: AbortSignal): Promise<Pr
     consequences: [
       consequence(
         'hold',
-        `${counted(nodes.length, 'node')} ${nodes.length === 1 ? 'gets' : 'get'} a certificate from a new root CA.`,
+        `${pluralize(nodes.length, 'node')} ${nodes.length === 1 ? 'gets' : 'get'} a certificate from a new root CA.`,
         'This happens automatically and takes seconds to minutes. Tasks keep running.',
       ),
       ...(rotating
         ? [consequence('warn', 'A rotation is already in progress.', 'This one replaces it.')]
         : []),
-      ...more,
+      ...blockers,
       consequence(
         'warn',
         'Both join tokens change when the rotation finishes.',

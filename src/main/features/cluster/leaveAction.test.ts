@@ -2,13 +2,13 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { sampleService, sampleState } from '../../../testing/state/samples.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { keysWith, made, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { keysWith, createTestSwarm, preview, run, texts } from '../../../testing/cluster/swarmActionFixture.ts'
 import { managerNode, workerNode } from '../../../testing/engine/swarmObjects.ts'
 
 afterEach(() => void vi.useRealTimers())
 
-function forgetting() {
+function trackRetiredKeys() {
   const forgotten: string[] = []
   return { forgotten, unlockKeys: keysWith({ retire: async (id) => void forgotten.push(id) }) }
 }
@@ -17,27 +17,27 @@ describe('leaving a swarm', () => {
   const leave = (force = false): ActionInput => ({ kind: 'swarm.leave', force })
 
   it('needs no force for a worker', async () => {
-    const on = await made({ manager: false, containers: 2 })
-    expect(texts(await preview(on, leave()))).toEqual([
+    const swarm = await createTestSwarm({ manager: false, containers: 2 })
+    expect(texts(await preview(swarm, leave()))).toEqual([
       'The swarm lists the node as down until you remove it.',
       '2 tasks stop on this node.',
       'Images and volumes stay on node1.',
     ])
-    const accepted = await run(on, leave())
-    expect(on.postsTo('/swarm/leave')[0]?.query.has('force')).toBe(false)
+    const accepted = await run(swarm, leave())
+    expect(swarm.postsTo('/swarm/leave')[0]?.query.has('force')).toBe(false)
     expect(accepted.follow).toMatchObject({ detail: expect.stringContaining('until you remove it') })
   })
 
   it('requires force and the cluster name for the last manager, and lists what is lost', async () => {
-    const on = await made({ nodes: [managerNode('node1'), workerNode('node2')], secrets: 3 })
-    const { forgotten, unlockKeys } = forgetting()
-    await expect(run(on, leave(), { unlockKeys })).rejects.toMatchObject({
+    const swarm = await createTestSwarm({ nodes: [managerNode('node1'), workerNode('node2')], secrets: 3 })
+    const { forgotten, unlockKeys } = trackRetiredKeys()
+    await expect(run(swarm, leave(), { unlockKeys })).rejects.toMatchObject({
       code: 'swarm.lastManager',
       details: { forcible: true, workers: 1 },
     })
-    expect(on.postsTo('/swarm/leave')).toEqual([])
-    const picture = async (): Promise<ClusterState> => sampleState({ services: [sampleService()] })
-    const shown = await preview(on, leave(true), { unlockKeys, picture })
+    expect(swarm.postsTo('/swarm/leave')).toEqual([])
+    const state = async (): Promise<ClusterState> => sampleState({ services: [sampleService()] })
+    const shown = await preview(swarm, leave(true), { unlockKeys, clusterState: state })
     expect(shown).toMatchObject({ title: 'Delete the swarm?', typedName: 'prod', destructive: true })
     expect(texts(shown)).toEqual([
       'The swarm is deleted.',
@@ -47,25 +47,25 @@ describe('leaving a swarm', () => {
       'No tasks are running on this node.',
       'Images and volumes stay on node1.',
     ])
-    await run(on, leave(true), { unlockKeys })
-    expect(on.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
+    await run(swarm, leave(true), { unlockKeys })
+    expect(swarm.postsTo('/swarm/leave')[0]?.query.get('force')).toBe('1')
     expect(forgotten).toEqual(['swarm1'])
   })
 
   it('keeps the key if another connection points to a swarm with the same ID', async () => {
-    const on = await made({ nodes: [managerNode('node1')] })
+    const swarm = await createTestSwarm({ nodes: [managerNode('node1')] })
     const elsewhere = (swarmId: string) => (swarmId === 'swarm1' ? [{ name: 'prod', engine: null }] : [])
-    const { forgotten, unlockKeys } = forgetting()
-    await run(on, leave(true), { unlockKeys, elsewhere })
-    expect(on.state).toBe('inactive')
+    const { forgotten, unlockKeys } = trackRetiredKeys()
+    await run(swarm, leave(true), { unlockKeys, otherConnections: elsewhere })
+    expect(swarm.state).toBe('inactive')
     expect(forgotten).toEqual([])
   })
 
   it('does not count a node that was promoted while down as a manager', async () => {
     const promoted = { ...managerNode('node2', false), ManagerStatus: null }
-    const on = await made({ nodes: [managerNode('node1'), promoted] })
-    await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.lastManager' })
-    const shown = await preview(on, leave(true), { picture: async () => sampleState({}) })
+    const swarm = await createTestSwarm({ nodes: [managerNode('node1'), promoted] })
+    await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.lastManager' })
+    const shown = await preview(swarm, leave(true), { clusterState: async () => sampleState({}) })
     expect(shown).toMatchObject({
       title: 'Delete the swarm?',
       typedName: 'prod',
@@ -74,32 +74,32 @@ describe('leaving a swarm', () => {
   })
 
   it('warns about losing quorum and proceeds with force', async () => {
-    const on = await made({
+    const swarm = await createTestSwarm({
       nodes: [managerNode('node1'), managerNode('node2'), managerNode('node3', false)],
     })
-    const { forgotten, unlockKeys } = forgetting()
-    await expect(run(on, leave(), { unlockKeys })).rejects.toMatchObject({
+    const { forgotten, unlockKeys } = trackRetiredKeys()
+    await expect(run(swarm, leave(), { unlockKeys })).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
       details: { left: 1, managers: 3, needed: 2 },
     })
-    const shown = await preview(on, leave(true), { unlockKeys })
+    const shown = await preview(swarm, leave(true), { unlockKeys })
     expect(texts(shown)[0]).toBe('The swarm loses quorum.')
     expect(shown).toMatchObject({
       typedName: 'prod',
       note: 'The node can rejoin only after quorum is restored.',
     })
     // REST callers need only `force`.
-    await run(on, leave(true), { unlockKeys })
+    await run(swarm, leave(true), { unlockKeys })
     expect(forgotten).toEqual([])
   })
 
   it('suggests demoting first if quorum survives', async () => {
-    const on = await made({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
-    await expect(preview(on, leave())).rejects.toMatchObject({
+    const swarm = await createTestSwarm({ nodes: ['node1', 'node2', 'node3'].map((id) => managerNode(id)) })
+    await expect(preview(swarm, leave())).rejects.toMatchObject({
       code: 'swarm.quorumAtRisk',
       hint: expect.stringContaining('Demote it first'),
     })
-    const shown = await preview(on, leave(true))
+    const shown = await preview(swarm, leave(true))
     expect(shown.typedName).toBeNull()
     expect(shown.consequences[0]).toMatchObject({
       tone: 'warn',
@@ -108,23 +108,23 @@ describe('leaving a swarm', () => {
   })
 
   it('requires force for a locked manager, because the impact is unknown', async () => {
-    const on = await made({ state: 'locked' })
-    await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.locked' })
-    const shown = await preview(on, leave(true))
+    const swarm = await createTestSwarm({ state: 'locked' })
+    await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.locked' })
+    const shown = await preview(swarm, leave(true))
     expect(texts(shown)[0]).toBe('Any swarm state that only node1 has is lost.')
     expect(shown.typedName).toBe('prod')
-    await run(on, leave(true))
-    expect(on.state).toBe('inactive')
+    await run(swarm, leave(true))
+    expect(swarm.state).toBe('inactive')
   })
 
   it('requires force if the swarm has no leader', async () => {
-    const nobody = {
+    const noLeader = {
       status: 500,
       body: { message: 'rpc error: code = Unknown desc = The swarm does not have a leader.' },
     }
-    const on = await made({ intercept: ({ path }) => (path === '/nodes' ? nobody : undefined) })
-    await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
-    expect((await preview(on, leave(true))).typedName).toBe('prod')
+    const swarm = await createTestSwarm({ intercept: ({ path }) => (path === '/nodes' ? noLeader : undefined) })
+    await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
+    expect((await preview(swarm, leave(true))).typedName).toBe('prod')
   })
 
   it.each([
@@ -132,51 +132,51 @@ describe('leaving a swarm', () => {
     ['one of two managers', 'active', ['node1', 'node2']],
     ['a locked manager, which may be the last', 'locked', ['node1']],
   ] as const)('requires the typed name in the UI for %s', async (_, state, ids) => {
-    const on = await made({ state, nodes: ids.map((id) => managerNode(id)) })
-    const atScreen = (typedName?: string): Promise<Accepted> =>
+    const swarm = await createTestSwarm({ state, nodes: ids.map((id) => managerNode(id)) })
+    const leaveFromUi = (typedName?: string): Promise<AcceptedAction> =>
       run(
-        on,
+        swarm,
         { kind: 'swarm.leave', force: true, ...(typedName === undefined ? {} : { typedName }) },
         { caller: { via: 'desktop', user: 'ana' } },
       )
-    const refusal = { code: 'input.invalid', field: 'typedName', hint: 'Type prod to confirm.' }
-    await expect(atScreen()).rejects.toMatchObject(refusal)
-    await expect(atScreen('node1')).rejects.toMatchObject(refusal)
-    expect(on.postsTo('/swarm/leave')).toEqual([])
-    await atScreen('prod')
-    expect(on.state).toBe('inactive')
+    const expectedError = { code: 'input.invalid', field: 'typedName', hint: 'Type prod to confirm.' }
+    await expect(leaveFromUi()).rejects.toMatchObject(expectedError)
+    await expect(leaveFromUi('node1')).rejects.toMatchObject(expectedError)
+    expect(swarm.postsTo('/swarm/leave')).toEqual([])
+    await leaveFromUi('prod')
+    expect(swarm.state).toBe('inactive')
   })
 
   it('explains how to leave if the manager hangs waiting for a leader', async () => {
-    const on = await made({ nodes: [managerNode('node1')] })
-    let answer: () => void = () => {}
-    on.intercept = ({ path }) =>
+    const swarm = await createTestSwarm({ nodes: [managerNode('node1')] })
+    let respond: () => void = () => {}
+    swarm.intercept = ({ path }) =>
       path === '/swarm/leave'
         ? new Promise((resolve) => {
-            answer = () => resolve({ body: '' })
+            respond = () => resolve({ body: '' })
           })
         : undefined
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-    const leaving = expect(run(on, leave(true))).rejects.toMatchObject({
+    const leaving = expect(run(swarm, leave(true))).rejects.toMatchObject({
       code: 'timeout',
       hint: expect.stringContaining('restart Docker on this node'),
     })
-    await vi.waitFor(() => expect(on.postsTo('/swarm/leave')).toHaveLength(1), 20_000)
+    await vi.waitFor(() => expect(swarm.postsTo('/swarm/leave')).toHaveLength(1), 20_000)
     await vi.advanceTimersByTimeAsync(25_000)
     await leaving
-    answer()
+    respond()
   })
 
   it('cancels a pending join', async () => {
-    const on = await made({ state: 'pending', manager: false })
-    expect(texts(await preview(on, leave()))[0]).toBe('node1 stops trying to join.')
-    await run(on, leave())
-    expect(on.state).toBe('inactive')
+    const swarm = await createTestSwarm({ state: 'pending', manager: false })
+    expect(texts(await preview(swarm, leave()))[0]).toBe('node1 stops trying to join.')
+    await run(swarm, leave())
+    expect(swarm.state).toBe('inactive')
   })
 
   it('is rejected if the node is not in a swarm', async () => {
-    const on = await made({ state: 'inactive' })
-    await expect(run(on, leave())).rejects.toMatchObject({ code: 'swarm.none' })
-    await expect(preview(on, leave(true))).rejects.toMatchObject({ code: 'swarm.none' })
+    const swarm = await createTestSwarm({ state: 'inactive' })
+    await expect(run(swarm, leave())).rejects.toMatchObject({ code: 'swarm.none' })
+    await expect(preview(swarm, leave(true))).rejects.toMatchObject({ code: 'swarm.none' })
   })
 })

@@ -4,18 +4,18 @@ import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { leaveSwarm, readStanding, type Standing } from '../../core/docker/membership.ts'
+import { leaveSwarm, readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { answers, forcible } from '../nodes/index.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { isAvailableManager, forcible } from '../nodes/index.ts'
 import type { ClusterTools } from './tools.ts'
 
 /** Leaving normally takes a second or two. */
-const leaveMs = 25_000
+const LEAVE_TIMEOUT_MS = 25_000
 
 export type LeaveAction = ActionOf<'swarm.leave'>
 
-export type Loss =
+export type LeaveImpact =
   | { readonly kind: 'worker' }
   /** The last manager leaves, which deletes the swarm. */
   | { readonly kind: 'swarm'; readonly workers: number }
@@ -30,29 +30,29 @@ export type Loss =
   /** The manager is locked or the swarm has no leader. */
   | { readonly kind: 'unknown' }
 
-export const losesQuorum = (loss: Loss): boolean => loss.kind === 'manager' && !loss.quorum
+export const losesQuorum = (impact: LeaveImpact): boolean => impact.kind === 'manager' && !impact.quorum
 
-export const wantsName = (loss: Loss): boolean =>
-  loss.kind === 'swarm' || loss.kind === 'unknown' || losesQuorum(loss)
+export const requiresTypedName = (impact: LeaveImpact): boolean =>
+  impact.kind === 'swarm' || impact.kind === 'unknown' || losesQuorum(impact)
 
 /** A manager that leaves without being demoted still counts toward the total. */
-export async function lossOf(engine: Engine, standing: Standing, signal: AbortSignal): Promise<Loss> {
-  if (standing.state === 'locked') return { kind: 'unknown' }
-  if (!standing.manager) return { kind: 'worker' }
+export async function readLeaveImpact(engine: Engine, membership: SwarmMembership, signal: AbortSignal): Promise<LeaveImpact> {
+  if (membership.state === 'locked') return { kind: 'unknown' }
+  if (!membership.manager) return { kind: 'worker' }
   try {
-    return lossAmong(await listNodes(engine, signal), standing.nodeId)
+    return computeLeaveImpact(await listNodes(engine, signal), membership.nodeId)
   } catch (error) {
     if (error instanceof AppError && error.code.startsWith('swarm.')) return { kind: 'unknown' }
     throw error
   }
 }
 
-export function lossAmong(nodes: readonly SwarmNode[], leaving: string | null): Loss {
+export function computeLeaveImpact(nodes: readonly SwarmNode[], leaving: string | null): LeaveImpact {
   // Do not filter by role. A node promoted while down has the manager role but is not a Raft member.
   const managers = nodes.filter(({ manager }) => manager !== null)
   const others = managers.filter(({ id }) => id !== leaving)
   if (others.length === 0) return { kind: 'swarm', workers: nodes.length - managers.length }
-  const left = others.filter(answers).length
+  const left = others.filter(isAvailableManager).length
   const needed = majority(managers.length)
   return { kind: 'manager', quorum: left >= needed, left, managers: managers.length, needed }
 }
@@ -61,31 +61,31 @@ export function lossAmong(nodes: readonly SwarmNode[], leaving: string | null): 
  * The swarm keeps listing the node as down. Throws `swarm.none`, and without `force`, `swarm.lastManager`,
  * `swarm.quorumAtRisk` or `swarm.locked`. UI callers get `input.invalid` if a required name was not typed.
  */
-export async function leaveWith(
+export async function runLeave(
   engine: Engine,
   action: LeaveAction,
   {
     connection,
     caller,
     unlockKeys,
-    elsewhere,
-  }: Pick<ClusterTools, 'connection' | 'caller' | 'unlockKeys' | 'elsewhere'>,
+    otherConnections,
+  }: Pick<ClusterTools, 'connection' | 'caller' | 'unlockKeys' | 'otherConnections'>,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const standing = await readStanding(engine, signal)
-  if (standing.state === 'inactive') throw inNone(standing)
-  const loss = await lossOf(engine, standing, signal)
-  if (!action.force) guard(standing, loss)
+): Promise<AcceptedAction> {
+  const membership = await readMembership(engine, signal)
+  if (membership.state === 'inactive') throw notInSwarmError(membership)
+  const impact = await readLeaveImpact(engine, membership, signal)
+  if (!action.force) assertSafeToLeave(membership, impact)
   // For REST callers, `force` is enough. For the UI, check again, since the impact may differ from the preview.
-  if (wantsName(loss) && caller.via !== 'rest') guardName(standing, loss, action, connection.name)
-  await leaveInTime(engine, action.force, standing, signal)
-  const { swarmId } = standing
+  if (requiresTypedName(impact) && caller.via !== 'rest') assertNameTyped(membership, impact, action, connection.name)
+  await leaveWithTimeout(engine, action.force, membership, signal)
+  const { swarmId } = membership
   // This may be a restored copy. The original swarm has the same ID and still needs the key.
-  const isOver = loss.kind === 'swarm' && swarmId !== null && elsewhere(swarmId).length === 0
-  if (isOver) await unlockKeys.retire(swarmId)
+  const isSwarmDeleted = impact.kind === 'swarm' && swarmId !== null && otherConnections(swarmId).length === 0
+  if (isSwarmDeleted) await unlockKeys.retire(swarmId)
   return {
     target: { kind: 'cluster', id: swarmId, name: connection.name },
-    follow: { kind: 'nothing', detail: leftInWords(standing, loss) },
+    follow: { kind: 'nothing', detail: describeLeaveResult(membership, impact) },
     warnings: [],
     undo: null,
     action,
@@ -93,18 +93,18 @@ export async function leaveWith(
 }
 
 /** A newly unlocked manager blocks all other requests until it finds a leader. */
-async function leaveInTime(
+async function leaveWithTimeout(
   engine: Engine,
   force: boolean,
-  { name }: Standing,
+  { name }: SwarmMembership,
   signal: AbortSignal,
 ): Promise<void> {
-  const late = new AbortController()
-  const timer = setTimeout(() => late.abort(), leaveMs)
+  const timeout = new AbortController()
+  const timer = setTimeout(() => timeout.abort(), LEAVE_TIMEOUT_MS)
   try {
-    await leaveSwarm(engine, { force }, AbortSignal.any([signal, late.signal]))
+    await leaveSwarm(engine, { force }, AbortSignal.any([signal, timeout.signal]))
   } catch (error) {
-    if (!late.signal.aborted || signal.aborted) throw error
+    if (!timeout.signal.aborted || signal.aborted) throw error
     throw new AppError('timeout', `${name} is not responding because it is waiting for a swarm leader.`, {
       hint: 'Bring the other managers back online. Or restart Docker on this node and leave before unlocking it.',
       cause: error,
@@ -114,23 +114,23 @@ async function leaveInTime(
   }
 }
 
-export const inNone = ({ name }: Standing): AppError =>
+export const notInSwarmError = ({ name }: SwarmMembership): AppError =>
   new AppError('swarm.none', `${name} is not part of a swarm.`, { hint: 'There is nothing to leave.' })
 
-function guardName({ name }: Standing, loss: Loss, { typedName }: LeaveAction, wanted: string): void {
-  if (typedName?.trim() === wanted) return
-  const cost = losesQuorum(loss)
+function assertNameTyped({ name }: SwarmMembership, impact: LeaveImpact, { typedName }: LeaveAction, expectedName: string): void {
+  if (typedName?.trim() === expectedName) return
+  const cost = losesQuorum(impact)
     ? `The swarm loses quorum without ${name}`
     : `The swarm may be deleted if ${name} leaves`
   throw new AppError('input.invalid', `${cost}, so you must type the cluster name to confirm.`, {
     field: 'typedName',
-    hint: `Type ${wanted} to confirm.`,
+    hint: `Type ${expectedName} to confirm.`,
   })
 }
 
 /** Throws if leaving requires `force`. */
-export function guard({ name, state }: Standing, loss: Loss): void {
-  switch (loss.kind) {
+export function assertSafeToLeave({ name, state }: SwarmMembership, impact: LeaveImpact): void {
+  switch (impact.kind) {
     case 'worker':
       return
     case 'swarm':
@@ -138,12 +138,12 @@ export function guard({ name, state }: Standing, loss: Loss): void {
         'swarm.lastManager',
         `${name} is the last manager. If it leaves, the swarm is deleted.`,
         {
-          details: { ...forcible, workers: loss.workers },
+          details: { ...forcible, workers: impact.workers },
           hint: 'All services, secrets and networks would be lost. Use force only if you intend that.',
         },
       )
     case 'manager': {
-      const { quorum, left, managers, needed } = loss
+      const { quorum, left, managers, needed } = impact
       throw new AppError(
         'swarm.quorumAtRisk',
         quorum
@@ -171,9 +171,9 @@ export function guard({ name, state }: Standing, loss: Loss): void {
   }
 }
 
-function leftInWords({ name, state, manager }: Standing, loss: Loss): string {
+function describeLeaveResult({ name, state, manager }: SwarmMembership, impact: LeaveImpact): string {
   if (state === 'pending' && !manager) return `${name} stopped joining and is not in a swarm`
-  switch (loss.kind) {
+  switch (impact.kind) {
     case 'swarm':
       return `${name} left, and the swarm was deleted`
     case 'manager':
@@ -182,6 +182,6 @@ function leftInWords({ name, state, manager }: Standing, loss: Loss): string {
     case 'unknown':
       return `${name} left; the swarm lists it as down until you remove it`
     default:
-      return assertNever(loss)
+      return assertNever(impact)
   }
 }

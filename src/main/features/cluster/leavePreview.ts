@@ -2,59 +2,59 @@
 import { assertNever } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { readStanding, type Standing } from '../../core/docker/membership.ts'
-import { listOf } from '../../core/docker/fields.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
+import { parseList } from '../../core/docker/fields.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
-import { guard, inNone, losesQuorum, lossOf, wantsName, type LeaveAction, type Loss } from './leaveAction.ts'
+import { assertSafeToLeave, notInSwarmError, losesQuorum, readLeaveImpact, requiresTypedName, type LeaveAction, type LeaveImpact } from './leaveAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 /** Less detail is available on a worker, a locked manager or without a leader. Throws as the action does. */
 export async function leavePreview(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
+  getState: () => Promise<ClusterState>,
   action: LeaveAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const standing = await readStanding(engine, signal)
-  if (standing.state === 'inactive') throw inNone(standing)
-  const loss = await lossOf(engine, standing, signal)
-  if (!action.force) guard(standing, loss)
-  const ends = loss.kind === 'swarm'
+  const membership = await readMembership(engine, signal)
+  if (membership.state === 'inactive') throw notInSwarmError(membership)
+  const impact = await readLeaveImpact(engine, membership, signal)
+  if (!action.force) assertSafeToLeave(membership, impact)
+  const deletesSwarm = impact.kind === 'swarm'
   return {
-    title: ends ? 'Delete the swarm?' : `Remove ${standing.name} from its swarm?`,
+    title: deletesSwarm ? 'Delete the swarm?' : `Remove ${membership.name} from its swarm?`,
     intro: '',
     consequences: [
-      ...(await costOf(engine, picture, standing, loss, signal)),
-      ...(await tasksHere(engine, ends, signal)),
-      consequence('ok', `Images and volumes stay on ${standing.name}.`),
+      ...(await impactConsequences(engine, getState, membership, impact, signal)),
+      ...(await taskConsequences(engine, deletesSwarm, signal)),
+      consequence('ok', `Images and volumes stay on ${membership.name}.`),
     ],
-    confirm: ends ? 'Leave and delete swarm' : 'Leave swarm',
-    destructive: standing.state !== 'pending' || standing.manager,
-    typedName: wantsName(loss) ? connection.name : null,
-    note: wayBack(loss),
+    confirm: deletesSwarm ? 'Leave and delete swarm' : 'Leave swarm',
+    destructive: membership.state !== 'pending' || membership.manager,
+    typedName: requiresTypedName(impact) ? connection.name : null,
+    note: describeUndo(impact),
   }
 }
 
-function wayBack(loss: Loss): string {
-  if (loss.kind === 'swarm') return 'Cannot be undone, except from a backup.'
-  return losesQuorum(loss)
+function describeUndo(impact: LeaveImpact): string {
+  if (impact.kind === 'swarm') return 'Cannot be undone, except from a backup.'
+  return losesQuorum(impact)
     ? 'The node can rejoin only after quorum is restored.'
     : 'It can rejoin as a new node with a join token.'
 }
 
-async function costOf(
+async function impactConsequences(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
-  { name, state, managers }: Standing,
-  loss: Loss,
+  getState: () => Promise<ClusterState>,
+  { name, state, managers }: SwarmMembership,
+  impact: LeaveImpact,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
-  switch (loss.kind) {
+  switch (impact.kind) {
     case 'worker':
       return state === 'pending'
         ? [consequence('ok', `${name} stops trying to join.`)]
@@ -62,34 +62,34 @@ async function costOf(
             consequence(
               'hold',
               'The swarm lists the node as down until you remove it.',
-              managers.length === 0 ? '' : `Managers: ${listed(managers.map(({ address }) => address))}.`,
+              managers.length === 0 ? '' : `Managers: ${formatList(managers.map(({ address }) => address))}.`,
             ),
           ]
     case 'manager':
       return [
-        loss.quorum
+        impact.quorum
           ? consequence(
               'warn',
-              `${name} still counts as one of ${loss.managers} managers, but offline.`,
-              `That leaves ${loss.left} reachable, and quorum requires ${loss.needed}. Demote it first so that it no longer counts.`,
+              `${name} still counts as one of ${impact.managers} managers, but offline.`,
+              `That leaves ${impact.left} reachable, and quorum requires ${impact.needed}. Demote it first so that it no longer counts.`,
             )
           : consequence(
               'bad',
               'The swarm loses quorum.',
-              `That leaves ${loss.left} of ${loss.managers} managers reachable, and quorum requires ${loss.needed}, so nothing can be changed. Demote it first, or add a manager.`,
+              `That leaves ${impact.left} of ${impact.managers} managers reachable, and quorum requires ${impact.needed}, so nothing can be changed. Demote it first, or add a manager.`,
             ),
         consequence('hold', 'The swarm lists the node as down until you demote and remove it.'),
       ]
     case 'swarm':
       return [
         consequence('bad', 'The swarm is deleted.', `${name} is its last manager.`),
-        ...(await contents(engine, picture, signal)),
-        ...(loss.workers === 0
+        ...(await deletedObjectConsequences(engine, getState, signal)),
+        ...(impact.workers === 0
           ? []
           : [
               consequence(
                 'warn',
-                `${counted(loss.workers, 'worker')} ${loss.workers === 1 ? 'stays' : 'stay'} in a swarm without managers.`,
+                `${pluralize(impact.workers, 'worker')} ${impact.workers === 1 ? 'stays' : 'stay'} in a swarm without managers.`,
                 'Run docker swarm leave on each worker.',
               ),
             ]),
@@ -105,27 +105,27 @@ async function costOf(
         ),
       ]
     default:
-      return assertNever(loss)
+      return assertNever(impact)
   }
 }
 
-async function contents(
+async function deletedObjectConsequences(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
+  getState: () => Promise<ClusterState>,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
   const count = async (path: string): Promise<number> =>
-    listOf(await askJson(engine, { path, about: path.slice(1) }, signal), path.slice(1)).length
-  const [state, secrets, configs] = await Promise.all([picture(), count('/secrets'), count('/configs')])
+    parseList(await requestJson(engine, { path, about: path.slice(1) }, signal), path.slice(1)).length
+  const [state, secrets, configs] = await Promise.all([getState(), count('/secrets'), count('/configs')])
   const services = state.services.size
   const tasks = liveTasks([...state.tasks.values()]).length
   const networks = [...state.networks.values()].filter(
     ({ scope, ingress }) => scope === 'swarm' && !ingress,
   ).length
-  const kept = [
-    ...(secrets === 0 ? [] : [counted(secrets, 'secret')]),
-    ...(configs === 0 ? [] : [counted(configs, 'config')]),
-    ...(networks === 0 ? [] : [counted(networks, 'network')]),
+  const objects = [
+    ...(secrets === 0 ? [] : [pluralize(secrets, 'secret')]),
+    ...(configs === 0 ? [] : [pluralize(configs, 'config')]),
+    ...(networks === 0 ? [] : [pluralize(networks, 'network')]),
   ]
   return [
     ...(services === 0
@@ -133,16 +133,16 @@ async function contents(
       : [
           consequence(
             'bad',
-            `${counted(services, 'service')} ${services === 1 ? 'is' : 'are'} deleted.`,
-            `${counted(tasks, 'task')} across all nodes. The service definitions exist only in the swarm.`,
+            `${pluralize(services, 'service')} ${services === 1 ? 'is' : 'are'} deleted.`,
+            `${pluralize(tasks, 'task')} across all nodes. The service definitions exist only in the swarm.`,
           ),
         ]),
-    ...(kept.length === 0
+    ...(objects.length === 0
       ? []
       : [
           consequence(
             'bad',
-            `${listed(kept)} ${secrets + configs + networks === 1 ? 'is' : 'are'} deleted.`,
+            `${formatList(objects)} ${secrets + configs + networks === 1 ? 'is' : 'are'} deleted.`,
             secrets === 0 ? '' : 'Secret values cannot be exported first.',
           ),
         ]),
@@ -150,16 +150,16 @@ async function contents(
 }
 
 /** Counts containers instead of tasks, because that also works on workers and locked managers. */
-async function tasksHere(engine: Engine, ends: boolean, signal: AbortSignal): Promise<Consequence[]> {
+async function taskConsequences(engine: Engine, deletesSwarm: boolean, signal: AbortSignal): Promise<Consequence[]> {
   const query = { filters: { label: ['com.docker.swarm.task.id'] } }
-  const raw = await askJson(engine, { path: '/containers/json', query, about: 'its containers' }, signal)
-  const count = listOf(raw, 'its containers').length
+  const raw = await requestJson(engine, { path: '/containers/json', query, about: 'its containers' }, signal)
+  const count = parseList(raw, 'its containers').length
   if (count === 0) return [consequence('idle', 'No tasks are running on this node.')]
   return [
     consequence(
       'hold',
-      `${counted(count, 'task')} ${count === 1 ? 'stops' : 'stop'} on this node.`,
-      ends ? '' : 'Swarm reschedules them on other eligible nodes.',
+      `${pluralize(count, 'task')} ${count === 1 ? 'stops' : 'stop'} on this node.`,
+      deletesSwarm ? '' : 'Swarm reschedules them on other eligible nodes.',
     ),
   ]
 }

@@ -1,22 +1,22 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { readStanding } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/membership.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { livingSwarm } from './livingSwarm.ts'
+import { findRunningSwarm } from './livingSwarm.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 
 const { signal } = new AbortController()
-let here: FakeSwarm
+let target: FakeSwarm
 let prod: FakeSwarm
 beforeEach(async () => {
-  here = await fakeSwarm({ state: 'inactive' })
+  target = await fakeSwarm({ state: 'inactive' })
   prod = await fakeSwarm()
 })
 afterEach(async () => {
-  await here.close()
+  await target.close()
   await prod.close()
 })
 
-interface Scene {
+interface Scenario {
   readonly advertise?: string
   /** The state behind the other connection. Null if it is disconnected. */
   readonly other?: FakeSwarmOptions | null
@@ -27,16 +27,16 @@ interface Scene {
   readonly lastSwarm?: string
 }
 
-async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm }: Scene) {
+async function seenBy({ advertise = '10.0.0.14', other, same, manager, lastSwarm }: Scenario) {
   Object.assign(prod, other)
-  const standing = { ...(await readStanding(here.engine, signal)), engineId: same === true ? '' : 'spare' }
+  const standing = { ...(await readMembership(target.engine, signal)), engineId: same === true ? '' : 'spare' }
   const { unlockKeys } = toolsWith({})
   const tools = toolsWith({
-    elsewhere: () => [{ name: 'prod', engine: other === null ? null : prod.engine }],
-    seesLeader: async () => manager ?? null,
+    otherConnections: () => [{ name: 'prod', engine: other === null ? null : prod.engine }],
+    findManagerWithLeader: async () => manager ?? null,
     unlockKeys: { ...unlockKeys, lastSwarm: () => lastSwarm ?? null },
   })
-  return livingSwarm({ backup: { swarmId: 'swarm1' }, standing, advertise }, here.engine, tools, signal)
+  return findRunningSwarm({ backup: { swarmId: 'swarm1' }, standing, advertise }, target.engine, tools, signal)
 }
 
 it('detects the running swarm through another connection and allows a restore on a spare server', async () => {
@@ -49,15 +49,15 @@ it.each([
   ['the other node is locked', { other: { state: 'locked' } }],
   ['the other connection points to the restore target', { same: true, advertise: '10.0.0.11' }],
   ['only a different swarm has a leader', { other: null, manager: 'node2', lastSwarm: 'swarm2' }],
-] as const)('finds no running swarm if %s', async (_, scene) => {
-  expect(await seenBy(scene)).toBeNull()
+] as const)('finds no running swarm if %s', async (_, scenario) => {
+  expect(await seenBy(scenario)).toBeNull()
 })
 
 it.each([
   ['prod', { advertise: '10.0.0.11:2377' }],
   ['node2', { other: null, manager: 'node2', lastSwarm: 'swarm1' }],
-] as const)('rejects a restore on a current manager, as reported by %s', async (name, scene) => {
-  await expect(seenBy(scene)).rejects.toMatchObject({
+] as const)('rejects a restore on a current manager, as reported by %s', async (name, scenario) => {
+  await expect(seenBy(scenario)).rejects.toMatchObject({
     code: 'engine.conflict',
     message: expect.stringContaining(`still running: ${name} reports a leader`),
     hint: expect.stringContaining('stop Docker on the other managers first'),

@@ -3,16 +3,16 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { readStanding } from '../../core/docker/membership.ts'
-import { flag, parseRecord, whole } from '../../core/docker/fields.ts'
-import { consequence, counted } from '../../core/actions/consequence.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import { flag, parseRecord, numberOrZero } from '../../core/docker/fields.ts'
+import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import type { InitAction } from './initAction.ts'
-import { inOne, type JoinAction } from './joinAction.ts'
+import { alreadyInSwarmError, type JoinAction } from './joinAction.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted } from '../../core/docker/secretTexts.ts'
 
-const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: whole })
+const machineRecord = z.object({ LiveRestoreEnabled: flag, ContainersRunning: numberOrZero })
 const withPort = (address: string): string => (/:\d+$/.test(address) ? address : `${address}:2377`)
 
 /** Throws `swarm.already`, or `engine.invalid` if live-restore is on. */
@@ -21,7 +21,7 @@ export async function initPreview(
   action: InitAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const { name, stays } = await newcomer(engine, signal)
+  const { name, containerNotes } = await checkCanJoin(engine, signal)
   const pools = action.defaultAddrPool ?? []
   return {
     title: `Create a swarm on ${name}?`,
@@ -58,7 +58,7 @@ export async function initPreview(
             ),
           ]
         : []),
-      ...stays,
+      ...containerNotes,
     ],
     confirm: 'Create swarm',
     destructive: false,
@@ -73,8 +73,8 @@ export async function joinPreview(
   action: JoinAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  wholeSecret(action.joinToken, 'joinToken')
-  const { name, stays } = await newcomer(engine, signal)
+  assertNotRedacted(action.joinToken, 'joinToken')
+  const { name, containerNotes } = await checkCanJoin(engine, signal)
   const managers = action.remoteAddrs.map(withPort).join(', ')
   return {
     title: `Join ${name} to the swarm at ${managers}?`,
@@ -98,7 +98,7 @@ export async function joinPreview(
               `The node receives no tasks because its availability is ${action.availability}.`,
             ),
           ]),
-      ...stays,
+      ...containerNotes,
     ],
     confirm: 'Join swarm',
     destructive: false,
@@ -107,30 +107,30 @@ export async function joinPreview(
   }
 }
 
-async function newcomer(
+async function checkCanJoin(
   engine: Engine,
   signal: AbortSignal,
-): Promise<{ readonly name: string; readonly stays: readonly Consequence[] }> {
-  const standing = await readStanding(engine, signal)
-  if (standing.state !== 'inactive') throw inOne(standing)
-  const raw = await askJson(engine, { path: '/info', about: 'Docker' }, signal)
+): Promise<{ readonly name: string; readonly containerNotes: readonly Consequence[] }> {
+  const membership = await readMembership(engine, signal)
+  if (membership.state !== 'inactive') throw alreadyInSwarmError(membership)
+  const raw = await requestJson(engine, { path: '/info', about: 'Docker' }, signal)
   const { LiveRestoreEnabled, ContainersRunning } = parseRecord(machineRecord, raw, 'the system info')
   if (LiveRestoreEnabled) {
     throw new AppError(
       'engine.invalid',
-      `Docker on ${standing.name} has live-restore turned on, which is incompatible with swarm mode.`,
+      `Docker on ${membership.name} has live-restore turned on, which is incompatible with swarm mode.`,
       { hint: 'Remove live-restore from /etc/docker/daemon.json and restart Docker.' },
     )
   }
   return {
-    name: standing.name,
-    stays:
+    name: membership.name,
+    containerNotes:
       ContainersRunning === 0
         ? []
         : [
             consequence(
               'ok',
-              `${counted(ContainersRunning, 'running container')} ${ContainersRunning === 1 ? 'is' : 'are'} not affected.`,
+              `${pluralize(ContainersRunning, 'running container')} ${ContainersRunning === 1 ? 'is' : 'are'} not affected.`,
               'Existing containers do not become part of the swarm.',
             ),
           ],

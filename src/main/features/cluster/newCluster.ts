@@ -3,17 +3,17 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { patiently } from './raftState/patience.ts'
+import { retryTransient } from './raftState/patience.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
-import { initSwarm, readStanding } from '../../core/docker/membership.ts'
+import { initSwarm, readMembership } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { lacksOverlays, overlaysHint } from '../../core/state/overlayPart.ts'
-import { listOf } from '../../core/docker/fields.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
-import { leadsOrFollows, untilStanding } from './engineBack.ts'
+import { parseList } from '../../core/docker/fields.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import { isActiveManager, waitForMembership } from './engineBack.ts'
 
-export interface NewCluster {
+export interface NewClusterOptions {
   /** The node name, used in messages. */
   readonly name: string
   readonly engine: (signal: AbortSignal) => Promise<Engine>
@@ -27,17 +27,17 @@ export interface NewCluster {
 }
 
 /** Allows time for the node to leave the old Raft cluster and elect itself. */
-const initMs = 120_000
-const leadMs = 90_000
+const INIT_TIMEOUT_MS = 120_000
+const LEADER_TIMEOUT_MS = 90_000
 
 /**
  * Calls POST /swarm/init with ForceNewCluster. If the response is lost, checks the node's state instead.
  * Throws Docker's error or `timeout` if no new cluster was started.
  */
-export async function* beginNewCluster(
-  { name, engine, advertise, listen, dataPath, autolock, outside = false }: NewCluster,
+export async function* startNewCluster(
+  { name, engine, advertise, listen, dataPath, autolock, outside = false }: NewClusterOptions,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse> {
+): AsyncGenerator<StepProgress> {
   const options = {
     advertiseAddr: advertise,
     listenAddr: listen,
@@ -45,12 +45,12 @@ export async function* beginNewCluster(
     autolock,
     forceNewCluster: true,
   }
-  const ask = async (): Promise<void> => {
+  const sendInit = async (): Promise<void> => {
     // Ignore the user's stop signal, because Docker would continue anyway and the result would be unknown.
-    const limit = AbortSignal.timeout(initMs)
+    const deadline = AbortSignal.timeout(INIT_TIMEOUT_MS)
     try {
-      const asked = await engine(limit)
-      const { manager, state } = await readStanding(asked, limit)
+      const docker = await engine(deadline)
+      const { manager, state } = await readMembership(docker, deadline)
       // Docker 20.10 hangs completely if it receives this request on a node that is not a manager.
       const isReady = manager ? state !== 'locked' : outside && state === 'inactive'
       if (!isReady) {
@@ -62,10 +62,10 @@ export async function* beginNewCluster(
           },
         )
       }
-      await initSwarm(asked, options, limit)
+      await initSwarm(docker, options, deadline)
     } catch (error) {
-      if (!limit.aborted) throw error
-      throw new AppError('timeout', `${name} did not become the only manager within ${initMs / 1000} s.`, {
+      if (!deadline.aborted) throw error
+      throw new AppError('timeout', `${name} did not become the only manager within ${INIT_TIMEOUT_MS / 1000} s.`, {
         hint: 'Check the Docker log on the node.',
         cause: error,
       })
@@ -73,37 +73,37 @@ export async function* beginNewCluster(
   }
   yield { detail: `Forcing a new cluster on ${name}` }
   try {
-    await ask()
+    await sendInit()
   } catch (error) {
     if (!(error instanceof AppError) || (error.code !== 'link.lost' && error.code !== 'timeout')) throw error
-    const why = error.code === 'timeout' ? 'The request timed out' : 'The connection was lost'
+    const reason = error.code === 'timeout' ? 'The request timed out' : 'The connection was lost'
     yield {
-      detail: `${why}; checking the result`,
-      log: [`${why} before Docker responded`],
+      detail: `${reason}; checking the result`,
+      log: [`${reason} before Docker responded`],
     }
     // Wait for an init in progress. Failing now would roll the state back while Docker is using it.
-    const alone = yield* patiently(async (each) => isAlone(name, await engine(each), each), {
+    const alone = yield* retryTransient(async (each) => isOnlyManager(name, await engine(each), each), {
       signal,
-      limitMs: initMs,
+      limitMs: INIT_TIMEOUT_MS,
     })
     if (alone) return
     if (error.code === 'timeout') throw error
-    await ask()
+    await sendInit()
   }
 }
 
 /** Throws `timeout` while the init is still in progress, so that the caller retries. */
-async function isAlone(name: string, engine: Engine, signal: AbortSignal): Promise<boolean> {
-  const standing = await readStanding(engine, signal)
-  const { state, manager } = standing
+async function isOnlyManager(name: string, engine: Engine, signal: AbortSignal): Promise<boolean> {
+  const membership = await readMembership(engine, signal)
+  const { state, manager } = membership
   // The node temporarily reports that it is not a manager while its swarm component restarts.
   if (!manager && (state === 'pending' || state === 'active'))
     throw new AppError('timeout', `${name} is still starting the new cluster.`)
-  if (!leadsOrFollows(standing)) return false
+  if (!isActiveManager(membership)) return false
   return (await listNodes(engine, signal)).filter(({ manager }) => manager !== null).length === 1
 }
 
-export interface Listed {
+export interface ClusterSummary {
   readonly others: readonly SwarmNode[]
   readonly services: number
   /** The node's address in the Raft state, such as `10.0.0.11:2377`. Empty if not reported. */
@@ -111,31 +111,31 @@ export interface Listed {
 }
 
 /** Waits until the node is the leader and can list nodes and services. */
-export async function* untilLeading(
-  { name, engine }: Pick<NewCluster, 'name' | 'engine'>,
+export async function* waitForLeadership(
+  { name, engine }: Pick<NewClusterOptions, 'name' | 'engine'>,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Listed> {
-  const standing = yield* untilStanding(leadsOrFollows, { engine, name, key: '', signal, limitMs: leadMs })
-  const lacking = yield* patiently(async (each) => lacksOverlays(await engine(each), each), {
+): AsyncGenerator<StepProgress, ClusterSummary> {
+  const membership = yield* waitForMembership(isActiveManager, { engine, name, key: '', signal, timeoutMs: LEADER_TIMEOUT_MS })
+  const lacking = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
     signal,
-    limitMs: leadMs,
+    limitMs: LEADER_TIMEOUT_MS,
   })
   if (lacking) {
     const detail = `${name} is the leader, but cannot create overlay networks`
     yield { detail, log: [`${detail}. ${overlaysHint}`] }
   }
-  return yield* patiently(
+  return yield* retryTransient(
     async (each) => {
-      const asked = await engine(each)
+      const docker = await engine(each)
       const [nodes, services] = await Promise.all([
-        listNodes(asked, each),
-        askJson(asked, { path: '/services', about: 'the services' }, each),
+        listNodes(docker, each),
+        requestJson(docker, { path: '/services', about: 'the services' }, each),
       ])
-      const others = nodes.filter(({ id }) => id !== standing.nodeId)
-      const known = nodes.find(({ id }) => id === standing.nodeId)?.manager?.address ?? ''
-      return { others, services: listOf(services, 'the services').length, known }
+      const others = nodes.filter(({ id }) => id !== membership.nodeId)
+      const known = nodes.find(({ id }) => id === membership.nodeId)?.manager?.address ?? ''
+      return { others, services: parseList(services, 'the services').length, known }
     },
-    { signal, limitMs: leadMs },
+    { signal, limitMs: LEADER_TIMEOUT_MS },
   )
 }
 
@@ -145,7 +145,7 @@ export async function* untilLeading(
  * @param expired whether this node's certificate had expired
  * @param join this node's `host:2377`
  */
-export function othersInWords(
+export function describeRejoinSteps(
   others: readonly SwarmNode[],
   { known, expired, join }: { readonly known: boolean; readonly expired: boolean; readonly join: string },
 ): string[] {
@@ -155,11 +155,11 @@ export function othersInWords(
       'The other nodes reconnect automatically once they can reach this node. Former managers regain their role within two minutes.',
     ]
   }
-  const why = known
+  const reason = known
     ? 'The other nodes’ certificates may also have expired without a leader. Any node that does not reconnect must leave and rejoin:'
     : 'The other nodes still use the old address, so each must leave and rejoin:'
   return [
-    why,
+    reason,
     ...others.map(({ hostname, address }) => {
       const where = address === '' || address === '0.0.0.0' ? hostname : `${hostname} (${address})`
       return `${where}: docker swarm leave --force, then ${joinCommand(maskedToken, join)}`
@@ -169,8 +169,8 @@ export function othersInWords(
 }
 
 /** Used if the original swarm is still running, in which case its nodes must not join the copy. */
-export const rehearsalInWords = (name: string, seenBy: string): string[] => [
-  `The backed-up swarm is still running: ${seenBy} reports a leader. Leave its nodes as they are.`,
+export const describeTestRestore = (name: string, reportedBy: string): string[] => [
+  `The backed-up swarm is still running: ${reportedBy} reports a leader. Leave its nodes as they are.`,
   `${name} now runs a test copy. To delete the copy, run on that node: docker swarm leave --force`,
 ]
 
@@ -180,7 +180,7 @@ export const rehearsalInWords = (name: string, seenBy: string): string[] => [
  * @param known the address in the Raft state
  * @returns no lines if the addresses match
  */
-export function oldAddressInWords(name: string, known: string, advertise: string): string[] {
+export function describeOldAddressFix(name: string, known: string, advertise: string): string[] {
   const old = hostOf(known)
   const now = hostOf(advertise)
   if (old === '' || old === now) return []

@@ -2,11 +2,11 @@
 import { AppError } from '../../../shared/errors.ts'
 
 /** The name of the manager being backed up, by swarm ID. */
-const underWay = new Map<string, string>()
+const inProgress = new Map<string, string>()
 
 /** Throws `engine.conflict` if this process is already backing up the swarm. */
-export function refuseSecond(swarmId: string): void {
-  const name = underWay.get(swarmId)
+export function assertNoBackupRunning(swarmId: string): void {
+  const name = inProgress.get(swarmId)
   if (name === undefined) return
   throw new AppError('engine.conflict', `A backup of this swarm is already in progress on ${name}.`, {
     hint: 'Stopping two managers at once could lose quorum. Wait for that backup to finish, then try again.',
@@ -14,16 +14,16 @@ export function refuseSecond(swarmId: string): void {
 }
 
 /** Throws `engine.conflict` if the lock is taken. */
-export async function* inTurn<T>(
+export async function* withBackupLock<T>(
   swarmId: string,
   name: string,
   steps: () => AsyncIterable<T>,
 ): AsyncGenerator<T> {
-  refuseSecond(swarmId)
-  underWay.set(swarmId, name)
+  assertNoBackupRunning(swarmId)
+  inProgress.set(swarmId, name)
   try {
     yield* steps()
   } finally {
-    underWay.delete(swarmId)
+    inProgress.delete(swarmId)
   }
 }

@@ -1,22 +1,22 @@
 // With autolock, the node key is briefly unencrypted while a new cluster starts. Swarm then encrypts it again.
 import type { Shell } from '../../core/hosts/host.ts'
-import { lookAt } from './raftState/look.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
+import { inspectRaftNode } from './raftState/look.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-const patienceMs = 20_000
-const everyMs = 1000
+const TIMEOUT_MS = 20_000
+const POLL_INTERVAL_MS = 1000
 
 /** Reports a warning on timeout. Throws only connection errors. */
-export async function* lockedAgain(
+export async function* waitForKeyEncryption(
   shell: (signal: AbortSignal) => Promise<Shell>,
   rootDir: string,
   name: string,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse> {
-  const deadline = Date.now() + patienceMs
+): AsyncGenerator<StepProgress> {
+  const deadline = Date.now() + TIMEOUT_MS
   while (!signal.aborted) {
-    if ((await lookAt(await shell(signal), rootDir, signal)).locked) {
+    if ((await inspectRaftNode(await shell(signal), rootDir, signal)).locked) {
       yield { detail: 'The node key is encrypted again', log: [`The node key on ${name} is encrypted again`] }
       return
     }
@@ -25,6 +25,6 @@ export async function* lockedAgain(
       yield { detail, log: [detail] }
       return
     }
-    await pause(everyMs, signal)
+    await pause(POLL_INTERVAL_MS, signal)
   }
 }

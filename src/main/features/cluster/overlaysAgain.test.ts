@@ -1,10 +1,10 @@
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { RaftMachine } from './raftState/look.ts'
-import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
+import { fakeRestartOutput } from '../../../testing/cluster/restartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
 import type { Outcome } from '../../core/actions/steps.ts'
-import { overlaysAgain } from './overlaysAgain.ts'
+import { createOverlayRepair } from './overlaysAgain.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
@@ -16,7 +16,7 @@ const machine: RaftMachine = {
   rootDir: '/var/lib/docker',
   stateBytes: 100,
   freeBytes: 1e9,
-  missing: [],
+  missingTools: [],
   member: true,
   locked: true,
   expired: false,
@@ -31,34 +31,34 @@ beforeEach(async () => {
 })
 afterEach(() => fake.close())
 
-async function taken(mayStop: boolean): Promise<Outcome> {
+async function runStep(mayStop: boolean): Promise<Outcome> {
   const onStart = (): void => {
     starts += 1
     fake.overlays = starts === 2
   }
-  const run = (script: string) => ({ stdout: restartAnswer(script, onStart) })
+  const run = (script: string) => ({ stdout: fakeRestartOutput(script, onStart) })
   const host = fakeHost({ engine: fake.engine, run })
-  const { step } = overlaysAgain({
+  const { step } = createOverlayRepair({
     name: 'node1',
     host: async () => host,
     stopped: () => machine,
     mayStop: async () => mayStop,
   })
-  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
-  const taking = step.take(around, signal)
+  const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
+  const progress = step.run(stepTools, signal)
   for (;;) {
-    const next = await taking.next()
+    const next = await progress.next()
     if (next.done === true) return next.value
   }
 }
 
 it('restarts Docker until overlay networking works', async () => {
-  expect(await taken(true)).toEqual({ state: 'done', detail: 'Working' })
+  expect(await runStep(true)).toEqual({ state: 'done', detail: 'Working' })
   expect(starts).toBe(2)
 })
 
 it('explains the fix instead of restarting if the swarm needs the manager', async () => {
-  expect(await taken(false)).toMatchObject({
+  expect(await runStep(false)).toMatchObject({
     state: 'failed',
     detail: 'node1 is unlocked, but cannot create overlay networks',
     error: { hint: expect.stringContaining('Restart Docker') },

@@ -1,18 +1,18 @@
 // Unlocking a manager can break its overlay networking (a Docker bug). This step restarts Docker until it works.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { EngineDown } from './raftState/engineDown.ts'
+import { OfflineJob } from './raftState/engineDown.ts'
 import type { RaftMachine } from './raftState/look.ts'
-import { patiently } from './raftState/patience.ts'
-import { readStanding } from '../../core/docker/membership.ts'
-import { lacksOverlays, mostStarts, overlaysHint } from '../../core/state/overlayPart.ts'
+import { retryTransient } from './raftState/patience.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import { lacksOverlays, MAX_DOCKER_RESTARTS, overlaysHint } from '../../core/state/overlayPart.ts'
 import { readUnlockKey } from './unlockKey.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
-import type { Glimpse, Step } from '../../core/actions/steps.ts'
-import { leadsOrDemoted, untilStanding } from './engineBack.ts'
+import type { StepProgress, Step } from '../../core/actions/steps.ts'
+import { createRejoinCheck, waitForMembership } from './engineBack.ts'
 import { restart } from './restartEngine.ts'
 
-interface Unlocked {
+interface OverlayRepairOptions {
   readonly name: string
   readonly host: (signal: AbortSignal) => Promise<Host>
   /** Returns null if Docker was never stopped, which skips the step. */
@@ -21,57 +21,57 @@ interface Unlocked {
   readonly mayStop: (tools: StepTools, signal: AbortSignal) => Promise<boolean>
 }
 
-const backMs = 3 * 60_000
-const againMs = 10 * 60_000
+const REJOIN_TIMEOUT_MS = 3 * 60_000
+const RESTART_TIMEOUT_MS = 10 * 60_000
 
 /** `pendingMessage` returns null unless Docker may still be down. */
-export function overlaysAgain({ name, host, stopped, mayStop }: Unlocked): {
+export function createOverlayRepair({ name, host, stopped, mayStop }: OverlayRepairOptions): {
   readonly step: Step
-  readonly unsettledInWords: () => string | null
+  readonly pendingMessage: () => string | null
   readonly leftovers: () => string[]
 } {
-  const down = new EngineDown(name, async (signal) => (await host(signal)).shell(signal))
+  const job = new OfflineJob(name, async (signal) => (await host(signal)).shell(signal))
   const engine = async (signal: AbortSignal) => (await host(signal)).engine(signal)
   const step: Step = {
     title: `Check overlay networking on ${name}`,
     always: true,
-    async *take(tools, signal) {
+    async *run(tools, signal) {
       const machine = stopped()
       if (machine === null) return { state: 'skipped', detail: 'Docker was not stopped' }
       for (let starts = 0; ; starts += 1) {
-        const lacking = yield* patiently(async (each) => lacksOverlays(await engine(each), each), {
+        const lacking = yield* retryTransient(async (each) => lacksOverlays(await engine(each), each), {
           signal,
-          limitMs: backMs,
+          limitMs: REJOIN_TIMEOUT_MS,
         })
         if (!lacking) return { state: 'done', detail: 'Working' }
-        const lost = `${name} is unlocked, but cannot create overlay networks`
-        if (starts === mostStarts || signal.aborted || !(await mayStop(tools, signal))) {
-          const error = new AppError('engine.failed', `${lost}.`, { hint: overlaysHint })
-          return { state: 'failed', detail: lost, error }
+        const problem = `${name} is unlocked, but cannot create overlay networks`
+        if (starts === MAX_DOCKER_RESTARTS || signal.aborted || !(await mayStop(tools, signal))) {
+          const error = new AppError('engine.failed', `${problem}.`, { hint: overlaysHint })
+          return { state: 'failed', detail: problem, error }
         }
-        const detail = `${lost}; restarting Docker`
+        const detail = `${problem}; restarting Docker`
         yield { detail, log: [detail] }
-        yield* again(machine)
+        yield* restartAndUnlock(machine)
       }
     },
   }
-  return { step, unsettledInWords: () => down.unsettledInWords, leftovers: () => down.leftovers }
+  return { step, pendingMessage: () => job.pendingMessage, leftovers: () => job.leftovers }
 
   /** Ignores the user's stop signal, because stopping midway would leave the node locked. */
-  async function* again(machine: RaftMachine): AsyncGenerator<Glimpse> {
-    const signal = AbortSignal.timeout(againMs)
-    const now = await engine(signal)
+  async function* restartAndUnlock(machine: RaftMachine): AsyncGenerator<StepProgress> {
+    const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
+    const docker = await engine(signal)
     // The key may have been rotated, or the manager demoted, since the first restart.
-    const { manager } = await readStanding(now, signal)
-    const key = manager ? await readUnlockKey(now, signal) : ''
+    const { manager } = await readMembership(docker, signal)
+    const key = manager ? await readUnlockKey(docker, signal) : ''
     let failure: unknown = null
     try {
-      yield* restart(down, machine, signal)
+      yield* restart(job, machine, signal)
     } catch (error) {
       failure = error
     }
     try {
-      yield* untilStanding(leadsOrDemoted(), { engine, name, key, signal, limitMs: backMs })
+      yield* waitForMembership(createRejoinCheck(), { engine, name, key, signal, timeoutMs: REJOIN_TIMEOUT_MS })
     } catch (error) {
       throw failure ?? error
     }

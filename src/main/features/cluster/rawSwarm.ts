@@ -3,21 +3,21 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { isOutOfSequence } from '../services/index.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
-const whole = z.number()
+const integer = z.number()
 /** Lists only the fields that actions change. All others pass through untouched. */
 const rawSwarmSpec = z.looseObject({
-  Orchestration: z.looseObject({ TaskHistoryRetentionLimit: whole.nullish() }).nullish(),
-  Raft: z.looseObject({ SnapshotInterval: whole.nullish(), KeepOldSnapshots: whole.nullish() }).nullish(),
+  Orchestration: z.looseObject({ TaskHistoryRetentionLimit: integer.nullish() }).nullish(),
+  Raft: z.looseObject({ SnapshotInterval: integer.nullish(), KeepOldSnapshots: integer.nullish() }).nullish(),
   /** All durations in the spec are in nanoseconds. */
-  Dispatcher: z.looseObject({ HeartbeatPeriod: whole.nullish() }).nullish(),
+  Dispatcher: z.looseObject({ HeartbeatPeriod: integer.nullish() }).nullish(),
   CAConfig: z
     .looseObject({
-      NodeCertExpiry: whole.nullish(),
+      NodeCertExpiry: integer.nullish(),
       ExternalCAs: z
         .array(
           z.looseObject({
@@ -27,7 +27,7 @@ const rawSwarmSpec = z.looseObject({
           }),
         )
         .nullish(),
-      ForceRotate: whole.nullish(),
+      ForceRotate: integer.nullish(),
     })
     .nullish(),
   EncryptionConfig: z.looseObject({ AutoLockManagers: z.boolean().nullish() }).nullish(),
@@ -36,7 +36,7 @@ export type RawSwarmSpec = z.infer<typeof rawSwarmSpec>
 
 const rawSwarm = z.looseObject({
   ID: z.string().min(1),
-  Version: z.looseObject({ Index: whole }),
+  Version: z.looseObject({ Index: integer }),
   Spec: rawSwarmSpec,
 })
 export type RawSwarm = z.infer<typeof rawSwarm>
@@ -48,12 +48,12 @@ export interface Rotations {
   readonly rotateManagerUnlockKey?: 'true'
 }
 
-const attempts = 6
+const MAX_ATTEMPTS = 6
 
 /** Throws `swarm.*`. */
 export async function readSwarm(engine: Engine, signal: AbortSignal): Promise<RawSwarm> {
-  const answer = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
-  const parsed = rawSwarm.safeParse(answer)
+  const response = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+  const parsed = rawSwarm.safeParse(response)
   if (parsed.success) return parsed.data
   throw new AppError('docker.notAnEngine', 'The host returned an invalid Docker API response.')
 }
@@ -77,11 +77,11 @@ export async function changeSwarm(
       await rawRequest(engine, { method: 'POST', path: '/swarm/update', query, body, about }, signal)
       return before
     } catch (error) {
-      if (!isOutOfSequence(error)) throw swarmError(error, about)
-      if (attempt === attempts) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, about)
+      if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
-          `The update failed ${attempts} times because someone else keeps changing the swarm.`,
+          `The update failed ${MAX_ATTEMPTS} times because someone else keeps changing the swarm.`,
         )
       }
       await wait(20 * attempt * (1 + Math.random()), undefined, { signal })

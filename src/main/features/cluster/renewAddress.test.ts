@@ -1,7 +1,7 @@
 // The fake swarm in these tests applies role changes immediately.
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
@@ -11,7 +11,7 @@ import { mockClock } from '../../../testing/actions/deadlinesFixture.ts'
 let swarm: FakeSwarm | undefined
 afterEach(() => swarm?.close())
 const never = new AbortController().signal
-const now = '10.0.0.4'
+const newAddress = '10.0.0.4'
 const renewal = { kind: 'swarm.renewAddress', node: 'node1' } as const
 
 /** node1 was restored from 10.0.0.1. If `worker` is true, the swarm has one other node. */
@@ -25,7 +25,7 @@ async function restored(worker: boolean) {
             Name: 'node1',
             Swarm: {
               NodeID: 'id-node1',
-              NodeAddr: now,
+              NodeAddr: newAddress,
               LocalNodeState: 'active',
               ControlAvailable: on.nodes.get('id-node1')?.ManagerStatus !== undefined,
             },
@@ -35,25 +35,25 @@ async function restored(worker: boolean) {
   on.onChange = () => {
     for (const node of on.nodes.values()) {
       if (node.Spec.Role === 'worker') delete node.ManagerStatus
-      else node.ManagerStatus ??= { Reachability: 'reachable', Addr: `${now}:2377` }
+      else node.ManagerStatus ??= { Reachability: 'reachable', Addr: `${newAddress}:2377` }
     }
   }
   const host = fakeHost({ engine: on.engine, run: () => ({}) })
-  const tools = toolsWith({ picture: async () => on.tools.state(), nodeHost: async () => host })
+  const tools = toolsWith({ clusterState: async () => on.tools.state(), nodeHost: async () => host })
   return { on, host, accepted: runAction(renewal, { engine: on.engine, tools, signal: never }) }
 }
 
-async function taken(
+async function runSteps(
   { on, accepted }: Awaited<ReturnType<typeof restored>>,
   stopAt?: string,
-): Promise<StepSighting> {
+): Promise<StepStatus> {
   const { follow } = await accepted
   if (follow.kind !== 'steps') throw new Error(`not steps: ${follow.kind}`)
   const end = new AbortController()
-  let last: StepSighting | undefined
-  for await (const sighting of follow.run(on.tools, end.signal)) {
-    last = sighting
-    if (sighting.steps.some(({ title, state }) => title === stopAt && state === 'done')) end.abort()
+  let last: StepStatus | undefined
+  for await (const status of follow.run(on.tools, end.signal)) {
+    last = status
+    if (status.steps.some(({ title, state }) => title === stopAt && state === 'done')) end.abort()
   }
   if (last === undefined) throw new Error('no status was reported')
   return last
@@ -61,8 +61,8 @@ async function taken(
 const roles = ({ nodes }: FakeSwarm): string[] => [...nodes.values()].map(({ Spec }) => Spec.Role)
 
 it('demotes and promotes the manager through a temporarily promoted worker with a redirect', async () => {
-  const scene = await restored(true)
-  const last = await taken(scene)
+  const fixture = await restored(true)
+  const last = await runSteps(fixture)
   expect(last).toMatchObject({
     state: 'converged',
     detail: 'New managers will now connect to node1 at 10.0.0.4:2377',
@@ -75,31 +75,31 @@ it('demotes and promotes the manager through a temporarily promoted worker with 
     'done: Make node2 a worker again',
     'done: Remove the redirect on node2',
   ])
-  expect(roles(scene.on)).toEqual(['manager', 'worker'])
-  const scripts = scene.host.ran.map(({ script }) => script)
+  expect(roles(fixture.on)).toEqual(['manager', 'worker'])
+  const scripts = fixture.host.ran.map(({ script }) => script)
   expect(scripts).toHaveLength(3)
   expect(scripts[1]).toContain('-I OUTPUT -p tcp -d 10.0.0.1 --dport 2377')
   expect(scripts[2]).toContain('-D OUTPUT -p tcp -d 10.0.0.1 --dport 2377')
-  expect(scene.host.ran.every(({ asRoot }) => asRoot)).toBe(true)
+  expect(fixture.host.ran.every(({ asRoot }) => asRoot)).toBe(true)
 })
 
 it('demotes the helper and removes the redirect if stopped before the manager changes', async () => {
-  const scene = await restored(true)
-  const last = await taken(scene, 'Promote node2')
+  const fixture = await restored(true)
+  const last = await runSteps(fixture, 'Promote node2')
   expect(last).toMatchObject({
     state: 'stopped',
     detail: expect.stringContaining('node1 is a manager, still at its old address'),
   })
-  expect(roles(scene.on)).toEqual(['manager', 'worker'])
-  expect(scene.host.ran.at(-1)?.script).toContain('-D OUTPUT')
+  expect(roles(fixture.on)).toEqual(['manager', 'worker'])
+  expect(fixture.host.ran.at(-1)?.script).toContain('-D OUTPUT')
 })
 
 it('promotes the manager again if stopped after its demotion', async () => {
-  const scene = await restored(true)
-  const last = await taken(scene, 'Demote node1')
+  const fixture = await restored(true)
+  const last = await runSteps(fixture, 'Demote node1')
   expect(last.state).toBe('stopped')
   expect(last.detail).toContain('node1 is a manager at its new address')
-  expect(roles(scene.on)).toEqual(['manager', 'worker'])
+  expect(roles(fixture.on)).toEqual(['manager', 'worker'])
 })
 
 it('asks for a worker to be added if the swarm has no other node', async () => {
@@ -112,18 +112,18 @@ it('asks for a worker to be added if the swarm has no other node', async () => {
 
 it('times out and restores the roles if the demoted node still acts as a manager', async () => {
   const advance = mockClock()
-  const scene = await restored(true)
-  await scene.accepted
-  scene.on.intercept = ({ path }) => {
+  const fixture = await restored(true)
+  await fixture.accepted
+  fixture.on.intercept = ({ path }) => {
     if (path !== '/info') return undefined
     advance(11 * 60_000)
     return {
       body: {
         Name: 'node1',
-        Swarm: { NodeID: 'id-node1', NodeAddr: now, LocalNodeState: 'active', ControlAvailable: true },
+        Swarm: { NodeID: 'id-node1', NodeAddr: newAddress, LocalNodeState: 'active', ControlAvailable: true },
       },
     }
   }
-  await expect(taken(scene)).rejects.toThrow('node1 still acts as a manager')
-  expect(roles(scene.on)).toEqual(['manager', 'worker'])
+  await expect(runSteps(fixture)).rejects.toThrow('node1 still acts as a manager')
+  expect(roles(fixture.on)).toEqual(['manager', 'worker'])
 })

@@ -6,42 +6,42 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { OldAddress } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { hostOf } from '../../core/state/savedAddresses.ts'
-import { readStanding } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/membership.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
-import { oldAddresses, reachOf } from '../nodes/index.ts'
+import { findStaleAddresses, checkReachability } from '../nodes/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { detourTool } from './detour.ts'
+import { iptablesBinary } from './detour.ts'
 
 export type RenewAction = ActionOf<'swarm.renewAddress'>
 
-export interface RenewScene {
+export interface RenewContext {
   readonly old: OldAddress
   /** The ID of the connected node. */
   readonly connected: string
   readonly helper: Pick<SwarmNode, 'id' | 'hostname'>
   /** True if the helper is a worker that is promoted only for this operation. */
-  readonly forTheTime: boolean
+  readonly isTemporary: boolean
 }
 
 /** Shows only the first reason, because they are usually the same. */
-const inShort = ([first = '', ...more]: readonly string[]): string =>
+const summarizeFailures = ([first = '', ...more]: readonly string[]): string =>
   more.length === 0 ? first : `${first} ${more.length} more also failed.`
 
 const rankOf = ({ manager, state, availability }: SwarmNode): number =>
   (manager === null ? 2 : 0) + (state === 'ready' ? 0 : 4) + (availability === 'active' ? 0 : 1)
 
 /** Throws `swarm.oldAddress` if no node can help, or `engine.conflict` if the address is already current. */
-export async function readRenewScene(
+export async function readRenewContext(
   engine: Engine,
   action: RenewAction,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
-): Promise<RenewScene> {
+): Promise<RenewContext> {
   const [{ nodeId }, node, nodes, all] = await Promise.all([
-    readStanding(engine, signal),
+    readMembership(engine, signal),
     getNode(engine, action.node, signal),
     listNodes(engine, signal),
-    oldAddresses(engine, tools, signal),
+    findStaleAddresses(engine, tools, signal),
   ])
   const old = all.find((each) => each.nodeId === node.id)
   if (old === undefined || nodeId === null) {
@@ -57,11 +57,11 @@ export async function readRenewScene(
     .sort((a, b) => rankOf(a) - rankOf(b))
   const failures: string[] = []
   for (const each of helpers) {
-    const forTheTime = each.manager === null
-    if (each.id === nodeId) return { old, connected: nodeId, helper: each, forTheTime }
-    const why = await unfit(each.id, forTheTime)
-    if (why === null) return { old, connected: nodeId, helper: each, forTheTime }
-    failures.push(`${each.hostname}: ${why}`)
+    const isTemporary = each.manager === null
+    if (each.id === nodeId) return { old, connected: nodeId, helper: each, isTemporary }
+    const problem = await checkHelper(each.id, isTemporary)
+    if (problem === null) return { old, connected: nodeId, helper: each, isTemporary }
+    failures.push(`${each.hostname}: ${problem}`)
   }
   throw failures.length === 0
     ? new AppError('swarm.oldAddress', `Updating the address of ${node.hostname} requires a second node.`, {
@@ -69,20 +69,20 @@ export async function readRenewScene(
       })
     : new AppError(
         'swarm.oldAddress',
-        `No other node can be used to update the address of ${node.hostname}. ${inShort(failures)}`,
+        `No other node can be used to update the address of ${node.hostname}. ${summarizeFailures(failures)}`,
         {
           hint: 'Open one of those nodes and fix its connection. On a worker, Swarmdeck also needs root access.',
         },
       )
 
   /** Returns the reason that a node cannot be the helper, or null if it can. */
-  async function unfit(id: string, forTheTime: boolean): Promise<string | null> {
-    const reach = await reachOf(tools, id, signal)
+  async function checkHelper(id: string, isTemporary: boolean): Promise<string | null> {
+    const reach = await checkReachability(tools, id, signal)
     if (reach.kind === 'failed') return reach.error.message
-    if (!forTheTime) return null
+    if (!isTemporary) return null
     try {
       const shell = await (await tools.nodeHost(id, signal)).shell(signal)
-      const { code } = await shell.run(`command -v ${detourTool(old?.told ?? '')}`, { signal, asRoot: true })
+      const { code } = await shell.run(`command -v ${iptablesBinary(old?.told ?? '')}`, { signal, asRoot: true })
       return code === 0 ? null : 'iptables is not installed.'
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
-import { restartAnswer } from '../../../testing/cluster/restartFixture.ts'
+import { fakeRestartOutput } from '../../../testing/cluster/restartFixture.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { startEngine, startEnginePreview } from './startEngine.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
@@ -15,16 +15,16 @@ const tools = toolsWith({ nodeHost: async () => host })
 
 beforeEach(async () => {
   fake = await fakeSwarm({ state: 'error', manager: false, error: 'listen tcp :2377: in use' })
-  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: restartAnswer(script) }) })
+  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: fakeRestartOutput(script) }) })
 })
 afterEach(() => fake.close())
 
 it('restarts Docker with a detached job and reports the resulting state', async () => {
   const { follow } = await startEngine(action, tools, signal)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
-  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
-  let last: StepSighting | undefined
-  for await (const sighting of follow.run(around, signal)) last = sighting
+  const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
+  let last: StepStatus | undefined
+  for await (const status of follow.run(stepTools, signal)) last = status
   expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('listen tcp :2377') })
   expect(host.ran.map(({ script }) => script).filter((each) => each.includes('detach guard'))).toHaveLength(1)
 })

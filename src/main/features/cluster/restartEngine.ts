@@ -2,13 +2,13 @@
 // survives a lost connection. Standalone containers are restarted too.
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { EngineDown } from './raftState/engineDown.ts'
+import { OfflineJob } from './raftState/engineDown.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { lookAt, stoppable, type RaftMachine } from './raftState/look.ts'
-import { readStanding } from '../../core/docker/membership.ts'
+import { inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/look.ts'
+import { readMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { Glimpse, Outcome, Step } from '../../core/actions/steps.ts'
-import { plainStopping } from './backupContainers.ts'
+import type { StepProgress, Outcome, Step } from '../../core/actions/steps.ts'
+import { previewStandaloneContainers } from './backupContainers.ts'
 import { dockerRootDir } from './engineBack.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
@@ -16,9 +16,9 @@ import type { PreviewBody } from '../../core/actions/define.ts'
  * Throws `engine.conflict` if the node is active or locked, `engine.failed` if its init system is unknown,
  * `host.*` or `ssh.*`.
  */
-export async function restartable(host: Host, name: string, signal: AbortSignal): Promise<RaftMachine> {
+export async function checkRestartable(host: Host, name: string, signal: AbortSignal): Promise<RaftMachine> {
   const engine = await host.engine(signal)
-  const { state } = await readStanding(engine, signal)
+  const { state } = await readMembership(engine, signal)
   if (state !== 'error' && state !== 'pending') {
     throw new AppError(
       'engine.conflict',
@@ -28,14 +28,14 @@ export async function restartable(host: Host, name: string, signal: AbortSignal)
       },
     )
   }
-  const machine = await lookAt(await host.shell(signal), await dockerRootDir(engine, signal), signal)
-  stoppable(machine, name)
+  const machine = await inspectRaftNode(await host.shell(signal), await dockerRootDir(engine, signal), signal)
+  requireDockerService(machine, name)
   return machine
 }
 
 /** Throws the errors of `checkRestartable`. */
 export async function restartPreview(host: Host, name: string, signal: AbortSignal): Promise<PreviewBody> {
-  await restartable(host, name, signal)
+  await checkRestartable(host, name, signal)
   return {
     title: `Restart Docker on ${name}?`,
     intro: `Docker is running, but this node has dropped out of the swarm.`,
@@ -45,7 +45,7 @@ export async function restartPreview(host: Host, name: string, signal: AbortSign
         `Docker restarts on ${name}.`,
         'All containers on the node stop during the restart.',
       ),
-      ...(await plainStopping((each) => host.engine(each), name, signal)),
+      ...(await previewStandaloneContainers((each) => host.engine(each), name, signal)),
       consequence('ok', 'No swarm state is lost.'),
     ],
     confirm: `Restart Docker on ${name}`,
@@ -55,35 +55,35 @@ export async function restartPreview(host: Host, name: string, signal: AbortSign
   }
 }
 
-export interface Begun {
+export interface StartStep {
   readonly step: Step
   /** Describes Docker's state if the operation ends early. */
-  readonly standing: () => string
+  readonly describeState: () => string
 }
 
-export function restarting(
+export function createRestartStep(
   name: string,
   machine: RaftMachine,
   host: (signal: AbortSignal) => Promise<Host>,
-): Begun {
-  const down = new EngineDown(name, async (signal) => (await host(signal)).shell(signal))
+): StartStep {
+  const job = new OfflineJob(name, async (signal) => (await host(signal)).shell(signal))
   const step: Step = {
     title: `Restart Docker on ${name}`,
-    take: (_, signal) => restart(down, machine, signal),
+    run: (_, signal) => restart(job, machine, signal),
   }
-  return { step, standing: () => down.unsettledInWords ?? `Docker is running on ${name}` }
+  return { step, describeState: () => job.pendingMessage ?? `Docker is running on ${name}` }
 }
 
 /** Throws `docker.notRunning` and the errors of `requireDockerService`. */
 export async function* restart(
-  down: EngineDown,
+  job: OfflineJob,
   machine: RaftMachine,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Outcome> {
-  const service = stoppable(machine, down.machine)
-  yield* down.begin({ rootDir: machine.rootDir, service, ...changes.nothing }, signal)
-  const reached = yield* down.follow('started', signal)
-  yield* down.close(signal)
+): AsyncGenerator<StepProgress, Outcome> {
+  const service = requireDockerService(machine, job.machine)
+  yield* job.start({ rootDir: machine.rootDir, service, ...changes.nothing }, signal)
+  const reached = yield* job.waitForPhase('started', signal)
+  yield* job.close(signal)
   if (reached.kind === 'reached') return { state: 'done', detail: 'Restarted' }
   if (reached.error !== null) throw reached.error
   return { state: 'stopped' }

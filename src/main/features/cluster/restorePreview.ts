@@ -2,18 +2,18 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
-import { archiveCertificate } from './backups/archiveCertificate.ts'
+import { readArchiveCertificate } from './backups/archiveCertificate.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { trialSeconds } from './raftState/jobScript.ts'
-import { isExpired, lookAt, stoppable, type RaftMachine } from './raftState/look.ts'
-import { advertised, hostOf } from '../../core/state/savedAddresses.ts'
-import { readStanding, type Standing } from '../../core/docker/membership.ts'
+import { TRIAL_SECONDS } from './raftState/jobScript.ts'
+import { isExpired, inspectRaftNode, requireDockerService, type RaftMachine } from './raftState/look.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { plainStopping } from './backupContainers.ts'
+import { previewStandaloneContainers } from './backupContainers.ts'
 import { dockerRootDir } from './engineBack.ts'
-import { livingSwarm } from './livingSwarm.ts'
+import { findRunningSwarm } from './livingSwarm.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { keyOf, type RestoreAction } from './restoreSwarm.ts'
+import { resolveBackupKey, type RestoreAction } from './restoreSwarm.ts'
 import type { ClusterTools } from './tools.ts'
 
 /** Throws the same errors as the action and its first step. */
@@ -24,39 +24,39 @@ export async function restorePreview(
   signal: AbortSignal,
 ): Promise<PreviewBody> {
   const backup = await tools.backups.get(action.backup)
-  const key = keyOf(backup, action.key, tools)
-  const standing = await readStanding(engine, signal)
+  const key = resolveBackupKey(backup, action.key, tools)
+  const standing = await readMembership(engine, signal)
   const { name } = standing
   const shell = await (await tools.connectedHost(signal)).shell(signal)
-  const machine = await lookAt(shell, await dockerRootDir(engine, signal), signal)
-  stoppable(machine, name)
-  const advertise = advertised(action.advertiseAddr, backup.nodeAddress, machine.addresses)
+  const machine = await inspectRaftNode(shell, await dockerRootDir(engine, signal), signal)
+  requireDockerService(machine, name)
+  const advertise = chooseAdvertiseAddress(action.advertiseAddr, backup.nodeAddress, machine.addresses)
   if (advertise === null) {
     throw new AppError('input.invalid', 'No address was found for this node.', {
       field: 'advertiseAddr',
     })
   }
-  const living = await livingSwarm({ backup, standing, advertise }, engine, tools, signal)
+  const runningSwarmSource = await findRunningSwarm({ backup, standing, advertise }, engine, tools, signal)
   return {
     title: `Restore ${backup.connectionName} on ${name}?`,
-    intro: `${name} becomes the only manager of that swarm, as it was on ${minute(backup.at)}.`,
+    intro: `${name} becomes the only manager of that swarm, as it was on ${formatUtcTime(backup.at)}.`,
     consequences: [
-      ...(living === null ? [lost] : rehearsal(name, living)),
-      present(standing, machine, backup),
-      ...(living === null ? others(advertise, backup) : []),
-      ...(await expired(backup, tools, signal)),
+      ...(runningSwarmSource === null ? [dataLossConsequence] : testRestoreConsequences(name, runningSwarmSource)),
+      currentStateConsequence(standing, machine, backup),
+      ...(runningSwarmSource === null ? otherNodeConsequences(advertise, backup) : []),
+      ...(await expiryConsequences(backup, tools, signal)),
       consequence(
         'warn',
         `Docker restarts on ${name}.`,
         'All containers on the node stop during the restart.',
       ),
-      ...(await plainStopping(async () => engine, name, signal)),
-      ...(backup.autolock && key !== null ? [autolocked(action, name)] : []),
-      ...versions(engine, backup, name),
+      ...(await previewStandaloneContainers(async () => engine, name, signal)),
+      ...(backup.autolock && key !== null ? [autolockConsequence(action, name)] : []),
+      ...versionConsequences(engine, backup, name),
       consequence(
         'ok',
         `If ${name} does not become the leader, the restore is rolled back.`,
-        `The node restores its previous state and starts Docker. If the connection drops or Swarmdeck exits, it does so after ${trialSeconds / 60} minutes.`,
+        `The node restores its previous state and starts Docker. If the connection drops or Swarmdeck exits, it does so after ${TRIAL_SECONDS / 60} minutes.`,
       ),
     ],
     confirm: 'Restore backup',
@@ -66,16 +66,16 @@ export async function restorePreview(
   }
 }
 
-const lost = consequence(
+const dataLossConsequence = consequence(
   'bad',
   'All swarm changes since the backup are lost.',
   'Services, secrets, configs, networks, nodes and join tokens revert to the backup.',
 )
 
-const rehearsal = (name: string, seenBy: string): Consequence[] => [
+const testRestoreConsequences = (name: string, reportedBy: string): Consequence[] => [
   consequence(
     'bad',
-    `That swarm is still running: ${seenBy} reports a leader. ${name} gets a test copy of it.`,
+    `That swarm is still running: ${reportedBy} reports a leader. ${name} gets a test copy of it.`,
     `Its services also start on ${name} and use the same shares, databases and registries. Isolate ${name} from those first.`,
   ),
   consequence(
@@ -86,29 +86,29 @@ const rehearsal = (name: string, seenBy: string): Consequence[] => [
 ]
 
 /** For example, `2026-01-31 10:00 UTC`. */
-const minute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
+const formatUtcTime = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
-function present(
-  { name, state, manager, swarmId }: Standing,
+function currentStateConsequence(
+  { name, state, manager, swarmId }: SwarmMembership,
   machine: RaftMachine,
   backup: Backup,
 ): Consequence {
   if (!machine.member) return consequence('ok', `${name} is not in a swarm, so nothing is replaced.`)
-  const kept = `The current state is saved in ${machine.rootDir} as swarm.before-restore, with a timestamp.`
+  const savedNote = `The current state is saved in ${machine.rootDir} as swarm.before-restore, with a timestamp.`
   if (swarmId === backup.swarmId) {
-    return consequence('warn', `The current swarm state on ${name} is replaced.`, kept)
+    return consequence('warn', `The current swarm state on ${name} is replaced.`, savedNote)
   }
   if (state === 'active' && manager) {
     return consequence(
       'bad',
       `${name} leaves the swarm that it currently manages.`,
-      `That swarm loses a manager, or is deleted if this is its last one. ${kept}`,
+      `That swarm loses a manager, or is deleted if this is its last one. ${savedNote}`,
     )
   }
-  return consequence('bad', `${name} leaves its current swarm.`, kept)
+  return consequence('bad', `${name} leaves its current swarm.`, savedNote)
 }
 
-function others(advertise: string, backup: Backup): Consequence[] {
+function otherNodeConsequences(advertise: string, backup: Backup): Consequence[] {
   if (hostOf(advertise) === backup.nodeAddress) {
     return [
       consequence(
@@ -134,12 +134,12 @@ function others(advertise: string, backup: Backup): Consequence[] {
 }
 
 /** Uses this computer's clock. The restore itself uses the node's. Throws `backup.damaged`. */
-async function expired(
+async function expiryConsequences(
   { id }: Backup,
   { backups }: Pick<ClusterTools, 'backups'>,
   signal: AbortSignal,
 ): Promise<Consequence[]> {
-  const pem = await archiveCertificate(backups.read(id, signal)).catch((error: unknown) => {
+  const pem = await readArchiveCertificate(backups.read(id, signal)).catch((error: unknown) => {
     // The first restore step reports an invalid archive.
     if (error instanceof AppError) throw error
     return ''
@@ -154,7 +154,7 @@ async function expired(
   ]
 }
 
-const autolocked = ({ key }: RestoreAction, name: string): Consequence =>
+const autolockConsequence = ({ key }: RestoreAction, name: string): Consequence =>
   consequence(
     'hold',
     key === undefined
@@ -163,9 +163,9 @@ const autolocked = ({ key }: RestoreAction, name: string): Consequence =>
     `The node key is stored unencrypted on ${name} until it becomes the leader and Swarm encrypts the key again.`,
   )
 
-function versions({ engineVersion }: Engine, backup: Backup, name: string): Consequence[] {
-  const main = (version: string): number => Number(/^(\d+)/.exec(version)?.[1] ?? 0)
-  if (main(engineVersion) >= main(backup.engineVersion)) return []
+function versionConsequences({ engineVersion }: Engine, backup: Backup, name: string): Consequence[] {
+  const major = (version: string): number => Number(/^(\d+)/.exec(version)?.[1] ?? 0)
+  if (major(engineVersion) >= major(backup.engineVersion)) return []
   return [
     consequence(
       'warn',

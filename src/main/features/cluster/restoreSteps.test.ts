@@ -7,9 +7,9 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { fakeHost, type FakeHost } from '../../../testing/docker/fakeHost.ts'
-import { keepScript } from './raftState/workplace.ts'
+import { commitScript } from './raftState/workplace.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { restore } from './restoreSwarm.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
@@ -44,60 +44,60 @@ let host: FakeHost
 /** The status that the fake job reports. */
 let status = ''
 /** The write requests sent to the node, in order. */
-let asked: string[] = []
-let afterKeep = 'started'
+let requests: string[] = []
+let statusAfterCommit = 'started'
 /** Other connections to the backed-up swarm. */
 let elsewhere: Array<{ name: string; engine: Engine }> = []
 
 beforeEach(async () => {
   status = ''
-  asked = []
-  afterKeep = 'started'
+  requests = []
+  statusAfterCommit = 'started'
   elsewhere = []
   fake = await fakeSwarm({ state: 'inactive', nodes: [managerNode('node1')] })
   fake.intercept = ({ path }) => {
     if (path === '/services') return { body: [] }
     if (path !== '/swarm/init') return undefined
-    asked.push('force a new cluster')
+    requests.push('force a new cluster')
     return undefined
   }
-  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: answer(script) }) })
+  host = fakeHost({ engine: fake.engine, run: (script) => ({ stdout: respond(script) }) })
 })
 afterEach(() => fake.close())
 
-function answer(script: string): string {
+function respond(script: string): string {
   if (script.startsWith('root=')) return machine
   if (script.includes('mktemp')) return '/var/lib/docker/swarmdeck-abcdef\n'
   if (script.includes('detach guard')) {
-    asked.push('begin a job')
+    requests.push('begin a job')
     // The restore job has a trial period, but the rollback job does not.
-    status = asked.filter((each) => each === 'begin a job').length === 1 ? 'trying' : 'started'
+    status = requests.filter((each) => each === 'begin a job').length === 1 ? 'trying' : 'started'
   }
-  if (script.endsWith(keepScript)) {
-    asked.push('keep it')
-    status = afterKeep
+  if (script.endsWith(commitScript)) {
+    requests.push('keep it')
+    status = statusAfterCommit
   }
   if (script.endsWith(': >"$dir/stop"')) {
-    asked.push('undo it')
+    requests.push('undo it')
     if (status === 'trying') status = 'failed stopped'
   }
   if (script.includes('echo waiting')) return `${status}\n`
   if (script.includes('cat >"$dir/"archive')) return sha256
   if (script.includes('echo whole')) return 'whole'
   if (script.includes('date +%s')) return `${Date.UTC(2027) / 1000}\n${certificate}`
-  if (script.endsWith('rm "$dir/new/swarm/docker-state.json"')) asked.push('start it in no swarm')
+  if (script.endsWith('rm "$dir/new/swarm/docker-state.json"')) requests.push('start it in no swarm')
   if (script.includes('cat "$dir/new/swarm/docker-state.json"')) return '{"ListenAddr":"0.0.0.0:2377"}'
   return script.includes('cat "$dir/new/swarm/certificates') ? nodeKey : ''
 }
 
 /** @param stopAt the title of the step during which to stop */
-async function taken(
+async function runSteps(
   stopAt?: string,
-): Promise<{ readonly last: StepSighting; readonly log: string; readonly error: unknown }> {
+): Promise<{ readonly last: StepStatus; readonly log: string; readonly error: unknown }> {
   const never = new AbortController().signal
   const tools = toolsWith({
     connectedHost: async () => host,
-    elsewhere: () => elsewhere,
+    otherConnections: () => elsewhere,
     backups: {
       ...toolsWith({}).backups,
       get: async () => backup,
@@ -108,16 +108,16 @@ async function taken(
   })
   const { follow } = await restore(fake.engine, { kind: 'swarm.restore', backup: 'b1' }, tools, never)
   if (follow.kind !== 'steps') throw new Error(`followed as ${follow.kind}`)
-  const around = { engine: async () => fake.engine, state: () => sampleState({}) }
+  const stepTools = { engine: async () => fake.engine, state: () => sampleState({}) }
   const end = new AbortController()
-  let last: StepSighting | undefined
+  let last: StepStatus | undefined
   let log = ''
   let error: unknown = null
   try {
-    for await (const sighting of follow.run(around, end.signal)) {
-      last = sighting
-      log += sighting.log.join('\n')
-      if (sighting.steps.some(({ title, state }) => title === stopAt && state === 'running')) end.abort()
+    for await (const update of follow.run(stepTools, end.signal)) {
+      last = update
+      log += update.log.join('\n')
+      if (update.steps.some(({ title, state }) => title === stopAt && state === 'running')) end.abort()
     }
   } catch (failure) {
     error = failure
@@ -127,27 +127,27 @@ async function taken(
 }
 
 it('starts Docker outside the swarm and commits just before forcing a new cluster', async () => {
-  const { last } = await taken()
+  const { last } = await runSteps()
   expect(last).toMatchObject({ state: 'converged', detail: expect.stringContaining('as its leader') })
-  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'force a new cluster'])
+  expect(requests).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'force a new cluster'])
 })
 
 it('does not force a new cluster if the node has already rolled back', async () => {
-  afterKeep = 'failed Swarmdeck did not confirm the change within 5 minutes'
-  const { error } = await taken()
+  statusAfterCommit = 'failed Swarmdeck did not confirm the change within 5 minutes'
+  const { error } = await runSteps()
   expect(error).toMatchObject({
     message: expect.stringMatching(/within 5 minutes.*node1 is unchanged/),
   })
-  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it'])
+  expect(requests).toEqual(['start it in no swarm', 'begin a job', 'keep it'])
 })
 
 it('lets the job roll back if stopped while Docker starts', async () => {
-  const { last } = await taken('Wait for Docker on node1')
+  const { last } = await runSteps('Wait for Docker on node1')
   expect(last).toMatchObject({
     state: 'stopped',
     detail: expect.stringContaining('node1 is unchanged'),
   })
-  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'undo it'])
+  expect(requests).toEqual(['start it in no swarm', 'begin a job', 'undo it'])
 })
 
 it('restores the previous state if Docker rejects the new cluster', async () => {
@@ -155,9 +155,9 @@ it('restores the previous state if Docker rejects the new cluster', async () => 
     path === '/swarm/init'
       ? { status: 400, body: { message: 'must specify a listening address' } }
       : undefined
-  const { error } = await taken()
+  const { error } = await runSteps()
   expect(error).toMatchObject({ message: expect.stringContaining('node1 is unchanged') })
-  expect(asked).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'begin a job'])
+  expect(requests).toEqual(['start it in no swarm', 'begin a job', 'keep it', 'begin a job'])
 })
 
 describe('while the backed-up swarm is still running', () => {
@@ -189,16 +189,16 @@ describe('while the backed-up swarm is still running', () => {
   it('restores a test copy on a spare server without telling nodes to join it', async () => {
     managedAt('10.0.0.9')
     fake.nodes.set('node9', managerNode('node9'))
-    const { log } = await taken()
-    expect(asked).toContain('force a new cluster')
+    const { log } = await runSteps()
+    expect(requests).toContain('force a new cluster')
     expect(log).toContain('prod reports a leader. Leave its nodes as they are')
     expect(log).not.toContain('docker swarm join')
   })
 
   it('changes nothing on one of its managers', async () => {
     managedAt('10.0.0.11')
-    const { error } = await taken()
+    const { error } = await runSteps()
     expect(error).toMatchObject({ message: expect.stringContaining('still running: prod reports a leader') })
-    expect(asked).toEqual([])
+    expect(requests).toEqual([])
   })
 })

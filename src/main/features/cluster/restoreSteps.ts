@@ -2,85 +2,85 @@
 // node does not become the only manager of the restored swarm.
 import { AppError } from '../../../shared/errors.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Glimpse, Closing, Step } from '../../core/actions/steps.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { StepProgress, StepsSummary, Step } from '../../core/actions/steps.ts'
 import type { Shell } from '../../core/hosts/host.ts'
-import type { Standing } from '../../core/docker/membership.ts'
-import { advertised, hostOf } from '../../core/state/savedAddresses.ts'
-import { lookedAt, orStopped, untilStanding } from './engineBack.ts'
-import { onlyManagerTitle, outsideDetail, replacedDetail } from './forcingWords.ts'
-import { livingSwarm } from './livingSwarm.ts'
+import type { SwarmMembership } from '../../core/docker/membership.ts'
+import { chooseAdvertiseAddress, hostOf } from '../../core/state/savedAddresses.ts'
+import { inspectWithRetry, stopOnAbort, waitForMembership } from './engineBack.ts'
+import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from './forcingWords.ts'
+import { findRunningSwarm } from './livingSwarm.ts'
 import {
-  beginNewCluster,
-  oldAddressInWords,
-  othersInWords,
-  rehearsalInWords,
-  untilLeading,
-  type NewCluster,
+  startNewCluster,
+  describeOldAddressFix,
+  describeRejoinSteps,
+  describeTestRestore,
+  waitForLeadership,
+  type NewClusterOptions,
 } from './newCluster.ts'
-import { lockedAgain } from './openedKey.ts'
-import { awayMs, EngineDown } from './raftState/engineDown.ts'
+import { waitForKeyEncryption } from './openedKey.ts'
+import { RECONNECT_TIMEOUT_MS, OfflineJob } from './raftState/engineDown.ts'
 import type { EngineService } from './raftState/engineService.ts'
-import { roomFor, stoppable, type RaftMachine } from './raftState/look.ts'
+import { assertFreeSpace, requireDockerService, type RaftMachine } from './raftState/look.ts'
 import { changes } from './raftState/stateChanges.ts'
-import { sent } from './raftState/transfer.ts'
-import { fit, unpack, unpackedBytes, type Fitted } from './raftState/unpack.ts'
+import { uploadArchive } from './raftState/transfer.ts'
+import { adaptState, unpack, unpackedBytes, type AdaptedState } from './raftState/unpack.ts'
 import type { ClusterTools } from './tools.ts'
 
-export interface RestoreScene {
+export interface RestoreContext {
   readonly backup: Backup
   /** The node's swarm membership before the restore. */
-  readonly standing: Standing
+  readonly standing: SwarmMembership
   readonly key: string | null
   /** Chosen automatically if undefined. */
   readonly advertise: string | undefined
 }
 
-interface Found {
+interface CheckResult {
   readonly machine: RaftMachine
   readonly service: EngineService
   readonly advertise: string
   /** The connection that reports the original swarm as running, which makes this a test restore. Usually null. */
-  readonly living: string | null
+  readonly runningSwarmSource: string | null
 }
 
-const spareBytes = 32 * 1024 * 1024
+const SPARE_BYTES = 32 * 1024 * 1024
 /** Generous enough for a busy node. */
-const startMs = 3 * 60_000
+const START_TIMEOUT_MS = 3 * 60_000
 
 export function restoreSteps(
-  { backup, standing, key, advertise: asked }: RestoreScene,
+  { backup, standing, key, advertise: requested }: RestoreContext,
   tools: Pick<
     ClusterTools,
-    'connection' | 'connectedHost' | 'backups' | 'backupKeys' | 'unlockKeys' | 'elsewhere' | 'seesLeader'
+    'connection' | 'connectedHost' | 'backups' | 'backupKeys' | 'unlockKeys' | 'otherConnections' | 'findManagerWithLeader'
   >,
-): { readonly steps: readonly Step[]; readonly closing: Closing; readonly leftovers: () => string[] } {
+): { readonly steps: readonly Step[]; readonly closing: StepsSummary; readonly leftovers: () => string[] } {
   const { connectedHost, backups } = tools
   const { name } = standing
   const shell = async (signal: AbortSignal): Promise<Shell> => (await connectedHost(signal)).shell(signal)
   const engine = async (signal: AbortSignal) => (await connectedHost(signal)).engine(signal)
-  const down = new EngineDown(name, shell)
-  const keptAs = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
-  let found: Found | null = null
-  let isFit: Fitted | null = null
+  const job = new OfflineJob(name, shell)
+  const savedAs = `swarm.before-restore-${new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')}`
+  let checkResult: CheckResult | null = null
+  let adapted: AdaptedState | null = null
   /** True while the backup is in place of the previous state. */
   let replaced = false
-  let leads = false
-  const known = (): Found => {
-    if (found === null) throw new AppError('internal', 'The node has not been inspected.')
-    return found
+  let isLeader = false
+  const getCheckResult = (): CheckResult => {
+    if (checkResult === null) throw new AppError('internal', 'The node has not been inspected.')
+    return checkResult
   }
 
   const check: Step = {
     title: `Check ${name} and the backup`,
-    async *take(_, signal) {
+    async *run(_, signal) {
       yield { detail: `Checking ${name}` }
-      const machine = yield* lookedAt(engine, shell, signal)
-      const service = stoppable(machine, name)
+      const machine = yield* inspectWithRetry(engine, shell, signal)
+      const service = requireDockerService(machine, name)
       yield { detail: 'Reading the backup' }
       const unpacked = await unpackedBytes(backups.read(backup.id, signal), signal)
-      roomFor(machine, unpacked + backup.bytes + spareBytes, name)
-      const advertise = advertised(asked, backup.nodeAddress, machine.addresses)
+      assertFreeSpace(machine, unpacked + backup.bytes + SPARE_BYTES, name)
+      const advertise = chooseAdvertiseAddress(requested, backup.nodeAddress, machine.addresses)
       if (advertise === null) {
         throw new AppError('input.invalid', `No address was found for ${name}.`, {
           field: 'advertiseAddr',
@@ -88,34 +88,34 @@ export function restoreSteps(
         })
       }
       yield { detail: 'Checking whether the original swarm is still running' }
-      const place = { backup, standing, advertise }
-      const living = await livingSwarm(place, await engine(signal), tools, signal)
-      found = { machine, service, advertise, living }
-      return { state: 'done', detail: `${preciseBytes(unpacked)}; the node will advertise ${advertise}` }
+      const target = { backup, standing, advertise }
+      const runningSwarmSource = await findRunningSwarm(target, await engine(signal), tools, signal)
+      checkResult = { machine, service, advertise, runningSwarmSource }
+      return { state: 'done', detail: `${formatPreciseBytes(unpacked)}; the node will advertise ${advertise}` }
     },
   }
   const send: Step = {
     title: `Upload the backup to ${name} and unpack it`,
-    async *take(_, signal) {
-      const { machine, advertise } = known()
-      const place = await down.place(machine.rootDir, signal)
+    async *run(_, signal) {
+      const { machine, advertise } = getCheckResult()
+      const target = await job.getWorkDir(machine.rootDir, signal)
       const read = (each: AbortSignal) => backups.read(backup.id, each)
-      yield* sent(place, 'archive', backup, read, { signal, limitMs: awayMs })
+      yield* uploadArchive(target, 'archive', backup, read, { signal, limitMs: RECONNECT_TIMEOUT_MS })
       yield { detail: 'Unpacking' }
-      await unpack(place, signal)
-      isFit = await fit(place, { own: machine.addresses, advertise, key }, signal)
+      await unpack(target, signal)
+      adapted = await adaptState(target, { nodeAddresses: machine.addresses, advertise, key }, signal)
       return {
         state: 'done',
-        detail: `Checksum verified${isFit.locked ? '; unlock key accepted' : ''}`,
+        detail: `Checksum verified${adapted.locked ? '; unlock key accepted' : ''}`,
       }
     },
   }
   const replace: Step = {
     title: `Stop Docker on ${name} and replace the swarm state`,
-    async *take(_, signal) {
-      const { machine, service } = known()
-      yield* down.begin({ rootDir: machine.rootDir, service, ...changes.replace(keptAs) }, signal)
-      const reached = yield* down.follow('trying', signal)
+    async *run(_, signal) {
+      const { machine, service } = getCheckResult()
+      yield* job.start({ rootDir: machine.rootDir, service, ...changes.replace(savedAs) }, signal)
+      const reached = yield* job.waitForPhase('trying', signal)
       if (reached.kind === 'running') {
         if (reached.error !== null) throw reached.error
         return { state: 'stopped' }
@@ -123,95 +123,95 @@ export function restoreSteps(
       replaced = true
       return {
         state: 'done',
-        detail: replacedDetail(machine.member ? `${machine.rootDir}/${keptAs}` : null),
+        detail: replacedDetail(machine.member ? `${machine.rootDir}/${savedAs}` : null),
       }
     },
   }
   const start: Step = {
     title: `Wait for Docker on ${name}`,
-    async *take(_, signal) {
-      const isUp = ({ state }: Standing): boolean => state === 'inactive'
-      yield* untilStanding(isUp, { engine, name, key: '', signal, limitMs: startMs })
-      return { state: 'done', detail: outsideDetail }
+    async *run(_, signal) {
+      const isUp = ({ state }: SwarmMembership): boolean => state === 'inactive'
+      yield* waitForMembership(isUp, { engine, name, key: '', signal, timeoutMs: START_TIMEOUT_MS })
+      return { state: 'done', detail: outsideSwarmDetail }
     },
   }
   const force: Step = {
     title: onlyManagerTitle(name),
-    async *take(_, signal) {
+    async *run(_, signal) {
       // Commit first. The node may become the leader at any moment, and must not roll back if Swarmdeck then exits.
-      const kept = yield* down.keep(signal)
-      if (kept.kind === 'running') {
+      const committed = yield* job.commit(signal)
+      if (committed.kind === 'running') {
         replaced = false
-        if (kept.error !== null) throw kept.error
+        if (committed.error !== null) throw committed.error
         return { state: 'stopped' }
       }
-      yield* beginNewCluster(cluster(), signal)
-      leads = true
-      if (isFit?.locked === true && key !== null) yield* keptAgain(backup, key, tools)
+      yield* startNewCluster(cluster(), signal)
+      isLeader = true
+      if (adapted?.locked === true && key !== null) yield* saveRestoredKey(backup, key, tools)
       return { state: 'done', detail: 'The node is the leader' }
     },
   }
   const list: Step = {
     title: 'Wait for the node and service lists',
-    async *take(_, signal) {
-      const { others, services, known: told } = yield* untilLeading({ name, engine }, signal)
-      const { advertise, living } = known()
-      const words = othersInWords(others, {
+    async *run(_, signal) {
+      const { others, services, known: raftAddress } = yield* waitForLeadership({ name, engine }, signal)
+      const { advertise, runningSwarmSource } = getCheckResult()
+      const instructions = describeRejoinSteps(others, {
         known: hostOf(advertise) === backup.nodeAddress,
-        expired: isFit?.expired === true,
+        expired: adapted?.expired === true,
         join: advertise.includes(':') ? advertise : `${advertise}:2377`,
       })
       const log =
-        living === null
-          ? [...words, ...oldAddressInWords(name, told, advertise)]
-          : rehearsalInWords(name, living)
+        runningSwarmSource === null
+          ? [...instructions, ...describeOldAddressFix(name, raftAddress, advertise)]
+          : describeTestRestore(name, runningSwarmSource)
       yield { detail: 'Nodes and services are available', log }
       return { state: 'done', detail: `${services} services, ${others.length} other nodes` }
     },
   }
-  const settle: Step = {
+  const cleanUp: Step = {
     title: 'Clean up',
     always: true,
-    async *take(_, signal) {
-      const undone = replaced || down.unsettled ? yield* settled(signal) : 'Nothing was changed'
-      if (leads && isFit?.locked === true) yield* lockedAgain(shell, known().machine.rootDir, name, signal)
-      const isGone = yield* down.close(signal)
+    async *run(_, signal) {
+      const undone = replaced || job.isPending ? yield* rollBackUnlessLeader(signal) : 'Nothing was changed'
+      if (isLeader && adapted?.locked === true) yield* waitForKeyEncryption(shell, getCheckResult().machine.rootDir, name, signal)
+      const isGone = yield* job.close(signal)
       return {
         state: 'done',
         detail: isGone ? undone : `${undone}; the uploaded files will be deleted automatically`,
       }
     },
   }
-  const steps = [check, send, replace, start, force, list, settle]
+  const steps = [check, send, replace, start, force, list, cleanUp]
   return {
     steps: steps.map((step) => ({
       ...step,
-      take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
+      take: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
-    leftovers: () => down.leftovers,
+    leftovers: () => job.leftovers,
     closing: {
       done: () => `Restored the swarm of ${backup.connectionName} with ${name} as its leader`,
-      standing: () => {
-        if (leads) return `${name} is the leader of the restored swarm`
-        const open = down.unsettledInWords
-        if (open !== null) return open
+      describeState: () => {
+        if (isLeader) return `${name} is the leader of the restored swarm`
+        const pending = job.pendingMessage
+        if (pending !== null) return pending
         return replaced ? `${name} has the restored state, but is not the leader` : `${name} is unchanged`
       },
     },
   }
 
-  function cluster(): NewCluster {
-    const { advertise } = known()
-    const { listen, dataPath, locked } = isFit ?? { listen: '0.0.0.0:2377', dataPath: '', locked: false }
+  function cluster(): NewClusterOptions {
+    const { advertise } = getCheckResult()
+    const { listen, dataPath, locked } = adapted ?? { listen: '0.0.0.0:2377', dataPath: '', locked: false }
     return { name, engine, advertise, listen, dataPath, autolock: locked || backup.autolock, outside: true }
   }
 
   /** Returns a short result message. */
-  async function* settled(signal: AbortSignal): AsyncGenerator<Glimpse, string> {
-    if (leads) return 'Uploaded files deleted'
+  async function* rollBackUnlessLeader(signal: AbortSignal): AsyncGenerator<StepProgress, string> {
+    if (isLeader) return 'Uploaded files deleted'
     yield { detail: 'Restoring the previous state', log: ['Restoring the previous state'] }
-    const { machine, service } = known()
-    yield* down.takeBack({ rootDir: machine.rootDir, service, ...changes.putBack(keptAs) }, signal)
+    const { machine, service } = getCheckResult()
+    yield* job.rollBack({ rootDir: machine.rootDir, service, ...changes.putBack(savedAs) }, signal)
     replaced = false
     return 'The previous state is restored, and Docker is running'
   }
@@ -222,19 +222,19 @@ export function restoreSteps(
  * to the same swarm, this may be a test restore, and the key is saved only as a fallback. Never throws, because
  * the restore has already succeeded.
  */
-export async function* keptAgain(
+export async function* saveRestoredKey(
   backup: Pick<Backup, 'id' | 'swarmId'>,
   key: string,
-  { backupKeys, unlockKeys, elsewhere }: Pick<ClusterTools, 'backupKeys' | 'unlockKeys' | 'elsewhere'>,
-): AsyncGenerator<Glimpse> {
-  if (backupKeys.of(backup) === null) return
+  { backupKeys, unlockKeys, otherConnections }: Pick<ClusterTools, 'backupKeys' | 'unlockKeys' | 'otherConnections'>,
+): AsyncGenerator<StepProgress> {
+  if (backupKeys.get(backup) === null) return
   try {
     // Save it for the backup first, since it is now known to be the right key.
-    await backupKeys.keep(backup, key)
+    await backupKeys.save(backup, key)
     const { swarmId } = backup
-    if (unlockKeys.kept(swarmId) !== null && elsewhere(swarmId).length > 0) {
-      await unlockKeys.keepBeside(swarmId, key)
-    } else await unlockKeys.keep(swarmId, key)
+    if (unlockKeys.current(swarmId) !== null && otherConnections(swarmId).length > 0) {
+      await unlockKeys.saveFallback(swarmId, key)
+    } else await unlockKeys.save(swarmId, key)
   } catch {
     const detail =
       'The unlock key could not be saved; view it on the Cluster page and store it somewhere safe'

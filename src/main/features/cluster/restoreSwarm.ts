@@ -2,26 +2,26 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { keyNeeded } from './raftState/unpack.ts'
-import { readStanding } from '../../core/docker/membership.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
+import { keyRequiredError } from './raftState/unpack.ts'
+import { readMembership } from '../../core/docker/membership.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { runSteps } from '../../core/actions/steps.ts'
 import { restoreSteps } from './restoreSteps.ts'
-import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted } from '../../core/docker/secretTexts.ts'
 import type { ClusterTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'swarm.restore'>
 
 /** Prefers the given key to the saved one. Throws `input.invalid` if a required key is missing. */
-export function keyOf(
+export function resolveBackupKey(
   backup: Pick<Backup, 'id' | 'autolock' | 'swarmId'>,
   given: string | undefined,
   { backupKeys }: Pick<ClusterTools, 'backupKeys'>,
 ): string | null {
-  if (given !== undefined) wholeSecret(given, 'key')
+  if (given !== undefined) assertNotRedacted(given, 'key')
   if (!backup.autolock) return given ?? null
-  const key = given ?? backupKeys.of(backup)
-  if (key === null) throw keyNeeded()
+  const key = given ?? backupKeys.get(backup)
+  if (key === null) throw keyRequiredError()
   return key
 }
 
@@ -31,17 +31,17 @@ export async function restore(
   action: RestoreAction,
   tools: ClusterTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const backup = await tools.backups.get(action.backup)
-  const key = keyOf(backup, action.key, tools)
-  const standing = await readStanding(engine, signal)
+  const key = resolveBackupKey(backup, action.key, tools)
+  const standing = await readMembership(engine, signal)
   const { steps, closing, leftovers } = restoreSteps(
     { backup, standing, key, advertise: action.advertiseAddr },
     tools,
   )
   return {
     target: { kind: 'cluster', id: backup.swarmId, name: tools.connection.name },
-    follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+    follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal) },
     warnings: [],
     undo: null,
     leftovers,

@@ -2,7 +2,7 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readCaRotation } from '../../core/state/caRotation.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeSwarm } from './rawSwarm.ts'
 
@@ -14,7 +14,7 @@ export async function rotateCa(
   action: RotateCaAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { issuer } = await readCaRotation(engine, signal)
   let round = 0
   const before = await changeSwarm(

@@ -1,7 +1,7 @@
 // Rotates a join token. The result does not contain the new token, which is requested separately.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeSwarm, unchanged } from './rawSwarm.ts'
 
@@ -12,7 +12,7 @@ export async function rotateToken(
   action: RotateTokenAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const rotation =
     action.role === 'manager'
       ? ({ rotateManagerToken: 'true' } as const)

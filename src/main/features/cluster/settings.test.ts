@@ -1,102 +1,102 @@
 import { describe, expect, it } from 'vitest'
 import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { swarmSettings } from '../../../shared/model/swarm.ts'
-import { made, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
-import { durationInWords, settingsOf } from './swarmSettings.ts'
+import { createTestSwarm, preview, run, texts, updates } from '../../../testing/cluster/swarmActionFixture.ts'
+import { formatDuration, settingsOf } from './swarmSettings.ts'
 import { startingSpec } from '../../../testing/engine/swarmObjects.ts'
 
-const was = swarmSettings.parse(settingsOf(startingSpec()))
+const initial = swarmSettings.parse(settingsOf(startingSpec()))
 
 describe('changing the settings', () => {
   it('preserves all other fields, including unknown ones', async () => {
-    const on = await made()
+    const swarm = await createTestSwarm()
     const settings = {
-      ...was,
+      ...initial,
       taskHistory: 3,
       heartbeatSeconds: 7,
       snapshotInterval: 500,
       keepOldSnapshots: 2,
     }
-    const accepted = await run(on, { kind: 'swarm.settings', settings, from: was })
-    expect(on.spec).toEqual({
+    const accepted = await run(swarm, { kind: 'swarm.settings', settings, from: initial })
+    expect(swarm.spec).toEqual({
       ...startingSpec(),
       Orchestration: { TaskHistoryRetentionLimit: 3, FutureField: [1, null] },
       Raft: { SnapshotInterval: 500, KeepOldSnapshots: 2, ElectionTick: 10, HeartbeatTick: 1 },
       Dispatcher: { HeartbeatPeriod: 7e9, AlsoNew: true },
     })
-    expect(updates(on)[0]?.query.toString()).toBe('version=10')
+    expect(updates(swarm)[0]?.query.toString()).toBe('version=10')
     expect(accepted.follow).toEqual({ kind: 'nothing', detail: '4 settings changed' })
-    expect(accepted.undo).toEqual({ kind: 'swarm.settings', settings: was, from: settings })
+    expect(accepted.undo).toEqual({ kind: 'swarm.settings', settings: initial, from: settings })
   })
 
   it('writes a certificate lifetime of years in whole nanoseconds', async () => {
-    const on = await made()
-    await run(on, {
+    const swarm = await createTestSwarm()
+    await run(swarm, {
       kind: 'swarm.settings',
-      settings: { ...was, certificateSeconds: 5 * 365 * 86_400 },
-      from: was,
+      settings: { ...initial, certificateSeconds: 5 * 365 * 86_400 },
+      from: initial,
     })
-    expect(on.spec).toMatchObject({ CAConfig: { NodeCertExpiry: 157_680_000_000_000_000 } })
+    expect(swarm.spec).toMatchObject({ CAConfig: { NodeCertExpiry: 157_680_000_000_000_000 } })
   })
 
   it('keeps concurrent changes to other settings and rejects conflicting ones', async () => {
-    const on = await made()
-    on.spec = { ...startingSpec(), Orchestration: { TaskHistoryRetentionLimit: 9 } }
-    await run(on, { kind: 'swarm.settings', settings: { ...was, heartbeatSeconds: 7 }, from: was })
-    expect(on.spec).toMatchObject({
+    const swarm = await createTestSwarm()
+    swarm.spec = { ...startingSpec(), Orchestration: { TaskHistoryRetentionLimit: 9 } }
+    await run(swarm, { kind: 'swarm.settings', settings: { ...initial, heartbeatSeconds: 7 }, from: initial })
+    expect(swarm.spec).toMatchObject({
       Orchestration: { TaskHistoryRetentionLimit: 9 },
       Dispatcher: { HeartbeatPeriod: 7e9 },
     })
-    const both: ActionInput = { kind: 'swarm.settings', settings: { ...was, taskHistory: 2 }, from: was }
-    const refusal = {
+    const both: ActionInput = { kind: 'swarm.settings', settings: { ...initial, taskHistory: 2 }, from: initial }
+    const expectedError = {
       code: 'engine.conflict',
       message: 'The task history changed meanwhile: it was 5 when you looked and is 9 now.',
     }
-    await expect(run(on, both)).rejects.toMatchObject(refusal)
-    await expect(preview(on, both)).rejects.toMatchObject(refusal)
-    expect(updates(on)).toHaveLength(1)
+    await expect(run(swarm, both)).rejects.toMatchObject(expectedError)
+    await expect(preview(swarm, both)).rejects.toMatchObject(expectedError)
+    expect(updates(swarm)).toHaveLength(1)
   })
 
   it('rereads and reapplies after a version conflict', async () => {
-    const on = await made()
+    const swarm = await createTestSwarm()
     let once = true
-    on.intercept = ({ path }) => {
+    swarm.intercept = ({ path }) => {
       if (path === '/swarm/update' && once) {
         once = false
-        on.version += 1
-        on.spec = { ...startingSpec(), Labels: { by: 'another' } }
+        swarm.version += 1
+        swarm.spec = { ...startingSpec(), Labels: { by: 'another' } }
       }
       return undefined
     }
-    await run(on, { kind: 'swarm.settings', settings: { ...was, taskHistory: 3 }, from: was })
-    expect(on.spec).toMatchObject({
+    await run(swarm, { kind: 'swarm.settings', settings: { ...initial, taskHistory: 3 }, from: initial })
+    expect(swarm.spec).toMatchObject({
       Labels: { by: 'another' },
       Orchestration: { TaskHistoryRetentionLimit: 3 },
     })
-    expect(updates(on).map(({ query }) => query.get('version'))).toEqual(['10', '11'])
+    expect(updates(swarm).map(({ query }) => query.get('version'))).toEqual(['10', '11'])
   })
 
   it('keeps the options of an existing external CA, and can be undone if Docker fills in the root', async () => {
     const old = { Protocol: 'cfssl', URL: 'https://old.example/', CACert: 'PEM', Options: { a: 'b' } }
-    const on = await made({
+    const swarm = await createTestSwarm({
       spec: { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ExternalCAs: [old] } },
     })
-    const from = { ...was, externalCas: [{ protocol: 'cfssl' as const, url: old.URL, caCert: 'PEM' }] }
+    const from = { ...initial, externalCas: [{ protocol: 'cfssl' as const, url: old.URL, caCert: 'PEM' }] }
     const added = { protocol: 'cfssl' as const, url: 'https://new.example/', caCert: '' }
-    on.intercept = ({ path }) => {
-      if (path === '/swarm' && updates(on).length > 0) {
+    swarm.intercept = ({ path }) => {
+      if (path === '/swarm' && updates(swarm).length > 0) {
         const filled = { Protocol: 'cfssl', URL: added.url, CACert: 'FILLED IN' }
         const spec = { ...startingSpec(), CAConfig: { NodeCertExpiry: 7776e12, ExternalCAs: [old, filled] } }
         return { body: { ID: 'swarm1', Version: { Index: 11 }, Spec: spec } }
       }
       return undefined
     }
-    const accepted = await run(on, {
+    const accepted = await run(swarm, {
       kind: 'swarm.settings',
       settings: { ...from, externalCas: [...from.externalCas, added] },
       from,
     })
-    expect(updates(on)[0]?.body).toMatchObject({
+    expect(updates(swarm)[0]?.body).toMatchObject({
       CAConfig: { ExternalCAs: [old, { Protocol: 'cfssl', URL: added.url, CACert: '' }] },
     })
     expect(accepted.undo).toMatchObject({
@@ -106,11 +106,11 @@ describe('changing the settings', () => {
   })
 
   it('offers no undo if the previous value is out of range', async () => {
-    const on = await made({ spec: { ...startingSpec(), Dispatcher: { HeartbeatPeriod: 1000 } } })
-    const from = { ...was, heartbeatSeconds: 1e-6 }
-    const accepted = await run(on, {
+    const swarm = await createTestSwarm({ spec: { ...startingSpec(), Dispatcher: { HeartbeatPeriod: 1000 } } })
+    const from = { ...initial, heartbeatSeconds: 1e-6 }
+    const accepted = await run(swarm, {
       kind: 'swarm.settings',
-      settings: { ...was, heartbeatSeconds: 5 },
+      settings: { ...initial, heartbeatSeconds: 5 },
       from,
     })
     expect(accepted.undo).toBeNull()
@@ -118,11 +118,11 @@ describe('changing the settings', () => {
   })
 
   it('previews the effect of each change', async () => {
-    const on = await made()
-    const shown = await preview(on, {
+    const swarm = await createTestSwarm()
+    const shown = await preview(swarm, {
       kind: 'swarm.settings',
-      settings: { ...was, taskHistory: 2, heartbeatSeconds: 1, certificateSeconds: 86_400 * 30 },
-      from: was,
+      settings: { ...initial, taskHistory: 2, heartbeatSeconds: 1, certificateSeconds: 86_400 * 30 },
+      from: initial,
     })
     expect(shown.consequences).toEqual([
       {
@@ -141,18 +141,18 @@ describe('changing the settings', () => {
         detail: 'Previously 90 days. Each node keeps its current certificate until the next renewal.',
       },
     ])
-    expect(texts(await preview(on, { kind: 'swarm.settings', settings: was, from: was }))).toEqual([
+    expect(texts(await preview(swarm, { kind: 'swarm.settings', settings: initial, from: initial }))).toEqual([
       'Nothing changes.',
     ])
   })
 
   it('reports the error if Docker rejects the change', async () => {
     const message = 'rpc error: code = InvalidArgument desc = minimum certificate expiry time is: 1h0m0s'
-    const on = await made({
+    const swarm = await createTestSwarm({
       intercept: ({ path }) => (path === '/swarm/update' ? { status: 400, body: { message } } : undefined),
     })
     await expect(
-      run(on, { kind: 'swarm.settings', settings: { ...was, certificateSeconds: 3600 } }),
+      run(swarm, { kind: 'swarm.settings', settings: { ...initial, certificateSeconds: 3600 } }),
     ).rejects.toMatchObject({ code: 'engine.invalid', message: expect.stringContaining('1h0m0s') })
   })
 })
@@ -162,11 +162,11 @@ it.each([
   { kind: 'swarm.rotateToken', role: 'worker' },
   { kind: 'swarm.rotateUnlockKey' },
   { kind: 'swarm.rotateCa' },
-  { kind: 'swarm.settings', settings: was },
+  { kind: 'swarm.settings', settings: initial },
 ] satisfies ActionInput[])('$kind fails with swarm.none outside a swarm', async (input) => {
-  const on = await made({ state: 'inactive' })
-  await expect(run(on, input)).rejects.toMatchObject({ code: 'swarm.none' })
-  await expect(preview(on, input)).rejects.toMatchObject({ code: 'swarm.none' })
+  const swarm = await createTestSwarm({ state: 'inactive' })
+  await expect(run(swarm, input)).rejects.toMatchObject({ code: 'swarm.none' })
+  await expect(preview(swarm, input)).rejects.toMatchObject({ code: 'swarm.none' })
 })
 
 it.each([
@@ -177,5 +177,5 @@ it.each([
   [60, '1 minute'],
   [0.5, '0.5 seconds'],
 ])('formats %d seconds as %s', (seconds, text) => {
-  expect(durationInWords(seconds)).toBe(text)
+  expect(formatDuration(seconds)).toBe(text)
 })

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeSwarm, readSwarm } from './rawSwarm.ts'
 import { mergedSettings, settingKeys, settingsOf, withSettings } from './swarmSettings.ts'
@@ -18,17 +18,17 @@ export async function changeSettings(
   action: SettingsAction,
   { connection }: Pick<ActionTools, 'connection'>,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const before = await changeSwarm(
     engine,
     ({ Spec }) => withSettings(Spec, mergedSettings(settingsOf(Spec), action)),
     {},
     signal,
   )
-  const was = settingsOf(before.Spec)
+  const previous = settingsOf(before.Spec)
   // Read again, because Docker fills in the root certificate of an external CA that has none.
-  const is = settingsOf((await readSwarm(engine, signal)).Spec)
-  const changed = changedSettings(was, is)
+  const current = settingsOf((await readSwarm(engine, signal)).Spec)
+  const changed = changedSettings(previous, current)
   return {
     target: { kind: 'cluster', id: before.ID, name: connection.name },
     follow: {
@@ -36,19 +36,19 @@ export async function changeSettings(
       detail: changed.length === 1 ? '1 setting changed' : `${changed.length} settings changed`,
     },
     warnings: [],
-    undo: changed.length === 0 ? null : back(was, is),
-    action: { ...action, settings: asked(mergedSettings(was, action)) ?? action.settings, from: was },
+    undo: changed.length === 0 ? null : buildUndo(previous, current),
+    action: { ...action, settings: validOrNull(mergedSettings(previous, action)) ?? action.settings, from: previous },
   }
 }
 
-export const changedSettings = (was: SwarmSettings, is: SwarmSettings): (keyof SwarmSettings)[] =>
-  settingKeys.filter((key) => !isDeepStrictEqual(was[key], is[key]))
+export const changedSettings = (previous: SwarmSettings, current: SwarmSettings): (keyof SwarmSettings)[] =>
+  settingKeys.filter((key) => !isDeepStrictEqual(previous[key], current[key]))
 
 /** Returns null if the previous settings, set through the CLI, are outside the range that Swarmdeck accepts. */
-function back(was: SwarmSettings, is: SwarmSettings): Accepted['undo'] {
-  const settings = asked(was)
-  return settings === null ? null : { kind: 'swarm.settings', settings, from: is }
+function buildUndo(previous: SwarmSettings, current: SwarmSettings): AcceptedAction['undo'] {
+  const settings = validOrNull(previous)
+  return settings === null ? null : { kind: 'swarm.settings', settings, from: current }
 }
 
-const asked = (settings: SwarmSettings): SwarmSettings | null =>
+const validOrNull = (settings: SwarmSettings): SwarmSettings | null =>
   swarmSettings.safeParse(settings).data ?? null

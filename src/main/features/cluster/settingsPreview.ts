@@ -6,7 +6,7 @@ import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { readSwarm } from './rawSwarm.ts'
 import { changedSettings, type SettingsAction } from './settingsAction.ts'
-import { inWords, mergedSettings, settingsOf } from './swarmSettings.ts'
+import { formatSetting, mergedSettings, settingsOf } from './swarmSettings.ts'
 
 /** Throws `engine.conflict` if someone else has changed one of the edited settings. */
 export async function settingsPreview(
@@ -14,16 +14,16 @@ export async function settingsPreview(
   action: SettingsAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const was = settingsOf((await readSwarm(engine, signal)).Spec)
-  const to = mergedSettings(was, action)
-  const changed = changedSettings(was, to)
+  const current = settingsOf((await readSwarm(engine, signal)).Spec)
+  const next = mergedSettings(current, action)
+  const changed = changedSettings(current, next)
   return {
     title: 'Change the swarm settings?',
     intro: '',
     consequences:
       changed.length === 0
         ? [consequence('idle', 'Nothing changes.')]
-        : changed.map((key) => effectOf(key, was, to)),
+        : changed.map((key) => effectOf(key, current, next)),
     confirm: 'Change settings',
     destructive: false,
     typedName: null,
@@ -31,48 +31,48 @@ export async function settingsPreview(
   }
 }
 
-function effectOf(key: keyof SwarmSettings, was: SwarmSettings, to: SwarmSettings): Consequence {
-  const from = `Previously ${inWords(key, was)}`
-  const now = inWords(key, to)
+function effectOf(key: keyof SwarmSettings, current: SwarmSettings, next: SwarmSettings): Consequence {
+  const from = `Previously ${formatSetting(key, current)}`
+  const value = formatSetting(key, next)
   switch (key) {
     case 'taskHistory':
-      return to.taskHistory === -1
+      return next.taskHistory === -1
         ? consequence('hold', 'All stopped tasks are kept.', `${from}. The task history grows without limit.`)
         : consequence(
             'hold',
-            `${now} stopped tasks are kept for each replica.`,
-            to.taskHistory < was.taskHistory || was.taskHistory === -1
+            `${value} stopped tasks are kept for each replica.`,
+            next.taskHistory < current.taskHistory || current.taskHistory === -1
               ? `${from}. Older tasks and their logs are removed.`
               : `${from}.`,
           )
     case 'heartbeatSeconds':
-      return to.heartbeatSeconds < 2
+      return next.heartbeatSeconds < 2
         ? consequence(
             'warn',
-            `Nodes send a heartbeat every ${now}.`,
+            `Nodes send a heartbeat every ${value}.`,
             `${from}. With such a short interval, a busy node may be marked as down.`,
           )
         : consequence(
-            to.heartbeatSeconds > 30 ? 'warn' : 'ok',
-            `Nodes send a heartbeat every ${now}.`,
+            next.heartbeatSeconds > 30 ? 'warn' : 'ok',
+            `Nodes send a heartbeat every ${value}.`,
             `${from}. A node is marked as down after about three missed heartbeats.`,
           )
     case 'snapshotInterval':
-      return consequence('ok', `The managers take a snapshot every ${now} log entries.`, `${from}.`)
+      return consequence('ok', `The managers take a snapshot every ${value} log entries.`, `${from}.`)
     case 'keepOldSnapshots':
-      return consequence('ok', `The managers keep ${now} older snapshots.`, `${from}.`)
+      return consequence('ok', `The managers keep ${value} older snapshots.`, `${from}.`)
     case 'certificateSeconds':
       return consequence(
         'hold',
-        `New node certificates are valid for ${now}.`,
+        `New node certificates are valid for ${value}.`,
         `${from}. Each node keeps its current certificate until the next renewal.`,
       )
     case 'externalCas':
-      return to.externalCas.length === 0
+      return next.externalCas.length === 0
         ? consequence('hold', 'The swarm’s built-in CA signs certificates again.', `${from}.`)
         : consequence(
             'warn',
-            `Node certificates are signed by ${now}.`,
+            `Node certificates are signed by ${value}.`,
             `${from}. While the CA is unavailable, nodes cannot join or renew their certificates.`,
           )
     default:

@@ -4,29 +4,29 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
 import { logCommand, serviceCommand, type EngineService } from './raftState/engineService.ts'
 import { findEngine } from './raftState/lookScript.ts'
-import { lookAt } from './raftState/look.ts'
-import type { Standing } from '../../core/docker/membership.ts'
+import { inspectRaftNode } from './raftState/look.ts'
+import type { SwarmMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { takeSteps, type Closing, type Step } from '../../core/actions/steps.ts'
-import { orStopped, untilStanding } from './engineBack.ts'
-import { restartable, restarting, restartPreview, type Begun } from './restartEngine.ts'
+import { runSteps, type StepsSummary, type Step } from '../../core/actions/steps.ts'
+import { stopOnAbort, waitForMembership } from './engineBack.ts'
+import { checkRestartable, createRestartStep, restartPreview, type StartStep } from './restartEngine.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 export type StartEngineAction = ActionOf<'swarm.startEngine'>
 
 /** Without quorum, Docker takes about 30 s to respond. */
-const answerMs = 2 * 60_000
-const logMs = 10_000
-const soonMs = 2000
+const RESPONSE_TIMEOUT_MS = 2 * 60_000
+const LOG_TIMEOUT_MS = 10_000
+const STARTUP_CHECK_DELAY_MS = 2000
 /** The actual directory does not matter here, because only the init system is needed. */
-const usualRoot = '/var/lib/docker'
+const defaultRootDir = '/var/lib/docker'
 
 /** Throws `engine.failed` for an unknown init system, `host.*`, `nodeLink.*` or `ssh.*`. */
-async function serviceOn(shell: Shell, name: string, signal: AbortSignal): Promise<EngineService> {
-  const { service } = await lookAt(shell, usualRoot, signal)
+async function detectService(shell: Shell, name: string, signal: AbortSignal): Promise<EngineService> {
+  const { service } = await inspectRaftNode(shell, defaultRootDir, signal)
   if (service !== null) return service
   throw new AppError('engine.failed', `Swarmdeck cannot determine how to start Docker on ${name}.`, {
     hint: 'Only systemd, OpenRC and /etc/init.d/docker are supported. Log in to the node and start Docker manually.',
@@ -41,7 +41,7 @@ export async function startEnginePreview(
 ): Promise<PreviewBody> {
   const host = await nodeHost(node, signal)
   if (restart === true) return restartPreview(host, name, signal)
-  const service = await serviceOn(await host.shell(signal), name, signal)
+  const service = await detectService(await host.shell(signal), name, signal)
   return {
     title: `Start Docker on ${name}?`,
     intro: `${name} is reachable, but Docker is not responding.`,
@@ -65,40 +65,40 @@ export async function startEngine(
   action: StartEngineAction,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { node, name, restart } = action
   const host = (each: AbortSignal): Promise<Host> => nodeHost(node, each)
-  const there = await host(signal)
-  const begun =
+  const target = await host(signal)
+  const start =
     restart === true
-      ? restarting(name, await restartable(there, name, signal), host)
-      : starting(name, await serviceOn(await there.shell(signal), name, signal), host)
-  const { steps, closing } = untilAnswering(name, begun, host)
+      ? createRestartStep(name, await checkRestartable(target, name, signal), host)
+      : createStartStep(name, await detectService(await target.shell(signal), name, signal), host)
+  const { steps, closing } = withWaitStep(name, start, host)
   return {
     target: { kind: 'node', id: node, name },
-    follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+    follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, closing, stepTools, stopSignal) },
     warnings: [],
     undo: null,
     action,
   }
 }
 
-function starting(name: string, service: EngineService, host: (signal: AbortSignal) => Promise<Host>): Begun {
+function createStartStep(name: string, service: EngineService, host: (signal: AbortSignal) => Promise<Host>): StartStep {
   const command = serviceCommand(service, 'start')
-  let asked = false
+  let wasRequested = false
   const step: Step = {
     title: `Start Docker on ${name}`,
-    async *take(_, signal) {
+    async *run(_, signal) {
       yield { detail: command, log: [`On ${name}: ${command}`] }
       const shell = await (await host(signal)).shell(signal)
-      asked = true
+      wasRequested = true
       const { code, stdout, stderr } = await shell.run(command, { signal, asRoot: true })
       if (code === 0 && (await staysUp(shell, signal))) return { state: 'done', detail: 'Started' }
-      const log = await endOfLog(shell, service, signal)
+      const log = await readLogTail(shell, service, signal)
       yield { detail: code === 0 ? 'Docker exited immediately' : `${command} exited with code ${code}`, log }
-      const said = code === 0 ? (log.at(-1) ?? '') : lastLine(stderr) || lastLine(stdout)
-      const because = said === '' ? '' : `: ${said.replace(/\.$/, '')}`
-      throw new AppError('docker.notRunning', `Docker failed to start on ${name}${because}.`, {
+      const output = code === 0 ? (log.at(-1) ?? '') : lastLine(stderr) || lastLine(stdout)
+      const cause = output === '' ? '' : `: ${output.replace(/\.$/, '')}`
+      throw new AppError('docker.notRunning', `Docker failed to start on ${name}${cause}.`, {
         hint: 'This operation’s log includes the last lines of the Docker log. Fix the problem on the node, then try again.',
         details: { said: log.join('\n').slice(-2000) },
       })
@@ -106,43 +106,43 @@ function starting(name: string, service: EngineService, host: (signal: AbortSign
   }
   return {
     step,
-    standing: () => (asked ? `Docker on ${name} may not have started` : `No changes were made on ${name}`),
+    describeState: () => (wasRequested ? `Docker on ${name} may not have started` : `No changes were made on ${name}`),
   }
 }
 
-function untilAnswering(
+function withWaitStep(
   name: string,
-  begun: Begun,
+  start: StartStep,
   host: (signal: AbortSignal) => Promise<Host>,
-): { readonly steps: readonly Step[]; readonly closing: Closing } {
-  let stands = ''
+): { readonly steps: readonly Step[]; readonly closing: StepsSummary } {
+  let stateText = ''
   const wait: Step = {
     title: 'Wait for Docker to respond',
-    async *take(_, signal) {
-      const standing = yield* untilStanding(() => true, {
+    async *run(_, signal) {
+      const membership = yield* waitForMembership(() => true, {
         engine: async (each) => (await host(each)).engine(each),
         name,
         key: '',
         signal,
-        limitMs: answerMs,
+        timeoutMs: RESPONSE_TIMEOUT_MS,
       })
-      stands = inWords(standing)
-      return { state: 'done', detail: stands }
+      stateText = describeMembership(membership)
+      return { state: 'done', detail: stateText }
     },
   }
   return {
-    steps: [begun.step, wait].map((step) => ({
+    steps: [start.step, wait].map((step) => ({
       ...step,
-      take: (tools, signal) => orStopped(signal, step.take(tools, signal)),
+      take: (tools, signal) => stopOnAbort(signal, step.run(tools, signal)),
     })),
     closing: {
-      done: () => `Docker is running on ${name}. ${stands}`,
-      standing: begun.standing,
+      done: () => `Docker is running on ${name}. ${stateText}`,
+      describeState: start.describeState,
     },
   }
 }
 
-function inWords({ state, manager, error }: Standing): string {
+function describeMembership({ state, manager, error }: SwarmMembership): string {
   if (state === 'locked') return 'The node is waiting for the unlock key'
   if (state === 'inactive') return 'The node is no longer in a swarm'
   if (!manager) {
@@ -155,8 +155,8 @@ function inWords({ state, manager, error }: Standing): string {
 
 /** Some init systems report success even if Docker exits immediately. */
 async function staysUp(shell: Shell, signal: AbortSignal): Promise<boolean> {
-  for (let look = 0; look < 2; look += 1) {
-    await pause(soonMs, signal)
+  for (let attempt = 0; attempt < 2; attempt += 1) {
+    await pause(STARTUP_CHECK_DELAY_MS, signal)
     signal.throwIfAborted()
     const { code } = await shell.run(`${findEngine}\n[ -n "$(find_engine)" ]`, { signal, asRoot: true })
     if (code === 0) return true
@@ -165,11 +165,11 @@ async function staysUp(shell: Shell, signal: AbortSignal): Promise<boolean> {
 }
 
 /** Returns no lines if the log cannot be read. */
-async function endOfLog(shell: Shell, service: EngineService, signal: AbortSignal): Promise<string[]> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(logMs)])
+async function readLogTail(shell: Shell, service: EngineService, signal: AbortSignal): Promise<string[]> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOG_TIMEOUT_MS)])
   try {
-    const said = await shell.must(logCommand(service, 20), { signal: limit, asRoot: true })
-    return said.split('\n').filter((line) => line.trim() !== '')
+    const output = await shell.runOrThrow(logCommand(service, 20), { signal: deadline, asRoot: true })
+    return output.split('\n').filter((line) => line.trim() !== '')
   } catch {
     return []
   }

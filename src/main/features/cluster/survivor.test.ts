@@ -6,7 +6,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
-import { readSurvivor, type Survivor } from './survivor.ts'
+import { readSurvivor, type SurvivingManager } from './survivor.ts'
 import { fakeSwarm, type FakeSwarm, type FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 import { unlockKey } from '../../../testing/engine/swarmObjects.ts'
 
@@ -15,7 +15,7 @@ const noRoot = new AppError('host.rootNeeded', 'ops may not run commands as root
 let fake: FakeSwarm
 afterEach(() => fake.close())
 
-interface Scene {
+interface Scenario {
   /** The inspection script's output, or the error that running it throws. */
   readonly disk: string | AppError
   readonly kept?: string
@@ -25,7 +25,7 @@ interface Scene {
   readonly other?: string
 }
 
-async function survivor({ disk, kept, typed, engine, other }: Scene): Promise<Survivor> {
+async function survivor({ disk, kept, typed, engine, other }: Scenario): Promise<SurvivingManager> {
   fake = await fakeSwarm({ error: 'The swarm does not have a leader.', ...engine })
   const host: Host = fakeHost({
     engine: fake.engine,
@@ -37,8 +37,8 @@ async function survivor({ disk, kept, typed, engine, other }: Scene): Promise<Su
   const { unlockKeys } = toolsWith({})
   const tools = toolsWith({
     connectedHost: async () => host,
-    seesLeader: async () => other ?? null,
-    unlockKeys: { ...unlockKeys, lastSwarm: () => 'swarm1', kept: () => kept ?? null },
+    findManagerWithLeader: async () => other ?? null,
+    unlockKeys: { ...unlockKeys, lastSwarm: () => 'swarm1', current: () => kept ?? null },
   })
   const action = { kind: 'swarm.forceNew', ...(typed === undefined ? {} : { key: typed }) } as const
   return readSurvivor(fake.engine, action, tools, signal)

@@ -2,18 +2,18 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { lookAt, type RaftMachine } from './raftState/look.ts'
-import { readStanding, type Standing } from '../../core/docker/membership.ts'
+import { inspectRaftNode, type RaftMachine } from './raftState/look.ts'
+import { readMembership, type SwarmMembership } from '../../core/docker/membership.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { dockerRootDir } from './engineBack.ts'
-import { wholeSecret } from '../../core/docker/secretTexts.ts'
+import { assertNotRedacted } from '../../core/docker/secretTexts.ts'
 import type { ClusterTools } from './tools.ts'
 
 export type ForceNewAction = ActionOf<'swarm.forceNew'>
 
-export interface Survivor {
-  readonly standing: Standing
+export interface SurvivingManager {
+  readonly standing: SwarmMembership
   readonly machine: RaftMachine
   /** The unlock key. Null if autolock is off. */
   readonly key: string | null
@@ -22,7 +22,7 @@ export interface Survivor {
 }
 
 /** A swarm with a leader responds immediately. Without one, the request takes up to 20 s to fail. */
-const quorumMs = 8000
+const QUORUM_TIMEOUT_MS = 8000
 
 /**
  * Throws `swarm.none`, `swarm.notManager`, `engine.conflict` if the swarm has a leader, `input.invalid` if the
@@ -34,19 +34,19 @@ export async function readSurvivor(
   {
     connection,
     connectedHost,
-    seesLeader,
+    findManagerWithLeader,
     unlockKeys,
-  }: Pick<ClusterTools, 'connection' | 'connectedHost' | 'seesLeader' | 'unlockKeys'>,
+  }: Pick<ClusterTools, 'connection' | 'connectedHost' | 'findManagerWithLeader' | 'unlockKeys'>,
   signal: AbortSignal,
-): Promise<Survivor> {
-  if (action.key !== undefined) wholeSecret(action.key, 'key')
-  const standing = await readStanding(engine, signal)
+): Promise<SurvivingManager> {
+  if (action.key !== undefined) assertNotRedacted(action.key, 'key')
+  const standing = await readMembership(engine, signal)
   const { name, state, manager } = standing
   if (state === 'inactive') throw new AppError('swarm.none', `${name} is not part of a swarm.`)
   // A node with an expired certificate does not report its role, so that is read from disk below.
-  const mayBe = manager || state === 'locked' || state === 'error'
-  if (!mayBe) throw noManager(name)
-  const [leads, other] = await Promise.all([hasLeader(engine, standing, signal), seesLeader(engine, signal)])
+  const mayBeManager = manager || state === 'locked' || state === 'error'
+  if (!mayBeManager) throw notManagerError(name)
+  const [leads, other] = await Promise.all([hasLeader(engine, standing, signal), findManagerWithLeader(engine, signal)])
   if (leads) {
     throw new AppError(
       'engine.conflict',
@@ -65,13 +65,13 @@ export async function readSurvivor(
       },
     )
   }
-  const machine = await look(engine, connectedHost, signal)
-  if (state === 'error' && !manager && !machine.expired) throw noManager(name)
+  const machine = await inspectDisk(engine, connectedHost, signal)
+  if (state === 'error' && !manager && !machine.expired) throw notManagerError(name)
   // A running manager can continue with an expired certificate, unless Docker must restart to decrypt the key.
   const outside = machine.expired && (!manager || machine.locked)
   if (!machine.locked) return { standing, machine, key: null, outside }
   const swarmId = unlockKeys.lastSwarm(connection.id)
-  const key = action.key ?? (swarmId === null ? null : unlockKeys.kept(swarmId))
+  const key = action.key ?? (swarmId === null ? null : unlockKeys.current(swarmId))
   if (key === null) {
     throw new AppError('input.invalid', 'The unlock key is required because autolock is on.', {
       field: 'key',
@@ -81,19 +81,19 @@ export async function readSurvivor(
   return { standing, machine, key, outside }
 }
 
-const noManager = (name: string): AppError =>
+const notManagerError = (name: string): AppError =>
   new AppError('swarm.notManager', `${name} is not a manager, so it does not have the swarm state.`, {
     hint: 'Connect to a node that was a manager, or restore a backup.',
   })
 
-async function hasLeader(engine: Engine, { error, state }: Standing, signal: AbortSignal): Promise<boolean> {
+async function hasLeader(engine: Engine, { error, state }: SwarmMembership, signal: AbortSignal): Promise<boolean> {
   if (state !== 'active' || error !== '') return false
-  const limit = AbortSignal.timeout(quorumMs)
+  const deadline = AbortSignal.timeout(QUORUM_TIMEOUT_MS)
   try {
-    await listNodes(engine, AbortSignal.any([signal, limit]))
+    await listNodes(engine, AbortSignal.any([signal, deadline]))
     return true
   } catch (failure) {
-    if (limit.aborted || (failure instanceof AppError && failure.code === 'swarm.noQuorum')) return false
+    if (deadline.aborted || (failure instanceof AppError && failure.code === 'swarm.noQuorum')) return false
     throw failure
   }
 }
@@ -102,14 +102,14 @@ async function hasLeader(engine: Engine, { error, state }: Standing, signal: Abo
  * Without a leader, only the disk shows whether autolock is on. Forcing with an encrypted key drops the node out
  * of its swarm, and the next init erases its state. Forcing is therefore refused if the disk cannot be read.
  */
-async function look(
+async function inspectDisk(
   engine: Engine,
   connectedHost: ActionTools['connectedHost'],
   signal: AbortSignal,
 ): Promise<RaftMachine> {
   try {
     const shell = await (await connectedHost(signal)).shell(signal)
-    return await lookAt(shell, await dockerRootDir(engine, signal), signal)
+    return await inspectRaftNode(shell, await dockerRootDir(engine, signal), signal)
   } catch (error) {
     signal.throwIfAborted()
     if (!(error instanceof AppError) || !/^(?:host|ssh|nodeLink)\./.test(error.code)) throw error

@@ -5,9 +5,9 @@ import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.
 import info from '../../../testing/data/engine/info.json' with { type: 'json' }
 import nodes from '../../../testing/data/engine/nodes.json' with { type: 'json' }
 import swarm from '../../../testing/data/engine/swarmWhole.json' with { type: 'json' }
-import { masked, rootCertificate } from './swarmRecord.ts'
-import { joinTokenOf, standingOf, swarmDetails } from './swarmDetails.ts'
-import { keepPresentKey, readUnlockKey } from './unlockKey.ts'
+import { maskToken, rootCertificate } from './swarmRecord.ts'
+import { joinTokenOf, readSwarmRole, readSwarmDetails } from './swarmDetails.ts'
+import { saveCurrentKey, readUnlockKey } from './unlockKey.ts'
 
 const signal = new AbortController().signal
 const own = nodes.find((node) => node.ID === info.Swarm.NodeID)
@@ -15,25 +15,25 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
 /** Overrides GET responses by path. Undefined gives a 404. */
-async function engineWith(answers: Readonly<Record<string, unknown>>) {
+async function engineWith(responses: Readonly<Record<string, unknown>>) {
   fake = await fakeEngine(({ path }) => {
     const all: Record<string, unknown> = {
       '/info': info,
       '/swarm': swarm,
       [`/nodes/${info.Swarm.NodeID}`]: own,
-      ...answers,
+      ...responses,
     }
     const body = all[path]
     return body === undefined ? undefined : { body }
   })
   return fake.engine
 }
-const keeping = (...keys: string[]) => ({ all: () => keys })
+const withSavedKeys = (...keys: string[]) => ({ all: () => keys })
 const autolocked = { ...swarm, Spec: { ...swarm.Spec, EncryptionConfig: { AutoLockManagers: true } } }
 
 describe('the details of a swarm', () => {
   it('include the settings, CA and join address, but no unmasked token', async () => {
-    const details = await swarmDetails(await engineWith({}), keeping(), signal)
+    const details = await readSwarmDetails(await engineWith({}), withSavedKeys(), signal)
     expect(detailsModel.parse(details)).toEqual(details)
     expect(details).toMatchObject({
       swarmId: swarm.ID,
@@ -68,7 +68,7 @@ describe('the details of a swarm', () => {
         CAConfig: { NodeCertExpiry: 36e11, ExternalCAs: [{ Protocol: 'cfssl', URL: 'ca:1', CACert: 'PEM' }] },
       },
     }
-    const details = await swarmDetails(await engineWith({ '/swarm': odd }), keeping(), signal)
+    const details = await readSwarmDetails(await engineWith({ '/swarm': odd }), withSavedKeys(), signal)
     expect(detailsModel.parse(details).settings).toMatchObject({
       taskHistory: -1,
       heartbeatSeconds: 1e-6,
@@ -78,10 +78,10 @@ describe('the details of a swarm', () => {
 
   it('report a key as saved only if it is the current one', async () => {
     const key = { '/swarm': autolocked, '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-new' } }
-    const same = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-new'), signal)
+    const same = await readSwarmDetails(await engineWith(key), withSavedKeys('SWMKEY-1-new'), signal)
     expect(same).toMatchObject({ autolock: true, unlockKeyKept: true })
     await fake?.close()
-    const other = await swarmDetails(await engineWith(key), keeping('SWMKEY-1-old'), signal)
+    const other = await readSwarmDetails(await engineWith(key), withSavedKeys('SWMKEY-1-old'), signal)
     expect(other.unlockKeyKept).toBe(false)
   })
 
@@ -91,7 +91,7 @@ describe('the details of a swarm', () => {
     [{ LocalNodeState: 'active', ControlAvailable: false }, 'swarm.notManager'],
   ])('fail with a specific error if Docker reports %j', async (swarmPart, code) => {
     const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...swarmPart } } })
-    await expect(swarmDetails(engine, keeping(), signal)).rejects.toMatchObject({ code })
+    await expect(readSwarmDetails(engine, withSavedKeys(), signal)).rejects.toMatchObject({ code })
   })
 })
 
@@ -132,9 +132,9 @@ it.each([
   [{ LocalNodeState: 'locked', Cluster: null }, 'locked', null],
   [{ ControlAvailable: false, Cluster: null }, 'worker', null],
   [{ LocalNodeState: 'pending', ControlAvailable: false, Cluster: { ID: '' } }, 'worker', null],
-])('maps swarm info %j to the role %s', async (part, stands, swarmId) => {
-  const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...part } } })
-  expect(await standingOf(engine, signal)).toEqual({ nodeName: 'node1', swarm: stands, swarmId })
+])('maps swarm info %j to the role %s', async (overrides, role, swarmId) => {
+  const engine = await engineWith({ '/info': { ...info, Swarm: { ...info.Swarm, ...overrides } } })
+  expect(await readSwarmRole(engine, signal)).toEqual({ nodeName: 'node1', swarm: role, swarmId })
 })
 
 describe('the unlock key', () => {
@@ -142,26 +142,26 @@ describe('the unlock key', () => {
     const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: '' } })
     expect(await readUnlockKey(engine, signal)).toBe('')
     const keep = () => Promise.reject(new Error('kept nothing'))
-    await expect(keepPresentKey(engine, { keep }, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
+    await expect(saveCurrentKey(engine, { save: keep }, signal)).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
   it('is saved under its swarm ID', async () => {
-    const kept: string[][] = []
+    const saved: string[][] = []
     const keep = async (...each: [string, string]) => {
-      kept.push(each)
+      saved.push(each)
       return { persistent: true }
     }
     const engine = await engineWith({ '/swarm/unlockkey': { UnlockKey: 'SWMKEY-1-a' } })
-    expect(await keepPresentKey(engine, { keep }, signal)).toEqual({ persistent: true })
-    expect(kept).toEqual([[info.Swarm.Cluster.ID, 'SWMKEY-1-a']])
+    expect(await saveCurrentKey(engine, { save: keep }, signal)).toEqual({ persistent: true })
+    expect(saved).toEqual([[info.Swarm.Cluster.ID, 'SWMKEY-1-a']])
   })
 })
 
 it('masks the middle of a token, and all of a malformed one', () => {
-  expect(masked('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
-  expect(masked('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
-  expect(masked('hunter2')).toBe('SWMTKN-…')
-  expect(masked('')).toBe('')
+  expect(maskToken('SWMTKN-1-3p9kaaaaaaaaaaaaa-bbbbbbbbbbbbx7q2')).toBe('SWMTKN-1-3p9k…x7q2')
+  expect(maskToken('SWMTKN-2-1-3p9kaaaaaaaaa-bbbbbbbbbbx7q2')).toBe('SWMTKN-2-1-3p9k…x7q2')
+  expect(maskToken('hunter2')).toBe('SWMTKN-…')
+  expect(maskToken('')).toBe('')
 })
 
 it('returns no expiry date for an invalid root certificate', () => {

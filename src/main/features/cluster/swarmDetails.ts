@@ -4,50 +4,50 @@ import type { ConnectionTest } from '../../../shared/model/connection.ts'
 import type { JoinRole, JoinToken, OldAddress, SwarmDetails } from '../../../shared/model/swarm.ts'
 import { joinCommand } from '../../../shared/actions/cluster.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { withHost } from '../../core/state/savedAddresses.ts'
+import { joinHostPort } from '../../core/state/savedAddresses.ts'
 import type { UnlockKeys } from './backups/keptUnlockKeys.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { readJoinToken, readStanding } from '../../core/docker/membership.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { readJoinToken, readMembership } from '../../core/docker/membership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
-import { oldAddressOf } from '../nodes/index.ts'
+import { findStaleAddress } from '../nodes/index.ts'
 import { checkManager } from '../../core/state/records/clusterRecord.ts'
 import { normalizeSwarmDetails } from './swarmRecord.ts'
 import { readUnlockKey } from './unlockKey.ts'
 
 /** Works without quorum. A node that is joining or in an error state counts as a worker. */
-export async function standingOf(
+export async function readSwarmRole(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<Pick<ConnectionTest, 'nodeName' | 'swarm' | 'swarmId'>> {
-  const { name, state, manager, swarmId } = await readStanding(engine, signal)
+  const { name, state, manager, swarmId } = await readMembership(engine, signal)
   const swarm = state === 'inactive' ? 'none' : state === 'locked' ? 'locked' : manager ? 'manager' : 'worker'
   return { nodeName: name, swarm, swarmId }
 }
 
 /** Throws `swarm.none`, `swarm.notManager`, `swarm.locked` or `swarm.noQuorum`. */
-export async function swarmDetails(
+export async function readSwarmDetails(
   engine: Engine,
   unlockKeys: Pick<UnlockKeys, 'all'>,
   signal: AbortSignal,
 ): Promise<SwarmDetails> {
-  await mustManage(engine, signal)
+  await assertManager(engine, signal)
   const [raw, { address: joinAddress, old: oldAddress }] = await Promise.all([
-    askJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
-    doorOf(engine, signal),
+    requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal),
+    readJoinAddress(engine, signal),
   ])
   const details = normalizeSwarmDetails(raw, { joinAddress, oldAddress, unlockKeyKept: false })
-  const kept = details.autolock ? unlockKeys.all(details.swarmId) : []
-  if (kept.length === 0) return details
+  const savedKeys = details.autolock ? unlockKeys.all(details.swarmId) : []
+  if (savedKeys.length === 0) return details
   // A saved key is useless if it was rotated outside Swarmdeck, so do not report it as saved.
-  return { ...details, unlockKeyKept: kept.includes(await readUnlockKey(engine, signal)) }
+  return { ...details, unlockKeyKept: savedKeys.includes(await readUnlockKey(engine, signal)) }
 }
 
 /** Returns the unmasked token and join command, which are secret. Throws as `readSwarmDetails` does. */
 export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortSignal): Promise<JoinToken> {
-  await mustManage(engine, signal)
+  await assertManager(engine, signal)
   const [token, { address }] = await Promise.all([
     readJoinToken(engine, role, signal),
-    doorOf(engine, signal),
+    readJoinAddress(engine, signal),
   ])
   return { role, token, address, command: joinCommand(token, address) }
 }
@@ -56,14 +56,14 @@ export async function joinTokenOf(engine: Engine, role: JoinRole, signal: AbortS
  * Prefers this manager's advertised address, then any known manager's. `docker swarm join-token` uses the Raft
  * address instead, which is stale after a restore on another server. That case is returned as `old`.
  */
-async function doorOf(
+async function readJoinAddress(
   engine: Engine,
   signal: AbortSignal,
 ): Promise<{ readonly address: string; readonly old: OldAddress | null }> {
-  const { nodeId, nodeAddress, managers } = await readStanding(engine, signal)
+  const { nodeId, nodeAddress, managers } = await readMembership(engine, signal)
   if (nodeId !== null) {
     const node = await getNode(engine, nodeId, signal)
-    const old = oldAddressOf(node, nodeAddress)
+    const old = findStaleAddress(node, nodeAddress)
     const address = old?.now ?? node.manager?.address ?? ''
     if (address !== '') return { address, old }
   }
@@ -72,10 +72,10 @@ async function doorOf(
   if (nodeAddress === '') {
     throw new AppError('engine.failed', 'This manager did not report its address.')
   }
-  return { address: withHost(nodeAddress, '2377'), old: null }
+  return { address: joinHostPort(nodeAddress, '2377'), old: null }
 }
 
 /** Gives a swarm-specific error, which is clearer than the one that Docker returns for the request itself. */
-async function mustManage(engine: Engine, signal: AbortSignal): Promise<void> {
-  checkManager(await askJson(engine, { path: '/info', about: 'Docker' }, signal))
+async function assertManager(engine: Engine, signal: AbortSignal): Promise<void> {
+  checkManager(await requestJson(engine, { path: '/info', about: 'Docker' }, signal))
 }

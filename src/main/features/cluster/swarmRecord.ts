@@ -3,28 +3,28 @@ import { createHash, X509Certificate } from 'node:crypto'
 import { z } from 'zod'
 import type { SwarmDetails } from '../../../shared/model/swarm.ts'
 import { settingsOf } from './swarmSettings.ts'
-import { flag, list, parseRecord, text, whole } from '../../core/docker/fields.ts'
+import { flag, list, parseRecord, text, numberOrZero } from '../../core/docker/fields.ts'
 
 const swarmRecord = z.object({
   ID: z.string().min(1),
   CreatedAt: text,
   UpdatedAt: text,
   Spec: z.looseObject({
-    Raft: z.looseObject({ ElectionTick: whole, HeartbeatTick: whole }).nullish(),
+    Raft: z.looseObject({ ElectionTick: numberOrZero, HeartbeatTick: numberOrZero }).nullish(),
     EncryptionConfig: z.looseObject({ AutoLockManagers: flag }).nullish(),
   }),
   TLSInfo: z.object({ TrustRoot: text }).nullish(),
   RootRotationInProgress: flag,
   DefaultAddrPool: list(z.string()),
-  SubnetSize: whole,
-  DataPathPort: whole,
+  SubnetSize: numberOrZero,
+  DataPathPort: numberOrZero,
   JoinTokens: z.object({ Worker: text, Manager: text }).nullish(),
 })
 
 /** `extra` holds values from other requests. Throws `engine.failed` for an invalid response. */
 export function normalizeSwarmDetails(
   raw: unknown,
-  around: Pick<SwarmDetails, 'joinAddress' | 'oldAddress' | 'unlockKeyKept'>,
+  extra: Pick<SwarmDetails, 'joinAddress' | 'oldAddress' | 'unlockKeyKept'>,
 ): SwarmDetails {
   const swarm = parseRecord(swarmRecord, raw, 'the swarm')
   return {
@@ -39,19 +39,19 @@ export function normalizeSwarmDetails(
     subnetSize: swarm.SubnetSize,
     dataPathPort: swarm.DataPathPort,
     maskedTokens: {
-      worker: masked(swarm.JoinTokens?.Worker ?? ''),
-      manager: masked(swarm.JoinTokens?.Manager ?? ''),
+      worker: maskToken(swarm.JoinTokens?.Worker ?? ''),
+      manager: maskToken(swarm.JoinTokens?.Manager ?? ''),
     },
     ca: { ...rootCertificate(swarm.TLSInfo?.TrustRoot ?? ''), rotating: swarm.RootRotationInProgress },
-    ...around,
+    ...extra,
   }
 }
 
 /** For example, `SWMTKN-1-3p9k…x7q2`. This is enough to tell tokens apart, and the prefix is not secret. */
-export function masked(token: string): string {
-  const parts = /^(SWMTKN-(?:1|2-[01])-[a-z0-9]{4})[a-z0-9]*-[a-z0-9]*([a-z0-9]{4})$/.exec(token)
-  if (parts === null) return token === '' ? '' : 'SWMTKN-…'
-  return `${parts[1]}…${parts[2]}`
+export function maskToken(token: string): string {
+  const match = /^(SWMTKN-(?:1|2-[01])-[a-z0-9]{4})[a-z0-9]*-[a-z0-9]*([a-z0-9]{4})$/.exec(token)
+  if (match === null) return token === '' ? '' : 'SWMTKN-…'
+  return `${match[1]}…${match[2]}`
 }
 
 const firstCertificate = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/

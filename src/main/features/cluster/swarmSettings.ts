@@ -1,19 +1,19 @@
 // Converts between `SwarmSettings` and the raw swarm spec, which stores durations in nanoseconds.
 import { isDeepStrictEqual } from 'node:util'
 import type { SwarmSettings } from '../../../shared/model/swarm.ts'
-import { movedMeanwhile } from '../services/index.ts'
+import { staleValueError } from '../services/index.ts'
 import type { RawSwarmSpec } from './rawSwarm.ts'
 
-const second = 1e9
+const NS_PER_SECOND = 1e9
 
 /** Missing values get Docker's defaults. */
 export function settingsOf(spec: RawSwarmSpec): SwarmSettings {
   return {
     taskHistory: spec.Orchestration?.TaskHistoryRetentionLimit ?? 5,
-    heartbeatSeconds: (spec.Dispatcher?.HeartbeatPeriod ?? 5 * second) / second,
+    heartbeatSeconds: (spec.Dispatcher?.HeartbeatPeriod ?? 5 * NS_PER_SECOND) / NS_PER_SECOND,
     snapshotInterval: spec.Raft?.SnapshotInterval ?? 10_000,
     keepOldSnapshots: spec.Raft?.KeepOldSnapshots ?? 0,
-    certificateSeconds: (spec.CAConfig?.NodeCertExpiry ?? 90 * 86_400 * second) / second,
+    certificateSeconds: (spec.CAConfig?.NodeCertExpiry ?? 90 * 86_400 * NS_PER_SECOND) / NS_PER_SECOND,
     externalCas: (spec.CAConfig?.ExternalCAs ?? []).map(({ URL, CACert }) => ({
       protocol: 'cfssl',
       url: URL ?? '',
@@ -39,7 +39,7 @@ export const settingKeys = [
   'externalCas',
 ] as const satisfies readonly (keyof SwarmSettings)[]
 
-interface SettingsWish {
+interface SettingsChange {
   readonly settings: SwarmSettings
   readonly from?: SwarmSettings | undefined
 }
@@ -48,13 +48,13 @@ interface SettingsWish {
  * With `from`, applies only the differences between it and `settings`, which preserves concurrent changes.
  * Throws `engine.conflict` if both sides changed a setting. Without `from`, replaces all settings.
  */
-export function mergedSettings(now: SwarmSettings, { settings, from }: SettingsWish): SwarmSettings {
+export function mergedSettings(current: SwarmSettings, { settings, from }: SettingsChange): SwarmSettings {
   const merge = <K extends keyof SwarmSettings>(key: K): SwarmSettings[K] => {
     if (from === undefined) return settings[key]
-    if (isDeepStrictEqual(from[key], settings[key])) return now[key]
-    const moved = !isDeepStrictEqual(from[key], now[key])
-    if (moved && !isDeepStrictEqual(now[key], settings[key])) {
-      throw movedMeanwhile(settingNames[key], inWords(key, from), inWords(key, now))
+    if (isDeepStrictEqual(from[key], settings[key])) return current[key]
+    const changedConcurrently = !isDeepStrictEqual(from[key], current[key])
+    if (changedConcurrently && !isDeepStrictEqual(current[key], settings[key])) {
+      throw staleValueError(settingNames[key], formatSetting(key, from), formatSetting(key, current))
     }
     return settings[key]
   }
@@ -70,14 +70,14 @@ export function mergedSettings(now: SwarmSettings, { settings, from }: SettingsW
 
 /** Leaves every unchanged field untouched. */
 export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpec {
-  const now = settingsOf(spec)
-  const differs = (key: keyof SwarmSettings): boolean => !isDeepStrictEqual(now[key], to[key])
+  const current = settingsOf(spec)
+  const differs = (key: keyof SwarmSettings): boolean => !isDeepStrictEqual(current[key], to[key])
   const raft = {
     ...(differs('snapshotInterval') ? { SnapshotInterval: to.snapshotInterval } : {}),
     ...(differs('keepOldSnapshots') ? { KeepOldSnapshots: to.keepOldSnapshots } : {}),
   }
   const ca = {
-    ...(differs('certificateSeconds') ? { NodeCertExpiry: Math.round(to.certificateSeconds * second) } : {}),
+    ...(differs('certificateSeconds') ? { NodeCertExpiry: Math.round(to.certificateSeconds * NS_PER_SECOND) } : {}),
     ...(differs('externalCas') ? { ExternalCAs: externalCas(spec, to) } : {}),
   }
   return {
@@ -86,7 +86,7 @@ export function withSettings(spec: RawSwarmSpec, to: SwarmSettings): RawSwarmSpe
       ? { Orchestration: { ...spec.Orchestration, TaskHistoryRetentionLimit: to.taskHistory } }
       : {}),
     ...(differs('heartbeatSeconds')
-      ? { Dispatcher: { ...spec.Dispatcher, HeartbeatPeriod: Math.round(to.heartbeatSeconds * second) } }
+      ? { Dispatcher: { ...spec.Dispatcher, HeartbeatPeriod: Math.round(to.heartbeatSeconds * NS_PER_SECOND) } }
       : {}),
     ...(Object.keys(raft).length === 0 ? {} : { Raft: { ...spec.Raft, ...raft } }),
     ...(Object.keys(ca).length === 0 ? {} : { CAConfig: { ...spec.CAConfig, ...ca } }),
@@ -99,22 +99,22 @@ function externalCas(
   to: SwarmSettings,
 ): NonNullable<RawSwarmSpec['CAConfig']>['ExternalCAs'] {
   return to.externalCas.map(({ protocol, url, caCert }) => {
-    const known = spec.CAConfig?.ExternalCAs?.find((each) => each.URL === url)
-    return { ...known, Protocol: protocol, URL: url, CACert: caCert }
+    const existing = spec.CAConfig?.ExternalCAs?.find((each) => each.URL === url)
+    return { ...existing, Protocol: protocol, URL: url, CACert: caCert }
   })
 }
 
-export function inWords(key: keyof SwarmSettings, settings: SwarmSettings): string {
+export function formatSetting(key: keyof SwarmSettings, settings: SwarmSettings): string {
   if (key === 'externalCas') {
     const urls = settings.externalCas.map(({ url }) => url)
     return urls.length === 0 ? 'none' : urls.join(', ')
   }
-  if (key === 'heartbeatSeconds' || key === 'certificateSeconds') return durationInWords(settings[key])
+  if (key === 'heartbeatSeconds' || key === 'certificateSeconds') return formatDuration(settings[key])
   return String(settings[key])
 }
 
 /** Uses the largest unit that gives a whole number, as in `90 days`. */
-export function durationInWords(seconds: number): string {
+export function formatDuration(seconds: number): string {
   const days = seconds / 86_400
   if (days >= 2 && Number.isInteger(days)) return `${days} days`
   const hours = seconds / 3600

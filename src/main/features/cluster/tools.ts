@@ -8,10 +8,10 @@ export interface ClusterTools extends ActionTools {
   readonly backups: Backups
   readonly backupKeys: BackupKeys
   /** Finds another manager that sees a leader. Takes up to 15 seconds. */
-  seesLeader(engine: Engine, signal: AbortSignal): Promise<string | null>
+  findManagerWithLeader(engine: Engine, signal: AbortSignal): Promise<string | null>
   /**
    * Other saved connections that last pointed to this swarm id, which two swarms can share after a restore. `engine` is null if
    * disconnected.
    */
-  elsewhere(swarmId: string): ReadonlyArray<{ readonly name: string; readonly engine: Engine | null }>
+  otherConnections(swarmId: string): ReadonlyArray<{ readonly name: string; readonly engine: Engine | null }>
 }

@@ -3,32 +3,32 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { UnlockKeys } from './backups/keptUnlockKeys.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { readStanding } from '../../core/docker/membership.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { readMembership } from '../../core/docker/membership.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 
 const unlockKeyRecord = z.object({ UnlockKey: text })
 
 /** Returns an empty string if autolock is off. Throws `swarm.*`. */
 export async function readUnlockKey(engine: Engine, signal: AbortSignal): Promise<string> {
-  const raw = await askJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
+  const raw = await requestJson(engine, { path: '/swarm/unlockkey', about: 'the unlock key' }, signal)
   return parseRecord(unlockKeyRecord, raw, 'the unlock key').UnlockKey
 }
 
 /** `persistent` means that the key survives a restart. Throws `engine.conflict` if autolock is off, or `swarm.*`. */
-export async function keepPresentKey(
+export async function saveCurrentKey(
   engine: Engine,
-  unlockKeys: Pick<UnlockKeys, 'keep'>,
+  unlockKeys: Pick<UnlockKeys, 'save'>,
   signal: AbortSignal,
 ): Promise<{ readonly persistent: boolean }> {
   const key = await readUnlockKey(engine, signal)
-  const { swarmId } = await readStanding(engine, signal)
+  const { swarmId } = await readMembership(engine, signal)
   if (key === '' || swarmId === null) {
     throw new AppError('engine.conflict', 'There is no key to save because autolock is off.', {
       hint: 'Turn autolock on first.',
     })
   }
-  return unlockKeys.keep(swarmId, key)
+  return unlockKeys.save(swarmId, key)
 }
 
 /** Succeeds even if no key is saved. */

@@ -1,11 +1,11 @@
 /** Throws `engine.conflict` if the node is not locked, `swarm.none`, or `input.invalid` without a key. */
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { readStanding } from '../../core/docker/membership.ts'
+import { readMembership } from '../../core/docker/membership.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { wholeSecret } from '../../core/docker/secretTexts.ts'
-import { notLocked, type UnlockAction } from './unlockAction.ts'
+import { assertNotRedacted } from '../../core/docker/secretTexts.ts'
+import { notLockedError, type UnlockAction } from './unlockAction.ts'
 import type { ClusterTools } from './tools.ts'
 
 export async function unlockPreview(
@@ -14,14 +14,14 @@ export async function unlockPreview(
   { connection, unlockKeys }: Pick<ClusterTools, 'connection' | 'unlockKeys'>,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const standing = await readStanding(engine, signal)
-  if (standing.state !== 'locked') throw notLocked(standing)
+  const membership = await readMembership(engine, signal)
+  if (membership.state !== 'locked') throw notLockedError(membership)
   const swarmId = unlockKeys.lastSwarm(connection.id)
-  if (action.key !== undefined) wholeSecret(action.key, 'key')
-  else if (swarmId === null || unlockKeys.kept(swarmId) === null) {
+  if (action.key !== undefined) assertNotRedacted(action.key, 'key')
+  else if (swarmId === null || unlockKeys.current(swarmId) === null) {
     throw new AppError('input.invalid', 'No unlock key is saved for this swarm.', { field: 'key' })
   }
-  const { name } = standing
+  const { name } = membership
   return {
     title: `Unlock the swarm on ${name}?`,
     intro: action.key === undefined ? 'Swarmdeck uses the saved key.' : '',

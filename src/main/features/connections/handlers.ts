@@ -1,17 +1,17 @@
 // Manages saved connections. Every change to them is written to the audit log.
-import { maySee } from '../../../shared/access/access.ts'
+import { canSeeCluster } from '../../../shared/access/access.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
-import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
-import type { TroubleSince } from '../alerts/index.ts'
+import type { UnhealthySince } from '../alerts/index.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { glance as glanceAt, type LiveGlance } from '../../core/state/health/glance.ts'
-import { pictureFor } from '../../core/state/ownPicture.ts'
+import { summarizeCluster as glanceAt, type LiveSummary } from '../../core/state/health/glance.ts'
+import { getStateForCaller } from '../../core/state/ownPicture.ts'
 import { configuredUsers } from '../../core/ssh/sshConfig.ts'
-import { findPlaces } from '../../core/docker/foundPlaces.ts'
+import { discoverEndpoints } from '../../core/docker/foundPlaces.ts'
 import { trustHostKey } from '../../core/ssh/hostKeys.ts'
-import { keyFiles } from '../../core/ssh/keyFiles.ts'
+import { listKeyFiles } from '../../core/ssh/keyFiles.ts'
 import type { LinkDeps } from '../../core/endpoints/linkDeps.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { Metrics } from '../metrics/index.ts'
@@ -27,7 +27,7 @@ export interface HandlerDeps {
   readonly linkDeps: LinkDeps
   readonly nodeLinks: Pick<NodeLinks, 'retryUntrusted'>
   readonly metrics: Pick<Metrics, 'forget' | 'fullestDisk'>
-  readonly troubleSince: TroubleSince
+  readonly troubleSince: UnhealthySince
 }
 
 export function connectionsHandlers({
@@ -40,16 +40,16 @@ export function connectionsHandlers({
   metrics,
   troubleSince,
 }: HandlerDeps): Handlers['connections'] {
-  const record = (
+  const recordAudit = (
     caller: Caller,
     what: string,
-    about: Connection | null,
+    connection: Connection | null,
     target: string,
     text: string,
   ): void => {
     audit.add({
-      connectionId: about?.id ?? null,
-      connectionName: about?.name ?? '',
+      connectionId: connection?.id ?? null,
+      connectionName: connection?.name ?? '',
       who: caller.user,
       via: caller.via,
       what,
@@ -60,8 +60,8 @@ export function connectionsHandlers({
       detail: '',
     })
   }
-  const ownGlance = (caller: Caller, { connectionId, link, problem }: LiveGlance): ConnectionGlance => {
-    const state = pictureFor(caller, clusters.picture(connectionId) ?? emptyClusterState(link))
+  const scopedSummary = (caller: Caller, { connectionId, link, problem }: LiveSummary): ConnectionSummary => {
+    const state = getStateForCaller(caller, clusters.snapshot(connectionId) ?? emptyClusterState(link))
     return { ...glanceAt(connectionId, state), link, problem, since: null, fullestDisk: null }
   }
   return {
@@ -69,13 +69,13 @@ export function connectionsHandlers({
     get: async ({ id }) => clusters.connection(id),
     add: async (draft, { caller }) => {
       const added = await clusters.add(draft)
-      record(caller, 'connection.add', added, added.name, `added ${added.address}`)
+      recordAudit(caller, 'connection.add', added, added.name, `added ${added.address}`)
       return added
     },
     update: async ({ id, ...patch }, { caller }) => {
       const before = clusters.connection(id)
       const after = await clusters.update(id, patch)
-      record(caller, 'connection.update', after, after.name, changesBetween(before, after))
+      recordAudit(caller, 'connection.update', after, after.name, describeChanges(before, after))
       return after
     },
     remove: async ({ id }, { caller }) => {
@@ -84,12 +84,12 @@ export function connectionsHandlers({
       await terminals.hangUpAll(id)
       await clusters.remove(id)
       metrics.forget(id)
-      record(caller, 'connection.remove', removed, removed.name, `removed ${removed.address}`)
+      recordAudit(caller, 'connection.remove', removed, removed.name, `removed ${removed.address}`)
     },
     test: (what, { signal }) => clusters.test(what, signal),
     connect: async ({ id }) => clusters.connect(id),
     connectAll: (_, { caller: { access } }) =>
-      clusters.connectEvery((id) => access === undefined || maySee(access, id)),
+      clusters.connectIncludingDisconnected((id) => access === undefined || canSeeCluster(access, id)),
     disconnect: async ({ id }) => {
       await terminals.hangUpAll(id)
       await clusters.disconnect(id)
@@ -98,17 +98,17 @@ export function connectionsHandlers({
     answer: async ({ id, askId, answers }) => clusters.answer(id, askId, answers),
     trustHostKey: async (key, { caller }) => {
       await trustHostKey(key, linkDeps)
-      record(caller, 'connection.trustHostKey', null, `${key.host}:${key.port}`, `trusted its host key`)
+      recordAudit(caller, 'connection.trustHostKey', null, `${key.host}:${key.port}`, `trusted its host key`)
       clusters.retryUntrusted()
       nodeLinks.retryUntrusted()
     },
-    found: () => findPlaces(linkDeps, (endpoint) => clusters.savedAs(endpoint)),
+    found: () => discoverEndpoints(linkDeps, (endpoint) => clusters.savedAs(endpoint)),
     configuredUsers: ({ hosts }) => configuredUsers(hosts, linkDeps),
-    keyFiles: () => keyFiles(linkDeps),
+    keyFiles: () => listKeyFiles(linkDeps),
     openDemo: async (size, { caller }) => {
       const known = new Set(clusters.all().map(({ id }) => id))
       const demo = await clusters.openDemo(size ?? {})
-      if (!known.has(demo.id)) record(caller, 'connection.add', demo, demo.name, `added ${demo.address}`)
+      if (!known.has(demo.id)) recordAudit(caller, 'connection.add', demo, demo.name, `added ${demo.address}`)
       return demo
     },
     watch: async function* (_, { signal, caller }) {
@@ -116,7 +116,7 @@ export function connectionsHandlers({
         yield all.map(({ connection, glance }) => ({
           connection,
           glance: caller.access?.stacks
-            ? ownGlance(caller, glance)
+            ? scopedSummary(caller, glance)
             : {
                 ...glance,
                 since: troubleSince(glance),
@@ -127,7 +127,7 @@ export function connectionsHandlers({
   }
 }
 
-function changesBetween(before: Connection, after: Connection): string {
+function describeChanges(before: Connection, after: Connection): string {
   const changes = [
     ...(before.name === after.name ? [] : [`renamed from ${before.name}`]),
     ...(before.readOnly === after.readOnly ? [] : [after.readOnly ? 'made read-only' : 'allowed changes']),

@@ -1,7 +1,7 @@
 import { add } from './addDatabase.ts'
 import { attach, detach } from './attachDatabase.ts'
 import { prune } from './pruneVolume.ts'
-import { raise } from './raiseVersion.ts'
+import { upgrade } from './raiseVersion.ts'
 import { remove } from './removeDatabase.ts'
 import { switchVersion } from './switchVolume.ts'
 
@@ -10,7 +10,7 @@ export const databaseActions = {
   'database.attach': attach,
   'database.detach': detach,
   'database.remove': remove,
-  'database.raise': raise,
+  'database.raise': upgrade,
   'database.switch': switchVersion,
   'database.prune': prune,
 }

@@ -1,26 +1,26 @@
 // An app's access to a database: the network, the variables, and the password as a variable or a file.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import {
-  connectionOf,
+  connectionVariables,
   passwordFile,
-  secretOf,
+  passwordSecretName,
   variableNames,
   type DatabaseRecord,
 } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import {
-  attached,
+  attachNetwork,
   attachmentsOf,
-  besideIn,
-  detached,
+  hasCanary,
+  detachNetwork,
   labelsOf,
-  replacing,
+  describeUpdateOrder,
   secretsOf,
-  twoRun,
+  canaryConflictError,
   variablesOf,
   withEnv,
   withSecrets,
@@ -31,11 +31,11 @@ import { readService, type RawService, type RawSpec } from '../../core/state/rea
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
 import { readObject } from '../secrets/index.ts'
 import { changeService } from '../services/index.ts'
-import { updating } from './databaseSteps.ts'
+import { updateAndWait } from './databaseSteps.ts'
 import type { FoundDatabase } from './findDatabase.ts'
 
-export const unlessGone = <T>(reading: Promise<T>): Promise<T | undefined> =>
-  reading.catch((error: unknown) => {
+export const ignoreNotFound = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'engine.notFound') return undefined
     throw error
   })
@@ -44,16 +44,16 @@ export const networkIdOf = async (engine: Engine, database: string, signal: Abor
   normalizeNetwork(await inspectNetwork(engine, database, signal)).id
 
 /** Errors: `engine.notFound`, `engine.conflict` while the app has a canary. */
-export async function findApp(app: string, { engine, tools, signal }: Asked): Promise<RawService> {
-  const found = await unlessGone(readService(engine, app, signal))
+export async function findApp(app: string, { engine, tools, signal }: ActionContext): Promise<RawService> {
+  const found = await ignoreNotFound(readService(engine, app, signal))
   if (found === undefined || !isApp(labelsOf(found.Spec)))
     throw new AppError('engine.notFound', `There is no app named ${app}.`)
-  if (besideIn(await tools.picture(signal), app)) throw twoRun(app)
+  if (hasCanary(await tools.clusterState(signal), app)) throw canaryConflictError(app)
   return found
 }
 
 /** Whether the app's variables with this prefix point to this database. */
-function leadsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): boolean {
+function pointsTo(spec: RawSpec, name: string, { prefix }: DatabaseRecord): boolean {
   const { [`${prefix}_HOST`]: host, [`${prefix}_URL`]: url } = variablesOf(spec)
   return url === undefined ? host === name : url.includes(`@${name}:`)
 }
@@ -65,26 +65,26 @@ export function withoutAccess(
   record: DatabaseRecord,
   network: string | undefined,
 ): RawSpec {
-  const own = leadsTo(spec, name, record) ? variableNames(record) : []
+  const own = pointsTo(spec, name, record) ? variableNames(record) : []
   const env = Object.entries(variablesOf(spec))
   const secrets = secretsOf(spec)
-  const others = secrets.filter((each) => each.name !== secretOf(name))
-  let next = network === undefined ? spec : detached(spec, network)
+  const others = secrets.filter((each) => each.name !== passwordSecretName(name))
+  let next = network === undefined ? spec : detachNetwork(spec, network)
   if (own.length > 0) next = withEnv(next, Object.fromEntries(env.filter(([key]) => !own.includes(key))))
   return others.length === secrets.length ? next : withSecrets(next, others)
 }
 
 /** Errors: `input.invalid` at `prefix` if existing variables would be overwritten. */
-export function refuseTaken(spec: RawSpec, record: DatabaseRecord): void {
+export function assertVariablesUnused(spec: RawSpec, record: DatabaseRecord): void {
   const taken = variableNames(record).filter((name) => Object.hasOwn(variablesOf(spec), name))
   if (taken.length > 0)
-    throw new AppError('input.invalid', `${spec.Name} already has ${listed(taken)}.`, {
+    throw new AppError('input.invalid', `${spec.Name} already has ${formatList(taken)}.`, {
       field: 'prefix',
       hint: 'Choose another prefix, or remove these variables from the app first.',
     })
 }
 
-interface Attaching {
+interface AttachOptions {
   readonly app: RawService
   readonly name: string
   readonly record: DatabaseRecord
@@ -93,28 +93,28 @@ interface Attaching {
   readonly password: (manager: Engine, signal: AbortSignal) => Promise<string>
 }
 
-export const attaching = ({ app, name, record, former, password }: Attaching): Step => ({
+export const attachStep = ({ app, name, record, former, password }: AttachOptions): Step => ({
   title: `Attach ${record.app}`,
-  async *take(tools, signal) {
+  async *run(tools, signal) {
     const engine = await tools.engine(signal)
     const network = await networkIdOf(engine, name, signal)
     const isFile = record.passwordAs === 'file'
-    const secret = isFile ? await readObject(engine, 'secret', secretOf(name), signal) : null
-    const variables = connectionOf(name, record, isFile ? '' : await password(engine, signal))
+    const secret = isFile ? await readObject(engine, 'secret', passwordSecretName(name), signal) : null
+    const variables = connectionVariables(name, record, isFile ? '' : await password(engine, signal))
     const apply = ({ Spec }: RawService): RawSpec => {
       const bare = [former ?? record, record].reduce(
         (spec, each) => withoutAccess(spec, name, each, undefined),
         Spec,
       )
-      refuseTaken(bare, record)
-      const next = withEnv(attached(bare, network), { ...variablesOf(bare), ...variables })
+      assertVariablesUnused(bare, record)
+      const next = withEnv(attachNetwork(bare, network), { ...variablesOf(bare), ...variables })
       return secret === null
         ? next
-        : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: secretOf(name) }])
+        : withSecrets(next, [...secretsOf(next), { id: secret.ID, name: passwordSecretName(name) }])
     }
     const { desired = 0, running = 0, crashLoop = null } = tools.state().services.get(app.ID) ?? {}
     if (desired === 0 || (running > 0 && crashLoop === null))
-      return yield* updating({ id: app.ID, name: record.app }, { apply }, tools, signal)
+      return yield* updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal)
     // A failing app may need a second database to start. Updating twice puts this database in the rollback spec, too.
     await changeService(engine, app.ID, { apply }, signal)
     await changeService(engine, app.ID, { apply }, signal)
@@ -125,10 +125,10 @@ export const attaching = ({ app, name, record, former, password }: Attaching): S
   },
 })
 
-export function gettingAccess(app: RawSpec, name: string, record: DatabaseRecord): Consequence[] {
+export function describeAccess(app: RawSpec, name: string, record: DatabaseRecord): Consequence[] {
   const { prefix } = record
   return [
-    consequence('busy', `${app.Name} restarts with ${listed(variableNames(record), 10)}.`, replacing(app)),
+    consequence('busy', `${app.Name} restarts with ${formatList(variableNames(record), 10)}.`, describeUpdateOrder(app)),
     record.passwordAs === 'file'
       ? consequence(
           'warn',
@@ -143,29 +143,29 @@ export function gettingAccess(app: RawSpec, name: string, record: DatabaseRecord
   ]
 }
 
-export interface Detaching {
+export interface DetachPlan {
   readonly step: Step
   readonly consequence: Consequence
 }
 
 /** Null if the app no longer exists or is not attached. Errors: `engine.conflict` while the app has a canary. */
-export async function detaching({ name, record }: FoundDatabase, asked: Asked): Promise<Detaching | null> {
-  const app = await unlessGone(findApp(record.app, asked))
+export async function planAppDetach({ name, record }: FoundDatabase, context: ActionContext): Promise<DetachPlan | null> {
+  const app = await ignoreNotFound(findApp(record.app, context))
   if (app === undefined) return null
-  const network = await unlessGone(networkIdOf(asked.engine, name, asked.signal))
+  const network = await ignoreNotFound(networkIdOf(context.engine, name, context.signal))
   const apply = ({ Spec }: RawService): RawSpec => withoutAccess(Spec, name, record, network)
   const after = apply(app)
-  const lost = Object.keys(variablesOf(app.Spec)).filter((key) => !Object.hasOwn(variablesOf(after), key))
+  const removedVariables = Object.keys(variablesOf(app.Spec)).filter((key) => !Object.hasOwn(variablesOf(after), key))
   const sizeOf = (spec: RawSpec): number => secretsOf(spec).length + attachmentsOf(spec).length
-  if (lost.length === 0 && sizeOf(after) === sizeOf(app.Spec)) return null
+  if (removedVariables.length === 0 && sizeOf(after) === sizeOf(app.Spec)) return null
   return {
     step: {
       title: `Detach ${record.app}`,
-      take: (tools, signal) => updating({ id: app.ID, name: record.app }, { apply }, tools, signal),
+      run: (tools, signal) => updateAndWait({ id: app.ID, name: record.app }, { apply }, tools, signal),
     },
     consequence: consequence(
       'warn',
-      `${record.app} restarts without ${listed([`the network ${name}`, ...lost], 10)}.`,
+      `${record.app} restarts without ${formatList([`the network ${name}`, ...removedVariables], 10)}.`,
       'If it cannot start without them, Docker rolls it back and the database stays attached.',
     ),
   }

@@ -4,51 +4,51 @@ import { passwordFile, type DatabaseRecord } from '../../../shared/databases/dat
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import { defineAction, type Asked } from '../../core/actions/define.ts'
+import { defineAction, type ActionContext } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { changeService } from '../services/index.ts'
-import { attaching, detaching, findApp, gettingAccess, refuseTaken, withoutAccess } from './appAccess.ts'
+import { attachStep, planAppDetach, findApp, describeAccess, assertVariablesUnused, withoutAccess } from './appAccess.ts'
 import { withDatabase } from './databaseSpec.ts'
-import { inSteps } from './databaseSteps.ts'
-import { findDatabase, runIn, runningOf } from './findDatabase.ts'
+import { acceptWithSteps } from './databaseSteps.ts'
+import { findDatabase, runInContainer, findRunningContainer } from './findDatabase.ts'
 
 /** Swarm exposes secrets only to containers, so the password is read from the database's container. */
 export const readPassword =
   (database: { readonly id: string; readonly name: string }, tools: ActionTools) =>
   async (manager: Engine, signal: AbortSignal): Promise<string> => {
-    const running = await runningOf(manager, database, tools, signal)
+    const running = await findRunningContainer(manager, database, tools, signal)
     const failure = `The password of ${database.name} could not be read`
-    return (await runIn(running, `cat ${passwordFile(database.name)}`, failure, signal)).trimEnd()
+    return (await runInContainer(running, `cat ${passwordFile(database.name)}`, failure, signal)).trimEnd()
   }
 
 /** Errors: `engine.notFound`, `engine.conflict` if it is attached to another app, `input.invalid` at `prefix`. */
-async function planAttach(wish: ActionOf<'database.attach'>, asked: Asked) {
-  const found = await findDatabase(wish.service, asked)
+async function planAttach(action: ActionOf<'database.attach'>, context: ActionContext) {
+  const found = await findDatabase(action.service, context)
   const { name, service, record: before } = found
-  const app = await findApp(wish.app, asked)
-  const former = before.app === wish.app ? before : undefined
-  if (former === undefined && (await detaching(found, asked)) !== null)
+  const app = await findApp(action.app, context)
+  const former = before.app === action.app ? before : undefined
+  if (former === undefined && (await planAppDetach(found, context)) !== null)
     throw new AppError('engine.conflict', `${name} is attached to ${before.app}.`, {
       hint: 'Detach it from that app first.',
     })
-  const { prefix = before.prefix, passwordAs = before.passwordAs } = wish
-  const record: DatabaseRecord = { ...before, app: wish.app, prefix, passwordAs }
-  refuseTaken(withoutAccess(app.Spec, name, former ?? record, undefined), record)
+  const { prefix = before.prefix, passwordAs = before.passwordAs } = action
+  const record: DatabaseRecord = { ...before, app: action.app, prefix, passwordAs }
+  assertVariablesUnused(withoutAccess(app.Spec, name, former ?? record, undefined), record)
   const database = { id: service.id, name }
-  if (passwordAs === 'variable') await runningOf(asked.engine, database, asked.tools, asked.signal)
-  const wasAttached = former !== undefined && (await detaching(found, asked)) !== null
+  if (passwordAs === 'variable') await findRunningContainer(context.engine, database, context.tools, context.signal)
+  const wasAttached = former !== undefined && (await planAppDetach(found, context)) !== null
   return { database, app, record, former, wasAttached }
 }
 
 export const attach = defineAction<'database.attach'>({
-  preview: async (wish, asked) => {
-    const { database, app, record } = await planAttach(wish, asked)
+  preview: async (action, context) => {
+    const { database, app, record } = await planAttach(action, context)
     return {
-      title: `Attach ${database.name} to ${wish.app}?`,
+      title: `Attach ${database.name} to ${action.app}?`,
       intro: '',
       consequences: [
-        ...gettingAccess(app.Spec, database.name, record),
+        ...describeAccess(app.Spec, database.name, record),
         consequence('ok', `${database.name} keeps running.`),
       ],
       confirm: `Attach ${database.name}`,
@@ -57,51 +57,51 @@ export const attach = defineAction<'database.attach'>({
       note: 'Can be undone.',
     }
   },
-  run: async (wish, asked) => {
-    const { database, app, record, former, wasAttached } = await planAttach(wish, asked)
+  run: async (request, context) => {
+    const { database, app, record, former, wasAttached } = await planAttach(request, context)
     const { name } = database
-    const noting: Step = {
+    const labelStep: Step = {
       title: `Label ${name}`,
-      async *take(tools, signal) {
+      async *run(tools, signal) {
         yield { detail: '' }
         const engine = await tools.engine(signal)
         await changeService(engine, database.id, { apply: ({ Spec }) => withDatabase(Spec, record) }, signal)
-        return { state: 'done', detail: `Assigned to ${wish.app}` }
+        return { state: 'done', detail: `Assigned to ${request.app}` }
       },
     }
-    const action = { ...wish, service: name }
-    return inSteps(database, {
+    const action = { ...request, service: name }
+    return acceptWithSteps(database, {
       action,
       undo:
         wasAttached && former !== undefined
           ? {
               kind: 'database.attach',
               service: name,
-              app: wish.app,
+              app: request.app,
               prefix: former.prefix,
               passwordAs: former.passwordAs,
             }
           : { kind: 'database.detach', service: name },
       steps: [
-        attaching({ app, name, record, former, password: readPassword(database, asked.tools) }),
-        noting,
+        attachStep({ app, name, record, former, password: readPassword(database, context.tools) }),
+        labelStep,
       ],
-      closing: { done: () => `${name} is attached to ${wish.app}`, standing: () => `${name} keeps running` },
+      closing: { done: () => `${name} is attached to ${request.app}`, describeState: () => `${name} keeps running` },
     })
   },
 })
 
 /** Errors: `engine.notFound`, `engine.conflict` if it is not attached. */
-async function planDetach(service: string, asked: Asked) {
-  const found = await findDatabase(service, asked)
-  const change = await detaching(found, asked)
+async function planDetach(service: string, context: ActionContext) {
+  const found = await findDatabase(service, context)
+  const change = await planAppDetach(found, context)
   if (change === null) throw new AppError('engine.conflict', `${found.name} is not attached to an app.`)
   return { ...found, ...change }
 }
 
 export const detach = defineAction<'database.detach'>({
-  preview: async ({ service }, asked) => {
-    const { name, record, consequence: restart } = await planDetach(service, asked)
+  preview: async ({ service }, context) => {
+    const { name, record, consequence: restart } = await planDetach(service, context)
     return {
       title: `Detach ${name} from ${record.app}?`,
       intro: '',
@@ -112,17 +112,17 @@ export const detach = defineAction<'database.detach'>({
       note: 'Can be undone with Attach.',
     }
   },
-  run: async (wish, asked) => {
-    const { name, service, record, step } = await planDetach(wish.service, asked)
-    return inSteps(
+  run: async (action, context) => {
+    const { name, service, record, step } = await planDetach(action.service, context)
+    return acceptWithSteps(
       { id: service.id, name },
       {
-        action: { ...wish, service: name },
+        action: { ...action, service: name },
         undo: { kind: 'database.attach', service: name, app: record.app },
         steps: [step],
         closing: {
           done: () => `${name} is detached from ${record.app}`,
-          standing: () => `${name} keeps running`,
+          describeState: () => `${name} keeps running`,
         },
       },
     )

@@ -1,15 +1,15 @@
 // Finds the services that can write to a database, and makes sure that none is running during a dump.
-import { reaches } from '../../../shared/databases/databaseRecord.ts'
+import { sharesNetwork } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isIdleRunOnce, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { StoppedService } from '../storage/index.ts'
 import { tasksOf, type FoundDatabase } from './findDatabase.ts'
@@ -18,7 +18,7 @@ import { tasksOf, type FoundDatabase } from './findDatabase.ts'
 export const clientsOf = (
   database: FoundDatabase['service'],
   { services }: Pick<ClusterState, 'services'>,
-): Service[] => [...services.values()].filter((each) => each.id !== database.id && reaches(each, database))
+): Service[] => [...services.values()].filter((each) => each.id !== database.id && sharesNetwork(each, database))
 
 /** Queries Docker, because the cluster state may not yet include a client that was just started or attached. */
 export async function readClients(
@@ -27,7 +27,7 @@ export async function readClients(
   { services }: Pick<ClusterState, 'services'>,
   signal: AbortSignal,
 ): Promise<Service[]> {
-  const all = await fromServices(engine, normalizeService, signal)
+  const all = await collectFromServices(engine, normalizeService, signal)
   return clientsOf(database, { services: new Map(all.map((each) => [each.id, each])) }).map((each) => ({
     ...each,
     running: services.get(each.id)?.running ?? each.running,
@@ -39,22 +39,22 @@ export function clientsToStop(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
   clients: readonly Service[],
 ): StoppedService[] {
-  const lost = 'Data written during the dump would be lost.'
+  const warning = 'Data written during the dump would be lost.'
   if (service.ports.length > 0)
     throw new AppError(
       'engine.conflict',
       `${name} publishes a port, so Swarmdeck cannot stop all its clients.`,
       {
-        hint: `${lost} Remove the port until the upgrade has finished.`,
+        hint: `${warning} Remove the port until the upgrade has finished.`,
       },
     )
   const others = clients.filter(({ mode, running }) => mode.kind !== 'replicated' && running > 0)
   if (others.length > 0)
     throw new AppError(
       'engine.conflict',
-      `${listed(others.map((each) => each.name))} can reach ${name} and cannot be scaled to 0.`,
+      `${formatList(others.map((each) => each.name))} can reach ${name} and cannot be scaled to 0.`,
       {
-        hint: `${lost} Wait for jobs to finish, and disconnect global services from the database's network.`,
+        hint: `${warning} Wait for jobs to finish, and disconnect global services from the database's network.`,
       },
     )
   return clients
@@ -65,56 +65,56 @@ export function clientsToStop(
 }
 
 const isAlive = ({ phase }: Task): boolean => ['running', 'starting', 'stopping'].includes(phase)
-const stoppingMs = 5 * 60_000
-const everyMs = 1000
+const STOP_TIMEOUT_MS = 5 * 60_000
+const POLL_INTERVAL_MS = 1000
 
 /**
  * Waits until all clients have stopped, then runs `work`. If a deploy or a rule starts a client in the meantime,
  * the work is aborted with `engine.conflict`.
  */
-export async function* whileQuiet<T>(
+export async function* withClientsStopped<T>(
   { name, service }: Pick<FoundDatabase, 'name' | 'service'>,
   tools: StepTools,
   signal: AbortSignal,
-  work: (signal: AbortSignal) => AsyncGenerator<Glimpse, T>,
-): AsyncGenerator<Glimpse, T> {
+  work: (signal: AbortSignal) => AsyncGenerator<StepProgress, T>,
+): AsyncGenerator<StepProgress, T> {
   const read = async (): Promise<Task[]> => {
     const ids = clientsOf(service, tools.state()).map(({ id }) => id)
     return tasksOf(await tools.engine(signal), ids, signal)
   }
-  const refusal = (tasks: readonly Task[], what: string): AppError => {
+  const conflictError = (tasks: readonly Task[], problem: string): AppError => {
     const names = tasks.map(({ serviceId }) => tools.state().services.get(serviceId)?.name ?? serviceId)
     return new AppError(
       'engine.conflict',
-      `${listed([...new Set(names)])} ${what} and could write to ${name}.`,
+      `${formatList([...new Set(names)])} ${problem} and could write to ${name}.`,
       {
         hint: 'Pause the rules and deploys that start it, then try again.',
       },
     )
   }
-  const until = Date.now() + stoppingMs
+  const deadline = Date.now() + STOP_TIMEOUT_MS
   let before = await read()
   while (before.some(isAlive)) {
-    if (Date.now() > until) throw refusal(before.filter(isAlive), 'did not stop')
+    if (Date.now() > deadline) throw conflictError(before.filter(isAlive), 'did not stop')
     yield { detail: 'Waiting for clients to stop' }
-    await pause(everyMs, signal)
+    await pause(POLL_INTERVAL_MS, signal)
     before = await read()
   }
   const known = new Set(before.map(({ id }) => id))
-  const over = new AbortController()
-  const look = async (): Promise<void> => {
+  const conflict = new AbortController()
+  const checkClients = async (): Promise<void> => {
     const started = (await read()).filter((task) => isAlive(task) || !known.has(task.id))
-    if (started.length > 0) over.abort(refusal(started, 'started during the dump'))
+    if (started.length > 0) conflict.abort(conflictError(started, 'started during the dump'))
   }
   // Poll, because a job such as a deploy's migration may be gone by the end. The next poll covers a failed one.
-  const timer = setInterval(() => void look().catch(() => {}), everyMs)
+  const timer = setInterval(() => void checkClients().catch(() => {}), POLL_INTERVAL_MS)
   try {
-    const result = yield* work(AbortSignal.any([signal, over.signal]))
-    await look()
-    over.signal.throwIfAborted()
+    const result = yield* work(AbortSignal.any([signal, conflict.signal]))
+    await checkClients()
+    conflict.signal.throwIfAborted()
     return result
   } catch (error) {
-    over.signal.throwIfAborted()
+    conflict.signal.throwIfAborted()
     throw error
   } finally {
     clearInterval(timer)

@@ -2,42 +2,42 @@
 import { mkdtemp, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Glimpse } from '../../core/actions/steps.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
 import {
   databaseTools,
   dumpDatabase,
   loadDatabase,
-  tidyScratch,
-  whileReading,
+  cleanUpScratch,
+  withTransferProgress,
   type NewServer,
 } from '../backups/index.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import type { Running } from './findDatabase.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { RunningContainer } from './findDatabase.ts'
 
 /** Returns a summary of the loaded data, such as `1 database, 42 tables`. Throws if the dump or the load fails. */
 export const copyDatabase = (
-  { engine, container, name }: Running & { readonly name: string },
+  { engine, container, name }: RunningContainer & { readonly name: string },
   server: NewServer,
-  logins: RegistryLogins,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, string> =>
-  whileReading(`Copying ${name}`, null, async (reading) => {
+): AsyncGenerator<StepProgress, string> =>
+  withTransferProgress(`Copying ${name}`, null, async (progress) => {
     // Abort the dump at the end, because an unread dump would keep its locks.
-    const ended = new AbortController()
-    const until = AbortSignal.any([signal, ended.signal])
+    const finished = new AbortController()
+    const dumpSignal = AbortSignal.any([signal, finished.signal])
     const load = (data: AsyncIterable<Uint8Array>, bytes: number): Promise<string> =>
       loadDatabase(engine, server, { data, bytes }, logins, signal)
     try {
-      await tidyScratch(engine, signal)
-      const dump = reading.count(dumpDatabase(engine, { container, kind: server.kind, name }, until))
-      return await (databaseTools[server.kind].loadsFile ? withSize(dump, load) : load(dump, 0))
+      await cleanUpScratch(engine, signal)
+      const dump = progress.count(dumpDatabase(engine, { container, kind: server.kind, name }, dumpSignal))
+      return await (databaseTools[server.kind].loadsFile ? spoolToFile(dump, load) : load(dump, 0))
     } finally {
-      ended.abort()
+      finished.abort()
     }
   })
 
 /** A dump that is loaded as a file is uploaded in a tar archive, whose header needs the size in advance. */
-async function withSize<T>(
+async function spoolToFile<T>(
   data: AsyncIterable<Uint8Array>,
   load: (data: AsyncIterable<Uint8Array>, bytes: number) => Promise<T>,
 ): Promise<T> {
@@ -46,7 +46,7 @@ async function withSize<T>(
   try {
     // Unlink the open file if the OS allows it, so that a crash leaves nothing behind.
     await rm(folder, { recursive: true }).catch(() => {})
-    for await (const piece of data) await file.appendFile(piece)
+    for await (const chunk of data) await file.appendFile(chunk)
     const { size } = await file.stat()
     return await load(file.createReadStream({ start: 0, autoClose: false }), size)
   } finally {

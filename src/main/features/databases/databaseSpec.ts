@@ -5,26 +5,26 @@ import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases
 import {
   databaseLabel,
   passwordFile,
-  secretOf,
+  passwordSecretName,
   type DatabaseRecord,
   type StoredData,
 } from '../../../shared/databases/databaseRecord.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { serviceDraft, type ServiceDraft } from '../../../shared/model/serviceSpec.ts'
-import { healthCheckOf, labelsOf, paceOf, variablesOf, withContainer, withEnv } from '../apps/index.ts'
+import { healthCheckOf, labelsOf, getHealthTiming, variablesOf, withContainer, withEnv } from '../apps/index.ts'
 import { backupLabel, databaseStorage } from '../backups/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { servers } from './servers.ts'
+import { serverConfigs } from './servers.ts'
 
-const second = 1e9
+const SECOND_NS = 1e9
 /** PostgreSQL's parallel queries need more than Docker's 64 MiB, and a service has no `shm_size`. */
 const SHARED_MEMORY = { type: 'tmpfs', target: '/dev/shm', sizeBytes: 256 * 2 ** 20 }
 
 export const layoutOf = (engine: DatabaseEngine, image: string) =>
-  servers[engine].layout(majorOf(engine, image) ?? '')
+  serverConfigs[engine].layout(majorOf(engine, image) ?? '')
 
 /** Needed even in a single-node swarm, because more nodes may join. */
-const placedOn = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
+const nodeConstraint = ({ id, hostname }: SwarmNode, nodes: readonly SwarmNode[]): string =>
   nodes.filter((each) => each.hostname === hostname).length === 1 && /^[\w.-]+$/.test(hostname)
     ? `node.hostname==${hostname}`
     : `node.id==${id}`
@@ -39,10 +39,10 @@ export function databaseDraft(
   { name, record, image, volume, node }: NewDatabase,
   nodes: readonly SwarmNode[],
 ): ServiceDraft {
-  const server = servers[record.engine]
+  const server = serverConfigs[record.engine]
   const file = passwordFile(name)
   const layout = layoutOf(record.engine, image)
-  const pace = paceOf([node])
+  const pace = getHealthTiming([node])
   const check = healthCheckOf(server.check(file), engines[record.engine].port, pace)
   return serviceDraft.parse({
     name,
@@ -58,29 +58,29 @@ export function databaseDraft(
       ...(record.engine === 'postgres' ? [SHARED_MEMORY] : []),
     ],
     networks: [name],
-    constraints: [placedOn(node, nodes)],
+    constraints: [nodeConstraint(node, nodes)],
     update: {
       parallelism: 1,
       delayNs: 0,
       order: 'stop-first',
       onFailure: 'rollback',
-      monitorNs: 5 * second,
+      monitorNs: 5 * SECOND_NS,
       maxFailureRatio: 0,
     },
     // Swarm kills unhealthy tasks, so the check must tolerate crash recovery and a minute of heavy load.
     healthcheck: {
       kind: 'command',
       command: check?.Test[1],
-      intervalNs: 5 * second,
-      timeoutNs: 10 * second,
-      startPeriodNs: 1800 * second,
+      intervalNs: 5 * SECOND_NS,
+      timeoutNs: 10 * SECOND_NS,
+      startPeriodNs: 1800 * SECOND_NS,
       retries: 12,
     },
     settings: [
-      { field: 'secrets', to: [{ name: secretOf(name), target: secretOf(name) }] },
+      { field: 'secrets', to: [{ name: passwordSecretName(name), target: passwordSecretName(name) }] },
       // A virtual IP drops connections after 15 idle minutes, which breaks connection pools.
       { field: 'endpointMode', to: 'dnsrr' },
-      { field: 'stopGraceNs', to: 60 * second },
+      { field: 'stopGraceNs', to: 60 * SECOND_NS },
     ],
   })
 }
@@ -93,7 +93,7 @@ const mountsOf = (spec: RawSpec) => mounts.parse(spec.TaskTemplate.ContainerSpec
 
 /** Read from the spec, because a restore or a migration may have changed it. Null if the data is not in a volume. */
 export function volumeOf(spec: RawSpec, engine: DatabaseEngine): string | null {
-  const mount = databaseStorage({ ...spec, Labels: { [backupLabel]: servers[engine].kind } })?.mount
+  const mount = databaseStorage({ ...spec, Labels: { [backupLabel]: serverConfigs[engine].kind } })?.mount
   return mount?.type === 'volume' ? mount.source : null
 }
 
@@ -109,10 +109,10 @@ export function withData(
   nodes: readonly SwarmNode[],
 ): RawSpec {
   const { folder, env } = layoutOf(record.engine, image)
-  const present = volumeOf(spec, record.engine)
+  const currentVolume = volumeOf(spec, record.engine)
   const Mounts = [
     { Type: 'volume', Source: volume, Target: folder },
-    ...mountsOf(spec).filter(({ Source }) => Source !== present),
+    ...mountsOf(spec).filter(({ Source }) => Source !== currentVolume),
   ]
   const next = withEnv(withContainer(withDatabase(spec, record), { Mounts }), {
     ...variablesOf(spec),
@@ -120,6 +120,6 @@ export function withData(
   })
   const { Placement } = next.TaskTemplate
   const met = (Placement?.Constraints ?? []).filter((each) => meetsConstraints(node, [each]))
-  const Constraints = [...new Set([...met, placedOn(node, nodes)])]
+  const Constraints = [...new Set([...met, nodeConstraint(node, nodes)])]
   return { ...next, TaskTemplate: { ...next.TaskTemplate, Placement: { ...Placement, Constraints } } }
 }

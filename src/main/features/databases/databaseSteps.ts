@@ -1,53 +1,53 @@
 // Steps shared by the database actions: update a service and wait for it to converge.
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
 import { followService } from '../../core/actions/followService.ts'
 import {
-  insist,
-  takeSteps,
+  retryRequest,
+  runSteps,
   watch,
-  type Closing,
-  type Glimpse,
+  type StepsSummary,
+  type StepProgress,
   type Outcome,
   type Step,
 } from '../../core/actions/steps.ts'
 import { changeService, type SpecChange } from '../services/index.ts'
 
-interface Named {
+interface ServiceRef {
   readonly id: string
   readonly name: string
 }
 
 /** Errors: `engine.failed` if the service's tasks do not start. */
-export async function* untilRunning(
-  { id, name }: Named,
+export async function* waitUntilRunning(
+  { id, name }: ServiceRef,
   tools: StepTools,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Outcome> {
-  const ended = yield* watch(tools, signal, followService(id, false))
-  if (ended === null) return { state: 'stopped' }
-  if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
-  const what = ended.state === 'rolledBack' ? 'was rolled back' : 'did not start'
-  throw new AppError('engine.failed', `${name} ${what}. ${ended.detail}.`, {
+): AsyncGenerator<StepProgress, Outcome> {
+  const result = yield* watch(tools, signal, followService(id, false))
+  if (result === null) return { state: 'stopped' }
+  if (result.state === 'converged') return { state: 'done', detail: result.detail }
+  const failure = result.state === 'rolledBack' ? 'was rolled back' : 'did not start'
+  throw new AppError('engine.failed', `${name} ${failure}. ${result.detail}.`, {
     hint: `Check the log of this operation or the logs of ${name}.`,
   })
 }
 
 /** @param change must be idempotent, because it may be applied twice */
-export async function* updating(
-  service: Named,
+export async function* updateAndWait(
+  service: ServiceRef,
   change: SpecChange,
   tools: StepTools,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Outcome> {
-  const sent = yield* insist(tools, signal, (engine, until) =>
-    changeService(engine, service.id, change, until),
+): AsyncGenerator<StepProgress, Outcome> {
+  const sent = yield* retryRequest(tools, signal, (engine, attemptSignal) =>
+    changeService(engine, service.id, change, attemptSignal),
   )
-  return sent === null ? { state: 'stopped' } : yield* untilRunning(service, tools, signal)
+  return sent === null ? { state: 'stopped' } : yield* waitUntilRunning(service, tools, signal)
 }
 
-export const inSteps = (
+export const acceptWithSteps = (
   { id, name }: { readonly id: string | null; readonly name: string },
   {
     action,
@@ -55,10 +55,10 @@ export const inSteps = (
     steps,
     closing,
     leftovers = () => [],
-  }: Pick<Accepted, 'undo' | 'leftovers'> & { action: Action; steps: readonly Step[]; closing: Closing },
-): Accepted => ({
+  }: Pick<AcceptedAction, 'undo' | 'leftovers'> & { action: Action; steps: readonly Step[]; closing: StepsSummary },
+): AcceptedAction => ({
   target: { kind: 'service', id, name },
-  follow: { kind: 'steps', run: (tools, signal) => takeSteps(steps, closing, tools, signal) },
+  follow: { kind: 'steps', run: (tools, signal) => runSteps(steps, closing, tools, signal) },
   warnings: [],
   undo,
   action,

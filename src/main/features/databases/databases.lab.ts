@@ -6,23 +6,23 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../testing/lab/labRepository.ts'
 
 const app = 'store'
 const image = (name: string): string => `registry.lab:5000/${name}`
-const soon = <T>(look: () => T): Promise<T> => vi.waitFor(look, { timeout: 90_000, interval: 1000 })
+const waitFor = <T>(check: () => T): Promise<T> => vi.waitFor(check, { timeout: 90_000, interval: 1000 })
 
 /** Selects the current task, because an old task may still be stopping. */
-function inTask(service: string, ...words: string[]): string {
+function inTask(service: string, ...args: string[]): string {
   const format = ['--no-trunc', '-f', 'desired-state=running', '--format', '{{.Node}} {{.Name}}.{{.ID}}']
   const [, node, container] = /^node(\d) (\S+)/.exec(dockerOn(1, 'service', 'ps', ...format, service)) ?? []
   if (container === undefined) throw new Error(`${service} is not running`)
-  return dockerOn(Number(node), 'exec', container, ...words)
+  return dockerOn(Number(node), 'exec', container, ...args)
 }
 const variable = (name: string): string => inTask(app, 'sh', '-c', `echo "$${name}"`)
 /** The services, secrets, networks and volumes that this test created. */
-const left = (): string[] =>
+const remainingResources = (): string[] =>
   [
     ...['service', 'secret', 'network'].map((kind) => dockerOn(1, kind, 'ls', '--format', '{{.Name}}')),
     dockerOn(2, 'volume', 'ls', '-q'),
@@ -34,13 +34,13 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
   let lab: LabApp
   const repository = labRepository(app, () => lab)
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-databases-'))
-  const done = async (action: ActionInput): Promise<Operation> => {
-    const operation = await lab.ended(action, 400_000)
-    expect(operation.state, told(operation)).toBe('converged')
+  const expectSuccess = async (action: ActionInput): Promise<Operation> => {
+    const operation = await lab.runToEnd(action, 400_000)
+    expect(operation.state, formatOperation(operation)).toBe('converged')
     return operation
   }
   const clear = (): Promise<void> =>
-    soon(() => {
+    waitFor(() => {
       for (const kind of ['service', 'secret', 'network', 'volume'])
         for (const node of kind === 'volume' ? [2, 3] : [1])
           tryOn(
@@ -49,7 +49,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
             '-c',
             `docker ${kind} ls --format '{{.Name}}' | grep ^${app} | xargs -r docker ${kind} rm`,
           )
-      expect(left()).toEqual([])
+      expect(remainingResources()).toEqual([])
     })
   beforeAll(async () => {
     labScript('databases')
@@ -67,27 +67,27 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
   })
 
   it('cleans up after a database that does not start', async () => {
-    const failed = await lab.ended({
+    const failed = await lab.runToEnd({
       kind: 'database.add',
       app,
       engine: 'postgres',
       image: image('crash:1.0'),
       node: 'node2',
     })
-    expect(failed.state, told(failed)).toBe('failed')
-    expect(told(failed)).toContain('about to fail')
-    expect(left()).toEqual([])
+    expect(failed.state, formatOperation(failed)).toBe('failed')
+    expect(formatOperation(failed)).toContain('about to fail')
+    expect(remainingResources()).toEqual([])
   })
 
   describe('PostgreSQL', () => {
     const service = `${app}-postgres`
     const writer = `${app}-writer`
-    const raise = { kind: 'database.raise', service, image: image('postgres:17') } as const
+    const upgrade = { kind: 'database.raise', service, image: image('postgres:17') } as const
     let url = ''
     const sql = (query: string, as = url): string => inTask(service, 'psql', as, '-qAtc', query)
     const major = (): string => sql('SHOW server_version').slice(0, 2)
     const content = (): string => sql('SELECT count(*), md5(string_agg(name, $$,$$ ORDER BY id)) FROM items')
-    let filled = ''
+    let originalContent = ''
 
     it('is added, is reachable through the app’s variables, and is backed up', async () => {
       const add = {
@@ -97,7 +97,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         image: image('postgres:15'),
         node: 'node2',
       } as const
-      const added = await done(add)
+      const added = await expectSuccess(add)
       expect(added.steps[1]?.state).toBe('done')
       url = variable('DATABASE_URL')
       expect(url).toMatch(/^postgresql:\/\/app:[\da-f]{48}@store-postgres:5432\/app$/)
@@ -110,25 +110,25 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       sql(
         `CREATE TABLE writes (token text); CREATE ROLE report LOGIN PASSWORD 'other'; GRANT SELECT ON items TO report`,
       )
-      filled = content()
+      originalContent = content()
       expect(inTask(service, 'df', '-m', '--output=size', '/dev/shm')).toMatch(/\b256$/)
 
       const place = { kind: 'folder', path: folder } as const
       await lab.app.handlers.backups.saveDestination({ name: 'disk', place, isNew: true }, lab.context)
-      await done({ kind: 'backup.create', sources: [{ kind: 'database', service }], destination: 'disk' })
+      await expectSuccess({ kind: 'backup.create', sources: [{ kind: 'database', service }], destination: 'disk' })
 
       const password = variable('DATABASE_PASSWORD')
       const rollback = await lab.preview({ kind: 'service.rollback', service: app })
-      expect(JSON.stringify([added, rollback, await lab.preview(raise)])).not.toContain(password)
+      expect(JSON.stringify([added, rollback, await lab.preview(upgrade)])).not.toContain(password)
       expect(dockerOn(1, 'service', 'inspect', service)).not.toContain(password)
-      expect(lab.wroteDown(password)).toBe(false)
+      expect(lab.hasRecorded(password)).toBe(false)
     })
 
     it('keeps the old version if loading the dump fails', async () => {
       dockerOn(3, 'pull', '--quiet', image('postgres:15'))
       // The writer records every write that the database confirms.
       const writes = `trap exit TERM; while :; do t=$(cat /proc/sys/kernel/random/uuid); psql "$URL" -qc "INSERT INTO writes VALUES ('$t')" && echo $t >>/log/confirmed; sleep 0.2; done`
-      const where = [
+      const flags = [
         '--network',
         service,
         '--constraint',
@@ -143,7 +143,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         '-d',
         '--name',
         writer,
-        ...where,
+        ...flags,
         '-e',
         `URL=${url}`,
         image('postgres:15'),
@@ -151,75 +151,75 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         '-c',
         writes,
       )
-      await soon(() => expect(sql('SELECT count(*) > 0 FROM writes')).toBe('t'))
+      await waitFor(() => expect(sql('SELECT count(*) > 0 FROM writes')).toBe('t'))
       // PostgreSQL 17 no longer has this column.
       sql('CREATE VIEW old AS SELECT checkpoints_timed FROM pg_stat_bgwriter')
-      const failed = await lab.ended(raise, 400_000)
-      expect(failed.error?.message, told(failed)).toMatch(/checkpoints_timed.*PostgreSQL 15/)
-      expect([major(), content()]).toEqual(['15', filled])
-      expect(left()).not.toContain(`${service}-17`)
-      await soon(() => expect(variable('DATABASE_URL')).toBe(url))
+      const failed = await lab.runToEnd(upgrade, 400_000)
+      expect(failed.error?.message, formatOperation(failed)).toMatch(/checkpoints_timed.*PostgreSQL 15/)
+      expect([major(), content()]).toEqual(['15', originalContent])
+      expect(remainingResources()).not.toContain(`${service}-17`)
+      await waitFor(() => expect(variable('DATABASE_URL')).toBe(url))
       sql('DROP VIEW old')
     })
 
     it('keeps the old version if the upgrade is stopped, a client starts or the login fails', async () => {
       const copying = async (): Promise<Operation> =>
-        lab.until(await lab.run(raise), ({ detail }) => detail.startsWith('Copying'), 400_000)
+        lab.until(await lab.run(upgrade), ({ detail }) => detail.startsWith('Copying'), 400_000)
       const stopped = await lab.stop(await copying())
-      expect(stopped.state, told(stopped)).toBe('stopped')
-      await soon(() => inTask(writer, 'true'))
+      expect(stopped.state, formatOperation(stopped)).toBe('stopped')
+      await waitFor(() => inTask(writer, 'true'))
 
       const disturbed = await copying()
       dockerOn(1, 'service', 'scale', '-d', `${writer}=1`)
       const refused = await lab.until(disturbed, ({ state }) => state !== 'running')
-      expect(refused.error?.message, told(refused)).toMatch(/store-writer/)
+      expect(refused.error?.message, formatOperation(refused)).toMatch(/store-writer/)
 
       const setPassword = (password: string): string =>
         sql(`ALTER ROLE app PASSWORD '${password}'`, 'user=app')
       setPassword('changed')
-      const failed = await lab.ended(raise, 400_000)
-      expect(failed.error?.message, told(failed)).toMatch(/failed its check.* still runs PostgreSQL 15/)
+      const failed = await lab.runToEnd(upgrade, 400_000)
+      expect(failed.error?.message, formatOperation(failed)).toMatch(/failed its check.* still runs PostgreSQL 15/)
       setPassword(new URL(url).password)
-      expect([major(), content()]).toEqual(['15', filled])
-      expect(left()).not.toContain(`${service}-17`)
+      expect([major(), content()]).toEqual(['15', originalContent])
+      expect(remainingResources()).not.toContain(`${service}-17`)
     })
 
     it('is upgraded with its data, users and every confirmed write, and can switch back', async () => {
-      await soon(() => inTask(writer, 'true'))
-      const raised = await done(raise)
-      expect(raised.detail).toMatch(/PostgreSQL 17.*1 database.*2 tables/)
-      expect([major(), content()]).toEqual(['17', filled])
+      await waitFor(() => inTask(writer, 'true'))
+      const upgraded = await expectSuccess(upgrade)
+      expect(upgraded.detail).toMatch(/PostgreSQL 17.*1 database.*2 tables/)
+      expect([major(), content()]).toEqual(['17', originalContent])
       expect(sql('SELECT count(*) FROM items', `postgresql://report:other@${service}/app`)).toBe('50000')
       const count = (): number => Number(sql('SELECT count(*) FROM writes'))
       const before = count()
-      await soon(() => expect(count()).toBeGreaterThan(before))
+      await waitFor(() => expect(count()).toBeGreaterThan(before))
       const confirmed = inTask(writer, 'cat', '/log/confirmed').split('\n')
       expect(sql('SELECT token FROM writes').split('\n')).toEqual(expect.arrayContaining(confirmed))
       dockerOn(1, 'service', 'rm', writer)
 
       sql('CREATE TABLE later ()')
-      const back = await done(raised.undo ?? raise)
-      expect([major(), content(), sql(`SELECT to_regclass('later')`)]).toEqual(['15', filled, ''])
-      await done(back.undo ?? raise)
+      const back = await expectSuccess(upgraded.undo ?? upgrade)
+      expect([major(), content(), sql(`SELECT to_regclass('later')`)]).toEqual(['15', originalContent, ''])
+      await expectSuccess(back.undo ?? upgrade)
       expect([major(), sql(`SELECT to_regclass('later')`)]).toEqual(['17', 'later'])
-      await done({ kind: 'database.prune', service, volume: `${service}-15` })
-      expect(left()).not.toContain(`${service}-15`)
+      await expectSuccess({ kind: 'database.prune', service, volume: `${service}-15` })
+      expect(remainingResources()).not.toContain(`${service}-15`)
     })
 
     it('can be removed and restored with its data and password, then deleted permanently', async () => {
-      const removed = await done({ kind: 'database.remove', service })
-      expect(left()).toEqual([`${service}-password`, `${service}-17`])
+      const removed = await expectSuccess({ kind: 'database.remove', service })
+      expect(remainingResources()).toEqual([`${service}-password`, `${service}-17`])
       expect([variable('DATABASE_URL'), variable('OWN')]).toEqual(['', 'stays'])
-      await done(removed.undo ?? raise)
-      expect([variable('DATABASE_URL'), content()]).toEqual([url, filled])
-      await done({ kind: 'database.remove', service, withData: true })
-      expect(left()).toEqual([])
+      await expectSuccess(removed.undo ?? upgrade)
+      expect([variable('DATABASE_URL'), content()]).toEqual([url, originalContent])
+      await expectSuccess({ kind: 'database.remove', service, withData: true })
+      expect(remainingResources()).toEqual([])
     })
   })
 
   it('upgrades MariaDB with its data and credentials', { tags: 'data' }, async () => {
     const service = `${app}-mariadb`
-    await done({
+    await expectSuccess({
       kind: 'database.add',
       app,
       engine: 'mariadb',
@@ -243,11 +243,11 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       )
     sql("CREATE TABLE posts AS SELECT seq AS id, CONCAT('ü😀', MD5(seq)) AS text FROM seq_1_to_20000")
     sql('CREATE FUNCTION total() RETURNS BIGINT READS SQL DATA RETURN (SELECT SUM(CRC32(text)) FROM posts)')
-    const filled = sql('SELECT total()')
-    await done({ kind: 'database.raise', service, image: image('mariadb:11.8') })
-    expect([sql('SELECT LEFT(VERSION(), 4)'), sql('SELECT total()')]).toEqual(['11.8', filled])
-    await done({ kind: 'database.remove', service, withData: true })
-    expect(left()).toEqual([])
+    const originalContent = sql('SELECT total()')
+    await expectSuccess({ kind: 'database.raise', service, image: image('mariadb:11.8') })
+    expect([sql('SELECT LEFT(VERSION(), 4)'), sql('SELECT total()')]).toEqual(['11.8', originalContent])
+    await expectSuccess({ kind: 'database.remove', service, withData: true })
+    expect(remainingResources()).toEqual([])
   })
 
   it('keeps the data of a removed database unless asked to delete it', { tags: 'data' }, async () => {
@@ -259,17 +259,17 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
       image: image('redis:7'),
       node: 'node2',
     } as const
-    await done(add)
+    await expectSuccess(add)
     const url = variable('REDIS_URL')
-    const redis = (...words: string[]): string =>
-      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...words)
+    const redis = (...args: string[]): string =>
+      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...args)
     redis('set', 'a', '1')
-    await done({ kind: 'database.remove', service })
-    expect(left()).toEqual([`${service}-password`, `${service}-7`])
-    await done(add)
+    await expectSuccess({ kind: 'database.remove', service })
+    expect(remainingResources()).toEqual([`${service}-password`, `${service}-7`])
+    await expectSuccess(add)
     expect(redis('get', 'a')).toBe('1')
-    await done({ kind: 'database.remove', service, withData: true })
-    expect(left()).toEqual([])
+    await expectSuccess({ kind: 'database.remove', service, withData: true })
+    expect(remainingResources()).toEqual([])
   })
 
   it('stays attached to an app that still cannot start', async () => {
@@ -277,7 +277,7 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
     const record = dockerOn(1, 'service', 'inspect', '-f', '{{index .Spec.Labels "swarmdeck.app"}}', app)
     const flags = ['--label', `swarmdeck.app=${record}`, '--update-failure-action', 'rollback']
     dockerOn(1, 'service', 'create', '-d', '--name', failing, ...flags, image('web:1.0'), 'false')
-    await done({
+    await expectSuccess({
       kind: 'database.add',
       app: failing,
       engine: 'redis',
@@ -289,20 +289,20 @@ describe.skipIf(!hasLab)('databases of an app, on the lab', { timeout: 600_000 }
         dockerOn(1, 'service', 'inspect', '-f', `{{.${spec}.TaskTemplate.ContainerSpec.Env}}`, failing),
       ).toContain('REDIS_URL=')
     dockerOn(1, 'service', 'rm', failing)
-    await done({ kind: 'database.remove', service: `${failing}-redis`, withData: true })
+    await expectSuccess({ kind: 'database.remove', service: `${failing}-redis`, withData: true })
   })
 
   it('upgrades Redis with its keys and password', async () => {
     const service = `${app}-redis`
-    await done({ kind: 'database.add', app, engine: 'redis', image: image('redis:7'), node: 'node2' })
+    await expectSuccess({ kind: 'database.add', app, engine: 'redis', image: image('redis:7'), node: 'node2' })
     const url = variable('REDIS_URL')
-    const redis = (...words: string[]): string =>
-      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...words)
+    const redis = (...args: string[]): string =>
+      inTask(service, 'redis-cli', '--no-auth-warning', '-u', url, ...args)
     redis('mset', 'a', '1', 'b', '2')
-    await done({ kind: 'database.raise', service, image: image('redis:8') })
+    await expectSuccess({ kind: 'database.raise', service, image: image('redis:8') })
     expect(redis('info', 'server')).toContain('redis_version:8.')
     expect(redis('mget', 'a', 'b')).toBe('1\n2')
     expect(inTask(service, 'redis-cli', 'get', 'a')).toContain('NOAUTH')
-    await done({ kind: 'database.remove', service, withData: true })
+    await expectSuccess({ kind: 'database.remove', service, withData: true })
   })
 })

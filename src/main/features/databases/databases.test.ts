@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
-import { refuseRollback, stepFor } from '../services/databaseVersion.ts'
+import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
+import { assertSafeRollback, limitUpdateStep } from '../services/databaseVersion.ts'
 import { withImage } from '../services/image.ts'
 import { withData } from './databaseSpec.ts'
 
@@ -12,7 +12,7 @@ const service = 'orders'
 const add = { kind: 'database.add', app: 'shop_api', engine: 'postgres', prefix: 'ORDERS' } as const
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 5, services: 12 }),
     () => [],
   )
@@ -52,9 +52,9 @@ test.each<[string, ActionInput, string, RegExp]>([
     /cannot migrate it to 16/,
   ],
 ])('rejects %s with a field error, in both the preview and the run', async (_, action, field, message) => {
-  const refusal = { code: 'input.invalid', field, message: expect.stringMatching(message) }
-  await expect(demo.preview(action)).rejects.toMatchObject(refusal)
-  await expect(demo.run(action)).rejects.toMatchObject(refusal)
+  const expectedError = { code: 'input.invalid', field, message: expect.stringMatching(message) }
+  await expect(demo.preview(action)).rejects.toMatchObject(expectedError)
+  await expect(demo.run(action)).rejects.toMatchObject(expectedError)
 })
 
 test('an image of the same major version is a plain update', async () => {
@@ -95,18 +95,18 @@ test('PostgreSQL 18 mounts its volume at the parent folder, and a rollback to th
   const [node] = nodes
   if (node === undefined) throw new Error('no node')
   const data = { record, image: 'postgres:18.6', volume: 'orders-18', node }
-  const raised = withImage(withData(spec, data, nodes), { image: data.image, platforms: null, warning: null })
-  expect(raised.TaskTemplate).toMatchObject({
+  const upgraded = withImage(withData(spec, data, nodes), { image: data.image, platforms: null, warning: null })
+  expect(upgraded.TaskTemplate).toMatchObject({
     ContainerSpec: {
       Env: ['PGDATA=/var/lib/postgresql/18/docker', 'TZ=UTC'],
       Mounts: [{ Source: 'orders-18', Target: '/var/lib/postgresql' }, { Source: 'exports' }],
     },
     Placement: { Constraints: [`node.hostname==${node.hostname}`] },
   })
-  expect(() => refuseRollback(raised, spec)).toThrow(/data of another version/)
+  expect(() => assertSafeRollback(upgraded, spec)).toThrow(/data of another version/)
 })
 
 test('an image rule stays within the major version', () => {
   const mariadb = { ...spec, Labels: databaseLabel({ ...record, engine: 'mariadb' }) }
-  expect([stepFor(spec, 'minor'), stepFor(mariadb, 'minor')]).toEqual(['minor', 'patch'])
+  expect([limitUpdateStep(spec, 'minor'), limitUpdateStep(mariadb, 'minor')]).toEqual(['minor', 'patch'])
 })

@@ -1,7 +1,7 @@
 // Looks up the current state of a database: its record, its data and its container.
 import {
-  databaseIn,
-  nodeOf,
+  readDatabaseRecord,
+  findPinnedNode,
   type DatabaseRecord,
   type StoredData,
 } from '../../../shared/databases/databaseRecord.ts'
@@ -10,15 +10,15 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import { databaseError } from '../backups/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { execIn } from '../../core/docker/execIn.ts'
+import { execInContainer } from '../../core/docker/execIn.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import { volumeOn } from '../storage/index.ts'
+import { inspectVolume } from '../storage/index.ts'
 import { volumeOf } from './databaseSpec.ts'
 
 export interface FoundDatabase {
@@ -32,64 +32,64 @@ export interface FoundDatabase {
 /** Errors: `engine.notFound`, `input.invalid` at `service` if it is not a managed database. */
 export async function findDatabase(
   reference: string,
-  { engine, tools, signal }: Asked,
+  { engine, tools, signal }: ActionContext,
 ): Promise<FoundDatabase> {
   const raw = await readService(engine, reference, signal)
   const service = normalizeService(raw)
-  const record = databaseIn(service.labels)
+  const record = readDatabaseRecord(service.labels)
   if (record === null)
     throw new AppError('input.invalid', `${service.name} is not a database that was added to an app.`, {
       field: 'service',
     })
-  return { name: service.name, service, spec: raw.Spec, record, state: await tools.picture(signal) }
+  return { name: service.name, service, spec: raw.Spec, record, state: await tools.clusterState(signal) }
 }
 
 /** Null if the service was edited so that its volume or node cannot be determined. */
-export function presentData({ service, spec, record, state }: FoundDatabase): StoredData | null {
+export function getCurrentData({ service, spec, record, state }: FoundDatabase): StoredData | null {
   const volume = volumeOf(spec, record.engine)
-  const node = nodeOf(service, state.nodes.values())
+  const node = findPinnedNode(service, state.nodes.values())
   return volume === null || node === null
     ? null
     : { volume, node: node.hostname, image: service.image, until: new Date().toISOString() }
 }
 
-export const unplaced = (name: string): AppError =>
+export const unknownLocationError = (name: string): AppError =>
   new AppError('engine.conflict', `${name} does not keep its data in a volume on one known node.`, {
     hint: 'Edit the service: mount its volume, and constrain it to the node that has that volume.',
   })
 
 /** Errors: `engine.notFound`. */
-export function nodeWith({ volume, node }: StoredData, { nodes }: Pick<ClusterState, 'nodes'>): SwarmNode {
+export function findDataNode({ volume, node }: StoredData, { nodes }: Pick<ClusterState, 'nodes'>): SwarmNode {
   const named = [...nodes.values()].filter(({ hostname }) => hostname === node)
   const found = named.find(({ state }) => state === 'ready') ?? named[0]
   if (found !== undefined) return found
   throw new AppError('engine.notFound', `${node}, which has ${volume}, is no longer in the swarm.`)
 }
 
-type Links = Pick<ActionTools, 'nodeHost'>
+type NodeAccess = Pick<ActionTools, 'nodeHost'>
 
-export const engineOn = async (nodeId: string, links: Links, signal: AbortSignal): Promise<Engine> =>
-  (await links.nodeHost(nodeId, signal)).engine(signal)
+export const engineOn = async (nodeId: string, tools: NodeAccess, signal: AbortSignal): Promise<Engine> =>
+  (await tools.nodeHost(nodeId, signal)).engine(signal)
 
 /** Swarm would replace a missing volume with an empty one. Errors: `engine.notFound`, node connection errors. */
-export async function refuseLost(
+export async function assertVolumeExists(
   data: StoredData,
   node: SwarmNode,
-  links: Links,
+  tools: NodeAccess,
   signal: AbortSignal,
   hint: string,
 ) {
-  if ((await volumeOn(await engineOn(node.id, links, signal), data.volume, signal)) === null)
+  if ((await inspectVolume(await engineOn(node.id, tools, signal), data.volume, signal)) === null)
     throw new AppError('engine.notFound', `${node.hostname} no longer has the volume ${data.volume}.`, {
       hint,
     })
 }
 
 /** Appends a number if the node already has a volume with this name, as in `shop-postgres-17-2`. */
-export async function freeVolumeName(engine: Engine, wanted: string, signal: AbortSignal): Promise<string> {
+export async function findFreeVolumeName(engine: Engine, preferred: string, signal: AbortSignal): Promise<string> {
   for (let number = 1; ; number += 1) {
-    const name = number === 1 ? wanted : `${wanted}-${number}`
-    if ((await volumeOn(engine, name, signal)) === null) return name
+    const name = number === 1 ? preferred : `${preferred}-${number}`
+    if ((await inspectVolume(engine, name, signal)) === null) return name
   }
 }
 
@@ -104,37 +104,37 @@ export const tasksOf = (engine: Engine, services: readonly string[], signal: Abo
         signal,
       )
 
-export interface Running {
+export interface RunningContainer {
   /** The engine of the container's node. */
   readonly engine: Engine
   readonly container: string
 }
 
-type Named = Pick<Service, 'id' | 'name'>
+type ServiceRef = Pick<Service, 'id' | 'name'>
 
 /** Errors: `engine.conflict` if the database is not running, node connection errors. */
-export async function runningOf(
+export async function findRunningContainer(
   manager: Engine,
-  { id, name }: Named,
-  links: Links,
+  { id, name }: ServiceRef,
+  tools: NodeAccess,
   signal: AbortSignal,
-): Promise<Running> {
+): Promise<RunningContainer> {
   const task = (await tasksOf(manager, [id], signal)).find(({ phase }) => phase === 'running')
   if (!task?.nodeId || !task.containerId)
     throw new AppError('engine.conflict', `${name} is not running.`, {
       hint: 'Start it, or bring its node back, then try again.',
     })
-  return { engine: await engineOn(task.nodeId, links, signal), container: task.containerId }
+  return { engine: await engineOn(task.nodeId, tools, signal), container: task.containerId }
 }
 
 /** Returns stdout. Errors: `host.commandFailed`. @param failure the start of the error message */
-export async function runIn(
-  { engine, container }: Running,
+export async function runInContainer(
+  { engine, container }: RunningContainer,
   script: string,
   failure: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const { code, stdout, stderr } = await execIn(engine, container, ['sh', '-c', script], { signal })
+  const { code, stdout, stderr } = await execInContainer(engine, container, ['sh', '-c', script], { signal })
   if (code === 0) return stdout.toString()
   throw databaseError(failure, { code, output: stderr }, 'Check the log of the service, then try again.')
 }

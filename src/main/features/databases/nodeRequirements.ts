@@ -5,8 +5,8 @@ import { engines, majorOf, type DatabaseEngine } from '../../../shared/databases
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 import { engineOn } from './findDatabase.ts'
 
@@ -16,13 +16,13 @@ export async function nodeWarnings(
   engine: DatabaseEngine,
   image: string,
   node: SwarmNode,
-  { tools, signal }: Asked,
+  { tools, signal }: ActionContext,
 ) {
   if (engine !== 'mongodb') return []
   let kernel = ''
   try {
     const about = `node ${node.hostname}`
-    const info = await askJson(await engineOn(node.id, tools, signal), { path: '/info', about }, signal)
+    const info = await requestJson(await engineOn(node.id, tools, signal), { path: '/info', about }, signal)
     kernel = parseRecord(infoRecord, info, about).KernelVersion
   } catch (error) {
     // The preview already reports a node that is unreachable.
@@ -39,7 +39,7 @@ export function mongoWarnings(
 ) {
   const major = parseInt(majorOf('mongodb', image) ?? '', 10)
   const version = /^\d+\.\d+(?:\.\d+)?/.exec(kernel)?.[0] ?? '0'
-  const isRefused = major >= 8 && byName(version, '6.19') >= 0
+  const isIncompatible = major >= 8 && byName(version, '6.19') >= 0
   // Linux 7.0.14 fixes the incompatibility, but not every MongoDB release knows that.
   const isCertain = byName(version, '7.0.14') < 0
   const fallback = engines.mongodb.tags.find((tag) => tag.startsWith('7.')) ?? '7.0'
@@ -50,10 +50,10 @@ export function mongoWarnings(
         'It does not start on a Raspberry Pi 4.',
       )
     : consequence('idle', 'MongoDB needs a processor with AVX.', 'Some virtual machines hide AVX by default.')
-  const refusal = consequence(
+  const kernelWarning = consequence(
     isCertain ? 'bad' : 'warn',
     `MongoDB ${major} ${isCertain ? 'does' : 'may'} not start on ${hostname}, which runs Linux ${version}.`,
     `It does not run on Linux 6.19 to 7.0.13, and some releases reject all later kernels. Use mongo:${fallback} instead.`,
   )
-  return [...(isRefused ? [refusal] : []), ...(major < 5 ? [] : [processor])]
+  return [...(isIncompatible ? [kernelWarning] : []), ...(major < 5 ? [] : [processor])]
 }

@@ -1,6 +1,6 @@
 // Removes the volume that holds a database's data from another version.
-import { majorInWords } from '../../../shared/databases/databaseEngines.ts'
-import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { formatMajorVersion } from '../../../shared/databases/databaseEngines.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import { consequence } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
@@ -8,15 +8,15 @@ import { labelsOf } from '../apps/index.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/index.ts'
 import { withDatabase } from './databaseSpec.ts'
-import { inSteps } from './databaseSteps.ts'
-import { findDatabase, nodeWith } from './findDatabase.ts'
-import { removingVolume } from './removeParts.ts'
-import { otherData } from './switchVolume.ts'
+import { acceptWithSteps } from './databaseSteps.ts'
+import { findDatabase, findDataNode } from './findDatabase.ts'
+import { removeVolumeStep } from './removeParts.ts'
+import { findOtherVersionData } from './switchVolume.ts'
 
 export const prune = defineAction<'database.prune'>({
-  preview: async ({ service, volume }, asked) => {
-    const found = await findDatabase(service, asked)
-    const { node, image } = otherData(found, volume)
+  preview: async ({ service, volume }, context) => {
+    const found = await findDatabase(service, context)
+    const { node, image } = findOtherVersionData(found, volume)
     return {
       title: `Remove ${volume}?`,
       intro: '',
@@ -24,7 +24,7 @@ export const prune = defineAction<'database.prune'>({
         consequence(
           'bad',
           `${volume} on ${node} is deleted with its data.`,
-          `${found.name} can no longer switch to ${majorInWords(found.record.engine, image)}.`,
+          `${found.name} can no longer switch to ${formatMajorVersion(found.record.engine, image)}.`,
         ),
         consequence('ok', `${found.name} keeps running with its current data.`),
       ],
@@ -34,21 +34,21 @@ export const prune = defineAction<'database.prune'>({
       note: 'Cannot be undone.',
     }
   },
-  run: async (wish, asked) => {
-    const { volume } = wish
-    const found = await findDatabase(wish.service, asked)
+  run: async (action, context) => {
+    const { volume } = action
+    const found = await findDatabase(action.service, context)
     const { name, service, state } = found
-    const data = otherData(found, volume)
+    const data = findOtherVersionData(found, volume)
     // If the node has left the swarm, the volume is only removed from the record.
     const nodes = [...state.nodes.values()].some(({ hostname }) => hostname === data.node)
-      ? [nodeWith(data, state)]
+      ? [findDataNode(data, state)]
       : []
-    const forgetting: Step = {
+    const labelStep: Step = {
       title: `Label ${name}`,
-      async *take(tools, signal) {
+      async *run(tools, signal) {
         yield { detail: '' }
         const apply = ({ Spec: spec }: RawService): RawSpec => {
-          const record = databaseIn(labelsOf(spec)) ?? found.record
+          const record = readDatabaseRecord(labelsOf(spec)) ?? found.record
           return withDatabase(spec, {
             ...record,
             others: record.others.filter((each) => each.volume !== volume),
@@ -58,13 +58,13 @@ export const prune = defineAction<'database.prune'>({
         return { state: 'done', detail: `Removed the reference to ${volume}` }
       },
     }
-    return inSteps(
+    return acceptWithSteps(
       { id: service.id, name },
       {
-        action: { ...wish, service: name },
+        action: { ...action, service: name },
         undo: null,
-        steps: [...nodes.map((node) => removingVolume({ volume, node }, asked.tools)), forgetting],
-        closing: { done: () => `${volume} was removed`, standing: () => `${name} keeps running` },
+        steps: [...nodes.map((node) => removeVolumeStep({ volume, node }, context.tools)), labelStep],
+        closing: { done: () => `${volume} was removed`, describeState: () => `${name} keeps running` },
       },
     )
   },

@@ -2,64 +2,64 @@
 // The old volume is kept. Until the new version accepts the app's credentials, any failure or cancel rolls back.
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { majorInWords, majorOf, whyNotRaised } from '../../../shared/databases/databaseEngines.ts'
+import { formatMajorVersion, majorOf, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
 import { passwordFile } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
-import { defineAction, type Asked } from '../../core/actions/define.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { defineAction, type ActionContext } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
-import { freeDisk, type NewServer } from '../backups/index.ts'
+import { getFreeDiskBytes, type NewServer } from '../backups/index.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
 import { imageOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { chosenImage, movedMeanwhile } from '../services/index.ts'
-import { createVolume, startingAgain, stopping } from '../storage/index.ts'
-import { clientsOf, clientsToStop, readClients, whileQuiet } from './clients.ts'
+import { prepareImage, staleValueError } from '../services/index.ts'
+import { createVolume, restartServicesStep, stopServiceStep } from '../storage/index.ts'
+import { clientsOf, clientsToStop, readClients, withClientsStopped } from './clients.ts'
 import { copyDatabase } from './copyDatabase.ts'
 import { layoutOf, volumeOf, withData } from './databaseSpec.ts'
-import { inSteps, updating } from './databaseSteps.ts'
+import { acceptWithSteps, updateAndWait } from './databaseSteps.ts'
 import {
   engineOn,
   findDatabase,
-  freeVolumeName,
-  nodeWith,
-  presentData,
-  runIn,
-  runningOf,
-  unplaced,
+  findFreeVolumeName,
+  findDataNode,
+  getCurrentData,
+  runInContainer,
+  findRunningContainer,
+  unknownLocationError,
 } from './findDatabase.ts'
 import { nodeWarnings } from './nodeRequirements.ts'
-import { removingVolume } from './removeParts.ts'
-import { servers } from './servers.ts'
+import { removeVolumeStep } from './removeParts.ts'
+import { serverConfigs } from './servers.ts'
 
 /** Errors: `input.invalid` at `image`, `engine.conflict` if it is not running or its clients cannot be stopped. */
-async function planRaise(
+async function planUpgrade(
   { service: reference, image }: ActionOf<'database.raise'>,
-  asked: Asked,
+  context: ActionContext,
   isRun = false,
 ) {
-  const { engine, tools, signal } = asked
-  const found = await findDatabase(reference, asked)
+  const { engine, tools, signal } = context
+  const found = await findDatabase(reference, context)
   const { name, service, record, state } = found
-  const why =
+  const problem =
     withoutDigest(image) === withoutDigest(service.image)
       ? `${name} already runs ${withoutDigest(image)}.`
-      : whyNotRaised(record.engine, service.image, image)
-  if (why !== null) throw new AppError('input.invalid', why, { field: 'image' })
-  const old = presentData(found)
-  if (old === null) throw unplaced(name)
+      : findUpgradeProblem(record.engine, service.image, image)
+  if (problem !== null) throw new AppError('input.invalid', problem, { field: 'image' })
+  const old = getCurrentData(found)
+  if (old === null) throw unknownLocationError(name)
   const database = { id: service.id, name }
   const clients = isRun ? await readClients(engine, service, state, signal) : clientsOf(service, state)
   const stops = clientsToStop(found, clients)
-  const running = await runningOf(engine, database, tools, signal)
-  const volume = await freeVolumeName(
+  const running = await findRunningContainer(engine, database, tools, signal)
+  const volume = await findFreeVolumeName(
     running.engine,
     `${name}-${majorOf(record.engine, image) ?? ''}`,
     signal,
   )
-  const [was, will] = [majorInWords(record.engine, service.image), majorInWords(record.engine, image)]
-  return { ...found, database, old, node: nodeWith(old, state), volume, stops, was, will }
+  const [oldVersion, newVersion] = [formatMajorVersion(record.engine, service.image), formatMajorVersion(record.engine, image)]
+  return { ...found, database, old, node: findDataNode(old, state), volume, stops, was: oldVersion, will: newVersion }
 }
 
 const container = z.object({
@@ -72,16 +72,16 @@ function settingsOf(spec: RawSpec): Pick<NewServer, 'env' | 'args' | 'user'> {
   return { env: Env ?? [], args: Args ?? [], user: User || null }
 }
 
-export const raise = defineAction<'database.raise'>({
-  preview: async (wish, asked) => {
-    const { name, record, old, node, volume, stops, was, will } = await planRaise(wish, asked)
-    const free = freeDisk(asked.tools).get(node.id)
-    const clients = listed(stops.map((each) => each.name))
+export const upgrade = defineAction<'database.raise'>({
+  preview: async (action, context) => {
+    const { name, record, old, node, volume, stops, was: oldVersion, will: newVersion } = await planUpgrade(action, context)
+    const free = getFreeDiskBytes(context.tools).get(node.id)
+    const clients = formatList(stops.map((each) => each.name))
     return {
-      title: `Upgrade ${name} to ${will}?`,
+      title: `Upgrade ${name} to ${newVersion}?`,
       intro: '',
       consequences: [
-        ...(await nodeWarnings(record.engine, wish.image, node, asked)),
+        ...(await nodeWarnings(record.engine, action.image, node, context)),
         stops.length === 0
           ? consequence('ok', 'No running service can write to it.')
           : consequence(
@@ -99,54 +99,54 @@ export const raise = defineAction<'database.raise'>({
         consequence(
           'idle',
           `It needs about as much space as ${old.volume}.`,
-          free === undefined ? '' : `${node.hostname} has ${preciseBytes(free)} free.`,
+          free === undefined ? '' : `${node.hostname} has ${formatPreciseBytes(free)} free.`,
         ),
         consequence(
           'ok',
           `${old.volume} is not changed.`,
-          `If the load or the login check fails, ${name} stays on ${was}.`,
+          `If the load or the login check fails, ${name} stays on ${oldVersion}.`,
         ),
       ],
-      confirm: `Upgrade to ${will}`,
+      confirm: `Upgrade to ${newVersion}`,
       destructive: stops.length > 0,
       typedName: null,
       note: 'Can be undone with Switch.',
     }
   },
-  run: async (wish, asked) => {
-    const { tools } = asked
-    const plan = await planRaise(wish, asked, true)
-    const { name, database, spec, record, old, node, volume, stops, was, will } = plan
-    const withRegistryAuth = (await tools.logins(wish.image)) !== null
-    const chosen = await chosenImage(
-      asked.engine,
-      { image: wish.image, withRegistryAuth },
+  run: async (action, context) => {
+    const { tools } = context
+    const plan = await planUpgrade(action, context, true)
+    const { name, database, spec, record, old, node, volume, stops, was: oldVersion, will: newVersion } = plan
+    const withRegistryAuth = (await tools.logins(action.image)) !== null
+    const chosen = await prepareImage(
+      context.engine,
+      { image: action.image, withRegistryAuth },
       tools.logins,
-      asked.signal,
+      context.signal,
     )
-    const raised = (present: RawSpec): RawSpec => {
+    const toUpgradedSpec = (current: RawSpec): RawSpec => {
       const others = [{ ...old, until: new Date().toISOString() }, ...record.others]
-      const data = { record: { ...record, others }, image: wish.image, volume, node }
-      return chosen.into(withData(present, data, [...plan.state.nodes.values()]))
+      const data = { record: { ...record, others }, image: action.image, volume, node }
+      return chosen.applyTo(withData(current, data, [...plan.state.nodes.values()]))
     }
-    const image = imageOf(raised(spec))
-    const isRaised = (present: RawSpec): boolean => volumeOf(present, record.engine) === volume
-    let reached: 'nothing' | 'volume' | 'switch' | 'end' = 'nothing'
-    let holds = ''
+    const image = imageOf(toUpgradedSpec(spec))
+    const isUpgraded = (current: RawSpec): boolean => volumeOf(current, record.engine) === volume
+    let stage: 'nothing' | 'volume' | 'switch' | 'end' = 'nothing'
+    let summary = ''
 
-    const pulling: Step = {
+    const pullStep: Step = {
       title: `Pull ${withoutDigest(image)} on ${node.hostname}`,
-      async *take(_, signal) {
+      async *run(_, signal) {
         yield { detail: '' }
         await pullImage(await engineOn(node.id, tools, signal), image, tools.logins, signal)
         return { state: 'done', detail: 'Pulled' }
       },
     }
-    const copying: Step = {
+    const copyStep: Step = {
       title: `Dump ${name} and load it into ${volume}`,
-      async *take(around, signal) {
+      async *run(stepTools, signal) {
         try {
-          const running = await runningOf(await around.engine(signal), database, tools, signal)
+          const running = await findRunningContainer(await stepTools.engine(signal), database, tools, signal)
           if (
             !(await createVolume(
               running.engine,
@@ -155,89 +155,89 @@ export const raise = defineAction<'database.raise'>({
             ))
           )
             throw new AppError('engine.conflict', `Another process created ${volume} in the meantime.`)
-          reached = 'volume'
-          const { folder } = layoutOf(record.engine, wish.image)
-          const { kind } = servers[record.engine]
-          const server = { kind, image, volume: { name: volume, folder }, ...settingsOf(raised(spec)) }
-          holds = yield* whileQuiet(plan, around, signal, (until) =>
-            copyDatabase({ ...running, name }, server, tools.logins, until),
+          stage = 'volume'
+          const { folder } = layoutOf(record.engine, action.image)
+          const { kind } = serverConfigs[record.engine]
+          const server = { kind, image, volume: { name: volume, folder }, ...settingsOf(toUpgradedSpec(spec)) }
+          summary = yield* withClientsStopped(plan, stepTools, signal, (copySignal) =>
+            copyDatabase({ ...running, name }, server, tools.logins, copySignal),
           )
-          return { state: 'done', detail: holds }
+          return { state: 'done', detail: summary }
         } catch (error) {
           if (signal.aborted) return { state: 'stopped' }
           throw error
         }
       },
     }
-    const switching: Step = {
-      title: `Start ${will} and check the login`,
-      async *take(around, signal) {
-        const apply = ({ Spec: now }: RawService): RawSpec => {
-          if (isRaised(now)) return now
-          const mounted = volumeOf(now, record.engine)
-          if (mounted !== old.volume) throw movedMeanwhile(`The volume of ${name}`, old.volume, mounted)
-          reached = 'switch'
-          return raised(now)
+    const switchStep: Step = {
+      title: `Start ${newVersion} and check the login`,
+      async *run(stepTools, signal) {
+        const apply = ({ Spec: current }: RawService): RawSpec => {
+          if (isUpgraded(current)) return current
+          const mounted = volumeOf(current, record.engine)
+          if (mounted !== old.volume) throw staleValueError(`The volume of ${name}`, old.volume, mounted)
+          stage = 'switch'
+          return toUpgradedSpec(current)
         }
-        const outcome = yield* updating(database, { apply, registryAuth: chosen.login }, around, signal)
+        const outcome = yield* updateAndWait(database, { apply, registryAuth: chosen.registryAuth }, stepTools, signal)
         if (outcome.state !== 'done') return outcome
         yield { detail: 'Checking the login' }
         try {
-          const running = await runningOf(await around.engine(signal), database, tools, signal)
-          await runIn(
+          const running = await findRunningContainer(await stepTools.engine(signal), database, tools, signal)
+          await runInContainer(
             running,
-            servers[record.engine].afterLoad(passwordFile(name)),
-            `${will} failed its check`,
+            serverConfigs[record.engine].afterLoad(passwordFile(name)),
+            `${newVersion} failed its check`,
             signal,
           )
         } catch (error) {
           if (signal.aborted) return { state: 'stopped' }
           throw error
         }
-        reached = 'end'
+        stage = 'end'
         return { state: 'done', detail: 'The login works' }
       },
     }
-    const goingBack: Step = {
-      title: `Roll back to ${was} if the upgrade failed`,
+    const rollbackStep: Step = {
+      title: `Roll back to ${oldVersion} if the upgrade failed`,
       always: true,
-      async *take(around, signal) {
-        if (reached === 'end' || reached === 'nothing') return { state: 'skipped', detail: 'Not needed' }
-        if (reached === 'switch') {
+      async *run(stepTools, signal) {
+        if (stage === 'end' || stage === 'nothing') return { state: 'skipped', detail: 'Not needed' }
+        if (stage === 'switch') {
           const registryAuth = (await tools.logins(old.image)) ?? undefined
-          const back = yield* updating(database, { apply: () => spec, registryAuth }, around, signal)
-          if (back.state !== 'done') return back
-          reached = 'volume'
+          const rollback = yield* updateAndWait(database, { apply: () => spec, registryAuth }, stepTools, signal)
+          if (rollback.state !== 'done') return rollback
+          stage = 'volume'
         }
-        yield* removingVolume({ volume, node }, tools).take(around, signal)
+        yield* removeVolumeStep({ volume, node }, tools).run(stepTools, signal)
         return { state: 'done', detail: `${volume} was removed` }
       },
     }
-    return inSteps(database, {
-      action: { ...wish, service: name },
+    return acceptWithSteps(database, {
+      action: { ...action, service: name },
       undo: { kind: 'database.switch', service: name, volume: old.volume },
       steps: [
-        pulling,
-        ...stops.map((each) => stopping(each, tools.secondTasks)),
-        copying,
-        switching,
-        goingBack,
-        ...(stops.length === 0 ? [] : [startingAgain(stops, tools.secondTasks)]),
+        pullStep,
+        ...stops.map((each) => stopServiceStep(each, tools.replicaJournal)),
+        copyStep,
+        switchStep,
+        rollbackStep,
+        ...(stops.length === 0 ? [] : [restartServicesStep(stops, tools.replicaJournal)]),
       ],
       leftovers: () =>
-        reached === 'switch'
+        stage === 'switch'
           ? [
-              `${name} may run ${will} on the unverified volume ${volume}, while its data is unchanged in ${old.volume}; to check it, run: docker service ps ${name}`,
+              `${name} may run ${newVersion} on the unverified volume ${volume}, while its data is unchanged in ${old.volume}; to check it, run: docker service ps ${name}`,
             ]
           : [],
       closing: {
-        done: () => `${name} runs ${will} with ${holds}`,
-        standing: () =>
-          reached === 'end'
-            ? `${name} runs ${will}`
-            : reached === 'switch'
+        done: () => `${name} runs ${newVersion} with ${summary}`,
+        describeState: () =>
+          stage === 'end'
+            ? `${name} runs ${newVersion}`
+            : stage === 'switch'
               ? `The data of ${name} is unchanged in ${old.volume}; switch to it on the ${record.app} page`
-              : `${name} still runs ${was}, with all its data`,
+              : `${name} still runs ${oldVersion}, with all its data`,
       },
     })
   },

@@ -1,35 +1,35 @@
 // Removes a database. If its data is kept, so is its secret, whose labels record where the data is.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { engines } from '../../../shared/databases/databaseEngines.ts'
-import { keptLabel, secretOf } from '../../../shared/databases/databaseRecord.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
-import { defineAction, type Asked } from '../../core/actions/define.ts'
+import { toRetainedLabel, passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
+import { defineAction, type ActionContext } from '../../core/actions/define.ts'
 import type { Step } from '../../core/actions/steps.ts'
 import { labelObject } from '../secrets/index.ts'
-import { detaching, unlessGone } from './appAccess.ts'
+import { planAppDetach, ignoreNotFound } from './appAccess.ts'
 import { clientsOf } from './clients.ts'
-import { inSteps } from './databaseSteps.ts'
-import { engineOn, findDatabase, nodeWith, presentData, unplaced } from './findDatabase.ts'
-import { removingNetwork, removingSecret, removingService, removingVolume } from './removeParts.ts'
+import { acceptWithSteps } from './databaseSteps.ts'
+import { engineOn, findDatabase, findDataNode, getCurrentData, unknownLocationError } from './findDatabase.ts'
+import { removeNetworkStep, removeSecretStep, removeServiceStep, removeVolumeStep } from './removeParts.ts'
 
 /** Errors: `engine.notFound`. With `withData`, also `engine.conflict` if the data is not found, and connection errors. */
-async function planRemoval({ service, withData }: ActionOf<'database.remove'>, asked: Asked) {
-  const found = await findDatabase(service, asked)
-  const data = presentData(found)
-  if (withData && data === null) throw unplaced(found.name)
+async function planRemoval({ service, withData }: ActionOf<'database.remove'>, context: ActionContext) {
+  const found = await findDatabase(service, context)
+  const data = getCurrentData(found)
+  if (withData && data === null) throw unknownLocationError(found.name)
   const all = [...(data === null ? [] : [data]), ...found.record.others]
-  const going = withData
-    ? all.map((each) => ({ volume: each.volume, node: nodeWith(each, found.state) }))
+  const volumesToRemove = withData
+    ? all.map((each) => ({ volume: each.volume, node: findDataNode(each, found.state) }))
     : []
-  for (const { node } of going) await engineOn(node.id, asked.tools, asked.signal)
-  return { ...found, data, all, going, detach: await detaching(found, asked) }
+  for (const { node } of volumesToRemove) await engineOn(node.id, context.tools, context.signal)
+  return { ...found, data, all, going: volumesToRemove, detach: await planAppDetach(found, context) }
 }
 
 export const remove = defineAction<'database.remove'>({
-  preview: async (wish, asked) => {
-    const { name, service, state, record, data, all, detach } = await planRemoval(wish, asked)
+  preview: async (action, context) => {
+    const { name, service, state, record, data, all, detach } = await planRemoval(action, context)
     const others = clientsOf(service, state).flatMap((each) => (each.name === record.app ? [] : each.name))
-    const volumes = listed(all.map(({ volume, node }) => `${volume} on ${node}`))
+    const volumes = formatList(all.map(({ volume, node }) => `${volume} on ${node}`))
     return {
       title: `Remove ${name}?`,
       intro: '',
@@ -38,16 +38,16 @@ export const remove = defineAction<'database.remove'>({
         consequence(
           'bad',
           `${engines[record.engine].title} stops.`,
-          others.length === 0 ? '' : `${listed(others)} can no longer use it.`,
+          others.length === 0 ? '' : `${formatList(others)} can no longer use it.`,
         ),
-        wish.withData
+        action.withData
           ? consequence('bad', `All data is deleted: ${volumes}.`)
           : consequence(
               'ok',
               `The data is kept${volumes && `: ${volumes}`}.`,
               data === null
                 ? ''
-                : `The secret ${secretOf(name)} is also kept. Add a database named ${name} to reuse both.`,
+                : `The secret ${passwordSecretName(name)} is also kept. Add a database named ${name} to reuse both.`,
             ),
         consequence(
           'idle',
@@ -57,43 +57,43 @@ export const remove = defineAction<'database.remove'>({
       ],
       confirm: `Remove ${name}`,
       destructive: true,
-      typedName: wish.withData ? name : null,
-      note: wish.withData ? 'Cannot be undone.' : 'Can be added again.',
+      typedName: action.withData ? name : null,
+      note: action.withData ? 'Cannot be undone.' : 'Can be added again.',
     }
   },
-  run: async (wish, asked) => {
-    const { name, service, record, data, going, detach } = await planRemoval(wish, asked)
+  run: async (action, context) => {
+    const { name, service, record, data, going: volumesToRemove, detach } = await planRemoval(action, context)
     const { engine, app, prefix, passwordAs, others } = record
-    const noting: Step = {
-      title: `Record the data location on ${secretOf(name)}`,
-      async *take(tools, signal) {
+    const labelStep: Step = {
+      title: `Record the data location on ${passwordSecretName(name)}`,
+      async *run(tools, signal) {
         yield { detail: '' }
         if (data === null) return { state: 'skipped', detail: 'The location is unknown' }
-        const labels = keptLabel({ name, engine, data, others })
-        const label = { kind: 'secret.labels', secret: secretOf(name), labels } as const
-        await unlessGone(labelObject(await tools.engine(signal), label, signal))
+        const labels = toRetainedLabel({ name, engine, data, others })
+        const label = { kind: 'secret.labels', secret: passwordSecretName(name), labels } as const
+        await ignoreNotFound(labelObject(await tools.engine(signal), label, signal))
         return { state: 'done', detail: `${data.volume} on ${data.node}` }
       },
     }
     const database = { id: service.id, name }
-    return inSteps(database, {
-      action: { ...wish, service: name },
+    return acceptWithSteps(database, {
+      action: { ...action, service: name },
       undo:
-        wish.withData || data === null
+        action.withData || data === null
           ? null
           : { kind: 'database.add', app, engine, name, prefix, passwordAs },
       steps: [
         ...(detach === null ? [] : [detach.step]),
-        ...(wish.withData ? [] : [noting]),
-        removingService(database),
-        removingNetwork(name),
-        ...going.map((each) => removingVolume(each, asked.tools)),
-        ...(wish.withData ? [removingSecret(name)] : []),
+        ...(action.withData ? [] : [labelStep]),
+        removeServiceStep(database),
+        removeNetworkStep(name),
+        ...volumesToRemove.map((each) => removeVolumeStep(each, context.tools)),
+        ...(action.withData ? [removeSecretStep(name)] : []),
       ],
       closing: {
         done: () =>
-          wish.withData ? `${name} and its data were removed` : `${name} was removed; its data was kept`,
-        standing: () => `${name} was not fully removed`,
+          action.withData ? `${name} and its data were removed` : `${name} was removed; its data was kept`,
+        describeState: () => `${name} was not fully removed`,
       },
     })
   },

@@ -1,5 +1,5 @@
 // Steps that remove a database's resources. A resource that no longer exists is not an error.
-import { secretOf } from '../../../shared/databases/databaseRecord.ts'
+import { passwordSecretName } from '../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
@@ -10,35 +10,35 @@ import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 import { removeNetwork } from '../networks/index.ts'
 import { deleteObject } from '../secrets/index.ts'
-import { refuseMounted, removeVolume } from '../storage/index.ts'
-import { unlessGone } from './appAccess.ts'
+import { assertNotMounted, removeVolume } from '../storage/index.ts'
+import { ignoreNotFound } from './appAccess.ts'
 import { engineOn } from './findDatabase.ts'
 
 /** Containers release a volume or network some time after their task has stopped. */
-const lettingGoMs = 20_000
+const RELEASE_TIMEOUT_MS = 20_000
 
-async function onceFree<T>(removal: () => Promise<T>, signal: AbortSignal): Promise<T> {
+async function retryWhileInUse<T>(removal: () => Promise<T>, signal: AbortSignal): Promise<T> {
   return retry(removal, {
     isRetryable: (error) =>
       error instanceof AppError &&
       ['object.inUse', 'volume.inUse', 'engine.conflict'].includes(error.code) &&
       error.details?.['services'] === undefined,
     intervalMs: 500,
-    timeoutMs: lettingGoMs,
+    timeoutMs: RELEASE_TIMEOUT_MS,
     signal,
     attemptAfterAbort: true,
   })
 }
 
-const unlessUsed = (
+const removeIfUnusedStep = (
   title: string,
   remove: (engine: Engine, signal: AbortSignal) => Promise<unknown>,
 ): Step => ({
   title,
-  async *take(tools, signal) {
+  async *run(tools, signal) {
     yield { detail: '' }
     try {
-      await unlessGone(remove(await tools.engine(signal), signal))
+      await ignoreNotFound(remove(await tools.engine(signal), signal))
       return { state: 'done', detail: 'Removed' }
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'object.inUse') throw error
@@ -47,36 +47,36 @@ const unlessUsed = (
   },
 })
 
-export const removingService = ({ id, name }: { readonly id: string; readonly name: string }): Step => ({
+export const removeServiceStep = ({ id, name }: { readonly id: string; readonly name: string }): Step => ({
   title: `Remove the service ${name}`,
-  async *take(tools, signal) {
+  async *run(tools, signal) {
     const request = { method: 'DELETE', path: `/services/${id}`, about: `service ${name}` } as const
-    await unlessGone(engineRequest(await tools.engine(signal), request, signal))
-    const ended = yield* watch(tools, signal, followRemoval(id, name))
-    return ended === null ? { state: 'stopped' } : { state: 'done', detail: ended.detail }
+    await ignoreNotFound(engineRequest(await tools.engine(signal), request, signal))
+    const result = yield* watch(tools, signal, followRemoval(id, name))
+    return result === null ? { state: 'stopped' } : { state: 'done', detail: result.detail }
   },
 })
 
-export const removingNetwork = (network: string): Step =>
-  unlessUsed(`Remove the network ${network}`, (engine, signal) =>
-    onceFree(() => removeNetwork(engine, { kind: 'network.remove', network }, signal), signal),
+export const removeNetworkStep = (network: string): Step =>
+  removeIfUnusedStep(`Remove the network ${network}`, (engine, signal) =>
+    retryWhileInUse(() => removeNetwork(engine, { kind: 'network.remove', network }, signal), signal),
   )
 
-export const removingSecret = (database: string): Step =>
-  unlessUsed(`Remove the secret ${secretOf(database)}`, (engine, signal) =>
-    deleteObject(engine, 'secret', { id: secretOf(database), name: secretOf(database) }, signal),
+export const removeSecretStep = (database: string): Step =>
+  removeIfUnusedStep(`Remove the secret ${passwordSecretName(database)}`, (engine, signal) =>
+    deleteObject(engine, 'secret', { id: passwordSecretName(database), name: passwordSecretName(database) }, signal),
   )
 
-export const removingVolume = (
+export const removeVolumeStep = (
   { volume, node }: { readonly volume: string; readonly node: SwarmNode },
-  links: Pick<ActionTools, 'nodeHost'>,
+  nodeAccess: Pick<ActionTools, 'nodeHost'>,
 ): Step => ({
   title: `Remove the volume ${volume} on ${node.hostname}`,
-  async *take(tools, signal) {
+  async *run(tools, signal) {
     yield { detail: '' }
-    await refuseMounted(await tools.engine(signal), [volume], signal)
-    const engine = await engineOn(node.id, links, signal)
-    const wasThere = await onceFree(() => removeVolume(engine, volume, true, signal), signal)
-    return { state: 'done', detail: wasThere ? 'Removed with its data' : 'Already removed' }
+    await assertNotMounted(await tools.engine(signal), [volume], signal)
+    const engine = await engineOn(node.id, nodeAccess, signal)
+    const existed = await retryWhileInUse(() => removeVolume(engine, volume, true, signal), signal)
+    return { state: 'done', detail: existed ? 'Removed with its data' : 'Already removed' }
   },
 })

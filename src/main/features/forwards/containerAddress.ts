@@ -2,11 +2,11 @@
 // the host, but Docker gives containers on an overlay a second address on docker_gwbridge.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 
-const container = z.object({
+const containerSchema = z.object({
   Id: text,
   Config: z.object({ ExposedPorts: z.record(z.string(), z.unknown()).nullish() }).nullish(),
   HostConfig: z.object({ NetworkMode: text }).nullish(),
@@ -14,14 +14,14 @@ const container = z.object({
     .object({ Networks: z.record(z.string(), z.object({ IPAddress: text }).nullish()).nullish() })
     .nullish(),
 })
-const network = z.object({
+const networkSchema = z.object({
   Containers: z.record(z.string(), z.object({ IPv4Address: text }).nullish()).nullish(),
 })
 
 const inspect = async (engine: Engine, id: string, signal: AbortSignal) =>
   parseRecord(
-    container,
-    await askJson(
+    containerSchema,
+    await requestJson(
       engine,
       { path: `/containers/${encodeURIComponent(id)}/json`, about: 'this container' },
       signal,
@@ -30,7 +30,7 @@ const inspect = async (engine: Engine, id: string, signal: AbortSignal) =>
   )
 
 /** TCP ports exposed by the container's image or service. */
-export async function exposedPorts(engine: Engine, id: string, signal: AbortSignal): Promise<number[]> {
+export async function readExposedPorts(engine: Engine, id: string, signal: AbortSignal): Promise<number[]> {
   const { Config: config } = await inspect(engine, id, signal)
   return Object.keys(config?.ExposedPorts ?? {})
     .flatMap((port) => (port.endsWith('/tcp') ? [Number(port.slice(0, -4))] : []))
@@ -38,15 +38,15 @@ export async function exposedPorts(engine: Engine, id: string, signal: AbortSign
 }
 
 /** Returns an IPv4 address. @throws AppError `engine.invalid` if the node cannot reach the container */
-export async function containerAddress(engine: Engine, id: string, signal: AbortSignal): Promise<string> {
+export async function readContainerAddress(engine: Engine, id: string, signal: AbortSignal): Promise<string> {
   const found = await inspect(engine, id, signal)
   if (found.HostConfig?.NetworkMode === 'host') return '127.0.0.1'
-  const plain = found.NetworkSettings?.Networks?.['bridge']?.IPAddress
-  if (plain) return plain
+  const bridgeAddress = found.NetworkSettings?.Networks?.['bridge']?.IPAddress
+  if (bridgeAddress) return bridgeAddress
   const about = 'the network docker_gwbridge'
   const bridge = parseRecord(
-    network,
-    await askJson(engine, { path: '/networks/docker_gwbridge', about }, signal),
+    networkSchema,
+    await requestJson(engine, { path: '/networks/docker_gwbridge', about }, signal),
     about,
   )
   const address = bridge.Containers?.[found.Id]?.IPv4Address.split('/')[0]

@@ -24,8 +24,8 @@ describe.skipIf(!hasLab)('forwarded container ports', () => {
   beforeAll(async () => {
     deps = await labDeps()
     app = await testApp(deps)
-    const to = { name: 'lab', readOnly: false, endpoint: sshTo(1) }
-    connectionId = (await app.handlers.connections.add(to, context)).id
+    const draft = { name: 'lab', readOnly: false, endpoint: sshTo(1) }
+    connectionId = (await app.handlers.connections.add(draft, context)).id
     await app.handlers.cluster.statistics({ connectionId }, context)
     cleanUp()
     tryOn(1, 'docker', 'network', 'create', '-d', 'overlay', 'ports')

@@ -10,35 +10,35 @@ test('a forwarded port is listed and audited, and closes when the connection bec
   const { connections, services, forwards, actions } = handlers
   const { id: connectionId } = await connections.openDemo(undefined, context)
   const [task] = await services.tasks({ connectionId, service: 'shop_web' }, context)
-  const asked = { connectionId, task: task?.id ?? '' }
-  expect(await forwards.ports(asked, context)).toEqual([8080])
-  const { localPort } = await forwards.open({ ...asked, port: 8080 }, context)
+  const target = { connectionId, task: task?.id ?? '' }
+  expect(await forwards.ports(target, context)).toEqual([8080])
+  const { localPort } = await forwards.open({ ...target, port: 8080 }, context)
   const address = `http://127.0.0.1:${localPort}`
   expect(await (await fetch(address)).text()).toContain('This port is simulated')
-  const listed = async () => {
+  const listForwards = async () => {
     for await (const all of forwards.watch(undefined, context)) return all
     return null
   }
-  expect(await listed()).toMatchObject([{ name: task?.name, port: 8080, localPort, error: null }])
+  expect(await listForwards()).toMatchObject([{ name: task?.name, port: 8080, localPort, error: null }])
 
-  const chosen = (localPort: number) => forwards.open({ ...asked, port: 8080, localPort }, context)
-  await expect(chosen(localPort)).rejects.toMatchObject({
+  const openAt = (localPort: number) => forwards.open({ ...target, port: 8080, localPort }, context)
+  await expect(openAt(localPort)).rejects.toMatchObject({
     field: 'localPort',
     message: expect.stringContaining('Another program uses port'),
   })
   const probe = net.createServer().listen(0, '127.0.0.1')
   await once(probe, 'listening')
-  const at = probe.address()
-  const free = typeof at === 'object' && at !== null ? at.port : 0
+  const probeAddress = probe.address()
+  const free = typeof probeAddress === 'object' && probeAddress !== null ? probeAddress.port : 0
   await new Promise((resolve) => probe.close(resolve))
-  const second = await chosen(free)
+  const second = await openAt(free)
   expect(second.localPort).toBe(free)
   await forwards.close({ id: second.id }, context)
 
   await connections.update({ id: connectionId, readOnly: true }, context)
-  expect(await listed()).toEqual([])
+  expect(await listForwards()).toEqual([])
   await expect(fetch(address)).rejects.toThrow()
-  await expect(forwards.open({ ...asked, port: 8080 }, context)).rejects.toMatchObject({
+  await expect(forwards.open({ ...target, port: 8080 }, context)).rejects.toMatchObject({
     code: 'connection.readOnly',
   })
   expect(await actions.audit({ limit: 9 }, context)).toContainEqual(

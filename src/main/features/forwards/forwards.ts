@@ -10,132 +10,132 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { OpenThings, type OpenThingsParts } from '../../core/state/openThings.ts'
-import { presentTask } from '../../core/state/presentTask.ts'
-import { containerAddress, exposedPorts } from './containerAddress.ts'
+import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/openThings.ts'
+import { findCurrentTask } from '../../core/state/presentTask.ts'
+import { readContainerAddress, readExposedPorts } from './containerAddress.ts'
 
-export interface ForwardsParts extends OpenThingsParts {
-  readonly clusters: OpenThingsParts['clusters'] & {
+export interface PortForwardsDeps extends SessionRegistryDeps {
+  readonly clusters: SessionRegistryDeps['clusters'] & {
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
   }
   readonly nodeLinks: Pick<NodeLinks, 'host'>
 }
 
-interface One {
+interface ActiveForward {
   readonly connectionId: string
-  shown: PortForward
+  info: PortForward
   task: Task
   readonly server: net.Server
   readonly sockets: Set<net.Socket>
-  readonly noteEnd: (error: AppError | null) => void
+  readonly recordEnd: (error: AppError | null) => void
 }
 
-const connectMs = 15_000
+const CONNECT_TIMEOUT_MS = 15_000
 
-export class Forwards {
-  readonly #parts: ForwardsParts
-  readonly #open: OpenThings<One>
+export class PortForwards {
+  readonly #deps: PortForwardsDeps
+  readonly #open: SessionRegistry<ActiveForward>
 
-  constructor(parts: ForwardsParts) {
-    this.#parts = parts
-    const whyNot = 'traffic to a forwarded port could change data'
-    this.#open = new OpenThings(parts, whyNot, (id) => this.close(id))
+  constructor(deps: PortForwardsDeps) {
+    this.#deps = deps
+    const readOnlyReason = 'traffic to a forwarded port could change data'
+    this.#open = new SessionRegistry(deps, readOnlyReason, (id) => this.close(id))
   }
 
   watch(signal: AbortSignal): AsyncGenerator<PortForward[]> {
-    return this.#open.watch(({ shown }) => shown, signal)
+    return this.#open.watch(({ info }) => info, signal)
   }
 
   find(id: string): PortForward | undefined {
-    return this.#open.all.get(id)?.shown
+    return this.#open.all.get(id)?.info
   }
 
   async ports(connectionId: string, taskId: string, signal: AbortSignal): Promise<number[]> {
-    const task = await this.#task(connectionId, taskId, null, signal)
-    const host = await this.#parts.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
-    return exposedPorts(await host.engine(signal), task.containerId ?? '', signal)
+    const task = await this.#findRunningTask(connectionId, taskId, null, signal)
+    const host = await this.#deps.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
+    return readExposedPorts(await host.engine(signal), task.containerId ?? '', signal)
   }
 
   /** Makes a test connection first, so that errors are reported immediately. */
   async open(
     connectionId: string,
     taskId: string,
-    { port, localPort: wanted }: { readonly port: number; readonly localPort?: number | undefined },
+    { port, localPort: requestedPort }: { readonly port: number; readonly localPort?: number | undefined },
     caller: Caller,
     signal: AbortSignal,
   ): Promise<PortForward> {
-    this.#open.refuseReadOnly(connectionId)
-    const task = await this.#task(connectionId, taskId, null, signal)
-    const first = await this.#connect(connectionId, task, port, signal)
-    first.destroy()
+    this.#open.assertWritable(connectionId)
+    const task = await this.#findRunningTask(connectionId, taskId, null, signal)
+    const probe = await this.#connect(connectionId, task, port, signal)
+    probe.destroy()
     const id = randomUUID()
-    const server = net.createServer((socket) => void this.#carry(id, socket))
-    const localPort = await (wanted === undefined ? listenNear(server, port) : listenAt(server, wanted))
-    const shown: PortForward = { id, connectionId, name: task.name, port, localPort, error: null }
+    const server = net.createServer((socket) => void this.#relay(id, socket))
+    const localPort = await (requestedPort === undefined ? listenOnPreferredPort(server, port) : listenOnExactPort(server, requestedPort))
+    const info: PortForward = { id, connectionId, name: task.name, port, localPort, error: null }
     const text = `port ${port} opened at 127.0.0.1:${localPort}`
-    const noteEnd = this.#open.note({ connectionId, what: 'port.forward', target: task.name, text }, caller)
-    this.#open.all.set(id, { connectionId, shown, task, server, sockets: new Set(), noteEnd })
-    this.#open.tell()
-    return shown
+    const recordEnd = this.#open.audit({ connectionId, what: 'port.forward', target: task.name, text }, caller)
+    this.#open.all.set(id, { connectionId, info, task, server, sockets: new Set(), recordEnd })
+    this.#open.notify()
+    return info
   }
 
   close(id: string): void {
-    const one = this.#open.all.get(id)
-    if (one === undefined) return
+    const forward = this.#open.all.get(id)
+    if (forward === undefined) return
     this.#open.all.delete(id)
-    one.server.close()
-    for (const socket of one.sockets) socket.destroy()
-    one.noteEnd(null)
-    this.#open.tell()
+    forward.server.close()
+    for (const socket of forward.sockets) socket.destroy()
+    forward.recordEnd(null)
+    this.#open.notify()
   }
 
   end(): void {
-    this.#open.end()
+    this.#open.dispose()
     for (const id of this.#open.all.keys()) this.close(id)
   }
 
-  async #carry(id: string, socket: net.Socket): Promise<void> {
-    const one = this.#open.all.get(id)
+  async #relay(id: string, socket: net.Socket): Promise<void> {
+    const forward = this.#open.all.get(id)
     socket.on('error', () => socket.destroy())
-    if (one === undefined) return void socket.destroy()
-    one.sockets.add(socket)
-    socket.once('close', () => one.sockets.delete(socket))
-    const { connectionId, port } = one.shown
-    const limit = AbortSignal.timeout(connectMs)
+    if (forward === undefined) return void socket.destroy()
+    forward.sockets.add(socket)
+    socket.once('close', () => forward.sockets.delete(socket))
+    const { connectionId, port } = forward.info
+    const timeoutSignal = AbortSignal.timeout(CONNECT_TIMEOUT_MS)
     try {
-      one.task = await this.#task(connectionId, one.task.id, one.task, limit)
-      const far = await this.#connect(connectionId, one.task, port, limit)
-      if (socket.destroyed) return void far.destroy()
-      this.#show(one, null)
-      pipeline(socket, far, socket, () => far.destroy())
+      forward.task = await this.#findRunningTask(connectionId, forward.task.id, forward.task, timeoutSignal)
+      const remote = await this.#connect(connectionId, forward.task, port, timeoutSignal)
+      if (socket.destroyed) return void remote.destroy()
+      this.#setError(forward, null)
+      pipeline(socket, remote, socket, () => remote.destroy())
     } catch (thrown) {
       socket.destroy()
-      this.#show(one, toAppError(thrown, `${one.task.name} port ${port}`))
+      this.#setError(forward, toAppError(thrown, `${forward.task.name} port ${port}`))
     }
   }
 
   async #connect(connectionId: string, task: Task, port: number, signal: AbortSignal) {
-    const host = await this.#parts.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
+    const host = await this.#deps.nodeLinks.host(connectionId, task.nodeId ?? '', signal)
     if (host.connect === undefined)
       throw new AppError('host.noShell', `Ports cannot be forwarded over ${host.address}.`, {
         hint: 'Connect to this node over SSH.',
       })
-    const address = await containerAddress(await host.engine(signal), task.containerId ?? '', signal)
+    const address = await readContainerAddress(await host.engine(signal), task.containerId ?? '', signal)
     return host.connect(address, port, signal)
   }
 
-  async #task(connectionId: string, id: string, before: Task | null, signal: AbortSignal): Promise<Task> {
-    const state = await this.#parts.clusters.get(connectionId).feed.synced(signal)
-    const task = presentTask([...state.tasks.values()], id, before)
+  async #findRunningTask(connectionId: string, id: string, previous: Task | null, signal: AbortSignal): Promise<Task> {
+    const state = await this.#deps.clusters.get(connectionId).feed.synced(signal)
+    const task = findCurrentTask([...state.tasks.values()], id, previous)
     if (task === null || task.phase !== 'running' || task.containerId === null || task.nodeId === null)
-      throw new AppError('engine.notFound', `${task?.name ?? before?.name ?? 'This task'} is not running.`)
+      throw new AppError('engine.notFound', `${task?.name ?? previous?.name ?? 'This task'} is not running.`)
     return task
   }
 
-  #show(one: One, error: AppError | null): void {
-    if (one.shown.error === null && error === null) return
-    one.shown = { ...one.shown, error: error?.toData() ?? null }
-    this.#open.tell()
+  #setError(forward: ActiveForward, error: AppError | null): void {
+    if (forward.info.error === null && error === null) return
+    forward.info = { ...forward.info, error: error?.toData() ?? null }
+    this.#open.notify()
   }
 }
 
@@ -148,17 +148,17 @@ async function listen(server: net.Server, port: number): Promise<number> {
 }
 
 /** Falls back to a random port if the given one is privileged or in use. */
-export const listenNear = (server: net.Server, port: number): Promise<number> =>
+export const listenOnPreferredPort = (server: net.Server, port: number): Promise<number> =>
   port < 1024 ? listen(server, 0) : listen(server, port).catch(() => listen(server, 0))
 
-async function listenAt(server: net.Server, port: number): Promise<number> {
+async function listenOnExactPort(server: net.Server, port: number): Promise<number> {
   try {
     return await listen(server, port)
   } catch (cause) {
-    const isBarred = cause instanceof Error && 'code' in cause && cause.code === 'EACCES'
+    const isDenied = cause instanceof Error && 'code' in cause && cause.code === 'EACCES'
     throw new AppError(
       'input.invalid',
-      isBarred
+      isDenied
         ? `Port ${port} needs administrator rights on this computer. Choose 1024 or higher.`
         : `Another program uses port ${port} on this computer. Choose another one.`,
       { field: 'localPort', cause },

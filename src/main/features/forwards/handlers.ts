@@ -1,7 +1,7 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
-import type { Forwards } from './forwards.ts'
+import type { PortForwards } from './forwards.ts'
 
-export function forwardsHandlers(forwards: Forwards): Handlers['forwards'] {
+export function forwardsHandlers(forwards: PortForwards): Handlers['forwards'] {
   return {
     watch: (_, { signal }) => forwards.watch(signal),
     ports: ({ connectionId, task }, { signal }) => forwards.ports(connectionId, task, signal),

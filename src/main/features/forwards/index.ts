@@ -1,13 +1,13 @@
 // Port forwarding to tasks.
 import { serviceOfTask } from '../../../shared/access/stackParts.ts'
 import type { Core } from '../../core/core.ts'
-import { Forwards } from './forwards.ts'
+import { PortForwards } from './forwards.ts'
 import { forwardsHandlers } from './handlers.ts'
 
-export { listenNear } from './forwards.ts'
+export { listenOnPreferredPort } from './forwards.ts'
 
 export function createForwardsFeature({ store, clusters, nodeLinks }: Core) {
-  const forwards = new Forwards({ clusters, nodeLinks, audit: store.audit })
+  const forwards = new PortForwards({ clusters, nodeLinks, audit: store.audit })
   return {
     find: (id: string) => {
       const found = forwards.find(id)

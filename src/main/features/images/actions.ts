@@ -7,28 +7,28 @@ import { previewRemoval, removeImages } from './removeImages.ts'
 import type { ImageTools } from './tools.ts'
 
 const build = defineAction<'image.build', ImageTools>({
-  preview: (wish, { engine, tools, signal }) =>
-    buildPreview(engine, () => tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => buildImage(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) =>
+    buildPreview(engine, () => tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => buildImage(engine, action, tools, signal),
 })
 
 const prune = defineAction<'image.prune'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    previewFreeSpace({ engine, state: await tools.picture(signal), tools }, wish, signal),
-  run: async (wish, { engine, tools, signal }) =>
-    freeSpace({ engine, state: await tools.picture(signal), tools }, wish),
+  preview: async (action, { engine, tools, signal }) =>
+    previewFreeSpace({ engine, state: await tools.clusterState(signal), tools }, action, signal),
+  run: async (action, { engine, tools, signal }) =>
+    freeSpace({ engine, state: await tools.clusterState(signal), tools }, action),
 })
 
 const remove = defineAction<'image.remove'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    previewRemoval({ engine, state: await tools.picture(signal), tools }, wish, signal),
-  run: async (wish, { engine, tools, signal }) =>
-    removeImages({ engine, state: await tools.picture(signal), tools }, wish),
+  preview: async (action, { engine, tools, signal }) =>
+    previewRemoval({ engine, state: await tools.clusterState(signal), tools }, action, signal),
+  run: async (action, { engine, tools, signal }) =>
+    removeImages({ engine, state: await tools.clusterState(signal), tools }, action),
 })
 
 const pull = defineAction<'image.pull'>({
-  preview: async (wish, { tools, signal }) => previewPull(await tools.picture(signal), wish, tools),
-  run: async (wish, { tools, signal }) => pullOnNodes(await tools.picture(signal), wish, tools),
+  preview: async (action, { tools, signal }) => previewPull(await tools.clusterState(signal), action, tools),
+  run: async (action, { tools, signal }) => pullOnNodes(await tools.clusterState(signal), action, tools),
 })
 
 export const imageActions = {

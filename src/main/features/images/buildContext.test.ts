@@ -4,23 +4,23 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
-import { contextFor, contextOfFiles, contextOfFolder, readDockerignore, withFile } from './buildContext.ts'
-import { Held } from './held.ts'
-import { memoryFile, tarOf, type TarEntry } from '../../core/docker/tar.ts'
+import { applyIgnoreFile, contextFromFiles, contextFromFolder, readDockerignore, withFile } from './buildContext.ts'
+import { ExpiringStore } from './held.ts'
+import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 
 const folders: string[] = []
 const folder = (): string => {
-  const made = mkdtempSync(join(tmpdir(), 'context-'))
-  folders.push(made)
-  return made
+  const created = mkdtempSync(join(tmpdir(), 'context-'))
+  folders.push(created)
+  return created
 }
 afterEach(() => folders.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
 const { signal } = new AbortController()
 
 async function bytesOf(entries: readonly TarEntry[]): Promise<Buffer> {
-  const pieces: Uint8Array[] = []
-  for await (const piece of tarOf(entries)) pieces.push(piece)
-  return Buffer.concat(pieces)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of createTarStream(entries)) chunks.push(chunk)
+  return Buffer.concat(chunks)
 }
 
 describe('the archive', () => {
@@ -38,7 +38,7 @@ describe('the archive', () => {
   it.skipIf(isWindows)('can be extracted by tar', async () => {
     const into = folder()
     execFileSync('tar', ['-xf', '-', '-C', into], { input: await bytesOf(entries) })
-    const read = (words: string): string => execFileSync('sh', ['-c', words], { cwd: into, encoding: 'utf8' })
+    const read = (command: string): string => execFileSync('sh', ['-c', command], { cwd: into, encoding: 'utf8' })
     expect(read(`cat plain.txt; cat '${long}'; cat grüße/*; wc -c < block; wc -c < empty`)).toBe(
       'plainlongumlaut512\n0\n',
     )
@@ -76,15 +76,15 @@ describe('.dockerignore', () => {
     ['*\n!src', ['a', 'b/c'], ['src', 'src/x']],
     ['src\n!src/keep\nsrc/keep/not', ['src/a', 'src/keep/not'], ['src/keep', 'src/keep/b']],
     ['.git\r\n*.log\r\n', ['.git/config', 'a.log'], ['x/a.log']],
-  ])('%j excludes %j and keeps %j', (text, out, kept) => {
-    const leaves = readDockerignore(text)
-    expect(out.filter((path) => !leaves(path))).toEqual([])
-    expect(kept.filter((path) => leaves(path))).toEqual([])
+  ])('%j excludes %j and keeps %j', (text, excluded, kept) => {
+    const isIgnored = readDockerignore(text)
+    expect(excluded.filter((path) => !isIgnored(path))).toEqual([])
+    expect(kept.filter((path) => isIgnored(path))).toEqual([])
   })
 })
 
 describe('the filtered context', () => {
-  const context = contextOfFiles(
+  const context = contextFromFiles(
     Object.entries({
       '.dockerignore': '*.key\ndocker\n',
       'Dockerfile.dockerignore': '*\n!src\nsrc/**/*.key\n!src/public.key\n',
@@ -104,7 +104,7 @@ describe('the filtered context', () => {
     ['./Dockerfile.dev', all.filter((path) => path !== 'private.key' && !path.startsWith('docker/'))],
     ['docker/web', all.filter((path) => !path.startsWith('src/'))],
   ])('for %s uses its own ignore file, or else .dockerignore', async (dockerfile, sent) => {
-    const { entries } = await contextFor(context, dockerfile)
+    const { entries } = await applyIgnoreFile(context, dockerfile)
     expect(entries.map(({ path }) => path)).toEqual(sent)
   })
 })
@@ -120,7 +120,7 @@ describe('scanning a local folder', () => {
     writeFileSync(join(at, 'Dockerfile.dev'), 'FROM scratch')
     writeFileSync(join(at, '.dockerignore'), 'node_modules\nDockerfile*\n')
     symlinkSync('/etc/passwd', join(at, 'link'))
-    const context = await contextOfFolder(at, signal)
+    const context = await contextFromFolder(at, signal)
     expect(context.entries.map(({ path, content }) => `${content.kind} ${path}`)).toEqual([
       'file .dockerignore',
       'file Dockerfile',
@@ -139,7 +139,7 @@ describe('scanning a local folder', () => {
       writeFileSync(join(at, each), 'x')
     }
     writeFileSync(join(at, '.dockerignore'), '*')
-    const context = await contextOfFolder(at, signal, { kept: ['data/db', 'html'] })
+    const context = await contextFromFolder(at, signal, { alwaysInclude: ['data/db', 'html'] })
     expect(context.entries.map(({ path }) => path)).toEqual([
       '.dockerignore',
       'data',
@@ -158,17 +158,17 @@ describe('scanning a local folder', () => {
       writeFileSync(join(at, each), 'x')
     writeFileSync(join(at, '.dockerignore'), '*')
     writeFileSync(join(at, 'docker/web.dockerignore'), 'docker\n*.key')
-    const seen = await contextOfFolder(at, signal, { dockerfile: 'docker/web' })
-    const { entries } = await contextFor(seen, 'docker/web')
+    const scanned = await contextFromFolder(at, signal, { dockerfile: 'docker/web' })
+    const { entries } = await applyIgnoreFile(scanned, 'docker/web')
     expect(entries.map(({ path }) => path)).toEqual(['.dockerignore', 'docker/web', 'main.js'])
   })
 
   it('rejects a missing or empty folder', async () => {
-    await expect(contextOfFolder('/nowhere/at/all', signal)).rejects.toMatchObject({
+    await expect(contextFromFolder('/nowhere/at/all', signal)).rejects.toMatchObject({
       code: 'input.invalid',
       field: 'origin.path',
     })
-    await expect(contextOfFolder(folder(), signal)).rejects.toMatchObject({
+    await expect(contextFromFolder(folder(), signal)).rejects.toMatchObject({
       message: 'There is nothing to build: the folder contains no files.',
     })
   })
@@ -176,13 +176,13 @@ describe('scanning a local folder', () => {
 
 it('rejects uploaded paths outside the context', () => {
   const file = (path: string) => ({ path, text: 'x', encoding: 'utf8' as const })
-  expect(() => contextOfFiles([file('a/../../b')])).toThrow('outside')
-  expect(contextOfFiles([file('./a//b')]).entries[0]?.path).toBe('a/b')
+  expect(() => contextFromFiles([file('a/../../b')])).toThrow('outside')
+  expect(contextFromFiles([file('./a//b')]).entries[0]?.path).toBe('a/b')
 })
 
 it('a supplied Dockerfile replaces the file at its path', () => {
   const file = (path: string, text: string) => ({ path, text, encoding: 'utf8' as const })
-  const context = withFile(contextOfFiles([file('app.js', 'x'), file('Dockerfile', 'old')]), {
+  const context = withFile(contextFromFiles([file('app.js', 'x'), file('Dockerfile', 'old')]), {
     ...file('./Dockerfile', 'FROM x'),
   })
   expect(context).toMatchObject({ files: 2, bytes: 7, dockerfiles: ['Dockerfile'] })
@@ -191,14 +191,14 @@ it('a supplied Dockerfile replaces the file at its path', () => {
 describe('ExpiringStore', () => {
   it('expires entries after an hour, and evicts the oldest when full', () => {
     let now = 0
-    const held = new Held<number>({ what: 'thing', now: () => now })
-    const first = held.keep(1)
+    const store = new ExpiringStore<number>({ label: 'thing', now: () => now })
+    const first = store.add(1)
     now = 59 * 60_000
-    expect(held.get(first)).toBe(1)
+    expect(store.get(first)).toBe(1)
     now = 60 * 60_000
-    expect(() => held.get(first)).toThrow('The thing has expired.')
-    const ids = Array.from({ length: 21 }, (_, index) => held.keep(index))
-    expect(() => held.get(ids[0] ?? '')).toThrow()
-    expect(held.get(ids[20] ?? '')).toBe(20)
+    expect(() => store.get(first)).toThrow('The thing has expired.')
+    const ids = Array.from({ length: 21 }, (_, index) => store.add(index))
+    expect(() => store.get(ids[0] ?? '')).toThrow()
+    expect(store.get(ids[20] ?? '')).toBe(20)
   })
 })

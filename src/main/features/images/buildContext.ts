@@ -7,7 +7,7 @@ import type { HeldContext } from '../../../shared/contract/builds.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { toPosixPath } from '../../../shared/text/localPath.ts'
 import type { StackFile } from '../../../shared/model/stack.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { archiveMode, modeForContent } from '../../core/platform/fileModes.ts'
 import { decodeTextFile, readTextFile } from '../../core/platform/textFiles.ts'
@@ -18,28 +18,28 @@ import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
 export interface BuildContext extends Omit<HeldContext, 'id'> {
   readonly entries: readonly TarEntry[]
   /** The folder of an app that is built together with its workspace. Ends with `/`. */
-  readonly place?: string
+  readonly appPath?: string
 }
 
-const mostFiles = 50_000
-const mostBytes = 4 * 1024 ** 3
+const MAX_FILES = 50_000
+const MAX_BYTES = 4 * 1024 ** 3
 
-export const contextOfFiles = (files: readonly StackFile[]): BuildContext =>
-  assembled(
+export const contextFromFiles = (files: readonly StackFile[]): BuildContext =>
+  createContext(
     files.map((file) => {
       const content = bytesOf(file)
-      return memoryFile(tidy(file.path), content, modeForContent(content))
+      return memoryFile(normalizePath(file.path), content, modeForContent(content))
     }),
     0,
   )
 
-export interface FolderPart {
+export interface FolderOptions {
   /** If omitted, any Dockerfile may be built later, so only .dockerignore applies. */
   readonly dockerfile?: string
   /** Paths to include recursively, regardless of the ignore file. */
-  readonly kept?: readonly string[]
+  readonly alwaysInclude?: readonly string[]
   /** Folders inside `alwaysInclude` to which the ignore file still applies. */
-  readonly but?: readonly string[]
+  readonly except?: readonly string[]
   /** Set if the folder is in a Git checkout. */
   readonly index?: GitIndex
 }
@@ -48,42 +48,42 @@ export interface FolderPart {
  * Scans a local folder without reading file contents. Symbolic links are sent as links.
  * Errors: `input.invalid` if the folder is unreadable, is empty, or exceeds 50,000 files or 4 GiB.
  */
-export async function contextOfFolder(
+export async function contextFromFolder(
   folder: string,
   signal: AbortSignal,
-  { dockerfile, but = [], index = NO_GIT_INDEX, ...part }: FolderPart = {},
+  { dockerfile, except = [], index = NO_GIT_INDEX, ...part }: FolderOptions = {},
 ): Promise<BuildContext> {
-  const own = dockerfile === undefined ? [] : [tidy(dockerfile), ignoreFileOf(tidy(dockerfile))]
-  const kept = [...own, ...(part.kept ?? [])]
+  const own = dockerfile === undefined ? [] : [normalizePath(dockerfile), ignoreFileOf(normalizePath(dockerfile))]
+  const included = [...own, ...(part.alwaysInclude ?? [])]
   const textOf = (path: string): Promise<string | null> =>
     resolveLinks(join(folder, path), index).then((file) => (file === null ? null : readTextFile(file)))
   const ignoreText = (await ignoreTextFor(dockerfile, textOf)) ?? ''
-  const ignores = leavesOut(ignoreText)
-  const isKept = (path: string): boolean =>
-    kept.some(
+  const ignores = createIgnoreFilter(ignoreText)
+  const isIncluded = (path: string): boolean =>
+    included.some(
       (each) =>
         isAtOrBelow(each, path) ||
         (isAtOrBelow(path, each) &&
-          !but.some((other) => isAtOrBelow(path, other) && isAtOrBelow(other, each))),
+          !except.some((other) => isAtOrBelow(path, other) && isAtOrBelow(other, each))),
     )
-  const leaves = (path: string): boolean => !isKept(path) && ignores(path)
+  const isExcluded = (path: string): boolean => !isIncluded(path) && ignores(path)
   const hasExceptions = /^\s*!/m.test(ignoreText)
   const entries: TarEntry[] = []
   let ignored = 0
   let bytes = 0
-  const look = async (below: string): Promise<void> => {
+  const walk = async (directory: string): Promise<void> => {
     signal.throwIfAborted()
-    const found = await readdir(join(folder, below), { withFileTypes: true })
+    const found = await readdir(join(folder, directory), { withFileTypes: true })
     for (const each of found.sort((a, b) => (a.name < b.name ? -1 : 1))) {
-      const path = below === '' ? each.name : `${below}/${each.name}`
+      const path = directory === '' ? each.name : `${directory}/${each.name}`
       const full = join(folder, path)
-      const isOut = leaves(path)
+      const isSkipped = isExcluded(path)
       // Enter an ignored folder if a `!` rule could match something inside it.
-      const isSeen = !isOut || (each.isDirectory() && hasExceptions)
+      const shouldVisit = !isSkipped || (each.isDirectory() && hasExceptions)
       // Ignored paths often belong to a container's user and cannot be read.
-      const isClosed = isSeen && ignores(path) && !each.isSymbolicLink() && !(await mayRead(full, each))
-      if (isOut || isClosed) ignored++
-      if (!isSeen || isClosed) continue
+      const isUnreadable = shouldVisit && ignores(path) && !each.isSymbolicLink() && !(await canRead(full, each))
+      if (isSkipped || isUnreadable) ignored++
+      if (!shouldVisit || isUnreadable) continue
       const stat = await lstat(full)
       const isExecutable = each.isDirectory() || index.executables?.has(full) === true
       // The modes in a checkout depend on the system and the umask, but the image must not.
@@ -92,64 +92,64 @@ export async function contextOfFolder(
         ? toPosixPath(await readlink(full), process.platform)
         : index.textLinks.get(full)
       if (each.isDirectory()) {
-        if (!leaves(path)) entries.push({ path, mode, content: { kind: 'folder' } })
-        await look(path)
+        if (!isExcluded(path)) entries.push({ path, mode, content: { kind: 'folder' } })
+        await walk(path)
       } else if (target !== undefined) entries.push({ path, mode: 0o777, content: { kind: 'link', target } })
       else if (each.isFile()) {
         bytes += stat.size
         const content = { kind: 'file', size: stat.size, read: () => createReadStream(full) } as const
         entries.push({ path, mode, content })
       }
-      if (entries.length > mostFiles) throw tooMuch(`more than ${mostFiles} files`)
-      if (bytes > mostBytes) throw tooMuch(`more than ${preciseBytes(mostBytes)}`)
+      if (entries.length > MAX_FILES) throw tooLargeError(`more than ${MAX_FILES} files`)
+      if (bytes > MAX_BYTES) throw tooLargeError(`more than ${formatPreciseBytes(MAX_BYTES)}`)
     }
   }
   try {
-    await look('')
+    await walk('')
   } catch (error) {
     if (error instanceof AppError || signal.aborted) throw error
-    const because = errorMessage(error)
-    throw new AppError('input.invalid', `The folder ${folder} cannot be read: ${because}.`, {
+    const reason = errorMessage(error)
+    throw new AppError('input.invalid', `The folder ${folder} cannot be read: ${reason}.`, {
       hint: 'Choose a readable folder on the computer that runs Swarmdeck.',
       field: 'origin.path',
       cause: error,
     })
   }
-  return assembled(entries, ignored)
+  return createContext(entries, ignored)
 }
 
 /** Replaces any existing entry with the same path. */
 export function withFile(context: BuildContext, file: StackFile): BuildContext {
-  const added = memoryFile(tidy(file.path), bytesOf(file))
+  const added = memoryFile(normalizePath(file.path), bytesOf(file))
   const others = context.entries.filter(({ path }) => path !== added.path)
-  return assembled([...others, added], context.ignored)
+  return createContext([...others, added], context.ignored)
 }
 
 /**
  * The builder does not apply ignore files to a tar archive, so the context is filtered here. As with
  * `docker build`, `<Dockerfile>.dockerignore` is used instead of `.dockerignore` if it exists.
  */
-export async function contextFor(context: BuildContext, dockerfile: string): Promise<BuildContext> {
-  const own = tidy(dockerfile)
-  const text = await ignoreTextFor(own, (path) => textIn(context, path))
+export async function applyIgnoreFile(context: BuildContext, dockerfile: string): Promise<BuildContext> {
+  const own = normalizePath(dockerfile)
+  const text = await ignoreTextFor(own, (path) => readContextFile(context, path))
   if (text === null) return context
   const ignores = readDockerignore(text)
   const entries = context.entries.filter(({ path }) => path === own || !ignores(path))
-  return assembled(entries, context.ignored + context.entries.length - entries.length)
+  return createContext(entries, context.ignored + context.entries.length - entries.length)
 }
 
 const ignoreTextFor = async (
   dockerfile: string | undefined,
   textOf: (path: string) => Promise<string | null>,
 ): Promise<string | null> =>
-  (dockerfile === undefined ? null : await textOf(ignoreFileOf(tidy(dockerfile)))) ??
+  (dockerfile === undefined ? null : await textOf(ignoreFileOf(normalizePath(dockerfile)))) ??
   (await textOf('.dockerignore'))
 
 /** @param prefix a folder path that ends with `/` */
-export const partOf = ({ entries, ignored }: BuildContext, place: string): BuildContext =>
-  assembled(
+export const getSubcontext = ({ entries, ignored }: BuildContext, prefix: string): BuildContext =>
+  createContext(
     entries.flatMap((entry) =>
-      entry.path.startsWith(place) ? [{ ...entry, path: entry.path.slice(place.length) }] : [],
+      entry.path.startsWith(prefix) ? [{ ...entry, path: entry.path.slice(prefix.length) }] : [],
     ),
     ignored,
   )
@@ -157,30 +157,30 @@ export const partOf = ({ entries, ignored }: BuildContext, place: string): Build
 const ignoreFileOf = (dockerfile: string): string => `${dockerfile}.dockerignore`
 
 /** Returns null if the path is missing or is not a regular file. */
-export async function textIn({ entries }: BuildContext, path: string): Promise<string | null> {
+export async function readContextFile({ entries }: BuildContext, path: string): Promise<string | null> {
   const found = entries.find((each) => each.path === path)
   if (found?.content.kind !== 'file') return null
-  const pieces: Uint8Array[] = []
-  for await (const piece of found.content.read()) pieces.push(piece)
-  return decodeTextFile(Buffer.concat(pieces))
+  const chunks: Uint8Array[] = []
+  for await (const chunk of found.content.read()) chunks.push(chunk)
+  return decodeTextFile(Buffer.concat(chunks))
 }
 
 /** For a folder that is about to be deleted. Errors: `input.invalid` above 512 MiB. */
-export async function inMemory(context: BuildContext): Promise<BuildContext> {
-  if (context.bytes > 512 * 1024 ** 2) throw tooMuch('more than 512 MiB')
+export async function loadIntoMemory(context: BuildContext): Promise<BuildContext> {
+  if (context.bytes > 512 * 1024 ** 2) throw tooLargeError('more than 512 MiB')
   const entries: TarEntry[] = []
   for (const entry of context.entries) {
     if (entry.content.kind !== 'file') entries.push(entry)
     else {
-      const pieces: Uint8Array[] = []
-      for await (const piece of entry.content.read()) pieces.push(piece)
-      entries.push(memoryFile(entry.path, Buffer.concat(pieces), entry.mode))
+      const chunks: Uint8Array[] = []
+      for await (const chunk of entry.content.read()) chunks.push(chunk)
+      entries.push(memoryFile(entry.path, Buffer.concat(chunks), entry.mode))
     }
   }
-  return assembled(entries, context.ignored)
+  return createContext(entries, context.ignored)
 }
 
-function assembled(entries: readonly TarEntry[], ignored: number): BuildContext {
+function createContext(entries: readonly TarEntry[], ignored: number): BuildContext {
   const files = entries.filter(({ content }) => content.kind === 'file')
   if (files.length === 0)
     throw new AppError('input.invalid', 'There is nothing to build: the folder contains no files.', {
@@ -197,30 +197,30 @@ function assembled(entries: readonly TarEntry[], ignored: number): BuildContext 
   return { entries, files: files.length, bytes, ignored, dockerfiles }
 }
 
-const mayRead = (path: string, entry: Dirent): Promise<boolean> =>
+const canRead = (path: string, entry: Dirent): Promise<boolean> =>
   access(path, entry.isDirectory() ? constants.R_OK | constants.X_OK : constants.R_OK).then(
     () => true,
     () => false,
   )
 
 /** Keeps all Dockerfiles, because any of them may be chosen later. `applyIgnoreFile` then removes the rest. */
-const leavesOut = (text: string): ((path: string) => boolean) => {
-  const leaves = readDockerignore(text)
-  return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && leaves(path)
+const createIgnoreFilter = (text: string): ((path: string) => boolean) => {
+  const isExcluded = readDockerignore(text)
+  return (path) => path !== '.dockerignore' && !/(^|\/)[^/]*Dockerfile[^/]*$/i.test(path) && isExcluded(path)
 }
 
 const isAtOrBelow = (path: string, other: string): boolean => path === other || path.startsWith(`${other}/`)
 const depth = (path: string): number => path.split('/').length
-const tidy = (path: string): string => {
-  const parts = path.split('/').filter((part) => part !== '' && part !== '.')
-  if (parts.length === 0 || parts.includes('..'))
+const normalizePath = (path: string): string => {
+  const segments = path.split('/').filter((part) => part !== '' && part !== '.')
+  if (segments.length === 0 || segments.includes('..'))
     throw new AppError('input.invalid', `The file ${path} is outside the build context.`, {
       field: 'origin',
     })
-  return parts.join('/')
+  return segments.join('/')
 }
 const bytesOf = ({ text, encoding }: StackFile): Buffer => Buffer.from(text, encoding)
-const tooMuch = (what: string): AppError =>
+const tooLargeError = (what: string): AppError =>
   new AppError('input.invalid', `The build context contains ${what}.`, {
     hint: 'Choose a smaller folder, or exclude unneeded files with .dockerignore.',
     field: 'origin',

@@ -1,18 +1,18 @@
 // Reads a build context and holds it until a build action uses it.
 import { expandPath } from '../../core/platform/paths.ts'
-import { contextOfFiles, contextOfFolder, inMemory, withFile, type BuildContext } from './buildContext.ts'
-import type { Held } from './held.ts'
+import { contextFromFiles, contextFromFolder, loadIntoMemory, withFile, type BuildContext } from './buildContext.ts'
+import type { ExpiringStore } from './held.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { BuildOrigin } from '../../../shared/contract/builds.ts'
 import { assertNever } from '../../../shared/errors.ts'
 import { withClone, type GitDeps } from '../../core/git/cloneGit.ts'
 
-export interface BuildsParts {
-  readonly contexts: Held<BuildContext>
+export interface BuildHandlerDeps {
+  readonly contexts: ExpiringStore<BuildContext>
   readonly git: GitDeps
 }
 
-export function buildsHandlers({ contexts, git }: BuildsParts): Handlers['builds'] {
+export function buildsHandlers({ contexts, git }: BuildHandlerDeps): Handlers['builds'] {
   const read = async (
     origin: BuildOrigin,
     dockerfile: string,
@@ -20,13 +20,13 @@ export function buildsHandlers({ contexts, git }: BuildsParts): Handlers['builds
   ): Promise<BuildContext> => {
     switch (origin.kind) {
       case 'files':
-        return contextOfFiles(origin.files)
+        return contextFromFiles(origin.files)
       case 'folder':
-        return contextOfFolder(expandPath(origin.path), signal, { dockerfile })
+        return contextFromFolder(expandPath(origin.path), signal, { dockerfile })
       case 'git':
         return withClone({ ...origin, whole: true }, git, signal, async (path, _root, _git, index) => {
-          const context = await contextOfFolder(path, signal, { dockerfile, index })
-          return inMemory(without('.git', context))
+          const context = await contextFromFolder(path, signal, { dockerfile, index })
+          return loadIntoMemory(withoutFolder('.git', context))
         })
       default:
         return assertNever(origin)
@@ -37,13 +37,13 @@ export function buildsHandlers({ contexts, git }: BuildsParts): Handlers['builds
       const found = await read(origin, dockerfilePath, signal)
       const context = dockerfile === undefined ? found : withFile(found, dockerfile)
       const { files, bytes, ignored, dockerfiles } = context
-      return { id: contexts.keep(context), files, bytes, ignored, dockerfiles: [...dockerfiles] }
+      return { id: contexts.add(context), files, bytes, ignored, dockerfiles: [...dockerfiles] }
     },
     forget: async ({ id }) => contexts.forget(id),
   }
 }
 
-function without(folder: string, context: BuildContext): BuildContext {
+function withoutFolder(folder: string, context: BuildContext): BuildContext {
   const entries = context.entries.filter(({ path }) => path !== folder && !path.startsWith(`${folder}/`))
   const sizes = entries.map(({ content }) => (content.kind === 'file' ? content.size : 0))
   return {

@@ -1,7 +1,7 @@
 // Builds images on the lab and pushes them to its registry.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
-import { labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 describe.skipIf(!hasLab)('building an image, on the lab', () => {
   let lab: LabApp
@@ -11,14 +11,14 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
   afterAll(async () => {
     await lab?.close()
   })
-  const context = async (files: Record<string, string>) => {
+  const createContext = async (files: Record<string, string>) => {
     const all = Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' as const }))
     return (await lab.app.handlers.builds.hold({ origin: { kind: 'files', files: all } }, lab.context)).id
   }
   const image = `registry.lab:5000/built:${Date.now()}`
 
   it('builds, pushes and reports a digest that other nodes can pull', async () => {
-    const held = await context({
+    const contextId = await createContext({
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nARG WORD\nCOPY . /built/\nRUN echo "said $WORD" > /built/word && ls /built\n',
       '.dockerignore': 'page.txt\n',
@@ -28,14 +28,14 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
       'secret-not.txt': 'yes',
       [`deep/${'long-name-'.repeat(14)}.txt`]: 'long',
     })
-    const done = await lab.ended(
-      { kind: 'image.build', context: held, image, args: { WORD: 'it$1' } },
+    const done = await lab.runToEnd(
+      { kind: 'image.build', context: contextId, image, args: { WORD: 'it$1' } },
       120_000,
     )
-    expect(done.state, told(done)).toBe('converged')
+    expect(done.state, formatOperation(done)).toBe('converged')
     const digest = /sha256:[0-9a-f]{64}/.exec(done.detail)?.[0] ?? ''
     expect(done.detail).toContain(`${image}@${digest}`)
-    expect(told(done)).toContain('[3/3] RUN')
+    expect(formatOperation(done)).toContain('[3/3] RUN')
     // The log is not checked: BuildKit expands build arguments in step names, as it does for the Docker CLI.
     expect(JSON.stringify([done.action, done.commands, done.title])).not.toContain('it$1')
     expect(
@@ -70,10 +70,10 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
   })
 
   it('reports the failed step and logs its output', async () => {
-    const held = await context({
+    const contextId = await createContext({
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUN echo before it breaks; exit 7\n',
     })
-    const done = await lab.ended({ kind: 'image.build', context: held, image, push: false })
+    const done = await lab.runToEnd({ kind: 'image.build', context: contextId, image, push: false })
     expect(done.state).toBe('failed')
     expect(done.error).toMatchObject({
       code: 'build.failed',
@@ -81,17 +81,17 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
         /^Step 2\/2 \(RUN echo before it breaks; exit 7\) failed with exit code 7: before it breaks/,
       ),
     })
-    expect(told(done)).toContain('before it breaks')
+    expect(formatOperation(done)).toContain('before it breaks')
   })
 
   it('passes a build secret to its step without recording it', async () => {
-    const held = await context({
+    const contextId = await createContext({
       Dockerfile:
         'FROM registry.lab:5000/web:1.0\nRUN --mount=type=secret,id=token wc -c < /run/secrets/token > /size\n',
     })
     const secrets = { token: 'hush hush' }
-    const done = await lab.ended({ kind: 'image.build', context: held, image, secrets }, 120_000)
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'image.build', context: contextId, image, secrets }, 120_000)
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(JSON.stringify(done)).not.toContain('hush')
     expect(
       labScript('exec', 'node1', 'docker', 'run', '--rm', '--entrypoint', 'cat', image, '/size').trim(),
@@ -99,35 +99,35 @@ describe.skipIf(!hasLab)('building an image, on the lab', () => {
   })
 
   it('reports a Dockerfile syntax error as a failed build', async () => {
-    const held = await context({ Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUNN x\n' })
-    const done = await lab.ended({ kind: 'image.build', context: held, image })
+    const contextId = await createContext({ Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUNN x\n' })
+    const done = await lab.runToEnd({ kind: 'image.build', context: contextId, image })
     expect(done.error).toMatchObject({ code: 'build.failed' })
   })
 
   it('reports a failed push, and that the image was still built', async () => {
-    const held = await context({ Dockerfile: 'FROM registry.lab:5000/web:1.0\n' })
-    const done = await lab.ended(
-      { kind: 'image.build', context: held, image: 'registry.lab:5999/built:1' },
+    const contextId = await createContext({ Dockerfile: 'FROM registry.lab:5000/web:1.0\n' })
+    const done = await lab.runToEnd(
+      { kind: 'image.build', context: contextId, image: 'registry.lab:5999/built:1' },
       120_000,
     )
-    expect(done.error, told(done)).toMatchObject({
+    expect(done.error, formatOperation(done)).toMatchObject({
       code: 'registry.unreachable',
       message: expect.stringContaining('is on the connected engine only'),
     })
   })
 
   it('can be stopped during a step', async () => {
-    const held = await context({
+    const contextId = await createContext({
       Dockerfile: 'FROM registry.lab:5000/web:1.0\nRUN echo begun && sleep 300\n',
     })
-    const begun = await lab.run({ kind: 'image.build', context: held, image })
-    await lab.until(begun, (now) => told(now).includes('begun'))
-    expect((await lab.stop(begun)).state).toBe('stopped')
+    const started = await lab.run({ kind: 'image.build', context: contextId, image })
+    await lab.until(started, (now) => formatOperation(now).includes('begun'))
+    expect((await lab.stop(started)).state).toBe('stopped')
   })
 
   it('rejects a missing Dockerfile and lists the available ones', async () => {
-    const held = await context({ 'docker/Dockerfile.web': 'FROM scratch\n' })
-    await expect(lab.run({ kind: 'image.build', context: held, image })).rejects.toMatchObject({
+    const contextId = await createContext({ 'docker/Dockerfile.web': 'FROM scratch\n' })
+    await expect(lab.run({ kind: 'image.build', context: contextId, image })).rejects.toMatchObject({
       code: 'input.invalid',
       hint: expect.stringContaining('docker/Dockerfile.web'),
     })

@@ -2,19 +2,19 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { jsonOf } from '../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../core/platform/jsonOf.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { contextFor } from './buildContext.ts'
+import { applyIgnoreFile } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { takeSteps, type Step } from '../../core/actions/steps.ts'
-import { buildOn, pushFrom, type Build } from './buildStream.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
+import { runBuild, pushImage, type BuildOptions } from './buildStream.ts'
 import { pullImage } from '../../core/images/pullImage.ts'
-import { dockerfileIn, imagesUsed } from './dockerfile.ts'
-import { whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import { readDockerfile, findBaseImages } from './dockerfile.ts'
+import { streamOutput } from '../../core/actions/whileSpeaking.ts'
 import type { ImageTools } from './tools.ts'
 
 export type BuildAction = ActionOf<'image.build'>
@@ -25,29 +25,29 @@ export async function buildImage(
   action: BuildAction,
   tools: ImageTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const held = tools.context(action.context)
-  const text = await dockerfileIn(held, action.dockerfile)
-  const context = await contextFor(held, action.dockerfile)
-  const nodeName = action.node === null ? 'the connected engine' : await nodeNamed(action.node, tools, signal)
-  const on = async (each: AbortSignal): Promise<Engine> =>
+): Promise<AcceptedAction> {
+  const fullContext = tools.context(action.context)
+  const text = await readDockerfile(fullContext, action.dockerfile)
+  const context = await applyIgnoreFile(fullContext, action.dockerfile)
+  const nodeName = action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
+  const getBuildEngine = async (each: AbortSignal): Promise<Engine> =>
     action.node === null ? engine : (await tools.nodeHost(action.node, each)).engine(each)
   let id = ''
   let digest = ''
 
   const build: Step = {
     title: `Build ${action.image} on ${nodeName}`,
-    async *take(_, ending) {
-      const files = `${context.files} ${context.files === 1 ? 'file' : 'files'}, ${preciseBytes(context.bytes)}`
+    async *run(_, stepSignal) {
+      const files = `${context.files} ${context.files === 1 ? 'file' : 'files'}, ${formatPreciseBytes(context.bytes)}`
       yield { detail: `Sending ${files}`, log: [`Sending ${files} to ${nodeName}`] }
       try {
-        id = yield* whileSpeaking(async (say) => {
+        id = yield* streamOutput(async (log) => {
           const { dockerfile, target, args, secrets, image } = action
           const build = { context, dockerfile, target, args, secrets, image, node: nodeName }
-          return buildFrom(await on(ending), text, build, tools.logins, say, ending)
+          return buildDockerfile(await getBuildEngine(stepSignal), text, build, tools.logins, log, stepSignal)
         })
       } catch (error) {
-        if (ending.aborted) return { state: 'stopped' }
+        if (stepSignal.aborted) return { state: 'stopped' }
         throw error
       }
       return {
@@ -58,20 +58,20 @@ export async function buildImage(
   }
   const push: Step = {
     title: `Push ${action.image}`,
-    async *take(_, ending) {
+    async *run(_, stepSignal) {
       try {
         const login = await tools.logins(action.image)
-        digest = yield* whileSpeaking(async (say) =>
-          pushFrom(await on(ending), action.image, login, say, ending),
+        digest = yield* streamOutput(async (log) =>
+          pushImage(await getBuildEngine(stepSignal), action.image, login, log, stepSignal),
         )
       } catch (error) {
-        if (ending.aborted) return { state: 'stopped' }
+        if (stepSignal.aborted) return { state: 'stopped' }
         throw error
       }
       return { state: 'done', detail: `Pushed as ${digest}` }
     },
   }
-  const closing = {
+  const summary = {
     done: () => (action.push ? `Pushed ${action.image}@${digest}` : `Built ${action.image}`),
     standing: () =>
       id === ''
@@ -84,7 +84,7 @@ export async function buildImage(
     target: { kind: 'image', id: null, name: action.image },
     follow: {
       kind: 'steps',
-      run: (around, ending) => takeSteps(action.push ? [build, push] : [build], closing, around, ending),
+      run: (stepTools, stepSignal) => runSteps(action.push ? [build, push] : [build], summary, stepTools, stepSignal),
     },
     warnings: [],
     undo: null,
@@ -92,8 +92,8 @@ export async function buildImage(
   }
 }
 
-export async function nodeNamed(nodeId: string, tools: ActionTools, signal: AbortSignal): Promise<string> {
-  const node = (await tools.picture(signal)).nodes.get(nodeId)
+export async function getNodeName(nodeId: string, tools: ActionTools, signal: AbortSignal): Promise<string> {
+  const node = (await tools.clusterState(signal)).nodes.get(nodeId)
   if (node === undefined)
     throw new AppError('engine.notFound', 'The selected build node is not in this swarm.')
   return node.hostname
@@ -107,34 +107,34 @@ const login = z
     identitytoken ? { username: '', password: identitytoken } : { username, password },
   )
 
-async function loginsFor(images: readonly string[], logins: ActionTools['logins']): Promise<Build['logins']> {
+async function collectCredentials(images: readonly string[], logins: ActionTools['logins']): Promise<BuildOptions['logins']> {
   const known = new Map<string, z.infer<typeof login>>()
   for (const image of images) {
     const found = await logins(image)
-    const read = login.safeParse(jsonOf(Buffer.from(found ?? '', 'base64url').toString()))
-    if (read.success && read.data.password !== '') known.set(parseImage(image).registry, read.data)
+    const parsed = login.safeParse(tryParseJson(Buffer.from(found ?? '', 'base64url').toString()))
+    if (parsed.success && parsed.data.password !== '') known.set(parseImage(image).registry, parsed.data)
   }
   return known
 }
 
 /** Pulls base images if needed, then builds. Throws like `runBuild`. @param text the Dockerfile's content */
-export async function buildFrom(
+export async function buildDockerfile(
   engine: Engine,
   text: string,
-  build: Omit<Build, 'logins' | 'pullBases'>,
+  build: Omit<BuildOptions, 'logins' | 'pullBases'>,
   logins: ActionTools['logins'],
-  say: (line: string) => void,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
-  const bases = imagesUsed(text, build.args)
+  const bases = findBaseImages(text, build.args)
   await pullBases(engine, bases, logins, signal)
   const pullAll = async (): Promise<void> => {
     for (const image of bases) await pullImage(engine, image, logins, signal)
   }
-  return buildOn(
+  return runBuild(
     engine,
-    { ...build, logins: await loginsFor(bases, logins), pullBases: pullAll },
-    say,
+    { ...build, logins: await collectCredentials(bases, logins), pullBases: pullAll },
+    log,
     signal,
   )
 }
@@ -154,16 +154,16 @@ async function pullBases(
   logins: ActionTools['logins'],
   signal: AbortSignal,
 ): Promise<void> {
-  const answer = await engineRequest(engine, { method: 'GET', path: '/info', about: 'the engine' }, signal)
-  const { data: info } = infoRecord.safeParse(answer)
+  const response = await engineRequest(engine, { method: 'GET', path: '/info', about: 'the engine' }, signal)
+  const { data: info } = infoRecord.safeParse(response)
   const configs = info?.RegistryConfig.IndexConfigs ?? {}
   const isOld = Number.parseInt(info?.ServerVersion ?? '', 10) < 23
   for (const image of images) {
     const { registry } = parseImage(image)
     // Like newer Docker versions, use the local image if there is one.
-    const look = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
+    const inspectRequest = { method: 'GET', path: `/images/${image}/json`, about: `image ${image}` } as const
     const isMissing = (): Promise<boolean> =>
-      engineRequest(engine, look, signal).then(
+      engineRequest(engine, inspectRequest, signal).then(
         () => false,
         () => true,
       )

@@ -1,25 +1,25 @@
 import { commandLine, withoutSecrets, type ActionOf } from '../../../shared/actions/index.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { contextFor } from './buildContext.ts'
+import { applyIgnoreFile } from './buildContext.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { nodeNamed } from './buildImage.ts'
-import { dockerfileIn } from './dockerfile.ts'
+import { getNodeName } from './buildImage.ts'
+import { readDockerfile } from './dockerfile.ts'
 import type { ImageTools } from './tools.ts'
 
 export async function buildPreview(
   _engine: Engine,
-  _picture: () => Promise<ClusterState>,
+  _getState: () => Promise<ClusterState>,
   action: ActionOf<'image.build'>,
   tools: ImageTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const held = tools.context(action.context)
-  await dockerfileIn(held, action.dockerfile)
-  const context = await contextFor(held, action.dockerfile)
-  const where = action.node === null ? 'the connected engine' : await nodeNamed(action.node, tools, signal)
+  const fullContext = tools.context(action.context)
+  await readDockerfile(fullContext, action.dockerfile)
+  const context = await applyIgnoreFile(fullContext, action.dockerfile)
+  const nodeName = action.node === null ? 'the connected engine' : await getNodeName(action.node, tools, signal)
   const { registry } = parseImage(action.image)
   const hasLogin = action.push && (await tools.logins(action.image)) !== null
   const ignored = context.ignored === 0 ? '' : `; .dockerignore excludes ${context.ignored}`
@@ -29,7 +29,7 @@ export async function buildPreview(
     consequences: [
       {
         tone: 'busy',
-        text: `Sends ${context.files} ${context.files === 1 ? 'file' : 'files'} (${preciseBytes(context.bytes)}) to ${where}`,
+        text: `Sends ${context.files} ${context.files === 1 ? 'file' : 'files'} (${formatPreciseBytes(context.bytes)}) to ${nodeName}`,
         detail: `Builds ${action.dockerfile}${ignored}.`,
       },
       action.push
@@ -40,7 +40,7 @@ export async function buildPreview(
               ? 'Uses your credentials for this registry.'
               : 'No credentials were found for this registry.',
           }
-        : { tone: 'warn', text: `The image stays on ${where}`, detail: 'Other nodes cannot pull it.' },
+        : { tone: 'warn', text: `The image stays on ${nodeName}`, detail: 'Other nodes cannot pull it.' },
     ],
     commands: commandLine(withoutSecrets(action)),
     confirm: action.push ? 'Build and push' : 'Build image',

@@ -10,14 +10,14 @@ const message = (...fields: ReadonlyArray<readonly [number, string | Uint8Array]
 }
 
 it('prints steps like Docker, and records a failed step’s first error and last output', () => {
-  const said: string[] = []
-  const progress = new BuildProgress((line) => said.push(line))
+  const lines: string[] = []
+  const progress = new BuildProgress((line) => lines.push(line))
   progress.read(message([1, message([1, 'a'], [3, '[1/2] FROM x'], [6, 'then'])]))
   progress.read(message([1, message([1, 'b'], [3, '[2/2] RUN make'])]))
   progress.read(message([3, message([1, 'b'], [4, 'compiling\nno su'])]))
   progress.read(message([3, message([1, 'b'], [4, 'ch file'])]))
   progress.read(message([1, message([1, 'b'], [3, '[2/2] RUN make'], [7, 'exit code: 2'])]))
-  expect(said).toEqual([
+  expect(lines).toEqual([
     '#1 [1/2] FROM x',
     '#1 DONE',
     '#2 [2/2] RUN make',

@@ -2,28 +2,28 @@
 // with these protobuf fields: 1 steps (1 digest, 3 name, 4 cached, 6 completed, 7 error), 3 output (1 digest,
 // 4 text) and 4 warnings (3 text).
 import protobuf from 'protobufjs/minimal.js'
-import { linesOf } from '../../core/actions/whileSpeaking.ts'
+import { createLineSplitter } from '../../core/actions/whileSpeaking.ts'
 
 interface Step {
   readonly number: number
   readonly name: string
-  readonly output: ReturnType<typeof linesOf>
+  readonly output: ReturnType<typeof createLineSplitter>
   /** The last few lines of output. */
   readonly last: string[]
   /** The first line that looks like an error. Later errors are usually consequences of it. */
   first: string | null
 }
 
-const tellsFailure =
+const failurePattern =
   /\bERR!|\b(?:error|fatal|failed|exception|cannot|could not|no such|not found|denied|forbidden|refused|undefined)\b|^\S+:\d+:\d+: /i
-const isHarmless = /\bwarn(?:ing)?\b|\b(?:0|no) (?:errors?|failed)\b/i
+const harmlessPattern = /\bwarn(?:ing)?\b|\b(?:0|no) (?:errors?|failed)\b/i
 
-const keptLines = 5
+const TAIL_LINES = 5
 
 export class BuildProgress {
-  readonly #say: (line: string) => void
+  readonly #log: (line: string) => void
   readonly #steps = new Map<string, Step>()
-  readonly #told = new Set<string>()
+  readonly #logged = new Set<string>()
   /** The first failed step, such as `[2/4] RUN npm ci`, with the end of its output. */
   failed: {
     readonly name: string
@@ -31,14 +31,14 @@ export class BuildProgress {
     readonly first: string | null
   } | null = null
 
-  constructor(say: (line: string) => void) {
-    this.#say = say
+  constructor(log: (line: string) => void) {
+    this.#log = log
   }
 
   read(message: Uint8Array): void {
-    const { 1: steps = [], 3: outputs = [], 4: warnings = [] } = fieldsOf(message)
+    const { 1: steps = [], 3: outputs = [], 4: warnings = [] } = decodeFields(message)
     for (const each of steps) {
-      const { 1: digest, 3: name, 4: cached, 6: completed, 7: error } = fieldsOf(bytesOf(each))
+      const { 1: digest, 3: name, 4: cached, 6: completed, 7: error } = decodeFields(bytesOf(each))
       const step = this.#step(textOf(digest), textOf(name))
       const state = error ? `ERROR: ${textOf(error)}` : cached?.[0] === 1 ? 'CACHED' : completed ? 'DONE' : ''
       if (state !== '') step.output.end()
@@ -49,13 +49,13 @@ export class BuildProgress {
           // The last line of a killed command (exit code 137) does not explain the failure.
           first: step.first ?? (/exit code: (?!137)/.test(textOf(error)) ? (step.last.at(-1) ?? null) : null),
         }
-      if (state !== '') this.#once(`#${step.number} ${state}`)
+      if (state !== '') this.#logOnce(`#${step.number} ${state}`)
     }
     for (const each of outputs) {
-      const { 1: digest, 4: text } = fieldsOf(bytesOf(each))
+      const { 1: digest, 4: text } = decodeFields(bytesOf(each))
       this.#step(textOf(digest), '').output.write(textOf(text))
     }
-    for (const each of warnings) this.#once(`Warning: ${textOf(fieldsOf(bytesOf(each))[3])}`)
+    for (const each of warnings) this.#logOnce(`Warning: ${textOf(decodeFields(bytesOf(each))[3])}`)
   }
 
   #step(digest: string, name: string): Step {
@@ -63,29 +63,29 @@ export class BuildProgress {
     if (known) return known
     const number = this.#steps.size + 1
     const last: string[] = []
-    const output = linesOf((line) => {
+    const output = createLineSplitter((line) => {
       if (line.trim() !== '') last.push(line)
-      if (last.length > keptLines) last.shift()
-      if (tellsFailure.test(line) && !isHarmless.test(line)) step.first ??= line.trim()
-      this.#say(`#${number} ${line}`)
+      if (last.length > TAIL_LINES) last.shift()
+      if (failurePattern.test(line) && !harmlessPattern.test(line)) step.first ??= line.trim()
+      this.#log(`#${number} ${line}`)
     })
     const step: Step = { number, name, output, last, first: null }
     this.#steps.set(digest, step)
-    this.#say(`#${number} ${name}`)
+    this.#log(`#${number} ${name}`)
     return step
   }
 
-  #once(line: string): void {
-    if (this.#told.has(line)) return
-    this.#told.add(line)
-    this.#say(line)
+  #logOnce(line: string): void {
+    if (this.#logged.has(line)) return
+    this.#logged.add(line)
+    this.#log(line)
   }
 }
 
 type Value = number | Uint8Array
 
 /** Returns the values by protobuf field number. */
-function fieldsOf(message: Uint8Array): Readonly<Record<number, readonly Value[] | undefined>> {
+function decodeFields(message: Uint8Array): Readonly<Record<number, readonly Value[] | undefined>> {
   const reader = protobuf.Reader.create(message)
   const found: Record<number, Value[]> = {}
   while (reader.pos < reader.len) {

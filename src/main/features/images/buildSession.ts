@@ -6,7 +6,7 @@ import { Server, ServerCredentials, status, type handleUnaryCall } from '@grpc/g
 import protobuf from 'protobufjs/minimal.js'
 import type { Engine } from '../../core/docker/engine.ts'
 
-export interface SessionAnswers {
+export interface SessionProviders {
   /** Takes a host such as `registry-1.docker.io`. If it returns null, BuildKit pulls anonymously. */
   login(host: string): { readonly username: string; readonly password: string } | null
   /** Takes the ID from `RUN --mount=type=secret,id=…`. Returns null for an unknown secret. */
@@ -24,26 +24,26 @@ export interface BuildSession {
  */
 export async function openBuildSession(
   engine: Engine,
-  answers: SessionAnswers,
+  providers: SessionProviders,
   signal: AbortSignal,
 ): Promise<BuildSession | null> {
   const server = new Server()
   const methods = [
-    offer(server, 'grpc.health.v1.Health', 'Check', () => new protobuf.Writer().uint32(8).uint32(1)),
-    offer(server, 'moby.filesync.v1.Auth', 'Credentials', (host) => {
-      const login = answers.login(host)
+    addMethod(server, 'grpc.health.v1.Health', 'Check', () => new protobuf.Writer().uint32(8).uint32(1)),
+    addMethod(server, 'moby.filesync.v1.Auth', 'Credentials', (host) => {
+      const login = providers.login(host)
       const answer = new protobuf.Writer()
       return login === null
         ? answer
         : answer.uint32(10).string(login.username).uint32(18).string(login.password)
     }),
-    offer(server, 'moby.buildkit.secrets.v1.Secrets', 'GetSecret', (id) => {
-      const secret = answers.secret(id)
+    addMethod(server, 'moby.buildkit.secrets.v1.Secrets', 'GetSecret', (id) => {
+      const secret = providers.secret(id)
       return secret === null ? null : new protobuf.Writer().uint32(10).bytes(Buffer.from(secret))
     }),
   ]
   const id = randomUUID()
-  const socket = await upgraded(engine, id, methods, signal).catch((error: unknown) => {
+  const socket = await upgradeConnection(engine, id, methods, signal).catch((error: unknown) => {
     if (error instanceof Error && 'statusCode' in error && error.statusCode === 404) return null
     throw error
   })
@@ -65,14 +65,14 @@ export async function openBuildSession(
  * Registers a unary gRPC method and returns its path.
  * @param answer takes the request's first string field, and returns null for NOT_FOUND
  */
-function offer(
+function addMethod(
   server: Server,
   service: string,
   name: string,
-  answer: (asked: string) => protobuf.Writer | null,
+  answer: (text: string) => protobuf.Writer | null,
 ): string {
   const path = `/${service}/${name}`
-  const handle: handleUnaryCall<Asked, Buffer> = ({ request: { text } }, reply) => {
+  const handle: handleUnaryCall<TextRequest, Buffer> = ({ request: { text } }, reply) => {
     const found = answer(text)
     if (found === null) reply({ code: status.NOT_FOUND, details: `${text} was not provided` })
     else reply(null, Buffer.from(found.finish()))
@@ -83,8 +83,8 @@ function offer(
         path,
         requestStream: false,
         responseStream: false,
-        requestSerialize: ({ text }: Asked) => Buffer.from(text),
-        requestDeserialize: firstText,
+        requestSerialize: ({ text }: TextRequest) => Buffer.from(text),
+        requestDeserialize: decodeFirstString,
         responseSerialize: (value: Buffer) => value,
         responseDeserialize: (value: Buffer) => value,
       },
@@ -95,11 +95,11 @@ function offer(
 }
 
 /** gRPC treats a bare empty string as a missing message, which would fail the health check and end the session. */
-interface Asked {
+interface TextRequest {
   readonly text: string
 }
 
-function firstText(message: Buffer): Asked {
+function decodeFirstString(message: Buffer): TextRequest {
   const reader = protobuf.Reader.create(message)
   while (reader.pos < reader.len) {
     const tag = reader.uint32()
@@ -109,7 +109,7 @@ function firstText(message: Buffer): Asked {
   return { text: '' }
 }
 
-const upgraded = (
+const upgradeConnection = (
   engine: Engine,
   id: string,
   methods: readonly string[],

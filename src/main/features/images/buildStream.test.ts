@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it } from 'vitest'
-import { contextOfFiles } from './buildContext.ts'
+import { contextFromFiles } from './buildContext.ts'
 import { fakeEngine, type FakeEngine, type FakeResponse } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { buildImage } from './buildImage.ts'
-import { buildOn, pushFrom } from './buildStream.ts'
-import { imagesUsed } from './dockerfile.ts'
-import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import { runBuild, pushImage } from './buildStream.ts'
+import { findBaseImages } from './dockerfile.ts'
+import { createLineSplitter, streamOutput } from '../../core/actions/whileSpeaking.ts'
 
 let fake: FakeEngine | null = null
 afterEach(async () => {
@@ -13,22 +13,22 @@ afterEach(async () => {
   fake = null
 })
 const { signal } = new AbortController()
-const pushing = async (body: unknown, login: string | null = null, status = 200) => {
-  const answer: FakeResponse = { status, body }
-  fake = await fakeEngine(() => answer)
+const runPush = async (body: unknown, login: string | null = null, status = 200) => {
+  const response: FakeResponse = { status, body }
+  fake = await fakeEngine(() => response)
   const said: string[] = []
-  const push = pushFrom(fake.engine, 'registry.lab:5000/shop/web:1', login, (line) => said.push(line), signal)
+  const push = pushImage(fake.engine, 'registry.lab:5000/shop/web:1', login, (line) => said.push(line), signal)
   return { digest: await push, said }
 }
 
 describe('a push', () => {
   it('reads the digest from the status text with the containerd image store', async () => {
     const digest = `sha256:${'a'.repeat(64)}`
-    expect(await pushing({ status: `1: digest: ${digest} size: 700` })).toMatchObject({ digest })
+    expect(await runPush({ status: `1: digest: ${digest} size: 700` })).toMatchObject({ digest })
   })
 
   it('sends credentials to the image’s registry and returns the digest', async () => {
-    const { digest } = await pushing({ aux: { Digest: 'sha256:abc', Tag: '1' } }, 'bG9naW4')
+    const { digest } = await runPush({ aux: { Digest: 'sha256:abc', Tag: '1' } }, 'bG9naW4')
     expect(digest).toBe('sha256:abc')
     expect(fake?.requests[0]).toMatchObject({
       method: 'POST',
@@ -51,7 +51,7 @@ describe('a push', () => {
     ],
     ['disk full', 'engine.failed', /./],
   ])('reports "%s" as %s', async (error, code, hint) => {
-    await expect(pushing({ errorDetail: { message: error }, error })).rejects.toMatchObject({
+    await expect(runPush({ errorDetail: { message: error }, error })).rejects.toMatchObject({
       code,
       hint: expect.stringMatching(hint),
     })
@@ -60,7 +60,7 @@ describe('a push', () => {
 
 it('reports a missing Dockerfile before sending anything', async () => {
   fake = await fakeEngine(() => undefined)
-  const context = contextOfFiles([{ path: 'app/Dockerfile', text: 'FROM x', encoding: 'utf8' }])
+  const context = contextFromFiles([{ path: 'app/Dockerfile', text: 'FROM x', encoding: 'utf8' }])
   const tools = toolsWith({ context: () => context, logins: async () => null })
   const action = {
     kind: 'image.build',
@@ -82,9 +82,9 @@ it('reports a missing Dockerfile before sending anything', async () => {
 describe('a build', () => {
   const build = (secrets: Readonly<Record<string, string>> = {}, pullBases = async () => {}) => {
     if (fake === null) throw new Error('there is no engine')
-    const context = contextOfFiles([{ path: 'Dockerfile', text: 'FROM x', encoding: 'utf8' }])
-    const what = { context, dockerfile: 'Dockerfile', target: '', args: {}, image: 'a:1', logins: new Map() }
-    return buildOn(fake.engine, { ...what, secrets, node: 'node1', pullBases }, () => {}, signal)
+    const context = contextFromFiles([{ path: 'Dockerfile', text: 'FROM x', encoding: 'utf8' }])
+    const options = { context, dockerfile: 'Dockerfile', target: '', args: {}, image: 'a:1', logins: new Map() }
+    return runBuild(fake.engine, { ...options, secrets, node: 'node1', pullBases }, () => {}, signal)
   }
 
   it('pulls base images and rejects secrets if Docker has no sessions', async () => {
@@ -138,25 +138,25 @@ describe('the images of a Dockerfile', () => {
     ['# syntax=docker/dockerfile:1\nFROM a', {}, ['docker/dockerfile:1', 'a']],
     ['from Alpine as A\nfrom a', {}, ['Alpine']],
   ])('are found in %j', (text, args, images) => {
-    expect(imagesUsed(text, args)).toEqual(images)
+    expect(findBaseImages(text, args)).toEqual(images)
   })
 })
 
 describe('streamed output', () => {
   it('is split into lines, stripped of colors and flushed before a failure', async () => {
-    const work = whileSpeaking(async (say) => {
-      const lines = linesOf(say)
+    const work = streamOutput(async (say) => {
+      const lines = createLineSplitter(say)
       lines.write('\u001B[32mone\u001B[0m\ntw')
       lines.write('o\r\nthree\rfour')
       lines.end()
       throw new Error('broke')
     })
-    const told: string[] = []
+    const logged: string[] = []
     await expect(
       (async () => {
-        for await (const { log } of work) told.push(...(log ?? []))
+        for await (const { log } of work) logged.push(...(log ?? []))
       })(),
     ).rejects.toThrow('broke')
-    expect(told).toEqual(['one', 'two', 'three', 'four'])
+    expect(logged).toEqual(['one', 'two', 'three', 'four'])
   })
 })

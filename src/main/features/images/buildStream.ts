@@ -3,18 +3,18 @@ import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import { tarOf } from '../../core/docker/tar.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { createTarStream } from '../../core/docker/tar.ts'
 import type { BuildContext } from './buildContext.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { jsonLines } from '../../core/state/read/jsonLines.ts'
-import { streamFailure } from '../../core/docker/streamFailure.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { getStreamError } from '../../core/docker/streamFailure.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import type { BuildProgress } from './buildProgress.ts'
 import type { BuildSession } from './buildSession.ts'
 
-const said = z.looseObject({
+const streamMessage = z.looseObject({
   stream: z.string().nullish(),
   status: z.string().nullish(),
   id: z.string().nullish(),
@@ -24,7 +24,7 @@ const said = z.looseObject({
     .nullish(),
 })
 
-export interface Build {
+export interface BuildOptions {
   readonly context: BuildContext
   readonly dockerfile: string
   readonly target: string | undefined
@@ -43,18 +43,18 @@ export interface Build {
  * Runs a BuildKit build. Returns the image ID, or '' if Docker does not report it.
  * Errors: `build.failed` with the failed step, `link.lost`, or any Docker error.
  */
-export async function buildOn(
+export async function runBuild(
   engine: Engine,
-  build: Build,
-  say: (line: string) => void,
+  build: BuildOptions,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
   const { context, dockerfile, target, args, image, logins, secrets, node } = build
   // Imported on first use to keep gRPC and protobuf out of startup.
   const { BuildProgress } = await import('./buildProgress.ts')
   const { openBuildSession } = await import('./buildSession.ts')
-  const progress = new BuildProgress(say)
-  const tar = Readable.from(tarOf(context.entries), { objectMode: false })
+  const progress = new BuildProgress(log)
+  const tar = Readable.from(createTarStream(context.entries), { objectMode: false })
   let session: BuildSession | null = null
   let id = ''
   try {
@@ -86,23 +86,23 @@ export async function buildOn(
       ...(target === undefined || target === '' ? {} : { target }),
       ...(Object.keys(args).length === 0 ? {} : { buildargs: JSON.stringify(args) }),
     }
-    const answer = await dialled(engine, { path: '/build?', options: query, file: tar }, signal)
-    for await (const each of jsonLines(answer, signal)) {
-      const { aux, stream } = said.parse(each)
+    const response = await openStream(engine, { path: '/build?', options: query, file: tar }, signal)
+    for await (const each of jsonLines(response, signal)) {
+      const { aux, stream } = streamMessage.parse(each)
       if (typeof aux === 'string') progress.read(Buffer.from(aux, 'base64'))
       else if (aux?.ID) id = aux.ID
-      if (stream) say(stream)
-      const failure = streamFailure(each)
-      if (failure !== null) throw failed(failure, progress.failed, node)
+      if (stream) log(stream)
+      const failure = getStreamError(each)
+      if (failure !== null) throw buildError(failure, progress.failed, node)
     }
   } catch (error) {
     if (signal.aborted) throw new AppError('cancelled', 'The build was stopped.', { cause: error })
     if (error instanceof AppError) throw error
-    const known = swarmError(error, `the build of ${image}`)
+    const appError = toSwarmError(error, `the build of ${image}`)
     // Docker rejects an invalid Dockerfile before the first step.
-    throw known.code === 'engine.invalid' || /dockerfile/i.test(known.message)
-      ? failed(known.message, progress.failed, node)
-      : known
+    throw appError.code === 'engine.invalid' || /dockerfile/i.test(appError.message)
+      ? buildError(appError.message, progress.failed, node)
+      : appError
   } finally {
     tar.destroy()
     session?.close()
@@ -115,19 +115,19 @@ export async function buildOn(
  * Returns the digest. Errors: `registry.refused`, `registry.unreachable`, `link.lost`, or any Docker error.
  * @param login the X-Registry-Auth header, or null
  */
-export async function pushFrom(
+export async function pushImage(
   engine: Engine,
   image: string,
   login: string | null,
-  say: (line: string) => void,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
   const { registry, path, tag } = parseImage(image)
   const name = registry === 'docker.io' ? path.replace(/^library\//, '') : `${registry}/${path}`
   let digest = ''
-  const seen = new Map<string, string>()
+  const lastStatus = new Map<string, string>()
   try {
-    const answer = await dialled(
+    const response = await openStream(
       engine,
       {
         path: `/images/${name}/push?`,
@@ -136,20 +136,20 @@ export async function pushFrom(
       },
       signal,
     )
-    for await (const each of jsonLines(answer, signal)) {
-      const { status: words, id, aux, progressDetail: sent } = said.parse(each)
-      const status = words === 'Pushing' ? pushedInWords(sent) : words
-      if (status && seen.get(id ?? '') !== status) say(id ? `${id}: ${status}` : status)
-      if (status) seen.set(id ?? '', status)
+    for await (const each of jsonLines(response, signal)) {
+      const { status: text, id, aux, progressDetail: sent } = streamMessage.parse(each)
+      const status = text === 'Pushing' ? formatPushProgress(sent) : text
+      if (status && lastStatus.get(id ?? '') !== status) log(id ? `${id}: ${status}` : status)
+      if (status) lastStatus.set(id ?? '', status)
       // With the containerd image store, Docker reports the digest only in the status text.
-      const told = typeof aux === 'object' ? aux?.Digest : undefined
-      digest = told || /: digest: (sha256:[0-9a-f]{64}) /.exec(words ?? '')?.[1] || digest
-      const failure = streamFailure(each)
-      if (failure !== null) throw refused(failure, registry, login !== null)
+      const reportedDigest = typeof aux === 'object' ? aux?.Digest : undefined
+      digest = reportedDigest || /: digest: (sha256:[0-9a-f]{64}) /.exec(text ?? '')?.[1] || digest
+      const failure = getStreamError(each)
+      if (failure !== null) throw pushError(failure, registry, login !== null)
     }
   } catch (error) {
     if (signal.aborted) throw new AppError('cancelled', 'The push was stopped.', { cause: error })
-    throw error instanceof AppError ? error : swarmError(error, `the push of ${image}`)
+    throw error instanceof AppError ? error : toSwarmError(error, `the push of ${image}`)
   }
   signal.throwIfAborted()
   if (digest === '')
@@ -158,37 +158,37 @@ export async function pushFrom(
 }
 
 /** Smaller layers upload too quickly for progress to be useful. */
-const longPush = 16 * 2 ** 20
+const MIN_PROGRESS_BYTES = 16 * 2 ** 20
 /** Reports in steps of 25% to keep the log short. Returns null if there is nothing to report. */
-function pushedInWords(sent: z.infer<typeof said>['progressDetail']): string | null {
+function formatPushProgress(sent: z.infer<typeof streamMessage>['progressDetail']): string | null {
   const { current, total } = sent ?? {}
-  if (!current || !total || total < longPush) return null
+  if (!current || !total || total < MIN_PROGRESS_BYTES) return null
   const quarter = Math.floor((4 * Math.min(current, total)) / total)
-  return quarter === 0 ? null : `${25 * quarter}% of ${preciseBytes(total)} sent`
+  return quarter === 0 ? null : `${25 * quarter}% of ${formatPreciseBytes(total)} sent`
 }
 
 /** @param step has a name such as `[build 2/4] RUN npm ci` */
-function failed(because: string, step: BuildProgress['failed'], node: string): AppError {
-  const words = because
+function buildError(reason: string, step: BuildProgress['failed'], node: string): AppError {
+  const text = reason
     .trim()
     .replace(/^(?:failed to (?:solve|build): )+/, '')
     .replace(/\.$/, '')
-  const unreached = registryFailure(words, node)
-  if (unreached !== null) return unreached
-  if (/no space left on device/i.test(`${words} ${step?.output.join(' ') ?? ''}`))
+  const registryError = registryFailure(text, node)
+  if (registryError !== null) return registryError
+  if (/no space left on device/i.test(`${text} ${step?.output.join(' ') ?? ''}`))
     return new AppError('build.failed', 'The build failed because the build node’s disk is full.', {
       hint: 'Free space on the Images page, or build on another node.',
     })
-  if (step === null) return new AppError('build.failed', `The build failed: ${words}.`)
+  if (step === null) return new AppError('build.failed', `The build failed: ${text}.`)
   const [, number = '', what = step.name] = /^\[([^\]]*)\] (.*)$/s.exec(step.name) ?? []
   const at = number === '' ? what : `Step ${number} (${what.slice(0, 120)})`
-  const why = (step.first ?? words).slice(0, 300).replace(/\.$/, '')
-  const status = step.first === null ? undefined : /exit code: \d+/.exec(words)?.[0].replace(':', '')
+  const why = (step.first ?? text).slice(0, 300).replace(/\.$/, '')
+  const status = step.first === null ? undefined : /exit code: \d+/.exec(text)?.[0].replace(':', '')
   const failure = status === undefined ? 'failed' : `failed with ${status}`
   return new AppError('build.failed', `${at} ${failure}: ${why}.`, {
     details: { step: number, instruction: what, output: step.output },
     ...(step.output.length === 0
-      ? /pull access denied|unauthorized|authorization failed|insufficient_scope/i.test(words)
+      ? /pull access denied|unauthorized|authorization failed|insufficient_scope/i.test(text)
         ? { hint: 'Add credentials for the base image’s registry in Settings ▸ Registries.' }
         : {}
       : { hint: `Last output: ${step.output.join(' ⏎ ').slice(0, 400)}` }),
@@ -196,44 +196,44 @@ function failed(because: string, step: BuildProgress['failed'], node: string): A
 }
 
 /** Returns an error if a base image's registry was unreachable, and null for any other failure. */
-function registryFailure(words: string, node: string): AppError | null {
+function registryFailure(text: string, node: string): AppError | null {
   const [, registry = '', why = ''] =
     /(?:failed to do request|failed to fetch \S+ token): (?:Head|Get|Post) "?https?:\/\/([^/"]+)[^ ]*: (.*)$/s.exec(
-      words,
+      text,
     ) ?? []
   if (registry === '') return null
-  const who = node.replace(/^the /, 'The ')
+  const subject = node.replace(/^the /, 'The ')
   const unreachable = (message: string, hint: string): AppError =>
-    new AppError('registry.unreachable', message, { hint, details: { said: words } })
+    new AppError('registry.unreachable', message, { hint, details: { said: text } })
   if (/no such host|lookup .*(?:misbehaving|timeout|refused)|name resolution/.test(why))
     return unreachable(
-      `${who} cannot resolve ${registry}.`,
+      `${subject} cannot resolve ${registry}.`,
       `The build needs a base image from this registry. Check DNS on ${node}: getent hosts ${registry.replace(/:\d+$/, '')}`,
     )
   if (/x509|certificate|HTTP response to HTTPS/.test(why))
     return unreachable(
-      `${who} does not trust ${registry}: ${why.replace(/^.*(?:tls: |x509: )/s, '')}.`,
+      `${subject} does not trust ${registry}: ${why.replace(/^.*(?:tls: |x509: )/s, '')}.`,
       `Save its CA certificate as /etc/docker/certs.d/${registry}/ca.crt on ${node}.`,
     )
   return unreachable(
-    `${who} cannot reach ${registry}: ${why.replace(/^.*: /s, '')}.`,
+    `${subject} cannot reach ${registry}: ${why.replace(/^.*: /s, '')}.`,
     `The build needs a base image from this registry. Check the firewall and Docker’s proxy settings on ${node}: curl -I https://${registry}/v2/`,
   )
 }
 
-function refused(because: string, registry: string, hasLogin: boolean): AppError {
-  const words = because.trim().replace(/\.$/, '')
-  if (/unauthorized|denied|authentication|no basic auth/i.test(words))
+function pushError(reason: string, registry: string, hasLogin: boolean): AppError {
+  const text = reason.trim().replace(/\.$/, '')
+  if (/unauthorized|denied|authentication|no basic auth/i.test(text))
     return hasLogin
-      ? new AppError('registry.refused', `${registry} refused the push: ${words}.`)
-      : new AppError('registry.refused', `${registry} refused the push: ${words}.`, {
+      ? new AppError('registry.refused', `${registry} refused the push: ${text}.`)
+      : new AppError('registry.refused', `${registry} refused the push: ${text}.`, {
           hint: `Log in to ${registry} first. No credentials were found for it.`,
         })
-  if (/no such host|connection refused|timeout|i\/o|dial tcp|server gave HTTP|x509|no route/i.test(words))
-    return new AppError('registry.unreachable', `The push to ${registry} failed: ${words}.`, {
+  if (/no such host|connection refused|timeout|i\/o|dial tcp|server gave HTTP|x509|no route/i.test(text))
+    return new AppError('registry.unreachable', `The push to ${registry} failed: ${text}.`, {
       hint: 'The build node must be able to reach the registry. Check the address, the certificate and the node’s insecure-registries setting.',
     })
-  return new AppError('engine.failed', `The push to ${registry} failed: ${words}.`)
+  return new AppError('engine.failed', `The push to ${registry} failed: ${text}.`)
 }
 
 interface Dial {
@@ -243,7 +243,7 @@ interface Dial {
   readonly authconfig?: { readonly base64: string }
 }
 
-function dialled(engine: Engine, dial: Dial, signal: AbortSignal): Promise<IncomingMessage> {
+function openStream(engine: Engine, dial: Dial, signal: AbortSignal): Promise<IncomingMessage> {
   signal.throwIfAborted()
   return new Promise((resolve, reject) => {
     engine.docker.modem.dial(
@@ -255,15 +255,15 @@ function dialled(engine: Engine, dial: Dial, signal: AbortSignal): Promise<Incom
         isStream: true,
         statusCodes: { 200: true },
       },
-      (error: unknown, answer: unknown) => {
+      (error: unknown, response: unknown) => {
         if (error !== null && error !== undefined)
           reject(error instanceof Error ? error : new Error('the request failed', { cause: error }))
-        else if (isResponse(answer)) resolve(answer)
+        else if (isResponse(response)) resolve(response)
         else reject(new Error('Docker did not return a stream'))
       },
     )
   })
 }
 
-const isResponse = (answer: unknown): answer is IncomingMessage =>
-  typeof answer === 'object' && answer !== null && Symbol.asyncIterator in answer
+const isResponse = (response: unknown): response is IncomingMessage =>
+  typeof response === 'object' && response !== null && Symbol.asyncIterator in response

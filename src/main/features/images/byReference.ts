@@ -1,7 +1,7 @@
 // An index that matches image references (IDs, tags and digests) to the images on a node.
 import { parseImage } from '../../core/docker/imageReference.ts'
 
-export interface Named {
+export interface ImageIdentity {
   readonly id: string
   /** For example, `nginx:1.27`. */
   readonly tags: readonly string[]
@@ -19,37 +19,37 @@ const digestIn = (reference: string): string | null => parseImage(reference).dig
  * `name:tag@sha256:…` matches by digest, even if the tag has moved. It matches by tag only if the image has no
  * digest because it was built or loaded on the node.
  */
-export class ByReference<T> {
+export class ImageIndex<T> {
   readonly #exact = new Map<string, T[]>()
-  readonly #besideDigest = new Map<string, T[]>()
+  readonly #byPinnedTag = new Map<string, T[]>()
 
   add(reference: string, value: T): void {
     if (reference === '') return
     if (/^(?:sha256:)?[0-9a-f]{64}$/.test(reference)) {
-      put(this.#exact, `sha256:${reference.slice(-64)}`, value)
+      append(this.#exact, `sha256:${reference.slice(-64)}`, value)
       return
     }
     const digest = digestIn(reference)
-    if (digest === null) put(this.#exact, tagKey(reference), value)
+    if (digest === null) append(this.#exact, tagKey(reference), value)
     else {
-      put(this.#exact, digest, value)
-      if (parseImage(reference).tag !== null) put(this.#besideDigest, tagKey(reference), value)
+      append(this.#exact, digest, value)
+      if (parseImage(reference).tag !== null) append(this.#byPinnedTag, tagKey(reference), value)
     }
   }
 
   /** Returns the matching values without duplicates. */
-  of({ id, tags, digests }: Named): T[] {
+  find({ id, tags, digests }: ImageIdentity): T[] {
     const exact = [id, ...digests.flatMap((each) => digestIn(each) ?? []), ...tags.map(tagKey)]
     return [
       ...new Set([
         ...exact.flatMap((key) => this.#exact.get(key) ?? []),
-        ...(digests.length > 0 ? [] : tags.flatMap((tag) => this.#besideDigest.get(tagKey(tag)) ?? [])),
+        ...(digests.length > 0 ? [] : tags.flatMap((tag) => this.#byPinnedTag.get(tagKey(tag)) ?? [])),
       ]),
     ]
   }
 }
 
-function put<T>(map: Map<string, T[]>, key: string, value: T): void {
+function append<T>(map: Map<string, T[]>, key: string, value: T): void {
   const known = map.get(key)
   if (known === undefined) map.set(key, [value])
   else known.push(value)

@@ -4,12 +4,12 @@ import { decodeTextFile } from '../../core/platform/textFiles.ts'
 import type { BuildContext } from './buildContext.ts'
 
 /** Errors: `input.invalid` if the file is not in the context. */
-export async function dockerfileIn(context: BuildContext, path: string): Promise<string> {
-  const tidy = path
+export async function readDockerfile(context: BuildContext, path: string): Promise<string> {
+  const normalized = path
     .split('/')
     .filter((part) => part !== '' && part !== '.')
     .join('/')
-  const entry = context.entries.find((each) => each.path === tidy)
+  const entry = context.entries.find((each) => each.path === normalized)
   if (entry === undefined || entry.content.kind === 'folder') {
     const others = context.dockerfiles
     throw new AppError('input.invalid', `The build context has no ${path}.`, {
@@ -21,28 +21,28 @@ export async function dockerfileIn(context: BuildContext, path: string): Promise
     })
   }
   if (entry.content.kind === 'link') return ''
-  const pieces: Uint8Array[] = []
-  for await (const piece of entry.content.read()) pieces.push(piece)
-  return decodeTextFile(Buffer.concat(pieces))
+  const chunks: Uint8Array[] = []
+  for await (const chunk of entry.content.read()) chunks.push(chunk)
+  return decodeTextFile(Buffer.concat(chunks))
 }
 
 /** Reads `# syntax=`, FROM and COPY --from, with ARG values expanded. Skips references to build stages. */
-export function imagesUsed(text: string, args: Readonly<Record<string, string>>): string[] {
+export function findBaseImages(text: string, args: Readonly<Record<string, string>>): string[] {
   const stages = new Set<string>()
   const values = new Map<string, string>()
   const syntax = /^(?:#.*\r?\n)*?#\s*syntax\s*=\s*(\S+)/i.exec(text)?.[1]
   const images = new Set(syntax === undefined ? [] : [syntax])
-  const filled = (reference: string): string =>
+  const expandArgs = (reference: string): string =>
     reference.replaceAll(
       /\$\{?(\w+)(?::-([^}]*))?\}?/g,
-      (_, name: string, otherwise: string | undefined) => values.get(name) ?? otherwise ?? '',
+      (_, name: string, fallback: string | undefined) => values.get(name) ?? fallback ?? '',
     )
   for (const line of text.replaceAll(/\\\r?\n/g, ' ').split(/\r?\n/)) {
     const arg = /^\s*ARG\s+(\w+)(?:=("?)(.*?)\2)?\s*$/i.exec(line)
     if (arg !== null) values.set(arg[1] ?? '', args[arg[1] ?? ''] ?? arg[3] ?? '')
     const from = /^\s*FROM\s+(?:--\S+\s+)*(\S+)(?:\s+AS\s+(\S+))?/i.exec(line)
     const other = /^\s*(?:COPY|ADD)\s.*--from=(\S+)/i.exec(line)
-    const image = filled(from?.[1] ?? other?.[1] ?? '')
+    const image = expandArgs(from?.[1] ?? other?.[1] ?? '')
     if (image !== '' && image !== 'scratch' && !stages.has(image.toLowerCase()) && !/^\d+$/.test(image))
       images.add(image)
     if (from?.[2] !== undefined) stages.add(from[2].toLowerCase())

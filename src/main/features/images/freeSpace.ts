@@ -1,40 +1,40 @@
 // Previews and runs the action that frees disk space on nodes.
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { volumesWord } from '../../../shared/actions/images.ts'
+import { volumesConfirmation } from '../../../shared/actions/images.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { planNodes, spaceCommands } from '../../../shared/storage/freeSpace.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { nodesOf } from '../storage/index.ts'
-import { cleaning, lastReading, whatIn, type CleaningParts } from './cleanNodes.ts'
+import { resolveNodes } from '../storage/index.ts'
+import { cleanNodes, readAllImages, summarizeItems, type CleanupDeps } from './cleanNodes.ts'
 
-type Wish = ActionOf<'image.prune'>
+type PruneAction = ActionOf<'image.prune'>
 
 /** Errors: `engine.notFound` for an unknown node. */
 export async function previewFreeSpace(
-  parts: CleaningParts,
-  wish: Wish,
+  deps: CleanupDeps,
+  action: PruneAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const nodes = nodesOf(parts.state, wish.nodes)
-  const reading = await lastReading(parts, nodes, wish.volumes, signal)
-  const plans = planNodes(reading, wish, Date.now())
+  const nodes = resolveNodes(deps.state, action.nodes)
+  const reading = await readAllImages(deps, nodes, action.volumes, signal)
+  const plans = planNodes(reading, action, Date.now())
   const bytes = plans.reduce((sum, plan) => sum + plan.bytes, 0)
-  const where = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : counted(nodes.length, 'node')
+  const where = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
   const missing = reading.nodes.filter(({ state }) => state === 'failed')
   const volumes = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'volume'))
   return {
     subject: where,
-    title: `Free ${preciseBytes(bytes)} on ${where}?`,
+    title: `Free ${formatPreciseBytes(bytes)} on ${where}?`,
     intro: 'No running task needs any of this. Removed images are pulled again when needed.',
     consequences: [
-      ...plans.map(({ hostname, goes, bytes: own }) =>
+      ...plans.map(({ hostname, goes, bytes: nodeBytes }) =>
         consequence(
           goes.length === 0 ? 'idle' : 'ok',
-          goes.length === 0 ? `Nothing to remove on ${hostname}.` : `${hostname}: ${preciseBytes(own)}.`,
-          whatIn(goes),
+          goes.length === 0 ? `Nothing to remove on ${hostname}.` : `${hostname}: ${formatPreciseBytes(nodeBytes)}.`,
+          summarizeItems(goes),
         ),
       ),
       ...missing.map(({ hostname, error }) =>
@@ -45,32 +45,32 @@ export async function previewFreeSpace(
         : [
             consequence(
               'bad',
-              `The data in ${counted(volumes.length, 'volume')} will be lost.`,
-              listed(volumes.map(({ name }) => name)),
+              `The data in ${pluralize(volumes.length, 'volume')} will be lost.`,
+              formatList(volumes.map(({ name }) => name)),
             ),
           ]),
     ],
     commands: spaceCommands(plans),
-    confirm: `Free ${preciseBytes(bytes)}`,
+    confirm: `Free ${formatPreciseBytes(bytes)}`,
     destructive: true,
-    typedName: wish.volumes ? volumesWord : null,
+    typedName: action.volumes ? volumesConfirmation : null,
     note: 'Each node is checked again just before it is cleaned.',
   }
 }
 
 /** Errors: `engine.notFound` for an unknown node, `input.invalid` if volumes are included without confirmation. */
-export async function freeSpace(parts: CleaningParts, wish: Wish): Promise<Accepted> {
-  if (wish.volumes && wish.typedName !== volumesWord)
-    throw new AppError('input.invalid', `Type ${volumesWord} to remove unused volumes as well.`, {
+export async function freeSpace(deps: CleanupDeps, action: PruneAction): Promise<AcceptedAction> {
+  if (action.volumes && action.typedName !== volumesConfirmation)
+    throw new AppError('input.invalid', `Type ${volumesConfirmation} to remove unused volumes as well.`, {
       field: 'typedName',
     })
-  const nodes = nodesOf(parts.state, wish.nodes)
-  const name = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : counted(nodes.length, 'node')
+  const nodes = resolveNodes(deps.state, action.nodes)
+  const name = nodes.length === 1 ? (nodes[0]?.hostname ?? '') : pluralize(nodes.length, 'node')
   return {
     target: { kind: 'image', id: null, name },
-    follow: cleaning(parts, nodes, (reading) => planNodes(reading, wish, Date.now())),
+    follow: cleanNodes(deps, nodes, (reading) => planNodes(reading, action, Date.now())),
     warnings: [],
     undo: null,
-    action: { ...wish, nodes: nodes.map(({ hostname }) => hostname) },
+    action: { ...action, nodes: nodes.map(({ hostname }) => hostname) },
   }
 }

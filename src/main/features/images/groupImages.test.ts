@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { sampleTask } from '../../../testing/shared/samples.ts'
 import type { EngineContainer } from '../storage/nodeVolumes.ts'
-import { groupImages, type ImageScene } from './groupImages.ts'
+import { groupImages, type ImageUsageContext } from './groupImages.ts'
 import type { EngineImage, NodeContents } from './nodeContents.ts'
 
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`
@@ -16,7 +16,7 @@ const image = (letter: string, tags: string[] = [], digests: string[] = []): Eng
   ownBytes: 60,
   createdAt: null,
 })
-const container = (part: Partial<EngineContainer> = {}): EngineContainer => ({
+const container = (overrides: Partial<EngineContainer> = {}): EngineContainer => ({
   id: 'c1',
   name: 'web.1.x',
   service: 'web',
@@ -28,9 +28,9 @@ const container = (part: Partial<EngineContainer> = {}): EngineContainer => ({
   networks: [],
   volumes: [],
   ports: [],
-  ...part,
+  ...overrides,
 })
-const node = (name: string, part: Partial<NodeContents>) => ({
+const node = (name: string, overrides: Partial<NodeContents>) => ({
   node: { id: name, hostname: name },
   answer: {
     images: [],
@@ -41,21 +41,21 @@ const node = (name: string, part: Partial<NodeContents>) => ({
     volumes: [],
     tasks: [],
     endedAt: new Map(),
-    ...part,
+    ...overrides,
   },
 })
-const scene = (part: Partial<ImageScene> = {}): ImageScene => ({
+const context = (overrides: Partial<ImageUsageContext> = {}): ImageUsageContext => ({
   services: [],
   mounted: new Set(),
   uses: [],
-  ...part,
+  ...overrides,
 })
-const service = (present: string, previous: string | null = null) => ({ name: 'web', present, previous })
+const service = (current: string, previous: string | null = null) => ({ name: 'web', present: current, previous })
 const pulled = (letter: string, of: string): EngineImage => image(letter, [], [`shop/web@${digest(of)}`])
 
 /** Lists what needs the image on a node that has only this image. */
-const needs = (one: EngineImage, given: Partial<ImageScene>, part: Partial<NodeContents> = {}): string[] =>
-  groupImages([node('n1', { images: [one], ...part })], scene(given)).images.flatMap(({ on }) =>
+const needs = (one: EngineImage, usage: Partial<ImageUsageContext>, overrides: Partial<NodeContents> = {}): string[] =>
+  groupImages([node('n1', { images: [one], ...overrides })], context(usage)).images.flatMap(({ on }) =>
     on.flatMap((each) => each.needs.map(({ kind, name }) => `${kind} ${name}`)),
   )
 
@@ -66,7 +66,7 @@ describe('rows', () => {
       name: `s${at}`,
     }))
     const nodes = Array.from({ length: 500 }, (_, at) => node(`n${at}`, { images: [pulled('a', '1')] }))
-    const last = groupImages(nodes, scene({ services })).images[0]?.on.at(-1)
+    const last = groupImages(nodes, context({ services })).images[0]?.on.at(-1)
     expect(last?.needs).toHaveLength(10)
     expect(last?.needs[0]).toEqual({ kind: 'present', name: 's999' })
   })
@@ -80,7 +80,7 @@ describe('rows', () => {
         node('n2', { images: [image('1', ['shop/web:latest'], [`shop/web@${digest('1')}`])] }),
         node('n3', { images: [image('c', ['shop/web:latest'], [`shop/web@${digest('3')}`]), image('d')] }),
       ],
-      scene({ services: [service(web1)] }),
+      context({ services: [service(web1)] }),
     )
     expect(
       images.map(({ name, otherNames, on }) => [name, otherNames, on.map(({ nodeId }) => nodeId)]),
@@ -150,7 +150,7 @@ describe('an image is needed', () => {
           endedAt: new Map([['c1', '2026-01-05T10:00:00.123456789Z']]),
         }),
       ],
-      scene({ uses: [{ service: 'web', image: web1, seenAt: '2026-01-04T00:00:00.000Z' }] }),
+      context({ uses: [{ service: 'web', image: web1, seenAt: '2026-01-04T00:00:00.000Z' }] }),
     )
     expect(found.images[0]?.on[0]).toMatchObject({
       needs: [],

@@ -2,8 +2,8 @@
 import type { Image, ImageNeed, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { ByReference } from './byReference.ts'
-import { familiarImage } from '../../core/docker/imageReference.ts'
+import { ImageIndex } from './byReference.ts'
+import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
 import type { EngineContainer } from '../storage/index.ts'
 import type { EngineImage, NodeContents } from './nodeContents.ts'
@@ -11,80 +11,80 @@ import type { EngineImage, NodeContents } from './nodeContents.ts'
 /** The images of a service's current spec and of its rollback spec. */
 export interface ServiceVersions {
   readonly name: string
-  readonly present: string
+  readonly current: string
   readonly previous: string | null
   /** Other rollback targets, such as an app's earlier versions. */
   readonly earlier?: readonly string[]
 }
-export interface ImageScene {
+export interface ImageUsageContext {
   readonly services: readonly ServiceVersions[]
   /** Names of the volumes that services mount. */
   readonly mounted: ReadonlySet<string>
   /** The recorded usage history of all nodes. */
   readonly uses: readonly ImageUse[]
 }
-export interface FoundContents {
+export interface NodeResult {
   readonly node: Pick<SwarmNode, 'id' | 'hostname'>
   readonly answer: NodeContents
 }
 
 /** Limits the response size: the services listed per image are divided among the nodes, with a minimum each. */
-const namedInAll = 5_000
-const fewestNamed = 10
+const MAX_LISTED_SERVICES = 5_000
+const MIN_LISTED_SERVICES_PER_NODE = 10
 
 export function groupImages(
-  found: readonly FoundContents[],
-  scene: ImageScene,
+  found: readonly NodeResult[],
+  context: ImageUsageContext,
 ): { readonly images: Image[]; readonly spaces: NodeSpace[] } {
-  const needed = new ByReference<ImageNeed>()
-  const usesBy = Map.groupBy(scene.uses, ({ service }) => service)
-  for (const { name, present, previous, earlier = [] } of scene.services) {
-    needed.add(present, { kind: 'present', name })
-    for (const image of earlier) if (!isSame(image, present)) needed.add(image, { kind: 'previous', name })
+  const needed = new ImageIndex<ImageNeed>()
+  const usesBy = Map.groupBy(context.uses, ({ service }) => service)
+  for (const { name, current, previous, earlier = [] } of context.services) {
+    needed.add(current, { kind: 'present', name })
+    for (const image of earlier) if (!isSame(image, current)) needed.add(image, { kind: 'previous', name })
     const before =
-      previous === null || isSame(previous, present) ? lastOther(present, usesBy.get(name) ?? []) : previous
+      previous === null || isSame(previous, current) ? findPreviousImage(current, usesBy.get(name) ?? []) : previous
     if (before !== null) needed.add(before, { kind: 'previous', name })
   }
-  const used = new ByReference<string>()
-  for (const { image, seenAt } of scene.uses) used.add(image, seenAt)
-  const most = Math.max(fewestNamed, Math.floor(namedInAll / found.length))
-  const known = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
+  const used = new ImageIndex<string>()
+  for (const { image, seenAt } of context.uses) used.add(image, seenAt)
+  const limit = Math.max(MIN_LISTED_SERVICES_PER_NODE, Math.floor(MAX_LISTED_SERVICES / found.length))
+  const cache = new Map<string, { readonly needs: readonly ImageNeed[]; readonly seenAt: string | null }>()
   /** Cached, because an image's use by services is the same on every node. */
-  const inSwarm = (image: EngineImage) => {
+  const getSwarmUsage = (image: EngineImage) => {
     const key = [image.id, ...image.tags, ...image.digests].join(' ')
-    const facts = known.get(key) ?? {
+    const usage = cache.get(key) ?? {
       needs: needed
-        .of(image)
+        .find(image)
         .sort((a, b) => Number(a.kind === 'previous') - Number(b.kind === 'previous'))
-        .slice(0, most),
-      seenAt: latest(used.of(image)),
+        .slice(0, limit),
+      seenAt: latest(used.find(image)),
     }
-    known.set(key, facts)
-    return facts
+    cache.set(key, usage)
+    return usage
   }
 
   const all = found.flatMap(({ node, answer }) => {
-    const starting = new ByReference<ImageNeed>()
+    const starting = new ImageIndex<ImageNeed>()
     for (const task of answer.tasks) {
       if (hasEnded(task.phase) || task.phase === 'running') continue
       starting.add(task.image, { kind: 'starting', name: task.name.replace(/\.[^.]*$/, '') })
     }
     // Match by name too, because the containerd store can report different IDs for an image and its containers.
-    const holding = new ByReference<EngineContainer>()
+    const containersByImage = new ImageIndex<EngineContainer>()
     for (const container of answer.containers) {
-      holding.add(container.imageId, container)
-      holding.add(container.image, container)
+      containersByImage.add(container.imageId, container)
+      containersByImage.add(container.image, container)
     }
     return answer.images.map((image) => {
-      const holders = holding.of(image)
-      const ends = holders.flatMap(({ id }) => answer.endedAt.get(id) ?? [])
-      const { needs: ofServices, seenAt } = inSwarm(image)
+      const users = containersByImage.find(image)
+      const exitTimes = users.flatMap(({ id }) => answer.endedAt.get(id) ?? [])
+      const { needs: serviceNeeds, seenAt } = getSwarmUsage(image)
       const needs: ImageNeed[] = [
-        ...holders
+        ...users
           .filter(({ ended }) => !ended)
           .map(({ service, name }) => ({ kind: 'running' as const, name: service ?? name })),
-        ...starting.of(image),
-        ...ofServices,
+        ...starting.find(image),
+        ...serviceNeeds,
       ]
       const onNode: NodeImage = {
         nodeId: node.id,
@@ -95,14 +95,14 @@ export function groupImages(
         ownBytes: image.ownBytes,
         createdAt: image.createdAt,
         needs: [...new Map(needs.map((need) => [`${need.kind} ${need.name}`, need])).values()],
-        endedContainers: holders.filter(({ ended }) => ended).map(({ id }) => id),
-        lastUsedAt: latest(seenAt === null ? ends : [seenAt, ...ends]),
+        endedContainers: users.filter(({ ended }) => ended).map(({ id }) => id),
+        lastUsedAt: latest(seenAt === null ? exitTimes : [seenAt, ...exitTimes]),
         pulled: image.digests.length > 0,
       }
       return { image, onNode }
     })
   })
-  return { images: sameOnes(all, tagsByDigest(scene)), spaces: found.map((each) => spaceOf(each, scene)) }
+  return { images: mergeIdentical(all, tagsByDigest(context)), spaces: found.map((each) => spaceOf(each, context)) }
 }
 
 const latest = (times: readonly string[]): string | null => {
@@ -110,41 +110,41 @@ const latest = (times: readonly string[]): string | null => {
   return Number.isFinite(last) ? new Date(last).toISOString() : null
 }
 
-const isSame = (one: string, other: string): boolean => familiarImage(one) === familiarImage(other)
+const isSame = (one: string, other: string): boolean => toFamiliarImage(one) === toFamiliarImage(other)
 
 /** After an update that keeps the image, Docker's PreviousSpec no longer has the previous image, so use the history. */
-function lastOther(present: string, uses: readonly ImageUse[]): string | null {
-  const others = uses.filter((use) => !isSame(use.image, present))
+function findPreviousImage(current: string, uses: readonly ImageUse[]): string | null {
+  const others = uses.filter((use) => !isSame(use.image, current))
   return others.toSorted((a, b) => a.seenAt.localeCompare(b.seenAt)).at(-1)?.image ?? null
 }
 
 /** An image that was pulled for a service has only a digest. Its tag is known only from services and tasks. */
-function tagsByDigest({ services, uses }: ImageScene): ReadonlyMap<string, string> {
+function tagsByDigest({ services, uses }: ImageUsageContext): ReadonlyMap<string, string> {
   const references = [
     ...uses.map(({ image }) => image),
-    ...services.flatMap(({ present, previous }) => [previous ?? '', present]),
+    ...services.flatMap(({ current, previous }) => [previous ?? '', current]),
   ]
   return new Map(
     references.flatMap((reference) => {
       const [tagged = '', digest] = reference.split('@', 2)
-      return digest !== undefined && /:[^/]+$/.test(tagged) ? [[digest, familiarImage(tagged)]] : []
+      return digest !== undefined && /:[^/]+$/.test(tagged) ? [[digest, toFamiliarImage(tagged)]] : []
     }),
   )
 }
 
-interface Placed {
+interface ImageOnNode {
   readonly image: EngineImage
   readonly onNode: NodeImage
 }
 
 /** Matches by ID or digest, because different image stores assign different IDs. */
-function sameOnes(all: readonly Placed[], tags: ReadonlyMap<string, string>): Image[] {
-  const groups = new Map<string, { readonly members: Placed[]; readonly keys: string[] }>()
-  for (const placed of all) {
-    const keys = [placed.image.id, ...placed.image.digests.map(digestOf)]
+function mergeIdentical(all: readonly ImageOnNode[], tags: ReadonlyMap<string, string>): Image[] {
+  const groups = new Map<string, { readonly members: ImageOnNode[]; readonly keys: string[] }>()
+  for (const member of all) {
+    const keys = [member.image.id, ...member.image.digests.map(digestOf)]
     const [first, ...others] = new Set(keys.flatMap((key) => groups.get(key) ?? []))
     const group = first ?? { members: [], keys: [] }
-    group.members.push(placed)
+    group.members.push(member)
     for (const other of others) {
       group.members.push(...other.members)
       keys.push(...other.keys)
@@ -159,13 +159,13 @@ function sameOnes(all: readonly Placed[], tags: ReadonlyMap<string, string>): Im
 
 const digestOf = (reference: string): string => reference.slice(reference.indexOf('@') + 1)
 
-function rowOf(group: readonly Placed[], tagOf: ReadonlyMap<string, string>): Image {
+function rowOf(group: readonly ImageOnNode[], tagOf: ReadonlyMap<string, string>): Image {
   const digests = [...new Set(group.flatMap(({ image }) => image.digests))]
   const tags = [
     ...new Set([
       ...digests.flatMap((each) => tagOf.get(digestOf(each)) ?? []),
       // The containerd store reports `nginx:1.27@sha256:…` for an image that was pulled for a service.
-      ...group.flatMap(({ image }) => image.tags.map((tag) => familiarImage(tag.replace(/@.*/, '')))),
+      ...group.flatMap(({ image }) => image.tags.map((tag) => toFamiliarImage(tag.replace(/@.*/, '')))),
     ]),
   ]
   const [first] = group
@@ -181,7 +181,7 @@ function rowOf(group: readonly Placed[], tagOf: ReadonlyMap<string, string>): Im
   }
 }
 
-const spaceOf = ({ node, answer }: FoundContents, { mounted }: ImageScene): NodeSpace => ({
+const spaceOf = ({ node, answer }: NodeResult, { mounted }: ImageUsageContext): NodeSpace => ({
   nodeId: node.id,
   hostname: node.hostname,
   imageBytes: answer.imageBytes,

@@ -2,18 +2,18 @@
 import { demoRegistry } from '../../../demo/registryTags.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { newerTags, type NewerTagParts } from './newerTags.ts'
+import { findNewerTags, type NewerTagDeps } from './newerTags.ts'
 import { readImages } from './readImages.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 
-interface Parts {
+interface ImageHandlerDeps {
   readonly clusters: Clusters
   readonly tools: (connection: ActionTools['connection']) => ActionTools
-  readonly newer: NewerTagParts
+  readonly newer: NewerTagDeps
 }
 
-export const imagesHandlers = ({ clusters, tools, newer }: Parts): Handlers['images'] => ({
+export const imagesHandlers = ({ clusters, tools, newer }: ImageHandlerDeps): Handlers['images'] => ({
   read: async function* ({ connectionId, sizes }, { signal }) {
     const engine = await clusters.engine(connectionId, signal)
     const state = await clusters.get(connectionId).feed.synced(signal)
@@ -22,7 +22,7 @@ export const imagesHandlers = ({ clusters, tools, newer }: Parts): Handlers['ima
   },
   newer: async function* ({ connectionId, images }, { signal }) {
     const state = await clusters.get(connectionId).feed.synced(signal)
-    yield* newerTags(isDemo(state) ? ofDemo : newer, images, signal)
+    yield* findNewerTags(isDemo(state) ? demoDeps : newer, images, signal)
   },
 })
 
@@ -30,8 +30,8 @@ export const imagesHandlers = ({ clusters, tools, newer }: Parts): Handlers['ima
 const isDemo = ({ nodes }: ClusterState): boolean =>
   [...nodes.values()].some(({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true')
 
-const ofDemo: NewerTagParts = {
-  book: { of: () => null, keep: () => {} },
+const demoDeps: NewerTagDeps = {
+  store: { get: () => null, save: () => {} },
   registry: { ...demoRegistry, builtAt: async () => null },
   login: async () => null,
 }

@@ -2,34 +2,34 @@
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 
-const keptMs = 60 * 60_000
-const keptAtMost = 20
+const TTL_MS = 60 * 60_000
+const MAX_ENTRIES = 20
 
-export interface HeldOptions {
+export interface ExpiringStoreOptions {
   /** Used in the error message, for example `build context`. */
-  readonly what: string
+  readonly label: string
   readonly now?: () => number
 }
 
 /** Evicts the oldest entry when it is full. */
-export class Held<T> {
-  readonly #what: string
+export class ExpiringStore<T> {
+  readonly #label: string
   readonly #now: () => number
-  readonly #things = new Map<string, { readonly thing: T; readonly until: number }>()
+  readonly #entries = new Map<string, { readonly value: T; readonly expiresAt: number }>()
 
-  constructor({ what, now = Date.now }: HeldOptions) {
-    this.#what = what
+  constructor({ label, now = Date.now }: ExpiringStoreOptions) {
+    this.#label = label
     this.#now = now
   }
 
   /** Returns the new entry's ID. */
-  keep(thing: T): string {
+  add(value: T): string {
     this.#sweep()
     const id = randomUUID()
-    this.#things.set(id, { thing, until: this.#now() + keptMs })
-    for (const oldest of this.#things.keys()) {
-      if (this.#things.size <= keptAtMost) break
-      this.#things.delete(oldest)
+    this.#entries.set(id, { value, expiresAt: this.#now() + TTL_MS })
+    for (const oldest of this.#entries.keys()) {
+      if (this.#entries.size <= MAX_ENTRIES) break
+      this.#entries.delete(oldest)
     }
     return id
   }
@@ -37,20 +37,20 @@ export class Held<T> {
   /** Keeps the entry, so that a failed action can be retried. Errors: `input.invalid` if it has expired. */
   get(id: string): T {
     this.#sweep()
-    const found = this.#things.get(id)
+    const found = this.#entries.get(id)
     if (found === undefined)
-      throw new AppError('input.invalid', `The ${this.#what} has expired.`, {
+      throw new AppError('input.invalid', `The ${this.#label} has expired.`, {
         hint: 'Choose the files again; they are kept for an hour.',
       })
-    return found.thing
+    return found.value
   }
 
   forget(id: string): void {
-    this.#things.delete(id)
+    this.#entries.delete(id)
   }
 
   #sweep(): void {
     const now = this.#now()
-    for (const [id, { until }] of this.#things) if (until <= now) this.#things.delete(id)
+    for (const [id, { expiresAt }] of this.#entries) if (expiresAt <= now) this.#entries.delete(id)
   }
 }

@@ -1,7 +1,7 @@
 // Image pruning on a real swarm. Images that services or rollbacks need are kept, and one failing node does
 // not block the others.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ImagesReading } from '../../../shared/model/image.ts'
+import type { ImageInventory } from '../../../shared/model/image.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 
@@ -33,8 +33,8 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
     for (const node of [1, 2, 3]) tryOn(node, 'docker', 'container', 'rm', 'made')
     await lab.close()
   })
-  const read = async (): Promise<ImagesReading> => {
-    let last: ImagesReading | null = null
+  const read = async (): Promise<ImageInventory> => {
+    let last: ImageInventory | null = null
     const { connectionId, context } = lab
     for await (const each of lab.app.handlers.images.read({ connectionId, sizes: true }, context)) last = each
     if (last === null) throw new Error('nothing was read')
@@ -42,8 +42,8 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
   }
 
   it('reports what uses each image on every node', async () => {
-    const { images, nodes: read3, spaces } = await read()
-    expect(read3.map(({ state }) => state)).toEqual(['read', 'read', 'read'])
+    const { images, nodes: nodeResults, spaces } = await read()
+    expect(nodeResults.map(({ state }) => state)).toEqual(['read', 'read', 'read'])
     const needs = (name: string): string[] | undefined =>
       images
         .find((each) => each.name === `${registry}/${name}`)
@@ -56,13 +56,13 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
 
   it('prunes unused images on reachable nodes, and reports the unreachable node', async () => {
     // By default, images that were used in the last hour are kept.
-    expect(await lab.ended({ kind: 'image.prune', nodes })).toMatchObject({ state: 'converged' })
+    expect(await lab.runToEnd({ kind: 'image.prune', nodes })).toMatchObject({ state: 'converged' })
     expect(imagesOn(1).join()).toContain(digests.chatty)
 
     dockerOn(2, 'create', '--name', 'made', `${registry}/chatty:1.0`)
     labScript('cut', 'node3')
     try {
-      const operation = await lab.ended({ kind: 'image.prune', nodes, keepHours: 0 }, 120_000)
+      const operation = await lab.runToEnd({ kind: 'image.prune', nodes, keepHours: 0 }, 120_000)
       expect(operation.state).toBe('failed')
       expect(operation.error?.message).toContain('node3')
       expect(operation.steps.map(({ state }) => state)).toEqual(['done', 'done', 'failed'])
@@ -88,7 +88,7 @@ describe.skipIf(!hasLab)('images, on the lab', () => {
       'cp /etc/hosts /etc/hosts.was; sed -i s/registry.lab/gone.lab/ /etc/hosts',
     )
     try {
-      const operation = await lab.ended({ kind: 'service.rollback', service: 'app' }, 120_000)
+      const operation = await lab.runToEnd({ kind: 'service.rollback', service: 'app' }, 120_000)
       expect(operation.state).toBe('converged')
       expect(dockerOn(1, 'ps', '--format', '{{.Image}}')).toContain('web:1.0')
     } finally {

@@ -3,38 +3,38 @@ import { join } from 'node:path'
 import { withoutDigest } from '../../../shared/text/words.ts'
 import type { ActionTools, GetTools, NewestImageOptions } from '../../core/actions/tools.ts'
 import type { Core } from '../../core/core.ts'
-import { decodedLogin } from '../registries/index.ts'
+import { decodeRegistryAuth } from '../registries/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
-import { imageRegistry, type ImageRegistry } from '../../core/store/imageRegistry.ts'
+import { createImageRegistry, type ImageRegistry } from '../../core/store/imageRegistry.ts'
 import { imageUses } from '../../core/store/imageUses.ts'
 import type { BuildContext } from './buildContext.ts'
 import { buildsHandlers } from './buildHandlers.ts'
 import { imagesHandlers } from './handlers.ts'
-import { Held } from './held.ts'
+import { ExpiringStore } from './held.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { newerTagBook } from './newerTags.ts'
+import { createNewerTagStore } from './newerTags.ts'
 import { looksLikeVersion, newestWithin } from '../../core/images/newestVersion.ts'
 import { bindTools } from '../../core/actions/define.ts'
-import { registryReader } from './registryReader.ts'
+import { createRegistryReader } from './registryReader.ts'
 import { watchImageUses } from './watchImageUses.ts'
 import type { ImageTools } from './tools.ts'
 import { imageActions } from './actions.ts'
 
 export {
-  contextFor,
-  contextOfFiles,
-  contextOfFolder,
-  inMemory,
-  partOf,
+  applyIgnoreFile,
+  contextFromFiles,
+  contextFromFolder,
+  loadIntoMemory,
+  getSubcontext,
   readDockerignore,
-  textIn,
+  readContextFile,
   withFile,
   type BuildContext,
 } from './buildContext.ts'
-export { buildFrom } from './buildImage.ts'
-export { pushFrom } from './buildStream.ts'
-export { dockerfileIn, imagesUsed } from './dockerfile.ts'
-export { Held } from './held.ts'
+export { buildDockerfile } from './buildImage.ts'
+export { pushImage } from './buildStream.ts'
+export { readDockerfile, findBaseImages } from './dockerfile.ts'
+export { ExpiringStore } from './held.ts'
 export type { ImageTools } from './tools.ts'
 
 const PREVIEW_TAGS_TTL_MS = 60_000
@@ -49,10 +49,10 @@ export function createImagesFeature(
   { deps, store, clusters }: Core,
   { git, logins, tools }: ImagesFeatureDeps,
 ) {
-  const contexts = new Held<BuildContext>({ what: 'build context' })
+  const contexts = new ExpiringStore<BuildContext>({ label: 'build context' })
   const uses = imageUses(store.database)
   let registry: Promise<ImageRegistry> | null = null
-  const reader = registryReader(deps.fetch)
+  const reader = createRegistryReader(deps.fetch)
   const previewTags = new Map<string, string[]>()
   return {
     contexts,
@@ -62,7 +62,7 @@ export function createImagesFeature(
     })),
     tools: () => ({
       imageUses: uses,
-      imageRegistry: () => (registry ??= imageRegistry(join(deps.dataDir, 'images'))),
+      imageRegistry: () => (registry ??= createImageRegistry(join(deps.dataDir, 'images'))),
       newestImage: async (
         image: string,
         step: 'patch' | 'minor',
@@ -71,7 +71,7 @@ export function createImagesFeature(
       ) => {
         const { registry: host, path, tag } = parseImage(image)
         if (tag === null || !looksLikeVersion(tag)) return image
-        const login = decodedLogin(await logins(image))
+        const login = decodeRegistryAuth(await logins(image))
         const withTag = (other: string): string => image.replace(/:[^:/]+$/, `:${other}`)
         const key = `${host}/${path}`
         const recent = isPreview ? previewTags.get(key) : undefined
@@ -91,9 +91,9 @@ export function createImagesFeature(
         clusters,
         tools,
         newer: {
-          book: newerTagBook(store.database),
+          store: createNewerTagStore(store.database),
           registry: reader,
-          login: async (image) => decodedLogin(await logins(image)),
+          login: async (image) => decodeRegistryAuth(await logins(image)),
         },
       }),
     },

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NewerTag } from '../../../shared/model/image.ts'
-import type { Login } from '../../core/images/credentials.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { newestVersions, newestWithin } from '../../core/images/newestVersion.ts'
-import { newerTags, type NewerTagBook } from './newerTags.ts'
-import { registryReader, type RegistryReader } from './registryReader.ts'
+import { findNewerTags, type NewerTagStore } from './newerTags.ts'
+import { createRegistryReader, type RegistryReader } from './registryReader.ts'
 
 const never = new AbortController().signal
-const login: Login = { username: 'ada', password: 'p:w', serveraddress: 'registry.test' }
+const login: RegistryAuthConfig = { username: 'ada', password: 'p:w', serveraddress: 'registry.test' }
 
 describe('the newest version', () => {
   it.each([
@@ -69,20 +69,20 @@ describe('the newest version', () => {
 })
 
 describe('update checks', () => {
-  let asked: string[]
-  let logins: Login | null
+  let requests: string[]
+  let logins: RegistryAuthConfig | null
   let now: number
-  let kept: Map<string, Parameters<NewerTagBook['keep']>[0]>
+  let stored: Map<string, Parameters<NewerTagStore['save']>[0]>
   beforeEach(() => {
-    asked = []
+    requests = []
     logins = null
     now = Date.parse('2026-01-01T06:00:00.000Z')
-    kept = new Map()
+    stored = new Map()
   })
   const registry: RegistryReader = {
-    tags: async ({ registry: host, path }, own) => {
-      asked.push(`${host}/${path}`)
-      if (host === 'private.test' && own === null)
+    tags: async ({ registry: host, path }, credentials) => {
+      requests.push(`${host}/${path}`)
+      if (host === 'private.test' && credentials === null)
         throw new AppError('registry.refused', 'private.test wants a login.')
       return path === 'torrent' ? ['6.0.0', '14.3.9', '20.04.1'] : ['1.1', '1.2']
     },
@@ -90,54 +90,54 @@ describe('update checks', () => {
       Date.parse({ '5.1.0': '2025-12-01', '6.0.0': '2025-11-01' }[tag] ?? '2021-01-01'),
     digest: async () => 'sha256:new',
   }
-  const look = async (...images: string[]): Promise<NewerTag[]> => {
-    const book = {
-      of: (image: string) => kept.get(image) ?? null,
-      keep: (found: Parameters<NewerTagBook['keep']>[0]) => void kept.set(found.image, found),
+  const lookUp = async (...images: string[]): Promise<NewerTag[]> => {
+    const store = {
+      of: (image: string) => stored.get(image) ?? null,
+      keep: (found: Parameters<NewerTagStore['save']>[0]) => void stored.set(found.image, found),
     }
-    const parts = { book, registry, login: async () => logins, now: () => now }
+    const parts = { book: store, registry, login: async () => logins, now: () => now }
     let last: NewerTag[] = []
-    for await (const each of newerTags(parts, images, never)) last = each
+    for await (const each of findNewerTags(parts, images, never)) last = each
     return last.toSorted((a, b) => a.image.localeCompare(b.image))
   }
 
   it('list each repository once a day, and check only the digest of non-version tags', async () => {
     const all = ['shop.test/web:1.0', 'shop.test/web:1.1', 'shop.test/web:latest', 'shop.test/web@sha256:1']
-    const found = await look(...all)
+    const found = await lookUp(...all)
     expect(found.map(({ image, tag, step, digest }) => [image, tag, step, digest])).toEqual([
       ['shop.test/web:1.0', '1.2', 'minor', 'sha256:new'],
       ['shop.test/web:1.1', '1.2', 'minor', 'sha256:new'],
       ['shop.test/web:latest', null, null, 'sha256:new'],
     ])
     now += 23 * 3_600_000
-    expect(await look(...all)).toEqual(found)
-    expect(asked).toEqual(['shop.test/web'])
+    expect(await lookUp(...all)).toEqual(found)
+    expect(requests).toEqual(['shop.test/web'])
     now += 3_600_000
-    await look(...all)
-    expect(asked).toHaveLength(2)
+    await lookUp(...all)
+    expect(requests).toHaveLength(2)
   })
 
   it('do not offer an old image with a high number as a new major version', async () => {
-    const found = await look('shop.test/torrent:5.1.0', 'shop.test/torrent:6.0.0')
+    const found = await lookUp('shop.test/torrent:5.1.0', 'shop.test/torrent:6.0.0')
     expect(found.map(({ tag }) => tag)).toEqual(['6.0.0', null])
   })
 
   it('report missing credentials, and retry as soon as they are added', async () => {
-    const [refused] = await look('private.test/api:1.0')
+    const [refused] = await lookUp('private.test/api:1.0')
     expect(refused).toMatchObject({ tag: null, error: { code: 'registry.refused' } })
-    await look('private.test/api:1.0')
-    expect(asked).toHaveLength(1)
+    await lookUp('private.test/api:1.0')
+    expect(requests).toHaveLength(1)
     logins = login
-    expect(await look('private.test/api:1.0')).toMatchObject([{ tag: '1.2', error: null }])
-    expect(asked).toHaveLength(2)
+    expect(await lookUp('private.test/api:1.0')).toMatchObject([{ tag: '1.2', error: null }])
+    expect(requests).toHaveLength(2)
   })
 })
 
 it('retries a temporary registry failure after 10 minutes', async () => {
-  let kept: Parameters<NewerTagBook['keep']>[0] | null = null
+  let stored: Parameters<NewerTagStore['save']>[0] | null = null
   let now = Date.parse('2026-01-01T06:00:00.000Z')
   let isOnline = false
-  const look = async (): Promise<NewerTag | undefined> => {
+  const lookUp = async (): Promise<NewerTag | undefined> => {
     const registry: RegistryReader = {
       tags: async () => ['1.1'],
       builtAt: async () => null,
@@ -146,18 +146,18 @@ it('retries a temporary registry failure after 10 minutes', async () => {
         return 'sha256:new'
       },
     }
-    const book = { of: () => kept, keep: (found: NonNullable<typeof kept>) => void (kept = found) }
-    const parts = { book, registry, login: async () => null, now: () => now }
+    const store = { of: () => stored, keep: (found: NonNullable<typeof stored>) => void (stored = found) }
+    const parts = { book: store, registry, login: async () => null, now: () => now }
     let last: NewerTag[] = []
-    for await (const each of newerTags(parts, ['shop.test/web:1.0'], never)) last = each
+    for await (const each of findNewerTags(parts, ['shop.test/web:1.0'], never)) last = each
     return last[0]
   }
-  expect((await look())?.error).not.toBeNull()
+  expect((await lookUp())?.error).not.toBeNull()
   isOnline = true
   now += 9 * 60_000
-  expect((await look())?.error).not.toBeNull()
+  expect((await lookUp())?.error).not.toBeNull()
   now += 60_000
-  expect(await look()).toMatchObject({ tag: '1.1', error: null })
+  expect(await lookUp()).toMatchObject({ tag: '1.1', error: null })
 })
 
 describe('the registry client', () => {
@@ -168,16 +168,16 @@ describe('the registry client', () => {
   let sent: Sent[]
   afterEach(() => (sent = []))
   /** Fakes fetch, so no request leaves the test. */
-  const answering = (answer: (url: URL, authorization: string | null) => Response) => {
+  const readerWith = (respond: (url: URL, authorization: string | null) => Response) => {
     sent = []
-    return registryReader(async (input, init) => {
+    return createRegistryReader(async (input, init) => {
       const url = new URL(input instanceof Request ? input.url : input)
       const authorization = new Headers(init?.headers).get('authorization')
       sent.push({ url: url.href, authorization })
-      return answer(url, authorization)
+      return respond(url, authorization)
     })
   }
-  const of = { registry: 'registry.test', path: 'shop/web' }
+  const repository = { registry: 'registry.test', path: 'shop/web' }
   const challenge = (realm: string): Response =>
     new Response('', {
       status: 401,
@@ -185,14 +185,14 @@ describe('the registry client', () => {
     })
 
   it('exchanges credentials for a token and follows pagination', async () => {
-    const reader = answering((url, authorization) => {
+    const reader = readerWith((url, authorization) => {
       if (url.hostname === 'auth.test') return Response.json({ token: 'T' })
       if (authorization !== 'Bearer T') return challenge('https://auth.test/token')
       if (url.searchParams.has('last')) return Response.json({ tags: ['2.0'] })
       const link = '</v2/shop/web/tags/list?last=1.0>; rel="next"'
       return Response.json({ tags: ['1.0'] }, { headers: { link } })
     })
-    expect(await reader.tags(of, login, never)).toEqual(['1.0', '2.0'])
+    expect(await reader.tags(repository, login, never)).toEqual(['1.0', '2.0'])
     expect(sent[1]).toEqual({
       url: 'https://auth.test/token?service=reg&scope=repository%3Ashop%2Fweb%3Apull',
       authorization: `Basic ${Buffer.from('ada:p:w').toString('base64')}`,
@@ -200,7 +200,7 @@ describe('the registry client', () => {
   })
 
   const paged = (pages: number) =>
-    answering((url, authorization) => {
+    readerWith((url, authorization) => {
       if (url.hostname === 'auth.test') return Response.json({ token: 'T' })
       if (authorization !== 'Bearer T') return challenge('https://auth.test/token')
       const page = Number(url.searchParams.get('last')) + 1
@@ -209,12 +209,12 @@ describe('the registry client', () => {
     })
 
   it('reads a long tag list with one token', async () => {
-    expect((await paged(40).tags(of, null, never)).at(-1)).toBe('1.40')
+    expect((await paged(40).tags(repository, null, never)).at(-1)).toBe('1.40')
     expect(sent.filter(({ url }) => url.includes('auth.test'))).toHaveLength(1)
   })
 
   it('throws instead of returning a partial tag list', async () => {
-    await expect(paged(Infinity).tags(of, null, never)).rejects.toMatchObject({
+    await expect(paged(Infinity).tags(repository, null, never)).rejects.toMatchObject({
       code: 'registry.unreachable',
     })
   })
@@ -225,15 +225,15 @@ describe('the registry client', () => {
       'manifests/sha256:a': { config: { digest: 'sha256:b' } },
       'blobs/sha256:b': { created: '2021-12-16T10:00:00.123456789Z' },
     }
-    const reader = answering(({ pathname }) =>
+    const reader = readerWith(({ pathname }) =>
       Response.json(documents[pathname.replace('/v2/shop/web/', '')]),
     )
-    expect(await reader.builtAt(of, '1.0', null, never)).toBe(Date.parse('2021-12-16T10:00:00.123Z'))
+    expect(await reader.builtAt(repository, '1.0', null, never)).toBe(Date.parse('2021-12-16T10:00:00.123Z'))
   })
 
   it('authenticates with an identity token instead of a password', async () => {
     let form = ''
-    const reader = registryReader(async (input, init) => {
+    const reader = createRegistryReader(async (input, init) => {
       const url = new URL(input instanceof Request ? input.url : input)
       if (url.hostname === 'auth.test') {
         form = `${init?.method} ${await new Response(init?.body ?? null).text()}`
@@ -243,28 +243,28 @@ describe('the registry client', () => {
         ? Response.json({ tags: ['1.0'] })
         : challenge('https://auth.test/token')
     })
-    const token: Login = { identitytoken: 'I', serveraddress: 'registry.test' }
-    expect(await reader.tags(of, token, never)).toEqual(['1.0'])
+    const token: RegistryAuthConfig = { identitytoken: 'I', serveraddress: 'registry.test' }
+    expect(await reader.tags(repository, token, never)).toEqual(['1.0'])
     expect(form).toMatch(/^POST service=reg&scope=.*&grant_type=refresh_token&refresh_token=I&/)
   })
 
   it('never sends credentials over HTTP or contacts a loopback registry', async () => {
-    const reader = answering(() => challenge('http://auth.test/token'))
-    await expect(reader.tags(of, login, never)).rejects.toMatchObject({ code: 'registry.unreachable' })
+    const reader = readerWith(() => challenge('http://auth.test/token'))
+    await expect(reader.tags(repository, login, never)).rejects.toMatchObject({ code: 'registry.unreachable' })
     expect(sent.map(({ authorization }) => authorization)).toEqual([null])
-    await expect(reader.tags({ ...of, registry: 'localhost:5000' }, login, never)).rejects.toMatchObject({
+    await expect(reader.tags({ ...repository, registry: 'localhost:5000' }, login, never)).rejects.toMatchObject({
       code: 'registry.unreachable',
     })
     expect(sent).toHaveLength(1)
   })
 
   it('distinguishes denied access from an unavailable registry', async () => {
-    const refusing = answering(() => challenge('https://auth.test/token'))
-    await expect(refusing.tags(of, null, never)).rejects.toMatchObject({
+    const refusing = readerWith(() => challenge('https://auth.test/token'))
+    await expect(refusing.tags(repository, null, never)).rejects.toMatchObject({
       message: 'registry.test requires credentials.',
     })
-    const broken = answering(() => new Response('', { status: 503 }))
-    await expect(broken.digest(of, '1.0', null, never)).rejects.toMatchObject({
+    const broken = readerWith(() => new Response('', { status: 503 }))
+    await expect(broken.digest(repository, '1.0', null, never)).rejects.toMatchObject({
       code: 'registry.unreachable',
     })
   })

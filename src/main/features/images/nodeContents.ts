@@ -3,16 +3,16 @@ import { z } from 'zod'
 import type { NodeSpace } from '../../../shared/model/image.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { diskUse, type DiskUse } from '../../core/docker/diskUse.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { readDiskUsage, type DockerDiskUsage } from '../../core/docker/diskUse.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { Slots } from '../../core/jobs/slots.ts'
-import { flag, list, listOf, parseRecord, text, time, whole } from '../../core/docker/fields.ts'
+import { Semaphore } from '../../core/jobs/slots.ts'
+import { flag, list, parseList, parseRecord, text, time, numberOrZero } from '../../core/docker/fields.ts'
 import { normalizeTask, type TaskNames } from '../../core/state/records/taskRecord.ts'
-import { engineContainers, type EngineContainer } from '../storage/index.ts'
-import type { Named } from './byReference.ts'
+import { listNodeContainers, type EngineContainer } from '../storage/index.ts'
+import type { ImageIdentity } from './byReference.ts'
 
-export interface EngineImage extends Named {
+export interface EngineImage extends ImageIdentity {
   readonly sizeBytes: number
   readonly ownBytes: number
   readonly createdAt: string | null
@@ -37,14 +37,14 @@ const imageRecord = z.object({
   RepoTags: list(z.string()),
   RepoDigests: list(z.string()),
   Created: z.number().nullish(),
-  Size: whole,
-  SharedSize: whole,
+  Size: numberOrZero,
+  SharedSize: numberOrZero,
 })
 const cacheRecord = z.object({
   Type: text,
   InUse: flag,
   Shared: flag,
-  Size: whole,
+  Size: numberOrZero,
   CreatedAt: time,
   LastUsedAt: time,
 })
@@ -65,17 +65,17 @@ const volumeRecord = z.object({
  * Reads tasks from the manager, and everything else from the node itself.
  * @param sized also measure volumes, which is slow because Docker scans every file
  */
-export async function nodeContents(
+export async function readNodeContents(
   node: { readonly engine: Engine; readonly id: string },
   manager: { readonly engine: Engine; readonly names: TaskNames },
   sized: boolean,
   signal: AbortSignal,
 ): Promise<NodeContents> {
   const { engine } = node
-  const [use, containers, networks, volumes, tasks] = await Promise.all([
-    spaceUsed(engine, sized, signal),
-    engineContainers(engine, signal, true),
-    askJson(
+  const [usage, containers, networks, volumes, tasks] = await Promise.all([
+    readSpaceUsed(engine, sized, signal),
+    listNodeContainers(engine, signal, true),
+    requestJson(
       engine,
       {
         path: '/networks',
@@ -84,25 +84,25 @@ export async function nodeContents(
       },
       signal,
     ),
-    askJson(engine, { path: '/volumes', about: 'the volumes' }, signal),
-    tasksOf(manager, node.id, signal),
+    requestJson(engine, { path: '/volumes', about: 'the volumes' }, signal),
+    readNodeTasks(manager, node.id, signal),
   ])
   const attached = new Set(containers.flatMap((each) => each.networks))
   const mounted = new Set(containers.flatMap((each) => each.volumes))
   const sizes = new Map(
-    use.volumes.map((each) => {
+    usage.volumes.map((each) => {
       const { Name, UsageData } = parseRecord(volumeRecord, each, 'a volume')
       return [Name, UsageData?.Size ?? -1]
     }),
   )
-  const endedAt = await endsOf(engine, containers, signal)
+  const endedAt = await readExitTimes(engine, containers, signal)
   return {
     endedAt,
-    images: use.images.map(readImage),
-    imageBytes: use.imageBytes,
+    images: usage.images.map(readImage),
+    imageBytes: usage.imageBytes,
     containers,
-    buildCache: cacheParts(use.buildCache, Date.now()),
-    networks: listOf(networks, 'the networks')
+    buildCache: summarizeBuildCache(usage.buildCache, Date.now()),
+    networks: parseList(networks, 'the networks')
       .map((each) => parseRecord(networkRecord, each, 'a network'))
       .filter(
         ({ Id, Name, Scope, ConfigOnly }) =>
@@ -124,21 +124,21 @@ export async function nodeContents(
   }
 }
 
-const countingMs = 30_000
+const DISK_USAGE_TIMEOUT_MS = 30_000
 
 /**
  * Docker 20.10 always measures volumes, even if they are not requested. If that times out, this falls back to the
  * image list, without shared sizes or build cache.
  */
-async function spaceUsed(engine: Engine, sized: boolean, signal: AbortSignal): Promise<DiskUse> {
-  if (sized) return diskUse(engine, ['image', 'build-cache', 'volume'], signal)
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(countingMs)])
+async function readSpaceUsed(engine: Engine, sized: boolean, signal: AbortSignal): Promise<DockerDiskUsage> {
+  if (sized) return readDiskUsage(engine, ['image', 'build-cache', 'volume'], signal)
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(DISK_USAGE_TIMEOUT_MS)])
   try {
-    return await diskUse(engine, ['image', 'build-cache'], limit)
+    return await readDiskUsage(engine, ['image', 'build-cache'], deadline)
   } catch (error) {
-    if (signal.aborted || !limit.aborted) throw error
+    if (signal.aborted || !deadline.aborted) throw error
     const about = 'the images'
-    const images = listOf(await askJson(engine, { path: '/images/json', about }, signal), about)
+    const images = parseList(await requestJson(engine, { path: '/images/json', about }, signal), about)
     const imageBytes = images.map(readImage).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     return { imageBytes, images, containers: [], volumes: [], buildCache: [] }
   }
@@ -158,19 +158,19 @@ function readImage(raw: unknown): EngineImage {
   }
 }
 
-const dayMs = 24 * 3_600_000
+const DAY_MS = 24 * 3_600_000
 
 /** `idle` is what `docker builder prune --filter until=24h` would remove. */
-function cacheParts(raw: readonly unknown[], now: number): NodeSpace['buildCache'] {
+function summarizeBuildCache(raw: readonly unknown[], now: number): NodeSpace['buildCache'] {
   const records = raw.map((each) => parseRecord(cacheRecord, each, 'the build cache'))
   const isIdle = ({ Type, InUse, Shared, LastUsedAt, CreatedAt }: (typeof records)[number]): boolean =>
     !InUse &&
     !Shared &&
     !['internal', 'frontend'].includes(Type) &&
-    now - Date.parse(LastUsedAt ?? CreatedAt ?? '') > dayMs
-  const sum = (some: typeof records) => ({
-    entries: some.length,
-    sizeBytes: some.reduce((total, { Size }) => total + Math.max(0, Size), 0),
+    now - Date.parse(LastUsedAt ?? CreatedAt ?? '') > DAY_MS
+  const sum = (entries: typeof records) => ({
+    entries: entries.length,
+    sizeBytes: entries.reduce((total, { Size }) => total + Math.max(0, Size), 0),
   })
   return {
     idle: sum(records.filter(isIdle)),
@@ -181,22 +181,22 @@ function cacheParts(raw: readonly unknown[], now: number): NodeSpace['buildCache
 
 const stateRecord = z.object({ State: z.object({ FinishedAt: time }) })
 /** Each exit time needs its own request, so only the newest containers are inspected. */
-const mostEnds = 300
+const MAX_INSPECTED_CONTAINERS = 300
 
-async function endsOf(
+async function readExitTimes(
   engine: Engine,
   containers: readonly EngineContainer[],
   signal: AbortSignal,
 ): Promise<Map<string, string>> {
-  const slots = new Slots(4)
-  const ends = containers
+  const slots = new Semaphore(4)
+  const exitTimes = containers
     .filter(({ ended }) => ended)
-    .slice(0, mostEnds)
+    .slice(0, MAX_INSPECTED_CONTAINERS)
     .map(async ({ id, name }) => {
-      const release = await slots.take(signal)
+      const release = await slots.acquire(signal)
       try {
-        const answer = await askJson(engine, { path: `/containers/${id}/json`, about: name }, signal)
-        return [id, parseRecord(stateRecord, answer, name).State.FinishedAt] as const
+        const response = await requestJson(engine, { path: `/containers/${id}/json`, about: name }, signal)
+        return [id, parseRecord(stateRecord, response, name).State.FinishedAt] as const
       } catch (error) {
         // The container was removed after it was listed.
         if (error instanceof AppError && error.code === 'engine.notFound') return [id, null] as const
@@ -205,16 +205,16 @@ async function endsOf(
         release()
       }
     })
-  return new Map((await Promise.all(ends)).flatMap(([id, at]) => (at === null ? [] : [[id, at] as const])))
+  return new Map((await Promise.all(exitTimes)).flatMap(([id, at]) => (at === null ? [] : [[id, at] as const])))
 }
 
-async function tasksOf(
+async function readNodeTasks(
   { engine, names }: { readonly engine: Engine; readonly names: TaskNames },
   nodeId: string,
   signal: AbortSignal,
 ): Promise<Task[]> {
-  const question = { path: '/tasks', query: { filters: { node: [nodeId] } }, about: 'the tasks' }
-  return listOf(await askJson(engine, question, signal), 'the tasks').flatMap(
+  const request = { path: '/tasks', query: { filters: { node: [nodeId] } }, about: 'the tasks' }
+  return parseList(await requestJson(engine, request, signal), 'the tasks').flatMap(
     (each) => normalizeTask(each, names) ?? [],
   )
 }

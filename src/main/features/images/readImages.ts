@@ -1,20 +1,20 @@
 // Streams the images of all nodes, with an update after each node responds.
 import { z } from 'zod'
-import { recordIn } from '../../../shared/apps/appRecord.ts'
-import type { ImagesReading } from '../../../shared/model/image.ts'
+import { readAppRecord } from '../../../shared/apps/appRecord.ts'
+import type { ImageInventory } from '../../../shared/model/image.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord, text } from '../../core/docker/fields.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
-import { askNodes, type NodeAnswers } from '../nodes/index.ts'
+import { queryNodes, type NodeQueryResults } from '../nodes/index.ts'
 import { volumeMounts } from '../storage/index.ts'
-import { groupImages, type ImageScene, type ServiceVersions } from './groupImages.ts'
+import { groupImages, type ImageUsageContext, type ServiceVersions } from './groupImages.ts'
 import { latestUses, type ImageUse } from '../../core/store/imageUses.ts'
-import { nodeContents, type NodeContents } from './nodeContents.ts'
+import { readNodeContents, type NodeContents } from './nodeContents.ts'
 
-export interface ReadImagesParts {
+export interface ReadImagesDeps {
   /** The manager. */
   readonly engine: Engine
   readonly state: ClusterState
@@ -22,21 +22,21 @@ export interface ReadImagesParts {
 }
 
 /** These are generous because full disks are slow, and measuring volumes scans every file. */
-const patienceMs = 60_000
-const countingMs = 180_000
+const TIMEOUT_MS = 60_000
+const SIZED_TIMEOUT_MS = 180_000
 
 /**
  * Yields immediately, then after each node. Throws only if the manager cannot be read.
  * @param only node IDs, or null for all nodes
  */
 export async function* readImages(
-  parts: ReadImagesParts,
+  deps: ReadImagesDeps,
   { sized, only = null }: { readonly sized: boolean; readonly only?: readonly string[] | null },
   signal: AbortSignal,
-): AsyncGenerator<ImagesReading> {
-  const { engine, state, tools } = parts
+): AsyncGenerator<ImageInventory> {
+  const { engine, state, tools } = deps
   const swarmId = state.info?.swarmId ?? ''
-  const read = await fromServices(
+  const read = await collectFromServices(
     engine,
     (raw) => ({ versions: versionsOf(raw), mounts: volumeMounts(raw) }),
     signal,
@@ -45,29 +45,29 @@ export async function* readImages(
   const mounted = new Set(read.flatMap(({ mounts }) => mounts.map(({ volume }) => volume)))
   const nameOf = (id: string): string => state.services.get(id)?.name ?? id
   const names = { service: (id: string) => state.services.get(id), nodeName: hostnameIn(state) }
-  const question = {
+  const query = {
     nodes: [...state.nodes.values()].filter(({ id }) => only === null || only.includes(id)),
     tools,
     what: 'the images',
-    patienceMs: sized ? countingMs : patienceMs,
-    ask: (there: Engine, { id }: { readonly id: string }, limit: AbortSignal) =>
-      nodeContents({ engine: there, id }, { engine, names }, sized, limit),
+    patienceMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
+    ask: (nodeEngine: Engine, { id }: { readonly id: string }, deadline: AbortSignal) =>
+      readNodeContents({ engine: nodeEngine, id }, { engine, names }, sized, deadline),
   }
-  const noted = new Set<NodeContents>()
-  const remember = ({ found }: NodeAnswers<NodeContents>): void => {
-    const fresh = found.map(({ answer }) => answer).filter((answer) => !noted.has(answer))
-    for (const answer of fresh) noted.add(answer)
-    tools.imageUses.see(swarmId, latestUses(fresh.flatMap((each) => usesIn(each, nameOf))))
+  const recorded = new Set<NodeContents>()
+  const recordUses = ({ found }: NodeQueryResults<NodeContents>): void => {
+    const fresh = found.map(({ answer }) => answer).filter((answer) => !recorded.has(answer))
+    for (const answer of fresh) recorded.add(answer)
+    tools.imageUses.record(swarmId, latestUses(fresh.flatMap((each) => usesIn(each, nameOf))))
   }
-  for await (const answers of askNodes(question, signal)) {
-    remember(answers)
-    const scene: ImageScene = { services, mounted, uses: tools.imageUses.of(swarmId) }
+  for await (const results of queryNodes(query, signal)) {
+    recordUses(results)
+    const context: ImageUsageContext = { services, mounted, uses: tools.imageUses.list(swarmId) }
     yield {
-      ...groupImages(answers.found, scene),
-      nodes: [...answers.readings],
+      ...groupImages(results.found, context),
+      nodes: [...results.readings],
       sized,
       asOf: new Date().toISOString(),
-      ended: answers.ended,
+      ended: results.ended,
     }
   }
 }
@@ -105,8 +105,8 @@ function versionsOf(raw: unknown): ServiceVersions {
   const imageOf = (spec: typeof Spec): string => spec.TaskTemplate?.ContainerSpec?.Image ?? ''
   return {
     name: Spec.Name,
-    present: imageOf(Spec),
+    current: imageOf(Spec),
     previous: PreviousSpec ? imageOf(PreviousSpec) : null,
-    earlier: recordIn(Spec.Labels ?? {})?.versions.map(({ image }) => image) ?? [],
+    earlier: readAppRecord(Spec.Labels ?? {})?.versions.map(({ image }) => image) ?? [],
   }
 }

@@ -2,7 +2,7 @@
 // requests count against Docker Hub's pull rate limit.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import type { Login } from '../../core/images/credentials.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 
 export interface Repository {
   /** For example, `docker.io` or `registry.example.com:5000`. */
@@ -14,17 +14,17 @@ export interface Repository {
 /** Errors: `registry.refused`, `registry.unreachable`, `timeout`. They never contain a password or token. */
 export interface RegistryReader {
   /** The whole list. Some registries list the oldest tags first, so a part of it would be misleading. */
-  tags(of: Repository, login: Login | null, signal: AbortSignal): Promise<string[]>
+  tags(repository: Repository, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string[]>
   /** Returns null if the registry does not report a digest. */
-  digest(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<string | null>
+  digest(repository: Repository, tag: string, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<string | null>
   /** The build time in epoch milliseconds, or null if unknown. Counts as a pull on Docker Hub. */
-  builtAt(of: Repository, tag: string, login: Login | null, signal: AbortSignal): Promise<number | null>
+  builtAt(repository: Repository, tag: string, login: RegistryAuthConfig | null, signal: AbortSignal): Promise<number | null>
 }
 
-const patienceMs = 20_000
+const TIMEOUT_MS = 20_000
 const MAX_TAG_PAGES = 1000
 const tagList = z.object({ tags: z.array(z.string()).nullish() })
-const tokenAnswer = z.object({ token: z.string().nullish(), access_token: z.string().nullish() })
+const tokenResponse = z.object({ token: z.string().nullish(), access_token: z.string().nullish() })
 const reference = z.object({ digest: z.string().regex(/^\w+:\w+$/) })
 const manifest = z.object({ config: reference.optional(), manifests: z.array(reference).optional() })
 const imageConfig = z.object({ created: z.string().nullish() })
@@ -36,37 +36,37 @@ const manifests = [
 ].join(', ')
 
 /** Uses only HTTPS, so that credentials are never sent in plain text. */
-export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
+export function createRegistryReader(fetchFn: typeof fetch = fetch): RegistryReader {
   /** Returns a function that sends requests for one repository, and reuses its token until the registry refuses it. */
-  const openSession = ({ registry, path }: Repository, login: Login | null, signal: AbortSignal) => {
-    let granted: string | null = null
+  const openSession = ({ registry, path }: Repository, login: RegistryAuthConfig | null, signal: AbortSignal) => {
+    let authHeader: string | null = null
     return async (url: URL, method: 'GET' | 'HEAD', accept?: string): Promise<Response> => {
-      const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
-      const send = (to: URL, init: RequestInit): Promise<Response> => fetching(to, { ...init, signal: limit })
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
+      const send = (to: URL, init: RequestInit): Promise<Response> => fetchFn(to, { ...init, signal: deadline })
       const request = (): Promise<Response> =>
         send(url, {
           method,
           headers: {
             ...(accept !== undefined && { accept }),
-            ...(granted !== null && { authorization: granted }),
+            ...(authHeader !== null && { authorization: authHeader }),
           },
         })
       try {
-        let answer = await request()
-        const challenge = answer.headers.get('www-authenticate') ?? ''
-        if (answer.status === 401 && challenge !== '') {
-          granted = await authorization(challenge, path, login, send)
-          answer = await request()
+        let response = await request()
+        const challenge = response.headers.get('www-authenticate') ?? ''
+        if (response.status === 401 && challenge !== '') {
+          authHeader = await authorize(challenge, path, login, send)
+          response = await request()
         }
-        if (answer.ok) return answer
-        if ([401, 403].includes(answer.status) || (answer.status === 404 && login === null))
-          throw refused(registry, login)
-        throw new AppError('registry.unreachable', `${registry} responded with HTTP status ${answer.status}.`)
+        if (response.ok) return response
+        if ([401, 403].includes(response.status) || (response.status === 404 && login === null))
+          throw accessDeniedError(registry, login)
+        throw new AppError('registry.unreachable', `${registry} responded with HTTP status ${response.status}.`)
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof AppError) throw error
-        if (limit.aborted)
-          throw new AppError('timeout', `${registry} did not respond within ${patienceMs / 1000} s.`)
+        if (deadline.aborted)
+          throw new AppError('timeout', `${registry} did not respond within ${TIMEOUT_MS / 1000} s.`)
         throw new AppError('registry.unreachable', `${registry} cannot be reached from this computer.`, {
           cause: error,
         })
@@ -74,35 +74,35 @@ export function registryReader(fetching: typeof fetch = fetch): RegistryReader {
     }
   }
   return {
-    tags: async (of, login, signal) => {
-      const ask = openSession(of, login, signal)
+    tags: async (repository, login, signal) => {
+      const request = openSession(repository, login, signal)
       const found: string[] = []
-      let url = new URL(`${addressOf(of)}/tags/list?n=1000`)
+      let url = new URL(`${addressOf(repository)}/tags/list?n=1000`)
       for (let page = 0; page < MAX_TAG_PAGES; page++) {
-        const answer = await ask(url, 'GET')
-        for (const tag of tagList.parse(await answer.json()).tags ?? []) found.push(tag)
-        const next = /<([^>]+)>;\s*rel="?next"?/.exec(answer.headers.get('link') ?? '')?.[1]
+        const response = await request(url, 'GET')
+        for (const tag of tagList.parse(await response.json()).tags ?? []) found.push(tag)
+        const next = /<([^>]+)>;\s*rel="?next"?/.exec(response.headers.get('link') ?? '')?.[1]
         if (next === undefined) return found
-        const following = new URL(next, url)
+        const nextUrl = new URL(next, url)
         // Never follow a link to another origin, which would receive the credentials.
-        if (following.origin !== url.origin || following.href === url.href) break
-        url = following
+        if (nextUrl.origin !== url.origin || nextUrl.href === url.href) break
+        url = nextUrl
       }
       throw new AppError(
         'registry.unreachable',
-        `The tag list of ${of.registry}/${of.path} could not be read past ${found.length} tags, so the newest version is unknown.`,
+        `The tag list of ${repository.registry}/${repository.path} could not be read past ${found.length} tags, so the newest version is unknown.`,
         { hint: 'Look up the newest tag in the registry, and enter it yourself.' },
       )
     },
-    digest: async (of, tag, login, signal) => {
-      const url = new URL(`${addressOf(of)}/manifests/${encodeURIComponent(tag)}`)
-      const answer = await openSession(of, login, signal)(url, 'HEAD', manifests)
-      return answer.headers.get('docker-content-digest')
+    digest: async (repository, tag, login, signal) => {
+      const url = new URL(`${addressOf(repository)}/manifests/${encodeURIComponent(tag)}`)
+      const response = await openSession(repository, login, signal)(url, 'HEAD', manifests)
+      return response.headers.get('docker-content-digest')
     },
-    builtAt: async (of, tag, login, signal) => {
-      const ask = openSession(of, login, signal)
+    builtAt: async (repository, tag, login, signal) => {
+      const request = openSession(repository, login, signal)
       const read = async (path: string): Promise<unknown> =>
-        (await ask(new URL(`${addressOf(of)}/${path}`), 'GET', manifests)).json()
+        (await request(new URL(`${addressOf(repository)}/${path}`), 'GET', manifests)).json()
       const top = manifest.parse(await read(`manifests/${encodeURIComponent(tag)}`))
       const [platform] = top.manifests ?? []
       const { config } =
@@ -126,10 +126,10 @@ function addressOf({ registry, path }: Repository): string {
 }
 
 /** Returns the Authorization header for a challenge: a bearer token or Basic credentials. */
-async function authorization(
+async function authorize(
   challenge: string,
   path: string,
-  login: Login | null,
+  login: RegistryAuthConfig | null,
   send: (url: URL, init: RequestInit) => Promise<Response>,
 ): Promise<string> {
   const basic =
@@ -137,35 +137,35 @@ async function authorization(
       ? null
       : `Basic ${Buffer.from(`${login.username}:${login.password}`).toString('base64')}`
   if (!/^bearer /i.test(challenge)) return basic ?? ''
-  const said = new Map(
+  const challengeParams = new Map(
     [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key = '', value = '']) => [key, value]),
   )
-  const url = new URL(said.get('realm') ?? '')
+  const url = new URL(challengeParams.get('realm') ?? '')
   if (url.protocol !== 'https:') throw new Error('the registry’s token server does not use HTTPS')
-  const service = said.get('service')
-  const asked = new URLSearchParams({
+  const service = challengeParams.get('service')
+  const tokenParams = new URLSearchParams({
     ...(service === undefined ? {} : { service }),
-    scope: said.get('scope') ?? `repository:${path}:pull`,
+    scope: challengeParams.get('scope') ?? `repository:${path}:pull`,
   })
-  const answer = login?.identitytoken
+  const response = login?.identitytoken
     ? await send(url, {
         method: 'POST',
         body: new URLSearchParams([
-          ...asked,
+          ...tokenParams,
           ['grant_type', 'refresh_token'],
           ['refresh_token', login.identitytoken],
           ['client_id', 'swarmdeck'],
         ]),
       })
-    : await send(new URL(`?${new URLSearchParams([...url.searchParams, ...asked])}`, url), {
+    : await send(new URL(`?${new URLSearchParams([...url.searchParams, ...tokenParams])}`, url), {
         headers: basic === null ? {} : { authorization: basic },
       })
-  if (!answer.ok) return ''
-  const { token, access_token: other } = tokenAnswer.parse(await answer.json())
-  return `Bearer ${token ?? other ?? ''}`
+  if (!response.ok) return ''
+  const { token, access_token: accessToken } = tokenResponse.parse(await response.json())
+  return `Bearer ${token ?? accessToken ?? ''}`
 }
 
-const refused = (registry: string, login: Login | null): AppError =>
+const accessDeniedError = (registry: string, login: RegistryAuthConfig | null): AppError =>
   login === null
     ? new AppError('registry.refused', `${registry} requires credentials.`, {
         hint: 'Add them in Settings ▸ Registries.',

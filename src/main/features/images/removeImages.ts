@@ -3,91 +3,91 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import {
   planNodes,
   spaceCommands,
-  usualSpaceWish,
+  defaultPruneOptions,
   type SpacePlan,
 } from '../../../shared/storage/freeSpace.ts'
-import type { Image, ImagesReading } from '../../../shared/model/image.ts'
+import type { Image, ImageInventory } from '../../../shared/model/image.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { cleaning, lastReading, type CleaningParts } from './cleanNodes.ts'
+import { cleanNodes, readAllImages, type CleanupDeps } from './cleanNodes.ts'
 
-type Wish = ActionOf<'image.remove'>
+type RemoveImagesAction = ActionOf<'image.remove'>
 
 /** The user selected these images, so remove them even if they are recent or cannot be pulled again. */
-const chosen = {
-  ...usualSpaceWish,
+const removalOptions = {
+  ...defaultPruneOptions,
   uncertain: true,
   buildCache: false,
   networks: false,
   keepHours: 0,
 }
 
-const rowsOf = ({ images }: ImagesReading, wish: Wish): Image[] =>
-  images.filter((image) => wish.images.some(({ id }) => id === image.id))
+const rowsOf = ({ images }: ImageInventory, action: RemoveImagesAction): Image[] =>
+  images.filter((image) => action.images.some(({ id }) => id === image.id))
 
 /** Limits each plan to the selected images and the stopped containers that use them. */
-function plansOf(reading: ImagesReading, wish: Wish): SpacePlan[] {
-  const places = rowsOf(reading, wish).flatMap(({ on }) => on)
-  return planNodes(reading, chosen, Date.now()).map((plan) => {
-    const here = places.filter(({ nodeId }) => nodeId === plan.nodeId)
+function plansOf(reading: ImageInventory, action: RemoveImagesAction): SpacePlan[] {
+  const copies = rowsOf(reading, action).flatMap(({ on }) => on)
+  return planNodes(reading, removalOptions, Date.now()).map((plan) => {
+    const here = copies.filter(({ nodeId }) => nodeId === plan.nodeId)
     const ids = new Set(here.map(({ id }) => id))
     const stays = plan.stays.filter(({ kind, id }) => kind === 'image' && ids.has(id))
-    const staying = new Set(stays.map(({ id }) => id))
-    const holders = new Set(here.filter(({ id }) => !staying.has(id)).flatMap((each) => each.endedContainers))
+    const keptImages = new Set(stays.map(({ id }) => id))
+    const holders = new Set(here.filter(({ id }) => !keptImages.has(id)).flatMap((each) => each.endedContainers))
     const goes = plan.goes.filter(({ kind, id }) => (kind === 'image' ? ids.has(id) : holders.has(id)))
     return { ...plan, goes, stays, bytes: goes.reduce((sum, { bytes }) => sum + bytes, 0) }
   })
 }
 
 export async function previewRemoval(
-  parts: CleaningParts,
-  wish: Wish,
+  deps: CleanupDeps,
+  action: RemoveImagesAction,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const reading = await lastReading(parts, [...parts.state.nodes.values()], false, signal)
-  const rows = rowsOf(reading, wish)
-  const plans = plansOf(reading, wish)
-  const what = wish.images.length === 1 ? (wish.images[0]?.name ?? '') : counted(wish.images.length, 'image')
-  const hostnames = (some: readonly SpacePlan[]): string => listed(some.map(({ hostname }) => hostname))
-  const going = plans.filter(({ goes }) => goes.some(({ kind }) => kind === 'image'))
-  const ended = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'container'))
+  const reading = await readAllImages(deps, [...deps.state.nodes.values()], false, signal)
+  const rows = rowsOf(reading, action)
+  const plans = plansOf(reading, action)
+  const subject = action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
+  const hostnames = (group: readonly SpacePlan[]): string => formatList(group.map(({ hostname }) => hostname))
+  const affected = plans.filter(({ goes }) => goes.some(({ kind }) => kind === 'image'))
+  const stopped = plans.flatMap(({ goes }) => goes.filter(({ kind }) => kind === 'container'))
   const lost = rows.filter(({ id, on }) => {
-    const isGoing = on.some((each) =>
-      going.some(({ nodeId, goes }) => nodeId === each.nodeId && goes.some((item) => item.id === each.id)),
+    const isRemoved = on.some((each) =>
+      affected.some(({ nodeId, goes }) => nodeId === each.nodeId && goes.some((item) => item.id === each.id)),
     )
-    return id !== '' && isGoing && on.every(({ pulled }) => !pulled)
+    return id !== '' && isRemoved && on.every(({ pulled }) => !pulled)
   })
   return {
-    subject: what,
-    title: `Remove ${what}?`,
+    subject,
+    title: `Remove ${subject}?`,
     intro: '',
     consequences: [
-      going.length === 0
+      affected.length === 0
         ? consequence('idle', 'Nothing can be removed.', '')
         : consequence(
             'ok',
-            `${preciseBytes(plans.reduce((sum, { bytes }) => sum + bytes, 0))} will be freed on ${hostnames(going)}.`,
+            `${formatPreciseBytes(plans.reduce((sum, { bytes }) => sum + bytes, 0))} will be freed on ${hostnames(affected)}.`,
             'Removed images are pulled again when needed.',
           ),
-      ...staying(plans),
+      ...keptImages(plans),
       ...(lost.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${listed(lost.map(({ name }) => name))} cannot be pulled again.`,
+              `${formatList(lost.map(({ name }) => name))} cannot be pulled again.`,
               'No registry is known to have it.',
             ),
           ]),
-      ...(ended.length === 0
+      ...(stopped.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `Also removes ${counted(ended.length, 'stopped task container')}.`,
+              `Also removes ${pluralize(stopped.length, 'stopped task container')}.`,
               'Their logs will be lost.',
             ),
           ]),
@@ -96,32 +96,32 @@ export async function previewRemoval(
       ),
     ],
     commands: spaceCommands(plans),
-    confirm: `Remove ${what}`,
+    confirm: `Remove ${subject}`,
     destructive: true,
-    typedName: lost.length === 0 ? null : what,
+    typedName: lost.length === 0 ? null : subject,
     note: 'Each node is checked again just before removal.',
   }
 }
 
 /** One line per image and reason, listing all of its nodes. */
-function staying(plans: readonly SpacePlan[]): Consequence[] {
+function keptImages(plans: readonly SpacePlan[]): Consequence[] {
   const all = plans.flatMap(({ hostname, stays }) => stays.map(({ name, why }) => ({ name, why, hostname })))
-  return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((some) => {
-    const [first] = some
+  return [...Map.groupBy(all, ({ name, why }) => `${name} ${why}`).values()].flatMap((group) => {
+    const [first] = group
     if (first === undefined) return []
-    const where = listed(some.map(({ hostname }) => hostname))
+    const where = formatList(group.map(({ hostname }) => hostname))
     return [consequence('hold', `${first.name} stays on ${where}.`, `${first.why}.`)]
   })
 }
 
-export async function removeImages(parts: CleaningParts, wish: Wish): Promise<Accepted> {
-  const name = wish.images.length === 1 ? (wish.images[0]?.name ?? '') : counted(wish.images.length, 'image')
-  const nodes = [...parts.state.nodes.values()].filter(({ state }) => state === 'ready')
+export async function removeImages(deps: CleanupDeps, action: RemoveImagesAction): Promise<AcceptedAction> {
+  const name = action.images.length === 1 ? (action.images[0]?.name ?? '') : pluralize(action.images.length, 'image')
+  const nodes = [...deps.state.nodes.values()].filter(({ state }) => state === 'ready')
   return {
     target: { kind: 'image', id: null, name },
-    follow: cleaning(parts, nodes, (reading) => plansOf(reading, wish)),
+    follow: cleanNodes(deps, nodes, (reading) => plansOf(reading, action)),
     warnings: [],
     undo: null,
-    action: wish,
+    action,
   }
 }

@@ -8,10 +8,10 @@ it('records the images of running services even if their tasks were not loaded',
     sampleService({ name: 'web', image: 'web:1', running: 2 }),
     sampleService({ name: 'old', image: 'old:1', running: 0 }),
   ]
-  const picture = { ...sampleState({ services }), info: sampleInfo, partial: true }
+  const state = { ...sampleState({ services }), info: sampleInfo, partial: true }
   const see = vi.fn()
-  const clusters = { all: () => [{ id: 'large' }], picture: () => picture }
-  const stop = watchImageUses({ clusters, uses: { see }, log: () => {} })
+  const clusters = { all: () => [{ id: 'large' }], picture: () => state }
+  const stop = watchImageUses({ clusters, uses: { record: see }, log: () => {} })
   vi.advanceTimersToNextTimer()
   stop()
   vi.useRealTimers()

@@ -2,26 +2,26 @@
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readLogs } from '../../core/logs/logs.ts'
-import { searchPast } from '../../core/logs/searchPast.ts'
-import type { ReadClusters } from '../../core/state/readClusters.ts'
+import { searchHistory } from '../../core/logs/searchPast.ts'
+import type { ClusterReader } from '../../core/state/readClusters.ts'
 
 export function logsHandlers(
-  clusters: ReadClusters,
+  clusters: ClusterReader,
   links: Pick<NodeLinks, 'hostUnlessRefused'>,
 ): Handlers['logs'] {
   return {
     read: ({ connectionId, ...query }, { signal }) =>
       readLogs(
-        (until) => clusters.engine(connectionId, until),
+        (requestSignal) => clusters.engine(connectionId, requestSignal),
         query,
         signal,
-        async (nodeId, until) => (await links.hostUnlessRefused(connectionId, nodeId, until)).engine(until),
+        async (nodeId, requestSignal) => (await links.hostUnlessRefused(connectionId, nodeId, requestSignal)).engine(requestSignal),
       ),
     search: ({ connectionId, ...query }, { signal }) =>
-      searchPast(
+      searchHistory(
         {
-          engine: (until) => clusters.engine(connectionId, until),
-          host: (nodeId, until) => links.hostUnlessRefused(connectionId, nodeId, until),
+          engine: (requestSignal) => clusters.engine(connectionId, requestSignal),
+          host: (nodeId, requestSignal) => links.hostUnlessRefused(connectionId, nodeId, requestSignal),
         },
         query,
         signal,

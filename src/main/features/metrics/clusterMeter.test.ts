@@ -1,12 +1,12 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../testing/state/samples.ts'
-import { ClusterMeter, type Measured } from './clusterMeter.ts'
-import type { MachineCounters, Reading } from './counters.ts'
+import { ClusterCollector, type MetricsSnapshot } from './clusterMeter.ts'
+import type { HostCounters, Reading } from './counters.ts'
 import type { Reader } from './reader.ts'
-import { chosenOf, mostNodes, recordInBackground } from './recordInBackground.ts'
+import { selectClusters, MAX_BACKGROUND_NODES, recordInBackground } from './recordInBackground.ts'
 
-const machine: MachineCounters = {
+const machine: HostCounters = {
   cpu: null,
   perCore: [],
   cores: 2,
@@ -22,7 +22,7 @@ const machine: MachineCounters = {
   pressure: null,
   uptimeSeconds: null,
 }
-const picture = sampleState({
+const initialState = sampleState({
   nodes: [sampleNode({ id: 'n1' }), sampleNode({ id: 'n2' })],
   services: [sampleService({ name: 'web', desired: 2 })],
   tasks: [
@@ -31,12 +31,12 @@ const picture = sampleState({
   ],
 })
 
-let present = picture
+let current = initialState
 let reads: string[] = []
 let closed: string[] = []
 /** Nodes that cannot be reached. */
 let lost = new Set<string>()
-let meter: ClusterMeter
+let collector: ClusterCollector
 
 /** Its containers use half a core each, and no memory. */
 const readerOf = (nodeId: string): Reader => ({
@@ -62,7 +62,7 @@ const readerOf = (nodeId: string): Reader => ({
         networkReceived: null,
         networkSent: null,
       })),
-      lacking: null,
+      partialError: null,
     }
   },
   close: () => void closed.push(nodeId),
@@ -70,31 +70,31 @@ const readerOf = (nodeId: string): Reader => ({
 
 beforeEach(() => {
   vi.useFakeTimers()
-  present = picture
+  current = initialState
   reads = []
   closed = []
   lost = new Set()
-  meter = new ClusterMeter({
+  collector = new ClusterCollector({
     connect: async () => {},
-    picture: () => present,
+    clusterState: () => current,
     open: async (nodeId) => {
       if (lost.has(nodeId)) throw new AppError('ssh.unreachable', 'No route to it.')
       return readerOf(nodeId)
     },
     onRound: () => {},
-    onRest: () => {},
+    onStop: () => {},
   })
 })
 afterEach(() => {
-  meter.close()
+  collector.close()
   vi.useRealTimers()
 })
 
-async function watchFor(ms: number): Promise<Measured[]> {
+async function watchFor(ms: number): Promise<MetricsSnapshot[]> {
   const stop = new AbortController()
-  const seen: Measured[] = []
+  const seen: MetricsSnapshot[] = []
   const watching = (async () => {
-    for await (const figures of meter.watch(stop.signal)) seen.push(figures)
+    for await (const metrics of collector.watch(stop.signal)) seen.push(metrics)
   })()
   await vi.advanceTimersByTimeAsync(ms)
   stop.abort()
@@ -119,18 +119,18 @@ describe('a cluster', () => {
   })
 
   it('is polled once a minute for the history, and serves a new watcher immediately', async () => {
-    meter.record(true)
+    collector.record(true)
     await vi.advanceTimersByTimeAsync(5 * 60_000 + 5_000)
     expect(reads).toHaveLength(2 * 7)
     const [first] = await watchFor(100)
     expect(first?.services[0]?.cpuPercent).toBeCloseTo(100)
-    meter.record(false)
+    collector.record(false)
     expect(closed).toHaveLength(2)
   })
 
   it('is polled in batches and less often if it is large, however many pages are opened', async () => {
     const nodes = Array.from({ length: 1000 }, (_, at) => sampleNode({ id: `n${at}` }))
-    present = sampleState({ nodes })
+    current = sampleState({ nodes })
     await watchFor(50)
     expect(reads).toHaveLength(20)
     expect(await watchFor(1500)).not.toEqual([])
@@ -144,7 +144,7 @@ describe('a cluster', () => {
 
   it('has no metrics for a down node', async () => {
     await watchFor(7000)
-    present = sampleState({ nodes: [sampleNode({ id: 'n1' }), sampleNode({ id: 'n2', state: 'down' })] })
+    current = sampleState({ nodes: [sampleNode({ id: 'n1' }), sampleNode({ id: 'n2', state: 'down' })] })
     expect((await watchFor(7000)).at(-1)?.nodes.map(({ nodeId }) => nodeId)).toEqual(['n1'])
   })
 
@@ -165,24 +165,24 @@ describe('a cluster', () => {
 describe('background collection', () => {
   it('picks clusters by priority, within the node budget', () => {
     const sizes = new Map([
-      ['a', mostNodes - 10],
+      ['a', MAX_BACKGROUND_NODES - 10],
       ['b', 20],
       ['c', 10],
       ['d', 1],
     ])
-    expect([...chosenOf(['a', 'b', 'c', 'd'], (id) => sizes.get(id) ?? 0)]).toEqual(['a', 'c'])
-    expect([...chosenOf(['big', 'd'], (id) => sizes.get(id) ?? 500)]).toEqual(['big'])
+    expect([...selectClusters(['a', 'b', 'c', 'd'], (id) => sizes.get(id) ?? 0)]).toEqual(['a', 'c'])
+    expect([...selectClusters(['big', 'd'], (id) => sizes.get(id) ?? 500)]).toEqual(['big'])
   })
 
   it('records only if this process holds the lease', async () => {
     const recorded: string[][] = []
     const written: boolean[] = []
-    let tell = (): void => {}
+    let notify = (): void => {}
     const lease = {
       held: false,
       holder: () => null,
       onChange: (listener: () => void) => {
-        tell = listener
+        notify = listener
         return () => {}
       },
       close: () => {},
@@ -197,11 +197,11 @@ describe('background collection', () => {
     await vi.advanceTimersByTimeAsync(60_000)
     expect(recorded.every((ids) => ids.length === 0)).toBe(true)
     lease.held = true
-    tell()
+    notify()
     await vi.advanceTimersByTimeAsync(60_000)
     expect(recorded.at(-1)).toEqual(['c1'])
     lease.held = false
-    tell()
+    notify()
     expect(recorded.at(-1)).toEqual([])
     expect(written).toEqual([false, true, false])
     stop()

@@ -1,78 +1,78 @@
 // Collects a cluster's metrics from all nodes in parallel, for as long as they are needed.
-import type { ClusterFigures, TaskFigures, TasksOf } from '../../../shared/model/metrics.ts'
+import type { ClusterMetrics, TaskMetrics, TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { changesOf } from '../../core/jobs/changesOf.ts'
-import { Slots } from '../../core/jobs/slots.ts'
-import { Pulse } from '../../core/jobs/pulse.ts'
+import { watchChanges } from '../../core/jobs/changesOf.ts'
+import { Semaphore } from '../../core/jobs/slots.ts'
+import { WakeableTimer } from '../../core/jobs/pulse.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { nodeFiguresOf } from './figures.ts'
-import { NodeMeter } from './nodeMeter.ts'
-import type { ContainerOfTask, Reader } from './reader.ts'
-import { NodeTasks } from './taskFigures.ts'
+import { computeNodeMetrics } from './figures.ts'
+import { NodeCollector } from './nodeMeter.ts'
+import type { TaskContainer, Reader } from './reader.ts'
+import { NodeTaskMetrics } from './taskFigures.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 
 /** Task metrics are computed lazily. */
-export interface Measured extends Omit<ClusterFigures, 'tasks'> {
-  readonly tasks: Iterable<TaskFigures>
-  readonly tasksOf: (of: TasksOf) => TaskFigures[]
+export interface MetricsSnapshot extends Omit<ClusterMetrics, 'tasks'> {
+  readonly tasks: Iterable<TaskMetrics>
+  readonly tasksOf: (of: TaskScope) => TaskMetrics[]
 }
 
-export interface MeterParts {
+export interface CollectorDeps {
   /** Connects and waits for the cluster state. @throws AppError if that fails */
   readonly connect: (signal: AbortSignal) => Promise<unknown>
   /** Null while disconnected. Never connects. */
-  readonly picture: () => ClusterState | null
+  readonly clusterState: () => ClusterState | null
   readonly open: (nodeId: string, signal: AbortSignal) => Promise<Reader>
   /** Called after each round of reading all nodes. */
-  readonly onRound: (figures: Measured, picture: ClusterState) => void
-  readonly onRest: () => void
+  readonly onRound: (metrics: MetricsSnapshot, state: ClusterState) => void
+  readonly onStop: () => void
 }
 
-const watchedMs = 5_000
+const WATCHED_INTERVAL_MS = 5_000
 /** Without watchers, metrics are collected only for the history. */
-const unwatchedMs = 60_000
+const BACKGROUND_INTERVAL_MS = 60_000
 /** Rates need two readings, so the second follows quickly. */
-const secondMs = 1_000
+const SECOND_READ_DELAY_MS = 1_000
 /** Fractions of the interval: how long a round waits for slow nodes, and how long late results are batched. */
-const togetherShare = 0.3
-const soonShare = 0.1
+const ROUND_WAIT_RATIO = 0.3
+const LATE_BATCH_RATIO = 0.1
 /** Without watchers, a round waits this long for slow nodes. */
-const patientMs = 20_000
+const BACKGROUND_WAIT_MS = 20_000
 /** Readers stay open after the last watcher leaves, so that page navigation does not reopen them. */
-const lingerRounds = 6
-const opening = 12
+const LINGER_ROUNDS = 6
+const MAX_PARALLEL_CONNECTS = 12
 /** Reads are staggered, because parsing all responses at once would block the event loop. */
-const asking = 20
-const askingMs = 100
+const READ_BATCH_SIZE = 20
+const READ_BATCH_DELAY_MS = 100
 
-export class ClusterMeter {
-  readonly #parts: MeterParts
-  readonly #nodes = new Map<string, NodeMeter>()
-  readonly #slots = new Slots(opening)
+export class ClusterCollector {
+  readonly #deps: CollectorDeps
+  readonly #nodes = new Map<string, NodeCollector>()
+  readonly #slots = new Semaphore(MAX_PARALLEL_CONNECTS)
   readonly #listeners = new Set<() => void>()
-  readonly #pulse = new Pulse()
+  readonly #pulse = new WakeableTimer()
   #watchers = 0
   #isRecorded = false
-  #isTelling = false
+  #isPublishScheduled = false
   #running: AbortController | null = null
-  #latest: Measured | null = null
+  #latest: MetricsSnapshot | null = null
 
-  constructor(parts: MeterParts) {
-    this.#parts = parts
+  constructor(deps: CollectorDeps) {
+    this.#deps = deps
   }
 
   /** Yields all metrics after each reading. @throws AppError if the cluster cannot be read at all */
-  async *watch(signal: AbortSignal): AsyncGenerator<Measured, void, undefined> {
-    await this.#parts.connect(signal)
+  async *watch(signal: AbortSignal): AsyncGenerator<MetricsSnapshot, void, undefined> {
+    await this.#deps.connect(signal)
     const release = this.#hold()
-    let shown: Measured | null = null
+    let shown: MetricsSnapshot | null = null
     const subscribe = (listener: () => void): (() => void) => {
       this.#listeners.add(listener)
       return () => this.#listeners.delete(listener)
     }
     try {
-      for await (const _ of changesOf(subscribe, signal)) {
+      for await (const _ of watchChanges(subscribe, signal)) {
         if (this.#latest === null || this.#latest === shown) continue
         shown = this.#latest
         yield shown
@@ -82,7 +82,7 @@ export class ClusterMeter {
     }
   }
 
-  get latest(): Measured | null {
+  get latest(): MetricsSnapshot | null {
     return this.#latest
   }
 
@@ -90,7 +90,7 @@ export class ClusterMeter {
     if (this.#running === null) return
     this.#running.abort()
     this.#running = null
-    this.#parts.onRest()
+    this.#deps.onStop()
     for (const node of this.#nodes.values()) node.release()
     this.#nodes.clear()
     this.#latest = null
@@ -107,17 +107,17 @@ export class ClusterMeter {
   #hold(): () => void {
     this.#watchers += 1
     this.#start()
-    this.#pulse.beat()
+    this.#pulse.wake()
     return () => {
       this.#watchers -= 1
-      if (this.#watchers === 0) void this.#letGo()
+      if (this.#watchers === 0) void this.#closeWhenIdle()
     }
   }
 
-  async #letGo(): Promise<void> {
+  async #closeWhenIdle(): Promise<void> {
     const running = this.#running
     if (running === null) return
-    await pause(lingerRounds * paceOf(this.#parts.picture()), running.signal)
+    await pause(LINGER_ROUNDS * getIntervalMs(this.#deps.clusterState()), running.signal)
     if (this.#watchers > 0 || this.#isRecorded || this.#running !== running) return
     this.close()
   }
@@ -130,112 +130,112 @@ export class ClusterMeter {
 
   async #run(signal: AbortSignal): Promise<void> {
     for (let rounds = 0; !signal.aborted;) {
-      const began = performance.now()
+      const startedAt = performance.now()
       // While disconnected, publish nothing. The timestamp of the last metrics shows that they are stale.
-      const picture = this.#parts.picture()
-      if (picture !== null) {
-        await this.#round(picture, signal)
+      const state = this.#deps.clusterState()
+      if (state !== null) {
+        await this.#round(state, signal)
         rounds += 1
       }
       // Nodes that were late for the first round have no rates before the second.
       const lacksRates =
         rounds === 1 && [...this.#nodes.values()].some(({ hasRates, error }) => !hasRates && error === null)
-      const watched = lacksRates ? watchedMs : paceOf(picture)
-      const pace = this.#watchers > 0 ? watched : unwatchedMs
-      const left = (ms: number): number => Math.max(0, began + ms - performance.now())
-      if (picture !== null) await this.#pulse.wait(left(pace), signal)
+      const watched = lacksRates ? WATCHED_INTERVAL_MS : getIntervalMs(state)
+      const intervalMs = this.#watchers > 0 ? watched : BACKGROUND_INTERVAL_MS
+      const left = (ms: number): number => Math.max(0, startedAt + ms - performance.now())
+      if (state !== null) await this.#pulse.wait(left(intervalMs), signal)
       // Each opened page requests a round, which takes seconds in a large cluster, so enforce a minimum interval.
-      await pause(left(watched - watchedMs + secondMs), signal)
+      await pause(left(watched - WATCHED_INTERVAL_MS + SECOND_READ_DELAY_MS), signal)
     }
   }
 
-  async #round(picture: ClusterState, signal: AbortSignal): Promise<void> {
-    for (const [nodeId, meter] of this.#nodes) {
-      if (picture.nodes.has(nodeId)) continue
-      meter.release()
+  async #round(state: ClusterState, signal: AbortSignal): Promise<void> {
+    for (const [nodeId, collector] of this.#nodes) {
+      if (state.nodes.has(nodeId)) continue
+      collector.release()
       this.#nodes.delete(nodeId)
     }
-    await this.#read([...picture.nodes.keys()], picture, signal)
-    const young = [...this.#nodes].flatMap(([nodeId, { tasks, hasRates }]) =>
+    await this.#read([...state.nodes.keys()], state, signal)
+    const withoutRates = [...this.#nodes].flatMap(([nodeId, { tasks, hasRates }]) =>
       tasks !== null && !hasRates ? [nodeId] : [],
     )
-    if (young.length > 0 && !signal.aborted) {
-      this.#tell(picture)
-      await pause(secondMs, signal)
-      await this.#read(young, picture, signal)
+    if (withoutRates.length > 0 && !signal.aborted) {
+      this.#publish(state)
+      await pause(SECOND_READ_DELAY_MS, signal)
+      await this.#read(withoutRates, state, signal)
     }
     if (signal.aborted) return
-    this.#tell(picture)
-    if (this.#latest !== null) this.#parts.onRound(this.#latest, picture)
+    this.#publish(state)
+    if (this.#latest !== null) this.#deps.onRound(this.#latest, state)
   }
 
-  async #read(nodeIds: readonly string[], picture: ClusterState, signal: AbortSignal): Promise<void> {
-    const containers = containersByNode(picture.tasks)
-    let together = this.#watchers > 0
+  async #read(nodeIds: readonly string[], state: ClusterState, signal: AbortSignal): Promise<void> {
+    const containers = containersByNode(state.tasks)
+    let isOnTime = this.#watchers > 0
     const all = Promise.all(
       nodeIds.map(async (nodeId, at) => {
         const node = this.#node(nodeId)
-        if (at >= asking) await pause(Math.floor(at / asking) * askingMs, signal)
+        if (at >= READ_BATCH_SIZE) await pause(Math.floor(at / READ_BATCH_SIZE) * READ_BATCH_DELAY_MS, signal)
         if (signal.aborted) return
         await node.read(containers.get(nodeId) ?? [], signal)
-        if (!together) await this.#tellSoon(picture, signal)
+        if (!isOnTime) await this.#schedulePublish(state, signal)
       }),
     )
     // Do not delay the first metrics just because the cluster is large.
-    const pace = this.#latest === null ? watchedMs : paceOf(picture)
-    const over = new AbortController()
-    const until = AbortSignal.any([signal, over.signal])
+    const intervalMs = this.#latest === null ? WATCHED_INTERVAL_MS : getIntervalMs(state)
+    const done = new AbortController()
+    const until = AbortSignal.any([signal, done.signal])
     // A new watcher ends the long background wait.
     await Promise.race([
       all,
-      together ? pause(togetherShare * pace, until) : this.#pulse.wait(patientMs, until),
+      isOnTime ? pause(ROUND_WAIT_RATIO * intervalMs, until) : this.#pulse.wait(BACKGROUND_WAIT_MS, until),
     ])
-    over.abort()
-    together = false
+    done.abort()
+    isOnTime = false
   }
 
-  #node(nodeId: string): NodeMeter {
+  #node(nodeId: string): NodeCollector {
     const known = this.#nodes.get(nodeId)
     if (known) return known
-    const meter = new NodeMeter(nodeId, async (signal) => {
-      const release = await this.#slots.take(signal)
+    const collector = new NodeCollector(nodeId, async (signal) => {
+      const release = await this.#slots.acquire(signal)
       try {
-        return await this.#parts.open(nodeId, signal)
+        return await this.#deps.open(nodeId, signal)
       } finally {
         release()
       }
     })
-    this.#nodes.set(nodeId, meter)
-    return meter
+    this.#nodes.set(nodeId, collector)
+    return collector
   }
 
   /** Publishes once for all nodes that respond late at about the same time. */
-  async #tellSoon(picture: ClusterState, signal: AbortSignal): Promise<void> {
-    if (this.#isTelling || this.#listeners.size === 0) return
-    this.#isTelling = true
-    await pause(soonShare * paceOf(picture), signal)
-    this.#isTelling = false
-    if (!signal.aborted) this.#tell(picture)
+  async #schedulePublish(state: ClusterState, signal: AbortSignal): Promise<void> {
+    if (this.#isPublishScheduled || this.#listeners.size === 0) return
+    this.#isPublishScheduled = true
+    await pause(LATE_BATCH_RATIO * getIntervalMs(state), signal)
+    this.#isPublishScheduled = false
+    if (!signal.aborted) this.#publish(state)
   }
 
-  #tell(picture: ClusterState): void {
+  #publish(state: ClusterState): void {
     // The last metrics of a down node are no longer meaningful.
     const read = [...this.#nodes].flatMap(([nodeId, { span }]) =>
-      span === null || picture.nodes.get(nodeId)?.state === 'down' ? [] : [{ nodeId, span }],
+      span === null || state.nodes.get(nodeId)?.state === 'down' ? [] : [{ nodeId, span }],
     )
     const failed = [...this.#nodes].flatMap(([nodeId, { error }]) =>
       error === null ? [] : [{ nodeId, error }],
     )
     if (read.length === 0 && failed.length === 0) return
     const lacking = [...this.#nodes].flatMap(([nodeId, node]) =>
-      node.error === null && node.lacking !== null ? [{ nodeId, error: node.lacking }] : [],
+      node.error === null && node.partialError !== null ? [{ nodeId, error: node.partialError }] : [],
     )
     const tasks = read.flatMap(({ nodeId }) => this.#nodes.get(nodeId)?.tasks ?? [])
     this.#latest = {
       at: new Date().toISOString(),
-      paceMs: paceOf(picture),
-      nodes: read.map(({ nodeId, span }) => nodeFiguresOf(nodeId, span)),
-      services: NodeTasks.byService(tasks, runningByService(picture.services, picture.tasks)),
+      paceMs: getIntervalMs(state),
+      nodes: read.map(({ nodeId, span }) => computeNodeMetrics(nodeId, span)),
+      services: NodeTaskMetrics.byService(tasks, runningByService(state.services, state.tasks)),
       tasks: {
         *[Symbol.iterator]() {
           for (const node of tasks) yield* node
@@ -251,7 +251,7 @@ export class ClusterMeter {
   }
 }
 
-const runningByService = remembered(
+const runningByService = memoize(
   (services: ClusterState['services'], tasks: ClusterState['tasks']): Map<string, number> => {
     const running = new Map([...services.keys()].map((id) => [id, 0]))
     for (const { serviceId, phase } of tasks.values())
@@ -260,13 +260,13 @@ const runningByService = remembered(
   },
 )
 
-const hasContainer = (task: Task): task is Task & ContainerOfTask =>
+const hasContainer = (task: Task): task is Task & TaskContainer =>
   task.containerId !== null && (task.phase === 'running' || task.phase === 'stopping')
 
-const containersByNode = remembered((tasks: ClusterState['tasks']) =>
+const containersByNode = memoize((tasks: ClusterState['tasks']) =>
   Map.groupBy([...tasks.values()].filter(hasContainer), ({ nodeId }) => nodeId),
 )
 
 /** Large clusters are polled less often, to limit the CPU time spent on metrics. */
-const paceOf = (picture: ClusterState | null): number =>
-  Math.max(watchedMs, (picture?.nodes.size ?? 0) * 20, (picture?.tasks.size ?? 0) * 0.6)
+const getIntervalMs = (state: ClusterState | null): number =>
+  Math.max(WATCHED_INTERVAL_MS, (state?.nodes.size ?? 0) * 20, (state?.tasks.size ?? 0) * 0.6)

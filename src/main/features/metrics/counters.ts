@@ -2,14 +2,14 @@
 import type { AppError } from '../../../shared/errors.ts'
 
 /** Used time out of the total time, in any unit. */
-export interface Share {
+export interface TimeUsage {
   readonly used: number
   readonly of: number
 }
 
-export interface MachineCounters {
-  readonly cpu: Share | null
-  readonly perCore: readonly Share[]
+export interface HostCounters {
+  readonly cpu: TimeUsage | null
+  readonly perCore: readonly TimeUsage[]
   readonly cores: number
   readonly load: readonly [number, number, number] | null
   readonly memoryUsed: number | null
@@ -31,7 +31,7 @@ export interface TaskCounters {
   readonly clock: number
   readonly cpuSeconds: number | null
   /** Throttled CPU periods out of all periods in which the container ran. */
-  readonly throttled: Share | null
+  readonly throttled: TimeUsage | null
   readonly memoryUsed: number | null
   readonly memoryLimit: number | null
   readonly oomKills: number | null
@@ -46,9 +46,9 @@ export interface Reading {
   readonly at: number
   /** Seconds on a monotonic clock, for computing rates. */
   readonly clock: number
-  readonly machine: MachineCounters
+  readonly machine: HostCounters
   /** Iterated once. Generate it lazily: promise results are garbage-collected late, which hurts in large swarms. */
   readonly tasks: Iterable<TaskCounters>
   /** Why some counters are missing. */
-  readonly lacking: AppError | null
+  readonly partialError: AppError | null
 }

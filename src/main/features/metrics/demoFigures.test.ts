@@ -3,12 +3,12 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
 import {
-  clusterFigures,
+  clusterMetrics,
   metricsHistory,
-  type ClusterFigures,
-  type TasksOf,
+  type ClusterMetrics,
+  type TaskScope,
 } from '../../../shared/model/metrics.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 
@@ -24,10 +24,10 @@ afterEach(async () => {
 })
 
 /** The first snapshot that has rates for all nodes. */
-async function whole(connectionId: string, tasksOf: TasksOf | null = null): Promise<ClusterFigures> {
-  for await (const figures of app.handlers.metrics.watch({ connectionId, tasksOf }, context)) {
-    if (figures.nodes.length === 5 && figures.nodes.every(({ cpuPercent }) => cpuPercent !== null))
-      return figures
+async function waitForRates(connectionId: string, tasksOf: TaskScope | null = null): Promise<ClusterMetrics> {
+  for await (const metrics of app.handlers.metrics.watch({ connectionId, tasksOf }, context)) {
+    if (metrics.nodes.length === 5 && metrics.nodes.every(({ cpuPercent }) => cpuPercent !== null))
+      return metrics
   }
   throw new Error('The metrics stream ended early.')
 }
@@ -39,20 +39,20 @@ it('aggregates container metrics by service across all nodes', async () => {
   const { id } = await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const services = await app.handlers.services.list({ connectionId: id }, context)
   const web = services.find(({ name }) => name === 'shop_web')
-  const figures = clusterFigures.parse(await whole(id, { kind: 'service', id: web?.id ?? '' }))
-  expect(figures.missing).toEqual([])
-  for (const node of figures.nodes) {
+  const metrics = clusterMetrics.parse(await waitForRates(id, { kind: 'service', id: web?.id ?? '' }))
+  expect(metrics.missing).toEqual([])
+  for (const node of metrics.nodes) {
     expect(node.cpuPercent).toBeGreaterThan(0)
     expect(node.perCore).toHaveLength(node.cores)
     expect(node.memoryUsed).toBeLessThan(node.memoryTotal ?? 0)
   }
-  const { tasks } = figures
-  const rolled = figures.services.find(({ serviceId }) => serviceId === web?.id)
+  const { tasks } = metrics
+  const aggregated = metrics.services.find(({ serviceId }) => serviceId === web?.id)
   expect(tasks).toHaveLength(6)
-  expect(rolled).toMatchObject({ measured: 6, running: 6, memoryLimit: null })
-  expect(rolled?.cpuPercent).toBeGreaterThan(20)
-  expect(rolled?.cpuPercent).toBeCloseTo(total(tasks.map(({ cpuPercent }) => cpuPercent)), 5)
-  expect(rolled?.memoryUsed).toBe(total(tasks.map(({ memoryUsed }) => memoryUsed)))
+  expect(aggregated).toMatchObject({ measured: 6, running: 6, memoryLimit: null })
+  expect(aggregated?.cpuPercent).toBeGreaterThan(20)
+  expect(aggregated?.cpuPercent).toBeCloseTo(total(tasks.map(({ cpuPercent }) => cpuPercent)), 5)
+  expect(aggregated?.memoryUsed).toBe(total(tasks.map(({ memoryUsed }) => memoryUsed)))
 })
 
 it('has history from the first request', async () => {
@@ -73,7 +73,7 @@ it('records chart series, with markers for actions', async () => {
     { connectionId, action: { kind: 'service.scale', service: 'shop_cache', replicas: 3 } },
     context,
   )
-  await whole(connectionId)
+  await waitForRates(connectionId)
   const asked = { connectionId, subject: { kind: 'service', id: serviceId }, range: '15m' } as const
   const { times, cpu, memory, network, byNode, bounds, marks } = metricsHistory.parse(
     await app.handlers.metrics.history(asked, context),
@@ -96,18 +96,18 @@ it('serves the same metrics through REST and Prometheus', async () => {
   await app.handlers.connections.openDemo({ nodes: 5, services: 12 }, context)
   const host = await startTestHost(app.handlers)
   try {
-    const data = async (path: string): Promise<unknown> => (await askHost(host, 'GET', path)).json?.['data']
-    const now = answer.parse(await data('/api/swarm/metrics'))
+    const data = async (path: string): Promise<unknown> => (await sendRequest(host, 'GET', path)).json?.['data']
+    const now = responseSchema.parse(await data('/api/swarm/metrics'))
     expect(now.nodes).toHaveLength(5)
     expect(now.services).toHaveLength(12)
     const [node] = now.nodes
     for (const path of [`nodes/${node?.id}`, `nodes/${node?.name}`, 'services/shop_web'])
       expect(metricsHistory.parse(await data(`/api/swarm/${path}/metrics?range=1h`)).cpu[0]?.name).toBe('')
-    expect((await askHost(host, 'GET', '/api/swarm/services/shop_web/metrics?range=2h')).json).toMatchObject({
+    expect((await sendRequest(host, 'GET', '/api/swarm/services/shop_web/metrics?range=2h')).json).toMatchObject({
       code: 'input.invalid',
       field: 'range',
     })
-    const { text } = await askHost(host, 'GET', '/metrics')
+    const { text } = await sendRequest(host, 'GET', '/metrics')
     const connection = 'connection="Demo swarm"'
     expect(text).toContain(`swarmdeck_node_memory_total_bytes{${connection},node="${node?.name}"`)
     expect(text).toMatch(
@@ -120,7 +120,7 @@ it('serves the same metrics through REST and Prometheus', async () => {
 
 const positive = z.number().positive()
 /** Strict, because scripts rely on this shape. */
-const answer = z.strictObject({
+const responseSchema = z.strictObject({
   nodes: z.array(
     z.strictObject({
       id: z.string(),

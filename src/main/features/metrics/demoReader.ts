@@ -5,7 +5,7 @@ import { parseRecord } from '../../core/docker/fields.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { Batch } from './history/lines.ts'
 import type { Reader } from './reader.ts'
-import { Answer } from './readerAnswer.ts'
+import { ReaderOutput } from './readerAnswer.ts'
 
 const count = z.number()
 const counters = z.object({ lines: z.string() })
@@ -15,15 +15,15 @@ export function demoReader({ simulated }: Pick<Host, 'simulated'>): Reader {
     read: async (containers, signal) => {
       if (simulated === undefined) throw new AppError('internal', 'This node is not simulated.')
       const { lines } = parseRecord(counters, await simulated('counters', signal), 'the demo counters')
-      const answer = new Answer()
-      for (const line of lines.split('\n')) answer.take(line)
-      return { ...answer.reading(Date.now(), answer.disk, ({ id }) => id, containers), lacking: null }
+      const output = new ReaderOutput()
+      for (const line of lines.split('\n')) output.addLine(line)
+      return { ...output.reading(Date.now(), output.disk, ({ id }) => id, containers), partialError: null }
     },
     close: () => {},
   }
 }
 
-const past = z.object({
+const historySchema = z.object({
   spans: z.array(z.object({ from: count, to: count })),
   lines: z.array(
     z.object({
@@ -37,13 +37,13 @@ const past = z.object({
 })
 
 /** A month of simulated history. The demo restarts with Swarmdeck, so it has no real history. */
-export async function demoPast(
+export async function readDemoHistory(
   connectionId: string,
   { simulated }: Pick<Host, 'simulated'>,
   signal: AbortSignal,
 ): Promise<Batch[]> {
   if (simulated === undefined) return []
-  const { spans, lines } = parseRecord(past, await simulated('past', signal), 'the demo history')
+  const { spans, lines } = parseRecord(historySchema, await simulated('past', signal), 'the demo history')
   return spans.map(({ from, to }, at) => ({
     connectionId,
     from,

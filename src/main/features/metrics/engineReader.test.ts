@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
 import { startDemoEngine, type DemoEngine } from '../../../demo/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
 import { isWindows } from '../../../testing/platform/platformFixture.ts'
-import { nodeFiguresOf } from './figures.ts'
-import { NodeTasks } from './taskFigures.ts'
-import { openReader, type ContainerOfTask } from './reader.ts'
+import { computeNodeMetrics } from './figures.ts'
+import { NodeTaskMetrics } from './taskFigures.ts'
+import { openReader, type TaskContainer } from './reader.ts'
 
 let folder = ''
 let engine: DemoEngine
@@ -35,12 +35,12 @@ const listed = z.array(z.object({ Id: z.string(), Labels: z.record(z.string(), z
 it.skipIf(isWindows)(
   'reads container stats from Docker and reports why host metrics are missing',
   async () => {
-    const answer = await askJson(
+    const response = await requestJson(
       await host.engine(signal),
       { path: '/containers/json', about: 'containers' },
       signal,
     )
-    const containers = listed.parse(answer).map(({ Id, Labels }): ContainerOfTask => ({
+    const containers = listed.parse(response).map(({ Id, Labels }): TaskContainer => ({
       containerId: Id,
       id: Labels['com.docker.swarm.task.id'] ?? '',
       serviceId: Labels['com.docker.swarm.service.id'] ?? '',
@@ -52,18 +52,18 @@ it.skipIf(isWindows)(
     while (now === before) now = await reader.read(containers, signal)
     reader.close()
 
-    expect(now.lacking).toMatchObject({
+    expect(now.partialError).toMatchObject({
       code: 'host.noShell',
       message: expect.stringContaining('runs in a virtual machine or on another host'),
     })
-    expect(nodeFiguresOf('n1', { before, now })).toMatchObject({
+    expect(computeNodeMetrics('n1', { before, now })).toMatchObject({
       cpuPercent: null,
       memoryUsed: null,
       diskUsed: null,
       memoryTotal: 17179869184,
       cores: 8,
     })
-    const tasks = [...new NodeTasks('n1').take(before.tasks).take(now.tasks)]
+    const tasks = [...new NodeTaskMetrics('n1').update(before.tasks).update(now.tasks)]
     expect(tasks).toHaveLength(containers.length)
     for (const { cpuPercent, memoryUsed, networkIn, diskWrite } of tasks) {
       expect(cpuPercent).toBeGreaterThan(0)

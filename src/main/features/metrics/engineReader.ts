@@ -1,16 +1,16 @@
 // Fallback for nodes without shell access. Docker's stats API covers containers, but almost nothing of the host.
 import { z } from 'zod'
 import type { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { list, parseRecord } from '../../core/docker/fields.ts'
-import type { MachineCounters, Reading, TaskCounters } from './counters.ts'
-import type { ContainerOfTask, Reader } from './reader.ts'
+import type { HostCounters, Reading, TaskCounters } from './counters.ts'
+import type { TaskContainer, Reader } from './reader.ts'
 
 /** Stats are slow: some Docker versions take a second per container. */
-const atOnce = 5
+const MAX_PARALLEL_REQUESTS = 5
 /** Stats are expensive for Docker, so wait this many times the duration of the last reading. */
-const restFactor = 4
+const COOLDOWN_FACTOR = 4
 
 const count = z.number().nullish()
 const statsRecord = z.object({
@@ -34,30 +34,30 @@ const infoRecord = z.object({ NCPU: z.number(), MemTotal: z.number() })
 
 export class EngineReader implements Reader {
   readonly #engine: Engine
-  readonly #lacking: AppError
+  readonly #partialError: AppError
   #latest: Reading | null = null
-  #restsUntil = 0
+  #cooldownUntil = 0
 
   /** @param partialError why the host's metrics cannot be read */
-  constructor(engine: Engine, lacking: AppError) {
+  constructor(engine: Engine, partialError: AppError) {
     this.#engine = engine
-    this.#lacking = lacking
+    this.#partialError = partialError
   }
 
-  async read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<Reading> {
-    if (this.#latest !== null && performance.now() < this.#restsUntil) return this.#latest
-    const began = performance.now()
-    const answer = await askJson(this.#engine, { path: '/info', about: 'the system information' }, signal)
-    const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, answer, 'the system information')
-    const tasks = await countersByStats(this.#engine, containers, signal, memoryTotal)
+  async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading> {
+    if (this.#latest !== null && performance.now() < this.#cooldownUntil) return this.#latest
+    const startedAt = performance.now()
+    const response = await requestJson(this.#engine, { path: '/info', about: 'the system information' }, signal)
+    const { NCPU: cores, MemTotal: memoryTotal } = parseRecord(infoRecord, response, 'the system information')
+    const tasks = await readContainerStats(this.#engine, containers, signal, memoryTotal)
     const now = performance.now()
-    this.#restsUntil = now + (now - began) * restFactor
+    this.#cooldownUntil = now + (now - startedAt) * COOLDOWN_FACTOR
     this.#latest = {
       at: Date.now(),
       clock: now / 1000,
-      machine: { ...untold, cores, memoryTotal },
+      machine: { ...emptyHostCounters, cores, memoryTotal },
       tasks,
-      lacking: this.#lacking,
+      partialError: this.#partialError,
     }
     return this.#latest
   }
@@ -65,7 +65,7 @@ export class EngineReader implements Reader {
   close(): void {}
 }
 
-const untold: MachineCounters = {
+const emptyHostCounters: HostCounters = {
   cpu: null,
   perCore: [],
   cores: 0,
@@ -83,31 +83,31 @@ const untold: MachineCounters = {
 }
 
 /** GET /containers/ID/stats for each container. Skips those that have exited. @param memoryTotal of the host */
-export async function countersByStats(
+export async function readContainerStats(
   engine: Engine,
-  containers: readonly ContainerOfTask[],
+  containers: readonly TaskContainer[],
   signal: AbortSignal,
   memoryTotal = Infinity,
 ): Promise<TaskCounters[]> {
-  const left = [...containers]
+  const queue = [...containers]
   const found: TaskCounters[] = []
   const work = async (): Promise<void> => {
-    for (let next = left.shift(); next !== undefined; next = left.shift()) {
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const { containerId, id: taskId, serviceId } = next
-      const question = {
+      const request = {
         path: `/containers/${containerId}/stats`,
         query: { stream: false, 'one-shot': true },
         about: `the metrics of container ${containerId.slice(0, 12)}`,
       }
-      const answer = await askJson(engine, question, signal).catch((error: unknown) => {
+      const response = await requestJson(engine, request, signal).catch((error: unknown) => {
         if (isGone(error)) return null
         throw error
       })
-      const stats = answer === null ? null : parseRecord(statsRecord, answer, question.about)
+      const stats = response === null ? null : parseRecord(statsRecord, response, request.about)
       if (stats !== null) found.push({ taskId, serviceId, ...countersOf(stats, memoryTotal) })
     }
   }
-  await Promise.all(Array.from({ length: atOnce }, work))
+  await Promise.all(Array.from({ length: MAX_PARALLEL_REQUESTS }, work))
   return found
 }
 
@@ -118,15 +118,15 @@ const isGone = (error: unknown): boolean =>
 
 function countersOf(stats: Stats, memoryTotal: number): Omit<TaskCounters, 'taskId' | 'serviceId'> {
   const { cpu_stats: cpu, memory_stats: memory, blkio_stats: blocks, networks } = stats
-  const { usage, limit, stats: parts } = memory
-  const cache = parts?.['total_inactive_file'] ?? parts?.['inactive_file'] ?? 0
+  const { usage, limit, stats: details } = memory
+  const cache = details?.['total_inactive_file'] ?? details?.['inactive_file'] ?? 0
   const { periods, throttled_periods: throttled } = cpu.throttling_data ?? {}
   const nanos = cpu.cpu_usage.total_usage
   const bytes = (op: string): number | null =>
     blocks?.io_service_bytes_recursive
       .filter((each) => each.op.toLowerCase() === op)
       .reduce((sum, { value }) => sum + value, 0) ?? null
-  const cards = networks ? Object.values(networks) : null
+  const interfaces = networks ? Object.values(networks) : null
   return {
     clock: Date.parse(stats.read) / 1000,
     cpuSeconds: typeof nanos === 'number' ? nanos / 1e9 : null,
@@ -138,7 +138,7 @@ function countersOf(stats: Stats, memoryTotal: number): Omit<TaskCounters, 'task
     oomKills: null,
     diskRead: bytes('read'),
     diskWritten: bytes('write'),
-    networkReceived: cards?.reduce((sum, { rx_bytes: received }) => sum + received, 0) ?? null,
-    networkSent: cards?.reduce((sum, { tx_bytes: sent }) => sum + sent, 0) ?? null,
+    networkReceived: interfaces?.reduce((sum, { rx_bytes: received }) => sum + received, 0) ?? null,
+    networkSent: interfaces?.reduce((sum, { tx_bytes: sent }) => sum + sent, 0) ?? null,
   }
 }

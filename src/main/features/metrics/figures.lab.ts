@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { HandlerContext } from '../../../shared/contract/index.ts'
-import type { ClusterFigures, TaskFigures } from '../../../shared/model/metrics.ts'
+import type { ClusterMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
 import { addressOfNode, hasLab, labDeps, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
@@ -12,13 +12,13 @@ import { dockerOn } from '../../../testing/lab/labApp.ts'
 const stop = new AbortController()
 const context: HandlerContext = { signal: stop.signal, caller: { via: 'desktop', user: 'ana' } }
 const nodes = [1, 2, 3]
-const mib = 1024 ** 2
+const MIB = 1024 ** 2
 
 /** The CPU percentage and the memory in bytes of a service's task, from the output of `docker stats`. */
 function parseStats(output: string, name: string): { readonly cpu: number; readonly memory: number } {
   const line = output.split('\n').find((each) => each.startsWith(`${name}.`)) ?? ''
   const [, cpu = '', amount = '', unit = ''] = / ([\d.]+)% ([\d.]+)(\w+)/.exec(line) ?? []
-  return { cpu: Number(cpu), memory: Number(amount) * (unit === 'MiB' ? mib : 1024) }
+  return { cpu: Number(cpu), memory: Number(amount) * (unit === 'MiB' ? MIB : 1024) }
 }
 
 const mean = (numbers: readonly number[]): number =>
@@ -32,11 +32,11 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
   let hold = ''
 
   beforeAll(async () => {
-    const create = (name: string, script: string, ...more: string[]): string => {
+    const create = (name: string, script: string, ...flags: string[]): string => {
       tryOn(1, 'docker', 'service', 'rm', name)
-      const words = ['service', 'create', '--detach', '--quiet', '--mode', 'global', '--name', name, ...more]
+      const args = ['service', 'create', '--detach', '--quiet', '--mode', 'global', '--name', name, ...flags]
       const image = 'registry.lab:5000/web:1.0'
-      return labScript('exec', 'node1', 'docker', ...words, image, 'sh', '-c', script).trim()
+      return labScript('exec', 'node1', 'docker', ...args, image, 'sh', '-c', script).trim()
     }
     burn = create('burn', 'while :; do :; done', '--limit-cpu', '0.1')
     hold = create('hold', 'head -c 60000000 /dev/zero >/dev/shm/held; exec sleep 100000')
@@ -68,25 +68,25 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
     rmSync(deps.homeDir, { recursive: true, force: true })
   })
 
-  async function watched(
-    done: (figures: ClusterFigures, all: readonly ClusterFigures[]) => boolean,
-  ): Promise<ClusterFigures[]> {
-    const seen: ClusterFigures[] = []
+  async function collectUntil(
+    done: (metrics: ClusterMetrics, all: readonly ClusterMetrics[]) => boolean,
+  ): Promise<ClusterMetrics[]> {
+    const seen: ClusterMetrics[] = []
     for await (const _ of app.handlers.metrics.watch({ connectionId, tasksOf: null }, context)) {
       const of = (id: string) =>
         app.handlers.metrics.now({ connectionId, tasksOf: { kind: 'service', id } }, context)
       const [burning, holding] = [await of(burn), await of(hold)]
-      const figures = { ...burning, tasks: [...burning.tasks, ...holding.tasks] }
-      seen.push(figures)
-      if (done(figures, seen)) break
+      const metrics = { ...burning, tasks: [...burning.tasks, ...holding.tasks] }
+      seen.push(metrics)
+      if (done(metrics, seen)) break
     }
     return seen
   }
 
   it('report out-of-memory kills and CPU throttling', async () => {
-    const throttled = ({ tasks }: ClusterFigures): boolean =>
+    const throttled = ({ tasks }: ClusterMetrics): boolean =>
       tasks.some(({ serviceId, throttledPercent }) => serviceId === burn && (throttledPercent ?? 0) > 25)
-    await watched(throttled)
+    await collectUntil(throttled)
     for await (const _ of app.handlers.metrics.watch({ connectionId, tasksOf: null }, context)) {
       const { reasons } = await app.handlers.cluster.health({ connectionId }, context)
       if (reasons.some(({ text }) => /hungry.*memory/.test(text))) break
@@ -95,16 +95,16 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
 
   it('are within 5% of docker stats on every node, even behind a jump host', async () => {
     const all = await app.handlers.nodes.list({ connectionId }, context)
-    const isWhole = ({ tasks }: ClusterFigures): boolean =>
+    const isComplete = ({ tasks }: ClusterMetrics): boolean =>
       tasks.filter(({ serviceId, cpuPercent }) => serviceId === burn && cpuPercent !== null).length === 3 &&
-      tasks.filter(({ serviceId, memoryUsed }) => serviceId === hold && (memoryUsed ?? 0) > 50 * mib)
+      tasks.filter(({ serviceId, memoryUsed }) => serviceId === hold && (memoryUsed ?? 0) > 50 * MIB)
         .length === 3
-    await watched(isWhole)
+    await collectUntil(isComplete)
     const stats = new Map(nodes.map((node) => [node, new Array<{ cpu: number; memory: number }>()]))
-    const beyond = (seen: readonly ClusterFigures[]) =>
+    const findOutliers = (seen: readonly ClusterMetrics[]) =>
       nodes.flatMap((node) => {
         const nodeId = all.find(({ hostname }) => hostname === `node${node}`)?.id
-        const of = (serviceId: string, pick: (task: TaskFigures) => number | null): number =>
+        const of = (serviceId: string, pick: (task: TaskMetrics) => number | null): number =>
           mean(
             seen.flatMap(({ tasks }) =>
               tasks
@@ -112,12 +112,12 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
                 .flatMap((task) => pick(task) ?? []),
             ),
           )
-        const said = stats.get(node) ?? []
-        const cpu = of(burn, (task) => task.cpuPercent) / mean(said.map((each) => each.cpu))
-        const memory = of(hold, (task) => task.memoryUsed) / mean(said.map((each) => each.memory))
+        const reference = stats.get(node) ?? []
+        const cpu = of(burn, (task) => task.cpuPercent) / mean(reference.map((each) => each.cpu))
+        const memory = of(hold, (task) => task.memoryUsed) / mean(reference.map((each) => each.memory))
         return Math.abs(cpu - 1) < 0.05 && Math.abs(memory - 1) < 0.05 ? [] : { node, cpu, memory }
       })
-    const seen = await watched((_, sofar) => {
+    const seen = await collectUntil((_, samples) => {
       // Alternate with Swarmdeck's samples, so that both see the same load.
       for (const node of nodes) {
         const output = dockerOn(node, 'stats', '--no-stream', '--format={{.Name}} {{.CPUPerc}} {{.MemUsage}}')
@@ -126,9 +126,9 @@ describe.skipIf(!hasLab)('metrics on the lab', () => {
           ?.push({ cpu: parseStats(output, 'burn').cpu, memory: parseStats(output, 'hold').memory })
       }
       // `docker stats` measures only one second, so a busy host needs more samples for a stable mean.
-      return sofar.length === 16 || (sofar.length >= 4 && beyond(sofar).length === 0)
+      return samples.length === 16 || (samples.length >= 4 && findOutliers(samples).length === 0)
     })
     expect(seen.at(-1)?.missing).toEqual([])
-    expect(beyond(seen)).toEqual([])
+    expect(findOutliers(seen)).toEqual([])
   }, 240_000)
 })

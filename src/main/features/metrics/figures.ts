@@ -1,23 +1,23 @@
 // Computes node metrics from two readings. A counter that decreased was reset, so it yields no rate.
-import type { NodeFigures } from '../../../shared/model/metrics.ts'
-import type { Reading, Share } from './counters.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { Reading, TimeUsage } from './counters.ts'
 
 /** `before` is null for the first reading, which has gauges but no rates. */
-export interface Span {
+export interface ReadingPair {
   readonly before: Omit<Reading, 'tasks'> | null
   readonly now: Omit<Reading, 'tasks'>
 }
 
-export function nodeFiguresOf(nodeId: string, { before, now }: Span): NodeFigures {
+export function computeNodeMetrics(nodeId: string, { before, now }: ReadingPair): NodeMetrics {
   const { machine } = now
-  const was = before?.machine ?? null
-  const a = (counter: 'networkReceived' | 'networkSent'): number | null =>
-    bytesPerSecond(was?.[counter] ?? null, machine[counter], before === null ? 0 : now.clock - before.clock)
+  const previous = before?.machine ?? null
+  const rateOf = (counter: 'networkReceived' | 'networkSent'): number | null =>
+    bytesPerSecond(previous?.[counter] ?? null, machine[counter], before === null ? 0 : now.clock - before.clock)
   return {
     nodeId,
     at: new Date(now.at).toISOString(),
-    cpuPercent: percent(was?.cpu, machine.cpu),
-    perCore: machine.perCore.flatMap((core, at) => percent(was?.perCore[at], core) ?? []),
+    cpuPercent: percent(previous?.cpu, machine.cpu),
+    perCore: machine.perCore.flatMap((core, at) => percent(previous?.perCore[at], core) ?? []),
     cores: machine.cores,
     load: machine.load === null ? null : [...machine.load],
     memoryUsed: machine.memoryUsed,
@@ -26,27 +26,27 @@ export function nodeFiguresOf(nodeId: string, { before, now }: Span): NodeFigure
     swapTotal: machine.swapTotal,
     diskUsed: machine.diskUsed,
     diskTotal: machine.diskTotal,
-    networkIn: a('networkReceived'),
-    networkOut: a('networkSent'),
+    networkIn: rateOf('networkReceived'),
+    networkOut: rateOf('networkSent'),
     pressure: machine.pressure,
     uptimeSeconds: machine.uptimeSeconds,
   }
 }
 
-export function perSecond(was: number | null, is: number | null, seconds: number): number | null {
-  if (was === null || is === null || is < was || seconds <= 0) return null
-  return (is - was) / seconds
+export function perSecond(previous: number | null, current: number | null, seconds: number): number | null {
+  if (previous === null || current === null || current < previous || seconds <= 0) return null
+  return (current - previous) / seconds
 }
 
-export function percent(was: Share | null | undefined, is: Share | null): number | null {
-  if (!was || is === null || is.of < was.of || is.used < was.used) return null
+export function percent(previous: TimeUsage | null | undefined, current: TimeUsage | null): number | null {
+  if (!previous || current === null || current.of < previous.of || current.used < previous.used) return null
   // Nothing ran, so nothing was used or throttled.
-  if (is.of === was.of) return 0
-  return rounded(Math.min(100, (100 * (is.used - was.used)) / (is.of - was.of)))
+  if (current.of === previous.of) return 0
+  return rounded(Math.min(100, (100 * (current.used - previous.used)) / (current.of - previous.of)))
 }
 
-export function bytesPerSecond(was: number | null, is: number | null, seconds: number): number | null {
-  const rate = perSecond(was, is, seconds)
+export function bytesPerSecond(previous: number | null, current: number | null, seconds: number): number | null {
+  const rate = perSecond(previous, current, seconds)
   return rate === null ? null : Math.round(rate)
 }
 

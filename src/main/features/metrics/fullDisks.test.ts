@@ -2,28 +2,28 @@ import { expect, it, vi } from 'vitest'
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { sampleNode, sampleState } from '../../../testing/state/samples.ts'
-import type { Strain } from '../../core/state/health/strain.ts'
-import { FullDisks, growthOf } from './fullDisks.ts'
+import type { ResourcePressure } from '../../core/state/health/strain.ts'
+import { DiskAnalyzer, growthOf } from './fullDisks.ts'
 
-const minute = 60_000
-const gib = 1024 ** 3
-const strain: Strain = { kind: 'diskFull', id: 'node1', amount: 92, left: 6 * gib }
-const parts: NodeDisk['parts'] = [
-  { kind: 'images', bytes: 31 * gib, largest: null },
-  { kind: 'buildCache', bytes: 26 * gib, largest: null },
-  { kind: 'volumes', bytes: 22 * gib, largest: { name: 'billing_db', bytes: 14 * gib } },
+const MINUTE_MS = 60_000
+const GIB = 1024 ** 3
+const pressure: ResourcePressure = { kind: 'diskFull', id: 'node1', amount: 92, left: 6 * GIB }
+const usage: NodeDisk['parts'] = [
+  { kind: 'images', bytes: 31 * GIB, largest: null },
+  { kind: 'buildCache', bytes: 26 * GIB, largest: null },
+  { kind: 'volumes', bytes: 22 * GIB, largest: { name: 'billing_db', bytes: 14 * GIB } },
   { kind: 'logs', bytes: 0, largest: null },
 ]
-const grown = (bytes: number) => ({ times: [0, 30 * minute, 60 * minute], used: [0, null, bytes] })
+const grown = (bytes: number) => ({ times: [0, 30 * MINUTE_MS, 60 * MINUTE_MS], used: [0, null, bytes] })
 
 it('adds disk usage details to the health finding, refreshed once an hour', async () => {
-  const read = vi.fn(async () => ({ parts, notes: [] }))
-  const disks = new FullDisks({ read, lastHour: async () => grown(3 * gib) })
-  expect(disks.explain([strain], 0)).toEqual([strain])
-  await vi.waitFor(() => expect(disks.explain([strain], minute)[0]).toHaveProperty('disk.parts', parts))
-  const strains = disks.explain([strain], 2 * minute)
+  const read = vi.fn(async () => ({ parts: usage, notes: [] }))
+  const disks = new DiskAnalyzer({ read, lastHour: async () => grown(3 * GIB) })
+  expect(disks.explain([pressure], 0)).toEqual([pressure])
+  await vi.waitFor(() => expect(disks.explain([pressure], MINUTE_MS)[0]).toHaveProperty('disk.parts', usage))
+  const pressures = disks.explain([pressure], 2 * MINUTE_MS)
   expect(read).toHaveBeenCalledOnce()
-  expect(clusterHealth({ ...sampleState({ nodes: [sampleNode()] }), strains }).reasons).toMatchObject([
+  expect(clusterHealth({ ...sampleState({ nodes: [sampleNode()] }), pressures }).reasons).toMatchObject([
     {
       text: 'node1 has 6 GiB of disk left, full in about 2 h',
       because:
@@ -31,16 +31,16 @@ it('adds disk usage details to the health finding, refreshed once an hour', asyn
       action: { label: 'Free space on node1', action: { kind: 'image.prune', nodes: ['node1'] } },
     },
   ])
-  disks.explain([strain], 61 * minute)
+  disks.explain([pressure], 61 * MINUTE_MS)
   expect(read).toHaveBeenCalledTimes(2)
 })
 
 it('gives no estimate if the disk would not fill up within a day', async () => {
-  const disks = new FullDisks({
-    read: async () => ({ parts, notes: [] }),
-    lastHour: async () => grown(0.2 * gib),
+  const disks = new DiskAnalyzer({
+    read: async () => ({ parts: usage, notes: [] }),
+    lastHour: async () => grown(0.2 * GIB),
   })
-  disks.explain([strain], 0)
-  await vi.waitFor(() => expect(disks.explain([strain], 1)[0]?.disk).toEqual({ parts, fullInMs: null }))
-  expect(growthOf({ times: [0, 5 * minute], used: [0, gib] })).toBe(0)
+  disks.explain([pressure], 0)
+  await vi.waitFor(() => expect(disks.explain([pressure], 1)[0]?.disk).toEqual({ parts: usage, fullInMs: null }))
+  expect(growthOf({ times: [0, 5 * MINUTE_MS], used: [0, GIB] })).toBe(0)
 })

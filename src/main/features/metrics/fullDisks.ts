@@ -1,8 +1,8 @@
 // Finds what is using a nearly full disk and estimates when it will be full. Refreshed once an hour.
 import type { NodeDisk } from '../../../shared/model/nodeLink.ts'
-import type { Strain } from '../../core/state/health/strain.ts'
+import type { ResourcePressure } from '../../core/state/health/strain.ts'
 
-export interface FullDiskParts {
+export interface DiskAnalyzerDeps {
   readonly read: (nodeId: string, signal: AbortSignal) => Promise<NodeDisk>
   /** Used bytes over the last hour, evenly spaced; null for gaps. */
   readonly lastHour: (
@@ -10,58 +10,58 @@ export interface FullDiskParts {
   ) => Promise<{ readonly times: readonly number[]; readonly used: readonly (number | null)[] }>
 }
 
-interface Known {
-  readonly askedAt: number
+interface DiskAnalysis {
+  readonly checkedAt: number
   readonly parts: NodeDisk['parts']
   /** Bytes per millisecond. */
   readonly growth: number
 }
 
-const hourMs = 3_600_000
+const HOUR_MS = 3_600_000
 /** Docker measures volumes file by file, which is slow. */
-const patienceMs = 5 * 60_000
-const soonMs = 24 * hourMs
+const SCAN_TIMEOUT_MS = 5 * 60_000
+const FORECAST_HORIZON_MS = 24 * HOUR_MS
 /** A shorter history is too unreliable for a forecast. */
-const shortestMs = 20 * 60_000
+const MIN_HISTORY_MS = 20 * 60_000
 
-export class FullDisks {
-  readonly #parts: FullDiskParts
-  readonly #known = new Map<string, Known>()
+export class DiskAnalyzer {
+  readonly #deps: DiskAnalyzerDeps
+  readonly #analyses = new Map<string, DiskAnalysis>()
 
-  constructor(parts: FullDiskParts) {
-    this.#parts = parts
+  constructor(deps: DiskAnalyzerDeps) {
+    this.#deps = deps
   }
 
   /** Adds the cached disk details. Missing details are fetched in the background for the next call. */
-  explain(strains: readonly Strain[], now: number): Strain[] {
-    const full = new Set(strains.flatMap(({ kind, id }) => (kind === 'diskFull' ? [id] : [])))
-    for (const id of this.#known.keys()) if (!full.has(id)) this.#known.delete(id)
-    return strains.map((strain) => {
-      if (strain.kind !== 'diskFull') return strain
-      const known = this.#known.get(strain.id)
-      if (known === undefined || now - known.askedAt >= hourMs) void this.#look(strain.id, now, known)
-      if (known === undefined) return strain
-      const fullInMs = known.growth > 0 ? strain.left / known.growth : Infinity
-      return { ...strain, disk: { parts: known.parts, fullInMs: fullInMs <= soonMs ? fullInMs : null } }
+  explain(pressures: readonly ResourcePressure[], now: number): ResourcePressure[] {
+    const full = new Set(pressures.flatMap(({ kind, id }) => (kind === 'diskFull' ? [id] : [])))
+    for (const id of this.#analyses.keys()) if (!full.has(id)) this.#analyses.delete(id)
+    return pressures.map((pressure) => {
+      if (pressure.kind !== 'diskFull') return pressure
+      const known = this.#analyses.get(pressure.id)
+      if (known === undefined || now - known.checkedAt >= HOUR_MS) void this.#analyze(pressure.id, now, known)
+      if (known === undefined) return pressure
+      const fullInMs = known.growth > 0 ? pressure.left / known.growth : Infinity
+      return { ...pressure, disk: { parts: known.parts, fullInMs: fullInMs <= FORECAST_HORIZON_MS ? fullInMs : null } }
     })
   }
 
-  async #look(
+  async #analyze(
     nodeId: string,
-    askedAt: number,
-    before: Known = { askedAt, parts: [], growth: 0 },
+    checkedAt: number,
+    before: DiskAnalysis = { checkedAt, parts: [], growth: 0 },
   ): Promise<void> {
-    this.#known.set(nodeId, { ...before, askedAt })
-    const signal = AbortSignal.timeout(patienceMs)
+    this.#analyses.set(nodeId, { ...before, checkedAt })
+    const signal = AbortSignal.timeout(SCAN_TIMEOUT_MS)
     // Ignore errors: the finding is still useful without the details.
     const [growth, parts] = await Promise.all([
-      this.#parts.lastHour(nodeId).then(growthOf, () => 0),
-      this.#parts.read(nodeId, signal).then(
+      this.#deps.lastHour(nodeId).then(growthOf, () => 0),
+      this.#deps.read(nodeId, signal).then(
         (disk) => disk.parts,
         () => before.parts,
       ),
     ])
-    if (this.#known.has(nodeId)) this.#known.set(nodeId, { askedAt, growth, parts })
+    if (this.#analyses.has(nodeId)) this.#analyses.set(nodeId, { checkedAt, growth, parts })
   }
 }
 
@@ -78,6 +78,6 @@ export function growthOf({
     return bytes === null ? [] : [{ at, bytes }]
   })
   const [first, last] = [known[0], known.at(-1)]
-  if (first === undefined || last === undefined || last.at - first.at < shortestMs) return 0
+  if (first === undefined || last === undefined || last.at - first.at < MIN_HISTORY_MS) return 0
   return (last.bytes - first.bytes) / (last.at - first.at)
 }

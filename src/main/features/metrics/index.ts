@@ -7,12 +7,12 @@ import type { Lease } from '../../core/store/lease.ts'
 import { metricsHandlers } from './handlers.ts'
 import { openHistory } from './history/history.ts'
 import { Metrics } from './metrics.ts'
-import { chosenOf, recordInBackground } from './recordInBackground.ts'
+import { selectClusters, recordInBackground } from './recordInBackground.ts'
 
-export type { Measured } from './clusterMeter.ts'
+export type { MetricsSnapshot } from './clusterMeter.ts'
 export type { Charts } from './history/chartOf.ts'
 export type { Metrics } from './metrics.ts'
-export { chosenOf } from './recordInBackground.ts'
+export { selectClusters } from './recordInBackground.ts'
 
 interface MetricsFeatureDeps {
   readonly activity: Activity
@@ -25,25 +25,25 @@ export function createMetricsFeature(
   const history = openHistory(deps.dataDir, deps.log)
   const metrics = new Metrics({
     engine: (id, signal) => clusters.engine(id, signal),
-    picture: async (id, signal) => {
+    waitForState: async (id, signal) => {
       await clusters.engine(id, signal)
       return clusters.get(id).feed.synced(signal)
     },
-    present: (id) => {
-      const picture = clusters.completePicture(id)
-      return isLive(picture) ? picture : null
+    currentState: (id) => {
+      const state = clusters.fullSnapshot(id)
+      return isLive(state) ? state : null
     },
     nodeLinks,
     audit: store.audit,
     activity,
     history,
-    judge: (id, strains) => clusters.setStrains(id, strains),
+    setPressures: (id, pressures) => clusters.setPressures(id, pressures),
   })
   /** The clusters to monitor in the background: they have reached a swarm and the user has not disconnected them. */
   const watched = (): Set<string> => {
     const ids = clusters.all().map(({ id }) => id)
-    return chosenOf(
-      ids.filter((id) => store.swarms.of(id) !== null && !clusters.way(id).parked).sort(metrics.byInterest),
+    return selectClusters(
+      ids.filter((id) => store.swarms.get(id) !== null && !clusters.route(id).parked).sort(metrics.byLastViewed),
       (id) => nodeLinks.known(id).length,
     )
   }

@@ -5,14 +5,14 @@ import type { Host } from '../../core/hosts/host.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import { connected, sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { MachineWatch } from './machineWatch.ts'
+import { HostMonitor } from './machineWatch.ts'
 
 const ready = (id: string) => sampleNode({ id })
 const down = (id: string) => sampleNode({ id, hostname: id, state: 'down', message: 'heartbeat failure' })
 
 it('reports whether SSH and Docker respond on a down node', async () => {
   const engine = await fakeEngine()
-  const machines: Record<string, () => Promise<Host>> = {
+  const hosts: Record<string, () => Promise<Host>> = {
     off: async () => {
       throw new AppError('ssh.unreachable', 'It does not answer.')
     },
@@ -26,11 +26,11 @@ it('reports whether SSH and Docker respond on a down node', async () => {
       throw new AppError('ssh.authFailed', 'root was refused.')
     },
   }
-  const nodes = Object.keys(machines).map(down)
-  const watch = new MachineWatch((id) => machines[id]!())
-  expect(watch.look(nodes, 0)).toEqual([])
-  await vi.waitFor(() => expect(watch.look(nodes, 1)).toHaveLength(5))
-  const { reasons } = clusterHealth({ ...sampleState({ nodes }), strains: watch.look(nodes, 2) })
+  const nodes = Object.keys(hosts).map(down)
+  const monitor = new HostMonitor((id) => hosts[id]!())
+  expect(monitor.check(nodes, 0)).toEqual([])
+  await vi.waitFor(() => expect(monitor.check(nodes, 1)).toHaveLength(5))
+  const { reasons } = clusterHealth({ ...sampleState({ nodes }), pressures: monitor.check(nodes, 2) })
   expect(reasons.find(({ kind }) => kind === 'nodeLeft')).toMatchObject({
     text: 'left left the swarm; its old entry can be removed',
     action: { label: 'Remove left', action: { kind: 'node.remove', node: 'left' } },
@@ -56,11 +56,11 @@ it('finds the node with the wrong clock, even if the local clock is wrong too', 
       return [id, engine] as const
     }),
   )
-  const watch = new MachineWatch(async (id) => fakeHost({ engine: new Map(engines).get(id)!.engine }))
+  const monitor = new HostMonitor(async (id) => fakeHost({ engine: new Map(engines).get(id)!.engine }))
   const nodes = Object.keys(aheadBy).map(ready)
-  watch.look(nodes, 0)
-  await vi.waitFor(() => expect(watch.look(nodes, 1)).toHaveLength(1))
-  const { reasons } = clusterHealth({ ...sampleState({ nodes }), strains: watch.look(nodes, 1) })
+  monitor.check(nodes, 0)
+  await vi.waitFor(() => expect(monitor.check(nodes, 1)).toHaveLength(1))
+  const { reasons } = clusterHealth({ ...sampleState({ nodes }), pressures: monitor.check(nodes, 1) })
   expect(reasons[0]).toMatchObject({
     kind: 'clockApart',
     text: 'the clock of c is 60 s behind',
@@ -74,19 +74,19 @@ it('reports a missing ip_vs module only if a service uses the routing mesh', asy
     bodiesByPath({ '/version': {}, '/info': { SystemTime: new Date().toISOString() } }),
   )
   const run = () => ({ stdout: 'ipvs:no\n' })
-  const watch = new MachineWatch(async () => fakeHost({ engine: engine.engine, run }))
+  const monitor = new HostMonitor(async () => fakeHost({ engine: engine.engine, run }))
   const nodes = [sampleNode({ id: 'a', hostname: 'node1' })]
-  watch.look(nodes, 0)
-  await vi.waitFor(() => expect(watch.look(nodes, 1)).toMatchObject([{ kind: 'noMesh', id: 'a' }]))
-  const strains = watch.look(nodes, 1)
+  monitor.check(nodes, 0)
+  await vi.waitFor(() => expect(monitor.check(nodes, 1)).toMatchObject([{ kind: 'noMesh', id: 'a' }]))
+  const pressures = monitor.check(nodes, 1)
   const port = { published: 80, target: 80, protocol: 'tcp', mode: 'ingress' } as const
   const services = [sampleService({ name: 'web', ports: [port] })]
-  const health = clusterHealth({ ...sampleState({ nodes, services }), strains })
+  const health = clusterHealth({ ...sampleState({ nodes, services }), pressures })
   expect(health.ongoing.find(({ kind }) => kind === 'meshMissing')).toMatchObject({
     text: 'published ports of web are not responding on node1',
     remedy: expect.stringContaining('host mode'),
   })
-  const quiet = clusterHealth({ ...sampleState({ nodes, services: [sampleService()] }), strains })
+  const quiet = clusterHealth({ ...sampleState({ nodes, services: [sampleService()] }), pressures })
   expect(quiet.ongoing).toEqual([])
   await engine.close()
 })
@@ -98,11 +98,11 @@ it('reports expiring certificates and mixed Docker versions', () => {
     sampleNode({ id: 'b', engineVersion: '28.5.1' }),
     sampleNode({ id: 'c', engineVersion: '20.10.24' }),
   ]
-  const strains = [{ kind: 'certificateEnds', id: 'a', amount: 1, left: 0 }] as const
+  const pressures = [{ kind: 'certificateEnds', id: 'a', amount: 1, left: 0 }] as const
   const { reasons, ongoing } = clusterHealth({
     ...sampleState({ nodes }),
     link,
-    strains,
+    pressures,
     asOf: '2026-01-31T10:00:00.000Z',
   })
   expect(reasons.map(({ text }) => text)).toEqual([

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
-import { marksOf } from './marks.ts'
+import { buildMarkers } from './marks.ts'
 
 const time = (minute: number, second = 0): string =>
   new Date(Date.UTC(2026, 0, 1, 10, minute, second)).toISOString()
@@ -21,7 +21,7 @@ const event = (
   ...more,
 })
 it('marks local and external changes once each, with the image version', () => {
-  const marks = marksOf({
+  const marks = buildMarkers({
     kind: 'service',
     names: ['shop_api', 'shop'],
     audit: [

@@ -5,10 +5,10 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
 
-type Mark = MetricsHistory['marks'][number]
+type Marker = MetricsHistory['marks'][number]
 type Entry = Pick<AuditEntry, 'at' | 'what' | 'target' | 'text' | 'outcome'>
 
-export interface MarksInput {
+export interface MarkersInput {
   readonly kind: MetricsSubject['kind']
   /** The subject's name in the audit log and in events. For a service, followed by its stack's name. */
   readonly names: readonly string[]
@@ -20,21 +20,21 @@ export interface MarksInput {
 }
 
 /** One change emits several events, and a stack's services are updated in sequence. */
-const together = 20_000
+const MERGE_WINDOW_MS = 20_000
 
 /** Oldest first. */
-export function marksOf({ kind, names, audit, events, since }: MarksInput): Mark[] {
-  const own = audit
+export function buildMarkers({ kind, names, audit, events, since }: MarkersInput): Marker[] {
+  const audited = audit
     .filter((entry) => isMark(entry, kind, names))
     .map(({ at, text }) => ({ at: Date.parse(at), text: text.charAt(0).toUpperCase() + text.slice(1) }))
-  const others = events.flatMap((event): Mark[] => {
-    const text = isAbout(event, kind, names) ? changeInWords(event) : null
+  const external = events.flatMap((event): Marker[] => {
+    const text = isAbout(event, kind, names) ? describeChange(event) : null
     return text === null ? [] : [{ at: Date.parse(event.at), text }]
   })
-  const marks: Mark[] = [...own]
+  const marks: Marker[] = [...audited]
   // Prefer specific markers, such as an image version, over the generic text.
-  for (const mark of others.toSorted((a, b) => Number(isPlain(a)) - Number(isPlain(b)) || a.at - b.at))
-    if (!marks.some(({ at }) => Math.abs(at - mark.at) < together)) marks.push(mark)
+  for (const mark of external.toSorted((a, b) => Number(isGeneric(a)) - Number(isGeneric(b)) || a.at - b.at))
+    if (!marks.some(({ at }) => Math.abs(at - mark.at) < MERGE_WINDOW_MS)) marks.push(mark)
   return marks.filter(({ at }) => at >= since).toSorted((a, b) => a.at - b.at)
 }
 
@@ -44,8 +44,8 @@ function isMark(
   kind: MetricsSubject['kind'],
   names: readonly string[],
 ): boolean {
-  const rooms = kind === 'node' ? ['node'] : ['service', 'stack']
-  return outcome !== 'refused' && rooms.includes(what.split('.')[0] ?? '') && names.includes(target)
+  const prefixes = kind === 'node' ? ['node'] : ['service', 'stack']
+  return outcome !== 'refused' && prefixes.includes(what.split('.')[0] ?? '') && names.includes(target)
 }
 
 const isAbout = (
@@ -57,11 +57,11 @@ const isAbout = (
     ? type === 'service' && actorName.startsWith(`${names[0]}_`)
     : type === kind && actorName === names[0]
 
-const settings = 'Settings changed'
-const isPlain = ({ text }: Mark): boolean => text === settings
+const GENERIC_TEXT = 'Settings changed'
+const isGeneric = ({ text }: Marker): boolean => text === GENERIC_TEXT
 
 /** Null for events that no user caused. */
-function changeInWords({ attributes, text, changes = [] }: SwarmEvent): string | null {
+function describeChange({ attributes, text, changes = [] }: SwarmEvent): string | null {
   const image = attributes['image.new']
   if (image !== undefined) return `Update to ${withoutDigest(image)}`
   const replicas = attributes['replicas.new']
@@ -69,7 +69,7 @@ function changeInWords({ attributes, text, changes = [] }: SwarmEvent): string |
   const update = changes.find((change) => change.startsWith('image '))
   if (update !== undefined)
     return `Update to ${update.replace(/^.* → /, '').replace(/@sha256:[0-9a-f]+…?$/, '')}`
-  if (changes.length > 0) return settings
-  const isAsked = attributes['availability.new'] !== undefined || attributes['role.new'] !== undefined
-  return isAsked ? text.charAt(0).toUpperCase() + text.slice(1) : null
+  if (changes.length > 0) return GENERIC_TEXT
+  const isManual = attributes['availability.new'] !== undefined || attributes['role.new'] !== undefined
+  return isManual ? text.charAt(0).toUpperCase() + text.slice(1) : null
 }

@@ -5,159 +5,159 @@ import type { MetricsHistory, MetricsRange, MetricsSubject } from '../../../shar
 import type { Service } from '../../../shared/model/service.ts'
 import type { Activity } from '../activity/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { whole } from '../../core/docker/fields.ts'
+import { numberOrZero } from '../../core/docker/fields.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { inspectService } from '../../core/state/read/services.ts'
-import type { Strain } from '../../core/state/health/strain.ts'
+import type { ResourcePressure } from '../../core/state/health/strain.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import { ClusterMeter, type Measured } from './clusterMeter.ts'
+import { ClusterCollector, type MetricsSnapshot } from './clusterMeter.ts'
 import { readDisk } from '../../core/nodeLinks/readDisk.ts'
-import { demoPast } from './demoReader.ts'
-import { chartOf, type Charts } from './history/chartOf.ts'
-import { ranges, type PastRange } from './history/grains.ts'
+import { readDemoHistory } from './demoReader.ts'
+import { buildCharts, type Charts } from './history/chartOf.ts'
+import { ranges, type HistoryRange } from './history/grains.ts'
 import type { History } from './history/history.ts'
 import type { Subject } from './history/lines.ts'
-import { samplesOf } from './history/samplesOf.ts'
-import { FullDisks } from './fullDisks.ts'
+import { toSamples } from './history/samplesOf.ts'
+import { DiskAnalyzer } from './fullDisks.ts'
 import { fullestDisk, type FullestDisk } from './fullestDisk.ts'
-import { MachineWatch } from './machineWatch.ts'
-import { marksOf } from './marks.ts'
+import { HostMonitor } from './machineWatch.ts'
+import { buildMarkers } from './marks.ts'
 import { openReader } from './reader.ts'
-import { killsToldFor, StrainWatch } from './strainWatch.ts'
+import { OOM_REPORT_MS, PressureMonitor } from './strainWatch.ts'
 
-export interface MetricsParts {
+export interface MetricsDeps {
   /** Connects if needed. */
   readonly engine: (connectionId: string, signal: AbortSignal) => Promise<Engine>
   /** Waits for the cluster state. @throws AppError if it cannot be read */
-  readonly picture: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
+  readonly waitForState: (connectionId: string, signal: AbortSignal) => Promise<ClusterState>
   /** The last known state, even without a leader. Null while disconnected or loading tasks. Never connects. */
-  readonly present: (connectionId: string) => ClusterState | null
+  readonly currentState: (connectionId: string) => ClusterState | null
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused'>
   readonly audit: Pick<AuditLog, 'list'>
   readonly activity: Pick<Activity, 'list' | 'exitsSince'>
   readonly history: History
   /** Receives the health problems found after each reading. */
-  readonly judge: (connectionId: string, strains: readonly Strain[]) => void
+  readonly setPressures: (connectionId: string, pressures: readonly ResourcePressure[]) => void
 }
 
 /** Prometheus times out after 10 s. */
-const patienceMs = 6_000
+const READ_TIMEOUT_MS = 6_000
 /** Metrics count as fresh for this many poll intervals. */
-const freshRounds = 2
+const MAX_AGE_ROUNDS = 2
 /** A sample covers the time since the previous one, up to this limit. A slower poll interval raises the limit. */
-const longestSpanMs = 90_000
+const MAX_SAMPLE_SPAN_MS = 90_000
 /** For a sample without a recent predecessor. */
-const firstSpanMs = 5_000
+const FIRST_SAMPLE_SPAN_MS = 5_000
 /** The maximum page size of the audit log and the event list. */
-const mostEntries = 1000
+const MAX_ENTRIES = 1000
 
 export class Metrics {
-  readonly #parts: MetricsParts
-  readonly #meters = new Map<string, ClusterMeter>()
-  readonly #pasts = new Map<string, Promise<void>>()
+  readonly #deps: MetricsDeps
+  readonly #collectors = new Map<string, ClusterCollector>()
+  readonly #demoLoads = new Map<string, Promise<void>>()
   /** By connection id. Each adds an OOM kill to the cluster's health. */
-  readonly #noteKills = new Map<string, (serviceId: string, at: number) => void>()
+  readonly #oomHandlers = new Map<string, (serviceId: string, at: number) => void>()
   readonly #fullest = new Map<string, FullestDisk>()
-  readonly #lookedAt = new Map<string, number>()
+  readonly #viewedAt = new Map<string, number>()
 
-  constructor(parts: MetricsParts) {
-    this.#parts = parts
+  constructor(deps: MetricsDeps) {
+    this.#deps = deps
   }
 
-  watch(connectionId: string, signal: AbortSignal): AsyncGenerator<Measured, void, undefined> {
-    this.#lookedAt.set(connectionId, performance.now())
-    return this.#meter(connectionId).watch(signal)
+  watch(connectionId: string, signal: AbortSignal): AsyncGenerator<MetricsSnapshot, void, undefined> {
+    this.#viewedAt.set(connectionId, performance.now())
+    return this.#getCollector(connectionId).watch(signal)
   }
 
   /** Fresh metrics of all nodes. After a few seconds, returns without waiting for slow nodes. */
-  async now(connectionId: string, signal: AbortSignal): Promise<Measured> {
-    await this.#parts.picture(connectionId, signal)
-    const asked = Date.now()
-    const late = AbortSignal.timeout(patienceMs)
-    let latest: Measured | null = null
-    for await (const figures of this.watch(connectionId, AbortSignal.any([signal, late]))) {
-      latest = figures
-      const { nodes, missing, paceMs } = figures
-      const since = new Date(asked - freshRounds * paceMs).toISOString()
-      const told = new Set([
+  async now(connectionId: string, signal: AbortSignal): Promise<MetricsSnapshot> {
+    await this.#deps.waitForState(connectionId, signal)
+    const requested = Date.now()
+    const timeout = AbortSignal.timeout(READ_TIMEOUT_MS)
+    let latest: MetricsSnapshot | null = null
+    for await (const metrics of this.watch(connectionId, AbortSignal.any([signal, timeout]))) {
+      latest = metrics
+      const { nodes, missing, paceMs } = metrics
+      const since = new Date(requested - MAX_AGE_ROUNDS * paceMs).toISOString()
+      const reported = new Set([
         ...nodes
           .filter(({ at, cpuPercent }) => at > since && cpuPercent !== null)
           .map(({ nodeId }) => nodeId),
         ...missing.map(({ nodeId }) => nodeId),
       ])
-      if (told.size >= (this.#parts.present(connectionId)?.nodes.size ?? 0)) return figures
+      if (reported.size >= (this.#deps.currentState(connectionId)?.nodes.size ?? 0)) return metrics
     }
     if (latest !== null && !signal.aborted) return latest
-    throw new AppError('timeout', `No node reported metrics within ${patienceMs / 1000} s.`)
+    throw new AppError('timeout', `No node reported metrics within ${READ_TIMEOUT_MS / 1000} s.`)
   }
 
   /** Sorts the most recently viewed cluster first. */
-  readonly byInterest = (one: string, other: string): number =>
-    (this.#lookedAt.get(other) ?? 0) - (this.#lookedAt.get(one) ?? 0)
+  readonly byLastViewed = (one: string, other: string): number =>
+    (this.#viewedAt.get(other) ?? 0) - (this.#viewedAt.get(one) ?? 0)
 
   /** Null if the cluster's metrics are not being collected. */
-  latest(connectionId: string): Measured | null {
-    return this.#meters.get(connectionId)?.latest ?? null
+  latest(connectionId: string): MetricsSnapshot | null {
+    return this.#collectors.get(connectionId)?.latest ?? null
   }
 
   /** The last measurement, even if collection has stopped. Null if there never was one. */
   fullestDisk(connectionId: string): FullestDisk | null {
-    const figures = this.latest(connectionId)
-    const picture = figures === null ? null : this.#parts.present(connectionId)
-    const disk = figures === null || picture === null ? null : fullestDisk(figures, picture)
+    const metrics = this.latest(connectionId)
+    const state = metrics === null ? null : this.#deps.currentState(connectionId)
+    const disk = metrics === null || state === null ? null : fullestDisk(metrics, state)
     if (disk !== null) this.#fullest.set(connectionId, disk)
     return this.#fullest.get(connectionId) ?? null
   }
 
   /** The kernel killed a task at its memory limit. @param at milliseconds */
-  noteKill(connectionId: string, serviceId: string, at: number): void {
-    this.#meter(connectionId)
-    this.#noteKills.get(connectionId)?.(serviceId, at)
+  recordOomKill(connectionId: string, serviceId: string, at: number): void {
+    this.#getCollector(connectionId)
+    this.#oomHandlers.get(connectionId)?.(serviceId, at)
   }
 
   /** Sets which clusters are polled once a minute in the background. */
   record(connectionIds: ReadonlySet<string>): void {
-    for (const id of connectionIds) this.#meter(id).record(true)
-    for (const [id, meter] of this.#meters) if (!connectionIds.has(id)) meter.record(false)
+    for (const id of connectionIds) this.#getCollector(id).record(true)
+    for (const [id, collector] of this.#collectors) if (!connectionIds.has(id)) collector.record(false)
   }
 
   /** Call after a connection is removed. */
   forget(connectionId: string): void {
-    this.#meters.get(connectionId)?.close()
-    this.#meters.delete(connectionId)
-    this.#noteKills.delete(connectionId)
-    this.#lookedAt.delete(connectionId)
+    this.#collectors.get(connectionId)?.close()
+    this.#collectors.delete(connectionId)
+    this.#oomHandlers.delete(connectionId)
+    this.#viewedAt.delete(connectionId)
     this.#fullest.delete(connectionId)
-    this.#pasts.delete(connectionId)
-    this.#parts.history.forget(connectionId)
+    this.#demoLoads.delete(connectionId)
+    this.#deps.history.forget(connectionId)
   }
 
   /** @throws AppError `engine.notFound` for an unknown node or service */
   async history(
     connectionId: string,
-    asked: MetricsSubject,
+    requested: MetricsSubject,
     range: MetricsRange,
     signal: AbortSignal,
   ): Promise<MetricsHistory> {
-    const picture = await this.#parts.picture(connectionId, signal)
-    const { subject, names, service, cores } = subjectIn(picture, asked)
-    const { audit, activity } = this.#parts
+    const state = await this.#deps.waitForState(connectionId, signal)
+    const { subject, names, service, cores } = resolveSubject(state, requested)
+    const { audit, activity } = this.#deps
     const [{ byNode, ...chart }, bounds] = await Promise.all([
-      this.#past(connectionId, picture, { subject, cores }, range, signal),
+      this.#readCharts(connectionId, state, { subject, cores }, range, signal),
       service === null ? noBounds : this.#bounds(connectionId, service, signal),
     ])
     const since = Date.now() - ranges[range].ms
-    const marks = marksOf({
-      kind: asked.kind,
+    const marks = buildMarkers({
+      kind: requested.kind,
       names,
-      audit: audit.list({ connectionId, limit: mostEntries }),
+      audit: audit.list({ connectionId, limit: MAX_ENTRIES }),
       events: activity.list(connectionId, {
         // A stack's events carry the names of its services.
-        name: asked.kind === 'stack' ? undefined : names[0],
+        name: requested.kind === 'stack' ? undefined : names[0],
         since,
-        limit: mostEntries,
+        limit: MAX_ENTRIES,
       }),
       since,
     })
@@ -166,7 +166,7 @@ export class Metrics {
     const named = (lines: typeof byNode.cpu) =>
       lines.map((line) => ({
         ...line,
-        name: picture.nodes.get(line.name)?.hostname ?? line.name.slice(0, 12),
+        name: state.nodes.get(line.name)?.hostname ?? line.name.slice(0, 12),
       }))
     return {
       ...chart,
@@ -178,116 +178,116 @@ export class Metrics {
   }
 
   /** Like `history`, but without limits, markers and exits. */
-  async past(
+  async charts(
     connectionId: string,
-    asked: MetricsSubject,
-    range: PastRange,
+    requested: MetricsSubject,
+    range: HistoryRange,
     signal: AbortSignal,
   ): Promise<Charts> {
-    const picture = await this.#parts.picture(connectionId, signal)
-    return this.#past(connectionId, picture, subjectIn(picture, asked), range, signal)
+    const state = await this.#deps.waitForState(connectionId, signal)
+    return this.#readCharts(connectionId, state, resolveSubject(state, requested), range, signal)
   }
 
-  async #past(
+  async #readCharts(
     connectionId: string,
     { nodes }: Pick<ClusterState, 'nodes'>,
-    { subject, cores }: Pick<Found, 'subject' | 'cores'>,
-    range: PastRange,
+    { subject, cores }: Pick<ResolvedSubject, 'subject' | 'cores'>,
+    range: HistoryRange,
     signal: AbortSignal,
   ): Promise<Charts> {
-    const { history, nodeLinks } = this.#parts
+    const { history, nodeLinks } = this.#deps
     const simulated = [...nodes.values()].find(
       ({ engineLabels }) => engineLabels['swarmdeck.demo'] === 'true',
     )
     if (simulated !== undefined)
-      await this.#loadPast(
+      await this.#loadDemoHistory(
         connectionId,
         await nodeLinks.hostUnlessRefused(connectionId, simulated.id, signal),
       )
-    return chartOf(await history.read(connectionId, subject, range), subject, cores)
+    return buildCharts(await history.read(connectionId, subject, range), subject, cores)
   }
 
   /** Imports the demo engine's simulated history once. Readers must await it first. */
-  #loadPast(connectionId: string, host: Host): Promise<void> {
-    const known = this.#pasts.get(connectionId)
+  #loadDemoHistory(connectionId: string, host: Host): Promise<void> {
+    const known = this.#demoLoads.get(connectionId)
     if (known !== undefined) return known
     const load = async (): Promise<void> => {
-      const batches = await demoPast(connectionId, host, AbortSignal.timeout(patienceMs))
-      for (const batch of batches) this.#parts.history.add(batch)
+      const batches = await readDemoHistory(connectionId, host, AbortSignal.timeout(READ_TIMEOUT_MS))
+      for (const batch of batches) this.#deps.history.add(batch)
     }
     const loading = load()
-    this.#pasts.set(connectionId, loading)
-    loading.catch(() => this.#pasts.delete(connectionId))
+    this.#demoLoads.set(connectionId, loading)
+    loading.catch(() => this.#demoLoads.delete(connectionId))
     return loading
   }
 
   async close(): Promise<void> {
-    for (const meter of this.#meters.values()) meter.close()
-    this.#meters.clear()
-    await this.#parts.history.close()
+    for (const collector of this.#collectors.values()) collector.close()
+    this.#collectors.clear()
+    await this.#deps.history.close()
   }
 
-  #meter(connectionId: string): ClusterMeter {
-    const known = this.#meters.get(connectionId)
+  #getCollector(connectionId: string): ClusterCollector {
+    const known = this.#collectors.get(connectionId)
     if (known) return known
-    const { picture, present, nodeLinks, history, judge } = this.#parts
-    const strains = new StrainWatch()
-    const machines = new MachineWatch((nodeId, signal) =>
+    const { waitForState: state, currentState, nodeLinks, history, setPressures } = this.#deps
+    const pressures = new PressureMonitor()
+    const hosts = new HostMonitor((nodeId, signal) =>
       nodeLinks.hostUnlessRefused(connectionId, nodeId, signal),
     )
-    const disks = new FullDisks({
+    const disks = new DiskAnalyzer({
       read: async (nodeId, signal) =>
         readDisk(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
       lastHour: async (nodeId) => {
-        const { times, disk } = await this.#past(
+        const { times, disk } = await this.#readCharts(
           connectionId,
-          present(connectionId) ?? { nodes: new Map() },
+          currentState(connectionId) ?? { nodes: new Map() },
           { subject: { kind: 'node', nodeId }, cores: 1 },
           '1h',
-          AbortSignal.timeout(patienceMs),
+          AbortSignal.timeout(READ_TIMEOUT_MS),
         )
         return { times, used: disk[0]?.values ?? [] }
       },
     })
-    let latest: { readonly figures: Measured; readonly state: ClusterState } | null = null
-    const tell = (): void => {
+    let latest: { readonly figures: MetricsSnapshot; readonly state: ClusterState } | null = null
+    const publishPressures = (): void => {
       // OOM kills are reported even if metrics are not being collected.
       if (latest === null)
-        return judge(connectionId, strains.take({ at: new Date().toISOString(), nodes: [], tasks: [] }))
-      const { figures, state } = latest
-      const at = Date.parse(figures.at)
-      judge(connectionId, [
-        ...disks.explain(strains.take(figures), at),
-        ...machines.look([...state.nodes.values()], at),
+        return setPressures(connectionId, pressures.update({ at: new Date().toISOString(), nodes: [], tasks: [] }))
+      const { figures: metrics, state } = latest
+      const at = Date.parse(metrics.at)
+      setPressures(connectionId, [
+        ...disks.explain(pressures.update(metrics), at),
+        ...hosts.check([...state.nodes.values()], at),
       ])
     }
     let last = 0
-    const meter = new ClusterMeter({
-      connect: (signal) => picture(connectionId, signal),
-      picture: () => present(connectionId),
+    const collector = new ClusterCollector({
+      connect: (signal) => state(connectionId, signal),
+      clusterState: () => currentState(connectionId),
       open: async (nodeId, signal) =>
         openReader(await nodeLinks.hostUnlessRefused(connectionId, nodeId, signal), signal),
-      onRound: (figures, state) => {
-        const to = Date.parse(figures.at)
-        const from = to - last > Math.max(longestSpanMs, 1.5 * figures.paceMs) ? to - firstSpanMs : last
-        const samples = samplesOf(figures, state, new Date(last).toISOString())
+      onRound: (metrics, state) => {
+        const to = Date.parse(metrics.at)
+        const from = to - last > Math.max(MAX_SAMPLE_SPAN_MS, 1.5 * metrics.paceMs) ? to - FIRST_SAMPLE_SPAN_MS : last
+        const samples = toSamples(metrics, state, new Date(last).toISOString())
         last = to
-        history.add({ connectionId, from, to, samples, paceMs: figures.paceMs })
-        latest = { figures, state }
-        tell()
+        history.add({ connectionId, from, to, samples, paceMs: metrics.paceMs })
+        latest = { figures: metrics, state }
+        publishPressures()
       },
-      onRest: () => {
+      onStop: () => {
         latest = null
-        judge(connectionId, [])
+        setPressures(connectionId, [])
       },
     })
-    this.#noteKills.set(connectionId, (serviceId, at) => {
-      strains.noteKill(serviceId, at)
-      tell()
-      setTimeout(tell, killsToldFor).unref()
+    this.#oomHandlers.set(connectionId, (serviceId, at) => {
+      pressures.recordOomKill(serviceId, at)
+      publishPressures()
+      setTimeout(publishPressures, OOM_REPORT_MS).unref()
     })
-    this.#meters.set(connectionId, meter)
-    return meter
+    this.#collectors.set(connectionId, collector)
+    return collector
   }
 
   async #bounds(
@@ -295,7 +295,7 @@ export class Metrics {
     { id, name, needs }: Service,
     signal: AbortSignal,
   ): Promise<MetricsHistory['bounds']> {
-    const engine = await this.#parts.engine(connectionId, signal)
+    const engine = await this.#deps.engine(connectionId, signal)
     const read = withLimits.safeParse(await inspectService(engine, id, signal))
     if (!read.success)
       throw new AppError('engine.failed', `Docker returned an unexpected response for service ${name}.`, {
@@ -316,7 +316,7 @@ const withLimits = z.object({
     TaskTemplate: z
       .object({
         Resources: z
-          .object({ Limits: z.object({ NanoCPUs: whole, MemoryBytes: whole }).nullish() })
+          .object({ Limits: z.object({ NanoCPUs: numberOrZero, MemoryBytes: numberOrZero }).nullish() })
           .nullish(),
       })
       .nullish(),
@@ -332,7 +332,7 @@ const noBounds: MetricsHistory['bounds'] = {
 /** Docker uses 0 for "not set". */
 const bound = (amount: number | undefined, unit = 1): number | null => (amount ? amount / unit : null)
 
-interface Found {
+interface ResolvedSubject {
   readonly subject: Subject
   /** The subject's names in the audit log. */
   readonly names: readonly string[]
@@ -340,15 +340,15 @@ interface Found {
   readonly cores: number
 }
 
-function subjectIn(picture: ClusterState, { kind, id }: MetricsSubject): Found {
+function resolveSubject(state: ClusterState, { kind, id }: MetricsSubject): ResolvedSubject {
   if (kind === 'stack') return { subject: { kind, name: id }, names: [id], service: null, cores: 0 }
   if (kind === 'node') {
-    const node = picture.nodes.get(id)
+    const node = state.nodes.get(id)
     if (node === undefined) throw new AppError('engine.notFound', `There is no node ${id}.`)
     const cores = node.nanoCpus / 1e9
     return { subject: { kind, nodeId: id }, names: [node.hostname], service: null, cores }
   }
-  const service = picture.services.get(id)
+  const service = state.services.get(id)
   if (service === undefined) throw new AppError('engine.notFound', `There is no service ${id}.`)
   const names = [service.name, ...(service.stack === null ? [] : [service.stack])]
   return { subject: { kind, name: service.name }, names, service, cores: 0 }

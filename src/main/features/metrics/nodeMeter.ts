@@ -1,28 +1,28 @@
 // Collects one node's metrics. Opens the reader on demand, and reopens it with a backoff after a failure.
 import type { AppError } from '../../../shared/errors.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import type { Span } from './figures.ts'
-import type { ContainerOfTask, Reader } from './reader.ts'
-import { NodeTasks } from './taskFigures.ts'
+import type { ReadingPair } from './figures.ts'
+import type { TaskContainer, Reader } from './reader.ts'
+import { NodeTaskMetrics } from './taskFigures.ts'
 
 /** Doubles with each consecutive failure. */
-const restMs = 4_000
-const longestRestMs = 60_000
+const BASE_BACKOFF_MS = 4_000
+const MAX_BACKOFF_MS = 60_000
 /** Rates over a shorter interval are too noisy. */
-const shortestMs = 900
-const patienceMs = 60_000
+const MIN_INTERVAL_MS = 900
+const READ_TIMEOUT_MS = 60_000
 /** Connecting may require logins on several jump hosts. */
-const openingMs = 60_000
+const OPEN_TIMEOUT_MS = 60_000
 
-export class NodeMeter {
+export class NodeCollector {
   readonly #nodeId: string
   readonly #open: (signal: AbortSignal) => Promise<Reader>
   #reader: Reader | null = null
-  #span: Span | null = null
-  #tasks: NodeTasks | null = null
+  #span: ReadingPair | null = null
+  #tasks: NodeTaskMetrics | null = null
   #error: AppError | null = null
   #failures = 0
-  #restsUntil = 0
+  #retryAt = 0
   #readAt = -Infinity
   #busy = false
 
@@ -32,12 +32,12 @@ export class NodeMeter {
   }
 
   /** The last two readings. They are kept while the node cannot be read. */
-  get span(): Span | null {
+  get span(): ReadingPair | null {
     return this.#span
   }
 
   /** Null while the node cannot be read, because its containers may have changed. */
-  get tasks(): NodeTasks | null {
+  get tasks(): NodeTaskMetrics | null {
     return this.#tasks
   }
 
@@ -46,8 +46,8 @@ export class NodeMeter {
   }
 
   /** Why some of the node's metrics are missing. */
-  get lacking(): AppError | null {
-    return this.#span?.now.lacking ?? null
+  get partialError(): AppError | null {
+    return this.#span?.now.partialError ?? null
   }
 
   /** Rates need two readings. */
@@ -56,20 +56,20 @@ export class NodeMeter {
   }
 
   /** Reads once, unless a read is in progress or it is too soon. Never rejects. */
-  async read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<void> {
-    const rests = performance.now() < Math.max(this.#restsUntil, this.#readAt + shortestMs)
-    if (this.#busy || rests) return
+  async read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<void> {
+    const isTooSoon = performance.now() < Math.max(this.#retryAt, this.#readAt + MIN_INTERVAL_MS)
+    if (this.#busy || isTooSoon) return
     this.#busy = true
     try {
-      this.#reader ??= await this.#open(AbortSignal.any([signal, AbortSignal.timeout(openingMs)]))
+      this.#reader ??= await this.#open(AbortSignal.any([signal, AbortSignal.timeout(OPEN_TIMEOUT_MS)]))
       const { tasks, ...reading } = await this.#reader.read(
         containers,
-        AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]),
+        AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)]),
       )
       const last = this.#span?.now ?? null
       if (reading.at === last?.at) return
       this.#span = { before: this.#error === null ? last : null, now: reading }
-      this.#tasks = (this.#tasks ?? new NodeTasks(this.#nodeId)).take(tasks)
+      this.#tasks = (this.#tasks ?? new NodeTaskMetrics(this.#nodeId)).update(tasks)
       this.#readAt = performance.now()
       this.#error = null
       this.#failures = 0
@@ -78,7 +78,7 @@ export class NodeMeter {
       if (signal.aborted) return
       this.#tasks = null
       this.#error = toAppError(error, 'Reading the node metrics')
-      this.#restsUntil = performance.now() + Math.min(restMs * 2 ** this.#failures, longestRestMs)
+      this.#retryAt = performance.now() + Math.min(BASE_BACKOFF_MS * 2 ** this.#failures, MAX_BACKOFF_MS)
       this.#failures += 1
     } finally {
       this.#busy = false

@@ -4,10 +4,10 @@ import type { Host } from '../../core/hosts/host.ts'
 import type { Reading } from './counters.ts'
 import { demoReader } from './demoReader.ts'
 import { EngineReader } from './engineReader.ts'
-import { shellReader } from './shellReader.ts'
+import { openShellReader } from './shellReader.ts'
 
 /** A task that, according to the swarm, has a container on the node. */
-export interface ContainerOfTask {
+export interface TaskContainer {
   readonly id: string
   readonly serviceId: string
   readonly containerId: string
@@ -18,7 +18,7 @@ export interface Reader {
    * May return the previous reading if a new one would be too expensive.
    * @throws AppError if the node cannot be read. The reader is unusable afterward.
    */
-  read(containers: readonly ContainerOfTask[], signal: AbortSignal): Promise<Reading>
+  read(containers: readonly TaskContainer[], signal: AbortSignal): Promise<Reading>
   close(): void
 }
 
@@ -26,16 +26,16 @@ export interface Reader {
 export async function openReader(host: Host, signal: AbortSignal): Promise<Reader> {
   if (host.simulated !== undefined) return demoReader(host)
   try {
-    return await shellReader(host, signal)
+    return await openShellReader(host, signal)
   } catch (error) {
-    const hasNone = error instanceof AppError && withoutShell.has(error.code)
-    if (!hasNone || signal.aborted) throw error
+    const lacksShell = error instanceof AppError && NO_SHELL_CODES.has(error.code)
+    if (!lacksShell || signal.aborted) throw error
     return new EngineReader(await host.engine(signal), error)
   }
 }
 
 /** After these errors, fall back to Docker's stats API. */
-const withoutShell: ReadonlySet<string> = new Set([
+const NO_SHELL_CODES: ReadonlySet<string> = new Set([
   'host.noShell',
   'host.commandFailed',
   'nodeLink.otherMachine',

@@ -1,11 +1,11 @@
 // Parses one response of the reader script. See readerProgram.ts for the format.
-import type { MachineCounters, Reading, Share, TaskCounters } from './counters.ts'
-import type { ContainerOfTask } from './reader.ts'
+import type { HostCounters, Reading, TimeUsage, TaskCounters } from './counters.ts'
+import type { TaskContainer } from './reader.ts'
 
 /** Returns the key at the start of a container's line. */
-type KeyOf = (container: ContainerOfTask) => string | number | undefined
+type KeyOf = (container: TaskContainer) => string | number | undefined
 
-export class Answer {
+export class ReaderOutput {
   /** In KiB. Null unless requested. */
   disk: { readonly total: number; readonly free: number } | null = null
   /** Whether the script could locate the containers' cgroups. */
@@ -13,7 +13,7 @@ export class Answer {
   readonly #lines = new Map<string, string>()
 
   /** Returns false once the response is complete. */
-  take(line: string): boolean {
+  addLine(line: string): boolean {
     const [key = ''] = line.split(' ', 1)
     if (key === '.') return false
     if (key === '?') this.findsContainers = false
@@ -28,10 +28,10 @@ export class Answer {
   /** @param disk the most recent disk usage, which may be from an earlier response */
   reading(
     at: number,
-    disk: Answer['disk'],
+    disk: ReaderOutput['disk'],
     keyOf: KeyOf,
-    containers: readonly ContainerOfTask[],
-  ): Omit<Reading, 'lacking'> {
+    containers: readonly TaskContainer[],
+  ): Omit<Reading, 'partialError'> {
     const [uptime = null, ...load] = this.#numbers('t')
     const clock = uptime ?? at / 1000
     return {
@@ -42,7 +42,7 @@ export class Answer {
     }
   }
 
-  *#tasks(clock: number, keyOf: KeyOf, containers: readonly ContainerOfTask[]): Iterable<TaskCounters> {
+  *#tasks(clock: number, keyOf: KeyOf, containers: readonly TaskContainer[]): Iterable<TaskCounters> {
     for (const container of containers) {
       const numbers = this.#numbers(String(keyOf(container)))
       // The container has exited, or started after this reading.
@@ -53,7 +53,7 @@ export class Answer {
         serviceId: container.serviceId,
         clock,
         cpuSeconds: typeof cpu === 'number' ? cpu / 1e6 : null,
-        throttled: share(throttled, periods),
+        throttled: toUsage(throttled, periods),
         memoryUsed: memoryUsed ?? null,
         memoryLimit: memoryLimit ?? null,
         oomKills: ooms ?? null,
@@ -69,11 +69,11 @@ export class Answer {
   #machine(
     uptimeSeconds: number | null,
     [one, five, fifteen]: ReadonlyArray<number | null>,
-    disk: Answer['disk'],
-  ): MachineCounters {
+    disk: ReaderOutput['disk'],
+  ): HostCounters {
     const ticks = this.#numbers('c')
-    const shares = ticks.flatMap((used, at) => (at % 2 === 0 ? (share(used, ticks[at + 1]) ?? []) : []))
-    const [cpu = null, ...perCore] = shares
+    const usages = ticks.flatMap((used, at) => (at % 2 === 0 ? (toUsage(used, ticks[at + 1]) ?? []) : []))
+    const [cpu = null, ...perCore] = usages
     const [total, available, swapTotal, swapFree] = this.#numbers('m').map(bytes)
     const [networkReceived = null, networkSent = null] = this.#numbers('n')
     const [cpuPressure, memoryPressure, ioPressure] = this.#numbers('p')
@@ -83,9 +83,9 @@ export class Answer {
       perCore,
       cores: perCore.length,
       load: isKnown(one) && isKnown(five) && isKnown(fifteen) ? [one, five, fifteen] : null,
-      memoryUsed: less(total, available),
+      memoryUsed: subtract(total, available),
       memoryTotal: total ?? null,
-      swapUsed: less(swapTotal, swapFree),
+      swapUsed: subtract(swapTotal, swapFree),
       swapTotal: swapTotal ?? null,
       diskUsed: disk === null ? null : (disk.total - disk.free) * 1024,
       diskTotal: disk === null ? null : disk.total * 1024,
@@ -114,8 +114,8 @@ export class Answer {
 
 const bytes = (kib: number | null): number | null => (kib === null ? null : kib * 1024)
 
-const less = (all: number | null | undefined, free: number | null | undefined): number | null =>
+const subtract = (all: number | null | undefined, free: number | null | undefined): number | null =>
   typeof all === 'number' && typeof free === 'number' ? all - free : null
 
-const share = (used: number | null | undefined, of: number | null | undefined): Share | null =>
+const toUsage = (used: number | null | undefined, of: number | null | undefined): TimeUsage | null =>
   typeof used === 'number' && typeof of === 'number' ? { used, of } : null

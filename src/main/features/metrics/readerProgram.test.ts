@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Answer } from './readerAnswer.ts'
+import { ReaderOutput } from './readerAnswer.ts'
 import { readerScript } from './readerProgram.ts'
 
 let folder = ''
@@ -25,22 +25,22 @@ const find = (name: string): string | null =>
 const awks = ['mawk', 'gawk', 'busybox'].filter((name) => find(name) !== null)
 
 /** Runs the script as on a node, but against the fake trees. */
-function answerOf(
+function runReader(
   awk: string,
-  asked: readonly string[],
-): { readonly lines: string[]; readonly answer: Answer } {
+  commands: readonly string[],
+): { readonly lines: string[]; readonly answer: ReaderOutput } {
   const bin = join(folder, 'bin')
   mkdirSync(bin, { recursive: true })
   symlinkSync(find(awk) ?? '', join(bin, 'awk'))
   const script = readerScript(folder).replaceAll(/\/(proc|sys)\//g, `${folder}/$1/`)
-  const said = execFileSync('sh', ['-c', script], {
+  const stdout = execFileSync('sh', ['-c', script], {
     encoding: 'utf8',
-    input: `${asked.join('\n')}\n`,
+    input: `${commands.join('\n')}\n`,
     env: { ...process.env, PATH: `${bin}:${process.env['PATH'] ?? ''}` },
   })
-  const answer = new Answer()
-  const [, ...lines] = said.trimEnd().split('\n')
-  for (const line of lines) answer.take(line)
+  const answer = new ReaderOutput()
+  const [, ...lines] = stdout.trimEnd().split('\n')
+  for (const line of lines) answer.addLine(line)
   return { lines, answer }
 }
 
@@ -58,7 +58,7 @@ const machine = {
   'sys/class/net/ens5/device/vendor': '',
   'sys/class/net/docker0/address': '',
 }
-const own = '  eth0: 1000 1 0 0 0 0 0 0 2000 1\n  eth1: 10 1 0 0 0 0 0 0 20 1\n    lo: 7 0 0 0 0 0 0 0 7 0\n'
+const containerNetDev = '  eth0: 1000 1 0 0 0 0 0 0 2000 1\n  eth1: 10 1 0 0 0 0 0 0 20 1\n    lo: 7 0 0 0 0 0 0 0 7 0\n'
 const containers = [
   { id: 't1', serviceId: 's1', containerId: id },
   { id: 't2', serviceId: 's1', containerId: other },
@@ -74,7 +74,7 @@ describe.each(awks)('with %s', (awk) => {
       'proc/pressure/io': 'some avg10=1.50 avg60=0.00 avg300=0.00 total=1\n',
       // The container's first process has moved into a child cgroup.
       'proc/4711/cgroup': `0::/system.slice/docker-${id}.scope/init\n`,
-      'proc/4712/net/dev': own,
+      'proc/4712/net/dev': containerNetDev,
       [`${at}/cpu.stat`]:
         'usage_usec 51539607552\nuser_usec 1\nsystem_usec 1\nnr_periods 200\nnr_throttled 50\nthrottled_usec 9\n',
       [`${at}/memory.current`]: '6442450944\n',
@@ -84,7 +84,7 @@ describe.each(awks)('with %s', (awk) => {
       [`${at}/io.stat`]: '8:0 rbytes=4096 wbytes=100 rios=1 wios=1\n8:16 rbytes=4 wbytes=0 rios=1 wios=0\n',
       [`${at}/cgroup.procs`]: '4712\n4713\n',
     })
-    const { answer } = answerOf(awk, [`+ 1 ${id} 4711`, `+ 2 ${other}`, 'd', 't'])
+    const { answer } = runReader(awk, [`+ 1 ${id} 4711`, `+ 2 ${other}`, 'd', 't'])
     const numbers = new Map([
       [id, 1],
       [other, 2],
@@ -139,7 +139,7 @@ describe.each(awks)('with %s', (awk) => {
       [at('blkio', 'blkio.throttle.io_service_bytes')]:
         '8:0 Read 10\n8:0 Write 20\n8:0 Total 30\n8:16 Read 1\n8:16 Write 0\nTotal 31\n',
     })
-    const { answer } = answerOf(awk, [`+ 1 ${id} 4711`, 't'])
+    const { answer } = runReader(awk, [`+ 1 ${id} 4711`, 't'])
     const reading = answer.reading(0, null, () => 1, containers.slice(0, 1))
     expect({ ...reading, tasks: [...reading.tasks] }).toMatchObject({
       machine: { pressure: null, diskTotal: null },
@@ -160,10 +160,10 @@ describe.each(awks)('with %s', (awk) => {
 
   it('reports cgroups that it cannot locate, and stops tracking removed containers', () => {
     files({ ...machine, 'proc/4711/cgroup': '0::/\n' })
-    expect(answerOf(awk, [`+ 1 ${id} 4711`, 't']).answer.findsContainers).toBe(false)
+    expect(runReader(awk, [`+ 1 ${id} 4711`, 't']).answer.findsContainers).toBe(false)
     rmSync(join(folder, 'bin'), { recursive: true })
     files({ 'proc/4711/cgroup': `0::/docker/${id}\n` })
-    const { lines } = answerOf(awk, [`+ 1 ${id} 4711`, '- 1', 't'])
+    const { lines } = runReader(awk, [`+ 1 ${id} 4711`, '- 1', 't'])
     expect(lines.filter((line) => line.startsWith('1'))).toEqual([])
   })
 })

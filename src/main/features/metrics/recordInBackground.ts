@@ -5,7 +5,7 @@ import type { Log } from '../../core/deps.ts'
 import type { History } from './history/history.ts'
 import type { Metrics } from './metrics.ts'
 
-export interface RecordingParts {
+export interface BackgroundRecordingDeps {
   readonly metrics: Pick<Metrics, 'record'>
   readonly history: Pick<History, 'setWrites'>
   /** The connections to record, from `selectClusters`. */
@@ -21,12 +21,12 @@ const CHOOSE_INTERVAL_MS = 60_000
  * Each node needs an open connection, often through a shared jump host. Recently viewed clusters have
  * priority. Clusters over the limit are recorded only while they are watched.
  */
-export const mostNodes = 60
+export const MAX_BACKGROUND_NODES = 60
 
 /** @returns a function that stops recording */
-export function recordInBackground(parts: RecordingParts): () => void {
-  const { metrics, history, lease } = parts
-  const choose = (): void => metrics.record(lease.held ? parts.chosen() : new Set())
+export function recordInBackground(deps: BackgroundRecordingDeps): () => void {
+  const { metrics, history, lease } = deps
+  const choose = (): void => metrics.record(lease.held ? deps.chosen() : new Set())
   history.setWrites(lease.held)
   const stopListening = lease.onChange(() => {
     history.setWrites(lease.held)
@@ -34,7 +34,7 @@ export function recordInBackground(parts: RecordingParts): () => void {
   })
   const stopJob = startPeriodicJob({
     intervalMs: CHOOSE_INTERVAL_MS,
-    log: parts.log,
+    log: deps.log,
     failureMessage: 'Metrics could not be recorded',
     run: choose,
   })
@@ -45,13 +45,13 @@ export function recordInBackground(parts: RecordingParts): () => void {
 }
 
 /** Selects the first cluster regardless of size, then as many others as fit. @param sizeOf the node count */
-export function chosenOf(connectionIds: readonly string[], sizeOf: (id: string) => number): Set<string> {
-  let left = mostNodes
+export function selectClusters(connectionIds: readonly string[], sizeOf: (id: string) => number): Set<string> {
+  let budget = MAX_BACKGROUND_NODES
   return new Set(
     connectionIds.filter((id, at) => {
       const size = Math.max(1, sizeOf(id))
-      if (size > left && at > 0) return false
-      left -= size
+      if (size > budget && at > 0) return false
+      budget -= size
       return true
     }),
   )

@@ -1,29 +1,29 @@
 // Detects sustained resource pressure in successive metrics readings. Short peaks are ignored.
-import type { TaskFigures } from '../../../shared/model/metrics.ts'
-import type { Strain } from '../../core/state/health/strain.ts'
-import type { Measured } from './clusterMeter.ts'
+import type { TaskMetrics } from '../../../shared/model/metrics.ts'
+import type { ResourcePressure } from '../../core/state/health/strain.ts'
+import type { MetricsSnapshot } from './clusterMeter.ts'
 
 interface Rule {
   /** In percent. */
-  readonly from: number
+  readonly raiseAt: number
   /** Lower than `raiseAt`, to prevent flapping. */
-  readonly until: number
-  readonly lasting: number
+  readonly clearBelow: number
+  readonly minDurationMs: number
 }
-const minute = 60_000
+const MINUTE_MS = 60_000
 const rules: Record<
-  Extract<Strain['kind'], 'diskFull' | 'memoryFull' | 'memoryNearLimit' | 'throttled'>,
+  Extract<ResourcePressure['kind'], 'diskFull' | 'memoryFull' | 'memoryNearLimit' | 'throttled'>,
   Rule
 > = {
-  diskFull: { from: 90, until: 88, lasting: 0 },
-  memoryFull: { from: 95, until: 92, lasting: 2 * minute },
-  memoryNearLimit: { from: 95, until: 90, lasting: 2 * minute },
-  throttled: { from: 25, until: 15, lasting: 5 * minute },
+  diskFull: { raiseAt: 90, clearBelow: 88, minDurationMs: 0 },
+  memoryFull: { raiseAt: 95, clearBelow: 92, minDurationMs: 2 * MINUTE_MS },
+  memoryNearLimit: { raiseAt: 95, clearBelow: 90, minDurationMs: 2 * MINUTE_MS },
+  throttled: { raiseAt: 25, clearBelow: 15, minDurationMs: 5 * MINUTE_MS },
 }
 /** An OOM kill is instantaneous, so it stays reported for this long. */
-export const killsToldFor = 15 * minute
+export const OOM_REPORT_MS = 15 * MINUTE_MS
 
-export class StrainWatch {
+export class PressureMonitor {
   /** When each condition started, by kind and id. */
   readonly #since = new Map<string, number>()
   /** OOM kill counts by task id. Tasks without kills are omitted. */
@@ -33,51 +33,51 @@ export class StrainWatch {
   #killed: { readonly serviceId: string; readonly at: number; readonly count: number }[] = []
 
   /** Returns the conditions that have lasted long enough. */
-  take({ at, nodes, tasks }: Pick<Measured, 'at' | 'nodes' | 'tasks'>): Strain[] {
+  update({ at, nodes, tasks }: Pick<MetricsSnapshot, 'at' | 'nodes' | 'tasks'>): ResourcePressure[] {
     const now = Date.parse(at)
-    const found: Strain[] = []
+    const found: ResourcePressure[] = []
     const seen = new Set<string>()
-    const look = (kind: keyof typeof rules, id: string, amount: number, left = 0): void => {
+    const check = (kind: keyof typeof rules, id: string, amount: number, left = 0): void => {
       const key = `${kind} ${id}`
-      const { from, until, lasting } = rules[kind]
-      if (amount < (this.#since.has(key) ? until : from)) return
+      const { raiseAt, clearBelow, minDurationMs } = rules[kind]
+      if (amount < (this.#since.has(key) ? clearBelow : raiseAt)) return
       seen.add(key)
       const since = this.#since.get(key) ?? now
       this.#since.set(key, since)
-      if (now - since >= lasting) found.push({ kind, id, amount: Math.floor(amount), left })
+      if (now - since >= minDurationMs) found.push({ kind, id, amount: Math.floor(amount), left })
     }
     for (const { nodeId, diskUsed, diskTotal, memoryUsed, memoryTotal } of nodes) {
-      look('diskFull', nodeId, share(diskUsed, diskTotal), left(diskUsed, diskTotal))
-      look('memoryFull', nodeId, share(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))
+      check('diskFull', nodeId, percentUsed(diskUsed, diskTotal), left(diskUsed, diskTotal))
+      check('memoryFull', nodeId, percentUsed(memoryUsed, memoryTotal), left(memoryUsed, memoryTotal))
     }
     const worst = { memoryNearLimit: new Map<string, number>(), throttled: new Map<string, number>() }
-    const note = (kind: keyof typeof worst, id: string, amount: number): void => {
+    const trackMax = (kind: keyof typeof worst, id: string, amount: number): void => {
       // Most tasks are far below the threshold.
-      if (amount < rules[kind].until) return
+      if (amount < rules[kind].clearBelow) return
       worst[kind].set(id, Math.max(amount, worst[kind].get(id) ?? 0))
     }
-    const killed: TaskFigures[] = []
+    const killed: TaskMetrics[] = []
     const read = new Set<string>()
     for (const task of tasks) {
       const { serviceId, memoryUsed, memoryLimit, throttledPercent } = task
       read.add(task.nodeId)
       if ((task.oomKills ?? 0) > 0) killed.push(task)
-      note('memoryNearLimit', serviceId, share(memoryUsed, memoryLimit))
-      note('throttled', serviceId, throttledPercent ?? 0)
+      trackMax('memoryNearLimit', serviceId, percentUsed(memoryUsed, memoryLimit))
+      trackMax('throttled', serviceId, throttledPercent ?? 0)
     }
     for (const kind of ['memoryNearLimit', 'throttled'] as const)
-      for (const [serviceId, amount] of worst[kind]) look(kind, serviceId, amount)
+      for (const [serviceId, amount] of worst[kind]) check(kind, serviceId, amount)
     for (const key of this.#since.keys()) if (!seen.has(key)) this.#since.delete(key)
     return [...found, ...this.#killsOf(killed, read, now)]
   }
 
   /** For a kill of a task's main process, whose counter disappears with the container. @param at milliseconds */
-  noteKill(serviceId: string, at: number): void {
+  recordOomKill(serviceId: string, at: number): void {
     this.#killed.push({ serviceId, at, count: 1 })
   }
 
   /** @param tasks the tasks with OOM kills @param read nodes whose tasks were read */
-  #killsOf(tasks: readonly TaskFigures[], read: ReadonlySet<string>, now: number): Strain[] {
+  #killsOf(tasks: readonly TaskMetrics[], read: ReadonlySet<string>, now: number): ResourcePressure[] {
     const kills = new Map<string, number>()
     for (const { taskId, serviceId, nodeId, oomKills } of tasks) {
       if (oomKills === null) continue
@@ -88,7 +88,7 @@ export class StrainWatch {
     }
     this.#kills = kills
     this.#known = read
-    this.#killed = this.#killed.filter((kill) => now - kill.at < killsToldFor)
+    this.#killed = this.#killed.filter((kill) => now - kill.at < OOM_REPORT_MS)
     return [...Map.groupBy(this.#killed, (kill) => kill.serviceId)].map(([id, kills]) => ({
       kind: 'outOfMemory' as const,
       id,
@@ -98,6 +98,6 @@ export class StrainWatch {
   }
 }
 
-const share = (used: number | null, total: number | null): number =>
+const percentUsed = (used: number | null, total: number | null): number =>
   used === null || !total ? 0 : (100 * used) / total
 const left = (used: number | null, total: number | null): number => Math.max(0, (total ?? 0) - (used ?? 0))

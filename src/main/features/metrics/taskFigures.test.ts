@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import type { TaskCounters } from './counters.ts'
-import { NodeTasks } from './taskFigures.ts'
+import { NodeTaskMetrics } from './taskFigures.ts'
 
-const task = (taskId: string, serviceId: string, more: Partial<TaskCounters> = {}): TaskCounters => ({
+const task = (taskId: string, serviceId: string, overrides: Partial<TaskCounters> = {}): TaskCounters => ({
   taskId,
   serviceId,
   clock: 0,
@@ -15,14 +15,14 @@ const task = (taskId: string, serviceId: string, more: Partial<TaskCounters> = {
   diskWritten: 0,
   networkReceived: 0,
   networkSent: 0,
-  ...more,
+  ...overrides,
 })
 const before = [task('a', 'web'), task('b', 'web', { diskRead: 900 })]
 const busy = { clock: 10, cpuSeconds: 5, throttled: { used: 1, of: 4 } }
 const bytes = { diskRead: 10, diskWritten: 20, networkReceived: 30, networkSent: 40 }
-const now = new NodeTasks('n1')
-  .take(before)
-  .take([
+const now = new NodeTaskMetrics('n1')
+  .update(before)
+  .update([
     task('new', 'db', { ...busy, memoryLimit: null }),
     task('b', 'web', { ...busy, ...bytes, throttled: { used: 3, of: 4 } }),
     task('a', 'web', { ...busy, ...bytes, oomKills: 2 }),
@@ -50,12 +50,12 @@ test('computes rates per task regardless of order, and none for new tasks or res
 })
 
 test('sums the tasks of a service, and reports a limit only if every task has one', () => {
-  const other = new NodeTasks('n2').take([
+  const other = new NodeTaskMetrics('n2').update([
     ...Array.from({ length: 40 }, (_, at) => task(`d${at}`, 'removed')),
     task('c', 'db'),
   ])
   const running = new Map(Object.entries({ web: 3, db: 2, idle: 0 }))
-  expect(NodeTasks.byService([now, other], running)).toMatchObject([
+  expect(NodeTaskMetrics.byService([now, other], running)).toMatchObject([
     { serviceId: 'web', cpuPercent: 100, throttledPercent: 50, memoryLimit: 1000, diskRead: 1, running: 3 },
     { serviceId: 'db', cpuPercent: null, memoryUsed: 200, memoryLimit: null, measured: 2 },
     { serviceId: 'idle', memoryUsed: null, memoryLimit: null, measured: 0 },

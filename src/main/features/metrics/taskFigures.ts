@@ -1,11 +1,11 @@
 // The metrics of one node's tasks, and their totals by service. They are stored in typed arrays, with NaN for
 // unknown values, because 100,000 tasks would take 150 MB as objects.
-import type { ServiceFigures, TaskFigures } from '../../../shared/model/metrics.ts'
+import type { ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
 import type { TaskCounters } from './counters.ts'
 import { bytesPerSecond, percent, perSecond, rounded } from './figures.ts'
 
 /** Column offsets: the summable metrics, then the other metrics, then raw counters for the next reading. */
-const place = {
+const column = {
   cpuPercent: 0,
   throttledPercent: 1,
   memoryUsed: 2,
@@ -24,13 +24,13 @@ const place = {
   bytesReceived: 15,
   bytesSent: 16,
 } as const
-const width = Object.keys(place).length
-const summed = place.oomKills
-const moreRows = 16
+const ROW_WIDTH = Object.keys(column).length
+const SUMMED_COLUMNS = column.oomKills
+const GROW_BY_ROWS = 16
 
-const known = (value = NaN): number | null => (Number.isNaN(value) ? null : value)
+const nanToNull = (value = NaN): number | null => (Number.isNaN(value) ? null : value)
 
-export class NodeTasks implements Iterable<TaskFigures> {
+export class NodeTaskMetrics implements Iterable<TaskMetrics> {
   readonly nodeId: string
   #taskIds: string[] = []
   #serviceIds: string[] = []
@@ -41,72 +41,72 @@ export class NodeTasks implements Iterable<TaskFigures> {
   }
 
   /** Replaces the previous reading. The first reading has gauges but no rates. */
-  take(tasks: Iterable<TaskCounters>): this {
+  update(tasks: Iterable<TaskCounters>): this {
     const before = { taskIds: this.#taskIds, rows: this.#rows.slice() }
     this.#taskIds = []
     this.#serviceIds = []
     let row = -1
     let earlier = -1
-    const was = (at: number): number | null => (earlier < 0 ? null : known(before.rows[earlier * width + at]))
+    const previous = (at: number): number | null => (earlier < 0 ? null : nanToNull(before.rows[earlier * ROW_WIDTH + at]))
     const put = (at: number, value: number | null = null): void => {
-      this.#rows[row * width + at] = value ?? NaN
+      this.#rows[row * ROW_WIDTH + at] = value ?? NaN
     }
     const putBytes = (rate: number, counter: number, bytes: number | null, seconds: number): void => {
-      put(rate, bytesPerSecond(was(counter), bytes, seconds))
+      put(rate, bytesPerSecond(previous(counter), bytes, seconds))
       put(counter, bytes)
     }
     for (const task of tasks) {
       row += 1
-      if (row * width === this.#rows.length) this.#grow()
+      if (row * ROW_WIDTH === this.#rows.length) this.#grow()
       // Tasks usually arrive in the same order as last time.
       earlier =
         before.taskIds[earlier + 1] === task.taskId ? earlier + 1 : before.taskIds.indexOf(task.taskId)
       this.#taskIds.push(task.taskId)
       this.#serviceIds.push(task.serviceId)
-      const seconds = task.clock - (was(place.clock) ?? task.clock)
-      const cores = perSecond(was(place.cpuSeconds), task.cpuSeconds, seconds)
-      const used = was(place.throttledPeriods)
-      const of = was(place.periods)
-      put(place.cpuPercent, cores === null ? null : rounded(cores * 100))
-      put(place.throttledPercent, percent(used === null || of === null ? null : { used, of }, task.throttled))
-      put(place.memoryUsed, task.memoryUsed)
-      put(place.memoryLimit, task.memoryLimit)
-      put(place.oomKills, task.oomKills)
-      put(place.clock, task.clock)
-      put(place.cpuSeconds, task.cpuSeconds)
-      put(place.throttledPeriods, task.throttled?.used)
-      put(place.periods, task.throttled?.of)
-      putBytes(place.diskRead, place.bytesRead, task.diskRead, seconds)
-      putBytes(place.diskWrite, place.bytesWritten, task.diskWritten, seconds)
-      putBytes(place.networkIn, place.bytesReceived, task.networkReceived, seconds)
-      putBytes(place.networkOut, place.bytesSent, task.networkSent, seconds)
+      const seconds = task.clock - (previous(column.clock) ?? task.clock)
+      const cores = perSecond(previous(column.cpuSeconds), task.cpuSeconds, seconds)
+      const used = previous(column.throttledPeriods)
+      const of = previous(column.periods)
+      put(column.cpuPercent, cores === null ? null : rounded(cores * 100))
+      put(column.throttledPercent, percent(used === null || of === null ? null : { used, of }, task.throttled))
+      put(column.memoryUsed, task.memoryUsed)
+      put(column.memoryLimit, task.memoryLimit)
+      put(column.oomKills, task.oomKills)
+      put(column.clock, task.clock)
+      put(column.cpuSeconds, task.cpuSeconds)
+      put(column.throttledPeriods, task.throttled?.used)
+      put(column.periods, task.throttled?.of)
+      putBytes(column.diskRead, column.bytesRead, task.diskRead, seconds)
+      putBytes(column.diskWrite, column.bytesWritten, task.diskWritten, seconds)
+      putBytes(column.networkIn, column.bytesReceived, task.networkReceived, seconds)
+      putBytes(column.networkOut, column.bytesSent, task.networkSent, seconds)
     }
     return this
   }
 
-  *[Symbol.iterator](): Iterator<TaskFigures> {
-    for (let row = 0; row < this.#taskIds.length; row++) yield this.#figures(row)
+  *[Symbol.iterator](): Iterator<TaskMetrics> {
+    for (let row = 0; row < this.#taskIds.length; row++) yield this.#toMetrics(row)
   }
 
-  ofService(serviceId: string): TaskFigures[] {
+  ofService(serviceId: string): TaskMetrics[] {
     if (!this.#serviceIds.includes(serviceId)) return []
-    return this.#serviceIds.flatMap((each, row) => (each === serviceId ? this.#figures(row) : []))
+    return this.#serviceIds.flatMap((each, row) => (each === serviceId ? this.#toMetrics(row) : []))
   }
 
   /** @param running running task counts by service id. Tasks of other services are ignored. */
-  static byService(nodes: readonly NodeTasks[], running: ReadonlyMap<string, number>): ServiceFigures[] {
-    const places = new Map([...running.keys()].map((id, at) => [id, at]))
+  static byService(nodes: readonly NodeTaskMetrics[], running: ReadonlyMap<string, number>): ServiceMetrics[] {
+    const indexes = new Map([...running.keys()].map((id, at) => [id, at]))
     const measured = new Uint32Array(running.size)
-    const sums = new Float64Array(running.size * summed)
+    const sums = new Float64Array(running.size * SUMMED_COLUMNS)
     /** How many tasks are in each sum. */
-    const counts = new Uint32Array(running.size * summed)
+    const counts = new Uint32Array(running.size * SUMMED_COLUMNS)
     for (const node of nodes)
       for (let row = 0; row < node.#serviceIds.length; row++) {
-        const service = places.get(node.#serviceIds[row] ?? '')
+        const service = indexes.get(node.#serviceIds[row] ?? '')
         if (service === undefined) continue
         measured[service] = (measured[service] ?? 0) + 1
-        for (let at = 0, sum = service * summed; at < summed; at++, sum++) {
-          const value = node.#rows[row * width + at] ?? NaN
+        for (let at = 0, sum = service * SUMMED_COLUMNS; at < SUMMED_COLUMNS; at++, sum++) {
+          const value = node.#rows[row * ROW_WIDTH + at] ?? NaN
           if (Number.isNaN(value)) continue
           sums[sum] = (sums[sum] ?? 0) + value
           counts[sum] = (counts[sum] ?? 0) + 1
@@ -114,20 +114,20 @@ export class NodeTasks implements Iterable<TaskFigures> {
       }
     return [...running].map(([serviceId, count], service) => {
       const tasks = measured[service] ?? 0
-      const told = (at: number): number => counts[service * summed + at] ?? 0
-      const total = (at: number, among = 1): number | null =>
-        told(at) === 0 ? null : rounded((sums[service * summed + at] ?? 0) / among)
+      const countOf = (at: number): number => counts[service * SUMMED_COLUMNS + at] ?? 0
+      const total = (at: number, divisor = 1): number | null =>
+        countOf(at) === 0 ? null : rounded((sums[service * SUMMED_COLUMNS + at] ?? 0) / divisor)
       return {
         serviceId,
-        cpuPercent: total(place.cpuPercent),
-        throttledPercent: total(place.throttledPercent, told(place.throttledPercent)),
-        memoryUsed: total(place.memoryUsed),
+        cpuPercent: total(column.cpuPercent),
+        throttledPercent: total(column.throttledPercent, countOf(column.throttledPercent)),
+        memoryUsed: total(column.memoryUsed),
         // One task without a limit leaves the service without one.
-        memoryLimit: told(place.memoryLimit) < tasks ? null : total(place.memoryLimit),
-        diskRead: total(place.diskRead),
-        diskWrite: total(place.diskWrite),
-        networkIn: total(place.networkIn),
-        networkOut: total(place.networkOut),
+        memoryLimit: countOf(column.memoryLimit) < tasks ? null : total(column.memoryLimit),
+        diskRead: total(column.diskRead),
+        diskWrite: total(column.diskWrite),
+        networkIn: total(column.networkIn),
+        networkOut: total(column.networkOut),
         measured: tasks,
         running: Math.max(count, tasks),
       }
@@ -135,29 +135,29 @@ export class NodeTasks implements Iterable<TaskFigures> {
   }
 
   #grow(): void {
-    const rows = new Float64Array(this.#rows.length + moreRows * width)
+    const rows = new Float64Array(this.#rows.length + GROW_BY_ROWS * ROW_WIDTH)
     rows.set(this.#rows)
     this.#rows = rows
   }
 
   #at(row: number, at: number): number | null {
-    return known(this.#rows[row * width + at])
+    return nanToNull(this.#rows[row * ROW_WIDTH + at])
   }
 
-  #figures(row: number): TaskFigures {
+  #toMetrics(row: number): TaskMetrics {
     return {
       taskId: this.#taskIds[row] ?? '',
       serviceId: this.#serviceIds[row] ?? '',
       nodeId: this.nodeId,
-      cpuPercent: this.#at(row, place.cpuPercent),
-      throttledPercent: this.#at(row, place.throttledPercent),
-      memoryUsed: this.#at(row, place.memoryUsed),
-      memoryLimit: this.#at(row, place.memoryLimit),
-      diskRead: this.#at(row, place.diskRead),
-      diskWrite: this.#at(row, place.diskWrite),
-      networkIn: this.#at(row, place.networkIn),
-      networkOut: this.#at(row, place.networkOut),
-      oomKills: this.#at(row, place.oomKills),
+      cpuPercent: this.#at(row, column.cpuPercent),
+      throttledPercent: this.#at(row, column.throttledPercent),
+      memoryUsed: this.#at(row, column.memoryUsed),
+      memoryLimit: this.#at(row, column.memoryLimit),
+      diskRead: this.#at(row, column.diskRead),
+      diskWrite: this.#at(row, column.diskWrite),
+      networkIn: this.#at(row, column.networkIn),
+      networkOut: this.#at(row, column.networkOut),
+      oomKills: this.#at(row, column.oomKills),
     }
   }
 }

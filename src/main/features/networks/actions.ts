@@ -1,23 +1,23 @@
 import { commandLine } from '../../../shared/actions/index.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
-import { createNetwork, networkScene, removeNetwork } from './networkActions.ts'
+import { createNetwork, readNetworkContext, removeNetwork } from './networkActions.ts'
 import { createNetworkPreview, removeNetworkPreview } from './networkPreviews.ts'
 
 const create = defineAction<'network.create'>({
-  preview: async (wish, { engine, tools, signal }) => {
-    const { nodes } = await tools.picture(signal)
-    return createNetworkPreview(wish, await listNetworks(engine, signal), [...nodes.values()])
+  preview: async (action, { engine, tools, signal }) => {
+    const { nodes } = await tools.clusterState(signal)
+    return createNetworkPreview(action, await listNetworks(engine, signal), [...nodes.values()])
   },
-  run: (wish, { engine, signal }) => createNetwork(engine, wish, signal),
+  run: (action, { engine, signal }) => createNetwork(engine, action, signal),
 })
 
 const remove = defineAction<'network.remove'>({
-  preview: async (wish, { engine, signal }) => {
-    const scene = await networkScene(engine, wish.network, signal)
-    return { ...removeNetworkPreview(scene), commands: commandLine({ ...wish, network: scene.network.name }) }
+  preview: async (action, { engine, signal }) => {
+    const context = await readNetworkContext(engine, action.network, signal)
+    return { ...removeNetworkPreview(context), commands: commandLine({ ...action, network: context.network.name }) }
   },
-  run: (wish, { engine, signal }) => removeNetwork(engine, wish, signal),
+  run: (action, { engine, signal }) => removeNetwork(engine, action, signal),
 })
 
 export const networkActions = {

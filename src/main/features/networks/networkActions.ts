@@ -2,40 +2,40 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { predefinedNetworks, type Network } from '../../../shared/model/network.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { subnetFaults } from '../../../shared/network/networkCheck.ts'
+import { validateSubnets } from '../../../shared/network/networkCheck.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { attachedServices, inspectNetwork } from '../../core/state/read/networkDetails.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
-import { overlayRefusal } from '../../core/state/overlayPart.ts'
+import { explainOverlayError } from '../../core/state/overlayPart.ts'
 import { normalizeNetwork } from '../../core/state/records/networkRecord.ts'
-import { hasOtherSettings, networkFacts } from '../../core/state/records/networkDetailsRecord.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { hasUnsupportedSettings, parseNetworkDetails } from '../../core/state/records/networkDetailsRecord.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { nameTaken } from '../secrets/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { nameTakenError } from '../secrets/index.ts'
 
 export type CreateNetworkAction = ActionOf<'network.create'>
 export type RemoveNetworkAction = ActionOf<'network.remove'>
 
-const created = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
+const createResponse = z.looseObject({ Id: z.string(), Warning: z.string().nullish() })
 
 /** Errors: `object.name`, or `input.invalid` at `subnets.n.…` if a subnet overlaps another or is invalid. */
-export function checkNetwork(action: CreateNetworkAction, present: readonly Network[]): void {
-  if (present.some(({ name }) => name === action.name)) throw nameTaken('network', action.name)
-  const mesh = present.find(({ ingress }) => ingress)
-  if (action.ingress && mesh !== undefined)
+export function checkNetwork(action: CreateNetworkAction, existing: readonly Network[]): void {
+  if (existing.some(({ name }) => name === action.name)) throw nameTakenError('network', action.name)
+  const ingressNetwork = existing.find(({ ingress }) => ingress)
+  if (action.ingress && ingressNetwork !== undefined)
     throw new AppError(
       'input.invalid',
-      `${mesh.name} is already the ingress network. A swarm can have only one.`,
+      `${ingressNetwork.name} is already the ingress network. A swarm can have only one.`,
       {
         field: 'ingress',
       },
     )
-  const [fault] = subnetFaults(
+  const [problem] = validateSubnets(
     action.subnets,
-    present.filter(({ scope }) => scope === 'swarm'),
+    existing.filter(({ scope }) => scope === 'swarm'),
   )
-  if (fault !== undefined) throw new AppError('input.invalid', fault.message, { field: fault.field })
+  if (problem !== undefined) throw new AppError('input.invalid', problem.message, { field: problem.field })
 }
 
 /** Sends the same request as `docker network create`. Errors: see `checkNetwork`, plus Docker's own. */
@@ -43,10 +43,10 @@ export async function createNetwork(
   engine: Engine,
   action: CreateNetworkAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   checkNetwork(action, await listNetworks(engine, signal))
   const { name } = action
-  const answer = created.parse(
+  const response = createResponse.parse(
     await engineRequest(
       engine,
       {
@@ -77,47 +77,47 @@ export async function createNetwork(
       signal,
     ).catch(async (error: unknown) => {
       if (error instanceof AppError && /already exists|name conflicts/i.test(error.message))
-        throw nameTaken('network', name)
-      throw await overlayRefusal(engine, error, signal)
+        throw nameTakenError('network', name)
+      throw await explainOverlayError(engine, error, signal)
     }),
   )
   return {
-    target: { kind: 'network', id: answer.Id, name },
+    target: { kind: 'network', id: response.Id, name },
     follow: { kind: 'nothing', detail: `Created ${name}; nothing is attached yet` },
-    warnings: answer.Warning ? [answer.Warning] : [],
+    warnings: response.Warning ? [response.Warning] : [],
     undo: { kind: 'network.remove', network: name },
     action,
   }
 }
 
-export interface NetworkScene {
+export interface NetworkContext {
   readonly network: Network
   readonly services: readonly string[]
   readonly containers: readonly string[]
   /** The action that recreates this network. Null if its settings cannot be reproduced. */
-  readonly again: CreateNetworkAction | null
+  readonly recreateAction: CreateNetworkAction | null
 }
 
 /** GET /networks/{id}, GET /services. Errors: `engine.notFound`. */
-export async function networkScene(
+export async function readNetworkContext(
   engine: Engine,
   reference: string,
   signal: AbortSignal,
-): Promise<NetworkScene> {
+): Promise<NetworkContext> {
   const raw = await inspectNetwork(engine, reference, signal)
   const network = normalizeNetwork(raw)
-  const { ipam, options, attached } = networkFacts(raw)
+  const { ipam, options, attached } = parseNetworkDetails(raw)
   const services = await attachedServices(engine, network, signal)
   const { encrypted, attachable, internal, labels, driver, name } = network
-  const given = Object.entries(options).filter(
+  const userOptions = Object.entries(options).filter(
     ([key]) => key !== 'encrypted' && key !== 'com.docker.network.driver.overlay.vxlanid_list',
   )
   return {
     network,
     services: services.map((each) => each.name),
     containers: attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id)).map((each) => each.name),
-    again:
-      network.scope === 'swarm' && driver === 'overlay' && !hasOtherSettings(raw)
+    recreateAction:
+      network.scope === 'swarm' && driver === 'overlay' && !hasUnsupportedSettings(raw)
         ? {
             kind: 'network.create',
             name,
@@ -127,7 +127,7 @@ export async function networkScene(
             ingress: network.ingress,
             driver,
             labels,
-            options: Object.fromEntries(given),
+            options: Object.fromEntries(userOptions),
             subnets: ipam.pools.map(({ subnet, gateway, range }) => ({
               subnet,
               ...(gateway === '' ? {} : { gateway }),
@@ -139,16 +139,16 @@ export async function networkScene(
 }
 
 /** Errors: `object.inUse`, which lists the attachments, or `input.invalid` for a predefined network. */
-export function refuseAttached({ network: { name, ingress }, services, containers }: NetworkScene): void {
+export function assertRemovable({ network: { name, ingress }, services, containers }: NetworkContext): void {
   if (predefinedNetworks.has(name) && !ingress) {
     throw new AppError('input.invalid', `${name} is a predefined Docker network and cannot be removed.`, {
       field: 'network',
     })
   }
   if (services.length > 0) {
-    const how = ingress ? 'publishes ports through it' : 'is attached to it'
-    const them = ingress ? 'publish ports through it' : 'are attached to it'
-    throw new AppError('object.inUse', `${listed(services, 6)} ${services.length === 1 ? how : them}.`, {
+    const singular = ingress ? 'publishes ports through it' : 'is attached to it'
+    const plural = ingress ? 'publish ports through it' : 'are attached to it'
+    throw new AppError('object.inUse', `${formatList(services, 6)} ${services.length === 1 ? singular : plural}.`, {
       hint: 'Detach or remove the services that use the network first.',
       details: { services },
     })
@@ -156,7 +156,7 @@ export function refuseAttached({ network: { name, ingress }, services, container
   if (containers.length > 0) {
     throw new AppError(
       'object.inUse',
-      `The ${containers.length === 1 ? 'container' : 'containers'} ${listed(containers, 6)} ${containers.length === 1 ? 'is' : 'are'} attached to ${name}.`,
+      `The ${containers.length === 1 ? 'container' : 'containers'} ${formatList(containers, 6)} ${containers.length === 1 ? 'is' : 'are'} attached to ${name}.`,
       { hint: 'Detach it with docker network disconnect first.', details: { containers } },
     )
   }
@@ -167,10 +167,10 @@ export async function removeNetwork(
   engine: Engine,
   action: RemoveNetworkAction,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const scene = await networkScene(engine, action.network, signal)
-  refuseAttached(scene)
-  const { id, name } = scene.network
+): Promise<AcceptedAction> {
+  const context = await readNetworkContext(engine, action.network, signal)
+  assertRemovable(context)
+  const { id, name } = context.network
   try {
     await engineRequest(
       engine,
@@ -190,7 +190,7 @@ export async function removeNetwork(
     target: { kind: 'network', id, name },
     follow: { kind: 'nothing', detail: `Removed ${name}` },
     warnings: [],
-    undo: scene.again,
+    undo: context.recreateAction,
     action: { ...action, network: name },
   }
 }

@@ -1,34 +1,34 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { nodesNetworkFault } from '../../../shared/network/networkCheck.ts'
-import { comesBack, consequence, listed } from '../../core/actions/consequence.ts'
+import { findNodeSubnetConflict } from '../../../shared/network/networkCheck.ts'
+import { recreatedByStackWarning, consequence, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import {
   checkNetwork,
-  refuseAttached,
+  assertRemovable,
   type CreateNetworkAction,
-  type NetworkScene,
+  type NetworkContext,
 } from './networkActions.ts'
 
 /** Errors: see `checkNetwork`. */
 export function createNetworkPreview(
   action: CreateNetworkAction,
-  present: readonly Network[],
+  existing: readonly Network[],
   nodes: readonly SwarmNode[],
 ): PreviewBody {
-  checkNetwork(action, present)
+  checkNetwork(action, existing)
   const { name, encrypted, attachable, internal, ingress, subnets } = action
-  const traits: Consequence[] = [
+  const consequences: Consequence[] = [
     ...(ingress
       ? [consequence('ok', 'It carries the traffic for ports that are published on every node.')]
       : []),
     ...(subnets.length === 0
       ? [consequence('idle', 'The swarm picks a free subnet from its address pools.')]
-      : [consequence('idle', `Its addresses come from ${listed(subnets.map(({ subnet }) => subnet))}.`)]),
+      : [consequence('idle', `Its addresses come from ${formatList(subnets.map(({ subnet }) => subnet))}.`)]),
     ...subnets.flatMap(({ subnet }) => {
-      const fault = nodesNetworkFault(subnet, nodes)
-      return fault === null ? [] : [consequence('warn', fault)]
+      const problem = findNodeSubnetConflict(subnet, nodes)
+      return problem === null ? [] : [consequence('warn', problem)]
     }),
     ...(encrypted
       ? [
@@ -53,7 +53,7 @@ export function createNetworkPreview(
   return {
     title: `Create network ${name}?`,
     intro: '',
-    consequences: traits,
+    consequences,
     confirm: 'Create network',
     destructive: false,
     typedName: null,
@@ -62,9 +62,9 @@ export function createNetworkPreview(
 }
 
 /** Errors: `object.inUse`, or `input.invalid` for a predefined network. */
-export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
-  refuseAttached(scene)
-  const { name, stack, ingress } = scene.network
+export function removeNetworkPreview(context: NetworkContext): PreviewBody {
+  assertRemovable(context)
+  const { name, stack, ingress } = context.network
   return {
     subject: name,
     title: `Remove ${name}?`,
@@ -76,17 +76,17 @@ export function removeNetworkPreview(scene: NetworkScene): PreviewBody {
             consequence(
               'bad',
               'Ports can no longer be published through the routing mesh.',
-              `This lasts until you create another ingress network${scene.again === null ? '' : ' or undo the removal'}.`,
+              `This lasts until you create another ingress network${context.recreateAction === null ? '' : ' or undo the removal'}.`,
             ),
           ]
         : []),
-      ...(stack === null ? [] : [comesBack(stack)]),
+      ...(stack === null ? [] : [recreatedByStackWarning(stack)]),
     ],
     confirm: `Remove ${name}`,
     destructive: true,
-    typedName: scene.again === null ? name : null,
+    typedName: context.recreateAction === null ? name : null,
     note:
-      scene.again === null
+      context.recreateAction === null
         ? 'Cannot be undone.'
         : 'Can be undone: the network is recreated with the same settings.',
   }

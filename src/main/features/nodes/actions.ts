@@ -1,44 +1,44 @@
-import { defineAction, type Asked } from '../../core/actions/define.ts'
-import { patiently } from '../../core/state/leaderless.ts'
+import { defineAction, type ActionContext } from '../../core/actions/define.ts'
+import { retryDuringElection } from '../../core/state/leaderless.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
-import { availabilityPreview, type NodeScene } from './availabilityPreview.ts'
+import { availabilityPreview, type NodeContext } from './availabilityPreview.ts'
 import { changeRole } from './changeRole.ts'
-import { demotable } from './demotable.ts'
-import { inPortions } from '../../core/jobs/inPortions.ts'
+import { checkDemotion } from './demotable.ts'
+import { runInSlices } from '../../core/jobs/inPortions.ts'
 import { drainNode } from './drainNode.ts'
 import { drainPreview } from './drainPreview.ts'
-import { readDrainScene } from './drainScene.ts'
+import { readDrainContext } from './drainScene.ts'
 import { labelsPreview } from './labelsPreview.ts'
-import { commandsOnNode } from './nodeInCommands.ts'
+import { getNodeCommands } from './nodeInCommands.ts'
 import { openPort as openPortAction } from './network/openPortAction.ts'
 import { testOverlay as testOverlayAction } from './network/overlay/testOverlay.ts'
-import { promotable } from './promotable.ts'
+import { checkPromotion } from './promotable.ts'
 import { readNode } from './rawNode.ts'
-import { reachToLeave } from './reach.ts'
+import { checkReachabilityForLeave } from './reach.ts'
 import { rebalance } from './rebalance.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
-import { readRebalanceScene } from './rebalanceScene.ts'
+import { readRebalanceContext } from './rebalanceScene.ts'
 import { removeNode } from './removeNode.ts'
 import { removePreview } from './removePreview.ts'
 import { rolePreview } from './rolePreview.ts'
-import { mergedLabels, setAvailability, setLabels } from './updateNode.ts'
+import { mergeLabels, setAvailability, setLabels } from './updateNode.ts'
 import { refuseFloatingDatabases } from '../services/index.ts'
 import { hasEnded } from '../../core/state/taskPhase.ts'
 
-async function nodeScene(reference: string, { engine, tools, signal }: Asked): Promise<NodeScene> {
-  const state = await tools.picture(signal)
+async function readNodeContext(reference: string, { engine, tools, signal }: ActionContext): Promise<NodeContext> {
+  const state = await tools.clusterState(signal)
   const node = await getNode(engine, reference, signal)
   const tasks = await listNodeTasks(engine, node.id, signal)
   return { node, tasks, nodes: state.nodes, services: state.services }
 }
 
 /** Waits for a leader election to finish, for example after a role change. */
-const onceLed = ({ engine, signal }: Asked) => patiently(() => listNodes(engine, signal), signal)
+const waitForLeader = ({ engine, signal }: ActionContext) => retryDuringElection(() => listNodes(engine, signal), signal)
 
-async function checkUnattendedDrain(reference: string, { engine, tools, signal }: Asked): Promise<void> {
+async function checkUnattendedDrain(reference: string, { engine, tools, signal }: ActionContext): Promise<void> {
   if (tools.caller.ruleId === undefined) return
-  const node = await patiently(() => getNode(engine, reference, signal), signal)
+  const node = await retryDuringElection(() => getNode(engine, reference, signal), signal)
   if (node.availability === 'drain') return
   const tasks = await listNodeTasks(engine, node.id, signal)
   const ids = tasks.filter(({ phase }) => !hasEnded(phase)).map(({ serviceId }) => serviceId)
@@ -46,96 +46,96 @@ async function checkUnattendedDrain(reference: string, { engine, tools, signal }
 }
 
 const availability = defineAction<'node.availability'>({
-  preview: async (wish, asked) => {
+  preview: async (action, context) => {
     // Setting the availability to `drain` has the same effect as `node.drain`.
-    if (wish.availability === 'drain') {
-      const { node, from } = wish
-      return drain.preview({ kind: 'node.drain', node, from, scaleUpFirst: false, together: [] }, asked)
+    if (action.availability === 'drain') {
+      const { node, from } = action
+      return drain.preview({ kind: 'node.drain', node, from, scaleUpFirst: false, together: [] }, context)
     }
-    const scene = await nodeScene(wish.node, asked)
-    const { availability: to, from } = wish
+    const nodeContext = await readNodeContext(action.node, context)
+    const { availability: to, from } = action
     return {
-      ...availabilityPreview({ availability: to, from }, scene),
-      commands: commandsOnNode(wish, scene.node, scene.nodes.values()),
+      ...availabilityPreview({ availability: to, from }, nodeContext),
+      commands: getNodeCommands(action, nodeContext.node, nodeContext.nodes.values()),
     }
   },
-  run: async (wish, asked) => {
-    if (wish.availability === 'drain') await checkUnattendedDrain(wish.node, asked)
-    return setAvailability(asked.engine, wish, asked.signal)
+  run: async (action, context) => {
+    if (action.availability === 'drain') await checkUnattendedDrain(action.node, context)
+    return setAvailability(context.engine, action, context.signal)
   },
 })
 
 const labels = defineAction<'node.labels'>({
-  preview: async (wish, asked) => {
-    const [raw, scene] = await Promise.all([
-      readNode(asked.engine, wish.node, asked.signal),
-      nodeScene(wish.node, asked),
+  preview: async (action, context) => {
+    const [raw, nodeContext] = await Promise.all([
+      readNode(context.engine, action.node, context.signal),
+      readNodeContext(action.node, context),
     ])
-    const after = mergedLabels(raw, wish)
-    const whole = { ...wish, labels: { ...after }, from: scene.node.labels }
+    const after = mergeLabels(raw, action)
+    const resolved = { ...action, labels: { ...after }, from: nodeContext.node.labels }
     return {
-      ...labelsPreview(after, scene),
-      commands: commandsOnNode(whole, scene.node, scene.nodes.values()),
+      ...labelsPreview(after, nodeContext),
+      commands: getNodeCommands(resolved, nodeContext.node, nodeContext.nodes.values()),
     }
   },
-  run: (wish, { engine, signal }) => setLabels(engine, wish, signal),
+  run: (action, { engine, signal }) => setLabels(engine, action, signal),
 })
 
 const role = defineAction<'node.role'>({
-  preview: async (wish, { engine, tools, signal }) => {
-    const state = await tools.picture(signal)
+  preview: async (action, { engine, tools, signal }) => {
+    const state = await tools.clusterState(signal)
     const [{ id }, all] = await Promise.all([
-      getNode(engine, wish.node, signal),
+      getNode(engine, action.node, signal),
       listNodes(engine, signal),
-      promotable(engine, wish, tools, signal),
+      checkPromotion(engine, action, tools, signal),
     ])
     const nodes = new Map(all.map((each) => [each.id, each]))
     const node = nodes.get(id) ?? (await getNode(engine, id, signal))
     const tasks = [...state.tasks.values()]
-    const connected = state.info?.nodeId ?? null
-    return rolePreview(wish, { node, nodes, services: state.services, tasks, connected })
+    const connectedNodeId = state.info?.nodeId ?? null
+    return rolePreview(action, { node, nodes, services: state.services, tasks, connected: connectedNodeId })
   },
-  run: async (wish, asked) => {
-    await onceLed(asked)
-    const { engine, tools, signal } = asked
-    await Promise.all([promotable(engine, wish, tools, signal), demotable(engine, wish, tools, signal)])
-    return changeRole(engine, wish, signal)
+  run: async (action, context) => {
+    await waitForLeader(context)
+    const { engine, tools, signal } = context
+    await Promise.all([checkPromotion(engine, action, tools, signal), checkDemotion(engine, action, tools, signal)])
+    return changeRole(engine, action, signal)
   },
 })
 
 const drain = defineAction<'node.drain'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    inPortions(drainPreview(wish, await readDrainScene(engine, await tools.picture(signal), wish, signal))),
-  run: async (wish, asked) => {
-    await onceLed(asked)
-    await checkUnattendedDrain(wish.node, asked)
-    return drainNode(asked.engine, wish, asked.tools, asked.signal)
+  preview: async (action, { engine, tools, signal }) =>
+    runInSlices(drainPreview(action, await readDrainContext(engine, await tools.clusterState(signal), action, signal))),
+  run: async (action, context) => {
+    await waitForLeader(context)
+    await checkUnattendedDrain(action.node, context)
+    return drainNode(context.engine, action, context.tools, context.signal)
   },
 })
 
 const remove = defineAction<'node.remove'>({
-  preview: async (wish, { engine, tools, signal }) => {
-    const state = await tools.picture(signal)
-    const connected = state.info?.nodeId ?? null
-    const scene = await readDrainScene(engine, state, wish, signal)
-    const reach = scene.node.id === connected ? null : await reachToLeave(tools, scene.node, signal)
-    return inPortions(removePreview(wish, { ...scene, connected }, reach))
+  preview: async (action, { engine, tools, signal }) => {
+    const state = await tools.clusterState(signal)
+    const connectedNodeId = state.info?.nodeId ?? null
+    const nodeContext = await readDrainContext(engine, state, action, signal)
+    const reachability = nodeContext.node.id === connectedNodeId ? null : await checkReachabilityForLeave(tools, nodeContext.node, signal)
+    return runInSlices(removePreview(action, { ...nodeContext, connected: connectedNodeId }, reachability))
   },
-  run: async (wish, asked) => {
-    await onceLed(asked)
-    return removeNode(asked.engine, wish, asked.tools, asked.signal)
+  run: async (action, context) => {
+    await waitForLeader(context)
+    return removeNode(context.engine, action, context.tools, context.signal)
   },
 })
 
-const spread = defineAction<'cluster.rebalance'>({
-  preview: async (wish, { engine, tools, signal }) =>
+const rebalanceAction = defineAction<'cluster.rebalance'>({
+  preview: async (action, { engine, tools, signal }) =>
     rebalancePreview(
-      wish,
-      await readRebalanceScene(engine, await tools.picture(signal), wish.services, signal),
+      action,
+      await readRebalanceContext(engine, await tools.clusterState(signal), action.services, signal),
     ),
-  run: async (wish, asked) => {
-    await onceLed(asked)
-    return rebalance(asked.engine, wish, asked.tools, asked.signal)
+  run: async (action, context) => {
+    await waitForLeader(context)
+    return rebalance(context.engine, action, context.tools, context.signal)
   },
 })
 
@@ -145,7 +145,7 @@ export const nodeActions = {
   'node.role': role,
   'node.drain': drain,
   'node.remove': remove,
-  'cluster.rebalance': spread,
+  'cluster.rebalance': rebalanceAction,
   'node.openPort': openPortAction,
   'cluster.testOverlay': testOverlayAction,
 }

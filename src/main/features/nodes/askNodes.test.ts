@@ -1,11 +1,11 @@
 import { once } from 'node:events'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from 'vitest'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { sampleNode } from '../../../testing/state/samples.ts'
-import { askNodes } from './askNodes.ts'
+import { queryNodes } from './askNodes.ts'
 
 let fake: FakeEngine
 beforeAll(async () => {
@@ -26,24 +26,24 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-async function askNode(
+async function queryNode(
   mounts: string,
-  ask: (engine: Engine, node: object, signal: AbortSignal) => Promise<unknown>,
+  query: (engine: Engine, node: object, signal: AbortSignal) => Promise<unknown>,
 ) {
   const host = fakeHost({
     engine: fake.engine,
     run: (script) => ({ stdout: script.startsWith('mount') ? mounts : 'stat 0 \n' }),
   })
-  const question = {
+  const nodeQuery = {
     nodes: [sampleNode()],
     tools: { nodeHost: async () => host },
     what: 'the volumes',
     patienceMs: 15_000,
-    ask,
+    ask: query,
   }
-  const errors: NodeReading['error'][] = []
+  const errors: NodeReadStatus['error'][] = []
   const read = async () => {
-    for await (const { readings } of askNodes(question, new AbortController().signal))
+    for await (const { readings } of queryNodes(nodeQuery, new AbortController().signal))
       errors.push(...readings.map(({ error }) => error))
   }
   await Promise.all([read(), vi.runAllTimersAsync()])
@@ -57,16 +57,16 @@ async function hang(_engine: Engine, _node: object, signal: AbortSignal): Promis
 }
 
 it('names the server of a hung share if a node times out', async () => {
-  expect((await askNode(share, hang)).error).toMatchObject({
+  expect((await queryNode(share, hang)).error).toMatchObject({
     code: 'volume.mountFailed',
     details: { servers: ['192.0.2.1'] },
   })
 })
 
 it('reports a plain timeout on a node without shares', async () => {
-  expect((await askNode('', hang)).error?.code).toBe('timeout')
+  expect((await queryNode('', hang)).error?.code).toBe('timeout')
 })
 
 it('runs no command on a node that responds', async () => {
-  expect(await askNode(share, async () => [])).toEqual({ error: null, commands: 0 })
+  expect(await queryNode(share, async () => [])).toEqual({ error: null, commands: 0 })
 })

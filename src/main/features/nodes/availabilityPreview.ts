@@ -3,11 +3,11 @@ import type { ActionPreview, Consequence } from '../../../shared/model/operation
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { liveTasks, movedMeanwhile } from '../services/index.ts'
+import { liveTasks, staleValueError } from '../services/index.ts'
 import type { AvailabilityAction } from './updateNode.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 
-export interface NodeScene {
+export interface NodeContext {
   readonly node: SwarmNode
   /** Includes the stopped tasks that Docker still keeps in its history. */
   readonly tasks: readonly Task[]
@@ -20,10 +20,10 @@ type Body = Omit<ActionPreview, 'commands' | 'asOf'>
 type Action = Pick<AvailabilityAction, 'from'> & { readonly availability: 'active' | 'pause' }
 
 /** Errors: `engine.conflict` if the availability no longer matches `from`. */
-export function availabilityPreview(action: Action, scene: NodeScene): Body {
-  const { node } = scene
+export function availabilityPreview(action: Action, context: NodeContext): Body {
+  const { node } = context
   if (action.from !== undefined && action.from !== node.availability) {
-    throw movedMeanwhile(`The availability of ${node.hostname}`, action.from, node.availability)
+    throw staleValueError(`The availability of ${node.hostname}`, action.from, node.availability)
   }
   const verb = { pause: 'Pause', active: 'Activate' }[action.availability]
   return {
@@ -40,7 +40,7 @@ export function availabilityPreview(action: Action, scene: NodeScene): Body {
             ),
           ]
         : action.availability === 'pause'
-          ? pausing(scene)
+          ? describePause(context)
           : [
               consequence(
                 'ok',
@@ -60,48 +60,48 @@ export function availabilityPreview(action: Action, scene: NodeScene): Body {
   }
 }
 
-function pausing(scene: NodeScene): Consequence[] {
-  const live = liveTasks(scene.tasks).length
+function describePause(context: NodeContext): Consequence[] {
+  const live = liveTasks(context.tasks).length
   return [
-    consequence('hold', `${scene.node.hostname} accepts no new tasks.`),
+    consequence('hold', `${context.node.hostname} accepts no new tasks.`),
     live === 0
       ? consequence('idle', 'No tasks are running on it.')
       : consequence(
           'ok',
-          `Its ${counted(live, 'task')} ${live === 1 ? 'keeps' : 'keep'} running.`,
+          `Its ${pluralize(live, 'task')} ${live === 1 ? 'keeps' : 'keep'} running.`,
           'If a task stops, it is replaced on another node.',
         ),
-    ...lastActive(scene),
+    ...describeLastActiveNodes(context),
   ]
 }
 
 /** @param together ids of other nodes drained at the same time. All get the same warning, which names them all. */
-export function lastActive(
-  { node, nodes }: Pick<NodeScene, 'node' | 'nodes'>,
+export function describeLastActiveNodes(
+  { node, nodes }: Pick<NodeContext, 'node' | 'nodes'>,
   together: ReadonlySet<string> = new Set(),
 ): Consequence[] {
   const active = [...nodes.values()].filter(({ availability }) => availability === 'active')
-  const going = active.filter(({ id }) => id === node.id || together.has(id))
-  const others = active.filter((other) => !going.includes(other) && other.state === 'ready')
+  const leaving = active.filter(({ id }) => id === node.id || together.has(id))
+  const others = active.filter((other) => !leaving.includes(other) && other.state === 'ready')
   if (others.length > 1 || node.availability !== 'active') return []
   const [only] = others
-  const names = listed(
-    going.map(({ hostname }) => hostname),
-    going.length,
+  const names = formatList(
+    leaving.map(({ hostname }) => hostname),
+    leaving.length,
   )
-  const isOne = going.length <= 1
+  const isSingle = leaving.length <= 1
   return only === undefined
     ? [
         consequence(
           'bad',
-          isOne ? `${node.hostname} is the last active node.` : `${names} are the last active nodes.`,
+          isSingle ? `${node.hostname} is the last active node.` : `${names} are the last active nodes.`,
           'No tasks can be scheduled until a node is active again.',
         ),
       ]
     : [
         consequence(
           'warn',
-          isOne
+          isSingle
             ? `Only ${only.hostname} stays active.`
             : `Without ${names}, only ${only.hostname} stays active.`,
           'All tasks will run on that node. If it fails, every service goes down.',
@@ -109,7 +109,7 @@ export function lastActive(
       ]
 }
 
-export function managerStays({ manager, hostname }: SwarmNode): Consequence[] {
+export function describeManagerDrain({ manager, hostname }: SwarmNode): Consequence[] {
   return manager === null
     ? []
     : [

@@ -6,12 +6,12 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { engineAt } from '../../../testing/engine/fakeEngine.ts'
 import { simulatedHost } from '../../core/nodeLinks/simulatedHost.ts'
 import { follow } from '../../core/actions/follow.ts'
-import type { Sighting } from '../../core/actions/sighting.ts'
-import { engineVolumes } from '../storage/nodeVolumes.ts'
+import type { FollowStatus } from '../../core/actions/sighting.ts'
+import { listNodeVolumes } from '../storage/nodeVolumes.ts'
 import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { connected } from '../../../testing/state/samples.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
@@ -31,9 +31,9 @@ beforeAll(async () => {
 })
 afterAll(() => demo.close())
 
-const listServices = () => fromServices(engine, normalizeService, never)
+const listServices = () => collectFromServices(engine, normalizeService, never)
 
-async function picture(): Promise<ClusterState> {
+async function readState(): Promise<ClusterState> {
   const nodes = new Map((await listNodes(engine, never)).map((each) => [each.id, each]))
   const services = await listServices()
   const tasks = [...(await listTasksOf(engine, services, nodes, never)).values()].flat()
@@ -47,65 +47,65 @@ async function picture(): Promise<ClusterState> {
 }
 const nodeHost = async (id: string) => simulatedHost('the demo', id, async () => engine)
 
-async function ended(input: ActionInput, tools: Partial<ActionTools> = {}): Promise<Sighting | undefined> {
-  const given = toolsWith({ picture, nodeHost, ...tools })
+async function runToEnd(input: ActionInput, tools: Partial<ActionTools> = {}): Promise<FollowStatus | undefined> {
+  const actionTools = toolsWith({ clusterState: readState, nodeHost, ...tools })
   const { follow: next, target } = await runAction(action.parse(input), {
     engine,
-    tools: given,
+    tools: actionTools,
     signal: never,
   })
   if (next.kind === 'nothing') return undefined
-  const state = await picture()
-  const around: StepTools = { engine: async () => engine, state: () => state }
-  const sightings =
+  const state = await readState()
+  const stepTools: StepTools = { engine: async () => engine, state: () => state }
+  const updates =
     next.kind === 'steps'
-      ? next.run(around, never)
-      : follow(next, target.name, { ...around, nodes: () => state.nodes }, never)
-  let last: Sighting | undefined
-  for await (const sighting of sightings) last = sighting
+      ? next.run(stepTools, never)
+      : follow(next, target.name, { ...stepTools, nodes: () => state.nodes }, never)
+  let last: FollowStatus | undefined
+  for await (const update of updates) last = update
   return last
 }
 const volumesOf = async (id: string) =>
-  (await engineVolumes(await (await nodeHost(id)).engine(never), true, never)).map(({ name }) => name)
-const nodeNamed = async (name: string) =>
+  (await listNodeVolumes(await (await nodeHost(id)).engine(never), true, never)).map(({ name }) => name)
+const findNode = async (name: string) =>
   (await listNodes(engine, never)).find(({ hostname }) => hostname === name)
 
 test('demotes the leader, elects a new one and promotes a worker', async () => {
-  expect(await ended({ kind: 'node.role', node: 'demo-node1', role: 'worker' })).toMatchObject({
+  expect(await runToEnd({ kind: 'node.role', node: 'demo-node1', role: 'worker' })).toMatchObject({
     state: 'converged',
   })
-  expect((await nodeNamed('demo-node1'))?.manager).toBeNull()
+  expect((await findNode('demo-node1'))?.manager).toBeNull()
   const leaders = (await listNodes(engine, never)).filter(({ manager }) => manager?.leader === true)
   expect(leaders).toHaveLength(1)
-  expect(await ended({ kind: 'node.role', node: 'demo-node4', role: 'manager' })).toMatchObject({
+  expect(await runToEnd({ kind: 'node.role', node: 'demo-node4', role: 'manager' })).toMatchObject({
     state: 'converged',
   })
-  expect((await nodeNamed('demo-node4'))?.manager?.reachability).toBe('reachable')
-  await ended({ kind: 'node.role', node: 'demo-node1', role: 'manager' })
+  expect((await findNode('demo-node4'))?.manager?.reachability).toBe('reachable')
+  await runToEnd({ kind: 'node.role', node: 'demo-node1', role: 'manager' })
 })
 
 test('scales up before a drain and back down afterward', async () => {
   const before = await listServices()
-  expect(await ended({ kind: 'node.drain', node: 'demo-node3', scaleUpFirst: true })).toMatchObject({
+  expect(await runToEnd({ kind: 'node.drain', node: 'demo-node3', scaleUpFirst: true })).toMatchObject({
     state: 'converged',
   })
   const after = await listServices()
   expect(after.map(({ name, mode }) => [name, mode])).toEqual(before.map(({ name, mode }) => [name, mode]))
-  expect((await nodeNamed('demo-node3'))?.availability).toBe('drain')
+  expect((await findNode('demo-node3'))?.availability).toBe('drain')
 })
 
 test('makes a node leave the swarm and removes it', async () => {
-  const state = async () => (await nodeNamed('demo-node5'))?.state
-  const id = (await nodeNamed('demo-node5'))?.id ?? ''
-  expect(await volumesOf(id)).not.toEqual(await volumesOf((await nodeNamed('demo-node1'))?.id ?? ''))
+  const state = async () => (await findNode('demo-node5'))?.state
+  const id = (await findNode('demo-node5'))?.id ?? ''
+  expect(await volumesOf(id)).not.toEqual(await volumesOf((await findNode('demo-node1'))?.id ?? ''))
   expect(await state()).toBe('ready')
-  expect(await ended({ kind: 'node.remove', node: 'demo-node5' })).toMatchObject({ state: 'converged' })
+  expect(await runToEnd({ kind: 'node.remove', node: 'demo-node5' })).toMatchObject({ state: 'converged' })
   expect(await state()).toBeUndefined()
 })
 
 test('rebalances a service', async () => {
-  await ended({ kind: 'node.availability', node: 'demo-node3', availability: 'active' })
-  expect(await ended({ kind: 'cluster.rebalance', services: ['shop_web'] })).toMatchObject({
+  await runToEnd({ kind: 'node.availability', node: 'demo-node3', availability: 'active' })
+  expect(await runToEnd({ kind: 'cluster.rebalance', services: ['shop_web'] })).toMatchObject({
     state: 'converged',
     detail: '1 service restarted',
   })

@@ -6,11 +6,11 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { isLeaderless } from '../../core/state/leaderless.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { answers, demotionOf, forcible } from './quorum.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { isAvailableManager, simulateDemotion, forcible } from './quorum.ts'
 import type { RoleAction } from './rolePreview.ts'
 
-const patienceMs = 10_000
+const NODE_TIMEOUT_MS = 10_000
 
 /**
  * A manager that loses power just after its promotion restarts without knowing any peers (SwarmKit, seen with
@@ -18,7 +18,7 @@ const patienceMs = 10_000
  * GET /nodes on each remaining manager; those that Swarmdeck cannot connect to are assumed to be fine.
  * Errors: `swarm.quorumAtRisk`, and the errors of `getNode`.
  */
-export async function demotable(
+export async function checkDemotion(
   engine: Engine,
   { role, node, force }: Pick<RoleAction, 'role' | 'node' | 'force'>,
   tools: Pick<ActionTools, 'nodeHost'>,
@@ -31,28 +31,28 @@ export async function demotable(
   ])
   const leaving = nodes.find(({ id }) => id === leavingId)
   if (leaving?.manager?.leader !== true) return
-  const staying = nodes.filter((each) => each !== leaving && answers(each))
-  const asked = await Promise.all(staying.map((each) => isLost(each, tools, signal)))
-  const lost = staying.filter((_, index) => asked[index])
-  const { answering, needed } = demotionOf(nodes, leaving.id).after
-  if (lost.length === 0 || answering - lost.length >= needed) return
-  const names = listed(lost.map(({ hostname }) => hostname))
+  const remaining = nodes.filter((each) => each !== leaving && isAvailableManager(each))
+  const results = await Promise.all(remaining.map((each) => isIsolated(each, tools, signal)))
+  const isolated = remaining.filter((_, index) => results[index])
+  const { answering, needed } = simulateDemotion(nodes, leaving.id).after
+  if (isolated.length === 0 || answering - isolated.length >= needed) return
+  const names = formatList(isolated.map(({ hostname }) => hostname))
   throw new AppError(
     'swarm.quorumAtRisk',
-    `Demoting ${leaving.hostname} would break the quorum: ${names} ${lost.length === 1 ? 'has' : 'have'} no record of the other managers.`,
+    `Demoting ${leaving.hostname} would break the quorum: ${names} ${isolated.length === 1 ? 'has' : 'have'} no record of the other managers.`,
     { hint: `Demote ${names} and promote it again first.`, details: forcible },
   )
 }
 
-async function isLost(
+async function isIsolated(
   { id }: SwarmNode,
   { nodeHost }: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
   try {
-    const host = await nodeHost(id, limit)
-    await listNodes(await host.engine(limit), limit)
+    const host = await nodeHost(id, timeoutSignal)
+    await listNodes(await host.engine(timeoutSignal), timeoutSignal)
     return false
   } catch (error) {
     signal.throwIfAborted()

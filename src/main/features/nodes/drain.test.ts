@@ -1,49 +1,49 @@
 import { expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
-import { atOnce } from '../../../testing/inPortionsFixture.ts'
-import { drainPlan, type DrainScene } from './drainPlan.ts'
+import { runToCompletion } from '../../../testing/inPortionsFixture.ts'
+import { planDrain, type DrainContext } from './drainPlan.ts'
 import { drainPreview } from './drainPreview.ts'
-import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
 
 const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
-const three = (count: number) => ({ mode: { kind: 'replicated', replicas: count } }) as const
+const replicated = (count: number) => ({ mode: { kind: 'replicated', replicas: count } }) as const
 
-function sceneOf(more: Partial<DrainScene> = {}): DrainScene {
-  const nodes = more.nodes ?? byId([manager('node1'), nodeOf('node2'), nodeOf('node3')])
+function createContext(overrides: Partial<DrainContext> = {}): DrainContext {
+  const nodes = overrides.nodes ?? byId([manager('node1'), nodeOf('node2'), nodeOf('node3')])
   return {
     node: nodes.get('id-node3') ?? nodeOf('node3'),
     nodes,
     together: new Set(),
     services: byId([serviceOf('web')]),
     tasks: [taskOf('web.1', 'node3')],
-    ...more,
+    ...overrides,
   }
 }
 const drain = (
-  scene: DrainScene,
-  more: { scaleUpFirst?: boolean; from?: 'active' | 'pause' | 'drain' } = {},
-) => atOnce(drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...more }, scene))
-const said = (scene: DrainScene, more = {}) =>
-  drain(scene, more).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+  context: DrainContext,
+  overrides: { scaleUpFirst?: boolean; from?: 'active' | 'pause' | 'drain' } = {},
+) => runToCompletion(drainPreview({ kind: 'node.drain', node: 'node3', scaleUpFirst: false, ...overrides }, context))
+const previewLines = (context: DrainContext, overrides = {}) =>
+  drain(context, overrides).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 /** A single service, web, whose only task is on node3. */
-const webAsking = (template: Record<string, unknown>, more: Partial<DrainScene> = {}) =>
-  sceneOf({ services: byId([serviceOf('web', asking(template))]), ...more })
-const planOf = (scene: DrainScene) => atOnce(drainPlan(scene))
-const why = (scene: DrainScene) => planOf(scene).moves[0]?.why
+const webWithTemplate = (template: Record<string, unknown>, overrides: Partial<DrainContext> = {}) =>
+  createContext({ services: byId([serviceOf('web', requirementsOf(template))]), ...overrides })
+const planOf = (context: DrainContext) => runToCompletion(planDrain(context))
+const unplacedReason = (context: DrainContext) => planOf(context).moves[0]?.why
 
 test('lists the tasks that move and the downtime, and notes that the node accepts no new tasks', () => {
-  const scene = sceneOf({
-    services: byId([serviceOf('web'), serviceOf('api', three(2))]),
+  const context = createContext({
+    services: byId([serviceOf('web'), serviceOf('api', replicated(2))]),
     tasks: [taskOf('web.1', 'node3'), taskOf('api.1', 'node3'), taskOf('api.2', 'node1')],
   })
-  expect(drain(scene)).toMatchObject({
+  expect(drain(context)).toMatchObject({
     title: 'Drain node3?',
     confirm: 'Drain node3',
     destructive: true,
     typedName: null,
     commands: ['docker node update --availability drain node3'],
   })
-  expect(said(scene)).toEqual([
+  expect(previewLines(context)).toEqual([
     '2 tasks move. api and web',
     'web will be down briefly. All its tasks are on this node and stop before their replacements start. Starting a second task first avoids that.',
     'It accepts no new tasks until it is activated.',
@@ -51,9 +51,9 @@ test('lists the tasks that move and the downtime, and notes that the node accept
 })
 
 test('lists the task count and eligible nodes of each service', () => {
-  const scene = sceneOf({
+  const context = createContext({
     services: byId([
-      serviceOf('web', { ...three(3), ...asking({ Placement: { Constraints: ['node.role==worker'] } }) }),
+      serviceOf('web', { ...replicated(3), ...requirementsOf({ Placement: { Constraints: ['node.role==worker'] } }) }),
       serviceOf('agent', { mode: { kind: 'global' } }),
     ]),
     tasks: [
@@ -62,21 +62,21 @@ test('lists the task count and eligible nodes of each service', () => {
       taskOf('agent.node3', 'node3', { slot: null }),
     ],
   })
-  expect(drain(scene).places).toEqual([
+  expect(drain(context).places).toEqual([
     { service: 'agent', tasks: 1, fate: 'ends', to: [], note: 'Global service: one task per node.' },
     { service: 'web', tasks: 2, fate: 'moves', to: ['node2'], note: '' },
   ])
-  expect(said(scene)).toContain(
+  expect(previewLines(context)).toContain(
     '1 global task stops. agent: global services run one task per node, so their tasks do not move.',
   )
 })
 
 test('cannot place a task if no other ready node meets its constraints', () => {
-  const scene = webAsking({ Placement: { Constraints: ['node.hostname==node3'] } })
-  expect(said(scene)[0]).toBe(
+  const context = webWithTemplate({ Placement: { Constraints: ['node.hostname==node3'] } })
+  expect(previewLines(context)[0]).toBe(
     'web has no other node for its task. No other node that is ready and active meets node.hostname==node3.',
   )
-  expect(drain(scene).places?.[0]).toMatchObject({ fate: 'nowhere', to: [] })
+  expect(drain(context).places?.[0]).toMatchObject({ fate: 'nowhere', to: [] })
 })
 
 test.each([
@@ -84,7 +84,7 @@ test.each([
   ['down', byId([nodeOf('node1', { state: 'down' }), nodeOf('node3')])],
   ['absent', byId([nodeOf('node3')])],
 ])('cannot place a task if the other nodes are %s', (_, nodes) => {
-  expect(why(sceneOf({ nodes }))).toBe('No other node is ready and active.')
+  expect(unplacedReason(createContext({ nodes }))).toBe('No other node is ready and active.')
 })
 
 test('subtracts reserved memory and reports the shortfall', () => {
@@ -93,90 +93,90 @@ test('subtracts reserved memory and reports the shortfall', () => {
     nodeOf('node2', { memoryBytes: 2 ** 30 }),
     nodeOf('node3'),
   ])
-  const reserving = (gib: number) => asking({ Resources: { Reservations: { MemoryBytes: gib * 2 ** 30 } } })
-  const scene = sceneOf({
+  const reserving = (gib: number) => requirementsOf({ Resources: { Reservations: { MemoryBytes: gib * 2 ** 30 } } })
+  const context = createContext({
     nodes,
     services: byId([serviceOf('web', reserving(2)), serviceOf('db', reserving(3))]),
     tasks: [taskOf('web.1', 'node3'), taskOf('db.1', 'node1')],
   })
-  expect(why(scene)).toBe(
+  expect(unplacedReason(context)).toBe(
     'node1 has 1 GiB of memory free, web reserves 2 GiB; node2 has 1 GiB of memory free, web reserves 2 GiB.',
   )
 })
 
 test('checks reserved CPUs, except on nodes that report no CPU count', () => {
   const six = { Resources: { Reservations: { NanoCPUs: 6e9 } } }
-  expect(why(webAsking(six))).toMatch(/^node1 has 4 cores free, web reserves 6/)
-  const silent = byId([nodeOf('node1', { nanoCpus: 0 }), nodeOf('node3')])
-  expect(planOf(webAsking(six, { nodes: silent })).moves[0]?.placed).toBe(1)
+  expect(unplacedReason(webWithTemplate(six))).toMatch(/^node1 has 4 cores free, web reserves 6/)
+  const unreported = byId([nodeOf('node1', { nanoCpus: 0 }), nodeOf('node3')])
+  expect(planOf(webWithTemplate(six, { nodes: unreported })).moves[0]?.placed).toBe(1)
 })
 
 test('counts the reservations of tasks placed earlier in the plan', () => {
-  const half = asking({ Resources: { Reservations: { NanoCPUs: 3e9 } } })
-  const scene = sceneOf({
-    services: byId([serviceOf('web', { ...three(3), ...half })]),
+  const half = requirementsOf({ Resources: { Reservations: { NanoCPUs: 3e9 } } })
+  const context = createContext({
+    services: byId([serviceOf('web', { ...replicated(3), ...half })]),
     tasks: ['web.1', 'web.2', 'web.3'].map((name) => taskOf(name, 'node3')),
   })
-  expect(planOf(scene).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
-  expect(said(scene)[0]).toBe('2 tasks move. web (2)')
-  expect(said(scene)[1]).toMatch(
+  expect(planOf(context).moves[0]).toMatchObject({ tasks: 3, placed: 2 })
+  expect(previewLines(context)[0]).toBe('2 tasks move. web (2)')
+  expect(previewLines(context)[1]).toMatch(
     /^web has no other node for 1 of 3 tasks\. node1 has 1 core free, web reserves 3 cores/,
   )
-  expect(drain(scene).places?.[0]).toMatchObject({ fate: 'partly', to: ['node1', 'node2'] })
+  expect(drain(context).places?.[0]).toMatchObject({ fate: 'partly', to: ['node1', 'node2'] })
 })
 
 test('compares the generic resources of nodes with the reservations of tasks', () => {
   const gpus = (Value: number) =>
-    asking({
+    requirementsOf({
       Resources: { Reservations: { GenericResources: [{ DiscreteResourceSpec: { Kind: 'gpu', Value } }] } },
     })
-  const scene = sceneOf({
+  const context = createContext({
     nodes: byId([nodeOf('node1', { generic: { gpu: 4 } }), nodeOf('node2'), nodeOf('node3')]),
     services: byId([serviceOf('web', gpus(2)), serviceOf('train', gpus(3))]),
   })
-  expect(planOf(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node1'])
-  expect(why({ ...scene, tasks: [...scene.tasks, taskOf('train.1', 'node1')] })).toBe(
+  expect(planOf(context).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node1'])
+  expect(unplacedReason({ ...context, tasks: [...context.tasks, taskOf('train.1', 'node1')] })).toBe(
     'node1 has 1 gpu free, web reserves 2; node2 has no gpu free, web reserves 2.',
   )
 })
 
 test('requires the log driver on nodes that report log plugins', () => {
-  const told = (name: string) => ({ plugins: [{ type: 'Log', name }] })
+  const withLogPlugin = (name: string) => ({ plugins: [{ type: 'Log', name }] })
   const nodes = byId([
-    nodeOf('node1', told('json-file')),
-    nodeOf('node2', told('loki:latest')),
+    nodeOf('node1', withLogPlugin('json-file')),
+    nodeOf('node2', withLogPlugin('loki:latest')),
     nodeOf('node4', { plugins: [{ type: 'Volume', name: 'local' }] }),
     nodeOf('node3'),
   ])
   const to = (Name: string) =>
-    planOf(webAsking({ LogDriver: { Name } }, { nodes })).moves[0]?.to.map(({ hostname }) => hostname)
+    planOf(webWithTemplate({ LogDriver: { Name } }, { nodes })).moves[0]?.to.map(({ hostname }) => hostname)
   expect(to('loki')).toEqual(['node2', 'node4'])
   expect(to('none')).toEqual(['node1', 'node2', 'node4'])
 })
 
 test('excludes nodes on which any service already uses the host port', () => {
-  const scene = sceneOf({
+  const context = createContext({
     services: byId([serviceOf('web', { ports: hostPort }), serviceOf('other', { ports: hostPort })]),
     tasks: [taskOf('web.1', 'node3'), taskOf('other.1', 'node1')],
   })
-  expect(planOf(scene).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
-  const full = { ...scene, tasks: [...scene.tasks, taskOf('other.2', 'node2')] }
-  expect(why(full)).toBe('node1 has port 80/tcp taken; node2 has port 80/tcp taken.')
+  expect(planOf(context).moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
+  const full = { ...context, tasks: [...context.tasks, taskOf('other.2', 'node2')] }
+  expect(unplacedReason(full)).toBe('node1 has port 80/tcp taken; node2 has port 80/tcp taken.')
 })
 
 test('excludes nodes that have reached the maximum replicas per node', () => {
-  const scene = sceneOf({
-    services: byId([serviceOf('web', { ...three(3), ...asking({ Placement: { MaxReplicas: 1 } }) })]),
+  const context = createContext({
+    services: byId([serviceOf('web', { ...replicated(3), ...requirementsOf({ Placement: { MaxReplicas: 1 } }) })]),
     tasks: [taskOf('web.1', 'node3'), taskOf('web.2', 'node1'), taskOf('web.3', 'node2')],
   })
-  expect(why(scene)).toMatch(/^node1 is at its maximum of 1 replica/)
+  expect(unplacedReason(context)).toMatch(/^node1 is at its maximum of 1 replica/)
 })
 
 test('excludes nodes with another architecture or without the volume plugin', () => {
   const arm = { Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } }
-  expect(why(webAsking(arm))).toMatch(/^node1 is linux\/x86_64, for which the image is not made/)
+  expect(unplacedReason(webWithTemplate(arm))).toMatch(/^node1 is linux\/x86_64, for which the image is not made/)
   const amd = { Placement: { Platforms: [{ Architecture: 'amd64', OS: 'linux' }] } }
-  expect(why(webAsking(amd))).toBe('')
+  expect(unplacedReason(webWithTemplate(amd))).toBe('')
   const mount = {
     Type: 'volume',
     Source: 'data',
@@ -189,18 +189,18 @@ test('excludes nodes with another architecture or without the volume plugin', ()
     nodeOf('node2', { plugins: [{ type: 'Volume', name: 'nfs-plugin:latest' }] }),
     nodeOf('node3'),
   ])
-  const plan = planOf(webAsking(plugged, { nodes }))
+  const plan = planOf(webWithTemplate(plugged, { nodes }))
   expect(plan.moves[0]?.to.map(({ hostname }) => hostname)).toEqual(['node2'])
-  expect(plan.moves[0]?.leaves).toEqual([])
+  expect(plan.moves[0]?.localVolumes).toEqual([])
 })
 
 test('lists the local volumes that stay behind', () => {
   const mount = { Type: 'volume', Source: 'cache', Target: '/c' }
-  const scene = webAsking({ ContainerSpec: { Mounts: [mount] } })
-  expect(said(scene)).toContain(
+  const context = webWithTemplate({ ContainerSpec: { Mounts: [mount] } })
+  expect(previewLines(context)).toContain(
     'Local volumes stay on node3. cache of web: the task starts with an empty volume on the new node.',
   )
-  expect(drain(scene).places?.[0]?.note).toBe('cache stays behind.')
+  expect(drain(context).places?.[0]?.note).toBe('cache stays behind.')
 })
 
 test('warns about local volumes and host paths, but not about shares or system paths', () => {
@@ -218,39 +218,39 @@ test('warns about local volumes and host paths, but not about shares or system p
     bind('/var/run/docker.sock'),
     bind('/proc'),
   ]
-  const scene = webAsking({ ContainerSpec: { Mounts: mounts } })
-  expect(said(scene).filter((line) => line.includes('node3.'))).toEqual([
+  const context = webWithTemplate({ ContainerSpec: { Mounts: mounts } })
+  expect(previewLines(context).filter((line) => line.includes('node3.'))).toEqual([
     'Local volumes stay on node3. on-ext4 of web: the task starts with an empty volume on the new node.',
     'Data in host paths stays on node3. /srv/pg of web: the other node must have this path too.',
   ])
-  expect(drain(scene).places?.[0]?.note).toBe('on-ext4 and /srv/pg stay behind.')
+  expect(drain(context).places?.[0]?.note).toBe('on-ext4 and /srv/pg stay behind.')
 })
 
 test('stops tasks with restart condition none, with or without scaling up first', () => {
-  const scene = sceneOf({ services: byId([serviceOf('web', { restart: 'none' })]) })
+  const context = createContext({ services: byId([serviceOf('web', { restart: 'none' })]) })
   for (const scaleUpFirst of [false, true]) {
-    expect(said(scene, { scaleUpFirst })).toEqual([
+    expect(previewLines(context, { scaleUpFirst })).toEqual([
       '1 task stops and is not restarted. web: the restart condition is none.',
       'It accepts no new tasks until it is activated.',
     ])
   }
-  expect(drain(scene).places).toEqual([
+  expect(drain(context).places).toEqual([
     { service: 'web', tasks: 1, fate: 'ends', to: [], note: 'It is not restarted.' },
   ])
 })
 
 test('waits for jobs to finish on the node', () => {
-  const scene = sceneOf({
+  const context = createContext({
     services: byId([
       serviceOf('backup', { mode: { kind: 'replicated-job', total: 3, concurrent: 1 } }),
       serviceOf('sweep', { mode: { kind: 'global-job' } }),
     ]),
     tasks: [taskOf('backup.0', 'node3'), taskOf('sweep.node3', 'node3', { slot: null })],
   })
-  expect(said(scene)[0]).toBe(
+  expect(previewLines(context)[0]).toBe(
     '2 job tasks run to completion on this node. The drain waits for backup and sweep. Swarm stops sweep on this node as soon as any of its other tasks finishes.',
   )
-  expect(drain(scene).places?.[0]).toEqual({
+  expect(drain(context).places?.[0]).toEqual({
     service: 'backup',
     tasks: 1,
     fate: 'finishes',
@@ -260,8 +260,8 @@ test('waits for jobs to finish on the node', () => {
 })
 
 test('scales eligible services up first and shows the commands', () => {
-  const scene = sceneOf({
-    services: byId([serviceOf('web'), serviceOf('api', three(2)), serviceOf('free', three(2))]),
+  const context = createContext({
+    services: byId([serviceOf('web'), serviceOf('api', replicated(2)), serviceOf('free', replicated(2))]),
     tasks: [
       taskOf('web.1', 'node3'),
       taskOf('api.1', 'node3'),
@@ -270,17 +270,17 @@ test('scales eligible services up first and shows the commands', () => {
       taskOf('free.2', 'node1'),
     ],
   })
-  expect(planOf(scene).scaleUps.map(({ name, from, to }) => [name, from, to])).toEqual([
+  expect(planOf(context).scaleUps.map(({ name, from, to }) => [name, from, to])).toEqual([
     ['api', 2, 3],
     ['web', 1, 2],
   ])
-  expect(drain(scene, { scaleUpFirst: true }).commands).toEqual([
+  expect(drain(context, { scaleUpFirst: true }).commands).toEqual([
     'docker node update --availability pause node3',
     'docker service scale api=3 web=2',
     'docker node update --availability drain node3',
     'docker service scale api=2 web=1',
   ])
-  expect(said(scene, { scaleUpFirst: true })).toContain(
+  expect(previewLines(context, { scaleUpFirst: true })).toContain(
     'api and web stay up. Each gets an extra task on another node until the drain is complete.',
   )
 })
@@ -290,34 +290,34 @@ test('does not scale up if a second task is unsafe or cannot be placed', () => {
   const readOnly = {
     ContainerSpec: { Image: 'x', Mounts: [{ Type: 'bind', Source: '/etc', Target: '/e', ReadOnly: true }] },
   }
-  const scene = sceneOf({
+  const context = createContext({
     services: byId([
-      serviceOf('db', asking(volume)),
+      serviceOf('db', requirementsOf(volume)),
       serviceOf('edge', { ports: hostPort }),
-      serviceOf('tied', asking({ Placement: { Constraints: ['node.hostname==node3'] } })),
+      serviceOf('tied', requirementsOf({ Placement: { Constraints: ['node.hostname==node3'] } })),
       serviceOf('busy', { health: 'updating' }),
-      serviceOf('reads', asking(readOnly)),
+      serviceOf('reads', requirementsOf(readOnly)),
       serviceOf('job', { mode: { kind: 'replicated-job', total: 1, concurrent: 1 } }),
       serviceOf('once', { restart: 'none' }),
     ]),
     tasks: ['db', 'edge', 'tied', 'busy', 'reads', 'job', 'once'].map((name) => taskOf(`${name}.1`, 'node3')),
   })
-  const plan = planOf(scene)
+  const plan = planOf(context)
   expect(plan.scaleUps.map(({ name }) => name)).toEqual(['reads'])
-  expect(plan.leftOut.map(({ name, why: because }) => `${name}: ${because}`)).toEqual([
+  expect(plan.notScaled.map(({ name, why: reason }) => `${name}: ${reason}`)).toEqual([
     'busy: its update is in progress',
     'db: two tasks would write to pg at once',
     'edge: it publishes 80/tcp in host mode',
     'once: its restart condition is none',
   ])
-  expect(said(scene, { scaleUpFirst: true })).toContain(
+  expect(previewLines(context, { scaleUpFirst: true })).toContain(
     'db will still be down briefly. It cannot run a second task: two tasks would write to pg at once.',
   )
 })
 
 test('notes that the node is the last active one and stays a manager', () => {
   const nodes = byId([nodeOf('node1', { availability: 'drain' }), manager('node3')])
-  expect(said(sceneOf({ nodes }))).toEqual(
+  expect(previewLines(createContext({ nodes }))).toEqual(
     expect.arrayContaining([
       expect.stringMatching(/^node3 is the last active node\./),
       expect.stringMatching(/^node3 stays a manager\./),
@@ -327,14 +327,14 @@ test('notes that the node is the last active one and stays a manager', () => {
 
 test('only waits for the remaining tasks if the node is already set to drain', () => {
   const nodes = byId([nodeOf('node1'), nodeOf('node3', { availability: 'drain' })])
-  expect(said(sceneOf({ nodes, tasks: [] }))).toEqual(['Nothing changes. node3 is already drained.'])
-  expect(said(sceneOf({ nodes }))).toEqual([
+  expect(previewLines(createContext({ nodes, tasks: [] }))).toEqual(['Nothing changes. node3 is already drained.'])
+  expect(previewLines(createContext({ nodes }))).toEqual([
     '1 task is still on the node. node3 is already set to drain. Swarmdeck waits until it is empty.',
   ])
 })
 
 test('refuses if the availability changed since the user saw it', () => {
-  expect(() => drain(sceneOf(), { from: 'pause' })).toThrow(
+  expect(() => drain(createContext(), { from: 'pause' })).toThrow(
     expect.objectContaining({ code: 'engine.conflict', details: { was: 'pause', now: 'active' } }),
   )
 })

@@ -3,20 +3,20 @@ import { AppError } from '../../../shared/errors.ts'
 import { followDrain } from '../../core/actions/followDrain.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { movedMeanwhile } from '../services/index.ts'
-import { nodeInCommands } from './nodeInCommands.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { staleValueError } from '../services/index.ts'
+import { getNodeReference } from './nodeInCommands.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { changeNode, hostnameOf } from './rawNode.ts'
-import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { retryRequest, runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { inPortions } from '../../core/jobs/inPortions.ts'
-import { drainPlan, type DrainPlan } from './drainPlan.ts'
-import { drainCommands, refuseMoved, type DrainAction } from './drainPreview.ts'
-import { readDrainScene } from './drainScene.ts'
-import { othersClosed } from './othersClosed.ts'
-import { secondTasks } from './secondTasks.ts'
+import { runInSlices } from '../../core/jobs/inPortions.ts'
+import { planDrain, type DrainPlan } from './drainPlan.ts'
+import { drainCommands, assertAvailabilityUnchanged, type DrainAction } from './drainPreview.ts'
+import { readDrainContext } from './drainScene.ts'
+import { waitForOtherNodesStep } from './othersClosed.ts'
+import { createTemporaryScaleUp } from './secondTasks.ts'
 
 /**
  * Sets the node to `drain` immediately, or to `pause` while extra tasks start and until the other nodes being
@@ -27,54 +27,54 @@ export async function drainNode(
   action: DrainAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const scene = await readDrainScene(engine, await tools.picture(signal), action, signal)
-  const { node, together } = scene
-  const { id, hostname, availability: was } = node
-  refuseMoved(node, action.from)
-  const plan = await inPortions(drainPlan(scene))
-  const scaleUps = action.scaleUpFirst && was !== 'drain' ? plan.scaleUps : []
-  const isAtOnce = was === 'drain' || (scaleUps.length === 0 && together.size === 0)
-  const first: Availability = isAtOnce ? 'drain' : 'pause'
-  if (was !== first) await setAvailability(engine, node, first, was, signal)
-  const second = scaleUps.length === 0 ? null : secondTasks(scaleUps, tools.secondTasks)
-  const at: Standing = { now: first === 'pause' ? `${hostname} is paused` : `${hostname} is set to drain` }
-  const steps: Step[] = isAtOnce
+): Promise<AcceptedAction> {
+  const context = await readDrainContext(engine, await tools.clusterState(signal), action, signal)
+  const { node, together } = context
+  const { id, hostname, availability: previous } = node
+  assertAvailabilityUnchanged(node, action.from)
+  const plan = await runInSlices(planDrain(context))
+  const scaleUps = action.scaleUpFirst && previous !== 'drain' ? plan.scaleUps : []
+  const isImmediate = previous === 'drain' || (scaleUps.length === 0 && together.size === 0)
+  const initialAvailability: Availability = isImmediate ? 'drain' : 'pause'
+  if (previous !== initialAvailability) await setAvailability(engine, node, initialAvailability, previous, signal)
+  const scaleUp = scaleUps.length === 0 ? null : createTemporaryScaleUp(scaleUps, tools.replicaJournal)
+  const status: NodeOperationStatus = { summary: initialAvailability === 'pause' ? `${hostname} is paused` : `${hostname} is set to drain` }
+  const steps: Step[] = isImmediate
     ? [
-        already(
+        completedStep(
           `Drain ${hostname}`,
-          was === 'drain' ? 'It was already set to drain' : 'It accepts no new tasks',
+          previous === 'drain' ? 'It was already set to drain' : 'It accepts no new tasks',
         ),
-        waiting(node, plan, at),
+        waitUntilEmptyStep(node, plan, status),
       ]
     : [
-        already(`Pause ${hostname}`, 'It accepts no new tasks'),
-        ...(together.size === 0 ? [] : [othersClosed(together)]),
-        ...(second?.before ?? []),
-        draining(node, at),
-        waiting(node, plan, at),
-        ...(second === null ? [] : [second.after]),
+        completedStep(`Pause ${hostname}`, 'It accepts no new tasks'),
+        ...(together.size === 0 ? [] : [waitForOtherNodesStep(together)]),
+        ...(scaleUp?.before ?? []),
+        drainStep(node, status),
+        waitUntilEmptyStep(node, plan, status),
+        ...(scaleUp === null ? [] : [scaleUp.after]),
       ]
-  const closing = {
-    done: () => at.now,
-    standing: () => [at.now, second?.standing() ?? ''].filter(Boolean).join(', and '),
+  const summaries = {
+    done: () => status.summary,
+    standing: () => [status.summary, scaleUp?.describeLeftovers() ?? ''].filter(Boolean).join(', and '),
   }
   return {
     target: { kind: 'node', id, name: hostname },
-    follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: action.scaleUpFirst
-      ? plan.leftOut.map(({ name, why }) => `${name} is not scaled up first: ${why}`)
+      ? plan.notScaled.map(({ name, why }) => `${name} is not scaled up first: ${why}`)
       : [],
     // Omits `from`, so that undo works whether the node ended up paused or drained.
-    undo: was === 'drain' ? null : { kind: 'node.availability', node: id, availability: was },
-    action: { ...action, node: hostname, from: was },
-    commands: drainCommands(nodeInCommands(node, scene.nodes.values()), scaleUps),
-    ...(isAtOnce ? {} : unpauseOnQuit(node)),
+    undo: previous === 'drain' ? null : { kind: 'node.availability', node: id, availability: previous },
+    action: { ...action, node: hostname, from: previous },
+    commands: drainCommands(getNodeReference(node, context.nodes.values()), scaleUps),
+    ...(isImmediate ? {} : unpauseOnQuit(node)),
   }
 }
 
 /** For an operation that pauses a node before it drains it. @param node as it was before the operation */
-export function unpauseOnQuit(node: SwarmNode): Pick<Accepted, 'leftovers' | 'revertOnQuit'> {
+export function unpauseOnQuit(node: SwarmNode): Pick<AcceptedAction, 'leftovers' | 'revertOnQuit'> {
   const { id, hostname, availability } = node
   if (availability !== 'active') return {}
   let mayBePaused = true
@@ -95,10 +95,10 @@ export function unpauseOnQuit(node: SwarmNode): Pick<Accepted, 'leftovers' | 're
 }
 
 /** Shared by the steps of a drain or removal. `summary` describes the node's current state as a clause. */
-export interface Standing {
-  now: string
+export interface NodeOperationStatus {
+  summary: string
   /** The leave request could not be sent to the node. */
-  untold?: boolean
+  leaveSkipped?: boolean
   /** Its address now belongs to another server, or the server rejoined as a new node. */
   replaced?: boolean
   /** The node was demoted and is still in the swarm. */
@@ -117,10 +117,10 @@ async function setAvailability(
     engine,
     id,
     (raw) => {
-      const now = raw.Spec.Availability ?? 'active'
+      const current = raw.Spec.Availability ?? 'active'
       // An earlier attempt may have succeeded even though its response was lost.
-      if (now !== from && now !== availability) {
-        throw movedMeanwhile(`The availability of ${hostnameOf(raw)}`, from, now)
+      if (current !== from && current !== availability) {
+        throw staleValueError(`The availability of ${hostnameOf(raw)}`, from, current)
       }
       return { ...raw.Spec, Availability: availability }
     },
@@ -129,59 +129,59 @@ async function setAvailability(
 }
 
 /** Shows a change that Docker accepted before the steps started. */
-const already = (title: string, detail: string): Step => ({
+const completedStep = (title: string, detail: string): Step => ({
   title,
-  async *take() {
+  async *run() {
     yield* []
     return { state: 'done', detail }
   },
 })
 
-function draining(node: SwarmNode, at: Standing): Step {
+function drainStep(node: SwarmNode, status: NodeOperationStatus): Step {
   return {
     title: `Drain ${node.hostname}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const answer = yield* insist(tools, signal, (engine, limit) =>
-          setAvailability(engine, node, 'drain', 'pause', limit),
+        const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+          setAvailability(engine, node, 'drain', 'pause', timeoutSignal),
         )
-        if (answer === null) return { state: 'stopped' }
+        if (result === null) return { state: 'stopped' }
       } catch (error) {
-        return byOthers(error, node, at)
+        return toSupersededOutcome(error, node, status)
       }
-      at.now = `${node.hostname} is set to drain`
+      status.summary = `${node.hostname} is set to drain`
       return { state: 'done', detail: 'Its tasks are moving to other nodes' }
     },
   }
 }
 
-export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): Step {
+export function waitUntilEmptyStep(node: SwarmNode, { moves }: DrainPlan, status: NodeOperationStatus): Step {
   return {
     title: `Wait until ${node.hostname} is empty`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const ended = yield* watch(tools, signal, followDrain(node.id))
-        if (ended === null) return { state: 'stopped' }
-        if (ended.state !== 'converged') {
-          at.now = ended.detail
-          return { state: 'superseded', detail: ended.detail }
+        const result = yield* watch(tools, signal, followDrain(node.id))
+        if (result === null) return { state: 'stopped' }
+        if (result.state !== 'converged') {
+          status.summary = result.detail
+          return { state: 'superseded', detail: result.detail }
         }
-        if (ended.progress !== null) yield { detail: ended.detail, progress: ended.progress }
-        const waits = withoutPlace(tools)
-        const rest =
-          waits.length === 0
+        if (result.progress !== null) yield { detail: result.detail, progress: result.progress }
+        const unscheduled = findUnscheduledServices(tools)
+        const suffix =
+          unscheduled.length === 0
             ? ''
-            : `; ${listed(waits)} ${waits.length === 1 ? 'is' : 'are'} waiting for a suitable node`
-        at.now = `${ended.detail}${rest}`
-        return { state: 'done', detail: at.now }
+            : `; ${formatList(unscheduled)} ${unscheduled.length === 1 ? 'is' : 'are'} waiting for a suitable node`
+        status.summary = `${result.detail}${suffix}`
+        return { state: 'done', detail: status.summary }
       } catch (error) {
-        return byOthers(error, node, at)
+        return toSupersededOutcome(error, node, status)
       }
     },
   }
 
   /** Services that left this node and have a task that cannot be scheduled. */
-  function withoutPlace(tools: StepTools): string[] {
+  function findUnscheduledServices(tools: StepTools): string[] {
     const pending = [...tools.state().tasks.values()].filter(
       ({ phase, error }) => phase === 'pending' && error !== null,
     )
@@ -194,11 +194,11 @@ export function waiting(node: SwarmNode, { moves }: DrainPlan, at: Standing): St
 }
 
 /** It is not a failure if someone else removed the node or changed its availability. Rethrows other errors. */
-function byOthers(error: unknown, { hostname }: SwarmNode, at: Standing): Outcome {
+function toSupersededOutcome(error: unknown, { hostname }: SwarmNode, status: NodeOperationStatus): Outcome {
   if (!(error instanceof AppError)) throw error
   if (error.code !== 'engine.notFound' && error.code !== 'engine.conflict') throw error
   const isGone = error.code === 'engine.notFound'
-  at.now = isGone ? `${hostname} is no longer in the swarm` : error.message
-  if (isGone) at.demoted = false
-  return { state: 'superseded', detail: at.now }
+  status.summary = isGone ? `${hostname} is no longer in the swarm` : error.message
+  if (isGone) status.demoted = false
+  return { state: 'superseded', detail: status.summary }
 }

@@ -4,22 +4,22 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import {
-  add,
+  addToLoad,
   addTask,
   emptyLoad,
-  giveOut,
+  assignTasks,
   hasRoom,
   hostPortsOf,
-  refusalOf,
-  release,
+  findPlacementFailure,
+  removeFromLoad,
   type Load,
-  type Refused,
+  type PlacementFailure,
 } from '../../../shared/swarm/placement.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Work } from '../../core/jobs/inPortions.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { SliceableWork } from '../../core/jobs/inPortions.ts'
 import { isLive } from '../services/index.ts'
 
-export interface DrainScene {
+export interface DrainContext {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
   /** Ids of other nodes drained at the same time. */
@@ -30,7 +30,7 @@ export interface DrainScene {
 }
 
 /** One service with tasks on the node. */
-export interface Move {
+export interface ServiceMove {
   readonly service: Service
   /** Number of its tasks on the node. */
   readonly tasks: number
@@ -46,16 +46,16 @@ export interface Move {
   /** Why some tasks cannot be placed. Empty if all can. */
   readonly why: string
   /** Why each other node cannot accept the remaining tasks. Empty if all tasks are placed. */
-  readonly refused: readonly Refused[]
+  readonly refused: readonly PlacementFailure[]
   /** Named volumes whose data stays on the node when the tasks move. */
-  readonly leaves: readonly string[]
+  readonly localVolumes: readonly string[]
   /** Bind-mounted paths that stay behind. They must also exist on the new node. */
-  readonly leavesPaths: readonly string[]
+  readonly hostPaths: readonly string[]
   /**
    * All running tasks are on this node, so the service is down until a replacement starts. If they are spread
    * over several nodes drained together, this is true only for the first node, which handles the scale-up.
    */
-  readonly alone: boolean
+  readonly runsOnlyHere: boolean
 }
 
 /** A service that gets one extra task for the duration of the drain. */
@@ -67,7 +67,7 @@ export interface ScaleUp {
 }
 
 /** Data that does not depend on the drained node, so it can be built once and reused for many nodes. */
-export interface Ground {
+export interface PlacementIndex {
   readonly loads: Map<string, Load>
   /** Counts of running and starting tasks, by node id and then service id. */
   readonly tasks: ReadonlyMap<string, ReadonlyMap<string, number>>
@@ -78,123 +78,123 @@ export interface Ground {
 }
 
 export interface DrainPlan {
-  readonly moves: readonly Move[]
+  readonly moves: readonly ServiceMove[]
   readonly scaleUps: readonly ScaleUp[]
   /** Services that cannot be scaled up first and will have downtime. */
-  readonly leftOut: ReadonlyArray<{ readonly name: string; readonly why: string }>
+  readonly notScaled: ReadonlyArray<{ readonly name: string; readonly why: string }>
   /** Other nodes are drained at the same time. */
-  readonly several: boolean
+  readonly hasOtherNodes: boolean
 }
 
 /** A cluster can have 100,000 tasks, so they are indexed in batches. */
-const portion = 1_000
+const TASKS_PER_BATCH = 1_000
 
-export function* groundOf(scene: Pick<DrainScene, 'nodes' | 'tasks' | 'services'>): Work<Ground> {
-  const { nodes, services } = scene
+export function* buildPlacementIndex(context: Pick<DrainContext, 'nodes' | 'tasks' | 'services'>): SliceableWork<PlacementIndex> {
+  const { nodes, services } = context
   const loads = new Map<string, Load>()
   const tasks = new Map<string, Map<string, number>>()
   const runsOn = new Map<string, Set<string | null>>()
-  const suiting = new Map<string, readonly SwarmNode[]>()
+  const suitableCache = new Map<string, readonly SwarmNode[]>()
   const suitable = (service: Service): readonly SwarmNode[] => {
-    const found = suiting.get(service.id) ?? [...nodes.values()].filter((node) => suits(node, service))
-    suiting.set(service.id, found)
+    const found = suitableCache.get(service.id) ?? [...nodes.values()].filter((node) => isSuitable(node, service))
+    suitableCache.set(service.id, found)
     return found
   }
-  for (const [at, task] of scene.tasks.entries()) {
-    if (at % portion === 0) yield
+  for (const [index, task] of context.tasks.entries()) {
+    if (index % TASKS_PER_BATCH === 0) yield
     const { nodeId, serviceId, phase } = task
     addTask(loads, task, services)
     if (!isLive(task)) continue
     if (phase === 'running') runsOn.set(serviceId, (runsOn.get(serviceId) ?? new Set()).add(nodeId))
     if (nodeId === null) continue
-    const here = tasks.get(nodeId) ?? new Map<string, number>()
-    tasks.set(nodeId, here.set(serviceId, (here.get(serviceId) ?? 0) + 1))
+    const counts = tasks.get(nodeId) ?? new Map<string, number>()
+    tasks.set(nodeId, counts.set(serviceId, (counts.get(serviceId) ?? 0) + 1))
   }
   return { loads, tasks, runsOn, suitable }
 }
 
 /** Checks the node as if it were empty, so only permanent obstacles and oversized tasks count. */
-const suits = (node: SwarmNode, service: Service): boolean => refusalOf(node, service) === null
+const isSuitable = (node: SwarmNode, service: Service): boolean => findPlacementFailure(node, service) === null
 
 /** A prediction from the current state. Docker's scheduler makes the actual decision. */
-export function* drainPlan(scene: DrainScene): Work<DrainPlan> {
-  const { together } = scene
-  const moves = yield* movesOf(scene, yield* groundOf(scene))
+export function* planDrain(context: DrainContext): SliceableWork<DrainPlan> {
+  const { together } = context
+  const moves = yield* planMoves(context, yield* buildPlacementIndex(context))
   const alone = moves.filter(
-    ({ alone: isAlone, fate, placed, service }) =>
+    ({ runsOnlyHere: isAlone, fate, placed, service }) =>
       isAlone && (placed > 0 || fate === 'ends') && service.mode.kind === 'replicated',
   )
-  const unfit = alone.map((move) => ({ move, why: noSecond(move) }))
+  const candidates = alone.map((move) => ({ move, why: findScaleUpBlocker(move) }))
   return {
     moves,
-    scaleUps: unfit.flatMap(({ move: { service }, why }) =>
+    scaleUps: candidates.flatMap(({ move: { service }, why }) =>
       why === null && service.mode.kind === 'replicated'
         ? [{ id: service.id, name: service.name, from: service.mode.replicas, to: service.mode.replicas + 1 }]
         : [],
     ),
-    leftOut: unfit.flatMap(({ move, why }) => (why === null ? [] : [{ name: move.service.name, why }])),
-    several: together.size > 0,
+    notScaled: candidates.flatMap(({ move, why }) => (why === null ? [] : [{ name: move.service.name, why }])),
+    hasOtherNodes: together.size > 0,
   }
 }
 
 /** Predicts where each service's tasks on the node would go. Sorted by service name. */
-export function* movesOf(scene: DrainScene, ground: Ground): Work<readonly Move[]> {
-  const { node, nodes, together, services } = scene
+export function* planMoves(context: DrainContext, placement: PlacementIndex): SliceableWork<readonly ServiceMove[]> {
+  const { node, nodes, together, services } = context
   const others = [...nodes.values()].filter(({ id }) => id !== node.id && !together.has(id))
-  const room = new Room(ground.loads)
-  function* movesFrom(from: string): Work<Move[]> {
-    const moves: Move[] = []
-    for (const [id, count] of ground.tasks.get(from) ?? []) {
+  const capacity = new CapacityTracker(placement.loads)
+  function* movesFrom(from: string): SliceableWork<ServiceMove[]> {
+    const moves: ServiceMove[] = []
+    for (const [id, count] of placement.tasks.get(from) ?? []) {
       const service = services.get(id)
-      if (service !== undefined) moves.push(moveOf(service, count, scene, others, ground, room))
+      if (service !== undefined) moves.push(planMove(service, count, context, others, placement, capacity))
       yield
     }
     return moves
   }
   // Nodes drained together share the remaining capacity, so reserve it for the earlier nodes first.
-  for (const id of before(scene)) yield* movesFrom(id)
+  for (const id of earlierNodeIds(context)) yield* movesFrom(id)
   const moves = yield* movesFrom(node.id)
-  room.giveBack()
+  capacity.releaseAll()
   return moves.sort((a, b) => byName(a.service.name, b.service.name))
 }
 
 /** Orders nodes drained together by id, so that all their plans agree. */
-const before = ({ node, together }: DrainScene): string[] => [...together].filter((id) => id < node.id).sort()
+const earlierNodeIds = ({ node, together }: DrainContext): string[] => [...together].filter((id) => id < node.id).sort()
 
 /**
  * Plans only the services that run solely on this node. Skips the full simulation for a service that would fit
  * on another node even if this node's entire load moved there first.
  */
-export function* movesOfAlone(scene: DrainScene, ground: Ground): Work<readonly Move[]> {
-  const { node, nodes, services } = scene
-  const leaving = ground.loads.get(node.id) ?? emptyLoad()
-  const isSure = (service: Service): boolean => {
+export function* planSingleNodeMoves(context: DrainContext, placement: PlacementIndex): SliceableWork<readonly ServiceMove[]> {
+  const { node, nodes, services } = context
+  const leaving = placement.loads.get(node.id) ?? emptyLoad()
+  const isCertainToFit = (service: Service): boolean => {
     for (const other of nodes.values()) {
-      if (other.id === node.id || !suits(other, service)) continue
-      if (hasRoom(other, service, together(ground.loads.get(other.id), leaving, service.id))) return true
+      if (other.id === node.id || !isSuitable(other, service)) continue
+      if (hasRoom(other, service, addLoads(placement.loads.get(other.id), leaving, service.id))) return true
     }
     return false
   }
-  let all: readonly Move[] | null = null
-  const moves: Move[] = []
-  for (const [id, count] of ground.tasks.get(node.id) ?? []) {
+  let all: readonly ServiceMove[] | null = null
+  const moves: ServiceMove[] = []
+  for (const [id, count] of placement.tasks.get(node.id) ?? []) {
     const service = services.get(id)
-    const runsOn = ground.runsOn.get(id)
+    const runsOn = placement.runsOn.get(id)
     if (service === undefined || runsOn?.size !== 1 || !runsOn.has(node.id)) continue
     const fate = fateOf(service)
-    if (fate === 'moves' && !isSure(service)) {
-      all ??= yield* movesOf(scene, ground)
+    if (fate === 'moves' && !isCertainToFit(service)) {
+      all ??= yield* planMoves(context, placement)
       moves.push(...all.filter((move) => move.service === service))
     } else {
       const placed = fate === 'moves' ? count : 0
       moves.push({
-        ...leftBehind(service, fate),
+        ...findDataLeftBehind(service, fate),
         tasks: count,
         placed,
         to: [],
         why: '',
         refused: [],
-        alone: true,
+        runsOnlyHere: true,
       })
     }
   }
@@ -202,7 +202,7 @@ export function* movesOfAlone(scene: DrainScene, ground: Ground): Work<readonly 
 }
 
 /** Adds two loads to get a node's worst case. Per-service task counts are kept only for `serviceId`. */
-function together(load: Load | undefined, more: Load, serviceId: string): Load {
+function addLoads(load: Load | undefined, more: Load, serviceId: string): Load {
   if (load === undefined) return more
   const generic = new Map(load.generic)
   for (const [kind, amount] of more.generic) generic.set(kind, (generic.get(kind) ?? 0) + amount)
@@ -217,104 +217,104 @@ function together(load: Load | undefined, more: Load, serviceId: string): Load {
 }
 
 /** Tracks node loads while placement is simulated. */
-class Room {
+class CapacityTracker {
   readonly #loads: Map<string, Load>
-  readonly #taken: Array<readonly [Load, Service]> = []
+  readonly #reservations: Array<readonly [Load, Service]> = []
 
   constructor(loads: Map<string, Load>) {
     this.#loads = loads
   }
 
-  on(nodeId: string): Load | undefined {
+  loadOn(nodeId: string): Load | undefined {
     return this.#loads.get(nodeId)
   }
 
-  take(nodeId: string, service: Service): void {
+  reserve(nodeId: string, service: Service): void {
     const load = this.#loads.get(nodeId) ?? emptyLoad()
     this.#loads.set(nodeId, load)
-    this.#taken.push([load, service])
-    add(load, service)
+    this.#reservations.push([load, service])
+    addToLoad(load, service)
   }
 
-  giveBack(): void {
-    for (const [load, service] of this.#taken) release(load, service)
+  releaseAll(): void {
+    for (const [load, service] of this.#reservations) removeFromLoad(load, service)
   }
 }
 
-function moveOf(
+function planMove(
   service: Service,
   count: number,
-  scene: DrainScene,
+  context: DrainContext,
   others: readonly SwarmNode[],
-  { runsOn, suitable }: Ground,
-  room: Room,
-): Move {
-  const { node, together } = scene
-  const first = before(scene)
-  const goesOn = (id: string | null): boolean =>
+  { runsOn, suitable }: PlacementIndex,
+  capacity: CapacityTracker,
+): ServiceMove {
+  const { node, together } = context
+  const first = earlierNodeIds(context)
+  const keepsRunning = (id: string | null): boolean =>
     id !== node.id && (id === null || !together.has(id) || first.includes(id))
   const fate = fateOf(service)
   const moves = fate === 'moves'
-  const isOpen = (other: SwarmNode): boolean => hasRoom(other, service, room.on(other.id))
+  const hasCapacity = (other: SwarmNode): boolean => hasRoom(other, service, capacity.loadOn(other.id))
   const to = moves
-    ? suitable(service).filter((other) => other.id !== node.id && !together.has(other.id) && isOpen(other))
+    ? suitable(service).filter((other) => other.id !== node.id && !together.has(other.id) && hasCapacity(other))
     : []
   const common = {
-    ...leftBehind(service, fate),
+    ...findDataLeftBehind(service, fate),
     tasks: count,
     to,
-    alone: ![...(runsOn.get(service.id) ?? [])].some(goesOn),
+    alone: ![...(runsOn.get(service.id) ?? [])].some(keepsRunning),
   }
   if (!moves) return { ...common, placed: 0, why: '', refused: [] }
-  const placed = giveOut(
+  const placed = assignTasks(
     service,
     count,
     to,
-    (id) => room.on(id),
-    (id) => room.take(id, service),
+    (id) => capacity.loadOn(id),
+    (id) => capacity.reserve(id, service),
   )
   if (placed === count) return { ...common, placed, why: '', refused: [] }
-  const all = others.flatMap((other) => refusalOf(other, service, room.on(other.id)) ?? [])
-  return { ...common, placed, why: whyNowhere(all, service.constraints), refused: all }
+  const all = others.flatMap((other) => findPlacementFailure(other, service, capacity.loadOn(other.id)) ?? [])
+  return { ...common, placed, why: explainNoPlacement(all, service.constraints), refused: all }
 }
 
-const leftBehind = (
+const findDataLeftBehind = (
   service: Service,
-  fate: Move['fate'],
-): Pick<Move, 'service' | 'fate' | 'leaves' | 'leavesPaths'> => ({
+  fate: ServiceMove['fate'],
+): Pick<ServiceMove, 'service' | 'fate' | 'localVolumes' | 'hostPaths'> => ({
   service,
   fate,
-  leaves: fate === 'moves' ? service.data.localVolumes : [],
-  leavesPaths: fate === 'moves' ? service.data.hostPaths : [],
+  localVolumes: fate === 'moves' ? service.data.localVolumes : [],
+  hostPaths: fate === 'moves' ? service.data.hostPaths : [],
 })
 
 /**
  * Mirrors what SwarmKit does with the tasks of a drained node. Its jobs orchestrator ignores drains, and only
  * rechecks the nodes of a global job when one of the job's tasks finishes.
  */
-function fateOf({ mode, restart }: Service): Move['fate'] {
+function fateOf({ mode, restart }: Service): ServiceMove['fate'] {
   if (isJob({ mode })) return 'finishes'
   return mode.kind === 'global' || restart === 'none' ? 'ends' : 'moves'
 }
 
 /** Lists the obstacles on the nodes that are ready and active. */
-function whyNowhere(refused: readonly Refused[], constraints: readonly string[]): string {
-  const open = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
-  if (open.length === 0) return 'No other node is ready and active.'
-  if (open.every(({ obstacle }) => obstacle === 'constraints')) {
-    return `No other node that is ready and active meets ${listed(constraints)}.`
+function explainNoPlacement(refused: readonly PlacementFailure[], constraints: readonly string[]): string {
+  const available = refused.filter(({ obstacle }) => obstacle !== 'down' && obstacle !== 'inactive')
+  if (available.length === 0) return 'No other node is ready and active.'
+  if (available.every(({ obstacle }) => obstacle === 'constraints')) {
+    return `No other node that is ready and active meets ${formatList(constraints)}.`
   }
-  const clauses = open.filter(({ obstacle }) => obstacle !== 'constraints').map(({ why }) => why)
+  const clauses = available.filter(({ obstacle }) => obstacle !== 'constraints').map(({ why }) => why)
   return `${(clauses.length > 3 ? [...clauses.slice(0, 2), 'the other nodes are also unsuitable'] : clauses).join('; ')}.`
 }
 
 /** Returns why a second task must not run alongside the first, or null if it is safe. */
-function noSecond({ service }: Move): string | null {
+function findScaleUpBlocker({ service }: ServiceMove): string | null {
   if (service.restart === 'none') return 'its restart condition is none'
   const ports = hostPortsOf(service)
-  if (ports.length > 0) return `it publishes ${listed(ports)} in host mode`
+  if (ports.length > 0) return `it publishes ${formatList(ports)} in host mode`
   const { written } = service.data
-  if (written.length > 0) return `two tasks would write to ${listed(written)} at once`
+  if (written.length > 0) return `two tasks would write to ${formatList(written)} at once`
   if (service.health === 'updating' || service.health === 'rollingBack') return 'its update is in progress'
   return service.health === 'paused' ? 'its update is paused' : null
 }

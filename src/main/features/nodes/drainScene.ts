@@ -4,37 +4,37 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { getNode, listNodes } from '../../core/state/read/nodes.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
 import { liveTasks } from '../services/index.ts'
-import type { DrainScene } from './drainPlan.ts'
+import type { DrainContext } from './drainPlan.ts'
 import type { DrainAction } from './drainPreview.ts'
 import type { RemoveAction } from './removePlan.ts'
 
 /** Ignores nodes in `together` that are no longer in the swarm. Errors: `engine.notFound`. */
-export async function readDrainScene(
+export async function readDrainContext(
   engine: Engine,
   state: ClusterState,
   { node: reference, together = [] }: Pick<DrainAction | RemoveAction, 'node' | 'together'>,
   signal: AbortSignal,
-): Promise<DrainScene> {
+): Promise<DrainContext> {
   const [node, all, services] = await Promise.all([
     getNode(engine, reference, signal),
     listNodes(engine, signal),
-    fromServices(engine, normalizeService, signal),
+    collectFromServices(engine, normalizeService, signal),
   ])
   const nodes = new Map(all.map((each) => [each.id, each]))
   const names = { service: () => undefined, nodeName: () => node.hostname }
   // The desired state of a job's tasks is `complete`.
-  const wanted = { node: [node.id], 'desired-state': ['running', 'complete'] }
-  const now = liveTasks(await readTasks(engine, wanted, names, signal))
-  const seen = [...state.tasks.values()]
-  const here = new Set(
-    [...seen.filter(({ nodeId }) => nodeId === node.id), ...now].map(({ serviceId }) => serviceId),
+  const filters = { node: [node.id], 'desired-state': ['running', 'complete'] }
+  const currentTasks = liveTasks(await readTasks(engine, filters, names, signal))
+  const cachedTasks = [...state.tasks.values()]
+  const serviceIds = new Set(
+    [...cachedTasks.filter(({ nodeId }) => nodeId === node.id), ...currentTasks].map(({ serviceId }) => serviceId),
   )
-  const concerned = services.filter(({ id }) => here.has(id))
-  const fresh = await listTasksOf(engine, concerned, nodes, signal)
+  const affected = services.filter(({ id }) => serviceIds.has(id))
+  const fresh = await listTasksOf(engine, affected, nodes, signal)
   return {
     node: nodes.get(node.id) ?? node,
     nodes,
@@ -45,6 +45,6 @@ export async function readDrainScene(
         .filter((id) => id !== node.id),
     ),
     services: new Map(services.map((each) => [each.id, each])),
-    tasks: [...seen.filter(({ serviceId }) => !here.has(serviceId)), ...[...fresh.values()].flat()],
+    tasks: [...cachedTasks.filter(({ serviceId }) => !serviceIds.has(serviceId)), ...[...fresh.values()].flat()],
   }
 }

@@ -4,29 +4,29 @@ import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import { readDisk } from '../../core/nodeLinks/readDisk.ts'
 import { readMachine } from '../../core/nodeLinks/readMachine.ts'
-import { inPortions } from '../../core/jobs/inPortions.ts'
+import { runInSlices } from '../../core/jobs/inPortions.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 import { getNode, inspectNode, listNodes } from '../../core/state/read/nodes.ts'
 import { listNodeTasks } from '../../core/state/read/tasks.ts'
-import type { NetworkTests } from './network/networkTests.ts'
-import { nodeFailure } from './nodeFailure.ts'
-import type { ReadClusters } from '../../core/state/readClusters.ts'
+import type { NetworkMonitor } from './network/networkTests.ts'
+import { predictNodeFailure } from './nodeFailure.ts'
+import type { ClusterReader } from '../../core/state/readClusters.ts'
 
-export interface NodesParts {
-  readonly clusters: ReadClusters
+export interface NodesDeps {
+  readonly clusters: ClusterReader
   /** The name of a connection, for the audit log. */
-  readonly nameOf: (connectionId: string) => string
+  readonly getConnectionName: (connectionId: string) => string
   readonly nodeLinks: NodeLinks
-  readonly network: Pick<NetworkTests, 'state' | 'watch' | 'setInterval' | 'test'>
+  readonly network: Pick<NetworkMonitor, 'state' | 'watch' | 'setInterval' | 'test'>
   readonly audit: Pick<AuditLog, 'add'>
 }
 
-export function nodesHandlers(parts: NodesParts): Handlers['nodes'] {
-  const { clusters, nodeLinks: links, network } = parts
-  const record = (caller: Caller, connectionId: string, what: string, link: NodeLink, text: string): void => {
-    const where = { connectionId, connectionName: parts.nameOf(connectionId), target: link.hostname }
+export function nodesHandlers(deps: NodesDeps): Handlers['nodes'] {
+  const { clusters, nodeLinks: links, network } = deps
+  const recordAudit = (caller: Caller, connectionId: string, what: string, link: NodeLink, text: string): void => {
+    const location = { connectionId, connectionName: deps.getConnectionName(connectionId), target: link.hostname }
     const { user: who, via } = caller
-    parts.audit.add({ ...where, who, via, what, text, command: null, outcome: 'done', detail: '' })
+    deps.audit.add({ ...location, who, via, what, text, command: null, outcome: 'done', detail: '' })
   }
   return {
     list: async ({ connectionId }, { signal }) =>
@@ -39,9 +39,9 @@ export function nodesHandlers(parts: NodesParts): Handlers['nodes'] {
       listNodeTasks(await clusters.engine(connectionId, signal), node, signal),
     failure: async ({ connectionId, node }, { signal }) => {
       const engine = await clusters.engine(connectionId, signal)
-      const picture = await clusters.get(connectionId).feed.synced(signal)
-      return inPortions(
-        nodeFailure(picture, picture.nodes.get(node) ?? (await getNode(engine, node, signal))),
+      const state = await clusters.get(connectionId).feed.synced(signal)
+      return runInSlices(
+        predictNodeFailure(state, state.nodes.get(node) ?? (await getNode(engine, node, signal))),
       )
     },
     machine: async ({ connectionId, node }, { signal }) =>
@@ -62,17 +62,17 @@ export function nodesHandlers(parts: NodesParts): Handlers['nodes'] {
       links.answer(connectionId, node, askId, answers),
     setLink: async ({ connectionId, node, endpoint }, { signal, caller }) => {
       const link = await links.set(connectionId, node, endpoint, signal)
-      record(caller, connectionId, 'node.setLink', link, `set route to ${link.address}`)
+      recordAudit(caller, connectionId, 'node.setLink', link, `set route to ${link.address}`)
       return link
     },
     setLogin: async ({ connectionId, node, login }, { signal, caller }) => {
       const link = await links.setLogin(connectionId, node, login, signal)
-      record(caller, connectionId, 'node.setLink', link, `set route to ${link.address}`)
+      recordAudit(caller, connectionId, 'node.setLink', link, `set route to ${link.address}`)
       return link
     },
     clearLink: async ({ connectionId, node }, { caller }) => {
       const link = await links.clear(connectionId, node)
-      record(caller, connectionId, 'node.clearLink', link, 'removed custom route')
+      recordAudit(caller, connectionId, 'node.clearLink', link, 'removed custom route')
       return link
     },
   }

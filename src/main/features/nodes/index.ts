@@ -2,32 +2,32 @@
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import { nodesHandlers } from './handlers.ts'
-import { networkBook } from './network/networkBook.ts'
-import { NetworkTests } from './network/networkTests.ts'
+import { createNetworkTestStore } from './network/networkBook.ts'
+import { NetworkMonitor } from './network/networkTests.ts'
 import type { NodeTools } from './tools.ts'
 import { nodeActions } from './actions.ts'
 
-export { askNodes, type NodeAnswers } from './askNodes.ts'
-export { insistOnRole } from './changeRole.ts'
-export { removeTests, verifyLabel } from './network/overlay/testService.ts'
+export { queryNodes, type NodeQueryResults } from './askNodes.ts'
+export { changeRoleWithRetry } from './changeRole.ts'
+export { removeTestServices, verifyLabel } from './network/overlay/testService.ts'
 export {
-  isTooLong,
-  tryOverlay,
-  verdictOf,
-  works,
+  isMtuProblem,
+  probeOverlay,
+  checkOverlayResult,
+  isWorking,
   type OverlayPair,
-  type OverlayPlan,
-  type TriedOverlay,
+  type OverlayProbeOptions,
+  type OverlayProbeResult,
 } from './network/overlay/tryOverlay.ts'
-export { reachAll, type ReachMachine } from './network/reachAll.ts'
-export { oldAddressOf, oldAddresses, refuseOldAddress } from './oldAddress.ts'
-export { answers, forcible, quorumOf } from './quorum.ts'
+export { probeServers, type ProbeServer } from './network/reachAll.ts'
+export { findStaleAddress, findStaleAddresses, assertNoStaleAddress } from './oldAddress.ts'
+export { isAvailableManager, forcible, quorumOf } from './quorum.ts'
 export { changeNode, readNode } from './rawNode.ts'
-export { reachOf } from './reach.ts'
-export { roleEffects } from './roleEffects.ts'
-export { managersSettled, newcomersSettled } from './settledManagers.ts'
-export { singlePoints } from './singlePoints.ts'
-export { mergedLabels } from './updateNode.ts'
+export { checkReachability } from './reach.ts'
+export { describeRoleEffects } from './roleEffects.ts'
+export { waitForManagers, waitForNewManagers } from './settledManagers.ts'
+export { getSinglePointsOfFailure } from './singlePoints.ts'
+export { mergeLabels } from './updateNode.ts'
 
 interface NodesFeatureDeps {
   /** Ids of the connections whose network is tested in the background. */
@@ -38,11 +38,11 @@ export function createNodesFeature(
   { deps, store, clusters, nodeLinks }: Core,
   { watched }: NodesFeatureDeps,
 ) {
-  const network = new NetworkTests({
-    book: networkBook(store.database),
-    picture: (id) => clusters.picture(id),
+  const network = new NetworkMonitor({
+    store: createNetworkTestStore(store.database),
+    getState: (id) => clusters.snapshot(id),
     nodeLinks,
-    judge: (id, broken) => clusters.setBrokenWays(id, broken),
+    reportBrokenRoutes: (id, broken) => clusters.setBrokenRoutes(id, broken),
     log: deps.log,
   })
   const nameOf = (id: string): string => clusters.connection(id).name
@@ -55,7 +55,7 @@ export function createNodesFeature(
         addOverlay: (test) => network.addOverlay(tools.connection.id, test),
       },
     })),
-    handlers: { nodes: nodesHandlers({ clusters, nodeLinks, network, nameOf, audit: store.audit }) },
+    handlers: { nodes: nodesHandlers({ clusters, nodeLinks, network, getConnectionName: nameOf, audit: store.audit }) },
     close: network.start(() => clusters.all().map(({ id }) => id), watched),
   }
 }

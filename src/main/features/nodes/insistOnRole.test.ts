@@ -1,6 +1,6 @@
 // Demoting the leader from within a step while another manager is still catching up.
 import { afterEach, expect, test, vi } from 'vitest'
-import { insistOnRole } from './changeRole.ts'
+import { changeRoleWithRetry } from './changeRole.ts'
 import { fakeSwarm, type FakeSwarm } from '../../../testing/engine/fakeSwarm.ts'
 import { rawNode } from '../../../testing/engine/swarmObjects.ts'
 
@@ -10,51 +10,51 @@ afterEach(async () => {
   await swarm?.close()
 })
 
-const demoting = (on: FakeSwarm) =>
-  insistOnRole(on.tools, { id: 'id-node1', hostname: 'node1' }, 'worker', false, new AbortController().signal)
+const startDemotion = (fake: FakeSwarm) =>
+  changeRoleWithRetry(fake.tools, { id: 'id-node1', hostname: 'node1' }, 'worker', false, new AbortController().signal)
 
 /** Demotes node1 on a fast clock that still leaves the fake engine enough time to respond. */
-async function demoted(on: FakeSwarm): Promise<{ readonly said: string[]; readonly seconds: number }> {
+async function demoteLeader(fake: FakeSwarm): Promise<{ readonly messages: string[]; readonly seconds: number }> {
   vi.useFakeTimers({ toFake: ['Date', 'setTimeout', 'clearTimeout'] })
-  const began = Date.now()
-  const said: string[] = []
-  const taking = { done: false }
-  const over = (async () => {
+  const startedAt = Date.now()
+  const messages: string[] = []
+  const progress = { done: false }
+  const finished = (async () => {
     try {
-      for await (const { detail } of demoting(on)) said.push(detail)
+      for await (const { detail } of startDemotion(fake)) messages.push(detail)
     } finally {
-      taking.done = true
+      progress.done = true
     }
   })()
-  while (!taking.done && Date.now() - began < 120_000) {
+  while (!progress.done && Date.now() - startedAt < 120_000) {
     await new Promise((resolve) => setImmediate(resolve))
     await vi.advanceTimersByTimeAsync(20)
   }
-  if (taking.done) await over
-  return { said: [...new Set(said)], seconds: (Date.now() - began) / 1000 }
+  if (progress.done) await finished
+  return { messages: [...new Set(messages)], seconds: (Date.now() - startedAt) / 1000 }
 }
 
 test('waits at most 45 s for a manager that keeps changing, without reporting Docker as unresponsive', async () => {
-  const on = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager')] })
-  swarm = on
-  on.intercept = () => {
-    const other = on.nodes.get('id-node2')
+  const fake = await fakeSwarm({ nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager')] })
+  swarm = fake
+  fake.intercept = () => {
+    const other = fake.nodes.get('id-node2')
     if (other !== undefined) other.UpdatedAt = new Date().toISOString()
   }
-  const { said, seconds } = await demoted(on)
-  expect(said).toEqual(['Waiting for a new or restarted manager to catch up'])
+  const { messages, seconds } = await demoteLeader(fake)
+  expect(messages).toEqual(['Waiting for a new or restarted manager to catch up'])
   expect(seconds).toBeGreaterThan(45)
   expect(seconds).toBeLessThan(60)
-  expect(on.changes()).toEqual(['POST /nodes/id-node1/update'])
+  expect(fake.changes()).toEqual(['POST /nodes/id-node1/update'])
 })
 
 test('fails immediately if the demotion would break the quorum', async () => {
-  const on = await fakeSwarm({
+  const fake = await fakeSwarm({
     nodes: [rawNode('node1', 'leader'), rawNode('node2', 'manager'), rawNode('node3', 'manager')],
   })
-  swarm = on
-  const [, , down] = [...on.nodes.values()]
+  swarm = fake
+  const [, , down] = [...fake.nodes.values()]
   if (down !== undefined) down.Status.State = 'down'
-  await expect(demoting(on).next()).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
-  expect(on.changes()).toEqual([])
+  await expect(startDemotion(fake).next()).rejects.toMatchObject({ code: 'swarm.quorumAtRisk' })
+  expect(fake.changes()).toEqual([])
 })

@@ -4,18 +4,18 @@ import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { labelKeyOf, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import type { NodeScene } from './availabilityPreview.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { NodeContext } from './availabilityPreview.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
 
 /** @param after the labels the node would have */
 export function labelsPreview(
   after: Readonly<Record<string, string>>,
-  { node, tasks, services }: Pick<NodeScene, 'node' | 'tasks' | 'services'>,
+  { node, tasks, services }: Pick<NodeContext, 'node' | 'tasks' | 'services'>,
 ): Omit<ActionPreview, 'commands' | 'asOf'> {
   const { added, changed, removed } = labelChanges(node.labels, after)
   const touched = new Set([...added, ...changed, ...removed])
-  const effects = effectsOn({ ...node, labels: { ...after } })
+  const effects = describeEffects({ ...node, labels: { ...after } })
   return {
     title: `Change the labels of ${node.hostname}?`,
     intro: '',
@@ -33,29 +33,29 @@ export function labelsPreview(
     note: touched.size === 0 ? null : 'Can be undone by restoring the previous labels.',
   }
 
-  function effectsOn(next: SwarmNode): Consequence[] {
-    const depending = [...services.values()].filter(({ constraints }) =>
+  function describeEffects(next: SwarmNode): Consequence[] {
+    const dependents = [...services.values()].filter(({ constraints }) =>
       constraints.some((each) => touched.has(labelKeyOf(each) ?? '')),
     )
-    if (depending.length === 0) return [consequence('ok', 'No service depends on these labels.')]
-    return depending.map((service) => effectOn(service, next))
+    if (dependents.length === 0) return [consequence('ok', 'No service depends on these labels.')]
+    return dependents.map((service) => describeEffect(service, next))
   }
 
-  function effectOn(service: Service, next: SwarmNode): Consequence {
-    const did = meetsConstraints(node, service.constraints)
-    const will = meetsConstraints(next, service.constraints)
-    const rules = listed(service.constraints)
-    const here = liveTasks(tasks).filter(({ serviceId }) => serviceId === service.id).length
-    if (did && !will && here > 0) {
+  function describeEffect(service: Service, next: SwarmNode): Consequence {
+    const matchedBefore = meetsConstraints(node, service.constraints)
+    const matchesAfter = meetsConstraints(next, service.constraints)
+    const rules = formatList(service.constraints)
+    const taskCount = liveTasks(tasks).filter(({ serviceId }) => serviceId === service.id).length
+    if (matchedBefore && !matchesAfter && taskCount > 0) {
       return consequence(
         'bad',
-        `${service.name} leaves this node: ${counted(here, 'task')} ${here === 1 ? 'stops' : 'stop'}.`,
+        `${service.name} leaves this node: ${pluralize(taskCount, 'task')} ${taskCount === 1 ? 'stops' : 'stop'}.`,
         `${node.hostname} no longer meets ${rules}.`,
       )
     }
-    if (did && !will)
+    if (matchedBefore && !matchesAfter)
       return consequence('warn', `${service.name} can no longer run there.`, `It requires ${rules}.`)
-    if (!did && will) {
+    if (!matchedBefore && matchesAfter) {
       return service.mode.kind === 'global'
         ? consequence('busy', `${service.name} starts a task there.`, `${node.hostname} now meets ${rules}.`)
         : consequence(
@@ -67,7 +67,7 @@ export function labelsPreview(
     return consequence(
       'idle',
       `${service.name} requires ${rules}.`,
-      will ? 'It can still run there.' : 'It still cannot run there.',
+      matchesAfter ? 'It can still run there.' : 'It still cannot run there.',
     )
   }
 }

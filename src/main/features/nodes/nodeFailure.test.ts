@@ -2,14 +2,14 @@ import { expect, test } from 'vitest'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { atOnce } from '../../../testing/inPortionsFixture.ts'
-import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
-import { nodeFailure } from './nodeFailure.ts'
-import { singlePoints } from './singlePoints.ts'
+import { runToCompletion } from '../../../testing/inPortionsFixture.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { predictNodeFailure } from './nodeFailure.ts'
+import { getSinglePointsOfFailure } from './singlePoints.ts'
 
-const three = [manager('node1'), manager('node2'), manager('node3')]
+const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
 const workers = [nodeOf('node4'), nodeOf('node5')]
-const picture = (services: Service[], tasks: Task[], nodes: SwarmNode[] = [...three, ...workers]) => ({
+const createState = (services: Service[], tasks: Task[], nodes: SwarmNode[] = [...threeManagers, ...workers]) => ({
   nodes: byId(nodes),
   services: byId(services),
   tasks: byId(tasks),
@@ -20,115 +20,115 @@ const volume = (Source: string) => ({ ContainerSpec: { Mounts: [{ Type: 'volume'
 const pinned = { Placement: { Constraints: ['node.labels.disk==ssd'] } }
 const hostPort: Service['ports'] = [{ published: 80, target: 80, protocol: 'tcp', mode: 'host' }]
 
-const failureOf = (name: string, seen: ReturnType<typeof picture>) => {
-  const node = seen.nodes.get(`id-${name}`)
+const failureOf = (name: string, state: ReturnType<typeof createState>) => {
+  const node = state.nodes.get(`id-${name}`)
   if (node === undefined) throw new Error(`There is no ${name}.`)
-  return atOnce(nodeFailure(seen, node))
+  return runToCompletion(predictNodeFailure(state, node))
 }
-const said = (name: string, seen: ReturnType<typeof picture>) =>
-  failureOf(name, seen).findings.map(({ tone, text }) => `${tone}: ${text}`)
+const findingLines = (name: string, state: ReturnType<typeof createState>) =>
+  failureOf(name, state).findings.map(({ tone, text }) => `${tone}: ${text}`)
 
 test('a pinned database stays down while other services move to other nodes', () => {
-  const ssd = [...three, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
-  const seen = picture(
+  const ssd = [...threeManagers, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
+  const state = createState(
     [
-      serviceOf('db', asking({ ...volume('pg'), ...pinned })),
+      serviceOf('db', requirementsOf({ ...volume('pg'), ...pinned })),
       serviceOf('api', replicas(2)),
       serviceOf('web'),
     ],
     [taskOf('db.1', 'node4'), taskOf('api.1', 'node4'), taskOf('api.2', 'node5'), taskOf('web.1', 'node4')],
     ssd,
   )
-  expect(failureOf('node4', seen)).toMatchObject({
+  expect(failureOf('node4', state)).toMatchObject({
     quorumLost: false,
     down: ['db'],
     interrupted: ['web'],
     reduced: [],
     data: [{ service: 'db', source: 'pg', only: true }],
   })
-  expect(said('node4', seen)).toEqual([
+  expect(findingLines('node4', state)).toEqual([
     'bad: db stays down until node4 is back.',
     'bad: Data on node4 has no backup.',
     'warn: web is down until Docker starts it on another node.',
     'ok: 1 task starts on other nodes, which have enough capacity.',
   ])
-  expect(failureOf('node4', seen).findings[0]).toMatchObject({
+  expect(failureOf('node4', state).findings[0]).toMatchObject({
     detail: 'Its data in pg is on node4 only. Only node4 meets node.labels.disk==ssd.',
     remedies: [
       'Store this data on a share that other nodes can access, or have the application replicate it.',
       'Add the label disk=ssd to a second node.',
     ],
   })
-  expect(said('node5', seen)).toEqual(['ok: 1 task starts on other nodes, which have enough capacity.'])
-  expect(said('node1', seen)).toEqual(['ok: The other 2 managers keep the swarm working.'])
+  expect(findingLines('node5', state)).toEqual(['ok: 1 task starts on other nodes, which have enough capacity.'])
+  expect(findingLines('node1', state)).toEqual(['ok: The other 2 managers keep the swarm working.'])
 })
 
 test('an app whose image only one node has needs another deploy, not a label', () => {
   const label = 'swarmdeck.app.shop.aaaaaaaaaaaa'
-  const nodes = [...three, nodeOf('node4', { labels: { [label]: '1' } }), nodeOf('node5')]
-  const shop = serviceOf('shop', asking({ Placement: { Constraints: [`node.labels.${label}==1`] } }))
-  expect(failureOf('node4', picture([shop], [taskOf('shop.1', 'node4')], nodes)).findings[0]).toMatchObject({
+  const nodes = [...threeManagers, nodeOf('node4', { labels: { [label]: '1' } }), nodeOf('node5')]
+  const shop = serviceOf('shop', requirementsOf({ Placement: { Constraints: [`node.labels.${label}==1`] } }))
+  expect(failureOf('node4', createState([shop], [taskOf('shop.1', 'node4')], nodes)).findings[0]).toMatchObject({
     detail: expect.stringContaining('Only node4 has its image.'),
     remedies: expect.arrayContaining([expect.stringContaining('deploy the app again')]),
   })
 })
 
 test('nothing is rescheduled without a quorum, even with free capacity', () => {
-  const seen = picture(
+  const state = createState(
     [serviceOf('web'), serviceOf('api', replicas(2))],
     [taskOf('web.1', 'node1'), taskOf('api.1', 'node1'), taskOf('api.2', 'node4')],
     [manager('node1'), ...workers],
   )
-  expect(failureOf('node1', seen)).toMatchObject({
+  expect(failureOf('node1', state)).toMatchObject({
     quorumLost: true,
     down: ['web'],
     reduced: [{ name: 'api', running: 1, desired: 2 }],
   })
-  expect(said('node1', seen).slice(0, 2)).toEqual([
+  expect(findingLines('node1', state).slice(0, 2)).toEqual([
     'bad: The swarm loses its quorum.',
     'bad: 1 service stays down until node1 is back.',
   ])
-  expect(failureOf('node1', seen).findings[0]?.remedies).toEqual([
+  expect(failureOf('node1', state).findings[0]?.remedies).toEqual([
     'Promote 2 workers to manager. With 3 managers, the swarm tolerates one failure.',
   ])
-  expect(failureOf('node4', seen).quorumLost).toBe(false)
+  expect(failureOf('node4', state).quorumLost).toBe(false)
 })
 
 test('reports the shortfall if the other nodes lack capacity', () => {
-  const big = asking({ Resources: { Reservations: { MemoryBytes: 10 * 2 ** 30 } } })
-  const tasks = [1, 2, 3, 4, 5].map((at) => taskOf(`big.${at}`, `node${at}`))
-  const seen = picture([serviceOf('big', { ...replicas(5), ...big })], tasks)
-  expect(failureOf('node5', seen).reduced).toEqual([{ name: 'big', running: 4, desired: 5 }])
-  expect(failureOf('node5', seen).findings[0]).toMatchObject({
+  const big = requirementsOf({ Resources: { Reservations: { MemoryBytes: 10 * 2 ** 30 } } })
+  const tasks = [1, 2, 3, 4, 5].map((index) => taskOf(`big.${index}`, `node${index}`))
+  const state = createState([serviceOf('big', { ...replicas(5), ...big })], tasks)
+  expect(failureOf('node5', state).reduced).toEqual([{ name: 'big', running: 4, desired: 5 }])
+  expect(failureOf('node5', state).findings[0]).toMatchObject({
     text: 'big runs 4 of 5 replicas.',
     detail: expect.stringContaining('node1 has 6 GiB of memory free, big reserves 10 GiB'),
   })
 })
 
 test('reports interrupted jobs and unavailable host-mode ports', () => {
-  const seen = picture(
+  const state = createState(
     [
       serviceOf('backup', { mode: { kind: 'replicated-job', total: 3, concurrent: 1 } }),
       serviceOf('edge', { mode: { kind: 'global' }, ports: hostPort, running: 5, desired: 5 }),
     ],
-    [taskOf('backup.0', 'node4'), ...[1, 2, 3, 4, 5].map((at) => taskOf(`edge.${at}`, `node${at}`))],
+    [taskOf('backup.0', 'node4'), ...[1, 2, 3, 4, 5].map((index) => taskOf(`edge.${index}`, `node${index}`))],
   )
-  expect(said('node4', seen)).toEqual([
+  expect(findingLines('node4', state)).toEqual([
     'warn: 1 job stops halfway.',
     'idle: node4.lab no longer responds on 80/tcp.',
   ])
 })
 
 test('lists single points of failure with their fixes, lasting outages first', async () => {
-  const nodes = [...three, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
-  const seen = picture(
+  const nodes = [...threeManagers, nodeOf('node4', { labels: { disk: 'ssd' } }), nodeOf('node5')]
+  const state = createState(
     [
       serviceOf('web'),
       serviceOf('both', replicas(2)),
       serviceOf('spread', replicas(2)),
       serviceOf('edge', { ports: hostPort }),
-      serviceOf('files', asking(volume('files'))),
-      serviceOf('db', asking({ ...volume('pg'), ...pinned })),
+      serviceOf('files', requirementsOf(volume('files'))),
+      serviceOf('db', requirementsOf({ ...volume('pg'), ...pinned })),
       serviceOf('once', { restart: 'none' }),
     ],
     [
@@ -139,7 +139,7 @@ test('lists single points of failure with their fixes, lasting outages first', a
     ],
     nodes,
   )
-  const points = await singlePoints(seen)
+  const points = await getSinglePointsOfFailure(state)
   expect(
     points.map(({ service, outcome, causes }) => [service?.name, outcome, causes.map(({ kind }) => kind)]),
   ).toEqual([
@@ -160,28 +160,28 @@ test('lists single points of failure with their fixes, lasting outages first', a
 test.each([
   ['one', [manager('node1')], 'node1 is the only manager'],
   ['two', [manager('node1'), manager('node2')], 'the swarm cannot tolerate losing any of its 2 managers'],
-  ['three', three, undefined],
+  ['three', threeManagers, undefined],
   [
     'three, one of them down',
     [manager('node1'), manager('node2'), manager('node3', { state: 'down' })],
     'only 2 of 3 managers are available, and the swarm cannot tolerate losing another',
   ],
-  ['four', [...three, manager('node6')], undefined],
+  ['four', [...threeManagers, manager('node6')], undefined],
 ])('checks the fault tolerance of the managers: %s', async (_, managers, text) => {
-  const [first] = await singlePoints(picture([], [], [...managers, ...workers]))
+  const [first] = await getSinglePointsOfFailure(createState([], [], [...managers, ...workers]))
   expect(first?.text).toBe(text)
 })
 
 test('a service on the only manager stays down until the node is back', async () => {
-  const seen = picture([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1'), ...workers])
-  const [, web] = await singlePoints(seen)
+  const state = createState([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1'), ...workers])
+  const [, web] = await getSinglePointsOfFailure(state)
   expect(web).toMatchObject({ outcome: 'down', causes: [{ kind: 'oneReplica' }] })
   expect(web?.effect).toMatch(/^If node1 fails, it is down until the node is back: without a quorum/)
 })
 
 test('reports a single-node swarm once instead of once per service', async () => {
-  const seen = picture([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1')])
-  expect((await singlePoints(seen)).map(({ text }) => text)).toEqual([
+  const state = createState([serviceOf('web')], [taskOf('web.1', 'node1')], [manager('node1')])
+  expect((await getSinglePointsOfFailure(state)).map(({ text }) => text)).toEqual([
     'node1 is the only manager',
     'node1 is the only node that accepts tasks',
   ])

@@ -2,23 +2,23 @@
 import type { FailureFinding, NodeFailure } from '../../../shared/model/failure.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
-import type { Work } from '../../core/jobs/inPortions.ts'
-import { groundOf, movesOf, type DrainScene, type Move } from './drainPlan.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { SliceableWork } from '../../core/jobs/inPortions.ts'
+import { buildPlacementIndex, planMoves, type DrainContext, type ServiceMove } from './drainPlan.ts'
 import { quorumOf } from './quorum.ts'
 import {
-  type Picture,
+  type FailureAnalysisState,
   nameOf,
-  named,
+  toNodeRef,
   breaksQuorum,
-  type Loss,
-  lossOf,
+  type ServiceImpact,
+  impactOf,
   placementCauses,
   causesOf,
   managersRemedy,
 } from './serviceLoss.ts'
 
-const sceneOf = ({ nodes, services, tasks }: Picture, node: SwarmNode): DrainScene => ({
+const toDrainContext = ({ nodes, services, tasks }: FailureAnalysisState, node: SwarmNode): DrainContext => ({
   node,
   nodes,
   services,
@@ -26,41 +26,41 @@ const sceneOf = ({ nodes, services, tasks }: Picture, node: SwarmNode): DrainSce
   together: new Set(),
 })
 
-export function* nodeFailure(picture: Picture, node: SwarmNode): Work<NodeFailure> {
-  const { nodes } = picture
-  const scene = sceneOf(picture, node)
-  const ground = yield* groundOf(scene)
-  const moves = yield* movesOf(scene, ground)
+export function* predictNodeFailure(state: FailureAnalysisState, node: SwarmNode): SliceableWork<NodeFailure> {
+  const { nodes } = state
+  const context = toDrainContext(state, node)
+  const placement = yield* buildPlacementIndex(context)
+  const moves = yield* planMoves(context, placement)
   const quorumLost = breaksQuorum(nodes, node)
-  const losses = moves.flatMap((move) => lossOf(move, node, ground, quorumLost) ?? [])
-  const of = (outcome: Loss['outcome']): Loss[] => losses.filter((each) => each.outcome === outcome)
-  const [down, interrupted, fewer] = [of('down'), of('interrupted'), of('fewer')]
-  const data = moves.flatMap(({ service, alone }) =>
+  const losses = moves.flatMap((move) => impactOf(move, node, placement, quorumLost) ?? [])
+  const withOutcome = (outcome: ServiceImpact['outcome']): ServiceImpact[] => losses.filter((each) => each.outcome === outcome)
+  const [down, interrupted, reduced] = [withOutcome('down'), withOutcome('interrupted'), withOutcome('fewer')]
+  const data = moves.flatMap(({ service, runsOnlyHere }) =>
     [...new Set([...service.data.localVolumes, ...service.data.hostPaths])].map((source) => ({
       service: service.name,
       source,
-      only: alone,
+      only: runsOnlyHere,
     })),
   )
   const findings = [
     ...quorumFindings(nodes, node, quorumLost),
-    ...downFindings(down, scene, quorumLost),
-    ...fewerFindings(fewer, scene, quorumLost),
-    ...interruptedFindings(interrupted, scene),
-    ...dataFindings(data, node, picture),
+    ...downFindings(down, context, quorumLost),
+    ...reducedFindings(reduced, context, quorumLost),
+    ...interruptedFindings(interrupted, context),
+    ...dataFindings(data, node, state),
     ...jobFindings(moves),
     ...portFindings(moves, node),
     ...movingFindings(losses, quorumLost),
   ]
   const order = ['bad', 'warn', 'idle', 'ok']
   return {
-    node: named(node),
+    node: toNodeRef(node),
     quorumLost,
     down: down.map(serviceName),
     interrupted: interrupted.map(serviceName),
-    reduced: fewer.map(({ move: { service }, left }) => ({
+    reduced: reduced.map(({ move: { service }, remaining }) => ({
       name: service.name,
-      running: left,
+      running: remaining,
       desired: service.desired,
     })),
     data,
@@ -71,53 +71,53 @@ export function* nodeFailure(picture: Picture, node: SwarmNode): Work<NodeFailur
   }
 }
 
-const serviceName = ({ move }: Loss): string => move.service.name
+const serviceName = ({ move }: ServiceImpact): string => move.service.name
 
 const finding = (
   tone: FailureFinding['tone'],
   text: string,
   detail = '',
-  more: Partial<FailureFinding> = {},
-): FailureFinding => ({ tone, text, detail, remedies: [], action: null, service: null, ...more })
+  overrides: Partial<FailureFinding> = {},
+): FailureFinding => ({ tone, text, detail, remedies: [], action: null, service: null, ...overrides })
 
-function quorumFindings(nodes: Picture['nodes'], node: SwarmNode, quorumLost: boolean): FailureFinding[] {
+function quorumFindings(nodes: FailureAnalysisState['nodes'], node: SwarmNode, quorumLost: boolean): FailureFinding[] {
   if (node.manager === null) return []
   const { managers, answering, needed } = quorumOf(nodes.values())
-  const left = answering - 1
+  const remaining = answering - 1
   if (quorumLost) {
     return [
       finding(
         'bad',
         'The swarm loses its quorum.',
-        left === 0
+        remaining === 0
           ? 'With no manager left, the swarm cannot be changed and no tasks are rescheduled.'
-          : `Only ${left} of ${managers} managers ${left === 1 ? 'remains' : 'remain'}, but ${needed} are needed. The swarm cannot be changed and no tasks are rescheduled.`,
+          : `Only ${remaining} of ${managers} managers ${remaining === 1 ? 'remains' : 'remain'}, but ${needed} are needed. The swarm cannot be changed and no tasks are rescheduled.`,
         { remedies: [managersRemedy(nodes)] },
       ),
     ]
   }
-  if (left < needed) return []
-  return left === needed
+  if (remaining < needed) return []
+  return remaining === needed
     ? [
         finding(
           'ok',
-          `The other ${counted(left, 'manager')} ${left === 1 ? 'keeps' : 'keep'} the swarm working.`,
+          `The other ${pluralize(remaining, 'manager')} ${remaining === 1 ? 'keeps' : 'keep'} the swarm working.`,
           'One more manager failure would break the quorum.',
         ),
       ]
-    : [finding('ok', `The other ${left} managers keep the swarm working.`)]
+    : [finding('ok', `The other ${remaining} managers keep the swarm working.`)]
 }
 
-function downFindings(down: readonly Loss[], scene: DrainScene, quorumLost: boolean): FailureFinding[] {
-  const host = nameOf(scene.node)
+function downFindings(down: readonly ServiceImpact[], context: DrainContext, quorumLost: boolean): FailureFinding[] {
+  const host = nameOf(context.node)
   if (quorumLost && down.length > 0) {
-    const names = listed(down.map(serviceName), 6)
-    const text = `${counted(down.length, 'service')} ${down.length === 1 ? 'stays' : 'stay'} down until ${host} is back.`
+    const names = formatList(down.map(serviceName), 6)
+    const text = `${pluralize(down.length, 'service')} ${down.length === 1 ? 'stays' : 'stay'} down until ${host} is back.`
     return [finding('bad', text, `${names}.`)]
   }
   return down.map((loss) => {
     const { id, name } = loss.move.service
-    const causes = causesOf(loss, scene)
+    const causes = causesOf(loss, context)
     return finding(
       'bad',
       `${name} stays down until ${host} is back.`,
@@ -130,15 +130,15 @@ function downFindings(down: readonly Loss[], scene: DrainScene, quorumLost: bool
   })
 }
 
-function fewerFindings(fewer: readonly Loss[], scene: DrainScene, quorumLost: boolean): FailureFinding[] {
-  if (quorumLost && fewer.length > 0) {
-    const text = `${counted(fewer.length, 'service')} ${fewer.length === 1 ? 'keeps' : 'keep'} running with fewer replicas.`
-    return [finding('warn', text, `${listed(fewer.map(serviceName), 6)}.`)]
+function reducedFindings(reduced: readonly ServiceImpact[], context: DrainContext, quorumLost: boolean): FailureFinding[] {
+  if (quorumLost && reduced.length > 0) {
+    const text = `${pluralize(reduced.length, 'service')} ${reduced.length === 1 ? 'keeps' : 'keep'} running with fewer replicas.`
+    return [finding('warn', text, `${formatList(reduced.map(serviceName), 6)}.`)]
   }
-  return fewer.map((loss) => {
+  return reduced.map((loss) => {
     const { id, name, desired, restart } = loss.move.service
-    const causes = restart === 'none' ? [] : placementCauses(loss.move, scene.node, loss.move.refused)
-    return finding('warn', `${name} runs ${loss.left} of ${desired} replicas.`, loss.move.why, {
+    const causes = restart === 'none' ? [] : placementCauses(loss.move, context.node, loss.move.refused)
+    return finding('warn', `${name} runs ${loss.remaining} of ${desired} replicas.`, loss.move.why, {
       remedies: causes.flatMap(({ kind, remedy }) =>
         kind === 'constraint' ? ['Make another node meet its constraints.'] : [remedy],
       ),
@@ -147,26 +147,26 @@ function fewerFindings(fewer: readonly Loss[], scene: DrainScene, quorumLost: bo
   })
 }
 
-function interruptedFindings(interrupted: readonly Loss[], scene: DrainScene): FailureFinding[] {
-  const empty = interrupted.filter(({ move }) => move.leaves.length + move.leavesPaths.length > 0)
-  const rest = interrupted.filter((each) => !empty.includes(each))
-  const apart = (loss: Loss): FailureFinding => {
+function interruptedFindings(interrupted: readonly ServiceImpact[], context: DrainContext): FailureFinding[] {
+  const withoutData = interrupted.filter(({ move }) => move.localVolumes.length + move.hostPaths.length > 0)
+  const rest = interrupted.filter((each) => !withoutData.includes(each))
+  const toDataLossFinding = (loss: ServiceImpact): FailureFinding => {
     const { id, name } = loss.move.service
-    const causes = causesOf(loss, scene)
+    const causes = causesOf(loss, context)
     const [first] = causes
     return finding('bad', `${name} starts on another node without its data.`, first?.text ?? '', {
       remedies: causes.map(({ remedy }) => remedy),
       service: { id, name },
     })
   }
-  if (rest.length === 0) return empty.map(apart)
+  if (rest.length === 0) return withoutData.map(toDataLossFinding)
   const [only] = rest
-  const causes = rest.length === 1 && only !== undefined ? causesOf(only, scene) : []
+  const causes = rest.length === 1 && only !== undefined ? causesOf(only, context) : []
   return [
-    ...empty.map(apart),
+    ...withoutData.map(toDataLossFinding),
     finding(
       'warn',
-      `${listed(rest.map(serviceName))} ${rest.length === 1 ? 'is' : 'are'} down until Docker starts ${rest.length === 1 ? 'it' : 'them'} on another node.`,
+      `${formatList(rest.map(serviceName))} ${rest.length === 1 ? 'is' : 'are'} down until Docker starts ${rest.length === 1 ? 'it' : 'them'} on another node.`,
       'Docker waits about 15 s for an unresponsive node before it reschedules tasks.',
       rest.length === 1
         ? { remedies: causes.map(({ remedy }) => remedy), action: causes[0]?.action ?? null }
@@ -178,41 +178,41 @@ function interruptedFindings(interrupted: readonly Loss[], scene: DrainScene): F
 function dataFindings(
   data: NodeFailure['data'],
   node: SwarmNode,
-  { services, backups }: Pick<Picture, 'services' | 'backups'>,
+  { services, backups }: Pick<FailureAnalysisState, 'services' | 'backups'>,
 ): FailureFinding[] {
-  const named = (only: boolean) =>
+  const listData = (only: boolean) =>
     data
       .filter((each) => each.only === only)
       .map(({ source, service }) => ({ service, text: `${source} of ${service}` }))
   const host = nameOf(node)
-  const newest = new Map([...services.values()].map(({ id, name }) => [name, backups?.get(id) ?? null]))
-  const [kept, lost] = [true, false].map((isKept) =>
-    named(true).flatMap(({ service, text }) => {
-      const at = newest.get(service) ?? null
-      if ((at !== null) !== isKept) return []
-      return at === null ? text : `${text} (backup of ${minute(at)})`
+  const latestBackups = new Map([...services.values()].map(({ id, name }) => [name, backups?.get(id) ?? null]))
+  const [backedUp, unprotected] = [true, false].map((hasBackup) =>
+    listData(true).flatMap(({ service, text }) => {
+      const at = latestBackups.get(service) ?? null
+      if ((at !== null) !== hasBackup) return []
+      return at === null ? text : `${text} (backup of ${formatUtcMinute(at)})`
     }),
   )
-  const others = listed(
-    named(false).map(({ text }) => text),
+  const others = formatList(
+    listData(false).map(({ text }) => text),
     6,
   )
   return [
-    ...(lost === undefined || lost.length === 0
+    ...(unprotected === undefined || unprotected.length === 0
       ? []
       : [
           finding(
             'bad',
             `Data on ${host} has no backup.`,
-            `${listed(lost, 6)}. If its disk is lost, so is this data.`,
+            `${formatList(unprotected, 6)}. If its disk is lost, so is this data.`,
             {
               remedies: ['Back it up under Storage ▸ Backups.'],
             },
           ),
         ]),
-    ...(kept === undefined || kept.length === 0
+    ...(backedUp === undefined || backedUp.length === 0
       ? []
-      : [finding('warn', `Data on ${host} is unavailable.`, `${listed(kept, 6)}.`)]),
+      : [finding('warn', `Data on ${host} is unavailable.`, `${formatList(backedUp, 6)}.`)]),
     ...(others === ''
       ? []
       : [
@@ -226,23 +226,23 @@ function dataFindings(
 }
 
 /** For example `2026-01-31 10:00 UTC`. */
-const minute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
+const formatUtcMinute = (at: string): string => `${at.slice(0, 10)} ${at.slice(11, 16)} UTC`
 
 /** Docker does not reschedule a job's tasks when their node goes down. */
-function jobFindings(moves: readonly Move[]): FailureFinding[] {
+function jobFindings(moves: readonly ServiceMove[]): FailureFinding[] {
   const jobs = moves.filter(({ fate }) => fate === 'finishes').map(({ service }) => service.name)
   if (jobs.length === 0) return []
   return [
     finding(
       'warn',
-      `${counted(jobs.length, 'job')} ${jobs.length === 1 ? 'stops' : 'stop'} halfway.`,
-      `${listed(jobs)}: Docker does not restart ${jobs.length === 1 ? 'it' : 'them'} automatically.`,
+      `${pluralize(jobs.length, 'job')} ${jobs.length === 1 ? 'stops' : 'stop'} halfway.`,
+      `${formatList(jobs)}: Docker does not restart ${jobs.length === 1 ? 'it' : 'them'} automatically.`,
       { remedies: [`Run ${jobs.length === 1 ? 'it' : 'them'} again afterward.`] },
     ),
   ]
 }
 
-function portFindings(moves: readonly Move[], node: SwarmNode): FailureFinding[] {
+function portFindings(moves: readonly ServiceMove[], node: SwarmNode): FailureFinding[] {
   const published = moves.flatMap(({ service }) =>
     hostPortsOf(service).map((port) => ({ port, name: service.name })),
   )
@@ -252,14 +252,14 @@ function portFindings(moves: readonly Move[], node: SwarmNode): FailureFinding[]
   return [
     finding(
       'idle',
-      `${address} no longer responds on ${listed(published.map(({ port }) => port))}.`,
-      `${listed(names)} ${names.length === 1 ? 'publishes' : 'publish'} ports in host mode.`,
+      `${address} no longer responds on ${formatList(published.map(({ port }) => port))}.`,
+      `${formatList(names)} ${names.length === 1 ? 'publishes' : 'publish'} ports in host mode.`,
       { remedies: ['Point clients at several nodes, or at a load balancer.'] },
     ),
   ]
 }
 
-function movingFindings(losses: readonly Loss[], quorumLost: boolean): FailureFinding[] {
+function movingFindings(losses: readonly ServiceImpact[], quorumLost: boolean): FailureFinding[] {
   if (quorumLost) return []
   const moving = losses.filter(({ move, outcome }) => outcome === 'moves' && move.fate === 'moves')
   const tasks = moving.reduce((sum, { move }) => sum + move.placed, 0)
@@ -267,8 +267,8 @@ function movingFindings(losses: readonly Loss[], quorumLost: boolean): FailureFi
   return [
     finding(
       'ok',
-      `${counted(tasks, 'task')} ${tasks === 1 ? 'starts' : 'start'} on other nodes, which have enough capacity.`,
-      `${listed(moving.map(serviceName), 6)} ${moving.length === 1 ? 'stays' : 'stay'} available in the meantime.`,
+      `${pluralize(tasks, 'task')} ${tasks === 1 ? 'starts' : 'start'} on other nodes, which have enough capacity.`,
+      `${formatList(moving.map(serviceName), 6)} ${moving.length === 1 ? 'stays' : 'stay'} available in the meantime.`,
     ),
   ]
 }

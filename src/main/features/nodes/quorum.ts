@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 
 export interface Quorum {
   readonly managers: number
@@ -15,48 +15,48 @@ export interface Demotion {
   readonly before: Quorum
   readonly after: Quorum
   /** Remaining managers that are not responding. */
-  readonly silent: readonly SwarmNode[]
+  readonly unavailable: readonly SwarmNode[]
   /** No manager would remain, which Docker never allows. */
-  readonly last: boolean
+  readonly isLastManager: boolean
   /** Too few of the remaining managers are available to form a majority. */
-  readonly breaks: boolean
+  readonly breaksQuorum: boolean
 }
 
 /**
  * Checks both fields, because a manager that lost power is still reported as reachable for about 30 seconds
  * while its state is no longer `ready`.
  */
-export const answers = (node: SwarmNode): boolean =>
+export const isAvailableManager = (node: SwarmNode): boolean =>
   node.manager?.reachability === 'reachable' && node.state === 'ready'
 
 /** `unknown` does not count, because every node is briefly `unknown` after a leader change. */
-const isAway = ({ state, manager }: SwarmNode): boolean =>
+const isConfirmedDown = ({ state, manager }: SwarmNode): boolean =>
   state === 'down' || manager?.reachability === 'unreachable'
 
 export function quorumOf(nodes: Iterable<SwarmNode>): Quorum {
   const managers = [...nodes].filter(({ manager }) => manager !== null)
   return {
     managers: managers.length,
-    answering: managers.filter(answers).length,
+    answering: managers.filter(isAvailableManager).length,
     needed: majority(managers.length),
   }
 }
 
 /** How many more managers can fail before the quorum is lost. */
-export const spare = ({ answering, needed }: Quorum): number => answering - needed
+export const faultToleranceOf = ({ answering, needed }: Quorum): number => answering - needed
 
-export function demotionOf(nodes: Iterable<SwarmNode>, id: string): Demotion {
+export function simulateDemotion(nodes: Iterable<SwarmNode>, id: string): Demotion {
   const all = [...nodes]
-  const staying = all.filter((node) => node.id !== id)
-  const [before, after] = [quorumOf(all), quorumOf(staying)]
+  const remaining = all.filter((node) => node.id !== id)
+  const [before, after] = [quorumOf(all), quorumOf(remaining)]
   const leaving = all.find((node) => node.id === id && node.manager !== null)
   return {
     before,
     after,
-    silent: staying.filter((node) => node.manager !== null && !answers(node)),
-    last: leaving !== undefined && after.managers === 0,
+    unavailable: remaining.filter((node) => node.manager !== null && !isAvailableManager(node)),
+    isLastManager: leaving !== undefined && after.managers === 0,
     // Demoting a manager that is already down never makes things worse.
-    breaks: leaving !== undefined && !isAway(leaving) && after.managers > 0 && spare(after) < 0,
+    breaksQuorum: leaving !== undefined && !isConfirmedDown(leaving) && after.managers > 0 && faultToleranceOf(after) < 0,
   }
 }
 
@@ -67,22 +67,22 @@ export const forcible = { forcible: true } as const
  * Errors: `swarm.quorumAtRisk` unless `force` is set; `swarm.lastManager` even with `force`.
  * @param operation the subject of the error message, such as `Demoting node2`
  */
-export function guardQuorum(what: string, { after, silent, last, breaks }: Demotion, force: boolean): void {
-  if (last) {
-    throw new AppError('swarm.lastManager', `${what} would leave the swarm without any manager.`, {
+export function guardQuorum(operation: string, { after, unavailable, isLastManager, breaksQuorum }: Demotion, force: boolean): void {
+  if (isLastManager) {
+    throw new AppError('swarm.lastManager', `${operation} would leave the swarm without any manager.`, {
       hint: 'Promote another node first.',
     })
   }
-  if (!breaks || force) return
-  const names = listed(silent.map(({ hostname }) => hostname))
-  const isUnsure = silent.every(({ state }) => state === 'unknown')
+  if (!breaksQuorum || force) return
+  const names = formatList(unavailable.map(({ hostname }) => hostname))
+  const isUnknown = unavailable.every(({ state }) => state === 'unknown')
   throw new AppError(
     'swarm.quorumAtRisk',
-    `${what} would break the quorum: ${after.answering} of the ${after.managers} remaining managers ` +
+    `${operation} would break the quorum: ${after.answering} of the ${after.managers} remaining managers ` +
       `${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed.`,
     {
-      hint: isUnsure
-        ? `Wait until ${names} ${silent.length === 1 ? 'is' : 'are'} ready again.`
+      hint: isUnknown
+        ? `Wait until ${names} ${unavailable.length === 1 ? 'is' : 'are'} ready again.`
         : `Bring ${names} back first, or promote another node. Forcing this may leave the swarm unable to accept any changes.`,
       details: { ...forcible, managers: after.managers, answering: after.answering, needed: after.needed },
     },

@@ -2,66 +2,66 @@
 import { majority } from '../../../shared/swarm/majority.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { quorumOf, spare, type Demotion, type Quorum } from './quorum.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { quorumOf, faultToleranceOf, type Demotion, type Quorum } from './quorum.ts'
 
-export function shrinking({ before, after, silent, breaks }: Demotion): Consequence[] {
-  const names = listed(silent.map(({ hostname }) => hostname))
-  const isOne = silent.length === 1
-  if (breaks) {
+export function describeQuorumAfterDemotion({ before, after, unavailable, breaksQuorum }: Demotion): Consequence[] {
+  const names = formatList(unavailable.map(({ hostname }) => hostname))
+  const isSingle = unavailable.length === 1
+  if (breaksQuorum) {
     return [
       consequence(
         'bad',
         'The swarm may lose its quorum.',
-        `Of the remaining ${counted(after.managers, 'manager')}, ${after.answering} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
-          `Nothing could be changed until ${names} ${isOne ? 'is' : 'are'} back. Running tasks are not affected.`,
+        `Of the remaining ${pluralize(after.managers, 'manager')}, ${after.answering} ${after.answering === 1 ? 'is' : 'are'} available, but ${after.needed} are needed. ` +
+          `Nothing could be changed until ${names} ${isSingle ? 'is' : 'are'} back. Running tasks are not affected.`,
       ),
     ]
   }
-  const tone = spare(after) === 0 ? 'warn' : 'ok'
+  const tone = faultToleranceOf(after) === 0 ? 'warn' : 'ok'
   const loss =
-    spare(after) === 0
-      ? `The swarm will tolerate no manager failures (currently ${survivable(before)}).`
-      : `The swarm will tolerate ${counted(spare(after), 'manager failure')} (currently ${survivable(before)}).`
-  const even = after.managers % 2 === 0 && after.managers > 2 ? ` ${evenIsNoBetter(after)}` : ''
+    faultToleranceOf(after) === 0
+      ? `The swarm will tolerate no manager failures (currently ${formatTolerance(before)}).`
+      : `The swarm will tolerate ${pluralize(faultToleranceOf(after), 'manager failure')} (currently ${formatTolerance(before)}).`
+  const even = after.managers % 2 === 0 && after.managers > 2 ? ` ${describeEvenCount(after)}` : ''
   return [
-    consequence(tone, staying(after), `${loss}${even}`),
-    ...(silent.length === 0
+    consequence(tone, describeRemaining(after), `${loss}${even}`),
+    ...(unavailable.length === 0
       ? []
       : [
           consequence(
             'warn',
-            `${names} ${isOne ? 'is' : 'are'} not responding.`,
-            `${isOne ? 'It already counts' : 'They already count'} as failed.`,
+            `${names} ${isSingle ? 'is' : 'are'} not responding.`,
+            `${isSingle ? 'It already counts' : 'They already count'} as failed.`,
           ),
         ]),
   ]
 }
 
-function staying({ managers, needed }: Quorum): string {
+function describeRemaining({ managers, needed }: Quorum): string {
   if (managers === 1) return 'Only 1 manager remains.'
   if (managers === 2) return '2 managers remain, and both are needed for a quorum.'
   return `${managers} managers remain, and ${needed} are needed for a quorum.`
 }
 
-const survivable = (quorum: Quorum): string => (spare(quorum) <= 0 ? 'none' : String(spare(quorum)))
+const formatTolerance = (quorum: Quorum): string => (faultToleranceOf(quorum) <= 0 ? 'none' : String(faultToleranceOf(quorum)))
 
-const evenIsNoBetter = ({ managers }: Quorum): string =>
+const describeEvenCount = ({ managers }: Quorum): string =>
   `${managers} managers tolerate no more failures than ${managers - 1}, so an odd number is better.`
 
-export function growing(node: SwarmNode, nodes: Iterable<SwarmNode>): Consequence[] {
+export function describeQuorumAfterPromotion(node: SwarmNode, nodes: Iterable<SwarmNode>): Consequence[] {
   const before = quorumOf(nodes)
   const managers = before.managers + 1
   const after = { managers, answering: before.answering + 1, needed: majority(managers) }
-  const lost = spare(after)
+  const tolerance = faultToleranceOf(after)
   const even = managers % 2 === 0
-  const survives = lost <= 0 ? 'no manager failures' : counted(lost, 'manager failure')
-  const today = `currently ${spare(before) <= 0 ? 'none' : spare(before)}`
+  const survives = tolerance <= 0 ? 'no manager failures' : pluralize(tolerance, 'manager failure')
+  const current = `currently ${faultToleranceOf(before) <= 0 ? 'none' : faultToleranceOf(before)}`
   return [
     consequence(
       even ? 'warn' : 'ok',
       `There will be ${managers} managers, and ${after.needed} are needed for a quorum.`,
-      `The swarm will tolerate ${survives} (${today}).${even ? ` ${evenIsNoBetter(after)}` : ''}`,
+      `The swarm will tolerate ${survives} (${current}).${even ? ` ${describeEvenCount(after)}` : ''}`,
     ),
     ...(node.state === 'ready'
       ? [
@@ -85,7 +85,7 @@ export function growing(node: SwarmNode, nodes: Iterable<SwarmNode>): Consequenc
 }
 
 /** Warns if the demoted node is the leader or the node that Swarmdeck is connected to. */
-export function lead(node: SwarmNode, nodes: Iterable<SwarmNode>, connected: string | null): Consequence[] {
+export function describeHandover(node: SwarmNode, nodes: Iterable<SwarmNode>, connectedNodeId: string | null): Consequence[] {
   const others = [...nodes].filter(({ manager, id }) => manager !== null && id !== node.id)
   return [
     ...(node.manager?.leader === true
@@ -97,7 +97,7 @@ export function lead(node: SwarmNode, nodes: Iterable<SwarmNode>, connected: str
           ),
         ]
       : []),
-    ...(node.id === connected
+    ...(node.id === connectedNodeId
       ? [
           consequence(
             'warn',

@@ -3,19 +3,19 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { gaveUp, patiently } from '../../core/state/leaderless.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { isManagerTimeout, retryDuringElection } from '../../core/state/leaderless.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { isOutOfSequence } from '../services/index.ts'
 import { inspectNode } from '../../core/state/read/nodes.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 
 /** Keeps the original object. `z.record` would omit a label named __proto__, and the update would delete it. */
-const textMap = z.custom<Readonly<Record<string, string>>>(
-  (given) =>
-    typeof given === 'object' &&
-    given !== null &&
-    Object.values(given).every((value) => typeof value === 'string'),
+const stringMap = z.custom<Readonly<Record<string, string>>>(
+  (input) =>
+    typeof input === 'object' &&
+    input !== null &&
+    Object.values(input).every((value) => typeof value === 'string'),
 )
 
 const rawNode = z.looseObject({
@@ -23,7 +23,7 @@ const rawNode = z.looseObject({
   Version: z.looseObject({ Index: z.number() }),
   Spec: z.looseObject({
     Availability: z.string().nullish(),
-    Labels: textMap.nullish(),
+    Labels: stringMap.nullish(),
     Role: z.string().nullish(),
   }),
   Description: z.looseObject({ Hostname: z.string().nullish() }).nullish(),
@@ -32,13 +32,13 @@ export type RawNode = z.infer<typeof rawNode>
 export type RawNodeSpec = RawNode['Spec']
 
 /** How long to keep retrying while Docker times out, which it does after 20 s per attempt. */
-const patienceMs = 120_000
-const attempts = 6
+const UPDATE_TIMEOUT_MS = 120_000
+const MAX_ATTEMPTS = 6
 
 /** GET /nodes/{id or name}. Errors: `engine.notFound`. */
 export async function readNode(engine: Engine, reference: string, signal: AbortSignal): Promise<RawNode> {
-  const answer = await inspectNode(engine, reference, signal)
-  const parsed = rawNode.safeParse(answer)
+  const response = await inspectNode(engine, reference, signal)
+  const parsed = rawNode.safeParse(response)
   if (!parsed.success) {
     throw new AppError(
       'docker.notAnEngine',
@@ -58,10 +58,10 @@ export async function changeNode(
   apply: (node: RawNode) => RawNodeSpec,
   signal: AbortSignal,
 ): Promise<RawNode> {
-  const deadline = Date.now() + patienceMs
+  const deadline = Date.now() + UPDATE_TIMEOUT_MS
   let sent: { readonly before: RawNode; readonly spec: RawNodeSpec } | null = null
   for (let attempt = 1; ; attempt += 1) {
-    const before = await patiently(() => readNode(engine, reference, signal), signal)
+    const before = await retryDuringElection(() => readNode(engine, reference, signal), signal)
     if (sent !== null && isDeepStrictEqual(before.Spec, sent.spec)) return sent.before
     const spec = apply(before)
     const about = `node ${hostnameOf(before)}`
@@ -81,17 +81,17 @@ export async function changeNode(
     } catch (error) {
       // While the managers reconnect, Docker can time out on an update that it may still have applied. If the
       // next read shows the requested spec, treat that as success instead of as someone else's change.
-      if (gaveUp(error) && Date.now() < deadline) {
+      if (isManagerTimeout(error) && Date.now() < deadline) {
         sent = { before, spec }
         attempt -= 1
         await wait(500, undefined, { signal })
         continue
       }
-      if (!isOutOfSequence(error)) throw swarmError(error, about)
-      if (attempt === attempts) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, about)
+      if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
-          `Could not update ${hostnameOf(before)} after ${attempts} attempts because someone else keeps changing it.`,
+          `Could not update ${hostnameOf(before)} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
           { cause: error },
         )
       }

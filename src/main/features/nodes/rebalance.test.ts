@@ -3,25 +3,25 @@ import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { loadsOf } from '../../../shared/swarm/placement.ts'
 import type { SpecFacts } from '../services/specFacts.ts'
-import { made, run, states, taken, three } from '../../../testing/nodes/nodeActionFixture.ts'
+import { startFakeSwarm, run, stepStates, runSteps, leaderAndTwoWorkers } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rebalancePreview } from './rebalancePreview.ts'
-import { asking, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { requirementsOf, byId, factsOf, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
 const nodes = [nodeOf('node1'), nodeOf('node2')]
-function ask(
+function getPreview(
   services: readonly Service[],
   tasks: readonly Task[],
   facts: Readonly<Record<string, SpecFacts>> = {},
-  asked = services.length,
+  requestedCount = services.length,
 ) {
   return rebalancePreview(
     {
       kind: 'cluster.rebalance',
-      services: Array.from({ length: asked }, (_, index) => services[index]?.name ?? 'x'),
+      services: Array.from({ length: requestedCount }, (_, index) => services[index]?.name ?? 'x'),
     },
     {
       services,
@@ -32,13 +32,13 @@ function ask(
     },
   )
 }
-const said = (...args: Parameters<typeof ask>) =>
-  ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
-const piled = (name: string, count: number) =>
+const previewLines = (...args: Parameters<typeof getPreview>) =>
+  getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+const tasksOnNode1 = (name: string, count: number) =>
   Array.from({ length: count }, (_, index) => taskOf(`${name}.${index + 1}`, 'node1'))
 
 test('shows the current distribution, the restart pace and how many tasks move', () => {
-  const preview = ask([serviceOf('web')], piled('web', 4))
+  const preview = getPreview([serviceOf('web')], tasksOnNode1('web', 4))
   expect(preview).toMatchObject({
     title: 'Rebalance web?',
     confirm: 'Rebalance web',
@@ -46,7 +46,7 @@ test('shows the current distribution, the restart pace and how many tasks move',
     note: null,
     typedName: null,
   })
-  expect(said([serviceOf('web')], piled('web', 4))).toEqual([
+  expect(previewLines([serviceOf('web')], tasksOnNode1('web', 4))).toEqual([
     '4 tasks of web restart, one at a time; about 40 s. Now 4 on node1 and none on node2; about 2 of them move.',
   ])
 })
@@ -60,7 +60,7 @@ test('warns about downtime and data that stays behind', () => {
     { ContainerSpec: { Image: 'x', Mounts: mounts } },
     { UpdateConfig: { Parallelism: 0 } },
   )
-  expect(said([serviceOf('db')], piled('db', 2), { db: risky })).toEqual([
+  expect(previewLines([serviceOf('db')], tasksOnNode1('db', 2), { db: risky })).toEqual([
     expect.stringMatching(/^2 tasks of db restart, all at once/),
     'db is unavailable during the restart. All of its old tasks stop before the first new one runs.',
     'Local volumes of db stay where they are. A task that moves starts with an empty pg.',
@@ -77,65 +77,65 @@ test('skips services that a restart would not rebalance, and explains why', () =
     serviceOf('even'),
   ]
   const even = [taskOf('even.1', 'node1'), taskOf('even.2', 'node2')]
-  expect(said(services, even)).toEqual([
+  expect(previewLines(services, even)).toEqual([
     'agent is skipped. It is global: one task runs on every eligible node.',
     'busy is skipped. Its update is in progress.',
     'zoned is skipped. Its placement preference spreads it by node.labels.zone instead of by node.',
     'none has no running tasks.',
     '2 tasks of even restart, one at a time; about 20 s. Already balanced: 1 on node1 and 1 on node2.',
   ])
-  expect(ask(services, even).note).toBe('Can be stopped between two services.')
+  expect(getPreview(services, even).note).toBe('Can be stopped between two services.')
 })
 
 test('ignores nodes that cannot run the service', () => {
-  const arm = asking({ Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } })
-  expect(said([serviceOf('web', arm)], piled('web', 2))[0]).toMatch(/Already balanced: 2 on node1\.$/)
+  const arm = requirementsOf({ Placement: { Platforms: [{ Architecture: 'arm64', OS: 'linux' }] } })
+  expect(previewLines([serviceOf('web', arm)], tasksOnNode1('web', 2))[0]).toMatch(/Already balanced: 2 on node1\.$/)
 })
 
 test('counts removed services and truncates a long list', () => {
   const many = Array.from({ length: 14 }, (_, index) => serviceOf(`s${index}`))
-  const tasks = many.flatMap(({ name }) => piled(name, 3))
-  const texts = ask(many, tasks, {}, 16).consequences.map(({ text }) => text)
+  const tasks = many.flatMap(({ name }) => tasksOnNode1(name, 3))
+  const texts = getPreview(many, tasks, {}, 16).consequences.map(({ text }) => text)
   expect(texts).toHaveLength(12)
   expect(texts.slice(-2)).toEqual(['4 more services restart.', '2 services no longer exist.'])
 })
 
 /** Services a and b, with one task each on node1. */
-const oneOfEach = () =>
-  made({
-    nodes: three(),
+const twoServiceSwarm = () =>
+  startFakeSwarm({
+    nodes: leaderAndTwoWorkers(),
     services: [rawService('a', 1), rawService('b', 1)],
     tasks: [rawTask('a', 1, 'node1'), rawTask('b', 1, 'node1')],
   })
 
 test('restarts services one at a time and can stop between them', async () => {
-  const on = await oneOfEach()
-  const accepted = await run(on, { kind: 'cluster.rebalance', services: ['a', 'id-b', 'a'] })
+  const swarm = await twoServiceSwarm()
+  const accepted = await run(swarm, { kind: 'cluster.rebalance', services: ['a', 'id-b', 'a'] })
   expect(accepted.commands).toEqual(['docker service update --force a', 'docker service update --force b'])
-  const last = await taken(on, accepted, ({ steps }, stop) => {
+  const last = await runSteps(swarm, accepted, ({ steps }, stop) => {
     if (steps[0]?.state === 'done') stop()
   })
   expect(last).toMatchObject({ state: 'stopped', detail: 'Stopped. 1 of 2 services restarted' })
-  expect(states(last)).toEqual(['done: Restart a', 'skipped: Restart b'])
-  expect(on.services.get('id-a')?.Spec.TaskTemplate).toEqual({
+  expect(stepStates(last)).toEqual(['done: Restart a', 'skipped: Restart b'])
+  expect(swarm.services.get('id-a')?.Spec.TaskTemplate).toEqual({
     ContainerSpec: { Image: 'web:1' },
     Future: [1],
     ForceUpdate: 1,
   })
-  expect(on.services.get('id-b')?.Spec.TaskTemplate.ForceUpdate).toBeUndefined()
-  await expect(run(on, { kind: 'cluster.rebalance', services: ['gone'] })).rejects.toMatchObject({
+  expect(swarm.services.get('id-b')?.Spec.TaskTemplate.ForceUpdate).toBeUndefined()
+  await expect(run(swarm, { kind: 'cluster.rebalance', services: ['gone'] })).rejects.toMatchObject({
     code: 'engine.notFound',
   })
 })
 
 test('skips a service whose update was paused while others restarted', async () => {
-  const on = await oneOfEach()
-  const accepted = await run(on, { kind: 'cluster.rebalance', services: ['a', 'b'] })
-  const last = await taken(on, accepted, ({ steps }) => {
-    const b = on.services.get('id-b')
+  const swarm = await twoServiceSwarm()
+  const accepted = await run(swarm, { kind: 'cluster.rebalance', services: ['a', 'b'] })
+  const last = await runSteps(swarm, accepted, ({ steps }) => {
+    const b = swarm.services.get('id-b')
     if (steps[0]?.state === 'done' && b !== undefined) Object.assign(b, { UpdateStatus: { State: 'paused' } })
   })
   expect(last).toMatchObject({ state: 'converged', detail: '1 service restarted' })
   expect(last.steps[1]).toMatchObject({ state: 'skipped', detail: 'Its update is paused.' })
-  expect(on.changes()).toEqual(['POST /services/id-a/update'])
+  expect(swarm.changes()).toEqual(['POST /services/id-a/update'])
 })

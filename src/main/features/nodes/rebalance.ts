@@ -4,14 +4,14 @@ import type { Service } from '../../../shared/model/service.ts'
 import { followService } from '../../core/actions/followService.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { changeService, refuseFloatingDatabases } from '../services/index.ts'
-import { counted } from '../../core/actions/consequence.ts'
+import { pluralize } from '../../core/actions/consequence.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { insist, takeSteps, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { rebalanceCommands, unfit, type RebalanceAction } from './rebalancePreview.ts'
-import { readRebalanceScene } from './rebalanceScene.ts'
+import { retryRequest, runSteps, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { rebalanceCommands, getSkipReason, type RebalanceAction } from './rebalancePreview.ts'
+import { readRebalanceContext } from './rebalanceScene.ts'
 
 /** Changes nothing before the first step. Errors: `engine.notFound` if none of the services exists. */
 export async function rebalance(
@@ -19,28 +19,28 @@ export async function rebalance(
   action: RebalanceAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const { services } = await readRebalanceScene(engine, await tools.picture(signal), action.services, signal)
+): Promise<AcceptedAction> {
+  const { services } = await readRebalanceContext(engine, await tools.clusterState(signal), action.services, signal)
   if (tools.caller.ruleId !== undefined)
     await refuseFloatingDatabases(
       engine,
-      services.filter((each) => unfit(each) === null).map(({ id }) => id),
+      services.filter((each) => getSkipReason(each) === null).map(({ id }) => id),
       'Or remove the service from the rule.',
       signal,
     )
   const done: string[] = []
   const names = services.map(({ name }) => name)
-  const closing = {
-    done: () => `${counted(done.length, 'service')} restarted`,
+  const summaries = {
+    done: () => `${pluralize(done.length, 'service')} restarted`,
     standing: () =>
       done.length === 0
         ? 'No service finished restarting'
-        : `${done.length} of ${counted(services.length, 'service')} restarted`,
+        : `${done.length} of ${pluralize(services.length, 'service')} restarted`,
   }
-  const steps = services.map((service) => restarting(service, () => done.push(service.name)))
+  const steps = services.map((service) => restartStep(service, () => done.push(service.name)))
   return {
     target: { kind: 'cluster', id: tools.connection.id, name: tools.connection.name },
-    follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summaries, each, stop) },
     warnings: [],
     undo: null,
     action: { ...action, services: names },
@@ -48,32 +48,32 @@ export async function rebalance(
   }
 }
 
-function restarting(service: Service, onDone: () => void): Step {
+function restartStep(service: Service, onDone: () => void): Step {
   const { id, name } = service
   return {
     title: `Restart ${name}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       // A service that the preview listed as skipped stays skipped, even if it could be restarted now.
-      const leftOut = unfit(service)
-      if (leftOut !== null) return { state: 'skipped', detail: leftOut }
+      const skipReason = getSkipReason(service)
+      if (skipReason !== null) return { state: 'skipped', detail: skipReason }
       const restart = restartOnce(id)
       try {
-        const begun = yield* insist(tools, signal, restart)
-        if (begun === null) return { state: 'stopped' }
-        if (begun.value !== null) return { state: 'skipped', detail: begun.value }
+        const started = yield* retryRequest(tools, signal, restart)
+        if (started === null) return { state: 'stopped' }
+        if (started.value !== null) return { state: 'skipped', detail: started.value }
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
         return { state: 'skipped', detail: 'Someone else removed the service' }
       }
-      const ended = yield* watch(tools, signal, followService(id, false))
+      const result = yield* watch(tools, signal, followService(id, false))
       // Docker continues the update even though the operation was stopped.
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state === 'converged') {
+      if (result === null) return { state: 'stopped' }
+      if (result.state === 'converged') {
         onDone()
-        return { state: 'done', detail: ended.detail }
+        return { state: 'done', detail: result.detail }
       }
-      if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
-      throw new AppError('engine.failed', `${name} failed to restart. ${ended.detail}.`, {
+      if (result.state === 'superseded') return { state: 'skipped', detail: result.detail }
+      throw new AppError('engine.failed', `${name} failed to restart. ${result.detail}.`, {
         hint: 'Check that service first. The remaining services were not changed.',
       })
     },
@@ -85,19 +85,19 @@ function restarting(service: Service, onDone: () => void): Step {
  * because minutes may have passed since it was selected, and returns the reason if it must now be skipped.
  */
 function restartOnce(id: string): (engine: Engine, signal: AbortSignal) => Promise<string | null> {
-  let wanted: number | null = null
+  let targetCounter: number | null = null
   return async (engine, signal) => {
-    const now = await readService(engine, id, signal)
-    if (wanted !== null && (now.Spec.TaskTemplate.ForceUpdate ?? 0) >= wanted) return null
-    const why = unfit(normalizeService(now))
-    if (why !== null) return why
+    const current = await readService(engine, id, signal)
+    if (targetCounter !== null && (current.Spec.TaskTemplate.ForceUpdate ?? 0) >= targetCounter) return null
+    const skipReason = getSkipReason(normalizeService(current))
+    if (skipReason !== null) return skipReason
     await changeService(
       engine,
       id,
       {
         apply: ({ Spec: spec }) => {
-          wanted = (spec.TaskTemplate.ForceUpdate ?? 0) + 1
-          return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: wanted } }
+          targetCounter = (spec.TaskTemplate.ForceUpdate ?? 0) + 1
+          return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: targetCounter } }
         },
       },
       signal,

@@ -6,13 +6,13 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { Load } from '../../../shared/swarm/placement.ts'
 import { spreadOf } from '../../../shared/swarm/unevenServices.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { leavesGap, pace, type SpecFacts } from '../services/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 
 export type RebalanceAction = ActionOf<'cluster.rebalance'>
 
-export interface RebalanceScene {
+export interface RebalanceContext {
   /** The requested services that still exist. */
   readonly services: readonly Service[]
   readonly nodes: readonly SwarmNode[]
@@ -23,14 +23,14 @@ export interface RebalanceScene {
   readonly facts: ReadonlyMap<string, SpecFacts>
 }
 
-const mostServices = 10
+const MAX_LISTED_SERVICES = 10
 
-export function rebalancePreview({ services: asked }: RebalanceAction, scene: RebalanceScene): PreviewBody {
-  const { services } = scene
-  const gone = asked.length - services.length
+export function rebalancePreview({ services: requested }: RebalanceAction, context: RebalanceContext): PreviewBody {
+  const { services } = context
+  const missingCount = requested.length - services.length
   const [only] = services
-  const name = services.length === 1 && only !== undefined ? only.name : counted(services.length, 'service')
-  const rest = services.length - mostServices
+  const name = services.length === 1 && only !== undefined ? only.name : pluralize(services.length, 'service')
+  const rest = services.length - MAX_LISTED_SERVICES
   return {
     title: `Rebalance ${name}?`,
     intro:
@@ -38,10 +38,10 @@ export function rebalancePreview({ services: asked }: RebalanceAction, scene: Re
         ? 'The services are restarted one at a time, so that Docker redistributes their tasks.'
         : 'The service is restarted, so that Docker redistributes its tasks.',
     consequences: [
-      ...services.slice(0, rest > 1 ? mostServices : services.length).flatMap((each) => restart(each, scene)),
+      ...services.slice(0, rest > 1 ? MAX_LISTED_SERVICES : services.length).flatMap((each) => describeRestart(each, context)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services restart.`)] : []),
-      ...(gone > 0
-        ? [consequence('idle', `${counted(gone, 'service')} no longer ${gone === 1 ? 'exists' : 'exist'}.`)]
+      ...(missingCount > 0
+        ? [consequence('idle', `${pluralize(missingCount, 'service')} no longer ${missingCount === 1 ? 'exists' : 'exist'}.`)]
         : []),
     ],
     commands: rebalanceCommands(services.map((each) => each.name)),
@@ -55,30 +55,30 @@ export function rebalancePreview({ services: asked }: RebalanceAction, scene: Re
 export const rebalanceCommands = (services: readonly string[]): string[] =>
   services.map((each) => shellLine(['docker', 'service', 'update', '--force', each]))
 
-function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScene): Consequence[] {
+function describeRestart(service: Service, { nodes, tasks, loads, facts }: RebalanceContext): Consequence[] {
   const { name } = service
-  const own = (tasks.get(service.id) ?? []).filter(({ phase }) => phase === 'running' || phase === 'starting')
-  const why = unfit(service)
-  if (why !== null) return [consequence('idle', `${name} is skipped.`, why)]
-  if (own.length === 0) return [consequence('idle', `${name} has no running tasks.`)]
+  const activeTasks = (tasks.get(service.id) ?? []).filter(({ phase }) => phase === 'running' || phase === 'starting')
+  const skipReason = getSkipReason(service)
+  if (skipReason !== null) return [consequence('idle', `${name} is skipped.`, skipReason)]
+  if (activeTasks.length === 0) return [consequence('idle', `${name} has no running tasks.`)]
   const spec = facts.get(service.id)
-  const { spread, moves } = spreadOf(service, nodes, own, loads)
-  const where = listed(
+  const { spread, moves } = spreadOf(service, nodes, activeTasks, loads)
+  const distribution = formatList(
     spread.map((each) => `${each.tasks === 0 ? 'none' : each.tasks} on ${each.node.hostname}`),
     6,
   )
-  const count = `${counted(own.length, 'task')} of ${name} ${own.length === 1 ? 'restarts' : 'restart'}`
+  const count = `${pluralize(activeTasks.length, 'task')} of ${name} ${activeTasks.length === 1 ? 'restarts' : 'restart'}`
   const volumes = spec?.localVolumes ?? []
   const paths = spec?.hostPaths ?? []
   return [
     consequence(
       'busy',
-      `${count}${spec === undefined ? '' : pace(own.length, spec.update)}.`,
+      `${count}${spec === undefined ? '' : formatPace(activeTasks.length, spec.update)}.`,
       moves === 0
-        ? `Already balanced: ${where}.`
-        : `Now ${where}; about ${moves} of them ${moves === 1 ? 'moves' : 'move'}.`,
+        ? `Already balanced: ${distribution}.`
+        : `Now ${distribution}; about ${moves} of them ${moves === 1 ? 'moves' : 'move'}.`,
     ),
-    ...(spec !== undefined && leavesGap(own.length, spec.update)
+    ...(spec !== undefined && causesDowntime(activeTasks.length, spec.update)
       ? [
           consequence(
             'warn',
@@ -92,7 +92,7 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
           consequence(
             'warn',
             `Local volumes of ${name} stay where they are.`,
-            `A task that moves starts with an empty ${listed(volumes)}.`,
+            `A task that moves starts with an empty ${formatList(volumes)}.`,
           ),
         ]
       : []),
@@ -101,7 +101,7 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
           consequence(
             'warn',
             `Host path data of ${name} does not move.`,
-            `Every node that it can run on must have ${listed(paths)}.`,
+            `Every node that it can run on must have ${formatList(paths)}.`,
           ),
         ]
       : []),
@@ -109,7 +109,7 @@ function restart(service: Service, { nodes, tasks, loads, facts }: RebalanceScen
 }
 
 /** Returns why a restart would not rebalance the service, or null if it might. */
-export function unfit({
+export function getSkipReason({
   mode,
   health,
   spreadOver,
@@ -117,7 +117,7 @@ export function unfit({
   if (mode.kind === 'global') return 'It is global: one task runs on every eligible node.'
   if (mode.kind !== 'replicated') return 'It is a job.'
   if (spreadOver.length > 0)
-    return `Its placement preference spreads it by ${listed(spreadOver)} instead of by node.`
+    return `Its placement preference spreads it by ${formatList(spreadOver)} instead of by node.`
   if (health === 'updating' || health === 'rollingBack') return 'Its update is in progress.'
   return health === 'paused' ? 'Its update is paused.' : null
 }

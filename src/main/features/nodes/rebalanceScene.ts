@@ -3,26 +3,26 @@ import { loadsOf } from '../../../shared/swarm/placement.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { isIdPrefix, listNodes } from '../../core/state/read/nodes.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
-import { specFacts, specIn } from '../services/index.ts'
-import type { RebalanceScene } from './rebalancePreview.ts'
+import { specFacts, getSpec } from '../services/index.ts'
+import type { RebalanceContext } from './rebalancePreview.ts'
 
 /**
  * Reads the services, their tasks and the nodes from Docker. Tasks of other services come from `state`.
  * Errors: `engine.notFound` if none of the services exists.
  */
-export async function readRebalanceScene(
+export async function readRebalanceContext(
   engine: Engine,
   state: ClusterState,
   references: readonly string[],
   signal: AbortSignal,
-): Promise<RebalanceScene> {
+): Promise<RebalanceContext> {
   const [all, nodes] = await Promise.all([
-    fromServices(
+    collectFromServices(
       engine,
-      (raw) => ({ service: normalizeService(raw), facts: specFacts(specIn(raw)) }),
+      (raw) => ({ service: normalizeService(raw), facts: specFacts(getSpec(raw)) }),
       signal,
     ),
     listNodes(engine, signal),

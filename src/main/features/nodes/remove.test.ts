@@ -1,35 +1,35 @@
 import { expect, test } from 'vitest'
-import { atOnce } from '../../../testing/inPortionsFixture.ts'
+import { runToCompletion } from '../../../testing/inPortionsFixture.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
-import type { Reach } from './reach.ts'
+import type { NodeReachability } from './reach.ts'
 import { removePreview } from './removePreview.ts'
-import { asking, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
+import { requirementsOf, byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
 
-const reached: Reach = { kind: 'reached', address: 'root@10.0.0.13' }
-const missing: Reach = {
+const reached: NodeReachability = { kind: 'reached', address: 'root@10.0.0.13' }
+const missing: NodeReachability = {
   kind: 'failed',
   error: new AppError('nodeLink.none', 'No way to this node can be guessed from this connection.'),
 }
 const threeManagers = [manager('node1'), manager('node2'), manager('node3')]
-function sceneOf(at: string, all = [manager('node1'), nodeOf('node2'), nodeOf('node3')]) {
+function createContext(hostname: string, all = [manager('node1'), nodeOf('node2'), nodeOf('node3')]) {
   const nodes = byId(all)
   const mount = { Type: 'volume', Source: 'pg', Target: '/d' }
   return {
-    node: nodes.get(`id-${at}`) ?? nodeOf(at),
+    node: nodes.get(`id-${hostname}`) ?? nodeOf(hostname),
     nodes,
     together: new Set<string>(),
-    services: byId([serviceOf('web', asking({ ContainerSpec: { Mounts: [mount] } }))]),
+    services: byId([serviceOf('web', requirementsOf({ ContainerSpec: { Mounts: [mount] } }))]),
     tasks: [taskOf('web.1', 'node3')],
     connected: 'id-node1',
   }
 }
-const ask = (scene: ReturnType<typeof sceneOf>, reach: Reach | null, force = false) =>
-  atOnce(removePreview({ kind: 'node.remove', node: scene.node.id, force }, scene, reach))
-const said = (...args: Parameters<typeof ask>) =>
-  ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+const getPreview = (context: ReturnType<typeof createContext>, reachability: NodeReachability | null, force = false) =>
+  runToCompletion(removePreview({ kind: 'node.remove', node: context.node.id, force }, context, reachability))
+const previewLines = (...args: Parameters<typeof getPreview>) =>
+  getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 
 test('a worker is drained, leaves and is removed, and the preview lists the data that stays', () => {
-  expect(ask(sceneOf('node3'), reached)).toMatchObject({
+  expect(getPreview(createContext('node3'), reached)).toMatchObject({
     title: 'Remove node3 from the swarm?',
     confirm: 'Remove node3',
     typedName: 'node3',
@@ -42,7 +42,7 @@ test('a worker is drained, leaves and is removed, and the preview lists the data
     places: [{ service: 'web', to: ['node1', 'node2'] }],
     note: 'Cannot be undone.',
   })
-  expect(said(sceneOf('node3'), reached)).toEqual([
+  expect(previewLines(createContext('node3'), reached)).toEqual([
     '1 task moves. web',
     'web will be down briefly. All its tasks are on this node and stop before their replacements start.',
     'node3 leaves the swarm. Swarmdeck sends the command to root@10.0.0.13.',
@@ -52,98 +52,98 @@ test('a worker is drained, leaves and is removed, and the preview lists the data
 })
 
 test('does not demote a node that has the manager role but never joined the managers', () => {
-  const half = nodeOf('node3', { role: 'manager', state: 'unknown' })
-  const preview = ask(sceneOf('node3', [manager('node1'), manager('node2'), half]), missing, true)
+  const halfPromoted = nodeOf('node3', { role: 'manager', state: 'unknown' })
+  const preview = getPreview(createContext('node3', [manager('node1'), manager('node2'), halfPromoted]), missing, true)
   expect(preview.commands).toEqual(['docker node rm --force node3'])
 })
 
 test('demotes a manager first and describes the quorum', () => {
-  const preview = ask(sceneOf('node3', threeManagers), reached)
+  const preview = getPreview(createContext('node3', threeManagers), reached)
   expect(preview.intro).toBe('node3 is one of 3 managers.')
   expect(preview.consequences[0]?.text).toBe('2 managers remain, and both are needed for a quorum.')
   expect(preview.commands![0]).toBe('docker node demote node3')
 })
 
 test('refuses to break the quorum, and warns if forced', () => {
-  const scene = sceneOf('node3', [manager('node1'), manager('node2', { state: 'down' }), manager('node3')])
-  expect(() => ask(scene, reached)).toThrow(expect.objectContaining({ code: 'swarm.quorumAtRisk' }))
-  expect(said(scene, reached, true)[0]).toMatch(/^The swarm may lose its quorum\./)
+  const context = createContext('node3', [manager('node1'), manager('node2', { state: 'down' }), manager('node3')])
+  expect(() => getPreview(context, reached)).toThrow(expect.objectContaining({ code: 'swarm.quorumAtRisk' }))
+  expect(previewLines(context, reached, true)[0]).toMatch(/^The swarm may lose its quorum\./)
 })
 
 test('removes a down manager without force', () => {
-  const scene = sceneOf('node3', [manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
-  expect(ask(scene, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
-  expect(said(scene, null)).toContain(
+  const context = createContext('node3', [manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
+  expect(getPreview(context, null).commands).toEqual(['docker node demote node3', 'docker node rm node3'])
+  expect(previewLines(context, null)).toContain(
     'node3 is down and cannot be told to leave. If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.',
   )
 })
 
 test('forces a node to leave if it is down but directly reachable', () => {
-  const scene = sceneOf('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
-  expect(ask(scene, reached).commands).toEqual([
+  const context = createContext('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
+  expect(getPreview(context, reached).commands).toEqual([
     'ssh root@10.0.0.13 docker swarm leave --force',
     'docker node rm node3',
   ])
-  expect(said(scene, reached)).toContain(
+  expect(previewLines(context, reached)).toContain(
     'node3 is reported as down but is still running, so it is forced to leave. Swarmdeck sends the command to root@10.0.0.13. Its remaining swarm containers stop.',
   )
 })
 
 test('explains why a down node cannot be told to leave', () => {
-  const scene = sceneOf('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
-  const failed = (code: ErrorCode): Reach => ({ kind: 'failed', error: new AppError(code, 'So it is.') })
-  const back = 'If it comes back, it will still consider itself a member'
-  expect(said(scene, failed('ssh.authFailed')).join()).toContain(`cannot be told to leave. So it is. ${back}`)
+  const context = createContext('node3', [manager('node1'), nodeOf('node2'), nodeOf('node3', { state: 'down' })])
+  const failed = (code: ErrorCode): NodeReachability => ({ kind: 'failed', error: new AppError(code, 'So it is.') })
+  const warning = 'If it comes back, it will still consider itself a member'
+  expect(previewLines(context, failed('ssh.authFailed')).join()).toContain(`cannot be told to leave. So it is. ${warning}`)
   const locked = new AppError('nodeLink.otherMachine', 'It does not say.', {
     details: { nodeId: '', state: 'locked' },
   })
-  expect(said(scene, { kind: 'failed', error: locked }).join()).toContain(`cannot be told to leave. ${back}`)
+  expect(previewLines(context, { kind: 'failed', error: locked }).join()).toContain(`cannot be told to leave. ${warning}`)
 })
 
 test('does not suggest docker swarm leave if the server is now a different node', () => {
   const old = nodeOf('node3', { state: 'down' })
   const other = new AppError('nodeLink.otherMachine', '10.0.0.13 leads to node9, which is another node.')
   const joinedAgain = 'Another node has the same name or address, probably because the server rejoined.'
-  for (const [others, reach, why] of [
+  for (const [others, reachability, reason] of [
     [[nodeOf('node3', { id: 'new', address: '10.0.0.9' })], missing, joinedAgain],
     [[nodeOf('db', { address: old.address })], missing, joinedAgain],
     [[], { kind: 'failed', error: other }, other.message],
   ] as const) {
-    const preview = said(sceneOf('node3', [manager('node1'), old, ...others]), reach)
+    const preview = previewLines(createContext('node3', [manager('node1'), old, ...others]), reachability)
     expect(preview).toContain(
-      `node3 is down, so only its entry is removed. ${why} The other node is not affected.`,
+      `node3 is down, so only its entry is removed. ${reason} The other node is not affected.`,
     )
     expect(preview.join()).not.toContain('docker swarm leave')
   }
 })
 
 test('uses the node id in commands and hints if the hostname is ambiguous', () => {
-  const scene = sceneOf('node3', [manager('node1'), nodeOf('node3'), nodeOf('node3', { id: 'new' })])
-  expect(ask(scene, reached).commands).toEqual([
+  const context = createContext('node3', [manager('node1'), nodeOf('node3'), nodeOf('node3', { id: 'new' })])
+  expect(getPreview(context, reached).commands).toEqual([
     'docker node update --availability drain id-node3',
     'ssh root@10.0.0.13 docker swarm leave',
     'docker node rm id-node3',
   ])
-  const where = 'docker swarm leave on the server whose docker info shows NodeID id-node3.'
-  expect(said(scene, missing, true).join()).toContain(where)
+  const advice = 'docker swarm leave on the server whose docker info shows NodeID id-node3.'
+  expect(previewLines(context, missing, true).join()).toContain(advice)
 })
 
 test('includes jump hosts and the port in the ssh command', () => {
-  const through: Reach = { kind: 'reached', address: 'ops@10.0.0.13:2222 through root@a, root@b:22' }
-  expect(ask(sceneOf('node3'), through).commands![1]).toBe(
+  const through: NodeReachability = { kind: 'reached', address: 'ops@10.0.0.13:2222 through root@a, root@b:22' }
+  expect(getPreview(createContext('node3'), through).commands![1]).toBe(
     'ssh -J root@a,root@b:22 -p 2222 ops@10.0.0.13 docker swarm leave',
   )
 })
 
 test('refuses without a connection to the node, and lists the manual cleanup if forced', () => {
-  expect(() => ask(sceneOf('node3'), missing)).toThrow(
+  expect(() => getPreview(createContext('node3'), missing)).toThrow(
     expect.objectContaining({
       code: 'nodeLink.none',
       message: 'node3 cannot be told to leave. No way to this node can be guessed from this connection.',
       details: { forcible: true },
     }),
   )
-  const forced = ask(sceneOf('node3'), missing, true)
+  const forced = getPreview(createContext('node3'), missing, true)
   expect(forced.commands).toEqual([
     'docker node update --availability drain node3',
     'docker node rm --force node3',
@@ -154,7 +154,7 @@ test('refuses without a connection to the node, and lists the manual cleanup if 
 })
 
 test('refuses to remove the connected node, even with force', () => {
-  expect(() => ask(sceneOf('node1', threeManagers), null, true)).toThrow(
+  expect(() => getPreview(createContext('node1', threeManagers), null, true)).toThrow(
     expect.objectContaining({ code: 'input.invalid', field: 'node' }),
   )
 })

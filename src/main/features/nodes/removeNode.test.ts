@@ -2,13 +2,13 @@ import { beforeAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import {
-  machine,
-  made,
-  managers,
+  fakeNodeHost,
+  startFakeSwarm,
+  threeManagerNodes,
   run,
-  states,
-  taken,
-  three,
+  stepStates,
+  runSteps,
+  leaderAndTwoWorkers,
 } from '../../../testing/nodes/nodeActionFixture.ts'
 import { rawService, rawTask } from '../../../testing/engine/swarmObjects.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
@@ -16,20 +16,20 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 beforeAll(startFastClock)
 
 const removal = { kind: 'node.remove', node: 'node3' } as const
-const silent = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
+const unreachableHost = fakeHost({ engine: new AppError('ssh.unreachable', 'No answer from 10.0.0.13.') })
 
 test('drains the node, makes it leave, waits until it is down and removes it', async () => {
-  const on = await made({ nodes: three() })
-  const { own, host } = await machine('id-node3', () => {
-    const node = on.nodes.get('id-node3')
+  const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
+  const { own, host } = await fakeNodeHost('id-node3', () => {
+    const node = swarm.nodes.get('id-node3')
     if (node !== undefined) node.Status.State = 'down'
   })
-  const accepted = await run(on, removal, { nodeHost: async () => host })
-  expect(on.changes()).toEqual([])
+  const accepted = await run(swarm, removal, { nodeHost: async () => host })
+  expect(swarm.changes()).toEqual([])
   expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave')
-  const last = await taken(on, accepted)
+  const last = await runSteps(swarm, accepted)
   expect(last).toMatchObject({ state: 'converged', detail: 'node3 left the swarm and was removed' })
-  expect(states(last)).toEqual([
+  expect(stepStates(last)).toEqual([
     'done: Drain node3',
     'done: Wait until node3 is empty',
     'done: Leave the swarm on node3',
@@ -37,20 +37,20 @@ test('drains the node, makes it leave, waits until it is down and removes it', a
     'done: Remove node3 from the list',
   ])
   expect(own.changes()).toEqual(['POST /swarm/leave'])
-  expect(on.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/nodes/id-node3' })
-  expect(on.requests.at(-1)?.query.get('force')).toBeNull()
+  expect(swarm.requests.at(-1)).toMatchObject({ method: 'DELETE', path: '/nodes/id-node3' })
+  expect(swarm.requests.at(-1)?.query.get('force')).toBeNull()
   expect(host.closed).toBe(false)
 })
 
 test('removes a node that goes down before it can leave, and reports the manual cleanup', async () => {
-  const on = await made({ nodes: three() })
+  const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
   let isUp = true
-  const { own, host } = await machine('id-node3', () => {})
-  const accepted = await run(on, removal, { nodeHost: async () => (isUp ? host : silent) })
-  const last = await taken(on, accepted, ({ steps }) => {
+  const { own, host } = await fakeNodeHost('id-node3', () => {})
+  const accepted = await run(swarm, removal, { nodeHost: async () => (isUp ? host : unreachableHost) })
+  const last = await runSteps(swarm, accepted, ({ steps }) => {
     if (steps[1]?.state !== 'done') return
     isUp = false
-    const node = on.nodes.get('id-node3')
+    const node = swarm.nodes.get('id-node3')
     if (node !== undefined) node.Status.State = 'down'
   })
   expect(last).toMatchObject({
@@ -58,71 +58,71 @@ test('removes a node that goes down before it can leave, and reports the manual 
     detail: 'node3 was removed; run docker swarm leave --force on it when it can be reached',
   })
   expect(last.steps[2]).toMatchObject({ state: 'skipped' })
-  expect(on.nodes.has('id-node3')).toBe(false)
+  expect(swarm.nodes.has('id-node3')).toBe(false)
   expect(own.changes()).toEqual([])
 })
 
 test('with force, removes a node whose connection drops without waiting for it to go down', async () => {
-  const on = await made({ nodes: three() })
-  const { own, host } = await machine('id-node3', () => {})
+  const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
+  const { own, host } = await fakeNodeHost('id-node3', () => {})
   let isUp = true
   const accepted = await run(
-    on,
+    swarm,
     { ...removal, force: true },
-    { nodeHost: async () => (isUp ? host : silent) },
+    { nodeHost: async () => (isUp ? host : unreachableHost) },
   )
-  const began = Date.now()
+  const startedAt = Date.now()
   // Only the clock is faked. The requests are real.
-  const last = await taken(on, accepted, ({ steps }) => {
+  const last = await runSteps(swarm, accepted, ({ steps }) => {
     if (steps[1]?.state === 'done') isUp = false
-    if (steps[2]?.detail === 'No answer from 10.0.0.13.') vi.setSystemTime(began + 61_000)
+    if (steps[2]?.detail === 'No answer from 10.0.0.13.') vi.setSystemTime(startedAt + 61_000)
   })
   expect(last).toMatchObject({
     state: 'converged',
     detail: 'node3 was removed; run docker swarm leave --force on it when it can be reached',
   })
-  expect(states(last).slice(2)).toEqual([
+  expect(stepStates(last).slice(2)).toEqual([
     'skipped: Leave the swarm on node3',
     'skipped: Wait until node3 is down',
     'done: Remove node3 from the list',
   ])
-  expect(on.requests.at(-1)?.query.get('force')).toBe('1')
+  expect(swarm.requests.at(-1)?.query.get('force')).toBe('1')
   expect(own.changes()).toEqual([])
 })
 
 test('a stopped removal leaves the node in the swarm and reports its state', async () => {
-  const on = await made({
-    nodes: three(),
+  const swarm = await startFakeSwarm({
+    nodes: leaderAndTwoWorkers(),
     services: [rawService('web', 1)],
     tasks: [rawTask('web', 1, 'node3')],
   })
-  const { own, host } = await machine('id-node3', () => {})
-  const accepted = await run(on, removal, { nodeHost: async () => host })
-  const last = await taken(on, accepted, ({ steps }, stop) => {
+  const { own, host } = await fakeNodeHost('id-node3', () => {})
+  const accepted = await run(swarm, removal, { nodeHost: async () => host })
+  const last = await runSteps(swarm, accepted, ({ steps }, stop) => {
     if (steps[1]?.state === 'running') stop()
   })
   expect(last).toMatchObject({
     state: 'stopped',
     detail: 'Stopped. node3 is set to drain but still in the swarm',
   })
-  expect(on.nodes.has('id-node3')).toBe(true)
+  expect(swarm.nodes.has('id-node3')).toBe(true)
   expect(own.changes()).toEqual([])
 })
 
 test('a stopped removal mentions the demotion only if the node is still in the swarm', async () => {
-  const on = await made({
-    nodes: managers(),
+  const swarm = await startFakeSwarm({
+    nodes: threeManagerNodes(),
     services: [rawService('web', 1)],
     tasks: [rawTask('web', 1, 'node3')],
   })
-  const node3 = on.nodes.get('id-node3')
+  const node3 = swarm.nodes.get('id-node3')
   if (node3 === undefined) throw new Error('no node3')
-  on.onChange = () => {
+  swarm.onChange = () => {
     if (node3.Spec.Role === 'worker') delete node3.ManagerStatus
   }
-  const { host } = await machine('id-node3', () => (node3.Status.State = 'down'))
+  const { host } = await fakeNodeHost('id-node3', () => (node3.Status.State = 'down'))
   const nodeHost = async () => host
-  const stopped = await taken(on, await run(on, removal, { nodeHost }), ({ steps }, stop) => {
+  const stopped = await runSteps(swarm, await run(swarm, removal, { nodeHost }), ({ steps }, stop) => {
     if (steps[2]?.state === 'running') stop()
   })
   expect(stopped.detail).toBe(
@@ -130,42 +130,42 @@ test('a stopped removal mentions the demotion only if the node is still in the s
   )
   node3.Spec.Role = 'manager'
   node3.ManagerStatus = { Reachability: 'reachable', Addr: '10.0.0.1:2377' }
-  on.tasks = []
-  const left = await taken(on, await run(on, removal, { nodeHost }), ({ steps }, stop) => {
+  swarm.tasks = []
+  const left = await runSteps(swarm, await run(swarm, removal, { nodeHost }), ({ steps }, stop) => {
     if (steps[3]?.state === 'done') stop()
   })
   expect(left.detail).toBe('Stopped. node3 has left the swarm but is still in the node list')
 })
 
 test('without a connection to the node, changes nothing unless forced', async () => {
-  const on = await made({ nodes: three() })
+  const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
   const nodeHost = () => Promise.reject(new AppError('nodeLink.none', 'No way to this node can be guessed.'))
-  await expect(run(on, removal, { nodeHost })).rejects.toMatchObject({
+  await expect(run(swarm, removal, { nodeHost })).rejects.toMatchObject({
     code: 'nodeLink.none',
     details: { forcible: true },
   })
-  expect(on.changes()).toEqual([])
-  const last = await taken(on, await run(on, { ...removal, force: true }, { nodeHost }))
+  expect(swarm.changes()).toEqual([])
+  const last = await runSteps(swarm, await run(swarm, { ...removal, force: true }, { nodeHost }))
   expect(last.state).toBe('converged')
-  expect(on.requests.at(-1)?.query.get('force')).toBe('1')
+  expect(swarm.requests.at(-1)?.query.get('force')).toBe('1')
 })
 
 test('retries the connection to a node that has just joined', async () => {
-  const on = await made({ nodes: three() })
-  const { host } = await machine('id-node3', () => {})
-  let asked = 0
+  const swarm = await startFakeSwarm({ nodes: leaderAndTwoWorkers() })
+  const { host } = await fakeNodeHost('id-node3', () => {})
+  let attempts = 0
   const nodeHost = async () => {
-    asked += 1
-    if (asked === 1) throw new AppError('engine.notFound', 'No node id-node3 has been seen in this swarm.')
+    attempts += 1
+    if (attempts === 1) throw new AppError('engine.notFound', 'No node id-node3 has been seen in this swarm.')
     return host
   }
-  const accepted = await run(on, removal, { nodeHost })
+  const accepted = await run(swarm, removal, { nodeHost })
   expect(accepted.commands?.at(-2)).toBe('ssh root@10.0.0.13 docker swarm leave')
 })
 
 test('refuses to remove the connected node', async () => {
-  const on = await made({ nodes: managers() })
-  await expect(run(on, { kind: 'node.remove', node: 'node1', force: true })).rejects.toMatchObject({
+  const swarm = await startFakeSwarm({ nodes: threeManagerNodes() })
+  await expect(run(swarm, { kind: 'node.remove', node: 'node1', force: true })).rejects.toMatchObject({
     code: 'input.invalid',
     field: 'node',
   })

@@ -2,13 +2,13 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { addressIn } from '../../core/nodeLinks/knownNodes.ts'
-import { demotionOf, forcible, guardQuorum } from './quorum.ts'
-import { isAnother, type Reach } from './reach.ts'
+import { getNodeAddress } from '../../core/nodeLinks/knownNodes.ts'
+import { simulateDemotion, forcible, guardQuorum } from './quorum.ts'
+import { isDifferentNode, type NodeReachability } from './reach.ts'
 
 export type RemoveAction = ActionOf<'node.remove'>
 
-export interface RemoveScene {
+export interface RemoveContext {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
   /** Id of the node that Swarmdeck is connected to. */
@@ -20,7 +20,7 @@ export interface RemovePlan {
   /** Only a ready node can be drained. The tasks of a down node have already been rescheduled. */
   readonly drain: boolean
   /** The managers report the node as down. If it is still directly reachable, it is forced to leave. */
-  readonly cutOff: boolean
+  readonly isDown: boolean
   /**
    * `told`: Swarmdeck connects to the node and makes it leave. `down`: the node is down and unreachable.
    * `replaced`: the node is down, and its address may belong to another node, which must not leave.
@@ -28,7 +28,7 @@ export interface RemovePlan {
    */
   readonly leave: 'told' | 'down' | 'replaced' | 'unreached'
   /** A phrase for hints that says where to run `docker swarm leave` manually. */
-  readonly where: string
+  readonly leaveLocation: string
 }
 
 /**
@@ -36,10 +36,10 @@ export interface RemovePlan {
  * `swarm.quorumAtRisk`, and the connection error if a node that is not down cannot be reached.
  * @param reachability null for the connected node
  */
-export function removePlan(
+export function planRemoval(
   { force }: Pick<RemoveAction, 'force'>,
-  { node, nodes, connected }: RemoveScene,
-  reach: Reach | null,
+  { node, nodes, connected }: RemoveContext,
+  reachability: NodeReachability | null,
 ): RemovePlan {
   const { hostname } = node
   if (node.id === connected) {
@@ -54,37 +54,37 @@ export function removePlan(
   }
   // A node that has the role but never joined the managers does not need to be demoted.
   const isManager = node.manager !== null
-  if (isManager) guardQuorum(`Removing ${hostname}`, demotionOf(nodes.values(), node.id), force)
-  const isReached = reach?.kind === 'reached'
-  const isMistakable = hasDouble(node, nodes.values()) || (reach?.kind === 'failed' && isAnother(reach.error))
-  const where = isMistakable ? `on the server whose docker info shows NodeID ${node.id}` : 'on it'
+  if (isManager) guardQuorum(`Removing ${hostname}`, simulateDemotion(nodes.values(), node.id), force)
+  const isReached = reachability?.kind === 'reached'
+  const isAmbiguous = hasDuplicate(node, nodes.values()) || (reachability?.kind === 'failed' && isDifferentNode(reachability.error))
+  const leaveLocation = isAmbiguous ? `on the server whose docker info shows NodeID ${node.id}` : 'on it'
   if (node.state === 'down') {
-    const untold = isMistakable ? 'replaced' : 'down'
-    return { demote: isManager, drain: false, cutOff: true, leave: isReached ? 'told' : untold, where }
+    const fallback = isAmbiguous ? 'replaced' : 'down'
+    return { demote: isManager, drain: false, isDown: true, leave: isReached ? 'told' : fallback, leaveLocation }
   }
-  if (reach?.kind === 'failed' && !force) throw cannotBeTold(node, reach.error, where)
+  if (reachability?.kind === 'failed' && !force) throw createUnreachableError(node, reachability.error, leaveLocation)
   return {
     demote: isManager,
     drain: node.state === 'ready',
-    cutOff: false,
+    isDown: false,
     leave: isReached ? 'told' : 'unreached',
-    where,
+    leaveLocation,
   }
 }
 
 /** A server that left and rejoined has two entries. The old one is down. */
-function hasDouble(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
-  const address = addressIn(node)
+function hasDuplicate(node: SwarmNode, nodes: Iterable<SwarmNode>): boolean {
+  const address = getNodeAddress(node)
   return [...nodes].some(
     (other) =>
       other.id !== node.id &&
-      (other.hostname === node.hostname || (address !== '' && addressIn(other) === address)),
+      (other.hostname === node.hostname || (address !== '' && getNodeAddress(other) === address)),
   )
 }
 
-const cannotBeTold = ({ hostname }: SwarmNode, error: AppError, where: string): AppError =>
+const createUnreachableError = ({ hostname }: SwarmNode, error: AppError, leaveLocation: string): AppError =>
   new AppError(error.code, `${hostname} cannot be told to leave. ${error.message}`, {
-    hint: `Fix the connection to the node and try again, or remove it by force. After a forced removal, it considers itself a member until you run docker swarm leave ${where}.`,
+    hint: `Fix the connection to the node and try again, or remove it by force. After a forced removal, it considers itself a member until you run docker swarm leave ${leaveLocation}.`,
     details: { ...error.details, ...forcible },
     cause: error,
   })

@@ -1,71 +1,71 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { lastActive } from './availabilityPreview.ts'
-import { nodeInCommands } from './nodeInCommands.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import type { Work } from '../../core/jobs/inPortions.ts'
-import { drainPlan, type DrainScene } from './drainPlan.ts'
-import { emptying, placesOf } from './drainWords.ts'
+import { describeLastActiveNodes } from './availabilityPreview.ts'
+import { getNodeReference } from './nodeInCommands.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import type { SliceableWork } from '../../core/jobs/inPortions.ts'
+import { planDrain, type DrainContext } from './drainPlan.ts'
+import { describeDrain, toPlacementRows } from './drainWords.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { demotionOf } from './quorum.ts'
-import { lead, shrinking } from './quorumWords.ts'
-import { isAnother, type Reach } from './reach.ts'
-import { removePlan, type RemoveAction, type RemovePlan, type RemoveScene } from './removePlan.ts'
+import { simulateDemotion } from './quorum.ts'
+import { describeHandover, describeQuorumAfterDemotion } from './quorumWords.ts'
+import { isDifferentNode, type NodeReachability } from './reach.ts'
+import { planRemoval, type RemoveAction, type RemovePlan, type RemoveContext } from './removePlan.ts'
 
 /** Errors: see `planRemoval`. */
 export function* removePreview(
   action: RemoveAction,
-  scene: DrainScene & RemoveScene,
-  reach: Reach | null,
-): Work<PreviewBody> {
-  const { node, nodes } = scene
+  context: DrainContext & RemoveContext,
+  reachability: NodeReachability | null,
+): SliceableWork<PreviewBody> {
+  const { node, nodes } = context
   const { hostname } = node
-  const plan = removePlan(action, scene, reach)
-  const demotion = demotionOf(nodes.values(), node.id)
-  const drained = yield* drainPlan(scene)
-  const address = reach?.kind === 'reached' ? reach.address : null
+  const plan = planRemoval(action, context, reachability)
+  const demotion = simulateDemotion(nodes.values(), node.id)
+  const drained = yield* planDrain(context)
+  const address = reachability?.kind === 'reached' ? reachability.address : null
   return {
     subject: hostname,
     title: `Remove ${hostname} from the swarm?`,
-    intro: plan.demote ? `${hostname} is one of ${counted(demotion.before.managers, 'manager')}.` : '',
+    intro: plan.demote ? `${hostname} is one of ${pluralize(demotion.before.managers, 'manager')}.` : '',
     consequences: [
-      ...(plan.demote ? [...shrinking(demotion), ...lead(node, nodes.values(), null)] : []),
-      ...(plan.drain ? [...emptying(node, drained, null), ...lastActive(scene, scene.together)] : []),
-      ...leaving(hostname, plan, reach),
+      ...(plan.demote ? [...describeQuorumAfterDemotion(demotion), ...describeHandover(node, nodes.values(), null)] : []),
+      ...(plan.drain ? [...describeDrain(node, drained, null), ...describeLastActiveNodes(context, context.together)] : []),
+      ...describeLeave(hostname, plan, reachability),
       consequence(
         'ok',
         'Images, volumes and stopped containers stay on the server.',
-        localVolumes(drained.moves.flatMap(({ leaves }) => leaves)),
+        describeLocalVolumes(drained.moves.flatMap(({ localVolumes }) => localVolumes)),
       ),
       consequence('idle', 'The node’s entry and labels are deleted.', 'The server can rejoin as a new node.'),
     ],
-    commands: removeCommands(nodeInCommands(node, nodes.values()), plan, address, action.force),
+    commands: removeCommands(getNodeReference(node, nodes.values()), plan, address, action.force),
     confirm: `Remove ${hostname}`,
     destructive: true,
     typedName: hostname,
-    places: plan.drain ? placesOf(drained) : [],
+    places: plan.drain ? toPlacementRows(drained) : [],
     note: 'Cannot be undone.',
   }
 }
 
-function localVolumes(names: readonly string[]): string {
+function describeLocalVolumes(names: readonly string[]): string {
   const all = [...new Set(names)]
   if (all.length === 0) return ''
-  return `This includes ${listed(all)}: ${all.length === 1 ? 'its task starts with an empty volume' : 'their tasks start with empty volumes'} on another node.`
+  return `This includes ${formatList(all)}: ${all.length === 1 ? 'its task starts with an empty volume' : 'their tasks start with empty volumes'} on another node.`
 }
 
-function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: Reach | null): Consequence[] {
+function describeLeave(hostname: string, { leave, isDown, leaveLocation }: RemovePlan, reachability: NodeReachability | null): Consequence[] {
   switch (leave) {
     case 'told': {
-      const told = reach?.kind === 'reached' ? `Swarmdeck sends the command to ${reach.address}.` : ''
+      const routeNote = reachability?.kind === 'reached' ? `Swarmdeck sends the command to ${reachability.address}.` : ''
       return [
-        cutOff
+        isDown
           ? consequence(
               'hold',
               `${hostname} is reported as down but is still running, so it is forced to leave.`,
-              `${told} Its remaining swarm containers stop.`,
+              `${routeNote} Its remaining swarm containers stop.`,
             )
-          : consequence('hold', `${hostname} leaves the swarm.`, told),
+          : consequence('hold', `${hostname} leaves the swarm.`, routeNote),
       ]
     }
     case 'down':
@@ -73,7 +73,7 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
         consequence(
           'warn',
           `${hostname} is down and cannot be told to leave.`,
-          `${whyUntold(reach)}If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.`,
+          `${describeConnectionFailure(reachability)}If it comes back, it will still consider itself a member. Run docker swarm leave --force on it then.`,
         ),
       ]
     case 'replaced':
@@ -81,7 +81,7 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
         consequence(
           'ok',
           `${hostname} is down, so only its entry is removed.`,
-          `${reach?.kind === 'failed' && isAnother(reach.error) ? reach.error.message : 'Another node has the same name or address, probably because the server rejoined.'} The other node is not affected.`,
+          `${reachability?.kind === 'failed' && isDifferentNode(reachability.error) ? reachability.error.message : 'Another node has the same name or address, probably because the server rejoined.'} The other node is not affected.`,
         ),
       ]
     case 'unreached':
@@ -89,7 +89,7 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
         consequence(
           'warn',
           `${hostname} will still consider itself a member of the swarm.`,
-          `${reach?.kind === 'failed' ? `${reach.error.message} ` : ''}Run docker swarm leave ${where}.`,
+          `${reachability?.kind === 'failed' ? `${reachability.error.message} ` : ''}Run docker swarm leave ${leaveLocation}.`,
         ),
       ]
     default:
@@ -98,8 +98,8 @@ function leaving(hostname: string, { leave, cutOff, where }: RemovePlan, reach: 
 }
 
 /** Omits identity errors, because a locked node does not report its id and may well be the right one. */
-const whyUntold = (reach: Reach | null): string =>
-  reach?.kind === 'failed' && reach.error.code !== 'nodeLink.otherMachine' ? `${reach.error.message} ` : ''
+const describeConnectionFailure = (reachability: NodeReachability | null): string =>
+  reachability?.kind === 'failed' && reachability.error.code !== 'nodeLink.otherMachine' ? `${reachability.error.message} ` : ''
 
 /**
  * The Docker CLI equivalent of a removal.
@@ -108,21 +108,21 @@ const whyUntold = (reach: Reach | null): string =>
  */
 export function removeCommands(
   node: string,
-  { demote, drain, cutOff, leave }: RemovePlan,
+  { demote, drain, isDown, leave }: RemovePlan,
   address: string | null,
   force: boolean,
 ): string[] {
-  const leaveWords = ['docker', 'swarm', 'leave', ...(cutOff ? ['--force'] : [])]
+  const leaveArgs = ['docker', 'swarm', 'leave', ...(isDown ? ['--force'] : [])]
   return [
     ...(demote ? [shellLine(['docker', 'node', 'demote', node])] : []),
     ...(drain ? [shellLine(['docker', 'node', 'update', '--availability', 'drain', node])] : []),
-    ...(leave === 'told' ? [shellLine(['ssh', ...sshWords(address ?? node), ...leaveWords])] : []),
+    ...(leave === 'told' ? [shellLine(['ssh', ...toSshArgs(address ?? node), ...leaveArgs])] : []),
     shellLine(['docker', 'node', 'rm', ...(force ? ['--force'] : []), node]),
   ]
 }
 
 /** Converts an address with jump hosts, such as `a through b, c`, to ssh arguments. */
-function sshWords(address: string): string[] {
+function toSshArgs(address: string): string[] {
   const [target = '', hops] = address.split(' through ')
   const [, host = target, port] = /^(.*[^:\]]):(\d+)$/.exec(target) ?? []
   return [

@@ -1,141 +1,141 @@
 // The steps of removing a node. Each can resume after an interrupted attempt.
 import { AppError } from '../../../shared/errors.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
-import { isUndecided } from '../../core/docker/backoff.ts'
-import { passes } from '../../core/actions/follow.ts'
+import { isInconclusiveAuthFailure } from '../../core/docker/backoff.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
 import { followRole } from '../../core/actions/followRole.ts'
-import type { Follower, Sighting } from '../../core/actions/sighting.ts'
-import { leaveSwarm, readStanding } from '../../core/docker/membership.ts'
+import type { Follower, FollowStatus } from '../../core/actions/sighting.ts'
+import { leaveSwarm, readMembership } from '../../core/docker/membership.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { changeNode } from './rawNode.ts'
-import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { insistOnRole } from './changeRole.ts'
-import type { Standing } from './drainNode.ts'
-import { isAnother } from './reach.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { changeRoleWithRetry } from './changeRole.ts'
+import type { NodeOperationStatus } from './drainNode.ts'
+import { isDifferentNode } from './reach.ts'
 import type { RemovePlan } from './removePlan.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 
 /** Rechecks the quorum, demotes the node and waits until it has left the managers. */
-export function demoting(node: SwarmNode, force: boolean, at: Standing): Step {
+export function demoteStep(node: SwarmNode, force: boolean, status: NodeOperationStatus): Step {
   const { id, hostname } = node
   return {
     title: `Demote ${hostname}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const answer = yield* insistOnRole(tools, node, 'worker', force, signal)
-      if (answer === null) return { state: 'stopped' }
-      at.demoted = true
-      const ended = yield* watch(tools, signal, followRole(id, 'worker', false))
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state !== 'converged') {
-        at.now = ended.detail
-        at.demoted = false
-        return { state: 'superseded', detail: ended.detail }
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const result = yield* changeRoleWithRetry(tools, node, 'worker', force, signal)
+      if (result === null) return { state: 'stopped' }
+      status.demoted = true
+      const finalStatus = yield* watch(tools, signal, followRole(id, 'worker', false))
+      if (finalStatus === null) return { state: 'stopped' }
+      if (finalStatus.state !== 'converged') {
+        status.summary = finalStatus.detail
+        status.demoted = false
+        return { state: 'superseded', detail: finalStatus.detail }
       }
-      return { state: 'done', detail: ended.detail }
+      return { state: 'done', detail: finalStatus.detail }
     },
   }
 }
 
 /** @param to `pause` while waiting for other nodes to stop accepting tasks */
-export function draining(
+export function drainStep(
   { id, hostname }: SwarmNode,
-  at: Standing,
+  status: NodeOperationStatus,
   to: Exclude<Availability, 'active'> = 'drain',
 ): Step {
-  const [title, now, detail] =
+  const [title, label, detail] =
     to === 'drain'
       ? [`Drain ${hostname}`, 'set to drain', 'Its tasks are moving to other nodes']
       : [`Pause ${hostname}`, 'paused', 'It accepts no new tasks']
   return {
     title,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const answer = yield* insist(tools, signal, (engine, limit) =>
-        changeNode(engine, id, ({ Spec: spec }) => ({ ...spec, Availability: to }), limit),
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        changeNode(engine, id, ({ Spec: spec }) => ({ ...spec, Availability: to }), timeoutSignal),
       )
-      if (answer === null) return { state: 'stopped' }
-      at.now = `${hostname} is ${now} but still in the swarm`
+      if (result === null) return { state: 'stopped' }
+      status.summary = `${hostname} is ${label} but still in the swarm`
       return { state: 'done', detail }
     },
   }
 }
 
 /** A manager takes a few seconds to notice its demotion, and a lost connection may recover. */
-const leavingMs = 60_000
+const LEAVE_TIMEOUT_MS = 60_000
 /** For a node that was down from the start, but was directly reachable a moment ago. */
-const leavingDownMs = 30_000
-const everyMs = 1000
+const DOWN_NODE_LEAVE_TIMEOUT_MS = 30_000
+const RETRY_DELAY_MS = 1000
 
 /**
  * Tells Docker on the node to leave the swarm. Skipped if the node has gone offline. A node that was already
  * down is forced to leave, because an isolated manager never learns that it was demoted.
  */
-export function leaving(
+export function leaveStep(
   { id, hostname, state: before }: SwarmNode,
   links: Pick<ActionTools, 'nodeHost'>,
   force: boolean,
-  at: Standing,
+  status: NodeOperationStatus,
 ): Step {
-  const isCutOff = before === 'down'
-  const patienceMs = isCutOff ? leavingDownMs : leavingMs
+  const wasDown = before === 'down'
+  const timeoutMs = wasDown ? DOWN_NODE_LEAVE_TIMEOUT_MS : LEAVE_TIMEOUT_MS
   return {
     title: `Leave the swarm on ${hostname}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const deadline = Date.now() + patienceMs
-      let last = ''
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const deadline = Date.now() + timeoutMs
+      let lastMessage = ''
       while (!signal.aborted) {
-        const limit = AbortSignal.timeout(patienceMs)
+        const timeoutSignal = AbortSignal.timeout(timeoutMs)
         try {
-          const host = await links.nodeHost(id, AbortSignal.any([signal, limit]))
-          const own = await host.engine(AbortSignal.any([signal, limit]))
-          const { state, nodeId, manager } = await readStanding(own, limit)
-          if (state === 'inactive') return left('It had already left')
-          if (nodeId === id && (isCutOff || !manager)) {
-            await leaveSwarm(own, { force: isCutOff }, limit)
-            return left('It left the swarm')
+          const host = await links.nodeHost(id, AbortSignal.any([signal, timeoutSignal]))
+          const nodeEngine = await host.engine(AbortSignal.any([signal, timeoutSignal]))
+          const { state, nodeId, manager } = await readMembership(nodeEngine, timeoutSignal)
+          if (state === 'inactive') return markLeft('It had already left')
+          if (nodeId === id && (wasDown || !manager)) {
+            await leaveSwarm(nodeEngine, { force: wasDown }, timeoutSignal)
+            return markLeft('It left the swarm')
           }
-          at.replaced = nodeId !== null && nodeId !== id
-          last =
+          status.replaced = nodeId !== null && nodeId !== id
+          lastMessage =
             nodeId === id
               ? 'The node has not applied its demotion yet'
               : 'A different server responds at this address'
         } catch (error) {
           if (signal.aborted) break
-          if (error instanceof AppError && isAnother(error)) at.replaced = true
-          last = errorMessage(error)
-          if (!mayPass(error)) {
-            if (isCutOff || force) return untold(`Could not send the leave command: ${last}`)
+          if (error instanceof AppError && isDifferentNode(error)) status.replaced = true
+          lastMessage = errorMessage(error)
+          if (!isRetryable(error)) {
+            if (wasDown || force) return leaveSkipped(`Could not send the leave command: ${lastMessage}`)
             throw error
           }
         }
-        const seen = yield* insist(tools, signal, (engine, each) => getNode(engine, id, each))
-        if (seen === null) break
-        const isLate = Date.now() > deadline
-        if (seen.value.state === 'down' && (isLate || !isCutOff))
-          return untold(`${hostname} is down and cannot be told to leave`)
-        if (isLate) {
-          if (force) return untold(`Could not send the leave command: ${last}`)
-          throw new AppError('timeout', `${hostname} could not be told to leave the swarm: ${last}`, {
+        const current = yield* retryRequest(tools, signal, (engine, each) => getNode(engine, id, each))
+        if (current === null) break
+        const hasTimedOut = Date.now() > deadline
+        if (current.value.state === 'down' && (hasTimedOut || !wasDown))
+          return leaveSkipped(`${hostname} is down and cannot be told to leave`)
+        if (hasTimedOut) {
+          if (force) return leaveSkipped(`Could not send the leave command: ${lastMessage}`)
+          throw new AppError('timeout', `${hostname} could not be told to leave the swarm: ${lastMessage}`, {
             hint: `Fix the connection to ${hostname} and remove it again, or remove it by force.`,
           })
         }
-        yield { detail: last }
-        await pause(everyMs, signal)
+        yield { detail: lastMessage }
+        await pause(RETRY_DELAY_MS, signal)
       }
       return { state: 'stopped' }
     },
   }
 
-  function left(detail: string): Outcome {
-    at.now = `${hostname} has left the swarm but is still in the node list`
-    at.demoted = false
+  function markLeft(detail: string): Outcome {
+    status.summary = `${hostname} has left the swarm but is still in the node list`
+    status.demoted = false
     return { state: 'done', detail }
   }
-  function untold(detail: string): Outcome {
-    at.untold = true
+  function leaveSkipped(detail: string): Outcome {
+    status.leaveSkipped = true
     return { state: 'skipped', detail }
   }
 }
@@ -144,33 +144,33 @@ export function leaving(
  * Errors on the node's connection are temporary while it restarts or changes role. A rejected login is not
  * retried, because one attempt per second could lock the user out.
  */
-const mayPass = (error: unknown): boolean =>
+const isRetryable = (error: unknown): boolean =>
   error instanceof AppError &&
   (error.code === 'ssh.authFailed'
-    ? isUndecided(error)
-    : passes(error) ||
+    ? isInconclusiveAuthFailure(error)
+    : isTransientError(error) ||
       ['swarm.quorumAtRisk', 'swarm.lastManager', 'nodeLink.otherMachine', 'cancelled'].includes(error.code))
 
 /** The managers mark a node as down after about 15 seconds without a heartbeat. */
-export function awaitingDown({ id, hostname }: SwarmNode, at: Standing): Step {
+export function waitUntilDownStep({ id, hostname }: SwarmNode, status: NodeOperationStatus): Step {
   return {
     title: `Wait until ${hostname} is down`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       // A node that did not leave would keep sending heartbeats forever.
-      if (at.untold === true) return { state: 'skipped', detail: 'It was not told to leave' }
-      const ended = yield* watch(tools, signal, followDown(id, hostname))
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state === 'superseded') {
-        at.now = ended.detail
-        return { state: 'superseded', detail: ended.detail }
+      if (status.leaveSkipped === true) return { state: 'skipped', detail: 'It was not told to leave' }
+      const finalStatus = yield* watch(tools, signal, followDown(id, hostname))
+      if (finalStatus === null) return { state: 'stopped' }
+      if (finalStatus.state === 'superseded') {
+        status.summary = finalStatus.detail
+        return { state: 'superseded', detail: finalStatus.detail }
       }
-      return { state: 'done', detail: ended.detail }
+      return { state: 'done', detail: finalStatus.detail }
     },
   }
 }
 
 function followDown(id: string, hostname: string): Follower {
-  const ended = (state: 'converged' | 'superseded', detail: string): Sighting => ({
+  const finalStatus = (state: 'converged' | 'superseded', detail: string): FollowStatus => ({
     state,
     progress: null,
     detail,
@@ -178,26 +178,26 @@ function followDown(id: string, hostname: string): Follower {
   })
   return {
     resume: () => {},
-    look: async (engine, _, signal) => {
+    poll: async (engine, _, signal) => {
       try {
         const { state } = await getNode(engine, id, signal)
         return state === 'down'
-          ? ended('converged', `The managers report ${hostname} as down`)
+          ? finalStatus('converged', `The managers report ${hostname} as down`)
           : { state: 'running', progress: null, detail: 'Waiting for its heartbeat to time out', log: [] }
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-        return ended('superseded', `Someone else removed ${hostname}`)
+        return finalStatus('superseded', `Someone else removed ${hostname}`)
       }
     },
   }
 }
 
-export function removing({ id, hostname }: SwarmNode, force: boolean, plan: RemovePlan, at: Standing): Step {
+export function removeStep({ id, hostname }: SwarmNode, force: boolean, plan: RemovePlan, status: NodeOperationStatus): Step {
   return {
     title: `Remove ${hostname} from the list`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const answer = yield* insist(tools, signal, (engine, limit) =>
-        removed(
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        ignoreNotFound(
           engineRequest(
             engine,
             {
@@ -206,24 +206,24 @@ export function removing({ id, hostname }: SwarmNode, force: boolean, plan: Remo
               query: force ? { force: 1 } : {},
               about: `node ${hostname}`,
             },
-            limit,
+            timeoutSignal,
           ),
         ),
       )
-      if (answer === null) return { state: 'stopped' }
-      at.now = afterwards(hostname, plan, at)
+      if (result === null) return { state: 'stopped' }
+      status.summary = describeRemoval(hostname, plan, status)
       return { state: 'done', detail: 'It is no longer listed' }
     },
   }
 }
 
-function afterwards(hostname: string, { leave, where }: RemovePlan, { untold, replaced }: Standing): string {
-  if (leave === 'told' && untold !== true) return `${hostname} left the swarm and was removed`
+function describeRemoval(hostname: string, { leave, leaveLocation }: RemovePlan, { leaveSkipped, replaced }: NodeOperationStatus): string {
+  if (leave === 'told' && leaveSkipped !== true) return `${hostname} left the swarm and was removed`
   if (leave === 'replaced' || replaced === true) return `Removed the entry for ${hostname}`
-  return `${hostname} was removed; run docker swarm leave --force ${where} when it can be reached`
+  return `${hostname} was removed; run docker swarm leave --force ${leaveLocation} when it can be reached`
 }
 
-async function removed(request: Promise<unknown>): Promise<void> {
+async function ignoreNotFound(request: Promise<unknown>): Promise<void> {
   try {
     await request
   } catch (error) {

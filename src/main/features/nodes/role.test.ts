@@ -1,23 +1,23 @@
 import { expect, test } from 'vitest'
 import { byId, manager, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
-import type { RoleScene } from './roleEffects.ts'
+import type { RoleContext } from './roleEffects.ts'
 import { rolePreview, type RoleAction } from './rolePreview.ts'
 
-function sceneOf(count: number, at: string, more: Partial<RoleScene & { connected: string | null }> = {}) {
+function createContext(count: number, hostname: string, overrides: Partial<RoleContext & { connected: string | null }> = {}) {
   const nodes =
-    more.nodes ??
+    overrides.nodes ??
     byId([...Array.from({ length: count }, (_, index) => manager(`node${index + 1}`)), nodeOf('worker1')])
-  const node = nodes.get(`id-${at}`)
-  if (node === undefined) throw new Error(`no ${at}`)
-  return { node, nodes, services: byId([]), tasks: [], connected: 'id-node1', ...more }
+  const node = nodes.get(`id-${hostname}`)
+  if (node === undefined) throw new Error(`no ${hostname}`)
+  return { node, nodes, services: byId([]), tasks: [], connected: 'id-node1', ...overrides }
 }
-const ask = (role: RoleAction['role'], scene: ReturnType<typeof sceneOf>, more: Partial<RoleAction> = {}) =>
-  rolePreview({ kind: 'node.role', node: scene.node.id, role, force: false, ...more }, scene)
-const said = (...args: Parameters<typeof ask>) =>
-  ask(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
+const getPreview = (role: RoleAction['role'], context: ReturnType<typeof createContext>, overrides: Partial<RoleAction> = {}) =>
+  rolePreview({ kind: 'node.role', node: context.node.id, role, force: false, ...overrides }, context)
+const previewLines = (...args: Parameters<typeof getPreview>) =>
+  getPreview(...args).consequences.map(({ text, detail }) => `${text} ${detail}`.trim())
 
 test('demoting one of three managers warns about the quorum and requires typing the name', () => {
-  expect(ask('worker', sceneOf(3, 'node3'))).toEqual({
+  expect(getPreview('worker', createContext(3, 'node3'))).toEqual({
     subject: 'node3',
     title: 'Demote node3 to worker?',
     intro: 'node3 is one of 3 managers.',
@@ -47,14 +47,14 @@ test.each([
     '4 managers remain, and 3 are needed for a quorum. The swarm will tolerate 1 manager failure (currently 2). 4 managers tolerate no more failures than 3, so an odd number is better.',
   ],
 ])('describes the quorum after demoting one of %i managers', (count, sentence) => {
-  expect(said('worker', sceneOf(count, 'node2'))).toEqual([sentence])
+  expect(previewLines('worker', createContext(count, 'node2'))).toEqual([sentence])
 })
 
 test('counts an unresponsive manager as failed', () => {
   const nodes = byId(
     [1, 2, 3, 4, 5].map((each) => manager(`node${each}`, each === 5 ? { state: 'down' } : {})),
   )
-  expect(said('worker', sceneOf(5, 'node2', { nodes }))).toEqual([
+  expect(previewLines('worker', createContext(5, 'node2', { nodes }))).toEqual([
     '4 managers remain, and 3 are needed for a quorum. The swarm will tolerate no manager failures (currently 1). 4 managers tolerate no more failures than 3, so an odd number is better.',
     'node5 is not responding. It already counts as failed.',
   ])
@@ -62,32 +62,32 @@ test('counts an unresponsive manager as failed', () => {
 
 test('refuses a demotion that breaks the quorum, and warns if forced', () => {
   const nodes = byId([manager('node1'), manager('node2'), manager('node3', { state: 'down' })])
-  const scene = sceneOf(3, 'node2', { nodes })
-  expect(() => ask('worker', scene)).toThrow(
+  const context = createContext(3, 'node2', { nodes })
+  expect(() => getPreview('worker', context)).toThrow(
     expect.objectContaining({
       code: 'swarm.quorumAtRisk',
       hint: expect.stringMatching(/^Bring node3 back first/),
       details: { forcible: true, managers: 2, answering: 1, needed: 2 },
     }),
   )
-  expect(said('worker', scene, { force: true })[0]).toBe(
+  expect(previewLines('worker', context, { force: true })[0]).toBe(
     'The swarm may lose its quorum. Of the remaining 2 managers, 1 is available, but 2 are needed. Nothing could be changed until node3 is back. Running tasks are not affected.',
   )
-  expect(ask('worker', scene, { force: true })).toMatchObject({ typedName: 'node2', destructive: true })
+  expect(getPreview('worker', context, { force: true })).toMatchObject({ typedName: 'node2', destructive: true })
 })
 
 test('the last manager is not demoted even by force', () => {
-  expect(() => ask('worker', sceneOf(1, 'node1'), { force: true })).toThrow(
+  expect(() => getPreview('worker', createContext(1, 'node1'), { force: true })).toThrow(
     expect.objectContaining({ code: 'swarm.lastManager', hint: 'Promote another node first.' }),
   )
 })
 
 test('warns when demoting the leader or the connected node', () => {
-  expect(said('worker', sceneOf(3, 'node1')).slice(1)).toEqual([
+  expect(previewLines('worker', createContext(3, 'node1')).slice(1)).toEqual([
     'node1 is the leader. Another manager takes over. For a few seconds, nothing can be changed and nodes appear as unknown. If a manager has just joined or restarted, Swarmdeck first waits up to 45 s for it to catch up.',
     'Swarmdeck is connected through node1. A worker cannot manage the swarm, so Swarmdeck will have to connect to node2 or node3.',
   ])
-  expect(ask('worker', sceneOf(3, 'node1')).note).toBe('Can be undone with Promote, through another manager.')
+  expect(getPreview('worker', createContext(3, 'node1')).note).toBe('Can be undone with Promote, through another manager.')
 })
 
 test.each([
@@ -101,8 +101,8 @@ test.each([
   ],
   [3, /an odd number is better\.$/],
 ])('describes the quorum after a promotion with %i existing managers', (count, sentence) => {
-  expect(said('manager', sceneOf(count, 'worker1'))[0]).toMatch(sentence)
-  expect(ask('manager', sceneOf(count, 'worker1'))).toMatchObject({
+  expect(previewLines('manager', createContext(count, 'worker1'))[0]).toMatch(sentence)
+  expect(getPreview('manager', createContext(count, 'worker1'))).toMatchObject({
     title: 'Promote worker1 to manager?',
     commands: ['docker node promote worker1'],
     typedName: null,
@@ -112,8 +112,8 @@ test.each([
 
 test('warns when promoting a down node or adding an eighth manager', () => {
   const down = byId([manager('node1'), nodeOf('worker1', { state: 'down' })])
-  expect(said('manager', sceneOf(1, 'worker1', { nodes: down }))[1]).toMatch(/^worker1 is down\./)
-  expect(said('manager', sceneOf(7, 'worker1'))[2]).toMatch(/^More than 7 managers/)
+  expect(previewLines('manager', createContext(1, 'worker1', { nodes: down }))[1]).toMatch(/^worker1 is down\./)
+  expect(previewLines('manager', createContext(7, 'worker1'))[2]).toMatch(/^More than 7 managers/)
 })
 
 test('lists the effects on services with role constraints', () => {
@@ -135,27 +135,27 @@ test('lists the effects on services with role constraints', () => {
     taskOf('ui.1', 'node3'),
     taskOf('log.1', 'node3'),
   ]
-  expect(said('worker', sceneOf(3, 'node3', { services, tasks })).slice(1)).toEqual([
+  expect(previewLines('worker', createContext(3, 'node3', { services, tasks })).slice(1)).toEqual([
     'edge loses 1 of 3 tasks. It runs on managers only; 80/tcp stays open on node1 and node2.',
     '1 task of ui moves. It runs on managers only: node1 and node2.',
     'bulk can now run there. Existing tasks do not move.',
     '1 task stays on node3. log can run on workers.',
   ])
-  expect(said('manager', sceneOf(3, 'worker1', { services, tasks }))).toEqual(
+  expect(previewLines('manager', createContext(3, 'worker1', { services, tasks }))).toEqual(
     expect.arrayContaining(['edge starts a task there. It runs on every manager.']),
   )
 })
 
 test('uses the node id in the command if the hostname is ambiguous', () => {
   const nodes = byId([manager('node1'), nodeOf('worker1'), nodeOf('worker1', { id: 'old', state: 'down' })])
-  expect(ask('manager', sceneOf(1, 'worker1', { nodes })).commands).toEqual([
+  expect(getPreview('manager', createContext(1, 'worker1', { nodes })).commands).toEqual([
     'docker node promote id-worker1',
   ])
 })
 
 test('changes nothing for the same role, and refuses if the role changed since the user saw it', () => {
-  expect(said('worker', sceneOf(3, 'worker1'))).toEqual(['Nothing changes. worker1 is already a worker.'])
-  expect(() => ask('worker', sceneOf(3, 'node3'), { from: 'worker' })).toThrow(
+  expect(previewLines('worker', createContext(3, 'worker1'))).toEqual(['Nothing changes. worker1 is already a worker.'])
+  expect(() => getPreview('worker', createContext(3, 'node3'), { from: 'worker' })).toThrow(
     expect.objectContaining({ code: 'engine.conflict', details: { was: 'worker', now: 'manager' } }),
   )
 })

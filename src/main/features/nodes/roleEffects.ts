@@ -1,83 +1,83 @@
 // Describes how a role change affects services with a `node.role` constraint.
-import { fittingNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { hostPortsOf } from '../../../shared/swarm/placement.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { liveTasks } from '../services/index.ts'
 
-export interface RoleScene {
+export interface RoleContext {
   readonly node: SwarmNode
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly services: ReadonlyMap<string, Service>
   readonly tasks: readonly Task[]
 }
 
-export function roleEffects(
-  { node, nodes, services, tasks }: RoleScene,
+export function describeRoleEffects(
+  { node, nodes, services, tasks }: RoleContext,
   role: SwarmNode['role'],
 ): Consequence[] {
   const next = { ...node, role }
   const after = [...nodes.values()].map((each) => (each.id === node.id ? next : each))
   const live = liveTasks(tasks)
-  const asking = [...services.values()].filter(({ constraints }) => constraints.some(asksForRole))
-  const leaves = (service: Service): boolean =>
-    !meetsConstraints(next, service.constraints) && countHere(service) > 0
-  const staying = [...services.values()].filter((service) => countHere(service) > 0 && !leaves(service))
-  const count = staying.reduce((sum, service) => sum + countHere(service), 0)
+  const constrained = [...services.values()].filter(({ constraints }) => constraints.some(isRoleConstraint))
+  const mustLeave = (service: Service): boolean =>
+    !meetsConstraints(next, service.constraints) && countTasksOnNode(service) > 0
+  const staying = [...services.values()].filter((service) => countTasksOnNode(service) > 0 && !mustLeave(service))
+  const count = staying.reduce((sum, service) => sum + countTasksOnNode(service), 0)
   return [
-    ...asking.flatMap((service) => (leaves(service) ? [leaving(service)] : coming(service))),
-    ...(count > 0 && asking.length > 0
+    ...constrained.flatMap((service) => (mustLeave(service) ? [describeEviction(service)] : describeEligibility(service))),
+    ...(count > 0 && constrained.length > 0
       ? [
           consequence(
             'ok',
-            `${counted(count, 'task')} ${count === 1 ? 'stays' : 'stay'} on ${node.hostname}.`,
-            `${listed(staying.map(({ name }) => name).sort())} can run on ${role}s.`,
+            `${pluralize(count, 'task')} ${count === 1 ? 'stays' : 'stay'} on ${node.hostname}.`,
+            `${formatList(staying.map(({ name }) => name).sort())} can run on ${role}s.`,
           ),
         ]
       : []),
   ]
 
-  function countHere(service: Service): number {
+  function countTasksOnNode(service: Service): number {
     return live.filter(({ serviceId, nodeId }) => serviceId === service.id && nodeId === node.id).length
   }
 
-  function leaving(service: Service): Consequence {
-    const own = live.filter(({ serviceId }) => serviceId === service.id)
-    const here = countHere(service)
+  function describeEviction(service: Service): Consequence {
+    const serviceTasks = live.filter(({ serviceId }) => serviceId === service.id)
+    const tasksOnNode = countTasksOnNode(service)
     const only = `It runs on ${role === 'worker' ? 'managers' : 'workers'} only`
-    const others = fittingNodes(after, service.constraints)
-    const names = listed(others.map(({ hostname }) => hostname))
+    const others = eligibleNodes(after, service.constraints)
+    const names = formatList(others.map(({ hostname }) => hostname))
     if (service.mode.kind.startsWith('global')) {
       const ports = hostPortsOf(service)
       const open =
         ports.length === 0 || others.length === 0
           ? ''
-          : `; ${listed(ports)} ${ports.length === 1 ? 'stays' : 'stay'} open on ${names}`
+          : `; ${formatList(ports)} ${ports.length === 1 ? 'stays' : 'stay'} open on ${names}`
       return consequence(
         'warn',
-        `${service.name} loses ${here} of ${counted(own.length, 'task')}.`,
+        `${service.name} loses ${tasksOnNode} of ${pluralize(serviceTasks.length, 'task')}.`,
         `${only}${open}.`,
       )
     }
     return others.length === 0
       ? consequence(
           'bad',
-          `${service.name} has no other node for ${here === 1 ? 'its task' : `${here} tasks`}.`,
+          `${service.name} has no other node for ${tasksOnNode === 1 ? 'its task' : `${tasksOnNode} tasks`}.`,
           `${only}, and no other node is eligible.`,
         )
       : consequence(
           'warn',
-          `${counted(here, 'task')} of ${service.name} ${here === 1 ? 'moves' : 'move'}.`,
+          `${pluralize(tasksOnNode, 'task')} of ${service.name} ${tasksOnNode === 1 ? 'moves' : 'move'}.`,
           `${only}: ${names}.`,
         )
   }
 
-  function coming(service: Service): Consequence[] {
-    const did = meetsConstraints(node, service.constraints)
-    if (did || !meetsConstraints(next, service.constraints)) return []
+  function describeEligibility(service: Service): Consequence[] {
+    const matchedBefore = meetsConstraints(node, service.constraints)
+    if (matchedBefore || !meetsConstraints(next, service.constraints)) return []
     return [
       service.mode.kind.startsWith('global')
         ? consequence('busy', `${service.name} starts a task there.`, `It runs on every ${role}.`)
@@ -86,4 +86,4 @@ export function roleEffects(
   }
 }
 
-const asksForRole = (constraint: string): boolean => /^\s*node\.role\s*[!=]=/i.test(constraint)
+const isRoleConstraint = (constraint: string): boolean => /^\s*node\.role\s*[!=]=/i.test(constraint)

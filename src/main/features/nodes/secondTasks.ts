@@ -1,136 +1,136 @@
 // Temporarily adds a task to services that run only on a node that is about to be drained.
 import { AppError } from '../../../shared/errors.ts'
-import { passes } from '../../core/actions/follow.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
-import { changeService, movedMeanwhile } from '../services/index.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { changeService, staleValueError } from '../services/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
-import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import type { NotedTasks } from '../../core/actions/tools.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { ReplicaJournal } from '../../core/actions/tools.ts'
 import type { ScaleUp } from './drainPlan.ts'
-import { followAll } from './followAll.ts'
+import { followServices } from './followAll.ts'
 
-export interface SecondTasks {
+export interface TemporaryScaleUp {
   /** Run before the node is drained. */
   readonly before: readonly Step[]
   /** Always runs, even after a failure. */
   readonly after: Step
   /** Lists the services that are still scaled up, as a clause. Empty if there are none. */
-  standing(): string
+  describeLeftovers(): string
 }
 
 /** `scaleUps` must not be empty. `journal` lets Swarmdeck find the extra tasks again after a crash. */
-export function secondTasks(scaleUps: readonly ScaleUp[], noted: NotedTasks): SecondTasks {
+export function createTemporaryScaleUp(scaleUps: readonly ScaleUp[], journal: ReplicaJournal): TemporaryScaleUp {
   /** Services that this operation has scaled up, or may have. */
-  const raised = new Map<string, ScaleUp>()
-  const names = listed(scaleUps.map(({ name }) => name))
-  const isOne = scaleUps.length === 1
+  const scaledUp = new Map<string, ScaleUp>()
+  const names = formatList(scaleUps.map(({ name }) => name))
+  const isSingle = scaleUps.length === 1
 
   return {
     before: [
-      { title: `Scale up ${names} by one task`, take: raiseAll },
-      { title: `Wait until ${names} also ${isOne ? 'runs' : 'run'} on another node`, take: awaitAll },
+      { title: `Scale up ${names} by one task`, run: scaleUpAll },
+      { title: `Wait until ${names} also ${isSingle ? 'runs' : 'run'} on another node`, run: waitForAll },
     ],
-    after: { title: `Scale ${names} back down`, always: true, take: lowerAll },
-    standing: () => listed([...raised.values()].map(({ name, to }) => `${name} is left at ${to} replicas`)),
+    after: { title: `Scale ${names} back down`, always: true, run: scaleDownAll },
+    describeLeftovers: () => formatList([...scaledUp.values()].map(({ name, to }) => `${name} is left at ${to} replicas`)),
   }
 
-  async function* raiseAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-    const left: string[] = []
+  async function* scaleUpAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const skipped: string[] = []
     for (const each of scaleUps) {
-      const answer = yield* insist(tools, signal, (engine, limit) => raise(engine, each, limit))
-      if (answer === null) return { state: 'stopped' }
-      if (!answer.value) left.push(each.name)
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) => scaleUp(engine, each, timeoutSignal))
+      if (result === null) return { state: 'stopped' }
+      if (!result.value) skipped.push(each.name)
     }
-    const all = listed([...raised.values()].map(({ name, from, to }) => `${name} from ${from} to ${to}`))
-    const others = left.length === 0 ? '' : changedByOthers(left)
-    return raised.size === 0
-      ? { state: 'skipped', detail: others }
-      : { state: 'done', detail: [all, others].filter(Boolean).join('; ') }
+    const all = formatList([...scaledUp.values()].map(({ name, from, to }) => `${name} from ${from} to ${to}`))
+    const skippedNote = skipped.length === 0 ? '' : describeSkipped(skipped)
+    return scaledUp.size === 0
+      ? { state: 'skipped', detail: skippedNote }
+      : { state: 'done', detail: [all, skippedNote].filter(Boolean).join('; ') }
   }
 
-  async function raise(engine: Engine, each: ScaleUp, signal: AbortSignal): Promise<boolean> {
-    const isSecondTry = raised.has(each.id)
-    raised.set(each.id, each)
+  async function scaleUp(engine: Engine, each: ScaleUp, signal: AbortSignal): Promise<boolean> {
+    const isRetry = scaledUp.has(each.id)
+    scaledUp.set(each.id, each)
     // Record it before sending the request, in case the process is killed in between.
-    noted.note(each)
+    journal.note(each)
     try {
-      const isOurs = await scaled(engine, each.id, each.from, each.to, isSecondTry, signal)
-      if (!isOurs) settled(each)
-      return isOurs
+      const wasApplied = await scaleIfUnchanged(engine, each.id, each.from, each.to, isRetry, signal)
+      if (!wasApplied) untrack(each)
+      return wasApplied
     } catch (error) {
       // If only the response was lost, the update may have been applied.
-      if (!passes(error) && !signal.aborted) settled(each)
+      if (!isTransientError(error) && !signal.aborted) untrack(each)
       throw error
     }
   }
 
-  function settled({ id }: ScaleUp): void {
-    raised.delete(id)
-    noted.forget(id)
+  function untrack({ id }: ScaleUp): void {
+    scaledUp.delete(id)
+    journal.forget(id)
   }
 
-  async function* awaitAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-    if (raised.size === 0) return { state: 'skipped', detail: 'Nothing to wait for' }
-    const ended = yield* watch(tools, signal, followAll([...raised.values()]))
-    if (ended === null) return { state: 'stopped' }
-    if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
-    throw new AppError('engine.failed', `The extra task did not start on another node. ${ended.detail}.`, {
+  async function* waitForAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    if (scaledUp.size === 0) return { state: 'skipped', detail: 'Nothing to wait for' }
+    const result = yield* watch(tools, signal, followServices([...scaledUp.values()]))
+    if (result === null) return { state: 'stopped' }
+    if (result.state === 'converged') return { state: 'done', detail: result.detail }
+    throw new AppError('engine.failed', `The extra task did not start on another node. ${result.detail}.`, {
       hint: 'Fix the problem, or drain without starting a second task first.',
     })
   }
 
-  async function* lowerAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-    const all = [...raised.values()]
+  async function* scaleDownAll(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+    const all = [...scaledUp.values()]
     if (all.length === 0) return { state: 'skipped', detail: 'Nothing to scale down' }
-    const left: string[] = []
+    const skipped: string[] = []
     for (const each of all) {
       // The current replica count shows whether a request with a lost response was applied.
-      const answer = yield* insist(tools, signal, (engine, limit) =>
-        scaled(engine, each.id, each.to, each.from, true, limit),
+      const result = yield* retryRequest(tools, signal, (engine, timeoutSignal) =>
+        scaleIfUnchanged(engine, each.id, each.to, each.from, true, timeoutSignal),
       )
-      if (answer === null) return { state: 'skipped', detail: 'The cluster did not respond in time' }
-      settled(each)
-      if (!answer.value) left.push(each.name)
+      if (result === null) return { state: 'skipped', detail: 'The cluster did not respond in time' }
+      untrack(each)
+      if (!result.value) skipped.push(each.name)
     }
-    const back = all
-      .filter(({ name }) => !left.includes(name))
+    const restored = all
+      .filter(({ name }) => !skipped.includes(name))
       .map(({ name, from }) => `${name} back to ${from}`)
-    const others = left.length === 0 ? '' : changedByOthers(left)
+    const skippedNote = skipped.length === 0 ? '' : describeSkipped(skipped)
     return {
-      state: back.length === 0 ? 'skipped' : 'done',
-      detail: [listed(back), others].filter(Boolean).join('; '),
+      state: restored.length === 0 ? 'skipped' : 'done',
+      detail: [formatList(restored), skippedNote].filter(Boolean).join('; '),
     }
   }
 }
 
-const changedByOthers = (names: readonly string[]): string =>
-  `Skipped ${listed(names)}, which someone else has changed`
+const describeSkipped = (names: readonly string[]): string =>
+  `Skipped ${formatList(names)}, which someone else has changed`
 
 /**
  * Sets the replica count if it is still `from`.
  * @param isRetry treats a count that is already `to` as the result of an earlier attempt
  * @returns false if someone else changed or removed the service
  */
-async function scaled(
+async function scaleIfUnchanged(
   engine: Engine,
   id: string,
   from: number,
   to: number,
-  orDone: boolean,
+  isRetry: boolean,
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
-    const { Spec: present } = await readService(engine, id, signal)
-    if (orDone && replicasOf(present) === to) return true
+    const { Spec: currentSpec } = await readService(engine, id, signal)
+    if (isRetry && replicasOf(currentSpec) === to) return true
     await changeService(
       engine,
       id,
       {
         apply: ({ Spec: spec }) => {
-          const now = replicasOf(spec)
-          if (now !== from) throw movedMeanwhile(`The replicas of ${spec.Name}`, from, now)
+          const current = replicasOf(spec)
+          if (current !== from) throw staleValueError(`The replicas of ${spec.Name}`, from, current)
           return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: to } } }
         },
       },
@@ -138,9 +138,9 @@ async function scaled(
     )
     return true
   } catch (error) {
-    const isTheirs =
+    const isExternalChange =
       error instanceof AppError && (error.code === 'engine.conflict' || error.code === 'engine.notFound')
-    if (isTheirs) return false
+    if (isExternalChange) return false
     throw error
   }
 }

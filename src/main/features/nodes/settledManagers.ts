@@ -1,8 +1,8 @@
 // Waits for new or restarted managers to catch up. The leader must not change until they have.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { managerTime } from '../../core/state/read/managerTime.ts'
-import { patiently } from '../../core/state/leaderless.ts'
+import { readManagerTime } from '../../core/state/read/managerTime.ts'
+import { retryDuringElection } from '../../core/state/leaderless.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
 
@@ -10,14 +10,14 @@ import { waitUntil } from '../../core/jobs/waitUntil.ts'
  * Time that a manager may need to replay the Raft log. It reads a few hundred entries per second, out of at most
  * 10,000, and the list of managers is among the last.
  */
-const settlingMs = 30_000
+const CATCH_UP_MS = 30_000
 /** Limits the wait if something else keeps updating a node. */
-const mostMs = 45_000
-const newcomerMs = 5000
-const lookEveryMs = 500
+const MAX_WAIT_MS = 45_000
+const NEW_MANAGER_AGE_MS = 5000
+const POLL_INTERVAL_MS = 500
 
 /** Selects the nodes to wait for. @param now the swarm's clock in epoch milliseconds, or NaN if unknown */
-type Unsettled = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
+type UnsettledFilter = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNode[]
 
 /**
  * If the demoted node is the leader, waits until no other manager has changed for 30 s, but at most 45 s.
@@ -26,28 +26,28 @@ type Unsettled = (nodes: readonly SwarmNode[], now: number) => readonly SwarmNod
  * steps down during that time, the two remaining managers never regain a majority (SwarmKit, seen with
  * Engine 20.10).
  */
-export const managersSettled = (engine: Engine, leaving: string, signal: AbortSignal): Promise<void> =>
-  untilCalm(engine, mostMs, signal, othersOf(leaving))
+export const waitForManagers = (engine: Engine, demotedId: string, signal: AbortSignal): Promise<void> =>
+  waitUntilSettled(engine, MAX_WAIT_MS, signal, unsettledSuccessors(demotedId))
 
 /**
  * A polling version of `waitForManagers` for steps, whose request timeout is shorter than the whole wait.
  * @returns a check that passes once the managers have settled, or 45 s after it first failed
  */
-export function settling(leaving: string): (engine: Engine, signal: AbortSignal) => Promise<boolean> {
+export function createSettledCheck(demotedId: string): (engine: Engine, signal: AbortSignal) => Promise<boolean> {
   let since: number | null = null
   return async (engine, signal) => {
-    if ((await unsettledNow(engine, signal, othersOf(leaving))).length === 0) return true
+    if ((await readUnsettled(engine, signal, unsettledSuccessors(demotedId))).length === 0) return true
     since ??= Date.now()
-    return Date.now() - since > mostMs
+    return Date.now() - since > MAX_WAIT_MS
   }
 }
 
 /** If the demoted node is the leader, selects the managers that are not ready to take over. */
-const othersOf =
-  (leaving: string): Unsettled =>
+const unsettledSuccessors =
+  (demotedId: string): UnsettledFilter =>
   (nodes, now) => {
-    const leads = nodes.some(({ id, manager }) => id === leaving && manager?.leader === true)
-    return leads ? nodes.filter((node) => node.id !== leaving && isYoung(node, now, settlingMs)) : []
+    const isLeader = nodes.some(({ id, manager }) => id === demotedId && manager?.leader === true)
+    return isLeader ? nodes.filter((node) => node.id !== demotedId && isRecentlyUpdatedManager(node, now, CATCH_UP_MS)) : []
   }
 
 /**
@@ -58,46 +58,46 @@ const othersOf =
  * @param known ids of managers that are known to have settled
  * @param onWait called after each poll with the managers that have not settled yet
  */
-export const newcomersSettled = (
+export const waitForNewManagers = (
   engine: Engine,
   signal: AbortSignal,
   known: readonly string[] = [],
   onWait?: (newcomers: readonly SwarmNode[]) => void,
 ): Promise<void> =>
-  untilCalm(
+  waitUntilSettled(
     engine,
-    2 * newcomerMs,
+    2 * NEW_MANAGER_AGE_MS,
     signal,
-    (nodes, now) => nodes.filter((node) => !known.includes(node.id) && isYoung(node, now, newcomerMs)),
+    (nodes, now) => nodes.filter((node) => !known.includes(node.id) && isRecentlyUpdatedManager(node, now, NEW_MANAGER_AGE_MS)),
     onWait,
   )
 
-async function untilCalm(
+async function waitUntilSettled(
   engine: Engine,
-  withinMs: number,
+  timeoutMs: number,
   signal: AbortSignal,
-  unsettled: Unsettled,
+  unsettled: UnsettledFilter,
   onWait?: (nodes: readonly SwarmNode[]) => void,
 ): Promise<void> {
   await waitUntil({
-    read: () => patiently(() => unsettledNow(engine, signal, unsettled), signal),
+    read: () => retryDuringElection(() => readUnsettled(engine, signal, unsettled), signal),
     isDone: (nodes) => nodes.length === 0,
     onWait: (nodes) => onWait?.(nodes),
-    intervalMs: lookEveryMs,
-    timeoutMs: withinMs,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs,
     signal,
   })
 }
 
-async function unsettledNow(
+async function readUnsettled(
   engine: Engine,
   signal: AbortSignal,
-  unsettled: Unsettled,
+  unsettled: UnsettledFilter,
 ): Promise<readonly SwarmNode[]> {
-  const [nodes, now] = await Promise.all([listNodes(engine, signal), managerTime(engine, signal)])
+  const [nodes, now] = await Promise.all([listNodes(engine, signal), readManagerTime(engine, signal)])
   return unsettled(nodes, now)
 }
 
 /** A node that is being promoted has the role before it has a manager status. */
-const isYoung = ({ role, manager, updatedAt }: SwarmNode, now: number, ageMs: number): boolean =>
+const isRecentlyUpdatedManager = ({ role, manager, updatedAt }: SwarmNode, now: number, ageMs: number): boolean =>
   (manager !== null || role === 'manager') && Math.abs(now - Date.parse(updatedAt)) < ageMs

@@ -2,13 +2,13 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { availability } from '../../../shared/model/node.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { movedMeanwhile } from '../services/index.ts'
-import { patiently } from '../../core/state/leaderless.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { staleValueError } from '../services/index.ts'
+import { retryDuringElection } from '../../core/state/leaderless.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
-import { commandsOnNode } from './nodeInCommands.ts'
+import { getNodeCommands } from './nodeInCommands.ts'
 import { changeNode, hostnameOf, readNode, type RawNode } from './rawNode.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 
 export type AvailabilityAction = ActionOf<'node.availability'>
 export type LabelsAction = ActionOf<'node.labels'>
@@ -16,7 +16,7 @@ type Labels = Readonly<Record<string, string>>
 
 const changeIfDifferent: typeof changeNode = async (engine, reference, apply, signal) => {
   const node = await readNode(engine, reference, signal)
-  return stable(apply(node)) === stable(node.Spec) ? node : changeNode(engine, reference, apply, signal)
+  return stableStringify(apply(node)) === stableStringify(node.Spec) ? node : changeNode(engine, reference, apply, signal)
 }
 
 /** Changes only Spec.Availability. Errors: `engine.conflict` if it no longer matches `from`. */
@@ -24,23 +24,23 @@ export async function setAvailability(
   engine: Engine,
   action: AvailabilityAction,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const nodes = await patiently(() => listNodes(engine, signal), signal)
+): Promise<AcceptedAction> {
+  const nodes = await retryDuringElection(() => listNodes(engine, signal), signal)
   const before = await changeIfDifferent(
     engine,
     action.node,
     (node) => {
-      const now = availabilityOf(node)
-      if (action.from !== undefined && action.from !== now) {
-        throw movedMeanwhile(`The availability of ${hostnameOf(node)}`, action.from, now)
+      const current = availabilityOf(node)
+      if (action.from !== undefined && action.from !== current) {
+        throw staleValueError(`The availability of ${hostnameOf(node)}`, action.from, current)
       }
       return { ...node.Spec, Availability: action.availability }
     },
     signal,
   )
   const name = hostnameOf(before)
-  const was = availabilityOf(before)
-  const done = { ...action, node: name, from: was }
+  const previous = availabilityOf(before)
+  const applied = { ...action, node: name, from: previous }
   return {
     target: { kind: 'node', id: before.ID, name },
     follow:
@@ -55,11 +55,11 @@ export async function setAvailability(
           },
     warnings: [],
     undo:
-      was === action.availability
+      previous === action.availability
         ? null
-        : { kind: 'node.availability', node: before.ID, availability: was, from: action.availability },
-    action: done,
-    commands: commandsOnNode(done, { id: before.ID, hostname: name }, nodes),
+        : { kind: 'node.availability', node: before.ID, availability: previous, from: action.availability },
+    action: applied,
+    commands: getNodeCommands(applied, { id: before.ID, hostname: name }, nodes),
   }
 }
 
@@ -71,23 +71,23 @@ export async function setLabels(
   engine: Engine,
   action: LabelsAction,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const nodes = await patiently(() => listNodes(engine, signal), signal)
+): Promise<AcceptedAction> {
+  const nodes = await retryDuringElection(() => listNodes(engine, signal), signal)
   let after: Labels = {}
   const before = await changeIfDifferent(
     engine,
     action.node,
     (node) => {
-      after = mergedLabels(node, action)
+      after = mergeLabels(node, action)
       return { ...node.Spec, Labels: { ...after } }
     },
     signal,
   )
   const name = hostnameOf(before)
-  const was = before.Spec.Labels ?? {}
-  const { added, changed, removed } = labelChanges(was, after)
+  const previous = before.Spec.Labels ?? {}
+  const { added, changed, removed } = labelChanges(previous, after)
   const touched = added.length + changed.length + removed.length
-  const done = { ...action, node: name, labels: nameable(after), from: nameable(was) }
+  const applied = { ...action, node: name, labels: withoutProtoKey(after), from: withoutProtoKey(previous) }
   return {
     target: { kind: 'node', id: before.ID, name },
     follow: { kind: 'nothing', detail: touched === 1 ? '1 label changed' : `${touched} labels changed` },
@@ -95,28 +95,28 @@ export async function setLabels(
     undo:
       touched === 0
         ? null
-        : { kind: 'node.labels', node: before.ID, labels: nameable(was), from: nameable(after) },
-    action: done,
-    commands: commandsOnNode(done, { id: before.ID, hostname: name }, nodes),
+        : { kind: 'node.labels', node: before.ID, labels: withoutProtoKey(previous), from: withoutProtoKey(after) },
+    action: applied,
+    commands: getNodeCommands(applied, { id: before.ID, hostname: name }, nodes),
   }
 }
 
 /** Actions cannot contain a label named __proto__. Omitting it from both sides leaves it unchanged on the node. */
-const nameable = (labels: Labels): Record<string, string> =>
+const withoutProtoKey = (labels: Labels): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).filter(([key]) => key !== '__proto__'))
 
 /** Returns the labels that the node will have after the action. */
-export function mergedLabels(node: RawNode, { labels, from }: LabelsAction): Labels {
+export function mergeLabels(node: RawNode, { labels, from }: LabelsAction): Labels {
   if (from === undefined) return labels
-  const now: Labels = node.Spec.Labels ?? {}
+  const current: Labels = node.Spec.Labels ?? {}
   const { added, changed, removed } = labelChanges(from, labels)
-  const merged: Record<string, string> = { ...now }
+  const merged: Record<string, string> = { ...current }
   for (const key of [...added, ...changed, ...removed]) {
-    const was = valueOf(from, key)
-    const is = valueOf(now, key)
+    const previous = valueOf(from, key)
+    const actual = valueOf(current, key)
     const value = valueOf(labels, key)
-    if (was !== is && is !== value) {
-      throw movedMeanwhile(`The label ${key} of ${hostnameOf(node)}`, was, is, labelInWords)
+    if (previous !== actual && actual !== value) {
+      throw staleValueError(`The label ${key} of ${hostnameOf(node)}`, previous, actual, formatLabelValue)
     }
     if (value === undefined) delete merged[key]
     else merged[key] = value
@@ -128,7 +128,7 @@ export function mergedLabels(node: RawNode, { labels, from }: LabelsAction): Lab
 const valueOf = (labels: Labels, key: string): string | undefined =>
   Object.hasOwn(labels, key) ? labels[key] : undefined
 
-const labelInWords = (value: unknown): string => (typeof value === 'string' ? `“${value}”` : 'not set')
+const formatLabelValue = (value: unknown): string => (typeof value === 'string' ? `“${value}”` : 'not set')
 
 const availabilityOf = (node: RawNode): AvailabilityAction['availability'] =>
   availability.safeParse(node.Spec.Availability).data ?? 'active'

@@ -1,12 +1,12 @@
 // Translates an action into the changes it makes to services with volumes, and has those assessed.
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
-import { markIn } from '../../../shared/apps/appPreviews.ts'
-import { recordIn } from '../../../shared/apps/appRecord.ts'
+import { readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import { readAppRecord } from '../../../shared/apps/appRecord.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
-import { findService, labelsOf, specAfter, type AppAction } from '../apps/index.ts'
-import { detaching, findDatabase } from '../databases/index.ts'
+import { findService, labelsOf, predictAppSpec, type AppAction } from '../apps/index.ts'
+import { planAppDetach, findDatabase } from '../databases/index.ts'
 import { getNode } from '../../core/state/read/nodes.ts'
 import {
   imageOf,
@@ -15,19 +15,19 @@ import {
   type RawService,
   type RawSpec,
 } from '../../core/state/read/rawService.ts'
-import { rawServices } from '../../core/state/read/rawServices.ts'
+import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import { mergedLabels, readNode } from '../nodes/index.ts'
+import { mergeLabels, readNode } from '../nodes/index.ts'
 import { planRotation } from '../secrets/index.ts'
 import {
   assessChanges,
   assessData,
-  canonical,
+  canonicalizeSpec,
   depsFor,
-  editedSpec,
+  applyEdits,
   findMove,
   mountsOf,
-  namesFor,
+  loadSpecNames,
   NO_ASSESSMENT,
   readMountedTasks,
   readNodes,
@@ -80,10 +80,10 @@ async function findRestarted(
   if (action.kind === 'database.add' || action.kind === 'database.attach') return [action.app]
   if (action.kind === 'database.detach' || action.kind === 'database.remove') {
     const database = await findDatabase(action.service, context)
-    return (await detaching(database, context)) === null ? [] : [database.record.app]
+    return (await planAppDetach(database, context)) === null ? [] : [database.record.app]
   }
   const objects = await listObjects(engine, action.kind === 'secret.rotate' ? 'secret' : 'config', signal)
-  return planRotation(action, objects).movers.map(({ id }) => id)
+  return planRotation(action, objects).affected.map(({ id }) => id)
 }
 
 const isRestartingAction = (action: Action): action is RestartingAction =>
@@ -118,7 +118,7 @@ async function findServiceChanges(action: ServiceAction, context: AssessmentCont
     return [unchanged(service, action.newest !== undefined || action.image !== imageOf(before))]
   const after: RawSpec =
     action.kind === 'service.edit'
-      ? editedSpec(before, action.changes, await namesFor(engine, action.changes, signal))
+      ? applyEdits(before, action.changes, await loadSpecNames(engine, action.changes, signal))
       : (previous ?? before)
   return [changedTo(service, after)]
 }
@@ -128,12 +128,12 @@ async function findAppChanges(action: AppAction, context: AssessmentContext): Pr
   if (service === null || writableVolumes(mountsOf(service.Spec)).length === 0) return []
   const labels = labelsOf(service.Spec)
   // The data of a preview is disposable.
-  if (recordIn(labels) === null || markIn(labels) !== null) return []
-  return [changedTo(service, await specAfter(action, service.Spec, context))]
+  if (readAppRecord(labels) === null || readPreviewMark(labels) !== null) return []
+  return [changedTo(service, await predictAppSpec(action, service.Spec, context))]
 }
 
 function changedTo(service: RawService, after: RawSpec): SpecChange {
-  const restarts = restartsTasks(canonical(service.Spec, new Map()), canonical(after, new Map()))
+  const restarts = restartsTasks(canonicalizeSpec(service.Spec, new Map()), canonicalizeSpec(after, new Map()))
   return { ...unchanged(service, restarts), after }
 }
 
@@ -188,11 +188,11 @@ async function changeNode(
 ): Promise<SwarmNode> {
   if (action.kind === 'node.role') return { ...node, role: action.role }
   if (action.kind !== 'node.labels') return { ...node, availability: 'drain' }
-  return { ...node, labels: { ...mergedLabels(await readNode(engine, node.id, signal), action) } }
+  return { ...node, labels: { ...mergeLabels(await readNode(engine, node.id, signal), action) } }
 }
 
 async function findServicesWithData({ state, tools, signal }: AssessmentContext): Promise<Service[]> {
-  const { services } = state?.synced === true ? state : await tools.picture(signal)
+  const { services } = state?.synced === true ? state : await tools.clusterState(signal)
   return [...services.values()].filter(
     ({ mode, data }) =>
       mode.kind === 'replicated' &&
@@ -208,5 +208,5 @@ async function readUnchanged(
 ): Promise<SpecChange[]> {
   if (services.length === 0) return []
   const ids = services.map(({ id }) => id)
-  return (await rawServices(engine, ids, signal)).map((each) => unchanged(rawService.parse(each), restarts))
+  return (await listRawServices(engine, ids, signal)).map((each) => unchanged(rawService.parse(each), restarts))
 }

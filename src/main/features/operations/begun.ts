@@ -1,12 +1,12 @@
 // Creates the initial operation for an action that Docker has accepted.
 import { randomUUID } from 'node:crypto'
-import { commandLine, inWords, withoutSecrets } from '../../../shared/actions/index.ts'
+import { commandLine, getActionLabels, withoutSecrets } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 
-export function begun(
+export function createOperation(
   connectionId: string,
-  { action: accepted, target, warnings, undo, commands, follow: next }: Accepted,
+  { action: accepted, target, warnings, undo, commands, follow: next }: AcceptedAction,
 ): Operation {
   const at = new Date().toISOString()
   const action = withoutSecrets(accepted)
@@ -15,7 +15,7 @@ export function begun(
     id: randomUUID(),
     connectionId,
     action,
-    title: inWords(action).title,
+    title: getActionLabels(action).title,
     commands: [...(commands ?? commandLine(action))],
     target,
     state: 'running',

@@ -5,12 +5,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { openStore, type Store } from '../../core/store/store.ts'
-import { recordCutOff } from '../apps/recordBuild.ts'
-import { appBook } from '../../core/store/appBook.ts'
+import { recordInterruptedBuilds } from '../apps/recordBuild.ts'
+import { createAppStore } from '../../core/store/appBook.ts'
 import { nodeOf } from '../../../testing/services/sceneFixture.ts'
 import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
-import { tellCutOff } from './cutOff.ts'
-import { unfinishedBook } from './unfinishedBook.ts'
+import { reportInterrupted } from './cutOff.ts'
+import { createOperationJournal } from './unfinishedBook.ts'
 
 const draining: Operation = {
   id: 'o1',
@@ -57,26 +57,26 @@ afterEach(() => {
 })
 
 /** Simulates the next Swarmdeck start, before the cluster state is known. */
-function next() {
-  const book = unfinishedBook(store.database, () => false)
+function restart() {
+  const records = createOperationJournal(store.database, () => false)
   const listed = new Map<string, Operation>()
   const listeners = new Set<() => void>()
-  let picture: ClusterState | null = null
-  tellCutOff({
-    left: book.left(),
+  let state: ClusterState | null = null
+  reportInterrupted({
+    unfinished: records.abandoned(),
     clusters: {
-      picture: () => picture,
+      snapshot: () => state,
       onChange: (listener) => {
         listeners.add(listener)
         return () => listeners.delete(listener)
       },
     },
     operations: {
-      list: (operation) => void listed.set(operation.id, operation),
+      addFinished: (operation) => void listed.set(operation.id, operation),
       clear: (ids) => {
         for (const id of ids) {
           listed.delete(id)
-          book.forget(id)
+          records.forget(id)
         }
       },
     },
@@ -85,7 +85,7 @@ function next() {
     listed,
     watched: () => listeners.size,
     see: (...nodes: readonly SwarmNode[]) => {
-      picture = {
+      state = {
         ...emptyClusterState({ state: 'idle' }),
         synced: true,
         nodes: new Map(nodes.map((each) => [each.id, each])),
@@ -98,18 +98,18 @@ function next() {
 it('reports the leftovers of a restore after a crash', () => {
   const source = { destination: 'nas', copy: 'uploads.json', name: 'uploads' }
   const action = { kind: 'backup.restore', ...source, into: { kind: 'inPlace' }, stackFile: true } as const
-  unfinishedBook(store.database).note({ ...draining, action, undo: null }, 'ana', ['web stays stopped'])
-  expect(next().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
+  createOperationJournal(store.database).note({ ...draining, action, undo: null }, 'ana', ['web stays stopped'])
+  expect(restart().listed.get('o1')?.error?.message).toMatch(/ana\. web stays stopped\.$/)
 })
 
 describe('an operation whose process was killed', () => {
-  beforeEach(() => unfinishedBook(store.database, () => true).note(draining, 'ana'))
+  beforeEach(() => createOperationJournal(store.database, () => true).note(draining, 'ana'))
 
   it('is listed at the next start with the node state, the user and an undo', () => {
-    const program = next()
-    expect(program.listed.size).toBe(0)
-    program.see(nodeOf('node3', { availability: 'pause' }))
-    expect(program.listed.get('o1')).toMatchObject({
+    const app = restart()
+    expect(app.listed.size).toBe(0)
+    app.see(nodeOf('node3', { availability: 'pause' }))
+    expect(app.listed.get('o1')).toMatchObject({
       state: 'stopped',
       detail: 'node3 is still paused: it takes no new tasks',
       steps: [{ state: 'done' }, { state: 'skipped', detail: 'Interrupted' }, { state: 'skipped' }],
@@ -119,35 +119,35 @@ describe('an operation whose process was killed', () => {
   })
 
   it('is listed again at every start until the node is restored', () => {
-    next().see(nodeOf('node3', { availability: 'drain' }))
-    const program = next()
-    program.see(nodeOf('node3', { availability: 'drain' }))
-    expect(program.listed.get('o1')?.detail).toBe('node3 is still set to drain: it takes no tasks')
-    program.see(nodeOf('node3'))
-    expect(program.listed.size).toBe(0)
-    expect(program.watched()).toBe(0)
-    expect(unfinishedBook(store.database, () => false).left()).toEqual([])
+    restart().see(nodeOf('node3', { availability: 'drain' }))
+    const app = restart()
+    app.see(nodeOf('node3', { availability: 'drain' }))
+    expect(app.listed.get('o1')?.detail).toBe('node3 is still set to drain: it takes no tasks')
+    app.see(nodeOf('node3'))
+    expect(app.listed.size).toBe(0)
+    expect(app.watched()).toBe(0)
+    expect(createOperationJournal(store.database, () => false).abandoned()).toEqual([])
   })
 
   it('offers the undo once a down node is up again', () => {
-    const program = next()
-    program.see(nodeOf('node3', { availability: 'drain', state: 'down' }))
-    expect(program.listed.get('o1')).toMatchObject({ undo: null })
-    program.see(nodeOf('node3', { availability: 'drain' }))
-    expect(program.listed.get('o1')).toMatchObject({
+    const app = restart()
+    app.see(nodeOf('node3', { availability: 'drain', state: 'down' }))
+    expect(app.listed.get('o1')).toMatchObject({ undo: null })
+    app.see(nodeOf('node3', { availability: 'drain' }))
+    expect(app.listed.get('o1')).toMatchObject({
       detail: 'node3 is still set to drain: it takes no tasks',
       undo: { kind: 'node.availability', availability: 'active' },
     })
   })
 
   it('is not listed if the node has been removed', () => {
-    const program = next()
-    program.see(nodeOf('node2'))
-    expect(program.listed.size).toBe(0)
+    const app = restart()
+    app.see(nodeOf('node2'))
+    expect(app.listed.size).toBe(0)
   })
 
   it('is stored without its log', () => {
-    const [left] = unfinishedBook(store.database, () => false).left()
+    const [left] = createOperationJournal(store.database, () => false).abandoned()
     expect(left?.operation.log).toEqual([])
   })
 })
@@ -170,15 +170,15 @@ describe('an interrupted app deploy', () => {
     },
     undo: null,
   }
-  beforeEach(() => unfinishedBook(store.database, () => true).note(deploy, 'ana'))
+  beforeEach(() => createOperationJournal(store.database, () => true).note(deploy, 'ana'))
 
   it('is listed with the current state of the app, and recorded as a build once', () => {
-    const program = next()
-    program.see()
-    expect(program.listed.get('o1')).toMatchObject({ state: 'stopped', detail: 'shop was not created' })
-    const book = appBook(store.database)
-    for (let start = 0; start < 2; start += 1) recordCutOff([{ operation: deploy, who: 'ana' }], book)
-    expect(book.builds('c1', 'shop')).toMatchObject([{ commit: 'b09e3d4a7f15', state: 'stopped', by: 'ana' }])
+    const app = restart()
+    app.see()
+    expect(app.listed.get('o1')).toMatchObject({ state: 'stopped', detail: 'shop was not created' })
+    const records = createAppStore(store.database)
+    for (let start = 0; start < 2; start += 1) recordInterruptedBuilds([{ operation: deploy, who: 'ana' }], records)
+    expect(records.builds('c1', 'shop')).toMatchObject([{ commit: 'b09e3d4a7f15', state: 'stopped', by: 'ana' }])
   })
 })
 
@@ -188,25 +188,25 @@ describe('a removal that was interrupted after the demotion', () => {
     action: { kind: 'node.remove', node: 'node3', force: false, was: 'manager' },
     undo: null,
   }
-  beforeEach(() => unfinishedBook(store.database, () => true).note(removal, 'ana'))
+  beforeEach(() => createOperationJournal(store.database, () => true).note(removal, 'ana'))
 
   it('is listed even though the node is active, and offers to promote it again', () => {
-    const program = next()
-    program.see(nodeOf('node3'))
-    expect(program.listed.get('o1')).toMatchObject({
+    const app = restart()
+    app.see(nodeOf('node3'))
+    expect(app.listed.get('o1')).toMatchObject({
       detail: 'node3 was a manager and is a worker now',
       undo: { kind: 'node.role', node: 'id-node3', role: 'manager' },
     })
-    program.see(nodeOf('node3', { role: 'manager' }))
-    expect(program.listed.size).toBe(0)
+    app.see(nodeOf('node3', { role: 'manager' }))
+    expect(app.listed.size).toBe(0)
   })
 
   it('offers to activate a drained node after it is promoted again', () => {
-    const program = next()
-    program.see(nodeOf('node3', { availability: 'drain' }))
-    expect(program.listed.get('o1')?.detail).toMatch(/^node3 was a manager and is a worker now; .*drain/)
-    program.see(nodeOf('node3', { availability: 'drain', role: 'manager' }))
-    expect(program.listed.get('o1')).toMatchObject({
+    const app = restart()
+    app.see(nodeOf('node3', { availability: 'drain' }))
+    expect(app.listed.get('o1')?.detail).toMatch(/^node3 was a manager and is a worker now; .*drain/)
+    app.see(nodeOf('node3', { availability: 'drain', role: 'manager' }))
+    expect(app.listed.get('o1')).toMatchObject({
       detail: 'node3 is still set to drain: it takes no tasks',
       undo: { kind: 'node.availability', availability: 'active' },
     })
@@ -214,28 +214,28 @@ describe('a removal that was interrupted after the demotion', () => {
 
   it('is not listed if the node was already a worker', () => {
     const action = { kind: 'node.remove', node: 'node3', force: false, was: 'worker' } as const
-    unfinishedBook(store.database, () => true).note({ ...removal, action }, 'ana')
-    const program = next()
-    program.see(nodeOf('node3'))
-    expect(program.listed.size).toBe(0)
+    createOperationJournal(store.database, () => true).note({ ...removal, action }, 'ana')
+    const app = restart()
+    app.see(nodeOf('node3'))
+    expect(app.listed.size).toBe(0)
   })
 })
 
 describe('an operation in progress', () => {
   it('is not reported as interrupted while its process is alive', () => {
-    unfinishedBook(store.database).note(draining, 'ana')
+    createOperationJournal(store.database).note(draining, 'ana')
     store.database.exec(
       `UPDATE unfinished_operations SET program = '1 other', at = '${new Date().toISOString()}'`,
     )
-    expect(unfinishedBook(store.database, () => true).left()).toEqual([])
+    expect(createOperationJournal(store.database, () => true).abandoned()).toEqual([])
   })
 
   it('of another kind is listed immediately, without the cluster state', () => {
     const action = { kind: 'cluster.rebalance', services: ['web'] } as const
-    unfinishedBook(store.database).note({ ...draining, action: { ...action, services: ['web'] } }, 'ana')
-    const program = next()
-    expect(program.listed.get('o1')?.detail).toBe('The remaining steps were skipped')
-    expect(program.watched()).toBe(0)
+    createOperationJournal(store.database).note({ ...draining, action: { ...action, services: ['web'] } }, 'ana')
+    const app = restart()
+    expect(app.listed.get('o1')?.detail).toBe('The remaining steps were skipped')
+    expect(app.watched()).toBe(0)
   })
 
   it('does not suggest continuing or undoing if neither is available', () => {
@@ -243,10 +243,10 @@ describe('an operation in progress', () => {
     const steps: Operation['steps'] = [
       { title: 'Make node4 the only manager', state: 'running', detail: 'Asking node4 to go on alone' },
     ]
-    unfinishedBook(store.database).note({ ...draining, action, steps, undo: null }, 'ana')
-    const told = next().listed.get('o1')
-    expect(told?.detail).toBe('It is not known whether node4 is the leader')
-    expect(told?.error?.hint).toMatch(/^Check the current state/)
-    expect(told?.log.map(({ text }) => text)).toContain('Or restore the previous state on node4:')
+    createOperationJournal(store.database).note({ ...draining, action, steps, undo: null }, 'ana')
+    const operation = restart().listed.get('o1')
+    expect(operation?.detail).toBe('It is not known whether node4 is the leader')
+    expect(operation?.error?.hint).toMatch(/^Check the current state/)
+    expect(operation?.log.map(({ text }) => text)).toContain('Or restore the previous state on node4:')
   })
 })

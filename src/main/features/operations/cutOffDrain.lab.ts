@@ -1,16 +1,16 @@
 // Swarmdeck is killed during a drain that added temporary replicas. The next start removes them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
-import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { killAmid } from '../../../testing/lab/killAmid.ts'
+import { killDuringStep } from '../../../testing/lab/killAmid.ts'
 
 describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram | null = null
-  const docker = async (...words: string[]): Promise<string> =>
-    (await lab.exec('node1', 'docker', ...words)).trim()
+  let swarmdeck: LabInstance | null = null
+  const docker = async (...args: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...args)).trim()
   const replicas = (name: string): Promise<string> =>
     docker('service', 'inspect', '--format', '{{.Spec.Mode.Replicated.Replicas}}', name)
 
@@ -18,17 +18,17 @@ describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
     lab = await freshLab({ hosts: 3, managers: 1 })
   })
   afterAll(async () => {
-    await program?.close()
+    await swarmdeck?.close()
     await lab.down()
     removeFolder(folder)
   })
 
   it('removes the temporary replicas at the next start, and reports the paused node', async () => {
-    const place = ['--constraint', 'node.hostname!=node1', '--stop-grace-period', '100ms']
+    const flags = ['--constraint', 'node.hostname!=node1', '--stop-grace-period', '100ms']
     // The drain monitors the extra task for this long, which leaves time to kill Swarmdeck.
-    const watched = ['--update-monitor', '60s']
+    const monitor = ['--update-monitor', '60s']
     const image = 'registry.lab:5000/web:1.0'
-    await docker('service', 'create', '--detach', '--name', 'one', ...place, ...watched, image)
+    await docker('service', 'create', '--detach', '--name', 'one', ...flags, ...monitor, image)
     await eventually(async () => {
       expect(
         await docker(
@@ -51,32 +51,32 @@ describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
       '{{.Node}}',
       'one',
     )
-    await killAmid(lab, folder, { kind: 'node.drain', node, scaleUpFirst: true }, 2)
+    await killDuringStep(lab, folder, { kind: 'node.drain', node, scaleUpFirst: true }, 2)
     expect(await replicas('one')).toBe('2')
 
-    program = await openLabProgram(lab, folder)
-    const connection = await program.connect('node1')
-    await program.preview(connection, { kind: 'service.restart', service: 'one' })
+    swarmdeck = await startLabInstance(lab, folder)
+    const connection = await swarmdeck.connect('node1')
+    await swarmdeck.preview(connection, { kind: 'service.restart', service: 'one' })
     await eventually(async () => expect(await replicas('one')).toBe('1'))
-    const { context } = program
-    const { actions } = program.app.handlers
+    const { context } = swarmdeck
+    const { actions } = swarmdeck.app.handlers
     // The audit entry is written after Docker responds, so it can lag behind the change.
     await eventually(async () => {
       const audit = await actions.audit({ limit: 5 }, context)
       expect(audit.map(({ what }) => what)).toContain('service.scale')
     })
 
-    const listed = async () => {
+    const listInterrupted = async () => {
       const stop = new AbortController()
-      const given = { ...context, signal: stop.signal }
-      for await (const { operations } of actions.watch(undefined, given)) {
+      const watchContext = { ...context, signal: stop.signal }
+      for await (const { operations } of actions.watch(undefined, watchContext)) {
         stop.abort()
         return operations.filter(({ error }) => error?.details?.['cutOff'] === true)
       }
       return []
     }
-    const [left] = await listed()
-    expect(left).toMatchObject({
+    const [interrupted] = await listInterrupted()
+    expect(interrupted).toMatchObject({
       action: { kind: 'node.drain' },
       state: 'stopped',
       detail: expect.stringMatching(`${node}.*paused`),
@@ -84,9 +84,9 @@ describe.skipIf(!canStartLab)('an interrupted drain, on the lab', () => {
     const availability = (): Promise<string> =>
       docker('node', 'inspect', '--format', '{{.Spec.Availability}}', node)
     expect(await availability()).toBe('pause')
-    if (left?.undo === null || left === undefined) throw new Error('The operation has no undo action.')
-    await program.ended(connection, left.undo)
+    if (interrupted?.undo === null || interrupted === undefined) throw new Error('The operation has no undo action.')
+    await swarmdeck.runToEnd(connection, interrupted.undo)
     expect(await availability()).toBe('active')
-    await eventually(async () => expect(await listed()).toEqual([]))
+    await eventually(async () => expect(await listInterrupted()).toEqual([]))
   })
 })

@@ -4,21 +4,21 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { OperationStep } from '../../../shared/model/operation.ts'
-import { onlyManagerTitle, outsideDetail, replacedDetail } from '../cluster/forcingWords.ts'
-import { leftByForcing } from './cutOffForcing.ts'
+import { onlyManagerTitle, outsideSwarmDetail, replacedDetail } from '../cluster/forcingWords.ts'
+import { describeInterruptedRecovery } from './cutOffForcing.ts'
 
 const restore = { kind: 'swarm.restore', backup: 'b1' } as const
 const folder = '/var/lib/docker/swarm.before-restore-20260131T100000Z'
 /** The journal after the swarm data was replaced. `state` is that of the last step. */
-const noted = (state: OperationStep['state'], kept: string | null = folder): OperationStep[] => [
-  { title: 'Put it in place, with the engine of node4 down', state: 'done', detail: replacedDetail(kept) },
+const journaledSteps = (state: OperationStep['state'], backupFolder: string | null = folder): OperationStep[] => [
+  { title: 'Put it in place, with the engine of node4 down', state: 'done', detail: replacedDetail(backupFolder) },
   { title: 'Wait for the engine of node4', state: state === 'waiting' ? 'running' : 'done', detail: '' },
   { title: onlyManagerTitle('node4'), state, detail: '' },
 ]
 
 describe('an interrupted restore', () => {
   it('rolls back automatically if the node was not the leader yet', () => {
-    const { detail, log } = leftByForcing({ action: restore, steps: noted('waiting') })
+    const { detail, log } = describeInterruptedRecovery({ action: restore, steps: journaledSteps('waiting') })
     expect(detail).toBe(
       'node4 is unchanged, or rolls back automatically within a few minutes, unless it is the leader of the restored swarm by then',
     )
@@ -29,7 +29,7 @@ describe('an interrupted restore', () => {
   })
 
   it('needs no action if the node is already the leader', () => {
-    expect(leftByForcing({ action: restore, steps: noted('done') })).toEqual({
+    expect(describeInterruptedRecovery({ action: restore, steps: journaledSteps('done') })).toEqual({
       detail: 'node4 is the leader',
       log: [],
     })
@@ -39,9 +39,9 @@ describe('an interrupted restore', () => {
     const root = mkdtempSync(join(tmpdir(), 'a docker root '))
     try {
       const before = 'swarm.before-restore-20260131T100000Z'
-      const { detail, log } = leftByForcing({
+      const { detail, log } = describeInterruptedRecovery({
         action: restore,
-        steps: noted('running', join(root, before)),
+        steps: journaledSteps('running', join(root, before)),
       })
       expect(detail).toBe('It is not known whether node4 is the leader')
       expect(log[0]).toContain('offers to force a new cluster on node4')
@@ -66,7 +66,7 @@ describe('an interrupted restore', () => {
   })
 
   it('explains how to leave the restored swarm if the node was in no swarm before', () => {
-    expect(leftByForcing({ action: restore, steps: noted('running', null) }).log.at(-1)).toBe(
+    expect(describeInterruptedRecovery({ action: restore, steps: journaledSteps('running', null) }).log.at(-1)).toBe(
       'docker swarm leave --force',
     )
   })
@@ -80,17 +80,17 @@ it('an interrupted forced new cluster warns that the key may be unencrypted', ()
   }
   const forcing: OperationStep = { title: onlyManagerTitle('node4'), state: 'running', detail: '' }
   const action = { kind: 'swarm.forceNew' } as const
-  expect(leftByForcing({ action, steps: [open, forcing] }).log.at(-1)).toBe(
+  expect(describeInterruptedRecovery({ action, steps: [open, forcing] }).log.at(-1)).toBe(
     'Until then, its key may be stored unencrypted on its disk.',
   )
-  expect(leftByForcing({ action, steps: [forcing] }).log).toHaveLength(1)
+  expect(describeInterruptedRecovery({ action, steps: [forcing] }).log).toHaveLength(1)
 })
 
 it('gives the manual command if Docker was started outside the swarm', () => {
   const steps: OperationStep[] = [
-    { title: 'Start the engine of node4 in no swarm', state: 'done', detail: outsideDetail },
+    { title: 'Start the engine of node4 in no swarm', state: 'done', detail: outsideSwarmDetail },
     { title: onlyManagerTitle('node4'), state: 'running', detail: 'Asking node4 to go on alone' },
   ]
-  const { log } = leftByForcing({ action: { kind: 'swarm.forceNew' }, steps })
+  const { log } = describeInterruptedRecovery({ action: { kind: 'swarm.forceNew' }, steps })
   expect(log[0]).toContain('on node4: docker swarm init --force-new-cluster.')
 })

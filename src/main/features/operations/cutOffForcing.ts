@@ -5,14 +5,14 @@ import { basename, dirname } from 'node:path/posix'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import {
-  onlyManagerOf,
-  outsideDetail,
-  replacedFolder,
+  parseOnlyManagerTitle,
+  outsideSwarmDetail,
+  parseReplacedFolder,
   serviceCommand,
-  usualService,
+  defaultService,
 } from '../cluster/index.ts'
 
-export interface LeftThere {
+export interface RecoveryLeftovers {
   /** One clause. */
   readonly detail: string
   /** Instructions, one per line. Commands get their own lines. */
@@ -20,11 +20,11 @@ export interface LeftThere {
 }
 
 /** @param operation the last journal entry of a `swarm.restore` or `swarm.forceNew` */
-export function leftByForcing({ action, steps }: Pick<Operation, 'action' | 'steps'>): LeftThere {
-  const forcing = steps.find(({ title }) => onlyManagerOf(title) !== null)
-  const name = onlyManagerOf(forcing?.title ?? '')
+export function describeInterruptedRecovery({ action, steps }: Pick<Operation, 'action' | 'steps'>): RecoveryLeftovers {
+  const forcing = steps.find(({ title }) => parseOnlyManagerTitle(title) !== null)
+  const name = parseOnlyManagerTitle(forcing?.title ?? '')
   if (forcing === undefined || name === null) return { detail: 'No step had started', log: [] }
-  const folder = steps.map((step) => replacedFolder(step.detail)).find((found) => found !== null) ?? null
+  const folder = steps.map((step) => parseReplacedFolder(step.detail)).find((found) => found !== null) ?? null
   if (forcing.state === 'done') return { detail: `${name} is the leader`, log: [] }
   if (forcing.state === 'waiting' || forcing.detail === 'Not begun') {
     const detail = `${name} is unchanged, or rolls back automatically within a few minutes`
@@ -34,40 +34,40 @@ export function leftByForcing({ action, steps }: Pick<Operation, 'action' | 'ste
       detail: `${detail}, unless it is the leader of the restored swarm by then`,
       log: [
         `If ${name} has become the leader or was rebooted, restore the previous state manually:`,
-        ...putBack(folder),
+        ...getRollbackCommands(folder),
       ],
     }
   }
   const detail = `It is not known whether ${name} is the leader`
   // Docker was started outside any swarm, so the cluster page cannot offer a recovery.
-  const isOutside = steps.some((step) => step.detail === outsideDetail)
-  const goOn = isOutside
+  const isOutside = steps.some((step) => step.detail === outsideSwarmDetail)
+  const continueHint = isOutside
     ? `If there is no leader, continue by running this on ${name}: docker swarm init --force-new-cluster. Creating a swarm there in any other way erases its swarm data.`
     : `If there is no leader, continue on the cluster page, which offers to force a new cluster on ${name}.`
   if (action.kind !== 'swarm.restore') {
-    const isOpen = steps.some(({ title }) => title.startsWith('Open the key'))
+    const isKeyDecrypted = steps.some(({ title }) => title.startsWith('Open the key'))
     return {
       detail,
-      log: isOpen ? [goOn, 'Until then, its key may be stored unencrypted on its disk.'] : [goOn],
+      log: isKeyDecrypted ? [continueHint, 'Until then, its key may be stored unencrypted on its disk.'] : [continueHint],
     }
   }
-  return { detail, log: [goOn, `Or restore the previous state on ${name}:`, ...putBack(folder)] }
+  return { detail, log: [continueHint, `Or restore the previous state on ${name}:`, ...getRollbackCommands(folder)] }
 }
 
 /** The commands move nothing if the folder is gone, which means that the rollback already happened. */
-function putBack(folder: string | null): string[] {
+function getRollbackCommands(folder: string | null): string[] {
   if (folder === null) return ['docker swarm leave --force']
-  const kept = basename(folder)
-  const aside = kept.replace('before-restore', 'restored')
+  const previous = basename(folder)
+  const aside = previous.replace('before-restore', 'restored')
   const moving = [
     ['cd', dirname(folder)],
-    ['test', '-d', kept],
+    ['test', '-d', previous],
     ['mv', 'swarm', aside],
-    ['mv', kept, 'swarm'],
+    ['mv', previous, 'swarm'],
   ]
   return [
-    `sudo ${serviceCommand(usualService, 'stop')}`,
-    shellLine(['sudo', 'sh', '-c', moving.map((words) => shellLine(words)).join(' && ')]),
-    `sudo ${serviceCommand(usualService, 'start')}`,
+    `sudo ${serviceCommand(defaultService, 'stop')}`,
+    shellLine(['sudo', 'sh', '-c', moving.map((args) => shellLine(args)).join(' && ')]),
+    `sudo ${serviceCommand(defaultService, 'start')}`,
   ]
 }

@@ -2,20 +2,20 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { told } from '../../../testing/lab/labApp.ts'
-import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { formatOperation } from '../../../testing/lab/labApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { killAmid } from '../../../testing/lab/killAmid.ts'
+import { killDuringStep } from '../../../testing/lab/killAmid.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
 describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram | null = null
-  const docker = async (...words: string[]): Promise<string> =>
-    (await lab.exec('node1', 'docker', ...words)).trim()
-  const asked = (): Promise<string> =>
+  let swarmdeck: LabInstance | null = null
+  const docker = async (...args: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...args)).trim()
+  const volumeAndReplicas = (): Promise<string> =>
     docker(
       'service',
       'inspect',
@@ -28,7 +28,7 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
     lab = await freshLab({ hosts: 1, managers: 1 })
   })
   afterAll(async () => {
-    await program?.close()
+    await swarmdeck?.close()
     await lab.down()
     removeFolder(folder)
   })
@@ -36,7 +36,7 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
   it('restarts the stopped services at the next start', async () => {
     const mount = ['--mount', 'type=volume,source=data,target=/data', '--stop-grace-period', '100ms']
     await docker('service', 'create', '--name', 'app', '--replicas', '2', ...mount, image)
-    const wish = {
+    const action = {
       kind: 'volume.migrate',
       volume: 'data',
       name: 'data-2',
@@ -45,14 +45,14 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
       image,
     } as const
     // The steps are: stop, copy, move, start.
-    await killAmid(lab, folder, { ...wish, stopFirst: true }, 1)
-    expect(await asked()).toBe('data 0')
+    await killDuringStep(lab, folder, { ...action, stopFirst: true }, 1)
+    expect(await volumeAndReplicas()).toBe('data 0')
 
-    const next = await openLabProgram(lab, folder)
-    program = next
-    const connection = await program.connect('node1')
-    await program.preview(connection, { kind: 'service.restart', service: 'app' })
-    await eventually(async () => expect(await asked()).toBe('data 2'))
+    const next = await startLabInstance(lab, folder)
+    swarmdeck = next
+    const connection = await swarmdeck.connect('node1')
+    await swarmdeck.preview(connection, { kind: 'service.restart', service: 'app' })
+    await eventually(async () => expect(await volumeAndReplicas()).toBe('data 2'))
     // The audit entry is written after Docker responds, so it can lag behind the change.
     await eventually(async () => {
       const audit = await next.app.handlers.actions.audit({ limit: 5 }, next.context)
@@ -62,17 +62,17 @@ describe.skipIf(!canStartLab)('an interrupted migration, on the lab', () => {
     // Create the volume in case Swarmdeck was killed before it could.
     await docker('volume', 'create', 'data-2')
     // The partial copy blocks the name. It can be removed even though its container was also left behind.
-    const again = { ...wish, stopFirst: true }
-    await expect(program.preview(connection, again)).rejects.toMatchObject({ field: 'name' })
-    const half: ActionInput = {
+    const retry = { ...action, stopFirst: true }
+    await expect(swarmdeck.preview(connection, retry)).rejects.toMatchObject({ field: 'name' })
+    const removePartial: ActionInput = {
       kind: 'volume.remove',
       volumes: [{ node: 'node1', name: 'data-2' }],
       force: true,
     }
-    for (const input of [half, again]) {
-      const ended = await program.ended(connection, input)
-      expect(ended.state, told(ended)).toBe('converged')
+    for (const input of [removePartial, retry]) {
+      const ended = await swarmdeck.runToEnd(connection, input)
+      expect(ended.state, formatOperation(ended)).toBe('converged')
     }
-    expect(await asked()).toBe('data-2 2')
+    expect(await volumeAndReplicas()).toBe('data-2 2')
   })
 })

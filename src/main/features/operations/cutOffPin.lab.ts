@@ -2,18 +2,18 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { killAmid } from '../../../testing/lab/killAmid.ts'
+import { killDuringStep } from '../../../testing/lab/killAmid.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 
 describe.skipIf(!canStartLab)('a service with a local volume, after a failure', () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram | null = null
-  const docker = async (...words: string[]): Promise<string> =>
-    (await lab.exec('node1', 'docker', ...words)).trim()
+  let swarmdeck: LabInstance | null = null
+  const docker = async (...args: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...args)).trim()
   const constraintsOf = (name: string): Promise<string> =>
     docker(
       'service',
@@ -50,7 +50,7 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
     lab = await freshLab({ hosts: 2, managers: 1 })
   })
   afterAll(async () => {
-    await program?.close()
+    await swarmdeck?.close()
     await lab.down()
     removeFolder(folder)
   })
@@ -67,17 +67,17 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
       image,
     } as const
     const steps = { stop: 0, copy: 1 }
-    await killAmid(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
+    await killDuringStep(lab, folder, { ...migration, copy: true, stopFirst: true }, steps.copy)
     expect(await constraintsOf('app')).toMatch(/^node\.id==/)
 
-    program = await openLabProgram(lab, folder)
-    await program.preview(await program.connect('node1'), { kind: 'service.restart', service: 'ballast' })
+    swarmdeck = await startLabInstance(lab, folder)
+    await swarmdeck.preview(await swarmdeck.connect('node1'), { kind: 'service.restart', service: 'ballast' })
     await eventually(async () => expect(await constraintsOf('app')).toBe(''), 90_000)
     expect(await tasksOf('app')).toMatch(/^node1 Running/)
   })
 
   it('keeps its constraint while its node is down or removed, unless the loss is accepted', async () => {
-    const next = (program ??= await openLabProgram(lab, folder))
+    const next = (swarmdeck ??= await startLabInstance(lab, folder))
     const connection = await next.connect('node1')
     await create('db', 'node2', '--mount', 'type=volume,source=db,target=/data')
     await lab.exec('node2', 'docker', 'swarm', 'leave')
@@ -93,6 +93,6 @@ describe.skipIf(!canStartLab)('a service with a local volume, after a failure', 
     await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
     await docker('node', 'rm', 'node2')
     await expect(next.run(connection, unpin)).rejects.toMatchObject({ code: 'data.atRisk' })
-    expect((await next.ended(connection, { ...unpin, acceptDataLoss: true })).state).toBe('converged')
+    expect((await next.runToEnd(connection, { ...unpin, acceptDataLoss: true })).state).toBe('converged')
   })
 })

@@ -6,7 +6,7 @@ import { action, type ActionInput } from '../../../shared/actions/index.ts'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
 const DATA = { tags: ['data'] }
@@ -38,10 +38,10 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
     return dockerOn(2, 'exec', id, 'sh', '-c', script)
   }
   const converge = async (input: ActionInput): Promise<void> => {
-    const ended = await lab.ended(input)
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await lab.runToEnd(input)
+    expect(ended.state, formatOperation(ended)).toBe('converged')
   }
-  const known = (
+  const waitUntilListed = (
     name: string,
     check: (constraints: readonly string[]) => void = () => {},
   ): Promise<unknown> =>
@@ -78,7 +78,7 @@ describe.skipIf(!hasLab)('a service with a local volume', () => {
     await expectOn(name, /node2/)
     inContainer(name, 'echo kept > /data/row')
     dockerOn(1, 'service', 'update', '-d', '--constraint-rm', 'node.hostname==node2', name)
-    await known(name, (constraints) => expect(constraints).toEqual([]))
+    await waitUntilListed(name, (constraints) => expect(constraints).toEqual([]))
   }
   function expectWithData(name: string): void {
     expect(inContainer(name, 'cat /data/row')).toBe('kept')
@@ -120,10 +120,10 @@ volumes: { ${volume}: {} }
     await removeStack('guard')
     await eventually(() => {
       for (const node of [1, 2, 3]) {
-        const left = dockerOn(node, 'volume', 'ls', '-q', '--filter', 'name=guard')
+        const leftovers = dockerOn(node, 'volume', 'ls', '-q', '--filter', 'name=guard')
           .split('\n')
           .filter(Boolean)
-        if (left.length > 0) dockerOn(node, 'volume', 'rm', ...left)
+        if (leftovers.length > 0) dockerOn(node, 'volume', 'rm', ...leftovers)
       }
     }, 60_000)
   })
@@ -220,7 +220,7 @@ volumes: { ${volume}: {} }
       action: action.parse({ ...update, acceptDataLoss: true }),
     }
     await expect(lab.app.handlers.actions.run(request, asRule)).rejects.toMatchObject(atRisk)
-    await expect(lab.ended(update)).rejects.toMatchObject(atRisk)
+    await expect(lab.runToEnd(update)).rejects.toMatchObject(atRisk)
     await expect(lab.run(mount)).rejects.toMatchObject(atRisk)
     expectWithData(service)
     await converge({ ...mount, acceptDataLoss: true })
@@ -230,7 +230,7 @@ volumes: { ${volume}: {} }
     const service = 'guard-wait'
     await createUnpinned(service)
     const name = 'guard-wait-2'
-    const begun = await lab.run({
+    const started = await lab.run({
       kind: 'volume.migrate',
       volume: service,
       name,
@@ -239,7 +239,7 @@ volumes: { ${volume}: {} }
       stopFirst: true,
       image,
     })
-    await lab.until(begun, () => inspect(service, '{{.Spec.Mode.Replicated.Replicas}}') === '0')
+    await lab.until(started, () => inspect(service, '{{.Spec.Mode.Replicated.Replicas}}') === '0')
     dockerOn(1, 'node', 'update', '--availability', 'pause', 'node2')
     await eventually(async () => {
       const node = await lab.app.handlers.nodes.get(
@@ -248,7 +248,7 @@ volumes: { ${volume}: {} }
       )
       expect(node.availability).toBe('pause')
     })
-    expect((await lab.stop(begun)).state).toBe('failed')
+    expect((await lab.stop(started)).state).toBe('failed')
     expect(runningOn(service)).toMatch(/^Pending/)
     dockerOn(1, 'node', 'update', '--availability', 'active', 'node2')
     await eventually(() => expectWithData(service), 60_000)
@@ -260,7 +260,7 @@ volumes: { ${volume}: {} }
     const remaining = (): string => dockerOn(2, 'volume', 'ls', '-q', '--filter', `name=${stack}_`)
     await converge({ kind: 'stack.deploy', stack, plan: (await plan(stack, 'one')).id })
     inContainer(`${stack}_app`, 'echo kept > /data/row')
-    const removal = await lab.ended({ kind: 'volume.remove', volumes }).then(
+    const removal = await lab.runToEnd({ kind: 'volume.remove', volumes }).then(
       ({ error }) => error,
       (error: unknown) => error,
     )

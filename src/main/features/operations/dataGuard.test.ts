@@ -1,12 +1,12 @@
 // Actions that restart an unpinned service with a local volume, on the demo swarm. dataGuard.lab.ts uses a real swarm.
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { databaseLabel } from '../../../shared/databases/databaseRecord.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { clientOf, runToSuccess } from '../../../testing/storage/migrationFixture.ts'
-import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
+import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -15,7 +15,7 @@ const service = 'notes_app'
 const data = { from: 'text', text: 'new' } as const
 const source = { url: 'https://git.example/notes', ref: '', path: '' }
 const older = { image: 'nginx:1.26', commit: '74a2f1c03b9e', at: '2026-12-01T10:00:00.000Z' }
-const appLabels = JSON.stringify(recordLabel({ source, type: 'dockerfile', port: 80, versions: [older] }))
+const appLabels = JSON.stringify(toAppRecordLabel({ source, type: 'dockerfile', port: 80, versions: [older] }))
 const databaseLabels = (app: string): string =>
   JSON.stringify(databaseLabel({ engine: 'postgres', app, prefix: 'DB', passwordAs: 'variable', others: [] }))
 const appService = `
@@ -39,7 +39,7 @@ configs: { site: { external: true } }
 
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 3, services: 1 }),
     () => [],
   )
@@ -129,7 +129,7 @@ it('accepts acceptDataLoss over REST', async () => {
   const host = await startTestHost(demo.app.handlers)
   onTestFinished(() => host.close())
   const post = (body: object) =>
-    askHost(host, 'POST', '/api/apps/notes_wiki/switch', { commit: older.commit, ...body })
+    sendRequest(host, 'POST', '/api/apps/notes_wiki/switch', { commit: older.commit, ...body })
   expect(await post({})).toMatchObject({ status: 409, text: expect.stringContaining('data.atRisk') })
   expect(await post({ acceptDataLoss: true })).toMatchObject({ status: 200 })
 }, 120_000)

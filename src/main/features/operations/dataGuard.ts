@@ -4,15 +4,15 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import { consequence } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import type { ActionRegistry } from './registry.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import {
   assessChanges,
-  atRisk,
+  dataAtRiskError,
   dataSettings,
   nodeNames,
   replicaCount,
@@ -33,20 +33,20 @@ interface DataGuardDeps {
 }
 
 export interface DataGuard {
-  preview(action: Action, asked: Asked): Promise<ActionPreview>
+  preview(action: Action, context: ActionContext): Promise<ActionPreview>
   /** Errors: `data.atRisk`, and those of the action. */
-  run(action: Action, asked: Asked): Promise<Accepted>
+  run(action: Action, context: ActionContext): Promise<AcceptedAction>
 }
 
 export function dataGuard({ actions, store, journal, state }: DataGuardDeps): DataGuard {
-  const contextOf = (asked: Asked) => {
-    const { id } = asked.tools.connection
-    return { ...asked, state: state(id), lastLocation: (serviceId: string) => store.location(id, serviceId) }
+  const contextOf = (context: ActionContext) => {
+    const { id } = context.tools.connection
+    return { ...context, state: state(id), lastLocation: (serviceId: string) => store.location(id, serviceId) }
   }
 
-  async function preview(action: Action, asked: Asked): Promise<ActionPreview> {
-    const body = await actions.preview(action, asked)
-    const { assessments, nodes } = await assessAction(action, contextOf(asked))
+  async function preview(action: Action, context: ActionContext): Promise<ActionPreview> {
+    const body = await actions.preview(action, context)
+    const { assessments, nodes } = await assessAction(action, contextOf(context))
     const dataRisks = [...(body.dataRisks ?? []), ...assessments.flatMap(({ risks }) => risks)]
     const stays = assessments
       .filter(needsPin)
@@ -61,36 +61,36 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
     }
   }
 
-  async function run(action: Action, asked: Asked): Promise<Accepted> {
-    const { engine, tools, signal } = asked
+  async function run(action: Action, context: ActionContext): Promise<AcceptedAction> {
+    const { engine, tools, signal } = context
     const connectionId = tools.connection.id
     const isRule = tools.caller.ruleId !== undefined
     const isAccepted = !isRule && 'acceptDataLoss' in action && action.acceptDataLoss === true
     const assessed: Assessment[] = []
     const check = ({ assessments }: AssessedAction): void => {
       const risks = assessments.flatMap((each) => each.risks)
-      if (risks.length > 0 && !isAccepted) throw atRisk(risks, isRule)
+      if (risks.length > 0 && !isAccepted) throw dataAtRiskError(risks, isRule)
       assessed.push(...assessments)
     }
-    const own = await assessAction(action, contextOf(asked))
-    check(own)
+    const initial = await assessAction(action, contextOf(context))
+    check(initial)
 
     const pins = journal(connectionId)
     const pinned = assessed.filter(needsPin)
-    let accepted: Accepted
+    let accepted: AcceptedAction
     try {
       for (const { change, location } of pinned)
-        await pinService(engine, change.id, location.nodes, { nodes: own.nodes, journal: pins }, signal)
+        await pinService(engine, change.id, location.nodes, { nodes: initial.nodes, journal: pins }, signal)
       // A deploy knows its changes only after it has made its plan.
       accepted = await actions.run(action, {
-        ...asked,
+        ...context,
         tools: {
           ...tools,
-          guardData: async (changes) => check(await assessChanges(changes, contextOf(asked))),
+          guardData: async (changes) => check(await assessChanges(changes, contextOf(context))),
         },
       })
     } catch (error) {
-      for (const { change } of pinned) await undoPin(change.id, pins, asked, error)
+      for (const { change } of pinned) await undoPin(change.id, pins, context, error)
       throw error
     }
     if (assessed.length === 0) return accepted
@@ -116,9 +116,9 @@ export function dataGuard({ actions, store, journal, state }: DataGuardDeps): Da
       verify: async (steps, until) => {
         for (const { change } of pinned) await runToEnd(returnToNode(change.id, pins, steps, until))
       },
-      ended: (how, detail) => {
+      onEnd: (finalState, detail) => {
         for (const { change } of pinned) pins.releaseLater(change.id)
-        accepted.ended?.(how, detail)
+        accepted.onEnd?.(finalState, detail)
       },
     }
   }
@@ -137,7 +137,7 @@ const needsPin = ({ change, location, volumes, risks }: Assessment): boolean =>
 async function undoPin(
   id: string,
   pins: PinJournal,
-  { engine, signal }: Asked,
+  { engine, signal }: ActionContext,
   cause: unknown,
 ): Promise<void> {
   const pin = pins.get(id)

@@ -1,50 +1,50 @@
 // Removing or draining several nodes, and quorum checks just after a manager has died.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
-import { told } from '../../../testing/lab/labApp.ts'
-import { freshFolder, openLabProgram, removeFolder, type LabProgram } from '../../../testing/lab/raftApp.ts'
+import { formatOperation } from '../../../testing/lab/labApp.ts'
+import { freshFolder, startLabInstance, removeFolder, type LabInstance } from '../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { killAmid } from '../../../testing/lab/killAmid.ts'
+import { killDuringStep } from '../../../testing/lab/killAmid.ts'
 
 describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram | null = null
-  const opened = async (): Promise<LabProgram> => (program ??= await openLabProgram(lab, folder))
-  const docker = async (...words: string[]): Promise<string> =>
-    (await lab.exec('node1', 'docker', ...words)).trim()
-  const standing = (node: string): Promise<string> =>
+  let swarmdeck: LabInstance | null = null
+  const getInstance = async (): Promise<LabInstance> => (swarmdeck ??= await startLabInstance(lab, folder))
+  const docker = async (...args: string[]): Promise<string> =>
+    (await lab.exec('node1', 'docker', ...args)).trim()
+  const statusOf = (node: string): Promise<string> =>
     docker('node', 'inspect', '--format', '{{.Spec.Role}} {{.Spec.Availability}} {{.Status.State}}', node)
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3, managers: 3 })
   })
   afterAll(async () => {
-    await program?.close()
+    await swarmdeck?.close()
     await lab.down()
     removeFolder(folder)
   })
 
   it('reports a removal that was interrupted after the demotion, and can undo it', async () => {
     // Trust all host keys first. Otherwise the process to be killed would know only node1's key.
-    const before = await openLabProgram(lab, folder)
+    const before = await startLabInstance(lab, folder)
     await before.connect('node1')
     await before.close()
     // The task ignores SIGTERM, so the drain is slow.
-    const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '20s']
-    const stubborn = ['sh', '-c', "trap '' TERM; while :; do sleep 1; done"]
-    await docker('service', 'create', '--name', 'held', ...place, 'registry.lab:5000/web:1.0', ...stubborn)
-    await killAmid(lab, folder, { kind: 'node.remove', node: 'node3' }, 2)
+    const flags = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '20s']
+    const ignoreSigterm = ['sh', '-c', "trap '' TERM; while :; do sleep 1; done"]
+    await docker('service', 'create', '--name', 'held', ...flags, 'registry.lab:5000/web:1.0', ...ignoreSigterm)
+    await killDuringStep(lab, folder, { kind: 'node.remove', node: 'node3' }, 2)
     await docker('service', 'rm', 'held')
-    expect(await standing('node3')).toMatch(/^worker /)
+    expect(await statusOf('node3')).toMatch(/^worker /)
 
-    const own = await opened()
-    const connection = await own.connect('node1')
-    await own.preview(connection, { kind: 'node.drain', node: 'node2' })
-    const listed = async () => {
+    const instance = await getInstance()
+    const connection = await instance.connect('node1')
+    await instance.preview(connection, { kind: 'node.drain', node: 'node2' })
+    const listInterrupted = async () => {
       const stop = new AbortController()
-      for await (const { operations } of own.app.handlers.actions.watch(undefined, {
-        ...own.context,
+      for await (const { operations } of instance.app.handlers.actions.watch(undefined, {
+        ...instance.context,
         signal: stop.signal,
       })) {
         stop.abort()
@@ -52,20 +52,20 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
       }
       return []
     }
-    await eventually(async () => expect(await listed()).toHaveLength(1))
-    expect((await listed())[0]?.detail).toMatch(/node3.*worker/)
+    await eventually(async () => expect(await listInterrupted()).toHaveLength(1))
+    expect((await listInterrupted())[0]?.detail).toMatch(/node3.*worker/)
     // The first undo promotes the node. If it was also drained, a second undo activates it.
     await eventually(async () => {
-      const [left] = await listed()
-      if (left !== undefined && left.undo !== null) await own.ended(connection, left.undo)
-      expect(await standing('node3')).toBe('manager active ready')
-      expect(await listed()).toEqual([])
+      const [interrupted] = await listInterrupted()
+      if (interrupted !== undefined && interrupted.undo !== null) await instance.runToEnd(connection, interrupted.undo)
+      expect(await statusOf('node3')).toBe('manager active ready')
+      expect(await listInterrupted()).toEqual([])
     })
   })
 
   it('does not move tasks between nodes that are drained together', async () => {
-    const own = await opened()
-    const connection = await own.connect('node1')
+    const instance = await getInstance()
+    const connection = await instance.connect('node1')
     await docker(
       'service',
       'create',
@@ -96,11 +96,11 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
       before = await running()
       expect(before).toHaveLength(6)
     })
-    const begun = await own.run(connection, { kind: 'node.drain', node: 'node2', together: ['node3'] })
-    const next = await own.run(connection, { kind: 'node.drain', node: 'node3', together: ['node2'] })
-    for (const each of [begun, next]) {
-      const ended = await own.until(each, ({ state }) => state !== 'running')
-      expect(ended.state, told(ended)).toBe('converged')
+    const started = await instance.run(connection, { kind: 'node.drain', node: 'node2', together: ['node3'] })
+    const next = await instance.run(connection, { kind: 'node.drain', node: 'node3', together: ['node2'] })
+    for (const each of [started, next]) {
+      const ended = await instance.until(each, ({ state }) => state !== 'running')
+      expect(ended.state, formatOperation(ended)).toBe('converged')
     }
     await eventually(async () => expect(await running()).toEqual(Array(6).fill('node1')))
     // Each task from a drained node has moved exactly once.
@@ -112,15 +112,15 @@ describe.skipIf(!canStartLab)('a swarm that loses nodes, on the lab', () => {
   })
 
   it('does not stop Docker for a backup just after another manager has died', async () => {
-    const own = await opened()
-    const connection = await own.connect('node1')
+    const instance = await getInstance()
+    const connection = await instance.connect('node1')
     // The node list keeps showing a killed manager as ready for a while.
     await lab.exec('node3', 'sh', '-c', 'kill -9 "$(cat /var/run/docker.pid)"')
-    const end = await own.run(connection, { kind: 'swarm.backup', node: 'node2' }).then(
-      (begun) => own.until(begun, ({ state }) => state !== 'running'),
+    const result = await instance.run(connection, { kind: 'swarm.backup', node: 'node2' }).then(
+      (started) => instance.until(started, ({ state }) => state !== 'running'),
       (error: unknown) => ({ error }),
     )
-    expect(end).toMatchObject({ error: { code: 'swarm.quorumAtRisk' } })
+    expect(result).toMatchObject({ error: { code: 'swarm.quorumAtRisk' } })
     expect(await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toMatch(
       /^active/,
     )

@@ -7,7 +7,7 @@ import type { ActionTools } from '../../core/actions/tools.ts'
 import type { ActionRegistry } from './registry.ts'
 import type { DataGuard } from './dataGuard.ts'
 
-interface Parts {
+interface ActionHandlersDeps {
   readonly clusters: Clusters
   readonly operations: Operations
   readonly audit: AuditLog
@@ -23,7 +23,7 @@ export function actionsHandlers({
   actions,
   guard,
   tools,
-}: Parts): Handlers['actions'] {
+}: ActionHandlersDeps): Handlers['actions'] {
   return {
     preview: async ({ connectionId, action }, { signal, caller }) => {
       const engine = await actions.engineFor(action, () => clusters.engine(connectionId, signal))

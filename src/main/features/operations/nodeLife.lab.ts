@@ -2,10 +2,10 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const image = (name: string): string => `registry.lab:5000/${name}`
-const docker = (...words: string[]): string => dockerOn(1, ...words)
+const docker = (...args: string[]): string => dockerOn(1, ...args)
 const managersSeenBy = (node: number): Record<string, string> =>
   Object.fromEntries(
     dockerOn(node, 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')
@@ -31,23 +31,23 @@ const nodesOf = (service: string): string[] =>
     .filter((line) => line.includes(' Running'))
     .map((line) => line.split(' ')[0] ?? '')
     .sort()
-const running = (service: string, count: number): Promise<number> =>
+const waitForTasks = (service: string, count: number): Promise<number> =>
   eventually(() => expect(nodesOf(service)).toHaveLength(count))
 
-function made(name: string, ...flags: string[]): void {
+function createService(name: string, ...flags: string[]): void {
   const quick = ['--stop-grace-period', '100ms', '--update-monitor', '1s', '--restart-delay', '100ms']
   docker('service', 'create', '--detach', '--name', name, ...quick, ...flags, image('web:1.0'))
 }
 
 /** Runs one task on node3 that ignores SIGTERM. */
-function stubborn(name: string, seconds: number): void {
-  const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', `${seconds}s`]
+function createSlowStoppingService(name: string, seconds: number): void {
+  const placement = ['--constraint', 'node.hostname==node3', '--stop-grace-period', `${seconds}s`]
   const script = "trap '' TERM; while :; do sleep 1; done"
-  docker('service', 'create', '--detach', '--name', name, ...place, image('web:1.0'), 'sh', '-c', script)
+  docker('service', 'create', '--detach', '--name', name, ...placement, image('web:1.0'), 'sh', '-c', script)
 }
 
 /** Polls the number of running tasks. The returned function stops polling and returns the lowest count. */
-function watched(service: string): () => Promise<number> {
+function trackMinRunning(service: string): () => Promise<number> {
   // A failed request must not count as zero tasks.
   const count = `seen=$(docker service ps --format '{{.CurrentState}}' ${service}) && echo "$seen" | grep -c '^Running'`
   const script = `rm -f /tmp/enough /tmp/counts; while [ ! -e /tmp/enough ]; do ${count} >>/tmp/counts; sleep 0.1; done`
@@ -91,7 +91,7 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
      * rejects is demoted briefly.
      * @param via a node that stays a manager
      */
-    const managed = (
+    const setManagers = (
       wanted: readonly string[],
       mayLead: (node: string) => boolean = () => true,
       via = 1,
@@ -108,12 +108,12 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
         )
         expect(all.filter(isRight)).toEqual(all)
       })
-    afterAll(() => managed(['node1']))
+    afterAll(() => setManagers(['node1']))
 
     it('promotes a node, waits until it is reachable, and can undo the promotion', async () => {
       const seen = await lab.preview({ kind: 'node.role', node: 'node2', role: 'manager' })
       expect(seen.consequences[0]?.text).toMatch(/2 managers.*\b2\b/)
-      const done = await lab.ended({ kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' })
+      const done = await lab.runToEnd({ kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' })
       expect(done).toMatchObject({
         state: 'converged',
         commands: ['docker node promote node2'],
@@ -125,12 +125,12 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
         lab.run({ kind: 'node.role', node: 'node2', role: 'manager', from: 'worker' }),
       ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'worker', now: 'manager' } })
       if (done.undo === null) throw new Error('The operation has no undo action.')
-      expect(await lab.ended(done.undo)).toMatchObject({ state: 'converged' })
+      expect(await lab.runToEnd(done.undo)).toMatchObject({ state: 'converged' })
       expect(managersSeenBy(1)).toMatchObject({ node1: 'Leader', node2: '' })
     })
 
     it('never demotes the last manager', async () => {
-      await managed(['node1'])
+      await setManagers(['node1'])
       const last = { kind: 'node.role', node: 'node1', role: 'worker', force: true } as const
       await expect(lab.preview(last)).rejects.toMatchObject({ code: 'swarm.lastManager' })
       await expect(lab.run(last)).rejects.toMatchObject({ code: 'swarm.lastManager' })
@@ -138,7 +138,7 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     })
 
     it('refuses a demotion while another manager is down, although Docker would allow it', async () => {
-      for (const node of ['node2', 'node3']) await lab.ended({ kind: 'node.role', node, role: 'manager' })
+      for (const node of ['node2', 'node3']) await lab.runToEnd({ kind: 'node.role', node, role: 'manager' })
       // A manager that dies before it has received the member list never counts toward the quorum.
       await eventually(() => expect(managersSeenBy(3)).toMatchObject({ node1: 'Leader' }))
       labScript('kill', 'node3')
@@ -162,13 +162,13 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     })
 
     it('demotes the connected leader, and reports that the connection needs another manager', async () => {
-      await managed(all, (node) => node === 'node1')
+      await setManagers(all, (node) => node === 'node1')
       const seen = await lab.preview({ kind: 'node.role', node: 'node1', role: 'worker' })
       expect(seen.consequences.map(({ text }) => text)).toEqual(
         expect.arrayContaining(['node1 is the leader.', 'Swarmdeck is connected through node1.']),
       )
       // The demotion waits until node3, which just restarted, has received the member list.
-      const done = await lab.ended({ kind: 'node.role', node: 'node1', role: 'worker' })
+      const done = await lab.runToEnd({ kind: 'node.role', node: 'node1', role: 'worker' })
       try {
         expect(done).toMatchObject({ state: 'converged', undo: null })
         expect(done.detail).toMatch(/another manager/)
@@ -186,13 +186,13 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     })
 
     it('demotes a leader on another node, and then the remaining extra manager', async () => {
-      await managed(all, (node) => node !== 'node1', 2)
+      await setManagers(all, (node) => node !== 'node1', 2)
       const [leader = ''] = Object.entries(managersSeenBy(1)).find(([, status]) => status === 'Leader') ?? []
       expect(leader).not.toBe('node1')
       await eventually(async () => {
         await lab.preview({ kind: 'node.role', node: leader, role: 'worker' })
       })
-      const done = await lab.ended({ kind: 'node.role', node: leader, role: 'worker' })
+      const done = await lab.runToEnd({ kind: 'node.role', node: leader, role: 'worker' })
       expect(done).toMatchObject({
         state: 'converged',
       })
@@ -201,7 +201,7 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
       await eventually(async () => {
         await lab.preview({ kind: 'node.role', node: other, role: 'worker' })
       })
-      await lab.ended({ kind: 'node.role', node: other, role: 'worker' })
+      await lab.runToEnd({ kind: 'node.role', node: other, role: 'worker' })
       await eventually(() => expect(managersSeenBy(1)).toEqual({ node1: 'Leader', node2: '', node3: '' }))
     })
   })
@@ -211,21 +211,21 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
       for (const scaleUpFirst of [false, true]) {
         // The health check delays each task by three seconds, so that downtime is reliably visible. A restart
         // delay would not work, because drains ignore it.
-        const slowly = ['--health-cmd', 'ls', '--health-interval', '3s']
-        made('life-one', '--constraint', 'node.hostname!=node1', ...slowly)
-        await running('life-one', 1)
+        const slowStart = ['--health-cmd', 'ls', '--health-interval', '3s']
+        createService('life-one', '--constraint', 'node.hostname!=node1', ...slowStart)
+        await waitForTasks('life-one', 1)
         const [node = ''] = nodesOf('life-one')
-        const smallest = watched('life-one')
-        const done = await lab.ended({ kind: 'node.drain', node, from: 'active', scaleUpFirst })
-        expect(done, told(done)).toMatchObject({ state: 'converged', ending: 'stop' })
+        const minRunning = trackMinRunning('life-one')
+        const done = await lab.runToEnd({ kind: 'node.drain', node, from: 'active', scaleUpFirst })
+        expect(done, formatOperation(done)).toMatchObject({ state: 'converged', ending: 'stop' })
         expect(nodesOf('life-one')).not.toContain(node)
-        await running('life-one', 1)
-        expect(await smallest()).toBe(scaleUpFirst ? 1 : 0)
+        await waitForTasks('life-one', 1)
+        expect(await minRunning()).toBe(scaleUpFirst ? 1 : 0)
         expect(replicasOf('life-one')).toBe('1')
         expect(availabilityOf(node)).toBe('drain')
         if (scaleUpFirst) expect(done.steps.map(({ state }) => state)).toEqual(Array(6).fill('done'))
         if (done.undo === null) throw new Error('The operation has no undo action.')
-        expect(await lab.ended(done.undo)).toMatchObject({ state: 'converged' })
+        expect(await lab.runToEnd(done.undo)).toMatchObject({ state: 'converged' })
         expect(availabilityOf(node)).toBe('active')
         docker('service', 'rm', 'life-one')
       }
@@ -233,14 +233,14 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
 
     it('if stopped while scaling up, scales back, leaves the node paused and offers to activate it', async () => {
       // The long monitor period leaves time to stop the drain.
-      made('life-stop', '--constraint', 'node.hostname!=node1', '--update-monitor', '60s')
-      await running('life-stop', 1)
+      createService('life-stop', '--constraint', 'node.hostname!=node1', '--update-monitor', '60s')
+      await waitForTasks('life-stop', 1)
       const [node = ''] = nodesOf('life-stop')
       const drain = await lab.run({ kind: 'node.drain', node, scaleUpFirst: true })
       await lab.until(drain, ({ steps }) => steps[2]?.state === 'running')
       expect(replicasOf('life-stop')).toBe('2')
       const stopped = await lab.stop(drain)
-      expect(stopped, told(stopped)).toMatchObject({ state: 'stopped' })
+      expect(stopped, formatOperation(stopped)).toMatchObject({ state: 'stopped' })
       expect(replicasOf('life-stop')).toBe('1')
       expect(availabilityOf(node)).toBe('pause')
       expect(stopped.steps.at(-1)).toMatchObject({ state: 'done' })
@@ -248,8 +248,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     })
 
     it('if stopped while tasks move, reports that the node keeps draining', async () => {
-      stubborn('life-slow', 30)
-      await running('life-slow', 1)
+      createSlowStoppingService('life-slow', 30)
+      await waitForTasks('life-slow', 1)
       const drain = await lab.run({ kind: 'node.drain', node: 'node3' })
       await lab.until(drain, ({ progress }) => progress !== null && progress.total > 0)
       expect(await lab.stop(drain)).toMatchObject({
@@ -263,21 +263,21 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
       dockerOn(2, 'pull', '--quiet', image('web:1.0'))
       dockerOn(2, 'tag', image('web:1.0'), 'only-here:1')
       const flags = ['--stop-grace-period', '100ms', '--restart-delay', '100ms', '--no-resolve-image']
-      const place = ['--constraint', 'node.hostname!=node1', '--constraint', 'node.labels.life!=late']
+      const placement = ['--constraint', 'node.hostname!=node1', '--constraint', 'node.labels.life!=late']
       docker('node', 'update', '--label-add', 'life=late', 'node3')
-      docker('service', 'create', '--detach', '--name', 'life-bad', ...flags, ...place, 'only-here:1')
-      await running('life-bad', 1)
+      docker('service', 'create', '--detach', '--name', 'life-bad', ...flags, ...placement, 'only-here:1')
+      await waitForTasks('life-bad', 1)
       docker('node', 'update', '--label-rm', 'life', 'node3')
-      const done = await lab.ended({ kind: 'node.drain', node: 'node2', scaleUpFirst: true })
-      expect(done, told(done)).toMatchObject({ state: 'failed', error: { code: 'engine.failed' } })
+      const done = await lab.runToEnd({ kind: 'node.drain', node: 'node2', scaleUpFirst: true })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'failed', error: { code: 'engine.failed' } })
       expect(done.error?.message).toMatch(/life-bad.*node2/)
       expect(replicasOf('life-bad')).toBe('1')
       expect(availabilityOf('node2')).toBe('pause')
     })
 
     it('continues after a network outage', async () => {
-      stubborn('life-cut', 25)
-      await running('life-cut', 1)
+      createSlowStoppingService('life-cut', 25)
+      await waitForTasks('life-cut', 1)
       const drain = await lab.run({ kind: 'node.drain', node: 'node3' })
       await lab.until(drain, ({ progress }) => progress !== null && progress.total > 0)
       labScript('cut', 'node1')
@@ -287,7 +287,7 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
         labScript('heal', 'node1')
       }
       const done = await lab.until(drain, ({ state }) => state !== 'running')
-      expect(done, told(done)).toMatchObject({ state: 'converged' })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(dockerOn(3, 'ps', '-q', '--filter', 'name=life-cut')).toBe('')
     })
   })
@@ -296,8 +296,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
     it('restarts services one by one to spread their tasks, and can stop between services', async () => {
       for (const node of ['node2', 'node3']) docker('node', 'update', '--availability', 'drain', node)
       const fast = ['--replicas', '3', '--update-parallelism', '1', '--update-delay', '0s']
-      for (const name of ['life-a', 'life-b']) made(name, ...fast)
-      for (const name of ['life-a', 'life-b']) await running(name, 3)
+      for (const name of ['life-a', 'life-b']) createService(name, ...fast)
+      for (const name of ['life-a', 'life-b']) await waitForTasks(name, 3)
       expect(nodesOf('life-a')).toEqual(['node1', 'node1', 'node1'])
       for (const node of ['node2', 'node3']) docker('node', 'update', '--availability', 'active', node)
       const both = { kind: 'cluster.rebalance', services: ['life-a', 'life-b'] } as const
@@ -306,9 +306,9 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
         text: expect.stringMatching(/3 tasks.*life-a/),
         detail: expect.stringMatching(/3 on node1.*\b2\b/),
       })
-      const begun = await lab.run({ ...both, services: [...both.services] })
-      await lab.until(begun, ({ steps }) => steps[0]?.state === 'running')
-      const stopped = await lab.stop(begun)
+      const started = await lab.run({ ...both, services: [...both.services] })
+      await lab.until(started, ({ steps }) => steps[0]?.state === 'running')
+      const stopped = await lab.stop(started)
       expect(stopped).toMatchObject({ state: 'stopped', target: { kind: 'cluster' } })
       expect(docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ForceUpdate}}', 'life-b')).toBe(
         '0',
@@ -318,8 +318,8 @@ describe.skipIf(!hasLab)('the node lifecycle, on the lab', () => {
           'completed',
         ),
       )
-      const done = await lab.ended({ kind: 'cluster.rebalance', services: ['life-b'] })
-      expect(done, told(done)).toMatchObject({ state: 'converged' })
+      const done = await lab.runToEnd({ kind: 'cluster.rebalance', services: ['life-b'] })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(nodesOf('life-a')).toEqual(['node1', 'node2', 'node3'])
       expect(nodesOf('life-b')).toEqual(['node1', 'node2', 'node3'])
     })

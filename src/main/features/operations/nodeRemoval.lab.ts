@@ -4,16 +4,16 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { addressOfNode, hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const image = 'registry.lab:5000/web:1.0'
-const docker = (...words: string[]): string => dockerOn(1, ...words)
+const docker = (...args: string[]): string => dockerOn(1, ...args)
 const names = (): string[] => docker('node', 'ls', '--format', '{{.Hostname}}').split('\n').sort()
 const stateOf = (node: string): string => docker('node', 'inspect', '--format', '{{.Status.State}}', node)
 const swarmOn = (node: number): string => dockerOn(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
 
 /** Checks both the node's own view and the manager's. */
-const isWhole = (node: number): boolean =>
+const isActiveWorker = (node: number): boolean =>
   swarmOn(node) === 'active' &&
   tryOn(
     1,
@@ -26,12 +26,12 @@ const isWhole = (node: number): boolean =>
   ).trim() === 'ready active worker'
 
 /** Removes the node from the swarm, whatever its state, and joins it again as a worker. */
-async function rejoined(node: number): Promise<void> {
+async function rejoin(node: number): Promise<void> {
   // A manager that leaves before it is demoted can break the quorum.
   await eventually(() => {
     tryOn(1, 'docker', 'node', 'demote', `node${node}`)
-    const still = '{{with .ManagerStatus}}{{.Addr}}{{end}}'
-    expect(tryOn(1, 'docker', 'node', 'inspect', '--format', still, `node${node}`).trim()).toBe('')
+    const managerAddress = '{{with .ManagerStatus}}{{.Addr}}{{end}}'
+    expect(tryOn(1, 'docker', 'node', 'inspect', '--format', managerAddress, `node${node}`).trim()).toBe('')
   })
   await eventually(() => {
     tryOn(node, 'docker', 'swarm', 'leave', '--force')
@@ -46,22 +46,22 @@ async function rejoined(node: number): Promise<void> {
     }
   }
   const token = docker('swarm', 'join-token', '-q', 'worker')
-  const own = ['--advertise-addr', addressOfNode(node)]
+  const advertise = ['--advertise-addr', addressOfNode(node)]
   // The command times out after 20 seconds, but Docker keeps joining in the background.
-  tryOn(node, 'docker', 'swarm', 'join', '--token', token, ...own, `${addressOfNode(1)}:2377`)
+  tryOn(node, 'docker', 'swarm', 'join', '--token', token, ...advertise, `${addressOfNode(1)}:2377`)
   await eventually(() => expect(stateOf(`node${node}`)).toBe('ready'))
 }
 
-function made(name: string, ...flags: string[]): void {
+function createService(name: string, ...flags: string[]): void {
   docker('service', 'create', '--detach', '--name', name, '--stop-grace-period', '100ms', ...flags, image)
 }
 /** Runs one task on node3 that ignores SIGTERM. */
-function stubborn(name: string): void {
-  const place = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '60s']
+function createSlowStoppingService(name: string): void {
+  const placement = ['--constraint', 'node.hostname==node3', '--stop-grace-period', '60s']
   const script = "trap '' TERM; while :; do sleep 1; done"
-  docker('service', 'create', '--detach', '--name', name, ...place, image, 'sh', '-c', script)
+  docker('service', 'create', '--detach', '--name', name, ...placement, image, 'sh', '-c', script)
 }
-const runsOn = (node: number): string[] => dockerOn(node, 'ps', '-q').split('\n').filter(Boolean)
+const containersOn = (node: number): string[] => dockerOn(node, 'ps', '-q').split('\n').filter(Boolean)
 const hasTask = (operation: Operation): boolean =>
   operation.progress !== null && operation.progress.total > operation.progress.done
 
@@ -75,36 +75,36 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
   afterEach(async () => {
     const services = docker('service', 'ls', '--filter', 'name=gone-', '--format', '{{.Name}}')
     if (services !== '') docker('service', 'rm', ...services.split('\n'))
-    for (const node of [2, 3]) if (!isWhole(node)) await rejoined(node)
+    for (const node of [2, 3]) if (!isActiveWorker(node)) await rejoin(node)
   })
 
   it('drains a worker, makes it leave and removes it', async () => {
-    made('gone-web', '--replicas', '3')
-    await eventually(() => expect(runsOn(3).length).toBeGreaterThan(0))
-    const seen = await lab.preview({ kind: 'node.remove', node: 'node3' })
-    expect(seen).toMatchObject({ typedName: 'node3', destructive: true })
-    expect(seen.commands).toEqual([
+    createService('gone-web', '--replicas', '3')
+    await eventually(() => expect(containersOn(3).length).toBeGreaterThan(0))
+    const preview = await lab.preview({ kind: 'node.remove', node: 'node3' })
+    expect(preview).toMatchObject({ typedName: 'node3', destructive: true })
+    expect(preview.commands).toEqual([
       'docker node update --availability drain node3',
       `ssh root@${addressOfNode(3)} docker swarm leave`,
       'docker node rm node3',
     ])
-    const done = await lab.ended({ kind: 'node.remove', node: 'node3' })
-    expect(done, told(done)).toMatchObject({
+    const done = await lab.runToEnd({ kind: 'node.remove', node: 'node3' })
+    expect(done, formatOperation(done)).toMatchObject({
       state: 'converged',
       undo: null,
     })
     expect(names()).toEqual(['node1', 'node2'])
     expect(swarmOn(3)).toBe('inactive')
-    expect(runsOn(3)).toEqual([])
+    expect(containersOn(3)).toEqual([])
     const [entry] = await lab.app.handlers.actions.audit({ limit: 1 }, lab.context)
     expect(entry).toMatchObject({ what: 'node.remove', outcome: 'converged', target: 'node3' })
     expect(entry?.command).toContain('docker swarm leave')
   })
 
   it('demotes a manager first', async () => {
-    await lab.ended({ kind: 'node.role', node: 'node2', role: 'manager' })
-    const done = await lab.ended({ kind: 'node.remove', node: 'node2' })
-    expect(done, told(done)).toMatchObject({ state: 'converged' })
+    await lab.runToEnd({ kind: 'node.role', node: 'node2', role: 'manager' })
+    const done = await lab.runToEnd({ kind: 'node.remove', node: 'node2' })
+    expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
     expect(done.steps.map(({ state }) => state)).toEqual(Array(6).fill('done'))
     expect(done.commands[0]).toBe('docker node demote node2')
     expect(names()).toEqual(['node1', 'node3'])
@@ -115,10 +115,10 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     labScript('kill', 'node3')
     try {
       await eventually(() => expect(stateOf('node3')).toBe('down'))
-      const seen = await lab.preview({ kind: 'node.remove', node: 'node3' })
-      expect(seen.consequences.map(({ text }) => text)).toContainEqual(expect.stringMatching(/node3.*down/))
-      const done = await lab.ended({ kind: 'node.remove', node: 'node3' })
-      expect(done, told(done)).toMatchObject({ state: 'converged' })
+      const preview = await lab.preview({ kind: 'node.remove', node: 'node3' })
+      expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringMatching(/node3.*down/))
+      const done = await lab.runToEnd({ kind: 'node.remove', node: 'node3' })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(done.detail).toContain('docker swarm leave --force')
       expect(names()).toEqual(['node1', 'node2'])
     } finally {
@@ -127,29 +127,29 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
   })
 
   it('removes a dead manager while the other two hold the quorum', async () => {
-    for (const node of ['node2', 'node3']) await lab.ended({ kind: 'node.role', node, role: 'manager' })
+    for (const node of ['node2', 'node3']) await lab.runToEnd({ kind: 'node.role', node, role: 'manager' })
     labScript('kill', 'node3')
     try {
       await eventually(() => expect(stateOf('node3')).toBe('down'))
-      const done = await lab.ended({ kind: 'node.remove', node: 'node3' })
-      expect(done, told(done)).toMatchObject({ state: 'converged' })
+      const done = await lab.runToEnd({ kind: 'node.remove', node: 'node3' })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(names()).toEqual(['node1', 'node2'])
     } finally {
       labScript('start', 'node3')
     }
-    const back = await lab.ended({ kind: 'node.role', node: 'node2', role: 'worker' })
+    const back = await lab.runToEnd({ kind: 'node.role', node: 'node2', role: 'worker' })
     expect(back).toMatchObject({ state: 'converged' })
   })
 
   it('continues if the node dies during the drain', async () => {
-    stubborn('gone-slow')
-    await eventually(() => expect(runsOn(3)).toHaveLength(1))
+    createSlowStoppingService('gone-slow')
+    await eventually(() => expect(containersOn(3)).toHaveLength(1))
     const removal = await lab.run({ kind: 'node.remove', node: 'node3' })
     await lab.until(removal, hasTask)
     labScript('kill', 'node3')
     try {
       const done = await lab.until(removal, ({ state }) => state !== 'running')
-      expect(done, told(done)).toMatchObject({ state: 'converged' })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(done.detail).toContain('docker swarm leave --force')
       expect(done.steps.find(({ title }) => title.startsWith('Leave'))).toMatchObject({ state: 'skipped' })
       expect(names()).toEqual(['node1', 'node2'])
@@ -163,8 +163,8 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
     await eventually(async () => {
       await lab.preview({ kind: 'node.remove', node: 'node3' })
     })
-    stubborn('gone-stop')
-    await eventually(() => expect(runsOn(3)).toHaveLength(1))
+    createSlowStoppingService('gone-stop')
+    await eventually(() => expect(containersOn(3)).toHaveLength(1))
     const removal = await lab.run({ kind: 'node.remove', node: 'node3' })
     await lab.until(removal, hasTask)
     const stopped = await lab.stop(removal)
@@ -182,8 +182,8 @@ describe.skipIf(!hasLab)('removing nodes, on the lab', () => {
       await expect(unlinked.preview(removal)).rejects.toMatchObject(refused)
       await expect(unlinked.run(removal)).rejects.toMatchObject(refused)
       expect(names()).toContain('node3')
-      const done = await unlinked.ended({ ...removal, force: true })
-      expect(done, told(done)).toMatchObject({ state: 'converged' })
+      const done = await unlinked.runToEnd({ ...removal, force: true })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'converged' })
       expect(done.commands.at(-1)).toBe('docker node rm --force node3')
       expect(names()).toEqual(['node1', 'node2'])
       expect(swarmOn(3)).toBe('active')

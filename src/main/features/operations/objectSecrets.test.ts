@@ -2,32 +2,32 @@
 // The value must not appear in any response, operation, audit entry, log line or file.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { sealed } from '../../../testing/appFixture.ts'
-import { answerOf, context, watchedApp, type WatchedApp } from '../../../testing/operations/watchedApp.ts'
+import { fakeEncrypt } from '../../../testing/appFixture.ts'
+import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/watchedApp.ts'
 
 const value = 'correct-horse "battery"\nstaple'
 const repeated = [value, Buffer.from(value).toString('base64'), Buffer.from(value).toString('hex')]
 const forms = [...repeated, 'correct-horse', 'staple']
 const password = 'registry-p4ssw0rd'
-const answer = answerOf({
+const respond = respondWith({
   '/secrets': [{ ID: 's1', Spec: { Name: 'db', Labels: {} } }],
   '/configs': [{ ID: 'c1', Spec: { Name: 'site', Labels: {}, Data: '' } }],
 })
-let watched: WatchedApp
+let watched: LeakTestApp
 let connectionId = ''
 
 beforeEach(async () => {
-  watched = await watchedApp(answer)
+  watched = await createLeakTestApp(respond)
   ;({ connectionId } = watched)
 })
 afterEach(() => watched.close())
 
-function accepts(): void {
+function acceptWrites(): void {
   watched.fake.intercept = (request) =>
-    request.method === 'POST' ? { status: 201, body: { ID: 'new' } } : answer(request)
+    request.method === 'POST' ? { status: 201, body: { ID: 'new' } } : respond(request)
 }
 
-function echoes(): void {
+function echoWrites(): void {
   watched.fake.intercept = (request) =>
     request.method === 'POST'
       ? {
@@ -36,7 +36,7 @@ function echoes(): void {
             message: `cannot do ${JSON.stringify(request.body)}, that is ${[...repeated, 'staple'].join(' or ')}`,
           },
         }
-      : answer(request)
+      : respond(request)
 }
 
 function expectNone(text: string, secrets: readonly string[]): void {
@@ -48,7 +48,7 @@ function expectNone(text: string, secrets: readonly string[]): void {
 
 const text = { from: 'text', text: value } as const
 const base64 = { from: 'base64', text: Buffer.from(value).toString('base64') } as const
-const every: readonly ActionInput[] = [
+const allActions: readonly ActionInput[] = [
   { kind: 'secret.create', name: 'fresh', data: text },
   { kind: 'secret.create', name: 'other', data: base64 },
   { kind: 'secret.rotate', secret: 'db', data: text },
@@ -58,32 +58,32 @@ const every: readonly ActionInput[] = [
 ]
 
 it('no action leaks or stores a value, whether it is accepted or rejected', async () => {
-  for (const input of every) {
-    accepts()
-    await watched.tell(input)
-    echoes()
-    await watched.tell(input)
+  for (const input of allActions) {
+    acceptWrites()
+    await watched.previewAndRun(input)
+    echoWrites()
+    await watched.previewAndRun(input)
   }
   const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
   expect(new Set(audit.map(({ what }) => what))).toEqual(
-    new Set(['connection.add', ...every.map(({ kind }) => kind)]),
+    new Set(['connection.add', ...allActions.map(({ kind }) => kind)]),
   )
-  expect(audit.filter(({ outcome }) => outcome === 'refused')).toHaveLength(every.length)
+  expect(audit.filter(({ outcome }) => outcome === 'refused')).toHaveLength(allActions.length)
   expectNone(JSON.stringify(watched.seen), forms)
   expectNone(JSON.stringify(audit), forms)
   expectNone(watched.logged.join('\n'), forms)
-  expectNone(watched.lying(), forms)
+  expectNone(watched.readDataFolder(), forms)
   // Docker did receive the full value.
   expect(JSON.stringify(watched.fake.postsTo('/secrets/create'))).toContain(base64.text)
 })
 
 it('a generated value is sent only to Docker', async () => {
-  await watched.tell({ kind: 'secret.create', name: 'made', data: { from: 'generated', length: 40 } })
+  await watched.previewAndRun({ kind: 'secret.create', name: 'made', data: { from: 'generated', length: 40 } })
   const body = JSON.stringify(watched.fake.postsTo('/secrets/create').at(-1)?.body)
-  const made = Buffer.from(/"Data":"([^"]+)"/.exec(body)?.[1] ?? '', 'base64').toString()
-  expect(made).toMatch(/^[A-Za-z0-9]{40}$/)
-  for (const place of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.lying()])
-    expect(place).not.toContain(made)
+  const generated = Buffer.from(/"Data":"([^"]+)"/.exec(body)?.[1] ?? '', 'base64').toString()
+  expect(generated).toMatch(/^[A-Za-z0-9]{40}$/)
+  for (const output of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.readDataFolder()])
+    expect(output).not.toContain(generated)
 })
 
 it('a registry password is stored only encrypted, and does not leak after a failed login', async () => {
@@ -91,20 +91,20 @@ it('a registry password is stored only encrypted, and does not leak after a fail
   watched.fake.intercept = (request) =>
     request.path === '/auth'
       ? { status: 500, body: { message: `unauthorized: ${JSON.stringify(request.body)}` } }
-      : answer(request)
+      : respond(request)
   await watched.attempt(() => watched.app.handlers.registries.logIn(login, context))
   expect(await watched.app.handlers.registries.list(undefined, context)).toEqual([])
   watched.fake.intercept = (request) =>
-    request.path === '/auth' ? { body: { Status: 'Login Succeeded' } } : answer(request)
+    request.path === '/auth' ? { body: { Status: 'Login Succeeded' } } : respond(request)
   await watched.attempt(() => watched.app.handlers.registries.logIn(login, context))
   expect(await watched.app.handlers.registries.list(undefined, context)).toMatchObject([
     { server: 'registry.example.com', username: 'ana', source: 'saved', kept: 'saved', shadowed: false },
   ])
   await watched.attempt(() => watched.app.handlers.registries.test(login, context))
   watched.seen.push(await watched.app.handlers.actions.audit({ limit: 500 }, context))
-  expect(watched.lying()).toContain(sealed(JSON.stringify({ password })).toString('latin1'))
-  for (const place of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.lying()])
-    expectNone(place, [password])
+  expect(watched.readDataFolder()).toContain(fakeEncrypt(JSON.stringify({ password })).toString('latin1'))
+  for (const output of [JSON.stringify(watched.seen), watched.logged.join('\n'), watched.readDataFolder()])
+    expectNone(output, [password])
   expect(JSON.stringify(watched.fake.postsTo('/auth').at(-1)?.body)).toContain(password)
   await watched.app.handlers.registries.logOut({ server: 'registry.example.com' }, context)
   expect(await watched.app.handlers.registries.list(undefined, context)).toEqual([])

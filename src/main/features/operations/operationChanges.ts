@@ -1,7 +1,7 @@
 // Streams the full operation list, then the changes. Changes are merged for a slow consumer.
 import type { CoalescedSource } from '../../../shared/contract/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { changesOf } from '../../core/jobs/changesOf.ts'
+import { watchChanges } from '../../core/jobs/changesOf.ts'
 
 export interface OperationChange {
   readonly reset: boolean
@@ -28,7 +28,7 @@ async function* read(list: OperationList, signal: AbortSignal): AsyncGenerator<O
       listener()
     })
   let first = true
-  for await (const _ of changesOf(subscribe, signal, 50)) {
+  for await (const _ of watchChanges(subscribe, signal, 50)) {
     const ids = [...changed]
     changed.clear()
     if (first) {

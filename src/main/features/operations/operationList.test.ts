@@ -21,6 +21,6 @@ it('removing a stack makes only the failed operations on it and its services obs
     action: { kind: 'stack.remove', stack: 'shop', volumes: [] },
     ...on('stack', 'shop'),
   })
-  expect(list.settledBy(removal)).toEqual(['deploy', 'service'])
-  expect(list.settledBy({ ...removal, state: 'failed' })).toEqual([])
+  expect(list.findObsolete(removal)).toEqual(['deploy', 'service'])
+  expect(list.findObsolete({ ...removal, state: 'failed' })).toEqual([])
 })

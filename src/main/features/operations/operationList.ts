@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import type { OperationList as Listed } from './operationChanges.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
-import type { Sighting } from '../../core/actions/sighting.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { FollowStatus } from '../../core/actions/sighting.ts'
 
 interface Entry {
   operation: Operation
@@ -12,8 +12,8 @@ interface Entry {
   readonly onEnd: (ended: Operation) => void
 }
 
-const keptEnded = 200
-const keptLogLines = 200
+const MAX_FINISHED = 200
+const MAX_LOG_LINES = 200
 
 export class OperationList implements Listed {
   readonly #entries = new Map<string, Entry>()
@@ -24,7 +24,7 @@ export class OperationList implements Listed {
     const following = new AbortController()
     this.#entries.set(operation.id, { operation, following, onEnd })
     this.#dropOldest()
-    this.#announce(operation.id)
+    this.#notify(operation.id)
     return following.signal
   }
 
@@ -48,7 +48,7 @@ export class OperationList implements Listed {
   }
 
   /** If this operation removed an object, returns the ids of the finished operations on that object. */
-  settledBy({ id, connectionId, action, target, state }: Operation): string[] {
+  findObsolete({ id, connectionId, action, target, state }: Operation): string[] {
     if (state !== 'converged' || !action.kind.endsWith('.remove')) return []
     const isGone = ({ kind, name }: Operation['target']): boolean =>
       kind === target.kind
@@ -67,9 +67,9 @@ export class OperationList implements Listed {
   }
 
   /** Applies a status update. Ignored if the operation has finished. */
-  see(
+  update(
     id: string,
-    { state, progress, detail, log, steps, exitCode }: Sighting & Partial<Pick<StepSighting, 'steps'>>,
+    { state, progress, detail, log, steps, exitCode }: FollowStatus & Partial<Pick<StepStatus, 'steps'>>,
     error: AppError | null = null,
   ): void {
     const entry = this.#entries.get(id)
@@ -96,10 +96,10 @@ export class OperationList implements Listed {
       endedAt: ended ? at : null,
       // Docker has already rolled the change back.
       undo: state === 'rolledBack' ? null : before.undo,
-      log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-keptLogLines),
+      log: [...before.log, ...log.map((text) => ({ at, text }))].slice(-MAX_LOG_LINES),
     }
     if (ended) entry.onEnd(entry.operation)
-    this.#announce(id)
+    this.#notify(id)
   }
 
   /**
@@ -111,11 +111,11 @@ export class OperationList implements Listed {
     this.#entries.get(id)?.following.abort(reason)
     if (ending === 'stop') {
       const detail = atOnce ? 'Interrupted because Swarmdeck quit' : 'Stopping after the current step'
-      this.see(id, { state: atOnce ? 'stopped' : state, progress, detail, log: [detail] })
+      this.update(id, { state: atOnce ? 'stopped' : state, progress, detail, log: [detail] })
       return this.get(id)
     }
     const detail = 'No longer followed; the change continues in the cluster'
-    this.see(id, { state: 'detached', progress, detail, log: ['No longer followed'] })
+    this.update(id, { state: 'detached', progress, detail, log: ['No longer followed'] })
     return this.get(id)
   }
 
@@ -123,16 +123,16 @@ export class OperationList implements Listed {
   clear(ids: readonly string[]): void {
     for (const id of ids) {
       if (this.find(id)?.state === 'running' || !this.#entries.delete(id)) continue
-      this.#announce(id)
+      this.#notify(id)
     }
   }
 
   #dropOldest(): void {
     const ended = this.all().filter(({ state }) => state !== 'running')
-    this.clear(ended.slice(0, Math.max(0, ended.length - keptEnded)).map(({ id }) => id))
+    this.clear(ended.slice(0, Math.max(0, ended.length - MAX_FINISHED)).map(({ id }) => id))
   }
 
-  #announce(id: string): void {
+  #notify(id: string): void {
     for (const listener of this.#listeners) listener(id)
   }
 }

@@ -9,8 +9,8 @@ import { eventually } from '../../../testing/lab/eventually.ts'
 import { labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
 
-const onNode = (node: number, ...words: string[]): string => labScript('exec', `node${node}`, ...words).trim()
-const docker = (...words: string[]): string => onNode(1, 'docker', ...words)
+const onNode = (node: number, ...args: string[]): string => labScript('exec', `node${node}`, ...args).trim()
+const docker = (...args: string[]): string => onNode(1, 'docker', ...args)
 const jsonOf = (text: string): Record<string, unknown> =>
   z.record(z.string(), z.unknown()).parse(JSON.parse(text))
 const specOf = (service: string): Record<string, unknown> =>
@@ -19,33 +19,33 @@ const field = (service: string, format: string): string =>
   docker('service', 'inspect', '--format', format, service)
 
 const image = (name: string): string => `registry.lab:5000/${name}`
-const patient = { onFailure: 'pause', order: 'stop-first', maxFailureRatio: 0, delayNs: 0 } as const
-const quick = { ...patient, parallelism: 0, monitorNs: 1e9 } as const
-const draftOf = (more: Partial<ServiceDraftInput> & { name: string }) =>
+const basePolicy = { onFailure: 'pause', order: 'stop-first', maxFailureRatio: 0, delayNs: 0 } as const
+const fastPolicy = { ...basePolicy, parallelism: 0, monitorNs: 1e9 } as const
+const draftOf = (overrides: Partial<ServiceDraftInput> & { name: string }) =>
   serviceDraft.parse({
     image: image('web:1.0'),
     mode: { kind: 'replicated', replicas: 2 },
-    update: quick,
-    rollback: quick,
-    ...more,
+    update: fastPolicy,
+    rollback: fastPolicy,
+    ...overrides,
   })
 
 describe.skipIf(!hasLab)('operations, on the lab', () => {
-  let opened: LabApp
+  let lab: LabApp
   let app: LabApp['app']
   let context: HandlerContext
   let connectionId = ''
   let network = ''
 
   beforeAll(async () => {
-    opened = await labApp([1])
-    ;({ app, context, connectionId } = opened)
+    lab = await labApp([1])
+    ;({ app, context, connectionId } = lab)
     clean()
     network = docker('network', 'create', '-d', 'overlay', 'act-net')
   })
   // Leftovers from a failed test would break the next one.
   afterEach(clean)
-  afterAll(() => opened?.close())
+  afterAll(() => lab?.close())
 
   function clean(): void {
     const names = docker('service', 'ls', '--filter', 'name=act-', '--format', '{{.Name}}')
@@ -65,7 +65,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
   }
 
   /** Creates a service that stops and converges quickly. Uses the CLI, because drafts have no stop grace period. */
-  function made(name: string, ...flags: string[]): void {
+  function createService(name: string, ...flags: string[]): void {
     docker(
       'service',
       'create',
@@ -89,18 +89,18 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
       image('web:1.0'),
     )
   }
-  const run: LabApp['run'] = (input) => opened.run(input)
-  const preview: LabApp['preview'] = (input) => opened.preview(input)
-  const until: LabApp['until'] = (operation, done) => opened.until(operation, done)
-  async function steady(name: string, count = '2/2'): Promise<void> {
+  const run: LabApp['run'] = (input) => lab.run(input)
+  const preview: LabApp['preview'] = (input) => lab.preview(input)
+  const until: LabApp['until'] = (operation, done) => lab.until(operation, done)
+  async function waitForReplicas(name: string, count = '2/2'): Promise<void> {
     const shown = (): string =>
       docker('service', 'ls', '--filter', `name=${name}`, '--format', '{{.Replicas}}')
     await expect.poll(shown, { timeout: 120_000, interval: 500 }).toBe(count)
   }
-  const ended = (operation: Operation): Promise<Operation> =>
+  const waitForEnd = (operation: Operation): Promise<Operation> =>
     until(operation, ({ state }) => state !== 'running')
-  const converged = async (input: ActionInput): Promise<Operation> => {
-    const done = await ended(await run(input))
+  const expectConverged = async (input: ActionInput): Promise<Operation> => {
+    const done = await waitForEnd(await run(input))
     expect(done).toMatchObject({ state: 'converged' })
     return done
   }
@@ -135,14 +135,14 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
       restart: { condition: 'on-failure', delayNs: 1.5e9, maxAttempts: 2 },
       mode: { kind: 'replicated', replicas: 1 },
       update: {
-        ...quick,
+        ...fastPolicy,
         parallelism: 2,
         delayNs: 61e9,
         order: 'start-first',
         onFailure: 'rollback',
         maxFailureRatio: 0.25,
       },
-      rollback: { ...quick, parallelism: 1 },
+      rollback: { ...fastPolicy, parallelism: 1 },
       healthcheck: {
         kind: 'command',
         command: 'test -d / || exit 1',
@@ -152,15 +152,15 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
         retries: 3,
       },
     })
-    await converged({ kind: 'service.create', draft })
+    await expectConverged({ kind: 'service.create', draft })
     const ours = specOf('act-full')
     const [command = ''] = commandLine({ kind: 'service.create', draft: { ...draft, name: 'act-twin' } })
     // Only the twin's spec is compared. It cannot run, because the first service holds its host port.
     onNode(1, 'sh', '-c', command.replace('service create', 'service create --detach'))
     expect({ ...ours, Name: 'act-twin' }).toEqual(specOf('act-twin'))
     expect(JSON.stringify(ours)).toContain(network)
-    await converged({ kind: 'service.remove', service: 'act-twin' })
-    await converged({ kind: 'service.remove', service: 'act-full' })
+    await expectConverged({ kind: 'service.remove', service: 'act-twin' })
+    await expectConverged({ kind: 'service.remove', service: 'act-full' })
     expect(docker('service', 'ls', '-q', '--filter', 'name=act-full')).toBe('')
   })
 
@@ -175,7 +175,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
         healthcheck: { kind: 'none' },
       }),
     ]) {
-      await converged({ kind: 'service.create', draft })
+      await expectConverged({ kind: 'service.create', draft })
       const [command = ''] = commandLine({ kind: 'service.create', draft: { ...draft, name: 'act-twin' } })
       onNode(1, 'sh', '-c', command.replace('service create', 'service create --detach'))
       expect({ ...specOf(draft.name), Name: 'act-twin' }).toEqual(specOf('act-twin'))
@@ -198,24 +198,24 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
   })
 
   it('scales up, undoes that, and scales to zero', { tags: 'core' }, async () => {
-    made('act-scale')
-    const up = await converged({ kind: 'service.scale', service: 'act-scale', replicas: 4, from: 2 })
+    createService('act-scale')
+    const up = await expectConverged({ kind: 'service.scale', service: 'act-scale', replicas: 4, from: 2 })
     expect(up).toMatchObject({
       progress: { done: 4, total: 4 },
       commands: ['docker service scale act-scale=4'],
     })
     expect(docker('service', 'ls', '--filter', 'name=act-scale', '--format', '{{.Replicas}}')).toBe('4/4')
     expect(up.undo).toMatchObject({ kind: 'service.scale', replicas: 2, from: 4 })
-    if (up.undo !== null) await converged(up.undo)
+    if (up.undo !== null) await expectConverged(up.undo)
     expect(field('act-scale', '{{.Spec.Mode.Replicated.Replicas}}')).toBe('2')
     await expect(
       run({ kind: 'service.scale', service: 'act-scale', replicas: 9, from: 4 }),
     ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 4, now: 2 } })
     const none = await preview({ kind: 'service.scale', service: 'act-scale', replicas: 0 })
     expect(none).toMatchObject({ destructive: true })
-    await converged({ kind: 'service.scale', service: 'act-scale', replicas: 0 })
+    await expectConverged({ kind: 'service.scale', service: 'act-scale', replicas: 0 })
     expect(docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-scale')).toBe('')
-    await converged({ kind: 'service.remove', service: 'act-scale' })
+    await expectConverged({ kind: 'service.remove', service: 'act-scale' })
   })
 
   it('changes only the requested fields of a spec', async () => {
@@ -268,7 +268,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
       image('web:1.0'),
     )
     const before = specOf('act-keep')
-    await converged({ kind: 'service.scale', service: 'act-keep', replicas: 2 })
+    await expectConverged({ kind: 'service.scale', service: 'act-keep', replicas: 2 })
     expect(specOf('act-keep')).toEqual({ ...before, Mode: { Replicated: { Replicas: 2 } } })
     const scaled = specOf('act-keep')
     docker('service', 'update', '--detach', '--image', image('web:2.0'), 'act-keep')
@@ -276,55 +276,55 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     // Retry, because the CLI fails if Docker records the previous update's progress at the same moment.
     const old = ['--image', image('web:1.0'), '--no-resolve-image', 'act-keep']
     await eventually(() => void docker('service', 'update', '--detach', ...old))
-    const op = await converged({ kind: 'service.image', service: 'act-keep', image: image('web:2.0') })
+    const op = await expectConverged({ kind: 'service.image', service: 'act-keep', image: image('web:2.0') })
     expect(specOf('act-keep')).toEqual(byDocker)
     expect(field('act-keep', '{{.Spec.TaskTemplate.ContainerSpec.Image}}')).toMatch(
       /web:2\.0@sha256:[0-9a-f]{64}$/,
     )
     expect(op.undo).toMatchObject({ kind: 'service.image', image: image('web:1.0') })
     expect(scaled).not.toEqual(byDocker)
-    const before2 = docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-keep').split('\n')
-    await converged({ kind: 'service.restart', service: 'act-keep' })
+    const tasksBefore = docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-keep').split('\n')
+    await expectConverged({ kind: 'service.restart', service: 'act-keep' })
     const after = docker('service', 'ps', '-q', '--filter', 'desired-state=running', 'act-keep').split('\n')
-    expect(after.filter((id) => before2.includes(id))).toEqual([])
+    expect(after.filter((id) => tasksBefore.includes(id))).toEqual([])
     expect(field('act-keep', '{{.Spec.TaskTemplate.ForceUpdate}}')).toBe('1')
-    const back = await converged({ kind: 'service.rollback', service: 'act-keep' })
+    const back = await expectConverged({ kind: 'service.rollback', service: 'act-keep' })
     expect(field('act-keep', '{{.Spec.TaskTemplate.ForceUpdate}}')).toBe('0')
     expect(back.undo).toMatchObject({ kind: 'service.rollback' })
-    if (back.undo !== null) await converged(back.undo)
+    if (back.undo !== null) await expectConverged(back.undo)
     expect(field('act-keep', '{{.Spec.TaskTemplate.ForceUpdate}}')).toBe('1')
     docker('service', 'rm', 'act-keep')
   })
 
   it('continues without a digest if the registry lacks the image, and logs that', async () => {
-    made('act-none', '--replicas', '0')
+    createService('act-none', '--replicas', '0')
     const op = await run({ kind: 'service.image', service: 'act-none', image: image('nothing') })
     expect(op.log.map(({ text }) => text).join('\n')).toMatch(/digest/)
     expect(field('act-none', '{{.Spec.TaskTemplate.ContainerSpec.Image}}')).toBe(image('nothing:latest'))
-    await ended(op)
+    await waitForEnd(op)
     docker('service', 'rm', 'act-none')
   })
 
   it('distinguishes a paused update from a rolled-back update', { tags: 'core' }, async () => {
-    made('act-pause', '--update-monitor', '4s')
-    made('act-back', '--update-monitor', '4s', '--update-failure-action', 'rollback')
-    await steady('act-pause')
-    await steady('act-back')
+    createService('act-pause', '--update-monitor', '4s')
+    createService('act-back', '--update-monitor', '4s', '--update-failure-action', 'rollback')
+    await waitForReplicas('act-pause')
+    await waitForReplicas('act-back')
     const crash = image('crash:1.0')
     const [pausing, rolling] = await Promise.all([
       run({ kind: 'service.image', service: 'act-pause', image: crash }),
       run({ kind: 'service.image', service: 'act-back', image: crash }),
     ])
-    const paused = await ended(pausing)
+    const paused = await waitForEnd(pausing)
     expect(paused.state).toBe('paused')
     expect(paused.log.map(({ text }) => text).join('\n')).toMatch(/act-pause\.\d failed on node\d: .*exit/)
-    expect(await ended(rolling)).toMatchObject({ state: 'rolledBack' })
+    expect(await waitForEnd(rolling)).toMatchObject({ state: 'rolledBack' })
     expect(field('act-back', '{{.Spec.TaskTemplate.ContainerSpec.Image}}')).toContain('web:1.0')
     const seen = await preview({ kind: 'service.rollback', service: 'act-pause' })
     expect(seen.settings?.changed).toContainEqual(
       expect.objectContaining({ name: 'image', after: expect.stringContaining('web:1.0') }),
     )
-    await converged({ kind: 'service.rollback', service: 'act-pause' })
+    await expectConverged({ kind: 'service.rollback', service: 'act-pause' })
     expect(field('act-pause', '{{.Spec.TaskTemplate.ContainerSpec.Image}}')).toContain('web:1.0')
     const outcomes = await app.handlers.actions.audit({ connectionId, limit: 50 }, context)
     expect(outcomes.filter(({ target }) => target === 'act-back')[0]).toMatchObject({
@@ -355,15 +355,15 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
       state: 'running',
       detail: expect.stringMatching(/constraints .*no suitable node/),
     })
-    expect(await ended(crashing)).toMatchObject({
+    expect(await waitForEnd(crashing)).toMatchObject({
       state: 'failed',
       detail: expect.stringMatching(/code 3/),
     })
     const labels = { 'act-zone': 'moon' }
     const seen = await preview({ kind: 'node.labels', node: 'node3', labels })
     expect(seen.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('act-wait'))
-    await converged({ kind: 'node.labels', node: 'node3', labels, from: {} })
-    expect(await ended(waiting)).toMatchObject({ state: 'converged', progress: { done: 2, total: 2 } })
+    await expectConverged({ kind: 'node.labels', node: 'node3', labels, from: {} })
+    expect(await waitForEnd(waiting)).toMatchObject({ state: 'converged', progress: { done: 2, total: 2 } })
     docker('service', 'rm', 'act-crash')
 
     const leaving = await preview({ kind: 'node.labels', node: 'node3', labels: {}, from: labels })
@@ -379,7 +379,7 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
       }),
     ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'sun', now: 'moon' } })
     docker('node', 'update', '--label-add', 'act-b=2', 'node3')
-    await converged({ kind: 'node.labels', node: 'node3', labels: { 'act-a': '1' }, from: labels })
+    await expectConverged({ kind: 'node.labels', node: 'node3', labels: { 'act-a': '1' }, from: labels })
     const now = jsonOf(docker('node', 'inspect', '--format', '{{json .Spec.Labels}}', 'node3'))
     expect(now).toMatchObject({ 'act-a': '1', 'act-b': '2' })
     expect(now).not.toHaveProperty('act-zone')
@@ -397,13 +397,13 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     expect(await app.handlers.actions.detach({ operationId: left.id }, context)).toMatchObject({
       state: 'detached',
     })
-    expect(await ended(changed)).toMatchObject({ state: 'superseded' })
-    expect(await ended(removed)).toMatchObject({ state: 'superseded' })
+    expect(await waitForEnd(changed)).toMatchObject({ state: 'superseded' })
+    expect(await waitForEnd(removed)).toMatchObject({ state: 'superseded' })
     docker('service', 'rm', 'act-other', 'act-left')
   })
 
   it('applies all concurrent changes', async () => {
-    made('act-two')
+    createService('act-two')
     await Promise.all([
       run({ kind: 'service.scale', service: 'act-two', replicas: 3 }),
       run({ kind: 'service.image', service: 'act-two', image: image('web:2.0') }),
@@ -417,12 +417,12 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
   })
 
   it('drains, pauses and reactivates a node', { tags: 'core' }, async () => {
-    made('act-drain', '--replicas', '6')
-    await steady('act-drain', '6/6')
+    createService('act-drain', '--replicas', '6')
+    await waitForReplicas('act-drain', '6/6')
     const seen = await preview({ kind: 'node.availability', node: 'node3', availability: 'drain' })
     expect(seen).toMatchObject({ destructive: true })
     expect(seen.commands).toEqual(['docker node update --availability drain node3'])
-    const drained = await converged({
+    const drained = await expectConverged({
       kind: 'node.availability',
       node: 'node3',
       availability: 'drain',
@@ -433,10 +433,10 @@ describe.skipIf(!hasLab)('operations, on the lab', () => {
     await expect(
       run({ kind: 'node.availability', node: 'node3', availability: 'pause', from: 'active' }),
     ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'active', now: 'drain' } })
-    await converged({ kind: 'node.availability', node: 'node3', availability: 'pause' })
+    await expectConverged({ kind: 'node.availability', node: 'node3', availability: 'pause' })
     expect(docker('node', 'inspect', '--format', '{{.Spec.Availability}}', 'node3')).toBe('pause')
     expect(drained.undo).toMatchObject({ availability: 'active', from: 'drain' })
-    await converged({ kind: 'node.availability', node: 'node3', availability: 'active' })
+    await expectConverged({ kind: 'node.availability', node: 'node3', availability: 'active' })
     expect(docker('node', 'inspect', '--format', '{{.Spec.Availability}}', 'node3')).toBe('active')
     docker('service', 'rm', 'act-drain')
   })

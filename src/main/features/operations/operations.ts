@@ -3,9 +3,9 @@ import { setTimeout as pause } from 'node:timers/promises'
 import {
   commandLine,
   type Action,
-  inWords,
+  getActionLabels,
   withoutSecrets,
-  withoutValues,
+  maskForAudit,
 } from '../../../shared/actions/index.ts'
 import type { Caller, CoalescedSource } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
@@ -14,17 +14,17 @@ import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import { shuttingDown, type WorkTracker } from '../../core/jobs/runningWork.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
-import type { Accepted, Follow, StepSighting } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, FollowPlan, StepStatus } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Sighting } from '../../core/actions/sighting.ts'
+import type { FollowStatus } from '../../core/actions/sighting.ts'
 import type { ActionRegistry } from './registry.ts'
-import { begun } from './begun.ts'
+import { createOperation } from './begun.ts'
 import { emptiesNode } from './cutOff.ts'
 import type { DataGuard } from './dataGuard.ts'
-import { follow, type Followed } from '../../core/actions/follow.ts'
+import { follow, type PolledPlan } from '../../core/actions/follow.ts'
 import { operationChanges, type OperationChange } from './operationChanges.ts'
 import { OperationList } from './operationList.ts'
-import { publishedAt } from './publishedAt.ts'
+import { describePublishedUrls } from './publishedAt.ts'
 import {
   describeLeftovers,
   describeOutcome,
@@ -32,15 +32,15 @@ import {
   ScaledServices,
   type Cleanup,
 } from './quitCleanup.ts'
-import type { UnfinishedBook } from './unfinishedBook.ts'
+import type { OperationJournal } from './unfinishedBook.ts'
 
-interface Parts {
+interface OperationsDeps {
   readonly clusters: Clusters
   readonly audit: AuditLog
   readonly log: Log
   readonly tools: (connection: ActionTools['connection'], caller: Caller) => ActionTools
   /** The crash journal for multi-step operations. */
-  readonly unfinished: Pick<UnfinishedBook, 'note' | 'forget'>
+  readonly unfinished: Pick<OperationJournal, 'note' | 'forget'>
   readonly work: WorkTracker
   readonly actions: Pick<ActionRegistry, 'engineFor'>
   readonly guard: Pick<DataGuard, 'run'>
@@ -50,9 +50,9 @@ interface Parts {
  * How long Docker has to accept or reject an action. It may need to contact a registry. Also, after admitting a
  * manager, the leader can stall for a minute, step down and still apply the change (Engine 20.10 on a busy host).
  */
-const acceptMs = 100_000
+const ACCEPT_TIMEOUT_MS = 100_000
 /** The delay allowed between Docker applying a change and responding to the request. */
-const answerMs = 500
+const RESPONSE_GRACE_MS = 500
 /** At shutdown, a request that was already sent gets this long, so that its outcome is known. */
 const SHUTDOWN_ACCEPT_TIMEOUT_MS = 10_000
 
@@ -64,7 +64,7 @@ interface ActiveOperation extends Cleanup {
 }
 
 export class Operations {
-  readonly #parts: Parts
+  readonly #deps: OperationsDeps
   readonly #list = new OperationList()
   readonly #closing = new AbortController()
   readonly #stopAccepting = new AbortController()
@@ -72,9 +72,9 @@ export class Operations {
   /** What shutdown could not revert. */
   readonly #leftovers: string[] = []
 
-  constructor(parts: Parts) {
-    this.#parts = parts
-    const { signal } = parts.work
+  constructor(deps: OperationsDeps) {
+    this.#deps = deps
+    const { signal } = deps.work
     signal.addEventListener('abort', () => {
       for (const { id } of this.#list.all()) this.#list.detach(id, { reason: signal.reason })
       setTimeout(() => this.#stopAccepting.abort(), SHUTDOWN_ACCEPT_TIMEOUT_MS).unref()
@@ -86,92 +86,92 @@ export class Operations {
    * audited as `refused`. Errors: `connection.readOnly`, `connection.notConnected`, and those of the action.
    */
   async run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
-    const { clusters, work } = this.#parts
+    const { clusters, work } = this.#deps
     if (work.signal.aborted) throw shuttingDown()
-    const { title } = inWords(withoutSecrets(action))
+    const { title } = getActionLabels(withoutSecrets(action))
     const clusterName = clusters.connection(connectionId).name
     return work.track({ title, clusterName }, () => this.#run(connectionId, action, caller))
   }
 
   async #run(connectionId: string, action: Action, caller: Caller): Promise<Operation> {
-    const { clusters, tools, log, work } = this.#parts
+    const { clusters, tools, log, work } = this.#deps
     const { name, readOnly } = clusters.connection(connectionId)
     const record = (
       about: Action,
       outcome: 'running' | 'refused',
       detail: string,
-      commands: readonly string[] = commandLine(withoutValues(about)),
+      commands: readonly string[] = commandLine(maskForAudit(about)),
     ): number => {
-      const words = inWords(about)
-      return this.#parts.audit.add({
+      const description = getActionLabels(about)
+      return this.#deps.audit.add({
         connectionId,
         connectionName: name,
         who: caller.user,
         via: caller.via,
         what: about.kind,
-        target: words.target.name,
-        text: words.clause,
+        target: description.target.name,
+        text: description.clause,
         command: commands.join('\n') || null,
         outcome,
         detail,
       })
     }
     // Closing a page must not cancel a change that was sent. Only the timeout or shutdown does.
-    const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(acceptMs)])
+    const signal = AbortSignal.any([this.#stopAccepting.signal, AbortSignal.timeout(ACCEPT_TIMEOUT_MS)])
     const scaled = new ScaledServices()
-    let accepted: Accepted
+    let accepted: AcceptedAction
     try {
       // A move changes the always-on host, not the cluster.
       if (readOnly && action.kind !== 'alwaysOn.move')
         throw new AppError('connection.readOnly', `${name} is read-only, so it cannot be changed.`)
       const connecting = AbortSignal.any([signal, work.signal])
-      const engine = await this.#parts.actions.engineFor(action, () =>
+      const engine = await this.#deps.actions.engineFor(action, () =>
         clusters.engine(connectionId, connecting),
       )
       work.signal.throwIfAborted()
       const available = tools({ id: connectionId, name }, caller)
-      accepted = await this.#parts.guard.run(action, {
+      accepted = await this.#deps.guard.run(action, {
         engine,
-        tools: { ...available, secondTasks: scaled.recording(available.secondTasks) },
+        tools: { ...available, replicaJournal: scaled.recording(available.replicaJournal) },
         signal,
       })
     } catch (error) {
-      const said = this.#refusal(error, signal)
-      record(action, 'refused', said.message)
-      throw said
+      const appError = this.#toRunError(error, signal)
+      record(action, 'refused', appError.message)
+      throw appError
     }
     const auditId = record(accepted.action, 'running', '', accepted.commands)
     log('info', 'An action was accepted', { what: action.kind, connectionId })
-    const operation = begun(connectionId, accepted)
-    this.#dropCutOff(operation)
+    const operation = createOperation(connectionId, accepted)
+    this.#clearInterrupted(operation)
     const following = this.#list.add(operation, (now) => {
       const { id, state, detail } = now
       // At shutdown, the journal entry stays until the cleanup is verified.
       if (!work.signal.aborted && !this.#closing.signal.aborted)
-        this.#write(() => this.#parts.unfinished.forget(id))
+        this.#tryWrite(() => this.#deps.unfinished.forget(id))
       if (state === 'running') return
-      this.#parts.audit.settle(auditId, state, detail)
-      this.#write(() => accepted.ended?.(state, detail))
-      this.clear(this.#list.settledBy(now))
+      this.#deps.audit.settle(auditId, state, detail)
+      this.#tryWrite(() => accepted.onEnd?.(state, detail))
+      this.clear(this.#list.findObsolete(now))
     })
-    this.#write(() => accepted.begun?.(operation.id))
+    this.#tryWrite(() => accepted.onStart?.(operation.id))
     this.#refresh(connectionId, accepted)
     if (accepted.follow.kind === 'nothing') {
       const { detail } = accepted.follow
-      this.#list.see(operation.id, { state: 'converged', progress: null, detail, log: [detail] })
+      this.#list.update(operation.id, { state: 'converged', progress: null, detail, log: [detail] })
     }
     if (work.signal.aborted) this.#list.detach(operation.id, { reason: work.signal.reason })
     if (accepted.follow.kind === 'steps') {
       const { id, title } = operation
       const { follow: steps } = accepted
-      const note = (): void =>
-        void this.#write(() =>
-          this.#parts.unfinished.note(this.get(operation.id), caller.user, lastingLeftovers(accepted)),
+      const writeJournal = (): void =>
+        void this.#tryWrite(() =>
+          this.#deps.unfinished.note(this.get(operation.id), caller.user, lastingLeftovers(accepted)),
         )
-      note()
+      writeJournal()
       this.#active.set(id, { ...accepted, scaled, auditId, clusterName: name, user: caller.user })
       void work.track({ title, clusterName: name }, async () => {
-        await this.#takeSteps(id, connectionId, accepted, steps, { signal: following, note })
+        await this.#runSteps(id, connectionId, accepted, steps, { signal: following, note: writeJournal })
         await this.#afterSteps(id, connectionId)
       })
     } else if (accepted.follow.kind !== 'nothing') {
@@ -213,13 +213,13 @@ export class Operations {
   /** Running operations are not removed. */
   clear(ids: readonly string[]): void {
     for (const id of ids) {
-      if (this.#list.find(id)?.state !== 'running') this.#write(() => this.#parts.unfinished.forget(id))
+      if (this.#list.find(id)?.state !== 'running') this.#tryWrite(() => this.#deps.unfinished.forget(id))
     }
     this.#list.clear(ids)
   }
 
   /** Adds an operation from an earlier Swarmdeck run. */
-  list(ended: Operation): void {
+  addFinished(ended: Operation): void {
     this.#list.add(ended, () => {})
   }
 
@@ -243,7 +243,7 @@ export class Operations {
   }
 
   async #afterSteps(id: string, connectionId: string): Promise<void> {
-    const { clusters, log, work } = this.#parts
+    const { clusters, log, work } = this.#deps
     const active = this.#active.get(id)
     if (active === undefined) return
     if (!work.signal.aborted) return void this.#active.delete(id)
@@ -257,7 +257,7 @@ export class Operations {
   }
 
   #recordQuit(operation: Operation, active: ActiveOperation, reverted: string | null): void {
-    const { audit, unfinished } = this.#parts
+    const { audit, unfinished } = this.#deps
     const { id, state } = operation
     const leftovers = describeLeftovers(active, operation)
     this.#leftovers.push(...leftovers.map((sentence) => `${active.clusterName}: ${sentence}`))
@@ -266,76 +266,76 @@ export class Operations {
     if (leftovers.length > 0) return
     // Undo does not survive a restart, so the next start offers it for a node that is still drained or demoted.
     if (state === 'stopped' && emptiesNode(operation))
-      this.#write(() => unfinished.note(operation, active.user))
-    else this.#write(() => unfinished.forget(id))
+      this.#tryWrite(() => unfinished.note(operation, active.user))
+    else this.#tryWrite(() => unfinished.forget(id))
   }
 
   async #follow(
     id: string,
     connectionId: string,
-    accepted: Accepted,
-    what: Followed,
+    accepted: AcceptedAction,
+    plan: PolledPlan,
     signal: AbortSignal,
   ): Promise<void> {
-    const { clusters, log } = this.#parts
-    const surroundings = {
+    const { clusters, log } = this.#deps
+    const clusterAccess = {
       engine: (each: AbortSignal) => clusters.engine(connectionId, each),
       nodes: () => clusters.get(connectionId).feed.state.nodes,
     }
     try {
-      for await (const sighting of follow(what, accepted.target.name, surroundings, signal)) {
+      for await (const status of follow(plan, accepted.target.name, clusterAccess, signal)) {
         if (signal.aborted) return
-        const next = sighting.state === 'superseded' ? await this.#nextOn(id) : null
+        const next = status.state === 'superseded' ? await this.#findSuperseding(id) : null
         const detail =
-          next === null ? sighting.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
-        const seen = next === null ? sighting : { ...sighting, detail, log: [detail] }
+          next === null ? status.detail : `Superseded by a later change in Swarmdeck: ${next.title}`
+        const seen = next === null ? status : { ...status, detail, log: [detail] }
         if (seen.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#see(id, connectionId, seen)
+        this.#update(id, connectionId, seen)
       }
       this.#refresh(connectionId, accepted)
     } catch (error) {
       if (signal.aborted) return
-      const said =
+      const appError =
         error instanceof AppError
           ? error
           : new AppError('internal', 'The operation could not be followed.', { cause: error })
       log('warn', 'An operation could not be followed', {
         operationId: id,
-        code: said.code,
+        code: appError.code,
         error: String(error),
       })
-      this.#list.see(id, { state: 'failed', progress: null, detail: said.message, log: [said.message] }, said)
+      this.#list.update(id, { state: 'failed', progress: null, detail: appError.message, log: [appError.message] }, appError)
     }
   }
 
-  async #takeSteps(
+  async #runSteps(
     id: string,
     connectionId: string,
-    accepted: Accepted,
-    { run }: Extract<Follow, { kind: 'steps' }>,
-    { signal, note }: { readonly signal: AbortSignal; readonly note: () => void },
+    accepted: AcceptedAction,
+    { run }: Extract<FollowPlan, { kind: 'steps' }>,
+    { signal, note: writeJournal }: { readonly signal: AbortSignal; readonly note: () => void },
   ): Promise<void> {
-    const { clusters, log } = this.#parts
-    const surroundings = {
+    const { clusters, log } = this.#deps
+    const clusterAccess = {
       engine: (each: AbortSignal) => clusters.engine(connectionId, each),
       state: () => clusters.get(connectionId).feed.state,
     }
     try {
       let at = ''
-      for await (const sighting of run(surroundings, signal)) {
-        if (sighting.state === 'converged') await this.#verify(connectionId, accepted, signal)
-        this.#see(id, connectionId, sighting)
+      for await (const status of run(clusterAccess, signal)) {
+        if (status.state === 'converged') await this.#verify(connectionId, accepted, signal)
+        this.#update(id, connectionId, status)
         const now = [
-          ...sighting.steps.map((step) => step.state),
+          ...status.steps.map((step) => step.state),
           ...(lastingLeftovers(accepted) ?? []),
         ].join()
-        if (now !== at && sighting.state === 'running' && !signal.aborted) note()
+        if (now !== at && status.state === 'running' && !signal.aborted) writeJournal()
         at = now
       }
       const { state, progress } = this.#list.get(id)
       if (state === 'running') {
         const detail = signal.aborted ? 'Stopped; the remaining steps were skipped' : 'All steps are done'
-        this.#list.see(id, {
+        this.#list.update(id, {
           state: signal.aborted ? 'stopped' : 'converged',
           progress,
           detail,
@@ -343,26 +343,26 @@ export class Operations {
         })
       }
     } catch (error) {
-      const said =
+      const appError =
         error instanceof AppError ? error : new AppError('internal', 'A step failed.', { cause: error })
       const { progress } = this.#list.get(id)
-      if (signal.aborted && said.code === 'cancelled') {
-        this.#list.see(id, { state: 'stopped', progress, detail: said.message, log: [said.message] })
+      if (signal.aborted && appError.code === 'cancelled') {
+        this.#list.update(id, { state: 'stopped', progress, detail: appError.message, log: [appError.message] })
         return this.#refresh(connectionId, accepted)
       }
       log('warn', 'An operation failed in one of its steps', {
         operationId: id,
-        code: said.code,
+        code: appError.code,
         error: String(error),
       })
-      this.#list.see(id, { state: 'failed', progress, detail: said.message, log: [said.message] }, said)
+      this.#list.update(id, { state: 'failed', progress, detail: appError.message, log: [appError.message] }, appError)
     }
     this.#refresh(connectionId, accepted)
   }
 
   /** Runs the action's final check before success is reported. If the check throws, the caller fails the operation. */
-  async #verify(connectionId: string, { verify }: Accepted, signal: AbortSignal): Promise<void> {
-    const { clusters } = this.#parts
+  async #verify(connectionId: string, { verify }: AcceptedAction, signal: AbortSignal): Promise<void> {
+    const { clusters } = this.#deps
     const tools = {
       engine: (each: AbortSignal) => clusters.engine(connectionId, each),
       state: () => clusters.get(connectionId).feed.state,
@@ -371,20 +371,20 @@ export class Operations {
   }
 
   /** When a deploy converges, appends the URLs of its published ports to the log. */
-  #see(id: string, connectionId: string, sighting: Sighting | StepSighting): void {
-    const { clusters } = this.#parts
+  #update(id: string, connectionId: string, status: FollowStatus | StepStatus): void {
+    const { clusters } = this.#deps
     // Demo nodes have fictitious addresses.
-    const open =
-      sighting.state === 'converged' && !clusters.connection(connectionId).demo
-        ? publishedAt(this.get(id), clusters.get(connectionId).feed.state)
+    const urls =
+      status.state === 'converged' && !clusters.connection(connectionId).demo
+        ? describePublishedUrls(this.get(id), clusters.get(connectionId).feed.state)
         : null
-    this.#list.see(id, open === null ? sighting : { ...sighting, log: [...sighting.log, open] })
+    this.#list.update(id, urls === null ? status : { ...status, log: [...status.log, urls] })
   }
 
   /** Finds a later operation on the same service or its stack, which means that the change was not external. */
-  async #nextOn(id: string): Promise<Operation | null> {
+  async #findSuperseding(id: string): Promise<Operation | null> {
     // A poll can see a change before Docker has responded to the request that made it.
-    await pause(answerMs)
+    await pause(RESPONSE_GRACE_MS)
     const { connectionId, target } = this.#list.get(id)
     const all = this.#list.all()
     const later = all.slice(all.findIndex((each) => each.id === id) + 1)
@@ -394,8 +394,8 @@ export class Operations {
   }
 
   /** A new action on the same target replaces any interrupted operation on it. */
-  #dropCutOff({ connectionId, target }: Operation): void {
-    const left = this.#list
+  #clearInterrupted({ connectionId, target }: Operation): void {
+    const interrupted = this.#list
       .all()
       .filter(
         (each) =>
@@ -404,10 +404,10 @@ export class Operations {
           each.target.kind === target.kind &&
           each.target.id === target.id,
       )
-    this.clear(left.map(({ id }) => id))
+    this.clear(interrupted.map(({ id }) => id))
   }
 
-  #refusal(error: unknown, signal: AbortSignal): AppError {
+  #toRunError(error: unknown, signal: AbortSignal): AppError {
     if (this.#stopAccepting.signal.aborted)
       return new AppError(
         'cancelled',
@@ -415,20 +415,20 @@ export class Operations {
         { cause: error },
       )
     if (signal.aborted) {
-      return new AppError('timeout', `Docker did not accept the change within ${acceptMs / 1000} s.`, {
+      return new AppError('timeout', `Docker did not accept the change within ${ACCEPT_TIMEOUT_MS / 1000} s.`, {
         hint: 'It may still have been applied. Check the current state before you try again.',
         cause: error,
       })
     }
     if (error instanceof AppError) return error
-    this.#parts.log('error', 'An action failed unexpectedly', { error: String(error) })
+    this.#deps.log('error', 'An action failed unexpectedly', { error: String(error) })
     return new AppError('internal', 'The action failed unexpectedly.', { cause: error })
   }
 
   /** Makes the feed pick up the change now instead of at its next poll. */
-  #refresh(connectionId: string, { target }: Accepted): void {
+  #refresh(connectionId: string, { target }: AcceptedAction): void {
     try {
-      const { feed } = this.#parts.clusters.get(connectionId)
+      const { feed } = this.#deps.clusters.get(connectionId)
       if (target.kind === 'cluster') feed.reread()
       else feed.refresh(target.kind === 'service' ? (target.id ?? undefined) : undefined)
     } catch {
@@ -437,17 +437,17 @@ export class Operations {
   }
 
   /** A failed write must not stop Swarmdeck from following a change that Docker has accepted. */
-  #write<T>(write: () => T): T | null {
+  #tryWrite<T>(write: () => T): T | null {
     try {
       return write()
     } catch (error) {
-      this.#parts.log('error', 'An operation could not be saved', { error: String(error) })
+      this.#deps.log('error', 'An operation could not be saved', { error: String(error) })
       return null
     }
   }
 }
 
 /** The next start reverts the leftovers of other actions, but not those of a restore. */
-function lastingLeftovers({ action, leftovers }: Accepted): readonly string[] | undefined {
+function lastingLeftovers({ action, leftovers }: AcceptedAction): readonly string[] | undefined {
   return action.kind === 'backup.restore' ? leftovers?.() : undefined
 }

@@ -9,7 +9,7 @@ const REQUEST_TIMEOUT_MS = 30_000
 
 interface PinReleaseDeps {
   readonly store: PinStore
-  readonly clusters: Pick<Clusters, 'picture' | 'engine' | 'connection'>
+  readonly clusters: Pick<Clusters, 'snapshot' | 'engine' | 'connection'>
   /** Changing the spec under a running operation would end it as superseded. */
   readonly isChanging: (connectionId: string, service: string) => boolean
   readonly log: Log
@@ -58,7 +58,7 @@ export function releasePins({ store, clusters, isChanging, log }: PinReleaseDeps
 
   async function release(entry: TrackedPin): Promise<void> {
     const { connectionId, pin } = entry
-    const state = clusters.picture(connectionId)
+    const state = clusters.snapshot(connectionId)
     if (state?.synced !== true || state.problem !== null) return
     const service = state.services.get(pin.id)
     if (service !== undefined && (service.running === 0 || isChanging(connectionId, pin.name))) return

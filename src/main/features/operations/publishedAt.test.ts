@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { sampleNode, sampleService, sampleState } from '../../../testing/state/samples.ts'
-import { publishedAt } from './publishedAt.ts'
+import { describePublishedUrls } from './publishedAt.ts'
 
 const port = (published: number) => ({ published, target: 80, protocol: 'tcp', mode: 'ingress' }) as const
 const nodes = [
@@ -19,23 +19,23 @@ const deploy = {
 
 it('lists every port of a stack, and avoids nodes without the routing mesh', () => {
   const state = sampleState({ nodes, services })
-  expect(publishedAt(deploy, state)).toBe(
+  expect(describePublishedUrls(deploy, state)).toBe(
     'Open http://10.0.0.1:8080 (shop_web, node1) and http://10.0.0.1:8081 (shop_api, node1)',
   )
   const lacking = { ...state, strains: [{ kind: 'noMesh', id: 'a', amount: 0, left: 0 }] as const }
-  expect(publishedAt(deploy, lacking)).toContain('http://10.0.0.2:8080')
+  expect(describePublishedUrls(deploy, lacking)).toContain('http://10.0.0.2:8080')
 })
 
 it('returns null for a service without ports, and for actions other than deploys', () => {
   const state = sampleState({ nodes, services })
   const target = { kind: 'service', id: 's3', name: 'db' } as const
   expect(
-    publishedAt(
+    describePublishedUrls(
       { action: { kind: 'service.edit', service: 'db', changes: [], withRegistryAuth: false }, target },
       state,
     ),
   ).toBeNull()
   expect(
-    publishedAt({ ...deploy, action: { kind: 'stack.remove', stack: 'shop', volumes: [] } }, state),
+    describePublishedUrls({ ...deploy, action: { kind: 'stack.remove', stack: 'shop', volumes: [] } }, state),
   ).toBeNull()
 })

@@ -2,9 +2,9 @@
 import type { Action } from '../../../shared/actions/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { withoutMesh } from '../../core/state/health/routingMesh.ts'
+import { findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
 
 const deploys: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'service.create',
@@ -13,29 +13,29 @@ const deploys: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'stack.deployNewest',
   'stack.restore',
 ])
-const most = 6
+const MAX_URLS = 6
 
 /** As in `Open http://10.20.0.12:8080 (node2)`; null if there is nothing to open. */
-export function publishedAt(
+export function describePublishedUrls(
   { action, target }: Pick<Operation, 'action' | 'target'>,
   state: ClusterState,
 ): string | null {
   if (!deploys.has(action.kind)) return null
-  const own = [...state.services.values()].filter(({ id, name, stack }) =>
+  const deployed = [...state.services.values()].filter(({ id, name, stack }) =>
     target.kind === 'stack' ? stack === target.name : id === target.id || name === target.name,
   )
-  const lacking = new Set(withoutMesh(state))
+  const lacking = new Set(findNodesWithoutMesh(state))
   const nodes = [...state.nodes.values()]
   const meshed = nodes.filter(({ hostname }) => !lacking.has(hostname))
-  const open = own.flatMap(({ id, name, ports }) => {
+  const urls = deployed.flatMap(({ id, name, ports }) => {
     const running = [...state.tasks.values()].filter(
       (task) => task.serviceId === id && task.phase === 'running',
     )
     const runsOn = new Set(running.flatMap(({ nodeId }) => nodeId ?? []))
     return ports.flatMap((port) => {
       const at = portAddress(port, port.mode === 'host' ? nodes : meshed, runsOn)
-      return at === null ? [] : `${at.url} (${own.length === 1 ? '' : `${name}, `}${at.node})`
+      return at === null ? [] : `${at.url} (${deployed.length === 1 ? '' : `${name}, `}${at.node})`
     })
   })
-  return open.length === 0 ? null : `Open ${listed(open, most)}`
+  return urls.length === 0 ? null : `Open ${formatList(urls, MAX_URLS)}`
 }

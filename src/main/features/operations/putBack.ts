@@ -5,11 +5,11 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import type { Log } from '../../core/deps.ts'
 import type { Operations } from './operations.ts'
-import type { LeftTask, SecondTaskBook } from './secondTaskBook.ts'
+import type { AbandonedReplicaChange, ReplicaChangeStore } from './secondTaskBook.ts'
 
-export interface PutBackParts {
-  readonly book: SecondTaskBook
-  readonly clusters: Pick<Clusters, 'picture' | 'onChange'>
+export interface RestoreReplicasDeps {
+  readonly store: ReplicaChangeStore
+  readonly clusters: Pick<Clusters, 'snapshot' | 'onChange'>
   readonly operations: Pick<Operations, 'run'>
   readonly log: Log
   readonly caller: Caller
@@ -20,28 +20,28 @@ export interface PutBackParts {
  * Failures are retried at the next start.
  * @returns a function that stops watching
  */
-export function putBackSecondTasks({ book, clusters, operations, log, caller }: PutBackParts): () => void {
-  let left: readonly LeftTask[] = book.left()
-  if (left.length === 0) return () => {}
-  const look = (): void => {
-    const seen = left.filter(({ connectionId, id }) => replicasOf(connectionId, id) !== null)
+export function restoreReplicas({ store, clusters, operations, log, caller }: RestoreReplicasDeps): () => void {
+  let pending: readonly AbandonedReplicaChange[] = store.abandoned()
+  if (pending.length === 0) return () => {}
+  const check = (): void => {
+    const seen = pending.filter(({ connectionId, id }) => replicasOf(connectionId, id) !== null)
     if (seen.length === 0) return
-    left = left.filter((each) => !seen.includes(each))
-    if (left.length === 0) stop()
-    for (const each of seen) void putBack(each)
+    pending = pending.filter((each) => !seen.includes(each))
+    if (pending.length === 0) stop()
+    for (const each of seen) void restore(each)
   }
-  const stop = clusters.onChange(look)
-  look()
+  const stop = clusters.onChange(check)
+  check()
   return stop
 
   /** Null if the service is unknown so far, or is no longer replicated. */
   function replicasOf(connectionId: string, serviceId: string): number | null {
-    const mode = clusters.picture(connectionId)?.services.get(serviceId)?.mode
+    const mode = clusters.snapshot(connectionId)?.services.get(serviceId)?.mode
     return mode?.kind === 'replicated' ? mode.replicas : null
   }
 
-  async function putBack(task: LeftTask): Promise<void> {
-    const { connectionId, id, name, from, to } = task
+  async function restore(change: AbandonedReplicaChange): Promise<void> {
+    const { connectionId, id, name, from, to } = change
     try {
       if (replicasOf(connectionId, id) === to) {
         log('info', 'Restoring the replica count that an interrupted operation changed', {
@@ -54,16 +54,16 @@ export function putBackSecondTasks({ book, clusters, operations, log, caller }: 
           caller,
         )
       }
-      book.forget(connectionId, id)
+      store.remove(connectionId, id)
     } catch (error) {
       log('warn', 'Could not restore the replica count that an interrupted operation changed', {
         connectionId,
         service: name,
         error: String(error),
       })
-      const isTheirs =
+      const wasChangedElsewhere =
         error instanceof AppError && (error.code === 'engine.conflict' || error.code === 'engine.notFound')
-      if (isTheirs) book.forget(connectionId, id)
+      if (wasChangedElsewhere) store.remove(connectionId, id)
     }
   }
 }

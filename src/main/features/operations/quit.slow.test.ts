@@ -10,9 +10,9 @@ import { contract, type Client } from '../../../shared/contract/index.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
-import { isCutOff } from '../apps/recordBuild.ts'
+import { shouldResumeDeploy } from '../apps/recordBuild.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { appBook } from '../../core/store/appBook.ts'
+import { createAppStore } from '../../core/store/appBook.ts'
 
 const SERVICE = 'monitoring_prometheus'
 const backup = {
@@ -160,8 +160,8 @@ test('a canceled build is recorded so that automatic deploys retry its commit', 
   )
   await restart()
   const database = new DatabaseSync(join(home, 'data', 'swarmdeck.db'))
-  const builds = appBook(database).builds(connectionId, 'site')
+  const builds = createAppStore(database).builds(connectionId, 'site')
   database.close()
-  expect([builds.length, isCutOff(builds, commit)]).toEqual([1, true])
+  expect([builds.length, shouldResumeDeploy(builds, commit)]).toEqual([1, true])
   expect(await listed()).toEqual([])
 })

@@ -3,25 +3,25 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { passes } from '../../core/actions/follow.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { isTransientError } from '../../core/actions/follow.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf } from '../../core/state/read/rawService.ts'
-import type { NotedTasks } from '../../core/actions/tools.ts'
-import type { AddedTask } from './secondTaskBook.ts'
+import type { ReplicaJournal } from '../../core/actions/tools.ts'
+import type { ReplicaChange } from './secondTaskBook.ts'
 
 const POLL_INTERVAL_MS = 500
 
 /** Services that one operation scaled for its own duration. */
 export class ScaledServices {
   /** Not scaled back yet. */
-  readonly pending = new Map<string, AddedTask>()
+  readonly pending = new Map<string, ReplicaChange>()
   /** Stopped and scaled back, but not yet seen with a task. */
-  readonly restarted = new Map<string, AddedTask>()
+  readonly restarted = new Map<string, ReplicaChange>()
 
   /** Records every entry that goes into the crash journal. */
-  recording(journal: NotedTasks): NotedTasks {
+  recording(journal: ReplicaJournal): ReplicaJournal {
     return {
       pins: journal.pins,
       note: (service) => {
@@ -39,7 +39,7 @@ export class ScaledServices {
   }
 }
 
-export interface Cleanup extends Pick<Accepted, 'leftovers' | 'revertOnQuit'> {
+export interface Cleanup extends Pick<AcceptedAction, 'leftovers' | 'revertOnQuit'> {
   readonly scaled: ScaledServices
 }
 
@@ -63,7 +63,7 @@ export async function finishCleanup(
         if (await hasStarted(engine, id, signal)) scaled.restarted.delete(id)
       if (scaled.restarted.size === 0) break
     } catch (error) {
-      if (!passes(error)) throw error
+      if (!isTransientError(error)) throw error
     }
     await pause(POLL_INTERVAL_MS, signal)
   }

@@ -2,15 +2,15 @@ import { commandLine, type Action, type ActionKind, type ActionOf } from '../../
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import type { ActionDefinition, ActionTable, Asked } from '../../core/actions/define.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { ActionDefinition, ActionTable, ActionContext } from '../../core/actions/define.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 
 export interface ActionRegistry<Tools = ActionTools> {
   /** Connects only if the action uses the engine. */
   readonly engineFor: (action: Action, connect: () => Promise<Engine>) => Promise<Engine>
-  readonly preview: (action: Action, asked: Asked<Tools>) => Promise<ActionPreview>
-  readonly run: (action: Action, asked: Asked<Tools>) => Promise<Accepted>
+  readonly preview: (action: Action, context: ActionContext<Tools>) => Promise<ActionPreview>
+  readonly run: (action: Action, context: ActionContext<Tools>) => Promise<AcceptedAction>
 }
 
 const UNUSED_ENGINE: Engine = {
@@ -26,11 +26,11 @@ export function createActionRegistry<Tools>(table: () => ActionTable<Tools>): Ac
   const find = <Kind extends ActionKind>(kind: Kind): ActionDefinition<ActionOf<Kind>, Tools> => table()[kind]
   return {
     engineFor: async ({ kind }, connect) => (find(kind).needsEngine === false ? UNUSED_ENGINE : connect()),
-    preview: async (action, asked) => {
+    preview: async (action, context) => {
       const asOf = new Date().toISOString()
-      const body = await find(action.kind).preview(action, asked)
+      const body = await find(action.kind).preview(action, context)
       return { ...body, commands: body.commands ?? commandLine(action), asOf }
     },
-    run: (action, asked) => find(action.kind).run(action, asked),
+    run: (action, context) => find(action.kind).run(action, context),
   }
 }

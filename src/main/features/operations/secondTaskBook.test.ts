@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { openStore, type Store } from '../../core/store/store.ts'
-import { putBackSecondTasks, type PutBackParts } from './putBack.ts'
-import { secondTaskBook } from './secondTaskBook.ts'
+import { restoreReplicas, type RestoreReplicasDeps } from './putBack.ts'
+import { createReplicaChangeStore } from './secondTaskBook.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { emptyClusterState, type ClusterState } from '../../core/state/clusterState.ts'
 import { serviceOf } from '../../../testing/services/sceneFixture.ts'
@@ -33,42 +33,42 @@ afterEach(() => {
 })
 
 /** The store as a later process sees it. `isAlive`: whether the earlier process is still running. */
-const next = (lives = false) => secondTaskBook(store.database, () => lives)
+const reopen = (isAlive = false) => createReplicaChangeStore(store.database, () => isAlive)
 
 describe('temporary replica counts', () => {
   it('count as abandoned only if their process has exited', () => {
-    const book = next()
-    book.note('c1', web)
-    expect(book.left()).toEqual([])
-    expect(next().left()).toEqual([{ ...web, connectionId: 'c1' }])
+    const journal = reopen()
+    journal.save('c1', web)
+    expect(journal.abandoned()).toEqual([])
+    expect(reopen().abandoned()).toEqual([{ ...web, connectionId: 'c1' }])
     store.database.exec(`UPDATE second_tasks SET program = '1 another'`)
-    expect(next(true).left()).toEqual([])
-    expect(next(false).left()).toHaveLength(1)
+    expect(reopen(true).abandoned()).toEqual([])
+    expect(reopen(false).abandoned()).toHaveLength(1)
     store.database.exec(`UPDATE second_tasks SET at = '2026-01-01T00:00:00.000Z'`)
-    expect(next(true).left()).toHaveLength(1)
+    expect(reopen(true).abandoned()).toHaveLength(1)
   })
 
   it('are deleted once restored, and with their connection', () => {
-    const book = next()
-    book.note('c1', web)
-    book.note('c1', { ...web, id: 's2' })
-    book.forget('c1', 's1')
-    expect(next().left()).toMatchObject([{ id: 's2' }])
+    const journal = reopen()
+    journal.save('c1', web)
+    journal.save('c1', { ...web, id: 's2' })
+    journal.remove('c1', 's1')
+    expect(reopen().abandoned()).toMatchObject([{ id: 's2' }])
     store.connections.remove('c1')
-    expect(next().left()).toEqual([])
+    expect(reopen().abandoned()).toEqual([])
   })
 })
 
 describe('temporary replica counts of a killed process', () => {
   /** Simulates the next Swarmdeck start, before the cluster state is known. */
-  function started(run: PutBackParts['operations']['run']) {
-    let picture: ClusterState | null = null
+  function restart(run: RestoreReplicasDeps['operations']['run']) {
+    let state: ClusterState | null = null
     const listeners = new Set<() => void>()
-    const book = next()
-    const stop = putBackSecondTasks({
-      book,
+    const journal = reopen()
+    const stop = restoreReplicas({
+      store: journal,
       clusters: {
-        picture: () => picture,
+        snapshot: () => state,
         onChange: (listener) => {
           listeners.add(listener)
           return () => listeners.delete(listener)
@@ -83,49 +83,49 @@ describe('temporary replica counts of a killed process', () => {
       watched: () => listeners.size,
       see: async (replicas: number) => {
         const one = serviceOf('web', { id: 's1', mode: { kind: 'replicated', replicas } })
-        picture = { ...emptyClusterState({ state: 'idle' }), services: new Map([[one.id, one]]) }
+        state = { ...emptyClusterState({ state: 'idle' }), services: new Map([[one.id, one]]) }
         for (const listener of listeners) listener()
         await new Promise((resolve) => setImmediate(resolve))
       },
     }
   }
   const ran: unknown[] = []
-  const running: PutBackParts['operations']['run'] = async (...given) => {
-    ran.push(given)
+  const running: RestoreReplicasDeps['operations']['run'] = async (...args) => {
+    ran.push(args)
     throw new AppError('internal', 'nothing follows in this test')
   }
   beforeEach(() => {
     ran.length = 0
-    next().note('c1', web)
+    reopen().save('c1', web)
   })
 
   it('are restored once, as soon as the cluster state is known', async () => {
-    const program = started(running)
+    const app = restart(running)
     expect(ran).toEqual([])
-    await program.see(2)
-    await program.see(2)
+    await app.see(2)
+    await app.see(2)
     const action = { kind: 'service.scale', service: 's1', replicas: 1, from: 2 }
     expect(ran).toEqual([['c1', action, { via: 'desktop', user: 'ana' }]])
-    expect(program.watched()).toBe(0)
+    expect(app.watched()).toBe(0)
   })
 
   it('are also restored for a service that was stopped', async () => {
-    next().note('c1', { ...web, from: 3, to: 0 })
-    await started(running).see(0)
+    reopen().save('c1', { ...web, from: 3, to: 0 })
+    await restart(running).see(0)
     const action = { kind: 'service.scale', service: 's1', replicas: 3, from: 0 }
     expect(ran).toEqual([['c1', action, { via: 'desktop', user: 'ana' }]])
   })
 
   it('are retried at the next start after a failure, but dropped after a conflict', async () => {
-    await started(() => Promise.reject(new AppError('swarm.noQuorum', 'No leader.'))).see(2)
-    expect(next().left()).toHaveLength(1)
-    await started(() => Promise.reject(new AppError('engine.conflict', 'Changed.'))).see(2)
-    expect(next().left()).toEqual([])
+    await restart(() => Promise.reject(new AppError('swarm.noQuorum', 'No leader.'))).see(2)
+    expect(reopen().abandoned()).toHaveLength(1)
+    await restart(() => Promise.reject(new AppError('engine.conflict', 'Changed.'))).see(2)
+    expect(reopen().abandoned()).toEqual([])
   })
 
   it('are not restored if the service has a different count by now', async () => {
-    await started(running).see(5)
+    await restart(running).see(5)
     expect(ran).toEqual([])
-    expect(next().left()).toEqual([])
+    expect(reopen().abandoned()).toEqual([])
   })
 })

@@ -2,10 +2,10 @@
 // For example, a drain adds a second replica, and a volume migration stops the services that write to it.
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
-import { inStore } from '../../core/store/database.ts'
-import { isGone, thisProgram } from '../../core/store/program.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
 
-export interface AddedTask {
+export interface ReplicaChange {
   readonly id: string
   readonly name: string
   /** The original and the temporary replica count. */
@@ -13,16 +13,16 @@ export interface AddedTask {
   readonly to: number
 }
 
-export interface LeftTask extends AddedTask {
+export interface AbandonedReplicaChange extends ReplicaChange {
   readonly connectionId: string
 }
 
 /** Every function throws `store.failed` if SQLite fails. */
-export interface SecondTaskBook {
-  note(connectionId: string, task: AddedTask): void
-  forget(connectionId: string, serviceId: string): void
+export interface ReplicaChangeStore {
+  save(connectionId: string, change: ReplicaChange): void
+  remove(connectionId: string, serviceId: string): void
   /** Entries whose process has exited. */
-  left(): LeftTask[]
+  abandoned(): AbandonedReplicaChange[]
 }
 
 const row = z.object({
@@ -35,28 +35,28 @@ const row = z.object({
   at: z.string(),
 })
 
-export function secondTaskBook(database: DatabaseSync, lives?: (pid: number) => boolean): SecondTaskBook {
-  const own = thisProgram()
+export function createReplicaChangeStore(database: DatabaseSync, isAlive?: (pid: number) => boolean): ReplicaChangeStore {
+  const processId = createInstanceId()
   return {
-    note: (connectionId, { id, name, from, to }) =>
-      inStore('save a temporary replica count', () => {
+    save: (connectionId, { id, name, from, to }) =>
+      withStoreErrors('save a temporary replica count', () => {
         database
           .prepare('INSERT OR REPLACE INTO second_tasks VALUES (?, ?, ?, ?, ?, ?, ?)')
-          .run(connectionId, id, name, from, to, own, new Date().toISOString())
+          .run(connectionId, id, name, from, to, processId, new Date().toISOString())
       }),
-    forget: (connectionId, serviceId) =>
-      inStore('delete a temporary replica count', () => {
+    remove: (connectionId, serviceId) =>
+      withStoreErrors('delete a temporary replica count', () => {
         database
           .prepare('DELETE FROM second_tasks WHERE connection_id = ? AND service_id = ?')
           .run(connectionId, serviceId)
       }),
-    left: () =>
-      inStore('read the temporary replica counts', () =>
+    abandoned: () =>
+      withStoreErrors('read the temporary replica counts', () =>
         database
           .prepare('SELECT * FROM second_tasks ORDER BY at')
           .all()
           .map((each) => row.parse(each))
-          .filter((each) => isGone(each, own, lives))
+          .filter((each) => hasInstanceExited(each, processId, isAlive))
           .map((each) => ({
             connectionId: each.connection_id,
             id: each.service_id,

@@ -12,65 +12,65 @@ const context: HandlerContext = {
   signal: new AbortController().signal,
   caller: { via: 'rest', user: 'tester' },
 }
-const shown = new Set<string>()
+const revealedSecrets = new Set<string>()
 /** Every response, except those to explicit requests for a token or key. */
-const answered: unknown[] = []
+const responses: unknown[] = []
 const ids = new Map<string, string>()
 let lab: FreshLab
 let app: TestApp
 
 const idOf = (node: string): string => ids.get(node) ?? ''
-const docker = async (node: string, ...words: string[]): Promise<string> =>
-  (await lab.exec(node, 'docker', ...words)).trim()
+const docker = async (node: string, ...args: string[]): Promise<string> =>
+  (await lab.exec(node, 'docker', ...args)).trim()
 const localState = (node: string): Promise<string> =>
   docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
 const restart = async (node: string): Promise<void> =>
   void (await lab.exec(node, 'service', 'docker', 'restart'))
 
-async function noted<T>(asked: Promise<T>): Promise<T> {
+async function record<T>(pending: Promise<T>): Promise<T> {
   try {
-    const answer = await asked
-    answered.push(answer)
-    return answer
+    const response = await pending
+    responses.push(response)
+    return response
   } catch (error) {
-    answered.push(error instanceof Error && 'toData' in error ? JSON.stringify(error) : String(error))
+    responses.push(error instanceof Error && 'toData' in error ? JSON.stringify(error) : String(error))
     throw error
   }
 }
 const run = (node: string, input: ActionInput): Promise<Operation> =>
-  noted(app.handlers.actions.run({ connectionId: idOf(node), action: actionSchema.parse(input) }, context))
+  record(app.handlers.actions.run({ connectionId: idOf(node), action: actionSchema.parse(input) }, context))
 const preview = (node: string, input: ActionInput): Promise<ActionPreview> =>
-  noted(
+  record(
     app.handlers.actions.preview({ connectionId: idOf(node), action: actionSchema.parse(input) }, context),
   )
-const now = ({ id }: Operation): Promise<Operation> =>
-  noted(app.handlers.actions.get({ operationId: id }, context))
+const refresh = ({ id }: Operation): Promise<Operation> =>
+  record(app.handlers.actions.get({ operationId: id }, context))
 
-async function ended(begun: Operation, within = 150_000): Promise<Operation> {
-  let last = begun
+async function waitForEnd(started: Operation, timeoutMs = 150_000): Promise<Operation> {
+  let last = started
   await eventually(async () => {
-    last = await now(begun)
+    last = await refresh(started)
     expect(last.state).not.toBe('running')
-  }, within)
+  }, timeoutMs)
   return last
 }
-const converged = async (node: string, input: ActionInput): Promise<Operation> => {
-  const end = await ended(await run(node, input))
+const expectConverged = async (node: string, input: ActionInput): Promise<Operation> => {
+  const end = await waitForEnd(await run(node, input))
   expect(end).toMatchObject({ state: 'converged', error: null })
   return end
 }
 /** Reads the live cluster state, as the interface does. */
 const health = (node: string) => app.handlers.cluster.health({ connectionId: idOf(node) }, context)
-const details = (node: string) => noted(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
+const details = (node: string) => record(app.handlers.swarm.details({ connectionId: idOf(node) }, context))
 
 async function tokenOf(role: 'worker' | 'manager'): Promise<{ token: string; command: string }> {
-  const way = await app.handlers.swarm.joinToken({ connectionId: idOf('node1'), role }, context)
-  shown.add(way.token)
-  return way
+  const joinInfo = await app.handlers.swarm.joinToken({ connectionId: idOf('node1'), role }, context)
+  revealedSecrets.add(joinInfo.token)
+  return joinInfo
 }
 async function unlockKey(): Promise<string> {
   const { key } = await app.handlers.swarm.unlockKey({ connectionId: idOf('node1') }, context)
-  if (key !== '') shown.add(key)
+  if (key !== '') revealedSecrets.add(key)
   return key
 }
 
@@ -105,7 +105,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     expect((await preview('node1', init)).commands).toEqual([
       `docker swarm init --advertise-addr ${lab.address('node1')} --default-addr-pool 10.90.0.0/16 --default-addr-pool-mask-length 26 --autolock`,
     ])
-    const end = await converged('node1', init)
+    const end = await expectConverged('node1', init)
     // The node reports as ready shortly after it becomes the leader.
     await eventually(async () => expect((await health('node1')).overall).toBe('healthy'))
     const id = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
@@ -142,17 +142,17 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     const { token } = await tokenOf('worker')
     const remoteAddrs = [`${lab.address('node1')}:2377`]
     const wrong = `${token.slice(0, -1)}${token.endsWith('x') ? 'y' : 'x'}`
-    shown.add(wrong)
+    revealedSecrets.add(wrong)
     await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: wrong })).rejects.toMatchObject({
       code: 'swarm.tokenRefused',
     })
     const other = token.replace(/^SWMTKN-1-./, `SWMTKN-1-${token.startsWith('SWMTKN-1-0') ? '1' : '0'}`)
-    shown.add(other)
+    revealedSecrets.add(other)
     await expect(run('node2', { kind: 'swarm.join', remoteAddrs, joinToken: other })).rejects.toMatchObject({
       code: 'swarm.tokenRefused',
     })
-    const nobody = { kind: 'swarm.join', remoteAddrs: [lab.address('node3')], joinToken: token } as const
-    await expect(run('node2', { ...nobody, remoteAddrs: [...nobody.remoteAddrs] })).rejects.toMatchObject({
+    const unreachable = { kind: 'swarm.join', remoteAddrs: [lab.address('node3')], joinToken: token } as const
+    await expect(run('node2', { ...unreachable, remoteAddrs: [...unreachable.remoteAddrs] })).rejects.toMatchObject({
       code: 'docker.unreachable',
       message: expect.stringContaining(lab.address('node3')),
     })
@@ -161,12 +161,12 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
 
   it('reverts a pending join when it is stopped', async () => {
     const { token } = await tokenOf('worker')
-    const begun = await run('node2', {
+    const started = await run('node2', {
       kind: 'swarm.join',
       remoteAddrs: [`${lab.net}.77:2377`],
       joinToken: token,
     })
-    expect(begun).toMatchObject({ state: 'running', ending: 'stop' })
+    expect(started).toMatchObject({ state: 'running', ending: 'stop' })
     expect(await localState('node2')).toBe('pending')
     await expect(
       run('node2', { kind: 'swarm.init', advertiseAddr: lab.address('node2') }),
@@ -174,8 +174,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       code: 'swarm.already',
       message: expect.stringContaining('join'),
     })
-    await app.handlers.actions.detach({ operationId: begun.id }, context)
-    expect(await ended(begun)).toMatchObject({
+    await app.handlers.actions.detach({ operationId: started.id }, context)
+    expect(await waitForEnd(started)).toMatchObject({
       state: 'stopped',
     })
     expect(await localState('node2')).toBe('inactive')
@@ -186,8 +186,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     const worker = (await tokenOf('worker')).token
     const manager = (await tokenOf('manager')).token
     const [second, third] = await Promise.all([
-      converged('node2', { kind: 'swarm.join', remoteAddrs, joinToken: worker }),
-      converged('node3', { kind: 'swarm.join', remoteAddrs, joinToken: manager }),
+      expectConverged('node2', { kind: 'swarm.join', remoteAddrs, joinToken: worker }),
+      expectConverged('node3', { kind: 'swarm.join', remoteAddrs, joinToken: manager }),
     ])
     expect(second.detail).toContain('worker')
     expect(third.detail).toContain('manager')
@@ -206,8 +206,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
 
   it('changes the settings that docker info shows, and undoes the change', async () => {
     const { settings } = await details('node1')
-    const wish = { ...settings, taskHistory: 3, heartbeatSeconds: 7, certificateSeconds: 86_400 }
-    const end = await converged('node1', { kind: 'swarm.settings', settings: wish, from: settings })
+    const changed = { ...settings, taskHistory: 3, heartbeatSeconds: 7, certificateSeconds: 86_400 }
+    const end = await expectConverged('node1', { kind: 'swarm.settings', settings: changed, from: settings })
     expect(end.commands).toEqual([
       'docker swarm update --task-history-limit 3 --dispatcher-heartbeat 7s --cert-expiry 24h',
     ])
@@ -217,18 +217,18 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     expect(info).toMatch(/Expiry Duration: 24 hours\n/)
     await docker('node1', 'swarm', 'update', '--task-history-limit', '9')
     await expect(
-      run('node1', { kind: 'swarm.settings', settings: { ...wish, taskHistory: 4 }, from: wish }),
+      run('node1', { kind: 'swarm.settings', settings: { ...changed, taskHistory: 4 }, from: changed }),
     ).rejects.toMatchObject({ code: 'engine.conflict' })
     await docker('node1', 'swarm', 'update', '--task-history-limit', '3')
     if (end.undo === null) throw new Error('The operation has no undo action.')
-    await converged('node1', end.undo)
+    await expectConverged('node1', end.undo)
     expect((await details('node1')).settings).toEqual(settings)
   })
 
   it('rotates one join token without affecting the other token or existing nodes', async () => {
     const old = (await tokenOf('worker')).token
     const manager = (await tokenOf('manager')).token
-    await converged('node1', { kind: 'swarm.rotateToken', role: 'worker' })
+    await expectConverged('node1', { kind: 'swarm.rotateToken', role: 'worker' })
     const { token } = await tokenOf('worker')
     expect(token).not.toBe(old)
     expect(token).toBe(await docker('node1', 'swarm', 'join-token', '-q', 'worker'))
@@ -253,7 +253,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     })
     expect(await app.handlers.swarm.hasKeptUnlockKey({ connectionId: idOf('node1') }, context)).toBe(true)
     const wrong = 'SWMKEY-1-YwJ7uMPaCUHcYkHrwqEuvhMfNIlBDZTwKSCbr+sfR3c'
-    shown.add(wrong)
+    revealedSecrets.add(wrong)
     await expect(run('node1', { kind: 'swarm.unlock', key: wrong })).rejects.toMatchObject({
       code: 'swarm.unlockKeyWrong',
     })
@@ -262,15 +262,15 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
       code: 'swarm.locked',
     })
     await expect(run('node1', { kind: 'swarm.leave' })).rejects.toMatchObject({ code: 'swarm.locked' })
-    const { detail } = await converged('node1', { kind: 'swarm.unlock' })
+    const { detail } = await expectConverged('node1', { kind: 'swarm.unlock' })
     await eventually(async () => expect((await health('node1')).quorum).toMatchObject({}))
     // After some unlocks, Docker can no longer create overlay networks. This only shows when one is created.
-    const refusal = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
+    const networkError = await docker('node1', 'network', 'create', '--driver', 'overlay', 'tried').then(
       () => '',
       (error: unknown) => String(error),
     )
-    if (refusal === '') await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
-    expect(detail.includes('overlay'), `${detail}\n${refusal}`).toBe(refusal !== '')
+    if (networkError === '') await eventually(async () => void (await docker('node1', 'network', 'rm', 'tried')))
+    expect(detail.includes('overlay'), `${detail}\n${networkError}`).toBe(networkError !== '')
     expect(await localState('node1')).toBe('active')
     await expect(run('node1', { kind: 'swarm.unlock' })).rejects.toMatchObject({ code: 'engine.conflict' })
   })
@@ -284,8 +284,8 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     const first = await run('node1', { kind: 'swarm.unlock', key })
     expect(first.state).toBe('running')
     const second = await run('node3', { kind: 'swarm.unlock', key })
-    expect((await ended(first)).state).toBe('converged')
-    expect((await ended(second)).state).toBe('converged')
+    expect((await waitForEnd(first)).state).toBe('converged')
+    expect((await waitForEnd(second)).state).toBe('converged')
     await eventually(async () => {
       expect((await health('node1')).overall).toBe('healthy')
       expect((await health('node3')).overall).toBe('healthy')
@@ -294,12 +294,12 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
 
   it('rotates the unlock key, updates the saved key, and turns autolock off', async () => {
     const old = await unlockKey()
-    await converged('node1', { kind: 'swarm.rotateUnlockKey' })
+    await expectConverged('node1', { kind: 'swarm.rotateUnlockKey' })
     const key = await unlockKey()
     expect(key).not.toBe(old)
     expect(key).toBe(await docker('node1', 'swarm', 'unlock-key', '-q'))
     expect((await details('node1')).unlockKeyKept).toBe(true)
-    await converged('node1', { kind: 'swarm.autolock', on: false })
+    await expectConverged('node1', { kind: 'swarm.autolock', on: false })
     expect(
       await docker('node1', 'info', '--format', '{{.Swarm.Cluster.Spec.EncryptionConfig.AutoLockManagers}}'),
     ).toBe('false')
@@ -315,7 +315,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     expect(await preview('node1', { kind: 'swarm.rotateCa' })).toMatchObject({
       commands: ['docker swarm ca --rotate'],
     })
-    const end = await converged('node1', { kind: 'swarm.rotateCa' })
+    const end = await expectConverged('node1', { kind: 'swarm.rotateCa' })
     expect(end).toMatchObject({
       progress: { done: 3, total: 3 },
     })
@@ -328,20 +328,20 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
 
   it('reports the node that blocks a CA rotation', async () => {
     await lab.lab('kill', 'node2')
-    let begun: Operation
+    let started: Operation
     try {
-      begun = await run('node1', { kind: 'swarm.rotateCa' })
+      started = await run('node1', { kind: 'swarm.rotateCa' })
       await eventually(async () => {
-        expect((await now(begun)).detail).toMatch(/node2.*down/)
+        expect((await refresh(started)).detail).toMatch(/node2.*down/)
       })
     } finally {
       await lab.lab('start', 'node2')
     }
-    expect(await ended(begun)).toMatchObject({ state: 'converged' })
+    expect(await waitForEnd(started)).toMatchObject({ state: 'converged' })
   })
 
   it('lets a worker leave, but not a manager that the quorum needs', async () => {
-    await converged('node2', { kind: 'swarm.leave' })
+    await expectConverged('node2', { kind: 'swarm.leave' })
     expect(await localState('node2')).toBe('inactive')
     await expect(health('node2')).rejects.toMatchObject({ code: 'swarm.none' })
     await expect(run('node3', { kind: 'swarm.leave' })).rejects.toMatchObject({
@@ -352,7 +352,7 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
     await eventually(async () =>
       expect(await docker('node3', 'info', '--format', '{{.Swarm.ControlAvailable}}')).toBe('false'),
     )
-    await converged('node3', { kind: 'swarm.leave' })
+    await expectConverged('node3', { kind: 'swarm.leave' })
     expect(await localState('node3')).toBe('inactive')
   })
 
@@ -373,16 +373,16 @@ describe.skipIf(!canStartLab)('swarm actions, on the lab', () => {
         expect.stringMatching(/1 secret.*1 network/),
       )
     })
-    await converged('node1', { kind: 'swarm.leave', force: true })
+    await expectConverged('node1', { kind: 'swarm.leave', force: true })
     await expect(health('node1')).rejects.toMatchObject({ code: 'swarm.none' })
     expect(await localState('node1')).toBe('inactive')
   })
 
   it('leaked no tokens or keys, and logged no errors', async () => {
     const audit = await app.handlers.actions.audit({ limit: 500 }, context)
-    expect(shown.size).toBeGreaterThan(5)
-    const all = [...app.logged, JSON.stringify(audit), JSON.stringify(answered)].join('\n')
-    for (const secret of shown) expect(all).not.toContain(secret.split('-').at(-1))
+    expect(revealedSecrets.size).toBeGreaterThan(5)
+    const all = [...app.logged, JSON.stringify(audit), JSON.stringify(responses)].join('\n')
+    for (const secret of revealedSecrets) expect(all).not.toContain(secret.split('-').at(-1))
     expect(app.logged.filter((line) => line.includes('"level":"error"'))).toEqual([])
   })
 })

@@ -7,44 +7,44 @@ import { swarmSettings } from '../../../shared/model/swarm.ts'
 import { settingsOf } from '../cluster/swarmSettings.ts'
 import type { FakeSwarmOptions } from '../../../testing/engine/fakeSwarm.ts'
 import { nextUnlockKey, startingSpec, tokens, unlockKey } from '../../../testing/engine/swarmObjects.ts'
-import { sealed } from '../../../testing/appFixture.ts'
-import { answerOf, context, watchedApp, type WatchedApp } from '../../../testing/operations/watchedApp.ts'
+import { fakeEncrypt } from '../../../testing/appFixture.ts'
+import { respondWith, context, createLeakTestApp, type LeakTestApp } from '../../../testing/operations/watchedApp.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
 const secrets = [tokens.Worker, tokens.Manager, unlockKey, nextUnlockKey]
-const parts = secrets.map((secret) => secret.split('-').at(-1) ?? secret)
-const answer = answerOf()
-let watched: WatchedApp
+const fragments = secrets.map((secret) => secret.split('-').at(-1) ?? secret)
+const respond = respondWith()
+let watched: LeakTestApp
 let connectionId = ''
 
 beforeEach(async () => {
-  watched = await watchedApp(answer)
+  watched = await createLeakTestApp(respond)
   ;({ connectionId } = watched)
 })
 afterEach(() => watched.close())
 
-function stands(scene: FakeSwarmOptions): void {
-  Object.assign(watched.fake, { state: 'active', manager: true, intercept: answer, ...scene })
+function setSwarm(options: FakeSwarmOptions): void {
+  Object.assign(watched.fake, { state: 'active', manager: true, intercept: respond, ...options })
 }
 
 /** Makes the engine reject every change with an error that contains the request and all secrets. */
-function echoes(scene: FakeSwarmOptions): void {
-  stands({
-    ...scene,
+function echoWrites(options: FakeSwarmOptions): void {
+  setSwarm({
+    ...options,
     intercept: (request) =>
       request.method === 'POST' && request.path !== '/swarm/leave'
         ? {
             status: 500,
             body: { message: `cannot do ${JSON.stringify(request.body)} with ${secrets.join(' or ')}` },
           }
-        : answer(request),
+        : respond(request),
   })
 }
 
 const settings = swarmSettings.parse(settingsOf(startingSpec()))
-const every: ReadonlyArray<readonly [FakeSwarmOptions, ActionInput]> = [
+const cases: ReadonlyArray<readonly [FakeSwarmOptions, ActionInput]> = [
   [{ state: 'inactive' }, { kind: 'swarm.init', advertiseAddr: '10.0.0.11', autolock: true }],
   [{ state: 'inactive' }, { kind: 'swarm.join', remoteAddrs: ['10.0.0.1:2377'], joinToken: tokens.Manager }],
   [
@@ -67,21 +67,21 @@ const every: ReadonlyArray<readonly [FakeSwarmOptions, ActionInput]> = [
 ]
 
 function expectNoSecret(text: string): void {
-  for (const part of parts) expect(text).not.toContain(part)
+  for (const part of fragments) expect(text).not.toContain(part)
 }
 
 it('no action leaks a join token or an unlock key, whether it is accepted or rejected', async () => {
-  for (const [scene, input] of every) {
-    stands(scene)
-    await watched.tell(input)
-    echoes(scene)
-    await watched.tell(input)
+  for (const [options, input] of cases) {
+    setSwarm(options)
+    await watched.previewAndRun(input)
+    echoWrites(options)
+    await watched.previewAndRun(input)
   }
   // Background work has produced its output by now.
   watched.seen.push(await watched.app.handlers.swarm.details({ connectionId }, context).catch(String))
   const audit = await watched.app.handlers.actions.audit({ connectionId, limit: 500 }, context)
   const written = audit.map(({ what }) => what).filter((what) => what.startsWith('swarm.'))
-  expect(new Set(written)).toEqual(new Set(every.map(([, { kind }]) => kind)))
+  expect(new Set(written)).toEqual(new Set(cases.map(([, { kind }]) => kind)))
   expect(audit.some(({ outcome }) => outcome === 'refused')).toBe(true)
   expect(JSON.stringify(watched.seen)).toContain('SWMTKN-1-…')
   expectNoSecret(JSON.stringify(watched.seen))
@@ -92,20 +92,20 @@ it('no action leaks a join token or an unlock key, whether it is accepted or rej
 })
 
 it('a saved unlock key is stored encrypted, and deleted when autolock is turned off', async () => {
-  stands({})
-  await watched.tell({ kind: 'swarm.autolock', on: true, keepKey: true })
-  expectNoSecret(watched.lying())
-  expect(watched.lying()).toContain(sealed(unlockKey).toString('latin1'))
-  const kept = (): Promise<boolean> => watched.app.handlers.swarm.hasKeptUnlockKey({ connectionId }, context)
+  setSwarm({})
+  await watched.previewAndRun({ kind: 'swarm.autolock', on: true, keepKey: true })
+  expectNoSecret(watched.readDataFolder())
+  expect(watched.readDataFolder()).toContain(fakeEncrypt(unlockKey).toString('latin1'))
+  const isKeySaved = (): Promise<boolean> => watched.app.handlers.swarm.hasKeptUnlockKey({ connectionId }, context)
   const { autolock, unlockKeyKept } = await watched.app.handlers.swarm.details({ connectionId }, context)
-  expect([autolock, unlockKeyKept, await kept()]).toEqual([true, true, true])
+  expect([autolock, unlockKeyKept, await isKeySaved()]).toEqual([true, true, true])
   expect((await watched.app.handlers.swarm.unlockKey({ connectionId }, context)).key).toBe(unlockKey)
   await watched.app.handlers.swarm.keepUnlockKey({ connectionId, keep: false }, context)
-  expect(await kept()).toBe(false)
+  expect(await isKeySaved()).toBe(false)
   await watched.app.handlers.swarm.keepUnlockKey({ connectionId, keep: true }, context)
-  expect(await kept()).toBe(true)
-  await watched.tell({ kind: 'swarm.autolock', on: false })
-  expect(await kept()).toBe(false)
+  expect(await isKeySaved()).toBe(true)
+  await watched.previewAndRun({ kind: 'swarm.autolock', on: false })
+  expect(await isKeySaved()).toBe(false)
 })
 
 it('a malformed token or key is rejected without being echoed', () => {
@@ -115,8 +115,8 @@ it('a malformed token or key is rejected without being echoed', () => {
   ]) {
     const parsed = action.safeParse(input)
     if (parsed.success) throw new Error('The input was accepted.')
-    const said = AppError.fromZod(parsed.error)
-    expectNoSecret(JSON.stringify(said.toData()))
-    expect(said.field).toMatch(/^(joinToken|key)$/)
+    const error = AppError.fromZod(parsed.error)
+    expectNoSecret(JSON.stringify(error.toData()))
+    expect(error.field).toMatch(/^(joinToken|key)$/)
   }
 })

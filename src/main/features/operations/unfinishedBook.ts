@@ -3,10 +3,10 @@
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { operation, withoutCommandOutput, type Operation } from '../../../shared/model/operation.ts'
-import { inStore, writeDurably } from '../../core/store/database.ts'
-import { isGone, thisProgram } from '../../core/store/program.ts'
+import { withStoreErrors, writeDurably } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
 
-export interface Unfinished {
+export interface UnfinishedOperation {
   readonly operation: Operation
   /** The user who started it. */
   readonly who: string
@@ -15,7 +15,7 @@ export interface Unfinished {
 }
 
 /** Every function throws `store.failed` if SQLite fails. */
-export interface UnfinishedBook {
+export interface OperationJournal {
   /** Saves the operation without its log, which may contain command output. */
   note(operation: Operation, who: string, leftovers?: readonly string[]): void
   /** Keeps an entry that still has recovery state. */
@@ -28,7 +28,7 @@ export interface UnfinishedBook {
   /** `isForeign`: another running process owns the entry. */
   recoveries(): Array<{ id: string; connectionId: string; state: unknown; isForeign: boolean }>
   /** Entries whose process has exited, oldest first. */
-  left(): Unfinished[]
+  abandoned(): UnfinishedOperation[]
 }
 
 const row = z.object({ who: z.string(), program: z.string(), at: z.string(), document: z.string() })
@@ -37,37 +37,37 @@ const recoveryRow = row
   .extend({ id: z.string(), connection_id: z.string(), recovery: z.string() })
 const storedOperation = operation.extend({ leftovers: z.array(z.string()).optional() })
 
-export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => boolean): UnfinishedBook {
-  const own = thisProgram()
+export function createOperationJournal(database: DatabaseSync, isAlive?: (pid: number) => boolean): OperationJournal {
+  const processId = createInstanceId()
   return {
-    note: (noted, who, leftovers) =>
-      inStore('save an operation', () => {
+    note: (entry, who, leftovers) =>
+      withStoreErrors('save an operation', () => {
         database
           .prepare(
             `INSERT INTO unfinished_operations (id, connection_id, who, program, at, document) VALUES (?, ?, ?, ?, ?, ?)
              ON CONFLICT (id) DO UPDATE SET program = excluded.program, document = excluded.document`,
           )
           .run(
-            noted.id,
-            noted.connectionId,
+            entry.id,
+            entry.connectionId,
             who,
-            own,
-            noted.startedAt,
-            JSON.stringify({ ...withoutCommandOutput(noted), log: [], leftovers }),
+            processId,
+            entry.startedAt,
+            JSON.stringify({ ...withoutCommandOutput(entry), log: [], leftovers }),
           )
       }),
     forget: (id) =>
-      inStore('delete an operation', () => {
+      withStoreErrors('delete an operation', () => {
         database.prepare('DELETE FROM unfinished_operations WHERE id = ? AND recovery IS NULL').run(id)
       }),
     setRecovery: (id, state) =>
-      inStore('journal an operation', () => {
+      withStoreErrors('journal an operation', () => {
         const update = database.prepare('UPDATE unfinished_operations SET recovery = ? WHERE id = ?')
         const { changes } = writeDurably(database, () => update.run(state && JSON.stringify(state), id))
         if (changes === 0 && state !== null) throw new Error('the operation has no journal entry')
       }),
     recoveries: () =>
-      inStore('read the journal of operations', () =>
+      withStoreErrors('read the journal of operations', () =>
         database
           .prepare('SELECT * FROM unfinished_operations WHERE recovery IS NOT NULL ORDER BY at')
           .all()
@@ -76,16 +76,16 @@ export function unfinishedBook(database: DatabaseSync, lives?: (pid: number) => 
             id: each.id,
             connectionId: each.connection_id,
             state: JSON.parse(each.recovery) as unknown,
-            isForeign: each.program !== own && !isGone(each, own, lives),
+            isForeign: each.program !== processId && !hasInstanceExited(each, processId, isAlive),
           })),
       ),
-    left: () =>
-      inStore('read the interrupted operations', () =>
+    abandoned: () =>
+      withStoreErrors('read the interrupted operations', () =>
         database
           .prepare('SELECT who, program, at, document FROM unfinished_operations ORDER BY at')
           .all()
           .map((each) => row.parse(each))
-          .filter((each) => isGone(each, own, lives))
+          .filter((each) => hasInstanceExited(each, processId, isAlive))
           .flatMap(({ who, document }) => {
             // Skip entries in the format of an older release.
             const read = storedOperation.safeParse(JSON.parse(document))

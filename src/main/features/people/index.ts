@@ -1,24 +1,24 @@
 // Access tokens for the browser host.
-import { highestRole, type Find, type Role, type Thing } from '../../../shared/access/access.ts'
+import { highestRole, type FindRequirement, type Role, type ResourceKind } from '../../../shared/access/access.ts'
 import type { Caller, Handlers } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { OwnedRule, Person } from '../../../shared/model/person.ts'
-import type { OwnStacks, Parts } from '../../../shared/access/stackParts.ts'
+import type { OwnStacks, StackResources } from '../../../shared/access/stackParts.ts'
 import type { Core } from '../../core/core.ts'
-import { ownStacks, type Sources } from './ownStacks.ts'
-import { People } from './people.ts'
+import { createStackScope, type StackScopeDeps } from './ownStacks.ts'
+import { TokenStore } from './people.ts'
 
-export { tokenStates, type People, type TokenState, type Visit } from './people.ts'
-export { bearerToken, freshToken, sameToken, tokenForm } from './token.ts'
+export { tokenStates, type TokenStore, type TokenState, type TokenSession } from './people.ts'
+export { parseBearerToken, generateToken, tokensMatch, tokenPattern } from './token.ts'
 
-interface Found {
+interface ResourceScope {
   readonly connectionId?: string
   /** The minimum role, if it depends on the resource. */
   readonly role?: Role
-  readonly parts: Parts
+  readonly parts: StackResources
 }
 /** Finds the cluster and objects of a resource that a call identifies only by id. */
-export type Things = Readonly<Record<Thing, (id: string) => Found | null | undefined>>
+export type ResourceResolvers = Readonly<Record<ResourceKind, (id: string) => ResourceScope | null | undefined>>
 
 interface TokenRules {
   /** The enabled rules, by the id of the token that owns them. */
@@ -28,17 +28,17 @@ interface TokenRules {
 }
 
 interface PeopleFeatureDeps {
-  readonly things: Things
-  readonly volumes: Sources['volumes']
+  readonly resolvers: ResourceResolvers
+  readonly volumes: StackScopeDeps['volumes']
   readonly rules: TokenRules
 }
 
 export function createPeopleFeature(
   { deps, store, clusters }: Core,
-  { things, volumes, rules }: PeopleFeatureDeps,
+  { resolvers, volumes, rules }: PeopleFeatureDeps,
 ) {
-  const find: Find = (thing, ids) => {
-    const found = ids.flatMap((id) => things[thing](String(id)) ?? [])
+  const find: FindRequirement = (kind, ids) => {
+    const found = ids.flatMap((id) => resolvers[kind](String(id)) ?? [])
     // Let the handler report that it does not exist.
     if (found.length === 0) return { clusters: 'none' }
     const roles = found.flatMap(({ role }) => role ?? [])
@@ -47,19 +47,19 @@ export function createPeopleFeature(
       ...(roles.length > 0 && { role: highestRole(roles) }),
     }
   }
-  const sources: Sources = { clusters, volumes, thing: (kind, id) => things[kind](id) }
+  const sources: StackScopeDeps = { clusters, volumes, findResource: (kind, id) => resolvers[kind](id) }
   /** Keyed by token id, so that all sessions of a token share one scope. */
-  const limits = new Map<string, OwnStacks>()
-  const people = new People(
+  const stackScopes = new Map<string, OwnStacks>()
+  const people = new TokenStore(
     store.database,
     ({ id, stacks }) => {
-      if (stacks !== null && !limits.has(id)) limits.set(id, ownStacks(stacks, sources))
-      return { stacks: limits.get(id) ?? null, find }
+      if (stacks !== null && !stackScopes.has(id)) stackScopes.set(id, createStackScope(stacks, sources))
+      return { stacks: stackScopes.get(id) ?? null, find }
     },
     deps.log,
   )
 
-  const all = ({ access }: Caller, owned = rules.byToken()): Person[] => [
+  const listPeople = ({ access }: Caller, owned = rules.byToken()): Person[] => [
     {
       id: 'start',
       name: deps.user,
@@ -81,12 +81,12 @@ export function createPeopleFeature(
       rules: owned.get(each.id) ?? [],
     })),
   ]
-  const record = ({ user: who, via }: Caller, what: string, target: string, text: string): void => {
+  const recordAudit = ({ user: who, via }: Caller, what: string, target: string, text: string): void => {
     const entry = { connectionId: null, connectionName: '', who, via, what, target, text }
     store.audit.add({ ...entry, command: null, outcome: 'done', detail: '' })
   }
   /** Accepts a connection's id or name. */
-  const idOf = (reference: string): string => {
+  const resolveConnectionId = (reference: string): string => {
     const saved = clusters.all()
     const found = saved.find(({ id }) => id === reference) ?? saved.find(({ name }) => name === reference)
     if (found === undefined)
@@ -95,7 +95,7 @@ export function createPeopleFeature(
   }
 
   const handlers: Handlers['people'] = {
-    list: async (_, { caller }) => all(caller),
+    list: async (_, { caller }) => listPeople(caller),
     add: async (draft, { caller }) => {
       // The audit log could not tell the two apart.
       if (draft.name.toLowerCase() === deps.user.toLowerCase())
@@ -109,19 +109,19 @@ export function createPeopleFeature(
           field: 'stacks',
           hint: 'Choose the role operator or viewer.',
         })
-      const { id, token } = people.add({ ...draft, clusters: draft.clusters?.map(idOf) ?? null })
-      record(
+      const { id, token } = people.add({ ...draft, clusters: draft.clusters?.map(resolveConnectionId) ?? null })
+      recordAudit(
         caller,
         'person.add',
         draft.name,
         `got a token as ${draft.role}${draft.stacks === null ? '' : ` of ${draft.stacks.join(', ')}`}`,
       )
-      const person = all(caller).find((each) => each.id === id)
+      const person = listPeople(caller).find((each) => each.id === id)
       if (person === undefined) throw new AppError('store.failed', 'The token could not be saved.')
       return { person, token }
     },
     revoke: async ({ person: reference }, { caller }) => {
-      const known = all(caller)
+      const known = listPeople(caller)
       const found = known.find(({ name }) => name === reference) ?? known.find(({ id }) => id === reference)
       if (found === undefined) throw new AppError('engine.notFound', `There is no token for ${reference}.`)
       if (found.isStart)
@@ -133,8 +133,8 @@ export function createPeopleFeature(
           hint: 'Ask another admin to revoke it.',
         })
       people.remove(found.id)
-      limits.delete(found.id)
-      record(caller, 'person.revoke', found.name, 'had their token revoked')
+      stackScopes.delete(found.id)
+      recordAudit(caller, 'person.revoke', found.name, 'had their token revoked')
       rules.disableOrphaned(caller)
       return { disabledRules: found.rules }
     },

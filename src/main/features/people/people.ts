@@ -7,25 +7,25 @@ import { role, type Access } from '../../../shared/access/access.ts'
 import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Person, PersonDraft } from '../../../shared/model/person.ts'
-import { inStore } from '../../core/store/database.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { Log } from '../../core/deps.ts'
-import { freshToken } from './token.ts'
+import { generateToken } from './token.ts'
 
-export interface Visit {
+export interface TokenSession {
   readonly caller: Pick<Caller, 'user' | 'access'>
   readonly leave: () => void
 }
 
-interface Inside {
+interface ActiveSession {
   readonly id: string
   readonly from: string
   readonly end: () => void
 }
 
-const texts = z.array(z.string())
-const listIn = (json: string | null): string[] | null =>
-  json === null ? null : texts.parse(JSON.parse(json))
+const stringList = z.array(z.string())
+const parseList = (json: string | null): string[] | null =>
+  json === null ? null : stringList.parse(JSON.parse(json))
 
 const row = z
   .object({
@@ -39,26 +39,26 @@ const row = z
     last_used_at: z.string().nullable(),
     last_used_from: z.string(),
   })
-  .transform((kept) => ({
-    id: kept.id,
-    name: kept.name,
-    role: kept.role,
-    clusters: listIn(kept.clusters),
-    stacks: listIn(kept.stacks),
-    createdAt: kept.created_at,
-    expiresAt: kept.expires_at,
-    lastUsedAt: kept.last_used_at,
-    lastUsedFrom: kept.last_used_from,
+  .transform((stored) => ({
+    id: stored.id,
+    name: stored.name,
+    role: stored.role,
+    clusters: parseList(stored.clusters),
+    stacks: parseList(stored.stacks),
+    createdAt: stored.created_at,
+    expiresAt: stored.expires_at,
+    lastUsedAt: stored.last_used_at,
+    lastUsedFrom: stored.last_used_from,
   }))
-type Kept = z.infer<typeof row>
+type StoredToken = z.infer<typeof row>
 
 const columns = 'id, name, role, clusters, stacks, created_at, expires_at, last_used_at, last_used_from'
-const lookMs = 2_000
-const usedMs = 60_000
+const SESSION_CHECK_INTERVAL_MS = 2_000
+const LAST_USED_PRECISION_MS = 60_000
 
 /** A plain hash is enough, because a token has 256 random bits. */
 const hashOf = (token: string): string => createHash('sha256').update(token).digest('hex')
-const isOver = ({ expiresAt }: Kept): boolean => expiresAt !== null && Date.parse(expiresAt) <= Date.now()
+const isExpired = ({ expiresAt }: StoredToken): boolean => expiresAt !== null && Date.parse(expiresAt) <= Date.now()
 
 export interface TokenState {
   readonly id: string
@@ -73,11 +73,11 @@ export const tokenStates = (database: DatabaseSync): TokenState[] =>
     id: token.id,
     name: token.name,
     expiresAt: token.expiresAt,
-    isExpired: isOver(token),
+    isExpired: isExpired(token),
   }))
 
-const readRows = (database: DatabaseSync, where: string, ...values: string[]): Kept[] =>
-  inStore('read the tokens', () =>
+const readRows = (database: DatabaseSync, where: string, ...values: string[]): StoredToken[] =>
+  withStoreErrors('read the tokens', () =>
     database
       .prepare(`SELECT ${columns} FROM people WHERE ${where}`)
       .all(...values)
@@ -85,22 +85,22 @@ const readRows = (database: DatabaseSync, where: string, ...values: string[]): K
   )
 
 /** Supplies the access checks that depend on other features. */
-type Reach = (token: Pick<Kept, 'id' | 'stacks'>) => Pick<Access, 'stacks' | 'find'>
+type ScopeResolver = (token: Pick<StoredToken, 'id' | 'stacks'>) => Pick<Access, 'stacks' | 'find'>
 
-export class People {
+export class TokenStore {
   readonly #database: DatabaseSync
-  readonly #reach: Reach
-  readonly #inside = new Set<Inside>()
+  readonly #resolveScope: ScopeResolver
+  readonly #sessions = new Set<ActiveSession>()
   readonly #stopJob: () => void
 
-  constructor(database: DatabaseSync, reach: Reach, log: Log) {
+  constructor(database: DatabaseSync, resolveScope: ScopeResolver, log: Log) {
     this.#database = database
-    this.#reach = reach
+    this.#resolveScope = resolveScope
     this.#stopJob = startPeriodicJob({
-      intervalMs: lookMs,
+      intervalMs: SESSION_CHECK_INTERVAL_MS,
       log,
       failureMessage: 'Tokens could not be checked',
-      run: () => this.#look(),
+      run: () => this.#checkSessions(),
     })
   }
 
@@ -110,14 +110,14 @@ export class People {
   }
 
   /** Errors: `object.name` */
-  add({ name, role: given, clusters, stacks, expiresAt }: PersonDraft): {
+  add({ name, role: tokenRole, clusters, stacks, expiresAt }: PersonDraft): {
     readonly id: string
     readonly token: string
   } {
     if (this.#rows('name = ? COLLATE NOCASE', name).length > 0)
       throw new AppError('object.name', `A token for ${name} already exists.`, { field: 'name' })
-    const [id, token] = [randomUUID(), freshToken()]
-    inStore('save a token', () =>
+    const [id, token] = [randomUUID(), generateToken()]
+    withStoreErrors('save a token', () =>
       this.#database
         .prepare(
           `INSERT INTO people (id, hash, name, role, clusters, stacks, created_at, expires_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
@@ -126,7 +126,7 @@ export class People {
           id,
           hashOf(token),
           name,
-          given,
+          tokenRole,
           clusters === null ? null : JSON.stringify(clusters),
           stacks === null ? null : JSON.stringify([...new Set(stacks)]),
           new Date().toISOString(),
@@ -137,8 +137,8 @@ export class People {
   }
 
   remove(id: string): void {
-    inStore('revoke a token', () => this.#database.prepare('DELETE FROM people WHERE id = ?').run(id))
-    this.#look()
+    withStoreErrors('revoke a token', () => this.#database.prepare('DELETE FROM people WHERE id = ?').run(id))
+    this.#checkSessions()
   }
 
   /**
@@ -146,19 +146,19 @@ export class People {
    * @param from for example `Firefox from 10.20.0.40`
    * @param end called to close the session if the token becomes invalid
    */
-  enter(token: string, from: string, end: () => void): Visit | null {
-    const [kept] = this.#rows('hash = ?', hashOf(token))
-    if (kept === undefined || isOver(kept)) return null
-    const inside: Inside = { id: kept.id, from, end }
-    this.#inside.add(inside)
-    this.#note(kept, from)
+  authenticate(token: string, from: string, end: () => void): TokenSession | null {
+    const [stored] = this.#rows('hash = ?', hashOf(token))
+    if (stored === undefined || isExpired(stored)) return null
+    const session: ActiveSession = { id: stored.id, from, end }
+    this.#sessions.add(session)
+    this.#recordUse(stored, from)
     const access: Access = {
-      id: kept.id,
-      role: kept.role,
-      clusters: kept.clusters === null ? null : new Set(kept.clusters),
-      ...this.#reach(kept),
+      id: stored.id,
+      role: stored.role,
+      clusters: stored.clusters === null ? null : new Set(stored.clusters),
+      ...this.#resolveScope(stored),
     }
-    return { caller: { user: kept.name, access }, leave: () => this.#inside.delete(inside) }
+    return { caller: { user: stored.name, access }, leave: () => this.#sessions.delete(session) }
   }
 
   close(): void {
@@ -166,31 +166,31 @@ export class People {
   }
 
   /** Ends the sessions of expired and revoked tokens. */
-  #look(): void {
-    if (this.#inside.size === 0) return
-    const kept = new Map(this.#rows('TRUE').map((each) => [each.id, each]))
-    for (const inside of this.#inside) {
-      const own = kept.get(inside.id)
-      if (own !== undefined && !isOver(own)) {
-        this.#note(own, inside.from)
+  #checkSessions(): void {
+    if (this.#sessions.size === 0) return
+    const stored = new Map(this.#rows('TRUE').map((each) => [each.id, each]))
+    for (const session of this.#sessions) {
+      const token = stored.get(session.id)
+      if (token !== undefined && !isExpired(token)) {
+        this.#recordUse(token, session.from)
         continue
       }
-      this.#inside.delete(inside)
-      inside.end()
+      this.#sessions.delete(session)
+      session.end()
     }
   }
 
-  #note({ id, lastUsedAt, lastUsedFrom }: Kept, from: string): void {
-    const isFresh = lastUsedAt !== null && Date.now() - Date.parse(lastUsedAt) < usedMs
+  #recordUse({ id, lastUsedAt, lastUsedFrom }: StoredToken, from: string): void {
+    const isFresh = lastUsedAt !== null && Date.now() - Date.parse(lastUsedAt) < LAST_USED_PRECISION_MS
     if (isFresh && lastUsedFrom === from) return
-    inStore('record the use of a token', () =>
+    withStoreErrors('record the use of a token', () =>
       this.#database
         .prepare('UPDATE people SET last_used_at = ?, last_used_from = ? WHERE id = ?')
         .run(new Date().toISOString(), from, id),
     )
   }
 
-  #rows(where: string, ...values: string[]): Kept[] {
+  #rows(where: string, ...values: string[]): StoredToken[] {
     return readRows(this.#database, where, ...values)
   }
 }

@@ -2,18 +2,18 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 
 /** 256 random bits, safe to use in a header, a WebSocket subprotocol and a URL. */
-export const freshToken = (): string => randomBytes(32).toString('base64url')
+export const generateToken = (): string => randomBytes(32).toString('base64url')
 
 /** Characters that need no escaping in a header, a WebSocket subprotocol or a URL. */
-export const tokenForm = /^[A-Za-z0-9._~-]{1,256}$/
+export const tokenPattern = /^[A-Za-z0-9._~-]{1,256}$/
 
 /** Compares in constant time, even if the lengths differ. */
-export function sameToken(given: string, expected: string): boolean {
+export function tokensMatch(given: string, expected: string): boolean {
   return timingSafeEqual(digest(given), digest(expected))
 }
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
-export function bearerToken(header: string | undefined): string | null {
+export function parseBearerToken(header: string | undefined): string | null {
   return /^Bearer +(\S+)$/i.exec(header ?? '')?.[1] ?? null
 }

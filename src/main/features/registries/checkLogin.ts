@@ -3,56 +3,56 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import type { Login } from '../../core/images/credentials.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 
-const answer = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.string().nullish() })
-const refused = z.looseObject({ statusCode: z.number() })
+const authResponse = z.looseObject({ Status: z.string().nullish(), IdentityToken: z.string().nullish() })
+const httpError = z.looseObject({ statusCode: z.number() })
 
 /**
  * Returns the identity token that replaces the password, if the registry issues one.
  * Errors: `registry.refused`, `registry.unreachable` and connection errors. None contains the password.
  */
-export async function checkLogin(
+export async function checkCredentials(
   engine: Engine,
   server: string,
-  login: Login,
+  login: RegistryAuthConfig,
   signal: AbortSignal,
 ): Promise<{ readonly identityToken: string | null; readonly detail: string }> {
   try {
-    const said = answer.safeParse(
+    const response = authResponse.safeParse(
       await rawRequest(
         engine,
         { method: 'POST', path: '/auth', body: login, about: `registry ${server}` },
         signal,
       ),
     ).data
-    return { identityToken: said?.IdentityToken || null, detail: said?.Status || 'Login Succeeded' }
+    return { identityToken: response?.IdentityToken || null, detail: response?.Status || 'Login Succeeded' }
   } catch (error) {
-    const { data: status } = refused.safeParse(error)
-    if (status === undefined) throw swarmError(error, `registry ${server}`)
-    const words = withoutLogin(engineWords(error), login)
+    const { data: status } = httpError.safeParse(error)
+    if (status === undefined) throw toSwarmError(error, `registry ${server}`)
+    const message = redactCredentials(getDockerMessage(error), login)
     if (
       status.statusCode === 401 ||
       status.statusCode === 403 ||
-      /unauthorized|denied|incorrect/i.test(words)
+      /unauthorized|denied|incorrect/i.test(message)
     ) {
-      throw new AppError('registry.refused', `${server} rejected these credentials: ${words}`)
+      throw new AppError('registry.refused', `${server} rejected these credentials: ${message}`)
     }
-    if (/server gave HTTP response/i.test(words)) {
-      throw new AppError('registry.unreachable', `${server} uses HTTP, but Docker requires HTTPS: ${words}`, {
+    if (/server gave HTTP response/i.test(message)) {
+      throw new AppError('registry.unreachable', `${server} uses HTTP, but Docker requires HTTPS: ${message}`, {
         hint: 'Give the registry a certificate, or add it to insecure-registries in daemon.json on every node.',
       })
     }
-    throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${words}`, {
+    throw new AppError('registry.unreachable', `Docker cannot log in to ${server}: ${message}`, {
       hint: 'Check the registry’s address, and that the connected node can reach it.',
     })
   }
 }
 
 /** Docker's error messages can echo the credentials. */
-function withoutLogin(words: string, login: Login): string {
+function redactCredentials(message: string, login: RegistryAuthConfig): string {
   const secrets = [login.password, login.identitytoken, login.registrytoken].flatMap((each) => each || [])
-  return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), words).trim()
+  return secrets.reduce((text, secret) => text.replaceAll(secret, '…'), message).trim()
 }

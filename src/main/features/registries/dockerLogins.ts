@@ -2,12 +2,12 @@
 // DOCKER_AUTH_CONFIG, ~/.docker/config.json and credential helpers.
 import { join } from 'node:path'
 import { z } from 'zod'
-import { registryNamed } from '../../../shared/model/registry.ts'
+import { normalizeRegistry } from '../../../shared/model/registry.ts'
 import type { AppDeps } from '../../core/deps.ts'
-import { jsonOf } from '../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../core/platform/jsonOf.ts'
 import { isProgramMissing, runProcess, type ProcessResult } from '../../core/platform/processes.ts'
 import { readTextFile } from '../../core/platform/textFiles.ts'
-import type { Login } from '../../core/images/credentials.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 
 const text = z.string().nullish()
 const configFile = z.looseObject({
@@ -25,7 +25,7 @@ type ConfigFile = z.infer<typeof configFile>
 const dockerHub = 'https://index.docker.io/v1/'
 
 /** Describes stored credentials without their secret. */
-export interface DockerLogin {
+export interface DockerCredentialEntry {
   /** Empty if the default helper failed to list its registries. */
   readonly server: string
   readonly username: string
@@ -36,32 +36,32 @@ export interface DockerLogin {
   readonly trouble: string | null
 }
 
-export interface FoundLogin {
-  readonly login: Login | null
+export interface CredentialLookup {
+  readonly login: RegistryAuthConfig | null
   /** Why the helper failed, as a clause. Null if it did not fail. */
   readonly trouble: string | null
 }
 
 /** Nothing is cached, and credentials are never logged. */
-export interface DockerLogins {
+export interface DockerCredentials {
   /** @param server as written in image names, such as `docker.io` or `registry.example.com:5000` */
-  of(server: string): Promise<FoundLogin>
+  get(server: string): Promise<CredentialLookup>
   /** Sorted by server. */
-  list(): Promise<readonly DockerLogin[]>
+  list(): Promise<readonly DockerCredentialEntry[]>
 }
 
 /** Docker Hub authenticates under its legacy index address. */
-export const addressToLogIn = (server: string): string => (server === 'docker.io' ? dockerHub : server)
+export const toAuthAddress = (server: string): string => (server === 'docker.io' ? dockerHub : server)
 
-export function dockerLogins(deps: HelperDeps): DockerLogins {
+export function createDockerCredentials(deps: HelperDeps): DockerCredentials {
   const path = join(deps.env['DOCKER_CONFIG'] ?? join(deps.homeDir, '.docker'), 'config.json')
   // Contains a config.json. The CLI reads only its `auths`, which take precedence over the file's.
   const variable = 'DOCKER_AUTH_CONFIG'
-  const given = parseConfig(deps.env[variable] ?? '')
+  const envConfig = parseConfig(deps.env[variable] ?? '')
   return {
-    of: async (server) => {
-      const first = given === null ? null : fromFile(given, server)
-      if (first !== null) return { login: first, trouble: null }
+    get: async (server) => {
+      const fromEnv = envConfig === null ? null : fromFile(envConfig, server)
+      if (fromEnv !== null) return { login: fromEnv, trouble: null }
       const config = await readConfig(path)
       if (config === null) return { login: null, trouble: null }
       const helper = entryOf(config.credHelpers, server)?.[1] ?? config.credsStore
@@ -71,44 +71,44 @@ export function dockerLogins(deps: HelperDeps): DockerLogins {
       const config = (await readConfig(path)) ?? {}
       const { credHelpers, credsStore } = config
       const [single, all] = await Promise.all([
-        Promise.all(Object.entries(credHelpers ?? {}).map(([key, helper]) => oneOfHelper(key, helper, deps))),
-        credsStore ? allOfHelper(credsStore, deps) : allOfFile(config, path),
+        Promise.all(Object.entries(credHelpers ?? {}).map(([key, helper]) => listRegistryHelperEntry(key, helper, deps))),
+        credsStore ? listHelperEntries(credsStore, deps) : listFileEntries(config, path),
       ])
-      const found = new Map<string, DockerLogin>()
-      const first = given === null ? [] : allOfFile(given, variable)
-      for (const each of [...first, ...single.flat(), ...all])
+      const found = new Map<string, DockerCredentialEntry>()
+      const fromEnv = envConfig === null ? [] : listFileEntries(envConfig, variable)
+      for (const each of [...fromEnv, ...single.flat(), ...all])
         if (!found.has(each.server)) found.set(each.server, each)
       return [...found.values()].sort((a, b) => a.server.localeCompare(b.server, 'en'))
     },
   }
 }
 
-async function oneOfHelper(key: string, helper: string, deps: HelperDeps): Promise<DockerLogin[]> {
-  const server = registryNamed(key)
+async function listRegistryHelperEntry(key: string, helper: string, deps: HelperDeps): Promise<DockerCredentialEntry[]> {
+  const server = normalizeRegistry(key)
   const { login, trouble } = await fromHelper(helper, server, deps)
   if (login === null && trouble === null) return []
   return [{ server, username: login?.username ?? '', source: 'helper', from: helper, trouble }]
 }
 
-async function allOfHelper(helper: string, deps: HelperDeps): Promise<DockerLogin[]> {
+async function listHelperEntries(helper: string, deps: HelperDeps): Promise<DockerCredentialEntry[]> {
   const { value, trouble } = await listHelper(helper, deps)
-  const made = { source: 'helper', from: helper, trouble } as const
-  if (trouble !== null) return [{ server: '', username: '', ...made }]
+  const common = { source: 'helper', from: helper, trouble } as const
+  if (trouble !== null) return [{ server: '', username: '', ...common }]
   return (
     Object.entries(value ?? {})
       // Docker Desktop stores its own tokens next to the credentials.
       .filter(([key]) => key !== '' && !/\/(?:access|refresh)-token\/?$/.test(key))
       .map(([key, username]) => ({
-        server: registryNamed(key),
+        server: normalizeRegistry(key),
         username: username === '<token>' ? '' : username,
-        ...made,
+        ...common,
       }))
   )
 }
 
-function allOfFile(config: ConfigFile, from: string): DockerLogin[] {
-  return Object.keys(config.auths ?? {}).flatMap((key): DockerLogin[] => {
-    const server = registryNamed(key)
+function listFileEntries(config: ConfigFile, from: string): DockerCredentialEntry[] {
+  return Object.keys(config.auths ?? {}).flatMap((key): DockerCredentialEntry[] => {
+    const server = normalizeRegistry(key)
     const login = server === '' ? null : fromFile(config, server)
     return login === null
       ? []
@@ -116,9 +116,9 @@ function allOfFile(config: ConfigFile, from: string): DockerLogin[] {
   })
 }
 
-async function fromHelper(helper: string, server: string, deps: HelperDeps): Promise<FoundLogin> {
-  const serveraddress = addressToLogIn(server)
-  const { value, trouble } = await askHelper(helper, serveraddress, deps)
+async function fromHelper(helper: string, server: string, deps: HelperDeps): Promise<CredentialLookup> {
+  const serveraddress = toAuthAddress(server)
+  const { value, trouble } = await getFromHelper(helper, serveraddress, deps)
   if (value === null) return { login: null, trouble }
   const { username, secret } = value
   return {
@@ -135,17 +135,17 @@ const readConfig = async (path: string): Promise<ConfigFile | null> =>
   parseConfig((await readTextFile(path)) ?? '')
 
 /** Returns null for a config that Docker would reject. */
-const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(jsonOf(json)).data ?? null
+const parseConfig = (json: string): ConfigFile | null => configFile.safeParse(tryParseJson(json)).data ?? null
 
 /** Prefers the key that Docker itself writes, then any other name for the same registry. */
 function entryOf<T>(entries: Readonly<Record<string, T>> | null | undefined, server: string) {
   const all = Object.entries(entries ?? {})
   return (
-    all.find(([key]) => key === addressToLogIn(server)) ?? all.find(([key]) => registryNamed(key) === server)
+    all.find(([key]) => key === toAuthAddress(server)) ?? all.find(([key]) => normalizeRegistry(key) === server)
   )
 }
 
-function fromFile({ auths }: ConfigFile, server: string): Login | null {
+function fromFile({ auths }: ConfigFile, server: string): RegistryAuthConfig | null {
   const entry = entryOf(auths, server)?.[1]
   if (entry === undefined) return null
   const decoded = entry.auth ? Buffer.from(entry.auth, 'base64').toString() : ''
@@ -158,7 +158,7 @@ function fromFile({ auths }: ConfigFile, server: string): Login | null {
     ...(entry.identitytoken ? { identitytoken: entry.identitytoken } : {}),
     ...(entry.registrytoken ? { registrytoken: entry.registrytoken } : {}),
   }
-  return Object.keys(login).length === 0 ? null : { ...login, serveraddress: addressToLogIn(server) }
+  return Object.keys(login).length === 0 ? null : { ...login, serveraddress: toAuthAddress(server) }
 }
 
 // Credential helpers are programs named docker-credential-NAME. A helper that hangs, fails or is missing is
@@ -166,27 +166,27 @@ function fromFile({ auths }: ConfigFile, server: string): Login | null {
 
 interface HelperDeps extends Pick<AppDeps, 'homeDir' | 'env'> {
   /** Defaults to 10 s. */
-  readonly patienceMs?: number
+  readonly timeoutMs?: number
 }
 
 /** `value` is null if nothing was found. If the helper failed, `trouble` gives the reason as a clause. */
-interface HelperAnswer<T> {
+interface HelperResult<T> {
   readonly value: T | null
   readonly trouble: string | null
 }
 
-interface HelperLogin {
+interface HelperCredentials {
   /** `<token>` if the secret is an identity token. */
   readonly username: string
   readonly secret: string
 }
 
-const loginAnswer = z.looseObject({ Username: z.string(), Secret: z.string() })
+const getResponse = z.looseObject({ Username: z.string(), Secret: z.string() })
 /** Usernames by server. */
-const listAnswer = z.record(z.string(), z.string())
+const listResponse = z.record(z.string(), z.string())
 
-async function askHelper(name: string, server: string, deps: HelperDeps): Promise<HelperAnswer<HelperLogin>> {
-  const { value, trouble } = await runHelper(name, 'get', server, deps, loginAnswer)
+async function getFromHelper(name: string, server: string, deps: HelperDeps): Promise<HelperResult<HelperCredentials>> {
+  const { value, trouble } = await runHelper(name, 'get', server, deps, getResponse)
   // Some helpers return an empty secret instead of a not-found error.
   if (value === null || value.Secret === '') return { value: null, trouble }
   return { value: { username: value.Username, secret: value.Secret }, trouble: null }
@@ -195,7 +195,7 @@ async function askHelper(name: string, server: string, deps: HelperDeps): Promis
 const listHelper = (
   name: string,
   deps: HelperDeps,
-): Promise<HelperAnswer<Readonly<Record<string, string>>>> => runHelper(name, 'list', '', deps, listAnswer)
+): Promise<HelperResult<Readonly<Record<string, string>>>> => runHelper(name, 'list', '', deps, listResponse)
 
 async function runHelper<T>(
   name: string,
@@ -203,14 +203,14 @@ async function runHelper<T>(
   input: string,
   deps: HelperDeps,
   schema: z.ZodType<T>,
-): Promise<HelperAnswer<T>> {
+): Promise<HelperResult<T>> {
   // The name becomes part of a program name, so allow only safe characters.
   if (!/^[A-Za-z0-9._-]+$/.test(name)) return { value: null, trouble: 'the helper name is invalid' }
   const program = `docker-credential-${name}`
-  const patienceMs = deps.patienceMs ?? 10_000
+  const timeoutMs = deps.timeoutMs ?? 10_000
   let result: ProcessResult
   try {
-    result = await runProcess([program, verb], { env: deps.env, input, timeoutMs: patienceMs })
+    result = await runProcess([program, verb], { env: deps.env, input, timeoutMs })
   } catch (error) {
     const trouble = isProgramMissing(error)
       ? `${program} is not installed on this computer`
@@ -218,14 +218,14 @@ async function runHelper<T>(
     return { value: null, trouble }
   }
   if (result.stopped)
-    return { value: null, trouble: `${program} did not respond within ${patienceMs / 1000} s` }
+    return { value: null, trouble: `${program} did not respond within ${timeoutMs / 1000} s` }
   if (result.code === 0) {
-    const parsed = schema.safeParse(jsonOf(result.stdout))
+    const parsed = schema.safeParse(tryParseJson(result.stdout))
     return parsed.success
       ? { value: parsed.data, trouble: null }
       : { value: null, trouble: `${program} returned an invalid response` }
   }
   const [message = ''] = `${result.stdout}\n${result.stderr}`.trim().split(/\r?\n/, 1)
-  const knowsNone = /credentials not found|not found in native keychain|no credentials/i.test(message)
-  return { value: null, trouble: knowsNone ? null : `${program} failed: ${message.slice(0, 200)}` }
+  const isNotFound = /credentials not found|not found in native keychain|no credentials/i.test(message)
+  return { value: null, trouble: isNotFound ? null : `${program} failed: ${message.slice(0, 200)}` }
 }

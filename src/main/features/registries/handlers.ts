@@ -4,22 +4,22 @@ import type { Engine } from '../../core/docker/engine.ts'
 import type { Registries } from './registries.ts'
 import type { AuditLog } from '../../core/store/auditLog.ts'
 
-export interface RegistriesParts {
+export interface RegistriesDeps {
   readonly registries: Registries
   readonly engine: (connectionId: string, signal: AbortSignal) => Promise<Engine>
   readonly audit: Pick<AuditLog, 'add'>
 }
 
-export function registriesHandlers(parts: RegistriesParts): Handlers['registries'] {
-  const { registries, engine } = parts
-  const record = (
+export function registriesHandlers(deps: RegistriesDeps): Handlers['registries'] {
+  const { registries, engine } = deps
+  const recordAudit = (
     { user: who, via }: Caller,
     what: string,
     server: string,
     text: string,
-    refusal: unknown = null,
+    failure: unknown = null,
   ): void => {
-    parts.audit.add({
+    deps.audit.add({
       connectionId: null,
       connectionName: '',
       who,
@@ -28,8 +28,8 @@ export function registriesHandlers(parts: RegistriesParts): Handlers['registries
       target: server,
       text,
       command: null,
-      outcome: refusal === null ? 'done' : 'refused',
-      detail: refusal instanceof Error ? refusal.message : '',
+      outcome: failure === null ? 'done' : 'refused',
+      detail: failure instanceof Error ? failure.message : '',
     })
   }
   return {
@@ -41,10 +41,10 @@ export function registriesHandlers(parts: RegistriesParts): Handlers['registries
           { server, username, password },
           signal,
         )
-        record(caller, 'registry.logIn', server, `logged in as ${username}`)
+        recordAudit(caller, 'registry.logIn', server, `logged in as ${username}`)
         return login
       } catch (error) {
-        record(caller, 'registry.logIn', server, `log in as ${username}`, error)
+        recordAudit(caller, 'registry.logIn', server, `log in as ${username}`, error)
         throw error
       }
     },
@@ -52,7 +52,7 @@ export function registriesHandlers(parts: RegistriesParts): Handlers['registries
       registries.test(await engine(connectionId, signal), server, signal),
     logOut: async ({ server }, { caller }) => {
       registries.logOut(server)
-      record(caller, 'registry.logOut', server, 'logged out')
+      recordAudit(caller, 'registry.logOut', server, 'logged out')
     },
   }
 }

@@ -1,30 +1,30 @@
 // Registry credentials, saved in Swarmdeck or read from the Docker CLI.
 import type { Core } from '../../core/core.ts'
-import { dockerLogins } from './dockerLogins.ts'
-import type { Login } from '../../core/images/credentials.ts'
+import { createDockerCredentials } from './dockerLogins.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { registriesHandlers } from './handlers.ts'
-import { registries } from './registries.ts'
-import { registryLogins } from './registryLogin.ts'
-import { registryTable } from './registryTable.ts'
+import { createRegistries } from './registries.ts'
+import { createRegistryAuthLookup } from './registryLogin.ts'
+import { createRegistryTable } from './registryTable.ts'
 
-export { checkLogin } from './checkLogin.ts'
-export { loginSent, ownLogin, ownLoginOf, type OwnLogin } from './ownLogin.ts'
+export { checkCredentials } from './checkLogin.ts'
+export { getUpdateAuth, getRegistryAuthSource, registryAuthSourceOf, type RegistryAuthSource } from './ownLogin.ts'
 export type { Registries } from './registries.ts'
-export { decodedLogin, encodedLogin } from './registryLogin.ts'
+export { decodeRegistryAuth, encodeRegistryAuth } from './registryLogin.ts'
 
 export function createRegistriesFeature({ store, clusters, deps }: Core) {
-  const kept = registries({
-    table: registryTable(store.database),
+  const credentials = createRegistries({
+    table: createRegistryTable(store.database),
     secrets: store.secrets,
-    docker: dockerLogins(deps),
+    docker: createDockerCredentials(deps),
   })
-  const keptLogin = (server: string): Login | null => kept.saved(server)
+  const keptLogin = (server: string): RegistryAuthConfig | null => credentials.saved(server)
   const engine = clusters.engine.bind(clusters)
   return {
-    adoptLogin: kept.adopt.bind(kept),
-    logins: registryLogins(deps, keptLogin),
+    adoptLogin: credentials.adopt.bind(credentials),
+    logins: createRegistryAuthLookup(deps, keptLogin),
     keptLogin,
     tools: () => ({ keptLogin }),
-    handlers: { registries: registriesHandlers({ registries: kept, engine, audit: store.audit }) },
+    handlers: { registries: registriesHandlers({ registries: credentials, engine, audit: store.audit }) },
   }
 }

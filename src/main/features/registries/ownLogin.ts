@@ -4,26 +4,26 @@ import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
 
 /** The value for `registryAuthFrom`. Null if neither spec uses the new image's registry. */
-export type OwnLogin = 'spec' | 'previous-spec' | null
+export type RegistryAuthSource = 'spec' | 'previous-spec' | null
 
 /** @param previousImage empty if the service was never updated */
-export function ownLogin(image: string, now: string, before: string): OwnLogin {
+export function getRegistryAuthSource(image: string, currentImage: string, previousImage: string): RegistryAuthSource {
   const { registry } = parseImage(image)
-  if (parseImage(now).registry === registry) return 'spec'
-  return before !== '' && parseImage(before).registry === registry ? 'previous-spec' : null
+  if (parseImage(currentImage).registry === registry) return 'spec'
+  return previousImage !== '' && parseImage(previousImage).registry === registry ? 'previous-spec' : null
 }
 
-export const ownLoginOf = ({ Spec: spec, PreviousSpec: previous }: RawService, image: string): OwnLogin =>
-  ownLogin(image, imageOf(spec), previous ? imageOf(previous) : '')
+export const registryAuthSourceOf = ({ Spec: spec, PreviousSpec: previous }: RawService, image: string): RegistryAuthSource =>
+  getRegistryAuthSource(image, imageOf(spec), previous ? imageOf(previous) : '')
 
 /** Base64 for `{}`, which `docker service update --with-registry-auth` sends if the user is not logged in. */
-const noLogin = 'e30='
+const emptyAuth = 'e30='
 
 /** @param registryAuth the X-Registry-Auth header, or undefined to keep the service's credentials */
-export function loginSent(
-  given: string | undefined,
-  own: OwnLogin,
+export function getUpdateAuth(
+  registryAuth: string | undefined,
+  source: RegistryAuthSource,
 ): { readonly registryAuth: string | undefined; readonly query: Readonly<Record<string, string>> } {
-  if (given !== undefined || own === null) return { registryAuth: given ?? noLogin, query: {} }
-  return { registryAuth: undefined, query: { registryAuthFrom: own } }
+  if (registryAuth !== undefined || source === null) return { registryAuth: registryAuth ?? emptyAuth, query: {} }
+  return { registryAuth: undefined, query: { registryAuthFrom: source } }
 }

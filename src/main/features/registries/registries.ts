@@ -3,17 +3,17 @@ import { AppError } from '../../../shared/errors.ts'
 import { registrySecret, type RegistryLogin, type RegistrySecret } from '../../../shared/model/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
-import { addressToLogIn, type DockerLogins, type FoundLogin } from './dockerLogins.ts'
-import type { Login } from '../../core/images/credentials.ts'
-import { checkLogin } from './checkLogin.ts'
-import type { KeptRegistry, RegistryTable } from './registryTable.ts'
+import { toAuthAddress, type DockerCredentials, type CredentialLookup } from './dockerLogins.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
+import { checkCredentials } from './checkLogin.ts'
+import type { StoredRegistry, RegistryTable } from './registryTable.ts'
 
 export interface Registries {
   list(): Promise<RegistryLogin[]>
   /** Returns null if no credentials are saved or they can no longer be decrypted. */
-  saved(server: string): Login | null
+  saved(server: string): RegistryAuthConfig | null
   /** Saves nothing on failure. Errors: `registry.*` and connection errors. */
-  logIn(engine: Engine, given: GivenLogin, signal: AbortSignal): Promise<RegistryLogin>
+  logIn(engine: Engine, input: CredentialsInput, signal: AbortSignal): Promise<RegistryLogin>
   /** Saves credentials that another Swarmdeck has verified. Returns false instead of overwriting existing ones. */
   adopt(server: string, username: string, secret: RegistrySecret): Promise<boolean>
   /** Errors: `engine.notFound` if there are no credentials, `registry.helperFailed`, `registry.*`. */
@@ -22,46 +22,46 @@ export interface Registries {
   logOut(server: string): void
 }
 
-export interface GivenLogin {
+export interface CredentialsInput {
   readonly server: string
   readonly username: string
   readonly password: string
 }
 
-export function registries(parts: {
+export function createRegistries(parts: {
   readonly table: RegistryTable
-  readonly secrets: Pick<Secrets, 'keep' | 'one' | 'forgetAll' | 'persistent'>
-  readonly docker: DockerLogins
+  readonly secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll' | 'persistent'>
+  readonly docker: DockerCredentials
 }): Registries {
   const { table, secrets, docker } = parts
 
-  const saved = (server: string): Login | null => {
+  const saved = (server: string): RegistryAuthConfig | null => {
     const known = table.get(server)
-    const sealed = known === null ? null : secrets.one(owners.registry(server))
-    if (known === null || sealed === null) return null
-    const secret = registrySecret.parse(JSON.parse(sealed))
-    return { username: known.username, ...secret, serveraddress: addressToLogIn(server) }
+    const secretJson = known === null ? null : secrets.get(owners.registry(server))
+    if (known === null || secretJson === null) return null
+    const secret = registrySecret.parse(JSON.parse(secretJson))
+    return { username: known.username, ...secret, serveraddress: toAuthAddress(server) }
   }
 
-  const known = async (server: string): Promise<FoundLogin> => {
-    const own = saved(server)
-    return own === null ? docker.of(server) : { login: own, trouble: null }
+  const known = async (server: string): Promise<CredentialLookup> => {
+    const stored = saved(server)
+    return stored === null ? docker.get(server) : { login: stored, trouble: null }
   }
 
-  const shown = ({ server, username, addedAt }: KeptRegistry): RegistryLogin => ({
+  const toEntry = ({ server, username, addedAt }: StoredRegistry): RegistryLogin => ({
     server,
     username,
     source: 'saved',
     from: '',
     kept:
-      secrets.one(owners.registry(server)) === null ? 'missing' : secrets.persistent ? 'saved' : 'session',
+      secrets.get(owners.registry(server)) === null ? 'missing' : secrets.persistent ? 'saved' : 'session',
     shadowed: false,
     trouble: null,
     addedAt,
   })
 
-  const keep = async (server: string, username: string, secret: RegistrySecret): Promise<KeptRegistry> => {
-    await secrets.keep(owners.registry(server), 0, JSON.stringify(secret))
+  const save = async (server: string, username: string, secret: RegistrySecret): Promise<StoredRegistry> => {
+    await secrets.save(owners.registry(server), 0, JSON.stringify(secret))
     const registry = { server, username, addedAt: new Date().toISOString() }
     table.put(registry)
     return registry
@@ -71,25 +71,25 @@ export function registries(parts: {
     saved,
     adopt: async (server, username, secret) => {
       if (saved(server) !== null) return false
-      await keep(server, username, secret)
+      await save(server, username, secret)
       return true
     },
     list: async () => {
-      const own = table.all().map(shown)
-      const usable = new Set(own.filter((each) => each.kept !== 'missing').map(({ server }) => server))
+      const stored = table.all().map(toEntry)
+      const usable = new Set(stored.filter((each) => each.kept !== 'missing').map(({ server }) => server))
       const others = (await docker.list()).map((each) => ({
         ...each,
         kept: null,
         shadowed: usable.has(each.server),
         addedAt: null,
       }))
-      return [...own, ...others]
+      return [...stored, ...others]
     },
     logIn: async (engine, { server, username, password }, signal) => {
-      const login = { username, password, serveraddress: addressToLogIn(server) }
-      const { identityToken } = await checkLogin(engine, server, login, signal)
+      const login = { username, password, serveraddress: toAuthAddress(server) }
+      const { identityToken } = await checkCredentials(engine, server, login, signal)
       const secret = identityToken === null ? { password } : { identitytoken: identityToken }
-      return shown(await keep(server, username, secret))
+      return toEntry(await save(server, username, secret))
     },
     test: async (engine, server, signal) => {
       const { login, trouble } = await known(server)
@@ -98,19 +98,19 @@ export function registries(parts: {
           'registry.helperFailed',
           `Could not get the credentials for ${server}: ${trouble}.`,
         )
-      if (login === null) throw noLogin(server)
-      const { detail } = await checkLogin(engine, server, login, signal)
+      if (login === null) throw createNotFoundError(server)
+      const { detail } = await checkCredentials(engine, server, login, signal)
       return { detail }
     },
     logOut: (server) => {
-      if (table.get(server) === null) throw noLogin(server)
+      if (table.get(server) === null) throw createNotFoundError(server)
       table.remove(server)
       secrets.forgetAll(owners.registry(server))
     },
   }
 }
 
-const noLogin = (server: string): AppError =>
+const createNotFoundError = (server: string): AppError =>
   new AppError('engine.notFound', `There are no credentials for ${server}.`, {
     hint: 'Log in to it first.',
   })

@@ -2,8 +2,8 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { dockerLogins } from './dockerLogins.ts'
-import { registryLogins } from './registryLogin.ts'
+import { createDockerCredentials } from './dockerLogins.ts'
+import { createRegistryAuthLookup } from './registryLogin.ts'
 
 let home = ''
 beforeEach(() => {
@@ -15,7 +15,7 @@ afterEach(() => rmSync(home, { recursive: true, force: true }))
 const write = (config: unknown) => writeFileSync(join(home, '.docker', 'config.json'), JSON.stringify(config))
 async function login(image: string): Promise<unknown> {
   const env = { PATH: `${home}:${process.env['PATH'] ?? ''}` }
-  const encoded = await registryLogins({ homeDir: home, env, log: () => {} })(image)
+  const encoded = await createRegistryAuthLookup({ homeDir: home, env, log: () => {} })(image)
   if (encoded === null) return null
   // Go's decoder accepts only the URL-safe alphabet with padding.
   expect(encoded).toMatch(/^[\w-]*={0,2}$/)
@@ -67,7 +67,7 @@ test('prefers saved credentials and falls back to the Docker CLI’s', async () 
     server === 'ghcr.io' || server === 'docker.io'
       ? { username: 'kept', password: 'here', serveraddress: server }
       : null
-  const logins = registryLogins({ homeDir: home, env: {}, log: () => {} }, saved)
+  const logins = createRegistryAuthLookup({ homeDir: home, env: {}, log: () => {} }, saved)
   const userOf = async (image: string): Promise<unknown> =>
     JSON.parse(Buffer.from((await logins(image)) ?? '', 'base64url').toString()).username
   expect([await userOf('ghcr.io/a/b'), await userOf('nginx'), await userOf('registry.lab:5000/web')]).toEqual(
@@ -77,7 +77,7 @@ test('prefers saved credentials and falls back to the Docker CLI’s', async () 
 
 test('lists the Docker CLI’s credentials by registry, without secrets', async () => {
   write({ auths: { 'https://index.docker.io/v1/': { auth }, 'registry.lab:5000': { auth }, 'empty.io': {} } })
-  const list = await dockerLogins({ homeDir: home, env: {} }).list()
+  const list = await createDockerCredentials({ homeDir: home, env: {} }).list()
   expect(list.map(({ server, username, source }) => [server, username, source])).toEqual([
     ['docker.io', 'ana', 'dockerConfig'],
     ['registry.lab:5000', 'ana', 'dockerConfig'],
@@ -92,7 +92,7 @@ test.each(['https://index.docker.io/v1/', 'index.docker.io', 'docker.io', 'https
     const found = { username: 'ana', password: 'se:cret', serveraddress: 'https://index.docker.io/v1/' }
     expect(await login('nginx')).toEqual(found)
     expect(await login('docker.io/acme/web:1')).toEqual(found)
-    const list = await dockerLogins({ homeDir: home, env: {} }).list()
+    const list = await createDockerCredentials({ homeDir: home, env: {} }).list()
     expect(list.map(({ server }) => server)).toEqual(['docker.io', 'quay.io'])
   },
 )
@@ -100,8 +100,8 @@ test.each(['https://index.docker.io/v1/', 'index.docker.io', 'docker.io', 'https
 const helper = (name: string, script: string): void => {
   writeFileSync(join(home, `docker-credential-${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
 }
-const helped = (patienceMs = 5000) =>
-  dockerLogins({ homeDir: home, env: { PATH: `${home}:/usr/bin:/bin` }, patienceMs })
+const withHelpers = (timeoutMs = 5000) =>
+  createDockerCredentials({ homeDir: home, env: { PATH: `${home}:/usr/bin:/bin` }, timeoutMs })
 
 test.skipIf(process.platform === 'win32')(
   'reports a helper that hangs, fails or is missing, but not one without credentials',
@@ -110,15 +110,15 @@ test.skipIf(process.platform === 'win32')(
     helper('broken', 'echo "exit status 2: gpg: decryption failed: No secret key"; exit 1')
     helper('none', 'echo "credentials not found in native keychain"; exit 1')
     write({ credHelpers: { 'a.io': 'slow', 'b.io': 'broken', 'c.io': 'missing', 'd.io': 'none' } })
-    const began = Date.now()
-    const list = await helped(1500).list()
-    expect(Date.now() - began).toBeLessThan(20_000)
+    const startedAt = Date.now()
+    const list = await withHelpers(1500).list()
+    expect(Date.now() - startedAt).toBeLessThan(20_000)
     expect(list.map(({ server, trouble }) => [server, trouble])).toEqual([
       ['a.io', 'docker-credential-slow did not respond within 1.5 s'],
       ['b.io', 'docker-credential-broken failed: exit status 2: gpg: decryption failed: No secret key'],
       ['c.io', 'docker-credential-missing is not installed on this computer'],
     ])
-    expect(await helped().of('d.io')).toEqual({ login: null, trouble: null })
+    expect(await withHelpers().get('d.io')).toEqual({ login: null, trouble: null })
   },
 )
 
@@ -132,12 +132,12 @@ test.skipIf(process.platform === 'win32')(
     }
     helper('all', `echo '${JSON.stringify(known)}'`)
     write({ credsStore: 'all' })
-    expect((await helped().list()).map(({ server, username }) => [server, username])).toEqual([
+    expect((await withHelpers().list()).map(({ server, username }) => [server, username])).toEqual([
       ['docker.io', 'ana'],
       ['ghcr.io', ''],
     ])
     helper('all', 'echo "The keychain is locked" >&2; exit 1')
-    expect(await helped().list()).toMatchObject([
+    expect(await withHelpers().list()).toMatchObject([
       { server: '', from: 'all', trouble: 'docker-credential-all failed: The keychain is locked' },
     ])
   },
@@ -148,15 +148,15 @@ test.skipIf(process.platform === 'win32')(
   async () => {
     helper('count', `echo asked >> ${home}/asked; exit 3`)
     write({ credsStore: 'count' })
-    const told: unknown[] = []
-    const logins = registryLogins({
+    const logged: unknown[] = []
+    const logins = createRegistryAuthLookup({
       homeDir: home,
       env: { PATH: `${home}:/usr/bin:/bin` },
-      log: (...words) => told.push(words),
+      log: (...args) => logged.push(args),
     })
     for (const image of ['ghcr.io/a', 'ghcr.io/b', 'ghcr.io/c']) expect(await logins(image)).toBeNull()
     expect(readFileSync(join(home, 'asked'), 'utf8')).toBe('asked\n')
-    expect(told).toHaveLength(1)
+    expect(logged).toHaveLength(1)
   },
 )
 
@@ -164,13 +164,13 @@ test('DOCKER_AUTH_CONFIG takes precedence over the config file', async () => {
   write({ auths: { 'ghcr.io': { auth }, 'registry.lab:5000': { auth } } })
   const other = Buffer.from('ci:token').toString('base64')
   const env = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { 'ghcr.io': { auth: other } } }) }
-  const logins = dockerLogins({ homeDir: home, env })
-  expect((await logins.of('ghcr.io')).login).toMatchObject({ username: 'ci', password: 'token' })
-  expect((await logins.of('registry.lab:5000')).login).toMatchObject({ username: 'ana' })
+  const logins = createDockerCredentials({ homeDir: home, env })
+  expect((await logins.get('ghcr.io')).login).toMatchObject({ username: 'ci', password: 'token' })
+  expect((await logins.get('registry.lab:5000')).login).toMatchObject({ username: 'ana' })
   expect((await logins.list()).map(({ server, username }) => `${username}@${server}`)).toEqual([
     'ci@ghcr.io',
     'ana@registry.lab:5000',
   ])
-  const broken = dockerLogins({ homeDir: home, env: { DOCKER_AUTH_CONFIG: '{' } })
-  expect((await broken.of('ghcr.io')).login).toMatchObject({ username: 'ana' })
+  const broken = createDockerCredentials({ homeDir: home, env: { DOCKER_AUTH_CONFIG: '{' } })
+  expect((await broken.get('ghcr.io')).login).toMatchObject({ username: 'ana' })
 })

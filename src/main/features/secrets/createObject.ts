@@ -1,8 +1,8 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import { objectBytes } from './objectBytes.ts'
-import { makeObject } from './rawObject.ts'
+import { postObject } from './rawObject.ts'
 
 export type CreateObjectAction = ActionOf<'secret.create' | 'config.create'>
 
@@ -11,12 +11,12 @@ export async function createObject(
   engine: Engine,
   action: CreateObjectAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const kind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name, labels, template } = action
   const driver = action.kind === 'secret.create' ? action.driver : undefined
   const bytes = driver === undefined ? objectBytes(kind, action.data) : Buffer.alloc(0)
-  const id = await makeObject(engine, kind, { name, labels, template, driver, bytes }, signal)
+  const id = await postObject(engine, kind, { name, labels, template, driver, bytes }, signal)
   return {
     target: { kind, id, name },
     follow: { kind: 'nothing', detail: `Created ${name}; no service uses it yet` },

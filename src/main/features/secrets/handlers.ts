@@ -3,32 +3,32 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 import { getObject, listObjects, readConfig } from '../../core/state/read/swarmObjects.ts'
 import { watchObjects } from '../../core/state/watchObjects.ts'
-import type { ReadClusters } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/readClusters.ts'
 
 type Watch = Handlers['secrets']['watch']
 
-const watching =
-  (clusters: ReadClusters, kind: ObjectKind): Watch =>
+const createWatchHandler =
+  (clusters: ClusterReader, kind: ObjectKind): Watch =>
   ({ connectionId }, { signal }) =>
     watchObjects(clusters.get(connectionId).feed, (each) => clusters.engine(connectionId, each), kind, signal)
 
-export function secretsHandlers(clusters: ReadClusters): Handlers['secrets'] {
+export function secretsHandlers(clusters: ClusterReader): Handlers['secrets'] {
   return {
     list: async ({ connectionId }, { signal }) =>
       listObjects(await clusters.engine(connectionId, signal), 'secret', signal),
     get: async ({ connectionId, secret }, { signal }) =>
       getObject(await clusters.engine(connectionId, signal), 'secret', secret, signal),
-    watch: watching(clusters, 'secret'),
+    watch: createWatchHandler(clusters, 'secret'),
   }
 }
 
-export function configsHandlers(clusters: ReadClusters): Handlers['configs'] {
+export function configsHandlers(clusters: ClusterReader): Handlers['configs'] {
   return {
     list: async ({ connectionId }, { signal }) =>
       listObjects(await clusters.engine(connectionId, signal), 'config', signal),
     get: async ({ connectionId, config }, { signal }) =>
       getObject(await clusters.engine(connectionId, signal), 'config', config, signal),
-    watch: watching(clusters, 'config'),
+    watch: createWatchHandler(clusters, 'config'),
     read: async ({ connectionId, config }, { signal }) =>
       readConfig(await clusters.engine(connectionId, signal), config, signal),
   }

@@ -4,16 +4,16 @@ import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { isOutOfSequence, movedMeanwhile } from '../services/index.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { isOutOfSequence, staleValueError } from '../services/index.ts'
 import { rawRequest } from '../../core/docker/engineRequest.ts'
 import { readObject } from './rawObject.ts'
 
 export type LabelObjectAction = ActionOf<'secret.labels' | 'config.labels'>
 type Labels = Readonly<Record<string, string>>
 
-const attempts = 6
+const MAX_ATTEMPTS = 6
 
 /**
  * Sends the current spec with the new labels to POST /secrets/{id}/update or /configs/{id}/update.
@@ -23,15 +23,15 @@ export async function labelObject(
   engine: Engine,
   action: LabelObjectAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const kind = action.kind === 'secret.labels' ? 'secret' : 'config'
   const reference = action.kind === 'secret.labels' ? action.secret : action.config
   for (let attempt = 1; ; attempt += 1) {
     const { ID: id, Version: version, Spec: spec } = await readObject(engine, kind, reference, signal)
-    const was: Labels = spec.Labels ?? {}
+    const previous: Labels = spec.Labels ?? {}
     const { Name: name } = spec
-    if (action.from !== undefined && countOf(labelChanges(action.from, was)) > 0) {
-      throw movedMeanwhile(`The labels of ${name}`, action.from, was, (value) => JSON.stringify(value))
+    if (action.from !== undefined && countChanges(labelChanges(action.from, previous)) > 0) {
+      throw staleValueError(`The labels of ${name}`, action.from, previous, (value) => JSON.stringify(value))
     }
     try {
       await rawRequest(
@@ -46,8 +46,8 @@ export async function labelObject(
         signal,
       )
     } catch (error) {
-      if (!isOutOfSequence(error)) throw swarmError(error, `${kind} ${name}`)
-      if (attempt === attempts) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, `${kind} ${name}`)
+      if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
           `Could not update ${name} because someone else keeps changing it.`,
@@ -59,14 +59,14 @@ export async function labelObject(
       await wait(20 * attempt, undefined, { signal })
       continue
     }
-    const touched = countOf(labelChanges(was, action.labels))
-    const labels = { labels: { ...was }, from: action.labels }
+    const changeCount = countChanges(labelChanges(previous, action.labels))
+    const labels = { labels: { ...previous }, from: action.labels }
     return {
       target: { kind, id, name },
-      follow: { kind: 'nothing', detail: touched === 1 ? '1 label changed' : `${touched} labels changed` },
+      follow: { kind: 'nothing', detail: changeCount === 1 ? '1 label changed' : `${changeCount} labels changed` },
       warnings: [],
       undo:
-        touched === 0
+        changeCount === 0
           ? null
           : kind === 'secret'
             ? { kind: 'secret.labels', secret: name, ...labels }
@@ -76,5 +76,5 @@ export async function labelObject(
   }
 }
 
-const countOf = ({ added, changed, removed }: ReturnType<typeof labelChanges>): number =>
+const countChanges = ({ added, changed, removed }: ReturnType<typeof labelChanges>): number =>
   added.length + changed.length + removed.length

@@ -5,7 +5,7 @@ import type { ObjectData } from '../../../shared/actions/secrets.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
 
 /** SwarmKit's size limits, minus one byte. Older Docker versions apply the secret limit to configs too. */
-export const mostBytes: Readonly<Record<ObjectKind, number>> = {
+export const MAX_OBJECT_BYTES: Readonly<Record<ObjectKind, number>> = {
   secret: 500 * 1024 - 1,
   config: 1000 * 1024 - 1,
 }
@@ -21,10 +21,10 @@ const alphabets = {
 /** Generates the value if requested. Errors: `input.invalid` on `data` if it is empty, too large or redacted. */
 export function objectBytes(kind: ObjectKind, data: ObjectData): Buffer {
   const bytes = bytesOf(data)
-  if (bytes.length === 0) throw unfit(`A ${kind} cannot be empty.`)
-  if (bytes.length > mostBytes[kind]) {
-    throw unfit(
-      `A ${kind} must be smaller than ${(mostBytes[kind] + 1) / 1024} KiB. This one is ${Math.ceil(bytes.length / 1024)} KiB.`,
+  if (bytes.length === 0) throw invalidDataError(`A ${kind} cannot be empty.`)
+  if (bytes.length > MAX_OBJECT_BYTES[kind]) {
+    throw invalidDataError(
+      `A ${kind} must be smaller than ${(MAX_OBJECT_BYTES[kind] + 1) / 1024} KiB. This one is ${Math.ceil(bytes.length / 1024)} KiB.`,
     )
   }
   return bytes
@@ -43,31 +43,31 @@ function bytesOf(data: ObjectData): Buffer {
       )
     }
     case 'version':
-      throw unfit('An existing version can only be specified for a rotation.')
+      throw invalidDataError('An existing version can only be specified for a rotation.')
     case 'hidden':
-      throw unfit('The value was redacted from the recorded action. Enter it again.')
+      throw invalidDataError('The value was redacted from the recorded action. Enter it again.')
     default:
       return assertNever(data)
   }
 }
 
-const unfit = (message: string): AppError => new AppError('input.invalid', message, { field: 'data' })
+const invalidDataError = (message: string): AppError => new AppError('input.invalid', message, { field: 'data' })
 
 /** Docker may echo its input in an error. Returns a copy of the error without the value or the cause. */
-export function withoutValue(error: unknown, bytes: Buffer): unknown {
+export function redactValue(error: unknown, bytes: Buffer): unknown {
   if (!(error instanceof AppError)) return new AppError('internal', 'Docker returned an unexpected response.')
-  const forms = [
+  const encodings = [
     bytes.toString('utf8'),
     bytes.toString('base64'),
     bytes.toString('base64url'),
     bytes.toString('hex'),
   ]
   // Also match the JSON-escaped value, and single lines in case only part of the value is echoed.
-  const quoted = JSON.stringify(forms[0]).slice(1, -1)
-  const lines = (forms[0] ?? '').split(/\r?\n/).filter((line) => line.trim().length >= 4)
-  const parts = [...forms, quoted, ...lines, ...lines.map((line) => JSON.stringify(line).slice(1, -1))]
+  const quoted = JSON.stringify(encodings[0]).slice(1, -1)
+  const lines = (encodings[0] ?? '').split(/\r?\n/).filter((line) => line.trim().length >= 4)
+  const fragments = [...encodings, quoted, ...lines, ...lines.map((line) => JSON.stringify(line).slice(1, -1))]
   const scrub = (text: string): string =>
-    parts.filter((part) => part !== '').reduce((so, form) => so.replaceAll(form, '…'), text)
+    fragments.filter((part) => part !== '').reduce((result, form) => result.replaceAll(form, '…'), text)
   return new AppError(error.code, scrub(error.message), {
     hint: scrub(error.hint),
     ...(error.field === undefined ? {} : { field: error.field }),

@@ -1,21 +1,21 @@
 // Previews for creating, labeling and removing secrets and configs.
 import { labelChanges } from '../../../shared/swarm/labelChanges.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
-import { comesBack, consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { recreatedByStackWarning, consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
 import type { CreateObjectAction } from './createObject.ts'
-import { nameTaken } from './rawObject.ts'
-import { refuseUsed } from './removeObjects.ts'
+import { nameTakenError } from './rawObject.ts'
+import { assertUnused } from './removeObjects.ts'
 
-const mild = { destructive: false, typedName: null, note: null }
+const nonDestructive = { destructive: false, typedName: null, note: null }
 
 /** Errors: `object.name` if the name is taken. */
 export function createObjectPreview(action: CreateObjectAction, all: readonly SwarmObject[]): PreviewBody {
   const kind: ObjectKind = action.kind === 'secret.create' ? 'secret' : 'config'
   const { name } = action
-  if (all.some((each) => each.name === name)) throw nameTaken(kind, name)
+  if (all.some((each) => each.name === name)) throw nameTakenError(kind, name)
   const driver = action.kind === 'secret.create' ? action.driver : undefined
-  const made =
+  const generated =
     action.data.from === 'generated' && driver === undefined
       ? [
           consequence(
@@ -29,7 +29,7 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
     title: `Create ${kind} ${name}?`,
     intro: '',
     consequences: [
-      ...made,
+      ...generated,
       driver !== undefined
         ? consequence(
             'hold',
@@ -49,7 +49,7 @@ export function createObjectPreview(action: CreateObjectAction, all: readonly Sw
             ),
     ],
     confirm: `Create ${kind}`,
-    ...mild,
+    ...nonDestructive,
   }
 }
 
@@ -58,7 +58,7 @@ export function labelObjectPreview(
   labels: Readonly<Record<string, string>>,
 ): PreviewBody {
   const { added, changed, removed } = labelChanges(object.labels, labels)
-  const touched = [
+  const changes = [
     ...added.map((key) => consequence('ok', `${key} is added.`, labels[key] ?? '')),
     ...changed.map((key) =>
       consequence('busy', `${key} changes.`, `${object.labels[key] ?? ''} → ${labels[key] ?? ''}`),
@@ -69,24 +69,24 @@ export function labelObjectPreview(
     subject: object.name,
     title: `Change the labels of ${object.name}?`,
     intro: 'The value does not change and no containers restart. The Docker CLI has no command for this.',
-    consequences: touched.length === 0 ? [consequence('idle', 'Nothing is changed.')] : touched,
+    consequences: changes.length === 0 ? [consequence('idle', 'Nothing is changed.')] : changes,
     confirm: `Change labels of ${object.name}`,
-    ...mild,
+    ...nonDestructive,
   }
 }
 
 /** Errors: `object.inUse`. */
 export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmObject[]): PreviewBody {
-  refuseUsed(kind, objects)
+  assertUnused(kind, objects)
   const names = objects.map(({ name }) => name)
   const [first = ''] = names
-  const what = names.length === 1 ? first : counted(names.length, kind)
+  const subject = names.length === 1 ? first : pluralize(names.length, kind)
   const stacks = [...new Set(objects.flatMap(({ stack }) => stack ?? []))]
   const rollbacks = [...new Set(objects.flatMap((each) => each.rollbacks))]
   return {
-    subject: what,
-    title: `Remove ${what}?`,
-    intro: names.length === 1 ? '' : `${listed(names, 20)}.`,
+    subject,
+    title: `Remove ${subject}?`,
+    intro: names.length === 1 ? '' : `${formatList(names, 20)}.`,
     consequences: [
       consequence('ok', names.length === 1 ? 'No service uses it.' : 'No service uses them.'),
       kind === 'secret'
@@ -101,15 +101,15 @@ export function removeObjectsPreview(kind: ObjectKind, objects: readonly SwarmOb
         : [
             consequence(
               'warn',
-              `${listed(rollbacks, 6)} can no longer be rolled back.`,
+              `${formatList(rollbacks, 6)} can no longer be rolled back.`,
               `${rollbacks.length === 1 ? 'It' : 'They'} used this data before the last update, so tasks would fail to start after a rollback.`,
             ),
           ]),
-      ...stacks.map(comesBack),
+      ...stacks.map(recreatedByStackWarning),
     ],
-    confirm: `Remove ${what}`,
+    confirm: `Remove ${subject}`,
     destructive: true,
-    typedName: what,
+    typedName: subject,
     note: 'Cannot be undone.',
   }
 }

@@ -6,7 +6,7 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { parseRecord } from '../../core/docker/fields.ts'
 import { inspectObject } from '../../core/state/read/swarmObjects.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { withoutValue } from './objectBytes.ts'
+import { redactValue } from './objectBytes.ts'
 
 const rawObject = z.looseObject({
   ID: z.string(),
@@ -35,13 +35,13 @@ export interface NewObject {
   readonly bytes: Buffer
 }
 
-const created = z.looseObject({ ID: z.string() })
+const createResponse = z.looseObject({ ID: z.string() })
 
 /**
  * POST /secrets/create or /configs/create. Errors: `object.name` on `name` if it is taken, `engine.invalid`.
  * Errors never contain the value.
  */
-export async function makeObject(
+export async function postObject(
   engine: Engine,
   kind: ObjectKind,
   { name, labels, template, driver, bytes }: NewObject,
@@ -54,28 +54,28 @@ export async function makeObject(
     ...(template ? { Templating: { Name: 'golang' } } : {}),
   }
   try {
-    const answer = await engineRequest(
+    const response = await engineRequest(
       engine,
       { method: 'POST', path: `/${kind}s/create`, body, about: `${kind} ${name}` },
       signal,
     )
-    return created.parse(answer).ID
+    return createResponse.parse(response).ID
   } catch (error) {
     if (error instanceof AppError && /already exists|name conflicts/i.test(error.message))
-      throw nameTaken(kind, name)
-    throw maybeMade(kind, name, withoutValue(error, bytes))
+      throw nameTakenError(kind, name)
+    throw addMayExistHint(kind, name, redactValue(error, bytes))
   }
 }
 
 /** If the connection was lost before Docker responded, the object may exist anyway. */
-function maybeMade(kind: ObjectKind, name: string, error: unknown): unknown {
+function addMayExistHint(kind: ObjectKind, name: string, error: unknown): unknown {
   if (!(error instanceof AppError) || error.code !== 'link.lost') return error
   return new AppError(error.code, error.message, {
     hint: `The ${kind} ${name} may have been created anyway. Check the list before you try again.`,
   })
 }
 
-export const nameTaken = (kind: ObjectKind | 'network', name: string): AppError =>
+export const nameTakenError = (kind: ObjectKind | 'network', name: string): AppError =>
   new AppError('object.name', `A ${kind} named ${name} already exists.`, { field: 'name' })
 
 /** DELETE /secrets/{id} or /configs/{id}. Errors: `engine.notFound`, `object.inUse`. */

@@ -3,8 +3,8 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { deleteObject } from './rawObject.ts'
 
 export type RemoveObjectsAction = ActionOf<'secret.remove' | 'config.remove'>
@@ -17,11 +17,11 @@ export async function removeObjects(
   engine: Engine,
   action: RemoveObjectsAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const kind = action.kind === 'secret.remove' ? 'secret' : 'config'
   const references = action.kind === 'secret.remove' ? action.secrets : action.configs
-  const found = foundIn(kind, await listObjects(engine, kind, signal), references)
-  refuseUsed(kind, found)
+  const found = resolveObjects(kind, await listObjects(engine, kind, signal), references)
+  assertUnused(kind, found)
   const removed: string[] = []
   for (const object of found) {
     try {
@@ -29,7 +29,7 @@ export async function removeObjects(
       removed.push(object.name)
     } catch (error) {
       if (!(error instanceof AppError) || removed.length === 0) throw error
-      throw new AppError(error.code, `${error.message} Already removed: ${listed(removed, 20)}.`, {
+      throw new AppError(error.code, `${error.message} Already removed: ${formatList(removed, 20)}.`, {
         hint: error.hint,
         cause: error,
       })
@@ -41,8 +41,8 @@ export async function removeObjects(
     target:
       found.length === 1 && only !== undefined
         ? { kind, id: only.id, name: only.name }
-        : { kind, id: null, name: counted(found.length, kind) },
-    follow: { kind: 'nothing', detail: `${listed(names)} ${names.length === 1 ? 'was' : 'were'} removed` },
+        : { kind, id: null, name: pluralize(found.length, kind) },
+    follow: { kind: 'nothing', detail: `${formatList(names)} ${names.length === 1 ? 'was' : 'were'} removed` },
     warnings: [],
     undo: null,
     action: action.kind === 'secret.remove' ? { ...action, secrets: names } : { ...action, configs: names },
@@ -50,7 +50,7 @@ export async function removeObjects(
 }
 
 /** Resolves IDs or names and drops duplicates. Errors: `engine.notFound`. */
-export function foundIn(
+export function resolveObjects(
   kind: ObjectKind,
   all: readonly SwarmObject[],
   references: readonly string[],
@@ -64,16 +64,16 @@ export function foundIn(
 }
 
 /** Errors: `object.inUse`, listing the services that use each object. */
-export function refuseUsed(kind: ObjectKind, objects: readonly SwarmObject[]): void {
+export function assertUnused(kind: ObjectKind, objects: readonly SwarmObject[]): void {
   const used = objects.filter(({ users }) => users.length > 0)
   const [first] = used
   if (first === undefined) return
-  const by = (object: SwarmObject): string =>
-    listed([...new Set(object.users.map(({ service }) => service))], 6)
+  const formatUsers = (object: SwarmObject): string =>
+    formatList([...new Set(object.users.map(({ service }) => service))], 6)
   const message =
     used.length === 1
-      ? `The ${kind} ${first.name} is used by ${by(first)}.`
-      : `${used.length} of these ${kind}s are in use: ${used.map((each) => `${each.name} by ${by(each)}`).join('; ')}.`
+      ? `The ${kind} ${first.name} is used by ${formatUsers(first)}.`
+      : `${used.length} of these ${kind}s are in use: ${used.map((each) => `${each.name} by ${formatUsers(each)}`).join('; ')}.`
   throw new AppError('object.inUse', message, {
     details: {
       users: Object.fromEntries(used.map(({ name, users }) => [name, users.map(({ service }) => service)])),

@@ -4,23 +4,23 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ObjectKind } from '../../../shared/model/swarmObject.ts'
-import type { StepTools, Accepted } from '../../core/actions/accepted.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
+import type { StepTools, AcceptedAction } from '../../core/actions/accepted.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { insist, watch, type Glimpse, type Outcome, type Step, takeSteps } from '../../core/actions/steps.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step, runSteps } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { type RawSpec, readService } from '../../core/state/read/rawService.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
 import { changeService } from '../services/index.ts'
 import { objectBytes } from './objectBytes.ts'
-import { deleteObject, makeObject } from './rawObject.ts'
+import { deleteObject, postObject } from './rawObject.ts'
 import { rotationCommands } from './rotationCommands.ts'
 import {
-  type Mover,
-  firstLabel,
-  firstOf,
-  labelsOn,
+  type AffectedService,
+  versionOfLabel,
+  getOriginalName,
+  getInheritedLabels,
   planRotation,
   type RotateAction,
   type RotationPlan,
@@ -31,17 +31,17 @@ export async function rotateObject(
   engine: Engine,
   action: RotateAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const kind = action.kind === 'secret.rotate' ? 'secret' : 'config'
   const plan = planRotation(action, await listObjects(engine, kind, signal))
-  const { from, to, existing, movers, pruned } = plan
-  const id = existing?.id ?? (await make(engine, action, plan, signal))
+  const { from, to, existing, affected, pruned } = plan
+  const id = existing?.id ?? (await createVersion(engine, action, plan, signal))
   const moved = new Set<string>()
-  const left = new Set([...plan.kept, ...pruned].map((each) => each.id))
-  const move: Move = { kind, left, to: { id, name: to } }
+  const oldIds = new Set([...plan.kept, ...pruned].map((each) => each.id))
+  const move: VersionChange = { kind, oldIds, to: { id, name: to } }
   const steps = [
-    ...movers.map((mover) => movingStep(move, mover, () => moved.add(mover.id))),
-    ...pruned.map((object) => pruning(plan, object)),
+    ...affected.map((service) => moveServiceStep(move, service, () => moved.add(service.id))),
+    ...pruned.map((object) => pruneStep(plan, object)),
   ]
   const name = from.name
   const data = action.data.from === 'version' ? action.data : { from: 'hidden' as const }
@@ -49,7 +49,7 @@ export async function rotateObject(
     target: { kind, id, name: to },
     follow: {
       kind: 'steps',
-      run: (tools, stop) => takeSteps(steps, closingOf(plan, moved), tools, stop),
+      run: (tools, stop) => runSteps(steps, createSummary(plan, moved), tools, stop),
     },
     warnings: [],
     undo: undoOf(plan),
@@ -59,7 +59,7 @@ export async function rotateObject(
   }
 }
 
-function make(
+function createVersion(
   engine: Engine,
   { data }: RotateAction,
   plan: RotationPlan,
@@ -67,12 +67,12 @@ function make(
 ): Promise<string> {
   const { kind, from, to } = plan
   const bytes = objectBytes(kind, data)
-  return makeObject(
+  return postObject(
     engine,
     kind,
     {
       name: to,
-      labels: { ...Object.fromEntries(labelsOn(from)), [firstLabel]: firstOf(from) },
+      labels: { ...Object.fromEntries(getInheritedLabels(from)), [versionOfLabel]: getOriginalName(from) },
       template: from.templating !== null,
       bytes,
     },
@@ -80,37 +80,37 @@ function make(
   )
 }
 
-function closingOf({ to, movers }: RotationPlan, moved: ReadonlySet<string>) {
+function createSummary({ to, affected }: RotationPlan, moved: ReadonlySet<string>) {
   return {
     done: () =>
       moved.size === 0
         ? `${to} is ready; no service uses it yet`
-        : `${counted(moved.size, 'service')} ${moved.size === 1 ? 'uses' : 'use'} ${to}`,
+        : `${pluralize(moved.size, 'service')} ${moved.size === 1 ? 'uses' : 'use'} ${to}`,
     standing: () => {
-      const on = movers.filter(({ id }) => moved.has(id)).map(({ name }) => name)
-      const off = movers
+      const movedNames = affected.filter(({ id }) => moved.has(id)).map(({ name }) => name)
+      const remaining = affected
         .filter(({ id }) => !moved.has(id))
         .map(({ name, uses }) =>
           uses.length === 0
             ? `${name} (paused)`
-            : `${name} (${listed([...new Set(uses.map(({ from }) => from))])})`,
+            : `${name} (${formatList([...new Set(uses.map(({ from }) => from))])})`,
         )
       const first =
-        on.length === 0
+        movedNames.length === 0
           ? `No service uses ${to}`
-          : `${listed(on, 20)} ${on.length === 1 ? 'uses' : 'use'} ${to}`
-      return off.length === 0 ? first : `${first}; not moved: ${off.join(', ')}`
+          : `${formatList(movedNames, 20)} ${movedNames.length === 1 ? 'uses' : 'use'} ${to}`
+      return remaining.length === 0 ? first : `${first}; not moved: ${remaining.join(', ')}`
     },
   }
 }
 
-function pruning({ kind }: RotationPlan, object: Destination): Step {
+function pruneStep({ kind }: RotationPlan, object: ObjectRef): Step {
   return {
     title: `Remove ${object.name}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const gone = yield* insist(tools, signal, (engine, each) => deleteObject(engine, kind, object, each))
-        return gone === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
+        const removed = yield* retryRequest(tools, signal, (engine, each) => deleteObject(engine, kind, object, each))
+        return removed === null ? { state: 'stopped' } : { state: 'done', detail: 'Removed' }
       } catch (error) {
         if (!(error instanceof AppError)) throw error
         if (error.code === 'engine.notFound') return { state: 'done', detail: 'Already removed' }
@@ -126,11 +126,11 @@ function pruning({ kind }: RotationPlan, object: Destination): Step {
  * Undo is available if all moved services used the same previous version and that version is kept. It is not
  * available if other services already used the new version, because they would be moved back too.
  */
-function undoOf({ kind, to, existing, movers, kept }: RotationPlan): Accepted['undo'] {
+function undoOf({ kind, to, existing, affected, kept }: RotationPlan): AcceptedAction['undo'] {
   if (existing !== null && existing.users.length > 0) return null
-  const was = [...new Set(movers.flatMap(({ uses }) => uses.map((each) => each.from)))]
-  const [before] = was
-  if (was.length !== 1 || before === undefined || !kept.some(({ name }) => name === before)) return null
+  const previousNames = [...new Set(affected.flatMap(({ uses }) => uses.map((each) => each.from)))]
+  const [before] = previousNames
+  if (previousNames.length !== 1 || before === undefined || !kept.some(({ name }) => name === before)) return null
   const back = { data: { from: 'version' as const, name: before }, keep: 50 }
   return kind === 'secret'
     ? { kind: 'secret.rotate', secret: to, ...back }
@@ -140,23 +140,23 @@ function undoOf({ kind, to, existing, movers, kept }: RotationPlan): Accepted['u
 // Each step updates one service and waits until its tasks use the new version. If someone else changes the
 // service in the meantime, the step checks which version it uses before any old version is removed.
 
-interface Move {
+interface VersionChange {
   readonly kind: ObjectKind
   /** IDs of the versions being replaced. */
-  readonly left: ReadonlySet<string>
-  readonly to: Destination
+  readonly oldIds: ReadonlySet<string>
+  readonly to: ObjectRef
 }
 
 /** @param onMoved called once the update has started, unless it was rolled back or superseded */
-function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void): Step {
+function moveServiceStep(move: VersionChange, { id, name, uses }: AffectedService, onMoved: () => void): Step {
   const { to } = move
   return {
     title: uses.length === 0 ? `Resume the update of ${name} to ${to.name}` : `Move ${name} to ${to.name}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       try {
-        const begun = yield* insist(tools, signal, (engine, each) => lead(engine, id, move, each))
-        if (begun === null) return { state: 'stopped' }
-        if (begun.value === 'runsNowhere') {
+        const started = yield* retryRequest(tools, signal, (engine, each) => switchVersion(engine, id, move, each))
+        if (started === null) return { state: 'stopped' }
+        if (started.value === 'runsNowhere') {
           onMoved()
           return {
             state: 'done',
@@ -165,24 +165,24 @@ function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void):
         }
         for (;;) {
           // A job that fails or takes hours must not keep the other services on the old version.
-          const ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
+          const result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
           // Docker has accepted the update and will finish it even though the rotation stopped.
-          if (ended === null) {
+          if (result === null) {
             onMoved()
             return { state: 'stopped' }
           }
-          if (ended.state === 'rolledBack') {
-            throw failed(name, `${ended.detail}; it is back on the old version`)
+          if (result.state === 'rolledBack') {
+            throw updateFailedError(name, `${result.detail}; it is back on the old version`)
           }
-          if (ended.state !== 'superseded') {
+          if (result.state !== 'superseded') {
             onMoved()
-            if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
-            throw failed(name, ended.detail)
+            if (result.state === 'converged') return { state: 'done', detail: result.detail }
+            throw updateFailedError(name, result.detail)
           }
-          const now = yield* insist(tools, signal, (engine, each) => readService(engine, id, each))
-          if (now === null) return { state: 'stopped' }
+          const current = yield* retryRequest(tools, signal, (engine, each) => readService(engine, id, each))
+          if (current === null) return { state: 'stopped' }
           // After an unrelated change, such as scaling, the service still has to converge on the new version.
-          if (usesOnlyNew(now.value.Spec, move)) continue
+          if (usesOnlyNew(current.value.Spec, move)) continue
           return {
             state: 'superseded',
             detail: `Someone else moved ${name} off ${to.name} during the rotation`,
@@ -196,41 +196,41 @@ function movingStep(move: Move, { id, name, uses }: Mover, onMoved: () => void):
   }
 }
 
-const failed = (name: string, detail: string): AppError =>
+const updateFailedError = (name: string, detail: string): AppError =>
   new AppError('engine.failed', `${name} failed to update to the new version. ${detail}.`, {
     hint: 'Check the service. To continue, rotate again with the existing new version. To revert, rotate to the old version.',
   })
 
-const usesOnlyNew = (spec: RawSpec, { kind, left, to }: Move): boolean =>
-  movedSpec(spec, kind, left, to) === null && movedSpec(spec, kind, new Set([to.id]), to) !== null
+const usesOnlyNew = (spec: RawSpec, { kind, oldIds, to }: VersionChange): boolean =>
+  replaceReferences(spec, kind, oldIds, to) === null && replaceReferences(spec, kind, new Set([to.id]), to) !== null
 
 /**
  * Sends nothing if the service already uses the new version, for example after a lost response. If its update
  * is paused, the spec is sent unchanged, which resumes the update.
  * @returns `runsNowhere` for a global service with no eligible node, which has no tasks to wait for
  */
-async function lead(
+async function switchVersion(
   engine: Engine,
   id: string,
-  { kind, left, to }: Move,
+  { kind, oldIds, to }: VersionChange,
   signal: AbortSignal,
 ): Promise<'runs' | 'runsNowhere'> {
   const { Spec: spec, UpdateStatus: update } = await readService(engine, id, signal)
   const filters = { service: [id], 'desired-state': ['running'] }
   const names = { service: () => undefined, nodeName: () => undefined }
   const runsNowhere = spec.Mode.Global && (await readTasks(engine, filters, names, signal)).length === 0
-  if (movedSpec(spec, kind, left, to) !== null || update?.State === 'paused') {
+  if (replaceReferences(spec, kind, oldIds, to) !== null || update?.State === 'paused') {
     await changeService(
       engine,
       id,
-      { apply: ({ Spec: now }) => movedSpec(now, kind, left, to) ?? now },
+      { apply: ({ Spec: current }) => replaceReferences(current, kind, oldIds, to) ?? current },
       signal,
     )
   }
   return runsNowhere ? 'runsNowhere' : 'runs'
 }
 
-export interface Destination {
+export interface ObjectRef {
   readonly id: string
   readonly name: string
 }
@@ -246,40 +246,40 @@ const privileges = z
  * Points references to the IDs in `from` at `to`, keeping their targets, owners and modes.
  * Returns null if the spec has no such references.
  */
-export function movedSpec(
+export function replaceReferences(
   spec: RawSpec,
   kind: ObjectKind,
   from: ReadonlySet<string>,
-  to: Destination,
+  to: ObjectRef,
 ): RawSpec | null {
   const { TaskTemplate: template } = spec
   const container = template.ContainerSpec
   if (!container) return null
   const field = kind === 'secret' ? 'Secrets' : 'Configs'
-  let touched = false
-  const lead = (each: z.infer<NonNullable<typeof references>>): typeof each =>
+  let changed = false
+  const switchVersion = (each: z.infer<NonNullable<typeof references>>): typeof each =>
     each?.map((reference) => {
       const id = kind === 'secret' ? reference.SecretID : reference.ConfigID
       if (id === undefined || !from.has(id)) return reference
-      touched = true
+      changed = true
       return kind === 'secret'
         ? { ...reference, SecretID: to.id, SecretName: to.name }
         : { ...reference, ConfigID: to.id, ConfigName: to.name }
     })
-  const led = lead(references.parse(container[field]))
-  const held = kind === 'config' ? privileges.parse(container['Privileges']) : null
-  const credential = held?.CredentialSpec?.Config
+  const updated = switchVersion(references.parse(container[field]))
+  const currentPrivileges = kind === 'config' ? privileges.parse(container['Privileges']) : null
+  const credential = currentPrivileges?.CredentialSpec?.Config
   const isCredential = typeof credential === 'string' && from.has(credential)
-  if (!touched && !isCredential) return null
+  if (!changed && !isCredential) return null
   return {
     ...spec,
     TaskTemplate: {
       ...template,
       ContainerSpec: {
         ...container,
-        ...(led === undefined ? {} : { [field]: led }),
+        ...(updated === undefined ? {} : { [field]: updated }),
         ...(isCredential
-          ? { Privileges: { ...held, CredentialSpec: { ...held?.CredentialSpec, Config: to.id } } }
+          ? { Privileges: { ...currentPrivileges, CredentialSpec: { ...currentPrivileges?.CredentialSpec, Config: to.id } } }
           : {}),
       },
     },

@@ -4,13 +4,13 @@ import type { ObjectUser, SwarmObject } from '../../../shared/model/swarmObject.
 import { versionOf } from '../../../shared/swarm/objectVersion.ts'
 import { specFacts } from '../services/specFacts.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import { movedSpec } from './rotateObject.ts'
+import { replaceReferences } from './rotateObject.ts'
 import { removeObjectsPreview } from './objectPreviews.ts'
 import { rotationCommands } from './rotationCommands.ts'
-import { firstLabel, planRotation, type RotateAction } from './rotationPlan.ts'
+import { versionOfLabel, planRotation, type RotateAction } from './rotationPlan.ts'
 import { rotationPreview } from './rotationPreview.ts'
 
-const user = (service: string, more: Partial<ObjectUser> = {}): ObjectUser => ({
+const user = (service: string, overrides: Partial<ObjectUser> = {}): ObjectUser => ({
   serviceId: `id-${service}`,
   service,
   stack: null,
@@ -19,12 +19,12 @@ const user = (service: string, more: Partial<ObjectUser> = {}): ObjectUser => ({
   gid: '0',
   mode: 0o444,
   paused: false,
-  ...more,
+  ...overrides,
 })
 const secret = (
   name: string,
   users: readonly ObjectUser[] = [],
-  more: Partial<SwarmObject> = {},
+  overrides: Partial<SwarmObject> = {},
 ): SwarmObject => ({
   kind: 'secret',
   id: `id-${name}`,
@@ -39,11 +39,11 @@ const secret = (
   rollbacks: [],
   createdAt: '',
   updatedAt: '',
-  ...more,
+  ...overrides,
 })
 /** A version created by rotating `db`. */
 const rotated = (name: string, users: readonly ObjectUser[] = []): SwarmObject =>
-  secret(name, users, { labels: { [firstLabel]: 'db' } })
+  secret(name, users, { labels: { [versionOfLabel]: 'db' } })
 const rotate = (name: string, keep = 1): RotateAction => ({
   kind: 'secret.rotate',
   secret: name,
@@ -61,7 +61,7 @@ describe('a rotation', () => {
       secret('db_other', [user('stranger')]),
     ])
     expect(plan.to).toBe('db_v4')
-    expect(names(plan.movers)).toEqual(['api', 'old', 'web'])
+    expect(names(plan.affected)).toEqual(['api', 'old', 'web'])
     expect([names(plan.kept), names(plan.pruned)]).toEqual([['db_v3'], ['db', 'db_v2']])
     expect(rotationCommands(plan)).toEqual([
       'docker secret create db_v4 -',
@@ -80,15 +80,15 @@ describe('a rotation', () => {
   it('ignores a secret that is only named like an older version, and its services', () => {
     const generations = [secret('api-v1', [user('old')]), secret('api-v2', [user('new')])]
     const plan = planRotation(rotate('api-v2', 0), generations)
-    expect([plan.to, names(plan.movers), names(plan.pruned)]).toEqual(['api-v3', ['new'], ['api-v2']])
+    expect([plan.to, names(plan.affected), names(plan.pruned)]).toEqual(['api-v3', ['new'], ['api-v2']])
     const { consequences } = rotationPreview(plan, { services: new Map(), facts: new Map() })
     expect(consequences.map(({ text }) => text)).toContain('api-v1 is unchanged and still used by old.')
   })
 
   it('moves all services to an explicitly selected version, and keeps versions that no rotation created', () => {
-    const wanted: RotateAction = { ...rotate('api-v2', 0), data: { from: 'version', name: 'api-v2' } }
-    const plan = planRotation(wanted, [secret('api-v1', [user('old')]), secret('api-v2', [user('new')])])
-    expect([names(plan.movers), names(plan.kept), plan.pruned]).toEqual([['old'], ['api-v1'], []])
+    const action: RotateAction = { ...rotate('api-v2', 0), data: { from: 'version', name: 'api-v2' } }
+    const plan = planRotation(action, [secret('api-v1', [user('old')]), secret('api-v2', [user('new')])])
+    expect([names(plan.affected), names(plan.kept), plan.pruned]).toEqual([['old'], ['api-v1'], []])
   })
 
   it('keeps a version that an unaffected service needs for a rollback', () => {
@@ -119,7 +119,7 @@ describe('a rotation', () => {
       secret('db', [user('late')]),
       secret('db_v2', [user('web')]),
     ])
-    expect([plan.to, names(plan.movers), plan.existing?.name]).toEqual(['db_v2', ['late'], 'db_v2'])
+    expect([plan.to, names(plan.affected), plan.existing?.name]).toEqual(['db_v2', ['late'], 'db_v2'])
     expect(rotationCommands(plan)[0]).toMatch(/^docker service update/)
   })
 
@@ -128,7 +128,7 @@ describe('a rotation', () => {
       secret('db', [user('late')], { rollbacks: ['stuck'] }),
       secret('db_v2', [user('stuck', { paused: true }), user('web')]),
     ])
-    expect([names(plan.movers), names(plan.pruned)]).toEqual([['late', 'stuck'], ['db']])
+    expect([names(plan.affected), names(plan.pruned)]).toEqual([['late', 'stuck'], ['db']])
     expect(rotationCommands(plan)[1]).toBe('docker service update stuck')
     const { consequences } = rotationPreview(plan, { services: new Map(), facts: new Map() })
     expect(consequences.map(({ text }) => text)).toContain('stuck resumes its update to db_v2.')
@@ -149,7 +149,7 @@ describe('a rotation', () => {
       secret('db'),
       secret('db_v2', [user('web')]),
     ])
-    expect([plan.to, names(plan.movers), names(plan.kept), plan.pruned]).toEqual([
+    expect([plan.to, names(plan.affected), names(plan.kept), plan.pruned]).toEqual([
       'db',
       ['web'],
       ['db_v2'],
@@ -171,28 +171,28 @@ describe('a rotation', () => {
     const plan = planRotation(rotate('shop_db', 0), [
       secret('shop_db', [user('shop_api', { stack: 'shop' })], { labels: stack, stack: 'shop' }),
     ])
-    const said = rotationPreview(plan, { services: new Map(), facts: new Map() })
-    const texts = said.consequences.map(({ text }) => text)
+    const preview = rotationPreview(plan, { services: new Map(), facts: new Map() })
+    const texts = preview.consequences.map(({ text }) => text)
     expect(texts).toEqual([
       'shop_db_v2 is created.',
       'shop_api moves from shop_db to shop_db_v2.',
       'shop_db is removed.',
       'Update the file of stack shop to use shop_db_v2.',
     ])
-    expect(said.consequences[0]?.detail).toBe('It has the new value.')
-    expect(said.consequences[1]?.detail).toContain('/run/secrets/pw')
-    expect(said.consequences.at(-1)?.detail).toContain('external: true and name: shop_db_v2')
-    expect(said.destructive).toBe(true)
+    expect(preview.consequences[0]?.detail).toBe('It has the new value.')
+    expect(preview.consequences[1]?.detail).toContain('/run/secrets/pw')
+    expect(preview.consequences.at(-1)?.detail).toContain('external: true and name: shop_db_v2')
+    expect(preview.destructive).toBe(true)
   })
 
   it('creates the version outside the stack, and suggests external only for versions outside the stack', () => {
     const stack = { 'com.docker.stack.namespace': 'shop' }
     const all = [
       secret('shop_db', [], { labels: { ...stack, team: 'blue' }, stack: 'shop' }),
-      secret('shop_db_v2', [user('shop_api', { stack: 'shop' })], { labels: { [firstLabel]: 'shop_db' } }),
+      secret('shop_db_v2', [user('shop_api', { stack: 'shop' })], { labels: { [versionOfLabel]: 'shop_db' } }),
     ]
-    const made = rotationCommands(planRotation(rotate('shop_db'), all))[0]
-    expect(made).toBe('docker secret create --label team=blue shop_db_v3 -')
+    const createCommand = rotationCommands(planRotation(rotate('shop_db'), all))[0]
+    expect(createCommand).toBe('docker secret create --label team=blue shop_db_v3 -')
     const back = planRotation({ ...rotate('shop_db_v2'), data: { from: 'version', name: 'shop_db' } }, all)
     const { consequences } = rotationPreview(back, { services: new Map(), facts: new Map() })
     expect(consequences.at(-1)?.detail).toContain('name: shop_db on this secret, without external: true')
@@ -225,7 +225,7 @@ describe('replacing references in a spec', () => {
   })
 
   it('changes only the ID and name, keeping the target, owner and mode', () => {
-    const moved = movedSpec(spec, 'secret', new Set(['old']), to)
+    const moved = replaceReferences(spec, 'secret', new Set(['old']), to)
     const container = spec.TaskTemplate.ContainerSpec
     const [first, other] = referencesIn(container?.['Secrets'])
     expect(moved).toEqual({
@@ -237,7 +237,7 @@ describe('replacing references in a spec', () => {
   })
 
   it('also updates the credential spec for a config', () => {
-    const moved = movedSpec(spec, 'config', new Set(['old']), to)
+    const moved = replaceReferences(spec, 'config', new Set(['old']), to)
     expect(moved?.TaskTemplate.ContainerSpec).toMatchObject({
       Configs: [{ Runtime: {}, ConfigID: 'new', ConfigName: 'db_v2' }],
       Privileges: { CredentialSpec: { Config: 'new' }, NoNewPrivileges: true },
@@ -245,8 +245,8 @@ describe('replacing references in a spec', () => {
   })
 
   it('returns null if the service uses none of the old versions', () => {
-    expect(movedSpec(spec, 'secret', new Set(['else']), to)).toBeNull()
+    expect(replaceReferences(spec, 'secret', new Set(['else']), to)).toBeNull()
   })
 })
 
-const referencesIn = (given: unknown): readonly object[] => z.array(z.looseObject({})).parse(given)
+const referencesIn = (value: unknown): readonly object[] => z.array(z.looseObject({})).parse(value)

@@ -1,24 +1,24 @@
 // The equivalent Docker commands for a rotation. The new value is read from stdin.
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { labelsOn, type Mover, type RotationPlan } from './rotationPlan.ts'
+import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 
-export function rotationCommands({ kind, from, to, existing, movers, pruned }: RotationPlan): string[] {
-  const labels = labelsOn(from).flatMap(([key, value]) => ['--label', value === '' ? key : `${key}=${value}`])
+export function rotationCommands({ kind, from, to, existing, affected, pruned }: RotationPlan): string[] {
+  const labels = getInheritedLabels(from).flatMap(([key, value]) => ['--label', value === '' ? key : `${key}=${value}`])
   const template = from.templating === null ? [] : ['--template-driver', from.templating]
   return [
     ...(existing === null ? [shellLine(['docker', kind, 'create', ...labels, ...template, to, '-'])] : []),
     // With no flags, `docker service update` resumes a paused update.
-    ...movers.map((mover) =>
-      shellLine(['docker', 'service', 'update', ...flags(kind, to, mover), mover.name]),
+    ...affected.map((service) =>
+      shellLine(['docker', 'service', 'update', ...flags(kind, to, service), service.name]),
     ),
     ...(pruned.length === 0 ? [] : [shellLine(['docker', kind, 'rm', ...pruned.map(({ name }) => name)])]),
   ]
 }
 
-function flags(kind: RotationPlan['kind'], to: string, { uses }: Mover): string[] {
-  const left = [...new Set(uses.filter(({ user }) => user.mode !== null).map(({ from }) => from))]
+function flags(kind: RotationPlan['kind'], to: string, { uses }: AffectedService): string[] {
+  const oldNames = [...new Set(uses.filter(({ user }) => user.mode !== null).map(({ from }) => from))]
   return [
-    ...left.flatMap((from) => [`--${kind}-rm`, from]),
+    ...oldNames.flatMap((from) => [`--${kind}-rm`, from]),
     ...uses.flatMap(({ user: { target, uid, gid, mode } }) =>
       mode === null
         ? ['--credential-spec', `config://${to}`]

@@ -8,7 +8,7 @@ import { stackLabel } from '../../core/docker/fields.ts'
 
 export type RotateAction = ActionOf<'secret.rotate' | 'config.rotate'>
 
-export interface Mover {
+export interface AffectedService {
   readonly id: string
   readonly name: string
   readonly stack: string | null
@@ -24,28 +24,28 @@ export interface RotationPlan {
   readonly to: string
   /** The target version if it already exists, in which case nothing is created. */
   readonly existing: SwarmObject | null
-  readonly movers: readonly Mover[]
+  readonly affected: readonly AffectedService[]
   /** Old versions to keep: those currently in use first, then the most recent. */
   readonly kept: readonly SwarmObject[]
   /** Versions to remove once they are unused. */
   readonly pruned: readonly SwarmObject[]
   /** Objects with the same base name that may be independent. Their services are not updated. */
-  readonly apart: readonly SwarmObject[]
+  readonly unrelated: readonly SwarmObject[]
 }
 
 /**
  * Rotated versions carry the original's name in this label. Names alone are ambiguous: api-v1 and api-v2 may
  * be separate objects that are used side by side.
  */
-export const firstLabel = 'swarmdeck.version-of'
-export const firstOf = ({ name, labels }: SwarmObject): string => labels[firstLabel] ?? name
+export const versionOfLabel = 'swarmdeck.version-of'
+export const getOriginalName = ({ name, labels }: SwarmObject): string => labels[versionOfLabel] ?? name
 
 /**
  * The stack label is not inherited: the stack file can only refer to the new version as external, and objects
  * with that label are removed with the stack.
  */
-export const labelsOn = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
-  Object.entries(labels).filter(([key]) => key !== firstLabel && key !== stackLabel)
+export const getInheritedLabels = ({ labels }: SwarmObject): ReadonlyArray<readonly [string, string]> =>
+  Object.entries(labels).filter(([key]) => key !== versionOfLabel && key !== stackLabel)
 
 /**
  * Moves the services that use the requested object or a version rotated from the same original. If the object
@@ -78,42 +78,42 @@ export function planRotation(action: RotateAction, all: readonly SwarmObject[]):
     })
   }
   // Versions in use sort first because they are the rollback target, even if a newer unused version exists.
-  const isSame = (each: SwarmObject): boolean => firstOf(each) === firstOf(from)
+  const hasSameOrigin = (each: SwarmObject): boolean => getOriginalName(each) === getOriginalName(from)
   const rest = family.filter(({ name }) => name !== to)
   const others = rest
-    .filter((each) => isSame(each) || existing === from)
+    .filter((each) => hasSameOrigin(each) || existing === from)
     .sort((a, b) => Number(b.users.length > 0) - Number(a.users.length > 0) || byVersion(a, b))
-  const movers = moversOf(others, existing)
-  const moving = new Set(movers.map(({ name }) => name))
+  const affected = findAffectedServices(others, existing)
+  const moving = new Set(affected.map(({ name }) => name))
   // A moved service rolls back to its current version. Any other service may still need an older version.
   const pruned = others
     .slice(action.keep)
-    .filter((each) => isSame(each) && each.rollbacks.every((name) => moving.has(name)))
+    .filter((each) => hasSameOrigin(each) && each.rollbacks.every((name) => moving.has(name)))
   return {
     kind,
     from,
     to,
     existing,
-    movers,
+    affected,
     kept: others.filter((each) => !pruned.includes(each)),
     pruned,
-    apart: rest.filter((each) => !others.includes(each) && each.users.length > 0),
+    unrelated: rest.filter((each) => !others.includes(each) && each.users.length > 0),
   }
 }
 
-function moversOf(versions: readonly SwarmObject[], to: SwarmObject | null): Mover[] {
-  const movers = new Map<string, Mover>()
+function findAffectedServices(versions: readonly SwarmObject[], to: SwarmObject | null): AffectedService[] {
+  const affected = new Map<string, AffectedService>()
   for (const { name: from, users } of versions) {
     for (const user of users) {
-      const known = movers.get(user.serviceId)
+      const known = affected.get(user.serviceId)
       const { serviceId: id, service: name, stack } = user
-      movers.set(id, { id, name, stack, uses: [...(known?.uses ?? []), { from, user }] })
+      affected.set(id, { id, name, stack, uses: [...(known?.uses ?? []), { from, user }] })
     }
   }
   for (const { serviceId: id, service: name, stack, paused } of to?.users ?? []) {
-    if (paused && !movers.has(id)) movers.set(id, { id, name, stack, uses: [] })
+    if (paused && !affected.has(id)) affected.set(id, { id, name, stack, uses: [] })
   }
-  return [...movers.values()].sort((a, b) => byName(a.name, b.name))
+  return [...affected.values()].sort((a, b) => byName(a.name, b.name))
 }
 
 function find(kind: ObjectKind, all: readonly SwarmObject[], reference: string): SwarmObject {

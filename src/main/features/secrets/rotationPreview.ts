@@ -1,58 +1,58 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { isJob, type Service } from '../../../shared/model/service.ts'
 import { pathInContainer } from '../../../shared/model/swarmObject.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { leavesGap, pace, type SpecFacts } from '../services/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { causesDowntime, formatPace, type SpecFacts } from '../services/index.ts'
 import type { PreviewBody } from '../../core/actions/define.ts'
-import { labelsOn, type Mover, type RotationPlan } from './rotationPlan.ts'
+import { getInheritedLabels, type AffectedService, type RotationPlan } from './rotationPlan.ts'
 
-export interface RotationScene {
+export interface RotationContext {
   readonly services: ReadonlyMap<string, Service>
   /** By service id. */
   readonly facts: ReadonlyMap<string, SpecFacts>
 }
 
-const mostMovers = 12
+const MAX_LISTED_SERVICES = 12
 
-export function rotationPreview(plan: RotationPlan, scene: RotationScene): PreviewBody {
-  const { from, to, existing, movers, kept, pruned, apart } = plan
-  const rest = movers.length - mostMovers
-  const stacks = [...new Set(movers.flatMap(({ stack }) => stack ?? []))]
+export function rotationPreview(plan: RotationPlan, context: RotationContext): PreviewBody {
+  const { from, to, existing, affected, kept, pruned, unrelated } = plan
+  const rest = affected.length - MAX_LISTED_SERVICES
+  const stacks = [...new Set(affected.flatMap(({ stack }) => stack ?? []))]
   return {
     subject: from.name,
     title: existing === null ? `Rotate ${from.base}?` : `Move every service to ${to}?`,
     intro:
-      movers.length > 1
+      affected.length > 1
         ? 'Services are updated one at a time. Each must finish before the next starts, and a failure stops the rotation.'
         : '',
     consequences: [
       existing === null
-        ? consequence('ok', `${to} is created.`, `It has the new value${labelsToo(plan)}.`)
+        ? consequence('ok', `${to} is created.`, `It has the new value${describeLabels(plan)}.`)
         : consequence('ok', `${to} already exists.`, 'No new version is created.'),
-      ...movers.slice(0, rest > 1 ? mostMovers : movers.length).flatMap((mover) => move(plan, mover, scene)),
+      ...affected.slice(0, rest > 1 ? MAX_LISTED_SERVICES : affected.length).flatMap((service) => describeMove(plan, service, context)),
       ...(rest > 1 ? [consequence('busy', `${rest} more services move.`)] : []),
-      ...(movers.length === 0 && apart.length === 0
+      ...(affected.length === 0 && unrelated.length === 0
         ? [
             existing !== null && existing.users.length > 0
               ? consequence('idle', 'Every service that uses it is already on this version.')
               : consequence('idle', 'No service uses any version of it.'),
           ]
         : []),
-      ...apart.map(({ name, users }) =>
+      ...unrelated.map(({ name, users }) =>
         consequence(
           'idle',
-          `${name} is unchanged and still used by ${listed([...new Set(users.map(({ service }) => service))], 6)}.`,
+          `${name} is unchanged and still used by ${formatList([...new Set(users.map(({ service }) => service))], 6)}.`,
           'It was not created by a rotation, so it may be unrelated. To move all services to one version, select it in the list of versions.',
         ),
       ),
-      ...keptPasswords(plan, scene),
+      ...databasePasswordWarnings(plan, context),
       ...(kept.length === 0
         ? []
         : [
             consequence(
               'idle',
-              `${listed(kept.map(({ name }) => name))} ${kept.length === 1 ? 'is' : 'are'} kept but unused.`,
-              movers.length === 0 ? '' : 'This allows a rollback.',
+              `${formatList(kept.map(({ name }) => name))} ${kept.length === 1 ? 'is' : 'are'} kept but unused.`,
+              affected.length === 0 ? '' : 'This allows a rollback.',
             ),
           ]),
       ...(pruned.length === 0
@@ -60,27 +60,27 @@ export function rotationPreview(plan: RotationPlan, scene: RotationScene): Previ
         : [
             consequence(
               'bad',
-              `${listed(
+              `${formatList(
                 pruned.map(({ name }) => name),
                 8,
               )} ${pruned.length === 1 ? 'is' : 'are'} removed.`,
               `This happens once no service uses ${pruned.length === 1 ? 'it' : 'them'}. Services can then no longer be rolled back to ${pruned.length === 1 ? 'it' : 'them'}.`,
             ),
           ]),
-      ...stacks.map((stack) => toName(plan, stack)),
+      ...stacks.map((stack) => stackFileWarning(plan, stack)),
     ],
     confirm: existing === null ? `Rotate ${from.base}` : `Move to ${to}`,
     destructive: pruned.length > 0,
     typedName: pruned.length > 0 ? from.base : null,
-    note: movers.length > 1 ? 'Can be stopped between services.' : null,
+    note: affected.length > 1 ? 'Can be stopped between services.' : null,
   }
 }
 
-const labelsToo = ({ from }: RotationPlan): string =>
-  labelsOn(from).length === 0 ? '' : ` and the labels of ${from.name}`
+const describeLabels = ({ from }: RotationPlan): string =>
+  getInheritedLabels(from).length === 0 ? '' : ` and the labels of ${from.name}`
 
 /** An object that belongs to the stack is removed with it, so it must not be marked as external. */
-const toName = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
+const stackFileWarning = ({ kind, to, existing }: RotationPlan, stack: string): Consequence =>
   consequence(
     'warn',
     `Update the file of stack ${stack} to use ${to}.`,
@@ -90,8 +90,8 @@ const toName = ({ kind, to, existing }: RotationPlan, stack: string): Consequenc
   )
 
 /** Databases read their password file only during initialization. */
-function keptPasswords({ kind, movers }: RotationPlan, { facts }: RotationScene): Consequence[] {
-  const databases = movers.filter(({ id }) => {
+function databasePasswordWarnings({ kind, affected }: RotationPlan, { facts }: RotationContext): Consequence[] {
+  const databases = affected.filter(({ id }) => {
     const { image = '', env = [] } = facts.get(id) ?? {}
     return (
       /postg|pgvector|timescale|mysql|maria|percona|mongo|mssql/i.test(image) ||
@@ -103,23 +103,23 @@ function keptPasswords({ kind, movers }: RotationPlan, { facts }: RotationScene)
     consequence(
       'warn',
       'A database keeps its old password until you also change it in the database.',
-      `${listed(databases.map(({ name }) => name))} stored the password during initialization and will reject the new one until then.`,
+      `${formatList(databases.map(({ name }) => name))} stored the password during initialization and will reject the new one until then.`,
     ),
   ]
 }
 
-function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: RotationScene): Consequence[] {
-  const service = scene.services.get(id)
-  const facts = scene.facts.get(id)
+function describeMove({ kind, to }: RotationPlan, { id, name, uses }: AffectedService, context: RotationContext): Consequence[] {
+  const service = context.services.get(id)
+  const facts = context.facts.get(id)
   const count = service?.running ?? 0
   const runsAsJob = service !== undefined && isJob(service)
-  const froms = listed([...new Set(uses.map(({ from }) => from))])
-  const targets = listed(uses.map(({ user }) => pathInContainer(kind, user)))
-  const how = runsAsJob
+  const sources = formatList([...new Set(uses.map(({ from }) => from))])
+  const targets = formatList(uses.map(({ user }) => pathInContainer(kind, user)))
+  const effect = runsAsJob
     ? 'its job runs again'
     : count === 0
       ? 'no tasks are running'
-      : `${counted(count, 'task')} ${count === 1 ? 'restarts' : 'restart'}${facts === undefined ? '' : pace(count, facts.update)}`
+      : `${pluralize(count, 'task')} ${count === 1 ? 'restarts' : 'restart'}${facts === undefined ? '' : formatPace(count, facts.update)}`
   return [
     uses.length === 0
       ? consequence(
@@ -127,7 +127,7 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
           `${name} resumes its update to ${to}.`,
           'The update is paused, so some tasks may still use the old version.',
         )
-      : consequence('busy', `${name} moves from ${froms} to ${to}.`, `Still mounted at ${targets}; ${how}.`),
+      : consequence('busy', `${name} moves from ${sources} to ${to}.`, `Still mounted at ${targets}; ${effect}.`),
     ...(service !== undefined && !runsAsJob && service.running < service.desired
       ? [
           consequence(
@@ -137,7 +137,7 @@ function move({ kind, to }: RotationPlan, { id, name, uses }: Mover, scene: Rota
           ),
         ]
       : []),
-    ...(facts !== undefined && !runsAsJob && count > 0 && leavesGap(count, facts.update)
+    ...(facts !== undefined && !runsAsJob && count > 0 && causesDowntime(count, facts.update)
       ? [
           consequence(
             'warn',

@@ -12,7 +12,7 @@ let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 
 const specBody = z.record(z.string(), z.unknown())
-interface Kept {
+interface StoredService {
   version: number
   spec: Record<string, unknown>
   previous?: unknown
@@ -33,8 +33,8 @@ const startingSpec = () => ({
 
 /** @param beforeUpdate runs when an update arrives, to simulate a concurrent change */
 async function serviceEngine(
-  kept: Kept,
-  beforeUpdate: (kept: Kept, request: FakeRequest) => void = () => {},
+  stored: StoredService,
+  beforeUpdate: (stored: StoredService, request: FakeRequest) => void = () => {},
 ) {
   fake = await fakeEngine((request) => {
     const { method, path, query, body } = request
@@ -43,19 +43,19 @@ async function serviceEngine(
       return {
         body: {
           ID: 'id-web',
-          Version: { Index: kept.version },
-          Spec: kept.spec,
-          PreviousSpec: kept.previous ?? null,
+          Version: { Index: stored.version },
+          Spec: stored.spec,
+          PreviousSpec: stored.previous ?? null,
         },
       }
     }
     if (path === '/services/id-web/update') {
-      beforeUpdate(kept, request)
-      if (Number(query.get('version')) !== kept.version) {
+      beforeUpdate(stored, request)
+      if (Number(query.get('version')) !== stored.version) {
         return { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
       }
-      kept.version += 1
-      kept.spec = specBody.parse(body)
+      stored.version += 1
+      stored.spec = specBody.parse(body)
       return { body: { Warnings: null } }
     }
     if (path.startsWith('/distribution/good')) {
@@ -75,43 +75,43 @@ async function serviceEngine(
   return fake
 }
 
-const run = (input: ActionInput, login: string | null = null) =>
+const run = (input: ActionInput, credentials: string | null = null) =>
   runAction(action.parse(input), {
     engine: fake!.engine,
-    tools: toolsWith({ logins: async () => login }),
+    tools: toolsWith({ logins: async () => credentials }),
     signal,
   })
 const updates = () => fake!.requests.filter(({ path }) => path.endsWith('/update'))
 
 test('scaling changes only the replica count and preserves all other fields, including unknown ones', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   const accepted = await run({ kind: 'service.scale', service: 'web', replicas: 4, from: 2 })
-  expect(kept.spec).toEqual({ ...startingSpec(), Mode: { Replicated: { Replicas: 4, AlsoNew: true } } })
+  expect(stored.spec).toEqual({ ...startingSpec(), Mode: { Replicated: { Replicas: 4, AlsoNew: true } } })
   expect(updates()[0]?.query.toString()).toBe('version=5&registryAuthFrom=spec')
   expect(accepted.undo).toEqual({ kind: 'service.scale', service: 'web', replicas: 2, from: 4 })
 })
 
 test('retries an out-of-sequence update against the latest spec', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  let once = true
-  await serviceEngine(kept, (each) => {
-    if (!once) return
-    once = false
+  const stored = { version: 5, spec: startingSpec() }
+  let isFirstUpdate = true
+  await serviceEngine(stored, (each) => {
+    if (!isFirstUpdate) return
+    isFirstUpdate = false
     each.version += 1
     each.spec = { ...each.spec, Labels: { other: 'change' } }
   })
   await run({ kind: 'service.scale', service: 'web', replicas: 4 })
   expect(updates().map(({ query }) => query.get('version'))).toEqual(['5', '6'])
-  expect(kept.spec).toMatchObject({ Labels: { other: 'change' }, Mode: { Replicated: { Replicas: 4 } } })
+  expect(stored.spec).toMatchObject({ Labels: { other: 'change' }, Mode: { Replicated: { Replicas: 4 } } })
 })
 
 test('reports a conflict if someone else changed the same field', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  let once = true
-  await serviceEngine(kept, (each) => {
-    if (!once) return
-    once = false
+  const stored = { version: 5, spec: startingSpec() }
+  let isFirstUpdate = true
+  await serviceEngine(stored, (each) => {
+    if (!isFirstUpdate) return
+    isFirstUpdate = false
     each.version += 1
     each.spec = { ...each.spec, Mode: { Replicated: { Replicas: 9 } } }
   })
@@ -120,12 +120,12 @@ test('reports a conflict if someone else changed the same field', async () => {
     message: 'The replica count of web changed in the meantime: it was 2 and is now 9.',
     details: { was: 2, now: 9 },
   })
-  expect(kept.spec['Mode']).toEqual({ Replicated: { Replicas: 9 } })
+  expect(stored.spec['Mode']).toEqual({ Replicated: { Replicas: 9 } })
 })
 
 test('gives up after repeated concurrent updates', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept, (each) => {
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored, (each) => {
     each.version += 1
   })
   await expect(run({ kind: 'service.restart', service: 'web' })).rejects.toMatchObject({
@@ -135,10 +135,10 @@ test('gives up after repeated concurrent updates', async () => {
 })
 
 test('pins an image to the digest and platforms that the registry returns', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   const accepted = await run({ kind: 'service.image', service: 'web', image: 'docker.io/library/good' })
-  expect(kept.spec['TaskTemplate']).toEqual({
+  expect(stored.spec['TaskTemplate']).toEqual({
     ...startingSpec().TaskTemplate,
     ContainerSpec: { ...startingSpec().TaskTemplate.ContainerSpec, Image: `good:latest@${digest}` },
     Placement: {
@@ -153,27 +153,27 @@ test('pins an image to the digest and platforms that the registry returns', asyn
 })
 
 test('looks up the newest version based on the current image', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
-  const wish = action.parse({ kind: 'service.image', service: 'web', image: 'old:0.1', newest: 'patch' })
-  const asked: string[] = []
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
+  const request = action.parse({ kind: 'service.image', service: 'web', image: 'old:0.1', newest: 'patch' })
+  const calls: string[] = []
   const newestImage = async (image: string, step: string): Promise<string> => {
-    asked.push(`${image} ${step}`)
+    calls.push(`${image} ${step}`)
     return 'good:1.1'
   }
   const tools = toolsWith({ logins: async () => null, newestImage })
-  const accepted = await runAction(wish, { engine: fake!.engine, tools, signal })
-  expect(asked).toEqual(['web:1 patch'])
-  expect(kept.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: `good:1.1@${digest}` } } })
+  const accepted = await runAction(request, { engine: fake!.engine, tools, signal })
+  expect(calls).toEqual(['web:1 patch'])
+  expect(stored.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: `good:1.1@${digest}` } } })
   expect(accepted.action).toMatchObject({ image: 'good:1.1' })
 })
 
 test('updates without a digest and warns if the registry denies access', async () => {
-  const kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+  const stored = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   const accepted = await run({ kind: 'service.image', service: 'web', image: 'private/app:2' })
-  expect(kept.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: 'private/app:2' } } })
-  expect(kept.spec['TaskTemplate']).not.toHaveProperty('Placement')
+  expect(stored.spec).toMatchObject({ TaskTemplate: { ContainerSpec: { Image: 'private/app:2' } } })
+  expect(stored.spec['TaskTemplate']).not.toHaveProperty('Placement')
   expect(accepted.warnings.join()).toMatch(/no digest is recorded/)
 })
 
@@ -185,34 +185,34 @@ test('sends local registry credentials only on request, and otherwise keeps the 
   await run({ kind: 'service.image', service: 'web', image: 'good:2' }, 'bG9naW4=')
   expect(updates()[1]).toMatchObject({ registryAuth: undefined })
   expect(updates()[1]?.query.get('registryAuthFrom')).toBe('spec')
-  const without = await run({
+  const withoutCredentials = await run({
     kind: 'service.image',
     service: 'web',
     image: 'good:3',
     withRegistryAuth: true,
   })
   expect(updates()[2]?.query.get('registryAuthFrom')).toBe('spec')
-  expect(without.warnings.join()).toMatch(/no credentials/)
+  expect(withoutCredentials.warnings.join()).toMatch(/no credentials/)
 })
 
 test('never sends a service’s credentials to another registry, and restores them when the image is reverted', async () => {
-  const kept: Kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept, (each) => {
+  const stored: StoredService = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored, (each) => {
     each.previous = each.spec
   })
   const sent = () => [updates().at(-1)?.registryAuth, updates().at(-1)?.query.get('registryAuthFrom')]
-  const away = await run({ kind: 'service.image', service: 'web', image: 'registry.corp:5000/web:1' })
+  const moved = await run({ kind: 'service.image', service: 'web', image: 'registry.corp:5000/web:1' })
   expect(sent()).toEqual([Buffer.from('{}').toString('base64'), null])
-  expect(away.undo).toMatchObject({ image: 'web:1', withRegistryAuth: true })
+  expect(moved.undo).toMatchObject({ image: 'web:1', withRegistryAuth: true })
   await run({ kind: 'service.image', service: 'web', image: 'web:1' })
   expect(sent()).toEqual([undefined, 'previous-spec'])
-  const without = await run({
+  const withoutCredentials = await run({
     kind: 'service.image',
     service: 'web',
     image: 'ghcr.io/shop/web:1',
     withRegistryAuth: true,
   })
-  expect(without.warnings.join()).toMatch(/no credentials for that registry; the nodes pull anonymously/)
+  expect(withoutCredentials.warnings.join()).toMatch(/no credentials for that registry; the nodes pull anonymously/)
 })
 
 test('an update never removes Placement, which would put managers in a crash loop', async () => {
@@ -220,36 +220,36 @@ test('an update never removes Placement, which would put managers in a crash loo
     ...startingSpec(),
     TaskTemplate: { ...startingSpec().TaskTemplate, Placement: { Constraints: ['node.role==worker'] } },
   }
-  const kept = { version: 1, spec: placed, previous: startingSpec() }
-  await serviceEngine(kept)
+  const stored = { version: 1, spec: placed, previous: startingSpec() }
+  await serviceEngine(stored)
   await run({ kind: 'service.edit', service: 'web', changes: [{ field: 'constraints', to: [] }] })
-  expect(kept.spec).toMatchObject({ TaskTemplate: { Placement: {} } })
-  kept.spec = placed
+  expect(stored.spec).toMatchObject({ TaskTemplate: { Placement: {} } })
+  stored.spec = placed
   await run({ kind: 'service.rollback', service: 'web' })
   expect(updates().at(-1)?.query.has('rollback')).toBe(false)
-  expect(kept.spec).toEqual({
+  expect(stored.spec).toEqual({
     ...startingSpec(),
     TaskTemplate: { ...startingSpec().TaskTemplate, Placement: {} },
   })
 })
 
 test('a restart increments ForceUpdate, and a rollback uses Docker’s previous spec', async () => {
-  const kept: Kept = { version: 5, spec: startingSpec() }
-  await serviceEngine(kept)
+  const stored: StoredService = { version: 5, spec: startingSpec() }
+  await serviceEngine(stored)
   await run({ kind: 'service.restart', service: 'web' })
-  expect(kept.spec).toMatchObject({ TaskTemplate: { ForceUpdate: 8 } })
+  expect(stored.spec).toMatchObject({ TaskTemplate: { ForceUpdate: 8 } })
   await expect(run({ kind: 'service.rollback', service: 'web' })).rejects.toMatchObject({
     code: 'input.invalid',
     field: 'service',
   })
-  kept.previous = startingSpec()
+  stored.previous = startingSpec()
   await run({ kind: 'service.rollback', service: 'web' })
   expect(updates().at(-1)?.query.get('rollback')).toBe('previous')
 })
 
 test('global services and jobs cannot be scaled', async () => {
-  const kept: Kept = { version: 5, spec: { ...startingSpec(), Mode: { Global: {} } } }
-  await serviceEngine(kept)
+  const stored: StoredService = { version: 5, spec: { ...startingSpec(), Mode: { Global: {} } } }
+  await serviceEngine(stored)
   await expect(run({ kind: 'service.scale', service: 'web', replicas: 4 })).rejects.toMatchObject({
     code: 'input.invalid',
     field: 'replicas',
@@ -290,14 +290,14 @@ test('node labels: merges concurrent changes, and reports a conflict if both cha
     run({ kind: 'node.labels', node: 'node1', labels: { zone: 'c' }, from: { zone: 'a' } }),
   ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'a', now: 'b' } })
   await run({ kind: 'node.labels', node: 'node1', labels: { constructor: 'x' }, from: {} })
-  const { action: done } = await run({
+  const { action: recorded } = await run({
     kind: 'node.labels',
     node: 'node1',
     labels: {},
     from: { constructor: 'x' },
   })
-  const left = { zone: 'b', mine: '1', theirs: 'new' }
-  expect([labels, 'labels' in done && done.labels]).toEqual([left, left])
+  const remaining = { zone: 'b', mine: '1', theirs: 'new' }
+  expect([labels, 'labels' in recorded && recorded.labels]).toEqual([remaining, remaining])
   await expect(
     run({ kind: 'node.availability', node: 'node1', availability: 'drain', from: 'pause' }),
   ).rejects.toMatchObject({ code: 'engine.conflict', details: { was: 'pause', now: 'active' } })
@@ -305,7 +305,7 @@ test('node labels: merges concurrent changes, and reports a conflict if both cha
 
 test('retries a node update against the latest version after a manager timeout', async () => {
   let version = 3
-  let asked = 0
+  let calls = 0
   fake = await fakeEngine(({ path, query }) => {
     if (path === '/nodes') return { body: [] }
     if (path !== '/nodes/n1/update') {
@@ -314,8 +314,8 @@ test('retries a node update against the latest version after a manager timeout',
         body: { ID: 'n1', Version: { Index: version }, Spec: spec, Description: { Hostname: 'node1' } },
       }
     }
-    asked += 1
-    if (asked === 1) {
+    calls += 1
+    if (calls === 1) {
       version += 1
       const message = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
       return { status: 500, body: { message } }
@@ -325,7 +325,7 @@ test('retries a node update against the latest version after a manager timeout',
       : { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
   })
   await run({ kind: 'node.availability', node: 'node1', availability: 'drain' })
-  expect(asked).toBe(2)
+  expect(calls).toBe(2)
 })
 
 test('a label named __proto__ survives every change of its node', async () => {
@@ -337,7 +337,7 @@ test('a label named __proto__ survives every change of its node', async () => {
     return { body: path === '/nodes/n1/update' ? '' : node }
   })
   await run({ kind: 'node.availability', node: 'node1', availability: 'drain' })
-  const { action: done } = await run({
+  const { action: recorded } = await run({
     kind: 'node.labels',
     node: 'node1',
     labels: { zone: 'b' },
@@ -349,7 +349,7 @@ test('a label named __proto__ survives every change of its node', async () => {
     '{"Availability":"active","Labels":{"__proto__":"1","zone":"b"},"Role":"worker"}',
   ])
   // The recorded action must still be valid.
-  expect(action.safeParse(done).success).toBe(true)
+  expect(action.safeParse(recorded).success).toBe(true)
 })
 
 test.each([

@@ -1,8 +1,8 @@
 // Assesses changes to service specs against the live cluster, for the data guard and for previews.
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { patiently } from '../../core/state/leaderless.ts'
+import { retryDuringElection } from '../../core/state/leaderless.ts'
 import { listNodes } from '../../core/state/read/nodes.ts'
 import { assessData, mayAffectData, type Assessment, type AssessmentDeps } from './assessData.ts'
 import { maxTasksPerNode, replicaCount } from './dataRisk.ts'
@@ -10,7 +10,7 @@ import type { SpecChange } from '../../core/actions/tools.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-export interface AssessmentContext extends Asked, Pick<AssessmentDeps, 'lastLocation'> {
+export interface AssessmentContext extends ActionContext, Pick<AssessmentDeps, 'lastLocation'> {
   readonly state: ClusterState | null
 }
 
@@ -41,7 +41,7 @@ export async function assessChanges(
 }
 
 export async function readNodes({ engine, signal }: AssessmentContext): Promise<Nodes> {
-  const nodes = await patiently(() => listNodes(engine, signal), signal)
+  const nodes = await retryDuringElection(() => listNodes(engine, signal), signal)
   return new Map(nodes.map((node) => [node.id, node]))
 }
 

@@ -1,11 +1,11 @@
 // Reads where the data of some services is, and evaluates changes to them. Services without volumes cause no request.
-import { constraintTest, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
-import { stable, type Json } from '../../../shared/util/json.ts'
+import { compileConstraint, meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
+import { stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { SeenVolumes, SpecChange } from '../../core/actions/tools.ts'
+import type { VolumesByNode, SpecChange } from '../../core/actions/tools.ts'
 import { locateData, readMountedTasks, type DataLocation, type MountedTask } from './dataLocation.ts'
 import {
   changesConstraints,
@@ -29,7 +29,7 @@ export interface LastLocation {
 
 /** A restore or migration of a stopped service changes these, and with them the location of its data. */
 export const dataSettings = (spec: Json): string =>
-  stable([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
+  stableStringify([writableVolumes(mountsOf(spec)).map(({ Source }) => Source), specFacts(spec).constraints])
 
 export interface AssessmentDeps {
   readonly engine: Engine
@@ -37,7 +37,7 @@ export interface AssessmentDeps {
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly lastLocation: (serviceId: string) => LastLocation | null
   /** Nodes that do not respond are missing from the result. @param nodeIds all nodes if omitted */
-  readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<SeenVolumes>
+  readonly readVolumes: (names: readonly string[], nodeIds?: readonly string[]) => Promise<VolumesByNode>
 }
 
 export interface Assessment {
@@ -99,7 +99,7 @@ async function assess(
 /** Removing a node deletes its tasks, so a constraint that names it may be the only trace. */
 function locateOnMissingNode({ before }: SpecChange, { nodes }: AssessmentDeps): DataLocation | null {
   const missing = specFacts(before).constraints.find(
-    (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(constraintTest(each)),
+    (each) => /^node\.(?:hostname|id)\s*==/i.test(each) && ![...nodes.values()].some(compileConstraint(each)),
   )
   return missing === undefined ? null : { nodes: [missing], mounts: [] }
 }

@@ -1,7 +1,7 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 
-export function atRisk(dataRisks: readonly DataRisk[], isRule: boolean): AppError {
+export function dataAtRiskError(dataRisks: readonly DataRisk[], isRule: boolean): AppError {
   const more = dataRisks.length > 3 ? ` And ${dataRisks.length - 3} more.` : ''
   const message = `Nothing was changed. ${dataRisks
     .slice(0, 3)

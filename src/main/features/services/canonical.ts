@@ -1,15 +1,15 @@
 // Normalizes a service spec so that the spec that was sent and the spec that Docker returns compare equal.
 // Empty values and Docker's defaults are removed.
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { at, isRecord, listOf, recordOf, stable, textOf, withAt } from '../../../shared/util/json.ts'
+import { getPath, isRecord, listOf, recordOf, stableStringify, textOf, withPath } from '../../../shared/util/json.ts'
 
 /** Network names by ID. */
 export type NetworkNames = ReadonlyMap<string, string>
 
 /** In these maps, an empty value is still a value. */
-const ownKeys = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls'])
+const userDefinedMaps = new Set(['Labels', 'Options', 'DriverOpts', 'Sysctls'])
 /** For these keys, an empty object differs from a missing one. */
-const telling = new Set([
+const keepIfEmpty = new Set([
   'Global',
   'ReplicatedJob',
   'GlobalJob',
@@ -18,7 +18,7 @@ const telling = new Set([
   'TmpfsOptions',
 ])
 /** These are pointers in the Engine API, so zero differs from unset. */
-const exact = new Set([
+const keepIfZero = new Set([
   'Init',
   'Replicas',
   'StopGracePeriod',
@@ -37,12 +37,12 @@ const defaults: Readonly<Record<string, string>> = {
   Protocol: 'tcp',
 }
 /** Docker accepts these values in any case, such as `TCP`, and returns them in lowercase. */
-const anyCase = new Set(['Protocol', 'PublishMode', 'Propagation'])
+const caseInsensitiveKeys = new Set(['Protocol', 'PublishMode', 'Propagation'])
 /** Docker accepts a mount's consistency option but does not store it. */
-const forgotten = 'Consistency'
+const discardedKey = 'Consistency'
 
 /** Order has no meaning in these lists. The Docker CLI sorts some of them, and other tools do not. */
-const unordered: ReadonlyArray<readonly string[]> = [
+const unorderedLists: ReadonlyArray<readonly string[]> = [
   ['TaskTemplate', 'Networks'],
   ['TaskTemplate', 'ContainerSpec', 'Env'],
   ['TaskTemplate', 'ContainerSpec', 'Mounts'],
@@ -52,82 +52,82 @@ const unordered: ReadonlyArray<readonly string[]> = [
   ['EndpointSpec', 'Ports'],
 ]
 /** Variables sort by name only. The last duplicate wins, so duplicates must keep their order. */
-const orderOf = (path: readonly string[], item: unknown): string =>
-  path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stable(item)
+const sortKeyOf = (path: readonly string[], item: unknown): string =>
+  path.at(-1) === 'Env' ? (textOf(item).split('=')[0] ?? '') : stableStringify(item)
 
 /** @param networks used to replace network IDs in the spec with names */
-export function canonical(spec: Json, networks: NetworkNames): Json {
-  let told = recordOf(pruned('', spec, false))
+export function canonicalizeSpec(spec: Json, networks: NetworkNames): Json {
+  let result = recordOf(prune('', spec, false))
   const replicated = recordOf(spec['Mode'])['Replicated']
   const mode = recordOf(spec['Mode'])
   if (isRecord(replicated) || Object.values(mode).every((each) => each === null || each === undefined)) {
-    told = withAt(told, ['Mode'], { Replicated: { Replicas: at(replicated, 'Replicas') ?? 1 } })
+    result = withPath(result, ['Mode'], { Replicated: { Replicas: getPath(replicated, 'Replicas') ?? 1 } })
   }
   const job = mode['ReplicatedJob']
   if (isRecord(job)) {
-    const atOnce = job['MaxConcurrent'] ?? 1
-    const counts = { MaxConcurrent: atOnce, TotalCompletions: job['TotalCompletions'] ?? atOnce }
-    told = withAt(told, ['Mode'], { ReplicatedJob: counts })
+    const maxConcurrent = job['MaxConcurrent'] ?? 1
+    const counts = { MaxConcurrent: maxConcurrent, TotalCompletions: job['TotalCompletions'] ?? maxConcurrent }
+    result = withPath(result, ['Mode'], { ReplicatedJob: counts })
   }
-  if (at(told, 'EndpointSpec', 'Mode') === 'vip') told = withAt(told, ['EndpointSpec', 'Mode'], undefined)
-  if (isRecord(told['EndpointSpec']) && Object.keys(told['EndpointSpec']).length === 0) {
-    told = withAt(told, ['EndpointSpec'], undefined)
+  if (getPath(result, 'EndpointSpec', 'Mode') === 'vip') result = withPath(result, ['EndpointSpec', 'Mode'], undefined)
+  if (isRecord(result['EndpointSpec']) && Object.keys(result['EndpointSpec']).length === 0) {
+    result = withPath(result, ['EndpointSpec'], undefined)
   }
   // Docker treats a missing restart policy and an explicit default as different, and restarts tasks for it.
-  if (isRecord(at(spec, 'TaskTemplate', 'RestartPolicy'))) {
+  if (isRecord(getPath(spec, 'TaskTemplate', 'RestartPolicy'))) {
     const condition = ['TaskTemplate', 'RestartPolicy', 'Condition']
-    told = withAt(told, condition, at(told, ...condition) ?? 'any')
+    result = withPath(result, condition, getPath(result, ...condition) ?? 'any')
   }
-  const uses = listOf(at(told, 'TaskTemplate', 'Networks')).map((use) => {
-    const target = textOf(at(use, 'Target'))
+  const uses = listOf(getPath(result, 'TaskTemplate', 'Networks')).map((use) => {
+    const target = textOf(getPath(use, 'Target'))
     return { ...recordOf(use), Target: networks.get(target) ?? target }
   })
-  if (uses.length > 0) told = withAt(told, ['TaskTemplate', 'Networks'], uses)
+  if (uses.length > 0) result = withPath(result, ['TaskTemplate', 'Networks'], uses)
   for (const [list, id] of [
     ['Secrets', 'SecretID'],
     ['Configs', 'ConfigID'],
   ] as const) {
     const path = ['TaskTemplate', 'ContainerSpec', list]
-    const used = listOf(at(told, ...path))
+    const used = listOf(getPath(result, ...path))
     if (used.length > 0)
-      told = withAt(
-        told,
+      result = withPath(
+        result,
         path,
-        used.map((use) => withAt(recordOf(use), [id], undefined)),
+        used.map((use) => withPath(recordOf(use), [id], undefined)),
       )
   }
-  for (const path of unordered) {
-    const items = listOf(at(told, ...path))
+  for (const path of unorderedLists) {
+    const items = listOf(getPath(result, ...path))
     if (items.length < 2) continue
-    const keyed = items.map((item) => [orderOf(path, item), item] as const)
-    told = withAt(
-      told,
+    const keyed = items.map((item) => [sortKeyOf(path, item), item] as const)
+    result = withPath(
+      result,
       path,
       keyed.toSorted(([one], [other]) => (one < other ? -1 : Number(one > other))).map(([, item]) => item),
     )
   }
-  return told
+  return result
 }
 
-function pruned(key: string, value: unknown, own: boolean): unknown {
+function prune(key: string, value: unknown, isUserDefined: boolean): unknown {
   if (value === null || value === undefined) return undefined
   if (Array.isArray(value)) {
-    const items = value.map((each: unknown) => pruned('', each, own) ?? (isRecord(each) ? {} : each))
+    const items = value.map((each: unknown) => prune('', each, isUserDefined) ?? (isRecord(each) ? {} : each))
     return items.length === 0 ? undefined : items
   }
   if (isRecord(value)) {
-    const inner = ownKeys.has(key)
+    const hasUserValues = userDefinedMaps.has(key)
     const entries = Object.entries(value).flatMap(([name, each]) => {
-      const kept = pruned(name, each, inner)
-      return kept === undefined ? [] : [[name, kept] as const]
+      const normalized = prune(name, each, hasUserValues)
+      return normalized === undefined ? [] : [[name, normalized] as const]
     })
-    return entries.length === 0 && !telling.has(key) ? undefined : Object.fromEntries(entries)
+    return entries.length === 0 && !keepIfEmpty.has(key) ? undefined : Object.fromEntries(entries)
   }
-  if (own || exact.has(key)) return value
-  const kept = anyCase.has(key) && typeof value === 'string' ? value.toLowerCase() : value
-  if (kept === '' || kept === 0 || kept === false || kept === defaults[key] || key === forgotten)
+  if (isUserDefined || keepIfZero.has(key)) return value
+  const normalized = caseInsensitiveKeys.has(key) && typeof value === 'string' ? value.toLowerCase() : value
+  if (normalized === '' || normalized === 0 || normalized === false || normalized === defaults[key] || key === discardedKey)
     return undefined
-  return kept
+  return normalized
 }
 
 /**
@@ -135,7 +135,7 @@ function pruned(key: string, value: unknown, own: boolean): unknown {
  * and ports, and ignores placement as long as the node is still eligible.
  */
 export function restartsTasks(before: Json, after: Json): boolean {
-  const made = (spec: Json): string =>
-    stable([withAt(recordOf(spec['TaskTemplate']), ['Placement'], undefined), recordOf(spec['EndpointSpec'])])
-  return made(before) !== made(after)
+  const fingerprint = (spec: Json): string =>
+    stableStringify([withPath(recordOf(spec['TaskTemplate']), ['Placement'], undefined), recordOf(spec['EndpointSpec'])])
+  return fingerprint(before) !== fingerprint(after)
 }

@@ -3,10 +3,10 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { engineWords, rawRequest } from '../../core/docker/engineRequest.ts'
-import { loginSent, ownLoginOf } from '../registries/index.ts'
+import { getDockerMessage, rawRequest } from '../../core/docker/engineRequest.ts'
+import { getUpdateAuth, registryAuthSourceOf } from '../registries/index.ts'
 import { imageOf, readService, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
 
 export interface SpecChange {
@@ -23,8 +23,8 @@ export interface ChangedService {
   readonly warnings: readonly string[]
 }
 
-const attempts = 6
-const answer = z.looseObject({ Warnings: z.array(z.string()).nullish() })
+const MAX_ATTEMPTS = 6
+const updateResponse = z.looseObject({ Warnings: z.array(z.string()).nullish() })
 
 /**
  * POST /services/{id}/update. Errors: anything that `apply` throws, `engine.notFound`, and `engine.conflict`
@@ -38,28 +38,28 @@ export async function changeService(
 ): Promise<ChangedService> {
   for (let attempt = 1; ; attempt += 1) {
     const before = await readService(engine, reference, signal)
-    const spec = keepingPlacement(before.Spec, await change.apply(before))
-    const login = loginSent(change.registryAuth, ownLoginOf(before, imageOf(spec)))
+    const spec = preservePlacement(before.Spec, await change.apply(before))
+    const auth = getUpdateAuth(change.registryAuth, registryAuthSourceOf(before, imageOf(spec)))
     try {
       const result = await rawRequest(
         engine,
         {
           method: 'POST',
           path: `/services/${encodeURIComponent(before.ID)}/update`,
-          query: { version: before.Version.Index, ...login.query, ...change.query },
+          query: { version: before.Version.Index, ...auth.query, ...change.query },
           body: spec,
-          registryAuth: login.registryAuth,
+          registryAuth: auth.registryAuth,
           about: `service ${before.Spec.Name}`,
         },
         signal,
       )
-      return { before, warnings: answer.safeParse(result).data?.Warnings ?? [] }
+      return { before, warnings: updateResponse.safeParse(result).data?.Warnings ?? [] }
     } catch (error) {
-      if (!isOutOfSequence(error)) throw swarmError(error, `service ${before.Spec.Name}`)
-      if (attempt === attempts) {
+      if (!isOutOfSequence(error)) throw toSwarmError(error, `service ${before.Spec.Name}`)
+      if (attempt === MAX_ATTEMPTS) {
         throw new AppError(
           'engine.conflict',
-          `Could not update ${before.Spec.Name} after ${attempts} attempts because someone else keeps changing it.`,
+          `Could not update ${before.Spec.Name} after ${MAX_ATTEMPTS} attempts because someone else keeps changing it.`,
           { cause: error },
         )
       }
@@ -72,25 +72,25 @@ export async function changeService(
  * If tasks have a Placement and the spec has none, managers go into a crash loop (SwarmKit's nodeMatches
  * dereferences a nil pointer). An empty Placement has the same meaning and is safe.
  */
-const keepingPlacement = (before: RawSpec, after: RawSpec): RawSpec =>
+const preservePlacement = (before: RawSpec, after: RawSpec): RawSpec =>
   losesPlacement(before, after) ? { ...after, TaskTemplate: { ...after.TaskTemplate, Placement: {} } } : after
 
 export const losesPlacement = (before: RawSpec, after: RawSpec): boolean =>
   Boolean(before.TaskTemplate.Placement) && !after.TaskTemplate.Placement
 
 /** Swarm's error for an update that is based on an outdated version. */
-export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(engineWords(error))
+export const isOutOfSequence = (error: unknown): boolean => /out of sequence/i.test(getDockerMessage(error))
 
 /** The error for a value that has changed since the caller read it. */
-export function movedMeanwhile(
-  about: string,
+export function staleValueError(
+  subject: string,
   was: unknown,
   now: unknown,
-  inWords: (value: unknown) => string = String,
+  format: (value: unknown) => string = String,
 ): AppError {
   return new AppError(
     'engine.conflict',
-    `${about} changed in the meantime: it was ${inWords(was)} and is now ${inWords(now)}.`,
+    `${subject} changed in the meantime: it was ${format(was)} and is now ${format(now)}.`,
     { details: { was, now } },
   )
 }

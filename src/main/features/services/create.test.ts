@@ -11,7 +11,7 @@ it('creates a service with secrets, logging and a user, matching the displayed D
     if (path === '/services') return { body: [] }
     return method === 'POST' ? { status: 201, body: { ID: 'id-web' } } : undefined
   })
-  const wish = action.parse({
+  const request = action.parse({
     kind: 'service.create',
     draft: {
       name: 'web',
@@ -24,12 +24,12 @@ it('creates a service with secrets, logging and a user, matching the displayed D
       ],
     },
   })
-  expect(commandLine(wish)).toEqual([
+  expect(commandLine(request)).toEqual([
     'docker service create --name web --mode global --user www --secret source=key,target=key.pem ' +
       '--log-driver local --log-opt max-size=1m web:1',
   ])
   const tools = toolsWith({ logins: async () => null })
-  await runAction(wish, { engine: fake.engine, tools, signal: new AbortController().signal })
+  await runAction(request, { engine: fake.engine, tools, signal: new AbortController().signal })
   await fake.close()
   expect(fake.requests.find(({ path }) => path === '/services/create')?.body).toMatchObject({
     TaskTemplate: {

@@ -1,26 +1,26 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { ServiceDraft, UpdatePolicy } from '../../../shared/model/serviceSpec.ts'
 import { withSetting } from '../../../shared/services/serviceSettings.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { familiarImage } from '../../core/docker/imageReference.ts'
+import { toFamiliarImage } from '../../core/docker/imageReference.ts'
 import { resolveImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { meshCause, meshRemedy, withoutMesh } from '../../core/state/health/routingMesh.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { meshCause, meshRemedy, findNodesWithoutMesh } from '../../core/state/health/routingMesh.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
-import { namesFor } from './specNames.ts'
+import { loadSpecNames } from './specNames.ts'
 
 export type CreateAction = ActionOf<'service.create'>
 
-const created = z.looseObject({
+const createResponse = z.looseObject({
   ID: z.string(),
   Warning: z.string().nullish(),
   Warnings: z.array(z.string()).nullish(),
@@ -34,20 +34,20 @@ const network = z.looseObject({ Id: z.string() })
 export async function createService(
   engine: Engine,
   action: CreateAction,
-  logins: RegistryLogins,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { draft } = action
   const networks = await Promise.all(
-    draft.networks.map((name, index) => networkId(engine, name, `draft.networks.${index}`, signal)),
+    draft.networks.map((name, index) => resolveNetworkId(engine, name, `draft.networks.${index}`, signal)),
   )
   const { settings = [] } = draft
-  const names = await namesFor(engine, settings, signal)
+  const names = await loadSpecNames(engine, settings, signal)
   // Stored credentials are always used for the image lookup, but are sent to the swarm only on request.
   const stored = await logins(draft.image)
   const resolved = await resolveImage(engine, draft.image, stored ?? undefined, signal)
-  const login = draft.withRegistryAuth && resolved.isLoginRefused !== true ? stored : null
-  const answer = created.parse(
+  const registryAuth = draft.withRegistryAuth && resolved.isLoginRefused !== true ? stored : null
+  const response = createResponse.parse(
     await engineRequest(
       engine,
       {
@@ -57,24 +57,24 @@ export async function createService(
           (spec, setting) => withSetting(spec, setting, names),
           draftToSpec(draft, resolved, networks),
         ),
-        registryAuth: login ?? undefined,
+        registryAuth: registryAuth ?? undefined,
         about: `service ${draft.name}`,
       },
       signal,
     ).catch((error: unknown) => {
-      throw atItsField(error, draft.name)
+      throw mapNameConflict(error, draft.name)
     }),
   )
   return {
-    target: { kind: 'service', id: answer.ID, name: draft.name },
-    follow: { kind: 'serviceConverges', serviceId: answer.ID, rollback: false },
+    target: { kind: 'service', id: response.ID, name: draft.name },
+    follow: { kind: 'serviceConverges', serviceId: response.ID, rollback: false },
     warnings: [
       ...(draft.withRegistryAuth && stored === null
         ? ['This computer has no credentials for that registry.']
         : []),
       ...(resolved.warning === null ? [] : [resolved.warning]),
-      ...(answer.Warnings ?? []),
-      ...(answer.Warning ? [answer.Warning] : []),
+      ...(response.Warnings ?? []),
+      ...(response.Warning ? [response.Warning] : []),
     ],
     undo: { kind: 'service.remove', service: draft.name },
     action,
@@ -82,22 +82,22 @@ export async function createService(
 }
 
 /** Like the CLI, send IDs, so that a network created later with the same name has no effect. */
-async function networkId(engine: Engine, name: string, field: string, signal: AbortSignal): Promise<string> {
+async function resolveNetworkId(engine: Engine, name: string, field: string, signal: AbortSignal): Promise<string> {
   const path = `/networks/${encodeURIComponent(name)}`
   try {
-    const answer = await engineRequest(
+    const response = await engineRequest(
       engine,
       { method: 'GET', path, query: { scope: 'swarm' }, about: `network ${name}` },
       signal,
     )
-    return network.parse(answer).Id
+    return network.parse(response).Id
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
     throw new AppError('input.invalid', `There is no network ${name} in the swarm.`, { field, cause: error })
   }
 }
 
-function atItsField(error: unknown, name: string): unknown {
+function mapNameConflict(error: unknown, name: string): unknown {
   if (!(error instanceof AppError) || !/name conflicts|already exists/i.test(error.message)) return error
   return new AppError('engine.conflict', `A service named ${name} already exists.`, {
     field: 'draft.name',
@@ -224,22 +224,22 @@ const policyOf = (policy: UpdatePolicy): Record<string, unknown> => ({
   Order: policy.order,
 })
 
-type Known = Pick<ClusterState, 'nodes' | 'services' | 'networks' | 'strains'>
+type PreviewState = Pick<ClusterState, 'nodes' | 'services' | 'networks' | 'pressures'>
 
-export function createPreview(draft: ServiceDraft, known: Known): Omit<ActionPreview, 'commands' | 'asOf'> {
+export function createPreview(draft: ServiceDraft, state: PreviewState): Omit<ActionPreview, 'commands' | 'asOf'> {
   return {
     title: `Create ${draft.name}?`,
     intro: '',
     consequences: [
-      ...nameTaken(draft, known),
-      start(draft, known),
-      ...places(draft, known),
-      ...portsTaken(draft.ports, known.services.values()),
-      ...portsUnanswered(draft.ports, known),
-      ...networksMissing(draft, known),
+      ...checkName(draft, state),
+      describeStart(draft, state),
+      ...describePlacement(draft, state),
+      ...checkPortConflicts(draft.ports, state.services.values()),
+      ...checkRoutingMesh(draft.ports, state),
+      ...checkNetworks(draft, state),
       consequence(
         'idle',
-        `Image ${familiarImage(draft.image)}.`,
+        `Image ${toFamiliarImage(draft.image)}.`,
         'The tag is resolved once, so every node runs the same image.',
       ),
     ],
@@ -250,7 +250,7 @@ export function createPreview(draft: ServiceDraft, known: Known): Omit<ActionPre
   }
 }
 
-function nameTaken(draft: ServiceDraft, { services }: Known): Consequence[] {
+function checkName(draft: ServiceDraft, { services }: PreviewState): Consequence[] {
   const taken = [...services.values()].some(({ name }) => name === draft.name)
   return taken
     ? [
@@ -263,23 +263,23 @@ function nameTaken(draft: ServiceDraft, { services }: Known): Consequence[] {
     : []
 }
 
-function start(draft: ServiceDraft, { nodes }: Known): Consequence {
+function describeStart(draft: ServiceDraft, { nodes }: PreviewState): Consequence {
   if (draft.mode.kind === 'global') {
-    const count = fittingNodes(nodes.values(), draft.constraints).length
+    const count = eligibleNodes(nodes.values(), draft.constraints).length
     return consequence(
       'busy',
-      `${counted(count, 'task')} ${count === 1 ? 'starts' : 'start'}, one on each eligible node.`,
+      `${pluralize(count, 'task')} ${count === 1 ? 'starts' : 'start'}, one on each eligible node.`,
     )
   }
   const { replicas } = draft.mode
   if (replicas === 0) return consequence('idle', 'No tasks start until the service is scaled up.')
-  return consequence('busy', `${counted(replicas, 'task')} ${replicas === 1 ? 'starts' : 'start'}.`)
+  return consequence('busy', `${pluralize(replicas, 'task')} ${replicas === 1 ? 'starts' : 'start'}.`)
 }
 
-function places(draft: ServiceDraft, { nodes }: Known): Consequence[] {
-  const fitting = fittingNodes(nodes.values(), draft.constraints)
-  const rules = draft.constraints.length === 0 ? '' : ` (${listed(draft.constraints)})`
-  if (fitting.length === 0) {
+function describePlacement(draft: ServiceDraft, { nodes }: PreviewState): Consequence[] {
+  const eligible = eligibleNodes(nodes.values(), draft.constraints)
+  const rules = draft.constraints.length === 0 ? '' : ` (${formatList(draft.constraints)})`
+  if (eligible.length === 0) {
     return [
       consequence(
         'bad',
@@ -290,26 +290,26 @@ function places(draft: ServiceDraft, { nodes }: Known): Consequence[] {
   }
   const hostPort = draft.ports.some(({ mode, published }) => mode === 'host' && published !== null)
   const perNode = hostPort ? 1 : draft.maxPerNode
-  const room = perNode * fitting.length
-  if (draft.mode.kind === 'replicated' && perNode > 0 && draft.mode.replicas > room) {
-    const why = hostPort
+  const capacity = perNode * eligible.length
+  if (draft.mode.kind === 'replicated' && perNode > 0 && draft.mode.replicas > capacity) {
+    const reason = hostPort
       ? 'Only one task per node can use a host-mode port.'
       : `The limit is ${perNode} per node.`
     return [
-      consequence('warn', `Only ${room} of ${draft.mode.replicas} tasks can be scheduled${rules}.`, why),
+      consequence('warn', `Only ${capacity} of ${draft.mode.replicas} tasks can be scheduled${rules}.`, reason),
     ]
   }
   return [
     consequence(
       'ok',
-      `${fitting.length} of ${counted(nodes.size, 'node')} can run the service${rules}.`,
-      listed(fitting.map(({ hostname }) => hostname)),
+      `${eligible.length} of ${pluralize(nodes.size, 'node')} can run the service${rules}.`,
+      formatList(eligible.map(({ hostname }) => hostname)),
     ),
   ]
 }
 
 /** @param services the services that may already publish these ports */
-export function portsTaken(
+export function checkPortConflicts(
   wanted: ServiceDraft['ports'],
   services: Iterable<Pick<Service, 'name' | 'ports'>>,
 ): Consequence[] {
@@ -320,16 +320,16 @@ export function portsTaken(
       ports.some((other) => other.published === port.published && other.protocol === port.protocol),
     )
     if (holder === undefined) return []
-    const what = `${port.published}/${port.protocol}`
-    const both =
+    const label = `${port.published}/${port.protocol}`
+    const areBothIngress =
       port.mode === 'ingress' &&
       holder.ports.some(({ published, mode }) => published === port.published && mode === 'ingress')
     return [
-      both
-        ? consequence('bad', `Port ${what} is already published by ${holder.name}.`, 'Docker will reject it.')
+      areBothIngress
+        ? consequence('bad', `Port ${label} is already published by ${holder.name}.`, 'Docker will reject it.')
         : consequence(
             'warn',
-            `Port ${what} is also used by ${holder.name}.`,
+            `Port ${label} is also used by ${holder.name}.`,
             'If both run on the same node, the second one cannot bind the port.',
           ),
     ]
@@ -337,11 +337,11 @@ export function portsTaken(
 }
 
 /** Warns about ingress ports if a node's kernel is known not to support the routing mesh. */
-export function portsUnanswered(
+export function checkRoutingMesh(
   wanted: ServiceDraft['ports'],
-  known: Pick<ClusterState, 'nodes' | 'strains'>,
+  state: Pick<ClusterState, 'nodes' | 'pressures'>,
 ): Consequence[] {
-  const nodes = withoutMesh(known)
+  const nodes = findNodesWithoutMesh(state)
   const ports = wanted
     .filter(({ mode }) => mode === 'ingress')
     .map(({ published, target }) => published ?? target)
@@ -349,13 +349,13 @@ export function portsUnanswered(
   return [
     consequence(
       'warn',
-      `Port ${listed(ports.map(String))} will be unreachable on ${listed(nodes)}.`,
+      `Port ${formatList(ports.map(String))} will be unreachable on ${formatList(nodes)}.`,
       `${meshCause.charAt(0).toUpperCase()}${meshCause.slice(1)}. ${meshRemedy}.`,
     ),
   ]
 }
 
-function networksMissing(draft: ServiceDraft, { networks }: Known): Consequence[] {
+function checkNetworks(draft: ServiceDraft, { networks }: PreviewState): Consequence[] {
   return draft.networks
     .filter(
       (wanted) =>
@@ -367,6 +367,6 @@ function networksMissing(draft: ServiceDraft, { networks }: Known): Consequence[
 }
 
 export const create = defineAction<'service.create'>({
-  preview: async ({ draft }, { tools, signal }) => createPreview(draft, await tools.picture(signal)),
-  run: (wish, { engine, tools, signal }) => createService(engine, wish, tools.logins, signal),
+  preview: async ({ draft }, { tools, signal }) => createPreview(draft, await tools.clusterState(signal)),
+  run: (action, { engine, tools, signal }) => createService(engine, action, tools.logins, signal),
 })

@@ -1,8 +1,8 @@
 // Finds the nodes that hold a service's current data: the nodes on which its tasks last ran.
 import { z } from 'zod'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { listOf, parseRecord, text } from '../../core/docker/fields.ts'
+import { parseList, parseRecord, text } from '../../core/docker/fields.ts'
 import { mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 
 const taskRecord = z
@@ -47,8 +47,8 @@ export async function readMountedTasks(
   signal: AbortSignal,
 ): Promise<MountedTask[]> {
   const about = 'the tasks'
-  const raw = await askJson(engine, { path: '/tasks', query: { filters }, about }, signal)
-  return listOf(raw, about).map((each) => parseRecord(taskRecord, each, 'a task'))
+  const raw = await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal)
+  return parseList(raw, about).map((each) => parseRecord(taskRecord, each, 'a task'))
 }
 
 const STARTED_STATES = new Set(['starting', 'running', 'complete', 'shutdown', 'failed', 'orphaned'])

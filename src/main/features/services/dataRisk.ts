@@ -1,37 +1,37 @@
 // Decides whether a change would separate a service from its data. `assessData.ts` gathers the inputs.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { at, stable, type Json } from '../../../shared/util/json.ts'
+import { getPath, stableStringify, type Json } from '../../../shared/util/json.ts'
 import type { DataRisk } from '../../../shared/model/dataRisk.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { portsIn } from '../../../shared/services/serviceSettings.ts'
+import { readPorts } from '../../../shared/services/serviceSettings.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { dataIn, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { getServiceData, mountsRecord, type Mounts } from '../../core/state/records/mountsRecord.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
 import type { DataLocation } from './dataLocation.ts'
-import { nodesFor } from './findPlaces.ts'
+import { findEligibleNodes } from './findPlaces.ts'
 import { specFacts } from './specFacts.ts'
 
 type Nodes = ReadonlyMap<string, SwarmNode>
 
-const rawMounts = (spec: Json): unknown => at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')
+const rawMounts = (spec: Json): unknown => getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')
 export const mountsOf = (spec: Json): Mounts => mountsRecord.parse(rawMounts(spec))
 export const writableVolumes = (mounts: Mounts): Mounts =>
   mounts.filter(({ Type, ReadOnly }) => Type === 'volume' && !ReadOnly)
 
 /** Null for global services and jobs. */
 export const replicaCount = (spec: Json): number | null =>
-  at(spec, 'Mode', 'Replicated') ? Number(at(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : null
+  getPath(spec, 'Mode', 'Replicated') ? Number(getPath(spec, 'Mode', 'Replicated', 'Replicas') ?? 1) : null
 
 export const startsTasks = ({ before, after, restarts, placesWaitingTask = false }: SpecChange): boolean =>
   (replicaCount(after) ?? 0) > 0 && (restarts || placesWaitingTask || replicaCount(before) === 0)
 
 export const changesConstraints = ({ before, after }: SpecChange): boolean =>
-  stable(specFacts(before).constraints) !== stable(specFacts(after).constraints)
+  stableStringify(specFacts(before).constraints) !== stableStringify(specFacts(after).constraints)
 
 export const changesMounts = ({ before, after }: SpecChange): boolean =>
-  stable(mountsOf(before)) !== stable(mountsOf(after))
+  stableStringify(mountsOf(before)) !== stableStringify(mountsOf(after))
 
 const withoutTrailingSlash = (path: string): string => path.replace(/(?<=.)\/+$/, '')
 const mountAt = (mounts: Mounts, target: string) =>
@@ -64,7 +64,7 @@ export function findSwaps({ name, before, after }: SpecChange, { mounts }: DataL
 export function localData({ before, after }: SpecChange, { mounts }: DataLocation): string[] {
   const kept = new Set(writableVolumes(mountsOf(after)).map(({ Source }) => Source))
   const used = writableVolumes(mounts.length > 0 ? mounts : mountsOf(before))
-  return [...new Set(dataIn(used).localVolumes)].filter((volume) => kept.has(volume))
+  return [...new Set(getServiceData(used).localVolumes)].filter((volume) => kept.has(volume))
 }
 
 /**
@@ -81,7 +81,7 @@ export function findMove(
   if (volumes.length === 0 || location.nodes.length === 0 || (replicaCount(after) ?? 0) === 0) return null
   const { constraints } = specFacts(after)
   const all = [...nodes.values()]
-  const fitting = nodesFor(name, after, all).map(({ id }) => id)
+  const eligible = findEligibleNodes(name, after, all).map(({ id }) => id)
   const risk = (text: string, detail: string): DataRisk => ({
     service: name,
     volumes: [...volumes],
@@ -89,16 +89,16 @@ export function findMove(
     detail,
   })
   const data = (ids: readonly string[]): string =>
-    `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} on ${nodeNames(ids, nodes)}`
+    `its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} on ${nodeNames(ids, nodes)}`
 
   const lost = location.nodes.flatMap((id) => {
-    const reason = whyUnusable(nodes.get(id), change, fitting, location.nodes.length)
+    const reason = whyUnusable(nodes.get(id), change, eligible, location.nodes.length)
     return reason === null ? [] : [{ id, reason }]
   })
   // With new constraints, a node that is unavailable now takes the task when it returns.
   const targets = changesConstraints(change)
     ? all.filter((node) => meetsConstraints(node, constraints)).map(({ id }) => id)
-    : fitting
+    : eligible
   const [first] = lost
   if (first !== undefined && targets.some((id) => !lost.some((each) => each.id === id))) {
     return risk(
@@ -110,10 +110,10 @@ export function findMove(
   if (location.isAmbiguous === true) {
     return risk(
       `${name} may start with old data.`,
-      `${nodeNames(location.nodes, nodes)} each have a volume ${listed(volumes)}, and Swarmdeck cannot tell which is current. Add a constraint for the right node first.`,
+      `${nodeNames(location.nodes, nodes)} each have a volume ${formatList(volumes)}, and Swarmdeck cannot tell which is current. Add a constraint for the right node first.`,
     )
   }
-  if (change.isPinned === true || fitting.every((id) => location.nodes.includes(id))) return null
+  if (change.isPinned === true || eligible.every((id) => location.nodes.includes(id))) return null
   const text = `${name} may move to another node, without ${data(location.nodes)}.`
   const node = location.nodes.length === 1 ? nodes.get(location.nodes[0] ?? '') : undefined
   if (node === undefined) return risk(text, 'Add constraints that keep it on those nodes.')
@@ -128,7 +128,7 @@ export function findMove(
 function whyUnusable(
   node: SwarmNode | undefined,
   change: SpecChange,
-  fitting: readonly string[],
+  eligible: readonly string[],
   dataNodes: number,
 ): string | null {
   if (node === undefined) return 'That node is not in the swarm'
@@ -138,7 +138,7 @@ function whyUnusable(
   if (node.availability === 'drain') return `${hostname} runs no tasks when it is drained`
   if (!meetsConstraints(node, constraints)) return `${hostname} would not meet the service’s constraints`
   if (!startsTasks(change)) return null
-  if (!fitting.includes(node.id)) return `${hostname} cannot take a new task`
+  if (!eligible.includes(node.id)) return `${hostname} cannot take a new task`
   const overlaps = change.restarts && update.order === 'start-first' && replicaCount(change.before) !== 0
   return overlaps && maxTasksPerNode(change.after) * dataNodes <= (replicaCount(change.before) ?? 0)
     ? `With the update order start-first, the new task does not fit on ${hostname} alongside the old one`
@@ -146,7 +146,7 @@ function whyUnusable(
 }
 
 export function maxTasksPerNode(spec: Json): number {
-  const hasHostPort = portsIn(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
+  const hasHostPort = readPorts(spec).some(({ mode, published }) => mode === 'host' && Boolean(published))
   return hasHostPort ? 1 : specFacts(spec).needs.maxPerNode || Infinity
 }
 
@@ -156,10 +156,10 @@ function constraintFor({ id, hostname }: SwarmNode, nodes: Nodes): string {
 }
 
 export const nodeNames = (ids: readonly string[], nodes: Nodes): string =>
-  listed([...new Set(ids.map((id) => nodes.get(id)?.hostname ?? 'a removed node'))])
+  formatList([...new Set(ids.map((id) => nodes.get(id)?.hostname ?? 'a removed node'))])
 
 /** The error for a service that now runs on a node without its data. */
-export function leftDataBehind(
+export function dataLeftBehindError(
   service: string,
   dataNodes: readonly string[],
   runsOn: readonly string[],

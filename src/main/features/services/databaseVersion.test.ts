@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { checkMajorVersion, stepFor } from './databaseVersion.ts'
+import { checkMajorVersion, limitUpdateStep } from './databaseVersion.ts'
 
 const [OLD, NEW] = ['@sha256:aa', '@sha256:bb']
 const specOf = (image: string, labels: Record<string, string> = {}): RawSpec => ({
@@ -65,7 +65,7 @@ test('the backup label marks a custom image as a database', () => {
 })
 
 test('a minor update of a database outside an app stays within its major version', () => {
-  const stepOf = (image: string) => stepFor(specOf(image), 'minor')
+  const stepOf = (image: string) => limitUpdateStep(specOf(image), 'minor')
   for (const image of ['mysql:8.0.36', 'bitnami/mongodb:8.0.4', 'postgres:9.5.25', 'neo4j:4.3.6'])
     expect(stepOf(image)).toBe('patch')
   for (const image of ['postgres:17.6', 'neo4j:5.25.1', 'web:1.2.3']) expect(stepOf(image)).toBe('minor')

@@ -1,33 +1,33 @@
 // Prevents updating a database to an image that may be incompatible with its data files.
 import { z } from 'zod'
-import { majorInWords, majorOf, noVersion } from '../../../shared/databases/databaseEngines.ts'
-import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { formatMajorVersion, majorOf, missingVersionMessage } from '../../../shared/databases/databaseEngines.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import { databaseKindOf } from '../../../shared/databases/databaseStorage.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion, type Service } from '../../../shared/model/service.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
 import { imageOf, type RawSpec } from '../../core/state/read/rawService.ts'
 
 const labels = z.record(z.string(), z.string()).catch({})
-const engineOf = (spec: RawSpec) => databaseIn(labels.parse(spec['Labels']))?.engine
+const engineOf = (spec: RawSpec) => readDatabaseRecord(labels.parse(spec['Labels']))?.engine
 
 /** Returns `after`. Errors: `input.invalid` on `image`; `details.raise` has the input for the upgrade action. */
-export function keepingMajor(before: RawSpec, after: RawSpec): RawSpec {
+export function ensureSameMajor(before: RawSpec, after: RawSpec): RawSpec {
   const engine = engineOf(before)
   if (engine === undefined) return after
   const [from, to] = [imageOf(before), imageOf(after)]
   if ([null, majorOf(engine, to)].includes(majorOf(engine, from))) return after
-  const has = `${before.Name} has data from ${majorInWords(engine, from)}`
+  const prefix = `${before.Name} has data from ${formatMajorVersion(engine, from)}`
   if (majorOf(engine, to) === null)
-    throw new AppError('input.invalid', `${has}, and this tag could point to any version.`, {
+    throw new AppError('input.invalid', `${prefix}, and this tag could point to any version.`, {
       field: 'image',
-      hint: noVersion(engine),
+      hint: missingVersionMessage(engine),
     })
   throw new AppError(
     'input.invalid',
-    `${has}. Changing the image alone cannot migrate it to ${majorOf(engine, to)}.`,
+    `${prefix}. Changing the image alone cannot migrate it to ${majorOf(engine, to)}.`,
     {
       field: 'image',
       hint: 'Use Upgrade… on the app’s page or on the service’s Database tab. It dumps the data and loads it into a new volume.',
@@ -37,11 +37,11 @@ export function keepingMajor(before: RawSpec, after: RawSpec): RawSpec {
 }
 
 /** Errors: `input.invalid` on `service` if a rollback would silently bring back older data. */
-export function refuseRollback(now: RawSpec, previous: RawSpec): void {
-  const mountsOf = (spec: RawSpec): string => stable(spec.TaskTemplate.ContainerSpec?.['Mounts'])
-  const isOtherData = imageOf(now) !== imageOf(previous) && mountsOf(now) !== mountsOf(previous)
-  if (engineOf(now) !== undefined && isOtherData)
-    throw new AppError('input.invalid', `A rollback would give ${now.Name} the data of another version.`, {
+export function assertSafeRollback(current: RawSpec, previous: RawSpec): void {
+  const mountsOf = (spec: RawSpec): string => stableStringify(spec.TaskTemplate.ContainerSpec?.['Mounts'])
+  const isOtherData = imageOf(current) !== imageOf(previous) && mountsOf(current) !== mountsOf(previous)
+  if (engineOf(current) !== undefined && isOtherData)
+    throw new AppError('input.invalid', `A rollback would give ${current.Name} the data of another version.`, {
       field: 'service',
       hint: 'On the service’s Database tab, use Switch… next to that version.',
     })
@@ -104,8 +104,8 @@ function readMajor(versioning: Versioning, image: string): string | null {
   const first = Number(numbers[0])
   // A lower number is the version of something that is built on PostgreSQL.
   if (versioning.isPostgres && first < 9) return null
-  const parts = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
-  return numbers.length < parts ? null : numbers.slice(0, parts).join('.')
+  const partCount = first < (versioning.twoPartsBefore ?? 0) ? 2 : versioning.majorParts
+  return numbers.length < partCount ? null : numbers.slice(0, partCount).join('.')
 }
 
 const exampleImage = (image: string, { example }: Versioning): string =>
@@ -166,7 +166,7 @@ export function checkFloatingDatabase(spec: RawSpec, service: Service): AppError
 }
 
 /** Limits how far an update to the newest version goes, so that a database stays within its major version. */
-export function stepFor(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
+export function limitUpdateStep(spec: RawSpec, step: 'patch' | 'minor'): 'patch' | 'minor' {
   const image = imageOf(spec)
   const versioning = findVersioning(spec, image)
   if (versioning === null) return step

@@ -1,21 +1,21 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { action, commandLine, withoutValues } from '../../../shared/actions/index.ts'
+import { action, commandLine, maskForAudit } from '../../../shared/actions/index.ts'
 import { runAction } from '../../../testing/actions/runAction.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { corpusFiles, golden } from '../../../testing/compose/corpus/goldens.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { listOf, recordOf, stable, type Json } from '../../../shared/util/json.ts'
+import { listOf, recordOf, stableStringify, type Json } from '../../../shared/util/json.ts'
 import { serviceChange, type SettingField } from '../../../shared/model/serviceChange.ts'
-import { settingIn, withSetting } from '../../../shared/services/serviceSettings.ts'
-import { canonical } from './canonical.ts'
+import { readSetting, withSetting } from '../../../shared/services/serviceSettings.ts'
+import { canonicalizeSpec } from './canonical.ts'
 
 let fake: FakeEngine | undefined
 afterEach(() => fake?.close())
 const { signal } = new AbortController()
 
-async function keeping(spec: Json): Promise<{ spec: Json }> {
-  const kept = { spec }
+async function startEngineWith(spec: Json): Promise<{ spec: Json }> {
+  const stored = { spec }
   let version = 1
   fake = await fakeEngine(({ path, body }) => {
     if (path.startsWith('/distribution/')) return { status: 403, body: { message: 'denied' } }
@@ -23,12 +23,12 @@ async function keeping(spec: Json): Promise<{ spec: Json }> {
     if (!path.startsWith('/services/')) return undefined
     if (path.endsWith('/update')) {
       version += 1
-      kept.spec = recordOf(body)
+      stored.spec = recordOf(body)
       return { body: {} }
     }
-    return { body: { ID: 's1', Version: { Index: version }, Spec: kept.spec, PreviousSpec: null } }
+    return { body: { ID: 's1', Version: { Index: version }, Spec: stored.spec, PreviousSpec: null } }
   })
-  return kept
+  return stored
 }
 const run = (input: unknown) =>
   runAction(action.parse(input), {
@@ -58,14 +58,14 @@ const web = {
 }
 
 it('sends only the edited settings and can be undone', async () => {
-  const kept = await keeping(web)
-  const { undo, action: done } = await edit(
+  const stored = await startEngineWith(web)
+  const { undo, action: recorded } = await edit(
     { field: 'image', to: 'web:2' },
     { field: 'env', name: 'PASSWORD', to: 'new' },
     { field: 'networks', from: null, to: ['back'] },
     { field: 'mounts', to: [{ type: 'volume', source: 'share', target: '/files', was: '/share' }] },
   )
-  expect(kept.spec).toEqual({
+  expect(stored.spec).toEqual({
     ...web,
     TaskTemplate: {
       ContainerSpec: {
@@ -76,18 +76,18 @@ it('sends only the edited settings and can be undone', async () => {
       Networks: [{ Target: 'n1' }],
     },
   })
-  expect(commandLine(done)).toEqual([
+  expect(commandLine(recorded)).toEqual([
     'docker service update --image web:2 --env-add PASSWORD=new --network-add back ' +
       '--mount-rm /share --mount-add type=volume,source=share,target=/files web',
     '# Add the other options of /files to --mount-add, if it has any.',
   ])
-  expect(JSON.stringify(withoutValues(done))).not.toMatch(/old|new/)
+  expect(JSON.stringify(maskForAudit(recorded))).not.toMatch(/old|new/)
   await run(undo)
-  expect(kept.spec).toEqual(web)
+  expect(stored.spec).toEqual(web)
 })
 
 it('uses a rollback to undo an edit that discarded mount options', async () => {
-  await keeping(web)
+  await startEngineWith(web)
   expect((await edit({ field: 'mounts', to: [] })).undo).toEqual({ kind: 'service.rollback', service: 'web' })
 })
 
@@ -97,9 +97,9 @@ describe('nothing is sent', () => {
     [{ field: 'env', name: 'PASSWORD', from: 'seen', to: 'x' }, 'engine.conflict', /^(?!.*(old|seen))/],
     [{ field: 'networks', to: ['nowhere'] }, 'input.invalid', /no network nowhere/],
   ])('for %o', async (change, code, message) => {
-    const kept = await keeping(web)
+    const stored = await startEngineWith(web)
     await expect(edit(change)).rejects.toMatchObject({ code, message: expect.stringMatching(message) })
-    expect(kept.spec).toBe(web)
+    expect(stored.spec).toBe(web)
   })
 })
 
@@ -134,14 +134,14 @@ it('reverting each kind of change restores the services of the example stacks', 
   ]
   const names = { networks: [], secrets: [], configs: [] }
   for (const spec of specs) {
-    const text = stable(canonical(spec, new Map()))
+    const text = stableStringify(canonicalizeSpec(spec, new Map()))
     for (const { more, ...wanted } of changes) {
-      const was = settingIn(spec, wanted, names)
-      const to = more === undefined ? wanted.to : [...listOf(was), more]
+      const original = readSetting(spec, wanted, names)
+      const to = more === undefined ? wanted.to : [...listOf(original), more]
       const changed = withSetting(spec, serviceChange.parse({ ...wanted, to }), names)
-      expect(stable(canonical(changed, new Map()))).not.toBe(text)
-      const back = withSetting(changed, serviceChange.parse({ ...wanted, to: was }), names)
-      expect(stable(canonical(back, new Map()))).toBe(text)
+      expect(stableStringify(canonicalizeSpec(changed, new Map()))).not.toBe(text)
+      const reverted = withSetting(changed, serviceChange.parse({ ...wanted, to: original }), names)
+      expect(stableStringify(canonicalizeSpec(reverted, new Map()))).toBe(text)
     }
   }
 })

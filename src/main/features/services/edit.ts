@@ -2,35 +2,35 @@
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { stable, withAt } from '../../../shared/util/json.ts'
+import { stableStringify, withPath } from '../../../shared/util/json.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { serviceChange, type ServiceChange } from '../../../shared/model/serviceChange.ts'
 import {
   isSameSetting,
-  portsIn,
-  settingIn,
+  readPorts,
+  readSetting,
   withSetting,
   type SpecNames,
 } from '../../../shared/services/serviceSettings.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
 import { imageOf, rawSpec, readService, replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { canonical, restartsTasks } from './canonical.ts'
-import { fieldDiff } from './fieldDiff.ts'
-import { findPlaces } from './findPlaces.ts'
+import { canonicalizeSpec, restartsTasks } from './canonical.ts'
+import { diffFields } from './fieldDiff.ts'
+import { findUnschedulable } from './findPlaces.ts'
 import { serviceFields } from './serviceFields.ts'
-import { movedMeanwhile } from './changeService.ts'
-import { changeWithFile, previewWithFile } from './changeWithFile.ts'
-import { portsTaken, portsUnanswered } from './create.ts'
-import { chosenImage } from './image.ts'
-import { pace, replacement } from './replacement.ts'
+import { staleValueError } from './changeService.ts'
+import { changeServiceAndFile, previewServiceAndFile } from './changeWithFile.ts'
+import { checkPortConflicts, checkRoutingMesh } from './create.ts'
+import { prepareImage } from './image.ts'
+import { formatPace, describeRollingUpdate } from './replacement.ts'
 import { scalePreview } from './scale.ts'
-import { liveTasks, placed, type ServiceScene } from './scene.ts'
+import { liveTasks, formatTaskLocation, type ServiceContext } from './scene.ts'
 import { specFacts } from './specFacts.ts'
-import { namesFor } from './specNames.ts'
+import { loadSpecNames } from './specNames.ts'
 
 type EditAction = ActionOf<'service.edit'>
 
@@ -38,22 +38,22 @@ type EditAction = ActionOf<'service.edit'>
  * Errors: `engine.conflict` if a setting no longer matches `from`, `input.invalid` for a missing network,
  * secret or config.
  */
-export function editedSpec(spec: RawSpec, changes: readonly ServiceChange[], names: SpecNames): RawSpec {
+export function applyEdits(spec: RawSpec, changes: readonly ServiceChange[], names: SpecNames): RawSpec {
   for (const change of changes) {
     if (change.from === undefined) continue
-    const now = settingIn(spec, change, names)
-    if (isSameSetting(change, now, change.from)) continue
+    const current = readSetting(spec, change, names)
+    if (isSameSetting(change, current, change.from)) continue
     const field = 'name' in change ? `${change.field}.${change.name}` : change.field
     // An environment variable may be a password, so its value must not appear in the error.
-    const inWords = (value: unknown): string =>
+    const format = (value: unknown): string =>
       change.field === 'env'
         ? 'a hidden value'
         : value === null
           ? 'not set'
           : typeof value === 'string'
             ? value
-            : stable(value)
-    throw movedMeanwhile(`${field} of ${spec.Name}`, change.from, now, inWords)
+            : stableStringify(value)
+    throw staleValueError(`${field} of ${spec.Name}`, change.from, current, format)
   }
   if (replicasOf(spec) === null && changes.some(({ field }) => field === 'replicas')) {
     throw new AppError(
@@ -65,13 +65,13 @@ export function editedSpec(spec: RawSpec, changes: readonly ServiceChange[], nam
     )
   }
   return rawSpec.parse(
-    changes.reduce((so: Readonly<Record<string, unknown>>, each) => withSetting(so, each, names), spec),
+    changes.reduce((result: Readonly<Record<string, unknown>>, each) => withSetting(result, each, names), spec),
   )
 }
 
 /** Adds the previous value, which the equivalent Docker command needs for its removal flags. */
 const withFrom = (change: ServiceChange, spec: RawSpec, names: SpecNames): ServiceChange =>
-  serviceChange.safeParse({ ...change, from: settingIn(spec, change, names) }).data ?? change
+  serviceChange.safeParse({ ...change, from: readSetting(spec, change, names) }).data ?? change
 
 /** Reverses the changes. Falls back to a rollback if that would lose something, such as mount options. */
 function undoOf(
@@ -81,88 +81,88 @@ function undoOf(
   names: SpecNames,
 ): Action {
   const service = before.Name
-  const back = changes.toReversed().flatMap((each) => {
+  const reversed = changes.toReversed().flatMap((each) => {
     const to = each.field === 'mounts' ? mountsBefore(each) : (each.from ?? null)
-    return serviceChange.safeParse({ ...each, from: settingIn(after, each, names), to }).data ?? []
+    return serviceChange.safeParse({ ...each, from: readSetting(after, each, names), to }).data ?? []
   })
-  const isWhole = back.length === changes.length && isSame(editedSpec(after, back, names), before)
-  if (!isWhole) return { kind: 'service.rollback', service }
-  const [was, is] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
+  const restoresAll = reversed.length === changes.length && isSame(applyEdits(after, reversed, names), before)
+  if (!restoresAll) return { kind: 'service.rollback', service }
+  const [previous, next] = [before, after].map((spec) => parseImage(imageOf(spec)).registry)
   // By the time of the undo, the service may no longer have credentials for the previous registry.
-  return { kind: 'service.edit', service, changes: back, withRegistryAuth: was !== is, stackFile }
+  return { kind: 'service.edit', service, changes: reversed, withRegistryAuth: previous !== next, stackFile }
 }
 
 /** Links each original mount to its edited version, so that an undo preserves the mount options. */
 const mountsBefore = ({ from, to }: Extract<ServiceChange, { field: 'mounts' }>) =>
   (from ?? []).map((mount) => {
-    const later = to?.find(({ was }) => was === mount.target)
+    const later = to?.find(({ was: previous }) => previous === mount.target)
     return later === undefined ? mount : { ...mount, was: later.target }
   })
 
 /** Ignores platforms, because they are looked up again with the image. */
 const isSame = (one: RawSpec, other: RawSpec): boolean => {
   const [a, b] = [one, other].map((spec) =>
-    stable(canonical(withAt(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map())),
+    stableStringify(canonicalizeSpec(withPath(spec, ['TaskTemplate', 'Placement', 'Platforms'], undefined), new Map())),
   )
   return a === b
 }
 
 /** Throws the same errors as `applyEdits`. */
-export function editPreview(action: EditAction, scene: ServiceScene, names: SpecNames): PreviewBody {
-  const { service, raw, nodes, services } = scene
-  const after = editedSpec(raw.Spec, action.changes, names)
-  const will = { ...scene, service: normalizeService({ ...raw, Spec: after }) }
+export function editPreview(action: EditAction, context: ServiceContext, names: SpecNames): PreviewBody {
+  const { service, raw, nodes, services } = context
+  const after = applyEdits(raw.Spec, action.changes, names)
+  const nextContext = { ...context, service: normalizeService({ ...raw, Spec: after }) }
   const networks = new Map(names.networks.map(({ id, name }) => [id, name]))
-  const [was, is] = [canonical(raw.Spec, networks), canonical(after, networks)]
-  const { fields, count } = fieldDiff(serviceFields(was), serviceFields(is), undefined)
+  const [previous, next] = [canonicalizeSpec(raw.Spec, networks), canonicalizeSpec(after, networks)]
+  const { fields, count } = diffFields(serviceFields(previous), serviceFields(next), undefined)
   const policy = specFacts(after).update
-  const running = restartsTasks(was, is) ? liveTasks(scene.tasks).length : 0
-  const [how = '', time = ''] = running === 0 ? [] : pace(running, policy).split('; ')
-  const change = counted(fields.length, 'field changes', 'fields change')
-  const stay = counted(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
+  const running = restartsTasks(previous, next) ? liveTasks(context.tasks).length : 0
+  const [batching = '', time = ''] = running === 0 ? [] : formatPace(running, policy).split('; ')
+  const change = pluralize(fields.length, 'field changes', 'fields change')
+  const unchanged = pluralize(count - fields.length, 'other field is unchanged', 'other fields are unchanged')
   const replicas = replicasOf(after)
   const touches = (field: ServiceChange['field']): boolean =>
     action.changes.some((each) => each.field === field)
   const fits = (node: SwarmNode | undefined): boolean =>
-    node === undefined || meetsConstraints(node, will.service.constraints)
+    node === undefined || meetsConstraints(node, nextContext.service.constraints)
   const others = [...services.values()].filter(({ id }) => id !== service.id)
   // Swarm ignores a placement change as long as the task's node is still eligible.
   const moving =
-    running > 0 ? [] : liveTasks(scene.tasks).filter(({ nodeId }) => !fits(nodes.get(nodeId ?? '')))
+    running > 0 ? [] : liveTasks(context.tasks).filter(({ nodeId }) => !fits(nodes.get(nodeId ?? '')))
   const restarts =
     moving.length > 0
-      ? counted(moving.length, 'task moves', 'tasks move')
+      ? pluralize(moving.length, 'task moves', 'tasks move')
       : running === 0
         ? 'No tasks restart'
-        : `${counted(running, 'task restarts', 'tasks restart')}${how.replace(',', '')}`
+        : `${pluralize(running, 'task restarts', 'tasks restart')}${batching.replace(',', '')}`
   return {
     subject: service.name,
     title: `Update ${service.name}?`,
-    intro: `${listed(fields.map(({ name }) => name))} ${fields.length === 1 ? 'changes' : 'change'}. ${restarts}${time === '' ? '' : `; ${time}`}.`,
+    intro: `${formatList(fields.map(({ name }) => name))} ${fields.length === 1 ? 'changes' : 'change'}. ${restarts}${time === '' ? '' : `; ${time}`}.`,
     consequences: [
-      ...(running === 0 ? [] : withoutPace(replacement(will, policy))),
+      ...(running === 0 ? [] : withoutPace(describeRollingUpdate(nextContext, policy))),
       ...(moving.length === 0
         ? []
         : [
             consequence(
               'busy',
-              `${counted(moving.length, 'task leaves its node', 'tasks leave their nodes')}.`,
-              `${listed(moving.map((each) => placed(each, nodes)))}: the constraints no longer allow this placement.`,
+              `${pluralize(moving.length, 'task leaves its node', 'tasks leave their nodes')}.`,
+              `${formatList(moving.map((each) => formatTaskLocation(each, nodes)))}: the constraints no longer allow this placement.`,
             ),
           ]),
       ...(replicas !== null && touches('replicas')
-        ? scalePreview({ kind: 'service.scale', service: service.name, replicas }, scene).consequences
+        ? scalePreview({ kind: 'service.scale', service: service.name, replicas }, context).consequences
         : []),
-      ...findPlaces([{ name: service.name, spec: after }], [...nodes.values()]).map(({ message, hint }) =>
+      ...findUnschedulable([{ name: service.name, spec: after }], [...nodes.values()]).map(({ message, hint }) =>
         consequence('bad', message, hint),
       ),
       ...(touches('ports')
-        ? [...portsTaken(portsIn(after), others), ...portsUnanswered(portsIn(after), scene)]
+        ? [...checkPortConflicts(readPorts(after), others), ...checkRoutingMesh(readPorts(after), context)]
         : []),
     ],
     settings: {
       headline: running === 0 && moving.length === 0 ? restarts : `${change}; ${restarts}`,
-      detail: `${running === 0 ? change : `${time.charAt(0).toUpperCase()}${time.slice(1)}`}. ${stay}.`,
+      detail: `${running === 0 ? change : `${time.charAt(0).toUpperCase()}${time.slice(1)}`}. ${unchanged}.`,
       changed: fields,
     },
     confirm: `Update ${service.name}`,
@@ -177,29 +177,29 @@ const withoutPace = ([tasks, ...others]: readonly Consequence[]): Consequence[] 
   tasks === undefined ? [] : [tasks.detail === '' ? tasks : consequence(tasks.tone, tasks.detail), ...others]
 
 export const edit = defineAction<'service.edit'>({
-  preview: async (wish, asked) => {
-    const names = await namesFor(asked.engine, wish.changes, asked.signal)
-    return previewWithFile(
-      asked,
-      wish,
-      (spec) => editedSpec(spec, wish.changes, names),
-      (scene) => editPreview(wish, scene, names),
+  preview: async (action, context) => {
+    const names = await loadSpecNames(context.engine, action.changes, context.signal)
+    return previewServiceAndFile(
+      context,
+      action,
+      (spec) => applyEdits(spec, action.changes, names),
+      (context) => editPreview(action, context, names),
     )
   },
-  run: async (wish, asked) => {
-    const { engine, tools, signal } = asked
-    const { changes, withRegistryAuth } = wish
+  run: async (action, context) => {
+    const { engine, tools, signal } = context
+    const { changes, withRegistryAuth } = action
     // Fail early if the service does not exist, before contacting a registry.
-    await readService(engine, wish.service, signal)
-    const names = await namesFor(engine, changes, signal)
+    await readService(engine, action.service, signal)
+    const names = await loadSpecNames(engine, changes, signal)
     const image = changes.findLast((each) => each.field === 'image')?.to ?? null
-    const since = (before: RawSpec) => changes.map((each) => withFrom(each, before, names))
-    return changeWithFile(asked, wish, {
-      apply: (spec) => editedSpec(spec, changes, names),
+    const withPreviousValues = (before: RawSpec) => changes.map((each) => withFrom(each, before, names))
+    return changeServiceAndFile(context, action, {
+      apply: (spec) => applyEdits(spec, changes, names),
       image:
-        image === null ? null : await chosenImage(engine, { image, withRegistryAuth }, tools.logins, signal),
-      undo: (before, after) => undoOf({ ...wish, changes: since(before) }, before, after, names),
-      done: (before) => ({ ...wish, service: before.Name, changes: since(before) }),
+        image === null ? null : await prepareImage(engine, { image, withRegistryAuth }, tools.logins, signal),
+      undo: (before, after) => undoOf({ ...action, changes: withPreviousValues(before) }, before, after, names),
+      toRecordedAction: (before) => ({ ...action, service: before.Name, changes: withPreviousValues(before) }),
     })
   },
 })

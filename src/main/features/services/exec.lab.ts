@@ -22,11 +22,11 @@ type Exec = Extract<ActionInput, { kind: 'service.exec' }>
 const WEB_IMAGE = 'registry.lab:5000/web:1.0'
 const SERVICES = ['exec-worker', 'exec-global', 'exec-bare']
 
-const exec = (command: Exec['command'], more: Partial<Exec> = {}): Exec => ({
+const exec = (command: Exec['command'], overrides: Partial<Exec> = {}): Exec => ({
   kind: 'service.exec',
   service: 'exec-worker',
   command,
-  ...more,
+  ...overrides,
 })
 const outputOf = (operation: Operation): string => commandResults(operation)[0]?.output ?? ''
 const hasEnded = ({ state }: Operation): boolean => state !== 'running'
@@ -98,7 +98,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
 
   it('reports both output streams and the exit code, with a user and a working directory', async () => {
     const line = 'echo "$(id -u) $PWD it\'s"; sleep 0.2; echo problem >&2; exit 3'
-    const ended = await lab.ended(exec(line, { user: '1000', workdir: '/bin' }))
+    const ended = await lab.runToEnd(exec(line, { user: '1000', workdir: '/bin' }))
     expect(ended).toMatchObject({
       state: 'failed',
       error: { code: 'command.failed', details: { exitCode: 3 } },
@@ -107,7 +107,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
   })
 
   it('runs once in every task', async () => {
-    const ended = await lab.ended(exec('echo x >>/runs; cat /runs', { service: 'exec-global', tasks: 'all' }))
+    const ended = await lab.runToEnd(exec('echo x >>/runs; cat /runs', { service: 'exec-global', tasks: 'all' }))
     const nodes = dockerOn(1, 'node', 'ls', '--format', '{{.Hostname}}').split('\n')
     expect(ended.state).toBe('converged')
     expect(commandResults(ended).toSorted((a, b) => a.node.localeCompare(b.node))).toMatchObject(
@@ -116,14 +116,14 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
   })
 
   it('keeps the end of a long output', async () => {
-    const [result] = commandResults(await lab.ended(exec('seq 1 500000')))
+    const [result] = commandResults(await lab.runToEnd(exec('seq 1 500000')))
     expect(result).toMatchObject({ exitCode: 0, truncated: true })
     expect(result?.output).toHaveLength(64 * 1024)
     expect(result?.output.endsWith('\n500000\n')).toBe(true)
   })
 
-  it.each([{ user: 'nobody-here' }, { workdir: '/nowhere' }])('fails with %o', async (more) => {
-    const ended = await lab.ended(exec('true', more))
+  it.each([{ user: 'nobody-here' }, { workdir: '/nowhere' }])('fails with %o', async (overrides) => {
+    const ended = await lab.runToEnd(exec('true', overrides))
     expect(ended.state).toBe('failed')
     expect(`${ended.detail}${outputOf(ended)}`).toMatch(/nobody-here|nowhere/)
   })
@@ -132,7 +132,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     const other = await started(exec('echo started; sleep 700'))
     const container = containerOf('exec-worker')
     const line = 'trap "" TERM; (setsid sleep 601 &); (env -i sleep 602 &); exec env -i sleep 603'
-    const ended = await lab.ended(exec(line, { timeoutSeconds: 2 }))
+    const ended = await lab.runToEnd(exec(line, { timeoutSeconds: 2 }))
     expect(ended).toMatchObject({ state: 'failed', error: { details: { timedOut: true, stopped: true } } })
     expect(processesIn('exec-worker')).not.toContain('sleep 60')
     expect(processesIn('exec-worker')).toContain('sleep 700')
@@ -159,9 +159,9 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
 
   it('runs and stops a program in an image without a shell', async () => {
     const service = 'exec-bare'
-    expect((await lab.ended(exec('echo hi', { service }))).error?.code).toBe('terminal.noShell')
-    expect(outputOf(await lab.ended(exec(['/echo', '$HOME', 'a b'], { service })))).toBe('$HOME a b\n')
-    const ended = await lab.ended(exec(['/sleep', '606'], { service, timeoutSeconds: 1 }))
+    expect((await lab.runToEnd(exec('echo hi', { service }))).error?.code).toBe('terminal.noShell')
+    expect(outputOf(await lab.runToEnd(exec(['/echo', '$HOME', 'a b'], { service })))).toBe('$HOME a b\n')
+    const ended = await lab.runToEnd(exec(['/sleep', '606'], { service, timeoutSeconds: 1 }))
     expect(ended.error?.details).toMatchObject({ timedOut: true, stopped: true })
     expect(processesIn(service)).not.toContain('606')
     expect(processesIn(service)).toContain('9999')
@@ -172,7 +172,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
     breakConnections()
     const ended = await lab.until(operation, hasEnded)
     expect(ended).toMatchObject({ state: 'failed', error: { details: { disconnected: true, exitCode: 0 } } })
-    expect(outputOf(await lab.ended(exec('cat /lost')))).toBe('x\n')
+    expect(outputOf(await lab.runToEnd(exec('cat /lost')))).toBe('x\n')
   })
 
   it('still enforces the timeout after a lost connection', async () => {
@@ -193,9 +193,9 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
       })
       expect(processesIn('exec-worker')).toContain('sleep 608')
       await expect(lab.run(exec('true'))).rejects.toThrow(/exec-worker\.1.*node2/)
-      const one = await lab.ended(exec('true', { service: 'exec-global' }))
+      const one = await lab.runToEnd(exec('true', { service: 'exec-global' }))
       expect(one.state).toBe('converged')
-      const all = await lab.ended(exec('true', { service: 'exec-global', tasks: 'all' }))
+      const all = await lab.runToEnd(exec('true', { service: 'exec-global', tasks: 'all' }))
       expect(all.state).toBe('failed')
       expect(all.steps.filter(({ state }) => state !== 'done')).toMatchObject([{ result: { node: 'node2' } }])
     } finally {
@@ -210,7 +210,7 @@ describe.skipIf(!hasLab)('commands on the lab', () => {
       lab.context,
     )
     await linkWorker(sshTo(2, address))
-    expect(outputOf(await lab.ended(exec('echo hi')))).toBe('hi\n')
+    expect(outputOf(await lab.runToEnd(exec('echo hi')))).toBe('hi\n')
     expect(await lab.stop(await started(exec('echo started; sleep 609')))).toMatchObject({ state: 'stopped' })
     expect(processesIn('exec-worker')).not.toContain('sleep 609')
   })

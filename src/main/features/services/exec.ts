@@ -5,13 +5,13 @@ import { dockerExecLine, HIDDEN_COMMAND, type ExecAction } from '../../../shared
 import { AppError, assertNever } from '../../../shared/errors.ts'
 import type { CommandResult, OperationStep } from '../../../shared/model/operation.ts'
 import { pause } from '../../../shared/util/pause.ts'
-import type { Accepted, StepSighting } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepStatus } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { runCommand, type CommandEnd } from '../terminals/index.ts'
-import { serviceScene, type ServiceScene } from './scene.ts'
+import { loadServiceContext, type ServiceContext } from './scene.ts'
 
 const MAX_TASK_OUTPUT_BYTES = 64 * 1024
 /** Shared by all tasks of one operation. */
@@ -30,9 +30,9 @@ interface Target {
   readonly container: string
 }
 
-const placeOf = ({ task, node }: Target): string => `${task} on ${node}`
+const formatTarget = ({ task, node }: Target): string => `${task} on ${node}`
 
-const runningTargets = ({ tasks, nodes }: ServiceScene): Target[] =>
+const runningTargets = ({ tasks, nodes }: ServiceContext): Target[] =>
   tasks.flatMap(({ name, phase, nodeId, containerId }) =>
     phase === 'running' && nodeId !== null && containerId !== null
       ? [{ task: name, node: nodes.get(nodeId)?.hostname ?? nodeId, nodeId, container: containerId }]
@@ -44,16 +44,16 @@ const dockerCommands = (action: ExecAction, targets: readonly Target[]): string[
     .slice(0, MAX_COMMANDS_SHOWN)
     .flatMap(({ node, container }) => [`# on ${node}`, dockerExecLine(action, container.slice(0, 12))]),
   ...(targets.length > MAX_COMMANDS_SHOWN
-    ? [`# and in ${counted(targets.length - MAX_COMMANDS_SHOWN, 'more task')}`]
+    ? [`# and in ${pluralize(targets.length - MAX_COMMANDS_SHOWN, 'more task')}`]
     : []),
 ]
 
 /** Works without a running task, too, so that a rule can be created for a stopped service. */
-function previewExec(context: ServiceScene, action: ExecAction): PreviewBody {
+function previewExec(context: ServiceContext, action: ExecAction): PreviewBody {
   const { name } = context.service
   const running = runningTargets(context)
   const targets = action.tasks === 'all' ? running : running.slice(0, 1)
-  const places = listed(targets.map(placeOf))
+  const locations = formatList(targets.map(formatTarget))
   return {
     subject: name,
     title: `Run a command in ${name}`,
@@ -62,10 +62,10 @@ function previewExec(context: ServiceScene, action: ExecAction): PreviewBody {
       targets.length === 0
         ? consequence('warn', `${name} has no running task.`, 'The command fails unless a task is running.')
         : targets.length > 1
-          ? consequence('busy', `Runs in ${targets.length} tasks, one after the other.`, `${places}.`)
+          ? consequence('busy', `Runs in ${targets.length} tasks, one after the other.`, `${locations}.`)
           : consequence(
               'busy',
-              `Runs in ${places}.`,
+              `Runs in ${locations}.`,
               running.some(({ nodeId }) => nodeId !== targets[0]?.nodeId)
                 ? 'If that node is unreachable, a task on another node is used.'
                 : '',
@@ -96,15 +96,15 @@ async function firstReachable(
       return target
     } catch (error) {
       signal.throwIfAborted()
-      errors.push(notStarted(target, error))
+      errors.push(notStartedError(target, error))
     }
   }
   throw errors[0] ?? new AppError('internal', 'There is no task to choose from.')
 }
 
-function notStarted(target: Target, thrown: unknown): AppError {
+function notStartedError(target: Target, thrown: unknown): AppError {
   const { code, message, hint } = toAppError(thrown, target.node)
-  return new AppError(code, `The command was not started in ${placeOf(target)}. ${message}`, { hint })
+  return new AppError(code, `The command was not started in ${formatTarget(target)}. ${message}`, { hint })
 }
 
 /** Keeps the end of a command's output. */
@@ -134,7 +134,7 @@ class OutputTail {
 
 /** @returns null for exit code 0 */
 function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: string): AppError | null {
-  const place = placeOf(target)
+  const location = formatTarget(target)
   switch (end.kind) {
     case 'exited': {
       const { exitCode } = end
@@ -146,7 +146,7 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
         return new AppError('terminal.noShell', `The image of ${target.task} has no shell.`, {
           hint: 'Run the command without a shell, as a program with arguments.',
         })
-      return new AppError('command.failed', `The command exited with code ${exitCode} in ${place}.`, {
+      return new AppError('command.failed', `The command exited with code ${exitCode} in ${location}.`, {
         details: { exitCode },
       })
     }
@@ -157,7 +157,7 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
           : `It exited with code ${end.exitCode}, but its output is incomplete.`
       return new AppError(
         'command.failed',
-        `The connection to the command in ${place} was lost. ${outcome}`,
+        `The connection to the command in ${location} was lost. ${outcome}`,
         {
           hint: 'Check what the command did before you run it again.',
           details: { exitCode: end.exitCode, disconnected: true },
@@ -171,15 +171,15 @@ function failureOf(end: CommandEnd, target: Target, action: ExecAction, output: 
       if (!end.isStopped)
         return new AppError(
           'command.failed',
-          `The command ${what} in ${place}, but could not be stopped and may still be running.`,
+          `The command ${what} in ${location}, but could not be stopped and may still be running.`,
           { hint: `End the process in a terminal, or replace the task ${target.task}.`, details },
         )
       return end.kind === 'timedOut'
-        ? new AppError('command.failed', `The command ${what} in ${place} and was stopped.`, {
+        ? new AppError('command.failed', `The command ${what} in ${location} and was stopped.`, {
             hint: 'Increase the timeout if the command needs more time.',
             details,
           })
-        : new AppError('cancelled', `The command was stopped in ${place}.`)
+        : new AppError('cancelled', `The command was stopped in ${location}.`)
     }
     default:
       return assertNever(end)
@@ -194,17 +194,17 @@ async function* runInTargets(
   targets: readonly Target[],
   { tools, mayBeRunning }: { readonly tools: NodeAccess; readonly mayBeRunning: Set<Target> },
   signal: AbortSignal,
-): AsyncGenerator<StepSighting> {
+): AsyncGenerator<StepStatus> {
   const maxBytes = Math.min(MAX_TASK_OUTPUT_BYTES, Math.ceil(MAX_TOTAL_OUTPUT_BYTES / targets.length))
-  let steps = targets.map((each): OperationStep => ({ title: placeOf(each), state: 'waiting', detail: '' }))
+  let steps = targets.map((each): OperationStep => ({ title: formatTarget(each), state: 'waiting', detail: '' }))
   const failures: AppError[] = []
-  const report = (detail: string, log: readonly string[] = []): StepSighting => {
+  const report = (detail: string, log: readonly string[] = []): StepStatus => {
     const done = steps.filter(({ state }) => state === 'done').length
     const progress = targets.length > 1 ? { done, total: targets.length } : null
     return { state: 'running', progress, detail, log, steps }
   }
   for (const [index, target] of targets.entries()) {
-    const title = placeOf(target)
+    const title = formatTarget(target)
     if (signal.aborted) {
       steps = steps.with(index, { title, state: 'skipped', detail: 'Not started' })
       continue
@@ -221,7 +221,7 @@ async function* runInTargets(
     const running = runCommand(
       {
         ...action,
-        reach: (limit) => tools.nodeHost(target.nodeId, limit),
+        getHost: (limit) => tools.nodeHost(target.nodeId, limit),
         container: target.container,
         timeoutMs: action.timeoutSeconds * 1000,
         onOutput: (bytes) => tail.add(bytes),
@@ -232,7 +232,7 @@ async function* runInTargets(
       .catch((error: unknown) =>
         signal.aborted
           ? new AppError('cancelled', 'The command was not started.')
-          : notStarted(target, error),
+          : notStartedError(target, error),
       )
       .finally(() => finished.abort())
     while (!finished.signal.aborted) {
@@ -256,7 +256,7 @@ async function* runInTargets(
   const failed = failures.filter(({ code }) => code !== 'cancelled')
   const failure = failed.find(({ details }) => details?.['stopped'] === false) ?? failed[0] ?? failures[0]
   if (failure === undefined && steps.every(({ state }) => state === 'done')) {
-    const detail = `Exit code 0 in ${targets.length === 1 ? listed(targets.map(placeOf)) : `all ${targets.length} tasks`}`
+    const detail = `Exit code 0 in ${targets.length === 1 ? formatList(targets.map(formatTarget)) : `all ${targets.length} tasks`}`
     yield { ...report(detail, [detail]), state: 'converged' }
     return
   }
@@ -269,11 +269,11 @@ async function* runInTargets(
 }
 
 async function startExec(
-  context: ServiceScene,
+  context: ServiceContext,
   action: ExecAction,
   tools: NodeAccess,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { id, name } = context.service
   if (action.command === HIDDEN_COMMAND)
     throw new AppError('input.invalid', 'This command line was hidden. Enter it again.', { field: 'command' })
@@ -298,16 +298,16 @@ async function startExec(
     leftovers: () =>
       [...mayBeRunning].map(
         (target) =>
-          `A command may still be running in ${placeOf(target)}. To find it, run there: docker top ${target.container.slice(0, 12)}`,
+          `A command may still be running in ${formatTarget(target)}. To find it, run there: docker top ${target.container.slice(0, 12)}`,
       ),
   }
 }
 
 export const exec = defineAction<'service.exec'>({
   preview: async (action, { engine, tools, signal }) =>
-    previewExec(await serviceScene(engine, await tools.picture(signal), action.service, signal), action),
+    previewExec(await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal), action),
   run: async (action, { engine, tools, signal }) => {
-    const context = await serviceScene(engine, await tools.picture(signal), action.service, signal)
+    const context = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
     return startExec(context, action, tools, signal)
   },
 })

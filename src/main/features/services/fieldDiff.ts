@@ -1,7 +1,7 @@
 // Compares two sets of fields and detects drift: manual changes made since the last deploy.
 import { createHash } from 'node:crypto'
 import type { PlanField } from '../../../shared/model/stack.ts'
-import { hidden, type Fields } from './serviceFields.ts'
+import { MASKED_VALUE, type Fields } from './serviceFields.ts'
 
 /** Digests of field values, by item and then by field name. */
 export type FieldDigests = Readonly<Record<string, Readonly<Record<string, string>>>>
@@ -13,15 +13,15 @@ export interface FieldDiff {
 }
 
 /** @param deployed this item's digests from Swarmdeck's last deploy, if there was one */
-export function fieldDiff(now: Fields, after: Fields, deployed: FieldDigests[string] | undefined): FieldDiff {
-  const names = [...new Set([...after.keys(), ...now.keys()])]
+export function diffFields(current: Fields, after: Fields, deployed: FieldDigests[string] | undefined): FieldDiff {
+  const names = [...new Set([...after.keys(), ...current.keys()])]
   const fields = names.flatMap((name) => {
-    const [was, will] = [now.get(name), after.get(name)]
-    if (was?.compare === will?.compare) return []
-    const drift = deployed !== undefined && deployed[name] !== digestOf(was?.compare)
-    const shown = { name, now: was?.shown ?? null, after: will?.shown ?? null, drift }
-    if (shown.now === null || shown.now !== shown.after || !shown.now.includes(hidden)) return [shown]
-    return [{ ...shown, after: shown.now === hidden ? 'another value' : `${shown.now} (another value)` }]
+    const [oldValue, newValue] = [current.get(name), after.get(name)]
+    if (oldValue?.compare === newValue?.compare) return []
+    const drift = deployed !== undefined && deployed[name] !== digestOf(oldValue?.compare)
+    const shown = { name, now: oldValue?.shown ?? null, after: newValue?.shown ?? null, drift }
+    if (shown.now === null || shown.now !== shown.after || !shown.now.includes(MASKED_VALUE)) return [shown]
+    return [{ ...shown, after: shown.now === MASKED_VALUE ? 'another value' : `${shown.now} (another value)` }]
   })
   // The stack's image label duplicates the image field, so report the change only once.
   const isImage = fields.some(({ name }) => name === 'image')
@@ -32,9 +32,9 @@ export function fieldDiff(now: Fields, after: Fields, deployed: FieldDigests[str
 }
 
 /** Returns the fields that changed since the deploy. Ignores the restart counter, which a deploy preserves. */
-export const driftOf = (now: Fields, deployed: FieldDigests[string]): string[] =>
-  [...new Set([...now.keys(), ...Object.keys(deployed)])].filter(
-    (name) => name !== 'force_update' && deployed[name] !== digestOf(now.get(name)?.compare),
+export const findDrift = (current: Fields, deployed: FieldDigests[string]): string[] =>
+  [...new Set([...current.keys(), ...Object.keys(deployed)])].filter(
+    (name) => name !== 'force_update' && deployed[name] !== digestOf(current.get(name)?.compare),
   )
 
 /** Values may be passwords and only equality matters, so digests are stored instead. */

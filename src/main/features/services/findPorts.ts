@@ -2,7 +2,7 @@
 // with any other use of that port, and a host-mode port conflicts only with ingress ports.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { at, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
+import { getPath, listOf, numberOf, textOf } from '../../../shared/util/json.ts'
 
 export interface PublishedPort {
   readonly service: string
@@ -12,12 +12,12 @@ export interface PublishedPort {
 }
 
 /** Docker treats the protocol and publish mode as case-insensitive. */
-const protocolOf = (port: unknown): string => textOf(at(port, 'Protocol')).toLowerCase() || 'tcp'
-const isHost = (port: unknown): boolean => textOf(at(port, 'PublishMode')).toLowerCase() === 'host'
+const protocolOf = (port: unknown): string => textOf(getPath(port, 'Protocol')).toLowerCase() || 'tcp'
+const isHost = (port: unknown): boolean => textOf(getPath(port, 'PublishMode')).toLowerCase() === 'host'
 
 export function publishedPorts(service: string, spec: Json): PublishedPort[] {
-  return listOf(at(spec, 'EndpointSpec', 'Ports')).flatMap((each) => {
-    const published = numberOf(at(each, 'PublishedPort'))
+  return listOf(getPath(spec, 'EndpointSpec', 'Ports')).flatMap((each) => {
+    const published = numberOf(getPath(each, 'PublishedPort'))
     if (published === 0) return []
     return [{ service, port: `${published}/${protocolOf(each)}`, host: isHost(each) }]
   })
@@ -27,48 +27,48 @@ export function publishedPorts(service: string, spec: Json): PublishedPort[] {
  * Ingress ports that Docker assigned (usually 30000 and up) because the spec has no published port. The
  * service keeps them unless its number of ports changes; see SwarmKit's reconcilePortConfigs.
  */
-export function chosenPorts(
+export function getAssignedPorts(
   service: string,
   spec: Json,
   endpointPorts: readonly unknown[] = [],
 ): PublishedPort[] {
-  const ports = listOf(at(spec, 'EndpointSpec', 'Ports'))
+  const ports = listOf(getPath(spec, 'EndpointSpec', 'Ports'))
   if (ports.length !== endpointPorts.length) return []
   // A target port can be published twice: once on an explicit port and once on an assigned port.
-  const named = new Set(publishedPorts(service, spec).map(({ port }) => port))
+  const explicit = new Set(publishedPorts(service, spec).map(({ port }) => port))
   return ports.flatMap((each) => {
-    if (numberOf(at(each, 'PublishedPort')) !== 0 || isHost(each)) return []
-    const chosen = endpointPorts.find(
-      (given) =>
-        !isHost(given) &&
-        at(given, 'TargetPort') === at(each, 'TargetPort') &&
-        protocolOf(given) === protocolOf(each) &&
-        !named.has(`${numberOf(at(given, 'PublishedPort'))}/${protocolOf(given)}`),
+    if (numberOf(getPath(each, 'PublishedPort')) !== 0 || isHost(each)) return []
+    const assigned = endpointPorts.find(
+      (endpoint) =>
+        !isHost(endpoint) &&
+        getPath(endpoint, 'TargetPort') === getPath(each, 'TargetPort') &&
+        protocolOf(endpoint) === protocolOf(each) &&
+        !explicit.has(`${numberOf(getPath(endpoint, 'PublishedPort'))}/${protocolOf(endpoint)}`),
     )
-    const published = numberOf(at(chosen, 'PublishedPort'))
+    const published = numberOf(getPath(assigned, 'PublishedPort'))
     return published === 0 ? [] : [{ service, port: `${published}/${protocolOf(each)}`, host: false }]
   })
 }
 
 /** `wanted` are the ports in the stack file. `others` are the ports of all other services that remain. */
-export function findPorts(wanted: readonly PublishedPort[], others: readonly PublishedPort[]): PlanFinding[] {
+export function findPortConflicts(wanted: readonly PublishedPort[], others: readonly PublishedPort[]): PlanFinding[] {
   const findings: PlanFinding[] = []
-  for (const [index, mine] of wanted.entries()) {
-    const twice = wanted.slice(0, index).find((each) => clash(each, mine))
-    const taken = twice ?? others.find((each) => clash(each, mine))
+  for (const [index, requested] of wanted.entries()) {
+    const duplicate = wanted.slice(0, index).find((each) => portsConflict(each, requested))
+    const taken = duplicate ?? others.find((each) => portsConflict(each, requested))
     if (taken === undefined) continue
-    const by = twice === undefined ? taken.service : `${taken.service}, in the same file`
+    const owner = duplicate === undefined ? taken.service : `${taken.service}, in the same file`
     findings.push({
       severity: 'error',
       code: 'plan.portTaken',
-      message: `Port ${mine.port} of ${mine.service} is already used by ${by}${taken.host ? ' on its nodes' : ''}.`,
+      message: `Port ${requested.port} of ${requested.service} is already used by ${owner}${taken.host ? ' on its nodes' : ''}.`,
       hint: 'Publish a different port, or remove it from the other service first.',
-      item: mine.service,
+      item: requested.service,
       place: null,
     })
   }
   return findings
 }
 
-export const clash = (a: PublishedPort, b: PublishedPort): boolean =>
+export const portsConflict = (a: PublishedPort, b: PublishedPort): boolean =>
   a.port === b.port && !(a.host && b.host) && (a.service !== b.service || a.host === b.host)

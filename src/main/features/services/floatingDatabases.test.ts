@@ -39,7 +39,7 @@ async function setUp(Image: string, isRule = true) {
   }
   const state = () => ({ ...swarm.tools.state(), services: new Map([['db', sampleService({ id: 'db' })]]) })
   const tools = toolsWith({
-    picture: async () => state(),
+    clusterState: async () => state(),
     caller: { via: 'rest', user: 'ana', ...(isRule && { ruleId: 'rule' }) },
   })
   const run = (input: object) => runAction(action.parse(input), { engine: swarm.engine, tools, signal })

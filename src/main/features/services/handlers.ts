@@ -1,11 +1,11 @@
 // A single service is read from Docker on each request. Lists and watches use the live cluster state.
 import type { Handlers } from '../../../shared/contract/index.ts'
 import { getService, inspectService, servicesByName } from '../../core/state/read/services.ts'
-import { withoutSharePasswords } from '../../core/state/withoutSharePasswords.ts'
+import { maskSharePasswords } from '../../core/state/withoutSharePasswords.ts'
 import { listServiceTasks } from '../../core/state/read/tasks.ts'
-import type { ReadClusters } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/readClusters.ts'
 
-export function servicesHandlers(clusters: ReadClusters): Handlers['services'] {
+export function servicesHandlers(clusters: ClusterReader): Handlers['services'] {
   return {
     list: async ({ connectionId }, { signal }) => {
       await clusters.engine(connectionId, signal)
@@ -19,7 +19,7 @@ export function servicesHandlers(clusters: ReadClusters): Handlers['services'] {
         clusters.get(connectionId).feed,
       ),
     inspect: async ({ connectionId, service }, { signal }) =>
-      withoutSharePasswords(
+      maskSharePasswords(
         await inspectService(await clusters.engine(connectionId, signal), service, signal),
       ),
     tasks: async ({ connectionId, service }, { signal }) =>

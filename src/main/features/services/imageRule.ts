@@ -3,8 +3,8 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
-import type { Asked } from '../../core/actions/define.ts'
-import { familiarImage, parseImage } from '../../core/docker/imageReference.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
+import { toFamiliarImage, parseImage } from '../../core/docker/imageReference.ts'
 import { isNewerVersion } from '../../core/images/newestVersion.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import { imageOf, type RawService } from '../../core/state/read/rawService.ts'
@@ -17,7 +17,7 @@ import { isLive } from './scene.ts'
 type ImageAction = ActionOf<'service.image'>
 
 const digestOf = (image: string): string | null => parseImage(image).digest
-const tagOf = (image: string): string => familiarImage(withoutDigest(image))
+const tagOf = (image: string): string => toFamiliarImage(withoutDigest(image))
 const repositoryOf = (image: string): string => tagOf(image).replace(/:[^:/]+$/, '')
 const previousImageOf = ({ PreviousSpec: spec }: RawService): string => (spec ? imageOf(spec) : '')
 const describeImage = (image: string): string => image.replace(/(@sha256:[\da-f]{12})[\da-f]+$/, '$1')
@@ -75,7 +75,7 @@ export async function findReasonToSkip(
   action: ImageAction,
   service: RawService,
   { image, failure }: ResolvedImage,
-  asked: Asked,
+  context: ActionContext,
 ): Promise<string | null> {
   const { Name: name } = service.Spec
   const current = imageOf(service.Spec)
@@ -116,7 +116,7 @@ export async function findReasonToSkip(
     )
   }
 
-  const tasks = (await listTasksOf(asked.engine, [normalized], new Map(), asked.signal)).get(service.ID) ?? []
+  const tasks = (await listTasksOf(context.engine, [normalized], new Map(), context.signal)).get(service.ID) ?? []
   const isRollback = state.startsWith('rollback')
   // An automatic rollback clears the previous spec, so only the failed tasks still name the image.
   const hasFailed =
@@ -125,7 +125,7 @@ export async function findReasonToSkip(
   const wasReplaced =
     digestOf(previousImageOf(service)) === digestOf(image) && (isRollback || action.lastImage !== current)
   if (isExcepted || hasFailed || wasReplaced) {
-    if (!isExcepted) asked.tools.imageRule?.remember(action.service, { rejected: image })
+    if (!isExcepted) context.tools.imageRule?.remember(action.service, { rejected: image })
     const reason = `${name} keeps its image: ${describeImage(image)} failed or was rolled back before`
     if (action.newest !== undefined || tagOf(image) === tagOf(current)) return reason
     throw new AppError('operation.failed', `${reason}.`, {
@@ -138,7 +138,7 @@ export async function findReasonToSkip(
   if (runsToCompletion(normalized) && tasks.some(isLive)) {
     const reason = `${name} was not updated, because the job is still running`
     // A one-time rule is removed after a success, and would never update the job.
-    if (asked.tools.imageRule?.isOneTime !== true) return reason
+    if (context.tools.imageRule?.isOneTime !== true) return reason
     throw new AppError('engine.conflict', `${reason}.`, {
       hint: 'Run the rule again when the job has finished.',
     })

@@ -19,14 +19,14 @@ export {
   type AssessmentDeps,
   type LastLocation,
 } from './assessData.ts'
-export { atRisk } from './atRisk.ts'
-export { canonical, restartsTasks, type NetworkNames } from './canonical.ts'
-export { changeService, isOutOfSequence, movedMeanwhile, type SpecChange } from './changeService.ts'
-export { createService, draftToSpec, portsTaken } from './create.ts'
+export { dataAtRiskError } from './atRisk.ts'
+export { canonicalizeSpec, restartsTasks, type NetworkNames } from './canonical.ts'
+export { changeService, isOutOfSequence, staleValueError, type SpecChange } from './changeService.ts'
+export { createService, draftToSpec, checkPortConflicts } from './create.ts'
 export { locateData, readMountedTasks } from './dataLocation.ts'
 export {
   findMove,
-  leftDataBehind,
+  dataLeftBehindError,
   mountsOf,
   nodeNames,
   replicaCount,
@@ -34,19 +34,19 @@ export {
   writableVolumes,
 } from './dataRisk.ts'
 export { checkFloatingDatabase, checkMajorVersion } from './databaseVersion.ts'
-export { editedSpec } from './edit.ts'
-export { digestsOf, driftOf, fieldDiff, type FieldDigests } from './fieldDiff.ts'
-export { findPlaces, findStartFirst, nodesFor } from './findPlaces.ts'
-export { chosenPorts, clash, findPorts, publishedPorts, type PublishedPort } from './findPorts.ts'
+export { applyEdits } from './edit.ts'
+export { digestsOf, findDrift, diffFields, type FieldDigests } from './fieldDiff.ts'
+export { findUnschedulable, findBlockedStartFirst, findEligibleNodes } from './findPlaces.ts'
+export { getAssignedPorts, portsConflict, findPortConflicts, publishedPorts, type PublishedPort } from './findPorts.ts'
 export { refuseFloatingDatabases } from './floatingDatabases.ts'
-export { chosenImage } from './image.ts'
-export { leavesGap, pace, replacement } from './replacement.ts'
+export { prepareImage } from './image.ts'
+export { causesDowntime, formatPace, describeRollingUpdate } from './replacement.ts'
 export { specForRestart } from './restart.ts'
-export { roomFor, type Room } from './roomFor.ts'
-export { isLive, liveTasks, serviceScene, type ServiceScene } from './scene.ts'
-export { hidden, serviceFields, type FieldValue, type Fields } from './serviceFields.ts'
-export { specFacts, specIn, type SpecFacts } from './specFacts.ts'
-export { namesFor } from './specNames.ts'
+export { estimateCapacity, type CapacityEstimate } from './roomFor.ts'
+export { isLive, liveTasks, loadServiceContext, type ServiceContext } from './scene.ts'
+export { MASKED_VALUE, serviceFields, type FieldValue, type Fields } from './serviceFields.ts'
+export { specFacts, getSpec, type SpecFacts } from './specFacts.ts'
+export { loadSpecNames } from './specNames.ts'
 
 export function createServicesFeature({ clusters }: Core) {
   return { handlers: { services: servicesHandlers(clusters) }, actions: serviceActions }

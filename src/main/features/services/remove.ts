@@ -1,15 +1,15 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
 import { readService } from '../../core/state/read/rawService.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks, placed, portsInWords, type ServiceScene } from './scene.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './scene.ts'
 import { specFacts } from './specFacts.ts'
 import { defineAction } from '../../core/actions/define.ts'
-import { previewOn } from './scene.ts'
+import { previewServiceAction } from './scene.ts'
 
 export type RemoveAction = ActionOf<'service.remove'>
 
@@ -18,7 +18,7 @@ export async function removeService(
   engine: Engine,
   action: RemoveAction,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const service = await readService(engine, action.service, signal)
   const { Name: name } = service.Spec
   await engineRequest(
@@ -35,14 +35,14 @@ export async function removeService(
   }
 }
 
-export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'commands' | 'asOf'> {
-  const { service, tasks, nodes, raw } = scene
+export function removePreview(context: ServiceContext): Omit<ActionPreview, 'commands' | 'asOf'> {
+  const { service, tasks, nodes, raw } = context
   const live = liveTasks(tasks)
-  const database = databaseIn(service.labels)
-  const ports = portsInWords(service.ports)
+  const database = readDatabaseRecord(service.labels)
+  const ports = formatPublishedPorts(service.ports)
   const volumes = [...new Set(specFacts(raw.Spec).volumes)]
-  const places = listed(
-    live.map((task) => placed(task, nodes)),
+  const locations = formatList(
+    live.map((task) => formatTaskLocation(task, nodes)),
     6,
   )
   return {
@@ -53,15 +53,15 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
         ? consequence('idle', 'No tasks are running.')
         : consequence(
             'bad',
-            `${counted(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
-            places,
+            `${pluralize(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
+            locations,
           ),
       ...(ports.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${ports.length === 1 ? 'Port' : 'Ports'} ${listed(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
               'Clients can no longer connect.',
             ),
           ]),
@@ -88,7 +88,7 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
         ? consequence('ok', 'Networks, secrets and configs are kept.')
         : consequence(
             'ok',
-            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${listed(volumes)} ${volumes.length === 1 ? 'is' : 'are'} kept, including the data.`,
+            `Its ${volumes.length === 1 ? 'volume' : 'volumes'} ${formatList(volumes)} ${volumes.length === 1 ? 'is' : 'are'} kept, including the data.`,
             'Networks, secrets and configs are also kept.',
           ),
     ],
@@ -100,6 +100,6 @@ export function removePreview(scene: ServiceScene): Omit<ActionPreview, 'command
 }
 
 export const remove = defineAction<'service.remove'>({
-  preview: (wish, asked) => previewOn(wish, asked, removePreview),
-  run: (wish, { engine, signal }) => removeService(engine, wish, signal),
+  preview: (action, context) => previewServiceAction(action, context, removePreview),
+  run: (action, { engine, signal }) => removeService(engine, action, signal),
 })

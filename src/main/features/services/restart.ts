@@ -9,8 +9,8 @@ import {
   type Service,
 } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { consequence, counted } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { consequence, pluralize } from '../../core/actions/consequence.ts'
 import { formatTimeout, JOB_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { RawService, RawSpec } from '../../core/state/read/rawService.ts'
@@ -18,8 +18,8 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { changeService } from './changeService.ts'
 import { checkFloatingDatabase } from './databaseVersion.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
-import { previewOn, type ServiceScene } from './scene.ts'
-import { replacement } from './replacement.ts'
+import { previewServiceAction, type ServiceContext } from './scene.ts'
+import { describeRollingUpdate } from './replacement.ts'
 import { specFacts } from './specFacts.ts'
 
 export type RestartAction = ActionOf<'service.restart'>
@@ -33,7 +33,7 @@ export async function restartService(
   action: RestartAction,
   signal: AbortSignal,
   isUnattended = false,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const apply = (raw: RawService): RawSpec => {
     if (isUnattended) {
       const service = normalizeService(raw)
@@ -122,13 +122,13 @@ function refuseWithoutTasks(service: Service): void {
   })
 }
 
-function runOncePreview({ service }: ServiceScene): PreviewBody {
+function runOncePreview({ service }: ServiceContext): PreviewBody {
   const { name, running, labels } = service
   const count = countRunTasks(service)
   const tasks =
     count === null
       ? 'One task on each node runs'
-      : `${counted(count, 'task')} ${count === 1 ? 'runs' : 'run'}`
+      : `${pluralize(count, 'task')} ${count === 1 ? 'runs' : 'run'}`
   return {
     title: `Run ${name}?`,
     intro: 'Docker never restarts the tasks of this service, so it runs as a job.',
@@ -154,7 +154,7 @@ function runOncePreview({ service }: ServiceScene): PreviewBody {
             consequence(
               'idle',
               'Its settings change until its next deploy.',
-              `${count === null ? 'It' : `It keeps ${counted(count, 'replica')},`} gets the label ${RUN_ONCE_LABEL}${count === null ? '' : ','} and updates all tasks at once without pausing.`,
+              `${count === null ? 'It' : `It keeps ${pluralize(count, 'replica')},`} gets the label ${RUN_ONCE_LABEL}${count === null ? '' : ','} and updates all tasks at once without pausing.`,
             ),
           ]),
     ],
@@ -166,13 +166,13 @@ function runOncePreview({ service }: ServiceScene): PreviewBody {
   }
 }
 
-export function restartPreview(scene: ServiceScene): PreviewBody {
-  if (isRunOnce(scene.service)) return runOncePreview(scene)
-  const { name } = scene.service
+export function restartPreview(context: ServiceContext): PreviewBody {
+  if (isRunOnce(context.service)) return runOncePreview(context)
+  const { name } = context.service
   return {
     title: `Restart ${name}?`,
     intro: 'Every task is replaced by a new one with the same image and settings.',
-    consequences: replacement(scene, specFacts(scene.raw.Spec).update),
+    consequences: describeRollingUpdate(context, specFacts(context.raw.Spec).update),
     confirm: `Restart ${name}`,
     destructive: false,
     typedName: null,
@@ -181,7 +181,7 @@ export function restartPreview(scene: ServiceScene): PreviewBody {
 }
 
 export const restart = defineAction<'service.restart'>({
-  preview: (wish, asked) => previewOn(wish, asked, restartPreview),
-  run: (wish, { engine, tools, signal }) =>
-    restartService(engine, wish, signal, tools.caller.ruleId !== undefined),
+  preview: (action, context) => previewServiceAction(action, context, restartPreview),
+  run: (action, { engine, tools, signal }) =>
+    restartService(engine, action, signal, tools.caller.ruleId !== undefined),
 })

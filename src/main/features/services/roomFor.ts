@@ -1,48 +1,48 @@
 // Simulates SwarmKit's scheduler to estimate how many additional tasks of a service can be placed.
-import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import {
-  add,
+  addToLoad,
   emptyLoad,
-  giveOut,
+  assignTasks,
   loadsOf,
-  refusalOf,
+  findPlacementFailure,
   type Placeable,
 } from '../../../shared/swarm/placement.ts'
 
-export interface Room {
+export interface CapacityEstimate {
   readonly placed: number
   /** Nodes that are ready, active and meet the service's constraints. */
-  readonly fitting: readonly SwarmNode[]
+  readonly eligible: readonly SwarmNode[]
   /** Eligible nodes with capacity for at least one more task. */
-  readonly open: readonly SwarmNode[]
+  readonly available: readonly SwarmNode[]
   /** Why no more tasks can be placed: one clause per node. */
-  readonly why: readonly string[]
+  readonly reasons: readonly string[]
 }
 
-export function roomFor(
+export function estimateCapacity(
   service: Placeable,
-  more: number,
+  count: number,
   nodes: ReadonlyMap<string, SwarmNode>,
   services: ReadonlyMap<string, Placeable>,
   tasks: Iterable<Task>,
-): Room {
-  const fitting = fittingNodes(nodes.values(), service.constraints)
+): CapacityEstimate {
+  const eligible = eligibleNodes(nodes.values(), service.constraints)
   const loads = loadsOf(tasks, services)
-  const open = fitting.filter((node) => refusalOf(node, service, loads.get(node.id)) === null)
-  const placed = giveOut(
+  const available = eligible.filter((node) => findPlacementFailure(node, service, loads.get(node.id)) === null)
+  const placed = assignTasks(
     service,
-    more,
-    open,
+    count,
+    available,
     (id) => loads.get(id),
     (id) => {
       const load = loads.get(id) ?? emptyLoad()
       loads.set(id, load)
-      add(load, service)
+      addToLoad(load, service)
     },
   )
-  const why =
-    placed >= more ? [] : fitting.flatMap((node) => refusalOf(node, service, loads.get(node.id))?.why ?? [])
-  return { placed, fitting, open, why }
+  const reasons =
+    placed >= count ? [] : eligible.flatMap((node) => findPlacementFailure(node, service, loads.get(node.id))?.why ?? [])
+  return { placed, eligible, available, reasons }
 }

@@ -1,13 +1,13 @@
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview, Consequence } from '../../../shared/model/operation.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import { movedMeanwhile } from './changeService.ts'
-import { changeWithFile, previewWithFile } from './changeWithFile.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import { staleValueError } from './changeService.ts'
+import { changeServiceAndFile, previewServiceAndFile } from './changeWithFile.ts'
 import { replicasOf, type RawSpec } from '../../core/state/read/rawService.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { liveTasks, placed, portsInWords, type ServiceScene } from './scene.ts'
-import { roomFor } from './roomFor.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { liveTasks, formatTaskLocation, formatPublishedPorts, type ServiceContext } from './scene.ts'
+import { estimateCapacity } from './roomFor.ts'
 import { specFacts } from './specFacts.ts'
 import { defineAction } from '../../core/actions/define.ts'
 
@@ -17,66 +17,66 @@ export type ScaleAction = ActionOf<'service.scale'>
  * Changes only Mode.Replicated.Replicas. Errors: `input.invalid` on `replicas` for global services and jobs,
  * `engine.conflict` if the current count no longer matches `from`.
  */
-function scaled(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
-  const now = replicasOf(spec)
-  if (now === null) {
-    const what = spec.Mode.Global ? 'is global (one task on each eligible node)' : 'is a job'
-    throw new AppError('input.invalid', `${spec.Name} ${what}, so it cannot be scaled.`, {
+function applyScale(spec: RawSpec, { replicas, from }: ScaleAction): RawSpec {
+  const current = replicasOf(spec)
+  if (current === null) {
+    const reason = spec.Mode.Global ? 'is global (one task on each eligible node)' : 'is a job'
+    throw new AppError('input.invalid', `${spec.Name} ${reason}, so it cannot be scaled.`, {
       field: 'replicas',
       hint: 'Change its constraints instead, or scale a replicated service.',
     })
   }
-  if (from !== undefined && from !== now) throw movedMeanwhile(`The replica count of ${spec.Name}`, from, now)
+  if (from !== undefined && from !== current) throw staleValueError(`The replica count of ${spec.Name}`, from, current)
   return { ...spec, Mode: { ...spec.Mode, Replicated: { ...spec.Mode.Replicated, Replicas: replicas } } }
 }
 
 type Body = Omit<ActionPreview, 'commands' | 'asOf'>
 
 /** Throws the same errors as `applyScale`. */
-export function scalePreview(action: ScaleAction, scene: ServiceScene): Body {
-  scaled(scene.raw.Spec, action)
-  const { name } = scene.service
-  const now = replicasOf(scene.raw.Spec) ?? 0
+export function scalePreview(action: ScaleAction, context: ServiceContext): Body {
+  applyScale(context.raw.Spec, action)
+  const { name } = context.service
+  const current = replicasOf(context.raw.Spec) ?? 0
   const { replicas } = action
   return {
     title:
-      replicas === now ? `${name} is already scaled to ${now}` : `Scale ${name} from ${now} to ${replicas}?`,
+      replicas === current ? `${name} is already scaled to ${current}` : `Scale ${name} from ${current} to ${replicas}?`,
     intro: '',
     consequences:
-      replicas === now
-        ? [consequence('idle', 'Nothing changes.', `It is already set to ${counted(now, 'replica')}.`)]
-        : replicas > now
-          ? growth(replicas - now, scene)
-          : shrinking(now - replicas, replicas, scene),
+      replicas === current
+        ? [consequence('idle', 'Nothing changes.', `It is already set to ${pluralize(current, 'replica')}.`)]
+        : replicas > current
+          ? describeScaleUp(replicas - current, context)
+          : describeScaleDown(current - replicas, replicas, context),
     confirm: `Scale ${name} to ${replicas}`,
-    destructive: replicas < now,
+    destructive: replicas < current,
     typedName: null,
-    note: replicas === now ? null : `Can be undone by scaling back to ${now}.`,
+    note: replicas === current ? null : `Can be undone by scaling back to ${current}.`,
   }
 }
 
-function growth(more: number, { service, raw, nodes, services, clusterTasks }: ServiceScene): Consequence[] {
+function describeScaleUp(added: number, { service, raw, nodes, services, clusterTasks }: ServiceContext): Consequence[] {
   const { constraints, needs } = specFacts(raw.Spec)
   const { nanoCpus, memoryBytes } = needs
   const reserved = [
-    ...(nanoCpus > 0 ? [counted((nanoCpus * more) / 1e9, 'core')] : []),
-    ...(memoryBytes > 0 ? [preciseBytes(memoryBytes * more)] : []),
+    ...(nanoCpus > 0 ? [pluralize((nanoCpus * added) / 1e9, 'core')] : []),
+    ...(memoryBytes > 0 ? [formatPreciseBytes(memoryBytes * added)] : []),
   ]
   const reservation =
     reserved.length === 0
       ? ''
-      : `${more === 1 ? 'It reserves' : 'Together they reserve'} ${listed(reserved)} more.`
+      : `${added === 1 ? 'It reserves' : 'Together they reserve'} ${formatList(reserved)} more.`
   return [
-    consequence('busy', `${counted(more, 'more task')} ${more === 1 ? 'starts' : 'start'}.`, reservation),
-    room(),
+    consequence('busy', `${pluralize(added, 'more task')} ${added === 1 ? 'starts' : 'start'}.`, reservation),
+    describeCapacity(),
   ]
 
-  function room(): Consequence {
-    const rules = constraints.length === 0 ? '' : ` (${listed(constraints)})`
+  function describeCapacity(): Consequence {
+    const rules = constraints.length === 0 ? '' : ` (${formatList(constraints)})`
     const wanted = { ...service, constraints: [...constraints], needs }
-    const forecast = Math.min(more, mostForecast)
-    const { placed, fitting, open, why } = roomFor(wanted, forecast, nodes, services, clusterTasks)
-    if (fitting.length === 0) {
+    const forecast = Math.min(added, MAX_SIMULATED_TASKS)
+    const { placed, eligible, available, reasons } = estimateCapacity(wanted, forecast, nodes, services, clusterTasks)
+    if (eligible.length === 0) {
       return consequence(
         'bad',
         'No node can run the new tasks right now.',
@@ -86,26 +86,26 @@ function growth(more: number, { service, raw, nodes, services, clusterTasks }: S
     if (placed < forecast) {
       return consequence(
         'warn',
-        `${counted(more - placed, 'task')} cannot be scheduled.`,
-        `${placed === 0 ? '' : `There is capacity for ${placed}. `}${listed(why, 3)}.`,
+        `${pluralize(added - placed, 'task')} cannot be scheduled.`,
+        `${placed === 0 ? '' : `There is capacity for ${placed}. `}${formatList(reasons, 3)}.`,
       )
     }
     return consequence(
       'ok',
-      `${more === 1 ? 'It fits' : 'They fit'}: ${open.length} of ${counted(nodes.size, 'node')} ${open.length === 1 ? 'has' : 'have'} capacity${rules}.`,
-      listed(open.map(({ hostname }) => hostname)),
+      `${added === 1 ? 'It fits' : 'They fit'}: ${available.length} of ${pluralize(nodes.size, 'node')} ${available.length === 1 ? 'has' : 'have'} capacity${rules}.`,
+      formatList(available.map(({ hostname }) => hostname)),
     )
   }
 }
 
 /** Simulating more tasks would take longer without improving the estimate. */
-const mostForecast = 10_000
+const MAX_SIMULATED_TASKS = 10_000
 
-function shrinking(fewer: number, replicas: number, { service, tasks, nodes }: ServiceScene): Consequence[] {
+function describeScaleDown(removed: number, replicas: number, { service, tasks, nodes }: ServiceContext): Consequence[] {
   const live = liveTasks(tasks)
-  const ports = portsInWords(service.ports)
-  const places = listed(
-    live.map((task) => placed(task, nodes)),
+  const ports = formatPublishedPorts(service.ports)
+  const locations = formatList(
+    live.map((task) => formatTaskLocation(task, nodes)),
     6,
   )
   if (replicas === 0) {
@@ -113,12 +113,12 @@ function shrinking(fewer: number, replicas: number, { service, tasks, nodes }: S
       consequence(
         'bad',
         'The service becomes unavailable.',
-        ports.length > 0 ? `It stops responding on ${listed(ports)}.` : '',
+        ports.length > 0 ? `It stops responding on ${formatList(ports)}.` : '',
       ),
       consequence(
         'hold',
-        `All ${counted(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
-        places,
+        `All ${pluralize(live.length, 'task')} ${live.length === 1 ? 'stops' : 'stop'}.`,
+        locations,
       ),
       consequence('ok', 'Its settings, networks and volumes are kept.'),
     ]
@@ -126,32 +126,32 @@ function shrinking(fewer: number, replicas: number, { service, tasks, nodes }: S
   return [
     consequence(
       'hold',
-      `Stops ${fewer} of ${counted(live.length, 'task')}.`,
-      `Swarm first removes tasks that are not running, then tasks on the nodes that have the most. Current tasks: ${places}.`,
+      `Stops ${removed} of ${pluralize(live.length, 'task')}.`,
+      `Swarm first removes tasks that are not running, then tasks on the nodes that have the most. Current tasks: ${locations}.`,
     ),
-    consequence('ok', `${counted(replicas, 'task')} ${replicas === 1 ? 'keeps' : 'keep'} running.`),
+    consequence('ok', `${pluralize(replicas, 'task')} ${replicas === 1 ? 'keeps' : 'keep'} running.`),
   ]
 }
 
 export const scale = defineAction<'service.scale'>({
-  preview: (wish, asked) =>
-    previewWithFile(
-      asked,
-      wish,
-      (spec) => scaled(spec, wish),
-      (scene) => scalePreview(wish, scene),
+  preview: (action, context) =>
+    previewServiceAndFile(
+      context,
+      action,
+      (spec) => applyScale(spec, action),
+      (context) => scalePreview(action, context),
     ),
-  run: (wish, asked) => {
-    const { replicas, stackFile } = wish
-    return changeWithFile(asked, wish, {
-      apply: (spec) => scaled(spec, wish),
+  run: (action, context) => {
+    const { replicas, stackFile } = action
+    return changeServiceAndFile(context, action, {
+      apply: (spec) => applyScale(spec, action),
       undo: (before) => {
-        const was = replicasOf(before)
-        return was === null || was === replicas
+        const previous = replicasOf(before)
+        return previous === null || previous === replicas
           ? null
-          : { kind: 'service.scale', service: before.Name, replicas: was, from: replicas, stackFile }
+          : { kind: 'service.scale', service: before.Name, replicas: previous, from: replicas, stackFile }
       },
-      done: (before) => ({ ...wish, service: before.Name, from: replicasOf(before) ?? replicas }),
+      toRecordedAction: (before) => ({ ...action, service: before.Name, from: replicasOf(before) ?? replicas }),
     })
   },
 })

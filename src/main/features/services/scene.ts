@@ -8,15 +8,15 @@ import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import { listTasksOf } from '../../core/state/read/tasksOf.ts'
 import { type RawService, readService } from '../../core/state/read/rawService.ts'
 import { commandLine, type Action } from '../../../shared/actions/index.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
 
-export interface ServiceScene {
+export interface ServiceContext {
   readonly service: Service
   readonly raw: RawService
   /** Includes stopped tasks that are still in the task history. */
   readonly tasks: readonly Task[]
   readonly nodes: ReadonlyMap<string, SwarmNode>
-  readonly strains?: NonNullable<ClusterState['strains']>
+  readonly strains?: NonNullable<ClusterState['pressures']>
   /** All services, for detecting port and name conflicts. */
   readonly services: ReadonlyMap<string, Service>
   /** The tasks of all services, for calculating each node's free capacity. */
@@ -28,22 +28,22 @@ export const isLive = ({ phase }: Pick<Task, 'phase'>): boolean =>
   phase === 'running' || phase === 'starting' || phase === 'pending'
 
 /** For example, `web.1 on node2`. */
-export const placed = (task: Task, nodes: ReadonlyMap<string, SwarmNode>): string => {
+export const formatTaskLocation = (task: Task, nodes: ReadonlyMap<string, SwarmNode>): string => {
   const node = task.nodeId === null ? undefined : nodes.get(task.nodeId)?.hostname
   return node === undefined ? task.name : `${task.name} on ${node}`
 }
 
 /** For example, `8080/tcp`. */
-export const portsInWords = (ports: Service['ports']): string[] =>
+export const formatPublishedPorts = (ports: Service['ports']): string[] =>
   ports.filter(({ published }) => published !== null).map((port) => `${port.published}/${port.protocol}`)
 
 /** GET /services/{id}, GET /tasks. Errors: `engine.notFound`. */
-export async function serviceScene(
+export async function loadServiceContext(
   engine: Engine,
   state: ClusterState,
   reference: string,
   signal: AbortSignal,
-): Promise<ServiceScene> {
+): Promise<ServiceContext> {
   const raw = await readService(engine, reference, signal)
   const service = state.services.get(raw.ID) ?? normalizeService(raw)
   const tasks = await listTasksOf(engine, [service], state.nodes, signal)
@@ -52,19 +52,19 @@ export async function serviceScene(
     raw,
     tasks: tasks.get(service.id) ?? [],
     nodes: state.nodes,
-    strains: state.strains ?? [],
+    strains: state.pressures ?? [],
     services: state.services,
     clusterTasks: [...state.tasks.values()],
   }
 }
 
 /** The equivalent commands use the service's name, even if the action refers to it by ID. */
-export async function previewOn(
-  wish: Extract<Action, { kind: `service.${string}`; service: string }>,
-  { engine, tools, signal }: Asked,
-  preview: (scene: ServiceScene) => PreviewBody | Promise<PreviewBody>,
+export async function previewServiceAction(
+  action: Extract<Action, { kind: `service.${string}`; service: string }>,
+  { engine, tools, signal }: ActionContext,
+  preview: (context: ServiceContext) => PreviewBody | Promise<PreviewBody>,
 ): Promise<PreviewBody> {
-  const scene = await serviceScene(engine, await tools.picture(signal), wish.service, signal)
-  const body = await preview(scene)
-  return { ...body, commands: body.commands ?? commandLine({ ...wish, service: scene.service.name }) }
+  const context = await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal)
+  const body = await preview(context)
+  return { ...body, commands: body.commands ?? commandLine({ ...action, service: context.service.name }) }
 }

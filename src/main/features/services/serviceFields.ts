@@ -1,20 +1,20 @@
 // Flattens a service spec into fields with stack file names and human-readable values.
-import { mayBeSecret, withoutSecretParts } from '../../../shared/access/mayBeSecret.ts'
-import { kinds } from '../../../shared/services/settingKinds.ts'
+import { mayBeSecret, maskSecrets } from '../../../shared/access/mayBeSecret.ts'
+import { settingKinds } from '../../../shared/services/settingKinds.ts'
 import { settings } from '../../../shared/services/settings.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import { preciseBytes, formatDuration } from '../../../shared/text/units.ts'
-import { maskedText } from '../../../shared/storage/volumeOptions.ts'
+import { formatPreciseBytes, formatDuration } from '../../../shared/text/units.ts'
+import { maskOptionValue } from '../../../shared/storage/volumeOptions.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import {
-  at,
+  getPath,
   isRecord,
   numberOf,
   recordOf,
   textOf,
   listOf,
-  stable,
-  withAt,
+  stableStringify,
+  withPath,
 } from '../../../shared/util/json.ts'
 
 /** Keyed by name, such as `update_config.parallelism`. `compare` distinguishes values that display the same. */
@@ -24,54 +24,54 @@ export interface FieldValue {
   readonly compare: string
 }
 
-type Words = (value: unknown) => string
+type Formatter = (value: unknown) => string
 
-const plain: Words = (value) =>
-  typeof value === 'string' ? (value === '' ? '""' : value) : isRecord(value) ? stable(value) : String(value)
-const line: Words = (value) => withoutSecretParts(shellLine(listOf(value).map(String)), hidden)
-const joined: Words = (value) => listOf(value).map(plain).join(', ')
-const shortImage: Words = (value) => textOf(value).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, '$1…')
+const formatPlain: Formatter = (value) =>
+  typeof value === 'string' ? (value === '' ? '""' : value) : isRecord(value) ? stableStringify(value) : String(value)
+const formatCommand: Formatter = (value) => maskSecrets(shellLine(listOf(value).map(String)), MASKED_VALUE)
+const formatList: Formatter = (value) => listOf(value).map(formatPlain).join(', ')
+const formatImage: Formatter = (value) => textOf(value).replace(/(@sha256:[0-9a-f]{12})[0-9a-f]+$/, '$1…')
 
 const C = ['TaskTemplate', 'ContainerSpec'] as const
 const T = ['TaskTemplate'] as const
 
-const shownOf = ({ kind }: (typeof settings)[keyof typeof settings]): Words =>
+const getFormatter = ({ kind }: (typeof settings)[keyof typeof settings]): Formatter =>
   kind === 'words'
-    ? line
+    ? formatCommand
     : kind === 'texts'
-      ? joined
+      ? formatList
       : kind === 'switch' || kind === 'ratio'
-        ? plain
-        : kinds[kind].shown
+        ? formatPlain
+        : settingKinds[kind].shown
 
 /** Spec path, stack file name and formatter. Individually editable fields come from the settings table. */
-const singles: ReadonlyArray<readonly [readonly string[], string, Words]> = [
-  [[...C, 'Image'], 'image', shortImage],
-  [['Mode', 'Replicated', 'Replicas'], 'replicas', plain],
-  [['Mode', 'ReplicatedJob', 'MaxConcurrent'], 'replicas', plain],
-  [['Mode', 'ReplicatedJob', 'TotalCompletions'], 'total_completions', plain],
-  ...Object.values(settings).map((row) => [row.at, row.file, shownOf(row)] as const),
-  [[...C, 'OpenStdin'], 'stdin_open', plain],
-  [[...C, 'Isolation'], 'isolation', plain],
-  [[...C, 'Groups'], 'group_add', joined],
-  [[...C, 'Hosts'], 'extra_hosts', joined],
-  [[...C, 'DNSConfig', 'Search'], 'dns_search', joined],
-  [[...C, 'DNSConfig', 'Options'], 'dns_opt', joined],
-  [[...C, 'CapabilityAdd'], 'cap_add', joined],
-  [[...C, 'CapabilityDrop'], 'cap_drop', joined],
-  [[...C, 'Healthcheck', 'Test'], 'healthcheck.test', line],
+const scalarFields: ReadonlyArray<readonly [readonly string[], string, Formatter]> = [
+  [[...C, 'Image'], 'image', formatImage],
+  [['Mode', 'Replicated', 'Replicas'], 'replicas', formatPlain],
+  [['Mode', 'ReplicatedJob', 'MaxConcurrent'], 'replicas', formatPlain],
+  [['Mode', 'ReplicatedJob', 'TotalCompletions'], 'total_completions', formatPlain],
+  ...Object.values(settings).map((row) => [row.at, row.file, getFormatter(row)] as const),
+  [[...C, 'OpenStdin'], 'stdin_open', formatPlain],
+  [[...C, 'Isolation'], 'isolation', formatPlain],
+  [[...C, 'Groups'], 'group_add', formatList],
+  [[...C, 'Hosts'], 'extra_hosts', formatList],
+  [[...C, 'DNSConfig', 'Search'], 'dns_search', formatList],
+  [[...C, 'DNSConfig', 'Options'], 'dns_opt', formatList],
+  [[...C, 'CapabilityAdd'], 'cap_add', formatList],
+  [[...C, 'CapabilityDrop'], 'cap_drop', formatList],
+  [[...C, 'Healthcheck', 'Test'], 'healthcheck.test', formatCommand],
   [
     [...C, 'Healthcheck', 'StartInterval'],
     'healthcheck.start_interval',
     (value) => formatDuration(numberOf(value)),
   ],
-  [[...T, 'Placement', 'Constraints'], 'placement.constraints', joined],
-  [[...T, 'LogDriver', 'Name'], 'logging.driver', plain],
-  [[...T, 'ForceUpdate'], 'force_update', plain],
+  [[...T, 'Placement', 'Constraints'], 'placement.constraints', formatList],
+  [[...T, 'LogDriver', 'Name'], 'logging.driver', formatPlain],
+  [[...T, 'ForceUpdate'], 'force_update', formatPlain],
 ]
 
 /** Maps with user-defined keys. Each key becomes a field. */
-const maps: ReadonlyArray<readonly [readonly string[], string]> = [
+const mapFields: ReadonlyArray<readonly [readonly string[], string]> = [
   [['Labels'], 'deploy.labels'],
   [[...C, 'Labels'], 'labels'],
   [[...C, 'Sysctls'], 'sysctls'],
@@ -79,10 +79,10 @@ const maps: ReadonlyArray<readonly [readonly string[], string]> = [
 ]
 
 /** Lists of named items. Each item becomes a field. */
-const lists: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly [string, string]]> = [
-  [[...C, 'Mounts'], (item) => [`volumes.${textOf(item['Target'])}`, mountInWords(item)]],
-  [[...C, 'Secrets'], (item) => [`secrets.${textOf(item['SecretName'])}`, objectUseInWords(item)]],
-  [[...C, 'Configs'], (item) => [`configs.${textOf(item['ConfigName'])}`, objectUseInWords(item)]],
+const listFields: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly [string, string]]> = [
+  [[...C, 'Mounts'], (item) => [`volumes.${textOf(item['Target'])}`, formatMount(item)]],
+  [[...C, 'Secrets'], (item) => [`secrets.${textOf(item['SecretName'])}`, formatObjectReference(item)]],
+  [[...C, 'Configs'], (item) => [`configs.${textOf(item['ConfigName'])}`, formatObjectReference(item)]],
   [
     [...C, 'Ulimits'],
     (item) => [`ulimits.${textOf(item['Name'])}`, `${numberOf(item['Soft'])}:${numberOf(item['Hard'])}`],
@@ -112,60 +112,60 @@ const lists: ReadonlyArray<readonly [readonly string[], (item: Json) => readonly
   ],
   [
     [...T, 'Placement', 'Preferences'],
-    (item) => [`placement.preferences.${textOf(at(item, 'Spread', 'SpreadDescriptor'))}`, 'spread'],
+    (item) => [`placement.preferences.${textOf(getPath(item, 'Spread', 'SpreadDescriptor'))}`, 'spread'],
   ],
 ]
 
 /** @param spec the result of `canonicalizeSpec` */
 export function serviceFields(spec: Json): Fields {
   const fields = new Map<string, FieldValue>()
-  let rest: Json = withAt(spec, ['Name'], undefined)
+  let rest: Json = withPath(spec, ['Name'], undefined)
   const add = (name: string, shown: string, compare: string): void => {
-    const known = fields.get(name)
-    const both =
-      known === undefined
+    const existing = fields.get(name)
+    const merged =
+      existing === undefined
         ? { shown, compare }
-        : { shown: `${known.shown}; ${shown}`, compare: `${known.compare};${compare}` }
-    fields.set(name, both)
+        : { shown: `${existing.shown}; ${shown}`, compare: `${existing.compare};${compare}` }
+    fields.set(name, merged)
   }
-  const pull = (path: readonly string[]): unknown => {
-    const value = at(rest, ...path)
-    if (value !== undefined) rest = withAt(rest, path, undefined)
+  const take = (path: readonly string[]): unknown => {
+    const value = getPath(rest, ...path)
+    if (value !== undefined) rest = withPath(rest, path, undefined)
     return value
   }
   const mode = Object.keys(recordOf(spec['Mode']))[0] ?? 'Replicated'
   add('mode', modes[mode] ?? mode, mode)
-  for (const [path, name, words] of singles) {
-    const value = pull(path)
-    if (value !== undefined) add(name, words(value), stable(value))
+  for (const [path, name, format] of scalarFields) {
+    const value = take(path)
+    if (value !== undefined) add(name, format(value), stableStringify(value))
   }
-  for (const [path, name] of maps) {
-    for (const [key, value] of Object.entries(recordOf(pull(path)))) {
+  for (const [path, name] of mapFields) {
+    for (const [key, value] of Object.entries(recordOf(take(path)))) {
       if (key === 'com.docker.stack.namespace') continue
-      add(`${name}.${key}`, mayBeSecret(key, String(value)) ? hidden : plain(value), stable(value))
+      add(`${name}.${key}`, mayBeSecret(key, String(value)) ? MASKED_VALUE : formatPlain(value), stableStringify(value))
     }
   }
-  for (const each of listOf(pull([...C, 'Env']))) {
+  for (const each of listOf(take([...C, 'Env']))) {
     const text = textOf(each)
     const equals = text.indexOf('=')
     const key = equals === -1 ? text : text.slice(0, equals)
     const value = equals === -1 ? null : text.slice(equals + 1)
-    const shown = value === null ? 'unset' : mayBeSecret(key, value) ? hidden : plain(value)
-    add(`environment.${key}`, shown, stable(value))
+    const shown = value === null ? 'unset' : mayBeSecret(key, value) ? MASKED_VALUE : formatPlain(value)
+    add(`environment.${key}`, shown, stableStringify(value))
   }
-  for (const [path, words] of lists) {
-    for (const item of listOf(pull(path))) {
-      const [name, shown] = words(recordOf(item))
-      add(name, shown, stable(item))
+  for (const [path, format] of listFields) {
+    for (const item of listOf(take(path))) {
+      const [name, shown] = format(recordOf(item))
+      add(name, shown, stableStringify(item))
     }
   }
-  rest = withAt(rest, ['Mode'], undefined)
-  for (const [path, value] of leaves(rest, '')) add(path, plain(value), stable(value))
+  rest = withPath(rest, ['Mode'], undefined)
+  for (const [path, value] of leaves(rest, '')) add(path, formatPlain(value), stableStringify(value))
   return fields
 }
 
 /** Displayed instead of a value that may be a password. */
-export const hidden = '••••••'
+export const MASKED_VALUE = '••••••'
 
 const modes: Readonly<Record<string, string>> = {
   Replicated: 'replicated',
@@ -187,34 +187,34 @@ function* leaves(value: unknown, path: string): Generator<readonly [string, unkn
 }
 
 /** For example, `volume shop_data, read-only` or `volume media (nfs :/export, addr=10.0.0.5)`. */
-function mountInWords(mount: Json): string {
+function formatMount(mount: Json): string {
   const type = textOf(mount['Type']) || 'volume'
   const source = textOf(mount['Source'])
-  const driver = recordOf(at(mount, 'VolumeOptions', 'DriverConfig'))
+  const driver = recordOf(getPath(mount, 'VolumeOptions', 'DriverConfig'))
   const options = Object.entries(recordOf(driver['Options'])).map(
     ([key, value]) => `${key}=${withoutPassword(key, String(value))}`,
   )
   const name = textOf(driver['Name'])
-  const made = [...(name === '' || name === 'local' ? [] : [name]), ...options]
-  const size = numberOf(at(mount, 'TmpfsOptions', 'SizeBytes'))
-  const part = textOf(at(mount, 'VolumeOptions', 'Subpath'))
-  const propagation = textOf(at(mount, 'BindOptions', 'Propagation'))
+  const driverDetails = [...(name === '' || name === 'local' ? [] : [name]), ...options]
+  const size = numberOf(getPath(mount, 'TmpfsOptions', 'SizeBytes'))
+  const subpath = textOf(getPath(mount, 'VolumeOptions', 'Subpath'))
+  const propagation = textOf(getPath(mount, 'BindOptions', 'Propagation'))
   return [
-    `${type}${source === '' ? '' : ` ${source}`}${made.length === 0 ? '' : ` (${made.join(', ')})`}`,
-    ...(part === '' ? [] : [`subpath ${part}`]),
+    `${type}${source === '' ? '' : ` ${source}`}${driverDetails.length === 0 ? '' : ` (${driverDetails.join(', ')})`}`,
+    ...(subpath === '' ? [] : [`subpath ${subpath}`]),
     ...(mount['ReadOnly'] === true ? ['read-only'] : []),
-    ...(at(mount, 'VolumeOptions', 'NoCopy') === true ? ['nocopy'] : []),
-    ...(size > 0 ? [preciseBytes(size)] : []),
+    ...(getPath(mount, 'VolumeOptions', 'NoCopy') === true ? ['nocopy'] : []),
+    ...(size > 0 ? [formatPreciseBytes(size)] : []),
     ...(propagation === '' ? [] : [propagation]),
   ].join(', ')
 }
 
 /** Mount options can contain passwords, such as `username=web,password=…`. */
 const withoutPassword = (key: string, value: string): string =>
-  mayBeSecret(key) ? '…' : maskedText(value).replace(/(credentials=)[^,]*/gi, '$1…')
+  mayBeSecret(key) ? '…' : maskOptionValue(value).replace(/(credentials=)[^,]*/gi, '$1…')
 
 /** Formats the target, owner and mode of a secret or config. */
-function objectUseInWords(use: Json): string {
+function formatObjectReference(use: Json): string {
   const file = use['File']
   if (!isRecord(file)) return 'used'
   const mode = numberOf(file['Mode'])

@@ -2,8 +2,8 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ServiceData, TaskNeeds } from '../../../shared/model/service.ts'
-import { dataIn, mountsRecord } from '../../core/state/records/mountsRecord.ts'
-import { needsRecord } from '../../core/state/records/needsRecord.ts'
+import { getServiceData, mountsRecord } from '../../core/state/records/mountsRecord.ts'
+import { requirementsRecord } from '../../core/state/records/needsRecord.ts'
 
 const text = z
   .string()
@@ -40,7 +40,7 @@ const spec = z.object({
   UpdateConfig: policy,
   RollbackConfig: policy,
 })
-const needySpec = z.object({ TaskTemplate: needsRecord })
+const specWithNeeds = z.object({ TaskTemplate: requirementsRecord })
 
 export interface ChangePolicy {
   /** 0 = all at once. */
@@ -61,7 +61,7 @@ export interface SpecFacts extends ServiceData {
   readonly rollback: ChangePolicy
 }
 
-export function specIn(service: unknown): unknown {
+export function getSpec(service: unknown): unknown {
   if (typeof service === 'object' && service !== null && 'Spec' in service) return service.Spec
   throw new AppError('engine.failed', 'Docker returned an unexpected response for a service.')
 }
@@ -75,21 +75,21 @@ export function specFacts(raw: unknown): SpecFacts {
     image: container?.Image ?? '',
     env: container?.Env ?? [],
     constraints: parsed.TaskTemplate?.Placement?.Constraints ?? [],
-    needs: needySpec.parse(raw).TaskTemplate,
-    ...dataIn(mounts),
+    needs: specWithNeeds.parse(raw).TaskTemplate,
+    ...getServiceData(mounts),
     volumes: mounts.filter((mount) => mount.Type === 'volume').map((mount) => mount.Source),
     update: policyOf(parsed.UpdateConfig),
     rollback: policyOf(parsed.RollbackConfig),
   }
 }
 
-function policyOf(given: z.output<typeof policy>): ChangePolicy {
-  const action = given?.FailureAction
+function policyOf(raw: z.output<typeof policy>): ChangePolicy {
+  const action = raw?.FailureAction
   return {
-    parallelism: given ? given.Parallelism : 1,
-    delayNs: given?.Delay ?? 0,
-    monitorNs: given?.Monitor || 5e9,
+    parallelism: raw ? raw.Parallelism : 1,
+    delayNs: raw?.Delay ?? 0,
+    monitorNs: raw?.Monitor || 5e9,
     onFailure: action === 'continue' || action === 'rollback' ? action : 'pause',
-    order: given?.Order === 'start-first' ? 'start-first' : 'stop-first',
+    order: raw?.Order === 'start-first' ? 'start-first' : 'stop-first',
   }
 }

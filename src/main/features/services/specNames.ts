@@ -7,7 +7,7 @@ import { listNetworks } from '../../core/state/read/networks.ts'
 import { listObjects } from '../../core/state/read/swarmObjects.ts'
 
 /** Fetches only the lists that the changes need. Errors: `input.invalid` if a referenced object is missing. */
-export async function namesFor(
+export async function loadSpecNames(
   engine: Engine,
   changes: readonly ServiceChange[],
   signal: AbortSignal,

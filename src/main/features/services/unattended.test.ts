@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { unattended } from './unattended.ts'
+import { checkAutoRollback } from './unattended.ts'
 
-const second = 1e9
+const SECOND_NS = 1e9
 const risks = (UpdateConfig: Record<string, unknown>, Healthcheck?: Record<string, unknown>) =>
-  unattended({
+  checkAutoRollback({
     service: { name: 'web' },
     raw: {
       ID: 'w',
@@ -18,14 +18,14 @@ it('warns if a failed version would not be rolled back, and suggests a fix', () 
     { field: 'update.monitorNs', to: ns },
   ]
   expect(risks({})).toMatchObject([
-    { text: expect.stringContaining('does not roll back'), action: { changes: to(60 * second) } },
+    { text: expect.stringContaining('does not roll back'), action: { changes: to(60 * SECOND_NS) } },
   ])
-  const back = { FailureAction: 'rollback' }
-  expect(risks(back)).toMatchObject([{ text: expect.stringContaining('monitored for only 5 s') }])
-  expect(risks({ ...back, Monitor: 30 * second })).toEqual([])
-  const slow = { StartPeriod: 60 * second, Interval: 10 * second, Retries: 3 }
-  expect(risks({ ...back, Monitor: 60 * second }, slow)).toMatchObject([
-    { action: { changes: to(100 * second) } },
+  const rollback = { FailureAction: 'rollback' }
+  expect(risks(rollback)).toMatchObject([{ text: expect.stringContaining('monitored for only 5 s') }])
+  expect(risks({ ...rollback, Monitor: 30 * SECOND_NS })).toEqual([])
+  const slow = { StartPeriod: 60 * SECOND_NS, Interval: 10 * SECOND_NS, Retries: 3 }
+  expect(risks({ ...rollback, Monitor: 60 * SECOND_NS }, slow)).toMatchObject([
+    { action: { changes: to(100 * SECOND_NS) } },
   ])
-  expect(risks({ ...back, Monitor: 100 * second }, slow)).toEqual([])
+  expect(risks({ ...rollback, Monitor: 100 * SECOND_NS }, slow)).toEqual([])
 })

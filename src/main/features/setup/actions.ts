@@ -1,5 +1,5 @@
 // Adding and removing servers are actions, so they get a preview, an audit entry and progress tracking.
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import { defineAction } from '../../core/actions/define.ts'
 import type { SetupTools } from './tools.ts'
 
@@ -7,9 +7,9 @@ const addMachines = defineAction<'swarm.addMachines', SetupTools>({
   // The connection's server may not have Docker yet. The run installs it.
   needsEngine: false,
   preview: async ({ setup, without }, { tools }) => {
-    const { name, isNew, machines, steps } = tools.setup(setup).planned(without)
+    const { name, isNew, machines, steps } = tools.setup(setup).preview(without)
     return {
-      title: isNew ? `Create ${name}?` : `Add ${listed(machines)} to ${name}?`,
+      title: isNew ? `Create ${name}?` : `Add ${formatList(machines)} to ${name}?`,
       intro: 'Completed steps are skipped.',
       consequences: steps.map(({ title }) => consequence('ok', `${title}.`)),
       commands: steps.flatMap(({ commands }) => commands),
@@ -25,9 +25,9 @@ const addMachines = defineAction<'swarm.addMachines', SetupTools>({
 const removeMachines = defineAction<'swarm.removeMachines', SetupTools>({
   needsEngine: false,
   preview: async ({ setup }, { tools }) => {
-    const names = tools.setup(setup).removing()
+    const names = tools.setup(setup).machinesToRemove()
     return {
-      title: `Remove ${listed(names)} from the swarm?`,
+      title: `Remove ${formatList(names)} from the swarm?`,
       intro: '',
       consequences: names.map((name) => consequence('bad', `${name} leaves the swarm.`, 'Its tasks stop.')),
       confirm: names.length === 1 ? `Remove ${names[0] ?? ''}` : `Remove ${names.length} servers`,

@@ -1,9 +1,9 @@
 // Extracts passwords and passphrases from a draft and stores them encrypted. Only connections read them back.
 import { isDeepStrictEqual } from 'node:util'
-import { sudoHop, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
+import { SUDO_HOP, type Endpoint, type SshAuth } from '../../../shared/model/connection.ts'
 import { machineEndpoint, type SetupChoices, type SetupMachine } from '../../../shared/model/setup.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
-import { hopsOf, splitEndpoint, strangersOn } from '../../core/store/endpointSecrets.ts'
+import { hopsOf, splitEndpoint, findStaleSecretHops } from '../../core/store/endpointSecrets.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 export interface SplitChoices {
@@ -23,17 +23,17 @@ const sharedEndpoint = (choices: SetupChoices): Endpoint =>
 
 export function splitChoices(given: SetupChoices): SplitChoices {
   const secrets: Array<SplitChoices['secrets'][number]> = []
-  const take = (machineId: string | null, endpoint: Endpoint): Endpoint => {
+  const extract = (machineId: string | null, endpoint: Endpoint): Endpoint => {
     const split = splitEndpoint(endpoint)
-    for (const [hop, secret] of [...split.hops.entries(), [sudoHop, split.sudo] as const]) {
+    for (const [hop, secret] of [...split.hops.entries(), [SUDO_HOP, split.sudo] as const]) {
       if (secret !== null) secrets.push({ machineId, hop, secret })
     }
     return split.endpoint
   }
-  const shared = take(null, sharedEndpoint(given))
+  const shared = extract(null, sharedEndpoint(given))
   const machines = given.machines.map((machine): SetupMachine => {
     if (machine.way.kind !== 'own') return machine
-    const endpoint = take(machine.id, machine.way.endpoint)
+    const endpoint = extract(machine.id, machine.way.endpoint)
     return endpoint.kind === 'ssh' ? { ...machine, way: { kind: 'own', endpoint } } : machine
   })
   return {
@@ -48,35 +48,35 @@ export function splitChoices(given: SetupChoices): SplitChoices {
 }
 
 /** Also deletes the secrets of servers and logins that were removed or changed. */
-export async function keepSecrets(
+export async function saveSecrets(
   secrets: Secrets,
   id: string,
   before: SetupChoices,
   { choices, secrets: given }: SplitChoices,
 ): Promise<void> {
-  const forgetStrangers = (machineId: string | null, was: Endpoint, is: Endpoint): void => {
-    for (const hop of strangersOn(is, was)) secrets.forget(owners.setup(id, machineId), hop)
+  const deleteStaleSecrets = (machineId: string | null, previous: Endpoint, current: Endpoint): void => {
+    for (const hop of findStaleSecretHops(current, previous)) secrets.forget(owners.setup(id, machineId), hop)
   }
   if (!isDeepStrictEqual(before.shared, choices.shared)) {
-    forgetStrangers(null, sharedEndpoint(before), sharedEndpoint(choices))
+    deleteStaleSecrets(null, sharedEndpoint(before), sharedEndpoint(choices))
   }
   for (const machine of before.machines) {
     const now = choices.machines.find((each) => each.id === machine.id)
     if (now === undefined) secrets.forgetAll(owners.setup(id, machine.id))
     else
-      forgetStrangers(
+      deleteStaleSecrets(
         machine.id,
         machineEndpoint(machine, before.shared),
         machineEndpoint(now, choices.shared),
       )
   }
   // Save per-server secrets last, because saving a shared secret deletes them.
-  for (const each of given) if (each.machineId === null) await keepSecret(secrets, id, choices, each)
-  for (const each of given) if (each.machineId !== null) await keepSecret(secrets, id, choices, each)
+  for (const each of given) if (each.machineId === null) await saveSecret(secrets, id, choices, each)
+  for (const each of given) if (each.machineId !== null) await saveSecret(secrets, id, choices, each)
 }
 
 /** If `machineId` is null, the secret applies to every server that uses the shared login. */
-export async function keepSecret(
+export async function saveSecret(
   secrets: Secrets,
   id: string,
   choices: SetupChoices,
@@ -87,7 +87,7 @@ export async function keepSecret(
     for (const machine of choices.machines)
       if (machine.way.kind === 'shared') secrets.forget(owners.setup(id, machine.id), hop)
   }
-  await secrets.keep(owners.setup(id, machineId), hop, secret)
+  await secrets.save(owners.setup(id, machineId), hop, secret)
 }
 
 /** A server's own secrets take precedence over those of the shared login. */
@@ -97,9 +97,9 @@ export function secretsOf(
   machine: SetupMachine,
   endpoint: Endpoint,
 ): EndpointSecrets {
-  const own = secrets.of(owners.setup(id, machine.id), endpoint)
+  const own = secrets.forEndpoint(owners.setup(id, machine.id), endpoint)
   if (machine.way.kind !== 'shared') return own
-  const shared = secrets.of(owners.setup(id, null), endpoint)
+  const shared = secrets.forEndpoint(owners.setup(id, null), endpoint)
   return {
     hops: own.hops.map((secret, hop) => secret ?? shared.hops[hop] ?? null),
     sudo: own.sudo ?? shared.sudo ?? null,

@@ -7,38 +7,38 @@ import { hopsOf } from '../../core/store/endpointSecrets.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
 
-export interface Surroundings {
+export interface ValidationContext {
   readonly kind: 'new' | 'join'
   /** Names of saved connections, except the one that this setup created or joins. */
   readonly takenNames: readonly string[]
   /** Server names by ID. These servers are already in the swarm and cannot be removed from the draft. */
-  readonly inside: ReadonlyMap<string, string>
+  readonly joinedMachines: ReadonlyMap<string, string>
 }
 
 /**
  * Also drops the plans and accepted findings of removed servers.
  * Throws `input.invalid` with a field path such as `choices.machines.2.way.host`.
  */
-export function changedChoices(
+export function applyChoicesPatch(
   before: SetupChoices,
   patch: ChoicesPatch,
-  around: Surroundings,
+  context: ValidationContext,
 ): SetupChoices {
   const given = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
   const merged: SetupChoices = { ...before, ...given }
-  const name = around.kind === 'join' ? before.name : merged.name
-  if (patch.name !== undefined && around.kind === 'new') checkName(name, around.takenNames)
+  const name = context.kind === 'join' ? before.name : merged.name
+  if (patch.name !== undefined && context.kind === 'new') checkName(name, context.takenNames)
   checkMachines(merged)
   checkImage(merged)
-  refuseLost(before, merged, around.inside)
+  assertJoinedNotRemoved(before, merged, context.joinedMachines)
   const ids = new Set(merged.machines.map(({ id }) => id))
-  const strangePlan = Object.keys(patch.plans ?? {}).find((id) => !ids.has(id))
-  if (strangePlan !== undefined) {
-    throw invalid(`Server ${strangePlan} is not part of this setup.`, `choices.plans.${strangePlan}`)
+  const unknownPlanId = Object.keys(patch.plans ?? {}).find((id) => !ids.has(id))
+  if (unknownPlanId !== undefined) {
+    throw invalid(`Server ${unknownPlanId} is not part of this setup.`, `choices.plans.${unknownPlanId}`)
   }
-  const strangeAccepted = (patch.accepted ?? []).findIndex((each) => !ids.has(machineOf(each)))
-  if (strangeAccepted >= 0) {
-    throw invalid('That server is not part of this setup.', `choices.accepted.${strangeAccepted}`)
+  const unknownAcceptedIndex = (patch.accepted ?? []).findIndex((each) => !ids.has(machineOf(each)))
+  if (unknownAcceptedIndex >= 0) {
+    throw invalid('That server is not part of this setup.', `choices.accepted.${unknownAcceptedIndex}`)
   }
   return {
     ...merged,
@@ -63,21 +63,21 @@ function checkName(name: string, taken: readonly string[]): void {
 
 function checkMachines({ machines, shared }: SetupChoices): void {
   const ids = new Set<string>()
-  const places = new Map<string, number>()
+  const indexByKey = new Map<string, number>()
   for (const [index, machine] of machines.entries()) {
     const field = `choices.machines.${index}`
     if (ids.has(machine.id)) throw invalid('Another server has that ID.', `${field}.id`)
     if (machine.id.startsWith('node:')) throw invalid('A server ID cannot start with “node:”.', `${field}.id`)
     ids.add(machine.id)
     const endpoint = machineEndpoint(machine, shared)
-    const place = machinePlace(endpoint)
-    const twin = places.get(place)
-    if (twin !== undefined) {
+    const key = endpointKey(endpoint)
+    const duplicateIndex = indexByKey.get(key)
+    if (duplicateIndex !== undefined) {
       const { kind } = machine.way
       const at = kind === 'local' ? 'way.socket' : kind === 'own' ? 'way.endpoint.host' : 'way.host'
-      throw invalid(`${nameOf(endpoint)} is already in the list as server ${twin + 1}.`, `${field}.${at}`)
+      throw invalid(`${nameOf(endpoint)} is already in the list as server ${duplicateIndex + 1}.`, `${field}.${at}`)
     }
-    places.set(place, index)
+    indexByKey.set(key, index)
   }
 }
 
@@ -88,7 +88,7 @@ function checkImage({ verifyImage }: SetupChoices): void {
 }
 
 /** Endpoints that lead to the same server have the same key, regardless of the user name. */
-export function machinePlace(endpoint: Endpoint): string {
+export function endpointKey(endpoint: Endpoint): string {
   if (endpoint.kind === 'local') return `local ${endpoint.socket}`
   const [target, ...jump] = hopsOf(endpoint)
   return [...jump, ...(target === undefined ? [] : [target])]
@@ -98,9 +98,9 @@ export function machinePlace(endpoint: Endpoint): string {
 
 const nameOf = (endpoint: Endpoint): string => (endpoint.kind === 'ssh' ? endpoint.host : 'This computer')
 
-function refuseLost(before: SetupChoices, after: SetupChoices, inside: ReadonlyMap<string, string>): void {
+function assertJoinedNotRemoved(before: SetupChoices, after: SetupChoices, joinedMachines: ReadonlyMap<string, string>): void {
   for (const { id } of before.machines) {
-    const name = inside.get(id)
+    const name = joinedMachines.get(id)
     if (name === undefined || after.machines.some((machine) => machine.id === id)) continue
     throw new AppError(
       'input.invalid',

@@ -1,14 +1,14 @@
 // A finished setup stores no passwords or passphrases, because the saved connection and the node connections
 // have their own copies. The setup copies them back if it needs the servers again.
 import { machineEndpoint, type SetupMachine } from '../../../shared/model/setup.ts'
-import { hopsOf, keepsSecret } from '../../core/store/endpointSecrets.ts'
+import { hopsOf, canReuseSecret } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
 import type { SetupDocument } from './setupDocument.ts'
-import type { SetupParts } from './setupParts.ts'
+import type { SetupDeps } from './setupParts.ts'
 
 /** Keeps the swarm's unlock key. A failure is logged, and the deletion is retried at the next startup. */
-export function forgetLogins(
-  { secrets, log }: Pick<SetupParts, 'secrets' | 'log'>,
+export function deleteFinishedCredentials(
+  { secrets, log }: Pick<SetupDeps, 'secrets' | 'log'>,
   { id, choices, ended }: SetupDocument,
 ): void {
   if (ended !== 'done') return
@@ -21,19 +21,19 @@ export function forgetLogins(
 }
 
 /** Call before rerunning or undoing a finished setup. Throws `store.failed`. */
-export function borrowLogins(
-  { secrets, table }: Pick<SetupParts, 'secrets' | 'table'>,
-  { id, connectionId, choices, ended, scene }: SetupDocument,
+export function restoreCredentials(
+  { secrets, table }: Pick<SetupDeps, 'secrets' | 'table'>,
+  { id, connectionId, choices, ended, scene: context }: SetupDocument,
 ): void {
   if (ended !== 'done' || connectionId === null) return
   const isSameLogin = (machine: SetupMachine, nodeId: string): boolean => {
-    const way = table.ownWay(connectionId, nodeId)
-    const given = way === null ? [] : hopsOf(way)
-    const wanted = hopsOf(machineEndpoint(machine, choices.shared))
-    return given.length === wanted.length && wanted.every((hop, at) => keepsSecret(given[at], hop))
+    const endpoint = table.getNodeEndpoint(connectionId, nodeId)
+    const savedHops = endpoint === null ? [] : hopsOf(endpoint)
+    const setupHops = hopsOf(machineEndpoint(machine, choices.shared))
+    return savedHops.length === setupHops.length && setupHops.every((hop, at) => canReuseSecret(savedHops[at], hop))
   }
   for (const machine of choices.machines) {
-    const nodeId = scene?.nodeIds[machine.id]
+    const nodeId = context?.nodeIds[machine.id]
     // The node's login may have been changed since the setup.
     if (nodeId !== undefined && isSameLogin(machine, nodeId))
       secrets.copy(owners.node(connectionId, nodeId), owners.setup(id, machine.id))

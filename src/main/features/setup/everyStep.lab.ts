@@ -7,22 +7,22 @@ import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshL
 import type { Operation } from '../../../shared/model/operation.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import {
-  failed,
+  failedSteps,
   freshFolder,
   labDraft,
-  openProgram,
+  startSetupInstance,
   powerOn,
   removeFolder,
-  type LabProgram,
+  type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { ran, undone } from '../../../testing/setup/programFixture.ts'
+import { runSetup, undoSetup } from '../../../testing/setup/programFixture.ts'
 
 const thorough = process.env['SWARMDECK_LAB_THOROUGH'] !== undefined
 const nodes = ['node1', 'node2', 'node3', 'node4']
 const managers = 3
 const script = join(import.meta.dirname, '../../../../e2e/lab/lab.sh')
 
-interface BadDay {
+interface Scenario {
   /** A prefix of the step's title. */
   readonly step: string
   readonly machine: string
@@ -39,60 +39,60 @@ const steps: ReadonlyArray<readonly [step: string, machine: string]> = [
   ['Join node4', 'node4'],
   ['Test the network', 'node3'],
 ]
-const everyDay = steps.flatMap(([step, machine]) =>
+const allScenarios = steps.flatMap(([step, machine]) =>
   (['before', 'amid'] as const).flatMap((when) =>
-    (['kill', 'cut'] as const).map((how): BadDay => ({ step, machine, how, when })),
+    (['kill', 'cut'] as const).map((how): Scenario => ({ step, machine, how, when })),
   ),
 )
 /** Only the cases that `failures.lab.ts` lacks. Each takes half a minute, mostly spent waiting for timeouts. */
-const telling: readonly BadDay[] = [
+const defaultScenarios: readonly Scenario[] = [
   { step: 'Create the swarm', machine: 'node1', how: 'cut', when: 'amid' },
   // The setup must fall back to another manager.
   { step: 'Test the network', machine: 'node1', how: 'cut', when: 'before' },
   { step: 'Test the network', machine: 'node3', how: 'kill', when: 'amid' },
 ]
-const days = thorough ? everyDay : telling
+const scenarios = thorough ? allScenarios : defaultScenarios
 
 if (canStartLab && !thorough) {
   // oxlint-disable-next-line no-console -- explains why some cases are skipped
   console.warn(
-    `serverLoss.lab: running ${telling.length} of ${everyDay.length} scenarios to save time. Set SWARMDECK_LAB_THOROUGH=1 to run all.`,
+    `serverLoss.lab: running ${defaultScenarios.length} of ${allScenarios.length} scenarios to save time. Set SWARMDECK_LAB_THOROUGH=1 to run all.`,
   )
 }
 
 describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram
+  let swarmdeck: SetupInstance
   let id = ''
   /** The scenario that is waiting for its step to start. */
-  let armed: BadDay | null = null
-  let struck: Promise<unknown> = Promise.resolve()
+  let armed: Scenario | null = null
+  let faultInjected: Promise<unknown> = Promise.resolve()
 
-  const strike = ({ how, machine, when }: BadDay): void => {
+  const injectFault = ({ how, machine, when }: Scenario): void => {
     const env = { ...process.env, LAB: lab.folder }
     // The synchronous call blocks Swarmdeck, so the step sends no request before the failure.
     if (when === 'before') execFileSync(script, [how, machine], { env })
     else
-      struck = new Promise((resolve, reject) => {
+      faultInjected = new Promise((resolve, reject) => {
         execFile(script, [how, machine], { env }, (error) => (error === null ? resolve(null) : reject(error)))
       })
   }
-  const strikeIn = (operation: Operation): void => {
-    const day = armed
-    if (day === null) return
-    if (!operation.steps.some(({ title, state }) => title.startsWith(day.step) && state === 'running')) return
+  const injectFaultAtStep = (operation: Operation): void => {
+    const scenario = armed
+    if (scenario === null) return
+    if (!operation.steps.some(({ title, state }) => title.startsWith(scenario.step) && state === 'running')) return
     armed = null
-    strike(day)
+    injectFault(scenario)
   }
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: nodes.length })
-    program = await openProgram(folder, strikeIn)
-    id = await labDraft(program, lab, nodes, managers, { name: 'every step' })
+    swarmdeck = await startSetupInstance(folder, injectFaultAtStep)
+    id = await labDraft(swarmdeck, lab, nodes, managers, { name: 'every step' })
   })
   afterAll(async () => {
-    await program.end()
+    await swarmdeck.end()
     await lab.down()
     removeFolder(folder)
   })
@@ -100,38 +100,38 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
     armed = null
     if (test.task.result?.state !== 'fail') return
     await powerOn(lab, nodes)
-    if (program.setups.get(id).state !== 'undone') await undone(program, id)
+    if (swarmdeck.setups.get(id).state !== 'undone') await undoSetup(swarmdeck, id)
     await lab.lab('reset')
   })
 
-  const docker = async (node: string, ...words: string[]): Promise<string[]> => {
-    const said = await lab.exec(node, 'docker', ...words)
-    return said
+  const docker = async (node: string, ...args: string[]): Promise<string[]> => {
+    const output = await lab.exec(node, 'docker', ...args)
+    return output
       .trim()
       .split('\n')
       .map((line) => line.trim())
       .sort()
   }
-  const inWords = ({ state, detail, steps: all }: Operation): string =>
+  const describeRun = ({ state, detail, steps: all }: Operation): string =>
     [`${state}: ${detail}`, ...all.map((step) => `${step.title} ${step.state}: ${step.detail}`)].join('\n')
 
-  it.each(days)(
+  it.each(scenarios)(
     '$machine, $how $when “$step”: the setup stops, reports why, and resumes once the server is back',
-    async (day) => {
-      const { machine, how } = day
-      armed = day
-      const { operation: first, setup } = await ran(program, id)
-      await struck
-      const said = inWords(first)
-      expect(armed, `The step never started.\n${said}`).toBeNull()
+    async (scenario) => {
+      const { machine, how } = scenario
+      armed = scenario
+      const { operation: first, setup } = await runSetup(swarmdeck, id)
+      await faultInjected
+      const output = describeRun(first)
+      expect(armed, `The step never started.\n${output}`).toBeNull()
       await lab.lab(how === 'kill' ? 'start' : 'heal', machine)
       // The setup can still succeed if it no longer needed the server, or could use another one.
       if (first.state !== 'converged') {
-        expect([first.state, setup.state], said).toEqual(['failed', 'stopped'])
-        expect(first.error?.message, said).toContain(machine)
-        expect(first.error?.hint, said).not.toBe('')
-        const { operation: next } = await ran(program, id)
-        expect([next.state, failed(next)], `${said}\n\nthen\n${inWords(next)}`).toEqual(['converged', []])
+        expect([first.state, setup.state], output).toEqual(['failed', 'stopped'])
+        expect(first.error?.message, output).toContain(machine)
+        expect(first.error?.hint, output).not.toBe('')
+        const { operation: next } = await runSetup(swarmdeck, id)
+        expect([next.state, failedSteps(next)], `${output}\n\nthen\n${describeRun(next)}`).toEqual(['converged', []])
       }
 
       const format = '{{.Hostname}} {{.Status}} {{if .ManagerStatus}}manager{{end}}'
@@ -148,13 +148,13 @@ describe.skipIf(!canStartLab)('a server that is lost during setup, on the lab', 
         const overlays = ['network', 'ls', '-f', 'driver=overlay', '--format', '{{.Name}}']
         expect(await docker('node1', ...overlays)).toEqual(['ingress'])
       })
-      expect(program.clusters.all().map(({ name }) => name)).toEqual(['every step'])
+      expect(swarmdeck.clusters.all().map(({ name }) => name)).toEqual(['every step'])
 
-      const { operation: last } = await undone(program, id)
-      expect(last.state, inWords(last)).toBe('converged')
+      const { operation: last } = await undoSetup(swarmdeck, id)
+      expect(last.state, describeRun(last)).toBe('converged')
       for (const node of nodes)
         expect(await docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')).toEqual(['inactive'])
-      await eventually(() => expect(program.clusters.all()).toEqual([]))
+      await eventually(() => expect(swarmdeck.clusters.all()).toEqual([]))
     },
     600_000,
   )

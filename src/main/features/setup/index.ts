@@ -3,7 +3,7 @@ import type { RunAction } from '../../core/actions/accepted.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import { setupHandlers } from './handlers.ts'
-import { probes } from './probe/makeProbes.ts'
+import { createProbes } from './probe/makeProbes.ts'
 import { Setups } from './setups.ts'
 import { setupTable } from './setupTable.ts'
 import type { SetupTools } from './tools.ts'
@@ -23,7 +23,7 @@ export function createSetupFeature(
     run,
     log: deps.log,
     openHost,
-    probes: probes({ now: Date.now }),
+    probes: createProbes({ now: Date.now }),
     clusters,
     nodeLinks,
   })

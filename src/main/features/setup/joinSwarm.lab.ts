@@ -2,20 +2,20 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import {
-  failed,
+  failedSteps,
   freshFolder,
   labDraft,
-  openProgram,
+  startSetupInstance,
   removeFolder,
-  type LabProgram,
+  type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { ran, stepOf, undone } from '../../../testing/setup/programFixture.ts'
+import { runSetup, findStep, undoSetup } from '../../../testing/setup/programFixture.ts'
 
 describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   const folder = freshFolder()
   const { signal } = new AbortController()
   let lab: FreshLab
-  let program: LabProgram
+  let swarmdeck: SetupInstance
   let connectionId: string
 
   beforeAll(async () => {
@@ -23,16 +23,16 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
     await lab.exec('node1', 'docker', 'swarm', 'init', '--advertise-addr', lab.address('node1'))
     const token = (await lab.exec('node1', 'docker', 'swarm', 'join-token', '-q', 'worker')).trim()
     await lab.exec('node2', 'docker', 'swarm', 'join', '--token', token, `${lab.address('node1')}:2377`)
-    program = await openProgram(folder)
+    swarmdeck = await startSetupInstance(folder)
     const saved = { name: 'old', readOnly: false, endpoint: lab.ssh('node1') }
-    connectionId = (await program.clusters.add(saved)).id
+    connectionId = (await swarmdeck.clusters.add(saved)).id
     // The cluster connection pins node1's host key, and a custom route pins node2's.
     const nodeId = await lab.exec('node2', 'docker', 'info', '--format', '{{.Swarm.NodeID}}')
-    await program.clusters.get(connectionId).feed.synced(signal)
-    await program.nodeLinks.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
+    await swarmdeck.clusters.get(connectionId).feed.synced(signal)
+    await swarmdeck.nodeLinks.set(connectionId, nodeId.trim(), lab.ssh('node2'), signal)
   })
   afterAll(async () => {
-    await program.end()
+    await swarmdeck.end()
     await lab.down()
     removeFolder(folder)
   })
@@ -44,19 +44,19 @@ describe.skipIf(!canStartLab)('adding servers to a swarm, on the lab', () => {
   }
 
   it('adds a manager and a worker, and tests the overlay network with the existing nodes', async () => {
-    const id = await labDraft(program, lab, ['node4', 'node3'], 1, {}, connectionId)
-    const done = await ran(program, id)
-    expect([done.operation.state, failed(done.operation)]).toEqual(['converged', []])
+    const id = await labDraft(swarmdeck, lab, ['node4', 'node3'], 1, {}, connectionId)
+    const done = await runSetup(swarmdeck, id)
+    expect([done.operation.state, failedSteps(done.operation)]).toEqual(['converged', []])
     expect(await names()).toBe('node1 ReadyLeader, node2 Ready, node3 Ready, node4 ReadyReachable')
-    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12')
-    const links = await program.nodeLinks.test(connectionId, undefined, signal)
+    expect(findStep(done, 'Test the network').detail).toContain('12 of 12')
+    const links = await swarmdeck.nodeLinks.test(connectionId, undefined, signal)
     expect(links.map(({ hostname, state }) => `${hostname} ${state.state}`).sort()).toEqual([
       'node1 ready',
       'node2 ready',
       'node3 ready',
       'node4 ready',
     ])
-    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect((await undoSetup(swarmdeck, id)).setup.state).toBe('undone')
     expect(await names()).toBe('node1 ReadyLeader, node2 Ready')
   }, 400_000)
 })

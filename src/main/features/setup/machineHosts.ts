@@ -3,42 +3,42 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { EndpointSecrets } from '../../core/store/endpointSecrets.ts'
 import type { Host, OpenHost } from '../../core/hosts/host.ts'
-import type { Ask } from '../../core/endpoints/linkDeps.ts'
+import type { PromptUser } from '../../core/endpoints/linkDeps.ts'
 
-export interface Way {
+export interface MachineRoute {
   readonly endpoint: Endpoint
   readonly secrets: EndpointSecrets
 }
 
 /** Idle connections are closed after this time and reopened on the next use. */
-const idleMs = 10 * 60_000
+const IDLE_TIMEOUT_MS = 10 * 60_000
 
 export class MachineHosts {
   readonly #openHost: OpenHost
-  readonly #wayTo: (machineId: string) => Way
+  readonly #routeTo: (machineId: string) => MachineRoute
   readonly #isBusy: () => boolean
-  readonly #open = new Map<string, { readonly host: Host; readonly way: string }>()
+  readonly #open = new Map<string, { readonly host: Host; readonly routeKey: string }>()
   /** Answers to login prompts, such as one-time codes, by server ID. */
   readonly #answers = new Map<string, string>()
-  #idle: NodeJS.Timeout | null = null
+  #idleTimer: NodeJS.Timeout | null = null
 
   /** @param isBusy while this returns true, the idle timeout does not close the connections */
-  constructor(openHost: OpenHost, wayTo: (machineId: string) => Way, isBusy: () => boolean) {
+  constructor(openHost: OpenHost, routeTo: (machineId: string) => MachineRoute, isBusy: () => boolean) {
     this.#openHost = openHost
-    this.#wayTo = wayTo
+    this.#routeTo = routeTo
     this.#isBusy = isBusy
   }
 
   /** Reconnects if the login, secret or address has changed. */
   host(machineId: string): Host {
-    this.#rest()
-    const way = this.#wayTo(machineId)
-    const key = JSON.stringify([way.endpoint, way.secrets])
-    const known = this.#open.get(machineId)
-    if (known?.way === key) return known.host
-    if (known !== undefined) void known.host.close()
-    const host = this.#openHost(way.endpoint, way.secrets, () => this.#askerOf(machineId))
-    this.#open.set(machineId, { host, way: key })
+    this.#resetIdleTimer()
+    const route = this.#routeTo(machineId)
+    const key = JSON.stringify([route.endpoint, route.secrets])
+    const cached = this.#open.get(machineId)
+    if (cached?.routeKey === key) return cached.host
+    if (cached !== undefined) void cached.host.close()
+    const host = this.#openHost(route.endpoint, route.secrets, () => this.#createPromptHandler(machineId))
+    this.#open.set(machineId, { host, routeKey: key })
     return host
   }
 
@@ -57,32 +57,32 @@ export class MachineHosts {
   }
 
   async close(): Promise<void> {
-    if (this.#idle !== null) clearTimeout(this.#idle)
-    this.#idle = null
+    if (this.#idleTimer !== null) clearTimeout(this.#idleTimer)
+    this.#idleTimer = null
     const all = [...this.#open.values()]
     this.#open.clear()
     await Promise.all(all.map(({ host }) => host.close()))
   }
 
-  #askerOf(machineId: string): Ask | null {
+  #createPromptHandler(machineId: string): PromptUser | null {
     if (!this.#answers.has(machineId)) return null
     return async ({ host, prompts }) => {
       const answer = this.#answers.get(machineId)
       this.#answers.delete(machineId)
       if (answer !== undefined && prompts.length === 1) return [answer]
-      const asked = prompts.map(({ text }) => text.replace(/[:\s]+$/, '')).join(', ')
-      throw new AppError('ssh.secretNeeded', `${host} prompted again: “${asked}”.`, {
+      const promptText = prompts.map(({ text }) => text.replace(/[:\s]+$/, '')).join(', ')
+      throw new AppError('ssh.secretNeeded', `${host} prompted again: “${promptText}”.`, {
         details: { hop: 0, isQuestion: true, wrong: answer === undefined },
       })
     }
   }
 
-  #rest(): void {
-    if (this.#idle !== null) clearTimeout(this.#idle)
-    this.#idle = setTimeout(() => {
-      if (this.#isBusy()) this.#rest()
+  #resetIdleTimer(): void {
+    if (this.#idleTimer !== null) clearTimeout(this.#idleTimer)
+    this.#idleTimer = setTimeout(() => {
+      if (this.#isBusy()) this.#resetIdleTimer()
       else void this.close()
-    }, idleMs)
-    this.#idle.unref()
+    }, IDLE_TIMEOUT_MS)
+    this.#idleTimer.unref()
   }
 }

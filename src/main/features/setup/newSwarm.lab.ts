@@ -4,32 +4,32 @@ import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshL
 import {
   freshFolder,
   labDraft,
-  openProgram,
+  startSetupInstance,
   removeFolder,
-  type LabProgram,
+  type SetupInstance,
 } from '../../../testing/lab/setupApp.ts'
-import { ran, stepOf } from '../../../testing/setup/programFixture.ts'
+import { runSetup, findStep } from '../../../testing/setup/programFixture.ts'
 
 describe.skipIf(!canStartLab)('a new swarm, on the lab', { tags: 'core' }, () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram
+  let swarmdeck: SetupInstance
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3 })
-    program = await openProgram(folder)
+    swarmdeck = await startSetupInstance(folder)
   })
   afterAll(async () => {
-    await program.end()
+    await swarmdeck.end()
     await lab.down()
     removeFolder(folder)
   })
 
   it('has a ready manager, two ready workers and a working overlay network', async () => {
-    const id = await labDraft(program, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
-    const done = await ran(program, id)
+    const id = await labDraft(swarmdeck, lab, ['node1', 'node2', 'node3'], 1, { name: 'three' })
+    const done = await runSetup(swarmdeck, id)
     expect([done.operation.state, done.setup.state]).toEqual(['converged', 'done'])
-    expect(stepOf(done, 'Test the network').detail).toMatch(/3 nodes.*6 of 6/)
+    expect(findStep(done, 'Test the network').detail).toMatch(/3 nodes.*6 of 6/)
     const format = '{{.Hostname}} {{.Status}} {{.ManagerStatus}}'
     const listed = await lab.exec('node1', 'docker', 'node', 'ls', '--format', format)
     const lines = listed.trim().split('\n')

@@ -1,26 +1,26 @@
 // Matches the MTU of the setup's overlay networks to the network between the servers.
 import type { MachineCheck } from '../../../shared/model/setup.ts'
 import { mtuAt } from './probe/findings/network.ts'
-import type { RunScene } from './setupDocument.ts'
+import type { RunSpec } from './setupDocument.ts'
 
-const usualMtu = 1500
+const DEFAULT_MTU_BYTES = 1500
 
 /**
  * Returns the smallest MTU among the servers, or null if Docker's default fits.
  * @param advertised address by server ID. Overlay packets leave through the interface with this address.
  */
-export function smallMtu(
+export function findReducedMtu(
   checks: readonly MachineCheck[],
   advertised: ReadonlyMap<string, string>,
 ): number | null {
-  const least = Math.min(
+  const minMtu = Math.min(
     ...checks.flatMap(({ machineId, facts }) =>
       facts === null ? [] : (mtuAt(facts, advertised.get(machineId)) ?? []),
     ),
   )
-  return least < usualMtu ? least : null
+  return minMtu < DEFAULT_MTU_BYTES ? minMtu : null
 }
 
 /** Driver options for POST /networks/create. The overlay driver subtracts its overhead from this MTU. */
-export const overlayOptions = ({ mtu }: Pick<RunScene, 'mtu'>): Readonly<Record<string, string>> =>
+export const overlayOptions = ({ mtu }: Pick<RunSpec, 'mtu'>): Readonly<Record<string, string>> =>
   mtu === null ? {} : { 'com.docker.network.driver.mtu': String(mtu) }

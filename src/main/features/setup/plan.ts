@@ -4,7 +4,7 @@ import { joinCommand, maskedToken } from '../../../shared/actions/cluster.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { overlayOptions } from './overlayOptions.ts'
-import type { RunScene, SceneMachine } from './setupDocument.ts'
+import type { RunSpec, MachineSpec } from './setupDocument.ts'
 
 export interface PlannedStep extends SetupStep {
   readonly id: string
@@ -17,13 +17,13 @@ export interface PlannedStep extends SetupStep {
 export const setupLabel = 'swarmdeck.setup'
 
 /** Managers join one at a time. Workers join in parallel as soon as the swarm exists. */
-export function planOf(
-  scene: RunScene,
+export function planSteps(
+  spec: RunSpec,
   repairs: readonly Repair[] = [],
   without: ReadonlySet<string> = new Set(),
 ): PlannedStep[] {
-  const first = scene.machines.find(({ id }) => id === scene.first) ?? null
-  const rest = scene.machines.filter((machine) => machine !== first && !without.has(machine.id))
+  const first = spec.machines.find(({ id }) => id === spec.first) ?? null
+  const rest = spec.machines.filter((machine) => machine !== first && !without.has(machine.id))
   const steps: PlannedStep[] = []
   const add = (step: PlannedStep): string => {
     steps.push(step)
@@ -36,27 +36,27 @@ export function planOf(
     const needs = before === undefined ? [] : [before]
     prepared.set(machineId, add({ id: `prepare:${id}`, kind: 'prepare', machineId, title, commands, needs }))
   }
-  const looked = add({
+  const preflightId = add({
     id: 'preflight',
     kind: 'preflight',
     machineId: null,
     title: 'Check all servers',
-    commands: ['docker info', ...(scene.kind === 'join' ? ['docker node ls'] : [])],
+    commands: ['docker info', ...(spec.kind === 'join' ? ['docker node ls'] : [])],
     needs: [...prepared.values()],
   })
   const swarm =
     first === null
-      ? looked
+      ? preflightId
       : add({
           id: `init:${first.id}`,
           kind: 'init',
           machineId: first.id,
           title: `Create the swarm on ${first.name}`,
-          commands: initCommands(scene, first),
-          needs: [looked],
+          commands: initCommands(spec, first),
+          needs: [preflightId],
         })
   let before = swarm
-  for (const { id, name } of scene.machines.filter((machine) => without.has(machine.id))) {
+  for (const { id, name } of spec.machines.filter((machine) => without.has(machine.id))) {
     before = add({
       id: `leaveOut:${id}`,
       kind: 'leaveOut',
@@ -67,7 +67,7 @@ export function planOf(
     })
   }
   const cleared = before
-  const join = (machine: SceneMachine, needs: string): string =>
+  const join = (machine: MachineSpec, needs: string): string =>
     add({
       id: `join:${machine.id}`,
       kind: 'join',
@@ -85,11 +85,11 @@ export function planOf(
     kind: 'verify',
     machineId: null,
     title:
-      scene.verifyImage === null ? 'Check that all nodes are ready' : 'Test the network between all nodes',
-    commands: verifyCommands(scene),
+      spec.verifyImage === null ? 'Check that all nodes are ready' : 'Test the network between all nodes',
+    commands: verifyCommands(spec),
     needs: joined,
   })
-  if (scene.kind === 'new' && scene.options.autolock) {
+  if (spec.kind === 'new' && spec.options.autolock) {
     add({
       id: 'lock',
       kind: 'lock',
@@ -103,16 +103,16 @@ export function planOf(
   return steps
 }
 
-const usualPool = '10.0.0.0/8'
-const usualSize = 24
-const usualDataPort = 4789
+const defaultPool = '10.0.0.0/8'
+const DEFAULT_SUBNET_BITS = 24
+const DEFAULT_DATA_PATH_PORT = 4789
 
 /** Docker ignores a subnet size without a pool, so a custom size needs the default pool passed explicitly. */
-export function poolsOf({ addressPools, subnetSize }: RunScene['options']): readonly string[] {
-  return addressPools.length === 0 && subnetSize !== usualSize ? [usualPool] : addressPools
+export function poolsOf({ addressPools, subnetSize }: RunSpec['options']): readonly string[] {
+  return addressPools.length === 0 && subnetSize !== DEFAULT_SUBNET_BITS ? [defaultPool] : addressPools
 }
 
-function initCommands({ options }: RunScene, { address }: SceneMachine): string[] {
+function initCommands({ options }: RunSpec, { address }: MachineSpec): string[] {
   const pools = poolsOf(options)
   return [
     shellLine([
@@ -123,30 +123,30 @@ function initCommands({ options }: RunScene, { address }: SceneMachine): string[
       address,
       ...pools.flatMap((pool) => ['--default-addr-pool', pool]),
       ...(pools.length === 0 ? [] : ['--default-addr-pool-mask-length', String(options.subnetSize)]),
-      ...(options.dataPathPort === usualDataPort ? [] : ['--data-path-port', String(options.dataPathPort)]),
+      ...(options.dataPathPort === DEFAULT_DATA_PATH_PORT ? [] : ['--data-path-port', String(options.dataPathPort)]),
     ]),
   ]
 }
 
 /** @param manager the address to join, or empty if it is not known until the step runs */
-const joinCommands = ({ address }: SceneMachine, manager: string): string[] => [
-  joinCommand(maskedToken, `${manager === '' ? 'MANAGER' : bracketed(manager)}:2377`, [
+const joinCommands = ({ address }: MachineSpec, manager: string): string[] => [
+  joinCommand(maskedToken, `${manager === '' ? 'MANAGER' : bracketIpv6(manager)}:2377`, [
     '--advertise-addr',
     address,
   ]),
 ]
 
-const bracketed = (address: string): string => (address.includes(':') ? `[${address}]` : address)
+const bracketIpv6 = (address: string): string => (address.includes(':') ? `[${address}]` : address)
 
 /** The name of the temporary service and network that the overlay test creates. */
-export const verifyName = ({ setupId }: Pick<RunScene, 'setupId'>): string =>
+export const testResourceName = ({ setupId }: Pick<RunSpec, 'setupId'>): string =>
   `swarmdeck-verify-${setupId.slice(0, 8)}`
 
-function verifyCommands(scene: RunScene): string[] {
-  const { verifyImage } = scene
+function verifyCommands(spec: RunSpec): string[] {
+  const { verifyImage } = spec
   if (verifyImage === null) return ['docker node ls']
-  const name = verifyName(scene)
-  const options = Object.entries(overlayOptions(scene)).flatMap(([key, value]) => [
+  const name = testResourceName(spec)
+  const options = Object.entries(overlayOptions(spec)).flatMap(([key, value]) => [
     '--opt',
     `${key}=${value}`,
   ])

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { reachProbe } from '../../../testing/setup/probesFixture.ts'
-import { reachFindings } from './reachFindings.ts'
+import { connectivityFindings } from './reachFindings.ts'
 
 describe('connectivity findings', () => {
   const nameOf = (id: string): string => id.replace('node:', '')
@@ -14,7 +14,7 @@ describe('connectivity findings', () => {
       note: '',
       runnable: true,
     }
-    const found = reachFindings(
+    const found = connectivityFindings(
       ['a', 'b', 'c'],
       [
         reachProbe('a', 'b', 'data', { state: 'blocked', remedies: [remedy] }),
@@ -40,7 +40,7 @@ describe('connectivity findings', () => {
 
   it('names the process that is using the port', () => {
     const reason = 'nginx on b holds 2377/tcp already.'
-    const found = reachFindings(
+    const found = connectivityFindings(
       ['a', 'b'],
       [
         reachProbe('a', 'b', 'manage', { state: 'blocked', holder: 'nginx', reason }),
@@ -52,7 +52,7 @@ describe('connectivity findings', () => {
   })
 
   it('reports on the new server if an existing node cannot reach it', () => {
-    const found = reachFindings(
+    const found = connectivityFindings(
       ['a'],
       [reachProbe('node:n1', 'a', 'data', { state: 'blocked' }), reachProbe('a', 'node:n1', 'data')],
       nameOf,
@@ -61,6 +61,6 @@ describe('connectivity findings', () => {
   })
 
   it('reports nothing until all probes have finished', () => {
-    expect(reachFindings(['a'], [reachProbe('a', 'b', 'data', { state: 'probing' })], nameOf).size).toBe(0)
+    expect(connectivityFindings(['a'], [reachProbe('a', 'b', 'data', { state: 'probing' })], nameOf).size).toBe(0)
   })
 })

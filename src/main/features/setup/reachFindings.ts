@@ -1,7 +1,7 @@
 // Turns connectivity probe results into one finding per server.
 import type { Finding, ReachPort, ReachProbe, Remedy } from '../../../shared/model/setup.ts'
 
-const why: Readonly<Record<ReachPort, string>> = {
+const blockedPortReasons: Readonly<Record<ReachPort, string>> = {
   manage: 'The server needs this port to join the swarm or to remain a manager.',
   gossipTcp:
     'Nodes use this port to discover each other. Without it, overlay networks and service discovery fail.',
@@ -10,23 +10,23 @@ const why: Readonly<Record<ReachPort, string>> = {
   data: 'Overlay networks would silently drop packets between these servers.',
 }
 /** Most serious first. */
-const order: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']
+const portsBySeverity: readonly ReachPort[] = ['manage', 'data', 'gossipTcp', 'gossipUdp']
 
 /**
  * Returns nothing until all probes have finished. A problem is reported on the sending server, or on the
  * receiving server if the sender is an existing node.
  */
-export function reachFindings(
+export function connectivityFindings(
   machineIds: readonly string[],
   probes: readonly ReachProbe[],
   nameOf: (id: string) => string,
 ): ReadonlyMap<string, Finding> {
   if (probes.some(({ state }) => state === 'waiting' || state === 'probing')) return new Map()
-  const mine = new Set(machineIds)
+  const draftIds = new Set(machineIds)
   const found = new Map<string, Finding>()
   for (const id of machineIds) {
-    const about = probes.filter(({ from, to }) => from === id || (to === id && !mine.has(from)))
-    if (about.length > 0) found.set(id, findingOf(id, about, nameOf))
+    const relevant = probes.filter(({ from, to }) => from === id || (to === id && !draftIds.has(from)))
+    if (relevant.length > 0) found.set(id, findingOf(id, relevant, nameOf))
   }
   return found
 }
@@ -39,14 +39,14 @@ function findingOf(id: string, probes: readonly ReachProbe[], nameOf: (id: strin
     remedies: [],
     error: null,
   }
-  const gravest = order.find((port) => blocked.some((probe) => probe.port === port))
-  if (gravest !== undefined) {
-    const held = blocked.find(({ holder }) => holder !== '')
+  const worstPort = portsBySeverity.find((port) => blocked.some((probe) => probe.port === port))
+  if (worstPort !== undefined) {
+    const portInUse = blocked.find(({ holder }) => holder !== '')
     return {
       ...base,
       severity: 'blocking',
-      text: inWords(id, blocked, nameOf),
-      reason: held?.reason ?? why[gravest],
+      text: describeProbes(id, blocked, nameOf),
+      reason: portInUse?.reason ?? blockedPortReasons[worstPort],
       remedies: unique(blocked.flatMap(({ remedies }) => remedies)),
     }
   }
@@ -55,7 +55,7 @@ function findingOf(id: string, probes: readonly ReachProbe[], nameOf: (id: strin
     return {
       ...base,
       severity: 'warning',
-      text: inWords(id, unknown, nameOf)
+      text: describeProbes(id, unknown, nameOf)
         .replace(/^Cannot reach/, 'Could not test the connection to')
         .replace(/^Unreachable from/, 'Could not test the connection from'),
       reason:
@@ -70,13 +70,13 @@ function findingOf(id: string, probes: readonly ReachProbe[], nameOf: (id: strin
   }
 }
 
-function inWords(id: string, probes: readonly ReachProbe[], nameOf: (id: string) => string): string {
+function describeProbes(id: string, probes: readonly ReachProbe[], nameOf: (id: string) => string): string {
   const sent = probes.filter(({ from }) => from === id)
   const counted = sent.length > 0 ? sent : probes
   const names = [...new Set(counted.map((probe) => nameOf(sent.length > 0 ? probe.to : probe.from)))]
   const ports = [...new Set(counted.map(({ label }) => label))]
-  const whom = names.length > 2 ? `${names[0]} and ${names.length - 1} more` : names.join(' and ')
-  return `${sent.length > 0 ? 'Cannot reach' : 'Unreachable from'} ${whom} on ${ports.join(', ')}`
+  const peers = names.length > 2 ? `${names[0]} and ${names.length - 1} more` : names.join(' and ')
+  return `${sent.length > 0 ? 'Cannot reach' : 'Unreachable from'} ${peers} on ${ports.join(', ')}`
 }
 
 function unique(remedies: readonly Remedy[]): Remedy[] {

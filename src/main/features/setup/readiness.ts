@@ -9,9 +9,9 @@ import type {
   SetupMachine,
 } from '../../../shared/model/setup.ts'
 import { isRepaired } from './repairs.ts'
-import type { RunScene, SceneMachine } from './setupDocument.ts'
+import type { RunSpec, MachineSpec } from './setupDocument.ts'
 
-export interface Known {
+export interface ReadinessInput {
   readonly setupId: string
   readonly kind: 'new' | 'join'
   /** The connection to the existing swarm. */
@@ -19,7 +19,7 @@ export interface Known {
   readonly choices: SetupChoices
   readonly checks: readonly MachineCheck[]
   /** `checks` without cross-server findings. Roles are recommended from these, since probes depend on roles. */
-  readonly own: readonly MachineCheck[]
+  readonly localChecks: readonly MachineCheck[]
   readonly checking: boolean
   readonly reach: readonly ReachProbe[]
   /** True if there was no other server to test connectivity with. */
@@ -30,54 +30,54 @@ export interface Known {
   /** Names of other connections. */
   readonly takenNames: readonly string[]
   /** The spec of the previous run. `startedIds` lists the servers that it changed. */
-  readonly previous: RunScene | null
-  readonly begun: ReadonlySet<string>
+  readonly previous: RunSpec | null
+  readonly startedIds: ReadonlySet<string>
   readonly repairs: readonly Repair[]
 }
 
 /** The name to show until the server's hostname is known. */
-export function hostOf({ way }: SetupMachine): string {
-  if (way.kind === 'local') return 'this computer'
-  return way.kind === 'own' ? way.endpoint.host : way.host
+export function hostOf({ way: route }: SetupMachine): string {
+  if (route.kind === 'local') return 'this computer'
+  return route.kind === 'own' ? route.endpoint.host : route.host
 }
 
 /** A blocking finding stops the setup unless the run fixes it. Users can override only connectivity findings. */
-function stops(machineId: string, finding: Finding, { choices, repairs }: Known): boolean {
+function isBlocking(machineId: string, finding: Finding, { choices, repairs }: ReadinessInput): boolean {
   if (finding.severity !== 'blocking' || isRepaired(finding, repairs)) return false
   return !(finding.about === 'reachability' && choices.accepted.includes(`${machineId}/${finding.about}`))
 }
 
 /** Throws `setup.notReady` with the field to fix. */
-export function refuseUnready(known: Known): void {
-  const { choices, checks, reach, previous, begun } = known
-  if (choices.machines.length === 0) throw notReady('This setup has no servers.', 'choices.machines')
-  if (known.checking) {
+export function assertReady(input: ReadinessInput): void {
+  const { choices, checks, reach, previous, startedIds } = input
+  if (choices.machines.length === 0) throw notReadyError('This setup has no servers.', 'choices.machines')
+  if (input.checking) {
     throw new AppError('setup.notReady', 'The check is still in progress.', {
       field: 'checks',
       details: { isChecking: true },
     })
   }
-  if (known.kind === 'new' && known.takenNames.some((name) => sameName(name, choices.name))) {
-    throw notReady(`Another connection is named ${choices.name}.`, 'choices.name')
+  if (input.kind === 'new' && input.takenNames.some((name) => sameName(name, choices.name))) {
+    throw notReadyError(`Another connection is named ${choices.name}.`, 'choices.name')
   }
   for (const machine of choices.machines) {
     const name = checks.find(({ machineId }) => machineId === machine.id)?.facts?.hostname ?? hostOf(machine)
-    if (known.secretsMissing.includes(machine.id)) {
-      throw notReady(`The password or passphrase for ${name} is missing.`, 'secretsMissing', machine.id)
+    if (input.secretsMissing.includes(machine.id)) {
+      throw notReadyError(`The password or passphrase for ${name} is missing.`, 'secretsMissing', machine.id)
     }
     const check = checks.find(({ machineId }) => machineId === machine.id)
     // Servers from an earlier run were checked then, and the preflight step checks them again.
     const knownBefore = previous?.machines.some(({ id }) => id === machine.id) ?? false
     if (check === undefined && knownBefore) continue
-    if (check?.state !== 'done') throw notReady(`${name} has not been checked yet.`, 'checks', machine.id)
-    const bad = check.findings.find(
-      (finding) => stops(machine.id, finding, known) && !(finding.about === 'swarm' && begun.has(machine.id)),
+    if (check?.state !== 'done') throw notReadyError(`${name} has not been checked yet.`, 'checks', machine.id)
+    const blocker = check.findings.find(
+      (finding) => isBlocking(machine.id, finding, input) && !(finding.about === 'swarm' && startedIds.has(machine.id)),
     )
-    if (bad !== undefined) throw notReady(`${name}: ${bad.text}.`, 'checks', machine.id)
-    if (check.facts === null) throw notReady(`${name} could not be inspected.`, 'checks', machine.id)
+    if (blocker !== undefined) throw notReadyError(`${name}: ${blocker.text}.`, 'checks', machine.id)
+    if (check.facts === null) throw notReadyError(`${name} could not be inspected.`, 'checks', machine.id)
     const advertise = choices.plans[machine.id]?.advertise ?? null
     if (advertise !== null && !check.facts.addresses.some(({ address }) => address === advertise)) {
-      throw notReady(
+      throw notReadyError(
         `${name} has no address ${advertise}; it has ${check.facts.addresses.map(({ address }) => address).join(', ') || 'none'}.`,
         `choices.plans.${machine.id}.advertise`,
         machine.id,
@@ -87,26 +87,26 @@ export function refuseUnready(known: Known): void {
   const added = choices.machines.some(({ id }) => !previous?.machines.some((each) => each.id === id))
   if (
     reach.length === 0 &&
-    known.isAlone !== true &&
+    input.isAlone !== true &&
     added &&
-    (choices.machines.length > 1 || known.kind === 'join')
+    (choices.machines.length > 1 || input.kind === 'join')
   ) {
-    throw notReady('Connectivity between the servers has not been tested yet.', 'reach')
+    throw notReadyError('Connectivity between the servers has not been tested yet.', 'reach')
   }
 }
 
 /** Throws `setup.notReady` for problems that appear only after roles and addresses are assigned. */
-export function refuseRoles({ kind }: Known, machines: readonly SceneMachine[]): void {
+export function validateAssignments({ kind }: ReadinessInput, machines: readonly MachineSpec[]): void {
   const managers = machines.filter(({ role }) => role === 'manager').length
   if (kind === 'new' && managers === 0) {
-    throw notReady('A swarm needs at least one manager.', 'choices.plans')
+    throw notReadyError('A swarm needs at least one manager.', 'choices.plans')
   }
   const taken = new Map<string, string>()
   for (const { address, name, id } of machines) {
-    const twin = taken.get(address)
-    if (twin !== undefined) {
-      throw notReady(
-        `${name} and ${twin} would both advertise ${address}.`,
+    const duplicate = taken.get(address)
+    if (duplicate !== undefined) {
+      throw notReadyError(
+        `${name} and ${duplicate} would both advertise ${address}.`,
         `choices.plans.${id}.advertise`,
         id,
       )
@@ -117,7 +117,7 @@ export function refuseRoles({ kind }: Known, machines: readonly SceneMachine[]):
 
 const sameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
-export const notReady = (message: string, field: string, machineId?: string): AppError =>
+export const notReadyError = (message: string, field: string, machineId?: string): AppError =>
   new AppError('setup.notReady', message, {
     field,
     ...(machineId === undefined ? {} : { details: { machineId } }),

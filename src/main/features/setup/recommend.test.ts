@@ -3,15 +3,15 @@ import type { MachineFacts } from '../../../shared/model/setup.ts'
 import { recommendAddresses } from './scene.ts'
 import { recommendManagers, type Candidate } from './recommendManagers.ts'
 
-const gib = 1024 ** 3
-const candidate = (id: string, more: Partial<Candidate> = {}): Candidate => ({
+const GIB = 1024 ** 3
+const candidate = (id: string, overrides: Partial<Candidate> = {}): Candidate => ({
   id,
   hostname: id,
-  memoryBytes: 8 * gib,
-  diskFreeBytes: 50 * gib,
+  memoryBytes: 8 * GIB,
+  diskFreeBytes: 50 * GIB,
   blocking: 0,
   warnings: 0,
-  ...more,
+  ...overrides,
 })
 const many = (count: number): Candidate[] => Array.from({ length: count }, (_, n) => candidate(`m${n + 1}`))
 
@@ -40,11 +40,11 @@ describe('managers for a new swarm', () => {
   it('prefers servers without problems, then servers with much more memory', () => {
     const machines = [
       candidate('m1', { warnings: 1 }),
-      candidate('m2', { memoryBytes: 7.9 * gib }),
+      candidate('m2', { memoryBytes: 7.9 * GIB }),
       candidate('m3', { blocking: 1 }),
       candidate('m4'),
-      candidate('m5', { memoryBytes: 32 * gib }),
-      candidate('m6', { memoryBytes: 2 * gib }),
+      candidate('m5', { memoryBytes: 32 * GIB }),
+      candidate('m6', { memoryBytes: 2 * GIB }),
     ]
     expect(recommendManagers(machines, 0).managers).toEqual(['m2', 'm4', 'm5'])
   })
@@ -131,8 +131,8 @@ describe('recommendAddresses', () => {
 
   describe('on common cloud providers', () => {
     /** A droplet's anchor IP is on its public interface and is unreachable from other servers. */
-    const droplet = (id: string, open: string, anchor: string, inside: string) => {
-      const { addresses } = machine(id, open, inside)
+    const droplet = (id: string, publicAddress: string, anchor: string, privateAddress: string) => {
+      const { addresses } = machine(id, publicAddress, privateAddress)
       return {
         id,
         addresses: addresses.flatMap((each, n) => (n === 0 ? [{ ...each, address: anchor }, each] : [each])),
@@ -210,26 +210,26 @@ describe('recommendAddresses', () => {
   })
 
   describe('with existing nodes', () => {
-    const beside = (fixed: readonly string[], ...machines: ReturnType<typeof machine>[]) => [
+    const recommendWith = (fixed: readonly string[], ...machines: ReturnType<typeof machine>[]) => [
       ...recommendAddresses(machines, fixed).values(),
     ]
     const joining = machine('a', '5.75.1.9', '10.0.0.5')
 
     it('uses the network that most nodes are on', () => {
-      expect(beside(['10.0.0.2'], joining)).toEqual(['10.0.0.5'])
-      expect(beside(['10.0.7.2', '10.0.8.2', '5.75.1.3'], joining)).toEqual(['10.0.0.5'])
-      expect(beside(['172.16.0.2'], machine('a', '172.105.1.1', '172.31.0.2'))).toEqual(['172.31.0.2'])
+      expect(recommendWith(['10.0.0.2'], joining)).toEqual(['10.0.0.5'])
+      expect(recommendWith(['10.0.7.2', '10.0.8.2', '5.75.1.3'], joining)).toEqual(['10.0.0.5'])
+      expect(recommendWith(['172.16.0.2'], machine('a', '172.105.1.1', '172.31.0.2'))).toEqual(['172.31.0.2'])
     })
 
     it('uses public addresses if the nodes do, even if the new servers share a private network', () => {
-      expect(beside(['65.108.1.1', '116.203.1.1'], joining, machine('b', '78.46.1.1', '10.0.0.6'))).toEqual([
+      expect(recommendWith(['65.108.1.1', '116.203.1.1'], joining, machine('b', '78.46.1.1', '10.0.0.6'))).toEqual([
         '5.75.1.9',
         '78.46.1.1',
       ])
     })
 
     it('uses IPv6 if the nodes do', () => {
-      expect(beside(['fd00:1:2:3::a'], machine('a', '10.0.0.5', 'fd00:1:2:3::b'))).toEqual(['fd00:1:2:3::b'])
+      expect(recommendWith(['fd00:1:2:3::a'], machine('a', '10.0.0.5', 'fd00:1:2:3::b'))).toEqual(['fd00:1:2:3::b'])
     })
   })
 })

@@ -16,23 +16,23 @@ export function recommendManagers(
   candidates: readonly Candidate[],
   existing: number,
 ): Setup['recommendation'] {
-  const wanted = existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
+  const recommended = existing === 0 ? forNewSwarm(candidates.length) : forExisting(candidates.length, existing)
   // Blocked servers rank last. Among the rest, a hostname such as `manager1` shows the user's intent.
   const rank = ({ blocking, hostname }: Candidate): number =>
-    (blocking > 0 ? 2 : 0) + (namedManager.test(hostname) ? 0 : 1)
-  const chosen = candidates.toSorted((a, b) => rank(a) - rank(b) || better(a, b)).slice(0, wanted.count)
+    (blocking > 0 ? 2 : 0) + (managerNamePattern.test(hostname) ? 0 : 1)
+  const chosen = candidates.toSorted((a, b) => rank(a) - rank(b) || compareCandidates(a, b)).slice(0, recommended.count)
   return {
     managers: candidates.filter((each) => chosen.includes(each)).map(({ id }) => id),
-    text: wanted.text,
+    text: recommended.text,
   }
 }
 
-interface Wanted {
+interface ManagerCount {
   readonly count: number
   readonly text: string
 }
 
-function forNewSwarm(machines: number): Wanted {
+function forNewSwarm(machines: number): ManagerCount {
   if (machines === 0) return { count: 0, text: 'Add servers first.' }
   if (machines === 1) {
     return { count: 1, text: 'The only server is the manager. If you lose it, you lose the whole swarm.' }
@@ -52,38 +52,38 @@ function forNewSwarm(machines: number): Wanted {
   return { count: 5, text: 'With 5 managers, two can fail and the other three still form a majority.' }
 }
 
-function forExisting(machines: number, existing: number): Wanted {
-  const short = existing < 3 ? 3 - existing : existing % 2 === 0 ? 1 : 0
+function forExisting(machines: number, existing: number): ManagerCount {
+  const shortfall = existing < 3 ? 3 - existing : existing % 2 === 0 ? 1 : 0
   const managers = existing === 1 ? '1 manager' : `${existing} managers`
-  if (short === 0) {
+  if (shortfall === 0) {
     return {
       count: 0,
-      text: `No more managers are needed. The swarm has ${managers} and tolerates ${toleranceOf(existing)}.`,
+      text: `No more managers are needed. The swarm has ${managers} and tolerates ${formatTolerance(existing)}.`,
     }
   }
-  if (short > machines) {
+  if (shortfall > machines) {
     return {
       count: 0,
       text: `Add this server as a worker. The swarm has ${managers}. With 2, losing either one would block all changes. Add two servers to get 3 managers.`,
     }
   }
-  const total = existing + short
+  const total = existing + shortfall
   return {
-    count: short,
-    text: `Add ${short === 1 ? '1 manager' : `${short} managers`}. The swarm has ${managers}. With ${total}, it tolerates ${toleranceOf(total)}.`,
+    count: shortfall,
+    text: `Add ${shortfall === 1 ? '1 manager' : `${shortfall} managers`}. The swarm has ${managers}. With ${total}, it tolerates ${formatTolerance(total)}.`,
   }
 }
 
-const toleranceOf = (managers: number): string => {
+const formatTolerance = (managers: number): string => {
   const lost = Math.floor((managers - 1) / 2)
   return lost === 0 ? 'no manager failures' : lost === 1 ? '1 manager failure' : `${lost} manager failures`
 }
 
 /** Matches names such as `manager1` and `swarm-master-2`. */
-const namedManager = /(?:^|[^a-z])(?:swarm)?(?:manager|master)(?![a-z])/i
+const managerNamePattern = /(?:^|[^a-z])(?:swarm)?(?:manager|master)(?![a-z])/i
 
 /** Prefers fewer problems, then more memory, then more disk space. Ties keep the user's order. */
-function better(a: Candidate, b: Candidate): number {
+function compareCandidates(a: Candidate, b: Candidate): number {
   return (
     a.blocking - b.blocking ||
     a.warnings - b.warnings ||

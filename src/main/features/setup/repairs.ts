@@ -2,7 +2,7 @@
 import type { Finding, MachineCheck, Remedy, Repair, SetupChoices } from '../../../shared/model/setup.ts'
 
 /** Remedies are usually alternatives, so only the first is offered. Blocked ports need all of their remedies. */
-const offered = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
+const offeredRemedies = ({ about, severity, remedies }: Finding): readonly Remedy[] => {
   if (severity === 'fine') return []
   const runnable = remedies.filter((remedy) => remedy.runnable)
   return about === 'reachability' ? runnable : runnable.slice(0, 1)
@@ -12,7 +12,7 @@ const idOf = ({ machineId, id }: Remedy): string => `${machineId}/${id}`
 
 /** True if the finding has fixes and all of them are selected. */
 export function isRepaired(finding: Finding, repairs: readonly Repair[]): boolean {
-  const ids = offered(finding).map(idOf)
+  const ids = offeredRemedies(finding).map(idOf)
   return ids.length > 0 && ids.every((each) => repairs.some(({ id, chosen }) => id === each && chosen))
 }
 
@@ -25,11 +25,11 @@ export function repairsOf(
   const found = new Map<string, Repair>()
   for (const { findings } of checks) {
     for (const finding of findings) {
-      for (const remedy of offered(finding)) {
+      for (const remedy of offeredRemedies(finding)) {
         const { machineId, label, commands, note, keep, destructive } = remedy
         const id = idOf(remedy)
         const name = names.get(machineId) ?? machineId
-        const lasts =
+        const persistenceNote =
           keep === undefined || keep.length === 0
             ? ''
             : ` Lasts until ${name} restarts. To make it permanent, run: ${keep.join(' && ')}`
@@ -39,7 +39,7 @@ export function repairsOf(
           label,
           title: label.includes(name) ? label : `${label} on ${name}`,
           commands,
-          note: `${note}${lasts}`.trim(),
+          note: `${note}${persistenceNote}`.trim(),
           finding: finding.text,
           needed: finding.severity === 'blocking',
           // Destructive fixes are never selected by default.

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { MachineFacts, MachinePlan, SetupChoices } from '../../../shared/model/setup.ts'
-import { planOf } from './plan.ts'
-import { finding, reachProbe, soundFacts } from '../../../testing/setup/probesFixture.ts'
-import { sceneOf, type SceneKnown as Known } from './scene.ts'
+import { planSteps } from './plan.ts'
+import { finding, reachProbe, healthyFacts } from '../../../testing/setup/probesFixture.ts'
+import { buildRunSpec, type RunSpecInput } from './scene.ts'
 import { emptyDocument } from './setupDocument.ts'
 
 const ids = ['fra1', 'fra2', 'fra3', 'fra4']
@@ -12,13 +12,13 @@ const plan = (role: 'manager' | 'worker', advertise: string | null = null): Mach
 })
 
 /** Healthy servers that are not in a swarm and have passed all checks. */
-function known(choices: Partial<SetupChoices> = {}, more: Partial<Known> = {}): Known {
+function createInput(choices: Partial<SetupChoices> = {}, overrides: Partial<RunSpecInput> = {}): RunSpecInput {
   const checks = ids.map((id, n) => ({
     machineId: id,
     state: 'done' as const,
     step: '',
     at: '2026-01-01T00:00:00.000Z',
-    facts: soundFacts(id, `10.0.0.${n + 1}`),
+    facts: healthyFacts(id, `10.0.0.${n + 1}`),
     findings: [finding({})],
   }))
   return {
@@ -31,7 +31,7 @@ function known(choices: Partial<SetupChoices> = {}, more: Partial<Known> = {}): 
       ...choices,
     },
     checks,
-    own: checks,
+    localChecks: checks,
     checking: false,
     reach: [reachProbe('fra1', 'fra2', 'data')],
     existing: { managers: 0, workers: 0 },
@@ -39,17 +39,17 @@ function known(choices: Partial<SetupChoices> = {}, more: Partial<Known> = {}): 
     secretsMissing: [],
     takenNames: [],
     previous: null,
-    begun: new Set(),
+    startedIds: new Set(),
     repairs: [],
-    ...more,
+    ...overrides,
   }
 }
 
-const commandsOf = (given: Known): string[] => planOf(sceneOf(given)).flatMap(({ commands }) => commands)
+const commandsOf = (input: RunSpecInput): string[] => planSteps(buildRunSpec(input)).flatMap(({ commands }) => commands)
 
 describe('the plan', () => {
-  const textOf = (...given: Parameters<typeof planOf>): string =>
-    planOf(...given)
+  const textOf = (...input: Parameters<typeof planSteps>): string =>
+    planSteps(...input)
       .flatMap(({ id, title, commands, needs }) => [
         `${id}: ${title}`,
         `  after ${needs.join(', ') || 'nothing'}`,
@@ -58,8 +58,8 @@ describe('the plan', () => {
       .join('\n')
 
   it('covers a new swarm with every option set and a skipped server', () => {
-    const scene = sceneOf(
-      known({
+    const spec = buildRunSpec(
+      createInput({
         plans: { fra1: plan('manager'), fra2: plan('manager'), fra3: plan('manager'), fra4: plan('worker') },
         options: { addressPools: ['10.20.0.0/16'], subnetSize: 26, dataPathPort: 5789, autolock: true },
       }),
@@ -75,7 +75,7 @@ describe('the plan', () => {
       needed: true,
       chosen: true,
     }
-    expect(textOf(scene, [repair], new Set(['fra3']))).toMatchInlineSnapshot(`
+    expect(textOf(spec, [repair], new Set(['fra3']))).toMatchInlineSnapshot(`
       "prepare:fra2/docker: Install Docker on fra2
         after nothing
         $ apt-get install docker.io
@@ -110,9 +110,9 @@ describe('the plan', () => {
 
   it('uses a placeholder for the manager address when joining an existing swarm', () => {
     const joining = { kind: 'join', existing: { managers: 3, workers: 2 } } as const
-    const machines = known().choices.machines.slice(0, 2)
-    const given = known({ machines, plans: { fra1: plan('manager') }, verifyImage: null }, joining)
-    expect(textOf(sceneOf(given))).toMatchInlineSnapshot(`
+    const machines = createInput().choices.machines.slice(0, 2)
+    const input = createInput({ machines, plans: { fra1: plan('manager') }, verifyImage: null }, joining)
+    expect(textOf(buildRunSpec(input))).toMatchInlineSnapshot(`
       "preflight: Check all servers
         after nothing
         $ docker info
@@ -130,8 +130,8 @@ describe('the plan', () => {
   })
 
   it('passes the default pool with a custom subnet size, which Docker would otherwise ignore', () => {
-    const { options } = known().choices
-    expect(commandsOf(known({ options: { ...options, subnetSize: 20 } }))).toContain(
+    const { options } = createInput().choices
+    expect(commandsOf(createInput({ options: { ...options, subnetSize: 20 } }))).toContain(
       'docker swarm init --advertise-addr 10.0.0.1 --default-addr-pool 10.0.0.0/8 --default-addr-pool-mask-length 20',
     )
   })
@@ -140,9 +140,9 @@ describe('the plan', () => {
     type Addresses = MachineFacts['addresses']
     const eth0 = (own: Addresses, mtu: number): Addresses => own.map((each) => ({ ...each, mtu }))
     /** Returns the network's MTU option, or null if it uses Docker's default. */
-    const mtu = (addressesOf: (id: string, own: Addresses) => Addresses, more: Partial<Known> = {}) => {
-      const given = known({}, more)
-      const checks = given.checks.map((check) => ({
+    const mtu = (addressesOf: (id: string, own: Addresses) => Addresses, overrides: Partial<RunSpecInput> = {}) => {
+      const input = createInput({}, overrides)
+      const checks = input.checks.map((check) => ({
         ...check,
         facts: check.facts && {
           ...check.facts,
@@ -150,8 +150,8 @@ describe('the plan', () => {
         },
       }))
       const own = checks.filter(({ machineId }) => ids.includes(machineId))
-      const made = commandsOf({ ...given, checks, own }).find((line) => line.includes('network create'))
-      return /--opt com\.docker\.network\.driver\.mtu=(\d+) /.exec(made ?? expect.fail())?.[1] ?? null
+      const createCommand = commandsOf({ ...input, checks, localChecks: own }).find((line) => line.includes('network create'))
+      return /--opt com\.docker\.network\.driver\.mtu=(\d+) /.exec(createCommand ?? expect.fail())?.[1] ?? null
     }
 
     it('uses the smallest MTU among the servers if it is below 1500', () => {
@@ -168,31 +168,31 @@ describe('the plan', () => {
     })
 
     it('includes the MTU of existing nodes', () => {
-      const [first] = known().checks
-      const checks = [...known().checks, { ...(first ?? expect.fail()), machineId: 'node:old' }]
-      const joining: Partial<Known> = { kind: 'join', existing: { managers: 1, workers: 0 }, checks }
+      const [first] = createInput().checks
+      const checks = [...createInput().checks, { ...(first ?? expect.fail()), machineId: 'node:old' }]
+      const joining: Partial<RunSpecInput> = { kind: 'join', existing: { managers: 1, workers: 0 }, checks }
       expect(mtu((id, own) => eth0(own, id === 'node:old' ? 1450 : 1500), joining)).toBe('1450')
     })
   })
 })
 
 describe('a setup that is not ready', () => {
-  const check = (id: string, more: object) =>
-    known().checks.map((each) => (each.machineId === id ? { ...each, ...more } : each))
-  const refusals: ReadonlyArray<readonly [string, Known, string, string]> = [
-    ['has no servers', known({ machines: [] }), 'choices.machines', 'no servers'],
-    ['is being checked', known({}, { checking: true }), 'checks', 'still in progress'],
-    ['has a taken name', known({}, { takenNames: ['PROD'] }), 'choices.name', 'named prod'],
-    ['lacks a password', known({}, { secretsMissing: ['fra2'] }), 'secretsMissing', 'fra2'],
+  const check = (id: string, overrides: object) =>
+    createInput().checks.map((each) => (each.machineId === id ? { ...each, ...overrides } : each))
+  const cases: ReadonlyArray<readonly [string, RunSpecInput, string, string]> = [
+    ['has no servers', createInput({ machines: [] }), 'choices.machines', 'no servers'],
+    ['is being checked', createInput({}, { checking: true }), 'checks', 'still in progress'],
+    ['has a taken name', createInput({}, { takenNames: ['PROD'] }), 'choices.name', 'named prod'],
+    ['lacks a password', createInput({}, { secretsMissing: ['fra2'] }), 'secretsMissing', 'fra2'],
     [
       'has an unchecked server',
-      known({}, { checks: known().checks.slice(1) }),
+      createInput({}, { checks: createInput().checks.slice(1) }),
       'checks',
       'fra1 has not been checked yet',
     ],
     [
       'has a blocking finding',
-      known(
+      createInput(
         {},
         {
           checks: check('fra3', {
@@ -203,34 +203,34 @@ describe('a setup that is not ready', () => {
       'checks',
       'fra3: Docker does not run.',
     ],
-    ['could not inspect a server', known({}, { checks: check('fra3', { facts: null }) }), 'checks', 'fra3'],
-    ['has no connectivity results', known({}, { reach: [] }), 'reach', 'not been tested'],
+    ['could not inspect a server', createInput({}, { checks: check('fra3', { facts: null }) }), 'checks', 'fra3'],
+    ['has no connectivity results', createInput({}, { reach: [] }), 'reach', 'not been tested'],
     [
       'advertises an unassigned address',
-      known({ plans: { fra2: plan('worker', '10.9.9.9') } }),
+      createInput({ plans: { fra2: plan('worker', '10.9.9.9') } }),
       'choices.plans.fra2.advertise',
       'fra2 has no address 10.9.9.9; it has 10.0.0.2.',
     ],
     [
       'has no manager',
-      known({ plans: Object.fromEntries(ids.map((id) => [id, plan('worker')])) }),
+      createInput({ plans: Object.fromEntries(ids.map((id) => [id, plan('worker')])) }),
       'choices.plans',
       'at least one',
     ],
   ]
-  it.each(refusals)('reports the field to fix if it %s', (_, given, field, message) => {
-    expect(() => sceneOf(given)).toThrow(
+  it.each(cases)('reports the field to fix if it %s', (_, input, field, message) => {
+    expect(() => buildRunSpec(input)).toThrow(
       expect.objectContaining({ code: 'setup.notReady', field, message: expect.stringContaining(message) }),
     )
   })
 
   it('is ready with warnings, and with an even number of managers', () => {
     const warned = check('fra3', { findings: [finding({ about: 'clock', severity: 'warning' })] })
-    const even = known(
+    const even = createInput(
       { plans: Object.fromEntries(ids.map((id) => [id, plan('manager')])) },
       { checks: warned },
     )
-    expect(sceneOf(even).machines.map(({ role }) => role)).toEqual([
+    expect(buildRunSpec(even).machines.map(({ role }) => role)).toEqual([
       'manager',
       'manager',
       'manager',
@@ -244,40 +244,40 @@ it('puts a joining server on the network of the existing nodes', () => {
     { address: '5.75.1.9', interface: 'eth0', mtu: 1500, defaultRoute: true },
     { address: '10.0.0.5', interface: 'eth1', mtu: 1500, defaultRoute: false },
   ]
-  const machines = known().choices.machines.slice(0, 1)
-  const checks = known().checks.map((check) => ({ ...check, facts: soundFacts('fra1', '', { addresses }) }))
+  const machines = createInput().choices.machines.slice(0, 1)
+  const checks = createInput().checks.map((check) => ({ ...check, facts: healthyFacts('fra1', '', { addresses }) }))
   const joining = { kind: 'join', own: checks.slice(0, 1), checks, nodeAddresses: ['10.0.0.2'] } as const
-  expect(sceneOf(known({ machines }, joining)).machines[0]?.address).toBe('10.0.0.5')
+  expect(buildRunSpec(createInput({ machines }, joining)).machines[0]?.address).toBe('10.0.0.5')
 })
 
 describe('resuming', () => {
   it('keeps the roles of started servers and needs no new check', () => {
-    const before = sceneOf(known())
-    const later = known(
+    const before = buildRunSpec(createInput())
+    const later = createInput(
       { plans: { fra1: plan('worker'), fra4: plan('manager') } },
-      { checks: [], own: [], reach: [], previous: before, begun: new Set(['fra1', 'fra4']) },
+      { checks: [], localChecks: [], reach: [], previous: before, startedIds: new Set(['fra1', 'fra4']) },
     )
-    const scene = sceneOf(later)
-    expect(scene.first).toBe('fra1')
-    expect(scene.machines.map(({ role }) => role)).toEqual(['manager', 'manager', 'manager', 'worker'])
+    const spec = buildRunSpec(later)
+    expect(spec.first).toBe('fra1')
+    expect(spec.machines.map(({ role }) => role)).toEqual(['manager', 'manager', 'manager', 'worker'])
   })
 
   describe('with some servers rechecked', () => {
-    const before = sceneOf(known())
+    const before = buildRunSpec(createInput())
     /** Only the given servers have check results. Their default route uses the public address. */
-    const checkedAgain = (inside: Readonly<Record<string, string>>, more: Partial<SetupChoices> = {}) => {
-      const checks = known().checks.flatMap((check) => {
-        const address = inside[check.machineId]
+    const checkedAgain = (privateAddresses: Readonly<Record<string, string>>, overrides: Partial<SetupChoices> = {}) => {
+      const checks = createInput().checks.flatMap((check) => {
+        const address = privateAddresses[check.machineId]
         if (address === undefined) return []
         const addresses = [
           { address: '5.75.1.9', interface: 'eth0', mtu: 1500, defaultRoute: true },
           { address, interface: 'eth1', mtu: 1500, defaultRoute: false },
         ]
-        return [{ ...check, facts: soundFacts(check.machineId, address, { addresses }) }]
+        return [{ ...check, facts: healthyFacts(check.machineId, address, { addresses }) }]
       })
-      return known(more, { checks, own: checks, previous: before })
+      return createInput(overrides, { checks, localChecks: checks, previous: before })
     }
-    const addresses = (given: Known) => sceneOf(given).machines.map(({ address }) => address)
+    const addresses = (input: RunSpecInput) => buildRunSpec(input).machines.map(({ address }) => address)
 
     it('keeps each address unless the user chooses another', () => {
       expect(addresses(checkedAgain({ fra2: '10.0.0.2' }))).toEqual([
@@ -295,9 +295,9 @@ describe('resuming', () => {
     })
 
     it('puts a new server on the same network as the others', () => {
-      const given = checkedAgain({ fra4: '10.0.0.4' })
+      const input = checkedAgain({ fra4: '10.0.0.4' })
       const previous = { ...before, machines: before.machines.filter(({ id }) => id !== 'fra4') }
-      expect(addresses({ ...given, previous })[3]).toBe('10.0.0.4')
+      expect(addresses({ ...input, previous })[3]).toBe('10.0.0.4')
     })
   })
 })

@@ -1,22 +1,22 @@
 // Builds the spec of a run from the user's choices, the check results and the recommendations.
 import type { MachineFacts, Finding, MachineCheck, MachinePlan, Setup } from '../../../shared/model/setup.ts'
-import { smallMtu } from './overlayOptions.ts'
-import { hostOf, notReady, refuseRoles, refuseUnready, type Known } from './readiness.ts'
+import { findReducedMtu } from './overlayOptions.ts'
+import { hostOf, notReadyError, validateAssignments, assertReady, type ReadinessInput } from './readiness.ts'
 import { recommendManagers } from './recommendManagers.ts'
-import type { RunScene, SceneMachine } from './setupDocument.ts'
+import type { RunSpec, MachineSpec } from './setupDocument.ts'
 
-type ForRoles = Pick<Known, 'choices' | 'own' | 'existing'>
+type RoleInput = Pick<ReadinessInput, 'choices' | 'localChecks' | 'existing'>
 
-export interface SceneKnown extends Known {
+export interface RunSpecInput extends ReadinessInput {
   /** The advertised addresses of the existing nodes. Empty for a new swarm. */
   readonly nodeAddresses: readonly string[]
 }
-type ForAddresses = Pick<SceneKnown, 'choices' | 'own' | 'previous' | 'nodeAddresses'>
+type AddressInput = Pick<RunSpecInput, 'choices' | 'localChecks' | 'previous' | 'nodeAddresses'>
 
-export function recommendationOf({ choices, own, existing }: ForRoles): Setup['recommendation'] {
+export function recommendationOf({ choices, localChecks, existing }: RoleInput): Setup['recommendation'] {
   return recommendManagers(
     choices.machines.map((machine) => {
-      const check = own.find(({ machineId }) => machineId === machine.id)
+      const check = localChecks.find(({ machineId }) => machineId === machine.id)
       const facts = check?.facts ?? null
       return {
         id: machine.id,
@@ -35,9 +35,9 @@ const count = (check: MachineCheck | undefined, severity: Finding['severity']): 
   check?.findings.filter((finding) => finding.severity === severity).length ?? 0
 
 /** Uses the recommended role for servers that the user has not configured. */
-export function plansOf(known: ForRoles): ReadonlyMap<string, MachinePlan> {
-  const { choices } = known
-  const managers = new Set(recommendationOf(known).managers)
+export function plansOf(input: RoleInput): ReadonlyMap<string, MachinePlan> {
+  const { choices } = input
+  const managers = new Set(recommendationOf(input).managers)
   return new Map(
     choices.machines.map(({ id }) => [
       id,
@@ -53,11 +53,11 @@ export function plansOf(known: ForRoles): ReadonlyMap<string, MachinePlan> {
  * Picks each server's advertise address: the user's choice, then the previous run's, then the recommendation.
  * Servers without a known address are omitted.
  */
-export function addressesOf(known: ForAddresses): ReadonlyMap<string, string> {
-  const { choices, own, nodeAddresses } = known
-  const settled = settledAddresses(known)
+export function addressesOf(input: AddressInput): ReadonlyMap<string, string> {
+  const { choices, localChecks, nodeAddresses } = input
+  const settled = previousAddresses(input)
   const recommended = recommendAddresses(
-    choices.machines.map(({ id }) => ({ id, addresses: factsOf(own, id)?.addresses ?? [] })),
+    choices.machines.map(({ id }) => ({ id, addresses: factsOf(localChecks, id)?.addresses ?? [] })),
     [...nodeAddresses, ...settled.values()],
   )
   return new Map(
@@ -72,14 +72,14 @@ export function addressesOf(known: ForAddresses): ReadonlyMap<string, string> {
  * Reuses the previous run's addresses. Check results are lost on restart, and a recommendation based on a few
  * rechecked servers could differ from the addresses already in use.
  */
-function settledAddresses({ choices, own, previous }: ForAddresses): ReadonlyMap<string, string> {
+function previousAddresses({ choices, localChecks, previous }: AddressInput): ReadonlyMap<string, string> {
   const kept = previous?.machines.filter(({ id }) => choices.machines.some((each) => each.id === id)) ?? []
   return new Map(
     kept.flatMap(({ id, address: before }) => {
       const address = choices.plans[id]?.advertise ?? before
-      const found = factsOf(own, id)?.addresses ?? []
-      const isThere = found.length === 0 || found.some((each) => each.address === address)
-      return isThere ? [[id, address]] : []
+      const found = factsOf(localChecks, id)?.addresses ?? []
+      const isStillAssigned = found.length === 0 || found.some((each) => each.address === address)
+      return isStillAssigned ? [[id, address]] : []
     }),
   )
 }
@@ -88,46 +88,46 @@ const factsOf = (checks: readonly MachineCheck[], id: string): MachineCheck['fac
   checks.find(({ machineId }) => machineId === id)?.facts ?? null
 
 /** Network settings cannot change after the swarm is created. */
-function optionsOf({ kind, choices: { options }, previous }: SceneKnown): RunScene['options'] {
+function optionsOf({ kind, choices: { options }, previous }: RunSpecInput): RunSpec['options'] {
   if (kind !== 'new' || previous === null || previous.swarmId === null) return options
   const { addressPools, subnetSize, dataPathPort } = previous.options
   return { ...options, addressPools, subnetSize, dataPathPort }
 }
 
 /** Throws `setup.notReady` with the field to fix. */
-export function sceneOf(known: SceneKnown): RunScene {
-  refuseUnready(known)
-  const { choices, previous, begun } = known
-  const plans = plansOf(known)
-  const addresses = addressesOf(known)
-  const machines = choices.machines.map((machine): SceneMachine => {
+export function buildRunSpec(input: RunSpecInput): RunSpec {
+  assertReady(input)
+  const { choices, previous, startedIds } = input
+  const plans = plansOf(input)
+  const addresses = addressesOf(input)
+  const machines = choices.machines.map((machine): MachineSpec => {
     const before = previous?.machines.find(({ id }) => id === machine.id)
     // A server that has started joining keeps its role and address.
-    if (before !== undefined && begun.has(machine.id)) return before
+    if (before !== undefined && startedIds.has(machine.id)) return before
     const plan = plans.get(machine.id)
-    const name = factsOf(known.own, machine.id)?.hostname ?? before?.name ?? hostOf(machine)
+    const name = factsOf(input.localChecks, machine.id)?.hostname ?? before?.name ?? hostOf(machine)
     const address = addresses.get(machine.id)
     if (plan === undefined || address === undefined) {
-      throw notReady(`${name} has no known address that the other servers can reach.`, 'checks')
+      throw notReadyError(`${name} has no known address that the other servers can reach.`, 'checks')
     }
     const role = choices.plans[machine.id] === undefined && before !== undefined ? before.role : plan.role
     return { id: machine.id, name, address, role }
   })
-  refuseRoles(known, machines)
+  validateAssignments(input, machines)
   const advertised = new Map(machines.map(({ id, address }) => [id, address]))
   const kept = previous?.first ?? null
   const joined =
-    known.kind === 'join' && known.connectionId !== null ? { id: known.connectionId, added: false } : null
-  const first = kept !== null && begun.has(kept) ? kept : machines.find(({ role }) => role === 'manager')?.id
+    input.kind === 'join' && input.connectionId !== null ? { id: input.connectionId, added: false } : null
+  const first = kept !== null && startedIds.has(kept) ? kept : machines.find(({ role }) => role === 'manager')?.id
   return {
-    setupId: known.setupId,
-    kind: known.kind,
+    setupId: input.setupId,
+    kind: input.kind,
     name: choices.name,
     machines,
-    first: known.kind === 'new' ? (first ?? null) : null,
-    options: optionsOf(known),
+    first: input.kind === 'new' ? (first ?? null) : null,
+    options: optionsOf(input),
     verifyImage: choices.verifyImage,
-    mtu: smallMtu(known.checks, advertised) ?? previous?.mtu ?? null,
+    mtu: findReducedMtu(input.checks, advertised) ?? previous?.mtu ?? null,
     swarmId: previous?.swarmId ?? null,
     managers: previous?.managers ?? [],
     doors: previous?.doors ?? [],
@@ -158,17 +158,17 @@ export function recommendAddresses(
   machines: readonly Machine[],
   fixed: readonly string[] = [],
 ): ReadonlyMap<string, string> {
-  const known = ofOneFamily(withoutTwins(machines.filter(({ addresses }) => addresses.length > 0)), fixed)
-  const isShared = fixed.length > 0 ? () => true : sharedNetwork(known)
-  const nearness = nearnessTo(fixed)
+  const input = selectIpFamily(withoutDuplicateAddresses(machines.filter(({ addresses }) => addresses.length > 0)), fixed)
+  const isShared = fixed.length > 0 ? () => true : createNetworkFilter(input)
+  const proximity = createProximityScore(fixed)
   return new Map(
-    known.flatMap(({ id, addresses }) => {
+    input.flatMap(({ id, addresses }) => {
       const [best] = addresses
         .filter(({ address }) => isShared(address))
         .toSorted(
           (a, b) =>
-            nearness(b.address) - nearness(a.address) ||
-            Number(isBesidePublic(a, addresses)) - Number(isBesidePublic(b, addresses)) ||
+            proximity(b.address) - proximity(a.address) ||
+            Number(isOnPublicInterface(a, addresses)) - Number(isOnPublicInterface(b, addresses)) ||
             Number(b.defaultRoute) - Number(a.defaultRoute),
         )
       return best === undefined ? [] : [[id, best.address]]
@@ -177,7 +177,7 @@ export function recommendAddresses(
 }
 
 /** Drops addresses that several servers have, such as 10.0.2.15 on every VirtualBox VM. They are unreachable. */
-function withoutTwins(machines: readonly Machine[]): readonly Machine[] {
+function withoutDuplicateAddresses(machines: readonly Machine[]): readonly Machine[] {
   const owners = new Map<string, number>()
   for (const { addresses } of machines) {
     for (const address of new Set(addresses.map((each) => each.address))) {
@@ -185,34 +185,34 @@ function withoutTwins(machines: readonly Machine[]): readonly Machine[] {
     }
   }
   return machines.map((machine) => {
-    const alone = machine.addresses.filter(({ address }) => owners.get(address) === 1)
+    const unique = machine.addresses.filter(({ address }) => owners.get(address) === 1)
     // Keep them if the server has no other address, so that the conflict is reported.
-    return alone.length === 0 ? machine : { ...machine, addresses: alone }
+    return unique.length === 0 ? machine : { ...machine, addresses: unique }
   })
 }
 
 /** Prefers IPv4, because older Docker versions do not support overlay networks over IPv6. */
-function ofOneFamily(machines: readonly Machine[], fixed: readonly string[]): readonly Machine[] {
-  for (const isOfIt of [isIpv4, isIpv6]) {
-    const those = machines.map((machine) => ({
+function selectIpFamily(machines: readonly Machine[], fixed: readonly string[]): readonly Machine[] {
+  for (const isInFamily of [isIpv4, isIpv6]) {
+    const filtered = machines.map((machine) => ({
       ...machine,
-      addresses: machine.addresses.filter(({ address }) => isOfIt(address)),
+      addresses: machine.addresses.filter(({ address }) => isInFamily(address)),
     }))
-    const serves = those.every(({ addresses }) => addresses.length > 0)
-    if (serves && (fixed.length === 0 || fixed.some(isOfIt))) return those
+    const coversAll = filtered.every(({ addresses }) => addresses.length > 0)
+    if (coversAll && (fixed.length === 0 || fixed.some(isInFamily))) return filtered
   }
   return machines
 }
 
 /** Scores an address by the prefixes it shares with all fixed addresses, so that one outlier cannot decide. */
-function nearnessTo(fixed: readonly string[]): (address: string) => number {
+function createProximityScore(fixed: readonly string[]): (address: string) => number {
   const counts = new Map<string, number>()
   for (const network of fixed.flatMap(networksOf)) counts.set(network, (counts.get(network) ?? 0) + 1)
   return (address) => networksOf(address).reduce((sum, network) => sum + (counts.get(network) ?? 0), 0)
 }
 
 /** Matches addresses on the network that all servers share, preferably a private one. Without one, matches all. */
-function sharedNetwork(machines: readonly Machine[]): (address: string) => boolean {
+function createNetworkFilter(machines: readonly Machine[]): (address: string) => boolean {
   const publicOf = (addresses: Addresses): Addresses => addresses.filter((each) => !isPrivate(each.address))
   const kinds = [
     // Every cloud allocates private networks from 10.0.0.0/8, so a shared first octet means nothing.
@@ -223,9 +223,9 @@ function sharedNetwork(machines: readonly Machine[]): (address: string) => boole
       : [{ among: machines.map(({ addresses }) => publicOf(addresses)), least: 1 }]),
   ]
   // A single server has no shared network.
-  for (const { among, least } of machines.length > 1 ? kinds : []) {
-    for (const width of widths.filter((each) => each >= least)) {
-      const shared = sharedAmong(among, width)
+  for (const { among, least: minWidth } of machines.length > 1 ? kinds : []) {
+    for (const width of widths.filter((each) => each >= minWidth)) {
+      const shared = findCommonNetwork(among, width)
       if (shared !== null) return (address) => networkOf(address, width) === shared
     }
   }
@@ -239,7 +239,7 @@ function sharedNetwork(machines: readonly Machine[]): (address: string) => boole
 function areRouted(machines: readonly Machine[]): boolean {
   const blocks = machines.map(({ addresses }) => {
     const own = addresses.find(
-      (each) => each.defaultRoute && isPrivate(each.address) && !isBesidePublic(each, addresses),
+      (each) => each.defaultRoute && isPrivate(each.address) && !isOnPublicInterface(each, addresses),
     )
     return own === undefined ? null : networkOf(own.address, 1)
   })
@@ -247,15 +247,15 @@ function areRouted(machines: readonly Machine[]): boolean {
 }
 
 /** If the servers share several networks, picks the one with the most default routes. */
-function sharedAmong(machines: readonly Addresses[], width: Width): string | null {
+function findCommonNetwork(machines: readonly Addresses[], width: Width): string | null {
   const seen = new Map<string, { machines: number; defaultRoutes: number }>()
   for (const addresses of machines) {
-    const mine = new Map<string, boolean>()
+    const networks = new Map<string, boolean>()
     for (const { address, defaultRoute } of addresses) {
       const network = networkOf(address, width)
-      mine.set(network, (mine.get(network) ?? false) || defaultRoute)
+      networks.set(network, (networks.get(network) ?? false) || defaultRoute)
     }
-    for (const [network, defaultRoute] of mine) {
+    for (const [network, defaultRoute] of networks) {
       const counted = seen.get(network) ?? { machines: 0, defaultRoutes: 0 }
       counted.machines += 1
       counted.defaultRoutes += defaultRoute ? 1 : 0
@@ -270,15 +270,15 @@ function sharedAmong(machines: readonly Addresses[], width: Width): string | nul
 /** Includes private addresses on a public interface only if there are no others. */
 function privateOf(addresses: Addresses): Addresses {
   const all = addresses.filter(({ address }) => isPrivate(address))
-  const apart = all.filter((each) => !isBesidePublic(each, addresses))
-  return apart.length > 0 ? apart : all
+  const dedicated = all.filter((each) => !isOnPublicInterface(each, addresses))
+  return dedicated.length > 0 ? dedicated : all
 }
 
 /**
  * On some clouds, a private address on the public interface is unreachable from other servers even though they
  * all share its prefix. DigitalOcean's anchor IP is an example.
  */
-const isBesidePublic = (one: Address, addresses: Addresses): boolean =>
+const isOnPublicInterface = (one: Address, addresses: Addresses): boolean =>
   one.defaultRoute &&
   isPrivate(one.address) &&
   addresses.some((each) => each.interface === one.interface && !isPrivate(each.address))

@@ -1,78 +1,78 @@
 // Checks the servers of one setup, and collects the results that its plan needs.
 import type { Setup } from '../../../shared/model/setup.ts'
 import type { Host } from '../../core/hosts/host.ts'
-import { Checking } from './check/checking.ts'
-import { readJoinedSwarm, type JoinedSwarm } from './check/members.ts'
-import type { CheckScene } from './check/sideBySide.ts'
+import { MachineChecker } from './check/checking.ts'
+import { readExistingSwarm, type ExistingSwarm } from './check/members.ts'
+import type { CheckContext } from './check/sideBySide.ts'
 import { machinesWithoutSecret } from './choiceSecrets.ts'
 import { MachineHosts } from './machineHosts.ts'
-import type { Known } from './readiness.ts'
+import type { ReadinessInput } from './readiness.ts'
 import { repairsOf } from './repairs.ts'
-import { addressesOf, plansOf, type SceneKnown } from './scene.ts'
-import type { SetupParts } from './setupParts.ts'
+import { addressesOf, plansOf, type RunSpecInput } from './scene.ts'
+import type { SetupDeps } from './setupParts.ts'
 import type { SetupState } from './setupState.ts'
 
 export class SetupChecks {
   readonly hosts: MachineHosts
-  readonly checking: Checking
+  readonly checker: MachineChecker
   /** IDs of the repairs made since their server was last checked. They are not repeated. */
   readonly repaired = new Set<string>()
-  readonly #parts: SetupParts
+  readonly #deps: SetupDeps
   readonly #state: SetupState
 
-  constructor(parts: SetupParts, state: SetupState) {
-    this.#parts = parts
+  constructor(deps: SetupDeps, state: SetupState) {
+    this.#deps = deps
     this.#state = state
     this.hosts = new MachineHosts(
-      parts.openHost,
+      deps.openHost,
       (machineId) => this.#state.routeTo(machineId),
-      () => this.#state.isRunning || this.checking.busy,
+      () => this.#state.isRunning || this.checker.busy,
     )
-    this.checking = new Checking({
-      probes: parts.probes,
-      log: parts.log,
+    this.checker = new MachineChecker({
+      probes: deps.probes,
+      log: deps.log,
       host: (machineId) => this.hosts.host(machineId),
-      loginAnew: (machineId) => {
+      resetConnection: (machineId) => {
         if (!this.#state.isRunning) this.hosts.drop((each) => each === machineId)
       },
-      scene: () => this.#checkScene(),
-      joined: (signal) => this.#joined(signal),
+      context: () => this.#checkContext(),
+      readExistingSwarm: (signal) => this.#readExistingSwarm(signal),
       onChange: () => this.#state.notify(),
     })
   }
 
-  known(gone: readonly string[] = []): SceneKnown {
-    const { id, kind, connectionId, choices, scene, begun } = this.#state.document
+  getSpecInput(skippedIds: readonly string[] = []): RunSpecInput {
+    const { id, kind, connectionId, choices, scene: spec, begun } = this.#state.document
     const machineIds = choices.machines.map((machine) => machine.id)
-    const checks = this.checking.checks(machineIds).map((check) => this.#withSwarmNamed(check))
+    const checks = this.checker.checks(machineIds).map((check) => this.#withSwarmNamed(check))
     return {
       setupId: id,
       kind,
       connectionId,
       choices,
       checks,
-      own: this.checking.own,
-      checking: this.checking.busy,
-      reach: this.checking.reach,
-      isAlone: this.checking.isAlone,
-      existing: this.#existing(),
-      nodeAddresses: this.checking.nodeAddresses,
-      secretsMissing: this.#secretsMissing().filter((each) => !gone.includes(each)),
+      localChecks: this.checker.localChecks,
+      checking: this.checker.busy,
+      reach: this.checker.reach,
+      isAlone: this.checker.isAlone,
+      existing: this.#countExistingNodes(),
+      nodeAddresses: this.checker.nodeAddresses,
+      secretsMissing: this.#secretsMissing().filter((each) => !skippedIds.includes(each)),
       takenNames: this.#state.takenNames(),
-      previous: scene,
-      begun: new Set([...begun, ...gone]),
+      previous: spec,
+      startedIds: new Set([...begun, ...skippedIds]),
       repairs: repairsOf(checks, choices),
     }
   }
 
   /** True if the server prompts for an answer that is valid for one login, such as a one-time code. */
-  asksQuestion(machineId: string): boolean {
-    const check = this.checking.own.find((each) => each.machineId === machineId)
+  hasLoginPrompt(machineId: string): boolean {
+    const check = this.checker.localChecks.find((each) => each.machineId === machineId)
     return check?.findings.some(({ error }) => error?.details?.['isQuestion'] === true) ?? false
   }
 
   lacksSecret(machineId: string): boolean {
-    const check = this.checking.own.find((each) => each.machineId === machineId)
+    const check = this.checker.localChecks.find((each) => each.machineId === machineId)
     const codes = check?.findings.map(({ error }) => error?.code) ?? []
     return codes.includes('ssh.secretNeeded') || codes.includes('ssh.passphraseNeeded')
   }
@@ -82,7 +82,7 @@ export class SetupChecks {
     const swarmId = check.facts?.swarm.clusterId ?? null
     const found = check.findings.find(({ about, severity }) => about === 'swarm' && severity === 'blocking')
     if (swarmId === null || found === undefined) return check
-    const [cluster] = this.#parts.clusters.elsewhere(this.#state.document.connectionId ?? '', swarmId)
+    const [cluster] = this.#deps.clusters.findOtherConnections(this.#state.document.connectionId ?? '', swarmId)
     if (cluster === undefined) return check
     const role = check.facts?.swarm.manager === true ? 'manager' : 'worker'
     const named = {
@@ -96,46 +96,46 @@ export class SetupChecks {
 
   /** Lists servers whose password was never entered or whose login prompted for a secret. */
   #secretsMissing(): string[] {
-    const asked = this.checking.own.filter(({ machineId }) => this.lacksSecret(machineId))
-    const never = machinesWithoutSecret(this.#parts.secrets, this.#state.id, this.#state.document.choices)
-    return [...new Set([...never, ...asked.map(({ machineId }) => machineId)])]
+    const prompted = this.checker.localChecks.filter(({ machineId }) => this.lacksSecret(machineId))
+    const notProvided = machinesWithoutSecret(this.#deps.secrets, this.#state.id, this.#state.document.choices)
+    return [...new Set([...notProvided, ...prompted.map(({ machineId }) => machineId)])]
   }
 
-  #existing(): Known['existing'] {
-    const { kind, connectionId, scene } = this.#state.document
+  #countExistingNodes(): ReadinessInput['existing'] {
+    const { kind, connectionId, scene: spec } = this.#state.document
     if (kind === 'new' || connectionId === null) return { managers: 0, workers: 0 }
-    const nodes = this.#parts.clusters.picture(connectionId)?.nodes.values() ?? []
-    const mine = new Set(Object.values(scene?.nodeIds ?? {}))
-    const others = [...nodes].filter((node) => !mine.has(node.id))
+    const nodes = this.#deps.clusters.snapshot(connectionId)?.nodes.values() ?? []
+    const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
+    const others = [...nodes].filter((node) => !addedNodeIds.has(node.id))
     const managers = others.filter(({ role }) => role === 'manager').length
     // Before the cluster state has loaded, count at least the connected manager.
     return { managers: Math.max(1, managers), workers: others.length - managers }
   }
 
-  #checkScene(): CheckScene {
-    const { choices, scene } = this.#state.document
-    const { own, nodeAddresses } = this.checking
-    const roles = { choices, own, existing: this.#existing() }
+  #checkContext(): CheckContext {
+    const { choices, scene: spec } = this.#state.document
+    const { localChecks, nodeAddresses } = this.checker
+    const roles = { choices, own: localChecks, existing: this.#countExistingNodes() }
     const managers = [...plansOf(roles)].flatMap(([id, { role }]) => (role === 'manager' ? [id] : []))
     return {
       machineIds: choices.machines.map(({ id }) => id),
-      addresses: addressesOf({ choices, own, previous: scene, nodeAddresses }),
+      addresses: addressesOf({ choices, localChecks, previous: spec, nodeAddresses }),
       managers: new Set(managers),
       options: choices.options,
-      begun:
-        scene === null || scene.swarmId === null
+      partialSwarm:
+        spec === null || spec.swarmId === null
           ? null
-          : { swarmId: scene.swarmId, nodeIds: Object.values(scene.nodeIds) },
+          : { swarmId: spec.swarmId, nodeIds: Object.values(spec.nodeIds) },
     }
   }
 
-  async #joined(signal: AbortSignal): Promise<JoinedSwarm | null> {
-    const { kind, connectionId, scene } = this.#state.document
+  async #readExistingSwarm(signal: AbortSignal): Promise<ExistingSwarm | null> {
+    const { kind, connectionId, scene: spec } = this.#state.document
     if (kind === 'new' || connectionId === null) return null
-    const { clusters, nodeLinks, probes } = this.#parts
-    const mine = new Set(Object.values(scene?.nodeIds ?? {}))
+    const { clusters, nodeLinks, probes } = this.#deps
+    const addedNodeIds = new Set(Object.values(spec?.nodeIds ?? {}))
     const memberHost = (nodeId: string, each: AbortSignal): Promise<Host> =>
       nodeLinks.host(connectionId, nodeId, each)
-    return readJoinedSwarm(await clusters.engine(connectionId, signal), mine, { memberHost, probes }, signal)
+    return readExistingSwarm(await clusters.engine(connectionId, signal), addedNodeIds, { memberHost, probes }, signal)
   }
 }

@@ -1,25 +1,25 @@
 // The saved connection of a new swarm.
 import { endpointWithSecrets } from './choiceSecrets.ts'
-import type { RunScene } from './setupDocument.ts'
-import { freeName, type SetupParts } from './setupParts.ts'
+import type { RunSpec } from './setupDocument.ts'
+import { findUnusedName, type SetupDeps } from './setupParts.ts'
 import type { SetupState } from './setupState.ts'
 
 /** Saves the first server as a connection, which connects once the swarm exists. */
 export async function saveConnection(
-  { clusters }: SetupParts,
+  { clusters }: SetupDeps,
   state: SetupState,
-  { name, first }: RunScene,
-): Promise<NonNullable<RunScene['connection']>> {
+  { name, first }: RunSpec,
+): Promise<NonNullable<RunSpec['connection']>> {
   const { endpoint, secrets } = state.routeTo(first ?? '')
   const saved = clusters.savedAs(endpoint)
   if (saved !== null) {
     const others = clusters.all().filter(({ id }) => id !== saved)
     const nameBefore = clusters.connection(saved).name
-    await clusters.update(saved, { name: freeName(others, name) })
+    await clusters.update(saved, { name: findUnusedName(others, name) })
     return { id: saved, added: false, nameBefore }
   }
   const draft = {
-    name: freeName(clusters.all(), name),
+    name: findUnusedName(clusters.all(), name),
     readOnly: false,
     endpoint: endpointWithSecrets(endpoint, secrets),
   }
@@ -30,8 +30,8 @@ export async function saveConnection(
 
 /** Removes the connection if the setup added it, and otherwise restores its name. Never rejects. */
 export async function releaseConnection(
-  { clusters, nodeLinks, log }: SetupParts,
-  { connection, name }: RunScene,
+  { clusters, nodeLinks, log }: SetupDeps,
+  { connection, name }: RunSpec,
 ): Promise<void> {
   if (connection === null) return
   const { id, added, nameBefore } = connection

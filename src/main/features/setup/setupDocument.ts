@@ -2,10 +2,10 @@
 // results because those go stale.
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
-import { setupChoices, swarmOptions, usualVerifyImage } from '../../../shared/model/setup.ts'
+import { setupChoices, swarmOptions, defaultVerifyImage } from '../../../shared/model/setup.ts'
 
 /** Fixed when the run starts, so that a later check cannot change it. */
-export const sceneMachine = z.object({
+export const machineSpec = z.object({
   id: z.string(),
   /** The hostname. */
   name: z.string(),
@@ -13,14 +13,14 @@ export const sceneMachine = z.object({
   address: z.string(),
   role: z.enum(['manager', 'worker']),
 })
-export type SceneMachine = z.infer<typeof sceneMachine>
+export type MachineSpec = z.infer<typeof machineSpec>
 
 /** The inputs of a run, plus the IDs that it discovers. Stored in the document's `scene` field. */
-export const runScene = z.object({
+export const runSpec = z.object({
   setupId: z.string(),
   kind: z.enum(['new', 'join']),
   name: z.string(),
-  machines: z.array(sceneMachine),
+  machines: z.array(machineSpec),
   /** The ID of the server that creates the swarm. Null when joining an existing swarm. */
   first: z.string().nullable(),
   options: swarmOptions,
@@ -38,16 +38,16 @@ export const runScene = z.object({
   /** `added` is true if this setup created the connection. Otherwise, `nameBefore` holds its previous name. */
   connection: z.object({ id: z.string(), added: z.boolean(), nameBefore: z.string().optional() }).nullable(),
 })
-export type RunScene = z.infer<typeof runScene>
+export type RunSpec = z.infer<typeof runSpec>
 
-const present = z.object({
+const currentDocument = z.object({
   id: z.string(),
   kind: z.enum(['new', 'join']),
   connectionId: z.string().nullable(),
   createdAt: z.iso.datetime(),
   updatedAt: z.iso.datetime(),
   choices: setupChoices,
-  scene: runScene.nullable(),
+  scene: runSpec.nullable(),
   /** IDs of the servers on which a run has started an init or join. */
   begun: z.array(z.string()),
   /** Set to `stopped` before a run starts, so that it is correct if the process is killed. */
@@ -57,10 +57,10 @@ const present = z.object({
   /** The current or most recent operation, and the process that runs it. */
   operation: z.object({ id: z.string(), program: z.string(), at: z.iso.datetime() }).nullable(),
 })
-export type SetupDocument = z.infer<typeof present>
+export type SetupDocument = z.infer<typeof currentDocument>
 
 /** Earlier releases stored this instead of `begun` and `ended`. */
-const releasedRun = z.object({
+const legacyRun = z.object({
   state: z.enum(['running', 'stopped', 'undoing', 'undone', 'done']),
   steps: z.array(
     z.object({
@@ -72,22 +72,22 @@ const releasedRun = z.object({
   ),
 })
 const extras = z.object({ extras: z.object({ verifyImage: z.string().nullable() }) })
-const released = z.looseObject({
+const legacyDocument = z.looseObject({
   choices: z.looseObject({}),
   scene: z.looseObject({}).nullable(),
-  run: releasedRun.nullable(),
+  run: legacyRun.nullable(),
 })
 
-const withVerifyImage = (given: Record<string, unknown>): Record<string, unknown> => {
-  const found = extras.safeParse(given)
-  return found.success ? { ...given, verifyImage: found.data.extras.verifyImage } : given
+const withVerifyImage = (input: Record<string, unknown>): Record<string, unknown> => {
+  const found = extras.safeParse(input)
+  return found.success ? { ...input, verifyImage: found.data.extras.verifyImage } : input
 }
 
-export const setupDocument = z.preprocess((given) => {
-  const before = released.safeParse(given)
-  if (!before.success) return given
-  const { run, scene, choices, ...rest } = before.data
-  const wasSent = (run?.steps ?? []).filter(
+export const setupDocument = z.preprocess((input) => {
+  const legacy = legacyDocument.safeParse(input)
+  if (!legacy.success) return input
+  const { run, scene: spec, choices, ...rest } = legacy.data
+  const startedSteps = (run?.steps ?? []).filter(
     ({ kind, state, startedAt }) =>
       ['init', 'joinManager', 'joinWorker'].includes(kind) &&
       startedAt !== null &&
@@ -98,13 +98,13 @@ export const setupDocument = z.preprocess((given) => {
   return {
     ...rest,
     choices: withVerifyImage(choices),
-    scene: scene === null || run?.state === 'undone' ? null : withVerifyImage(scene),
-    begun: wasSent.flatMap(({ machineId }) => machineId ?? []),
+    scene: spec === null || run?.state === 'undone' ? null : withVerifyImage(spec),
+    begun: startedSteps.flatMap(({ machineId }) => machineId ?? []),
     ended: run === null ? null : run.state === 'done' || run.state === 'undone' ? run.state : 'stopped',
     isUndoing,
     operation: null,
   }
-}, present)
+}, currentDocument)
 
 /** @param name the name of the new or existing connection */
 export function emptyDocument(name: string, connectionId: string | null): SetupDocument {
@@ -121,7 +121,7 @@ export function emptyDocument(name: string, connectionId: string | null): SetupD
       machines: [],
       plans: {},
       options: swarmOptions.parse({}),
-      verifyImage: usualVerifyImage,
+      verifyImage: defaultVerifyImage,
       repairs: {},
       accepted: [],
     },

@@ -10,7 +10,7 @@ import type { Secrets } from '../../core/store/secrets.ts'
 import type { Probes } from './probe/probes.ts'
 import type { SetupTable } from './setupTable.ts'
 
-export interface SetupParts {
+export interface SetupDeps {
   readonly table: SetupTable
   readonly secrets: Secrets
   readonly log: Log
@@ -22,14 +22,14 @@ export interface SetupParts {
     | 'connection'
     | 'engine'
     | 'get'
-    | 'picture'
+    | 'snapshot'
     | 'add'
     | 'update'
     | 'remove'
     | 'connect'
     | 'disconnect'
     | 'savedAs'
-    | 'elsewhere'
+    | 'findOtherConnections'
   >
   readonly nodeLinks: Pick<NodeLinks, 'host' | 'remember' | 'clear' | 'forget' | 'test'>
   readonly run: (connectionId: string, action: Action, caller: Caller) => Promise<Operation>
@@ -38,15 +38,15 @@ export interface SetupParts {
   /** How long to wait for nodes to discover each other on the overlay network. Defaults to 75 s. */
   readonly gossipMs?: number
   /** Distinguishes this process from others that use the same database. */
-  readonly program: string
+  readonly processId: string
   /** Maps the endpoint keys of servers that other setups are running on to the names of those setups. */
-  readonly busyPlaces: (except: string) => ReadonlyMap<string, string>
+  readonly busyEndpoints: (except: string) => ReadonlyMap<string, string>
 }
 
 /** Appends a number if another connection has taken the name in the meantime. */
-export function freeName(connections: readonly Pick<Connection, 'name'>[], wanted: string): string {
+export function findUnusedName(connections: readonly Pick<Connection, 'name'>[], preferred: string): string {
   const taken = new Set(connections.map(({ name }) => name.toLowerCase()))
-  let name = wanted
-  for (let n = 2; taken.has(name.toLowerCase()); n += 1) name = `${wanted} ${n}`
+  let name = preferred
+  for (let n = 2; taken.has(name.toLowerCase()); n += 1) name = `${preferred} ${n}`
   return name
 }

@@ -4,17 +4,17 @@ import type { Caller } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Operation, OperationState } from '../../../shared/model/operation.ts'
 import type { Repair, SetupStep } from '../../../shared/model/setup.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { takeSteps, type Step } from '../../core/actions/steps.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { machinePlace } from './choices.ts'
-import { borrowLogins, forgetLogins } from './doneLogins.ts'
-import { planOf } from './plan.ts'
-import { addSteps, removeSteps } from './run/steps.ts'
-import type { Running, RunTools } from './run/work.ts'
-import { sceneOf } from './scene.ts'
-import type { RunScene, SceneMachine, SetupDocument } from './setupDocument.ts'
-import type { SetupParts } from './setupParts.ts'
+import { endpointKey } from './choices.ts'
+import { restoreCredentials, deleteFinishedCredentials } from './doneLogins.ts'
+import { planSteps } from './plan.ts'
+import { buildAddSteps, buildRemoveSteps } from './run/steps.ts'
+import type { RunState, RunTools } from './run/work.ts'
+import { buildRunSpec } from './scene.ts'
+import type { RunSpec, MachineSpec, SetupDocument } from './setupDocument.ts'
+import type { SetupDeps } from './setupParts.ts'
 import type { SetupChecks } from './setupChecks.ts'
 import { releaseConnection, saveConnection } from './setupConnection.ts'
 import { type SetupState, withoutMachines } from './setupState.ts'
@@ -22,152 +22,152 @@ import { type SetupState, withoutMachines } from './setupState.ts'
 /** The interface that the add and remove actions use. */
 export interface MachineSetup {
   /** Throws `setup.notReady`. @param without IDs of servers to skip */
-  planned(without: readonly string[]): {
+  preview(without: readonly string[]): {
     readonly name: string
     readonly isNew: boolean
     readonly machines: readonly string[]
     readonly steps: readonly SetupStep[]
   }
   /** The names of the servers that an undo would remove. */
-  removing(): readonly string[]
+  machinesToRemove(): readonly string[]
   /** Throws `setup.notReady` or `setup.running`. `connectionId` is the existing swarm or the first server. */
-  add(without: readonly string[], connectionId: string): Accepted
-  remove(): Accepted
+  add(without: readonly string[], connectionId: string): AcceptedAction
+  remove(): AcceptedAction
 }
 
 const LINK_TEST_TIMEOUT_MS = 30_000
 
 export class SetupRunner implements MachineSetup {
-  readonly #parts: SetupParts
+  readonly #deps: SetupDeps
   readonly #state: SetupState
   readonly #checks: SetupChecks
   /** The next run waits until an undo has released the connection. */
   #disconnecting: Promise<void> = Promise.resolve()
 
-  constructor(parts: SetupParts, state: SetupState, checks: SetupChecks) {
-    this.#parts = parts
+  constructor(deps: SetupDeps, state: SetupState, checks: SetupChecks) {
+    this.#deps = deps
     this.#state = state
     this.#checks = checks
   }
 
-  get placesInUse(): readonly string[] {
+  get endpointsInUse(): readonly string[] {
     if (!this.#state.isRunning) return []
     return this.#state.document.choices.machines.map(({ id }) =>
-      machinePlace(this.#state.routeTo(id).endpoint),
+      endpointKey(this.#state.routeTo(id).endpoint),
     )
   }
 
   /** For a new swarm, first saves the connection that the action runs on. Throws `setup.notReady` or `setup.running`. */
-  async run(gone: readonly string[], caller: Caller): Promise<Operation> {
-    this.#state.refuseRunning()
-    const connectionId = await this.#saved(sceneOf(this.#checks.known(gone)))
-    const wish: Action = {
+  async run(skippedIds: readonly string[], caller: Caller): Promise<Operation> {
+    this.#state.assertNotRunning()
+    const connectionId = await this.#saveSpec(buildRunSpec(this.#checks.getSpecInput(skippedIds)))
+    const action: Action = {
       kind: 'swarm.addMachines',
       setup: this.#state.id,
       machines: [],
-      without: [...gone],
+      without: [...skippedIds],
     }
-    return this.#parts.run(connectionId, wish, caller)
+    return this.#deps.run(connectionId, action, caller)
   }
 
   async undo(caller: Caller): Promise<Operation> {
-    this.#state.refuseRunning()
-    const { scene, ended } = this.#state.document
-    if (scene === null || ended === 'undone') throw nothingDone()
-    const connectionId = await this.#saved(scene)
-    const wish: Action = { kind: 'swarm.removeMachines', setup: this.#state.id, machines: [] }
-    return this.#parts.run(connectionId, wish, caller)
+    this.#state.assertNotRunning()
+    const { scene: spec, ended } = this.#state.document
+    if (spec === null || ended === 'undone') throw nothingToUndoError()
+    const connectionId = await this.#saveSpec(spec)
+    const action: Action = { kind: 'swarm.removeMachines', setup: this.#state.id, machines: [] }
+    return this.#deps.run(connectionId, action, caller)
   }
 
-  planned(gone: readonly string[]): ReturnType<MachineSetup['planned']> {
-    const { scene, repairs } = this.#wanted(gone)
+  preview(skippedIds: readonly string[]): ReturnType<MachineSetup['preview']> {
+    const { scene: spec, repairs } = this.#plan(skippedIds)
     return {
-      name: scene.name,
-      isNew: scene.kind === 'new',
-      machines: scene.machines.filter(({ id }) => !gone.includes(id)).map(({ name }) => name),
-      steps: planOf(scene, repairs, new Set(gone)),
+      name: spec.name,
+      isNew: spec.kind === 'new',
+      machines: spec.machines.filter(({ id }) => !skippedIds.includes(id)).map(({ name }) => name),
+      steps: planSteps(spec, repairs, new Set(skippedIds)),
     }
   }
 
-  removing(): readonly string[] {
-    return this.#begunMachines().map(({ name }) => name)
+  machinesToRemove(): readonly string[] {
+    return this.#startedMachines().map(({ name }) => name)
   }
 
-  add(gone: readonly string[], connectionId: string): Accepted {
-    const { scene: planned, repairs } = this.#wanted(gone)
-    const scene = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
-    this.#refuseShared(scene)
+  add(skippedIds: readonly string[], connectionId: string): AcceptedAction {
+    const { scene: planned, repairs } = this.#plan(skippedIds)
+    const spec = { ...planned, connection: planned.connection ?? { id: connectionId, added: false } }
+    this.#assertMachinesAvailable(spec)
     // The servers are not in use until the setup has finished.
     const mayStopTasks = this.#state.document.ended !== 'done'
-    this.#begin({ scene, connectionId, isUndoing: false })
+    this.#start({ scene: spec, connectionId, isUndoing: false })
     const roots = new Map(
-      this.#checks.checking.own.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
+      this.#checks.checker.localChecks.map(({ machineId, facts }) => [machineId, facts?.root ?? 'sudo']),
     )
-    const steps = addSteps(this.#running(scene, { gone, mayStopTasks }), repairs, roots)
-    const machines = scene.machines.map(({ name, address, role }) => ({ name, address, role }))
+    const steps = buildAddSteps(this.#createRunState(spec, { gone: skippedIds, mayStopTasks }), repairs, roots)
+    const machines = spec.machines.map(({ name, address, role }) => ({ name, address, role }))
     const undo = { kind: 'swarm.removeMachines', setup: this.#state.id, machines } as const
     return {
-      ...this.#accepted(steps, 'done', scene),
-      action: { kind: 'swarm.addMachines', setup: this.#state.id, machines, without: [...gone] },
-      commands: planOf(scene, repairs, new Set(gone)).flatMap(({ commands }) => commands),
+      ...this.#toAcceptedAction(steps, 'done', spec),
+      action: { kind: 'swarm.addMachines', setup: this.#state.id, machines, without: [...skippedIds] },
+      commands: planSteps(spec, repairs, new Set(skippedIds)).flatMap(({ commands }) => commands),
       undo,
     }
   }
 
-  remove(): Accepted {
-    const { scene } = this.#state.document
-    if (scene === null) throw nothingDone()
-    borrowLogins(this.#parts, this.#state.document)
-    this.#refuseShared(scene)
-    const machines = this.#begunMachines().map(({ name, address, role }) => ({ name, address, role }))
-    this.#begin({ isUndoing: true })
+  remove(): AcceptedAction {
+    const { scene: spec } = this.#state.document
+    if (spec === null) throw nothingToUndoError()
+    restoreCredentials(this.#deps, this.#state.document)
+    this.#assertMachinesAvailable(spec)
+    const machines = this.#startedMachines().map(({ name, address, role }) => ({ name, address, role }))
+    this.#start({ isUndoing: true })
     return {
-      ...this.#accepted(
-        removeSteps(this.#running(scene, { gone: [], mayStopTasks: false })),
+      ...this.#toAcceptedAction(
+        buildRemoveSteps(this.#createRunState(spec, { gone: [], mayStopTasks: false })),
         'undone',
-        scene,
+        spec,
       ),
       action: { kind: 'swarm.removeMachines', setup: this.#state.id, machines },
       undo: null,
     }
   }
 
-  #wanted(gone: readonly string[]): { readonly scene: RunScene; readonly repairs: readonly Repair[] } {
-    this.#state.refuseRunning()
-    const known = this.#checks.known(gone)
-    const isLeft = ({ id, machineId, chosen }: Repair): boolean =>
-      chosen && !this.#checks.repaired.has(id) && !gone.includes(machineId)
-    return { scene: sceneOf(known), repairs: known.repairs.filter(isLeft) }
+  #plan(skippedIds: readonly string[]): { readonly scene: RunSpec; readonly repairs: readonly Repair[] } {
+    this.#state.assertNotRunning()
+    const current = this.#checks.getSpecInput(skippedIds)
+    const isPending = ({ id, machineId, chosen }: Repair): boolean =>
+      chosen && !this.#checks.repaired.has(id) && !skippedIds.includes(machineId)
+    return { scene: buildRunSpec(current), repairs: current.repairs.filter(isPending) }
   }
 
-  #begunMachines(): readonly SceneMachine[] {
-    const { scene, begun } = this.#state.document
-    return (scene?.machines ?? []).filter(({ id }) => begun.includes(id))
+  #startedMachines(): readonly MachineSpec[] {
+    const { scene: spec, begun } = this.#state.document
+    return (spec?.machines ?? []).filter(({ id }) => begun.includes(id))
   }
 
-  #accepted(
+  #toAcceptedAction(
     steps: readonly Step[],
     goal: 'done' | 'undone',
-    { name, swarmId }: RunScene,
-  ): Pick<Accepted, 'target' | 'follow' | 'warnings' | 'begun' | 'ended'> {
-    const words = {
+    { name, swarmId }: RunSpec,
+  ): Pick<AcceptedAction, 'target' | 'follow' | 'warnings' | 'onStart' | 'onEnd'> {
+    const messages = {
       done: () => (goal === 'done' ? 'All servers have joined the swarm' : 'The setup was undone'),
       standing: () => 'Completed steps are kept; resume the setup or undo it',
     }
     return {
       target: { kind: 'cluster', id: swarmId, name },
-      follow: { kind: 'steps', run: (tools, stop) => takeSteps(steps, words, tools, stop) },
+      follow: { kind: 'steps', run: (tools, stop) => runSteps(steps, messages, tools, stop) },
       warnings: [],
-      begun: (operationId) => {
+      onStart: (operationId) => {
         this.#state.write({ operation: this.#operation(operationId) })
         this.#state.notify()
       },
-      ended: (state) => this.#end(state, goal),
+      onEnd: (state) => this.#finish(state, goal),
     }
   }
 
-  #begin(patch: Partial<SetupDocument>): void {
-    this.#checks.checking.stop()
+  #start(patch: Partial<SetupDocument>): void {
+    this.#checks.checker.stop()
     this.#state.isRunning = true
     // Write `stopped` first, so that the state is correct if the process is killed.
     this.#state.write({ ...patch, ended: 'stopped', operation: this.#operation('') })
@@ -175,74 +175,74 @@ export class SetupRunner implements MachineSetup {
   }
 
   #operation(id: string): SetupDocument['operation'] {
-    return { id, program: this.#parts.program, at: new Date().toISOString() }
+    return { id, program: this.#deps.processId, at: new Date().toISOString() }
   }
 
-  #end(state: OperationState, goal: 'done' | 'undone'): void {
+  #finish(state: OperationState, goal: 'done' | 'undone'): void {
     if (this.#state.isClosed) return
     this.#state.isRunning = false
     if (state === 'converged') {
-      const { scene, connectionId, kind } = this.#state.document
+      const { scene: spec, connectionId, kind } = this.#state.document
       const isUndone = goal === 'undone'
       this.#state.write({
         ended: goal,
         isUndoing: false,
         ...(isUndone ? { scene: null, begun: [], connectionId: kind === 'new' ? null : connectionId } : {}),
       })
-      if (isUndone) this.#parts.secrets.forgetAll(owners.setupSwarm(this.#state.id))
-      if (isUndone && kind === 'new' && scene !== null)
-        this.#disconnecting = releaseConnection(this.#parts, scene)
+      if (isUndone) this.#deps.secrets.forgetAll(owners.setupSwarm(this.#state.id))
+      if (isUndone && kind === 'new' && spec !== null)
+        this.#disconnecting = releaseConnection(this.#deps, spec)
       void this.#checks.hosts.close()
-      forgetLogins(this.#parts, this.#state.document)
+      deleteFinishedCredentials(this.#deps, this.#state.document)
     }
     this.#state.notify()
   }
 
   /** Returns the ID of the connection that the action runs on. Throws `setup.running`. */
-  async #saved(scene: RunScene): Promise<string> {
-    this.#refuseShared(scene)
+  async #saveSpec(spec: RunSpec): Promise<string> {
+    this.#assertMachinesAvailable(spec)
     await this.#disconnecting
-    const { kind, connection: known } = scene
+    const { kind, connection: current } = spec
     // The user may have removed the connection since the last run.
-    const isThere = kind === 'join' || this.#parts.clusters.all().some(({ id }) => id === known?.id)
+    const exists = kind === 'join' || this.#deps.clusters.all().some(({ id }) => id === current?.id)
     const connection =
-      known !== null && isThere ? known : await saveConnection(this.#parts, this.#state, scene)
-    this.#state.write({ scene: { ...scene, connection }, connectionId: connection.id })
+      current !== null && exists ? current : await saveConnection(this.#deps, this.#state, spec)
+    this.#state.write({ scene: { ...spec, connection }, connectionId: connection.id })
     return connection.id
   }
 
-  #running(
-    before: RunScene,
-    { gone, mayStopTasks }: { readonly gone: readonly string[]; readonly mayStopTasks: boolean },
-  ): Running {
-    let scene = before
-    const learn = (facts: Partial<RunScene>): void => {
-      scene = { ...scene, ...facts }
-      this.#state.write({ scene })
+  #createRunState(
+    before: RunSpec,
+    { gone: skippedIds, mayStopTasks }: { readonly gone: readonly string[]; readonly mayStopTasks: boolean },
+  ): RunState {
+    let spec = before
+    const updateSpec = (facts: Partial<RunSpec>): void => {
+      spec = { ...spec, ...facts }
+      this.#state.write({ scene: spec })
     }
     return {
       tools: this.#runTools(),
-      get scene() {
-        return scene
+      get spec() {
+        return spec
       },
-      wasBegun: (machineId) => this.#state.document.begun.includes(machineId),
-      begin: (machineId) =>
+      wasStarted: (machineId) => this.#state.document.begun.includes(machineId),
+      markStarted: (machineId) =>
         this.#state.write({ begun: [...new Set([...this.#state.document.begun, machineId])] }),
-      without: new Set(gone),
+      skippedIds: new Set(skippedIds),
       drop: (machineId) => {
         const { choices, begun } = this.#state.document
-        const rest = withoutMachines((id) => id === machineId, { scene, begun })
-        scene = rest.scene ?? scene
+        const rest = withoutMachines((id) => id === machineId, { scene: spec, begun })
+        spec = rest.scene ?? spec
         const machines = choices.machines.filter(({ id }) => id !== machineId)
         this.#state.write({ ...rest, choices: { ...choices, machines } })
       },
       mayStopTasks,
-      learn,
+      updateSpec,
     }
   }
 
   #runTools(): RunTools {
-    const { clusters, nodeLinks, secrets, electionMs = 45_000, gossipMs = 75_000 } = this.#parts
+    const { clusters, nodeLinks, secrets, electionMs = 45_000, gossipMs = 75_000 } = this.#deps
     const connectionId = (): string => {
       const id = this.#state.document.connectionId
       if (id === null) throw new AppError('connection.notFound', 'The swarm is not saved as a connection.')
@@ -253,13 +253,13 @@ export class SetupRunner implements MachineSetup {
       electionMs,
       gossipMs,
       host: (machineId) => this.#checks.hosts.host(machineId),
-      repaired: ({ id, machineId }) => {
+      markRepaired: ({ id, machineId }) => {
         this.#checks.repaired.add(id)
         this.#checks.hosts.drop((each) => each === machineId)
       },
       connectedEngine: (signal) => clusters.engine(connectionId(), signal),
       memberHost: (nodeId, signal) => nodeLinks.host(connectionId(), nodeId, signal),
-      remember: async ({ id, name, address, role }, nodeId) => {
+      saveNodeLink: async ({ id, name, address, role }, nodeId) => {
         const connection = connectionId()
         const node = { nodeId, hostname: name, address, manager: role === 'manager' }
         await nodeLinks.remember(connection, node, this.#state.routeTo(id))
@@ -269,17 +269,17 @@ export class SetupRunner implements MachineSetup {
       },
       forget: async (nodeId) => void (await nodeLinks.clear(connectionId(), nodeId)),
       unlockKeys: {
-        hold: (key) => secrets.keep(owner, 0, key),
+        save: (key) => secrets.save(owner, 0, key),
         forget: () => secrets.forgetAll(owner),
       },
     }
   }
 
   /** Throws `setup.running` if another setup is running on one of the servers. */
-  #refuseShared({ machines }: RunScene): void {
-    const busy = this.#parts.busyPlaces(this.#state.id)
+  #assertMachinesAvailable({ machines }: RunSpec): void {
+    const busy = this.#deps.busyEndpoints(this.#state.id)
     for (const { id, name } of machines) {
-      const other = busy.get(machinePlace(this.#state.routeTo(id).endpoint))
+      const other = busy.get(endpointKey(this.#state.routeTo(id).endpoint))
       if (other === undefined) continue
       throw new AppError('setup.running', `${name} is currently being set up as part of ${other}.`, {
         hint: 'Wait for that setup to finish, or remove the server from one of the two setups.',
@@ -288,5 +288,5 @@ export class SetupRunner implements MachineSetup {
   }
 }
 
-const nothingDone = (): AppError =>
+const nothingToUndoError = (): AppError =>
   new AppError('setup.notReady', 'This setup has not been run yet.', { field: 'operationId' })

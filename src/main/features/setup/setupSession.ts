@@ -8,12 +8,12 @@ import {
 } from '../../../shared/model/setup.ts'
 import { hopsOf } from '../../core/store/endpointSecrets.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { changedChoices, type ChoicesPatch } from './choices.ts'
-import { keepSecret, keepSecrets, splitChoices } from './choiceSecrets.ts'
-import { planOf } from './plan.ts'
-import { addressesOf, recommendationOf, sceneOf, type SceneKnown } from './scene.ts'
-import type { SceneMachine, SetupDocument } from './setupDocument.ts'
-import type { SetupParts } from './setupParts.ts'
+import { applyChoicesPatch, type ChoicesPatch } from './choices.ts'
+import { saveSecret, saveSecrets, splitChoices } from './choiceSecrets.ts'
+import { planSteps } from './plan.ts'
+import { addressesOf, recommendationOf, buildRunSpec, type RunSpecInput } from './scene.ts'
+import type { MachineSpec, SetupDocument } from './setupDocument.ts'
+import type { SetupDeps } from './setupParts.ts'
 import { SetupChecks } from './setupChecks.ts'
 import { SetupRunner } from './setupRunner.ts'
 import { SetupState, withoutMachines } from './setupState.ts'
@@ -21,22 +21,22 @@ import { SetupState, withoutMachines } from './setupState.ts'
 export class SetupSession {
   readonly state: SetupState
   readonly runner: SetupRunner
-  readonly #parts: SetupParts
+  readonly #deps: SetupDeps
   readonly #checks: SetupChecks
 
-  constructor(parts: SetupParts, id: string) {
-    this.#parts = parts
-    this.state = new SetupState(parts, id)
-    this.#checks = new SetupChecks(parts, this.state)
-    this.runner = new SetupRunner(parts, this.state, this.#checks)
+  constructor(deps: SetupDeps, id: string) {
+    this.#deps = deps
+    this.state = new SetupState(deps, id)
+    this.#checks = new SetupChecks(deps, this.state)
+    this.runner = new SetupRunner(deps, this.state, this.#checks)
   }
 
   /** Contains no secrets, so it is safe to send to the renderer. */
   get setup(): Setup {
     const document = this.state.document
-    const { id, kind, connectionId, createdAt, updatedAt, choices, operation, begun, scene } = document
-    const known = this.#checks.known()
-    const { steps, notReady } = this.#planned(known)
+    const { id, kind, connectionId, createdAt, updatedAt, choices, operation, begun, scene: spec } = document
+    const input = this.#checks.getSpecInput()
+    const { steps, notReady } = this.#plan(input)
     return {
       id,
       kind,
@@ -46,22 +46,22 @@ export class SetupSession {
       state: this.state.stateOf(document),
       operationId: operation?.id ?? null,
       choices,
-      secretsMissing: [...known.secretsMissing],
-      checks: [...known.checks],
-      reach: [...known.reach],
-      recommendation: recommendationOf(known),
-      places: placesOf(known),
-      repairs: known.repairs.filter(({ id: repair }) => !this.#checks.repaired.has(repair)),
+      secretsMissing: [...input.secretsMissing],
+      checks: [...input.checks],
+      reach: [...input.reach],
+      recommendation: recommendationOf(input),
+      places: getNamesAndAddresses(input),
+      repairs: input.repairs.filter(({ id: repair }) => !this.#checks.repaired.has(repair)),
       steps,
       notReady,
-      inside: begun.filter((each) => scene?.nodeIds[each] !== undefined),
+      inside: begun.filter((each) => spec?.nodeIds[each] !== undefined),
     }
   }
 
   get summary(): SetupSummary {
     const document = this.state.document
     const { id, kind, choices, connectionId, updatedAt } = document
-    const holdsKey = this.#parts.secrets.one(owners.setupSwarm(id)) !== null
+    const holdsKey = this.#deps.secrets.get(owners.setupSwarm(id)) !== null
     const { name, machines } = choices
     return {
       id,
@@ -77,8 +77,8 @@ export class SetupSession {
 
   /** Throws `input.invalid` with the field, or `setup.running`. */
   async change(patch: ChoicesPatch): Promise<void> {
-    this.state.refuseRunning()
-    const { kind, choices: before, ended, scene, begun } = this.state.document
+    this.state.assertNotRunning()
+    const { kind, choices: before, ended, scene: spec, begun } = this.state.document
     if (ended === 'done') {
       throw new AppError('engine.conflict', 'This setup has finished and can no longer be changed.', {
         hint: 'Use the Cluster page to add servers or change nodes.',
@@ -86,72 +86,72 @@ export class SetupSession {
     }
     const given = Object.fromEntries(Object.entries(patch).filter(([, value]) => value !== undefined))
     const split = splitChoices({ ...before, ...given })
-    const wanted = Object.fromEntries(
+    const sanitizedPatch = Object.fromEntries(
       Object.entries(split.choices).filter(([key]) => Object.hasOwn(given, key)),
     )
-    const choices = changedChoices(before, wanted, {
+    const choices = applyChoicesPatch(before, sanitizedPatch, {
       kind,
       takenNames: this.state.takenNames(),
-      inside: this.#inside(),
+      joinedMachines: this.#joinedMachines(),
     })
-    await keepSecrets(this.#parts.secrets, this.state.id, before, { ...split, choices })
+    await saveSecrets(this.#deps.secrets, this.state.id, before, { ...split, choices })
     const kept = new Set(choices.machines.map(({ id }) => id))
-    this.state.write({ choices, ...withoutMachines((id) => !kept.has(id), { scene, begun }) })
-    const anew = new Set(split.secrets.map(({ machineId }) => machineId))
-    const placeIn = ({ machines, shared }: SetupDocument['choices'], id: string): string => {
+    this.state.write({ choices, ...withoutMachines((id) => !kept.has(id), { scene: spec, begun }) })
+    const withNewSecret = new Set(split.secrets.map(({ machineId }) => machineId))
+    const endpointIn = ({ machines, shared }: SetupDocument['choices'], id: string): string => {
       const machine = machines.find((each) => each.id === id)
       return machine === undefined ? '' : JSON.stringify(machineEndpoint(machine, shared))
     }
     const isStale = (id: string): boolean =>
-      anew.has(id) || anew.has(null) || placeIn(before, id) !== placeIn(choices, id)
+      withNewSecret.has(id) || withNewSecret.has(null) || endpointIn(before, id) !== endpointIn(choices, id)
     this.#checks.hosts.drop(isStale)
-    this.#checks.checking.forget(isStale)
-    this.#checks.checking.reconsider()
+    this.#checks.checker.invalidate(isStale)
+    this.#checks.checker.refresh()
     this.state.notify()
   }
 
   check(machineIds: readonly string[] | undefined): void {
-    this.state.refuseRunning()
-    this.#checks.checking.check(machineIds)
+    this.state.assertNotRunning()
+    this.#checks.checker.check(machineIds)
     for (const id of this.#checks.repaired)
       if (machineIds?.some((machineId) => id.startsWith(`${machineId}/`)) !== false)
         this.#checks.repaired.delete(id)
   }
 
   stopChecking(): void {
-    this.#checks.checking.stop()
+    this.#checks.checker.stop()
   }
 
   /** Throws `input.invalid` for an unknown server or hop. */
   async provideSecret(machineId: string | null, hop: number, secret: string): Promise<void> {
-    this.state.refuseRunning()
+    this.state.assertNotRunning()
     const { choices } = this.state.document
     const machine: SetupMachine =
       machineId === null ? { id: '', way: { kind: 'shared', host: 'shared' } } : this.state.machine(machineId)
     if (hop >= hopsOf(machineEndpoint(machine, choices.shared)).length) {
       throw new AppError('input.invalid', 'There is no such jump host.', { field: 'hop' })
     }
-    if (machineId !== null && this.#checks.asksQuestion(machineId)) {
+    if (machineId !== null && this.#checks.hasLoginPrompt(machineId)) {
       this.#checks.hosts.answer(machineId, secret)
       return
     }
-    await keepSecret(this.#parts.secrets, this.state.id, choices, { machineId, hop, secret })
-    const isConcerned = (each: string): boolean => machineId === null || each === machineId
-    this.#checks.hosts.drop(isConcerned)
-    this.#checks.checking.forget((each) => isConcerned(each) && this.#checks.lacksSecret(each))
+    await saveSecret(this.#deps.secrets, this.state.id, choices, { machineId, hop, secret })
+    const isAffected = (each: string): boolean => machineId === null || each === machineId
+    this.#checks.hosts.drop(isAffected)
+    this.#checks.checker.invalidate((each) => isAffected(each) && this.#checks.lacksSecret(each))
     this.state.notify()
   }
 
   /** Stops the checks and closes the connections without changing the servers. */
   async close(): Promise<void> {
     this.state.isClosed = true
-    this.#checks.checking.stop()
+    this.#checks.checker.stop()
     await this.#checks.hosts.close()
   }
 
-  #planned(known: SceneKnown): Pick<Setup, 'steps' | 'notReady'> {
+  #plan(input: RunSpecInput): Pick<Setup, 'steps' | 'notReady'> {
     try {
-      const steps = planOf(sceneOf(known)).map(({ machineId, title, commands }) => ({
+      const steps = planSteps(buildRunSpec(input)).map(({ machineId, title, commands }) => ({
         machineId,
         title,
         commands,
@@ -164,24 +164,24 @@ export class SetupSession {
   }
 
   /** Servers that cannot be removed from the draft. Empty during an undo, so that a dead server can be dropped. */
-  #inside(): ReadonlyMap<string, string> {
-    const { scene, begun, isUndoing } = this.state.document
+  #joinedMachines(): ReadonlyMap<string, string> {
+    const { scene: spec, begun, isUndoing } = this.state.document
     if (isUndoing) return new Map()
     // A manager whose join was interrupted may already count toward quorum.
-    const isInside = ({ id, role }: SceneMachine): boolean =>
+    const hasJoined = ({ id, role }: MachineSpec): boolean =>
       begun.includes(id) &&
-      (scene?.nodeIds[id] !== undefined || (role === 'manager' && scene?.swarmId !== null))
-    return new Map(scene?.machines.filter(isInside).map(({ id, name }) => [id, name]))
+      (spec?.nodeIds[id] !== undefined || (role === 'manager' && spec?.swarmId !== null))
+    return new Map(spec?.machines.filter(hasJoined).map(({ id, name }) => [id, name]))
   }
 }
 
 /** Falls back to the previous run's spec, because check results are lost on restart. */
-function placesOf(known: SceneKnown): Setup['places'] {
-  const addresses = addressesOf(known)
+function getNamesAndAddresses(input: RunSpecInput): Setup['places'] {
+  const addresses = addressesOf(input)
   return Object.fromEntries(
-    known.choices.machines.map(({ id }) => {
-      const found = known.own.find(({ machineId }) => machineId === id)?.facts?.hostname
-      const before = known.previous?.machines.find((machine) => machine.id === id)
+    input.choices.machines.map(({ id }) => {
+      const found = input.localChecks.find(({ machineId }) => machineId === id)?.facts?.hostname
+      const before = input.previous?.machines.find((machine) => machine.id === id)
       const name = found === undefined || found === '' ? (before?.name ?? null) : found
       return [id, { name, address: addresses.get(id) ?? before?.address ?? null }]
     }),

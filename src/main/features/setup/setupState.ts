@@ -1,31 +1,31 @@
 // The stored document of one setup, and whether the setup is running.
 import { AppError } from '../../../shared/errors.ts'
 import { machineEndpoint, type Setup, type SetupMachine } from '../../../shared/model/setup.ts'
-import { isGone } from '../../core/store/program.ts'
+import { hasInstanceExited } from '../../core/store/program.ts'
 import { secretsOf } from './choiceSecrets.ts'
-import type { Way } from './machineHosts.ts'
+import type { MachineRoute } from './machineHosts.ts'
 import type { SetupDocument } from './setupDocument.ts'
-import type { SetupParts } from './setupParts.ts'
+import type { SetupDeps } from './setupParts.ts'
 
 export class SetupState {
   readonly id: string
   /** Only for a run in this process. `stateOf` also covers other processes. */
   isRunning = false
   isClosed = false
-  readonly #parts: SetupParts
+  readonly #deps: SetupDeps
   readonly #listeners = new Set<() => void>()
 
-  constructor(parts: SetupParts, id: string) {
+  constructor(deps: SetupDeps, id: string) {
     this.id = id
-    this.#parts = parts
+    this.#deps = deps
   }
 
   get document(): SetupDocument {
-    return this.#parts.table.read(this.id)
+    return this.#deps.table.read(this.id)
   }
 
   write(patch: Partial<SetupDocument>): void {
-    if (!this.isClosed) this.#parts.table.change(this.id, patch)
+    if (!this.isClosed) this.#deps.table.change(this.id, patch)
   }
 
   onChange(listener: () => void): () => void {
@@ -39,13 +39,13 @@ export class SetupState {
 
   stateOf({ ended, operation }: SetupDocument): Setup['state'] {
     if (this.isRunning) return 'running'
-    const { program } = this.#parts
-    const isElsewhere = operation !== null && operation.program !== program && !isGone(operation, program)
-    return ended === 'stopped' && isElsewhere ? 'running' : (ended ?? 'draft')
+    const { processId } = this.#deps
+    const isInOtherProcess = operation !== null && operation.program !== processId && !hasInstanceExited(operation, processId)
+    return ended === 'stopped' && isInOtherProcess ? 'running' : (ended ?? 'draft')
   }
 
   /** Throws `setup.running`. */
-  refuseRunning(): void {
+  assertNotRunning(): void {
     if (this.stateOf(this.document) !== 'running') return
     const { name } = this.document.choices
     throw new AppError(
@@ -60,31 +60,31 @@ export class SetupState {
     throw new AppError('input.invalid', 'That server is not part of this setup.', { field: 'machineId' })
   }
 
-  routeTo(machineId: string): Way {
+  routeTo(machineId: string): MachineRoute {
     const machine = this.machine(machineId)
     const endpoint = machineEndpoint(machine, this.document.choices.shared)
-    return { endpoint, secrets: secretsOf(this.#parts.secrets, this.id, machine, endpoint) }
+    return { endpoint, secrets: secretsOf(this.#deps.secrets, this.id, machine, endpoint) }
   }
 
   takenNames(): string[] {
-    const { connectionId, scene, choices } = this.document
-    const first = choices.machines.find(({ id }) => id === scene?.first) ?? choices.machines[0]
+    const { connectionId, scene: spec, choices } = this.document
+    const first = choices.machines.find(({ id }) => id === spec?.first) ?? choices.machines[0]
     const own =
       connectionId ??
-      (first === undefined ? null : this.#parts.clusters.savedAs(this.routeTo(first.id).endpoint))
-    return this.#parts.clusters.all().flatMap(({ id, name }) => (id === own ? [] : [name]))
+      (first === undefined ? null : this.#deps.clusters.savedAs(this.routeTo(first.id).endpoint))
+    return this.#deps.clusters.all().flatMap(({ id, name }) => (id === own ? [] : [name]))
   }
 }
 
 /** Removes servers from a run. If the swarm was created on one of them, the next manager creates a new swarm. */
 export function withoutMachines(
   isRemoved: (machineId: string) => boolean,
-  { scene, begun }: Pick<SetupDocument, 'scene' | 'begun'>,
+  { scene: spec, begun }: Pick<SetupDocument, 'scene' | 'begun'>,
 ): Pick<SetupDocument, 'scene' | 'begun'> {
-  if (scene === null) return { scene, begun }
-  const nodeIds = Object.fromEntries(Object.entries(scene.nodeIds).filter(([id]) => !isRemoved(id)))
-  const isAbandoned = scene.first !== null && isRemoved(scene.first)
-  const rest = { ...scene, machines: scene.machines.filter(({ id }) => !isRemoved(id)), nodeIds }
+  if (spec === null) return { scene: spec, begun }
+  const nodeIds = Object.fromEntries(Object.entries(spec.nodeIds).filter(([id]) => !isRemoved(id)))
+  const isAbandoned = spec.first !== null && isRemoved(spec.first)
+  const rest = { ...spec, machines: spec.machines.filter(({ id }) => !isRemoved(id)), nodeIds }
   return {
     scene: isAbandoned ? { ...rest, first: null, swarmId: null, managers: [] } : rest,
     begun: begun.filter((id) => !isRemoved(id)),

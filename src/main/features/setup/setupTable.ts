@@ -5,7 +5,7 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import type { Log } from '../../core/deps.ts'
 import { nodeLinkTable } from '../../core/nodeLinks/nodeLinkTable.ts'
-import { inStore } from '../../core/store/database.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
 import { setupDocument, type SetupDocument } from './setupDocument.ts'
 
 /** Every method throws `store.failed` on a SQLite error. */
@@ -19,7 +19,7 @@ export interface SetupTable {
   change(id: string, patch: Partial<SetupDocument>): void
   remove(id: string): void
   /** The endpoint that a setup or the user configured for this specific node, without secrets. */
-  ownWay(connectionId: string, nodeId: string): Endpoint | null
+  getNodeEndpoint(connectionId: string, nodeId: string): Endpoint | null
 }
 
 const row = z.object({ id: z.string(), document: z.string() })
@@ -27,10 +27,10 @@ const row = z.object({ id: z.string(), document: z.string() })
 export function setupTable(database: DatabaseSync, log: Log): SetupTable {
   /** Caches parsing, because a watched setup is read very often. */
   const parsed = new Map<string, { readonly text: string; readonly document: SetupDocument | null }>()
-  const parse = (given: unknown): SetupDocument | null => {
-    const { id, document: text } = row.parse(given)
-    const known = parsed.get(id)
-    if (known?.text === text) return known.document
+  const parse = (input: unknown): SetupDocument | null => {
+    const { id, document: text } = row.parse(input)
+    const cached = parsed.get(id)
+    if (cached?.text === text) return cached.document
     const read = setupDocument.safeParse(JSON.parse(text))
     if (!read.success) log('warn', 'A saved setup could not be read', { id, error: String(read.error) })
     parsed.set(id, { text, document: read.data ?? null })
@@ -45,32 +45,32 @@ export function setupTable(database: DatabaseSync, log: Log): SetupTable {
   }
   return {
     all: () =>
-      inStore('read the setups', () =>
+      withStoreErrors('read the setups', () =>
         database
           .prepare('SELECT id, document FROM setups ORDER BY rowid')
           .all()
           .flatMap((each) => parse(each) ?? []),
       ),
-    read: (id) => inStore('read the setup', () => find(id)),
+    read: (id) => withStoreErrors('read the setup', () => find(id)),
     add: (document) =>
-      inStore('save the setup', () => {
+      withStoreErrors('save the setup', () => {
         database
           .prepare('INSERT INTO setups (id, updated_at, document) VALUES (?, ?, ?)')
           .run(document.id, document.updatedAt, JSON.stringify(document))
       }),
     change: (id, patch) =>
-      inStore('save the setup', () => {
+      withStoreErrors('save the setup', () => {
         const document = { ...find(id), ...patch, updatedAt: new Date().toISOString() }
         database
           .prepare('UPDATE setups SET updated_at = ?, document = ? WHERE id = ?')
           .run(document.updatedAt, JSON.stringify(document), id)
       }),
     remove: (id) =>
-      inStore('remove the setup', () => {
+      withStoreErrors('remove the setup', () => {
         parsed.delete(id)
         database.prepare('DELETE FROM setups WHERE id = ?').run(id)
       }),
-    ownWay: (connectionId, nodeId) =>
-      links.of(connectionId).find((link) => link.nodeId === nodeId)?.own ?? null,
+    getNodeEndpoint: (connectionId, nodeId) =>
+      links.list(connectionId).find((link) => link.nodeId === nodeId)?.own ?? null,
   }
 }

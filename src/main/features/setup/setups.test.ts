@@ -6,19 +6,19 @@ import { setup as setupSchema, setupChoices, type Setup } from '../../../shared/
 import { owners } from '../../core/store/secrets.ts'
 import {
   caller,
-  checkedDraft,
-  ended,
-  playground,
-  ran,
-  shared,
-  type Playground,
+  createCheckedDraft,
+  waitForRun,
+  createSetupEnv,
+  runSetup,
+  sharedLoginMachine,
+  type SetupTestEnv,
 } from '../../../testing/setup/programFixture.ts'
 import { setupTable } from './setupTable.ts'
 
-let ground: Playground
-const start: Playground['start'] = (options) => ground.start(options)
+let env: SetupTestEnv
+const start: SetupTestEnv['start'] = (options) => env.start(options)
 beforeEach(async () => {
-  ground = await playground(2)
+  env = await createSetupEnv(2)
 })
 
 const machinesOf = (value: unknown): Setup['choices']['machines'] => setupChoices.shape.machines.parse(value)
@@ -28,13 +28,13 @@ const password = (user: string, secret: string) => ({
   auth: { kind: 'password' as const, password: secret },
   jump: [],
 })
-const refusal = (code: string, field: string): unknown => expect.objectContaining({ code, field })
+const fieldError = (code: string, field: string): unknown => expect.objectContaining({ code, field })
 const plan = { role: 'worker' as const, advertise: null }
 
 describe('a draft', () => {
   it('survives a restart, but its check results do not', async () => {
     const first = await start()
-    const id = await checkedDraft(first, ['m1', 'm2'], 1)
+    const id = await createCheckedDraft(first, ['m1', 'm2'], 1)
     expect(first.setups.get(id).checks).toHaveLength(2)
     await first.close()
     const second = await start()
@@ -59,7 +59,7 @@ describe('a draft', () => {
       auth: { kind: 'password', password: null },
       jump: [],
     })
-    expect(store.secrets.one(owners.setup(id, null))).toBe('correct horse')
+    expect(store.secrets.get(owners.setup(id, null))).toBe('correct horse')
   })
 
   it('stores secrets separately and encrypted, never returns them and deletes them when removed', async () => {
@@ -68,7 +68,7 @@ describe('a draft', () => {
     const sent = await setups.change(id, {
       shared: password('ops', 'correct horse'),
       machines: machinesOf([
-        shared('m1'),
+        sharedLoginMachine('m1'),
         {
           id: 'own',
           way: {
@@ -89,18 +89,18 @@ describe('a draft', () => {
     }
     expect(JSON.stringify(sent)).not.toMatch(/correct horse|open sesame|jumping jack/)
     expect(setupSchema.parse(sent)).toEqual(sent)
-    for (const file of readdirSync(ground.folder)) {
-      expect(readFileSync(join(ground.folder, file)).toString('latin1')).not.toMatch(
+    for (const file of readdirSync(env.folder)) {
+      expect(readFileSync(join(env.folder, file)).toString('latin1')).not.toMatch(
         /correct horse|open sesame|jumping jack/,
       )
     }
-    expect(store.secrets.one(`setup:${id}:`)).toBe('correct horse')
-    expect([0, 1].map((hop) => store.secrets.one(`setup:${id}:own`, hop))).toEqual([
+    expect(store.secrets.get(`setup:${id}:`)).toBe('correct horse')
+    expect([0, 1].map((hop) => store.secrets.get(`setup:${id}:own`, hop))).toEqual([
       'open sesame',
       'jumping jack',
     ])
     await setups.remove(id)
-    expect(store.secrets.one(`setup:${id}:`)).toBeNull()
+    expect(store.secrets.get(`setup:${id}:`)).toBeNull()
     expect(store.database.prepare('SELECT count(*) AS n FROM secrets').get()).toEqual({ n: 0 })
   })
 
@@ -109,7 +109,7 @@ describe('a draft', () => {
     const { id } = await setups.create(undefined)
     const choices = {
       shared: { ...password('ops', ''), auth: { kind: 'password' as const } },
-      machines: ['m1', 'm2'].map(shared),
+      machines: ['m1', 'm2'].map(sharedLoginMachine),
     }
     expect((await setups.change(id, choices)).secretsMissing).toEqual(['m1', 'm2'])
     await setups.session(id).provideSecret('m2', 0, 'its own')
@@ -130,12 +130,12 @@ describe('a draft', () => {
     const { id } = await setups.create(undefined)
     await setups.change(id, {
       shared: password('ops', 'correct horse'),
-      machines: [shared('m1')],
+      machines: [sharedLoginMachine('m1')],
     })
     await setups.change(id, {
       shared: { ...password('root', ''), auth: { kind: 'password', password: null } },
     })
-    expect(store.secrets.one(`setup:${id}:`)).toBeNull()
+    expect(store.secrets.get(`setup:${id}:`)).toBeNull()
     expect(setups.get(id).secretsMissing).toEqual(['m1'])
   })
 
@@ -143,27 +143,27 @@ describe('a draft', () => {
     const { setups, clusters } = await start()
     await clusters.add({ name: 'Prod', readOnly: false, endpoint: { kind: 'local', socket: '/x' } })
     const { id } = await setups.create(undefined)
-    const twins = machinesOf([
-      shared('m1'),
+    const duplicates = machinesOf([
+      sharedLoginMachine('m1'),
       { id: 'b', way: { kind: 'own', endpoint: { kind: 'ssh', host: 'M1', user: 'ops' } } },
     ])
-    await expect(setups.change(id, { machines: twins })).rejects.toEqual(
-      refusal('input.invalid', 'choices.machines.1.way.endpoint.host'),
+    await expect(setups.change(id, { machines: duplicates })).rejects.toEqual(
+      fieldError('input.invalid', 'choices.machines.1.way.endpoint.host'),
     )
-    await expect(setups.change(id, { machines: ['m1', 'm1'].map(shared) })).rejects.toEqual(
-      refusal('input.invalid', 'choices.machines.1.id'),
+    await expect(setups.change(id, { machines: ['m1', 'm1'].map(sharedLoginMachine) })).rejects.toEqual(
+      fieldError('input.invalid', 'choices.machines.1.id'),
     )
     await expect(setups.change(id, { plans: { m9: plan } })).rejects.toEqual(
-      refusal('input.invalid', 'choices.plans.m9'),
+      fieldError('input.invalid', 'choices.plans.m9'),
     )
     await expect(setups.change(id, { accepted: ['m9/clock'] })).rejects.toEqual(
-      refusal('input.invalid', 'choices.accepted.0'),
+      fieldError('input.invalid', 'choices.accepted.0'),
     )
     await expect(setups.change(id, { name: 'prod' })).rejects.toEqual(
-      refusal('input.invalid', 'choices.name'),
+      fieldError('input.invalid', 'choices.name'),
     )
     await expect(setups.change(id, { verifyImage: 'Web::' })).rejects.toEqual(
-      refusal('input.invalid', 'choices.verifyImage'),
+      fieldError('input.invalid', 'choices.verifyImage'),
     )
     expect(setups.get(id).choices).toMatchObject({ name: 'New swarm', machines: [], plans: {}, accepted: [] })
   })
@@ -172,38 +172,38 @@ describe('a draft', () => {
     const { setups } = await start()
     const { id } = await setups.create(undefined)
     await setups.change(id, {
-      machines: ['m1', 'm2'].map(shared),
+      machines: ['m1', 'm2'].map(sharedLoginMachine),
       plans: { m1: plan, m2: plan },
       accepted: ['m2/clock'],
     })
-    const { choices } = await setups.change(id, { machines: [shared('m1')] })
+    const { choices } = await setups.change(id, { machines: [sharedLoginMachine('m1')] })
     expect([Object.keys(choices.plans), choices.accepted]).toEqual([['m1'], []])
   })
 
   it('cannot be changed after the setup has finished', async () => {
-    const program = await start()
-    const id = await checkedDraft(program, ['m1', 'm2'], 1)
-    await ran(program, id)
-    await expect(program.setups.change(id, { machines: [] })).rejects.toMatchObject({
+    const app = await start()
+    const id = await createCheckedDraft(app, ['m1', 'm2'], 1)
+    await runSetup(app, id)
+    await expect(app.setups.change(id, { machines: [] })).rejects.toMatchObject({
       code: 'engine.conflict',
     })
   })
 
   it('cannot run while another setup or process is using its servers', async () => {
-    const program = await start()
-    const id = await checkedDraft(program, ['m1', 'm2'], 1)
-    const second = await checkedDraft(program, ['m1'], 1, { name: 'other' })
-    const running = await program.setups.session(id).runner.run([], caller)
-    await expect(program.setups.session(second).runner.run([], caller)).rejects.toMatchObject({
+    const app = await start()
+    const id = await createCheckedDraft(app, ['m1', 'm2'], 1)
+    const second = await createCheckedDraft(app, ['m1'], 1, { name: 'other' })
+    const running = await app.setups.session(id).runner.run([], caller)
+    await expect(app.setups.session(second).runner.run([], caller)).rejects.toMatchObject({
       code: 'setup.running',
       message: 'm1 is currently being set up as part of prod.',
     })
-    await ended(program, running, id)
-    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    await waitForRun(app, running, id)
+    expect(app.clusters.all().map(({ name }) => name)).toEqual(['prod'])
     const operation = { id: '', program: `${process.ppid} another`, at: new Date().toISOString() }
-    setupTable(program.store.database, () => {}).change(id, { ended: 'stopped', operation })
-    expect(program.setups.get(id).state).toBe('running')
-    await expect(program.setups.session(id).runner.run([], caller)).rejects.toThrow('by another Swarmdeck')
+    setupTable(app.store.database, () => {}).change(id, { ended: 'stopped', operation })
+    expect(app.setups.get(id).state).toBe('running')
+    await expect(app.setups.session(id).runner.run([], caller)).rejects.toThrow('by another Swarmdeck')
   })
 
   it('is not found by an unknown or deleted ID', async () => {

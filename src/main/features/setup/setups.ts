@@ -2,34 +2,34 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { Setup, SetupSummary } from '../../../shared/model/setup.ts'
-import { changesOf } from '../../core/jobs/changesOf.ts'
-import { thisProgram } from '../../core/store/program.ts'
+import { watchChanges } from '../../core/jobs/changesOf.ts'
+import { createInstanceId } from '../../core/store/program.ts'
 import { owners } from '../../core/store/secrets.ts'
 import { startPeriodicJob } from '../../core/jobs/periodicJob.ts'
 import type { ChoicesPatch } from './choices.ts'
-import { forgetLogins } from './doneLogins.ts'
+import { deleteFinishedCredentials } from './doneLogins.ts'
 import { emptyDocument, type SetupDocument } from './setupDocument.ts'
-import { freeName, type SetupParts } from './setupParts.ts'
+import { findUnusedName, type SetupDeps } from './setupParts.ts'
 import { SetupSession } from './setupSession.ts'
 
-const quietMs = 100
+const WATCH_THROTTLE_MS = 100
 /** How often to check for changes made by another process. */
-const foreignMs = 1000
+const POLL_INTERVAL_MS = 1000
 
 /** Methods that take an ID throw `setup.notFound`. They are documented in shared/contract/setup.ts. */
 export class Setups {
-  readonly #parts: SetupParts
+  readonly #deps: SetupDeps
   readonly #sessions = new Map<string, SetupSession>()
 
-  constructor(parts: Omit<SetupParts, 'program' | 'busyPlaces'>) {
-    this.#parts = { ...parts, program: thisProgram(), busyPlaces: (except) => this.#busyPlaces(except) }
+  constructor(deps: Omit<SetupDeps, 'processId' | 'busyEndpoints'>) {
+    this.#deps = { ...deps, processId: createInstanceId(), busyEndpoints: (except) => this.#busyEndpoints(except) }
     // Earlier releases kept the passwords of finished setups.
-    for (const document of parts.table.all()) forgetLogins(parts, document)
+    for (const document of deps.table.all()) deleteFinishedCredentials(deps, document)
   }
 
   /** Finished setups are listed only while they store an unlock key. */
   list(): SetupSummary[] {
-    return this.#parts.table
+    return this.#deps.table
       .all()
       .map(({ id }) => this.session(id).summary)
       .filter(({ state, holdsKey }) => state !== 'done' || holdsKey)
@@ -37,13 +37,13 @@ export class Setups {
   }
 
   async create(connectionId: string | undefined): Promise<Setup> {
-    const { clusters, table } = this.#parts
-    const joined = connectionId === undefined ? null : clusters.connection(connectionId)
-    if (joined !== null) refuseReadOnly(joined)
+    const { clusters, table } = this.#deps
+    const existing = connectionId === undefined ? null : clusters.connection(connectionId)
+    if (existing !== null) assertWritable(existing)
     // Start loading the cluster state, which provides the number of managers.
-    if (joined !== null) clusters.get(joined.id)
-    const empty = emptyDocument(joined?.name ?? freeName(clusters.all(), 'New swarm'), joined?.id ?? null)
-    table.add(joined === null ? empty : await this.#withLoginOf(joined, empty))
+    if (existing !== null) clusters.get(existing.id)
+    const empty = emptyDocument(existing?.name ?? findUnusedName(clusters.all(), 'New swarm'), existing?.id ?? null)
+    table.add(existing === null ? empty : await this.#withLoginOf(existing, empty))
     return this.session(empty.id).setup
   }
 
@@ -52,8 +52,8 @@ export class Setups {
     if (endpoint.kind !== 'ssh') return document
     const { user, port, auth, jump } = endpoint
     const choices = { ...document.choices, shared: { user, port, auth, jump } }
-    const { secrets } = this.#parts
-    await secrets.keepAll(owners.setup(document.id, null), secrets.of(id, endpoint))
+    const { secrets } = this.#deps
+    await secrets.saveAll(owners.setup(document.id, null), secrets.forEndpoint(id, endpoint))
     return { ...document, choices }
   }
 
@@ -68,11 +68,11 @@ export class Setups {
 
   async remove(id: string): Promise<void> {
     const session = this.session(id)
-    session.state.refuseRunning()
+    session.state.assertNotRunning()
     await session.close()
-    this.#parts.table.remove(id)
+    this.#deps.table.remove(id)
     this.#sessions.delete(id)
-    this.#parts.secrets.forgetFamily(`setup:${id}:`)
+    this.#deps.secrets.forgetByPrefix(`setup:${id}:`)
   }
 
   async *watch(id: string, signal: AbortSignal): AsyncGenerator<Setup> {
@@ -82,8 +82,8 @@ export class Setups {
       const unsubscribe = session.state.onChange(listener)
       // Another process may have changed the setup.
       const stopPolling = startPeriodicJob({
-        intervalMs: foreignMs,
-        log: this.#parts.log,
+        intervalMs: POLL_INTERVAL_MS,
+        log: this.#deps.log,
         failureMessage: 'A setup could not be read',
         run: () => {
           if (this.#changedAt(id) !== seen) listener()
@@ -94,29 +94,29 @@ export class Setups {
         stopPolling()
       }
     }
-    for await (const _ of changesOf(subscribe, signal, quietMs)) {
+    for await (const _ of watchChanges(subscribe, signal, WATCH_THROTTLE_MS)) {
       seen = this.#changedAt(id)
       yield this.get(id)
     }
   }
 
   unlockKey(id: string): string {
-    const { connectionId } = this.#parts.table.read(id)
-    const saved = this.#parts.clusters.all().find((connection) => connection.id === connectionId)
+    const { connectionId } = this.#deps.table.read(id)
+    const saved = this.#deps.clusters.all().find((connection) => connection.id === connectionId)
     if (saved?.readOnly === true) {
       throw new AppError(
         'connection.readOnly',
         `The unlock key is not available because ${saved.name} is read-only.`,
       )
     }
-    return this.#parts.secrets.one(owners.setupSwarm(id)) ?? ''
+    return this.#deps.secrets.get(owners.setupSwarm(id)) ?? ''
   }
 
   session(id: string): SetupSession {
-    this.#parts.table.read(id)
-    const known = this.#sessions.get(id)
-    if (known !== undefined) return known
-    const session = new SetupSession(this.#parts, id)
+    this.#deps.table.read(id)
+    const cached = this.#sessions.get(id)
+    if (cached !== undefined) return cached
+    const session = new SetupSession(this.#deps, id)
     this.#sessions.set(id, session)
     return session
   }
@@ -127,23 +127,23 @@ export class Setups {
 
   #changedAt(id: string): string {
     try {
-      return this.#parts.table.read(id).updatedAt
+      return this.#deps.table.read(id).updatedAt
     } catch {
       return 'gone'
     }
   }
 
-  #busyPlaces(except: string): ReadonlyMap<string, string> {
+  #busyEndpoints(except: string): ReadonlyMap<string, string> {
     const others = [...this.#sessions].filter(([id]) => id !== except)
     return new Map(
       others.flatMap(([id, session]) =>
-        session.runner.placesInUse.map((place) => [place, this.#parts.table.read(id).choices.name] as const),
+        session.runner.endpointsInUse.map((key) => [key, this.#deps.table.read(id).choices.name] as const),
       ),
     )
   }
 }
 
-const refuseReadOnly = ({ name, readOnly }: Connection): void => {
+const assertWritable = ({ name, readOnly }: Connection): void => {
   if (readOnly)
     throw new AppError('connection.readOnly', `Servers cannot be added because ${name} is read-only.`)
 }

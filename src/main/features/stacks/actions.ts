@@ -10,26 +10,26 @@ import { restoreStack } from './restoreStack.ts'
 import type { StackActionTools } from './tools.ts'
 
 const deploy = defineAction<'stack.deploy', StackActionTools>({
-  preview: (wish, { engine, tools, signal }) =>
-    deployPreview(engine, () => tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => deployStack(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) =>
+    deployPreview(engine, () => tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => deployStack(engine, action, tools, signal),
 })
 
 const newest = defineAction<'stack.deployNewest', StackActionTools>({
-  preview: (wish, { tools, signal }) => deployNewestPreview(wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => deployNewest(engine, wish, tools, signal),
+  preview: (action, { tools, signal }) => deployNewestPreview(action, tools, signal),
+  run: (action, { engine, tools, signal }) => deployNewest(engine, action, tools, signal),
 })
 
 const restore = defineAction<'stack.restore', StackActionTools>({
-  preview: (wish, { engine, tools, signal }) =>
-    restorePreview(engine, () => tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => restoreStack(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) =>
+    restorePreview(engine, () => tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => restoreStack(engine, action, tools, signal),
 })
 
 const remove = defineAction<'stack.remove'>({
-  preview: (wish, { engine, tools, signal }) =>
-    removeStackPreview(engine, () => tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => removeStack(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) =>
+    removeStackPreview(engine, () => tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => removeStack(engine, action, tools, signal),
 })
 
 export const stackActions = {

@@ -2,7 +2,7 @@
 // stay on the node with their data.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 
 const stack = 'labad'
@@ -38,15 +38,15 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
       file('checks/ok.sh', '#!/bin/sh\ntest "$(cat /data/deep/seed.txt)" = seed\n'),
       file('data/deep/seed.txt', 'seed'),
     ]
-    const given = { files, compose: ['compose.yml'], env: {}, profiles: [] }
-    const places = { nodes: ['node2', 'node3', 'node1'], managers: ['node1'] }
-    const { source } = await stacks.adapt({ source: given, stack, choices: {}, ...places }, lab.context)
+    const original = { files, compose: ['compose.yml'], env: {}, profiles: [] }
+    const swarmNodes = { nodes: ['node2', 'node3', 'node1'], managers: ['node1'] }
+    const { source } = await stacks.adapt({ source: original, stack, choices: {}, ...swarmNodes }, lab.context)
     const { connectionId } = lab
-    const wish = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
-    const plan = await stacks.plan(wish, lab.context)
+    const request = { connectionId, stack, source, prune: false, resolveImage: 'always' } as const
+    const plan = await stacks.plan(request, lab.context)
     expect(plan.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
-    const ended = await lab.ended({ kind: 'stack.deploy', stack, plan: plan.id })
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: plan.id })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     const nodes = dockerOn(
       1,
       'stack',
@@ -59,7 +59,7 @@ describe.skipIf(!hasLab)('an adapted file, on the lab', () => {
     )
     expect(new Set(nodes.trim().split('\n'))).toEqual(new Set(['node1']))
     // The files now exist, so the next plan must not overwrite data that the service has written.
-    const again = await stacks.plan(wish, lab.context)
+    const again = await stacks.plan(request, lab.context)
     expect(again.items.filter(({ verb }) => verb !== 'leave')).toEqual([])
   })
 })

@@ -26,8 +26,8 @@ it.each([
   const fake = await engineWith(theirs)
   const body = { Name: 'shop_key', Labels: labels, Data: 'bWluZQ==' }
   const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' } as const
-  const wish = { kind: 'secret', name: 'shop_key', body, live: null, verb: 'create', newName } as const
-  const applied = applyObject(fake.engine, wish, 'shop', new AbortController().signal)
+  const secret = { kind: 'secret', name: 'shop_key', body, live: null, verb: 'create', newName } as const
+  const applied = applyObject(fake.engine, secret, 'shop', new AbortController().signal)
   if (id === null)
     await expect(applied).rejects.toMatchObject({ code: 'engine.conflict', details: { newName } })
   else expect(await applied).toBe(id)
@@ -37,24 +37,24 @@ it.each([
 describe('creating a network whose name is taken', () => {
   const message = 'network with name shop_report already exists'
   /** @param existing the swarm network with that name, or null if only a node-local network has it */
-  async function created(there: object | null): Promise<unknown> {
+  async function tryCreate(existing: object | null): Promise<unknown> {
     const fake = await fakeEngine(({ method }) => {
       if (method === 'POST') return { status: 409, body: { message } }
-      return there === null ? undefined : { body: there }
+      return existing === null ? undefined : { body: existing }
     })
     const network = { name: 'shop_report', body: { Driver: 'overlay' } }
     const signal = new AbortController().signal
-    const ended = await createNetwork(fake.engine, network, 'shop', signal).catch((error: unknown) => error)
+    const result = await createNetwork(fake.engine, network, 'shop', signal).catch((error: unknown) => error)
     await fake.close()
-    return ended
+    return result
   }
 
   it('succeeds if an earlier attempt created it but lost the response', async () => {
-    expect(await created({ Name: 'shop_report', Labels: labels })).toBe(false)
+    expect(await tryCreate({ Name: 'shop_report', Labels: labels })).toBe(false)
   })
 
   it('fails with Docker’s message if no swarm network has that name', async () => {
-    expect(await created(null)).toMatchObject({
+    expect(await tryCreate(null)).toMatchObject({
       code: 'engine.conflict',
       message: expect.stringContaining(message),
     })

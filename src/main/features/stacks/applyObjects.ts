@@ -5,14 +5,14 @@ import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest, rawRequest } from '../../core/docker/engineRequest.ts'
 import { isOutOfSequence } from '../services/index.ts'
-import { overlayRefusal } from '../../core/state/overlayPart.ts'
-import { swarmError } from '../../core/docker/swarmError.ts'
-import { isTaken } from './applyService.ts'
-import type { WantedObject } from './heldPlans.ts'
-import { at } from '../../../shared/util/json.ts'
-import { liveObject } from './liveStack.ts'
+import { explainOverlayError } from '../../core/state/overlayPart.ts'
+import { toSwarmError } from '../../core/docker/swarmError.ts'
+import { isNameTaken } from './applyService.ts'
+import type { DesiredObject } from './heldPlans.ts'
+import { getPath } from '../../../shared/util/json.ts'
+import { parseLiveObject } from './liveStack.ts'
 
-const created = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
+const createResponse = z.looseObject({ ID: z.string().nullish(), Id: z.string().nullish() })
 
 /**
  * Returns false if this stack already has the network.
@@ -26,22 +26,22 @@ export async function createNetwork(
 ): Promise<boolean> {
   const about = `network ${name}`
   try {
-    const whole = { ...body, Name: name }
-    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: whole, about }, signal)
+    const namedBody = { ...body, Name: name }
+    await rawRequest(engine, { method: 'POST', path: '/networks/create', body: namedBody, about }, signal)
     return true
   } catch (error) {
-    if (!isTaken(error)) throw await overlayRefusal(engine, swarmError(error, about), signal)
+    if (!isNameTaken(error)) throw await explainOverlayError(engine, toSwarmError(error, about), signal)
     const path = `/networks/${encodeURIComponent(name)}`
-    const there = await engineRequest(
+    const existing = await engineRequest(
       engine,
       { method: 'GET', path, query: { scope: 'swarm' }, about },
       signal,
-    ).catch((missed: unknown) => {
+    ).catch((lookupError: unknown) => {
       // The name belongs to a network that is local to this node.
-      const isLocal = missed instanceof AppError && missed.code === 'engine.notFound'
-      throw isLocal ? swarmError(error, about) : missed
+      const isLocal = lookupError instanceof AppError && lookupError.code === 'engine.notFound'
+      throw isLocal ? toSwarmError(error, about) : lookupError
     })
-    if (at(there, 'Labels', 'com.docker.stack.namespace') === stack) return false
+    if (getPath(existing, 'Labels', 'com.docker.stack.namespace') === stack) return false
     throw new AppError(
       'engine.conflict',
       `The network ${name} was created by someone else during the deploy.`,
@@ -58,21 +58,21 @@ export async function createNetwork(
  */
 export async function applyObject(
   engine: Engine,
-  { kind, name, body, live, newName }: WantedObject,
+  { kind, name, body, live, newName }: DesiredObject,
   stack: string,
   signal: AbortSignal,
 ): Promise<string> {
   const about = `${kind} ${name}`
-  let there = live
-  if (there === null) {
+  let existing = live
+  if (existing === null) {
     try {
-      const made = await rawRequest(engine, { method: 'POST', path: `/${kind}s/create`, body, about }, signal)
-      const { ID, Id } = created.parse(made)
+      const response = await rawRequest(engine, { method: 'POST', path: `/${kind}s/create`, body, about }, signal)
+      const { ID, Id } = createResponse.parse(response)
       return ID ?? Id ?? ''
     } catch (error) {
-      if (!isTaken(error)) throw swarmError(error, about)
-      there = await readObject(engine, kind, name, signal)
-      if (there.stack !== stack) {
+      if (!isNameTaken(error)) throw toSwarmError(error, about)
+      existing = await readObject(engine, kind, name, signal)
+      if (existing.stack !== stack) {
         throw new AppError('engine.conflict', `The ${about} was created by someone else during the deploy.`, {
           cause: error,
         })
@@ -81,8 +81,8 @@ export async function applyObject(
       // Only Docker can compare the two values, which it does on an update.
     }
   }
-  const { id } = there
-  let { version } = there
+  const { id } = existing
+  let { version } = existing
   for (let attempt = 1; ; attempt += 1) {
     try {
       const path = `/${kind}s/${encodeURIComponent(id)}/update`
@@ -93,8 +93,8 @@ export async function applyObject(
         version = (await readObject(engine, kind, id, signal)).version
         continue
       }
-      const said = swarmError(error, about)
-      if (!/only updates to labels/i.test(said.message)) throw said
+      const failure = toSwarmError(error, about)
+      if (!/only updates to labels/i.test(failure.message)) throw failure
       throw new AppError(
         'engine.conflict',
         `The value of ${about} differs from the deployed value, and Swarm cannot change it.`,
@@ -110,12 +110,12 @@ export async function applyObject(
 
 async function readObject(
   engine: Engine,
-  kind: WantedObject['kind'],
+  kind: DesiredObject['kind'],
   reference: string,
   signal: AbortSignal,
 ) {
   const path = `/${kind}s/${encodeURIComponent(reference)}`
-  return liveObject(
+  return parseLiveObject(
     await engineRequest(engine, { method: 'GET', path, about: `${kind} ${reference}` }, signal),
   )
 }

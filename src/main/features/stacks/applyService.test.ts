@@ -2,31 +2,31 @@
 import { afterEach, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { applyService, isTaken } from './applyService.ts'
-import { liveService } from './liveStack.ts'
+import { applyService, isNameTaken } from './applyService.ts'
+import { parseLiveService } from './liveStack.ts'
 
 const spec = (image: string, replicas = 1): Json => ({
   Name: 'shop_web',
   Mode: { Replicated: { Replicas: replicas } },
   TaskTemplate: { ContainerSpec: { Image: image } },
 })
-const raw = (version: number, now: Json) => ({ ID: 'id-web', Version: { Index: version }, Spec: now })
+const raw = (version: number, current: Json) => ({ ID: 'id-web', Version: { Index: version }, Spec: current })
 
-let stand: FakeEngine | undefined
-afterEach(() => stand?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 /**
  * Updates a service that was planned as web:1 at version 1 to `image`.
  * @param concurrentUpdates the version and spec that someone else writes just before each request arrives
  */
-async function update(meanwhile: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {
-  const coming = [...meanwhile]
-  let [version, now] = [1, spec('web:1')]
-  stand = await fakeEngine(({ method, path, query }) => {
-    if (method === 'GET') return { body: raw(version, now) }
+async function update(concurrentUpdates: ReadonlyArray<readonly [number, Json]>, image = 'web:2') {
+  const pending = [...concurrentUpdates]
+  let [version, current] = [1, spec('web:1')]
+  fake = await fakeEngine(({ method, path, query }) => {
+    if (method === 'GET') return { body: raw(version, current) }
     if (path !== '/services/id-web/update') return undefined
-    const next = coming.shift()
-    if (next !== undefined) [version, now] = next
+    const next = pending.shift()
+    if (next !== undefined) [version, current] = next
     if (query.get('version') === String(version)) return { body: { Warnings: null } }
     return { status: 500, body: { message: 'rpc error: code = Unknown desc = update out of sequence' } }
   })
@@ -34,37 +34,37 @@ async function update(meanwhile: ReadonlyArray<readonly [number, Json]>, image =
     key: 'web',
     name: 'shop_web',
     spec: spec(image),
-    live: liveService(raw(1, spec('web:1'))),
+    live: parseLiveService(raw(1, spec('web:1'))),
     changes: true,
     image,
   }
-  const sending = {
+  const options = {
     wanted,
     ids: { secrets: {}, configs: {} },
     registryAuth: undefined,
     networks: async () => new Map(),
   }
-  const ended = await applyService(stand.engine, sending, new AbortController().signal).catch(
+  const result = await applyService(fake.engine, options, new AbortController().signal).catch(
     (error: unknown) => error,
   )
-  const versions = stand.requests.flatMap(({ method, query }) =>
+  const versions = fake.requests.flatMap(({ method, query }) =>
     method === 'POST' ? [query.get('version')] : [],
   )
-  return { ended, versions }
+  return { ended: result, versions }
 }
 
 it('retries with the current version while the spec is unchanged', async () => {
-  const { ended, versions } = await update([
+  const { ended: result, versions } = await update([
     [2, spec('web:1')],
     [3, spec('web:1')],
   ])
-  expect(ended).toEqual({ id: 'id-web', warnings: [] })
+  expect(result).toEqual({ id: 'id-web', warnings: [] })
   expect(versions).toEqual(['1', '2', '3'])
 })
 
 it('reports a concurrent change instead of overwriting it', async () => {
-  const { ended, versions } = await update([[2, spec('web:1', 5)]])
-  expect(ended).toMatchObject({
+  const { ended: result, versions } = await update([[2, spec('web:1', 5)]])
+  expect(result).toMatchObject({
     code: 'engine.conflict',
     message: 'shop_web changed since the plan was made: replicas.',
   })
@@ -72,8 +72,8 @@ it('reports a concurrent change instead of overwriting it', async () => {
 })
 
 it('does not retry if the update was applied and only the response was lost', async () => {
-  const { ended, versions } = await update([[2, spec('web:2')]])
-  expect(ended).toEqual({ id: 'id-web', warnings: [] })
+  const { ended: result, versions } = await update([[2, spec('web:2')]])
+  expect(result).toEqual({ id: 'id-web', warnings: [] })
   expect(versions).toEqual(['1'])
 })
 
@@ -83,10 +83,10 @@ it('retries an update with an identical spec, which reruns a job or renews crede
 })
 
 it('gives up if the version changes on every attempt', async () => {
-  const { ended, versions } = await update(
+  const { ended: result, versions } = await update(
     Array.from({ length: 20 }, (_, index) => [index + 2, spec('web:1')] as const),
   )
-  expect(ended).toMatchObject({ code: 'engine.conflict' })
+  expect(result).toMatchObject({ code: 'engine.conflict' })
   expect(versions).toHaveLength(6)
 })
 
@@ -94,6 +94,6 @@ it.each([
   ['service shop_report already exists', true],
   ['name conflicts with an existing object: service shop_web already exists', true],
   ["port '80' is already in use by service 'shop_web' (id-web) as an ingress port", false],
-])('“%s” is a name conflict: %s', (said, taken) => {
-  expect(isTaken(new Error(`rpc error: code = AlreadyExists desc = ${said}`))).toBe(taken)
+])('“%s” is a name conflict: %s', (message, taken) => {
+  expect(isNameTaken(new Error(`rpc error: code = AlreadyExists desc = ${message}`))).toBe(taken)
 })

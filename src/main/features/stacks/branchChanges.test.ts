@@ -6,7 +6,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { lastReadFromGit, stackPlan, type GitOrigin } from '../../../shared/model/stack.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { BranchChanges, isDeployStuck } from './branchChanges.ts'
-import { newestFiles } from './files/newestFiles.ts'
+import { fetchNewestFiles } from './files/newestFiles.ts'
 import { readRepository } from './files/readRepository.ts'
 import { TestRepository } from '../../../testing/stacks/repositoryFixture.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
@@ -89,7 +89,7 @@ PATH=\${PATH#*:} exec git "$@"`
     repository.commit('Link', { live: { link: 'stacks/shop' }, 'next/compose.yml': compose('web:2') })
     const before = await read('live')
     repository.commit('Switch', { live: { link: 'next' }, 'next/compose.override.yml': 'services: {}' })
-    const { source } = await newestFiles(before, before.git, deps, signal)
+    const { source } = await fetchNewestFiles(before, before.git, deps, signal)
     expect(source.files[0]?.text).toBe(compose('web:2'))
     expect(source.compose).toEqual(['compose.yml', 'compose.override.yml'])
   })

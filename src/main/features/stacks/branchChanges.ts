@@ -6,10 +6,10 @@ import type { RepositoryCommit } from '../../../shared/model/app.ts'
 import { isJob } from '../../../shared/model/service.ts'
 import { lastReadFromGit, type GitOrigin } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { commitsSince, newestCommit, newestCommits, type GitDeps } from '../../core/git/cloneGit.ts'
+import { commitsSince, getLatestCommit, listRecentCommits, type GitDeps } from '../../core/git/cloneGit.ts'
 import { readEarlierCommit, readRepository, type RepositoryStack } from './files/readRepository.ts'
-import { fromGit } from './planNewest.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import { getLastGitRevision } from './planNewest.ts'
+import type { StoredRevision } from './revisionTable.ts'
 
 export interface BranchComparison {
   readonly head: string
@@ -17,7 +17,7 @@ export interface BranchComparison {
   readonly commits: readonly RepositoryCommit[]
 }
 
-export interface StackNews extends BranchComparison {
+export interface StackBranchStatus extends BranchComparison {
   /** When the last deploy started, if it succeeded. */
   readonly deployedAt: string | null
   /** When the last deploy started, if it went back to an older commit on purpose. */
@@ -41,7 +41,7 @@ export class BranchChanges {
 
   /** Errors: `git.*`. */
   async compare(deployed: GitOrigin, signal: AbortSignal): Promise<BranchComparison> {
-    const head = await newestCommit(deployed, this.#git, signal)
+    const head = await getLatestCommit(deployed, this.#git, signal)
     if (head === deployed.commit) return { head, commits: [] }
     const key = JSON.stringify([deployed.url, deployed.ref, deployed.path, deployed.commit])
     const cached = this.#cache.get(key)
@@ -70,12 +70,12 @@ export class BranchChanges {
    * @param history newest first
    */
   async news(
-    history: readonly KeptRevision[],
+    history: readonly StoredRevision[],
     stack: string,
     getState: () => ClusterState,
     signal: AbortSignal,
-  ): Promise<StackNews> {
-    const last = fromGit(history, stack)
+  ): Promise<StackBranchStatus> {
+    const last = getLastGitRevision(history, stack)
     const baseline = lastReadFromGit(history.map(({ document }) => document.source)) ?? last.git
     const comparison = await this.compare(baseline, signal)
     const { outcome, at } = last.revision
@@ -93,7 +93,7 @@ export class BranchChanges {
     current: RepositoryStack | null,
     signal: AbortSignal,
   ): Promise<RepositoryCommit[]> {
-    if (current === null) return (await newestCommits(deployed, this.#git, signal)).slice(0, 1)
+    if (current === null) return (await listRecentCommits(deployed, this.#git, signal)).slice(0, 1)
     const commits = await commitsSince(deployed.commit, deployed, current.paths, this.#git, signal)
     return commits.length > 0 ? commits : [current.commit]
   }
@@ -111,7 +111,7 @@ function digestFiles(stack: RepositoryStack | null): string | null {
 
 /** True if a service that the deploy changed cannot start its tasks. A running job, such as a migration, is always waited for. */
 export function isDeployStuck(
-  { revision, document }: KeptRevision,
+  { revision, document }: StoredRevision,
   { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
   nowMs: number,
 ): boolean {

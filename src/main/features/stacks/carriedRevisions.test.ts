@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest'
 import { keychain } from '../../../testing/appFixture.ts'
-import { passingDatabase } from '../../core/store/database.ts'
+import { openMemoryDatabase } from '../../core/store/database.ts'
 import { Secrets } from '../../core/store/secrets.ts'
-import { takeRevisions } from './carriedRevisions.ts'
+import { importRevisions } from './carriedRevisions.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { revisionTable } from './revisionTable.ts'
-import { keptMarks, keptVariables } from './stackTools.ts'
+import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 
-function host() {
-  const database = passingDatabase()
+function createStores() {
+  const database = openMemoryDatabase()
   const secrets = new Secrets(database, keychain, () => {})
-  return { revisions: revisionTable(database), variables: keptVariables(secrets), marks: keptMarks(secrets) }
+  return { revisions: revisionTable(database), variables: createVariableStore(secrets), marks: createFingerprintStore(secrets) }
 }
 const source = {
   files: [{ path: 'a.yml', text: '', encoding: 'utf8' as const }],
@@ -18,33 +18,33 @@ const source = {
   env: {},
   profiles: [],
 }
-function sent(number: number, year: number) {
+function exportedRevision(number: number, year: number) {
   const { revision, document } = revisionFixture(number, { source, variables: ['KEY'] })
   const at = `${year}-01-01T00:00:00.000Z`
   return { revision: { ...revision, at }, document, variables: { KEY: `v${number}` }, marks: { id: 'mark' } }
 }
 
 test('imports each revision once, with its number, variables and fingerprints', async () => {
-  const stacks = host()
-  const all = [sent(7, 2001), sent(8, 2002)]
-  expect([await takeRevisions(stacks, 'swarm', all), await takeRevisions(stacks, 'swarm', all)]).toEqual([
+  const stacks = createStores()
+  const all = [exportedRevision(7, 2001), exportedRevision(8, 2002)]
+  expect([await importRevisions(stacks, 'swarm', all), await importRevisions(stacks, 'swarm', all)]).toEqual([
     2, 0,
   ])
   expect(stacks.revisions.list('swarm', 'shop').map(({ revision }) => revision.number)).toEqual([8, 7])
-  expect([stacks.variables.kept('r8', ['KEY']), stacks.marks.kept('r8')]).toEqual([
+  expect([stacks.variables.get('r8', ['KEY']), stacks.marks.get('r8')]).toEqual([
     { KEY: 'v8' },
     { id: 'mark' },
   ])
 })
 
 test('imports only revisions that are newer than the host’s last deploy', async () => {
-  const stacks = host()
-  const { document } = sent(0, 2000)
-  const own = stacks.revisions.add('swarm', { stack: 'shop', who: 'a rule', via: 'rest', document })
-  expect(await takeRevisions(stacks, 'swarm', [sent(7, 2001), sent(8, 2999)])).toBe(1)
+  const stacks = createStores()
+  const { document } = exportedRevision(0, 2000)
+  const local = stacks.revisions.add('swarm', { stack: 'shop', who: 'a rule', via: 'rest', document })
+  expect(await importRevisions(stacks, 'swarm', [exportedRevision(7, 2001), exportedRevision(8, 2999)])).toBe(1)
   expect(stacks.revisions.list('swarm', 'shop').map(({ revision: { id, number } }) => [id, number])).toEqual([
     ['r8', 2],
-    [own.id, 1],
+    [local.id, 1],
   ])
-  expect(stacks.variables.kept('r7', ['KEY'])).toBeNull()
+  expect(stacks.variables.get('r7', ['KEY'])).toBeNull()
 })

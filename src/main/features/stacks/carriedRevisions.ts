@@ -1,21 +1,21 @@
 // Transfers revisions to another Swarmdeck. Their variables and secret fingerprints are decrypted here and
 // encrypted again there.
 import { AppError } from '../../../shared/errors.ts'
-import type { CarriedRevision } from '../../../shared/model/alwaysOn.ts'
-import { revisionDocument, type KeptRevision } from './revisionTable.ts'
+import type { TransferredRevision } from '../../../shared/model/alwaysOn.ts'
+import { revisionDocument, type StoredRevision } from './revisionTable.ts'
 import type { StackTools } from './stackTools.ts'
 
-export type KeptStacks = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
+export type StackStores = Pick<StackTools, 'revisions' | 'variables' | 'marks'>
 
 /** The result contains secrets. Send it only over the connection to the other Swarmdeck. */
-export const carried = (
-  { revision, document }: KeptRevision,
-  { variables, marks }: KeptStacks,
-): CarriedRevision => ({
+export const exportRevision = (
+  { revision, document }: StoredRevision,
+  { variables, marks }: StackStores,
+): TransferredRevision => ({
   revision,
   document,
-  variables: { ...variables.kept(revision.id, document.variables) },
-  marks: { ...marks.kept(revision.id) },
+  variables: { ...variables.get(revision.id, document.variables) },
+  marks: { ...marks.get(revision.id) },
 })
 
 /**
@@ -23,13 +23,13 @@ export const carried = (
  * revisions never change. Errors: `input.invalid`, `store.failed`.
  * @param incoming oldest first
  */
-export async function takeRevisions(
-  { revisions, variables, marks }: KeptStacks,
+export async function importRevisions(
+  { revisions, variables, marks }: StackStores,
   swarmId: string,
-  given: readonly CarriedRevision[],
+  incoming: readonly TransferredRevision[],
 ): Promise<number> {
   let count = 0
-  for (const { revision, ...rest } of given) {
+  for (const { revision, ...rest } of incoming) {
     const { data: document } = revisionDocument.safeParse(rest.document)
     if (document === undefined)
       throw new AppError(
@@ -41,8 +41,8 @@ export async function takeRevisions(
       )
     if (revisions.get(revision.id) !== null) continue
     // Store the secrets first, because a rule may deploy the revision as soon as it exists.
-    await variables.keep(revision.id, rest.variables)
-    await marks.keep(revision.id, rest.marks)
+    await variables.save(revision.id, rest.variables)
+    await marks.save(revision.id, rest.marks)
     const dropped = revisions.adopt(swarmId, { revision, document })
     if (dropped !== null) count += 1
     for (const id of dropped ?? [revision.id]) variables.forget(id)

@@ -9,15 +9,15 @@ test('a service change that is saved to the stack file creates a revision instea
   const { connections, stacks, actions } = handlers
   const { id: connectionId } = await connections.openDemo(undefined, context)
   const ofStack = { connectionId, stack: 'monitoring' }
-  const run = async (wish: unknown) => {
-    const { id } = await actions.run({ connectionId, action: action.parse(wish) }, context)
+  const run = async (input: unknown) => {
+    const { id } = await actions.run({ connectionId, action: action.parse(input) }, context)
     await vi.waitFor(
       async () => expect((await actions.get({ operationId: id }, context)).state).toBe('converged'),
       20_000,
     )
     return actions.get({ operationId: id }, context)
   }
-  const fileNow = async () => {
+  const currentFile = async () => {
     const [newest] = await stacks.revisions(ofStack, context)
     const { source } = await stacks.revision({ ...ofStack, revision: newest?.id ?? '' }, context)
     return { number: newest?.number, outcome: newest?.outcome, text: source.files[0]?.text ?? '' }
@@ -28,26 +28,26 @@ test('a service change that is saved to the stack file creates a revision instea
     context,
   )
   await run({ kind: 'stack.deploy', stack: 'monitoring', plan })
-  const { text: first } = await fileNow()
+  const { text: first } = await currentFile()
 
   const changes = [{ field: 'labels', name: 'team', to: 'blue' }]
   const done = await run({ kind: 'service.edit', service: 'monitoring_grafana', changes, stackFile: true })
-  expect(await fileNow()).toMatchObject({
+  expect(await currentFile()).toMatchObject({
     number: 2,
     outcome: 'converged',
     text: expect.stringMatching(/team: blue/),
   })
   expect((await stacks.drift(ofStack, context)).services).toEqual([])
   await run(done.undo)
-  expect(await fileNow()).toEqual({ number: 3, outcome: 'converged', text: first })
+  expect(await currentFile()).toEqual({ number: 3, outcome: 'converged', text: first })
 
   const service = 'monitoring_grafana'
   const image = action.parse({ kind: 'service.image', service, image: 'grafana/grafana:99' })
   const { stackFile } = await actions.preview({ connectionId, action: image }, context)
   expect(stackFile?.after).toBe(first.replace(/(image: grafana).*/, '$1/grafana:99'))
   const scaled = await run({ kind: 'service.scale', service, replicas: 2, stackFile: true })
-  expect(await fileNow()).toMatchObject({ number: 4, text: expect.stringMatching(/replicas: 2\n/) })
+  expect(await currentFile()).toMatchObject({ number: 4, text: expect.stringMatching(/replicas: 2\n/) })
   await run(scaled.undo)
-  expect(await fileNow()).toEqual({ number: 5, outcome: 'converged', text: first })
+  expect(await currentFile()).toEqual({ number: 5, outcome: 'converged', text: first })
   await app.close()
 })

@@ -5,7 +5,7 @@ import { liveNetwork, liveService } from '../../core/compose/export/liveRecords.
 import { stackRequests } from '../../core/compose/stackRequests.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import { changedFile } from './changeInFile.ts'
+import { applyChangeToFile } from './changeInFile.ts'
 
 const text = `# The shop
 x-limits: &limits
@@ -52,7 +52,7 @@ function changed(...changes: readonly unknown[]): string {
     configs: [],
     pools: { ranges: [], size: 24 },
   }
-  return changedFile(source, live, [before, rawSpec.parse(after)]).after
+  return applyChangeToFile(source, live, [before, rawSpec.parse(after)]).after
 }
 
 test('rewrites only changed values, and preserves comments, quotes and lists', () => {

@@ -1,15 +1,15 @@
 // Writes a change to a running service back to its stack's files, preserving comments, order and formatting.
 import { isAlias, isMap, isScalar, isSeq, Scalar, YAMLMap, type Node } from 'yaml'
 import { AppError } from '../../../shared/errors.ts'
-import { at, listOf, textOf as stringOf } from '../../../shared/util/json.ts'
+import { getPath, listOf, textOf as stringOf } from '../../../shared/util/json.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { StackRevision, StackSource } from '../../../shared/model/stack.ts'
-import { pairsIn } from '../../../shared/services/serviceSettings.ts'
+import { readSpecPairs } from '../../../shared/services/serviceSettings.ts'
 import { passwordVariable } from '../../../shared/storage/shareOptions.ts'
-import { passwordsIn } from '../../../shared/storage/volumeOptions.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import { extractPasswords } from '../../../shared/storage/volumeOptions.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import { YamlFile } from '../../core/compose/adapt/yamlFile.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import {
@@ -22,19 +22,19 @@ import {
   setKey,
   textOf,
   valueOf,
-  within,
+  ensureMap,
 } from '../../core/compose/adapt/yamlNodes.ts'
 import { exportStack } from '../../core/compose/export/exportStack.ts'
 import { liveService, type LiveStack } from '../../core/compose/export/liveRecords.ts'
-import { unscoped } from '../../core/compose/export/names.ts'
+import { stripStackPrefix } from '../../core/compose/export/names.ts'
 import { readLiveStack } from '../../core/compose/export/readLive.ts'
 import { labelMap, stackOf } from '../../core/docker/fields.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { canonical, digestsOf, fieldDiff, serviceFields, type Fields } from '../services/index.ts'
-import { askedFor } from './compareRevisions.ts'
-import { sourceThen } from './planRevision.ts'
+import { canonicalizeSpec, digestsOf, diffFields, serviceFields, type Fields } from '../services/index.ts'
+import { loadStackRequests } from './compareRevisions.ts'
+import { getRevisionSource } from './planRevision.ts'
 import { addRevision, outcomeOf } from './recorded.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import type { StoredRevision } from './revisionTable.ts'
 import type { StackActionTools } from './tools.ts'
 
 export interface FileChange {
@@ -48,9 +48,9 @@ interface SourceChange extends FileChange {
   readonly env: Readonly<Record<string, string>>
 }
 
-interface Known extends SourceChange {
+interface PreparedChange extends SourceChange {
   /** The revision that the files come from. */
-  readonly from: KeptRevision
+  readonly from: StoredRevision
   readonly swarmId: string
   readonly networks: ReadonlyMap<string, string>
 }
@@ -58,72 +58,72 @@ interface Known extends SourceChange {
 const imageLabel = 'deploy.labels.com.docker.stack.image'
 
 /** Applies the change to the files of the last deploy, or returns an error that explains why it cannot. */
-export async function changeInStackFile(
-  asked: Asked<StackActionTools>,
+export async function prepareStackFileChange(
+  context: ActionContext<StackActionTools>,
   specs: readonly [RawSpec, RawSpec],
-): Promise<Known | AppError> {
+): Promise<PreparedChange | AppError> {
   try {
-    return await knownChange(asked, specs)
+    return await prepareChange(context, specs)
   } catch (error) {
     if (error instanceof AppError && error.code === 'stack.fileUnchanged') return error
-    if (error instanceof RangeError) return unchanged('The file’s YAML aliases expand to too much data.')
+    if (error instanceof RangeError) return fileUnchangedError('The file’s YAML aliases expand to too much data.')
     throw error
   }
 }
 
-async function knownChange(
-  { engine, tools, signal }: Asked<StackActionTools>,
+async function prepareChange(
+  { engine, tools, signal }: ActionContext<StackActionTools>,
   [before, after]: readonly [RawSpec, RawSpec],
-): Promise<Known> {
+): Promise<PreparedChange> {
   const stack = stackOf(labelMap.parse(before['Labels']))
-  if (stack === null) throw unchanged(`${before.Name} is not part of a stack.`)
-  const swarmId = (await tools.picture(signal)).info?.swarmId ?? ''
+  if (stack === null) throw fileUnchangedError(`${before.Name} is not part of a stack.`)
+  const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
   const [from] = tools.stacks.revisions.list(swarmId, stack)
   if (from === undefined)
-    throw unchanged(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
+    throw fileUnchangedError(`${stack} was not deployed from this Swarmdeck, so its file is not available.`)
   const { number, outcome } = from.revision
   // A partial deploy is not a safe base for changes, but a failed update of a single service is.
   if (from.document.plan !== null && /^(?:failed|rolledBack|stopped)$/.test(outcome))
-    throw unchanged(`Revision ${number} of ${stack} did not finish deploying.`)
-  const source = sourceThen(from, tools.stacks)
+    throw fileUnchangedError(`Revision ${number} of ${stack} did not finish deploying.`)
+  const source = getRevisionSource(from, tools.stacks)
   if (source === null)
-    throw unchanged(`The variables of revision ${number} of ${stack} are no longer available.`)
+    throw fileUnchangedError(`The variables of revision ${number} of ${stack} are no longer available.`)
   const live = await readLiveStack(engine, { stack }, signal)
   const networks = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
-  return { ...changedFile(source, live, [before, after]), from, swarmId, networks }
+  return { ...applyChangeToFile(source, live, [before, after]), from, swarmId, networks }
 }
 
 /** The values of the variables that the change writes into the file in place of a share's password. Errors: `stack.fileUnchanged`. */
 function sharePasswords(stack: string, spec: RawSpec, { now, after }: FileChange): Record<string, string> {
   return Object.fromEntries(
-    listOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
-      const volume = stringOf(at(mount, 'Source'))
-      const variable = passwordVariable(unscoped(stack, volume) ?? volume)
+    listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
+      const volume = stringOf(getPath(mount, 'Source'))
+      const variable = passwordVariable(stripStackPrefix(stack, volume) ?? volume)
       const uses = (text: string): number => text.split(`\${${variable}}`).length - 1
       if (uses(after) === uses(now)) return []
-      const [password] = passwordsIn({
-        o: stringOf(at(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
+      const [password] = extractPasswords({
+        o: stringOf(getPath(mount, 'VolumeOptions', 'DriverConfig', 'Options', 'o')),
       })
       if (password === undefined || uses(after) > 1)
-        throw unchanged(`The password of ${volume} cannot be stored as the variable ${variable}.`)
+        throw fileUnchangedError(`The password of ${volume} cannot be stored as the variable ${variable}.`)
       return [[variable, password.slice(password.indexOf('=') + 1)]]
     }),
   )
 }
 
 /** Saves the changed files as a new revision, whose outcome will be that of the service update. */
-export async function keepChangedFile(
-  { from, swarmId, networks, env, path, after: text }: Known,
+export async function saveChangedFile(
+  { from, swarmId, networks, env, path, after: text }: PreparedChange,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
   [before, after]: readonly [RawSpec, RawSpec],
-): Promise<Required<Pick<Accepted, 'ended'>>> {
+): Promise<Required<Pick<AcceptedAction, 'onEnd'>>> {
   const { document, revision } = from
-  const [was, is] = [before, after].map((spec) => digestsOf(serviceFields(canonical(spec, networks))))
+  const [previous, next] = [before, after].map((spec) => digestsOf(serviceFields(canonicalizeSpec(spec, networks))))
   const own = new Map(Object.entries(document.digests[after.Name] ?? {}))
   // Update only the changed fields, so that earlier manual changes still count as drift.
-  for (const field of new Set([...Object.keys(was ?? {}), ...Object.keys(is ?? {})])) {
-    const now = is?.[field]
-    if (now === was?.[field]) continue
+  for (const field of new Set([...Object.keys(previous ?? {}), ...Object.keys(next ?? {})])) {
+    const now = next?.[field]
+    if (now === previous?.[field]) continue
     if (now === undefined) own.delete(field)
     else own.set(field, now)
   }
@@ -149,28 +149,28 @@ export async function keepChangedFile(
     },
     env,
   )
-  await stacks.marks.keep(added.id, stacks.marks.kept(revision.id))
-  return { ended: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
+  await stacks.marks.save(added.id, stacks.marks.get(revision.id))
+  return { onEnd: (state, detail) => stacks.revisions.settle(added.id, outcomeOf(state), detail) }
 }
 
 /** Pure. Errors: `stack.fileUnchanged`. */
-export function changedFile(
+export function applyChangeToFile(
   source: StackSource,
   live: LiveStack,
   [before, after]: readonly [RawSpec, RawSpec],
 ): SourceChange {
-  const name = unscoped(live.stack, before.Name) ?? before.Name
-  const known = new Map(pairsIn(before, 'env'))
-  const secret = pairsIn(after, 'env').find(
+  const name = stripStackPrefix(live.stack, before.Name) ?? before.Name
+  const known = new Map(readSpecPairs(before, 'env'))
+  const secret = readSpecPairs(after, 'env').find(
     ([key, value]) => value !== known.get(key) && mayBeSecret(key, value),
   )
   if (secret !== undefined)
-    throw unchanged(`${secret[0]} may be a password, so it is not written to the file.`, asVariable)
+    throw fileUnchangedError(`${secret[0]} may be a password, so it is not written to the file.`, variableHint)
   const written = [before, after].map((Spec) => {
     const services = [liveService.parse({ ID: before.Name, Spec })]
     return new YamlFile('', exportStack({ ...live, services }).source.files[0]?.text ?? '').root
   })
-  const [was, is] = written.map((root) => root ?? new YAMLMap())
+  const [previous, next] = written.map((root) => root ?? new YAMLMap())
   // Later Compose files override earlier ones.
   for (const { path, text } of source.compose
     .toReversed()
@@ -178,34 +178,34 @@ export function changedFile(
     const file = new YamlFile(path, text)
     const services = mapIn(file.root, 'services')
     if (file.root === null || services === null || !hasKey(services, name)) continue
-    const service = ownValue(file, services, name)
-    if (!isMap(service) || was === undefined || is === undefined) continue
-    write(file, service, ofOnly(was), ofOnly(is))
+    const service = inlineValue(file, services, name)
+    if (!isMap(service) || previous === undefined || next === undefined) continue
+    applyMapDiff(file, service, getOnlyService(previous), getOnlyService(next))
     for (const section of ['networks', 'volumes', 'secrets', 'configs']) {
-      for (const { key, value } of mapIn(is, section)?.items ?? []) {
-        if (hasKey(mapIn(was, section), keyOf(key)) || hasKey(mapIn(file.root, section), keyOf(key))) continue
-        setKey(within(file.root, section), keyOf(key), isNode(value) ? value : new Scalar(null))
+      for (const { key, value } of mapIn(next, section)?.items ?? []) {
+        if (hasKey(mapIn(previous, section), keyOf(key)) || hasKey(mapIn(file.root, section), keyOf(key))) continue
+        setKey(ensureMap(file.root, section), keyOf(key), isNode(value) ? value : new Scalar(null))
       }
     }
-    const change = { path, now: text, after: asWritten(text, new YamlFile(path, text).text(), file.text()) }
+    const change = { path, now: text, after: restoreSpacing(text, new YamlFile(path, text).text(), file.text()) }
     const env = { ...source.env, ...sharePasswords(live.stack ?? '', after, change) }
-    refuseOther({ ...source, env }, change, live, [before, after])
+    assertExactChange({ ...source, env }, change, live, [before, after])
     return { ...change, env }
   }
-  throw unchanged(`The files of ${live.stack ?? ''} have no service ${name}.`)
+  throw fileUnchangedError(`The files of ${live.stack ?? ''} have no service ${name}.`)
 }
 
 /**
  * Restores the original spacing of unchanged lines.
  * @param reformatted the file as the YAML library prints it without any change
  */
-function asWritten(text: string, same: string, after: string): string {
-  const [was, is] = [text.split('\n'), same.split('\n')]
+function restoreSpacing(text: string, reformatted: string, after: string): string {
+  const [previous, next] = [text.split('\n'), reformatted.split('\n')]
   const indent = (line: string): number => line.length - line.trimStart().length
   const lines = new Map<string, string>()
-  for (const [index, line] of was.entries()) {
-    const written = is[index] ?? ''
-    if (was.length === is.length && indent(line) === indent(written)) lines.set(written, line)
+  for (const [index, line] of previous.entries()) {
+    const written = next[index] ?? ''
+    if (previous.length === next.length && indent(line) === indent(written)) lines.set(written, line)
   }
   return after
     .split('\n')
@@ -213,9 +213,9 @@ function asWritten(text: string, same: string, after: string): string {
     .join('\n')
 }
 
-const asVariable = 'Set the new value as a variable in the next deploy.'
+const variableHint = 'Set the new value as a variable in the next deploy.'
 
-const ofOnly = (root: YAMLMap): YAMLMap => {
+const getOnlyService = (root: YAMLMap): YAMLMap => {
   const service = mapIn(root, 'services')?.items[0]?.value
   return isMap(service) ? service : new YAMLMap()
 }
@@ -225,61 +225,61 @@ const isSame = (one: unknown, other: unknown): boolean =>
   JSON.stringify(plainOf(one)) === JSON.stringify(plainOf(other))
 
 /** Returns the value of a key. A value from an alias or merge key is first copied into the mapping. */
-function ownValue(file: YamlFile, map: YAMLMap, key: string): unknown {
+function inlineValue(file: YamlFile, map: YAMLMap, key: string): unknown {
   const own = pairOf(map, key)
   if (own !== undefined) {
-    if (isAlias(own.value)) own.value = file.spelledOut(own.value)
+    if (isAlias(own.value)) own.value = file.expand(own.value)
     return own.value
   }
-  const whole = hasKey(map, '<<') ? file.spelledOut(map) : null
-  const inherited = isMap(whole) ? valueOf(whole, key) : undefined
+  const expanded = hasKey(map, '<<') ? file.expand(map) : null
+  const inherited = isMap(expanded) ? valueOf(expanded, key) : undefined
   if (isNode(inherited)) setKey(map, key, inherited)
   return inherited
 }
 
 /** Applies the difference between `previous` and `next` to a mapping in the file. */
-function write(file: YamlFile, own: YAMLMap, was: YAMLMap, is: YAMLMap): void {
-  for (const key of new Set([...was.items, ...is.items].map((pair) => keyOf(pair.key)))) {
-    const [before, after] = [valueOf(was, key), valueOf(is, key)]
+function applyMapDiff(file: YamlFile, own: YAMLMap, previous: YAMLMap, next: YAMLMap): void {
+  for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
+    const [before, after] = [valueOf(previous, key), valueOf(next, key)]
     if (isSame(before, after)) continue
-    const there = ownValue(file, own, key)
-    const isOfMaps = (isMap(before) || before === undefined) && (isMap(after) || after === undefined)
-    if (isOfMaps && isMap(there)) {
-      write(file, there, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
-      if (there.items.length === 0) dropKey(own, key)
-    } else if (isOfMaps && isSeq(there)) {
-      writePairs(there.items, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
-    } else if (isSeq(there) && isSeq(before) && isSeq(after) && !ordered.has(key)) {
-      writeItems(there.items, before.items, after.items, key === 'volumes' ? isSameTarget : isSame)
+    const existing = inlineValue(file, own, key)
+    const areMaps = (isMap(before) || before === undefined) && (isMap(after) || after === undefined)
+    if (areMaps && isMap(existing)) {
+      applyMapDiff(file, existing, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
+      if (existing.items.length === 0) dropKey(own, key)
+    } else if (areMaps && isSeq(existing)) {
+      applyPairDiff(existing.items, isMap(before) ? before : new YAMLMap(), isMap(after) ? after : new YAMLMap())
+    } else if (isSeq(existing) && isSeq(before) && isSeq(after) && !orderedListKeys.has(key)) {
+      applyListDiff(existing.items, before.items, after.items, key === 'volumes' ? isSameTarget : isSame)
     } else {
-      refuseVariable(key, there)
+      assertNoVariable(key, existing)
       if (!isNode(after)) dropKey(own, key)
-      else if (isScalar(there) && isScalar(after)) {
+      else if (isScalar(existing) && isScalar(after)) {
         // Change the node in place to preserve its comment and quotes.
-        there.value = after.value
-        if (there.type?.startsWith('QUOTE') !== true) there.type = after.type
+        existing.value = after.value
+        if (existing.type?.startsWith('QUOTE') !== true) existing.type = after.type
       } else setKey(own, key, after)
     }
   }
 }
 
 /** Order matters in these lists, so they are replaced as a whole. */
-const ordered: ReadonlySet<string> = new Set(['command', 'entrypoint', 'test'])
+const orderedListKeys: ReadonlySet<string> = new Set(['command', 'entrypoint', 'test'])
 
 /** For lists of `KEY=value` strings. */
-function writePairs(items: unknown[], was: YAMLMap, is: YAMLMap): void {
-  for (const key of new Set([...was.items, ...is.items].map((pair) => keyOf(pair.key)))) {
-    const [before, after] = [valueOf(was, key), valueOf(is, key)]
+function applyPairDiff(items: unknown[], previous: YAMLMap, next: YAMLMap): void {
+  for (const key of new Set([...previous.items, ...next.items].map((pair) => keyOf(pair.key)))) {
+    const [before, after] = [valueOf(previous, key), valueOf(next, key)]
     if (isSame(before, after)) continue
     const index = items.findIndex((item) => textOf(item)?.split('=')[0] === key)
-    const there = items[index]
-    refuseVariable(key, there)
+    const existing = items[index]
+    assertNoVariable(key, existing)
     if (after === undefined) {
       if (index !== -1) items.splice(index, 1)
       continue
     }
     const text = `${key}=${textOf(after) ?? ''}`
-    if (isScalar(there)) there.value = text
+    if (isScalar(existing)) existing.value = text
     else items.push(new Scalar(text))
   }
 }
@@ -293,28 +293,28 @@ function isSameTarget(one: unknown, other: unknown): boolean {
 }
 
 /** Unchanged items keep their position, comments and formatting. */
-function writeItems(
+function applyListDiff(
   items: unknown[],
-  was: readonly unknown[],
-  is: readonly unknown[],
-  isIt: typeof isSame,
+  previous: readonly unknown[],
+  next: readonly unknown[],
+  matches: typeof isSame,
 ): void {
-  const added = is.filter((item) => !was.some((each) => isSame(each, item)))
-  for (const gone of was.filter((item) => !is.some((each) => isSame(each, item)))) {
-    const index = items.findIndex((item) => isIt(item, gone))
+  const added = next.filter((item) => !previous.some((each) => isSame(each, item)))
+  for (const removed of previous.filter((item) => !next.some((each) => isSame(each, item)))) {
+    const index = items.findIndex((item) => matches(item, removed))
     if (index !== -1) items.splice(index, 1, ...added.splice(0, 1))
   }
   items.push(...added)
 }
 
 /** Never overwrite a variable reference: the variable may be a password, or be used in several places. */
-function refuseVariable(key: string, node: unknown): void {
+function assertNoVariable(key: string, node: unknown): void {
   const [, name = ''] = /(?<!\$)(?:\$\$)*\$\{?([A-Za-z_]\w*)/.exec(JSON.stringify(plainOf(node)) ?? '') ?? []
-  if (name !== '') throw unchanged(`In the file, ${key} comes from the variable ${name}.`, asVariable)
+  if (name !== '') throw fileUnchangedError(`In the file, ${key} comes from the variable ${name}.`, variableHint)
 }
 
 /** Checks that the edited files produce the requested change and no other. */
-function refuseOther(
+function assertExactChange(
   source: StackSource,
   { path, after: text }: FileChange,
   live: LiveStack,
@@ -322,7 +322,7 @@ function refuseOther(
 ): void {
   const names = new Map(live.networks.map(({ Id, Name }) => [Id, Name]))
   const fieldsOf = (spec: Readonly<Record<string, unknown>>): Fields => {
-    const fields = new Map(serviceFields(canonical(spec, names)))
+    const fields = new Map(serviceFields(canonicalizeSpec(spec, names)))
     // Deploying adds the digest, and keeps the image as it was written in a label.
     const image = fields.get('image')
     if (image) fields.set('image', { ...image, compare: image.compare.replace(/@[^"]*/, '') })
@@ -333,28 +333,28 @@ function refuseOther(
     ...source,
     files: source.files.map((file) => (file.path === path ? { ...file, text } : file)),
   }
-  const [now, then] = [source, changed].map((each) => {
+  const [now, updated] = [source, changed].map((each) => {
     try {
-      const asked = askedFor(each, live.stack ?? '')
+      const asked = loadStackRequests(each, live.stack ?? '')
       return new Map(asked?.services.map(({ name, spec }) => [name, fieldsOf(spec)]))
     } catch (error) {
       throw error instanceof AppError
-        ? unchanged(`The changed file would be invalid: ${error.message}`)
+        ? fileUnchangedError(`The changed file would be invalid: ${error.message}`)
         : error
     }
   })
   const [before, after] = specs.map(fieldsOf)
   const { Name: name } = specs[0]
-  const wanted = fieldDiff(before ?? new Map(), after ?? new Map(), undefined).fields.map((each) => each.name)
-  const missing = wanted.filter((each) => then?.get(name)?.get(each)?.compare !== after?.get(each)?.compare)
+  const wanted = diffFields(before ?? new Map(), after ?? new Map(), undefined).fields.map((each) => each.name)
+  const missing = wanted.filter((each) => updated?.get(name)?.get(each)?.compare !== after?.get(each)?.compare)
   const others = [...(now ?? [])].flatMap(([service, fields]) =>
-    fieldDiff(fields, then?.get(service) ?? new Map(), undefined)
+    diffFields(fields, updated?.get(service) ?? new Map(), undefined)
       .fields.filter((each) => service !== name || !wanted.includes(each.name))
       .map((each) => each.name),
   )
-  if (missing.length > 0) throw unchanged(`${listed(missing)} cannot be changed in the file automatically.`)
-  if (others.length > 0) throw unchanged(`The change would also alter ${listed(others)}.`)
+  if (missing.length > 0) throw fileUnchangedError(`${formatList(missing)} cannot be changed in the file automatically.`)
+  if (others.length > 0) throw fileUnchangedError(`The change would also alter ${formatList(others)}.`)
 }
 
-const unchanged = (why: string, hint?: string): AppError =>
+const fileUnchangedError = (why: string, hint?: string): AppError =>
   new AppError('stack.fileUnchanged', why, hint === undefined ? {} : { hint })

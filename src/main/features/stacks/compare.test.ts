@@ -1,15 +1,15 @@
 // How a plan compares a service: which fields differ, how they are shown, and whether tasks restart.
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { canonical } from '../services/canonical.ts'
-import { digestsOf, driftOf, fieldDiff } from '../services/fieldDiff.ts'
+import { canonicalizeSpec } from '../services/canonical.ts'
+import { digestsOf, findDrift, diffFields } from '../services/fieldDiff.ts'
 import type { LiveService } from './liveStack.ts'
-import { withAt } from '../../../shared/util/json.ts'
+import { withPath } from '../../../shared/util/json.ts'
 import { serviceFields } from '../services/serviceFields.ts'
-import { serviceItem, type PlanScene } from './planServices.ts'
+import { planService, type ServicePlanContext } from './planServices.ts'
 
 const networks = new Map([['n1', 'shop_front']])
-const scene: PlanScene = { networks, tasks: new Map([['s1', 2]]), nodes: 3 }
+const context: ServicePlanContext = { networks, tasks: new Map([['s1', 2]]), nodes: 3 }
 
 /** As the docker CLI sends it. */
 const sent: Json = {
@@ -35,7 +35,7 @@ const sent: Json = {
   UpdateConfig: { Parallelism: 1, FailureAction: 'rollback', Order: 'stop-first' },
 }
 /** Docker returns a spec with IDs instead of names, with defaults added and with empty values omitted. */
-const given = [
+const engineRewrites = [
   [['TaskTemplate', 'ContainerSpec', 'Isolation'], 'default'],
   [
     ['TaskTemplate', 'ContainerSpec', 'Secrets'],
@@ -46,25 +46,25 @@ const given = [
   [['TaskTemplate', 'Runtime'], 'container'],
   [['EndpointSpec', 'Mode'], 'vip'],
 ] as const satisfies ReadonlyArray<readonly [readonly string[], unknown]>
-const set = withAt
-const back = given.reduce<Json>((spec, [path, value]) => set(spec, path, value), sent)
-const live = (spec: Json, standing: Partial<LiveService['standing']> = {}): LiveService => ({
+const set = withPath
+const inspected = engineRewrites.reduce<Json>((spec, [path, value]) => set(spec, path, value), sent)
+const live = (spec: Json, status: Partial<LiveService['status']> = {}): LiveService => ({
   id: 's1',
   version: 7,
   name: 'shop_web',
   stack: 'shop',
   labels: {},
   spec,
-  standing: { runs: null, running: 2, desired: 2, paused: false, ...standing },
+  status: { runs: null, running: 2, desired: 2, paused: false, ...status },
 })
 
 const change = (wanted: Json, deployed?: Record<string, string>) =>
-  serviceItem('shop_web', wanted, live(back), deployed, scene).item
+  planService('shop_web', wanted, live(inspected), deployed, context).item
 const container = ['TaskTemplate', 'ContainerSpec'] as const
 
 describe('comparing a service', () => {
   it('treats the sent spec and Docker’s normalized spec as equal', () => {
-    expect(canonical(back, networks)).toEqual(canonical(sent, networks))
+    expect(canonicalizeSpec(inspected, networks)).toEqual(canonicalizeSpec(sent, networks))
     expect(change(sent)).toMatchObject({ verb: 'leave', fields: [], tasks: 0, restarts: false })
   })
 
@@ -72,15 +72,15 @@ describe('comparing a service', () => {
     ['a job', { runs: 3, running: 0 }, 2, 'Jobs run again on every deploy'],
     ['exited tasks', { running: 1 }, 1, '1 of 2 tasks running; exited tasks will restart'],
     ['a paused update', { paused: true }, 2, 'Its paused update will resume'],
-  ])('resends an unchanged service to restart %s', (_, standing, tasks, note) => {
-    expect(serviceItem('shop_web', sent, live(back, standing), undefined, scene)).toMatchObject({
+  ])('resends an unchanged service to restart %s', (_, status, tasks, note) => {
+    expect(planService('shop_web', sent, live(inspected, status), undefined, context)).toMatchObject({
       changes: true,
       item: { verb: 'update', restarts: true, fields: [], tasks, note },
     })
   })
 
   it('resends a service that needs new registry credentials, without a restart', () => {
-    expect(serviceItem('shop_web', sent, live(back), undefined, scene, true)).toMatchObject({
+    expect(planService('shop_web', sent, live(inspected), undefined, context, true)).toMatchObject({
       changes: true,
       item: {
         verb: 'update',
@@ -105,10 +105,10 @@ describe('comparing a service', () => {
   })
 
   it('treats a missing replica count as 1', () => {
-    expect(canonical({ Mode: { Replicated: {} } }, networks)).toEqual(
-      canonical({ Mode: { Replicated: { Replicas: 1 } } }, networks),
+    expect(canonicalizeSpec({ Mode: { Replicated: {} } }, networks)).toEqual(
+      canonicalizeSpec({ Mode: { Replicated: { Replicas: 1 } } }, networks),
     )
-    expect(canonical({ Mode: { Global: {} } }, networks)).toEqual({ Mode: { Global: {} } })
+    expect(canonicalizeSpec({ Mode: { Global: {} } }, networks)).toEqual({ Mode: { Global: {} } })
   })
 
   it.each<[string, readonly string[], unknown, unknown]>([
@@ -136,20 +136,20 @@ describe('comparing a service', () => {
       [{ Type: 'bind', Source: '/a', Target: '/a', Consistency: 'cached' }],
       [{ Type: 'bind', Source: '/a', Target: '/a' }],
     ],
-  ])('sees no change after Docker normalizes %s', (_, path, asked, kept) => {
-    const [wanted, now] = [set(sent, path, asked), live(set(back, path, kept))]
-    const deployed = digestsOf(serviceFields(canonical(wanted, networks)))
-    expect(serviceItem('shop_web', wanted, now, deployed, scene).item).toMatchObject({
+  ])('sees no change after Docker normalizes %s', (_, path, asked, stored) => {
+    const [wanted, now] = [set(sent, path, asked), live(set(inspected, path, stored))]
+    const deployed = digestsOf(serviceFields(canonicalizeSpec(wanted, networks)))
+    expect(planService('shop_web', wanted, now, deployed, context).item).toMatchObject({
       verb: 'leave',
       restarts: false,
       fields: [],
     })
-    expect(driftOf(serviceFields(canonical(now.spec, networks)), deployed)).toEqual([])
+    expect(findDrift(serviceFields(canonicalizeSpec(now.spec, networks)), deployed)).toEqual([])
   })
 
   it('does not normalize labels that are named like spec fields', () => {
     const labels = { Protocol: 'TCP', Consistency: 'cached' }
-    expect(canonical({ Labels: labels }, networks)).toMatchObject({ Labels: labels })
+    expect(canonicalizeSpec({ Labels: labels }, networks)).toMatchObject({ Labels: labels })
   })
 
   it.each<[string, Json, { name: string; now: string | null; after: string | null }]>([
@@ -214,7 +214,7 @@ describe('comparing a service', () => {
     expect(item.fields).toEqual([
       { name: 'environment.DB_PASSWORD', now: '••••••', after: 'another value', drift: false },
     ])
-    expect(JSON.stringify([item, serviceItem('shop_web', sent, null, undefined, scene)])).not.toMatch(
+    expect(JSON.stringify([item, planService('shop_web', sent, null, undefined, context)])).not.toMatch(
       /hush|other"/,
     )
   })
@@ -236,37 +236,37 @@ describe('tasks', () => {
   })
 
   it('are counted for a new service, with one per eligible node if it is global', () => {
-    expect(serviceItem('a', sent, null, undefined, scene).item).toMatchObject({
+    expect(planService('a', sent, null, undefined, context).item).toMatchObject({
       verb: 'create',
       tasks: 2,
       note: '2 tasks start',
     })
     const global = set(sent, ['Mode'], { Global: {} })
-    expect(serviceItem('a', global, null, undefined, scene).item.tasks).toBe(3)
+    expect(planService('a', global, null, undefined, context).item.tasks).toBe(3)
   })
 })
 
 describe('drift', () => {
-  const deployed = digestsOf(serviceFields(canonical(sent, networks)))
+  const deployed = digestsOf(serviceFields(canonicalizeSpec(sent, networks)))
 
   it('includes only fields that differ from the deployed spec', () => {
-    const byHand = set(back, ['Mode', 'Replicated', 'Replicas'], 5)
+    const manuallyScaled = set(inspected, ['Mode', 'Replicated', 'Replicas'], 5)
     const wanted = set(sent, [...container, 'Env'], ['EMPTY=', 'MODE=wild', 'DB_PASSWORD=hush'])
-    const now = serviceFields(canonical(byHand, networks))
-    const { fields } = fieldDiff(now, serviceFields(canonical(wanted, networks)), deployed)
+    const now = serviceFields(canonicalizeSpec(manuallyScaled, networks))
+    const { fields } = diffFields(now, serviceFields(canonicalizeSpec(wanted, networks)), deployed)
     expect(Object.fromEntries(fields.map(({ name, drift }) => [name, drift]))).toEqual({
       'environment.MODE': false,
       replicas: true,
     })
-    expect(driftOf(now, deployed)).toEqual(['replicas'])
-    expect(driftOf(serviceFields(canonical(back, networks)), deployed)).toEqual([])
+    expect(findDrift(now, deployed)).toEqual(['replicas'])
+    expect(findDrift(serviceFields(canonicalizeSpec(inspected, networks)), deployed)).toEqual([])
   })
 
   it('ignores manual restarts before or after a deploy', () => {
     const restarted = (count: number) =>
-      serviceFields(canonical(set(back, ['TaskTemplate', 'ForceUpdate'], count), networks))
-    expect(driftOf(restarted(1), deployed)).toEqual([])
-    expect(driftOf(restarted(3), digestsOf(restarted(2)))).toEqual([])
+      serviceFields(canonicalizeSpec(set(inspected, ['TaskTemplate', 'ForceUpdate'], count), networks))
+    expect(findDrift(restarted(1), deployed)).toEqual([])
+    expect(findDrift(restarted(3), digestsOf(restarted(2)))).toEqual([])
   })
 
   it('is detected without storing any values', () => {

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { writtenAlike } from '../../core/compose/export/writtenAlike.ts'
+import { renderForDiff } from '../../core/compose/export/writtenAlike.ts'
 import { liveService, type LiveStack } from '../../core/compose/export/liveRecords.ts'
-import { askedFor, compareRequests } from './compareRevisions.ts'
-import { canonical } from '../services/canonical.ts'
-import { driftOfStack } from './driftOfStack.ts'
+import { loadStackRequests, compareRequests } from './compareRevisions.ts'
+import { canonicalizeSpec } from '../services/canonical.ts'
+import { findStackDrift } from './driftOfStack.ts'
 import { digestsOf } from '../services/fieldDiff.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { serviceFields } from '../services/serviceFields.ts'
-import { standingDeploys } from './standingDeploys.ts'
+import { findLiveRevisions } from './standingDeploys.ts'
 
 const source = (text: string, files: Record<string, string> = {}, env: Record<string, string> = {}) => ({
   files: Object.entries({ 'stack.yml': text, ...files }).map(([path, content]) => ({
@@ -19,8 +19,8 @@ const source = (text: string, files: Record<string, string> = {}, env: Record<st
   env,
   profiles: [],
 })
-const asked = (...given: Parameters<typeof source>) => {
-  const requests = askedFor(source(...given), 'shop')
+const loadRequests = (...args: Parameters<typeof source>) => {
+  const requests = loadStackRequests(source(...args), 'shop')
   if (requests === null) throw new Error('the file does not load')
   return requests
 }
@@ -50,14 +50,14 @@ volumes: { data: {} }
 configs: { motd: { file: ./motd.txt } }
 `
   const items = compareRequests(
-    asked(first, { 'motd.txt': 'hi' }),
-    asked(second, { 'motd.txt': 'hello' }, { TAG: '2.0' }),
+    loadRequests(first, { 'motd.txt': 'hi' }),
+    loadRequests(second, { 'motd.txt': 'hello' }, { TAG: '2.0' }),
   )
-  const of = (name: string, kind = 'service') =>
+  const findItem = (name: string, kind = 'service') =>
     items.find((item) => item.name === `shop_${name}` && item.kind === kind)
 
   it('compares fields with each revision’s variables, and ignores formatting', () => {
-    const web = of('web')
+    const web = findItem('web')
     expect(web?.verb).toBe('update')
     expect(web?.fields.map(({ name, now, after }) => [name, now, after])).toEqual([
       ['image', 'web:1.0', 'web:2.0'],
@@ -68,26 +68,26 @@ configs: { motd: { file: ./motd.txt } }
   })
 
   it('lists added, removed and unchanged objects', () => {
-    expect([of('old')?.verb, of('fresh')?.verb]).toEqual(['remove', 'create'])
-    expect(of('data', 'volume')?.verb).toBe('create')
-    expect(of('default', 'network')?.verb).toBe('leave')
+    expect([findItem('old')?.verb, findItem('fresh')?.verb]).toEqual(['remove', 'create'])
+    expect(findItem('data', 'volume')?.verb).toBe('create')
+    expect(findItem('default', 'network')?.verb).toBe('leave')
   })
 
   it('reports that a config changed without showing its content', () => {
-    expect(of('motd', 'config')?.fields).toMatchObject([{ name: 'content', now: '2 B', after: '5 B' }])
+    expect(findItem('motd', 'config')?.fields).toMatchObject([{ name: 'content', now: '2 B', after: '5 B' }])
     expect(JSON.stringify(items)).not.toContain('hello')
   })
 })
 
 describe('comparing the running stack with its files', () => {
   const text = "version: '3.8'\nservices: { web: { image: 'web:1.0', deploy: { replicas: 2 } } }\n"
-  const [service] = asked(text).services
+  const [service] = loadRequests(text).services
   const spec = service?.spec ?? {}
   const scaled = { ...spec, Name: 'shop_web', Mode: { Replicated: { Replicas: 5 } } }
 
   it('reports the live value and the deployed value', () => {
-    const kept = revisionFixture(1, {
-      digests: { shop_web: digestsOf(serviceFields(canonical(spec, new Map()))) },
+    const revision = revisionFixture(1, {
+      digests: { shop_web: digestsOf(serviceFields(canonicalizeSpec(spec, new Map()))) },
     })
     const live = {
       services: [
@@ -105,11 +105,11 @@ describe('comparing the running stack with its files', () => {
       secrets: [],
       configs: [],
     }
-    const standing = standingDeploys([kept], live, 'shop')
-    expect(driftOfStack(standing, () => source(text), live, 'shop')).toEqual([
+    const effective = findLiveRevisions([revision], live, 'shop')
+    expect(findStackDrift(effective, () => source(text), live, 'shop')).toEqual([
       { service: 'shop_web', fields: [{ name: 'replicas', now: '5', after: '2', drift: true }] },
     ])
-    expect(driftOfStack(standing, () => null, live, 'shop')[0]?.fields[0]).toMatchObject({
+    expect(findStackDrift(effective, () => null, live, 'shop')[0]?.fields[0]).toMatchObject({
       now: '5',
       after: null,
     })
@@ -124,7 +124,7 @@ describe('comparing the running stack with its files', () => {
       configs: [],
       pools: { ranges: [], size: 24 },
     }
-    const both = writtenAlike(live, asked(text))
+    const both = renderForDiff(live, loadRequests(text))
     const differ = both.files.split('\n').filter((line) => !both.live.split('\n').includes(line))
     expect(both.live).toContain('replicas: 5')
     expect(differ.map((line) => line.trim())).toContain('replicas: 2')

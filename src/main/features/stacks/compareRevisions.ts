@@ -1,33 +1,33 @@
 // Compares the specs that two revisions produce, field by field, regardless of how their files are written.
-import { preciseBytes } from '../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
 import type { PlanItem, StackSource } from '../../../shared/model/stack.ts'
 import { loadStack } from '../../core/compose/loadStack.ts'
 import { stackRequests, type Json, type StackRequests } from '../../core/compose/stackRequests.ts'
-import { canonical, fieldDiff, serviceFields, type Fields, type FieldValue } from '../services/index.ts'
-import { recordOf, stable, textOf } from '../../../shared/util/json.ts'
+import { canonicalizeSpec, diffFields, serviceFields, type Fields, type FieldValue } from '../services/index.ts'
+import { recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import { networkFields } from './networkItems.ts'
-import { wantedVolumes } from './wantedVolumes.ts'
+import { findDesiredVolumes } from './wantedVolumes.ts'
 
 /** Both revisions are converted for the latest API version. Each plan records what applied at deploy time. */
 const apiVersion = '1.51'
 const noNames: ReadonlyMap<string, string> = new Map()
 
 /** Returns null if the files no longer load. */
-export function askedFor(source: StackSource, stack: string): StackRequests | null {
+export function loadStackRequests(source: StackSource, stack: string): StackRequests | null {
   const { file } = loadStack(source)
   return file === null ? null : stackRequests(file, stack, apiVersion)
 }
 
 /** `create` means only in `right`, `remove` only in `left`. A field's `now` is from `left`, `after` from `right`. */
 export function compareRequests(left: StackRequests, right: StackRequests): PlanItem[] {
-  const [a, b] = [thingsOf(left), thingsOf(right)]
+  const [a, b] = [indexObjects(left), indexObjects(right)]
   return [...new Set([...b.keys(), ...a.keys()])].flatMap((key) => {
-    const [was, is] = [a.get(key), b.get(key)]
-    const either = is ?? was
+    const [before, after] = [a.get(key), b.get(key)]
+    const either = after ?? before
     if (either === undefined) return []
-    const { fields, count } = fieldDiff(was?.fields ?? new Map(), is?.fields ?? new Map(), undefined)
+    const { fields, count } = diffFields(before?.fields ?? new Map(), after?.fields ?? new Map(), undefined)
     const verb =
-      was === undefined ? 'create' : is === undefined ? 'remove' : fields.length > 0 ? 'update' : 'leave'
+      before === undefined ? 'create' : after === undefined ? 'remove' : fields.length > 0 ? 'update' : 'leave'
     return [
       {
         kind: either.kind,
@@ -44,23 +44,23 @@ export function compareRequests(left: StackRequests, right: StackRequests): Plan
   })
 }
 
-interface Thing {
+interface StackObject {
   readonly kind: PlanItem['kind']
   readonly name: string
   readonly fields: Fields
 }
 
-function thingsOf(requests: StackRequests): ReadonlyMap<string, Thing> {
-  const things: Thing[] = [
+function indexObjects(requests: StackRequests): ReadonlyMap<string, StackObject> {
+  const objects: StackObject[] = [
     ...requests.services.map(({ name, spec }) => ({
       kind: 'service' as const,
       name,
-      fields: serviceFields(canonical(spec, noNames)),
+      fields: serviceFields(canonicalizeSpec(spec, noNames)),
     })),
     ...requests.networks.map(({ name, body }) => ({
       kind: 'network' as const,
       name,
-      fields: new Map(networkFields(body).map(([field, shown]) => [field, same(shown)])),
+      fields: new Map(networkFields(body).map(([field, shown]) => [field, toFieldValue(shown)])),
     })),
     ...(['secret', 'config'] as const).flatMap((kind) =>
       (kind === 'secret' ? requests.secrets : requests.configs).map(({ name, body }) => ({
@@ -69,28 +69,28 @@ function thingsOf(requests: StackRequests): ReadonlyMap<string, Thing> {
         fields: objectFields(kind, body),
       })),
     ),
-    ...wantedVolumes(requests.services).map(({ name, asked }) => ({
+    ...findDesiredVolumes(requests.services).map(({ name, asked }) => ({
       kind: 'volume' as const,
       name,
       fields: new Map(
-        Object.entries(asked ?? { external: 'true' }).map(([field, shown]) => [field, same(shown)]),
+        Object.entries(asked ?? { external: 'true' }).map(([field, shown]) => [field, toFieldValue(shown)]),
       ),
     })),
   ]
-  return new Map(things.map((thing) => [`${thing.kind} ${thing.name}`, thing]))
+  return new Map(objects.map((object) => [`${object.kind} ${object.name}`, object]))
 }
 
-const same = (shown: string): FieldValue => ({ shown, compare: shown })
+const toFieldValue = (shown: string): FieldValue => ({ shown, compare: shown })
 
 /** A config's content is shown as its size. A secret's content is not stored, so it cannot be compared. */
 function objectFields(kind: 'secret' | 'config', body: Json): Fields {
   const fields = new Map<string, FieldValue>(
     Object.entries(recordOf(body['Labels']))
       .filter(([key]) => key !== 'com.docker.stack.namespace')
-      .map(([key, value]) => [`labels.${key}`, same(String(value))]),
+      .map(([key, value]) => [`labels.${key}`, toFieldValue(String(value))]),
   )
   const data = textOf(body['Data'])
   if (kind === 'config')
-    fields.set('content', { shown: preciseBytes(Buffer.from(data, 'base64').length), compare: stable(data) })
+    fields.set('content', { shown: formatPreciseBytes(Buffer.from(data, 'base64').length), compare: stableStringify(data) })
   return fields
 }

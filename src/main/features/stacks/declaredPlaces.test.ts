@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
-import { declaredPlace } from './declaredPlaces.ts'
+import { findDeclaration } from './declaredPlaces.ts'
 
 const text = 'services:\n  web: { image: nginx }\nnetworks:\n  back:\n    driver: overlay\n'
 const source: StackSource = {
@@ -21,7 +21,7 @@ const file: ComposeFile = {
 }
 
 it('finds the declaration of a network, and none for the implicit default network', () => {
-  const placeOf = (item: string) => declaredPlace(file, source, 'shop', { kind: 'network', item })
-  expect(placeOf('shop_back')).toMatchObject({ file: 'a.yml', line: 4, column: 3 })
-  expect(placeOf('shop_default')).toBeNull()
+  const locate = (item: string) => findDeclaration(file, source, 'shop', { kind: 'network', item })
+  expect(locate('shop_back')).toMatchObject({ file: 'a.yml', line: 4, column: 3 })
+  expect(locate('shop_default')).toBeNull()
 })

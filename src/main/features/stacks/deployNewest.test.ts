@@ -54,8 +54,8 @@ async function deployFirst(files: Record<string, string>, edit = (source: StackS
 async function deployBranch(resolveImage: 'always' | 'never', edit = (source: StackSource) => source) {
   const location = { url: repository.url, ref: '', path: 'shop' }
   const source = edit(await app.handlers.stacks.readGit(location, app.context))
-  const ask = { connectionId, stack, source, prune: false, resolveImage } as const
-  const { id: plan } = await app.handlers.stacks.plan(ask, app.context)
+  const request = { connectionId, stack, source, prune: false, resolveImage } as const
+  const { id: plan } = await app.handlers.stacks.plan(request, app.context)
   expect(await run({ kind: 'stack.deploy', stack, plan })).toMatchObject({ state: 'converged' })
 }
 const revisions = () => app.handlers.stacks.revisions({ connectionId, stack }, app.context)

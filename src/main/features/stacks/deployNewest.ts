@@ -3,15 +3,15 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { deployHeld } from './deployStack.ts'
-import { followedLocation, fromGit, planNewest, readNewestFiles } from './planNewest.ts'
-import { checkUnattendedPlan, heldBack } from './unattendedChecks.ts'
+import { deployPlan } from './deployStack.ts'
+import { followedLocation, getLastGitRevision, planNewest, readNewestFiles } from './planNewest.ts'
+import { checkUnattendedPlan, heldBackError } from './unattendedChecks.ts'
 import type { StackActionTools } from './tools.ts'
 
-type Wish = ActionOf<'stack.deployNewest'>
+type DeployNewestAction = ActionOf<'stack.deployNewest'>
 
 /**
  * Throws planning and deploy errors. Also throws `stack.blocked` if a service would be removed, or if a rule
@@ -19,17 +19,17 @@ type Wish = ActionOf<'stack.deployNewest'>
  */
 export async function deployNewest(
   engine: Engine,
-  action: Wish,
+  action: DeployNewestAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { stack } = action
   const { stacks, logins } = tools
   const request = { connectionId: tools.connection.id, stack }
   const isUnattended = tools.caller.ruleId !== undefined
-  const swarmId = (await tools.picture(signal)).info?.swarmId ?? ''
+  const swarmId = (await tools.clusterState(signal)).info?.swarmId ?? ''
   const history = stacks.revisions.list(swarmId, stack)
-  const last = history[0] ?? fromGit(history, stack)
+  const last = history[0] ?? getLastGitRevision(history, stack)
   const { source, dropsEdits } = await readNewestFiles(
     history,
     { ...request, from: action.from },
@@ -37,22 +37,22 @@ export async function deployNewest(
     signal,
   )
   if (isUnattended && dropsEdits)
-    throw heldBack(
+    throw heldBackError(
       stack,
       'editsUnknown',
       `its files were edited in Swarmdeck, and the repository no longer has the deployed commit to merge the edits from.`,
     )
   // Cloning can take minutes, so the cluster state is read again.
-  const state = await tools.picture(signal)
-  const held = await planNewest(
+  const state = await tools.clusterState(signal)
+  const pending = await planNewest(
     { engine, state, logins, stacks },
     { ...request, source, isUnattended },
     signal,
   )
   try {
     // A commit must not bring back a removed stack. The plan asked Docker directly, while the cluster state can lag.
-    if (held.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
-      throw stackRemoved(stack)
+    if (pending.plan.items.every(({ kind, verb }) => kind !== 'service' || verb === 'create'))
+      throw stackRemovedError(stack)
     if (stacks.revisions.list(swarmId, stack)[0]?.revision.id !== last.revision.id)
       throw new AppError(
         'engine.conflict',
@@ -61,45 +61,45 @@ export async function deployNewest(
           hint: 'Check the stack’s history, then try again.',
         },
       )
-    refuseRemovals(held.plan)
-    if (isUnattended) checkUnattendedPlan(held, [last, ...history.slice(1)], state)
+    assertNoRemovals(pending.plan)
+    if (isUnattended) checkUnattendedPlan(pending, [last, ...history.slice(1)], state)
   } catch (error) {
-    stacks.plans.drop(held.plan.id)
+    stacks.plans.drop(pending.plan.id)
     throw error
   }
-  const accepted = await deployHeld(engine, held, action, tools, signal)
-  return { ...accepted, warnings: [...accepted.warnings, ...driftInWords(held.plan)] }
+  const accepted = await deployPlan(engine, pending, action, tools, signal)
+  return { ...accepted, warnings: [...accepted.warnings, ...describeRevertedDrift(pending.plan)] }
 }
 
-const stackRemoved = (stack: string): AppError =>
+const stackRemovedError = (stack: string): AppError =>
   new AppError('engine.notFound', `${stack} has no services because it was removed.`, {
     hint: 'Deploy it from its history to bring it back.',
   })
 
-function refuseRemovals({ stack, items }: StackPlan): void {
+function assertNoRemovals({ stack, items }: StackPlan): void {
   const removed = items.filter(({ verb }) => verb === 'remove').map(({ name }) => name)
   if (removed.length === 0) return
-  throw new AppError('stack.blocked', `The newest files of ${stack} would remove ${listed(removed)}.`, {
+  throw new AppError('stack.blocked', `The newest files of ${stack} would remove ${formatList(removed)}.`, {
     hint: 'Review the plan, and deploy it manually if this is intended.',
   })
 }
 
-const driftInWords = ({ items }: StackPlan): string[] =>
+const describeRevertedDrift = ({ items }: StackPlan): string[] =>
   items.flatMap(({ name, fields }) => {
     const changed = fields.filter(({ drift }) => drift)
-    const words = changed.map(
+    const descriptions = changed.map(
       (field) => `${field.name} (${field.now ?? 'removed'} → ${field.after ?? 'removed'})`,
     )
-    return words.length === 0 ? [] : [`Reverted manual changes to ${name}: ${words.join('; ')}`]
+    return descriptions.length === 0 ? [] : [`Reverted manual changes to ${name}: ${descriptions.join('; ')}`]
   })
 
 /** Does not read the repository, because previews refresh every few seconds. */
 export async function deployNewestPreview(
-  { stack, from }: Wish,
+  { stack, from }: DeployNewestAction,
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const { info } = await tools.picture(signal)
+  const { info } = await tools.clusterState(signal)
   const git = followedLocation(tools.stacks.revisions.list(info?.swarmId ?? '', stack), { stack, from })
   return {
     title: `Deploy the newest commit of ${stack}?`,

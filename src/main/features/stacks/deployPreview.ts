@@ -4,13 +4,13 @@ import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { StackActionTools } from './tools.ts'
 
 /** Errors: `stack.planGone`. */
 export async function deployPreview(
   _engine: Engine,
-  _picture: () => Promise<ClusterState>,
+  _getState: () => Promise<ClusterState>,
   action: ActionOf<'stack.deploy'>,
   tools: StackActionTools,
   _signal: AbortSignal,
@@ -32,40 +32,40 @@ export async function deployPreview(
 
 /** One line for each kind of change, listing the affected objects. */
 export function planConsequences({ items, findings }: StackPlan): Consequence[] {
-  const named = (verb: string, restarts?: boolean): string[] =>
+  const namesFor = (verb: string, restarts?: boolean): string[] =>
     items
       .filter((item) => item.verb === verb && (restarts === undefined || item.restarts === restarts))
       .map(({ name }) => name)
   const line = (
     tone: Consequence['tone'],
     names: readonly string[],
-    one: string,
-    many: string,
+    singular: string,
+    plural: string,
   ): Consequence[] =>
     names.length === 0
       ? []
       : [
           consequence(
             tone,
-            `${counted(names.length, 'object')} ${names.length === 1 ? one : many}.`,
-            listed(names, 8),
+            `${pluralize(names.length, 'object')} ${names.length === 1 ? singular : plural}.`,
+            formatList(names, 8),
           ),
         ]
-  const stays = named('leave')
+  const unchanged = namesFor('leave')
   const changes = [
-    ...line('busy', named('create'), 'is created', 'are created'),
+    ...line('busy', namesFor('create'), 'is created', 'are created'),
     ...line(
       'warn',
-      named('update', true),
+      namesFor('update', true),
       'changes and restarts its tasks',
       'change and restart their tasks',
     ),
-    ...line('ok', named('update', false), 'changes in place', 'change in place'),
-    ...line('bad', named('remove'), 'is removed', 'are removed'),
-    ...line('idle', stays, 'is unchanged', 'are unchanged'),
+    ...line('ok', namesFor('update', false), 'changes in place', 'change in place'),
+    ...line('bad', namesFor('remove'), 'is removed', 'are removed'),
+    ...line('idle', unchanged, 'is unchanged', 'are unchanged'),
   ]
-  const said = findings
+  const problems = findings
     .filter(({ severity }) => severity !== 'note')
     .map(({ severity, message, hint }) => consequence(severity === 'error' ? 'bad' : 'warn', message, hint))
-  return [...changes, ...said]
+  return [...changes, ...problems]
 }

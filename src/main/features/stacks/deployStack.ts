@@ -1,14 +1,14 @@
 import { AppError } from '../../../shared/errors.ts'
 import type { Action, ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { deploying } from './deploySteps.ts'
-import { refuseIfChanged } from './applyService.ts'
-import type { HeldPlan } from './heldPlans.ts'
+import { runDeploySteps } from './deploySteps.ts'
+import { assertUnchanged } from './applyService.ts'
+import type { PendingPlan } from './heldPlans.ts'
 import { networkNames, readLiveSwarm, type LiveSwarm } from './liveStack.ts'
 import { specChanges } from './planServices.ts'
-import { recorded } from './recorded.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { recordDeploy } from './recorded.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { StackActionTools } from './tools.ts'
 
 export type DeployAction = ActionOf<'stack.deploy'>
@@ -19,33 +19,33 @@ export async function deployStack(
   action: DeployAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const held = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
-  return deployHeld(engine, held, action, tools, signal)
+): Promise<AcceptedAction> {
+  const pending = tools.stacks.plans.get(action.plan, tools.connection.id, action.stack)
+  return deployPlan(engine, pending, action, tools, signal)
 }
 
-export async function deployHeld(
+export async function deployPlan(
   engine: Engine,
-  held: HeldPlan,
+  pending: PendingPlan,
   action: Action,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const { plan } = held
-  if (plan.blocked) throw blocked(held)
+): Promise<AcceptedAction> {
+  const { plan } = pending
+  if (plan.blocked) throw blockedError(pending)
   const live = await readLiveSwarm(engine, signal)
-  refuseIfMoved(held, live)
-  await tools.guardData?.(specChanges(held.services, plan.items))
+  assertPlanIsCurrent(pending, live)
+  await tools.guardData?.(specChanges(pending.services, plan.items))
   tools.stacks.plans.drop(plan.id)
   const byName = (objects: LiveSwarm['secrets']): Record<string, string> =>
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const known = { secrets: byName(live.secrets), configs: byName(live.configs) }
-  const { undo, settle, ...told } = await recorded(held, tools, live)
+  const { undo, settle, ...callbacks } = await recordDeploy(pending, tools, live)
   return {
     target: { kind: 'stack', id: null, name: plan.stack },
     follow: {
       kind: 'steps',
-      run: (steps, stop) => settle(deploying(held, known, tools, steps, stop, told)),
+      run: (steps, stop) => settle(runDeploySteps(pending, known, tools, steps, stop, callbacks)),
     },
     warnings: plan.findings.flatMap(({ severity, message }) => (severity === 'warning' ? [message] : [])),
     undo,
@@ -54,7 +54,7 @@ export async function deployHeld(
   }
 }
 
-export function blocked({ plan }: HeldPlan): AppError {
+export function blockedError({ plan }: PendingPlan): AppError {
   const errors = plan.findings.filter(({ severity }) => severity === 'error')
   const [first] = errors
   const more = errors.length > 1 ? ` And ${errors.length - 1} more.` : ''
@@ -65,17 +65,17 @@ export function blocked({ plan }: HeldPlan): AppError {
 }
 
 /** Prevents a deploy from silently overwriting changes that were made after the plan was created. */
-function refuseIfMoved({ plan, services, removed }: HeldPlan, live: LiveSwarm): void {
+function assertPlanIsCurrent({ plan, services, removed }: PendingPlan, live: LiveSwarm): void {
   const names = networkNames(live.networks)
-  for (const { name, live: seen } of [
+  for (const { name, live: planned } of [
     ...services,
     ...removed.map((each) => ({ name: each.name, live: each })),
   ]) {
-    const now = live.services.find((each) => each.name === name)
-    if (seen !== null && now !== undefined && now.id === seen.id) refuseIfChanged(seen, now, names)
-    else if (seen !== null || now !== undefined) {
-      const what = seen === null ? 'was created' : now === undefined ? 'was removed' : 'was recreated'
-      throw new AppError('engine.conflict', `${name} ${what} since the plan was made.`, {
+    const current = live.services.find((each) => each.name === name)
+    if (planned !== null && current !== undefined && current.id === planned.id) assertUnchanged(planned, current, names)
+    else if (planned !== null || current !== undefined) {
+      const change = planned === null ? 'was created' : current === undefined ? 'was removed' : 'was recreated'
+      throw new AppError('engine.conflict', `${name} ${change} since the plan was made.`, {
         hint: 'Create a new plan to see what the deploy would change now.',
         details: { service: name },
       })
@@ -86,7 +86,7 @@ function refuseIfMoved({ plan, services, removed }: HeldPlan, live: LiveSwarm): 
   if (plan.prune && others.length > 0) {
     throw new AppError(
       'engine.conflict',
-      `${listed(others.map(({ name }) => name))} appeared in the stack since the plan was made.`,
+      `${formatList(others.map(({ name }) => name))} appeared in the stack since the plan was made.`,
       { hint: 'Create a new plan to see what the deploy would change now.' },
     )
   }

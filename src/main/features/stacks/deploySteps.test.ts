@@ -1,8 +1,8 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, expect, it } from 'vitest'
-import { at } from '../../../shared/util/json.ts'
+import { getPath } from '../../../shared/util/json.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import type { StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import type { StepStatus, StepTools } from '../../core/actions/accepted.ts'
 import {
   fakeEngine,
   type FakeEngine,
@@ -10,9 +10,9 @@ import {
   type FakeResponse,
 } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { deploying } from './deploySteps.ts'
-import type { HeldPlan, WantedService } from './heldPlans.ts'
-import { liveService } from './liveStack.ts'
+import { runDeploySteps } from './deploySteps.ts'
+import type { PendingPlan, DesiredService } from './heldPlans.ts'
+import { parseLiveService } from './liveStack.ts'
 
 const spec = (name: string, port: number | null, replicas = 0): Json => ({
   Name: name,
@@ -26,15 +26,15 @@ const raw = (name: string, port: number | null, replicas = 0) => ({
   Version: { Index: 1 },
   Spec: spec(name, port, replicas),
 })
-const wanted = (name: string, port: number | null, before?: number): WantedService => ({
+const wanted = (name: string, port: number | null, before?: number): DesiredService => ({
   key: name,
   name,
   spec: spec(name, port),
-  live: before === undefined ? null : liveService(raw(name, before)),
+  live: before === undefined ? null : parseLiveService(raw(name, before)),
   changes: true,
   image: 'nginx',
 })
-const held = (services: readonly WantedService[]): HeldPlan => ({
+const pendingPlan = (services: readonly DesiredService[]): PendingPlan => ({
   plan: {
     id: 'p',
     connectionId: 'c',
@@ -67,18 +67,18 @@ afterEach(async () => {
 
 /** @param replicas the replica count of the listed services, which never get tasks */
 async function deploy(
-  services: readonly WantedService[],
-  change: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,
+  services: readonly DesiredService[],
+  handlePost: (request: FakeRequest) => FakeResponse | Promise<FakeResponse>,
   replicas = 0,
-  listedNetworks: HeldPlan['listedNetworks'] = [],
+  listedNetworks: PendingPlan['listedNetworks'] = [],
 ): Promise<{
-  readonly last: StepSighting
+  readonly last: StepStatus
   readonly error: unknown
   readonly fake: FakeEngine
   readonly logins: ReadonlyArray<readonly [string, string]>
 }> {
   const fake = await fakeEngine((request) => {
-    if (request.method === 'POST') return change(request)
+    if (request.method === 'POST') return handlePost(request)
     if (request.path === '/services') return { body: services.map(({ name }) => raw(name, null, replicas)) }
     return { body: [] }
   })
@@ -87,29 +87,29 @@ async function deploy(
     engine: async () => fake.engine,
     state: () => emptyClusterState({ state: 'idle' }),
   }
-  const seen: StepSighting[] = []
+  const updates: StepStatus[] = []
   const ids = { secrets: {}, configs: {} }
-  const given: Array<readonly [string, string]> = []
-  const told = { onLogin: (id: string, login: string) => void given.push([id, login]) }
+  const recordedLogins: Array<readonly [string, string]> = []
+  const callbacks = { onLogin: (id: string, login: string) => void recordedLogins.push([id, login]) }
   let error: unknown = null
   try {
     const nodeHost = async () => expect.fail('unexpected node request')
     const logins = { logins: async () => 'known here', nodeHost }
-    for await (const each of deploying(
-      { ...held(services), listedNetworks },
+    for await (const each of runDeploySteps(
+      { ...pendingPlan(services), listedNetworks },
       ids,
       logins,
       tools,
       new AbortController().signal,
-      told,
+      callbacks,
     ))
-      seen.push(each)
+      updates.push(each)
   } catch (thrown) {
     error = thrown
   }
-  const last = seen.at(-1)
+  const last = updates.at(-1)
   if (last === undefined) throw new Error('the deploy reported no progress')
-  return { last, error, fake, logins: given }
+  return { last, error, fake, logins: recordedLogins }
 }
 
 it('moves a port to another service only after its owner has released it', async () => {
@@ -243,7 +243,7 @@ it('a failed job fails the deploy with its exit code, and shows while another se
   }
   const tasks: object[] = [{ ID: 't', ServiceID: 'id-job', Status }]
   const fake = await fakeEngine(({ method, path, body }) => {
-    if (method === 'POST') return { body: { ID: `id-${String(at(body, 'Name'))}` } }
+    if (method === 'POST') return { body: { ID: `id-${String(getPath(body, 'Name'))}` } }
     if (path === '/services') return { body: [job, web] }
     if (path === '/tasks') return { body: tasks }
     return { body: Buffer.from('2001-01-01T00:00:00.000000000Z  no table\n') }
@@ -251,9 +251,9 @@ it('a failed job fails the deploy with its exit code, and shows while another se
   open.push(fake)
   const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
   const deps = { logins: async () => null, nodeHost: async () => expect.fail('unexpected node request') }
-  const plan = held([wanted('job', null), wanted('web', null)])
-  let last: StepSighting | undefined
-  for await (last of deploying(plan, { secrets: {}, configs: {} }, deps, tools, new AbortController().signal))
+  const plan = pendingPlan([wanted('job', null), wanted('web', null)])
+  let last: StepStatus | undefined
+  for await (last of runDeploySteps(plan, { secrets: {}, configs: {} }, deps, tools, new AbortController().signal))
     if (/job: .*code 7.*web: /.test(last.detail))
       tasks[1] = { ID: 'w', ServiceID: 'id-web', Status: { State: 'complete' } }
   expect(last).toMatchObject({

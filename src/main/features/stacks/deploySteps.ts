@@ -1,18 +1,18 @@
 // Deploys in the same order as the Docker CLI: networks, secrets and configs, services, then pruning.
 // Independent steps run in parallel, and each service is watched for convergence while later ones are sent.
 import { AppError } from '../../../shared/errors.ts'
-import type { StepSighting, StepTools } from '../../core/actions/accepted.ts'
+import type { StepStatus, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { CONNECTION_TIMEOUT_MS } from '../../core/actions/deadlines.ts'
-import { followService, readTogether } from '../../core/actions/followService.ts'
-import type { Follower, Sighting } from '../../core/actions/sighting.ts'
+import { followService, createBatchReader } from '../../core/actions/followService.ts'
+import type { Follower, FollowStatus } from '../../core/actions/sighting.ts'
 import {
-  insist,
-  takeSteps,
+  retryRequest,
+  runSteps,
   watch,
-  type Closing,
-  type Glimpse,
+  type StepsSummary,
+  type StepProgress,
   type Outcome,
   type Step,
 } from '../../core/actions/steps.ts'
@@ -23,11 +23,11 @@ import { fillVolume } from '../storage/index.ts'
 import { applyObject, createNetwork, removeObject } from './applyObjects.ts'
 import { applyService } from './applyService.ts'
 import type { NetworkNames } from '../services/index.ts'
-import type { HeldPlan, WantedObject, WantedService } from './heldPlans.ts'
-import { ownLoginOf } from './keepsLogin.ts'
+import type { PendingPlan, DesiredObject, DesiredService } from './heldPlans.ts'
+import { getCredentialSource } from './keepsLogin.ts'
 import { type LiveService, networkNames, readLiveSwarm } from './liveStack.ts'
-import { inPortOrder, onceFree, portGivers } from './portHandover.ts'
-import type { Recorded } from './recorded.ts'
+import { groupInPortOrder, retryUntilPortFree, findPortOwners } from './portHandover.ts'
+import type { DeployRecorder } from './recorded.ts'
 
 /**
  * Stops sending after the first error, and reports which steps were applied.
@@ -35,121 +35,121 @@ import type { Recorded } from './recorded.ts'
  * @param callbacks called for each secret or config that Docker accepts, and when a service's registry
  * credentials change
  */
-export function deploying(
-  held: HeldPlan,
-  known: ObjectIds,
+export function runDeploySteps(
+  pendingPlan: PendingPlan,
+  existingIds: ObjectIds,
   { logins, nodeHost }: Pick<ActionTools, 'logins' | 'nodeHost'>,
   tools: StepTools,
   signal: AbortSignal,
-  told: Partial<Pick<Recorded, 'onObject' | 'onLogin'>> = {},
-): AsyncGenerator<StepSighting> {
-  const { plan, networks, removed, fills = [] } = held
-  const services = held.services.filter(({ changes }) => changes)
-  const givers = portGivers(services)
-  const ids = { secrets: { ...known.secrets }, configs: { ...known.configs } }
-  const requests = new Requests()
-  const ends: Ends = new Map()
+  callbacks: Partial<Pick<DeployRecorder, 'onObject' | 'onLogin'>> = {},
+): AsyncGenerator<StepStatus> {
+  const { plan, networks, removed, fills = [] } = pendingPlan
+  const services = pendingPlan.services.filter(({ changes }) => changes)
+  const portOwners = findPortOwners(services)
+  const ids = { secrets: { ...existingIds.secrets }, configs: { ...existingIds.configs } }
+  const requests = new RequestLog()
+  const results: ServiceResults = new Map()
   const waits = new Map<string, string>()
-  const together = readTogether()
+  const sharedRead = createBatchReader()
 
-  const removing = ({ id, name }: LiveService): Step =>
-    requests.step(`Remove ${name}`, async (engine, limit) => {
-      await removeObject(engine, 'service', id, name, limit)
+  const removeServiceStep = ({ id, name }: LiveService): Step =>
+    requests.step(`Remove ${name}`, async (engine, requestSignal) => {
+      await removeObject(engine, 'service', id, name, requestSignal)
       return 'Removed; its tasks are stopping'
     })
-  const networking = (network: HeldPlan['networks'][number]): Step =>
-    requests.step(`Create network ${network.name}`, async (engine, limit) => {
-      await createNetwork(engine, network, plan.stack, limit)
+  const createNetworkStep = (network: PendingPlan['networks'][number]): Step =>
+    requests.step(`Create network ${network.name}`, async (engine, requestSignal) => {
+      await createNetwork(engine, network, plan.stack, requestSignal)
       return ''
     })
   /** Just after a stack is removed, Docker still lists its network, but new services cannot join it. */
-  const checking = (network: HeldPlan['networks'][number]): Step =>
-    requests.step(`Check network ${network.name}`, async (engine, limit) =>
-      (await createNetwork(engine, network, plan.stack, limit))
+  const checkNetworkStep = (network: PendingPlan['networks'][number]): Step =>
+    requests.step(`Check network ${network.name}`, async (engine, requestSignal) =>
+      (await createNetwork(engine, network, plan.stack, requestSignal))
         ? 'Recreated because it had just been removed'
         : 'Already exists',
     )
-  const applying = (object: WantedObject): Step => {
+  const applyObjectStep = (object: DesiredObject): Step => {
     const { kind, name, verb } = object
     const word = verb === 'create' ? 'Create' : verb === 'update' ? 'Relabel' : 'Check'
-    return requests.step(`${word} ${kind} ${name}`, async (engine, limit) => {
-      const id = await applyObject(engine, object, plan.stack, limit)
+    return requests.step(`${word} ${kind} ${name}`, async (engine, requestSignal) => {
+      const id = await applyObject(engine, object, plan.stack, requestSignal)
       ids[kind === 'secret' ? 'secrets' : 'configs'][name] = id
-      told.onObject?.(object, id)
+      callbacks.onObject?.(object, id)
       return verb === 'check' ? 'Value unchanged' : ''
     })
   }
-  const filling = ({ node, ...fill }: NonNullable<HeldPlan['fills']>[number]): Step =>
-    requests.step(`Copy files into ${fill.volume.name} on ${node.hostname}`, async (_, limit) => {
-      await fillVolume(await (await nodeHost(node.id, limit)).engine(limit), fill, logins, limit)
+  const fillVolumeStep = ({ node, ...fill }: NonNullable<PendingPlan['fills']>[number]): Step =>
+    requests.step(`Copy files into ${fill.volume.name} on ${node.hostname}`, async (_, requestSignal) => {
+      await fillVolume(await (await nodeHost(node.id, requestSignal)).engine(requestSignal), fill, logins, requestSignal)
       return ''
     })
-  const sending = (wanted: WantedService): Step => {
+  const applyServiceStep = (wanted: DesiredService): Step => {
     const { name, live, spec } = wanted
     const request = requests.add(`${live === null ? 'Create' : 'Update'} ${name}`)
     return {
       title: request.title,
       halts: true,
-      async *take(around, stop) {
+      async *run(context, stop) {
         const login = wanted.keepsLogin === true ? null : await logins(wanted.image)
-        const sent = yield* request.send(around, stop, (engine, limit) => {
-          const networksNow = (): Promise<NetworkNames> => namesOf(engine, limit)
+        const sent = yield* request.send(context, stop, (engine, requestSignal) => {
+          const readNetworks = (): Promise<NetworkNames> => readNetworkNames(engine, requestSignal)
           const registryAuth = login ?? undefined
           const apply = () =>
-            applyService(engine, { wanted, ids, registryAuth, networks: networksNow }, limit)
-          return onceFree(givers.get(name), apply, limit)
+            applyService(engine, { wanted, ids, registryAuth, networks: readNetworks }, requestSignal)
+          return retryUntilPortFree(portOwners.get(name), apply, requestSignal)
         })
-        if (sent === null) return unanswered
+        if (sent === null) return stoppedBeforeResponse
         const { id, warnings } = sent.value
         // If no credentials are sent, an existing service keeps its own, unless they are for another registry.
-        const keepsOwn = live !== null && ownLoginOf(live, imageOf(spec)) === 'spec'
-        if (login !== null || !keepsOwn) told.onLogin?.(id, login ?? '')
+        const keepsOwn = live !== null && getCredentialSource(live, imageOf(spec)) === 'spec'
+        if (login !== null || !keepsOwn) callbacks.onLogin?.(id, login ?? '')
         const log = warnings.map((warning) => `${name}: ${warning}`)
         yield { detail: 'Accepted by Docker', isAccepted: true, log }
-        const end = yield* watch(
-          around,
+        const result = yield* watch(
+          context,
           stop,
-          naming(name, followService(id, false, { read: together }), waits),
+          withServiceName(name, followService(id, false, { read: sharedRead }), waits),
         )
-        if (end === null) return letGo
-        const { state, detail } = end
-        ends.set(name, end)
+        if (result === null) return stoppedAfterAccept
+        const { state, detail } = result
+        results.set(name, result)
         // A rollback also restores the previous credentials.
-        if (state === 'rolledBack') told.onLogin?.(id, '')
+        if (state === 'rolledBack') callbacks.onLogin?.(id, '')
         return { state: state === 'converged' ? 'done' : 'failed', detail }
       },
     }
   }
 
-  const isFirst = ({ name }: LiveService): boolean => held.removedFirst.has(name)
+  const isFirst = ({ name }: LiveService): boolean => pendingPlan.removedFirst.has(name)
   const steps = inPhases([
-    removed.filter(isFirst).map(removing),
+    removed.filter(isFirst).map(removeServiceStep),
     [
-      ...networks.map(networking),
-      ...(services.some(({ live }) => live === null) ? held.listedNetworks.map(checking) : []),
+      ...networks.map(createNetworkStep),
+      ...(services.some(({ live }) => live === null) ? pendingPlan.listedNetworks.map(checkNetworkStep) : []),
     ],
-    held.objects.filter(({ verb }) => verb !== 'leave').map(applying),
-    fills.map(filling),
-    ...inPortOrder(services).map((group) => group.map(sending)),
-    removed.filter((each) => !isFirst(each)).map(removing),
+    pendingPlan.objects.filter(({ verb }) => verb !== 'leave').map(applyObjectStep),
+    fills.map(fillVolumeStep),
+    ...groupInPortOrder(services).map((group) => group.map(applyServiceStep)),
+    removed.filter((each) => !isFirst(each)).map(removeServiceStep),
   ])
-  const closing: Closing = {
-    now: () => (services.length === 0 ? null : detailOf(services, ends, waits)),
+  const summary: StepsSummary = {
+    now: () => (services.length === 0 ? null : describeProgress(services, results, waits)),
     done: () => {
-      const state = worst([...ends.values()].map((end) => end.state))
-      const exitCode = [...ends.values()].find((end) => end.state === 'failed' && end.exitCode)?.exitCode
+      const state = worstState([...results.values()].map((result) => result.state))
+      const exitCode = [...results.values()].find((result) => result.state === 'failed' && result.exitCode)?.exitCode
       return {
         state,
         ...(exitCode !== undefined && { exitCode }),
-        detail: state === 'converged' ? allDone(held, services.length) : detailOf(services, ends, waits),
+        detail: state === 'converged' ? describeSuccess(pendingPlan, services.length) : describeProgress(services, results, waits),
       }
     },
-    standing: () => requests.standing(),
+    describeState: () => requests.summarize(),
   }
-  return takeSteps(steps, closing, tools, signal)
+  return runSteps(steps, summary, tools, signal)
 }
 
-type Ends = Map<string, Pick<Sighting, 'state' | 'detail' | 'exitCode'>>
+type ServiceResults = Map<string, Pick<FollowStatus, 'state' | 'detail' | 'exitCode'>>
 
 /** Each phase starts after every step of the previous phase has finished. */
 function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
@@ -162,21 +162,21 @@ function inPhases(phases: ReadonlyArray<readonly Step[]>): Step[] {
   })
 }
 
-const unanswered: Outcome = {
+const stoppedBeforeResponse: Outcome = {
   state: 'stopped',
   step: { state: 'failed', detail: 'Stopped before Docker responded; the change may have been applied' },
 }
-const letGo: Outcome = {
+const stoppedAfterAccept: Outcome = {
   state: 'stopped',
   step: { state: 'done', detail: 'Accepted by Docker; did not wait for its tasks to start' },
 }
 
 /** `unknown` means that the response was lost and the request was not retried. */
-type Answer = 'not begun' | 'refused' | 'accepted' | 'unknown'
+type RequestStatus = 'not begun' | 'refused' | 'accepted' | 'unknown'
 
-class Request {
+class TrackedRequest {
   readonly title: string
-  answer: Answer = 'not begun'
+  status: RequestStatus = 'not begun'
 
   constructor(title: string) {
     this.title = title
@@ -186,72 +186,72 @@ class Request {
   async *send<T>(
     tools: StepTools,
     stop: AbortSignal,
-    verb: (engine: Engine, limit: AbortSignal) => Promise<T>,
-  ): AsyncGenerator<Glimpse, { readonly value: T } | null> {
+    verb: (engine: Engine, requestSignal: AbortSignal) => Promise<T>,
+  ): AsyncGenerator<StepProgress, { readonly value: T } | null> {
     try {
-      this.answer = 'refused'
-      const sent = yield* insist(tools, stop, verb, CONNECTION_TIMEOUT_MS)
-      this.answer = sent === null ? 'unknown' : 'accepted'
+      this.status = 'refused'
+      const sent = yield* retryRequest(tools, stop, verb, CONNECTION_TIMEOUT_MS)
+      this.status = sent === null ? 'unknown' : 'accepted'
       return sent
     } catch (error) {
-      if (error instanceof AppError && error.code === 'timeout') this.answer = 'unknown'
+      if (error instanceof AppError && error.code === 'timeout') this.status = 'unknown'
       throw error
     }
   }
 }
 
 /** Tracks a deploy's requests, so that a failure can report which of them were applied. */
-class Requests {
-  readonly #all: Request[] = []
+class RequestLog {
+  readonly #all: TrackedRequest[] = []
 
-  add(title: string): Request {
-    const request = new Request(title)
+  add(title: string): TrackedRequest {
+    const request = new TrackedRequest(title)
     this.#all.push(request)
     return request
   }
 
   /** Creates a step with a single request. @param verb returns the step's detail text, which may be empty */
-  step(title: string, verb: (engine: Engine, limit: AbortSignal) => Promise<string>): Step {
+  step(title: string, verb: (engine: Engine, requestSignal: AbortSignal) => Promise<string>): Step {
     const request = this.add(title)
     return {
       title,
       halts: true,
-      async *take(tools, stop) {
+      async *run(tools, stop) {
         const sent = yield* request.send(tools, stop, verb)
-        return sent === null ? unanswered : { state: 'done', detail: sent.value }
+        return sent === null ? stoppedBeforeResponse : { state: 'done', detail: sent.value }
       },
     }
   }
 
-  standing(): string {
-    const titles = (which: Answer): string[] =>
+  summarize(): string {
+    const titles = (which: RequestStatus): string[] =>
       this.#all
-        .filter(({ answer }) => answer === which)
+        .filter(({ status }) => status === which)
         .map(({ title }) => title.charAt(0).toLowerCase() + title.slice(1))
     const [applied, unknown, left] = [titles('accepted'), titles('unknown'), titles('not begun')]
     return [
-      applied.length === 0 ? 'Nothing was applied' : `Applied: ${listed(applied, 12)}`,
-      ...(unknown.length === 0 ? [] : [`Possibly applied: ${listed(unknown, 12)}`]),
-      ...(left.length === 0 ? [] : [`Not started: ${listed(left, 12)}`]),
+      applied.length === 0 ? 'Nothing was applied' : `Applied: ${formatList(applied, 12)}`,
+      ...(unknown.length === 0 ? [] : [`Possibly applied: ${formatList(unknown, 12)}`]),
+      ...(left.length === 0 ? [] : [`Not started: ${formatList(left, 12)}`]),
     ].join('. ')
   }
 }
 
 /** Adds the service's name to each log line, and records in `waits` what the service is waiting for. */
-const naming = (name: string, follower: Follower, waits: Map<string, string>): Follower => ({
+const withServiceName = (name: string, follower: Follower, waits: Map<string, string>): Follower => ({
   ...follower,
-  look: async (...around) => {
-    const seen = await follower.look(...around)
-    if (seen.state === 'running') waits.set(name, seen.detail)
+  poll: async (...context) => {
+    const progress = await follower.poll(...context)
+    if (progress.state === 'running') waits.set(name, progress.detail)
     else waits.delete(name)
-    return { ...seen, log: seen.log.map((line) => `${name}: ${line}`) }
+    return { ...progress, log: progress.log.map((line) => `${name}: ${line}`) }
   },
 })
 
-const namesOf = async (engine: Engine, signal: AbortSignal): Promise<NetworkNames> =>
+const readNetworkNames = async (engine: Engine, signal: AbortSignal): Promise<NetworkNames> =>
   networkNames((await readLiveSwarm(engine, signal)).networks)
 
-function allDone({ plan }: HeldPlan, services: number): string {
+function describeSuccess({ plan }: PendingPlan, services: number): string {
   const changed = plan.items.filter(({ verb }) => verb !== 'leave').length
   if (changed === 0) return 'No changes'
   if (services === 0) return 'The stack is up to date'
@@ -260,25 +260,25 @@ function allDone({ plan }: HeldPlan, services: number): string {
 }
 
 /** The failures, how many services have converged, and what the rest are waiting for. */
-function detailOf(
-  services: readonly WantedService[],
-  ends: Ends,
+function describeProgress(
+  services: readonly DesiredService[],
+  results: ServiceResults,
   waits: ReadonlyMap<string, string>,
 ): string {
-  const failures = [...ends].flatMap(([name, { state, detail }]) =>
+  const failures = [...results].flatMap(([name, { state, detail }]) =>
     state === 'converged' ? [] : `${name}: ${detail}`,
   )
-  const count = `${ends.size - failures.length} of ${services.length} services are up to date`
+  const count = `${results.size - failures.length} of ${services.length} services are up to date`
   const [first, ...others] = waits
   const pending =
     first === undefined
       ? []
-      : [others.length === 0 ? first.join(': ') : `Waiting for ${listed([...waits.keys()])}`]
+      : [others.length === 0 ? first.join(': ') : `Waiting for ${formatList([...waits.keys()])}`]
   if (failures.length === 0) return [count, ...pending].join('. ')
-  return [listed(failures, 3), ...(failures.length < services.length ? [count] : []), ...pending].join('. ')
+  return [formatList(failures, 3), ...(failures.length < services.length ? [count] : []), ...pending].join('. ')
 }
 
-function worst(states: ReadonlyArray<StepSighting['state']>): StepSighting['state'] {
+function worstState(states: ReadonlyArray<StepStatus['state']>): StepStatus['state'] {
   for (const bad of ['failed', 'paused', 'superseded', 'rolledBack'] as const) {
     if (states.includes(bad)) return bad
   }

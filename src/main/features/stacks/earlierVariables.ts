@@ -4,14 +4,14 @@ import { AppError } from '../../../shared/errors.ts'
 import type { StackCheck, StackSource } from '../../../shared/model/stack.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import type { RevisionTable } from './revisionTable.ts'
-import type { KeptVariables } from './stackTools.ts'
+import type { VariableStore } from './stackTools.ts'
 
-export interface KeptDeploys {
+export interface RevisionStores {
   readonly revisions: Pick<RevisionTable, 'get'>
-  readonly variables: Pick<KeptVariables, 'kept'>
+  readonly variables: Pick<VariableStore, 'get'>
 }
 
-export interface WithEarlierVariables {
+export interface SourceWithInheritedVariables {
   /** Includes the revision's variables if they are still available. */
   readonly source: StackSource
   readonly lost: LostVariables | null
@@ -22,25 +22,25 @@ export type LostVariables =
   { readonly revision: number; readonly names: readonly string[] } | { readonly revision: null }
 
 /** A value from the renderer takes precedence, even if empty. So does a value that has since changed in `.env`. */
-export function withEarlierVariables(
+export function withInheritedVariables(
   source: StackSource,
-  { revisions, variables }: KeptDeploys,
-): WithEarlierVariables {
+  { revisions, variables }: RevisionStores,
+): SourceWithInheritedVariables {
   const { variablesOf, withoutVariables = [], ...rest } = source
   if (variablesOf === undefined) return { source: rest, lost: null }
-  const kept = revisions.get(variablesOf)
-  if (kept === null) return { source: rest, lost: { revision: null } }
-  const { document } = kept
-  const [was, now] = [dotEnvOf(document.source), dotEnvOf(rest)]
+  const stored = revisions.get(variablesOf)
+  if (stored === null) return { source: rest, lost: { revision: null } }
+  const { document } = stored
+  const [previousDotEnv, currentDotEnv] = [dotEnvOf(document.source), dotEnvOf(rest)]
   const names = document.variables.filter(
-    (name) => !withoutVariables.includes(name) && (!now.has(name) || now.get(name) === was.get(name)),
+    (name) => !withoutVariables.includes(name) && (!currentDotEnv.has(name) || currentDotEnv.get(name) === previousDotEnv.get(name)),
   )
-  const then = variables.kept(kept.revision.id, document.variables)
-  const still = Object.entries(then ?? {}).filter(([name]) => names.includes(name))
-  const gone = names.filter((name) => !Object.hasOwn(source.env, name))
+  const storedValues = variables.get(stored.revision.id, document.variables)
+  const inherited = Object.entries(storedValues ?? {}).filter(([name]) => names.includes(name))
+  const missing = names.filter((name) => !Object.hasOwn(source.env, name))
   return {
-    source: { ...rest, env: { ...Object.fromEntries(still), ...source.env } },
-    lost: then === null ? { revision: kept.revision.number, names: gone } : null,
+    source: { ...rest, env: { ...Object.fromEntries(inherited), ...source.env } },
+    lost: storedValues === null ? { revision: stored.revision.number, names: missing } : null,
   }
 }
 
@@ -48,15 +48,15 @@ export function withEarlierVariables(
  * Runs before planning, so that a lost variable is never silently replaced by a default.
  * Errors: `compose.invalid` if the files use a lost variable or, if the revision was deleted, any unset variable.
  */
-export function refuseLost(
+export function assertNoLostVariables(
   lost: LostVariables,
-  asked: ReadonlySet<string>,
+  usedNames: ReadonlySet<string>,
   { variables }: Pick<StackCheck, 'variables'>,
 ): void {
   const names =
     lost.revision === null
       ? variables.flatMap(({ name, from }) => (from === 'missing' ? [name] : []))
-      : lost.names.filter((name) => asked.has(name))
+      : lost.names.filter((name) => usedNames.has(name))
   if (names.length === 0) return
   const deploy = lost.revision === null ? 'the original deploy' : `revision ${lost.revision}`
   throw new AppError(
@@ -66,7 +66,7 @@ export function refuseLost(
   )
 }
 
-export const withOrigin = (check: StackCheck, source: StackSource): StackCheck => ({
+export const markInheritedVariables = (check: StackCheck, source: StackSource): StackCheck => ({
   ...check,
   variables: check.variables.map((each) =>
     each.from === 'given' && !Object.hasOwn(source.env, each.name) ? { ...each, from: 'revision' } : each,

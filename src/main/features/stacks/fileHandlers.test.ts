@@ -7,7 +7,7 @@ it('uses the last deploy’s variables in a build, with placeholders for secrets
     { env: {} },
     {
       revisions: { get: () => revisionFixture(3, { variables: ['TAG', 'NPM_TOKEN'] }) },
-      variables: { kept: () => ({ TAG: '2.14', NPM_TOKEN: 'hush' }) },
+      variables: { get: () => ({ TAG: '2.14', NPM_TOKEN: 'hush' }) },
     },
     { list: () => [] },
   )

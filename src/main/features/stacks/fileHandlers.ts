@@ -6,30 +6,30 @@ import { adaptStack } from '../../core/compose/adapt/adaptStack.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { readRepository } from './files/readRepository.ts'
 import { readStackFolder } from './files/readStackFolder.ts'
-import { withEarlierVariables, type KeptDeploys } from './earlierVariables.ts'
+import { withInheritedVariables, type RevisionStores } from './earlierVariables.ts'
 import type { ShareProfiles } from '../storage/index.ts'
 
 export type StackFileHandlers = Pick<Handlers['stacks'], 'adapt' | 'readFolder' | 'readGit'>
 
 export function stackFileHandlers(
   git: GitDeps,
-  stacks: KeptDeploys,
+  stacks: RevisionStores,
   shares: Pick<ShareProfiles, 'list'>,
 ): StackFileHandlers {
   return {
     adapt: async ({ source, stack, choices, nodes, managers }) => {
-      const env = shownEnv(withEarlierVariables(source, stacks).source.env, source.env)
+      const env = redactEnv(withInheritedVariables(source, stacks).source.env, source.env)
       return adaptStack(source, stack, choices, env, shares.list(), nodes, managers)
     },
     readFolder: ({ path }, { signal }) => readStackFolder(path, signal),
-    readGit: async (place, { signal }) => (await readRepository(place, git, signal)).source,
+    readGit: async (location, { signal }) => (await readRepository(location, git, signal)).source,
   }
 }
 
 /** Replaces possible secrets with `${NAME}` so they stay in the main process, unless the renderer sent them. */
-const shownEnv = (whole: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
+const redactEnv = (all: StackSource['env'], sent: StackSource['env']): StackSource['env'] =>
   Object.fromEntries(
-    Object.entries(whole).map(([name, value]) => [
+    Object.entries(all).map(([name, value]) => [
       name,
       Object.hasOwn(sent, name) || !mayBeSecret(name, value) ? value : `\${${name}}`,
     ]),

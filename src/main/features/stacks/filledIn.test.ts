@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { fieldsWithout } from './filledIn.ts'
+import { maskFields } from './filledIn.ts'
 
 const shown = (value: string, text: string): string | null | undefined =>
-  fieldsWithout([value], [{ name: 'command', now: text, after: text, drift: false }])[0]?.after
+  maskFields([value], [{ name: 'command', now: text, after: text, drift: false }])[0]?.after
 
 it('masks every occurrence of a password', () => {
   expect(shown('s3-cret/x', 'serve --url=db://me:s3-cret/x@db')).toBe('serve --url=db://me:••••••@db')

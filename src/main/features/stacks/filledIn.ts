@@ -4,20 +4,20 @@ import type { PlanField, PlanItem, StackSource } from '../../../shared/model/sta
 import { Files } from '../../core/compose/load/files.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
-import { hidden } from '../services/index.ts'
+import { MASKED_VALUE } from '../services/index.ts'
 
 /** These values reveal nothing and occur everywhere, so they are not masked. */
-const plainWords = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i
+const trivialValues = /^(?:\d{0,3}|true|false|yes|no|on|off)$/i
 
 /**
  * Covers both `.env` and `source.env`. Sorted longest first, because one value may contain another.
  * @param sources in their stored form
  */
-export function secretValues(sources: readonly StackSource[]): string[] {
+export function findSecretValues(sources: readonly StackSource[]): string[] {
   const values = sources.flatMap((source) => {
-    const ofSecrets = bareNames(source)
+    const secretNames = bareNames(source)
     return [...dotEnvOf(source), ...Object.entries(source.env)].flatMap(([name, value]) =>
-      (mayBeSecret(name, value) || ofSecrets.has(name)) && !plainWords.test(value) ? [value] : [],
+      (mayBeSecret(name, value) || secretNames.has(name)) && !trivialValues.test(value) ? [value] : [],
     )
   })
   return [...new Set(values)].toSorted((a, b) => b.length - a.length)
@@ -29,53 +29,53 @@ function bareNames(source: StackSource): ReadonlySet<string> {
   return new Set(lines.map((line) => line.trim().replace(/^export\s+/, '')))
 }
 
-export function itemsWithout(values: readonly string[], items: readonly PlanItem[]): PlanItem[] {
-  const options = (given: Readonly<Record<string, string>>): Record<string, string> =>
-    Object.fromEntries(Object.entries(given).map(([name, value]) => [name, textWithout(values, value)]))
+export function maskItems(values: readonly string[], items: readonly PlanItem[]): PlanItem[] {
+  const maskOptions = (raw: Readonly<Record<string, string>>): Record<string, string> =>
+    Object.fromEntries(Object.entries(raw).map(([name, value]) => [name, maskText(values, value)]))
   return items.map((item) => ({
     ...item,
-    fields: fieldsWithout(values, item.fields),
+    fields: maskFields(values, item.fields),
     ...(item.volume === undefined
       ? {}
       : {
           volume: {
-            asked: item.volume.asked === null ? null : options(item.volume.asked),
-            nodes: item.volume.nodes.map((node) => ({ ...node, options: options(node.options) })),
+            asked: item.volume.asked === null ? null : maskOptions(item.volume.asked),
+            nodes: item.volume.nodes.map((node) => ({ ...node, options: maskOptions(node.options) })),
           },
         }),
   }))
 }
 
 /** A field still shows as changed if only a masked value differs. */
-export function fieldsWithout(values: readonly string[], fields: readonly PlanField[]): PlanField[] {
+export function maskFields(values: readonly string[], fields: readonly PlanField[]): PlanField[] {
   return fields.map((field) => {
     // Always show the image, even if its name (such as `postgres`) is also used as a password.
     if (field.name === 'image') return field
-    const [was, after] = [field.now, field.after].map((text) =>
-      text === null ? null : textWithout(values, text),
+    const [before, after] = [field.now, field.after].map((text) =>
+      text === null ? null : maskText(values, text),
     )
-    if (was === undefined || after === undefined) return field
+    if (before === undefined || after === undefined) return field
     // The old value is secret too, even if Swarmdeck does not know it because the Docker CLI deployed it.
-    const now = was !== null && was === field.now && after !== field.after ? hidden : was
+    const now = before !== null && before === field.now && after !== field.after ? MASKED_VALUE : before
     const isSame = now !== null && now === after && field.now !== field.after
     return { ...field, now, after: isSame ? `${now} (another value)` : after }
   })
 }
 
-export function textWithout(values: readonly string[], text: string): string {
+export function maskText(values: readonly string[], text: string): string {
   return values.reduce(
-    (told, value) =>
-      spellings(value).reduce((rest, each) => rest.replaceAll(inText(each), () => hidden), told),
+    (masked, value) =>
+      escapedForms(value).reduce((rest, each) => rest.replaceAll(toSearchPattern(each), () => MASKED_VALUE), masked),
     text,
   )
 }
 
 /** A password such as `postgres` must not be masked in `/var/lib/postgresql` or `postgres-data`. */
-const inText = (value: string): string | RegExp =>
+const toSearchPattern = (value: string): string | RegExp =>
   /^[a-z]{1,12}$/i.test(value) ? new RegExp(`(?<!/)${value}(?![\\w-])`, 'g') : value
 
 /** The value as plain text, shell-quoted and JSON-escaped. */
-const spellings = (value: string): readonly string[] => [
+const escapedForms = (value: string): readonly string[] => [
   value,
   value.replaceAll("'", `'\\''`),
   JSON.stringify(value).slice(1, -1),

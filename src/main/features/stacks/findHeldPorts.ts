@@ -3,35 +3,35 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { nodesFor, publishedPorts, type PublishedPort } from '../services/index.ts'
-import type { PortHolder, SeenNodes } from './lookAtNodes.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { findEligibleNodes, publishedPorts, type PublishedPort } from '../services/index.ts'
+import type { PortHolder, NodeInspection } from './lookAtNodes.ts'
 
-export interface HeldPortScene {
+export interface PortCheckContext {
   readonly wanted: ReadonlyArray<{ readonly name: string; readonly spec: Json }>
   /** The stack's current services. Their containers release their ports during the deploy. */
   readonly own: ReadonlySet<string>
   readonly nodes: readonly SwarmNode[]
-  readonly holders: SeenNodes['holders']
+  readonly holders: NodeInspection['holders']
 }
 
 /** Returns one finding per port and owner, which lists all affected nodes. */
-export function findHeldPorts({ wanted, own, nodes, holders }: HeldPortScene): PlanFinding[] {
+export function findPortsInUse({ wanted, own, nodes, holders }: PortCheckContext): PlanFinding[] {
   return wanted.flatMap(({ name, spec }) =>
     publishedPorts(name, spec).flatMap((port) => {
       // Every node is part of the routing mesh, even if it runs no task of the service.
-      const where = port.host ? nodesFor(name, spec, nodes) : nodes
-      const held = where.flatMap(({ id, hostname }) =>
+      const candidates = port.host ? findEligibleNodes(name, spec, nodes) : nodes
+      const conflicts = candidates.flatMap(({ id, hostname }) =>
         (holders.get(id) ?? [])
-          .filter((each) => each.port === port.port && isInTheWay(each, port, own))
+          .filter((each) => each.port === port.port && isConflict(each, port, own))
           .map(({ container, service }) => ({ hostname, container, service })),
       )
-      return [...Map.groupBy(held, ({ container, service }) => service ?? container).values()].map((those) =>
+      return [...Map.groupBy(conflicts, ({ container, service }) => service ?? container).values()].map((group) =>
         finding(
           port,
-          those.map(({ hostname }) => hostname),
-          those[0]?.service ?? null,
-          those[0]?.container ?? '',
+          group.map(({ hostname }) => hostname),
+          group[0]?.service ?? null,
+          group[0]?.container ?? '',
         ),
       )
     }),
@@ -39,7 +39,7 @@ export function findHeldPorts({ wanted, own, nodes, holders }: HeldPortScene): P
 }
 
 /** An ingress port that another service uses is reported elsewhere as an error, because Swarm rejects it. */
-const isInTheWay = ({ service }: PortHolder, port: PublishedPort, own: ReadonlySet<string>): boolean =>
+const isConflict = ({ service }: PortHolder, port: PublishedPort, own: ReadonlySet<string>): boolean =>
   service === null || (port.host && !own.has(service))
 
 function finding(
@@ -48,7 +48,7 @@ function finding(
   service: string | null,
   container: string,
 ): PlanFinding {
-  const [who, then] =
+  const [owner, effect] =
     service !== null
       ? [`the service ${service}`, `tasks of ${name} cannot be scheduled there`]
       : [
@@ -60,7 +60,7 @@ function finding(
   return {
     severity: 'warning',
     code: 'plan.portHeld',
-    message: `Port ${port} on ${listed(hostnames)} is taken by ${who}: ${then}.`,
+    message: `Port ${port} on ${formatList(hostnames)} is taken by ${owner}: ${effect}.`,
     hint: host
       ? `Publish another port, free this one, or add a constraint that keeps ${name} off these nodes.`
       : 'Publish another port, or change the container’s port.',

@@ -1,8 +1,8 @@
 // Mounts that Docker accepts but that do not do what the file means.
 import { databaseStorage } from '../../../shared/databases/databaseStorage.ts'
-import { at, listOf, recordOf, textOf, withAt, type Json } from '../../../shared/util/json.ts'
+import { getPath, listOf, recordOf, textOf, withPath, type Json } from '../../../shared/util/json.ts'
 import type { PlanFinding } from '../../../shared/model/stack.ts'
-import { escapePassword, unescapedPasswordComma } from '../../../shared/storage/volumeOptions.ts'
+import { escapePassword, hasUnescapedPasswordComma } from '../../../shared/storage/volumeOptions.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 
 const MOUNTS = ['TaskTemplate', 'ContainerSpec', 'Mounts']
@@ -37,12 +37,12 @@ export function checkSharePasswords(
   const withComma = Object.entries(variables).filter(([, value]) => value.replaceAll(',,', '').includes(','))
   const findings = new Map<string, PlanFinding>()
   const checkMount = (mount: unknown): unknown => {
-    if (!/^(?:cifs|smb3?)$/.test(textOf(at(mount, ...OPTIONS, 'type')))) return mount
-    const options = textOf(at(mount, ...OPTIONS, 'o'))
+    if (!/^(?:cifs|smb3?)$/.test(textOf(getPath(mount, ...OPTIONS, 'type')))) return mount
+    const options = textOf(getPath(mount, ...OPTIONS, 'o'))
     const starts = [...options.matchAll(/\bpass(?:word|wd)?\d*=/gi)].map((key) => key.index + key[0].length)
     const variable = withComma.find(([, value]) => starts.some((start) => options.startsWith(value, start)))
-    if (variable === undefined && !unescapedPasswordComma(options)) return mount
-    const volume = textOf(at(mount, 'Source'))
+    if (variable === undefined && !hasUnescapedPasswordComma(options)) return mount
+    const volume = textOf(getPath(mount, 'Source'))
     const finding = { code: 'plan.passwordComma', item: volume, kind: 'volume', place: null } as const
     if (variable === undefined) {
       // The text after the comma may be a valid option that Swarmdeck does not know.
@@ -61,13 +61,13 @@ export function checkSharePasswords(
       hint: `Write each comma twice (,,) in the variable ${variable[0]}.`,
     })
     const escaped = options.replaceAll(variable[1], () => escapePassword(variable[1]))
-    return withAt(recordOf(mount), [...OPTIONS, 'o'], escaped)
+    return withPath(recordOf(mount), [...OPTIONS, 'o'], escaped)
   }
   const services = requests.services.map((service) => {
-    const mounts = listOf(at(service.spec, ...MOUNTS))
+    const mounts = listOf(getPath(service.spec, ...MOUNTS))
     const checked = mounts.map(checkMount)
     const isSame = checked.every((mount, index) => mount === mounts[index])
-    return isSame ? service : { ...service, spec: withAt(service.spec, MOUNTS, checked) }
+    return isSame ? service : { ...service, spec: withPath(service.spec, MOUNTS, checked) }
   })
   return { requests: { ...requests, services }, findings: [...findings.values()] }
 }

@@ -2,17 +2,17 @@
 import { describe, expect, it } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
-import { findExternals } from './makePlan.ts'
+import { findMissingExternals } from './makePlan.ts'
 import { sampleState } from '../../../testing/state/samples.ts'
-import { findImages, findLateChecks, findMesh, findModes, findNames, findSharedNames } from './findOthers.ts'
+import { findImageProblems, findIgnoredStartIntervals, findMeshProblems, findModeChanges, findLongNames, findSharedNames } from './findOthers.ts'
 import { findOlderObjects } from './makePlan.ts'
-import { findHeldPorts } from './findHeldPorts.ts'
-import { chosenPorts, findPorts, publishedPorts, type PublishedPort } from '../services/findPorts.ts'
-import { liveObject, type LiveNetwork, type LiveSwarm } from './liveStack.ts'
+import { findPortsInUse } from './findHeldPorts.ts'
+import { getAssignedPorts, findPortConflicts, publishedPorts, type PublishedPort } from '../services/findPorts.ts'
+import { parseLiveObject, type LiveNetwork, type LiveSwarm } from './liveStack.ts'
 import type { PortHolder } from './lookAtNodes.ts'
 import { planNetworks } from './networkItems.ts'
 import { planObjects } from './objectItems.ts'
-import { withPresentReplicas } from './presentReplicas.ts'
+import { withCurrentReplicas } from './presentReplicas.ts'
 
 const port = (service: string, at: number, host = false): PublishedPort => ({
   service,
@@ -47,7 +47,7 @@ it('warns about ingress ports, but not host ports, if a node lacks ip_vs', () =>
   const nodes = [sampleNode({ id: 'a', hostname: 'node1' }), sampleNode({ id: 'b', hostname: 'node2' })]
   const strains = [{ kind: 'noMesh', id: 'b', amount: 0, left: 0 }] as const
   const ports = [port('web', 80), port('log', 514, true)]
-  expect(findMesh(ports, { ...sampleState({ nodes }), strains })).toMatchObject([
+  expect(findMeshProblems(ports, { ...sampleState({ nodes }), pressures: strains })).toMatchObject([
     {
       severity: 'warning',
       item: 'web',
@@ -55,14 +55,14 @@ it('warns about ingress ports, but not host ports, if a node lacks ip_vs', () =>
       hint: expect.stringMatching(/host mode.*modprobe ip_vs/),
     },
   ])
-  expect(findMesh(ports, sampleState({ nodes }))).toEqual([])
+  expect(findMeshProblems(ports, sampleState({ nodes }))).toEqual([])
 })
 
 describe('a rotated secret', () => {
   const plan = (now: string, after: string, secrets: LiveSwarm['secrets'] = []) => {
-    const field = (name: string, there: boolean) => {
+    const field = (name: string, existing: boolean) => {
       const use = 'pw, 0:0, 0444'
-      return { name: `secrets.${name}`, now: there ? use : null, after: there ? null : use, drift: true }
+      return { name: `secrets.${name}`, now: existing ? use : null, after: existing ? null : use, drift: true }
     }
     const fields = [field(after, false), field(now, true)]
     const change = { kind: 'service', verb: 'update', restarts: true, tasks: 1, fieldCount: 9 } as const
@@ -82,7 +82,7 @@ describe('a rotated secret', () => {
 
   it('is not suggested as external if it would be removed with the stack', () => {
     const Labels = { 'com.docker.stack.namespace': 'shop' }
-    const own = liveObject({ ID: 'v2', Version: { Index: 1 }, Spec: { Name: 'shop_pw_v2', Labels } })
+    const own = parseLiveObject({ ID: 'v2', Version: { Index: 1 }, Spec: { Name: 'shop_pw_v2', Labels } })
     expect(plan('shop_pw_v2', 'shop_pw', [own])[0]?.hint).toContain('set name: shop_pw_v2 for this secret')
   })
 
@@ -93,7 +93,7 @@ describe('a rotated secret', () => {
 
 describe('ports', () => {
   it('conflict with other services and within the file', () => {
-    expect(findPorts([port('a', 80)], [port('other', 80)])).toMatchObject([
+    expect(findPortConflicts([port('a', 80)], [port('other', 80)])).toMatchObject([
       {
         severity: 'error',
         code: 'plan.portTaken',
@@ -101,14 +101,14 @@ describe('ports', () => {
         message: 'Port 80/tcp of a is taken already by other.',
       },
     ])
-    expect(findPorts([port('a', 80), port('b', 80)], [])[0]?.message).toContain('a, in the same file')
+    expect(findPortConflicts([port('a', 80), port('b', 80)], [])[0]?.message).toContain('a, in the same file')
   })
 
   it('conflict between ingress and host mode, but not if both use host mode', () => {
-    expect(findPorts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
-    expect(findPorts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain('on its nodes')
-    expect(findPorts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
-    expect(findPorts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual([])
+    expect(findPortConflicts([port('a', 80, true)], [port('other', 80)])).toHaveLength(1)
+    expect(findPortConflicts([port('a', 80)], [port('other', 80, true)])[0]?.message).toContain('on its nodes')
+    expect(findPortConflicts([port('a', 80, true)], [port('other', 80, true)])).toEqual([])
+    expect(findPortConflicts([port('a', 80)], [{ service: 'other', port: '80/udp', host: false }])).toEqual([])
   })
 
   it('ignore the case of the protocol', () => {
@@ -119,30 +119,30 @@ describe('ports', () => {
   it('count as taken once Docker has assigned them', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80 }, { TargetPort: 443, PublishedPort: 443 }] } }
     expect(publishedPorts('a', spec)).toEqual([port('a', 443)])
-    expect(chosenPorts('a', spec)).toEqual([])
-    const given = [
+    expect(getAssignedPorts('a', spec)).toEqual([])
+    const assigned = [
       { TargetPort: 443, PublishedPort: 443 },
       { TargetPort: 80, PublishedPort: 30000, Protocol: 'tcp' },
     ]
-    expect(chosenPorts('a', spec, given)).toEqual([port('a', 30000)])
+    expect(getAssignedPorts('a', spec, assigned)).toEqual([port('a', 30000)])
   })
 
   it('do not conflict with an auto-assigned port for the same target', () => {
     const spec = { EndpointSpec: { Ports: [{ TargetPort: 80 }, { TargetPort: 80, PublishedPort: 8080 }] } }
-    const given = [
+    const assigned = [
       { TargetPort: 80, PublishedPort: 8080 },
       { TargetPort: 80, PublishedPort: 30000 },
     ]
-    expect(chosenPorts('a', spec, given)).toEqual([port('a', 30000)])
-    expect(findPorts(publishedPorts('a', spec), chosenPorts('a', spec, given))).toEqual([])
+    expect(getAssignedPorts('a', spec, assigned)).toEqual([port('a', 30000)])
+    expect(findPortConflicts(publishedPorts('a', spec), getAssignedPorts('a', spec, assigned))).toEqual([])
   })
 
   it('are reassigned if the number of ports or the publish mode changes', () => {
-    const had = { TargetPort: 80, PublishedPort: 8080 }
-    const wanting = (...more: object[]) => ({ EndpointSpec: { Ports: [{ TargetPort: 80 }, ...more] } })
-    expect(chosenPorts('a', wanting(), [had])).toEqual([port('a', 8080)])
-    expect(chosenPorts('a', wanting({ TargetPort: 443, PublishedPort: 443 }), [had])).toEqual([])
-    expect(chosenPorts('a', wanting(), [{ ...had, PublishMode: 'host' }])).toEqual([])
+    const previous = { TargetPort: 80, PublishedPort: 8080 }
+    const specWith = (...more: object[]) => ({ EndpointSpec: { Ports: [{ TargetPort: 80 }, ...more] } })
+    expect(getAssignedPorts('a', specWith(), [previous])).toEqual([port('a', 8080)])
+    expect(getAssignedPorts('a', specWith({ TargetPort: 443, PublishedPort: 443 }), [previous])).toEqual([])
+    expect(getAssignedPorts('a', specWith(), [{ ...previous, PublishMode: 'host' }])).toEqual([])
   })
 })
 
@@ -155,7 +155,7 @@ describe('ports in use by a container', () => {
     TaskTemplate: { Placement: { Constraints: ['node.role == worker'] } },
   })
   const found = (mode: string, holder: Partial<PortHolder> = {}, on = ['node1', 'node2', 'node3']) =>
-    findHeldPorts({
+    findPortsInUse({
       wanted: [{ name: 'shop_web', spec: publishing(mode) }],
       own: new Set(['shop_web', 'shop_old']),
       nodes,
@@ -210,7 +210,7 @@ describe('external objects', () => {
       ...swarm,
       networks: [network('edge'), network('local', { scope: 'local', driver: 'bridge' })],
     }
-    expect(findExternals(needs, live).map(({ code, item }) => [code, item])).toEqual([
+    expect(findMissingExternals(needs, live).map(({ code, item }) => [code, item])).toEqual([
       ['plan.networkScope', 'local'],
       ['plan.networkMissing', 'gone'],
       ['plan.secretMissing', 'key'],
@@ -220,8 +220,8 @@ describe('external objects', () => {
 })
 
 describe('networks', () => {
-  const around = { manager: 'node1', nodes: [{ hostname: 'node1', address: '192.168.7.11' }] }
-  const wish = [
+  const cluster = { manager: 'node1', nodes: [{ hostname: 'node1', address: '192.168.7.11' }] }
+  const requested = [
     { name: 'shop_net', body: { Driver: 'overlay', Attachable: true, Options: { encrypted: '' } } },
   ]
 
@@ -231,18 +231,18 @@ describe('networks', () => {
       attachable: true,
       options: { encrypted: '', vxlan: '4097' },
     })
-    expect(planNetworks(wish, [same], 'shop', around)).toMatchObject({
+    expect(planNetworks(requested, [same], 'shop', cluster)).toMatchObject({
       findings: [],
       wanted: [],
       items: [{ verb: 'leave' }],
     })
-    const other = planNetworks(wish, [network('shop_net', { stack: 'shop' })], 'shop', around)
+    const other = planNetworks(requested, [network('shop_net', { stack: 'shop' })], 'shop', cluster)
     expect(other.findings).toMatchObject([{ severity: 'warning', code: 'plan.networkDiffers' }])
     expect(other.findings[0]?.message).toContain('different settings (attachable, options)')
   })
 
   it('are an error if another stack has the name', () => {
-    const { findings } = planNetworks(wish, [network('shop_net', { stack: 'blog' })], 'shop', around)
+    const { findings } = planNetworks(requested, [network('shop_net', { stack: 'blog' })], 'shop', cluster)
     expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken' }])
   })
 
@@ -254,26 +254,26 @@ describe('networks', () => {
   ])('with the subnet %s: %s', (Subnet, severity, message) => {
     const body = { Driver: 'overlay', IPAM: { Config: [{ Subnet }] } }
     const live = [network('blog_net', { subnets: ['10.0.0.0/16'] })]
-    const { findings } = planNetworks([{ name: 'shop_net', body }], live, 'shop', around)
+    const { findings } = planNetworks([{ name: 'shop_net', body }], live, 'shop', cluster)
     expect(findings.map((each) => each.severity)).toEqual(severity === null ? [] : [severity])
     expect(findings[0]?.message ?? '').toContain(message)
   })
 
   it('are an error if a local Compose network has the name and Docker checks for duplicates', () => {
     const left = [network('shop_net', { scope: 'local', driver: 'bridge' })]
-    const { findings } = planNetworks(wish, left, 'shop', around)
+    const { findings } = planNetworks(requested, left, 'shop', cluster)
     expect(findings).toMatchObject([{ severity: 'error', code: 'plan.nameTaken', kind: 'network' }])
     expect(findings[0]?.message).toContain('already exists on node1')
     expect(findings[0]?.hint).toContain('docker network rm shop_net')
-    const older = wish.map(({ name, body }) => ({ name, body: { ...body, CheckDuplicate: false } }))
-    expect(planNetworks(older, left, 'shop', around).findings).toEqual([])
+    const older = requested.map(({ name, body }) => ({ name, body: { ...body, CheckDuplicate: false } }))
+    expect(planNetworks(older, left, 'shop', cluster).findings).toEqual([])
   })
 })
 
 describe('secrets and configs', () => {
   const body = { Name: 'shop_x', Labels: { 'com.docker.stack.namespace': 'shop' }, Data: 'aGk=' }
-  const wish = [{ name: 'shop_x', body }]
-  const there = (data: string | null) => ({
+  const requested = [{ name: 'shop_x', body }]
+  const existing = (data: string | null) => ({
     id: 'x1',
     version: 3,
     name: 'shop_x',
@@ -286,9 +286,9 @@ describe('secrets and configs', () => {
   const facts = { given: () => true, isSame: () => null, keyOf: () => 'x' }
 
   it('need a new name if their content is known to have changed', () => {
-    const same = planObjects('config', wish, { ...swarm, configs: [there('aGk=')] }, facts)
+    const same = planObjects('config', requested, { ...swarm, configs: [existing('aGk=')] }, facts)
     expect(same).toMatchObject({ findings: [], wanted: [{ verb: 'leave' }] })
-    const other = planObjects('config', wish, { ...swarm, configs: [there('b3RoZXI=')] }, facts)
+    const other = planObjects('config', requested, { ...swarm, configs: [existing('b3RoZXI=')] }, facts)
     expect(other.findings).toMatchObject([
       {
         severity: 'error',
@@ -299,49 +299,49 @@ describe('secrets and configs', () => {
   })
 
   describe('with an invalid size', () => {
-    const holding = (bytes: number) => [
+    const ofSize = (bytes: number) => [
       { name: 'shop_x', body: { ...body, Data: Buffer.alloc(bytes, 'x').toString('base64') } },
     ]
     const name = 'shop_x'
     const empty = { Name: name, Labels: body.Labels }
 
     it('are an error before anything is created', () => {
-      expect(planObjects('secret', holding(500 * 1024), swarm, facts).findings).toMatchObject([
+      expect(planObjects('secret', ofSize(500 * 1024), swarm, facts).findings).toMatchObject([
         {
           severity: 'error',
           code: 'plan.objectSize',
           message: 'The secret shop_x is 500 KiB. It must be smaller than 500 KiB.',
         },
       ])
-      expect(planObjects('config', holding(1000 * 1024), swarm, facts).findings).toHaveLength(1)
+      expect(planObjects('config', ofSize(1000 * 1024), swarm, facts).findings).toHaveLength(1)
       expect(planObjects('config', [{ name, body: empty }], swarm, facts).findings[0]?.message).toBe(
         'The config shop_x is empty, which Swarm does not allow.',
       )
-      expect(planObjects('secret', holding(500 * 1024 - 1), swarm, facts).findings).toEqual([])
-      expect(planObjects('config', holding(1000 * 1024 - 1), swarm, facts).findings).toEqual([])
+      expect(planObjects('secret', ofSize(500 * 1024 - 1), swarm, facts).findings).toEqual([])
+      expect(planObjects('config', ofSize(1000 * 1024 - 1), swarm, facts).findings).toEqual([])
     })
 
     it('are not offered a new name if they exist with other content', () => {
-      const live = { ...swarm, secrets: [there(null)], configs: [there('aGk=')] }
-      for (const [kind, wish] of [
-        ['secret', holding(600 * 1024)],
+      const live = { ...swarm, secrets: [existing(null)], configs: [existing('aGk=')] }
+      for (const [kind, requested] of [
+        ['secret', ofSize(600 * 1024)],
         ['config', [{ name, body: empty }]],
       ] as const) {
-        const { findings } = planObjects(kind, wish, live, facts)
+        const { findings } = planObjects(kind, requested, live, facts)
         expect(findings.map(({ code, newName }) => [code, newName])).toEqual([['plan.objectSize', undefined]])
       }
     })
 
     it('are accepted if a driver provides the value or the live value is kept', () => {
-      const driven = [{ name, body: { ...empty, Driver: { Name: 'vault' } } }]
-      expect(planObjects('secret', driven, swarm, facts).findings).toEqual([])
-      const live = { ...swarm, secrets: [there(null)] }
+      const withDriver = [{ name, body: { ...empty, Driver: { Name: 'vault' } } }]
+      expect(planObjects('secret', withDriver, swarm, facts).findings).toEqual([])
+      const live = { ...swarm, secrets: [existing(null)] }
       expect(planObjects('secret', [{ name, body: empty }], live, facts).findings).toEqual([])
     })
   })
 
   it('get a note if only Docker can compare their value', () => {
-    const plan = planObjects('secret', wish, { ...swarm, secrets: [there(null)] }, facts)
+    const plan = planObjects('secret', requested, { ...swarm, secrets: [existing(null)] }, facts)
     expect(plan).toMatchObject({
       findings: [{ severity: 'note', code: 'plan.secretUnread' }],
       items: [{ verb: 'leave' }],
@@ -350,22 +350,22 @@ describe('secrets and configs', () => {
   })
 
   it('keep the live value if none was stored, and are an error if they no longer exist', () => {
-    const live = { ...swarm, secrets: [there(null)] }
+    const live = { ...swarm, secrets: [existing(null)] }
     const gone = { ...facts, given: () => false }
-    expect(planObjects('secret', wish, live, gone)).toMatchObject({
+    expect(planObjects('secret', requested, live, gone)).toMatchObject({
       findings: [],
       wanted: [{ verb: 'leave' }],
     })
-    expect(planObjects('secret', wish, swarm, gone).findings).toMatchObject([{ code: 'plan.secretGone' }])
+    expect(planObjects('secret', requested, swarm, gone).findings).toMatchObject([{ code: 'plan.secretGone' }])
   })
 })
 
 describe('names and modes', () => {
   it('a name over Docker’s length limit is an error', () => {
     const name = `shop_${'x'.repeat(59)}`
-    const found = findNames({ ...requests, services: [{ key: 'x', name, spec: {} }] })
+    const found = findLongNames({ ...requests, services: [{ key: 'x', name, spec: {} }] })
     expect(found).toMatchObject([{ severity: 'error', code: 'plan.nameTooLong', item: name }])
-    expect(findNames({ ...requests, configs: [{ name, body: {} }] })).toEqual([])
+    expect(findLongNames({ ...requests, configs: [{ name, body: {} }] })).toEqual([])
   })
 
   it('changing the mode is an error', () => {
@@ -386,8 +386,8 @@ describe('names and modes', () => {
       changes: true,
       image: 'x',
     }
-    expect(findModes([wanted])).toMatchObject([{ code: 'plan.modeChanged' }])
-    expect(findModes([{ ...wanted, live: { ...live, spec: wanted.spec } }])).toEqual([])
+    expect(findModeChanges([wanted])).toMatchObject([{ code: 'plan.modeChanged' }])
+    expect(findModeChanges([{ ...wanted, live: { ...live, spec: wanted.spec } }])).toEqual([])
   })
 })
 
@@ -426,7 +426,7 @@ describe('a planned service', () => {
 
   it('with an image that does not exist cannot start', () => {
     const missing = { image: 'web:9', platforms: null, warning: '', missing: 'docker.io has no image web:9' }
-    expect(findImages([wanted('web', {})], new Map([['web:9', missing]]))).toMatchObject([
+    expect(findImageProblems([wanted('web', {})], new Map([['web:9', missing]]))).toMatchObject([
       {
         code: 'plan.imageMissing',
         message: 'The tasks of green_web cannot start: docker.io has no image web:9.',
@@ -438,10 +438,10 @@ describe('a planned service', () => {
     const check = { Test: ['CMD', 'true'], Interval: 300e9, StartInterval: 5e9, StartPeriod: 60e9 }
     const service = wanted('web', { ContainerSpec: { Healthcheck: check } })
     const [old, current] = ['20.10.24', '28.5.1'].map((engineVersion) => sampleNode({ engineVersion }))
-    expect(findLateChecks([service], [old ?? expect.fail()])[0]?.message).toMatch(
+    expect(findIgnoredStartIntervals([service], [old ?? expect.fail()])[0]?.message).toMatch(
       /runs Docker 20\.10\.24, .* for the first time after 5m/,
     )
-    expect(findLateChecks([service], [current ?? expect.fail()])).toEqual([])
+    expect(findIgnoredStartIntervals([service], [current ?? expect.fail()])).toEqual([])
   })
 })
 
@@ -449,7 +449,7 @@ it('an autoscaled service keeps its replica count', () => {
   const spec = (Replicas: number) => ({ Name: 'shop_web', Mode: { Replicated: { Replicas } } })
   const asked = { ...requests, services: [{ key: 'web', name: 'shop_web', spec: spec(2) }] }
   const live = [{ id: 'w', name: 'shop_web', spec: spec(5) }]
-  const planned = (scaled: string) => withPresentReplicas(asked, live, new Set([scaled]))
+  const planned = (scaled: string) => withCurrentReplicas(asked, live, new Set([scaled]))
   expect(planned('shop_web').requests.services).toMatchObject([{ spec: spec(5) }])
   expect(planned('shop_web').findings).toMatchObject([{ message: expect.stringContaining('keeps its 5') }])
   expect(planned('other')).toEqual({ requests: asked, findings: [] })

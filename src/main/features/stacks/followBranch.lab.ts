@@ -54,9 +54,9 @@ describe.skipIf(!hasLab)('a followed branch', () => {
     repository = new TestRepository()
     push('Start', compose('first'))
     const source = await app.handlers.stacks.readGit({ url: repository.url, ref: '', path: '' }, context)
-    const ask = { connectionId, stack: STACK, source, prune: true, resolveImage: 'always' } as const
-    const { id: plan } = await app.handlers.stacks.plan(ask, context)
-    await lab.ended({ kind: 'stack.deploy', stack: STACK, plan })
+    const request = { connectionId, stack: STACK, source, prune: true, resolveImage: 'always' } as const
+    const { id: plan } = await app.handlers.stacks.plan(request, context)
+    await lab.runToEnd({ kind: 'stack.deploy', stack: STACK, plan })
     const actions = [{ kind: 'stack.deployNewest', stack: STACK } as const]
     const rule = {
       connectionId,
@@ -95,7 +95,7 @@ describe.skipIf(!hasLab)('a followed branch', () => {
   it('keeps a rollback until a forced push changes the files', async () => {
     const { app, connectionId, context } = lab
     const first = (await app.handlers.stacks.revisions({ connectionId, stack: STACK }, context)).at(-1)
-    await lab.ended({ kind: 'stack.restore', stack: STACK, revision: first?.id ?? '' })
+    await lab.runToEnd({ kind: 'stack.restore', stack: STACK, revision: first?.id ?? '' })
     const before = await runs()
     repository.commit('Add notes', { 'README.md': 'Notes' })
     await new Promise((resolve) => setTimeout(resolve, 80_000))

@@ -6,24 +6,24 @@ import { exportLive } from '../../core/compose/export/readLive.ts'
 import { listNetworks } from '../../core/state/read/networks.ts'
 import { servicesByName } from '../../core/state/read/services.ts'
 import { getStack, listStacks } from '../../core/state/stacks.ts'
-import type { ReadClusters } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/readClusters.ts'
 import type { StackFileHandlers } from './fileHandlers.ts'
 import type { StackPlanHandlers } from './planHandlers.ts'
 
 export function stacksHandlers(
-  clusters: ReadClusters,
+  clusters: ClusterReader,
   files: StackFileHandlers,
 ): Omit<Handlers['stacks'], keyof StackPlanHandlers> {
-  const parts = async (connectionId: string, signal: AbortSignal): Promise<[Service[], Network[]]> => {
+  const readServicesAndNetworks = async (connectionId: string, signal: AbortSignal): Promise<[Service[], Network[]]> => {
     const engine = await clusters.engine(connectionId, signal)
     const { feed } = clusters.get(connectionId)
     const [state, networks] = await Promise.all([feed.current(signal), listNetworks(engine, signal)])
     return [servicesByName(state), networks]
   }
   return {
-    list: async ({ connectionId }, { signal }) => listStacks(...(await parts(connectionId, signal))),
+    list: async ({ connectionId }, { signal }) => listStacks(...(await readServicesAndNetworks(connectionId, signal))),
     get: async ({ connectionId, stack }, { signal }) =>
-      getStack(stack, ...(await parts(connectionId, signal))),
+      getStack(stack, ...(await readServicesAndNetworks(connectionId, signal))),
     export: async ({ connectionId, stack, service }, { signal }) =>
       exportLive(await clusters.engine(connectionId, signal), { stack, service }, signal),
     ...files,

@@ -6,7 +6,7 @@ import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import type { LiveObject, LiveService } from './liveStack.ts'
 import type { VolumeFill } from './volumeFiles.ts'
 
-export interface WantedService {
+export interface DesiredService {
   readonly key: string
   readonly name: string
   /** Refers to secrets and configs by name. Their IDs are added during the deploy. */
@@ -24,7 +24,7 @@ export interface WantedService {
 }
 
 /** A secret or config of the stack. */
-export interface WantedObject {
+export interface DesiredObject {
   readonly kind: 'secret' | 'config'
   readonly name: string
   readonly body: Json
@@ -35,7 +35,7 @@ export interface WantedObject {
   readonly newName?: NewObjectName
 }
 
-export interface HeldPlan {
+export interface PendingPlan {
   readonly plan: StackPlan
   readonly swarmId: string
   /** Stored with the revision, except for `env`, which is encrypted separately. */
@@ -46,8 +46,8 @@ export interface HeldPlan {
   readonly networks: StackRequests['networks']
   /** Networks that seemed to exist at planning time. Docker still lists a removed network for a few seconds. */
   readonly listedNetworks: StackRequests['networks']
-  readonly objects: readonly WantedObject[]
-  readonly services: readonly WantedService[]
+  readonly objects: readonly DesiredObject[]
+  readonly services: readonly DesiredService[]
   /** Files to copy into new volumes, per node. */
   readonly fills?: readonly VolumeFill[]
   readonly removed: readonly LiveService[]
@@ -59,29 +59,29 @@ export interface HeldPlan {
   readonly unsetVariables?: readonly string[]
 }
 
-const lifeMs = 60 * 60_000
-const most = 50
+const PLAN_TTL_MS = 60 * 60_000
+const MAX_PLANS = 50
 
-export class HeldPlans {
-  readonly #held = new Map<string, { readonly plan: HeldPlan; readonly until: number }>()
+export class PendingPlans {
+  readonly #plans = new Map<string, { readonly plan: PendingPlan; readonly until: number }>()
   readonly #now: () => number
 
   constructor(now: () => number = Date.now) {
     this.#now = now
   }
 
-  hold(plan: HeldPlan): void {
-    this.#drop()
-    this.#held.set(plan.plan.id, { plan, until: this.#now() + lifeMs })
-    for (const id of [...this.#held.keys()].slice(0, Math.max(0, this.#held.size - most))) {
-      this.#held.delete(id)
+  add(plan: PendingPlan): void {
+    this.#removeExpired()
+    this.#plans.set(plan.plan.id, { plan, until: this.#now() + PLAN_TTL_MS })
+    for (const id of [...this.#plans.keys()].slice(0, Math.max(0, this.#plans.size - MAX_PLANS))) {
+      this.#plans.delete(id)
     }
   }
 
   /** Errors: `stack.planGone` if the plan is unknown, has expired, or belongs to another connection or stack. */
-  get(id: string, connectionId: string, stack: string): HeldPlan {
-    this.#drop()
-    const found = this.#held.get(id)?.plan
+  get(id: string, connectionId: string, stack: string): PendingPlan {
+    this.#removeExpired()
+    const found = this.#plans.get(id)?.plan
     if (found === undefined || found.plan.connectionId !== connectionId || found.plan.stack !== stack) {
       throw new AppError('stack.planGone', `This plan for ${stack} is no longer available.`)
     }
@@ -90,10 +90,10 @@ export class HeldPlans {
 
   /** Prevents a plan from being deployed twice. */
   drop(id: string): void {
-    this.#held.delete(id)
+    this.#plans.delete(id)
   }
 
-  #drop(): void {
-    for (const [id, { until }] of this.#held) if (until <= this.#now()) this.#held.delete(id)
+  #removeExpired(): void {
+    for (const [id, { until }] of this.#plans) if (until <= this.#now()) this.#plans.delete(id)
   }
 }

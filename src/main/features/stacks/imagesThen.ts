@@ -1,24 +1,24 @@
 // A rollback pins the exact images that the revision ran, because their tags may have moved since.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
-import { withAt } from '../../../shared/util/json.ts'
+import { withPath } from '../../../shared/util/json.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
 import { digestsOf, serviceFields, type FieldDigests } from '../services/index.ts'
 import type { LiveSwarm } from './liveStack.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import type { StoredRevision } from './revisionTable.ts'
 
-const path = ['TaskTemplate', 'ContainerSpec', 'Image'] as const
-const markOf = (image: string): string | undefined =>
-  digestsOf(serviceFields(withAt({}, path, image)))['image']
+const imagePath = ['TaskTemplate', 'ContainerSpec', 'Image'] as const
+const fingerprintOf = (image: string): string | undefined =>
+  digestsOf(serviceFields(withPath({}, imagePath, image)))['image']
 
 /**
  * Returns the image that a revision deployed, by service name, omitting unknown images. Older releases stored
  * only a fingerprint, which is matched against the images that the service is known to have used.
  * @param uses the image history of all services
  */
-export function imagesThen(
-  { document }: KeptRevision,
+export function findRevisionImages(
+  { document }: StoredRevision,
   live: Pick<LiveSwarm, 'services'>,
   uses: readonly Pick<ImageUse, 'service' | 'image'>[],
 ): ReadonlyMap<string, string> {
@@ -31,8 +31,8 @@ export function imagesThen(
     ...uses,
   ]
   return new Map(
-    Object.entries(document.digests).flatMap(([service, { image: mark }]) => {
-      const found = used.find((each) => each.service === service && markOf(each.image) === mark)
+    Object.entries(document.digests).flatMap(([service, { image: fingerprint }]) => {
+      const found = used.find((each) => each.service === service && fingerprintOf(each.image) === fingerprint)
       return found?.image.includes('@') === true ? [[service, found.image]] : []
     }),
   )
@@ -42,20 +42,20 @@ export const withImages = (requests: StackRequests, images: ReadonlyMap<string, 
   ...requests,
   services: requests.services.map((each) => {
     const image = images.get(each.name)
-    return image === undefined ? each : { ...each, spec: withAt(each.spec, path, image) }
+    return image === undefined ? each : { ...each, spec: withPath(each.spec, imagePath, image) }
   }),
 })
 
 /** Finds tags that may have moved since the revision. @param digests the field digests of the new plan */
 export function findMovedTags(
-  { document, revision }: KeptRevision,
+  { document, revision }: StoredRevision,
   services: StackRequests['services'],
   digests: FieldDigests,
 ): PlanFinding[] {
   return services.flatMap(({ name, spec }) => {
     const image = imageOf(spec)
-    const then = document.digests[name]?.['image']
-    if (image.includes('@') || then === undefined || then === digests[name]?.['image']) return []
+    const deployed = document.digests[name]?.['image']
+    if (image.includes('@') || deployed === undefined || deployed === digests[name]?.['image']) return []
     return [
       {
         severity: 'warning',

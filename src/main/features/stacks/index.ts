@@ -4,34 +4,34 @@ import type { Core } from '../../core/core.ts'
 import { pinStore, type ShareProfiles } from '../storage/index.ts'
 import { imageUses } from '../../core/store/imageUses.ts'
 import { owners } from '../../core/store/secrets.ts'
-import { BranchChanges, type StackNews } from './branchChanges.ts'
+import { BranchChanges, type StackBranchStatus } from './branchChanges.ts'
 import { stackFileHandlers } from './fileHandlers.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
 import { stacksHandlers } from './handlers.ts'
-import { HeldPlans } from './heldPlans.ts'
-import { lookAtNodes } from './lookAtNodes.ts'
+import { PendingPlans } from './heldPlans.ts'
+import { inspectNodes } from './lookAtNodes.ts'
 import { stackFileTools } from './stackFile.ts'
 import { stackPlanHandlers } from './planHandlers.ts'
 import { isRunning } from './planNewest.ts'
 import { revisionTable } from './revisionTable.ts'
-import { Catalogues } from './templates/catalogues.ts'
+import { Catalogs } from './templates/catalogues.ts'
 import { templatesHandlers } from './templates/handlers.ts'
-import { openShelf } from './templates/shelf.ts'
-import { keptMarks, keptVariables, type StackTools } from './stackTools.ts'
+import { createTemplateLibrary } from './templates/shelf.ts'
+import { createFingerprintStore, createVariableStore, type StackTools } from './stackTools.ts'
 import { lastReadFromGit } from '../../../shared/model/stack.ts'
-import { parts } from '../../../shared/access/stackParts.ts'
+import { toStackResources } from '../../../shared/access/stackParts.ts'
 import { bindTools } from '../../core/actions/define.ts'
 import type { StackActionTools } from './tools.ts'
 import { stackActions } from './actions.ts'
 
-export type { StackNews } from './branchChanges.ts'
-export { carried, takeRevisions, type KeptStacks } from './carriedRevisions.ts'
-export { deployHeld } from './deployStack.ts'
-export { referredFiles, topOf } from './files/referredFiles.ts'
-export { lookAtNodes } from './lookAtNodes.ts'
+export type { StackBranchStatus } from './branchChanges.ts'
+export { exportRevision, importRevisions, type StackStores } from './carriedRevisions.ts'
+export { deployPlan } from './deployStack.ts'
+export { findReferencedFiles, parseComposeRoot } from './files/referredFiles.ts'
+export { inspectNodes } from './lookAtNodes.ts'
 export { planSource } from './planSource.ts'
-export { removingVolumes } from './removeSteps.ts'
-export type { KeptRevision } from './revisionTable.ts'
+export { removeVolumesStep } from './removeSteps.ts'
+export type { StoredRevision } from './revisionTable.ts'
 export type { StackActionTools } from './tools.ts'
 
 interface StacksFeatureDeps {
@@ -47,34 +47,34 @@ export function createStacksFeature(
   const git: GitDeps = {
     env: deps.env,
     fetch: deps.fetch,
-    gitLogin: (server) => store.secrets.one(owners.gitServer(server)),
+    gitLogin: (server) => store.secrets.get(owners.gitServer(server)),
   }
   const stacks: StackTools = {
-    plans: new HeldPlans(),
+    plans: new PendingPlans(),
     revisions: revisionTable(store.database),
-    variables: keptVariables(store.secrets),
-    marks: keptMarks(store.secrets),
+    variables: createVariableStore(store.secrets),
+    marks: createFingerprintStore(store.secrets),
     images: imageUses(store.database),
     scaledByLoad,
     lastLocation: pinStore(store.database).location,
     git,
-    nodes: (id, stack, wish, signal) =>
-      lookAtNodes(
+    nodes: (id, stack, query, signal) =>
+      inspectNodes(
         clusters.get(id).feed.state,
         stack,
-        wish,
+        query,
         (nodeId, each) => nodeLinks.hostUnlessRefused(id, nodeId, each),
         signal,
       ),
   }
   const branches = new BranchChanges(git)
-  const catalogues = new Catalogues({ dataDir: deps.dataDir, git, log: deps.log })
-  const shelfDeps = { clusters, nodeLinks, catalogues, revisions: stacks.revisions }
-  const shelf = openShelf(shelfDeps)
+  const catalogs = new Catalogs({ dataDir: deps.dataDir, git, log: deps.log })
+  const libraryDeps = { clusters, nodeLinks, catalogues: catalogs, revisions: stacks.revisions }
+  const library = createTemplateLibrary(libraryDeps)
   return {
     git,
     /** Null if the stack was removed, or was deployed meanwhile. */
-    news: async (connectionId: string, stack: string, signal: AbortSignal): Promise<StackNews | null> => {
+    news: async (connectionId: string, stack: string, signal: AbortSignal): Promise<StackBranchStatus | null> => {
       const { feed } = clusters.get(connectionId)
       const state = await feed.synced(signal)
       if (!isRunning(state, stack)) return null
@@ -86,13 +86,13 @@ export function createStacksFeature(
     },
     /** Returns undefined if the stack was not deployed from a repository. */
     repositoryOf: (connectionId: string, stack: string) => {
-      const history = stacks.revisions.list(clusters.picture(connectionId)?.info?.swarmId ?? '', stack)
+      const history = stacks.revisions.list(clusters.snapshot(connectionId)?.info?.swarmId ?? '', stack)
       const url = lastReadFromGit(history.map(({ revision }) => revision))?.url
       return url === undefined ? undefined : { connectionId, url, follower: `stack ${stack}` }
     },
     findRevision: (id: string) => {
       const found = stacks.revisions.get(id)
-      return found && { parts: parts('stack', found.revision.stack) }
+      return found && { parts: toStackResources('stack', found.revision.stack) }
     },
     stacks,
     actions: bindTools(stackActions, (tools): StackActionTools => ({ ...tools, stacks })),
@@ -106,9 +106,9 @@ export function createStacksFeature(
     handlers: {
       stacks: {
         ...stacksHandlers(clusters, stackFileHandlers(git, stacks, profiles)),
-        ...stackPlanHandlers({ clusters, logins, stacks, branches, shelf }),
+        ...stackPlanHandlers({ clusters, logins, stacks, branches, library }),
       },
-      templates: templatesHandlers(shelf, catalogues),
+      templates: templatesHandlers(library, catalogs),
     },
   }
 }

@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { openDatabase } from '../../core/store/database.ts'
-import { HeldPlans, type HeldPlan } from './heldPlans.ts'
+import { PendingPlans, type PendingPlan } from './heldPlans.ts'
 import { revisionTable, type RevisionDocument } from './revisionTable.ts'
 import { withoutSecrets } from './secretFiles.ts'
-import { keptVariables } from './stackTools.ts'
+import { createVariableStore } from './stackTools.ts'
 
-const held = (id: string): HeldPlan => ({
+const pendingPlan = (id: string): PendingPlan => ({
   plan: {
     id,
     connectionId: 'c1',
@@ -42,8 +42,8 @@ const held = (id: string): HeldPlan => ({
 describe('plans', () => {
   it('are valid for one hour, and only for their connection and stack', () => {
     const clock = { now: 0 }
-    const plans = new HeldPlans(() => clock.now)
-    plans.hold(held('p1'))
+    const plans = new PendingPlans(() => clock.now)
+    plans.add(pendingPlan('p1'))
     expect(plans.get('p1', 'c1', 'shop').plan.id).toBe('p1')
     for (const [connection, stack] of [
       ['c2', 'shop'],
@@ -56,8 +56,8 @@ describe('plans', () => {
   })
 
   it('are limited to the newest 50', () => {
-    const plans = new HeldPlans()
-    for (let index = 0; index < 51; index += 1) plans.hold(held(`p${index}`))
+    const plans = new PendingPlans()
+    for (let index = 0; index < 51; index += 1) plans.add(pendingPlan(`p${index}`))
     expect(() => plans.get('p0', 'c1', 'shop')).toThrow(/no longer available/)
     expect(plans.get('p1', 'c1', 'shop').plan.id).toBe('p1')
   })
@@ -89,14 +89,14 @@ describe('revisions', () => {
     updated: 2,
     removed: 3,
   }
-  const one = { stack: 'shop', who: 'ada', via: 'rest', document } as const
+  const newRevision = { stack: 'shop', who: 'ada', via: 'rest', document } as const
 
   it('are numbered per stack and swarm, and listed newest first with their outcome', () => {
     const table = revisionTable(database())
-    const first = table.add('w1', one)
-    const second = table.add('w1', one)
-    expect(table.add('w2', one).number).toBe(1)
-    expect(table.add('w1', { ...one, stack: 'blog' }).number).toBe(1)
+    const first = table.add('w1', newRevision)
+    const second = table.add('w1', newRevision)
+    expect(table.add('w2', newRevision).number).toBe(1)
+    expect(table.add('w1', { ...newRevision, stack: 'blog' }).number).toBe(1)
     table.settle(first.id, 'converged', 'All is well')
     expect(table.list('w1', 'shop').map(({ revision }) => revision)).toMatchObject([
       { id: second.id, number: 2, outcome: 'running', created: 1, updated: 2, removed: 3 },
@@ -108,32 +108,32 @@ describe('revisions', () => {
 
   it('are limited to 50 per stack, without reusing numbers', () => {
     const table = revisionTable(database())
-    for (let index = 0; index < 52; index += 1) table.add('w1', one)
+    for (let index = 0; index < 52; index += 1) table.add('w1', newRevision)
     const numbers = table.list('w1', 'shop').map(({ revision }) => revision.number)
     expect(numbers).toHaveLength(50)
     expect([numbers[0], numbers.at(-1)]).toEqual([52, 3])
   })
 
   it('become detached only after the deploying process has exited', () => {
-    const kept = database()
-    const { id } = revisionTable(kept).add('w1', one)
-    expect(revisionTable(kept).get(id)?.revision).toMatchObject({ outcome: 'detached' })
+    const db = database()
+    const { id } = revisionTable(db).add('w1', newRevision)
+    expect(revisionTable(db).get(id)?.revision).toMatchObject({ outcome: 'detached' })
 
     // The desktop app and the browser host may run side by side.
-    const first = revisionTable(kept)
-    const { id: other } = first.add('w1', one)
-    kept.exec(`UPDATE stack_revisions SET document = json_set(document, '$.program', '1 another')`)
-    const outcome = (lives: boolean) => revisionTable(kept, () => lives).get(other)?.revision.outcome
+    const first = revisionTable(db)
+    const { id: other } = first.add('w1', newRevision)
+    db.exec(`UPDATE stack_revisions SET document = json_set(document, '$.program', '1 another')`)
+    const outcome = (isAlive: boolean) => revisionTable(db, () => isAlive).get(other)?.revision.outcome
     expect([outcome(true), outcome(false)]).toEqual(['running', 'detached'])
     first.settle(other, 'converged', 'All is well')
     expect(outcome(false)).toBe('converged')
   })
 
   it('become detached if an older release left them running without recording its process', () => {
-    const kept = database()
-    const { id } = revisionTable(kept).add('w1', one)
-    kept.exec(`UPDATE stack_revisions SET document = json_remove(document, '$.program')`)
-    expect(revisionTable(kept, () => true).get(id)?.revision.outcome).toBe('detached')
+    const db = database()
+    const { id } = revisionTable(db).add('w1', newRevision)
+    db.exec(`UPDATE stack_revisions SET document = json_remove(document, '$.program')`)
+    expect(revisionTable(db, () => true).get(id)?.revision.outcome).toBe('detached')
   })
 
   it('contain neither secret files nor variable values', () => {
@@ -155,17 +155,17 @@ describe('revisions', () => {
 describe('a revision’s variables', () => {
   it('are encrypted, read by name, and deleted with the revision', async () => {
     const sealed = new Map<string, string>()
-    const variables = keptVariables({
-      keep: async (owner, _, text) => void sealed.set(owner, text),
-      one: (owner) => sealed.get(owner) ?? null,
+    const variables = createVariableStore({
+      save: async (owner, _, text) => void sealed.set(owner, text),
+      get: (owner) => sealed.get(owner) ?? null,
       forgetAll: (owner) => void sealed.delete(owner),
     })
-    await variables.keep('r1', { TAG: '2', TOKEN: 'hush' })
-    await variables.keep('r2', {})
+    await variables.save('r1', { TAG: '2', TOKEN: 'hush' })
+    await variables.save('r2', {})
     expect([...sealed.keys()]).toEqual(['revision:r1'])
-    expect(variables.kept('r1', ['TAG', 'TOKEN'])).toEqual({ TAG: '2', TOKEN: 'hush' })
-    expect(variables.kept('r2', [])).toEqual({})
+    expect(variables.get('r1', ['TAG', 'TOKEN'])).toEqual({ TAG: '2', TOKEN: 'hush' })
+    expect(variables.get('r2', [])).toEqual({})
     variables.forget('r1')
-    expect(variables.kept('r1', ['TAG', 'TOKEN'])).toBeNull()
+    expect(variables.get('r1', ['TAG', 'TOKEN'])).toBeNull()
   })
 })

@@ -1,7 +1,7 @@
 // Decides whether a deploy sends Swarmdeck's registry credentials or lets a service keep its own.
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import { ownLogin, type OwnLogin } from '../registries/index.ts'
+import { getRegistryAuthSource, type RegistryAuthSource } from '../registries/index.ts'
 import type { ResolvedImage } from '../../core/images/resolveImage.ts'
 import type { LiveService } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
@@ -13,30 +13,30 @@ import type { LookedUpImage } from './lookUpImages.ts'
  * @param image the image that will be deployed
  * @param found null if the image was not looked up
  */
-export function keepsLogin(live: LiveService | null, image: string, found: ResolvedImage | null): boolean {
+export function keepsCredentials(live: LiveService | null, image: string, found: ResolvedImage | null): boolean {
   if (found?.isLoginRefused === true) return true
   if (live === null) return false
-  const wasTaken = found !== null && found.warning === null
-  const runs = parseImage(imageOf(live.spec))
-  const asked = parseImage(image)
-  return !wasTaken && runs.registry === asked.registry && runs.path === asked.path
+  const wasAccepted = found !== null && found.warning === null
+  const current = parseImage(imageOf(live.spec))
+  const desired = parseImage(image)
+  return !wasAccepted && current.registry === desired.registry && current.path === desired.path
 }
 
 /** Selects the spec whose credentials a service reuses if none are sent. */
-export const ownLoginOf = ({ spec, imageBefore = '' }: LiveService, image: string): OwnLogin =>
-  ownLogin(image, imageOf(spec), imageBefore)
+export const getCredentialSource = ({ spec, imageBefore = '' }: LiveService, image: string): RegistryAuthSource =>
+  getRegistryAuthSource(image, imageOf(spec), imageBefore)
 
 /**
  * Whether a service needs an update only to renew its credentials, so that nodes can still pull its image after
  * a password change. True only if the stored credentials are known to differ from the ones last sent.
  */
-export function isLoginNewer(
+export function hasNewerCredentials(
   live: LiveService | null,
   image: string,
   found: LookedUpImage | null,
   hasLogin: (id: string, login: string) => boolean | null,
 ): boolean {
   const login = found?.login ?? null
-  if (live === null || login === null || keepsLogin(live, image, found)) return false
+  if (live === null || login === null || keepsCredentials(live, image, found)) return false
   return hasLogin(live.id, login) === false
 }

@@ -1,7 +1,7 @@
 // The swarm has its own `host` network, with an ID that GET /networks never lists.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { canonical } from '../services/canonical.ts'
+import { canonicalizeSpec } from '../services/canonical.ts'
 import { networkNames, readLiveSwarm } from './liveStack.ts'
 
 const { signal } = new AbortController()
@@ -31,12 +31,12 @@ async function read(networks: Readonly<Record<string, unknown>>) {
     return body === undefined ? undefined : { body }
   })
   const live = await readLiveSwarm(fake.engine, signal)
-  const looked = fake.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
-  return { live, looked }
+  const inspected = fake.requests.filter(({ path }) => path.startsWith('/networks/')).map(({ path }) => path)
+  return { live, looked: inspected }
 }
 
 it('resolves the swarm’s host network with a single request', async () => {
-  const { live, looked } = await read({
+  const { live, looked: inspected } = await read({
     '/networks/swarm-host': {
       Id: 'swarm-host',
       Name: 'host',
@@ -49,8 +49,8 @@ it('resolves the swarm’s host network with a single request', async () => {
   })
   const names = networkNames(live.networks)
   const [one] = live.services
-  expect(canonical(one?.spec ?? {}, names)).toMatchObject(canonical(spec('host'), names))
-  expect(looked).toEqual(['/networks/swarm-host'])
+  expect(canonicalizeSpec(one?.spec ?? {}, names)).toMatchObject(canonicalizeSpec(spec('host'), names))
+  expect(inspected).toEqual(['/networks/swarm-host'])
 })
 
 it('still reads services if their network cannot be inspected', async () => {

@@ -3,11 +3,11 @@ import { z } from 'zod'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { unlistedNetworks } from '../../core/state/read/unlistedNetworks.ts'
-import { at, listOf as itemsOf, recordOf, textOf } from '../../../shared/util/json.ts'
-import { type Standing, standingOf, standingRecord } from './sentAgain.ts'
-import { flag, labelMap, list, listOf, parseRecord, stackOf, text } from '../../core/docker/fields.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { readUnlistedNetworks } from '../../core/state/read/unlistedNetworks.ts'
+import { getPath, listOf as itemsOf, recordOf, textOf } from '../../../shared/util/json.ts'
+import { type RuntimeStatus, toRuntimeStatus, runtimeStatusRecord } from './sentAgain.ts'
+import { flag, labelMap, list, parseList, parseRecord, stackOf, text } from '../../core/docker/fields.ts'
 
 export interface LiveService {
   readonly id: string
@@ -21,7 +21,7 @@ export interface LiveService {
   readonly imageBefore?: string
   /** Endpoint.Ports, which includes the ports that Docker assigned automatically. */
   readonly endpointPorts?: readonly unknown[]
-  readonly standing: Standing
+  readonly status: RuntimeStatus
 }
 export interface LiveNetwork {
   readonly id: string
@@ -56,7 +56,7 @@ export interface LiveSwarm {
 }
 
 const versioned = { ID: z.string(), Version: z.object({ Index: z.number() }) }
-const serviceRecord = standingRecord.extend({
+const serviceRecord = runtimeStatusRecord.extend({
   ...versioned,
   Spec: z.looseObject({ Name: z.string(), Labels: labelMap }),
   PreviousSpec: z.unknown().optional(),
@@ -80,29 +80,29 @@ const objectRecord = z.looseObject({
 
 /** Also inspects networks that services use but GET /networks omits. */
 export async function readLiveSwarm(engine: Engine, signal: AbortSignal): Promise<LiveSwarm> {
-  const all = async (path: string, about: string, query = {}): Promise<unknown[]> =>
-    listOf(await askJson(engine, { path, query, about }, signal), about)
+  const readList = async (path: string, about: string, query = {}): Promise<unknown[]> =>
+    parseList(await requestJson(engine, { path, query, about }, signal), about)
   const [rawServices, rawNetworks, secrets, configs] = await Promise.all([
-    all('/services', 'the services', { status: true }),
-    all('/networks', 'the networks'),
-    all('/secrets', 'the secrets'),
-    all('/configs', 'the configs'),
+    readList('/services', 'the services', { status: true }),
+    readList('/networks', 'the networks'),
+    readList('/secrets', 'the secrets'),
+    readList('/configs', 'the configs'),
   ])
-  const services = rawServices.map(liveService)
-  const listed = rawNetworks.map(liveNetwork)
+  const services = rawServices.map(parseLiveService)
+  const listed = rawNetworks.map(parseLiveNetwork)
   const used = services.flatMap(({ spec }) =>
-    itemsOf(at(spec, 'TaskTemplate', 'Networks')).map((use) => textOf(at(use, 'Target'))),
+    itemsOf(getPath(spec, 'TaskTemplate', 'Networks')).map((use) => textOf(getPath(use, 'Target'))),
   )
   const others = used.filter((id) => !listed.some((network) => network.id === id))
   return {
     services,
-    networks: [...listed, ...(await unlistedNetworks(engine, others, liveNetwork, signal))],
-    secrets: secrets.map(liveObject),
-    configs: configs.map(liveObject),
+    networks: [...listed, ...(await readUnlistedNetworks(engine, others, parseLiveNetwork, signal))],
+    secrets: secrets.map(parseLiveObject),
+    configs: configs.map(parseLiveObject),
   }
 }
 
-export function liveService(raw: unknown): LiveService {
+export function parseLiveService(raw: unknown): LiveService {
   const record = parseRecord(serviceRecord, raw, 'a service')
   const { ID: id, Version, Spec } = record
   const { Name: name, Labels: labels } = Spec
@@ -115,11 +115,11 @@ export function liveService(raw: unknown): LiveService {
     spec: Spec,
     imageBefore: imageOf(recordOf(record.PreviousSpec)),
     endpointPorts: record.Endpoint?.Ports ?? [],
-    standing: standingOf(record),
+    status: toRuntimeStatus(record),
   }
 }
 
-function liveNetwork(raw: unknown): LiveNetwork {
+function parseLiveNetwork(raw: unknown): LiveNetwork {
   const found = parseRecord(networkRecord, raw, 'a network')
   return {
     id: found.Id,
@@ -135,7 +135,7 @@ function liveNetwork(raw: unknown): LiveNetwork {
   }
 }
 
-export function liveObject(raw: unknown): LiveObject {
+export function parseLiveObject(raw: unknown): LiveObject {
   const { ID: id, Version, Spec } = parseRecord(objectRecord, raw, 'a secret or config')
   const { Name: name, Labels: labels, Data: data } = Spec
   return { id, version: Version.Index, name, stack: stackOf(labels), labels, data: data ?? null, spec: Spec }

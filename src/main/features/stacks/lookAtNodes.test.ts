@@ -3,7 +3,7 @@ import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { lookAtNodes, type NodeWish } from './lookAtNodes.ts'
+import { inspectNodes, type NodeQuery } from './lookAtNodes.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -19,7 +19,7 @@ const containers = [
 ]
 
 /** Only node1 responds. The other nodes hang. */
-async function look(volumes: readonly string[], ports: readonly string[], ...others: readonly string[]) {
+async function inspect(volumes: readonly string[], ports: readonly string[], ...others: readonly string[]) {
   fake = await fakeEngine(({ path }) => ({
     body: path === '/volumes' ? { Volumes: [{ Name: 'shop_data' }, { Name: 'other' }] } : containers,
   }))
@@ -30,20 +30,20 @@ async function look(volumes: readonly string[], ports: readonly string[], ...oth
     close: async () => {},
   }
   const nodes = ['node1', ...others].map((id) => [id, sampleNode({ id })] as const)
-  const wish: NodeWish = { volumes: new Set(volumes), ports: new Set(ports) }
-  const begun = performance.now()
-  const seen = await lookAtNodes(
+  const query: NodeQuery = { volumes: new Set(volumes), ports: new Set(ports) }
+  const startedAt = performance.now()
+  const result = await inspectNodes(
     { ...emptyClusterState({ state: 'idle' }), nodes: new Map(nodes) },
     'shop',
-    wish,
+    query,
     (id) => (id === 'node1' ? Promise.resolve(host) : new Promise(() => {})),
     new AbortController().signal,
   )
-  return { ...seen, took: performance.now() - begun, asked: fake.requests.map(({ path }) => path) }
+  return { ...result, took: performance.now() - startedAt, asked: fake.requests.map(({ path }) => path) }
 }
 
 it('lists containers once per node for both volumes and ports', async () => {
-  const { volumes, holders, asked } = await look(['shop_data'], ['80/tcp'])
+  const { volumes, holders, asked } = await inspect(['shop_data'], ['80/tcp'])
   expect(asked.toSorted()).toEqual(['/containers/json', '/volumes'])
   expect([...volumes.keys()]).toEqual(['node1'])
   expect(volumes.get('node1')).toMatchObject([{ name: 'shop_data' }])
@@ -51,10 +51,10 @@ it('lists containers once per node for both volumes and ports', async () => {
 })
 
 it('uses a short timeout for ports only, and sends nothing for an empty query', async () => {
-  const { volumes, holders, took, asked } = await look([], ['80/tcp'], 'node2')
+  const { volumes, holders, took, asked } = await inspect([], ['80/tcp'], 'node2')
   expect(asked).toEqual(['/containers/json'])
   expect([volumes.size, holders.size]).toEqual([0, 1])
   expect(took).toBeLessThan(3000)
   await fake.close()
-  expect((await look([], [])).asked).toEqual([])
+  expect((await inspect([], [])).asked).toEqual([])
 })

@@ -1,17 +1,17 @@
 // Queries each node for facts that managers do not have: the stack's volumes, and containers that use its
 // published ports. Slow nodes are skipped.
-import type { ActionTools, SeenVolume, SeenVolumes } from '../../core/actions/tools.ts'
+import type { ActionTools, FoundVolume, VolumesByNode } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { stackOf } from '../../core/docker/fields.ts'
-import { engineContainers, engineVolumes, type EngineContainer } from '../storage/index.ts'
-import { each } from '../../core/jobs/several.ts'
+import { listNodeContainers, listNodeVolumes, type EngineContainer } from '../storage/index.ts'
+import { forEachConcurrent } from '../../core/jobs/several.ts'
 import { optionsWithDriver } from './wantedVolumes.ts'
 
 /** For all nodes together. */
-const patienceMs = 4000
+const TIMEOUT_MS = 4000
 /** Port checks only produce warnings, which are not worth a long wait. */
-const shortPatienceMs = 1000
-const atOnce = 8
+const PORTS_ONLY_TIMEOUT_MS = 1000
+const CONCURRENCY = 8
 
 /** A running container that has published a port on its node. */
 export interface PortHolder {
@@ -22,13 +22,13 @@ export interface PortHolder {
   readonly port: string
 }
 
-export interface SeenNodes {
-  readonly volumes: SeenVolumes
+export interface NodeInspection {
+  readonly volumes: VolumesByNode
   /** By node ID. */
   readonly holders: ReadonlyMap<string, readonly PortHolder[]>
 }
 
-export interface NodeWish {
+export interface NodeQuery {
   /** Volume names to look for, in addition to the volumes that the stack created. */
   readonly volumes: ReadonlySet<string>
   /** For example, `80/tcp`. */
@@ -38,34 +38,34 @@ export interface NodeWish {
 }
 
 /** Lists the containers of every ready node, and its volumes if the stack has any. Never throws. */
-export async function lookAtNodes(
+export async function inspectNodes(
   state: ClusterState,
   stack: string,
-  { volumes: names, ports, nodeIds }: NodeWish,
+  { volumes: names, ports, nodeIds }: NodeQuery,
   nodeHost: ActionTools['nodeHost'],
   signal: AbortSignal,
-): Promise<SeenNodes> {
-  const volumes = new Map<string, readonly SeenVolume[]>()
+): Promise<NodeInspection> {
+  const volumes = new Map<string, readonly FoundVolume[]>()
   const holders = new Map<string, readonly PortHolder[]>()
   if (names.size === 0 && ports.size === 0) return { volumes, holders }
-  const patience = AbortSignal.timeout(names.size === 0 ? shortPatienceMs : patienceMs)
-  const limit = AbortSignal.any([signal, patience])
+  const timeout = AbortSignal.timeout(names.size === 0 ? PORTS_ONLY_TIMEOUT_MS : TIMEOUT_MS)
+  const deadline = AbortSignal.any([signal, timeout])
   const nodes = [...state.nodes.values()].filter(
     (node) => node.state === 'ready' && (nodeIds?.includes(node.id) ?? true),
   )
-  const asking = each(nodes, atOnce, async ({ id }) => {
+  const inspection = forEachConcurrent(nodes, CONCURRENCY, async ({ id }) => {
     try {
-      const engine = await (await nodeHost(id, limit)).engine(limit)
-      const containers = engineContainers(engine, limit)
-      const [all, there] = await Promise.all([
+      const engine = await (await nodeHost(id, deadline)).engine(deadline)
+      const containers = listNodeContainers(engine, deadline)
+      const [all, nodeVolumes] = await Promise.all([
         containers,
-        names.size === 0 ? null : engineVolumes(engine, false, limit, containers),
+        names.size === 0 ? null : listNodeVolumes(engine, false, deadline, containers),
       ])
       holders.set(id, holdersOf(all, ports))
-      if (there === null) return
+      if (nodeVolumes === null) return
       volumes.set(
         id,
-        there.flatMap(({ name, driver, options, passwordMark, labels }) => {
+        nodeVolumes.flatMap(({ name, driver, options, passwordMark, labels }) => {
           const owner = stackOf(labels)
           if (owner !== stack && !names.has(name)) return []
           return [{ name, stack: owner, options: optionsWithDriver(driver, options), passwordMark }]
@@ -77,8 +77,8 @@ export async function lookAtNodes(
   })
   // A node that hangs must not block the plan.
   await Promise.race([
-    asking,
-    new Promise((resolve) => limit.addEventListener('abort', resolve, { once: true })),
+    inspection,
+    new Promise((resolve) => deadline.addEventListener('abort', resolve, { once: true })),
   ])
   // Return copies, so that late responses cannot change the plan.
   return { volumes: new Map(volumes), holders: new Map(holders) }

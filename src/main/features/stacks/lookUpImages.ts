@@ -1,12 +1,12 @@
 // Resolves a stack's images in their registries through Docker, once each and a few at a time.
 import type { Engine } from '../../core/docker/engine.ts'
-import { resolveImage, unresolved, type ResolvedImage } from '../../core/images/resolveImage.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import { each } from '../../core/jobs/several.ts'
+import { resolveImage, unresolvedImage, type ResolvedImage } from '../../core/images/resolveImage.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { forEachConcurrent } from '../../core/jobs/several.ts'
 
 /** Per image. Docker itself waits much longer for an unresponsive registry. */
-const patienceMs = 15_000
-const atOnce = 6
+const LOOKUP_TIMEOUT_MS = 15_000
+const CONCURRENCY = 6
 
 export interface LookedUpImage extends ResolvedImage {
   /** The credentials used for the lookup, or null if none are stored. */
@@ -17,20 +17,20 @@ export interface LookedUpImage extends ResolvedImage {
 export async function lookUpImages(
   engine: Engine,
   images: readonly string[],
-  logins: RegistryLogins,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, LookedUpImage>> {
   const found = new Map<string, LookedUpImage>()
-  await each([...new Set(images)], atOnce, async (image) => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+  await forEachConcurrent([...new Set(images)], CONCURRENCY, async (image) => {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOOKUP_TIMEOUT_MS)])
     const login = await logins(image)
     try {
-      found.set(image, { ...(await resolveImage(engine, image, login ?? undefined, limit)), login })
+      found.set(image, { ...(await resolveImage(engine, image, login ?? undefined, deadline)), login })
     } catch (error) {
       signal.throwIfAborted()
-      if (!limit.aborted) throw error
-      const reason = `Its registry did not respond within ${patienceMs / 1000} s.`
-      found.set(image, { ...unresolved(image, 'unreachable', reason), login })
+      if (!deadline.aborted) throw error
+      const reason = `Its registry did not respond within ${LOOKUP_TIMEOUT_MS / 1000} s.`
+      found.set(image, { ...unresolvedImage(image, 'unreachable', reason), login })
     }
   })
   return found

@@ -6,59 +6,59 @@ import { versionOf } from '../../../shared/swarm/objectVersion.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { usedObjects } from '../../core/compose/convert/fileObjects.ts'
-import { looksUpImage } from '../../core/compose/convert/updateSpec.ts'
+import { shouldResolveImage } from '../../core/compose/convert/updateSpec.ts'
 import { type StackRequests, stackRequests } from '../../core/compose/stackRequests.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { listOf, parseRecord } from '../../core/docker/fields.ts'
+import { parseList, parseRecord } from '../../core/docker/fields.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ImageUse } from '../../core/store/imageUses.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import { keyIn } from './declaredPlaces.ts'
-import { findHeldPorts } from './findHeldPorts.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import { findComposeKey } from './declaredPlaces.ts'
+import { findPortsInUse } from './findHeldPorts.ts'
 import { checkSharePasswords, findHiddenDatabaseMounts } from './findMountProblems.ts'
 import {
   findCronjobLabels,
-  findBinds,
+  findBindMounts,
   findDrift,
-  findForeign,
-  findImages,
-  findLateChecks,
-  findLeftOver,
-  findMesh,
-  findModes,
-  findNames,
+  findNameConflicts,
+  findImageProblems,
+  findIgnoredStartIntervals,
+  findOrphanedServices,
+  findMeshProblems,
+  findModeChanges,
+  findLongNames,
   findSharedNames,
 } from './findOthers.ts'
 import {
   assessData,
-  chosenPorts,
-  findPlaces,
-  findPorts,
-  findStartFirst,
+  getAssignedPorts,
+  findUnschedulable,
+  findPortConflicts,
+  findBlockedStartFirst,
   mayAffectData,
   publishedPorts,
   type AssessmentDeps,
 } from '../services/index.ts'
-import type { HeldPlan } from './heldPlans.ts'
-import { findMovedTags, imagesThen, withImages } from './imagesThen.ts'
-import { at, textOf } from '../../../shared/util/json.ts'
+import type { PendingPlan } from './heldPlans.ts'
+import { findMovedTags, findRevisionImages, withImages } from './imagesThen.ts'
+import { getPath, textOf } from '../../../shared/util/json.ts'
 import { type LiveSwarm, readLiveSwarm } from './liveStack.ts'
-import type { NodeWish, SeenNodes } from './lookAtNodes.ts'
+import type { NodeQuery, NodeInspection } from './lookAtNodes.ts'
 import { lookUpImages } from './lookUpImages.ts'
 import { planNetworks } from './networkItems.ts'
 import { planObjects } from './objectItems.ts'
-import { engineForm, goneItem, planServices, specChanges } from './planServices.ts'
-import { findPortCircles } from './portHandover.ts'
-import { withPresentReplicas, type ScaledByLoad } from './presentReplicas.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import { toDockerService, planOrphanedService, planServices, specChanges } from './planServices.ts'
+import { findPortCycles } from './portHandover.ts'
+import { withCurrentReplicas, type AutoscaledServices } from './presentReplicas.ts'
+import type { StoredRevision } from './revisionTable.ts'
 import { secretFilesOf } from './secretFiles.ts'
-import { digestsStanding, standingDeploys } from './standingDeploys.ts'
-import { planFiles } from './volumeFiles.ts'
+import { getDeployedDigests, findLiveRevisions } from './standingDeploys.ts'
+import { planVolumeFiles } from './volumeFiles.ts'
 import { planVolumes } from './volumeItems.ts'
-import { wantedVolumes } from './wantedVolumes.ts'
+import { findDesiredVolumes } from './wantedVolumes.ts'
 
-export interface PlanWish {
+export interface PlanOptions {
   readonly connectionId: string
   readonly stack: string
   /** The source in the form that will be stored. */
@@ -69,56 +69,56 @@ export interface PlanWish {
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   /** False in a rollback, because secret values are not stored. */
-  readonly secretGiven: (name: string) => boolean
+  readonly hasSecretValue: (name: string) => boolean
   /**
    * Whether Swarmdeck deployed the secret with this data, or the service with these registry credentials.
    * Returns null if unknown.
    */
   readonly isSameSecret: (id: string, data: string) => boolean | null
   /** The revision whose images should be pinned. */
-  readonly goesBackTo?: KeptRevision
+  readonly rollbackTarget?: StoredRevision
   readonly isUnattended?: boolean
   /** Extra findings to include, such as loader warnings or an outdated file. */
   readonly findings: readonly PlanFinding[]
 }
 
-export interface PlanParts {
+export interface PlanDeps {
   readonly engine: Engine
   readonly state: ClusterState
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
   /** Newest first. */
-  readonly history: readonly KeptRevision[]
+  readonly history: readonly StoredRevision[]
   /** Images that services are known to have used. */
   readonly uses: () => readonly ImageUse[]
   /** See `inspectNodes`. */
-  readonly nodes: (wish: NodeWish) => Promise<SeenNodes>
-  readonly scaledByLoad: ScaledByLoad
+  readonly nodes: (options: NodeQuery) => Promise<NodeInspection>
+  readonly scaledByLoad: AutoscaledServices
   readonly lastLocation: AssessmentDeps['lastLocation']
 }
 
 /** Errors: `compose.invalid` if the file cannot be converted to specs, or any Docker error. */
-export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSignal): Promise<HeldPlan> {
-  const { engine, state, logins, history } = parts
-  const { stack, file, source, prune, resolveImage, connectionId, goesBackTo } = wish
+export async function makePlan(deps: PlanDeps, options: PlanOptions, signal: AbortSignal): Promise<PendingPlan> {
+  const { engine, state, logins, history } = deps
+  const { stack, file, source, prune, resolveImage, connectionId, rollbackTarget } = options
   const asWritten = stackRequests(file, stack, engine.apiVersion)
-  const live = await withTasksUnderWay(engine, await readLiveSwarm(engine, signal), stack, signal)
-  const then = goesBackTo === undefined ? new Map() : imagesThen(goesBackTo, live, parts.uses())
-  const scaled = withPresentReplicas(withImages(asWritten, then), live.services, parts.scaledByLoad)
+  const live = await withStartingTasks(engine, await readLiveSwarm(engine, signal), stack, signal)
+  const pinnedImages = rollbackTarget === undefined ? new Map() : findRevisionImages(rollbackTarget, live, deps.uses())
+  const scaled = withCurrentReplicas(withImages(asWritten, pinnedImages), live.services, deps.scaledByLoad)
   const passwords = checkSharePasswords(scaled.requests, source.env)
   const { requests } = passwords
-  const resolves = (name: string) => (then.has(name) ? 'always' : resolveImage)
-  const standing = standingDeploys(history, live, stack, parts.scaledByLoad)
+  const resolveModeFor = (name: string) => (pinnedImages.has(name) ? 'always' : resolveImage)
+  const standing = findLiveRevisions(history, live, stack, deps.scaledByLoad)
   const liveByName = new Map(live.services.map((each) => [each.name, each]))
   const own = live.services.filter((each) => each.stack === stack)
   const ports = requests.services.flatMap(({ name, spec }) => publishedPorts(name, spec))
-  const imageIn = (spec: unknown): string => textOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
-  const asked = requests.services
-    .filter(({ name, spec }) => looksUpImage(engineForm(liveByName.get(name)), spec, resolves(name)))
+  const imageIn = (spec: unknown): string => textOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Image'))
+  const imagesToResolve = requests.services
+    .filter(({ name, spec }) => shouldResolveImage(toDockerService(liveByName.get(name)), spec, resolveModeFor(name)))
     .map(({ spec }) => imageIn(spec))
-  const [lookedUp, seen] = await Promise.all([
-    lookUpImages(engine, asked, logins, signal),
-    parts.nodes({
-      volumes: new Set(wantedVolumes([...requests.services, ...own]).map(({ name }) => name)),
+  const [lookedUp, inspection] = await Promise.all([
+    lookUpImages(engine, imagesToResolve, logins, signal),
+    deps.nodes({
+      volumes: new Set(findDesiredVolumes([...requests.services, ...own]).map(({ name }) => name)),
       ports: new Set(ports.map(({ port }) => port)),
     }),
   ])
@@ -128,87 +128,87 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     nodes: [...state.nodes.values()],
   })
   const facts = {
-    isSame: wish.isSameSecret,
-    keyOf: (kind: 'secret' | 'config', name: string) => keyIn(file, stack, kind, name) ?? name,
+    isSame: options.isSameSecret,
+    keyOf: (kind: 'secret' | 'config', name: string) => findComposeKey(file, stack, kind, name) ?? name,
   }
-  const secrets = planObjects('secret', requests.secrets, live, { ...facts, given: wish.secretGiven })
+  const secrets = planObjects('secret', requests.secrets, live, { ...facts, given: options.hasSecretValue })
   const configs = planObjects('config', requests.configs, live, { ...facts, given: () => true })
   const services = planServices(
     requests,
     live,
     lookedUp,
-    digestsStanding(standing),
-    resolves,
+    getDeployedDigests(standing),
+    resolveModeFor,
     state,
-    wish.isSameSecret,
-    wish.isUnattended,
+    options.isSameSecret,
+    options.isUnattended,
   )
   const { wanted } = services
 
   const names = new Set(requests.services.map(({ name }) => name))
-  const gone = own.filter((each) => !names.has(each.name))
-  const removed = prune ? gone : []
+  const orphans = own.filter((each) => !names.has(each.name))
+  const removed = prune ? orphans : []
   const nodes = [...state.nodes.values()]
   const mounted = planVolumes({
     stack,
     wanted,
-    staying: prune ? [] : gone,
+    orphans: prune ? [] : orphans,
     live: own,
-    seen: seen.volumes,
+    nodeVolumes: inspection.volumes,
     nodes,
   })
-  const volumes = planFiles(mounted.items, wanted, { ...source, files: wish.files }, nodes, seen.volumes)
-  const staying = live.services.filter(
+  const volumes = planVolumeFiles(mounted.items, wanted, { ...source, files: options.files }, nodes, inspection.volumes)
+  const remaining = live.services.filter(
     ({ name }) => !names.has(name) && !removed.some((each) => each.name === name),
   )
   const clashes = removed.filter((each) =>
-    findPorts(ports, publishedPorts(each.name, each.spec)).some(({ message }) => message.includes(each.name)),
+    findPortConflicts(ports, publishedPorts(each.name, each.spec)).some(({ message }) => message.includes(each.name)),
   )
   const findings: PlanFinding[] = [
-    ...findExternals(requests, live),
-    ...findNames(requests),
-    ...findForeign(wanted, stack),
-    ...findModes(wanted),
+    ...findMissingExternals(requests, live),
+    ...findLongNames(requests),
+    ...findNameConflicts(wanted, stack),
+    ...findModeChanges(wanted),
     ...networks.findings,
     ...secrets.findings,
     ...configs.findings,
-    ...findPorts(ports, [
-      ...staying.flatMap(({ name, spec }) => publishedPorts(name, spec)),
-      ...staying.flatMap(({ name, spec, endpointPorts }) => chosenPorts(name, spec, endpointPorts)),
-      ...wanted.flatMap(({ name, spec, live: there }) => chosenPorts(name, spec, there?.endpointPorts)),
+    ...findPortConflicts(ports, [
+      ...remaining.flatMap(({ name, spec }) => publishedPorts(name, spec)),
+      ...remaining.flatMap(({ name, spec, endpointPorts }) => getAssignedPorts(name, spec, endpointPorts)),
+      ...wanted.flatMap(({ name, spec, live: existing }) => getAssignedPorts(name, spec, existing?.endpointPorts)),
     ]),
-    ...findPortCircles(wanted),
-    ...findMesh(ports, state),
-    ...findHeldPorts({
+    ...findPortCycles(wanted),
+    ...findMeshProblems(ports, state),
+    ...findPortsInUse({
       wanted,
       own: new Set(own.map(({ name }) => name)),
       nodes,
-      holders: seen.holders,
+      holders: inspection.holders,
     }),
-    ...findPlaces(wanted, nodes),
-    ...findStartFirst(wanted, services.items, state),
-    ...findImages(wanted, lookedUp),
-    ...findLateChecks(wanted, nodes),
+    ...findUnschedulable(wanted, nodes),
+    ...findBlockedStartFirst(wanted, services.items, state),
+    ...findImageProblems(wanted, lookedUp),
+    ...findIgnoredStartIntervals(wanted, nodes),
     ...findSharedNames(wanted, stack, live),
     ...passwords.findings,
     ...findHiddenDatabaseMounts(wanted),
     ...findCronjobLabels(wanted, state),
     ...mounted.findings,
-    ...(goesBackTo === undefined ? [] : findMovedTags(goesBackTo, requests.services, services.digests)),
+    ...(rollbackTarget === undefined ? [] : findMovedTags(rollbackTarget, requests.services, services.digests)),
     ...volumes.findings,
     ...findOlderObjects(services.items, live, stack),
     ...findDrift(standing),
     ...scaled.findings,
-    ...wish.findings,
-    ...findBinds(wanted),
-    ...findLeftOver(
-      gone.map(({ name }) => name),
+    ...options.findings,
+    ...findBindMounts(wanted),
+    ...findOrphanedServices(
+      orphans.map(({ name }) => name),
       prune,
     ),
   ]
   const assessed = await assessData(
     specChanges(wanted, services.items).filter(mayAffectData),
-    { engine, nodes: state.nodes, lastLocation: parts.lastLocation, readVolumes: async () => seen.volumes },
+    { engine, nodes: state.nodes, lastLocation: deps.lastLocation, readVolumes: async () => inspection.volumes },
     signal,
   )
   // The constraint belongs in the file: this deploy would remove one that was added to the running service.
@@ -219,7 +219,7 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
     ...configs.items,
     ...volumes.items,
     ...services.items,
-    ...gone.map((each) => goneItem(each, prune, state)),
+    ...orphans.map((each) => planOrphanedService(each, prune, state)),
   ]
   return {
     plan: {
@@ -232,7 +232,7 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
       ...(dataRisks.length > 0 && { dataRisks }),
       prune,
       resolveImage,
-      commands: [commandOf(wish)],
+      commands: [commandOf(options)],
       revision: standing.newest?.revision.number ?? null,
       asOf: new Date().toISOString(),
     },
@@ -250,11 +250,11 @@ export async function makePlan(parts: PlanParts, wish: PlanWish, signal: AbortSi
   }
 }
 
-const order = ['error', 'warning', 'note'] as const
+const severityOrder = ['error', 'warning', 'note'] as const
 const bySeverity = (findings: readonly PlanFinding[]): PlanFinding[] =>
-  order.flatMap((severity) => findings.filter((each) => each.severity === severity))
+  severityOrder.flatMap((severity) => findings.filter((each) => each.severity === severity))
 
-const commandOf = ({ source, stack, prune, resolveImage }: PlanWish): string =>
+const commandOf = ({ source, stack, prune, resolveImage }: PlanOptions): string =>
   shellLine([
     'docker',
     'stack',
@@ -271,19 +271,19 @@ const taskRecord = z.looseObject({ ServiceID: z.string() })
  * Counts starting tasks as running, because GET /services does not distinguish them from tasks that exited
  * permanently. Lists tasks only if a service of the stack is short of replicas.
  */
-async function withTasksUnderWay(
+async function withStartingTasks(
   engine: Engine,
   live: LiveSwarm,
   stack: string,
   signal: AbortSignal,
 ): Promise<LiveSwarm> {
   const lacking = live.services.filter(
-    ({ stack: owner, standing }) => owner === stack && standing.running < standing.desired,
+    ({ stack: owner, status }) => owner === stack && status.running < status.desired,
   )
   if (lacking.length === 0) return live
   const filters = { service: lacking.map(({ id }) => id), 'desired-state': ['running', 'ready'] }
   const about = `the tasks of ${stack}`
-  const tasks = listOf(await askJson(engine, { path: '/tasks', query: { filters }, about }, signal), about)
+  const tasks = parseList(await requestJson(engine, { path: '/tasks', query: { filters }, about }, signal), about)
   const counts = new Map<string, number>()
   for (const task of tasks) {
     const { ServiceID: id } = parseRecord(taskRecord, task, 'a task')
@@ -293,7 +293,7 @@ async function withTasksUnderWay(
     ...live,
     services: live.services.map((service) =>
       lacking.includes(service)
-        ? { ...service, standing: { ...service.standing, running: counts.get(service.id) ?? 0 } }
+        ? { ...service, status: { ...service.status, running: counts.get(service.id) ?? 0 } }
         : service,
     ),
   }
@@ -311,14 +311,14 @@ export function findOlderObjects(
       const [, kind, object] = /^(secret|config)s\.(.+)$/.exec(name) ?? []
       return kind === undefined || object === undefined ? [] : [{ kind, object, now, after }]
     })
-    const left = uses.filter(({ after }) => after === null)
+    const dropped = uses.filter(({ after }) => after === null)
     return uses
       .filter(({ now }) => now === null)
       .flatMap(({ kind, object }): PlanFinding[] => {
         const { base, version } = versionOf(object)
-        const newer = left.find((each) => {
-          const was = versionOf(each.object)
-          return each.kind === kind && was.base === base && was.version > version
+        const newer = dropped.find((each) => {
+          const previous = versionOf(each.object)
+          return each.kind === kind && previous.base === base && previous.version > version
         })
         if (newer === undefined) return []
         // An object that the stack created is removed with the stack, so it must not be marked external.
@@ -351,7 +351,7 @@ const missing = (code: string, message: string, hint: string, item: string): Pla
   place: null,
 })
 
-export function findExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
+export function findMissingExternals(requests: StackRequests, live: LiveSwarm): PlanFinding[] {
   const networks = requests.externalNetworks.flatMap((name) => {
     if (builtIn.has(name)) return []
     const found = live.networks.filter((each) => each.name === name || each.id === name)
@@ -379,9 +379,9 @@ export function findExternals(requests: StackRequests, live: LiveSwarm): PlanFin
     const needed = new Set(used.flatMap((each) => each[`${kind}s`]))
     const declared = kind === 'secret' ? requests.externalSecrets : requests.externalConfigs
     const names = declared.filter((name) => needed.has(name))
-    const there = new Set((kind === 'secret' ? live.secrets : live.configs).map(({ name }) => name))
+    const existing = new Set((kind === 'secret' ? live.secrets : live.configs).map(({ name }) => name))
     return names
-      .filter((name) => !there.has(name))
+      .filter((name) => !existing.has(name))
       .map((name) =>
         missing(
           `plan.${kind}Missing`,

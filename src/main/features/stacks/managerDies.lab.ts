@@ -2,16 +2,16 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../e2e/lab/freshLab.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
-import { appAt, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { connectTestApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
-const services = 16
+const SERVICE_COUNT = 16
 
 describe.skipIf(!canStartLab)('a deploy during a manager failure, on the lab', { timeout: 420_000 }, () => {
   let lab: FreshLab
   let app: LabApp
   const text = `services:${Array.from(
-    { length: services },
+    { length: SERVICE_COUNT },
     (_, index) => `
   talk${index}:
     image: registry.lab:5000/chatty:1.0
@@ -19,7 +19,7 @@ describe.skipIf(!canStartLab)('a deploy during a manager failure, on the lab', {
     deploy: { replicas: 1 }`,
   ).join('')}\n`
   const managers = async (): Promise<Record<string, string>> => {
-    const said = await lab.exec(
+    const output = await lab.exec(
       'node2',
       'docker',
       'node',
@@ -28,26 +28,26 @@ describe.skipIf(!canStartLab)('a deploy during a manager failure, on the lab', {
       '{{.Hostname}} {{.ManagerStatus}}',
     )
     return Object.fromEntries(
-      said
+      output
         .trim()
         .split('\n')
         .map((line) => [line.split(' ')[0] ?? '', line.split(' ')[1] ?? '']),
     )
   }
-  const allThere = (): Promise<number> =>
+  const waitForAllManagers = (): Promise<number> =>
     eventually(async () => {
       expect(Object.values(await managers()).toSorted()).toEqual(['Leader', 'Reachable', 'Reachable'])
     })
-  const deployed = async (stack: string): Promise<string[]> => {
-    let said = ''
+  const listServices = async (stack: string): Promise<string[]> => {
+    let output = ''
     // The two remaining managers may still be electing a leader.
     await eventually(async () => {
-      said = await lab.exec('node3', 'docker', 'stack', 'services', stack, '--format', '{{.Name}}')
+      output = await lab.exec('node3', 'docker', 'stack', 'services', stack, '--format', '{{.Name}}')
     })
-    return said.trim().split('\n')
+    return output.trim().split('\n')
   }
   /** Resolves once the deploy has started to create a service. */
-  const begin = async (stack: string): Promise<Operation> => {
+  const startDeploy = async (stack: string): Promise<Operation> => {
     const { connectionId, context } = app
     const plan = await app.app.handlers.stacks.plan(
       {
@@ -64,15 +64,15 @@ describe.skipIf(!canStartLab)('a deploy during a manager failure, on the lab', {
       },
       context,
     )
-    const begun = await app.run({ kind: 'stack.deploy', stack, plan: plan.id })
-    return app.until(begun, ({ steps }) =>
+    const started = await app.run({ kind: 'stack.deploy', stack, plan: plan.id })
+    return app.until(started, ({ steps }) =>
       steps.some(({ title, state }) => title.startsWith('Create lab') && state !== 'waiting'),
     )
   }
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3, managers: 3 })
-    app = await appAt(
+    app = await connectTestApp(
       () => lab.ssh('node2'),
       () => [],
     )
@@ -85,43 +85,43 @@ describe.skipIf(!canStartLab)('a deploy during a manager failure, on the lab', {
   it('continues with the new leader if another manager dies', async () => {
     // A manager that has just joined takes a moment to accept requests.
     await eventually(async () => expect(await managers()).toMatchObject({ node1: 'Leader' }))
-    const begun = await begin('laba')
+    const started = await startDeploy('laba')
     await lab.lab('kill', 'node1')
     try {
-      const done = await app.until(begun, ({ state }) => state !== 'running', 240_000)
-      expect(done.state, told(done)).toBe('converged')
-      expect(await deployed('laba')).toHaveLength(services)
+      const done = await app.until(started, ({ state }) => state !== 'running', 240_000)
+      expect(done.state, formatOperation(done)).toBe('converged')
+      expect(await listServices('laba')).toHaveLength(SERVICE_COUNT)
     } finally {
       await lab.lab('start', 'node1')
     }
-    await allThere()
+    await waitForAllManagers()
   })
 
   it('waits for the connected manager, and continues when it is back', async () => {
-    const begun = await begin('labb')
+    const started = await startDeploy('labb')
     await lab.lab('kill', 'node2')
     try {
-      await app.until(begun, ({ detail }) => detail.startsWith('Waiting'))
+      await app.until(started, ({ detail }) => detail.startsWith('Waiting'))
     } finally {
       await lab.lab('start', 'node2')
     }
-    const done = await app.until(begun, ({ state }) => state !== 'running', 240_000)
-    expect(done.state, told(done)).toBe('converged')
-    expect(await deployed('labb')).toHaveLength(services)
-    await allThere()
+    const done = await app.until(started, ({ state }) => state !== 'running', 240_000)
+    expect(done.state, formatOperation(done)).toBe('converged')
+    expect(await listServices('labb')).toHaveLength(SERVICE_COUNT)
+    await waitForAllManagers()
   })
 
   it('reports the applied changes if the user stops waiting', async () => {
-    const begun = await begin('labc')
+    const started = await startDeploy('labc')
     await lab.lab('kill', 'node2')
-    await app.until(begun, ({ detail }) => detail.startsWith('Waiting'))
-    const stopped = await app.stop(begun)
-    expect(stopped.state, told(stopped)).toBe('stopped')
-    const there = await deployed('labc')
+    await app.until(started, ({ detail }) => detail.startsWith('Waiting'))
+    const stopped = await app.stop(started)
+    expect(stopped.state, formatOperation(stopped)).toBe('stopped')
+    const existing = await listServices('labc')
     for (const { title, state } of stopped.steps) {
       const name = title.replace('Create ', '')
-      if (state === 'skipped') expect(there, title).not.toContain(name)
-      if (state === 'done') expect([...there, 'network labc_default'], title).toContain(name)
+      if (state === 'skipped') expect(existing, title).not.toContain(name)
+      if (state === 'done') expect([...existing, 'network labc_default'], title).toContain(name)
     }
     expect(stopped.detail).toContain('labc_default')
   })

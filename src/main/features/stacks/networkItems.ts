@@ -1,14 +1,14 @@
 // Plans a stack's networks. Like the Docker CLI, a deploy never updates an existing network.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
-import { nodesNetworkFault, subnetFaults } from '../../../shared/network/networkCheck.ts'
+import { findNodeSubnetConflict, validateSubnets } from '../../../shared/network/networkCheck.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
-import { at, listOf, recordOf, stable, textOf } from '../../../shared/util/json.ts'
+import { getPath, listOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
 import type { LiveNetwork } from './liveStack.ts'
 import type { Planned } from './objectItems.ts'
 
-const still = { restarts: false, tasks: 0 } as const
+const noRestart = { restarts: false, tasks: 0 } as const
 
-interface Surroundings {
+interface ClusterInfo {
   /** The name of the manager that `live` was read from. */
   readonly manager: string
   readonly nodes: ReadonlyArray<{ readonly hostname: string; readonly address: string }>
@@ -19,30 +19,30 @@ export function planNetworks(
   requests: StackRequests['networks'],
   live: readonly LiveNetwork[],
   stack: string,
-  { manager, nodes }: Surroundings,
+  { manager, nodes }: ClusterInfo,
 ): Planned<StackRequests['networks'][number]> {
   const planned = requests.map((request) => {
     const found = live.find(({ name, stack: owner }) => name === request.name && owner === stack)
     const fields = networkFields(request.body)
-    const base = { kind: 'network', name: request.name, fieldCount: fields.length, ...still } as const
+    const base = { kind: 'network', name: request.name, fieldCount: fields.length, ...noRestart } as const
     if (found === undefined) {
       const added = fields.map(([name, after]) => ({ name, now: null, after, drift: false }))
       return {
         item: { ...base, id: null, verb: 'create' as const, fields: added, note: '' },
-        finding: [...nameTaken(request, live, manager), ...subnetFindings(request, live, nodes)],
+        finding: [...findNameConflict(request, live, manager), ...subnetFindings(request, live, nodes)],
         request,
       }
     }
-    const differ = networkDifferences(request.body, found)
+    const differences = networkDifferences(request.body, found)
     return {
       item: {
         ...base,
         id: found.id,
         verb: 'leave' as const,
         fields: [],
-        note: differ.length === 0 ? '' : 'Will not be changed',
+        note: differences.length === 0 ? '' : 'Will not be changed',
       },
-      finding: differ.length === 0 ? [] : [networkDiffers(request.name, differ)],
+      finding: differences.length === 0 ? [] : [networkDiffers(request.name, differences)],
       request: null,
     }
   })
@@ -54,31 +54,31 @@ export function planNetworks(
 }
 
 const subnetsOf = (body: Json): string[] =>
-  listOf(at(body, 'IPAM', 'Config')).map((each) => textOf(at(each, 'Subnet')))
+  listOf(getPath(body, 'IPAM', 'Config')).map((each) => textOf(getPath(each, 'Subnet')))
 
 /** Swarm accepts an overlapping subnet but never allocates addresses from it, so tasks wait forever. */
 function subnetFindings(
   { name, body }: StackRequests['networks'][number],
   live: readonly LiveNetwork[],
-  nodes: Surroundings['nodes'],
+  nodes: ClusterInfo['nodes'],
 ): PlanFinding[] {
-  const asked = subnetsOf(body).filter((subnet) => subnet !== '')
+  const requested = subnetsOf(body).filter((subnet) => subnet !== '')
   const base = { item: name, kind: 'network', place: null } as const
   const swarm = live.filter(({ scope }) => scope === 'swarm')
-  const faults = subnetFaults(
-    asked.map((subnet) => ({ subnet })),
+  const errors = validateSubnets(
+    requested.map((subnet) => ({ subnet })),
     swarm,
   ).map(({ message }) => ({
     ...base,
     severity: 'error' as const,
     code: 'plan.subnet',
-    message: `Network ${name} cannot have the subnet ${asked.join(', ')}: ${message}`,
+    message: `Network ${name} cannot have the subnet ${requested.join(', ')}: ${message}`,
     hint: 'Choose a free subnet, or omit it to let Swarm choose.',
   }))
-  const own = asked.flatMap((subnet) => nodesNetworkFault(subnet, nodes) ?? [])
+  const nodeOverlaps = requested.flatMap((subnet) => findNodeSubnetConflict(subnet, nodes) ?? [])
   return [
-    ...faults,
-    ...own.map((message) => ({
+    ...errors,
+    ...nodeOverlaps.map((message) => ({
       ...base,
       severity: 'warning' as const,
       code: 'plan.subnet',
@@ -88,10 +88,10 @@ function subnetFindings(
   ]
 }
 
-const networkDiffers = (name: string, differ: readonly string[]): PlanFinding => ({
+const networkDiffers = (name: string, differences: readonly string[]): PlanFinding => ({
   severity: 'warning',
   code: 'plan.networkDiffers',
-  message: `Network ${name} already exists with different settings (${differ.join(', ')}). Swarm cannot update a network, so it will not be changed.`,
+  message: `Network ${name} already exists with different settings (${differences.join(', ')}). Swarm cannot update a network, so it will not be changed.`,
   hint: 'Remove the stack first, or rename the network.',
   item: name,
   place: null,
@@ -121,12 +121,12 @@ function networkDifferences(body: Json, live: LiveNetwork): string[] {
     ...((textOf(body['Driver']) || 'overlay') === live.driver ? [] : ['driver']),
     ...((body['Internal'] === true) === live.internal ? [] : ['internal']),
     ...((body['Attachable'] === true) === live.attachable ? [] : ['attachable']),
-    ...(subnets.length === 0 || stable(subnets) === stable(live.subnets) ? [] : ['subnet']),
+    ...(subnets.length === 0 || stableStringify(subnets) === stableStringify(live.subnets) ? [] : ['subnet']),
     ...(options ? ['options'] : []),
   ]
 }
 
-function nameTaken(
+function findNameConflict(
   { name, body }: StackRequests['networks'][number],
   live: readonly LiveNetwork[],
   manager: string,

@@ -4,12 +4,12 @@ import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import { nextVersionName } from '../../../shared/swarm/objectVersion.ts'
 import { objectChange } from '../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
-import { mostBytes } from '../secrets/index.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import type { WantedObject } from './heldPlans.ts'
+import { MAX_OBJECT_BYTES } from '../secrets/index.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import type { DesiredObject } from './heldPlans.ts'
 import { recordOf, textOf } from '../../../shared/util/json.ts'
 import type { LiveObject, LiveSwarm } from './liveStack.ts'
-import { hidden } from '../services/index.ts'
+import { MASKED_VALUE } from '../services/index.ts'
 
 export interface Planned<T> {
   readonly items: readonly PlanItem[]
@@ -17,52 +17,52 @@ export interface Planned<T> {
   readonly wanted: readonly T[]
 }
 
-const still = { restarts: false, tasks: 0 } as const
+const noRestart = { restarts: false, tasks: 0 } as const
 
-export interface ObjectFacts {
+export interface ObjectLookups {
   /** Whether a secret's value is available. It is not in a rollback. */
   readonly given: (name: string) => boolean
   /** Whether Swarmdeck deployed the secret with this data. Returns null if unknown. */
   readonly isSame: (id: string, data: string) => boolean | null
   /** Returns the object's key in the Compose file. */
-  readonly keyOf: (kind: WantedObject['kind'], name: string) => string
+  readonly keyOf: (kind: DesiredObject['kind'], name: string) => string
 }
 
 export function planObjects(
-  kind: WantedObject['kind'],
+  kind: DesiredObject['kind'],
   requests: StackRequests['secrets'],
   live: LiveSwarm,
-  facts: ObjectFacts,
-): Planned<WantedObject> {
+  lookups: ObjectLookups,
+): Planned<DesiredObject> {
   const all = kind === 'secret' ? live.secrets : live.configs
   const names = [...all, ...requests].map(({ name }) => name)
   const planned = requests.map(({ name, body }) => {
-    const there = all.find((each) => each.name === name)
-    const given = facts.given(name)
-    const size = given ? impossibleSize(kind, name, body) : null
-    if (there === undefined) return created(kind, name, body, given ? size : secretGone(name))
-    const newName = { kind, key: facts.keyOf(kind, name), name: nextVersionName(name, names) }
-    const data = given ? textOf(body['Data']) : ''
-    const isSame = kind === 'secret' && data !== '' ? facts.isSame(there.id, data) : null
-    return kept({ kind, name, body, live: there, newName }, data !== '', isSame, size)
+    const existing = all.find((each) => each.name === name)
+    const hasValue = lookups.given(name)
+    const sizeProblem = hasValue ? checkSize(kind, name, body) : null
+    if (existing === undefined) return planNewObject(kind, name, body, hasValue ? sizeProblem : secretGone(name))
+    const newName = { kind, key: lookups.keyOf(kind, name), name: nextVersionName(name, names) }
+    const data = hasValue ? textOf(body['Data']) : ''
+    const isSame = kind === 'secret' && data !== '' ? lookups.isSame(existing.id, data) : null
+    return planExistingObject({ kind, name, body, live: existing, newName }, data !== '', isSame, sizeProblem)
   })
   return {
     items: planned.map(({ item }) => item),
-    findings: [...planned.flatMap(({ findings }) => findings), ...unknown(planned)],
+    findings: [...planned.flatMap(({ findings }) => findings), ...findUnverifiedSecrets(planned)],
     wanted: planned.map(({ wanted }) => wanted),
   }
 }
 
-function unknown(planned: readonly PlannedObject[]): PlanFinding[] {
+function findUnverifiedSecrets(planned: readonly PlannedObject[]): PlanFinding[] {
   const names = planned.flatMap(({ isUnknown, item }) => (isUnknown ? [item.name] : []))
   if (names.length === 0) return []
-  const [whose, which] = names.length === 1 ? ['value', 'it'] : ['values', 'them']
+  const [noun, pronoun] = names.length === 1 ? ['value', 'it'] : ['values', 'them']
   return [
     {
       severity: 'note',
       code: 'plan.secretUnread',
-      message: `Swarmdeck cannot tell whether the ${whose} of ${listed(names)} changed, because Swarm never reveals secrets.`,
-      hint: `Docker compares ${which} during the deploy, before any service is updated, and rejects a changed value.`,
+      message: `Swarmdeck cannot tell whether the ${noun} of ${formatList(names)} changed, because Swarm never reveals secrets.`,
+      hint: `Docker compares ${pronoun} during the deploy, before any service is updated, and rejects a changed value.`,
       item: null,
       place: null,
     },
@@ -72,22 +72,22 @@ function unknown(planned: readonly PlannedObject[]): PlanFinding[] {
 interface PlannedObject {
   readonly item: PlanItem
   readonly findings: readonly PlanFinding[]
-  readonly wanted: WantedObject
+  readonly wanted: DesiredObject
   readonly isUnknown?: boolean
 }
 
 /** Docker would reject an invalid size only partway through the deploy. Objects with a driver have no data. */
-function impossibleSize(kind: WantedObject['kind'], name: string, body: Json): PlanFinding | null {
+function checkSize(kind: DesiredObject['kind'], name: string, body: Json): PlanFinding | null {
   const bytes = Buffer.byteLength(textOf(body['Data']), 'base64')
-  if (body['Driver'] !== undefined || (bytes > 0 && bytes <= mostBytes[kind])) return null
-  const most = (mostBytes[kind] + 1) / 1024
+  if (body['Driver'] !== undefined || (bytes > 0 && bytes <= MAX_OBJECT_BYTES[kind])) return null
+  const limitKiB = (MAX_OBJECT_BYTES[kind] + 1) / 1024
   return {
     severity: 'error',
     code: 'plan.objectSize',
     message:
       bytes === 0
         ? `The ${kind} ${name} is empty, which Swarm does not allow.`
-        : `The ${kind} ${name} is ${Math.ceil(bytes / 1024)} KiB. It must be smaller than ${most} KiB.`,
+        : `The ${kind} ${name} is ${Math.ceil(bytes / 1024)} KiB. It must be smaller than ${limitKiB} KiB.`,
     hint: bytes === 0 ? 'Add content to its file.' : 'Put large files in the image or on a volume.',
     item: name,
     kind,
@@ -104,11 +104,11 @@ const secretGone = (name: string): PlanFinding => ({
   place: null,
 })
 
-function created(
-  kind: WantedObject['kind'],
+function planNewObject(
+  kind: DesiredObject['kind'],
   name: string,
   body: Json,
-  obstacle: PlanFinding | null,
+  problem: PlanFinding | null,
 ): PlannedObject {
   const labels = labelFields({}, recordOf(body['Labels']))
   return {
@@ -120,9 +120,9 @@ function created(
       fields: labels,
       fieldCount: labels.length + 1,
       note: '',
-      ...still,
+      ...noRestart,
     },
-    findings: obstacle === null ? [] : [obstacle],
+    findings: problem === null ? [] : [problem],
     wanted: { kind, name, body, live: null, verb: 'create' },
   }
 }
@@ -131,11 +131,11 @@ function created(
  * @param isSame whether a secret's content matches the live value, or null if unknown
  * @param sizeProblem ignored for an empty secret, which keeps its live value
  */
-function kept(
-  object: Omit<WantedObject, 'verb'> & { readonly live: LiveObject; readonly newName: NewObjectName },
+function planExistingObject(
+  object: Omit<DesiredObject, 'verb'> & { readonly live: LiveObject; readonly newName: NewObjectName },
   hasData: boolean,
   isSame: boolean | null,
-  size: PlanFinding | null,
+  sizeProblem: PlanFinding | null,
 ): PlannedObject {
   const { kind, name, body, live, newName } = object
   const change = objectChange(kind, { ID: live.id, Version: { Index: live.version }, Spec: live.spec }, body)
@@ -143,9 +143,9 @@ function kept(
   const changes = change.labels || change.driver
   const isChecked = kind === 'secret' && hasData
   const verb = changes ? 'update' : isChecked ? 'check' : 'leave'
-  const isOther = change.data === true || isSame === false || (isChecked && size !== null)
-  const note = isOther
-    ? size === null
+  const hasDataChanged = change.data === true || isSame === false || (isChecked && sizeProblem !== null)
+  const note = hasDataChanged
+    ? sizeProblem === null
       ? 'Its content changed, so it needs a new name'
       : 'Swarm does not allow content of this size'
     : changes
@@ -163,14 +163,14 @@ function kept(
     fields,
     fieldCount: fields.length + 1,
     note,
-    ...still,
+    ...noRestart,
   }
   return {
     item,
     // A new name would not fix an invalid size.
-    findings: isOther ? [size ?? dataChanged(name, newName)] : [],
+    findings: hasDataChanged ? [sizeProblem ?? dataChanged(name, newName)] : [],
     wanted: { ...object, verb },
-    isUnknown: isChecked && isSame === null && !isOther,
+    isUnknown: isChecked && isSame === null && !hasDataChanged,
   }
 }
 
@@ -191,7 +191,7 @@ const dataChanged = (name: string, newName: NewObjectName): PlanFinding => ({
 function labelFields(now: Json, after: Json): PlanItem['fields'] {
   const names = [...new Set([...Object.keys(now), ...Object.keys(after)])]
   const shown = (name: string, value: unknown): string | null =>
-    typeof value === 'string' ? (mayBeSecret(name, value) ? hidden : value) : null
+    typeof value === 'string' ? (mayBeSecret(name, value) ? MASKED_VALUE : value) : null
   return names
     .filter((name) => now[name] !== after[name] && name !== 'com.docker.stack.namespace')
     .map((name) => ({

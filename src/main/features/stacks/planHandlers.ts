@@ -3,30 +3,30 @@ import type { Handlers } from '../../../shared/contract/index.ts'
 import type { StackSource } from '../../../shared/model/stack.ts'
 import type { Clusters } from '../../core/state/clusters.ts'
 import { readLiveStack } from '../../core/compose/export/readLive.ts'
-import { writtenAlike } from '../../core/compose/export/writtenAlike.ts'
-import { checkApart, loadApart } from '../../core/compose/loadApart.ts'
+import { renderForDiff } from '../../core/compose/export/writtenAlike.ts'
+import { checkInWorker, loadInWorker } from '../../core/compose/loadApart.ts'
 import { stackRequests } from '../../core/compose/stackRequests.ts'
-import { askedFor, compareRequests } from './compareRevisions.ts'
-import { driftOfStack } from './driftOfStack.ts'
-import { itemsWithout, secretValues, textWithout } from './filledIn.ts'
+import { loadStackRequests, compareRequests } from './compareRevisions.ts'
+import { findStackDrift } from './driftOfStack.ts'
+import { maskItems, findSecretValues, maskText } from './filledIn.ts'
 import { readLiveSwarm } from './liveStack.ts'
-import { refuseLost, withEarlierVariables, withOrigin } from './earlierVariables.ts'
-import { keptRevision, planRevision, sourceThen } from './planRevision.ts'
-import { invalidFiles, planSource, type PlanSurroundings } from './planSource.ts'
+import { assertNoLostVariables, withInheritedVariables, markInheritedVariables } from './earlierVariables.ts'
+import { getRevision, planRevision, getRevisionSource } from './planRevision.ts'
+import { invalidFilesError, planSource, type PlanContext } from './planSource.ts'
 import type { BranchChanges } from './branchChanges.ts'
-import { followedLocation, fromGit, newestSource, withFreeNames } from './planNewest.ts'
+import { followedLocation, getLastGitRevision, readNewestSource, renameChangedObjects } from './planNewest.ts'
 import type { StackTools } from './stackTools.ts'
-import { standingDeploys } from './standingDeploys.ts'
-import { isNewer, newestOfTemplate } from './templates/newerTemplate.ts'
-import type { Shelf } from './templates/shelf.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import { findLiveRevisions } from './standingDeploys.ts'
+import { isNewer, upgradeTemplate } from './templates/newerTemplate.ts'
+import type { TemplateLibrary } from './templates/shelf.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 
-interface Parts {
+interface PlanHandlerDeps {
   readonly clusters: Clusters
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
   readonly stacks: StackTools
   readonly branches: BranchChanges
-  readonly shelf: Shelf
+  readonly library: TemplateLibrary
 }
 
 export type StackPlanHandlers = Pick<
@@ -45,10 +45,10 @@ export type StackPlanHandlers = Pick<
   | 'revision'
 >
 
-export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }: Parts): StackPlanHandlers {
+export function stackPlanHandlers({ clusters, logins, stacks, branches, library }: PlanHandlerDeps): StackPlanHandlers {
   const swarmOf = async (connectionId: string, signal: AbortSignal): Promise<string> =>
     (await clusters.get(connectionId).feed.synced(signal)).info?.swarmId ?? ''
-  const around = async (connectionId: string, signal: AbortSignal): Promise<PlanSurroundings> => ({
+  const getPlanContext = async (connectionId: string, signal: AbortSignal): Promise<PlanContext> => ({
     engine: await clusters.engine(connectionId, signal),
     state: await clusters.get(connectionId).feed.synced(signal),
     logins,
@@ -66,84 +66,84 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }:
   }
   return {
     check: async ({ source }, { signal }) =>
-      withOrigin(await checkApart(withEarlierVariables(source, stacks).source, signal), source),
-    plan: async (ask, { signal }) => {
-      const whole = withEarlierVariables(ask.source, stacks)
-      return (await planSource(await around(ask.connectionId, signal), { ...ask, ...whole }, signal)).plan
+      markInheritedVariables(await checkInWorker(withInheritedVariables(source, stacks).source, signal), source),
+    plan: async (request, { signal }) => {
+      const resolved = withInheritedVariables(request.source, stacks)
+      return (await planSource(await getPlanContext(request.connectionId, signal), { ...request, ...resolved }, signal)).plan
     },
-    planRevision: async (ask, { signal }) =>
-      (await planRevision(await around(ask.connectionId, signal), ask, signal)).held.plan,
+    planRevision: async (request, { signal }) =>
+      (await planRevision(await getPlanContext(request.connectionId, signal), request, signal)).held.plan,
     compare: async ({ stack, left, right }) => {
       const both = [left, right].map((id) => {
-        const kept = keptRevision(stacks, id, stack)
-        const source = sourceThen(kept, stacks)
+        const stored = getRevision(stacks, id, stack)
+        const source = getRevisionSource(stored, stacks)
         return {
-          number: kept.revision.number,
+          number: stored.revision.number,
           source,
-          asked: source === null ? null : askedFor(source, stack),
+          asked: source === null ? null : loadStackRequests(source, stack),
         }
       })
       const [a, b] = both
       const unread = both.flatMap(({ number, asked }) => (asked === null ? [number] : []))
-      const values = secretValues(both.flatMap(({ source }) => source ?? []))
+      const values = findSecretValues(both.flatMap(({ source }) => source ?? []))
       const items = a?.asked && b?.asked ? compareRequests(a.asked, b.asked) : []
-      return { items: itemsWithout(values, items), unread }
+      return { items: maskItems(values, items), unread }
     },
     drift: async ({ connectionId, stack }, { signal }) => {
       const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
       if (history.length === 0) return { revision: null, services: [] }
       const live = await readLiveSwarm(await clusters.engine(connectionId, signal), signal)
-      const standing = standingDeploys(history, live, stack, stacks.scaledByLoad(connectionId))
+      const effective = findLiveRevisions(history, live, stack, stacks.scaledByLoad(connectionId))
       return {
-        revision: standing.newest?.revision.number ?? null,
-        services: driftOfStack(standing, (by) => sourceThen(by, stacks), live, stack),
+        revision: effective.newest?.revision.number ?? null,
+        services: findStackDrift(effective, (by) => getRevisionSource(by, stacks), live, stack),
       }
     },
     written: async ({ connectionId, stack, source }, { signal }) => {
-      const whole = withEarlierVariables(source, stacks).source
-      const { file, problems } = await loadApart(whole, signal)
-      if (file === null) throw invalidFiles(problems, stack)
+      const resolved = withInheritedVariables(source, stacks).source
+      const { file, problems } = await loadInWorker(resolved, signal)
+      if (file === null) throw invalidFilesError(problems, stack)
       const engine = await clusters.engine(connectionId, signal)
       const live = await readLiveStack(engine, { stack }, signal)
-      const both = writtenAlike(live, stackRequests(file, stack, engine.apiVersion))
+      const both = renderForDiff(live, stackRequests(file, stack, engine.apiVersion))
       // The renderer may see values that it sent. All other secret values stay in the main process.
       const typed = new Set(Object.values(source.env))
-      const values = secretValues([whole]).filter((value) => !typed.has(value))
-      return { live: textWithout(values, both.live), files: textWithout(values, both.files) }
+      const values = findSecretValues([resolved]).filter((value) => !typed.has(value))
+      return { live: maskText(values, both.live), files: maskText(values, both.files) }
     },
     newCommits: async ({ connectionId, stack }, { signal }) => {
       const history = stacks.revisions.list(await swarmOf(connectionId, signal), stack)
       if (history[0]?.document.source.git === undefined) return null
       const place = followedLocation(history, { stack })
-      const { commits } = await branches.compare({ ...fromGit(history, stack).git, ...place }, signal)
+      const { commits } = await branches.compare({ ...getLastGitRevision(history, stack).git, ...place }, signal)
       return { place, commits: [...commits] }
     },
     newTemplate: async ({ connectionId, stack }, { signal }) => {
-      const made = (await lastDeployed(connectionId, stack, signal))?.template
+      const origin = (await lastDeployed(connectionId, stack, signal))?.template
       // The template's catalog may have been removed.
-      const template = made === undefined ? null : await shelf.find(made).catch(() => null)
-      if (made === undefined || template === null || !isNewer(template, made)) return null
-      return { name: template.entry.name, from: made.version, to: template.entry.version }
+      const template = origin === undefined ? null : await library.find(origin).catch(() => null)
+      if (origin === undefined || template === null || !isNewer(template, origin)) return null
+      return { name: template.entry.name, from: origin.version, to: template.entry.version }
     },
-    newestFiles: async (ask, { signal }) => {
-      const surroundings = await around(ask.connectionId, signal)
-      const before = await lastDeployed(ask.connectionId, ask.stack, signal)
-      if (before?.template === undefined) return { source: await newestSource(surroundings, ask, signal) }
+    newestFiles: async (request, { signal }) => {
+      const context = await getPlanContext(request.connectionId, signal)
+      const before = await lastDeployed(request.connectionId, request.stack, signal)
+      if (before?.template === undefined) return { source: await readNewestSource(context, request, signal) }
       const { template } = before
-      const earlier = withEarlierVariables(before, stacks)
+      const inherited = withInheritedVariables(before, stacks)
       // The template would generate a new password in place of a lost one, which the stack's database does not know.
-      if (earlier.lost !== null && earlier.lost.revision !== null)
-        refuseLost(earlier.lost, new Set(earlier.lost.names), { variables: [] })
-      const source = await newestOfTemplate(
-        await shelf.find(template),
+      if (inherited.lost !== null && inherited.lost.revision !== null)
+        assertNoLostVariables(inherited.lost, new Set(inherited.lost.names), { variables: [] })
+      const source = await upgradeTemplate(
+        await library.find(template),
         { ...before, template },
-        ask.stack,
-        earlier.source.env,
-        await shelf.ground(ask.connectionId, ask.stack, template.answers.domain, signal),
+        request.stack,
+        inherited.source.env,
+        await library.readTarget(request.connectionId, request.stack, template.answers.domain, signal),
         stacks.git,
         signal,
       )
-      return { source: await withFreeNames(surroundings, ask, source, signal) }
+      return { source: await renameChangedObjects(context, request, source, signal) }
     },
     removed: async ({ connectionId }, { signal }) => {
       const { info, services, networks } = await clusters.get(connectionId).feed.synced(signal)
@@ -156,7 +156,7 @@ export function stackPlanHandlers({ clusters, logins, stacks, branches, shelf }:
     revisions: async ({ connectionId, stack }, { signal }) =>
       stacks.revisions.list(await swarmOf(connectionId, signal), stack).map(({ revision }) => revision),
     revision: async ({ stack, revision: id }) => {
-      const { revision, document } = keptRevision(stacks, id, stack)
+      const { revision, document } = getRevision(stacks, id, stack)
       const source = { ...document.source, kept: document.secretFiles, variablesOf: revision.id }
       return { revision, source, plan: document.plan }
     },

@@ -6,19 +6,19 @@ import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { HeldPlans } from './heldPlans.ts'
+import { PendingPlans } from './heldPlans.ts'
 import { revisionTable } from './revisionTable.ts'
-import { keptMarks, keptVariables } from './stackTools.ts'
+import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 import { openDatabase } from '../../core/store/database.ts'
-import { newestSource } from './planNewest.ts'
+import { readNewestSource } from './planNewest.ts'
 
-const closing: Array<() => unknown> = []
+const cleanups: Array<() => unknown> = []
 afterEach(async () => {
-  for (const close of closing.splice(0).toReversed()) await close()
+  for (const close of cleanups.splice(0).toReversed()) await close()
 })
 const folder = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'swarmdeck-git-stack-'))
-  closing.push(() => rmSync(path, { recursive: true, force: true }))
+  cleanups.push(() => rmSync(path, { recursive: true, force: true }))
   return path
 }
 
@@ -29,8 +29,8 @@ it('a renamed config keeps its name until its content changes', async () => {
   const repository = folder()
   const commit = (files: Readonly<Record<string, string>>): string => {
     for (const [path, text] of Object.entries(files)) writeFileSync(join(repository, path), text)
-    const git = (...words: string[]): string =>
-      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', repository, ...words], {
+    const git = (...args: string[]): string =>
+      execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@t', '-C', repository, ...args], {
         encoding: 'utf8',
       }).trim()
     git('init', '-q')
@@ -42,7 +42,7 @@ it('a renamed config keeps its name until its content changes', async () => {
 
   const config = { ID: 'c2', Version: { Index: 1 }, Spec: { Name: 'shop_page_v2', Data: btoa('two') } }
   const fake = await fakeEngine(({ path }) => ({ body: path === '/configs' ? [config] : [] }))
-  closing.push(() => fake.close())
+  cleanups.push(() => fake.close())
   const revisions = revisionTable(openDatabase(folder()))
   const secrets = { keep: async () => {}, one: () => null, forgetAll: () => {} }
   const named = file('web:1', '    name: shop_page_v2\n')
@@ -71,15 +71,15 @@ it('a renamed config keeps its name until its content changes', async () => {
       removed: 0,
     },
   })
-  const around = {
+  const context = {
     engine: fake.engine,
     state: emptyClusterState({ state: 'idle' }),
     logins: async () => null,
     stacks: {
-      plans: new HeldPlans(),
+      plans: new PendingPlans(),
       revisions,
-      variables: keptVariables(secrets),
-      marks: keptMarks(secrets),
+      variables: createVariableStore(secrets),
+      marks: createFingerprintStore(secrets),
       images: { of: () => [] },
       nodes: async () => ({ volumes: new Map(), holders: new Map() }),
       lastLocation: () => null,
@@ -89,7 +89,7 @@ it('a renamed config keeps its name until its content changes', async () => {
   }
   const newest = async () => {
     const { signal } = new AbortController()
-    const source = await newestSource(around, { connectionId: 'c', stack: 'shop' }, signal)
+    const source = await readNewestSource(context, { connectionId: 'c', stack: 'shop' }, signal)
     return [source.files.map(({ text }) => text), source.git?.commit]
   }
 

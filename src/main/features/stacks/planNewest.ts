@@ -1,6 +1,6 @@
 // Reads and plans the newest commit of the repository that a stack was deployed from.
 import { AppError } from '../../../shared/errors.ts'
-import { withNewName } from '../../../shared/compose/newNameInFile.ts'
+import { renameFileObject } from '../../../shared/compose/newNameInFile.ts'
 import {
   lastReadFromGit,
   type GitLocation,
@@ -8,24 +8,24 @@ import {
   type StackSource,
 } from '../../../shared/model/stack.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { withEarlierVariables } from './earlierVariables.ts'
+import { withInheritedVariables } from './earlierVariables.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
-import { newestFiles, type NewestFiles } from './files/newestFiles.ts'
+import { fetchNewestFiles, type NewestFiles } from './files/newestFiles.ts'
 import { readRepository } from './files/readRepository.ts'
-import type { HeldPlan } from './heldPlans.ts'
-import { planSource, type PlanAsk, type PlanSurroundings } from './planSource.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import type { PendingPlan } from './heldPlans.ts'
+import { planSource, type PlanRequest, type PlanContext } from './planSource.ts'
+import type { StoredRevision } from './revisionTable.ts'
 
 /** Used to keep a new commit from recreating a removed stack. */
 export const isRunning = ({ services }: Pick<ClusterState, 'services'>, stack: string): boolean =>
   [...services.values()].some((service) => service.stack === stack)
 
-export interface FromGit extends KeptRevision {
+export interface GitRevision extends StoredRevision {
   readonly git: GitOrigin
 }
 
 /** Errors: `stack.revisionNotFound` if the last deploy did not come from a repository. */
-export function fromGit(history: readonly KeptRevision[], stack: string): FromGit {
+export function getLastGitRevision(history: readonly StoredRevision[], stack: string): GitRevision {
   const [newest] = history
   const git = newest?.document.source.git
   if (newest === undefined || git === undefined)
@@ -44,23 +44,23 @@ interface NewestRequest {
 
 /** The location to read the newest files from. Errors: `stack.revisionNotFound`. */
 export function followedLocation(
-  history: readonly KeptRevision[],
+  history: readonly StoredRevision[],
   { stack, from }: Pick<NewestRequest, 'stack' | 'from'>,
 ): GitLocation {
   const followed = lastReadFromGit(history.map(({ document }) => document.source))
-  const url = from?.url ?? followed?.url ?? fromGit(history, stack).git.url
+  const url = from?.url ?? followed?.url ?? getLastGitRevision(history, stack).git.url
   return { url, ref: from?.ref ?? followed?.ref ?? '', path: from?.path ?? followed?.path ?? '' }
 }
 
 /** The newest commit's files, with the edits and variables of the last deploy. Errors: `git.*`, `input.invalid`, `stack.revisionNotFound`. */
 export async function readNewestFiles(
-  history: readonly KeptRevision[],
+  history: readonly StoredRevision[],
   request: NewestRequest,
   deps: GitDeps,
   signal: AbortSignal,
 ): Promise<NewestFiles> {
   const location = followedLocation(history, request)
-  const { revision, document } = history[0] ?? fromGit(history, request.stack)
+  const { revision, document } = history[0] ?? getLastGitRevision(history, request.stack)
   const { git } = document.source
   if (git === undefined) {
     // The stack moves to Git. Only its variables carry over.
@@ -68,35 +68,35 @@ export async function readNewestFiles(
     return { source: { ...source, variablesOf: revision.id }, dropsEdits: false }
   }
   const before = { ...document.source, git, kept: document.secretFiles, variablesOf: revision.id }
-  return newestFiles(before, location, deps, signal)
+  return fetchNewestFiles(before, location, deps, signal)
 }
 
-export async function newestSource(
-  around: PlanSurroundings,
+export async function readNewestSource(
+  context: PlanContext,
   request: NewestRequest,
   signal: AbortSignal,
 ): Promise<StackSource> {
-  const { stacks, state } = around
+  const { stacks, state } = context
   const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
   const { source } = await readNewestFiles(history, request, stacks.git, signal)
-  return withFreeNames(around, request, source, signal)
+  return renameChangedObjects(context, request, source, signal)
 }
 
 /** Renames secrets and configs whose content has changed, because Docker cannot update them. */
-export async function withFreeNames(
-  around: PlanSurroundings,
+export async function renameChangedObjects(
+  context: PlanContext,
   { connectionId, stack }: NewestRequest,
   source: StackSource,
   signal: AbortSignal,
 ): Promise<StackSource> {
-  const { stacks } = around
-  const whole = withEarlierVariables(source, stacks)
+  const { stacks } = context
+  const resolved = withInheritedVariables(source, stacks)
   try {
-    const ask = { connectionId, stack, ...whole, prune: false, resolveImage: 'never' } as const
-    const { plan } = await planSource(around, ask, signal)
+    const planRequest = { connectionId, stack, ...resolved, prune: false, resolveImage: 'never' } as const
+    const { plan } = await planSource(context, planRequest, signal)
     stacks.plans.drop(plan.id)
     const names = plan.findings.flatMap(({ newName }) => newName ?? [])
-    return names.reduce((files, name) => withNewName(files, name) ?? files, source)
+    return names.reduce((files, name) => renameFileObject(files, name) ?? files, source)
   } catch (error) {
     // The real plan reports these errors later.
     if (error instanceof AppError && error.code === 'compose.invalid') return source
@@ -106,22 +106,22 @@ export async function withFreeNames(
 
 /** Prunes only if the new files drop a service of the last deploy, not just because others added services. */
 export async function planNewest(
-  around: PlanSurroundings,
-  request: Pick<PlanAsk, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
+  context: PlanContext,
+  request: Pick<PlanRequest, 'connectionId' | 'stack' | 'source' | 'isUnattended'>,
   signal: AbortSignal,
-): Promise<HeldPlan> {
-  const { stacks, state } = around
+): Promise<PendingPlan> {
+  const { stacks, state } = context
   const [last] = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
-  const whole = withEarlierVariables(await withFreeNames(around, request, request.source, signal), stacks)
-  const planned = (prune: boolean): Promise<HeldPlan> =>
+  const resolved = withInheritedVariables(await renameChangedObjects(context, request, request.source, signal), stacks)
+  const createPlan = (prune: boolean): Promise<PendingPlan> =>
     planSource(
-      around,
-      { ...request, ...whole, prune, resolveImage: last?.document.plan?.resolveImage ?? 'always' },
+      context,
+      { ...request, ...resolved, prune, resolveImage: last?.document.plan?.resolveImage ?? 'always' },
       signal,
     )
-  const held = await planned(true)
-  if (held.removed.some(({ name }) => Object.hasOwn(last?.document.digests ?? {}, name))) return held
-  if (held.removed.length === 0) return held
-  stacks.plans.drop(held.plan.id)
-  return planned(false)
+  const pending = await createPlan(true)
+  if (pending.removed.some(({ name }) => Object.hasOwn(last?.document.digests ?? {}, name))) return pending
+  if (pending.removed.length === 0) return pending
+  stacks.plans.drop(pending.plan.id)
+  return createPlan(false)
 }

@@ -1,13 +1,13 @@
 // Plans a rollback to an earlier revision, with the same checks as any other deploy.
 import { AppError } from '../../../shared/errors.ts'
 import type { StackPlan, StackSource } from '../../../shared/model/stack.ts'
-import { withEarlierVariables } from './earlierVariables.ts'
-import type { HeldPlan } from './heldPlans.ts'
-import { planSource, type PlanSurroundings } from './planSource.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import { withInheritedVariables } from './earlierVariables.ts'
+import type { PendingPlan } from './heldPlans.ts'
+import { planSource, type PlanContext } from './planSource.ts'
+import type { StoredRevision } from './revisionTable.ts'
 import type { StackTools } from './stackTools.ts'
 
-export interface RevisionWish {
+export interface PlanRevisionOptions {
   readonly connectionId: string
   readonly stack: string
   /** The revision's ID. */
@@ -19,22 +19,22 @@ export interface RevisionWish {
 }
 
 /** Errors: `stack.revisionNotFound`. */
-export function keptRevision(
+export function getRevision(
   { revisions }: Pick<StackTools, 'revisions'>,
   id: string,
   stack: string,
-): KeptRevision {
+): StoredRevision {
   const kept = revisions.get(id)
   if (kept !== null && kept.revision.stack === stack) return kept
   throw new AppError('stack.revisionNotFound', `This revision of ${stack} is no longer available.`)
 }
 
 /** Returns the files and variables, or null if the variables are lost. Secret files are listed but not included. */
-export function sourceThen(
-  { document, revision }: KeptRevision,
+export function getRevisionSource(
+  { document, revision }: StoredRevision,
   { variables }: Pick<StackTools, 'variables'>,
 ): StackSource | null {
-  const env = variables.kept(revision.id, document.variables)
+  const env = variables.get(revision.id, document.variables)
   return env === null ? null : { ...document.source, env: { ...env }, kept: document.secretFiles }
 }
 
@@ -43,19 +43,19 @@ export function sourceThen(
  * Errors: `stack.revisionNotFound`, or any planning error.
  */
 export async function planRevision(
-  around: PlanSurroundings,
-  { connectionId, stack, revision: id, prune, resolveImage }: RevisionWish,
+  context: PlanContext,
+  { connectionId, stack, revision: id, prune, resolveImage }: PlanRevisionOptions,
   signal: AbortSignal,
-): Promise<{ readonly kept: KeptRevision; readonly held: HeldPlan }> {
-  const kept = keptRevision(around.stacks, id, stack)
+): Promise<{ readonly kept: StoredRevision; readonly held: PendingPlan }> {
+  const kept = getRevision(context.stacks, id, stack)
   const { document, revision } = kept
-  const { source, lost } = withEarlierVariables(
+  const { source, lost } = withInheritedVariables(
     { ...document.source, kept: document.secretFiles, variablesOf: revision.id },
-    around.stacks,
+    context.stacks,
   )
-  const planned = (prunes: boolean): Promise<HeldPlan> =>
+  const createPlan = (prunes: boolean): Promise<PendingPlan> =>
     planSource(
-      around,
+      context,
       {
         connectionId,
         stack,
@@ -63,21 +63,21 @@ export async function planRevision(
         lost,
         prune: prunes,
         resolveImage: resolveImage ?? document.plan?.resolveImage ?? 'always',
-        goesBackTo: kept,
+        rollbackTarget: kept,
       },
       signal,
     )
-  const held = await planned(prune ?? true)
-  const added = addedSince(kept, around.stacks.revisions.list(around.state.info?.swarmId ?? '', stack))
+  const held = await createPlan(prune ?? true)
+  const added = addedSince(kept, context.stacks.revisions.list(context.state.info?.swarmId ?? '', stack))
   if (prune !== undefined || held.removed.every(({ name }) => added.has(name))) return { kept, held }
   // Pruning would remove a service that no later revision added, so leave that choice to the user.
-  around.stacks.plans.drop(held.plan.id)
-  return { kept, held: await planned(false) }
+  context.stacks.plans.drop(held.plan.id)
+  return { kept, held: await createPlan(false) }
 }
 
 /** Excludes services that already existed when this revision was deployed, even if its files omitted them. */
-function addedSince({ document, revision }: KeptRevision, history: readonly KeptRevision[]): Set<string> {
-  const stood = new Set([
+function addedSince({ document, revision }: StoredRevision, history: readonly StoredRevision[]): Set<string> {
+  const existing = new Set([
     ...Object.keys(document.digests),
     ...(document.plan?.items ?? []).flatMap(({ kind, name, verb }) =>
       kind === 'service' && verb !== 'remove' ? [name] : [],
@@ -85,6 +85,6 @@ function addedSince({ document, revision }: KeptRevision, history: readonly Kept
   ])
   const later = history.filter((each) => each.revision.number > revision.number)
   return new Set(
-    later.flatMap((each) => Object.keys(each.document.digests)).filter((name) => !stood.has(name)),
+    later.flatMap((each) => Object.keys(each.document.digests)).filter((name) => !existing.has(name)),
   )
 }

@@ -2,26 +2,26 @@
 import type { PlanItem, StackPlan } from '../../../shared/model/stack.ts'
 import { formatDuration } from '../../../shared/text/units.ts'
 import { withObjectIds } from '../../core/compose/convert/fileObjects.ts'
-import { imageOf, looksUpImage, serviceRequest } from '../../core/compose/convert/updateSpec.ts'
+import { imageOf, shouldResolveImage, serviceRequest } from '../../core/compose/convert/updateSpec.ts'
 import type { Json, StackRequests } from '../../core/compose/stackRequests.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import {
-  canonical,
+  canonicalizeSpec,
   digestsOf,
-  fieldDiff,
-  nodesFor,
+  diffFields,
+  findEligibleNodes,
   restartsTasks,
   serviceFields,
   type FieldDigests,
   type NetworkNames,
 } from '../services/index.ts'
 import type { SpecChange } from '../../core/actions/tools.ts'
-import type { WantedService } from './heldPlans.ts'
-import { at, numberOf, recordOf, stable, textOf } from '../../../shared/util/json.ts'
-import { isLoginNewer, keepsLogin } from './keepsLogin.ts'
+import type { DesiredService } from './heldPlans.ts'
+import { getPath, numberOf, recordOf, stableStringify, textOf } from '../../../shared/util/json.ts'
+import { hasNewerCredentials, keepsCredentials } from './keepsLogin.ts'
 import { type LiveService, networkNames, type LiveSwarm } from './liveStack.ts'
 import type { LookedUpImage } from './lookUpImages.ts'
-import { sentAgain } from './sentAgain.ts'
+import { getRedeployEffect } from './sentAgain.ts'
 
 /** @param hasLogin whether Swarmdeck last deployed the service with these credentials, or null if unknown */
 export function planServices(
@@ -29,11 +29,11 @@ export function planServices(
   live: LiveSwarm,
   lookedUp: ReadonlyMap<string, LookedUpImage>,
   deployed: FieldDigests,
-  resolves: (service: string) => StackPlan['resolveImage'],
+  resolveModeFor: (service: string) => StackPlan['resolveImage'],
   state: ClusterState,
   hasLogin: (id: string, login: string) => boolean | null,
   isUnattended = false,
-): { readonly items: PlanItem[]; readonly wanted: WantedService[]; readonly digests: FieldDigests } {
+): { readonly items: PlanItem[]; readonly wanted: DesiredService[]; readonly digests: FieldDigests } {
   const tasks = new Map<string, number>()
   for (const { serviceId, phase } of state.tasks.values()) {
     if (phase !== 'running' && phase !== 'starting' && phase !== 'pending') continue
@@ -43,27 +43,27 @@ export function planServices(
     Object.fromEntries(objects.map(({ name, id }) => [name, id]))
   const ids = { secrets: idsOf(live.secrets), configs: idsOf(live.configs) }
   const nodes = [...state.nodes.values()]
-  const planned = requests.services.map(({ key, name, spec: asked }) => {
-    const there = live.services.find((each) => each.name === name) ?? null
-    const image = imageOf(asked)
-    const resolveImage = resolves(name)
+  const planned = requests.services.map(({ key, name, spec: requested }) => {
+    const existing = live.services.find((each) => each.name === name) ?? null
+    const image = imageOf(requested)
+    const resolveImage = resolveModeFor(name)
     // Ignore a lookup of the same image that was made for another service.
-    const found = looksUpImage(engineForm(there), asked, resolveImage) ? (lookedUp.get(image) ?? null) : null
-    const { body: spec } = serviceRequest(engineForm(there), asked, resolveImage, found)
-    const scene = { networks: networkNames(live.networks), tasks, nodes: nodesFor(name, spec, nodes).length }
-    const renews = isLoginNewer(there, image, found, hasLogin)
-    const resends = !isUnattended || (there !== null && isFailedJob(there, state))
-    const change = serviceItem(name, withObjectIds(spec, ids), there, deployed[name], scene, renews, resends)
+    const found = shouldResolveImage(toDockerService(existing), requested, resolveImage) ? (lookedUp.get(image) ?? null) : null
+    const { body: spec } = serviceRequest(toDockerService(existing), requested, resolveImage, found)
+    const context = { networks: networkNames(live.networks), tasks, nodes: findEligibleNodes(name, spec, nodes).length }
+    const renews = hasNewerCredentials(existing, image, found, hasLogin)
+    const resends = !isUnattended || (existing !== null && isFailedJob(existing, state))
+    const change = planService(name, withObjectIds(spec, ids), existing, deployed[name], context, renews, resends)
     const { changes } = change
     const wanted = {
       key,
       name,
       spec,
-      live: there,
+      live: existing,
       changes,
       image,
       // Use the image in the final spec. Without a lookup, it may be a live image that someone changed manually.
-      keepsLogin: keepsLogin(there, imageOf(spec), found),
+      keepsLogin: keepsCredentials(existing, imageOf(spec), found),
       ...(found?.failure !== undefined && { lookupError: found.failure.reason }),
     }
     return { change, wanted }
@@ -76,8 +76,8 @@ export function planServices(
 }
 
 /** A rule runs it again, because the deploy would otherwise succeed without its migration. */
-function isFailedJob({ id, standing }: LiveService, { services, tasks }: ClusterState): boolean {
-  if (standing.runs === null || standing.running > 0 || services.get(id)?.health === 'complete') return false
+function isFailedJob({ id, status }: LiveService, { services, tasks }: ClusterState): boolean {
+  if (status.runs === null || status.running > 0 || services.get(id)?.health === 'complete') return false
   const newest = [...tasks.values()]
     .filter(({ serviceId }) => serviceId === id)
     .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))[0]
@@ -85,7 +85,7 @@ function isFailedJob({ id, standing }: LiveService, { services, tasks }: Cluster
 }
 
 /** The updates of a plan, for the check that no service is separated from its data. */
-export function specChanges(wanted: readonly WantedService[], items: readonly PlanItem[]): SpecChange[] {
+export function specChanges(wanted: readonly DesiredService[], items: readonly PlanItem[]): SpecChange[] {
   const restarting = new Set(items.filter(({ restarts }) => restarts).map(({ name }) => name))
   return wanted.flatMap(({ name, spec, live, changes }) =>
     live === null || !changes
@@ -94,12 +94,12 @@ export function specChanges(wanted: readonly WantedService[], items: readonly Pl
   )
 }
 
-export const engineForm = (live: LiveService | null | undefined) =>
+export const toDockerService = (live: LiveService | null | undefined) =>
   live === null || live === undefined
     ? null
     : { ID: live.id, Version: { Index: live.version }, Spec: live.spec }
 
-export function goneItem({ id, name }: LiveService, prune: boolean, state: ClusterState): PlanItem {
+export function planOrphanedService({ id, name }: LiveService, prune: boolean, state: ClusterState): PlanItem {
   const tasks = [...state.tasks.values()].filter(
     ({ serviceId, phase }) => serviceId === id && (phase === 'running' || phase === 'starting'),
   ).length
@@ -116,7 +116,7 @@ export function goneItem({ id, name }: LiveService, prune: boolean, state: Clust
   }
 }
 
-export interface PlanScene {
+export interface ServicePlanContext {
   readonly networks: NetworkNames
   /** The number of running, starting or pending tasks, by service ID. */
   readonly tasks: ReadonlyMap<string, number>
@@ -136,21 +136,21 @@ export interface PlannedService {
  * @param renewsLogin update the service for its registry credentials, even if nothing else changed
  * @param resends send an unchanged service if that has an effect; see `getRedeployEffect`
  */
-export function serviceItem(
+export function planService(
   name: string,
   wanted: Json,
   live: LiveService | null,
   deployed: FieldDigests[string] | undefined,
-  scene: PlanScene,
+  context: ServicePlanContext,
   renewsLogin = false,
   resends = true,
 ): PlannedService {
-  const after = canonical(wanted, scene.networks)
+  const after = canonicalizeSpec(wanted, context.networks)
   const fieldsAfter = serviceFields(after)
   const digests = digestsOf(fieldsAfter)
-  const count = tasksOf(after, scene)
+  const count = countTasks(after, context)
   if (live === null) {
-    const { fields, count: fieldCount } = fieldDiff(new Map(), fieldsAfter, undefined)
+    const { fields, count: fieldCount } = diffFields(new Map(), fieldsAfter, undefined)
     const note = count === 1 ? '1 task starts' : `${count} tasks start`
     return {
       item: {
@@ -168,20 +168,20 @@ export function serviceItem(
       changes: true,
     }
   }
-  const before = canonical(live.spec, scene.networks)
-  const { fields, count: fieldCount } = fieldDiff(serviceFields(before), fieldsAfter, deployed)
-  const changes = stable(before) !== stable(after)
+  const before = canonicalizeSpec(live.spec, context.networks)
+  const { fields, count: fieldCount } = diffFields(serviceFields(before), fieldsAfter, deployed)
+  const changes = stableStringify(before) !== stableStringify(after)
   const base = { kind: 'service', name, id: live.id, fields, fieldCount } as const
   if (!changes) {
-    const again = sentAgain(live.standing, count)
-    if (again !== null && resends)
-      return { item: { ...base, verb: 'update', restarts: true, ...again }, digests, changes: true }
-    const still = { restarts: false, tasks: 0 } as const
-    return renewsLogin && again === null
-      ? { item: { ...base, ...still, verb: 'update', note: loginNote }, digests, changes: true }
-      : { item: { ...base, ...still, verb: 'leave', note: '' }, digests, changes }
+    const effect = getRedeployEffect(live.status, count)
+    if (effect !== null && resends)
+      return { item: { ...base, verb: 'update', restarts: true, ...effect }, digests, changes: true }
+    const noRestart = { restarts: false, tasks: 0 } as const
+    return renewsLogin && effect === null
+      ? { item: { ...base, ...noRestart, verb: 'update', note: loginNote }, digests, changes: true }
+      : { item: { ...base, ...noRestart, verb: 'leave', note: '' }, digests, changes }
   }
-  const running = scene.tasks.get(live.id) ?? tasksOf(before, scene)
+  const running = context.tasks.get(live.id) ?? countTasks(before, context)
   const restarts = restartsTasks(before, after)
   const more = Math.max(0, count - running)
   return {
@@ -200,20 +200,20 @@ export function serviceItem(
 /** SwarmKit does not replace a task that has pulled its image when only the credentials change. */
 const loginNote = 'Updates only its registry credentials; no tasks restart'
 
-function tasksOf(spec: Json, { nodes }: PlanScene): number {
+function countTasks(spec: Json, { nodes }: ServicePlanContext): number {
   const mode = recordOf(spec['Mode'])
   if ('Global' in mode || 'GlobalJob' in mode) return nodes
-  if ('ReplicatedJob' in mode) return numberOf(at(mode, 'ReplicatedJob', 'TotalCompletions')) || 1
-  return numberOf(at(mode, 'Replicated', 'Replicas'))
+  if ('ReplicatedJob' in mode) return numberOf(getPath(mode, 'ReplicatedJob', 'TotalCompletions')) || 1
+  return numberOf(getPath(mode, 'Replicated', 'Replicas'))
 }
 
 function restartNote(after: Json, count: number): string {
   if (count === 0) return 'No tasks will run'
   const policy = after['UpdateConfig']
-  const parallelism = policy === undefined ? 1 : numberOf(at(policy, 'Parallelism'))
-  const delay = numberOf(at(policy, 'Delay'))
+  const parallelism = policy === undefined ? 1 : numberOf(getPath(policy, 'Parallelism'))
+  const delay = numberOf(getPath(policy, 'Delay'))
   const first =
-    textOf(at(policy, 'Order')) === 'start-first' ? 'the new one starts first' : 'the old one stops first'
+    textOf(getPath(policy, 'Order')) === 'start-first' ? 'the new one starts first' : 'the old one stops first'
   const pace =
     count === 1
       ? 'Its task restarts'
@@ -225,8 +225,8 @@ function restartNote(after: Json, count: number): string {
 
 function inPlaceNote(before: Json, after: Json, count: number, running: number): string {
   const moved =
-    stable(at(before, 'TaskTemplate', 'Placement') ?? null) !==
-    stable(at(after, 'TaskTemplate', 'Placement') ?? null)
+    stableStringify(getPath(before, 'TaskTemplate', 'Placement') ?? null) !==
+    stableStringify(getPath(after, 'TaskTemplate', 'Placement') ?? null)
   if (count > running)
     return `${count - running} more ${count - running === 1 ? 'task starts' : 'tasks start'}; the others keep running`
   if (count < running)

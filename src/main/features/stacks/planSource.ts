@@ -8,22 +8,22 @@ import type {
   StackSource,
 } from '../../../shared/model/stack.ts'
 import { engineName } from '../../core/compose/convert/converting.ts'
-import { loadApart } from '../../core/compose/loadApart.ts'
+import { loadInWorker } from '../../core/compose/loadApart.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { declaredPlace } from './declaredPlaces.ts'
-import { itemsWithout, secretValues } from './filledIn.ts'
-import { refuseLost, type LostVariables } from './earlierVariables.ts'
-import type { HeldPlan } from './heldPlans.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { findDeclaration } from './declaredPlaces.ts'
+import { maskItems, findSecretValues } from './filledIn.ts'
+import { assertNoLostVariables, type LostVariables } from './earlierVariables.ts'
+import type { PendingPlan } from './heldPlans.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import { makePlan } from './makePlan.ts'
-import type { KeptRevision } from './revisionTable.ts'
-import { storedSource } from './secretFiles.ts'
-import { isAsMarked } from './secretMarks.ts'
-import { marksOf, type StackTools } from './stackTools.ts'
+import type { StoredRevision } from './revisionTable.ts'
+import { toStoredSource } from './secretFiles.ts'
+import { matchesFingerprint } from './secretMarks.ts'
+import { collectFingerprints, type StackTools } from './stackTools.ts'
 
-export interface PlanAsk {
+export interface PlanRequest {
   readonly connectionId: string
   readonly stack: string
   readonly source: StackSource
@@ -32,100 +32,100 @@ export interface PlanAsk {
   readonly prune: boolean
   readonly resolveImage: StackPlan['resolveImage']
   /** Set for a rollback. Pins that revision's images and suppresses the warning about outdated files. */
-  readonly goesBackTo?: KeptRevision
+  readonly rollbackTarget?: StoredRevision
   /** A rule deploys the plan, so services that do not differ are not sent. */
   readonly isUnattended?: boolean
 }
 
-export interface PlanSurroundings {
+export interface PlanContext {
   readonly engine: Engine
   /** Must already be synced with the cluster. */
   readonly state: ClusterState
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
   readonly stacks: StackTools
 }
 
 /** Errors: `compose.invalid` with `details.problems`, or any Docker error. */
 export async function planSource(
-  { engine, state, logins, stacks }: PlanSurroundings,
-  ask: PlanAsk,
+  { engine, state, logins, stacks }: PlanContext,
+  request: PlanRequest,
   signal: AbortSignal,
-): Promise<HeldPlan> {
-  const { file, problems, check } = await loadApart(ask.source, signal)
-  const asked = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
-  if (ask.lost) refuseLost(ask.lost, asked, check)
+): Promise<PendingPlan> {
+  const { file, problems, check } = await loadInWorker(request.source, signal)
+  const usedNames = file?.read.variables ?? new Set(check.variables.map(({ name }) => name))
+  if (request.lost) assertNoLostVariables(request.lost, usedNames, check)
   const errors = problems.filter(({ severity }) => severity === 'error')
-  if (file === null || errors.length > 0) throw invalidFiles(problems, ask.stack)
+  if (file === null || errors.length > 0) throw invalidFilesError(problems, request.stack)
   // The plan holds the files in their stored form. Secret values exist only in its requests.
-  const source = storedSource(ask.source, file)
-  const goneSecrets = new Set(
+  const source = toStoredSource(request.source, file)
+  const secretsWithoutValue = new Set(
     Object.entries(file.secrets).flatMap(([key, secret]) =>
-      secret.file !== undefined && secret.data === undefined ? [engineName(ask.stack, key, secret)] : [],
+      secret.file !== undefined && secret.data === undefined ? [engineName(request.stack, key, secret)] : [],
     ),
   )
-  const history = stacks.revisions.list(state.info?.swarmId ?? '', ask.stack)
-  const marks = marksOf(history, stacks.marks)
-  const held = await makePlan(
+  const history = stacks.revisions.list(state.info?.swarmId ?? '', request.stack)
+  const fingerprints = collectFingerprints(history, stacks.marks)
+  const pending = await makePlan(
     {
       engine,
       state,
       logins,
       history,
-      uses: () => stacks.images.of(state.info?.swarmId ?? ''),
-      scaledByLoad: stacks.scaledByLoad(ask.connectionId),
-      lastLocation: (serviceId) => stacks.lastLocation(ask.connectionId, serviceId),
-      nodes: (wish) => stacks.nodes(ask.connectionId, ask.stack, wish, signal),
+      uses: () => stacks.images.list(state.info?.swarmId ?? ''),
+      scaledByLoad: stacks.scaledByLoad(request.connectionId),
+      lastLocation: (serviceId) => stacks.lastLocation(request.connectionId, serviceId),
+      nodes: (query) => stacks.nodes(request.connectionId, request.stack, query, signal),
     },
     {
-      ...ask,
+      ...request,
       source,
-      files: ask.source.files,
+      files: request.source.files,
       file,
-      secretGiven: (name) => !goneSecrets.has(name),
-      isSameSecret: (id, data) => isAsMarked(marks, id, data),
+      hasSecretValue: (name) => !secretsWithoutValue.has(name),
+      isSameSecret: (id, data) => matchesFingerprint(fingerprints, id, data),
       findings: [
-        ...(ask.goesBackTo !== undefined ? [] : olderFile(source, history)),
-        ...problems.flatMap((problem) => (problem.severity === 'warning' ? [asFinding(problem)] : [])),
+        ...(request.rollbackTarget !== undefined ? [] : findOutdatedFiles(source, history)),
+        ...problems.flatMap((problem) => (problem.severity === 'warning' ? [toFinding(problem)] : [])),
       ],
     },
     signal,
   )
-  const services = new Map(check.services.map(({ name, place }) => [`${ask.stack}_${name}`, place]))
-  const placeOf = (finding: PlanFinding): PlanFinding['place'] => {
+  const services = new Map(check.services.map(({ name, place }) => [`${request.stack}_${name}`, place]))
+  const locate = (finding: PlanFinding): PlanFinding['place'] => {
     const { item, kind = 'service', place } = finding
     if (place !== null || item === null) return place
-    return kind === 'service' ? (services.get(item) ?? null) : declaredPlace(file, source, ask.stack, finding)
+    return kind === 'service' ? (services.get(item) ?? null) : findDeclaration(file, source, request.stack, finding)
   }
   // Live specs contain variable values from earlier deploys, which must be masked too.
   const before = history.map(({ revision, document }) => ({
     ...document.source,
-    env: { ...stacks.variables.kept(revision.id, document.variables) },
+    env: { ...stacks.variables.get(revision.id, document.variables) },
   }))
-  const placed: HeldPlan = {
-    ...held,
+  const result: PendingPlan = {
+    ...pending,
     unsetVariables: findUnsetVariables(problems, check),
     plan: {
-      ...held.plan,
-      items: itemsWithout(secretValues([source, ...before]), held.plan.items),
-      findings: held.plan.findings.map((each) => ({ ...each, place: placeOf(each) })),
+      ...pending.plan,
+      items: maskItems(findSecretValues([source, ...before]), pending.plan.items),
+      findings: pending.plan.findings.map((each) => ({ ...each, place: locate(each) })),
     },
   }
-  stacks.plans.hold(placed)
-  return placed
+  stacks.plans.add(result)
+  return result
 }
 
 /** A variable that is only passed through, as in `environment: [DEBUG]`, is optional and has no warning. */
 function findUnsetVariables(problems: readonly ComposeProblem[], { variables }: StackCheck): string[] {
   const warned = new Set(
-    problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stable(place) : [])),
+    problems.flatMap(({ code, place }) => (code === 'compose.variableUnset' ? stableStringify(place) : [])),
   )
   return variables
-    .filter(({ places }) => places.some((place) => warned.has(stable(place))))
+    .filter(({ places }) => places.some((place) => warned.has(stableStringify(place))))
     .map(({ name }) => name)
 }
 
 /** The message shows the first error. `details.problems` lists all problems. */
-export function invalidFiles(problems: readonly ComposeProblem[], stack: string): AppError {
+export function invalidFilesError(problems: readonly ComposeProblem[], stack: string): AppError {
   const errors = problems.filter(({ severity }) => severity === 'error')
   const [first] = errors
   const where = first?.place ? ` (${first.place.file}, line ${first.place.line})` : ''
@@ -138,7 +138,7 @@ export function invalidFiles(problems: readonly ComposeProblem[], stack: string)
 }
 
 /** Anything that Docker would reject blocks the plan, so that a deploy does not fail halfway. */
-const asFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding => ({
+const toFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding => ({
   severity: code === 'compose.engineRefuses' ? 'error' : 'warning',
   code,
   message,
@@ -148,10 +148,10 @@ const asFinding = ({ code, message, hint, place }: ComposeProblem): PlanFinding 
 })
 
 /** Warns if the files match a superseded revision. */
-function olderFile(source: StackSource, history: readonly KeptRevision[]): PlanFinding[] {
+function findOutdatedFiles(source: StackSource, history: readonly StoredRevision[]): PlanFinding[] {
   const [newest, ...older] = history
   const key = (of: StackSource): string =>
-    stable([
+    stableStringify([
       of.compose,
       of.profiles,
       [...of.files].sort((a, b) => (a.path < b.path ? -1 : 1)).map(({ path, text }) => [path, text]),

@@ -1,34 +1,34 @@
 import { expect, it } from 'vitest'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import type { WantedService } from './heldPlans.ts'
-import { liveService } from './liveStack.ts'
-import { findPortCircles, inPortOrder } from './portHandover.ts'
+import type { DesiredService } from './heldPlans.ts'
+import { parseLiveService } from './liveStack.ts'
+import { findPortCycles, groupInPortOrder } from './portHandover.ts'
 
 const spec = (name: string, port: number): Json => ({
   Name: name,
   EndpointSpec: { Ports: [{ Protocol: 'tcp', TargetPort: 80, PublishedPort: port }] },
 })
-const service = (name: string, port: number, before: number | null): WantedService => ({
+const service = (name: string, port: number, before: number | null): DesiredService => ({
   key: name,
   name,
   spec: spec(name, port),
-  live: before === null ? null : liveService({ ID: name, Version: { Index: 1 }, Spec: spec(name, before) }),
+  live: before === null ? null : parseLiveService({ ID: name, Version: { Index: 1 }, Spec: spec(name, before) }),
   changes: true,
   image: 'nginx',
 })
-const ordered = (services: readonly WantedService[]): string[][] =>
-  inPortOrder(services).map((group) => group.map(({ name }) => name))
+const ordered = (services: readonly DesiredService[]): string[][] =>
+  groupInPortOrder(services).map((group) => group.map(({ name }) => name))
 
 it('updates each port’s current owner first, along a chain', () => {
   const chain = [service('new', 80, null), service('a', 81, 80), service('b', 82, 81), service('c', 90, 90)]
   expect(ordered(chain)).toEqual([['b', 'c'], ['a'], ['new']])
-  expect(findPortCircles(chain)).toEqual([])
+  expect(findPortCycles(chain)).toEqual([])
 })
 
 it('reports a port swap, and names only the services in the cycle', () => {
-  const circle = [service('a', 81, 80), service('b', 80, 81), service('c', 90, null)]
-  const [found] = findPortCircles(circle)
+  const cycle = [service('a', 81, 80), service('b', 80, 81), service('c', 90, null)]
+  const [found] = findPortCycles(cycle)
   expect(found).toMatchObject({ severity: 'error', code: 'plan.portTaken', item: 'a' })
   expect(found?.message).toMatch(/^a and b exchange published ports/)
-  expect(ordered(circle)).toEqual([['c'], ['a', 'b']])
+  expect(ordered(cycle)).toEqual([['c'], ['a', 'b']])
 })

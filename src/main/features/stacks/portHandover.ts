@@ -1,52 +1,52 @@
 // Moves a published port between services of a stack. SwarmKit rejects a port that another service has, so the
 // current owner must be updated first.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
-import { engineWords } from '../../core/docker/engineRequest.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { clash, publishedPorts } from '../services/index.ts'
-import type { WantedService } from './heldPlans.ts'
+import { getDockerMessage } from '../../core/docker/engineRequest.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { portsConflict, publishedPorts } from '../services/index.ts'
+import type { DesiredService } from './heldPlans.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 
-type Sent = Pick<WantedService, 'name' | 'spec' | 'live'>
+type ServiceUpdate = Pick<DesiredService, 'name' | 'spec' | 'live'>
 
 /** Maps each service to the services whose ports it takes over. */
-export function portGivers(services: readonly Sent[]): ReadonlyMap<string, ReadonlySet<string>> {
-  const held = services.flatMap(({ name, live }) => (live === null ? [] : publishedPorts(name, live.spec)))
+export function findPortOwners(services: readonly ServiceUpdate[]): ReadonlyMap<string, ReadonlySet<string>> {
+  const published = services.flatMap(({ name, live }) => (live === null ? [] : publishedPorts(name, live.spec)))
   return new Map(
     services.map(({ name, spec }) => {
       const wanted = publishedPorts(name, spec)
-      const taken = held.filter((port) => port.service !== name && wanted.some((each) => clash(each, port)))
+      const taken = published.filter((port) => port.service !== name && wanted.some((each) => portsConflict(each, port)))
       return [name, new Set(taken.map(({ service }) => service))]
     }),
   )
 }
 
 /** Returns batches to send in order, so that each port is released before it is claimed. */
-export function inPortOrder<T extends Sent>(services: readonly T[]): T[][] {
-  const givers = portGivers(services)
+export function groupInPortOrder<T extends ServiceUpdate>(services: readonly T[]): T[][] {
+  const owners = findPortOwners(services)
   const groups: T[][] = []
-  let left = [...services]
-  while (left.length > 0) {
-    const free = left.filter((each) => !left.some(({ name }) => givers.get(each.name)?.has(name) === true))
+  let remaining = [...services]
+  while (remaining.length > 0) {
+    const free = remaining.filter((each) => !remaining.some(({ name }) => owners.get(each.name)?.has(name) === true))
     // No order can resolve a cycle. The plan has already reported it.
-    const group = free.length === 0 ? left : free
+    const group = free.length === 0 ? remaining : free
     groups.push(group)
-    left = left.filter((each) => !group.includes(each))
+    remaining = remaining.filter((each) => !group.includes(each))
   }
   return groups
 }
 
 /** Finds services that need each other's ports, which Docker rejects in any order. */
-export function findPortCircles(services: readonly Sent[]): PlanFinding[] {
-  const givers = portGivers(services)
-  const circle = services.map(({ name }) => name).filter((name) => waitsFor(name, givers).has(name))
-  const [first] = circle
+export function findPortCycles(services: readonly ServiceUpdate[]): PlanFinding[] {
+  const owners = findPortOwners(services)
+  const cycle = services.map(({ name }) => name).filter((name) => findDependencies(name, owners).has(name))
+  const [first] = cycle
   if (first === undefined) return []
   return [
     {
       severity: 'error',
       code: 'plan.portTaken',
-      message: `${listed(circle)} exchange published ports, but Swarm cannot assign a port that another service still uses.`,
+      message: `${formatList(cycle)} exchange published ports, but Swarm cannot assign a port that another service still uses.`,
       hint: `Deploy once without the ports of ${first}, then add them back and deploy again.`,
       item: first,
       place: null,
@@ -55,31 +55,31 @@ export function findPortCircles(services: readonly Sent[]): PlanFinding[] {
 }
 
 /** Returns every service that must be updated first, directly or indirectly. */
-function waitsFor(name: string, givers: ReadonlyMap<string, ReadonlySet<string>>): ReadonlySet<string> {
-  const found = new Set(givers.get(name))
+function findDependencies(name: string, owners: ReadonlyMap<string, ReadonlySet<string>>): ReadonlySet<string> {
+  const found = new Set(owners.get(name))
   // Iterating a Set also visits the items that are added during the loop.
-  for (const each of found) for (const before of givers.get(each) ?? []) found.add(before)
+  for (const each of found) for (const before of owners.get(each) ?? []) found.add(before)
   return found
 }
 
 /** Docker releases a port a moment after it accepts the update. */
-const handoverMs = 15_000
-const everyMs = 250
+const HANDOVER_TIMEOUT_MS = 15_000
+const RETRY_INTERVAL_MS = 250
 
 /** Retries while one of `owners` still has the requested port. */
-export async function onceFree<T>(
-  givers: ReadonlySet<string> | undefined,
+export async function retryUntilPortFree<T>(
+  owners: ReadonlySet<string> | undefined,
   send: () => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
   const isRetryable = (error: unknown): boolean => {
-    const holder = /port '?\d+'? is already in use by service '?([^' ]+)/i.exec(engineWords(error))?.[1]
-    return holder !== undefined && givers?.has(holder) === true
+    const holder = /port '?\d+'? is already in use by service '?([^' ]+)/i.exec(getDockerMessage(error))?.[1]
+    return holder !== undefined && owners?.has(holder) === true
   }
   return retry(send, {
     isRetryable,
-    intervalMs: everyMs,
-    timeoutMs: handoverMs,
+    intervalMs: RETRY_INTERVAL_MS,
+    timeoutMs: HANDOVER_TIMEOUT_MS,
     signal,
     attemptAfterAbort: true,
   })

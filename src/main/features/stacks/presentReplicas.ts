@@ -1,43 +1,43 @@
 // A deploy keeps the current replica count of an autoscaled service, regardless of the file.
 import type { PlanFinding } from '../../../shared/model/stack.ts'
-import { at, recordOf } from '../../../shared/util/json.ts'
+import { getPath, recordOf } from '../../../shared/util/json.ts'
 import type { StackRequests } from '../../core/compose/stackRequests.ts'
 import type { LiveService } from './liveStack.ts'
 
 /** Names or ids of services. */
-export type ScaledByLoad = ReadonlySet<string>
+export type AutoscaledServices = ReadonlySet<string>
 
-export const isScaled = (scaled: ScaledByLoad, { id, name }: Pick<LiveService, 'id' | 'name'>): boolean =>
+export const isAutoscaled = (scaled: AutoscaledServices, { id, name }: Pick<LiveService, 'id' | 'name'>): boolean =>
   scaled.has(name) || scaled.has(id)
 
-export function withPresentReplicas(
+export function withCurrentReplicas(
   requests: StackRequests,
   live: ReadonlyArray<Pick<LiveService, 'id' | 'name' | 'spec'>>,
-  scaled: ScaledByLoad,
+  scaled: AutoscaledServices,
 ): { readonly requests: StackRequests; readonly findings: readonly PlanFinding[] } {
   const findings: PlanFinding[] = []
   const services = requests.services.map((service) => {
-    const there = live.find(({ name }) => name === service.name)
-    const now = at(there?.spec, 'Mode', 'Replicated', 'Replicas')
-    const asked = at(service.spec, 'Mode', 'Replicated', 'Replicas')
+    const existing = live.find(({ name }) => name === service.name)
+    const current = getPath(existing?.spec, 'Mode', 'Replicated', 'Replicas')
+    const requested = getPath(service.spec, 'Mode', 'Replicated', 'Replicas')
     if (
-      there === undefined ||
-      !isScaled(scaled, there) ||
-      typeof now !== 'number' ||
-      typeof asked !== 'number'
+      existing === undefined ||
+      !isAutoscaled(scaled, existing) ||
+      typeof current !== 'number' ||
+      typeof requested !== 'number'
     )
       return service
-    if (now !== asked)
+    if (current !== requested)
       findings.push({
         severity: 'note',
         code: 'plan.scaledByLoad',
-        message: `${service.name} keeps its ${now} replicas because an autoscaling rule manages it.`,
-        hint: `The file specifies ${asked}. To apply that, disable the rule in Automation.`,
+        message: `${service.name} keeps its ${current} replicas because an autoscaling rule manages it.`,
+        hint: `The file specifies ${requested}. To apply that, disable the rule in Automation.`,
         item: service.name,
         place: null,
       })
     const mode = recordOf(service.spec['Mode'])
-    const replicated = { ...recordOf(mode['Replicated']), Replicas: now }
+    const replicated = { ...recordOf(mode['Replicated']), Replicas: current }
     return { ...service, spec: { ...service.spec, Mode: { ...mode, Replicated: replicated } } }
   })
   return { requests: { ...requests, services }, findings }

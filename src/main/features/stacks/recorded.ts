@@ -3,63 +3,63 @@ import type { Action } from '../../../shared/actions/index.ts'
 import type { OperationState } from '../../../shared/model/operation.ts'
 import { lastReadFromGit, type StackRevision, type StackSource } from '../../../shared/model/stack.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
-import type { HeldPlan, WantedObject } from './heldPlans.ts'
-import { stable, textOf } from '../../../shared/util/json.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
+import type { PendingPlan, DesiredObject } from './heldPlans.ts'
+import { stableStringify, textOf } from '../../../shared/util/json.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import type { LiveSwarm } from './liveStack.ts'
-import type { KeptRevision, NewRevision, Outcome } from './revisionTable.ts'
+import type { StoredRevision, NewRevision, Outcome } from './revisionTable.ts'
 import { withoutSecrets } from './secretFiles.ts'
-import { markOf } from './secretMarks.ts'
-import { marksOf, type StackTools } from './stackTools.ts'
-import { standingDeploys } from './standingDeploys.ts'
+import { createFingerprint } from './secretMarks.ts'
+import { collectFingerprints, type StackTools } from './stackTools.ts'
+import { findLiveRevisions } from './standingDeploys.ts'
 import type { StackActionTools } from './tools.ts'
 
-export interface Recorded {
+export interface DeployRecorder {
   /** Rolls back to the previous revision, or removes the stack if it is new. */
   readonly undo: Action | null
-  readonly settle: (sightings: AsyncIterable<StepSighting>) => AsyncIterable<StepSighting>
+  readonly settle: (updates: AsyncIterable<StepStatus>) => AsyncIterable<StepStatus>
   /** Call for each secret or config that Docker accepts, so that later plans can detect a changed secret. */
-  readonly onObject: (object: WantedObject, id: string) => void
+  readonly onObject: (object: DesiredObject, id: string) => void
   /** Call with a service's new registry credentials, or with '' if it has none or was rolled back. */
   readonly onLogin: (id: string, login: string) => void
 }
 
-export async function recorded(
-  held: HeldPlan,
+export async function recordDeploy(
+  pending: PendingPlan,
   { stacks, caller }: Pick<StackActionTools, 'stacks' | 'caller'>,
   live: LiveSwarm,
-): Promise<Recorded> {
-  const { plan, swarmId, source } = held
+): Promise<DeployRecorder> {
+  const { plan, swarmId, source } = pending
   const { stack } = plan
   const history = stacks.revisions.list(swarmId, stack)
-  const before = standingDeploys(history, live, stack).whole
+  const before = findLiveRevisions(history, live, stack).lastComplete
   const count = (...verbs: readonly string[]): number =>
     plan.items.filter(({ verb }) => verbs.includes(verb)).length
   const document: NewRevision['document'] = {
-    source: withoutSecrets(source, held.secretFiles),
-    secretFiles: [...held.secretFiles],
+    source: withoutSecrets(source, pending.secretFiles),
+    secretFiles: [...pending.secretFiles],
     variables: Object.keys(source.env),
     plan,
-    digests: Object.fromEntries(Object.entries(held.digests).map(([name, fields]) => [name, { ...fields }])),
-    images: Object.fromEntries(held.services.map(({ name, spec }) => [name, imageOf(spec)])),
+    digests: Object.fromEntries(Object.entries(pending.digests).map(([name, fields]) => [name, { ...fields }])),
+    images: Object.fromEntries(pending.services.map(({ name, spec }) => [name, imageOf(spec)])),
     created: count('create'),
     updated: count('update', 'replace'),
     removed: count('remove'),
   }
   // Carry existing fingerprints forward, or they would be lost when old revisions are pruned.
-  const isLive = new Set([...live.services, ...live.secrets].map(({ id }) => id))
-  const marks = Object.fromEntries(
-    Object.entries(marksOf(history, stacks.marks)).filter(([id]) => isLive.has(id)),
+  const liveIds = new Set([...live.services, ...live.secrets].map(({ id }) => id))
+  const fingerprints = Object.fromEntries(
+    Object.entries(collectFingerprints(history, stacks.marks)).filter(([id]) => liveIds.has(id)),
   )
-  const onObject: Recorded['onObject'] = ({ kind, body }, id) => {
+  const onObject: DeployRecorder['onObject'] = ({ kind, body }, id) => {
     const data = textOf(body['Data'])
-    if (kind === 'secret' && data !== '') marks[id] = markOf(data)
+    if (kind === 'secret' && data !== '') fingerprints[id] = createFingerprint(data)
   }
-  const onLogin: Recorded['onLogin'] = (id, login) => {
-    marks[id] = markOf(login)
+  const onLogin: DeployRecorder['onLogin'] = (id, login) => {
+    fingerprints[id] = createFingerprint(login)
   }
-  const keepMarks = (revisionId: string) => (): Promise<void> => stacks.marks.keep(revisionId, marks)
+  const saveFingerprints = (revisionId: string) => (): Promise<void> => stacks.marks.save(revisionId, fingerprints)
   // Redeploying the same files without changes does not create a revision.
   const changes = document.created + document.updated + document.removed > 0
   const newest = history[0]
@@ -71,10 +71,10 @@ export async function recorded(
     isSameSource(history, document.source)
   ) {
     // The variables were lost, and the user has entered them again.
-    if (stacks.variables.kept(newest.revision.id, newest.document.variables) === null)
-      await stacks.variables.keep(newest.revision.id, source.env)
-    const keep = keepMarks(newest.revision.id)
-    return { undo: null, settle: (sightings) => settling(() => {}, keep, sightings), onObject, onLogin }
+    if (stacks.variables.get(newest.revision.id, newest.document.variables) === null)
+      await stacks.variables.save(newest.revision.id, source.env)
+    const save = saveFingerprints(newest.revision.id)
+    return { undo: null, settle: (updates) => recordOutcome(() => {}, save, updates), onObject, onLogin }
   }
   const revision = await addRevision(
     stacks,
@@ -86,11 +86,11 @@ export async function recorded(
     !live.services.some((each) => each.stack === stack) && !live.networks.some((each) => each.stack === stack)
   return {
     undo: undoOf(),
-    settle: (sightings) =>
-      settling(
+    settle: (updates) =>
+      recordOutcome(
         (outcome, detail) => stacks.revisions.settle(revision.id, outcome, detail),
-        keepMarks(revision.id),
-        sightings,
+        saveFingerprints(revision.id),
+        updates,
       ),
     onObject,
     onLogin,
@@ -104,14 +104,14 @@ export async function recorded(
 }
 
 /** Reading the same commit again is no change, unless it ends a rollback. */
-function isSameSource(history: readonly KeptRevision[], source: StackSource): boolean {
+function isSameSource(history: readonly StoredRevision[], source: StackSource): boolean {
   const sources = history.map(({ document }) => document.source)
   const [newest] = sources
   if (newest?.git === undefined || source.git === undefined || lastReadFromGit(sources) !== newest.git)
-    return stable(newest) === stable(source)
+    return stableStringify(newest) === stableStringify(source)
   return (
-    stable(newest) ===
-    stable({
+    stableStringify(newest) ===
+    stableStringify({
       ...source,
       git: { ...source.git, ...(newest.git.readAt !== undefined && { readAt: newest.git.readAt }) },
     })
@@ -122,34 +122,34 @@ function isSameSource(history: readonly KeptRevision[], source: StackSource): bo
 export async function addRevision(
   { revisions, variables }: Pick<StackTools, 'revisions' | 'variables'>,
   swarmId: string,
-  given: NewRevision,
+  newRevision: NewRevision,
   env: Readonly<Record<string, string>>,
 ): Promise<StackRevision> {
-  const history = revisions.list(swarmId, given.stack)
-  const revision = revisions.add(swarmId, given)
-  await variables.keep(revision.id, env)
+  const history = revisions.list(swarmId, newRevision.stack)
+  const revision = revisions.add(swarmId, newRevision)
+  await variables.save(revision.id, env)
   for (const { revision: old } of history) if (revisions.get(old.id) === null) variables.forget(old.id)
   return revision
 }
 
-async function* settling(
+async function* recordOutcome(
   write: (outcome: Outcome, detail: string) => void,
-  keepMarks: () => Promise<void>,
-  sightings: AsyncIterable<StepSighting>,
-): AsyncGenerator<StepSighting> {
+  saveFingerprints: () => Promise<void>,
+  updates: AsyncIterable<StepStatus>,
+): AsyncGenerator<StepStatus> {
   const settle = async (outcome: Outcome, detail: string): Promise<void> => {
     try {
       write(outcome, detail)
-      await keepMarks()
+      await saveFingerprints()
     } catch {
       // Swarmdeck is shutting down. After a restart, the revision is reported as detached.
     }
   }
   try {
-    for await (const sighting of sightings) {
+    for await (const update of updates) {
       // Save before yielding, so that anyone waiting for the operation sees the revision's final outcome.
-      if (sighting.state !== 'running') await settle(outcomeOf(sighting.state), sighting.detail)
-      yield sighting
+      if (update.state !== 'running') await settle(outcomeOf(update.state), update.detail)
+      yield update
     }
   } catch (error) {
     await settle('failed', errorMessage(error))

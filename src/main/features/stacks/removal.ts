@@ -1,8 +1,8 @@
 // Finds the objects to remove with a stack, and which of them other services still use.
 import type { LiveNetwork, LiveObject, LiveService, LiveSwarm } from './liveStack.ts'
-import { at, listOf, textOf } from '../../../shared/util/json.ts'
+import { getPath, listOf, textOf } from '../../../shared/util/json.ts'
 
-export interface HeldBack {
+export interface ObjectInUse {
   readonly id: string
   /** For example, `secret shop_key`. A volume's `id` is its name. */
   readonly what: string
@@ -16,16 +16,16 @@ export interface StackRemoval {
   readonly configs: readonly LiveObject[]
   readonly networks: readonly LiveNetwork[]
   /** These cannot be removed, because services outside the stack use them. */
-  readonly heldBack: readonly HeldBack[]
+  readonly usedByOthers: readonly ObjectInUse[]
 }
 
 /** Selects every object with the stack's label. @param chosen names of the volumes to remove as well */
-export function stackRemoval(live: LiveSwarm, stack: string, chosen: readonly string[]): StackRemoval {
+export function planStackRemoval(live: LiveSwarm, stack: string, chosen: readonly string[]): StackRemoval {
   const own = <T extends { readonly stack: string | null }>(all: readonly T[]): T[] =>
     all.filter((each) => each.stack === stack)
   const services = own(live.services)
   const [secrets, configs, networks] = [own(live.secrets), own(live.configs), own(live.networks)]
-  const going = [
+  const candidates = [
     ...secrets.map(({ id, name }) => ({ id, what: `secret ${name}` })),
     ...configs.map(({ id, name }) => ({ id, what: `config ${name}` })),
     ...networks.map(({ id, name }) => ({ id, what: `network ${name}` })),
@@ -39,7 +39,7 @@ export function stackRemoval(live: LiveSwarm, stack: string, chosen: readonly st
     secrets,
     configs,
     networks,
-    heldBack: going.flatMap(({ id, what }) => {
+    usedByOthers: candidates.flatMap(({ id, what }) => {
       const users = others.filter(({ uses }) => uses.has(id)).map(({ name }) => name)
       return users.length === 0 ? [] : [{ id, what, users }]
     }),
@@ -47,16 +47,16 @@ export function stackRemoval(live: LiveSwarm, stack: string, chosen: readonly st
 }
 
 function usedIds(spec: LiveService['spec']): string[] {
-  const container = at(spec, 'TaskTemplate', 'ContainerSpec')
+  const container = getPath(spec, 'TaskTemplate', 'ContainerSpec')
   return [
-    ...listOf(at(spec, 'TaskTemplate', 'Networks')).map((each) => textOf(at(each, 'Target'))),
-    ...listOf(at(container, 'Secrets')).map((each) => textOf(at(each, 'SecretID'))),
-    ...listOf(at(container, 'Configs')).map((each) => textOf(at(each, 'ConfigID'))),
+    ...listOf(getPath(spec, 'TaskTemplate', 'Networks')).map((each) => textOf(getPath(each, 'Target'))),
+    ...listOf(getPath(container, 'Secrets')).map((each) => textOf(getPath(each, 'SecretID'))),
+    ...listOf(getPath(container, 'Configs')).map((each) => textOf(getPath(each, 'ConfigID'))),
   ]
 }
 
 const mountedVolumes = (spec: LiveService['spec']): string[] =>
-  listOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
-    const source = textOf(at(mount, 'Source'))
-    return at(mount, 'Type') === 'volume' && source !== '' ? [source] : []
+  listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts')).flatMap((mount) => {
+    const source = textOf(getPath(mount, 'Source'))
+    return getPath(mount, 'Type') === 'volume' && source !== '' ? [source] : []
   })

@@ -1,7 +1,7 @@
 // Removing a stack whose objects are partly used by other services.
 import { afterEach, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
 import { removeStack, type RemoveStackAction } from './removeStack.ts'
@@ -14,14 +14,14 @@ const action: RemoveStackAction = {
   volumes: [{ node: 'n1', name: 'shop_data' }],
 }
 const state = async () => emptyClusterState({ state: 'idle' })
-let stand: FakeEngine | undefined
-afterEach(() => stand?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
-const own = { 'com.docker.stack.namespace': 'shop' }
-const listedAs = (name: string, more = {}) => ({
+const stackLabels = { 'com.docker.stack.namespace': 'shop' }
+const stackObject = (name: string, more = {}) => ({
   ID: `id-${name}`,
   Version: { Index: 1 },
-  Spec: { Name: `shop_${name}`, Labels: own, ...more },
+  Spec: { Name: `shop_${name}`, Labels: stackLabels, ...more },
 })
 
 /** @param users services outside the stack `shop` that use its secret `key` and its network `front` */
@@ -30,21 +30,21 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
     Networks: [{ Target: 'id-front' }],
     ContainerSpec: { Secrets: [{ SecretID: 'id-key' }], Mounts: [{ Type: 'volume', Source: 'media' }] },
   }
-  const there: Record<string, unknown[]> = {
+  const responses: Record<string, unknown[]> = {
     '/services': [
-      listedAs('web', { TaskTemplate: uses }),
-      ...users.map((Name) => ({ ...listedAs(Name), Spec: { Name, TaskTemplate: uses } })),
+      stackObject('web', { TaskTemplate: uses }),
+      ...users.map((Name) => ({ ...stackObject(Name), Spec: { Name, TaskTemplate: uses } })),
     ],
-    '/secrets': secrets.map((name) => listedAs(name)),
-    '/configs': configs.map((name) => listedAs(name)),
-    '/networks': ['front', 'back'].map((name) => ({ Id: `id-${name}`, Name: `shop_${name}`, Labels: own })),
+    '/secrets': secrets.map((name) => stackObject(name)),
+    '/configs': configs.map((name) => stackObject(name)),
+    '/networks': ['front', 'back'].map((name) => ({ Id: `id-${name}`, Name: `shop_${name}`, Labels: stackLabels })),
     '/tasks': [],
   }
   let hasRemoved = false
-  stand = await fakeEngine(({ method, path, query }) => {
+  fake = await fakeEngine(({ method, path, query }) => {
     // After removing networks, the step polls for them by ID.
     if (method === 'GET' && query.has('filters') && hasRemoved) return { body: [] }
-    if (method === 'GET') return { body: there[path] ?? [] }
+    if (method === 'GET') return { body: responses[path] ?? [] }
     if (users.length > 0 && /id-(?:key|front)$/.test(path)) {
       return {
         status: 500,
@@ -54,12 +54,12 @@ async function swarm(users: readonly string[], secrets = ['key', 'pin'], configs
     hasRemoved = true
     return { status: 204, body: null }
   })
-  return stand
+  return fake
 }
 
 async function remove({ engine }: FakeEngine) {
   const tools = toolsWith({
-    picture: state,
+    clusterState: state,
     nodeHost: async () => ({
       address: 'root@n1',
       shell: () => Promise.reject(new Error('no shell here')),
@@ -69,15 +69,15 @@ async function remove({ engine }: FakeEngine) {
   })
   const { follow } = await removeStack(engine, action, tools, signal)
   if (follow.kind !== 'steps') throw new Error('expected a multi-step operation')
-  const seen: StepSighting[] = []
+  const updates: StepStatus[] = []
   let error: unknown = null
   try {
     const steps = { engine: async () => engine, state: () => emptyClusterState({ state: 'idle' }) }
-    for await (const each of follow.run(steps, signal)) seen.push(each)
+    for await (const each of follow.run(steps, signal)) updates.push(each)
   } catch (thrown) {
     error = thrown
   }
-  return { error, last: seen.at(-1) }
+  return { error, last: updates.at(-1) }
 }
 
 it('skips objects in use, and reports them with their users', async () => {
@@ -105,8 +105,8 @@ it('succeeds if nothing is in use', async () => {
 })
 
 const preview = async ({ engine }: FakeEngine, { volumes } = action) => {
-  const told = await removeStackPreview(engine, state, { ...action, volumes }, toolsWith({}), signal)
-  return { note: told.note, texts: told.consequences.map(({ text }) => text) }
+  const result = await removeStackPreview(engine, state, { ...action, volumes }, toolsWith({}), signal)
+  return { note: result.note, texts: result.consequences.map(({ text }) => text) }
 }
 
 it('previews objects in use, and does not count them as removed', async () => {
@@ -146,7 +146,7 @@ it('offers a rollback only if no secret is lost', async () => {
   const lost = await preview(await swarm([]))
   expect(lost.texts).toContain('The values of 2 secrets are lost.')
   expect(lost.note).toContain('add the secret files')
-  await stand?.close()
+  await fake?.close()
   const kept = await preview(await swarm([], []))
   expect(kept.texts.join()).not.toContain('lost')
   expect(kept.note).toContain('redeploy the stack by rolling back')

@@ -4,12 +4,12 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readLiveSwarm } from './liveStack.ts'
-import { stackRemoval, type StackRemoval } from './removal.ts'
-import { awaitingTasks, removingAll, removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import { planStackRemoval, type StackRemoval } from './removal.ts'
+import { waitForTasksStep, removeObjectsStep, removeNetworksStep, removeVolumesStep, type RemovalReport } from './removeSteps.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { takeSteps, type Step } from '../../core/actions/steps.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { runSteps, type Step } from '../../core/actions/steps.ts'
 
 export type RemoveStackAction = ActionOf<'stack.remove'>
 
@@ -20,7 +20,7 @@ export async function readRemoval(
   signal: AbortSignal,
 ): Promise<StackRemoval> {
   const chosen = volumes.map(({ name }) => name)
-  const removal = stackRemoval(await readLiveSwarm(engine, signal), stack, chosen)
+  const removal = planStackRemoval(await readLiveSwarm(engine, signal), stack, chosen)
   const { services, secrets, configs, networks } = removal
   if (services.length + secrets.length + configs.length + networks.length === 0) {
     throw new AppError('engine.notFound', `There is no stack ${stack}.`)
@@ -34,38 +34,38 @@ export async function removeStack(
   action: RemoveStackAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { stack } = action
   const removal = await readRemoval(engine, action, signal)
-  const { services, secrets, configs, networks, heldBack } = removal
-  const { nodes } = await tools.picture(signal)
+  const { services, secrets, configs, networks, usedByOthers } = removal
+  const { nodes } = await tools.clusterState(signal)
   const volumes = action.volumes.map(({ node, name }) => ({
     node,
     hostname: nodes.get(node)?.hostname ?? node,
     name,
   }))
-  const gone: Gone = { said: [], stays: [] }
+  const report: RemovalReport = { removed: [], inUse: [] }
   const steps: Step[] = [
-    ...(services.length === 0 ? [] : [removingAll('service', services, heldBack, gone)]),
-    ...(secrets.length === 0 ? [] : [removingAll('secret', secrets, heldBack, gone)]),
-    ...(configs.length === 0 ? [] : [removingAll('config', configs, heldBack, gone)]),
-    ...(services.length === 0 ? [] : [awaitingTasks(stack, services)]),
-    ...(networks.length === 0 ? [] : [removingNetworks(networks, heldBack, gone)]),
-    ...(volumes.length === 0 ? [] : [removingVolumes(volumes, tools, gone)]),
+    ...(services.length === 0 ? [] : [removeObjectsStep('service', services, usedByOthers, report)]),
+    ...(secrets.length === 0 ? [] : [removeObjectsStep('secret', secrets, usedByOthers, report)]),
+    ...(configs.length === 0 ? [] : [removeObjectsStep('config', configs, usedByOthers, report)]),
+    ...(services.length === 0 ? [] : [waitForTasksStep(stack, services)]),
+    ...(networks.length === 0 ? [] : [removeNetworksStep(networks, usedByOthers, report)]),
+    ...(volumes.length === 0 ? [] : [removeVolumesStep(volumes, tools, report)]),
   ]
-  const closing = {
+  const summary = {
     done: () => `${stack} was removed`,
     standing: () =>
       [
-        gone.said.length === 0
+        report.removed.length === 0
           ? 'Nothing was removed'
-          : `Removed: ${listed(gone.said, 12)}; the rest is still there`,
-        ...(gone.stays.length === 0 ? [] : [`In use: ${gone.stays.join('; ')}`]),
+          : `Removed: ${formatList(report.removed, 12)}; the rest is still there`,
+        ...(report.inUse.length === 0 ? [] : [`In use: ${report.inUse.join('; ')}`]),
       ].join('. '),
   }
   return {
     target: { kind: 'stack', id: null, name: stack },
-    follow: { kind: 'steps', run: (each, stop) => takeSteps(steps, closing, each, stop) },
+    follow: { kind: 'steps', run: (each, stop) => runSteps(steps, summary, each, stop) },
     warnings: [],
     undo: null,
     action,

@@ -5,43 +5,43 @@ import type { Engine } from '../../core/docker/engine.ts'
 import { publishedPorts } from '../services/index.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import { readRemoval } from './removeStack.ts'
 
 /** Errors: `engine.notFound`. */
 export async function removeStackPreview(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
+  getState: () => Promise<ClusterState>,
   action: ActionOf<'stack.remove'>,
   _tools: ActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { stack } = action
-  const [removal, state] = await Promise.all([readRemoval(engine, action, signal), picture()])
-  const { services, heldBack } = removal
-  const stays = new Set(heldBack.map(({ id }) => id))
-  const goes = ({ id }: { readonly id: string }): boolean => !stays.has(id)
-  const [secrets, configs] = [removal.secrets.filter(goes), removal.configs.filter(goes)]
-  const networks = removal.networks.filter(goes)
+  const [removal, state] = await Promise.all([readRemoval(engine, action, signal), getState()])
+  const { services, usedByOthers } = removal
+  const keptIds = new Set(usedByOthers.map(({ id }) => id))
+  const isRemoved = ({ id }: { readonly id: string }): boolean => !keptIds.has(id)
+  const [secrets, configs] = [removal.secrets.filter(isRemoved), removal.configs.filter(isRemoved)]
+  const networks = removal.networks.filter(isRemoved)
   const ids = new Set(services.map(({ id }) => id))
   const tasks = [...state.tasks.values()].filter(
     ({ serviceId, phase }) => ids.has(serviceId) && phase === 'running',
   )
   const ports = services.flatMap(({ name, spec }) => publishedPorts(name, spec)).map(({ port }) => port)
   const names = (of: ReadonlyArray<{ readonly name: string }>): string =>
-    listed(
+    formatList(
       of.map(({ name }) => name),
       8,
     )
-  const pulling =
+  const registryUsers =
     stack === registryStack
       ? [...state.services.values()].filter(({ image }) => isInSwarmRegistry(image))
       : []
-  const going = action.volumes.filter(({ name }) => !stays.has(name))
+  const removedVolumes = action.volumes.filter(({ name }) => !keptIds.has(name))
   const others = [
-    ...(secrets.length === 0 ? [] : [counted(secrets.length, 'secret')]),
-    ...(configs.length === 0 ? [] : [counted(configs.length, 'config')]),
-    ...(networks.length === 0 ? [] : [counted(networks.length, 'network')]),
+    ...(secrets.length === 0 ? [] : [pluralize(secrets.length, 'secret')]),
+    ...(configs.length === 0 ? [] : [pluralize(configs.length, 'config')]),
+    ...(networks.length === 0 ? [] : [pluralize(networks.length, 'network')]),
   ]
   return {
     title: `Remove ${stack}?`,
@@ -52,7 +52,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${counted(services.length, 'service')} with ${counted(tasks.length, 'running task')} ${services.length === 1 ? 'is' : 'are'} removed.`,
+              `${pluralize(services.length, 'service')} with ${pluralize(tasks.length, 'running task')} ${services.length === 1 ? 'is' : 'are'} removed.`,
               names(services),
             ),
           ]),
@@ -61,7 +61,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${ports.length === 1 ? 'Port' : 'Ports'} ${listed(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
+              `${ports.length === 1 ? 'Port' : 'Ports'} ${formatList(ports)} ${ports.length === 1 ? 'closes' : 'close'}.`,
               '',
             ),
           ]),
@@ -70,7 +70,7 @@ export async function removeStackPreview(
         : [
             consequence(
               'bad',
-              `${listed(others)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
+              `${formatList(others)} of the stack ${secrets.length + configs.length + networks.length === 1 ? 'is' : 'are'} removed too.`,
               names([...secrets, ...configs, ...networks]),
             ),
           ]),
@@ -83,31 +83,31 @@ export async function removeStackPreview(
               'Docker never reveals secret values. You will need their files to deploy the stack again.',
             ),
           ]),
-      ...(going.length === 0
+      ...(removedVolumes.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `${counted(going.length, 'volume')} ${going.length === 1 ? 'is' : 'are'} removed, including all data.`,
-              listed(
-                going.map(({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`),
+              `${pluralize(removedVolumes.length, 'volume')} ${removedVolumes.length === 1 ? 'is' : 'are'} removed, including all data.`,
+              formatList(
+                removedVolumes.map(({ node, name }) => `${name} on ${state.nodes.get(node)?.hostname ?? node}`),
                 8,
               ),
             ),
           ]),
-      ...(pulling.length === 0
+      ...(registryUsers.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${names(pulling)} cannot start on a node that does not have the image yet.`,
+              `${names(registryUsers)} cannot start on a node that does not have the image yet.`,
               'Running tasks are not affected. Deploy these apps again to copy their images to the nodes.',
             ),
           ]),
-      ...heldBack.map(({ what, users }) =>
+      ...usedByOthers.map(({ what, users }) =>
         consequence(
           'warn',
-          `${what.charAt(0).toUpperCase()}${what.slice(1)} is kept because ${listed(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
+          `${what.charAt(0).toUpperCase()}${what.slice(1)} is kept because ${formatList(users)} ${users.length === 1 ? 'uses' : 'use'} it.`,
           'Everything else is removed. The result lists anything that was kept.',
         ),
       ),

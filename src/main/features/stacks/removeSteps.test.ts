@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { takeSteps } from '../../core/actions/steps.ts'
+import { runSteps } from '../../core/actions/steps.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { removingNetworks, removingVolumes, type Gone } from './removeSteps.ts'
+import { removeNetworksStep, removeVolumesStep, type RemovalReport } from './removeSteps.ts'
 
 /** A service of another stack, scaled to zero, so no container holds its volume. */
 const wiki = {
@@ -15,9 +15,9 @@ const wiki = {
     TaskTemplate: { ContainerSpec: { Mounts: [{ Type: 'volume', Source: 'uploads', Target: '/data' }] } },
   },
 }
-let stand: FakeEngine
+let fake: FakeEngine
 beforeEach(async () => {
-  stand = await fakeEngine(({ path }) => {
+  fake = await fakeEngine(({ path }) => {
     if (path === '/services') return { body: [wiki] }
     if (path === '/volumes/gone') return undefined
     return path === '/volumes/stuck'
@@ -25,19 +25,19 @@ beforeEach(async () => {
       : { status: 204, body: null }
   })
 })
-afterEach(() => stand.close())
+afterEach(() => fake.close())
 
 const host = {
   address: 'root@node',
   shell: () => Promise.reject(new Error('no shell here')),
-  engine: async () => stand.engine,
+  engine: async () => fake.engine,
   close: async () => {},
 }
 
 /** @param volumes pairs of volume name and node */
 async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
-  const gone: Gone = { said: [], stays: [] }
-  const step = removingVolumes(
+  const report: RemovalReport = { removed: [], inUse: [] }
+  const step = removeVolumesStep(
     volumes.map(([name, node]) => ({ name, node, hostname: node })),
     {
       nodeHost: async (node) => {
@@ -45,18 +45,18 @@ async function remove(volumes: ReadonlyArray<readonly [string, string]>) {
         return host
       },
     },
-    gone,
+    report,
   )
-  const closing = { done: () => 'shop is removed', standing: () => `Removed: ${gone.said.join(', ')}` }
-  const tools = { engine: async () => stand.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const seen: StepSighting[] = []
+  const summary = { done: () => 'shop is removed', standing: () => `Removed: ${report.removed.join(', ')}` }
+  const tools = { engine: async () => fake.engine, state: () => emptyClusterState({ state: 'idle' }) }
+  const updates: StepStatus[] = []
   let error: unknown = null
   try {
-    for await (const each of takeSteps([step], closing, tools, new AbortController().signal)) seen.push(each)
+    for await (const each of runSteps([step], summary, tools, new AbortController().signal)) updates.push(each)
   } catch (thrown) {
     error = thrown
   }
-  return { error, last: seen.at(-1), log: seen.flatMap((each) => each.log) }
+  return { error, last: updates.at(-1), log: updates.flatMap((each) => each.log) }
 }
 
 it('continues after a volume fails, and reports the removed volumes', async () => {
@@ -91,7 +91,7 @@ it('keeps a volume that another stack mounts, even without running tasks', async
   expect(error).toMatchObject({ code: 'volume.inUse' })
   expect(String(error)).toContain('uploads stays: wiki_app mounts it. Removed 1 of 2 volumes.')
   expect(last?.steps).toMatchObject([{ state: 'failed' }])
-  const removed = stand.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
+  const removed = fake.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
   expect(removed).toEqual(['/volumes/data'])
 })
 
@@ -105,12 +105,12 @@ it('waits until the connected engine releases a network, so that its name can be
   const engine = await fakeEngine(({ method }) =>
     method === 'DELETE' ? { status: 204, body: null } : { body: left.shift() ?? [] },
   )
-  const step = removingNetworks([{ id: 'n1', name: 'shop_default' }], [], { said: [], stays: [] })
+  const step = removeNetworksStep([{ id: 'n1', name: 'shop_default' }], [], { removed: [], inUse: [] })
   const tools = { engine: async () => engine.engine, state: () => emptyClusterState({ state: 'idle' }) }
-  const closing = { done: () => 'removed', standing: () => '' }
-  const seen: StepSighting[] = []
-  for await (const each of takeSteps([step], closing, tools, new AbortController().signal)) seen.push(each)
-  expect(seen.at(-1)).toMatchObject({ state: 'converged', steps: [{ detail: 'shop_default' }] })
+  const summary = { done: () => 'removed', standing: () => '' }
+  const updates: StepStatus[] = []
+  for await (const each of runSteps([step], summary, tools, new AbortController().signal)) updates.push(each)
+  expect(updates.at(-1)).toMatchObject({ state: 'converged', steps: [{ detail: 'shop_default' }] })
   expect(left).toEqual([])
   await engine.close()
 })

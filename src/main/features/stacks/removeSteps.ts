@@ -1,74 +1,74 @@
 import { AppError } from '../../../shared/errors.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import { removalSighting } from '../../core/actions/followRemoval.ts'
+import { getRemovalStatus } from '../../core/actions/followRemoval.ts'
 import { onNodes } from '../../core/actions/troubleInWords.ts'
-import type { Sighting } from '../../core/actions/sighting.ts'
+import type { FollowStatus } from '../../core/actions/sighting.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { counted, listed } from '../../core/actions/consequence.ts'
-import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { refuseMounted } from '../storage/index.ts'
-import { takeEach } from '../../core/actions/takeEach.ts'
-import { listOf } from '../../core/docker/fields.ts'
+import { pluralize, formatList } from '../../core/actions/consequence.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { assertNotMounted } from '../storage/index.ts'
+import { runBatch } from '../../core/actions/takeEach.ts'
+import { parseList } from '../../core/docker/fields.ts'
 import { removeObject } from './applyObjects.ts'
 import type { LiveService } from './liveStack.ts'
-import type { HeldBack } from './removal.ts'
-import { each } from '../../core/jobs/several.ts'
+import type { ObjectInUse } from './removal.ts'
+import { forEachConcurrent } from '../../core/jobs/several.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import { retry } from '../../core/jobs/waitUntil.ts'
 
 /** Collects results for the final message, which is also shown if the removal is stopped early. */
-export interface Gone {
-  readonly said: string[]
+export interface RemovalReport {
+  readonly removed: string[]
   /** For example, `secret shop_key, which mail_web uses`. */
-  readonly stays: string[]
+  readonly inUse: string[]
 }
 
 type Removable = { readonly id: string; readonly name: string }
 type Kind = 'service' | 'network' | 'secret' | 'config'
 
 /** Removes objects in parallel. An object that is in use does not block the others. */
-export function removingAll(
+export function removeObjectsStep(
   kind: Kind,
-  things: readonly Removable[],
-  heldBack: readonly HeldBack[],
-  gone: Gone,
+  objects: readonly Removable[],
+  usedByOthers: readonly ObjectInUse[],
+  report: RemovalReport,
 ): Step {
   return {
-    title: `Remove ${counted(things.length, kind)}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    title: `Remove ${pluralize(objects.length, kind)}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       const inUse = new Map<string, string>()
-      const done = yield* insist(tools, signal, (engine, limit) => {
+      const done = yield* retryRequest(tools, signal, (engine, requestSignal) => {
         inUse.clear()
-        return each(things, 6, async ({ id, name }) => {
-          const error = await removeObject(engine, kind, id, name, limit).then(() => null, unlessInUse)
-          if (error !== null) inUse.set(id, staying(`${kind} ${name}`, id, heldBack, error))
+        return forEachConcurrent(objects, 6, async ({ id, name }) => {
+          const error = await removeObject(engine, kind, id, name, requestSignal).then(() => null, rethrowUnlessInUse)
+          if (error !== null) inUse.set(id, describeInUse(`${kind} ${name}`, id, usedByOthers, error))
         })
       })
       if (done === null) return { state: 'stopped' }
-      const went = things.filter(({ id }) => !inUse.has(id))
-      if (went.length > 0) gone.said.push(counted(went.length, kind))
-      return outcomeOf(went, [...inUse.values()], gone)
+      const removed = objects.filter(({ id }) => !inUse.has(id))
+      if (removed.length > 0) report.removed.push(pluralize(removed.length, kind))
+      return outcomeOf(removed, [...inUse.values()], report)
     },
   }
 }
 
 /** Falls back to Docker's message if no service is known to use the object. */
-function staying(what: string, id: string, heldBack: readonly HeldBack[], error: AppError): string {
-  const users = heldBack.find((each) => each.id === id)?.users ?? []
-  if (users.length === 0) return `${what} (${error.message.replace(/\.$/, '')})`
-  return `${what}, which ${listed(users)} ${users.length === 1 ? 'uses' : 'use'}`
+function describeInUse(label: string, id: string, usedByOthers: readonly ObjectInUse[], error: AppError): string {
+  const users = usedByOthers.find((each) => each.id === id)?.users ?? []
+  if (users.length === 0) return `${label} (${error.message.replace(/\.$/, '')})`
+  return `${label}, which ${formatList(users)} ${users.length === 1 ? 'uses' : 'use'}`
 }
 
-function outcomeOf(went: readonly Removable[], stays: readonly string[], gone: Gone): Outcome {
-  if (stays.length === 0) {
-    const names = went.map(({ name }) => name)
-    return { state: 'done', detail: listed(names, 8) }
+function outcomeOf(removed: readonly Removable[], remaining: readonly string[], report: RemovalReport): Outcome {
+  if (remaining.length === 0) {
+    const names = removed.map(({ name }) => name)
+    return { state: 'done', detail: formatList(names, 8) }
   }
-  gone.stays.push(...stays)
-  const detail = `In use: ${stays.join('; ')}`
+  report.inUse.push(...remaining)
+  const detail = `In use: ${remaining.join('; ')}`
   const error = new AppError('engine.conflict', 'Part of this stack is still in use.', {
     hint: 'Detach the remaining objects from the services and containers that use them, then remove the objects or the stack again.',
   })
@@ -76,90 +76,90 @@ function outcomeOf(went: readonly Removable[], stays: readonly string[], gone: G
 }
 
 /** Finds tasks by the stack's label, which they keep after their service is removed. */
-export function awaitingTasks(stack: string, services: readonly LiveService[]): Step {
+export function waitForTasksStep(stack: string, services: readonly LiveService[]): Step {
   const ids = new Set(services.map(({ id }) => id))
   return {
     title: 'Wait for tasks to stop',
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
       let total = 0
-      const ended = yield* watch(tools, signal, {
+      const result = yield* watch(tools, signal, {
         resume: () => {},
-        look: async (engine, nodes, each): Promise<Sighting> => {
+        poll: async (engine, nodes, each): Promise<FollowStatus> => {
           const tasks = await readTasks(
             engine,
             { label: [`com.docker.stack.namespace=${stack}`] },
             { service: () => undefined, nodeName: (id) => nodes.get(id)?.hostname },
             each,
           )
-          const held = tasks.filter(
+          const active = tasks.filter(
             ({ serviceId, phase }) =>
               ids.has(serviceId) && (phase === 'running' || phase === 'starting' || phase === 'stopping'),
           )
-          const left = held.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
+          const left = active.filter(({ nodeId }) => nodeId === null || nodes.get(nodeId)?.state !== 'down')
           total = Math.max(total, left.length)
-          return removalSighting(left.length, total, held.length - left.length, onNodes(left, nodes))
+          return getRemovalStatus(left.length, total, active.length - left.length, onNodes(left, nodes))
         },
       })
-      if (ended === null) return { state: 'stopped' }
-      return { state: 'done', detail: ended.detail }
+      if (result === null) return { state: 'stopped' }
+      return { state: 'done', detail: result.detail }
     },
   }
 }
 
 /** Nodes release a network some time after its last task stops. */
-const networkMs = 90_000
-const everyMs = 1000
+const NETWORK_TIMEOUT_MS = 90_000
+const RETRY_INTERVAL_MS = 1000
 
 /** Retries while a network is in use, unless a service outside the stack uses it. */
-export function removingNetworks(
+export function removeNetworksStep(
   networks: readonly Removable[],
-  heldBack: readonly HeldBack[],
-  gone: Gone,
+  usedByOthers: readonly ObjectInUse[],
+  report: RemovalReport,
 ): Step {
   return {
-    title: `Remove ${counted(networks.length, 'network')}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const deadline = Date.now() + networkMs
-      const went: Removable[] = []
-      const stays: string[] = []
+    title: `Remove ${pluralize(networks.length, 'network')}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const deadline = Date.now() + NETWORK_TIMEOUT_MS
+      const removed: Removable[] = []
+      const remaining: string[] = []
       for (const network of networks) {
         const { id, name } = network
-        const isHeldBack = heldBack.some((each) => each.id === id)
+        const isUsedByOthers = usedByOthers.some((each) => each.id === id)
         for (;;) {
           // Catch "in use" here, or the retry helper would treat it as a temporary Docker failure.
-          const done = yield* insist(tools, signal, (engine, limit) =>
-            removeObject(engine, 'network', id, name, limit).then(() => null, unlessInUse),
+          const done = yield* retryRequest(tools, signal, (engine, requestSignal) =>
+            removeObject(engine, 'network', id, name, requestSignal).then(() => null, rethrowUnlessInUse),
           )
           if (done === null) return { state: 'stopped' }
           const { value: inUse } = done
           if (inUse === null) {
-            gone.said.push(`network ${name}`)
-            went.push(network)
+            report.removed.push(`network ${name}`)
+            removed.push(network)
             break
           }
-          if (isHeldBack || Date.now() > deadline) {
-            stays.push(staying(`network ${name}`, id, heldBack, inUse))
+          if (isUsedByOthers || Date.now() > deadline) {
+            remaining.push(describeInUse(`network ${name}`, id, usedByOthers, inUse))
             break
           }
           yield { detail: `${name} is still in use` }
-          await pause(everyMs, signal)
+          await pause(RETRY_INTERVAL_MS, signal)
         }
       }
-      const letGoBy = Date.now() + letGoMs
-      while (went.length > 0 && Date.now() < letGoBy) {
-        const seen = yield* insist(tools, signal, (engine, limit) => stillListed(engine, went, limit))
+      const releaseDeadline = Date.now() + NETWORK_RELEASE_TIMEOUT_MS
+      while (removed.length > 0 && Date.now() < releaseDeadline) {
+        const seen = yield* retryRequest(tools, signal, (engine, requestSignal) => stillListed(engine, removed, requestSignal))
         if (seen === null) return { state: 'stopped' }
         if (!seen.value) break
         yield { detail: 'Waiting for Docker to release the networks' }
-        await pause(everyMs / 4, signal)
+        await pause(RETRY_INTERVAL_MS / 4, signal)
       }
-      return outcomeOf(went, stays, gone)
+      return outcomeOf(removed, remaining, report)
     },
   }
 }
 
 /** The connected engine may briefly keep a removed network, and its name cannot be reused until then. */
-const letGoMs = 20_000
+const NETWORK_RELEASE_TIMEOUT_MS = 20_000
 
 async function stillListed(
   engine: Engine,
@@ -168,22 +168,22 @@ async function stillListed(
 ): Promise<boolean> {
   const query = { filters: JSON.stringify({ id: networks.map(({ id }) => id) }) }
   const about = 'the networks'
-  const answer = await engineRequest(engine, { method: 'GET', path: '/networks', query, about }, signal)
-  return listOf(answer, about).length > 0
+  const response = await engineRequest(engine, { method: 'GET', path: '/networks', query, about }, signal)
+  return parseList(response, about).length > 0
 }
 
 const isInUse = (error: unknown): error is AppError =>
   error instanceof AppError && /in use|active endpoints|has active/i.test(error.message)
 
-function unlessInUse(error: unknown): AppError {
+function rethrowUnlessInUse(error: unknown): AppError {
   if (isInUse(error)) return error
   throw error
 }
 
 /** A container still holds its volumes while it is being removed. */
-const volumeMs = 30_000
+const VOLUME_TIMEOUT_MS = 30_000
 
-export interface GoingVolume {
+export interface VolumeToRemove {
   /** The node ID. */
   readonly node: string
   readonly hostname: string
@@ -194,30 +194,30 @@ export interface GoingVolume {
  * Removes each volume on its node, and continues after failures. Skips any volume that a service mounts: that
  * service belongs to another stack, and Docker would not notice it if it has no container on the node.
  */
-export function removingVolumes(
-  volumes: readonly GoingVolume[],
-  links: Pick<ActionTools, 'nodeHost'>,
-  gone: Gone,
+export function removeVolumesStep(
+  volumes: readonly VolumeToRemove[],
+  deps: Pick<ActionTools, 'nodeHost'>,
+  report: RemovalReport,
 ): Step {
-  const titleOf = ({ name, hostname }: GoingVolume): string => `Remove volume ${name} on ${hostname}`
+  const titleOf = ({ name, hostname }: VolumeToRemove): string => `Remove volume ${name} on ${hostname}`
   const [only] = volumes
   return {
     title:
       only !== undefined && volumes.length === 1
         ? titleOf(only)
-        : `Remove ${counted(volumes.length, 'volume')}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const places = volumes.map((volume) => ({
+        : `Remove ${pluralize(volumes.length, 'volume')}`,
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const removals = volumes.map((volume) => ({
         title: titleOf(volume),
-        take: async (until: AbortSignal) => {
-          const manager = await tools.engine(until)
-          await refuseMounted(manager, [volume.name], AbortSignal.any([until, AbortSignal.timeout(volumeMs)]))
-          return removeVolume(volume, links, gone, until)
+        take: async (stepSignal: AbortSignal) => {
+          const manager = await tools.engine(stepSignal)
+          await assertNotMounted(manager, [volume.name], AbortSignal.any([stepSignal, AbortSignal.timeout(VOLUME_TIMEOUT_MS)]))
+          return removeVolume(volume, deps, report, stepSignal)
         },
       }))
-      const words = (done: number, all: number): string => `Removed ${done} of ${counted(all, 'volume')}`
+      const summarize = (done: number, all: number): string => `Removed ${done} of ${pluralize(all, 'volume')}`
       let last = ''
-      for await (const { state, detail, progress, log } of takeEach(places, words, tools, signal)) {
+      for await (const { state, detail, progress, log } of runBatch(removals, summarize, tools, signal)) {
         yield { detail, progress, log }
         if (state === 'stopped') return { state: 'stopped' }
         last = detail
@@ -228,22 +228,22 @@ export function removingVolumes(
 }
 
 async function removeVolume(
-  { node, hostname, name }: GoingVolume,
-  links: Pick<ActionTools, 'nodeHost'>,
-  gone: Gone,
+  { node, hostname, name }: VolumeToRemove,
+  deps: Pick<ActionTools, 'nodeHost'>,
+  report: RemovalReport,
   signal: AbortSignal,
 ): Promise<{ readonly state: 'done' | 'skipped'; readonly detail: string }> {
   const remove = async (): Promise<void> => {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(volumeMs)])
-    const engine = await (await links.nodeHost(node, limit)).engine(limit)
+    const requestSignal = AbortSignal.any([signal, AbortSignal.timeout(VOLUME_TIMEOUT_MS)])
+    const engine = await (await deps.nodeHost(node, requestSignal)).engine(requestSignal)
     const path = `/volumes/${encodeURIComponent(name)}`
-    await engineRequest(engine, { method: 'DELETE', path, about: `volume ${name}` }, limit)
+    await engineRequest(engine, { method: 'DELETE', path, about: `volume ${name}` }, requestSignal)
   }
   try {
     await retry(remove, {
       isRetryable: isInUse,
-      intervalMs: everyMs,
-      timeoutMs: volumeMs,
+      intervalMs: RETRY_INTERVAL_MS,
+      timeoutMs: VOLUME_TIMEOUT_MS,
       signal,
       attemptAfterAbort: true,
     })
@@ -251,6 +251,6 @@ async function removeVolume(
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
     return { state: 'done', detail: 'Already removed' }
   }
-  gone.said.push(`volume ${name} on ${hostname}`)
+  report.removed.push(`volume ${name} on ${hostname}`)
   return { state: 'done', detail: 'Removed with its data' }
 }

@@ -10,12 +10,12 @@ import type { StackActionTools } from './tools.ts'
 /** Errors: `stack.revisionNotFound`, or any planning error. */
 export async function restorePreview(
   engine: Engine,
-  picture: () => Promise<ClusterState>,
+  getState: () => Promise<ClusterState>,
   action: ActionOf<'stack.restore'>,
   tools: StackActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const { kept, held } = await planRestore(engine, action, tools, await picture(), signal)
+  const { kept, held } = await planRestore(engine, action, tools, await getState(), signal)
   const { number } = kept.revision
   return {
     title: `Roll back to revision ${number} of ${action.stack}?`,

@@ -1,12 +1,12 @@
 // Rolls back to an earlier revision, using the plan that the user reviewed or else a new plan.
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import type { HeldPlan } from './heldPlans.ts'
+import type { PendingPlan } from './heldPlans.ts'
 import { planRevision } from './planRevision.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import type { StoredRevision } from './revisionTable.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import { deployHeld } from './deployStack.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import { deployPlan } from './deployStack.ts'
 import type { StackActionTools } from './tools.ts'
 
 export type RestoreAction = ActionOf<'stack.restore'>
@@ -17,14 +17,14 @@ export async function restoreStack(
   action: RestoreAction,
   tools: StackActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { plan, ...rest } = action
-  const held =
+  const pending =
     plan === undefined
-      ? (await planRestore(engine, action, tools, await tools.picture(signal), signal)).held
+      ? (await planRestore(engine, action, tools, await tools.clusterState(signal), signal)).held
       : tools.stacks.plans.get(plan, tools.connection.id, action.stack)
   // A plan can be deployed only once, so omit its ID. Repeating the action then creates a new plan.
-  return deployHeld(engine, held, rest, tools, signal)
+  return deployPlan(engine, pending, rest, tools, signal)
 }
 
 export const planRestore = (
@@ -33,7 +33,7 @@ export const planRestore = (
   tools: StackActionTools,
   state: ClusterState,
   signal: AbortSignal,
-): Promise<{ readonly kept: KeptRevision; readonly held: HeldPlan }> =>
+): Promise<{ readonly kept: StoredRevision; readonly held: PendingPlan }> =>
   planRevision(
     { engine, state, logins: tools.logins, stacks: tools.stacks },
     { connectionId: tools.connection.id, stack, revision },

@@ -8,20 +8,20 @@ import type { Json } from '../../core/compose/stackRequests.ts'
 import { openDatabase } from '../../core/store/database.ts'
 import { fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import { refuseIfChanged } from './applyService.ts'
-import { HeldPlans, type HeldPlan } from './heldPlans.ts'
-import { liveService, readLiveSwarm } from './liveStack.ts'
+import { assertUnchanged } from './applyService.ts'
+import { PendingPlans, type PendingPlan } from './heldPlans.ts'
+import { parseLiveService, readLiveSwarm } from './liveStack.ts'
 import { planRevision } from './planRevision.ts'
-import { planSource, type PlanSurroundings } from './planSource.ts'
-import { recorded } from './recorded.ts'
+import { planSource, type PlanContext } from './planSource.ts'
+import { recordDeploy } from './recorded.ts'
 import { revisionTable } from './revisionTable.ts'
-import { isAsMarked } from './secretMarks.ts'
-import { keptMarks, keptVariables } from './stackTools.ts'
+import { matchesFingerprint } from './secretMarks.ts'
+import { createFingerprintStore, createVariableStore } from './stackTools.ts'
 
 const { signal } = new AbortController()
-const closing: Array<() => unknown> = []
+const cleanups: Array<() => unknown> = []
 afterEach(async () => {
-  for (const close of closing.splice(0).toReversed()) await close()
+  for (const close of cleanups.splice(0).toReversed()) await close()
 })
 
 interface Live {
@@ -34,9 +34,9 @@ interface Live {
   used?: string[]
 }
 
-async function stackOn(live: Live = {}) {
+async function setUpStack(live: Live = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'swarmdeck-revision-'))
-  closing.push(() => rmSync(folder, { recursive: true, force: true }))
+  cleanups.push(() => rmSync(folder, { recursive: true, force: true }))
   const database = openDatabase(folder)
   const fake = await fakeEngine(({ path }) => ({
     body: path.startsWith('/distribution/')
@@ -44,7 +44,7 @@ async function stackOn(live: Live = {}) {
       : ({ '/services': live.services, '/secrets': live.secrets, '/networks': live.networks }[path] ?? []),
   }))
   const { engine } = fake
-  closing.push(() => fake.close())
+  cleanups.push(() => fake.close())
   const sealed = new Map<string, string>()
   const secrets = {
     keep: async (owner: string, hop: number, text: string) => void sealed.set(`${owner} ${hop}`, text),
@@ -52,10 +52,10 @@ async function stackOn(live: Live = {}) {
     forgetAll: (owner: string) => void [0, 1].map((hop) => sealed.delete(`${owner} ${hop}`)),
   }
   const stacks = {
-    plans: new HeldPlans(),
+    plans: new PendingPlans(),
     revisions: revisionTable(database),
-    variables: keptVariables(secrets),
-    marks: keptMarks(secrets),
+    variables: createVariableStore(secrets),
+    marks: createFingerprintStore(secrets),
     images: {
       of: () =>
         (live.used ?? []).map((image) => ({ service: 'shop_web', image, seenAt: '2026-01-01T00:00:00Z' })),
@@ -65,16 +65,16 @@ async function stackOn(live: Live = {}) {
     scaledByLoad: () => new Set<string>(),
     git: { env: {} },
   }
-  const around: PlanSurroundings = {
+  const context: PlanContext = {
     engine,
     state: emptyClusterState({ state: 'idle' }),
     logins: async () => null,
     stacks,
   }
   const resolves = () => (live.digest === undefined ? 'never' : 'always')
-  const plan = (source: StackSource): Promise<HeldPlan> =>
+  const plan = (source: StackSource): Promise<PendingPlan> =>
     planSource(
-      around,
+      context,
       { connectionId: 'c', stack: 'shop', source, prune: false, resolveImage: resolves() },
       signal,
     )
@@ -89,7 +89,7 @@ async function stackOn(live: Live = {}) {
     back: async (revision: string, prune?: boolean) =>
       (
         await planRevision(
-          around,
+          context,
           { connectionId: 'c', stack: 'shop', revision, prune, resolveImage: resolves() },
           signal,
         )
@@ -99,16 +99,16 @@ async function stackOn(live: Live = {}) {
      * @param sent registry credentials by service ID
      */
     deploy: async (source: StackSource, sent: Readonly<Record<string, string>> = {}) => {
-      const held = await plan(source)
-      expect(held.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-      const { settle, onObject, onLogin } = await recorded(
-        held,
+      const pending = await plan(source)
+      expect(pending.plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
+      const { settle, onObject, onLogin } = await recordDeploy(
+        pending,
         { stacks, caller: { via: 'rest', user: 'ada' } },
         await readLiveSwarm(engine, signal),
       )
-      for (const object of held.objects) onObject(object, `id of ${object.name}`)
+      for (const object of pending.objects) onObject(object, `id of ${object.name}`)
       for (const [id, login] of Object.entries(sent)) onLogin(id, login)
-      for await (const _ of settle(ended())) continue
+      for await (const _ of settle(converged())) continue
       const id = stacks.revisions.list('', 'shop')[0]?.revision.id ?? ''
       const written = JSON.stringify(database.prepare('SELECT * FROM stack_revisions').all())
       return { id, written }
@@ -116,7 +116,7 @@ async function stackOn(live: Live = {}) {
   }
 }
 
-async function* ended() {
+async function* converged() {
   yield { state: 'converged' as const, progress: null, detail: '', log: [], steps: [] }
 }
 
@@ -138,7 +138,7 @@ const live = (name: string, more: Json = {}, spec: Json = {}): Json => ({
 
 it('stores re-entered variables with the current revision if the deploy changes nothing', async () => {
   const swarm: Live = {}
-  const { deploy, plan, loseVariables, stacks } = await stackOn(swarm)
+  const { deploy, plan, loseVariables, stacks } = await setUpStack(swarm)
   const files = source({ 'stack.yml': web().replace(':1', ':${TAG}') }, { env: { TAG: '2.14' } })
   const { id } = await deploy(files)
   const [wanted] = (await plan(files)).services
@@ -153,20 +153,20 @@ it('stores re-entered variables with the current revision if the deploy changes 
     },
   ]
   loseVariables()
-  expect(stacks.variables.kept(id, ['TAG'])).toBeNull()
+  expect(stacks.variables.get(id, ['TAG'])).toBeNull()
   expect((await deploy(files)).id).toBe(id)
-  expect(stacks.variables.kept(id, ['TAG'])).toEqual({ TAG: '2.14' })
+  expect(stacks.variables.get(id, ['TAG'])).toEqual({ TAG: '2.14' })
 })
 
 describe('rolling back after a tag has moved', () => {
-  const [old, young] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
+  const [old, newer] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`]
   const files = source({ 'stack.yml': web() })
   /** Revision 1 ran `old`, and revision 2 runs `newer`. */
   const moved = async () => {
     const swarm: Live = { digest: old }
-    const stack = await stackOn(swarm)
+    const stack = await setUpStack(swarm)
     const { id } = await stack.deploy(files)
-    swarm.digest = young
+    swarm.digest = newer
     swarm.services = [live('shop_web', {}, (await stack.plan(files)).services[0]?.spec)]
     await stack.deploy(files)
     return { ...stack, swarm, id }
@@ -185,7 +185,7 @@ describe('rolling back after a tag has moved', () => {
     const { back, id, swarm, loseImages } = await moved()
     loseImages()
     expect((await back(id)).plan.findings).toMatchObject([{ code: 'plan.tagMoved', item: 'shop_web' }])
-    swarm.used = [`web:1@${young}`, `web:1@${old}`]
+    swarm.used = [`web:1@${newer}`, `web:1@${old}`]
     expect(await back(id)).toMatchObject(running(`web:1@${old}`))
   })
 
@@ -202,7 +202,7 @@ describe('a secret that Swarmdeck deployed', () => {
 
   it('needs a new name if its value changes', async () => {
     const swarm: Live = {}
-    const { deploy, plan } = await stackOn(swarm)
+    const { deploy, plan } = await setUpStack(swarm)
     const { written } = await deploy(files('hush'))
     expect(written).not.toMatch(/hush|aHVzaA/)
     swarm.secrets = [live('shop_db'), live('shop_db_v2')]
@@ -227,7 +227,7 @@ describe('a secret that Swarmdeck deployed', () => {
 
   it('cannot be compared if it was recreated or its fingerprint was lost', async () => {
     const swarm: Live = {}
-    const { deploy, plan, loseVariables } = await stackOn(swarm)
+    const { deploy, plan, loseVariables } = await setUpStack(swarm)
     await deploy(files('hush'))
     swarm.secrets = [live('shop_db', { ID: 'another' })]
     const unread = { blocked: false, findings: [{ severity: 'note', code: 'plan.secretUnread' }] }
@@ -240,18 +240,18 @@ describe('a secret that Swarmdeck deployed', () => {
 
 it('carries credential fingerprints forward to new revisions, except for removed services', async () => {
   const swarm: Live = { services: [live('shop_web'), live('shop_old')] }
-  const { deploy, stacks } = await stackOn(swarm)
+  const { deploy, stacks } = await setUpStack(swarm)
   await deploy(source({ 'stack.yml': web() }), { 'id of shop_web': 'login', 'id of shop_old': 'login' })
   swarm.services = [live('shop_web')]
   const { id } = await deploy(source({ 'stack.yml': web('    command: serve\n') }))
-  const marks = stacks.marks.kept(id)
-  expect(isAsMarked(marks, 'id of shop_web', 'login')).toBe(true)
-  expect(isAsMarked(marks, 'id of shop_old', 'login')).toBeNull()
+  const marks = stacks.marks.get(id)
+  expect(matchesFingerprint(marks, 'id of shop_web', 'login')).toBe(true)
+  expect(matchesFingerprint(marks, 'id of shop_old', 'login')).toBeNull()
 })
 
 describe('the database never holds', () => {
   it('the leftover file of a secret that is now external', async () => {
-    const { deploy } = await stackOn({ secrets: [live('db')] })
+    const { deploy } = await setUpStack({ secrets: [live('db')] })
     const { written } = await deploy(
       source({ 'stack.yml': `${web()}secrets:\n  db:\n    external: true\n`, 'db.txt': 'hush' }),
     )
@@ -259,7 +259,7 @@ describe('the database never holds', () => {
   })
 
   it('unreferenced files, although it stores env files and configs', async () => {
-    const { deploy } = await stackOn()
+    const { deploy } = await setUpStack()
     const { written } = await deploy(
       source({
         'stack.yml': `${web('    env_file: ./web.env\n')}configs:\n  motd:\n    file: ./motd.txt\n`,
@@ -274,7 +274,7 @@ describe('the database never holds', () => {
   })
 
   it('the file of a secret that a later Compose file overrides', async () => {
-    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+    const { deploy, back } = await setUpStack({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source(
         {
@@ -291,7 +291,7 @@ describe('the database never holds', () => {
   })
 
   it('a secret value from .env, which is encrypted if the files use it', async () => {
-    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+    const { deploy, back } = await setUpStack({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source({
         'stack.yml': `${web('    environment: { URL: "db?${DB_LOGIN}", MODE: "${MODE}" }\n')}${secret('./db')}`,
@@ -301,14 +301,14 @@ describe('the database never holds', () => {
     )
     expect(written).not.toContain('hush')
     expect(written).toContain('MODE=calm\\\\nDB_LOGIN\\\\nUNUSED\\\\n')
-    const { plan, services, source: then } = await back(id)
+    const { plan, services, source: restored } = await back(id)
     expect(JSON.stringify(plan)).not.toContain('hush')
     expect(JSON.stringify(services)).toContain('URL=db?hush')
-    expect(then.env).toEqual({ DB_LOGIN: 'hush' })
+    expect(restored.env).toEqual({ DB_LOGIN: 'hush' })
   })
 
   it('a multiline secret value from .env', async () => {
-    const { deploy, back } = await stackOn({ secrets: [live('shop_db')] })
+    const { deploy, back } = await setUpStack({ secrets: [live('shop_db')] })
     const { id, written } = await deploy(
       source({
         'stack.yml': `${web('    environment: { URL: "db?${DB_LOGIN}", MODE: "${MODE}" }\n')}${secret('./db')}`,
@@ -325,7 +325,7 @@ describe('the database never holds', () => {
     const command = (password: string): Json => ({
       TaskTemplate: { ContainerSpec: { Image: 'web:1', Args: ['serve', `-p${password}`] } },
     })
-    const { deploy, plan } = await stackOn({ services: [live('shop_web', {}, command('former'))] })
+    const { deploy, plan } = await setUpStack({ services: [live('shop_web', {}, command('former'))] })
     const files = {
       'stack.yml': web(
         '    command: [serve, "-p${DB_PW}"]\n    healthcheck: { test: "ping --pass ${OTHER_PASSWORD}" }\n',
@@ -347,10 +347,10 @@ describe('the database never holds', () => {
 
   it('a service’s values in a conflict error, which goes to the audit log', () => {
     const [seen, now] = ['hush', 'quiet'].map((password) =>
-      liveService(live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } })),
+      parseLiveService(live('shop_web', {}, { TaskTemplate: { ContainerSpec: { Args: [`-p${password}`] } } })),
     )
     if (seen === undefined || now === undefined) throw new Error('expected two services')
-    expect(() => refuseIfChanged(seen, now, new Map())).toThrow(
+    expect(() => assertUnchanged(seen, now, new Map())).toThrow(
       expect.objectContaining({
         message: 'shop_web changed since the plan was made: command.',
         details: { service: 'shop_web', changes: ['command'] },
@@ -360,17 +360,17 @@ describe('the database never holds', () => {
 })
 
 describe('rolling back', () => {
-  const labelled = { Labels: { 'com.docker.stack.namespace': 'shop', seen: 'yes' } }
+  const labeled = { Labels: { 'com.docker.stack.namespace': 'shop', seen: 'yes' } }
 
   it.each([
     ['stack.yml', './a/../db.txt', 'db.txt'],
     ['deploy/stack.yml', '../secrets/db.txt', 'secrets/db.txt'],
   ])('to %s sends no data for the unstored secret %s', async (yml, file, path) => {
     const swarm: Live = { secrets: [live('shop_db')] }
-    const { deploy, back } = await stackOn(swarm)
+    const { deploy, back } = await setUpStack(swarm)
     const { id } = await deploy(source({ [yml]: `${web()}${secret(file)}`, [path]: 'hush' }))
 
-    swarm.secrets = [live('shop_db', {}, labelled)]
+    swarm.secrets = [live('shop_db', {}, labeled)]
     const relabels = await back(id)
     expect(relabels.plan.blocked).toBe(false)
     expect(relabels.objects).toMatchObject([{ name: 'shop_db', verb: 'update' }])
@@ -385,10 +385,10 @@ describe('rolling back', () => {
 
   it('removes services from later revisions, but not services that others added', async () => {
     const swarm: Live = { services: [live('shop_left')] }
-    const { deploy, back } = await stackOn(swarm)
+    const { deploy, back } = await setUpStack(swarm)
     const { id } = await deploy(source({ 'stack.yml': web() }))
     await deploy(source({ 'stack.yml': `${web()}  extra:\n    image: extra:1\n` }))
-    const verbs = ({ plan }: HeldPlan) =>
+    const verbs = ({ plan }: PendingPlan) =>
       Object.fromEntries(
         plan.items.flatMap(({ kind, name, verb }) => (kind === 'service' ? [[name, verb]] : [])),
       )
@@ -398,8 +398,8 @@ describe('rolling back', () => {
     expect(verbs(await back(id, false))).toMatchObject({ shop_extra: 'leave' })
 
     swarm.services = [live('shop_web'), live('shop_extra'), live('shop_left')]
-    const careful = await back(id)
-    expect(verbs(careful)).toMatchObject({ shop_extra: 'leave', shop_left: 'leave' })
-    expect(careful.plan.findings.map(({ code }) => code)).toContain('plan.notInFile')
+    const unpruned = await back(id)
+    expect(verbs(unpruned)).toMatchObject({ shop_extra: 'leave', shop_left: 'leave' })
+    expect(unpruned.plan.findings.map(({ code }) => code)).toContain('plan.notInFile')
   })
 })

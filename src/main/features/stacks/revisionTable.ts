@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto'
 import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { stackPlan, stackRevision, stackSource, type StackRevision } from '../../../shared/model/stack.ts'
-import { isGone, thisProgram } from '../../core/store/program.ts'
-import { inStore } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
 
 export const revisionDocument = z.object({
   /** Excludes secret files, unreferenced files and the values of `env`. */
@@ -23,24 +23,24 @@ export const revisionDocument = z.object({
 })
 export type RevisionDocument = z.infer<typeof revisionDocument>
 /** `program` identifies the deploying process. It is empty in revisions from older releases. */
-const written = revisionDocument.extend({ program: z.string().default('') })
-export type KeptRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
+const storedDocument = revisionDocument.extend({ program: z.string().default('') })
+export type StoredRevision = { readonly revision: StackRevision; readonly document: RevisionDocument }
 export type Outcome = StackRevision['outcome']
 
 /** Every method throws `store.failed` on a SQLite error. */
 export interface RevisionTable {
   /** Newest first. */
-  list(swarmId: string, stack: string): KeptRevision[]
+  list(swarmId: string, stack: string): StoredRevision[]
   /** The newest revision of each stack. */
   newest(swarmId: string): NewestRevision[]
-  get(id: string): KeptRevision | null
+  get(id: string): StoredRevision | null
   /** Assigns the next revision number. */
-  add(swarmId: string, given: NewRevision): StackRevision
+  add(swarmId: string, input: NewRevision): StackRevision
   /**
    * Imports a revision from another Swarmdeck, keeping its ID. It keeps its number only if it is the stack's first.
    * @returns the IDs of pruned revisions, or null if nothing was added because the stack has a newer revision
    */
-  adopt(swarmId: string, given: KeptRevision): string[] | null
+  adopt(swarmId: string, input: StoredRevision): string[] | null
   settle(id: string, outcome: Outcome, detail: string): void
 }
 
@@ -51,7 +51,7 @@ export type NewRevision = Pick<StackRevision, 'stack' | 'who' | 'via'> & {
 const newestRow = stackRevision.pick({ stack: true, number: true, at: true, who: true })
 export type NewestRevision = z.infer<typeof newestRow>
 
-const mostOfAStack = 50
+const MAX_REVISIONS_PER_STACK = 50
 
 const row = z.object({
   id: z.string(),
@@ -67,19 +67,19 @@ const row = z.object({
 const columns = 'id, stack, number, at, who, via, outcome, detail, document'
 
 /** Reported for a running deploy whose process has exited. */
-const left = { outcome: 'detached', detail: 'Swarmdeck exited during the deploy' } as const
+const interrupted = { outcome: 'detached', detail: 'Swarmdeck exited during the deploy' } as const
 
 /** @param isAlive checks a PID, because another Swarmdeck process may be using the same database */
-export function revisionTable(database: DatabaseSync, lives?: (pid: number) => boolean): RevisionTable {
-  const own = thisProgram()
-  const read = (given: unknown): KeptRevision => {
-    const { document: text, ...rest } = row.parse(given)
-    const { program, ...kept } = written.parse(JSON.parse(text))
-    const { created, updated, removed, source } = kept
-    const isLeft =
-      rest.outcome === 'running' && (program === '' || isGone({ program, at: rest.at }, own, lives))
-    const revision = { ...rest, ...(isLeft ? left : {}), created, updated, removed, git: source.git }
-    return { revision: stackRevision.parse(revision), document: kept }
+export function revisionTable(database: DatabaseSync, isAlive?: (pid: number) => boolean): RevisionTable {
+  const currentProcess = createInstanceId()
+  const read = (input: unknown): StoredRevision => {
+    const { document: text, ...rest } = row.parse(input)
+    const { program, ...stored } = storedDocument.parse(JSON.parse(text))
+    const { created, updated, removed, source } = stored
+    const isInterrupted =
+      rest.outcome === 'running' && (program === '' || hasInstanceExited({ program, at: rest.at }, currentProcess, isAlive))
+    const revision = { ...rest, ...(isInterrupted ? interrupted : {}), created, updated, removed, git: source.git }
+    return { revision: stackRevision.parse(revision), document: stored }
   }
   /** Returns the IDs of the deleted revisions. */
   const dropOldest = (swarmId: string, stack: string): string[] =>
@@ -88,11 +88,11 @@ export function revisionTable(database: DatabaseSync, lives?: (pid: number) => b
         `DELETE FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2 AND number <=
          (SELECT MAX(number) FROM stack_revisions WHERE swarm_id = ?1 AND stack = ?2) - ?3 RETURNING id`,
       )
-      .all(swarmId, stack, mostOfAStack)
+      .all(swarmId, stack, MAX_REVISIONS_PER_STACK)
       .map(({ id }) => String(id))
   return {
     list: (swarmId, stack) =>
-      inStore('read the revisions', () =>
+      withStoreErrors('read the revisions', () =>
         database
           .prepare(
             `SELECT ${columns} FROM stack_revisions WHERE swarm_id = ? AND stack = ? ORDER BY number DESC`,
@@ -101,7 +101,7 @@ export function revisionTable(database: DatabaseSync, lives?: (pid: number) => b
           .map(read),
       ),
     newest: (swarmId) =>
-      inStore('read the revisions', () =>
+      withStoreErrors('read the revisions', () =>
         database
           // With MAX, SQLite takes the other columns from the same row.
           .prepare(
@@ -111,14 +111,14 @@ export function revisionTable(database: DatabaseSync, lives?: (pid: number) => b
           .map((each) => newestRow.parse(each)),
       ),
     get: (id) =>
-      inStore('read the revision', () => {
+      withStoreErrors('read the revision', () => {
         const found = database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)
         return found === undefined ? null : read(found)
       }),
-    add: (swarmId, { stack, who, via, document: kept }) =>
-      inStore('save the revision', () => {
+    add: (swarmId, { stack, who, via, document: stored }) =>
+      withStoreErrors('save the revision', () => {
         const id = randomUUID()
-        const text = JSON.stringify({ ...kept, program: own })
+        const text = JSON.stringify({ ...stored, program: currentProcess })
         database
           .prepare(
             `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
@@ -130,7 +130,7 @@ export function revisionTable(database: DatabaseSync, lives?: (pid: number) => b
         return read(database.prepare(`SELECT ${columns} FROM stack_revisions WHERE id = ?`).get(id)).revision
       }),
     adopt: (swarmId, { revision: { id, stack, number, at, who, via, outcome, detail }, document }) =>
-      inStore('save the revision', () => {
+      withStoreErrors('save the revision', () => {
         const { changes } = database
           .prepare(
             `INSERT INTO stack_revisions (id, swarm_id, stack, number, at, who, via, outcome, detail, document)
@@ -141,7 +141,7 @@ export function revisionTable(database: DatabaseSync, lives?: (pid: number) => b
         return changes === 0 ? null : dropOldest(swarmId, stack)
       }),
     settle: (id, outcome, detail) =>
-      inStore('save the revision', () => {
+      withStoreErrors('save the revision', () => {
         database
           .prepare('UPDATE stack_revisions SET outcome = ?, detail = ? WHERE id = ?')
           .run(outcome, detail, id)

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
 
@@ -71,7 +71,7 @@ volumes: { data: {} }
 configs: { second: { file: ./motd.txt } }
 `
 
-const docker = (...words: string[]): string => dockerOn(1, ...words)
+const docker = (...args: string[]): string => dockerOn(1, ...args)
 const listedService = z.looseObject({
   ID: z.string(),
   Spec: z.looseObject({
@@ -80,15 +80,15 @@ const listedService = z.looseObject({
   }),
   UpdateStatus: z.looseObject({ State: z.string().optional() }).optional(),
 })
-type Listed = z.output<typeof listedService>
+type ListedService = z.output<typeof listedService>
 
 /** Reads the raw API, because `docker service inspect` fills in defaults. Not every lab host has curl. */
-function services(): Listed[] {
+function services(): ListedService[] {
   const request = String.raw`GET /v1.41/services HTTP/1.0\r\nHost: engine\r\n\r\n`
-  const answer = labScript('exec', 'node1', 'sh', '-c', `printf '${request}' | docker system dial-stdio`)
+  const response = labScript('exec', 'node1', 'sh', '-c', `printf '${request}' | docker system dial-stdio`)
   return z
     .array(listedService)
-    .parse(JSON.parse(answer.slice(answer.indexOf('\r\n\r\n'))))
+    .parse(JSON.parse(response.slice(response.indexOf('\r\n\r\n'))))
     .toSorted((one, other) => one.Spec.Name.localeCompare(other.Spec.Name))
 }
 
@@ -101,7 +101,7 @@ function specs(): unknown {
       .map((line) => line.split(' ')),
   )
   const text = JSON.stringify(services().map(({ Spec }) => Spec))
-  return JSON.parse(ids.reduce((said, [id = '-', name = '']) => said.replaceAll(id, `id of ${name}`), text))
+  return JSON.parse(ids.reduce((json, [id = '-', name = '']) => json.replaceAll(id, `id of ${name}`), text))
 }
 
 const running = (service: string): string[] =>
@@ -125,18 +125,18 @@ async function tasks(): Promise<Map<string, string[]>> {
   await eventually(() => {
     seen = new Map()
     for (const { Spec, UpdateStatus } of services()) {
-      const here = running(Spec.Name)
-      expect(here, Spec.Name).toHaveLength(Spec.Mode.Replicated?.Replicas ?? 1)
+      const taskIds = running(Spec.Name)
+      expect(taskIds, Spec.Name).toHaveLength(Spec.Mode.Replicated?.Replicas ?? 1)
       expect(UpdateStatus?.State ?? 'completed', Spec.Name).toBe('completed')
-      seen.set(Spec.Name, here)
+      seen.set(Spec.Name, taskIds)
     }
   })
   return seen
 }
 
-const restarted = (was: Map<string, string[]>, is: Map<string, string[]>): string[] =>
-  [...is]
-    .filter(([name, ids]) => was.get(name)?.some((id) => !ids.includes(id)) === true)
+const restarted = (previous: Map<string, string[]>, current: Map<string, string[]>): string[] =>
+  [...current]
+    .filter(([name, ids]) => previous.get(name)?.some((id) => !ids.includes(id)) === true)
     .map(([name]) => name)
 
 describe.skipIf(!hasLab)('redeploying a changed file, on the lab', { timeout: 420_000 }, () => {
@@ -161,12 +161,12 @@ describe.skipIf(!hasLab)('redeploying a changed file, on the lab', { timeout: 42
       },
       lab.context,
     )
-    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: plan.id }, 180_000)
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: plan.id }, 180_000)
+    expect(done.state, formatOperation(done)).toBe('converged')
   }
   const byCli = async (text: string): Promise<void> =>
     void deployByCli(stack, { 'stack.yml': text, 'key.txt': 'hush', 'motd.txt': 'hello' }, '--prune')
-  async function twice(
+  async function deployTwice(
     deploy: (text: string) => Promise<void>,
   ): Promise<{ specs: unknown; restarted: string[] }> {
     await removeStack(stack)
@@ -186,8 +186,8 @@ describe.skipIf(!hasLab)('redeploying a changed file, on the lab', { timeout: 42
   })
 
   it('produces the same specs and restarts the same tasks as the Docker CLI', async () => {
-    const cli = await twice(byCli)
-    const app = await twice(byApp)
+    const cli = await deployTwice(byCli)
+    const app = await deployTwice(byApp)
     expect(cli.restarted).toEqual(['twice_image', 'twice_many', 'twice_policies', 'twice_settings'])
     expect(app).toEqual(cli)
   })

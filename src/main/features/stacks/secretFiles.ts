@@ -2,7 +2,7 @@
 import type { StackFile, StackSource } from '../../../shared/model/stack.ts'
 import type { ComposeFile } from '../../core/compose/composeFile.ts'
 import { bytesOf } from '../../core/compose/load/decodeText.ts'
-import { statementAt } from '../../core/compose/load/envStatement.ts'
+import { parseEnvStatement } from '../../core/compose/load/envStatement.ts'
 import { Files } from '../../core/compose/load/files.ts'
 import { dotEnvOf } from '../../core/compose/load/loadFiles.ts'
 import { cleanPath } from '../../core/compose/load/paths.ts'
@@ -22,32 +22,32 @@ export function secretFilesOf({ read }: ComposeFile, source: StackSource): strin
  * be left over from a secret that is now external. In the result, `kept` lists the omitted secret files, and
  * `env` must be stored encrypted.
  */
-export function storedSource(source: StackSource, file: ComposeFile): StackSource {
-  const kept = secretFilesOf(file, source)
+export function toStoredSource(source: StackSource, file: ComposeFile): StackSource {
+  const secretPaths = secretFilesOf(file, source)
   const dotEnv = new Files(source, null).dotEnv
-  const open = new Set([...source.compose.map(cleanPath), ...file.read.byOthers])
+  const nonSecret = new Set([...source.compose.map(cleanPath), ...file.read.byOthers])
   const isStored = (each: StackFile): boolean =>
-    !kept.includes(each.path) && (each === dotEnv || open.has(cleanPath(each.path)))
+    !secretPaths.includes(each.path) && (each === dotEnv || nonSecret.has(cleanPath(each.path)))
   const contents = (ofSecrets: boolean): ReadonlySet<string> =>
     new Set(
       source.files
-        .filter((each) => !isStored(each) && kept.includes(each.path) === ofSecrets)
+        .filter((each) => !isStored(each) && secretPaths.includes(each.path) === ofSecrets)
         .map((each) => textOf(each).trimEnd()),
     )
-  const [secrets, unread] = [contents(true), contents(false)]
+  const [secrets, unreferenced] = [contents(true), contents(false)]
   // An unreferenced file may just hold a version number, so the variable's name decides in that case.
   // A multiline value is always treated as a private key.
   const isSecret = (name: string, value: string): boolean =>
-    value !== '' && (value.includes('\n') || secrets.has(value) || (unread.has(value) && mayBeSecret(name)))
+    value !== '' && (value.includes('\n') || secrets.has(value) || (unreferenced.has(value) && mayBeSecret(name)))
   const files = source.files
     .filter(isStored)
-    .map((each) => (each === dotEnv ? shortened(each, dotEnvOf(source), isSecret) : each))
-  const stored = { ...source, files, kept }
+    .map((each) => (each === dotEnv ? redactDotEnv(each, dotEnvOf(source), isSecret) : each))
+  const stored = { ...source, files, kept: secretPaths }
   // Values removed from .env move to `env` if the files use them.
-  const still = dotEnvOf(stored)
+  const remaining = dotEnvOf(stored)
   const isEnvFile = dotEnv !== undefined && file.read.byOthers.has(cleanPath(dotEnv.path))
   const moved = [...dotEnvOf(source)].filter(
-    ([name, value]) => still.get(name) !== value && (isEnvFile || file.read.variables.has(name)),
+    ([name, value]) => remaining.get(name) !== value && (isEnvFile || file.read.variables.has(name)),
   )
   return { ...stored, env: { ...Object.fromEntries(moved), ...source.env } }
 }
@@ -63,7 +63,7 @@ const textOf = (file: StackFile): string => Buffer.from(bytesOf(file)).toString(
  * Replaces `NAME=secret` with `NAME`, because a secret created from a variable has its value in `.env` too.
  * A bare name takes its value from the environment, both in `.env` and in an env_file.
  */
-function shortened(
+function redactDotEnv(
   file: StackFile,
   values: ReadonlyMap<string, string>,
   isSecret: (name: string, value: string) => boolean,
@@ -72,21 +72,21 @@ function shortened(
   const statements: string[] = []
   // A quoted value can span several lines.
   for (let at = 0; at <= text.length;) {
-    const { end } = statementAt(
+    const { end } = parseEnvStatement(
       text,
       at,
       () => '',
       () => {},
     )
     const statement = text.slice(at, end)
-    const [, begin = '', name = '', written = ''] =
+    const [, prefix = '', name = '', rawValue = ''] =
       /^([\s#]*(?:export\s+)?([^\s=:#'"]+))\s*[=:](.*)$/s.exec(statement.trimEnd()) ?? []
-    const bare = written
+    const bare = rawValue
       .trim()
       .replace(/^(["'])(.*)\1$/s, '$2')
       .trimEnd()
     statements.push(
-      isSecret(name, bare) || isSecret(name, values.get(name)?.trimEnd() ?? '') ? begin : statement,
+      isSecret(name, bare) || isSecret(name, values.get(name)?.trimEnd() ?? '') ? prefix : statement,
     )
     at = end + 1
   }

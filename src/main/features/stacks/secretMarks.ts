@@ -3,14 +3,14 @@
 import { createHmac, randomBytes } from 'node:crypto'
 
 /** Keyed by secret ID, or by service ID for registry credentials. */
-export type SecretMarks = Readonly<Record<string, string>>
+export type SecretFingerprints = Readonly<Record<string, string>>
 
 /** @param data in base64, as sent to Docker */
-export const markOf = (data: string, salt = randomBytes(16).toString('base64url')): string =>
+export const createFingerprint = (data: string, salt = randomBytes(16).toString('base64url')): string =>
   `${salt}.${createHmac('sha256', salt).update(data).digest('base64url')}`
 
 /** Returns null if the ID has no fingerprint. */
-export function isAsMarked(marks: SecretMarks, id: string, data: string): boolean | null {
-  const mark = marks[id]
-  return mark === undefined ? null : markOf(data, mark.slice(0, mark.indexOf('.'))) === mark
+export function matchesFingerprint(fingerprints: SecretFingerprints, id: string, data: string): boolean | null {
+  const fingerprint = fingerprints[id]
+  return fingerprint === undefined ? null : createFingerprint(data, fingerprint.slice(0, fingerprint.indexOf('.'))) === fingerprint
 }

@@ -1,10 +1,10 @@
 // The Docker CLI sends every service on every deploy, even if it is unchanged. That has effects: a job runs
 // again, exited tasks restart, and a paused update resumes.
 import { z } from 'zod'
-import { text, whole } from '../../core/docker/fields.ts'
+import { text, numberOrZero } from '../../core/docker/fields.ts'
 
 /** From GET /services?status=true. */
-export interface Standing {
+export interface RuntimeStatus {
   /** How many times a job has run. Null if the service is not a job. */
   readonly runs: number | null
   readonly running: number
@@ -13,17 +13,17 @@ export interface Standing {
   readonly paused: boolean
 }
 
-export const standingRecord = z.looseObject({
-  ServiceStatus: z.looseObject({ RunningTasks: whole, DesiredTasks: whole }).nullish(),
-  JobStatus: z.looseObject({ JobIteration: z.looseObject({ Index: whole }).nullish() }).nullish(),
+export const runtimeStatusRecord = z.looseObject({
+  ServiceStatus: z.looseObject({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero }).nullish(),
+  JobStatus: z.looseObject({ JobIteration: z.looseObject({ Index: numberOrZero }).nullish() }).nullish(),
   UpdateStatus: z.looseObject({ State: text }).nullish(),
 })
 
-export const standingOf = ({
+export const toRuntimeStatus = ({
   ServiceStatus: counts,
   JobStatus: job,
   UpdateStatus: update,
-}: z.output<typeof standingRecord>): Standing => ({
+}: z.output<typeof runtimeStatusRecord>): RuntimeStatus => ({
   runs: job === null || job === undefined ? null : (job.JobIteration?.Index ?? 0),
   running: counts?.RunningTasks ?? 0,
   desired: counts?.DesiredTasks ?? 0,
@@ -31,8 +31,8 @@ export const standingOf = ({
 })
 
 /** Returns a note and the number of tasks that start, or null if redeploying has no effect. */
-export function sentAgain(
-  { runs, running, desired, paused }: Standing,
+export function getRedeployEffect(
+  { runs, running, desired, paused }: RuntimeStatus,
   tasks: number,
 ): { readonly note: string; readonly tasks: number } | null {
   if (runs !== null) return { note: 'Jobs run again on every deploy', tasks }

@@ -4,79 +4,79 @@ import { owners, type Secrets } from '../../core/store/secrets.ts'
 import type { ImageUses } from '../../core/store/imageUses.ts'
 import type { LastLocation } from '../services/index.ts'
 import type { GitDeps } from '../../core/git/cloneGit.ts'
-import type { HeldPlans } from './heldPlans.ts'
-import type { NodeWish, SeenNodes } from './lookAtNodes.ts'
-import type { ScaledByLoad } from './presentReplicas.ts'
-import type { KeptRevision, RevisionTable } from './revisionTable.ts'
-import type { SecretMarks } from './secretMarks.ts'
+import type { PendingPlans } from './heldPlans.ts'
+import type { NodeQuery, NodeInspection } from './lookAtNodes.ts'
+import type { AutoscaledServices } from './presentReplicas.ts'
+import type { StoredRevision, RevisionTable } from './revisionTable.ts'
+import type { SecretFingerprints } from './secretMarks.ts'
 
 export interface StackTools {
-  readonly plans: HeldPlans
+  readonly plans: PendingPlans
   readonly revisions: RevisionTable
-  readonly variables: KeptVariables
-  readonly marks: KeptMarks
-  readonly images: Pick<ImageUses, 'of'>
+  readonly variables: VariableStore
+  readonly marks: FingerprintStore
+  readonly images: Pick<ImageUses, 'list'>
   /** Services that an autoscaling rule manages. */
-  readonly scaledByLoad: (connectionId: string) => ScaledByLoad
+  readonly scaledByLoad: (connectionId: string) => AutoscaledServices
   readonly lastLocation: (connectionId: string, serviceId: string) => LastLocation | null
   readonly git: GitDeps
   /** Queries the nodes for a stack's volumes and ports. Never throws. */
   readonly nodes: (
     connectionId: string,
     stack: string,
-    wish: NodeWish,
+    query: NodeQuery,
     signal: AbortSignal,
-  ) => Promise<SeenNodes>
+  ) => Promise<NodeInspection>
 }
 
 /** Variables may contain passwords, so they are stored encrypted. */
-export interface KeptVariables {
-  keep(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
+export interface VariableStore {
+  save(revisionId: string, env: Readonly<Record<string, string>>): Promise<void>
   forget(revisionId: string): void
   /** Returns null if the revision had variables but their values are lost. */
-  kept(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
+  get(revisionId: string, names: readonly string[]): Readonly<Record<string, string>> | null
 }
 
 /** Fingerprints are encrypted alongside a revision's variables, and deleted with them. */
-export interface KeptMarks {
+export interface FingerprintStore {
   /** Merges with the revision's existing fingerprints. */
-  keep(revisionId: string, marks: SecretMarks): Promise<void>
+  save(revisionId: string, marks: SecretFingerprints): Promise<void>
   /** Returns an empty object if none are stored. */
-  kept(revisionId: string): SecretMarks
+  get(revisionId: string): SecretFingerprints
 }
 
-const texts = z.record(z.string(), z.string())
+const stringMap = z.record(z.string(), z.string())
 
-export const keptVariables = (secrets: Pick<Secrets, 'keep' | 'one' | 'forgetAll'>): KeptVariables => ({
-  keep: async (revisionId, given) => {
-    if (Object.keys(given).length > 0)
-      await secrets.keep(owners.revision(revisionId), 0, JSON.stringify(given))
+export const createVariableStore = (secrets: Pick<Secrets, 'save' | 'get' | 'forgetAll'>): VariableStore => ({
+  save: async (revisionId, env) => {
+    if (Object.keys(env).length > 0)
+      await secrets.save(owners.revision(revisionId), 0, JSON.stringify(env))
   },
   forget: (revisionId) => secrets.forgetAll(owners.revision(revisionId)),
-  kept: (revisionId, names) => {
+  get: (revisionId, names) => {
     if (names.length === 0) return {}
-    const text = secrets.one(owners.revision(revisionId))
-    return text === null ? null : texts.parse(JSON.parse(text))
+    const text = secrets.get(owners.revision(revisionId))
+    return text === null ? null : stringMap.parse(JSON.parse(text))
   },
 })
 
-const marksHop = 1
+const FINGERPRINTS_SLOT = 1
 
-export function keptMarks(secrets: Pick<Secrets, 'keep' | 'one'>): KeptMarks {
-  const kept = (revisionId: string): SecretMarks => {
-    const text = secrets.one(owners.revision(revisionId), marksHop)
-    return text === null ? {} : texts.parse(JSON.parse(text))
+export function createFingerprintStore(secrets: Pick<Secrets, 'save' | 'get'>): FingerprintStore {
+  const get = (revisionId: string): SecretFingerprints => {
+    const text = secrets.get(owners.revision(revisionId), FINGERPRINTS_SLOT)
+    return text === null ? {} : stringMap.parse(JSON.parse(text))
   }
   return {
-    kept,
-    keep: async (revisionId, marks) => {
+    get,
+    save: async (revisionId, marks) => {
       if (Object.keys(marks).length === 0) return
-      const all = { ...kept(revisionId), ...marks }
-      await secrets.keep(owners.revision(revisionId), marksHop, JSON.stringify(all))
+      const all = { ...get(revisionId), ...marks }
+      await secrets.save(owners.revision(revisionId), FINGERPRINTS_SLOT, JSON.stringify(all))
     },
   }
 }
 
 /** Newer revisions take precedence, because a service's credentials can change. A secret's value cannot. */
-export const marksOf = (history: readonly KeptRevision[], marks: KeptMarks): SecretMarks =>
-  Object.fromEntries(history.toReversed().flatMap(({ revision }) => Object.entries(marks.kept(revision.id))))
+export const collectFingerprints = (history: readonly StoredRevision[], marks: FingerprintStore): SecretFingerprints =>
+  Object.fromEntries(history.toReversed().flatMap(({ revision }) => Object.entries(marks.get(revision.id))))

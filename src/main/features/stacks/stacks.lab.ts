@@ -3,17 +3,17 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import type { StackPlan, StackSourceInput } from '../../../shared/model/stack.ts'
 import { hasLab, labScript } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { deployByCli, removeStack } from '../../../testing/lab/labStack.ts'
 
-const docker = (...words: string[]): string => dockerOn(1, ...words)
+const docker = (...args: string[]): string => dockerOn(1, ...args)
 const stack = 'labst'
 const record = z.record(z.string(), z.unknown())
 const inspect = (service: string): { version: unknown; spec: Record<string, unknown> } => {
-  const said = docker('service', 'inspect', '--format', '{{json .}}', `${stack}_${service}`)
-  const whole = record.parse(JSON.parse(said))
-  return { version: whole['Version'], spec: record.parse(whole['Spec']) }
+  const output = docker('service', 'inspect', '--format', '{{json .}}', `${stack}_${service}`)
+  const details = record.parse(JSON.parse(output))
+  return { version: details['Version'], spec: record.parse(details['Spec']) }
 }
 const names = (...kind: string[]): string[] =>
   docker(...kind, '--filter', `label=com.docker.stack.namespace=${stack}`, '--format', '{{.Name}}')
@@ -21,19 +21,19 @@ const names = (...kind: string[]): string[] =>
     .filter((each) => each !== '')
     .toSorted()
 
-const usual = (
-  more: { version?: string; replicas?: number; extra?: string; motd?: string; port?: number } = {},
+const stackFile = (
+  options: { version?: string; replicas?: number; extra?: string; motd?: string; port?: number } = {},
 ): string => `
 version: '3.8'
 services:
   web:
-    image: registry.lab:5000/web:${more.version ?? '1.0'}
+    image: registry.lab:5000/web:${options.version ?? '1.0'}
     stop_grace_period: 1s
     environment:
-      MODE: ${more.motd ?? 'calm'}
+      MODE: ${options.motd ?? 'calm'}
       NOTHING: ''
     networks: [front]
-${more.port === undefined ? '' : `    ports: [{ target: 80, published: ${more.port}, mode: host }]`}
+${options.port === undefined ? '' : `    ports: [{ target: 80, published: ${options.port}, mode: host }]`}
     secrets: [{ source: key, target: key, uid: '0', gid: '0', mode: 292 }]
     configs: [{ source: motd, target: /etc/motd }]
     volumes:
@@ -42,7 +42,7 @@ ${more.port === undefined ? '' : `    ports: [{ target: 80, published: ${more.po
       test: [CMD, ls]
       interval: 5s
     deploy:
-      replicas: ${more.replicas ?? 2}
+      replicas: ${options.replicas ?? 2}
       labels: { tier: front }
       update_config: { parallelism: 0, monitor: 2s, order: stop-first, failure_action: rollback }
       restart_policy: { condition: any, delay: 1s, max_attempts: 3 }
@@ -54,7 +54,7 @@ ${more.port === undefined ? '' : `    ports: [{ target: 80, published: ${more.po
     stop_grace_period: 1s
     networks: { front: { aliases: [gossip] } }
     deploy: { replicas: 1 }
-${more.extra ?? ''}
+${options.extra ?? ''}
 networks:
   front: { driver: overlay, attachable: true }
 volumes:
@@ -80,13 +80,13 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   let lab: LabApp
   const plan = (
     text: string,
-    more: {
+    options: {
       prune?: boolean
       resolveImage?: 'always' | 'changed' | 'never'
       files?: Record<string, string>
     } = {},
   ): Promise<StackPlan> => {
-    const { files, ...wish } = more
+    const { files, ...input } = options
     const { connectionId } = lab
     return lab.app.handlers.stacks.plan(
       {
@@ -94,20 +94,20 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
         stack,
         prune: false,
         resolveImage: 'always',
-        ...wish,
-        source: parsed(source(text, files)),
+        ...input,
+        source: withDefaults(source(text, files)),
       },
       lab.context,
     )
   }
-  const deploy = async (text: string, more: Parameters<typeof plan>[1] = {}) => {
-    const made = await plan(text, more)
-    return lab.ended({ kind: 'stack.deploy', stack, plan: made.id })
+  const deploy = async (text: string, options: Parameters<typeof plan>[1] = {}) => {
+    const planned = await plan(text, options)
+    return lab.runToEnd({ kind: 'stack.deploy', stack, plan: planned.id })
   }
   const revisions = () =>
     lab.app.handlers.stacks.revisions({ connectionId: lab.connectionId, stack }, lab.context)
-  const verbs = (of: StackPlan): Record<string, string> =>
-    Object.fromEntries(of.items.map((item) => [`${item.kind} ${item.name}`, item.verb]))
+  const verbs = (stackPlan: StackPlan): Record<string, string> =>
+    Object.fromEntries(stackPlan.items.map((item) => [`${item.kind} ${item.name}`, item.verb]))
   const clean = (): Promise<void> => removeStack(stack)
 
   beforeAll(async () => {
@@ -121,8 +121,8 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   afterEach(clean)
 
   it('deploys according to the plan, and a second deploy changes nothing', { tags: 'core' }, async () => {
-    const wish = usual({ port: 18080 })
-    const first = await plan(wish)
+    const input = stackFile({ port: 18080 })
+    const first = await plan(input)
     expect(first.findings.filter(({ severity }) => severity !== 'note')).toMatchObject([
       { code: 'plan.dataStays', item: 'labst_web' },
     ])
@@ -135,28 +135,28 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       'service labst_talk': 'create',
     })
     expect(JSON.stringify(first)).not.toContain('hush')
-    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: first.id })
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: first.id })
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(done.steps.map(({ state }) => state)).toEqual(['done', 'done', 'done', 'done', 'done'])
     expect(done.undo).toEqual({ kind: 'stack.remove', stack, volumes: [] })
     expect(names('secret', 'ls')).toEqual(['labst_key'])
 
-    const again = await plan(wish)
+    const again = await plan(input)
     expect(again.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual(
       again.items.map(({ name }) => [name, 'leave', []]),
     )
     expect(again.findings.filter(({ code }) => code === 'plan.drift')).toEqual([])
     expect(await revisions()).toMatchObject([{ number: 1, outcome: 'converged', created: 6, via: 'rest' }])
     const [newest] = await revisions()
-    const kept = await lab.app.handlers.stacks.revision(
+    const saved = await lab.app.handlers.stacks.revision(
       { connectionId: lab.connectionId, stack, revision: newest?.id ?? '' },
       lab.context,
     )
-    expect(kept.source.files.map(({ path }) => path)).toEqual(['stack.yml', 'motd.txt'])
-    expect(JSON.stringify(kept)).not.toContain('hush')
+    expect(saved.source.files.map(({ path }) => path)).toEqual(['stack.yml', 'motd.txt'])
+    expect(JSON.stringify(saved)).not.toContain('hush')
 
     const version = inspect('web').version
-    const idle = await lab.ended({ kind: 'stack.deploy', stack, plan: again.id })
+    const idle = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: again.id })
     expect(idle).toMatchObject({ state: 'converged' })
     expect(inspect('web').version).toEqual(version)
     expect(await revisions()).toHaveLength(1)
@@ -169,28 +169,28 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     stop_grace_period: 1s
     networks: [front]
     deploy: { replicas: 1 }`
-    expect((await deploy(usual({ extra }))).state).toBe('converged')
+    expect((await deploy(stackFile({ extra }))).state).toBe('converged')
     const talk = inspect('talk').version
 
-    const next = await plan(usual({ version: '2.0', replicas: 3, motd: 'wild' }), { prune: true })
+    const next = await plan(stackFile({ version: '2.0', replicas: 3, motd: 'wild' }), { prune: true })
     const web = next.items.find(({ name }) => name === 'labst_web')
     expect(web).toMatchObject({ verb: 'update', restarts: true, tasks: 3 })
     expect(web?.fields.map(({ name }) => name).toSorted()).toEqual(['environment.MODE', 'image', 'replicas'])
     expect(verbs(next)).toMatchObject({ 'service labst_talk': 'leave', 'service labst_gone': 'remove' })
-    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: next.id })
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: next.id })
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(inspect('talk').version).toEqual(talk)
     expect(docker('service', 'ls', '--format', '{{.Name}}')).not.toContain('labst_gone')
     expect(JSON.stringify(inspect('web').spec)).toContain('web:2.0@sha256')
 
     if (done.undo === null) throw new Error('The operation has no undo action.')
-    const back = await lab.ended(done.undo)
-    expect(back.state, told(back)).toBe('converged')
+    const back = await lab.runToEnd(done.undo)
+    expect(back.state, formatOperation(back)).toBe('converged')
     expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
     expect(docker('service', 'ls', '--format', '{{.Name}}')).toContain('labst_gone')
-    const kept = (await revisions()).slice(0, 3)
-    expect(kept.map(({ outcome }) => outcome)).toEqual(['converged', 'converged', 'converged'])
-    const [third, second, first] = kept
+    const saved = (await revisions()).slice(0, 3)
+    expect(saved.map(({ outcome }) => outcome)).toEqual(['converged', 'converged', 'converged'])
+    const [third, second, first] = saved
     expect([third?.number, second?.number]).toEqual([(first?.number ?? 0) + 2, (first?.number ?? 0) + 1])
   })
 
@@ -206,58 +206,58 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
       docker('service', 'inspect', '--format', '{{.Spec.TaskTemplate.ContainerSpec.Image}}', 'labst_tool')
     push('1.0')
     expect((await deploy(text)).state).toBe('converged')
-    const [then, first] = [image(), (await revisions())[0]?.id ?? '']
+    const [originalImage, first] = [image(), (await revisions())[0]?.id ?? '']
     push('2.0')
     expect((await deploy(text)).state).toBe('converged')
-    expect(image()).not.toBe(then)
+    expect(image()).not.toBe(originalImage)
 
     const { connectionId } = lab
-    const wish = { connectionId, stack, revision: first }
-    const back = await lab.app.handlers.stacks.planRevision(wish, lab.context)
+    const input = { connectionId, stack, revision: first }
+    const back = await lab.app.handlers.stacks.planRevision(input, lab.context)
     expect(verbs(back)).toMatchObject({ 'service labst_tool': 'update' })
-    const done = await lab.ended({ kind: 'stack.restore', stack, revision: first, plan: back.id })
-    expect(done.state, told(done)).toBe('converged')
-    expect(image()).toBe(then)
+    const done = await lab.runToEnd({ kind: 'stack.restore', stack, revision: first, plan: back.id })
+    expect(done.state, formatOperation(done)).toBe('converged')
+    expect(image()).toBe(originalImage)
   })
 
   it('reports a service that Docker rolls back, and keeps the others', async () => {
-    expect((await deploy(usual())).state).toBe('converged')
+    expect((await deploy(stackFile())).state).toBe('converged')
     const done = await deploy(
-      usual().replace('web:1.0', 'crash:1.0').replace('test: [CMD, ls]', 'test: [CMD, ls, /]'),
+      stackFile().replace('web:1.0', 'crash:1.0').replace('test: [CMD, ls]', 'test: [CMD, ls, /]'),
     )
-    expect(done.state, told(done)).toBe('rolledBack')
+    expect(done.state, formatOperation(done)).toBe('rolledBack')
     expect(done.detail).toMatch(/labst_web.*code 3/)
     expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
     expect((await revisions())[0]).toMatchObject({ outcome: 'rolledBack' })
   })
 
   it('detects drift, and refuses to overwrite changes made after the plan', async () => {
-    expect((await deploy(usual())).state).toBe('converged')
+    expect((await deploy(stackFile())).state).toBe('converged')
     docker('service', 'scale', '--detach', 'labst_web=1')
-    const seen = await plan(usual())
-    expect(seen.items.find(({ name }) => name === 'labst_web')?.fields).toEqual([
+    const result = await plan(stackFile())
+    expect(result.items.find(({ name }) => name === 'labst_web')?.fields).toEqual([
       { name: 'replicas', now: '1', after: '2', drift: true },
     ])
-    expect(seen.findings.find(({ code }) => code === 'plan.drift')?.message).toContain('replicas')
+    expect(result.findings.find(({ code }) => code === 'plan.drift')?.message).toContain('replicas')
 
     docker('service', 'update', '--detach', '--env-add', 'BY=hand', 'labst_web')
-    const refused = lab.run({ kind: 'stack.deploy', stack, plan: seen.id })
+    const refused = lab.run({ kind: 'stack.deploy', stack, plan: result.id })
     await expect(refused).rejects.toMatchObject({
       code: 'engine.conflict',
       message: expect.stringMatching(/labst_web.*environment\.BY/),
     })
     // The plan is valid again once the change is reverted, although the service's version has changed.
     docker('service', 'update', '--detach', '--env-rm', 'BY', 'labst_web')
-    const done = await lab.ended({ kind: 'stack.deploy', stack, plan: seen.id })
-    expect(done.state, told(done)).toBe('converged')
-    await expect(lab.run({ kind: 'stack.deploy', stack, plan: seen.id })).rejects.toMatchObject({
+    const done = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: result.id })
+    expect(done.state, formatOperation(done)).toBe('converged')
+    await expect(lab.run({ kind: 'stack.deploy', stack, plan: result.id })).rejects.toMatchObject({
       code: 'stack.planGone',
     })
   })
 
   it('rejects missing external networks, and changed secrets or configs with the same name', async () => {
-    expect((await deploy(usual())).state).toBe('converged')
-    const config = await plan(usual(), { files: { 'motd.txt': 'goodbye' } })
+    expect((await deploy(stackFile())).state).toBe('converged')
+    const config = await plan(stackFile(), { files: { 'motd.txt': 'goodbye' } })
     expect(config).toMatchObject({ blocked: true })
     expect(config.findings[0]).toMatchObject({
       severity: 'error',
@@ -269,13 +269,13 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     })
 
     // Docker never returns a secret's value, but Swarmdeck recognizes the secrets that it deployed.
-    const known = await plan(usual(), { files: { 'key.txt': 'another' } })
+    const known = await plan(stackFile(), { files: { 'key.txt': 'another' } })
     expect(known.findings[0]).toMatchObject({ code: 'plan.dataChanged', newName: { name: 'labst_key_v2' } })
 
     // For a secret created elsewhere, Docker reports the conflict before any service is changed.
     await clean()
-    deployByCli(stack, { 'stack.yml': usual(), 'key.txt': 'hush', 'motd.txt': 'hello' })
-    const secret = await deploy(usual({ version: '2.0' }), { files: { 'key.txt': 'another' } })
+    deployByCli(stack, { 'stack.yml': stackFile(), 'key.txt': 'hush', 'motd.txt': 'hello' })
+    const secret = await deploy(stackFile({ version: '2.0' }), { files: { 'key.txt': 'another' } })
     expect(secret).toMatchObject({
       state: 'failed',
       error: { code: 'engine.conflict', details: { newName: { key: 'key', name: 'labst_key_v2' } } },
@@ -284,13 +284,13 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     expect(JSON.stringify(secret)).not.toContain('another"')
     expect(JSON.stringify(inspect('web').spec)).toContain('web:1.0@sha256')
 
-    const wishes = await plan(
-      usual()
+    const unsatisfiable = await plan(
+      stackFile()
         .replace('replicas: 2', 'replicas: 1')
         .replace('node.platform.os == linux', 'node.labels.disk == ssd')
         .replace('front: { driver: overlay, attachable: true }', 'front: { external: true, name: nowhere }'),
     )
-    expect(wishes.findings.map(({ severity, code }) => `${severity} ${code}`)).toEqual(
+    expect(unsatisfiable.findings.map(({ severity, code }) => `${severity} ${code}`)).toEqual(
       expect.arrayContaining(['error plan.networkMissing', 'warning plan.noNodeFits']),
     )
   })
@@ -305,23 +305,23 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     networks: [front]
     deploy: { replicas: 1 }`,
     ).join('')
-    const made = await plan(usual({ extra: many }))
-    const begun = await lab.run({ kind: 'stack.deploy', stack, plan: made.id })
-    await lab.until(begun, ({ steps }) =>
+    const planned = await plan(stackFile({ extra: many }))
+    const started = await lab.run({ kind: 'stack.deploy', stack, plan: planned.id })
+    await lab.until(started, ({ steps }) =>
       steps.some(({ title, state }) => title === 'Create labst_web' && state !== 'waiting'),
     )
     labScript('cut', 'node1')
     try {
       await lab.until(
-        begun,
+        started,
         ({ detail, state }) => state !== 'running' || detail.startsWith('Waiting'),
         120_000,
       )
     } finally {
       labScript('heal', 'node1')
     }
-    const done = await lab.until(begun, ({ state }) => state !== 'running', 240_000)
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.until(started, ({ state }) => state !== 'running', 240_000)
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(docker('stack', 'services', stack, '--format', '{{.Name}}').split('\n')).toHaveLength(14)
   }, 420_000)
 
@@ -335,9 +335,9 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     networks: [front]
     deploy: { replicas: 0 }`,
     ).join('')
-    const made = await plan(usual({ extra: many }))
-    const stopped = await lab.stop(await lab.run({ kind: 'stack.deploy', stack, plan: made.id }))
-    expect(stopped.state, told(stopped)).toBe('stopped')
+    const planned = await plan(stackFile({ extra: many }))
+    const stopped = await lab.stop(await lab.run({ kind: 'stack.deploy', stack, plan: planned.id }))
+    expect(stopped.state, formatOperation(stopped)).toBe('stopped')
     expect(stopped.steps.map(({ state }) => state)).toContain('skipped')
     expect(stopped.detail).toContain('labst_')
     expect(names('service', 'ls').length).toBeLessThan(32)
@@ -345,7 +345,7 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
   })
 
   it('causes no changes when alternating with the Docker CLI on the same file', async () => {
-    const text = usual({ port: 18080 })
+    const text = stackFile({ port: 18080 })
     const files = { 'stack.yml': text, 'key.txt': 'hush', 'motd.txt': 'hello' }
     const byCli = (): string => deployByCli(stack, files)
     const tasks = (): string => docker('service', 'ps', '-q', 'labst_web')
@@ -364,51 +364,51 @@ describe.skipIf(!hasLab)('stacks, on the lab', () => {
     )
     const theirs = inspect('web')
     expect({ ...theirs.spec, TaskTemplate: {} }).toEqual({ ...ours, TaskTemplate: {} })
-    const seen = await plan(text)
-    expect(seen.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual(
-      seen.items.map(({ name }) => [name, 'leave', []]),
+    const result = await plan(text)
+    expect(result.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual(
+      result.items.map(({ name }) => [name, 'leave', []]),
     )
-    expect((await lab.ended({ kind: 'stack.deploy', stack, plan: seen.id })).state).toBe('converged')
+    expect((await lab.runToEnd({ kind: 'stack.deploy', stack, plan: result.id })).state).toBe('converged')
     expect(inspect('web').version).toEqual(theirs.version)
   })
 
   it('removes a stack with its volumes', async () => {
-    expect((await deploy(usual())).state).toBe('converged')
-    const on = [1, 2, 3].filter((node) => dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'))
-    expect(on).not.toEqual([])
-    const volumes = on.map((node) => ({
+    expect((await deploy(stackFile())).state).toBe('converged')
+    const volumeNodes = [1, 2, 3].filter((node) => dockerOn(node, 'volume', 'ls', '-q').includes('labst_data'))
+    expect(volumeNodes).not.toEqual([])
+    const volumes = volumeNodes.map((node) => ({
       node: dockerOn(node, 'info', '--format', '{{.Swarm.NodeID}}'),
       name: 'labst_data',
     }))
     // The preview counts tasks in the live cluster state, which lags slightly.
     await eventually(async () => {
-      const seen = await lab.preview({ kind: 'stack.remove', stack, volumes })
-      expect(seen.typedName).toBe(stack)
-      expect(seen.consequences.map(({ text }) => text).join('\n')).toMatch(/2 services.*3 running tasks/)
+      const result = await lab.preview({ kind: 'stack.remove', stack, volumes })
+      expect(result.typedName).toBe(stack)
+      expect(result.consequences.map(({ text }) => text).join('\n')).toMatch(/2 services.*3 running tasks/)
     })
-    const done = await lab.ended({ kind: 'stack.remove', stack, volumes })
-    expect(done.state, told(done)).toBe('converged')
+    const done = await lab.runToEnd({ kind: 'stack.remove', stack, volumes })
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(names('service', 'ls')).toEqual([])
     for (const kind of ['network', 'secret', 'config']) expect(names(kind, 'ls')).toEqual([])
-    for (const node of on) expect(dockerOn(node, 'volume', 'ls', '-q')).not.toContain('labst_data')
+    for (const node of volumeNodes) expect(dockerOn(node, 'volume', 'ls', '-q')).not.toContain('labst_data')
     await expect(lab.run({ kind: 'stack.remove', stack })).rejects.toMatchObject({ code: 'engine.notFound' })
   })
 
   it('keeps resources that another service uses, and removes them once it is gone', async () => {
-    expect((await deploy(usual())).state).toBe('converged')
+    expect((await deploy(stackFile())).state).toBe('converged')
     const other = ['--name', 'labother', '--network', 'labst_front', '--secret', 'labst_key']
     docker('service', 'create', '--detach', ...other, 'registry.lab:5000/chatty:1.0')
     try {
-      const done = await lab.ended({ kind: 'stack.remove', stack, volumes: [] })
-      expect(done, told(done)).toMatchObject({ state: 'failed', error: { code: 'engine.conflict' } })
+      const done = await lab.runToEnd({ kind: 'stack.remove', stack, volumes: [] })
+      expect(done, formatOperation(done)).toMatchObject({ state: 'failed', error: { code: 'engine.conflict' } })
       expect(done.error?.message).toMatch(/labst_key.*labother.*labst_front.*labother/)
       expect([names('service', 'ls'), names('config', 'ls')]).toEqual([[], []])
       expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([['labst_key'], ['labst_front']])
     } finally {
       docker('service', 'rm', 'labother')
     }
-    const rest = await lab.ended({ kind: 'stack.remove', stack, volumes: [] })
-    expect(rest.state, told(rest)).toBe('converged')
+    const rest = await lab.runToEnd({ kind: 'stack.remove', stack, volumes: [] })
+    expect(rest.state, formatOperation(rest)).toBe('converged')
     // The node releases the network once the other service's task has stopped.
     await eventually(() => expect([names('secret', 'ls'), names('network', 'ls')]).toEqual([[], []]))
   })
@@ -436,10 +436,10 @@ networks:
       { connectionId: lab.connectionId, stack },
       lab.context,
     )
-    for (const wish of [text, written.files[0]?.text ?? '']) {
-      const seen = await plan(wish)
-      expect(seen.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
-      expect(seen.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual([
+    for (const input of [text, written.files[0]?.text ?? '']) {
+      const result = await plan(input)
+      expect(result.findings.filter(({ severity }) => severity !== 'note')).toEqual([])
+      expect(result.items.map(({ name, verb, fields }) => [name, verb, fields])).toEqual([
         ['labst_exporter', 'leave', []],
       ])
     }
@@ -454,12 +454,12 @@ networks:
       )
     await logIn('hush-one')
     try {
-      expect((await deploy(usual())).state).toBe('converged')
-      expect(Object.values(verbs(await plan(usual())))).not.toContain('update')
+      expect((await deploy(stackFile())).state).toBe('converged')
+      expect(Object.values(verbs(await plan(stackFile())))).not.toContain('update')
       const running = docker('stack', 'ps', '-q', stack)
 
       await logIn('hush-two')
-      const renewing = await plan(usual())
+      const renewing = await plan(stackFile())
       expect(renewing.items.filter(({ verb }) => verb === 'update')).toMatchObject([
         {
           name: 'labst_web',
@@ -474,11 +474,11 @@ networks:
           note: expect.stringContaining('registry credentials'),
         },
       ])
-      const done = await lab.ended({ kind: 'stack.deploy', stack, plan: renewing.id })
-      expect(done.state, told(done)).toBe('converged')
+      const done = await lab.runToEnd({ kind: 'stack.deploy', stack, plan: renewing.id })
+      expect(done.state, formatOperation(done)).toBe('converged')
       expect(docker('stack', 'ps', '-q', stack)).toBe(running)
-      expect(Object.values(verbs(await plan(usual())))).not.toContain('update')
-      expect(lab.wroteDown('hush-two')).toBe(false)
+      expect(Object.values(verbs(await plan(stackFile())))).not.toContain('update')
+      expect(lab.hasRecorded('hush-two')).toBe(false)
     } finally {
       await lab.app.handlers.registries.logOut({ server }, lab.context)
     }
@@ -486,9 +486,9 @@ networks:
 })
 
 /** Applies the defaults of the contract's schema. */
-const parsed = (given: StackSourceInput) => ({
+const withDefaults = (input: StackSourceInput) => ({
   env: {},
   profiles: [],
-  ...given,
-  files: given.files.map((file) => ({ encoding: 'utf8' as const, ...file })),
+  ...input,
+  files: input.files.map((file) => ({ encoding: 'utf8' as const, ...file })),
 })

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest'
 import type { StackRevision } from '../../../shared/model/stack.ts'
-import { canonical } from '../services/canonical.ts'
+import { canonicalizeSpec } from '../services/canonical.ts'
 import { digestsOf } from '../services/fieldDiff.ts'
 import type { LiveSwarm } from './liveStack.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import { serviceFields } from '../services/serviceFields.ts'
-import { standingDeploys } from './standingDeploys.ts'
+import { findLiveRevisions } from './standingDeploys.ts'
 
 type Images = Readonly<Record<string, string>>
 const specOf = (image: string, replicas = 1) => ({
@@ -18,7 +18,7 @@ const deploy = (number: number, images: Images, outcome?: StackRevision['outcome
   const digests = Object.fromEntries(
     Object.entries(images).map(([name, image]) => [
       `shop_${name}`,
-      digestsOf(serviceFields(canonical(specOf(image), new Map()))),
+      digestsOf(serviceFields(canonicalizeSpec(specOf(image), new Map()))),
     ]),
   )
   return revisionFixture(number, { digests }, outcome)
@@ -37,19 +37,19 @@ const live = (images: Images, replicas = 1): LiveSwarm => ({
   secrets: [],
   configs: [],
 })
-const seen = (history: Parameters<typeof standingDeploys>[0], now: LiveSwarm) => {
-  const { services, newest, whole } = standingDeploys(history, now, 'shop')
+const summarize = (history: Parameters<typeof findLiveRevisions>[0], now: LiveSwarm) => {
+  const { services, newest, lastComplete } = findLiveRevisions(history, now, 'shop')
   return {
     newest: newest?.revision.number ?? null,
-    whole: whole?.revision.number ?? null,
-    services: [...services].map(([name, { by, drift }]) => `${name} ${by.revision.number} ${drift.join()}`),
+    whole: lastComplete?.revision.number ?? null,
+    services: [...services].map(([name, { deployedBy, drift }]) => `${name} ${deployedBy.revision.number} ${drift.join()}`),
   }
 }
 const first = deploy(1, { web: 'web:1', api: 'api:1' })
 
 it('treats a detached deploy as live, not as drift', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'detached')
-  expect(seen([second, first], live({ web: 'web:2', api: 'api:2' }))).toEqual({
+  expect(summarize([second, first], live({ web: 'web:2', api: 'api:2' }))).toEqual({
     newest: 2,
     whole: 2,
     services: ['shop_web 2 ', 'shop_api 2 '],
@@ -58,7 +58,7 @@ it('treats a detached deploy as live, not as drift', () => {
 
 it('tracks each service separately after a partial deploy, and undoes to the previous revision', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:2' }, 'failed')
-  expect(seen([second, first], live({ web: 'web:2', api: 'api:1' }))).toEqual({
+  expect(summarize([second, first], live({ web: 'web:2', api: 'api:1' }))).toEqual({
     newest: 2,
     whole: 1,
     services: ['shop_web 2 ', 'shop_api 1 '],
@@ -67,7 +67,7 @@ it('tracks each service separately after a partial deploy, and undoes to the pre
 
 it('assigns a rolled-back service to the previous revision', () => {
   const second = deploy(2, { web: 'web:2', api: 'api:1' }, 'rolledBack')
-  expect(seen([second, first], live({ web: 'web:1' }))).toMatchObject({
+  expect(summarize([second, first], live({ web: 'web:1' }))).toMatchObject({
     newest: 1,
     whole: 1,
     services: ['shop_web 1 '],
@@ -77,10 +77,10 @@ it('assigns a rolled-back service to the previous revision', () => {
 it('measures drift against the closest revision since the last successful deploy', () => {
   const second = deploy(2, { web: 'web:2' }, 'failed')
   const third = deploy(3, { web: 'web:3' })
-  expect(seen([second, first], live({ web: 'web:2' }, 5)).services).toEqual(['shop_web 2 replicas'])
-  expect(seen([third, first], live({ web: 'web:1' })).services).toEqual(['shop_web 3 image'])
+  expect(summarize([second, first], live({ web: 'web:2' }, 5)).services).toEqual(['shop_web 2 replicas'])
+  expect(summarize([third, first], live({ web: 'web:1' })).services).toEqual(['shop_web 3 image'])
 })
 
 it('finds no revision for a removed stack', () => {
-  expect(seen([first], live({}))).toEqual({ newest: null, whole: null, services: [] })
+  expect(summarize([first], live({}))).toEqual({ newest: null, whole: null, services: [] })
 })

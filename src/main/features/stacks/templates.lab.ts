@@ -1,11 +1,11 @@
 // Checks that a real swarm accepts every built-in template, with lab images in place of the real ones.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 import { tryTemplate } from '../../../testing/stacks/trialFixture.ts'
-import { ownTemplates } from './templates/own/index.ts'
+import { builtInTemplates } from './templates/own/index.ts'
 
 const stack = 'tmpl'
 const image = 'registry.lab:5000/chatty:1.0'
@@ -20,7 +20,7 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     await lab.close()
   })
 
-  it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))('%s', async (_, { id, fields }) => {
+  it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))('%s', async (_, { id, fields }) => {
     await removeStack(stack)
     const { connectionId, context } = lab
     const values = fields.map(({ name, of, value }) => [
@@ -41,16 +41,16 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
       context,
     )
     expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([])
-    const begun = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
+    const started = await lab.run({ kind: 'stack.deploy', stack, plan: plan.id })
     const wanted = plan.items.filter(({ kind }) => kind === 'service').map(({ name }) => name)
     expect(wanted).not.toEqual([])
     // Only check that Docker accepts the services, because the substitute images behave differently.
     await eventually(async () => {
-      const now = await lab.get(begun)
-      const there = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
-      expect(there.toSorted(), told(now)).toEqual(wanted.toSorted())
+      const now = await lab.get(started)
+      const existing = dockerOn(1, 'stack', 'services', stack, '--format', '{{.Name}}').split('\n')
+      expect(existing.toSorted(), formatOperation(now)).toEqual(wanted.toSorted())
     })
-    await lab.stop(begun)
+    await lab.stop(started)
   })
 
   // This image serves / on port 80. Audiobookshelf's check needs /healthcheck, and Uptime Kuma's page is on port 3001.
@@ -60,7 +60,7 @@ describe.skipIf(!hasLab)('templates, on the lab', () => {
     ['uptime-kuma', 'noResponse', 45_000],
   ])('the trial of %s with a plain web server ends as %s', async (id, outcome, timeoutMs) => {
     await removeStack(stack)
-    const template = ownTemplates.find(({ entry }) => entry.id === id)
+    const template = builtInTemplates.find(({ entry }) => entry.id === id)
     const options = { image: 'registry.lab:5000/web:1.0', timeoutMs, stableMs: 1000 }
     expect(template && (await tryTemplate(lab, template, options))).toMatchObject({ outcome })
     expect(dockerOn(1, 'volume', 'ls', '-q', '--filter', 'name=trial_')).toBe('')

@@ -5,8 +5,8 @@ import type { UpdateState } from '../../../shared/model/service.ts'
 import { stackPlan } from '../../../shared/model/stack.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { HeldPlan } from './heldPlans.ts'
-import { liveService } from './liveStack.ts'
+import type { PendingPlan } from './heldPlans.ts'
+import { parseLiveService } from './liveStack.ts'
 import { planServices } from './planServices.ts'
 import { revisionFixture } from '../../../testing/stacks/revisionFixture.ts'
 import type { Outcome } from './revisionTable.ts'
@@ -23,7 +23,7 @@ const specOf = (image = '', more: { env?: string; isJob?: boolean } = {}) => ({
 type Spec = ReturnType<typeof specOf>
 
 function plan(wanted: Spec, running: Spec, update: UpdateState, task: Partial<Task>, isUnattended = true) {
-  const live = liveService({
+  const live = parseLiveService({
     ID: 's1',
     Version: { Index: 1 },
     Spec: running,
@@ -90,7 +90,7 @@ const check =
         { digests: planOf(spec).digests, images: { shop_web: spec.TaskTemplate.ContainerSpec.Image } },
         result,
       )
-    const held: HeldPlan = {
+    const pending: PendingPlan = {
       plan: stackPlan.parse({
         id: 'p',
         connectionId: 'c',
@@ -116,7 +116,7 @@ const check =
       digests,
     }
     checkUnattendedPlan(
-      held,
+      pending,
       [revisionOf(deployed, outcome), ...earlier.map((each) => revisionOf(...each))],
       state,
     )

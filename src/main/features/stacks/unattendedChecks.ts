@@ -1,14 +1,14 @@
 // The checks that a plan must pass before a rule deploys it. A person who reads the plan may still deploy it.
 import { AppError } from '../../../shared/errors.ts'
-import { stable } from '../../../shared/util/json.ts'
+import { stableStringify } from '../../../shared/util/json.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { imageOf } from '../../core/compose/convert/updateSpec.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
 import { checkFloatingDatabase, checkMajorVersion, type FieldDigests } from '../services/index.ts'
-import type { HeldPlan, WantedService } from './heldPlans.ts'
-import type { KeptRevision } from './revisionTable.ts'
+import type { PendingPlan, DesiredService } from './heldPlans.ts'
+import type { StoredRevision } from './revisionTable.ts'
 
 type HoldReason = 'variableUnset' | 'editsUnknown' | 'majorVersion' | 'rolledBack'
 
@@ -17,25 +17,25 @@ const LOOKUP_HINT =
   'For a private registry, save its credentials in Settings ▸ Registries. If only the nodes can get the image, deploy the plan once with “Do not resolve images”; later commits keep that choice.'
 
 /** `stack.blocked`, with the reason in `details.reason`. */
-export const heldBack = (stack: string, reason: HoldReason, because: string, hint = REVIEW_HINT): AppError =>
-  new AppError('stack.blocked', `The newest commit of ${stack} is held back: ${because}`, {
+export const heldBackError = (stack: string, reason: HoldReason, explanation: string, hint = REVIEW_HINT): AppError =>
+  new AppError('stack.blocked', `The newest commit of ${stack} is held back: ${explanation}`, {
     hint,
     details: { reason },
   })
 
 /** @param history the stack's revisions, newest first */
 export function checkUnattendedPlan(
-  held: HeldPlan,
-  history: readonly [KeptRevision, ...KeptRevision[]],
+  pending: PendingPlan,
+  history: readonly [StoredRevision, ...StoredRevision[]],
   state: Pick<ClusterState, 'services' | 'tasks'>,
 ): void {
   const [last] = history
-  const { plan, services, unsetVariables = [] } = held
+  const { plan, services, unsetVariables = [] } = pending
   if (unsetVariables.length > 0)
-    throw heldBack(
+    throw heldBackError(
       plan.stack,
       'variableUnset',
-      `no value is set for ${listed(unsetVariables)}.`,
+      `no value is set for ${formatList(unsetVariables)}.`,
       'Open the plan, choose Edit files and enter a value, or commit a default, as in ${NAME:-default}.',
     )
   for (const service of services) {
@@ -56,20 +56,20 @@ export function checkUnattendedPlan(
     const upgrade =
       (live === null ? null : checkMajorVersion(rawSpec.parse(live.spec), image)) ??
       (startsTasks && current !== undefined ? checkFloatingDatabase(rawSpec.parse(spec), current) : null)
-    if (upgrade !== null) throw heldBack(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
+    if (upgrade !== null) throw heldBackError(plan.stack, 'majorVersion', upgrade.message, upgrade.hint)
     const isJobRunning = current !== undefined && runsToCompletion(current) && current.running > 0
     // A commit that changes the job itself may be the fix for a run that hangs.
-    const isUnrelated = settingsOf(held.digests[name]) === settingsOf(last.document.digests[name])
+    const isUnrelated = settingsOf(pending.digests[name]) === settingsOf(last.document.digests[name])
     if (service.changes && isJobRunning && isUnrelated)
       throw new AppError(
         'stack.jobRunning',
         `The newest commit of ${plan.stack} is held back until the job ${name} has finished, because deploying would stop it.`,
       )
     if (
-      repeatsRollback(service, held.digests[name], last, state) ||
-      repeatsEarlierRollback(service, held.digests[name], history)
+      repeatsRollback(service, pending.digests[name], last, state) ||
+      repeatsEarlierRollback(service, pending.digests[name], history)
     )
-      throw heldBack(
+      throw heldBackError(
         plan.stack,
         'rolledBack',
         `it would repeat an update of ${name} that was rolled back.`,
@@ -80,9 +80,9 @@ export function checkUnattendedPlan(
 
 /** An update counts as a new attempt if the service's files or its image digest have changed since. */
 function repeatsRollback(
-  { name, live, spec, changes }: WantedService,
+  { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
-  { revision, document }: KeptRevision,
+  { revision, document }: StoredRevision,
   { services, tasks }: Pick<ClusterState, 'services' | 'tasks'>,
 ): boolean {
   if (live === null || !changes || settingsOf(fields) !== settingsOf(document.digests[name])) return false
@@ -98,12 +98,12 @@ function repeatsRollback(
 
 /** Docker forgets a rollback with the next update, so only the history shows an earlier one. */
 function repeatsEarlierRollback(
-  { name, live, spec, changes }: WantedService,
+  { name, live, spec, changes }: DesiredService,
   fields: FieldDigests[string] | undefined,
-  history: readonly KeptRevision[],
+  history: readonly StoredRevision[],
 ): boolean {
   if (live === null || !changes) return false
-  const matches = ({ document }: KeptRevision): boolean =>
+  const matches = ({ document }: StoredRevision): boolean =>
     document.images[name] === imageOf(spec) && settingsOf(document.digests[name]) === settingsOf(fields)
   const index = history.findIndex(
     (each) => ['converged', 'rolledBack'].includes(each.revision.outcome) && matches(each),
@@ -117,7 +117,7 @@ function repeatsEarlierRollback(
 
 /** The fields that can fix a failed update, except for the image. */
 const settingsOf = (fields: FieldDigests[string] = {}): string =>
-  stable(
+  stableStringify(
     Object.fromEntries(
       Object.entries(fields).filter(([name]) => !/^(image|replicas|force_update|platforms\..*)$/.test(name)),
     ),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { sampleNode } from '../../../testing/shared/samples.ts'
 import type { PlanItem } from '../../../shared/model/stack.ts'
-import { planFiles } from './volumeFiles.ts'
+import { planVolumeFiles } from './volumeFiles.ts'
 
 const nodes = ['node1', 'node2'].map((hostname) => sampleNode({ id: `id-${hostname}`, hostname }))
 const seen = new Map(nodes.map(({ id }) => [id, []]))
@@ -39,7 +39,7 @@ const file = (path: string) => ({ path, text: 'a', encoding: 'utf8' as const })
 const files = [file('site/css/a.css'), file('sites.txt')]
 
 test('copies a folder’s files into its new volume on the service’s node', () => {
-  const { items, findings, fills } = planFiles([item('create')], [web], { files, compose: [] }, nodes, seen)
+  const { items, findings, fills } = planVolumeFiles([item('create')], [web], { files, compose: [] }, nodes, seen)
   expect(fills).toMatchObject([
     {
       node: { hostname: 'node2' },
@@ -51,12 +51,12 @@ test('copies a folder’s files into its new volume on the service’s node', ()
   ])
   expect(items[0]?.note).toMatch(/1 file from site/)
   expect(findings).toEqual([])
-  expect(planFiles([item('leave')], [web], { files, compose: [] }, nodes, seen).fills).toEqual([])
+  expect(planVolumeFiles([item('leave')], [web], { files, compose: [] }, nodes, seen).fills).toEqual([])
 })
 
 test('warns if a volume will start without its files', () => {
   const messages = (...rest: [typeof files, typeof seen]) =>
-    planFiles([item('create')], [web], { files: rest[0], compose: [] }, nodes, rest[1]).findings.map(
+    planVolumeFiles([item('create')], [web], { files: rest[0], compose: [] }, nodes, rest[1]).findings.map(
       ({ message }) => message,
     )
   expect(messages([], seen)).toEqual([

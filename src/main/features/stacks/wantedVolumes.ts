@@ -1,12 +1,12 @@
 // Lists the named volumes that services mount, with the options that Docker would create them with.
-import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Json } from '../../core/compose/stackRequests.ts'
-import { passwordMark } from '../storage/index.ts'
-import { at, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
+import { passwordFingerprint } from '../storage/index.ts'
+import { getPath, listOf, recordOf, textOf } from '../../../shared/util/json.ts'
 
 type Options = Readonly<Record<string, string>>
 
-export interface WantedVolume {
+export interface DesiredVolume {
   readonly name: string
   /** The services that mount it. */
   readonly services: readonly string[]
@@ -22,19 +22,19 @@ interface NamedSpec {
 }
 
 /** Returns one entry per volume name, in mount order. */
-export function wantedVolumes(services: readonly NamedSpec[]): WantedVolume[] {
-  const found = new Map<string, WantedVolume>()
+export function findDesiredVolumes(services: readonly NamedSpec[]): DesiredVolume[] {
+  const found = new Map<string, DesiredVolume>()
   for (const { name: service, spec } of services) {
-    for (const mount of listOf(at(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))) {
-      const name = textOf(at(mount, 'Source'))
-      if (at(mount, 'Type') !== 'volume' || name === '') continue
+    for (const mount of listOf(getPath(spec, 'TaskTemplate', 'ContainerSpec', 'Mounts'))) {
+      const name = textOf(getPath(mount, 'Source'))
+      if (getPath(mount, 'Type') !== 'volume' || name === '') continue
       const known = found.get(name)
-      const made = known === undefined || known.asked === null ? madeOf(mount) : known
+      const config = known === undefined || known.asked === null ? getCreateOptions(mount) : known
       found.set(name, {
         name,
         services: [...new Set([...(known?.services ?? []), service])],
-        asked: made.asked,
-        passwordMark: made.passwordMark,
+        asked: config.asked,
+        passwordMark: config.passwordMark,
       })
     }
   }
@@ -42,21 +42,21 @@ export function wantedVolumes(services: readonly NamedSpec[]): WantedVolume[] {
 }
 
 /** A volume that the stack creates has the stack's label. An external volume has no options. */
-function madeOf(mount: unknown): Pick<WantedVolume, 'asked' | 'passwordMark'> {
-  const made = at(mount, 'VolumeOptions', 'DriverConfig')
-  const labels = recordOf(at(mount, 'VolumeOptions', 'Labels'))
+function getCreateOptions(mount: unknown): Pick<DesiredVolume, 'asked' | 'passwordMark'> {
+  const config = getPath(mount, 'VolumeOptions', 'DriverConfig')
+  const labels = recordOf(getPath(mount, 'VolumeOptions', 'Labels'))
   const options = Object.fromEntries(
-    Object.entries(recordOf(at(made, 'Options'))).map(([key, value]) => [key, String(value)]),
+    Object.entries(recordOf(getPath(config, 'Options'))).map(([key, value]) => [key, String(value)]),
   )
-  const isMade = made !== undefined || 'com.docker.stack.namespace' in labels
+  const isOwnedByStack = config !== undefined || 'com.docker.stack.namespace' in labels
   return {
-    asked: isMade ? optionsWithDriver(textOf(at(made, 'Name')), options) : null,
-    passwordMark: passwordMark(options),
+    asked: isOwnedByStack ? optionsWithDriver(textOf(getPath(config, 'Name')), options) : null,
+    passwordMark: passwordFingerprint(options),
   }
 }
 
 /** Treats the driver as one more option, so that it is compared in the same way. */
 export const optionsWithDriver = (driver: string, options: Options): Record<string, string> => ({
   driver: driver === '' ? 'local' : driver,
-  ...maskedOptions(options),
+  ...maskOptions(options),
 })

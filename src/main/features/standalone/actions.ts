@@ -5,15 +5,15 @@ import { projectPreview } from './projectPreview.ts'
 import type { ProjectTools } from './tools.ts'
 
 const up = defineAction<'compose.up', ProjectTools>({
-  preview: (wish, { engine, tools, signal }) =>
-    projectPreview(engine, () => tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => projectUp(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) =>
+    projectPreview(engine, () => tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => projectUp(engine, action, tools, signal),
 })
 
 const down = defineAction<'compose.down', ProjectTools>({
-  preview: (wish, { engine, tools, signal }) =>
-    projectPreview(engine, () => tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => projectDown(engine, wish, tools, signal),
+  preview: (action, { engine, tools, signal }) =>
+    projectPreview(engine, () => tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => projectDown(engine, action, tools, signal),
 })
 
 export const standaloneActions = {

@@ -4,11 +4,11 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { memoryFile, tarOf, type TarEntry } from '../../core/docker/tar.ts'
+import { memoryFile, createTarStream, type TarEntry } from '../../core/docker/tar.ts'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { changesInWords, downScript, goneIn, keptIn, unpackScript, upScript } from './composeScript.ts'
-import type { FoundCompose } from './findCompose.ts'
-import { mountsFile, projectOf, staysFile } from './project.ts'
+import { describeFileChanges, downScript, parseRemovedPaths, parseKeptPaths, unpackScript, upScript } from './composeScript.ts'
+import type { ComposeCli } from './findCompose.ts'
+import { mountsFile, createProjectBundle, keepListFile } from './project.ts'
 
 const { signal } = new AbortController()
 const busybox = '/bin/busybox'
@@ -22,86 +22,86 @@ const folder = (path: string): TarEntry => ({ path, mode: 0o755, content: { kind
 describe('uploading a project', () => {
   let shell: readonly string[] = []
   let home = ''
-  let gone: string[] = []
-  let at = ''
+  let removed: string[] = []
+  let projectDir = ''
   beforeEach(() => {
     shell = ['sh']
     home = mkdtempSync(join(tmpdir(), 'unpack-'))
-    at = join(home, 'swarmdeck/projects/shop')
+    projectDir = join(home, 'swarmdeck/projects/shop')
   })
   afterEach(() => rmSync(home, { recursive: true, force: true }))
 
   /** @returns the paths that were kept */
   const send = async (
     files: Readonly<Record<string, string>>,
-    more: readonly TarEntry[] = [],
+    extraEntries: readonly TarEntry[] = [],
     change = (script: string) => script,
   ): Promise<string[]> => {
     const given = Object.entries({ 'compose.yaml': 'services: {}', ...files })
-    const entries = [...more, ...given.map(([path, text]) => memoryFile(path, Buffer.from(text)))]
-    const pieces: Uint8Array[] = []
-    for await (const piece of tarOf(entries)) pieces.push(piece)
-    const input = Buffer.concat(pieces)
+    const entries = [...extraEntries, ...given.map(([path, text]) => memoryFile(path, Buffer.from(text)))]
+    const chunks: Uint8Array[] = []
+    for await (const chunk of createTarStream(entries)) chunks.push(chunk)
+    const input = Buffer.concat(chunks)
     const script = change(unpackScript('shop', input.length, ['compose.yaml']))
-    const [program = 'sh', ...words] = shell
-    const stdout = execFileSync(program, [...words, '-c', script], {
+    const [program = 'sh', ...args] = shell
+    const stdout = execFileSync(program, [...args, '-c', script], {
       input,
       encoding: 'utf8',
       stdio: 'pipe',
       env: { PATH: process.env['PATH'], HOME: home, XDG_DATA_HOME: home, LC_ALL: 'C' },
     })
-    expect(stdout.trim().split('\n').at(-1)).toBe(at)
-    expect(there('ls -d .swarmdeck.*')).toBe('.swarmdeck.files')
-    gone = goneIn(stdout)
-    return keptIn(stdout)
+    expect(stdout.trim().split('\n').at(-1)).toBe(projectDir)
+    expect(onHost('ls -d .swarmdeck.*')).toBe('.swarmdeck.files')
+    removed = parseRemovedPaths(stdout)
+    return parseKeptPaths(stdout)
   }
-  const there = (script: string): string =>
-    execFileSync('sh', ['-c', script], { cwd: at, encoding: 'utf8' }).trim()
+  const onHost = (script: string): string =>
+    execFileSync('sh', ['-c', script], { cwd: projectDir, encoding: 'utf8' }).trim()
 
   it('unpacks all files with readable modes into a private folder', async () => {
     const odd = { 'a name  with spaces ': '1', '-rf': '2', 'conf/back\\new': '3', 'grüße/ö': '4' }
     expect(await send(odd)).toEqual([])
-    expect(there('stat -c %a . conf conf/*; cat ./a* ./-rf conf/* gr*/*')).toBe('700\n755\n644\n1234')
+    expect(onHost('stat -c %a . conf conf/*; cat ./a* ./-rf conf/* gr*/*')).toBe('700\n755\n644\n1234')
     expect(await send({ 'a name  with spaces ': '5' })).toEqual([])
-    expect(there('cat ./a*; find . -type f | sort')).toBe(
+    expect(onHost('cat ./a*; find . -type f | sort')).toBe(
       '5./.swarmdeck.files\n./a name  with spaces \n./compose.yaml',
     )
   })
 
   it('updates files but keeps those changed on the host, even if they are sent again', async () => {
     await send({ 'conf/a': '1', 'data/app.sqlite': 'empty', 'data/seed': 'x', 'old/a': 'x', '.env': 'A=1' })
-    there(
+    onHost(
       'echo rows > data/app.sqlite; echo mine > data/seed; echo B=2 | tee .env > compose.yaml; echo w > written',
     )
     const kept = await send({ 'conf/a': '2', 'data/app.sqlite': 'empty', '.env': 'A=1' })
     expect(kept).toEqual(['data/app.sqlite', 'data/seed'])
-    expect(there('cat conf/a data/app.sqlite data/seed .env compose.yaml written; ls old')).toBe(
+    expect(onHost('cat conf/a data/app.sqlite data/seed .env compose.yaml written; ls old')).toBe(
       '2rows\nmine\nA=1services: {}w',
     )
     expect(await send({ 'data/app.sqlite': 'newer' })).toEqual(['data/app.sqlite'])
-    expect(there('cat data/*; ls conf')).toBe('rows\nmine')
+    expect(onHost('cat data/*; ls conf')).toBe('rows\nmine')
   })
 
   it('keeps needed files that were not sent again, and lists removed files', async () => {
     const stays = (...paths: string[]): TarEntry =>
-      memoryFile(staysFile, Buffer.from(paths.join('\n') + '\n'))
+      memoryFile(keepListFile, Buffer.from(paths.join('\n') + '\n'))
     await send({ '.env': 'PASSWORD=x', 'redis.conf': '1', 'conf/a': '1', confidential: '1', 'old/b': '1' })
     expect(await send({}, [stays('./.env', './redis.conf', './conf')])).toEqual([])
-    expect(gone).toEqual(['confidential', 'old/b'])
-    expect(there('cat .env redis.conf conf/a')).toBe('PASSWORD=x11')
+    expect(removed).toEqual(['confidential', 'old/b'])
+    expect(onHost('cat .env redis.conf conf/a')).toBe('PASSWORD=x11')
     // Send only the Compose file.
     await send({}, [stays('.')])
-    expect([gone, there('find . -type f | wc -l')]).toEqual([[], '5'])
+    expect([removed, onHost('find . -type f | wc -l')]).toEqual([[], '5'])
     // Kept files are still tracked, so they can later be removed or replaced.
     await send({ 'redis.conf': '2' }, [stays('./.env')])
-    expect([gone, there('cat .env redis.conf')]).toEqual([['conf/a'], 'PASSWORD=x2'])
+    expect([removed, onHost('cat .env redis.conf')]).toEqual([['conf/a'], 'PASSWORD=x2'])
   })
 
   it('keeps a database together with its journal', async () => {
     await send({ a: '1', 'a-wal': 'w1', b: '1', c: '1', d: '1', 'd-wal': 'w1' })
-    there('echo rows > a; rm a-wal; echo rows > b-wal; echo rows > c-journal')
+    onHost('echo rows > a; rm a-wal; echo rows > b-wal; echo rows > c-journal')
     expect(await send({ a: '1', 'a-wal': 'w1', b: '2', d: '2', 'd-wal': 'w2' })).toEqual(['a', 'b', 'c'])
-    expect(there('cat a b b-wal c d d-wal; ls')).toBe(
+    expect(onHost('cat a b b-wal c d d-wal; ls')).toBe(
       'rows\n1rows\n12w2a\nb\nb-wal\nc\nc-journal\ncompose.yaml\nd\nd-wal',
     )
   })
@@ -113,51 +113,51 @@ describe('uploading a project', () => {
     it('keeps a changed database folder intact and reports it once', async () => {
       const db = [mounts('my data', 'my data/sub')]
       await send({ 'my data/CURRENT': '1', 'my data/3.log': 'a', 'my data/sub/x': '1', conf: '1' }, db)
-      there('cd my*; echo 2 > CURRENT; echo b > 5.log')
+      onHost('cd my*; echo 2 > CURRENT; echo b > 5.log')
       const next = { 'my data/CURRENT': '1', 'my data/7.log': 'c', 'my data/sub/x': '2', conf: '2' }
       expect(await send(next, db)).toEqual(['my data'])
       const all = 'cat conf my*/CURRENT my*/sub/x; ls my*'
-      expect(there(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
+      expect(onHost(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
       // The folder also survives if none of its files are sent, or if it is no longer mounted.
       expect(await send({ conf: '2' }, db)).toEqual([])
       expect(await send({ conf: '2' })).toEqual([])
       expect(await send({ conf: '2' })).toEqual([])
-      expect(there(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
+      expect(onHost(all)).toBe('22\n13.log\n5.log\nCURRENT\nsub')
     })
 
     it('keeps a folder that existed before the first upload or has become a symlink', async () => {
-      mkdirSync(at, { recursive: true })
-      there('mkdir db; echo 1 > db/CURRENT; echo b > db/3.log')
+      mkdirSync(projectDir, { recursive: true })
+      onHost('mkdir db; echo 1 > db/CURRENT; echo b > db/3.log')
       const sent = { 'db/CURRENT': '1\n', 'db/7.log': 'c', 'far/a': '1', 'far/b': '1' }
       expect(await send(sent, [mounts('db', 'far')])).toEqual(['db'])
-      there('mv far ../far; ln -s ../far far')
+      onHost('mv far ../far; ln -s ../far far')
       expect(await send({ 'far/a': '2' }, [mounts('db', 'far')])).toEqual(['far'])
-      expect(there('ls db; cat far/*')).toBe('3.log\nCURRENT\n11')
+      expect(onHost('ls db; cat far/*')).toBe('3.log\nCURRENT\n11')
     })
 
     it('updates a mounted symlink', async () => {
       const files = { '1/a': '1', '2/a': '2' }
       await send(files, [mounts('now'), link('now', '1')])
       expect(await send(files, [mounts('now'), link('now', '2')])).toEqual([])
-      expect(there('cat now/a')).toBe('2')
+      expect(onHost('cat now/a')).toBe('2')
     })
 
     it('updates the folder only while it has no changes on the host', async () => {
       await send({ 'html/a': '1', 'html/b': '1', 'html/sub/c': '1' }, [mounts('html')])
       // Docker creates such a folder for a nested mount.
-      there('mkdir html/cache')
+      onHost('mkdir html/cache')
       expect(await send({ 'html/a': '2', 'html/sub/c': '1' }, [mounts('html')])).toEqual([])
-      expect(there('cat html/a; ls html')).toBe('2a\ncache\nsub')
-      there('echo w > html/written')
+      expect(onHost('cat html/a; ls html')).toBe('2a\ncache\nsub')
+      onHost('echo w > html/written')
       expect(await send({ 'html/a': '3' }, [mounts('html')])).toEqual(['html'])
-      there('rm html/written')
+      onHost('rm html/written')
       expect(await send({ 'html/a': '4' }, [mounts('html')])).toEqual([])
-      expect(there('cat html/a; ls html')).toBe('4a\ncache\nsub')
+      expect(onHost('cat html/a; ls html')).toBe('4a\ncache\nsub')
       // The folder may have been added to .dockerignore, but a service still needs it.
       expect(await send({}, [mounts('html')])).toEqual([])
-      expect(there('cat html/a')).toBe('4')
+      expect(onHost('cat html/a')).toBe('4')
       await send({})
-      expect(there('find html -type f')).toBe('')
+      expect(onHost('find html -type f')).toBe('')
     })
 
     it('recovers after being killed midway', async () => {
@@ -167,41 +167,41 @@ describe('uploading a project', () => {
       const next = { 'html/a': '2', 'html/b': '2', 'html/d': '2' }
       await expect(send(next, [mounts('html')], killed)).rejects.toThrow()
       expect(await send(next, [mounts('html')])).toEqual([])
-      expect(there('cat html/*; ls html')).toBe('222a\nb\nd')
+      expect(onHost('cat html/*; ls html')).toBe('222a\nb\nd')
     })
 
     // Permissions do not apply to root.
     it.skipIf(process.getuid?.() === 0)('skips the folder if part of it is not writable', async () => {
       await send({ 'html/a': '1', 'html/sub/b': '1' }, [mounts('html')])
-      there('chmod 500 html/sub')
+      onHost('chmod 500 html/sub')
       const kept = await send({ 'html/a': '2', 'html/sub/b': '2' }, [mounts('html')])
-      there('chmod 700 html/sub')
+      onHost('chmod 700 html/sub')
       expect(kept).toEqual(['html'])
-      expect(there('cat html/a html/sub/b')).toBe('11')
+      expect(onHost('cat html/a html/sub/b')).toBe('11')
     })
 
     it('updates file by file if the folder contains the Compose file', async () => {
       await send({ 'src/a': '1' }, [mounts('.')])
-      there('echo w > src/written')
+      onHost('echo w > src/written')
       expect(await send({ 'src/a': '2' }, [mounts('.')])).toEqual([])
-      expect(there('cat src/*')).toBe('2w')
+      expect(onHost('cat src/*')).toBe('2w')
     })
   })
 
   it('keeps files that containers wrote before the first upload', async () => {
-    mkdirSync(at, { recursive: true })
-    there('mkdir data empty.txt; echo rows > data/db; echo x > same; echo old > compose.yaml')
+    mkdirSync(projectDir, { recursive: true })
+    onHost('mkdir data empty.txt; echo rows > data/db; echo x > same; echo old > compose.yaml')
     expect(await send({ 'data/db': '', 'data/new': 'n', same: 'x\n', 'empty.txt': 'e' })).toEqual(['data/db'])
-    expect(there('cat data/* same empty.txt compose.yaml')).toBe('rows\nnx\neservices: {}')
+    expect(onHost('cat data/* same empty.txt compose.yaml')).toBe('rows\nnx\neservices: {}')
   })
 
   it('updates only the permissions of identical files, because they may be open', async () => {
     const script = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
     await send({ data: '1', 'run.sh': '#!/bin/sh', key: 'k' }, [folder('conf')])
-    const before = there('chmod 600 key; chmod 700 conf; stat -c %i data run.sh key')
+    const before = onHost('chmod 600 key; chmod 700 conf; stat -c %i data run.sh key')
     expect(await send({ data: '1', key: 'k' }, [folder('conf'), script])).toEqual([])
-    expect(there('stat -c %i data run.sh key')).toBe(before)
-    expect(there('stat -c %a run.sh key conf')).toBe('755\n600\n700')
+    expect(onHost('stat -c %i data run.sh key')).toBe(before)
+    expect(onHost('stat -c %a run.sh key conf')).toBe('755\n600\n700')
   })
 
   it('never writes outside the folder through a symlink', async () => {
@@ -213,20 +213,20 @@ describe('uploading a project', () => {
       link('changed', 'a'),
       link('turned', outside),
     ])
-    there(`ln -sfn compose.yaml changed; ln -s ${outside} mine`)
+    onHost(`ln -sfn compose.yaml changed; ln -s ${outside} mine`)
     const kept = await send({ 'turned/x': '1', 'mine/x': '1' }, [link('now', 'b'), link('changed', 'a')])
     expect(kept).toEqual(['changed', 'mine'])
-    expect(there('readlink now changed mine; ls; ls mine/')).toBe(
+    expect(onHost('readlink now changed mine; ls; ls mine/')).toBe(
       `b\ncompose.yaml\n${outside}\nchanged\ncompose.yaml\nmine\nnow\nturned`,
     )
   })
 
   it('replaces a folder with a file and vice versa, unless it was changed on the host', async () => {
     await send({ 'a/x': '1', b: '1', 'c/x': '1', d: '1' })
-    there('echo w > c/written; echo w > d')
+    onHost('echo w > c/written; echo w > d')
     expect(await send({ a: '2', 'b/x': '2', c: '2', 'd/x': '2' })).toEqual(['c', 'd'])
-    expect(there('cat a b/x c/written d; ls c')).toBe('22w\nw\nwritten')
-    there('rm compose.yaml; mkdir compose.yaml; echo w > compose.yaml/written')
+    expect(onHost('cat a b/x c/written d; ls c')).toBe('22w\nw\nwritten')
+    onHost('rm compose.yaml; mkdir compose.yaml; echo w > compose.yaml/written')
     await expect(send({})).rejects.toThrow('./compose.yaml cannot be sent')
   })
 
@@ -235,10 +235,10 @@ describe('uploading a project', () => {
     const killed = (script: string): string =>
       script.replace(/^ *mv -f "\$new".*/m, (move) => `${move}; [ "$f" != ./b ] || kill -9 $$`)
     await expect(send({ a: '2', b: '2', c: '2', z: '2' }, [], killed)).rejects.toThrow()
-    expect(there('cat b; ls -d .swarmdeck.in')).toBe('2.swarmdeck.in')
-    there('echo mine > z')
+    expect(onHost('cat b; ls -d .swarmdeck.in')).toBe('2.swarmdeck.in')
+    onHost('echo mine > z')
     expect(await send({ a: '3', b: '3', z: '3' })).toEqual(['z'])
-    expect(there('cat a b z; ls')).toBe('33mine\na\nb\ncompose.yaml\nz')
+    expect(onHost('cat a b z; ls')).toBe('33mine\na\nb\ncompose.yaml\nz')
   })
 
   it.skipIf(!existsSync(busybox))('behaves the same with BusyBox', async () => {
@@ -246,12 +246,12 @@ describe('uploading a project', () => {
     const html = memoryFile(mountsFile, Buffer.from('./html\n'))
     const before = { 'a  b/-rf': '1', db: '1', 'html/a': '1', 'old/a': '1', key: 'k', 'run.sh': '#!/bin/sh' }
     await send(before, [html, link('now', 'db')])
-    there('echo rows > db-wal; echo w > html/written; chmod 600 key')
+    onHost('echo rows > db-wal; echo w > html/written; chmod 600 key')
     const run = memoryFile('run.sh', Buffer.from('#!/bin/sh'), 0o755)
     const next = { 'a  b/-rf': '2', db: '2', 'html/a': '2', key: 'k' }
     expect(await send(next, [html, link('now', 'key'), run])).toEqual(['db', 'html'])
-    expect(gone).toEqual(['old/a'])
-    expect(there('cat a*/-rf db-wal html/* now; stat -c %a run.sh key')).toBe('2rows\n1w\nk755\n600')
+    expect(removed).toEqual(['old/a'])
+    expect(onHost('cat a*/-rf db-wal html/* now; stat -c %a run.sh key')).toBe('2rows\n1w\nk755\n600')
   })
 
   it('changes nothing if the upload is incomplete', async () => {
@@ -259,7 +259,7 @@ describe('uploading a project', () => {
     await expect(send({ a: '2' }, [], (script) => script.replace(/-eq \d+/, '-eq 1'))).rejects.toThrow(
       'incomplete',
     )
-    expect(there('cat a; ls -A')).toBe('1.swarmdeck.files\na\ncompose.yaml')
+    expect(onHost('cat a; ls -A')).toBe('1.swarmdeck.files\na\ncompose.yaml')
   })
 })
 
@@ -268,57 +268,57 @@ describe('Compose scripts', () => {
   beforeEach(() => {
     home = mkdtempSync(join(tmpdir(), 'compose-'))
     mkdirSync(join(home, 'swarmdeck/projects/shop/app'), { recursive: true })
-    const tell = '#!/bin/sh\nprintf "%s\\n" "profiles $COMPOSE_PROFILES" "$*"\n'
-    writeFileSync(join(home, 'docker'), tell, { mode: 0o755 })
+    const fakeDocker = '#!/bin/sh\nprintf "%s\\n" "profiles $COMPOSE_PROFILES" "$*"\n'
+    writeFileSync(join(home, 'docker'), fakeDocker, { mode: 0o755 })
   })
   afterEach(() => rmSync(home, { recursive: true, force: true }))
-  const ran = (script: string): string =>
+  const runScript = (script: string): string =>
     execFileSync('sh', ['-c', script], {
       encoding: 'utf8',
       env: { PATH: `${home}:${process.env['PATH']}`, HOME: home, XDG_DATA_HOME: home },
     })
-  const compose = async (): Promise<FoundCompose> => {
+  const compose = async (): Promise<ComposeCli> => {
     const shell = await fakeHost({ run: () => ({}) }).shell(signal)
     return {
       shell,
       command: 'docker compose',
       version: '2',
       asRoot: false,
-      preface: 'unset COMPOSE_PROFILES',
+      preamble: 'unset COMPOSE_PROFILES',
     }
   }
   const up = async (services: string): Promise<string> => {
     const files = [{ path: 'c.yml', text: `services: { web: ${services} }`, encoding: 'utf8' as const }]
     const source = { files, compose: ['c.yml'], env: {}, profiles: [] }
-    return ran(upScript(await compose(), 'shop', await projectOf(source, undefined, signal), false))
+    return runScript(upScript(await compose(), 'shop', await createProjectBundle(source, undefined, signal), false))
   }
 
   it('passes --build only if a build source is available', async () => {
     const plain = 'compose -p shop -f c.yml up -d --remove-orphans'
-    const anew = 'compose -p shop -f c.yml up -d --build --remove-orphans'
+    const withBuild = 'compose -p shop -f c.yml up -d --build --remove-orphans'
     expect(await up('{ image: nginx }')).toContain(plain)
     expect(await up('{ image: "lab/app:1", build: ./app }')).toContain(plain)
     writeFileSync(join(home, 'swarmdeck/projects/shop/app/Dockerfile'), 'FROM scratch')
-    expect(await up('{ image: "lab/app:1", build: ./app }')).toContain(anew)
-    expect(await up('{ build: "https://git.lab/app.git#v2" }')).toContain(anew)
-    expect(await up('{ build: { context: app, dockerfile_inline: FROM scratch } }')).toContain(anew)
+    expect(await up('{ image: "lab/app:1", build: ./app }')).toContain(withBuild)
+    expect(await up('{ build: "https://git.lab/app.git#v2" }')).toContain(withBuild)
+    expect(await up('{ build: { context: app, dockerfile_inline: FROM scratch } }')).toContain(withBuild)
   })
 
   it('takes down the containers of every profile', async () => {
     const found = await compose()
-    const there = { name: 'shop', folder: '/', files: [] }
-    expect(ran(downScript(found, there, false))).toContain('profiles *\ncompose -p shop down')
+    const onHost = { name: 'shop', folder: '/', files: [] }
+    expect(runScript(downScript(found, onHost, false))).toContain('profiles *\ncompose -p shop down')
     writeFileSync(join(home, 'swarmdeck/projects/shop/.swarmdeck.compose'), 'c.yml\n')
-    expect(ran(downScript(found, there, false))).toContain('profiles *\ncompose -p shop -f c.yml down')
+    expect(runScript(downScript(found, onHost, false))).toContain('profiles *\ncompose -p shop -f c.yml down')
   })
 })
 
 it('lists kept and removed files, truncating long lists', () => {
-  expect(changesInWords([], [])).toBe('')
-  expect(changesInWords(['data/a'], ['b', 'c'])).toBe(
+  expect(describeFileChanges([], [])).toBe('')
+  expect(describeFileChanges(['data/a'], ['b', 'c'])).toBe(
     '; data/a was kept because it was changed on the host; b and c were removed from the host',
   )
-  expect(changesInWords(['a', 'b', 'c', 'd', 'e'], [])).toBe(
+  expect(describeFileChanges(['a', 'b', 'c', 'd', 'e'], [])).toBe(
     '; a, b, c and 2 more were kept because they were changed on the host',
   )
 })

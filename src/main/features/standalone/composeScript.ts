@@ -2,12 +2,12 @@
 // as a tar on stdin, and variables are part of the script, which is also sent on stdin.
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
-import { isFirstCompose, type FoundCompose } from './findCompose.ts'
-import { lentLines } from './lentLogins.ts'
-import { mountsFile, staysFile, type Project } from './project.ts'
+import { isComposeV1, type ComposeCli } from './findCompose.ts'
+import { temporaryConfigLines } from './lentLogins.ts'
+import { mountsFile, keepListFile, type ProjectBundle } from './project.ts'
 
 /** Sets `$d` to the project's private folder. It must be stable, because relative mounts point into it. */
-export const folderLine = (project: string): string =>
+export const projectFolderLine = (project: string): string =>
   `d="\${XDG_DATA_HOME:-$HOME/.local/share}/swarmdeck/projects/"${shellQuote(project)}`
 
 /**
@@ -20,7 +20,7 @@ export const unpackScript = (project: string, bytes: number, compose: readonly s
   [
     'set -e',
     'umask 077',
-    folderLine(project),
+    projectFolderLine(project),
     'mkdir -p "$d"; chmod 700 "$d"; cd "$d"',
     // Without these commands, every file would appear to have been changed on the host.
     'for c in awk cksum stat xargs; do command -v $c >/dev/null || { echo "there is no $c command" >&2; exit 1; }; done',
@@ -33,68 +33,68 @@ export const unpackScript = (project: string, bytes: number, compose: readonly s
     `[ "$(wc -c < .swarmdeck.in/tar)" -eq ${bytes} ] || { echo "the upload is incomplete" >&2; exit 1; }`,
     '(cd .swarmdeck.in/files; tar -xpf ../tar',
     `[ ! -f ${mountsFile} ] || mv ${mountsFile} ../mounts`,
-    `[ ! -f ${staysFile} ] || mv ${staysFile} ../stays; rm -rf ../tar .swarmdeck.*)`,
+    `[ ! -f ${keepListFile} ] || mv ${keepListFile} ../stays; rm -rf ../tar .swarmdeck.*)`,
     `set -- ${[...compose, '.env'].map((path) => shellQuote(`./${path}`)).join(' ')}`,
     mergeScript,
-    `sed 's/^/${keptMark}/' .swarmdeck.in/kept | LC_ALL=C sort -u | head -n 2000`,
-    `sed 's/^/${goneMark}/' .swarmdeck.in/gone | LC_ALL=C sort -u | head -n 2000`,
+    `sed 's/^/${KEPT_PREFIX}/' .swarmdeck.in/kept | LC_ALL=C sort -u | head -n 2000`,
+    `sed 's/^/${REMOVED_PREFIX}/' .swarmdeck.in/gone | LC_ALL=C sort -u | head -n 2000`,
     'pwd',
   ].join('\n')
 
-const keptMark = 'stays '
-const goneMark = 'gone '
+const KEPT_PREFIX = 'stays '
+const REMOVED_PREFIX = 'gone '
 
-const marked = (stdout: string, mark: string): string[] =>
+const parsePrefixedPaths = (stdout: string, prefix: string): string[] =>
   stdout
     .split('\n')
-    .filter((line) => line.startsWith(`${mark}./`))
-    .map((line) => line.slice(mark.length + 2))
+    .filter((line) => line.startsWith(`${prefix}./`))
+    .map((line) => line.slice(prefix.length + 2))
 
 /** Paths that `unpackScript` did not overwrite or remove. */
-export const keptIn = (stdout: string): string[] => marked(stdout, keptMark)
+export const parseKeptPaths = (stdout: string): string[] => parsePrefixedPaths(stdout, KEPT_PREFIX)
 /** Paths that `unpackScript` removed because they are no longer sent. */
-export const goneIn = (stdout: string): string[] => marked(stdout, goneMark)
+export const parseRemovedPaths = (stdout: string): string[] => parsePrefixedPaths(stdout, REMOVED_PREFIX)
 
 /** Longer lists appear in full only in the log. */
-export const mostNamed = 3
+export const MAX_LISTED_FILES = 3
 
 /** For example `a, b and c` or `a, b, c and 2 more`. */
-export function filesInWords(paths: readonly string[]): string {
-  const more = paths.length - mostNamed
-  const names = [...paths.slice(0, mostNamed), ...(more > 0 ? [`${more} more`] : [])]
+export function formatFileList(paths: readonly string[]): string {
+  const more = paths.length - MAX_LISTED_FILES
+  const names = [...paths.slice(0, MAX_LISTED_FILES), ...(more > 0 ? [`${more} more`] : [])]
   const last = names.pop() ?? ''
   return names.length === 0 ? last : `${names.join(', ')} and ${last}`
 }
 
 /** Returns clauses to append to a sentence. Empty if nothing was kept or removed. */
-export function changesInWords(kept: readonly string[], gone: readonly string[]): string {
-  const stays = kept.length === 1 ? 'was kept because it was' : 'were kept because they were'
+export function describeFileChanges(kept: readonly string[], removed: readonly string[]): string {
+  const verb = kept.length === 1 ? 'was kept because it was' : 'were kept because they were'
   return [
-    kept.length === 0 ? '' : `; ${filesInWords(kept)} ${stays} changed on the host`,
-    gone.length === 0
+    kept.length === 0 ? '' : `; ${formatFileList(kept)} ${verb} changed on the host`,
+    removed.length === 0
       ? ''
-      : `; ${filesInWords(gone)} ${gone.length === 1 ? 'was' : 'were'} removed from the host`,
+      : `; ${formatFileList(removed)} ${removed.length === 1 ? 'was' : 'were'} removed from the host`,
   ].join('')
 }
 
-const dir = (found: FoundCompose, project: string): string[] => [found.preface, folderLine(project)]
+const setupLines = (cli: ComposeCli, project: string): string[] => [cli.preamble, projectFolderLine(project)]
 
 /** @param withCredentials the script then expects a Docker config with registry credentials on stdin */
-export function upScript(found: FoundCompose, name: string, project: Project, lends: boolean): string {
+export function upScript(cli: ComposeCli, name: string, project: ProjectBundle, withCredentials: boolean): string {
   const variables = {
     ...project.env,
     ...(project.profiles.length > 0 ? { COMPOSE_PROFILES: project.profiles.join(',') } : {}),
   }
   return [
-    ...(lends ? lentLines : []),
-    ...dir(found, name),
+    ...(withCredentials ? temporaryConfigLines : []),
+    ...setupLines(cli, name),
     'cd "$d" || exit 1',
     ...Object.entries(variables).map(([key, value]) => `${key}=${shellQuote(value)}; export ${key}`),
     `printf '%s\\n' ${project.compose.map(shellQuote).join(' ')} > .swarmdeck.compose`,
     // Without --build, Compose reuses an image even if its source changed. Without a Dockerfile, it must pull.
     'set --',
     ...project.dockerfiles.map((path) => `[ ! -e ${shellQuote(`./${path}`)} ] || set -- --build`),
-    `${lends ? '' : 'exec '}${found.command} -p ${shellQuote(name)} ${project.compose.map((path) => `-f ${shellQuote(path)}`).join(' ')} up -d "$@" --remove-orphans 2>&1`,
+    `${withCredentials ? '' : 'exec '}${cli.command} -p ${shellQuote(name)} ${project.compose.map((path) => `-f ${shellQuote(path)}`).join(' ')} up -d "$@" --remove-orphans 2>&1`,
   ].join('\n')
 }
 
@@ -103,14 +103,14 @@ export function upScript(found: FoundCompose, name: string, project: Project, le
  * while v1 needs the files that the project was started from.
  */
 export function downScript(
-  found: FoundCompose,
+  cli: ComposeCli,
   { name, folder, files }: Pick<ComposeProject, 'name' | 'folder' | 'files'>,
   volumes: boolean,
 ): string {
-  const words = `down --remove-orphans${volumes ? ' -v' : ''} 2>&1`
-  const given = isFirstCompose(found) ? files.map((path) => ` -f ${shellQuote(path)}`).join('') : ''
+  const args = `down --remove-orphans${volumes ? ' -v' : ''} 2>&1`
+  const fileArgs = isComposeV1(cli) ? files.map((path) => ` -f ${shellQuote(path)}`).join('') : ''
   return [
-    ...dir(found, name),
+    ...setupLines(cli, name),
     // Compose v2 skips containers of inactive profiles, while v1 removes all of them.
     "COMPOSE_PROFILES='*'; export COMPOSE_PROFILES",
     'set --',
@@ -119,11 +119,11 @@ export function downScript(
     '  while IFS= read -r f; do set -- "$@" -f "$f"; done < .swarmdeck.compose',
     'fi',
     // Variables from the `up` are not saved, so skip the files if they are invalid without them.
-    `if [ $# -gt 0 ] && ${found.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
-    `  exec ${found.command} -p ${shellQuote(name)} "$@" ${words}`,
+    `if [ $# -gt 0 ] && ${cli.command} -p ${shellQuote(name)} "$@" config -q >/dev/null 2>&1; then`,
+    `  exec ${cli.command} -p ${shellQuote(name)} "$@" ${args}`,
     'fi',
-    `cd ${given === '' ? '/' : shellQuote(folder)} || exit 1`,
-    `exec ${found.command} -p ${shellQuote(name)}${given} ${words}`,
+    `cd ${fileArgs === '' ? '/' : shellQuote(folder)} || exit 1`,
+    `exec ${cli.command} -p ${shellQuote(name)}${fileArgs} ${args}`,
   ].join('\n')
 }
 

@@ -3,21 +3,21 @@ import { fakeHost } from '../../../testing/docker/fakeHost.ts'
 import { bodiesByPath, fakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { downScript, unpackScript, upScript } from './composeScript.ts'
 import { findCompose } from './findCompose.ts'
-import { projectOf } from './project.ts'
+import { createProjectBundle } from './project.ts'
 import { listProjects } from './projects.ts'
 
 const { signal } = new AbortController()
-const said = (facts: Readonly<Record<string, string | undefined>>): string =>
+const toOutput = (facts: Readonly<Record<string, string | undefined>>): string =>
   Object.entries(facts)
     .map(([key, value]) => (value === undefined ? '' : `${key}=${value}\n`))
     .join('')
 
 async function find(
-  answer: (asRoot: boolean) => Readonly<Record<string, string | undefined>>,
+  respond: (asRoot: boolean) => Readonly<Record<string, string | undefined>>,
   socket: string | null = '/run/docker.sock',
 ) {
   const engine = await fakeEngine(bodiesByPath({ '/info': { ID: 'ABCD' } }))
-  const host = fakeHost({ run: (_, asRoot) => ({ stdout: said(answer(asRoot)) }) })
+  const host = fakeHost({ run: (_, asRoot) => ({ stdout: toOutput(respond(asRoot)) }) })
   try {
     return { found: await findCompose(engine.engine, host, socket, signal), host }
   } finally {
@@ -72,30 +72,30 @@ describe('a project', () => {
 
   it('rejects paths outside its folder and invalid variable names', async () => {
     for (const path of ['../x.yml', '/etc/x.yml', 'a/../../x.yml', 'a\nb.yml'])
-      await expect(projectOf(source(path), undefined, signal), path).rejects.toMatchObject({
+      await expect(createProjectBundle(source(path), undefined, signal), path).rejects.toMatchObject({
         code: 'input.invalid',
       })
-    await expect(projectOf(source('c.yml', { 'A;rm': 'x' }), undefined, signal)).rejects.toMatchObject({
+    await expect(createProjectBundle(source('c.yml', { 'A;rm': 'x' }), undefined, signal)).rejects.toMatchObject({
       code: 'input.invalid',
     })
     await expect(
-      projectOf({ ...source('c.yml'), compose: ['d.yml'] }, undefined, signal),
+      createProjectBundle({ ...source('c.yml'), compose: ['d.yml'] }, undefined, signal),
     ).rejects.toMatchObject({ message: 'The file d.yml was not provided.' })
   })
 
   it('has its paths and variables quoted in scripts', async () => {
-    const project = await projectOf(source('it is.yml', { WORD: "it's $(id)" }), undefined, signal)
+    const project = await createProjectBundle(source('it is.yml', { WORD: "it's $(id)" }), undefined, signal)
     const { found } = await find(() => ({ command: 'docker compose', version: '2', id: 'ABCD' }))
     const up = upScript(found, 'shop', project, false)
     expect(up).toContain(`WORD='it'\\''s $(id)'; export WORD`)
     expect(up).toContain("docker compose -p shop -f 'it is.yml' up -d")
     expect(up).toContain('COMPOSE_PROFILES=a,b; export COMPOSE_PROFILES')
-    const there = { name: 'shop', folder: '/srv/shop', files: ['a.yml', 'b.yml'] }
-    expect(downScript(found, there, true)).toMatch(
+    const running = { name: 'shop', folder: '/srv/shop', files: ['a.yml', 'b.yml'] }
+    expect(downScript(found, running, true)).toMatch(
       /\ncd \/ .*\nexec docker compose -p shop down --remove-orphans -v/,
     )
-    const first = { ...found, command: 'docker-compose', version: '1.29.2' } as const
-    expect(downScript(first, there, false)).toMatch(
+    const composeV1 = { ...found, command: 'docker-compose', version: '1.29.2' } as const
+    expect(downScript(composeV1, running, false)).toMatch(
       /\ncd \/srv\/shop .*\nexec docker-compose -p shop -f a\.yml -f b\.yml down --remove-orphans 2/,
     )
     expect(unpackScript('shop', 10, project.compose)).toContain('-eq 10 ]')
@@ -104,7 +104,7 @@ describe('a project', () => {
 
 describe('listing projects', () => {
   it('groups containers by label and ignores one-off containers', async () => {
-    const container = (labels: Record<string, string>, more: object = {}) => ({
+    const container = (labels: Record<string, string>, overrides: object = {}) => ({
       Id: 'abc',
       Names: ['/shop-web-1'],
       Image: 'nginx',
@@ -114,7 +114,7 @@ describe('listing projects', () => {
       Labels: Object.fromEntries(
         Object.entries(labels).map(([key, value]) => [`com.docker.compose.${key}`, value]),
       ),
-      ...more,
+      ...overrides,
     })
     const engine = await fakeEngine(
       bodiesByPath({

@@ -4,20 +4,20 @@ import { AppError } from '../../../shared/errors.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { Host, Shell } from '../../core/hosts/host.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 
-export interface FoundCompose {
+export interface ComposeCli {
   readonly shell: Shell
   readonly command: 'docker compose' | 'docker-compose'
   readonly version: string
   /** The user has no access to Docker, so commands run as root. */
   readonly asRoot: boolean
   /** The first line of every script that runs Compose. */
-  readonly preface: string
+  readonly preamble: string
 }
 
 /** Compose v1 reached end of life in 2023. It needs the files to take a project down and rejects newer keys. */
-export const isFirstCompose = ({ version }: Pick<FoundCompose, 'version'>): boolean =>
+export const isComposeV1 = ({ version }: Pick<ComposeCli, 'version'>): boolean =>
   version.startsWith('1.')
 
 /**
@@ -30,22 +30,22 @@ export async function findCompose(
   host: Host,
   socket: string | null,
   signal: AbortSignal,
-): Promise<FoundCompose> {
+): Promise<ComposeCli> {
   if (socket === null)
     throw new AppError(
       'host.noShell',
       'Compose has to run on the host, but this connection has no shell access.',
     )
   const shell = await (host.clientShell?.(signal) ?? host.shell(signal))
-  const preface = `DOCKER_HOST=${shellQuote(`unix://${socket}`)}; export DOCKER_HOST; unset DOCKER_CONTEXT COMPOSE_FILE COMPOSE_PROJECT_NAME COMPOSE_PROFILES`
-  const look = async (asRoot: boolean): Promise<Answer> => {
-    const { stdout } = await shell.run(`${preface}\n${lookScript}`, { signal, asRoot })
-    return readAnswer(stdout)
+  const preamble = `DOCKER_HOST=${shellQuote(`unix://${socket}`)}; export DOCKER_HOST; unset DOCKER_CONTEXT COMPOSE_FILE COMPOSE_PROJECT_NAME COMPOSE_PROFILES`
+  const detect = async (asRoot: boolean): Promise<Detection> => {
+    const { stdout } = await shell.run(`${preamble}\n${detectScript}`, { signal, asRoot })
+    return parseDetection(stdout)
   }
   let asRoot = false
-  let found = await look(false)
-  if (found.command !== null && found.id === '' && found.refused) {
-    found = await look(true)
+  let found = await detect(false)
+  if (found.command !== null && found.id === '' && found.isDenied) {
+    found = await detect(true)
     asRoot = true
   }
   if (found.command === null)
@@ -55,22 +55,22 @@ export async function findCompose(
     )
   if (found.id === '')
     throw new AppError(
-      found.refused ? 'docker.permission' : 'docker.notRunning',
-      `Compose on ${host.address} cannot reach Docker at ${socket}${found.said === '' ? '' : `: ${found.said}`}.`,
+      found.isDenied ? 'docker.permission' : 'docker.notRunning',
+      `Compose on ${host.address} cannot reach Docker at ${socket}${found.errorOutput === '' ? '' : `: ${found.errorOutput}`}.`,
     )
   const info = z
     .looseObject({ ID: z.string() })
-    .parse(await askJson(engine, { path: '/info', about: 'the engine' }, signal))
+    .parse(await requestJson(engine, { path: '/info', about: 'the engine' }, signal))
   if (info.ID !== found.id)
     throw new AppError(
       'nodeLink.otherMachine',
       `Compose on ${host.address} uses a different Docker daemon than this connection.`,
     )
-  return { shell, command: found.command, version: found.version, asRoot, preface }
+  return { shell, command: found.command, version: found.version, asRoot, preamble }
 }
 
 /** Prints one key=value line each for the command, its version, and the daemon id or Docker's error. */
-const lookScript = [
+const detectScript = [
   'c=; v=',
   'if v=$(docker compose version --short 2>/dev/null); then c="docker compose"',
   'elif v=$(docker-compose version --short 2>/dev/null); then c=docker-compose; fi',
@@ -81,28 +81,28 @@ const lookScript = [
   'else echo "said=there is no docker command"; fi',
 ].join('\n')
 
-interface Answer {
-  readonly command: FoundCompose['command'] | null
+interface Detection {
+  readonly command: ComposeCli['command'] | null
   readonly version: string
   readonly id: string
-  readonly said: string
-  readonly refused: boolean
+  readonly errorOutput: string
+  readonly isDenied: boolean
 }
 
-function readAnswer(stdout: string): Answer {
-  const fact = (name: string): string =>
+function parseDetection(stdout: string): Detection {
+  const readField = (name: string): string =>
     stdout
       .split('\n')
       .find((line) => line.startsWith(`${name}=`))
       ?.slice(name.length + 1)
       .trim() ?? ''
-  const command = fact('command')
-  const said = fact('said').replace(/\.$/, '')
+  const command = readField('command')
+  const errorOutput = readField('said').replace(/\.$/, '')
   return {
     command: command === 'docker compose' || command === 'docker-compose' ? command : null,
-    version: fact('version').replace(/^v/, ''),
-    id: fact('id'),
-    said,
-    refused: /permission denied/i.test(said),
+    version: readField('version').replace(/^v/, ''),
+    id: readField('id'),
+    errorOutput,
+    isDenied: /permission denied/i.test(errorOutput),
   }
 }

@@ -1,24 +1,24 @@
 // Compose projects on the connected host.
-import type { Held } from '../images/index.ts'
+import type { ExpiringStore } from '../images/index.ts'
 import type { Handlers } from '../../../shared/contract/index.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { expandPath } from '../../core/platform/paths.ts'
-import { findCompose, type FoundCompose } from './findCompose.ts'
-import { lookThere } from './lookThere.ts'
-import { projectOf, type Project } from './project.ts'
+import { findCompose, type ComposeCli } from './findCompose.ts'
+import { inspectRemoteProject } from './lookThere.ts'
+import { createProjectBundle, type ProjectBundle } from './project.ts'
 import { listProjects } from './projects.ts'
-import type { ReadClusters } from '../../core/state/readClusters.ts'
+import type { ClusterReader } from '../../core/state/readClusters.ts'
 
-export interface StandaloneParts {
-  readonly clusters: ReadClusters
-  readonly projects: Held<Project>
+export interface StandaloneDeps {
+  readonly clusters: ClusterReader
+  readonly projects: ExpiringStore<ProjectBundle>
   readonly connectedHost: (connectionId: string, signal: AbortSignal) => Promise<Host>
   readonly socketOf: (connectionId: string) => string | null
 }
 
-export function standaloneHandlers(parts: StandaloneParts): Handlers['standalone'] {
-  const { clusters, projects, connectedHost, socketOf } = parts
-  const find = async (connectionId: string, signal: AbortSignal): Promise<FoundCompose> => {
+export function standaloneHandlers(deps: StandaloneDeps): Handlers['standalone'] {
+  const { clusters, projects, connectedHost, socketOf } = deps
+  const find = async (connectionId: string, signal: AbortSignal): Promise<ComposeCli> => {
     const engine = await clusters.engine(connectionId, signal)
     const host = await connectedHost(connectionId, signal)
     return findCompose(engine, host, socketOf(connectionId), signal)
@@ -35,13 +35,13 @@ export function standaloneHandlers(parts: StandaloneParts): Handlers['standalone
       return all[0]?.containers ?? []
     },
     hold: async ({ source, folder }, { signal }) => {
-      const project = await projectOf(source, folder && expandPath(folder), signal)
-      return { id: projects.keep(project), files: project.files, bytes: project.bytes }
+      const project = await createProjectBundle(source, folder && expandPath(folder), signal)
+      return { id: projects.add(project), files: project.files, bytes: project.bytes }
     },
     unset: async ({ connectionId, project, held }, { signal }) => {
       const files = projects.get(held)
       if (files.unset.length === 0) return []
-      return [...(await lookThere(await find(connectionId, signal), project, files, signal)).unset]
+      return [...(await inspectRemoteProject(await find(connectionId, signal), project, files, signal)).unset]
     },
   }
 }

@@ -2,14 +2,14 @@
 import { socketOf } from '../../core/endpoints/endpoint.ts'
 import type { Core } from '../../core/core.ts'
 import { bindTools } from '../../core/actions/define.ts'
-import { Held } from '../images/index.ts'
+import { ExpiringStore } from '../images/index.ts'
 import { standaloneHandlers } from './handlers.ts'
-import type { Project } from './project.ts'
+import type { ProjectBundle } from './project.ts'
 import type { ProjectTools } from './tools.ts'
 import { standaloneActions } from './actions.ts'
 
 export function createStandaloneFeature({ clusters, nodeLinks }: Core) {
-  const projects = new Held<Project>({ what: 'project' })
+  const projects = new ExpiringStore<ProjectBundle>({ label: 'project' })
   return {
     actions: bindTools(standaloneActions, (tools): ProjectTools => ({
       ...tools,

@@ -10,8 +10,8 @@ import { openHost } from '../../core/hosts/openHost.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import { upScript } from './composeScript.ts'
-import { keptFor, lend } from './lentLogins.ts'
-import { projectOf } from './project.ts'
+import { findSavedCredentials, buildTemporaryConfig } from './lentLogins.ts'
+import { createProjectBundle } from './project.ts'
 
 const { signal } = new AbortController()
 const hub = { username: 'ops', password: 'pässword', serveraddress: 'https://index.docker.io/v1/' }
@@ -40,12 +40,12 @@ afterEach(async () => {
 })
 
 /** @param docker the body of the fake docker command */
-async function up(docker: string, config: string | null, ending = signal) {
+async function up(docker: string, config: string | null, stopSignal = signal) {
   writeFileSync(join(home, 'docker'), `#!/bin/sh\n${docker}\n`)
   chmodSync(join(home, 'docker'), 0o755)
   mkdirSync(join(home, 'swarmdeck/projects/shop'), { recursive: true })
   const files = [{ path: 'c.yml', text: '', encoding: 'utf8' as const }]
-  const project = await projectOf(
+  const project = await createProjectBundle(
     { files, compose: ['c.yml'], env: { f: '/', t: '/' }, profiles: [] },
     undefined,
     signal,
@@ -54,42 +54,42 @@ async function up(docker: string, config: string | null, ending = signal) {
   const found = { shell, command: 'docker compose', version: '2', asRoot: false, preface } as const
   const script = upScript(found, 'shop', project, config !== null)
   const given = config === null ? {} : { input: config }
-  return shell.run(`${around()}\n${script}`, { ...given, signal: ending })
+  return shell.run(`${envLines()}\n${script}`, { ...given, signal: stopSignal })
 }
-const around = (): string =>
+const envLines = (): string =>
   `HOME=${home}; XDG_DATA_HOME=${home}; TMPDIR=${home}/tmp; export HOME XDG_DATA_HOME TMPDIR; unset DOCKER_CONFIG`
-const left = (): string[] => readdirSync(join(home, 'tmp'))
+const listTempFiles = (): string[] => readdirSync(join(home, 'tmp'))
 
 /** The local shell, with HOME set to the test folder. */
-const atHome = (): { shell: Shell; asRoot: boolean } => ({
+const testShell = (): { shell: Shell; asRoot: boolean } => ({
   asRoot: false,
-  shell: { ...shell, must: (script, options) => shell.must(`${around()}\n${script}`, options) },
+  shell: { ...shell, runOrThrow: (script, options) => shell.runOrThrow(`${envLines()}\n${script}`, options) },
 })
 
 it('merges the credentials into the host’s config and deletes them afterward', async () => {
-  const own = { auths: { 'other.lab': { auth: 'b3RoZXI=' } }, credsStore: 'pass', proxies: { default: {} } }
-  writeFileSync(join(home, '.docker/config.json'), JSON.stringify(own))
-  const kept = new Map(Object.entries({ 'docker.io': hub, 'registry.lab:5000': lab, 'old.lab': old }))
-  const said: string[] = []
-  const config = await lend(engine.engine, atHome(), kept, (line) => said.push(line), signal)
-  const tell =
+  const hostConfig = { auths: { 'other.lab': { auth: 'b3RoZXI=' } }, credsStore: 'pass', proxies: { default: {} } }
+  writeFileSync(join(home, '.docker/config.json'), JSON.stringify(hostConfig))
+  const saved = new Map(Object.entries({ 'docker.io': hub, 'registry.lab:5000': lab, 'old.lab': old }))
+  const logged: string[] = []
+  const config = await buildTemporaryConfig(engine.engine, testShell(), saved, (line) => logged.push(line), signal)
+  const printConfig =
     'cd "$DOCKER_CONFIG"; stat -c %a . config.json; cat cli-plugins/docker-compose; echo; cat config.json; exit 7'
-  const { code, stdout } = await up(tell, config)
+  const { code, stdout } = await up(printConfig, config)
   expect(code).toBe(7)
   const [folderMode, fileMode, plugin, json = ''] = stdout.split('\n')
   expect([folderMode, fileMode, plugin]).toEqual(['700', '600', 'Compose'])
   expect(z.unknown().parse(JSON.parse(json))).toEqual({
-    ...own,
+    ...hostConfig,
     auths: {
-      ...own.auths,
+      ...hostConfig.auths,
       'https://index.docker.io/v1/': { auth: Buffer.from('ops:pässword').toString('base64') },
       'registry.lab:5000': { auth: Buffer.from('ops:').toString('base64'), identitytoken: 'token' },
     },
     credHelpers: { 'https://index.docker.io/v1/': '', 'registry.lab:5000': '' },
   })
-  expect(left()).toEqual([])
+  expect(listTempFiles()).toEqual([])
   expect(existsSync(join(home, '.docker/cli-plugins/docker-compose'))).toBe(true)
-  expect(said.sort()).toEqual([
+  expect(logged.sort()).toEqual([
     'The saved credentials for docker.io are passed to Compose',
     'The saved credentials for old.lab were rejected and are not used',
     'The saved credentials for registry.lab:5000 are passed to Compose',
@@ -97,25 +97,25 @@ it('merges the credentials into the host’s config and deletes them afterward',
 })
 
 it('adds no empty helper name if the host has no helper, because that breaks Compose v1', async () => {
-  const config = await lend(engine.engine, atHome(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
+  const config = await buildTemporaryConfig(engine.engine, testShell(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
   expect(config).toContain('"registry.lab:5000":{"auth"')
   expect(config).toContain('"credHelpers":{}')
 })
 
 it('deletes the credentials if Compose is stopped midway', async () => {
-  const config = await lend(engine.engine, atHome(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
+  const config = await buildTemporaryConfig(engine.engine, testShell(), new Map([['registry.lab:5000', lab]]), () => {}, signal)
   const stop = new AbortController()
   const running = up(`touch ${home}/begun; exec sleep 60`, config, stop.signal)
   running.catch(() => {})
   await eventually(async () => expect(existsSync(join(home, 'begun'))).toBe(true))
-  expect(left()).toHaveLength(1)
+  expect(listTempFiles()).toHaveLength(1)
   stop.abort(new Error('stopped'))
   await expect(running).rejects.toThrow('stopped')
-  await eventually(async () => expect(left()).toEqual([]))
+  await eventually(async () => expect(listTempFiles()).toEqual([]))
 })
 
 it('uses the host’s config if no saved credentials are valid', async () => {
-  expect(await lend(engine.engine, atHome(), new Map([['old.lab', old]]), () => {}, signal)).toBeNull()
+  expect(await buildTemporaryConfig(engine.engine, testShell(), new Map([['old.lab', old]]), () => {}, signal)).toBeNull()
   const { stdout } = await up('echo "${DOCKER_CONFIG-none}"; cat', null)
   expect(stdout).toBe('none\n')
 })
@@ -140,10 +140,10 @@ services:
     env: { REGISTRY: 'registry.lab:5000' },
     profiles: [],
   }
-  const { images } = await projectOf(source, folder, signal)
+  const { images } = await createProjectBundle(source, folder, signal)
   expect(images.toSorted()).toEqual(['build.lab/base:1', 'included.lab/db', 'registry.lab:5000/web:1'])
-  const kept = keptFor([...images, 'nginx'], (server) =>
+  const saved = findSavedCredentials([...images, 'nginx'], (server) =>
     /^(registry.lab:5000|docker.io)$/.test(server) ? lab : null,
   )
-  expect([...kept.keys()].sort()).toEqual(['docker.io', 'registry.lab:5000'])
+  expect([...saved.keys()].sort()).toEqual(['docker.io', 'registry.lab:5000'])
 })

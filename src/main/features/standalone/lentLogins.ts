@@ -1,24 +1,24 @@
 // Passes saved registry credentials to one Compose run, in a temporary Docker config that is then deleted.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { registryNamed } from '../../../shared/model/registry.ts'
+import { normalizeRegistry } from '../../../shared/model/registry.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { checkLogin } from '../registries/index.ts'
-import type { Login } from '../../core/images/credentials.ts'
+import { checkCredentials } from '../registries/index.ts'
+import type { RegistryAuthConfig } from '../../core/images/credentials.ts'
 import { parseImage } from '../../core/docker/imageReference.ts'
-import type { FoundCompose } from './findCompose.ts'
+import type { ComposeCli } from './findCompose.ts'
 
-const patienceMs = 10_000
+const CHECK_TIMEOUT_MS = 10_000
 
 /** Keyed by registry, such as `docker.io`. Registries without saved credentials are omitted. */
-export function keptFor(
+export function findSavedCredentials(
   images: readonly string[],
-  kept: (server: string) => Login | null,
-): ReadonlyMap<string, Login> {
-  const servers = new Set(images.map((image) => registryNamed(parseImage(image).registry)))
+  getSaved: (server: string) => RegistryAuthConfig | null,
+): ReadonlyMap<string, RegistryAuthConfig> {
+  const servers = new Set(images.map((image) => normalizeRegistry(parseImage(image).registry)))
   return new Map(
     [...servers].flatMap((server) => {
-      const login = kept(server)
+      const login = getSaved(server)
       return login === null ? [] : [[server, login] as const]
     }),
   )
@@ -30,32 +30,32 @@ export function keptFor(
  * @param log never receives secrets
  * @returns null if no credentials remain. Throws shell errors and the signal's reason.
  */
-export async function lend(
+export async function buildTemporaryConfig(
   engine: Engine,
-  { shell, asRoot }: Pick<FoundCompose, 'shell' | 'asRoot'>,
-  logins: ReadonlyMap<string, Login>,
-  say: (line: string) => void,
+  { shell, asRoot }: Pick<ComposeCli, 'shell' | 'asRoot'>,
+  logins: ReadonlyMap<string, RegistryAuthConfig>,
+  log: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const lent: Login[] = []
+  const accepted: RegistryAuthConfig[] = []
   await Promise.all(
     [...logins].map(async ([server, login]) => {
-      const isRefused = await refuses(engine, server, login, signal)
-      if (!isRefused) lent.push(login)
-      say(
+      const isRefused = await isRejected(engine, server, login, signal)
+      if (!isRefused) accepted.push(login)
+      log(
         `The saved credentials for ${server} ${isRefused ? 'were rejected and are not used' : 'are passed to Compose'}`,
       )
     }),
   )
-  if (lent.length === 0) return null
-  const own = await shell.must(`cat "${folder}/config.json" 2>/dev/null || :`, { signal, asRoot })
-  return configWith(own, lent)
+  if (accepted.length === 0) return null
+  const hostConfig = await shell.runOrThrow(`cat "${folder}/config.json" 2>/dev/null || :`, { signal, asRoot })
+  return mergeCredentials(hostConfig, accepted)
 }
 
 /** An unreachable registry does not count as a rejection, because the images may already be on the host. */
-async function refuses(engine: Engine, server: string, login: Login, signal: AbortSignal): Promise<boolean> {
+async function isRejected(engine: Engine, server: string, login: RegistryAuthConfig, signal: AbortSignal): Promise<boolean> {
   try {
-    await checkLogin(engine, server, login, AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]))
+    await checkCredentials(engine, server, login, AbortSignal.any([signal, AbortSignal.timeout(CHECK_TIMEOUT_MS)]))
     return false
   } catch (error) {
     signal.throwIfAborted()
@@ -68,8 +68,8 @@ const configFile = z.looseObject({
   credHelpers: z.record(z.string(), z.unknown()).nullish(),
 })
 
-function configWith(own: string, logins: readonly Login[]): string {
-  const config = readConfig(own)
+function mergeCredentials(hostConfig: string, logins: readonly RegistryAuthConfig[]): string {
+  const config = readConfig(hostConfig)
   const auths = { ...config.auths }
   const credHelpers = { ...config.credHelpers }
   for (const { serveraddress, username = '', password = '', identitytoken } of logins) {
@@ -97,7 +97,7 @@ const folder = '${DOCKER_CONFIG:-$HOME/.docker}'
  * Script lines that read a Docker config from stdin. The script must not end with `exec`, or the cleanup would
  * not run. The rest of the user's config folder, including the Compose plugin, is symlinked.
  */
-export const lentLines: readonly string[] = [
+export const temporaryConfigLines: readonly string[] = [
   'swarmdeck_config=$(mktemp -d) || exit 1',
   // The signal goes to the whole process group, so the cleanup has to ignore it.
   `trap 'trap "" HUP INT TERM; rm -rf "$swarmdeck_config"' EXIT; trap 'exit 1' HUP INT TERM`,

@@ -7,18 +7,18 @@ import { loadFiles, variablesOf } from '../../core/compose/load/loadFiles.ts'
 import { parseMount } from '../../core/compose/load/mountSpec.ts'
 import { substitute } from '../../core/compose/load/template.ts'
 import type { Lookup } from '../../core/compose/load/variables.ts'
-import { contextOfFolder, dockerfileIn, imagesUsed } from '../images/index.ts'
+import { contextFromFolder, readDockerfile, findBaseImages } from '../images/index.ts'
 import { memoryFile, type TarEntry } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
-import { topOf, referredFiles } from '../stacks/index.ts'
+import { parseComposeRoot, findReferencedFiles } from '../stacks/index.ts'
 import { isRecord, listOf, recordOf } from '../../../shared/util/json.ts'
 
 /** Archive entry that lists the paths services can write to, one per line. Not included in the file count. */
 export const mountsFile = '.swarmdeck.mounts'
 /** Archive entry that lists `keptPaths` in the same format. */
-export const staysFile = '.swarmdeck.stays'
+export const keepListFile = '.swarmdeck.stays'
 
-export interface Project {
+export interface ProjectBundle {
   readonly entries: readonly TarEntry[]
   /** The Compose files, in merge order. */
   readonly compose: readonly string[]
@@ -30,7 +30,7 @@ export interface Project {
    * Paths that the Compose files refer to but that are not in this upload, so the host keeps its copies. It is
    * `.` if only Compose files are sent, because that says nothing about the other files.
    */
-  readonly stays: readonly string[]
+  readonly keptPaths: readonly string[]
   readonly profiles: readonly string[]
   /** Images to pull, including the base images of builds in the folder. */
   readonly images: readonly string[]
@@ -46,11 +46,11 @@ export interface Project {
  * @param folder a local folder to send for builds and relative mounts. Files in `source` take precedence.
  * Errors: `input.invalid` for paths outside the folder, invalid variable names or an unreadable folder.
  */
-export async function projectOf(
+export async function createProjectBundle(
   source: StackSource,
   folder: string | undefined,
   signal: AbortSignal,
-): Promise<Project> {
+): Promise<ProjectBundle> {
   for (const name of Object.keys(source.env)) {
     if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name))
       throw new AppError('input.invalid', `${name} is not a valid variable name.`, {
@@ -58,31 +58,31 @@ export async function projectOf(
       })
   }
   const entries = new Map<string, TarEntry>()
-  const { needed, written, images, builds } = usedBy(source)
+  const { needed, written, images, builds } = findReferences(source)
   let ignored = 0
   let ignoredFiles = new Set<string>()
   if (folder !== undefined) {
     const folders = written.filter((path) => !isFile(join(folder, path)))
     const kept = [...needed, ...written].filter((path) => !folders.includes(path))
-    const context = await contextOfFolder(folder, signal, { kept, but: folders })
+    const context = await contextFromFolder(folder, signal, { alwaysInclude: kept, except: folders })
     ignored = context.ignored
     for (const { dockerfile, args } of builds)
-      images.push(...imagesUsed(await dockerfileIn(context, dockerfile).catch(() => ''), args))
-    for (const entry of context.entries) entries.set(entry.path, unpackable(entry))
+      images.push(...findBaseImages(await readDockerfile(context, dockerfile).catch(() => ''), args))
+    for (const entry of context.entries) entries.set(entry.path, toUnpackableEntry(entry))
     // Loading a Compose file includes its small mounts regardless of .dockerignore, so filter them here.
-    const hasLeft = (path: string): boolean =>
+    const isIgnored = (path: string): boolean =>
       !entries.has(path) &&
       folders.some((each) => path.startsWith(`${each}/`) && entries.get(each)?.content.kind !== 'link') &&
       isFile(join(folder, path))
-    ignoredFiles = new Set(source.files.map(({ path }) => insidePath(path)).filter(hasLeft))
+    ignoredFiles = new Set(source.files.map(({ path }) => toProjectPath(path)).filter(isIgnored))
   }
   for (const { path, text, encoding } of source.files) {
-    const tidy = insidePath(path)
-    if (ignoredFiles.has(tidy)) continue
+    const normalized = toProjectPath(path)
+    if (ignoredFiles.has(normalized)) continue
     const content = Buffer.from(text, encoding)
-    entries.set(tidy, memoryFile(tidy, content, modeForContent(content)))
+    entries.set(normalized, memoryFile(normalized, content, modeForContent(content)))
   }
-  const compose = source.compose.map(insidePath)
+  const compose = source.compose.map(toProjectPath)
   const missing = compose.find((path) => !entries.has(path))
   if (missing !== undefined)
     throw new AppError('input.invalid', `The file ${missing} was not provided.`, {
@@ -90,16 +90,16 @@ export async function projectOf(
     })
   const all = [...entries.values()]
   const sizes = all.map(({ content }) => (content.kind === 'file' ? content.size : 0))
-  const isBare = folder === undefined && all.length === compose.length
-  const dotEnvs = ['.env', inFolder(join(dirname(compose[0] ?? ''), '.env'))]
+  const isComposeOnly = folder === undefined && all.length === compose.length
+  const dotEnvs = ['.env', normalizePath(join(dirname(compose[0] ?? ''), '.env'))]
   const isSent = (named: string): boolean =>
     all.some(({ path }) => path === named || path.startsWith(`${named}/`))
-  const stays = isBare
+  const keptPaths = isComposeOnly
     ? ['.']
     : [...new Set([...needed, ...written, ...dotEnvs])].filter((path) => !isSent(path))
   return {
-    entries: [...all, listFile(mountsFile, written), listFile(staysFile, stays)],
-    stays,
+    entries: [...all, listFile(mountsFile, written), listFile(keepListFile, keptPaths)],
+    keptPaths,
     unset: loadFiles(source).variables.list.flatMap(({ name, from }) => (from === 'missing' ? [name] : [])),
     compose,
     env: source.env,
@@ -116,7 +116,7 @@ export async function projectOf(
  * Finds the paths and images that the Compose files refer to. Needed files are sent despite .dockerignore, which
  * is meant for builds. Writable folders are the exception, because their contents belong to local containers.
  */
-function usedBy(source: StackSource): {
+function findReferences(source: StackSource): {
   needed: string[]
   written: string[]
   images: string[]
@@ -126,25 +126,25 @@ function usedBy(source: StackSource): {
   const { lookup } = variablesOf(source)
   const first = dirname(compose[0] ?? '')
   const texts = new Map(files.map(({ path, text }) => [normalize(path), text]))
-  const waiting = compose.map((path) => ({ path: normalize(path), from: first }))
+  const queue = compose.map((path) => ({ path: normalize(path), from: first }))
   const needed = new Set<string>()
   const written = new Set<string>()
   const images: string[] = []
   const builds: Build[] = []
-  for (const { path, from } of waiting) {
+  for (const { path, from } of queue) {
     needed.add(path)
     const text = texts.get(path) ?? ''
-    const referred = referredFiles(text)
-    for (const each of referred.files) needed.add(inFolder(join(from, each)))
+    const referred = findReferencedFiles(text)
+    for (const each of referred.files) needed.add(normalizePath(join(from, each)))
     for (const each of mountsOf(text, lookup))
-      (each.isWritable ? written : needed).add(inFolder(join(from, each.source)))
-    const pulled = pulledBy(text, lookup)
+      (each.isWritable ? written : needed).add(normalizePath(join(from, each.source)))
+    const pulled = findImageSources(text, lookup)
     images.push(...pulled.images)
     for (const each of pulled.builds) builds.push({ ...each, dockerfile: join(from, each.dockerfile) })
     for (const each of referred.compose) {
-      const its = inFolder(join(from, each))
+      const included = normalizePath(join(from, each))
       // Paths in an included file are relative to that file's folder.
-      if (!waiting.some((other) => other.path === its)) waiting.push({ path: its, from: dirname(its) })
+      if (!queue.some((other) => other.path === included)) queue.push({ path: included, from: dirname(included) })
     }
   }
   const isInside = (path: string): boolean => path !== '.' && !/^\.\.(\/|$)/.test(path)
@@ -162,10 +162,10 @@ function isFile(path: string): boolean {
   }
 }
 
-const inFolder = (path: string): string => normalize(path).replace(/\/$/, '')
+const normalizePath = (path: string): string => normalize(path).replace(/\/$/, '')
 
 /** The manifest has one path per line, and the owner must be able to read everything that is unpacked. */
-function unpackable(entry: TarEntry): TarEntry {
+function toUnpackableEntry(entry: TarEntry): TarEntry {
   if (entry.path.includes('\n'))
     throw new AppError('input.invalid', `The name of ${JSON.stringify(entry.path)} has a line break in it.`, {
       hint: 'Rename it, or leave it out with .dockerignore.',
@@ -175,14 +175,14 @@ function unpackable(entry: TarEntry): TarEntry {
 }
 
 /** Normalizes a relative path. Throws if it points outside the project folder. */
-function insidePath(path: string): string {
-  const parts = path.split('/').filter((part) => part !== '' && part !== '.')
-  if (path.startsWith('/') || parts.length === 0 || parts.includes('..') || /[\0\n\\]/.test(path))
+function toProjectPath(path: string): string {
+  const segments = path.split('/').filter((segment) => segment !== '' && segment !== '.')
+  if (path.startsWith('/') || segments.length === 0 || segments.includes('..') || /[\0\n\\]/.test(path))
     throw new AppError('input.invalid', `The file ${path} is outside of the project’s folder.`, {
       hint: 'Move it into the folder and refer to it by a relative path.',
       field: 'source.files',
     })
-  return parts.join('/')
+  return segments.join('/')
 }
 
 interface Mount {
@@ -194,11 +194,11 @@ interface Mount {
 /** Returns relative bind mounts only. Never throws, because Compose reports invalid files itself. */
 function mountsOf(text: string, lookup: Lookup): Mount[] {
   // On the host, PWD is the project folder.
-  const filled = (value: unknown): string =>
+  const interpolate = (value: unknown): string =>
     substitute(typeof value === 'string' || value === true ? String(value) : '', (name) =>
       name === 'PWD' ? '.' : lookup(name),
     ).text
-  const top = topOf(text)
+  const top = parseComposeRoot(text)
   const volumes = Object.values(recordOf(top['services'] ?? top)).flatMap((service) =>
     listOf(recordOf(service)['volumes']),
   )
@@ -206,12 +206,12 @@ function mountsOf(text: string, lookup: Lookup): Mount[] {
     const { type, source, isReadOnly } = isRecord(volume)
       ? {
           type: volume['type'],
-          source: filled(volume['source']),
-          isReadOnly: /^true$/i.test(filled(volume['read_only'])),
+          source: interpolate(volume['source']),
+          isReadOnly: /^true$/i.test(interpolate(volume['read_only'])),
         }
-      : shortMount(filled(volume))
-    const isBeside = type === 'bind' && source !== '' && !/^[/~]|^[A-Za-z]:|[\0\n]/.test(source)
-    return isBeside ? [{ source, isWritable: !isReadOnly }] : []
+      : shortMount(interpolate(volume))
+    const isRelativeBind = type === 'bind' && source !== '' && !/^[/~]|^[A-Za-z]:|[\0\n]/.test(source)
+    return isRelativeBind ? [{ source, isWritable: !isReadOnly }] : []
   })
 }
 
@@ -221,7 +221,7 @@ function shortMount(text: string): { type: string; source: string; isReadOnly: b
   return { type: mount.type, source: mount.source ?? '', isReadOnly: mount.read_only === true }
 }
 
-interface Pulled {
+interface ImageSources {
   readonly images: readonly string[]
   readonly builds: readonly Build[]
 }
@@ -233,13 +233,13 @@ interface Build {
 }
 
 /** Never throws, because Compose reports invalid files itself. */
-function pulledBy(text: string, lookup: Lookup): Pulled {
-  const filled = (value: unknown): string =>
+function findImageSources(text: string, lookup: Lookup): ImageSources {
+  const interpolate = (value: unknown): string =>
     typeof value === 'string' || typeof value === 'number' ? substitute(String(value), lookup).text : ''
-  const top = topOf(text)
+  const top = parseComposeRoot(text)
   const services = Object.values(recordOf(top['services'] ?? top)).map(recordOf)
   return {
-    images: services.map(({ image }) => filled(image)).filter((image) => image !== ''),
+    images: services.map(({ image }) => interpolate(image)).filter((image) => image !== ''),
     builds: services.flatMap(({ build }) => {
       if (typeof build !== 'string' && !isRecord(build)) return []
       const {
@@ -248,20 +248,20 @@ function pulledBy(text: string, lookup: Lookup): Pulled {
         dockerfile_inline: inline,
         args,
       } = typeof build === 'string' ? { context: build } : build
-      const folder = filled(context)
-      const given = isRecord(args)
-        ? Object.entries(args).map(([name, value]) => (value === null ? name : `${name}=${filled(value)}`))
-        : listOf(args).map(filled)
+      const folder = interpolate(context)
+      const rawArgs = isRecord(args)
+        ? Object.entries(args).map(([name, value]) => (value === null ? name : `${name}=${interpolate(value)}`))
+        : listOf(args).map(interpolate)
       // An argument without a value uses the variable of the same name, or else the Dockerfile's default.
-      const pairs = given.flatMap((each) => {
+      const pairs = rawArgs.flatMap((each) => {
         const [name = '', value = lookup(name)] = each.split(/=(.*)/s)
         return value === undefined ? [] : [[name, value] as const]
       })
       return {
         dockerfile:
-          inline !== undefined || isElsewhere(folder)
+          inline !== undefined || isExternalContext(folder)
             ? '.'
-            : join(folder, filled(dockerfile) || 'Dockerfile'),
+            : join(folder, interpolate(dockerfile) || 'Dockerfile'),
         args: Object.fromEntries(pairs),
       }
     }),
@@ -269,4 +269,4 @@ function pulledBy(text: string, lookup: Lookup): Pulled {
 }
 
 /** Matches absolute paths and repository URLs. */
-const isElsewhere = (context: string): boolean => /^(\/|[a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)
+const isExternalContext = (context: string): boolean => /^(\/|[a-z][a-z+-]*:\/\/|git@|github\.com\/)/.test(context)

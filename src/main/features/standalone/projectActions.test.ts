@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest'
 import { fakeHost } from '../../../testing/docker/fakeHost.ts'
-import { projectOf } from './project.ts'
+import { createProjectBundle } from './project.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
 import { toolsWith } from '../../../testing/actions/toolsFixture.ts'
@@ -9,32 +9,32 @@ import { projectUp } from './projectActions.ts'
 
 const { signal } = new AbortController()
 const action = { kind: 'compose.up', project: 'shop', held: 'id' } as const
-let stand: FakeEngine
-afterEach(() => stand.close())
+let fake: FakeEngine
+afterEach(() => fake.close())
 
 /** Starts a project with one image. Credentials for registry.lab are saved. */
-async function up(image: string, met = '') {
-  stand = await fakeEngine(({ path }) => ({
+async function up(image: string, hostOutput = '') {
+  fake = await fakeEngine(({ path }) => ({
     body: path === '/info' ? { ID: 'ABCD' } : path === '/auth' ? { Status: 'Login Succeeded' } : [],
   }))
   const found = 'command=docker compose\nversion=2.40\nid=ABCD\n'
-  const host = fakeHost({ run: () => ({ stdout: `${found}${met}` }) })
+  const host = fakeHost({ run: () => ({ stdout: `${found}${hostOutput}` }) })
   const files = [{ path: 'c.yml', text: `services: { web: { image: ${image} } }`, encoding: 'utf8' as const }]
-  const project = await projectOf({ files, compose: ['c.yml'], env: {}, profiles: [] }, undefined, signal)
+  const project = await createProjectBundle({ files, compose: ['c.yml'], env: {}, profiles: [] }, undefined, signal)
   const tools = toolsWith({
     project: () => project,
     connectedHost: async () => host,
-    keptLogin: (server) =>
+    savedCredentials: (server) =>
       server === 'registry.lab' ? { username: 'ops', password: 'hidden', serveraddress: server } : null,
   })
   const state = emptyClusterState({ state: 'idle' })
-  const preview = await projectPreview(stand.engine, async () => state, action, tools, signal)
-  const { follow } = await projectUp(stand.engine, action, tools, signal)
+  const preview = await projectPreview(fake.engine, async () => state, action, tools, signal)
+  const { follow } = await projectUp(fake.engine, action, tools, signal)
   if (follow.kind !== 'steps') throw new Error('expected an action with steps')
-  const seen: unknown[] = [preview]
-  for await (const each of follow.run({ engine: async () => stand.engine, state: () => state }, signal))
-    seen.push(each)
-  return { ran: host.ran, shown: JSON.stringify(seen) }
+  const updates: unknown[] = [preview]
+  for await (const each of follow.run({ engine: async () => fake.engine, state: () => state }, signal))
+    updates.push(each)
+  return { ran: host.ran, shown: JSON.stringify(updates) }
 }
 
 it('passes saved credentials on stdin and never displays them', async () => {
@@ -54,7 +54,7 @@ it('uses the host’s config if no saved credentials match', async () => {
   expect(ran.at(-1)?.input).toBe('')
   expect(ran.at(-1)?.script).toMatch(/\nexec docker compose -p shop -f c\.yml up -d/)
   expect(ran.at(-1)?.script).not.toContain('DOCKER_CONFIG')
-  expect(stand.requests.some(({ path }) => path === '/auth')).toBe(false)
+  expect(fake.requests.some(({ path }) => path === '/auth')).toBe(false)
   expect(shown).not.toContain('credentials')
 })
 
@@ -67,6 +67,6 @@ it('previews unset variables and kept files, and reports removed files', async (
 
 it('shows --build in the command only if there is something to build', async () => {
   expect((await up('nginx')).shown).toContain('docker compose -p shop up -d"')
-  await stand.close()
+  await fake.close()
   expect((await up('app, build: .')).shown).toContain('docker compose -p shop up -d --build"')
 })

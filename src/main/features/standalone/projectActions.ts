@@ -1,26 +1,26 @@
 // Starts and stops Compose projects on a standalone Docker host, using the host's own Compose.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { tarOf } from '../../core/docker/tar.ts'
+import { createTarStream } from '../../core/docker/tar.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ShellResult } from '../../core/hosts/host.ts'
 import {
-  changesInWords,
+  describeFileChanges,
   downScript,
-  goneIn,
-  keptIn,
-  mostNamed,
+  parseRemovedPaths,
+  parseKeptPaths,
+  MAX_LISTED_FILES,
   unpackScript,
   upScript,
 } from './composeScript.ts'
-import { findCompose, type FoundCompose } from './findCompose.ts'
-import { keptFor, lend } from './lentLogins.ts'
+import { findCompose, type ComposeCli } from './findCompose.ts'
+import { findSavedCredentials, buildTemporaryConfig } from './lentLogins.ts'
 import { listProjects } from './projects.ts'
-import { preciseBytes } from '../../../shared/text/units.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import { formatPreciseBytes } from '../../../shared/text/units.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { takeSteps, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
-import { linesOf, whileSpeaking } from '../../core/actions/whileSpeaking.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { createLineSplitter, streamOutput } from '../../core/actions/whileSpeaking.ts'
 import type { ProjectTools } from './tools.ts'
 
 /** All work happens in the steps. Errors: `standalone.noCompose`, `host.noShell`, `input.invalid` if the files expired. */
@@ -29,63 +29,63 @@ export async function projectUp(
   action: ActionOf<'compose.up'>,
   tools: ProjectTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const project = tools.project(action.held)
   const host = await tools.connectedHost(signal)
-  const found = await findCompose(engine, host, tools.socket, signal)
+  const cli = await findCompose(engine, host, tools.socket, signal)
   let folder = ''
   const send: Step = {
     title: `Send the files to ${host.address}`,
-    async *take(_, ending) {
-      const pieces: Uint8Array[] = []
-      for await (const piece of tarOf(project.entries)) pieces.push(piece)
-      const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0)
+    async *run(_, stopSignal) {
+      const chunks: Uint8Array[] = []
+      for await (const chunk of createTarStream(project.entries)) chunks.push(chunk)
+      const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0)
       yield {
-        detail: `Sending ${preciseBytes(project.bytes)}`,
+        detail: `Sending ${formatPreciseBytes(project.bytes)}`,
         log: project.ignored === 0 ? [] : [`Files and folders excluded by .dockerignore: ${project.ignored}`],
       }
       const script = unpackScript(action.project, bytes, project.compose)
-      let said: string
+      let output: string
       try {
-        const input = pieceByPiece(pieces)
-        said = await found.shell.must(script, { signal: ending, asRoot: found.asRoot, input })
+        const input = streamChunks(chunks)
+        output = await cli.shell.runOrThrow(script, { signal: stopSignal, asRoot: cli.asRoot, input })
       } catch (error) {
-        if (ending.aborted) return { state: 'stopped' }
+        if (stopSignal.aborted) return { state: 'stopped' }
         throw error
       }
-      folder = said.trim().split('\n').at(-1) ?? ''
-      const [kept, gone] = [keptIn(said), goneIn(said)]
+      folder = output.trim().split('\n').at(-1) ?? ''
+      const [kept, removed] = [parseKeptPaths(output), parseRemovedPaths(output)]
       const log = [
-        ...(kept.length > mostNamed
+        ...(kept.length > MAX_LISTED_FILES
           ? kept.map((path) => `${path} was kept because it was changed on the host`)
           : []),
-        ...(gone.length > mostNamed ? gone.map((path) => `${path} was removed from the host`) : []),
+        ...(removed.length > MAX_LISTED_FILES ? removed.map((path) => `${path} was removed from the host`) : []),
       ]
       if (log.length > 0) yield { detail: 'Files sent', log }
       const count = `${project.files} ${project.files === 1 ? 'file' : 'files'}`
       return {
         state: 'done',
-        detail: `${count} in ${folder}, which only its owner can read${changesInWords(kept, gone)}`,
+        detail: `${count} in ${folder}, which only its owner can read${describeFileChanges(kept, removed)}`,
       }
     },
   }
   const up: Step = {
-    title: `${found.command} up`,
-    take: (around, ending) => {
-      const prepare: Prepare = async (say) => {
-        const logins = keptFor(project.images, (server) => tools.keptLogin(server))
+    title: `${cli.command} up`,
+    run: (stepTools, stopSignal) => {
+      const prepare: Prepare = async (report) => {
+        const logins = findSavedCredentials(project.images, (server) => tools.savedCredentials(server))
         const config =
-          logins.size === 0 ? null : await lend(await around.engine(ending), found, logins, say, ending)
+          logins.size === 0 ? null : await buildTemporaryConfig(await stepTools.engine(stopSignal), cli, logins, report, stopSignal)
         return {
-          script: upScript(found, action.project, project, config !== null),
+          script: upScript(cli, action.project, project, config !== null),
           ...(config === null ? {} : { input: config }),
         }
       }
-      return composed(found, prepare, 'up', ending)
+      return runCompose(cli, prepare, 'up', stopSignal)
     },
   }
-  return accepted(action, [send, up], {
-    done: () => `${action.project} is up (${found.command} ${found.version})`,
+  return toAcceptedAction(action, [send, up], {
+    done: () => `${action.project} is up (${cli.command} ${cli.version})`,
     standing: () =>
       folder === ''
         ? 'Nothing was started'
@@ -98,74 +98,74 @@ export async function projectDown(
   action: ActionOf<'compose.down'>,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const [[known], host] = await Promise.all([
+): Promise<AcceptedAction> {
+  const [[existing], host] = await Promise.all([
     listProjects(engine, signal, action.project),
     tools.connectedHost(signal),
   ])
-  if (known === undefined)
+  if (existing === undefined)
     throw new AppError('engine.notFound', `There is no project ${action.project} on ${host.address}.`)
-  const found = await findCompose(engine, host, tools.socket, signal)
+  const cli = await findCompose(engine, host, tools.socket, signal)
   const down: Step = {
-    title: `${found.command} down`,
-    take: (_, ending) =>
-      composed(found, async () => ({ script: downScript(found, known, action.volumes) }), 'down', ending),
+    title: `${cli.command} down`,
+    run: (_, stopSignal) =>
+      runCompose(cli, async () => ({ script: downScript(cli, existing, action.volumes) }), 'down', stopSignal),
   }
-  return accepted(action, [down, gone(action.project)], {
+  return toAcceptedAction(action, [down, checkLeftoversStep(action.project)], {
     done: () => `${action.project} is down${action.volumes ? ' and its volumes were removed' : ''}`,
     standing: () => `Parts of ${action.project} may still exist`,
   })
 }
 
 /** Compose can succeed without finding all containers, for example if the project's files are elsewhere. */
-const gone = (project: string): Step => ({
+const checkLeftoversStep = (project: string): Step => ({
   title: 'Check for leftover containers',
-  async *take(tools: StepTools, signal): AsyncGenerator<Glimpse, Outcome> {
+  async *run(tools: StepTools, signal): AsyncGenerator<StepProgress, Outcome> {
     yield { detail: 'Listing containers' }
-    const [left] = await listProjects(await tools.engine(signal), signal, project)
-    if (left === undefined) return { state: 'done', detail: 'No containers are left' }
-    const names = left.containers.map(({ name }) => name).join(', ')
+    const [remaining] = await listProjects(await tools.engine(signal), signal, project)
+    if (remaining === undefined) return { state: 'done', detail: 'No containers are left' }
+    const names = remaining.containers.map(({ name }) => name).join(', ')
     throw new AppError('engine.conflict', `Compose left ${names} of ${project} behind.`, {
       hint: 'Check the log. If you do not need these containers, remove them with docker rm.',
     })
   },
 })
 
-type Prepare = (say: (line: string) => void) => Promise<{ readonly script: string; readonly input?: string }>
+type Prepare = (report: (line: string) => void) => Promise<{ readonly script: string; readonly input?: string }>
 
-async function* composed(
-  found: FoundCompose,
+async function* runCompose(
+  cli: ComposeCli,
   prepare: Prepare,
   verb: 'up' | 'down',
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, Outcome> {
+): AsyncGenerator<StepProgress, Outcome> {
   let result: ShellResult
-  let last = ''
+  let lastLine = ''
   try {
-    result = yield* whileSpeaking(async (say) => {
-      const lines = linesOf((line) => {
-        if (line.trim() !== '') last = line.trim()
-        say(line)
+    result = yield* streamOutput(async (report) => {
+      const lines = createLineSplitter((line) => {
+        if (line.trim() !== '') lastLine = line.trim()
+        report(line)
       })
-      const { script, ...given } = await prepare(say)
-      const answer = await found.shell.run(script, {
-        ...given,
+      const { script, ...options } = await prepare(report)
+      const outcome = await cli.shell.run(script, {
+        ...options,
         signal,
-        asRoot: found.asRoot,
+        asRoot: cli.asRoot,
         onOutput: (text) => lines.write(text),
       })
       lines.end()
-      return answer
+      return outcome
     })
   } catch (error) {
     if (signal.aborted) return { state: 'stopped' }
     throw error
   }
   if (result.code !== 0) {
-    const because = last.replace(/\.$/, '')
+    const reason = lastLine.replace(/\.$/, '')
     throw new AppError(
       'host.commandFailed',
-      `${found.command} ${verb} failed${because === '' ? '' : `: ${because}`}.`,
+      `${cli.command} ${verb} failed${reason === '' ? '' : `: ${reason}`}.`,
       {
         hint: 'Check its output in the log, fix the cause, then try again.',
         details: { code: result.code },
@@ -175,18 +175,18 @@ async function* composed(
   return { state: 'done', detail: verb === 'up' ? 'The project is up' : 'The project is down' }
 }
 
-const accepted = (
+const toAcceptedAction = (
   action: ActionOf<'compose.up' | 'compose.down'>,
   steps: readonly Step[],
-  closing: { done(): string; standing(): string },
-): Accepted => ({
+  summaries: { done(): string; standing(): string },
+): AcceptedAction => ({
   target: { kind: 'project', id: null, name: action.project },
-  follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+  follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal) },
   warnings: [],
   undo: null,
   action,
 })
 
-async function* pieceByPiece(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  yield* pieces
+async function* streamChunks(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* chunks
 }

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { ComposeProject, ProjectContainer } from '../../../shared/contract/standalone.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 
 const containerRecord = z.looseObject({
   Id: z.string(),
@@ -33,13 +33,13 @@ const label = (name: string): string => `com.docker.compose.${name}`
 export async function listProjects(
   engine: Engine,
   signal: AbortSignal,
-  only?: string,
+  projectName?: string,
 ): Promise<ComposeProject[]> {
-  const wanted = only === undefined ? label('project') : `${label('project')}=${only}`
-  const query = { all: true, filters: { label: [wanted] } }
-  const answer = await askJson(engine, { path: '/containers/json', query, about: 'the projects' }, signal)
+  const labelFilter = projectName === undefined ? label('project') : `${label('project')}=${projectName}`
+  const query = { all: true, filters: { label: [labelFilter] } }
+  const response = await requestJson(engine, { path: '/containers/json', query, about: 'the projects' }, signal)
   const byProject = new Map<string, ContainerRecord[]>()
-  for (const each of z.array(containerRecord).parse(answer)) {
+  for (const each of z.array(containerRecord).parse(response)) {
     const project = each.Labels?.[label('project')]
     if (project === undefined || each.Labels?.[label('oneoff')]?.toLowerCase() === 'true') continue
     byProject.set(project, [...(byProject.get(project) ?? []), each])
@@ -47,7 +47,7 @@ export async function listProjects(
   return [...byProject]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, records]) => {
-      const containers = records.map(normalized).sort(byName)
+      const containers = records.map(normalizeContainer).sort(byName)
       const labels = records[0]?.Labels ?? {}
       const files = labels[label('project.config_files')] ?? ''
       return {
@@ -63,7 +63,7 @@ export async function listProjects(
 const byName = (a: ProjectContainer, b: ProjectContainer): number =>
   a.service === b.service ? (a.name < b.name ? -1 : 1) : a.service < b.service ? -1 : 1
 
-function normalized(record: ContainerRecord): ProjectContainer {
+function normalizeContainer(record: ContainerRecord): ProjectContainer {
   const status = record.Status ?? ''
   const exit = /^Exited \((\d+)\)/.exec(status)?.[1]
   return {
@@ -75,7 +75,7 @@ function normalized(record: ContainerRecord): ProjectContainer {
     status,
     health: healthOf(status),
     exitCode: exit === undefined ? null : Number(exit),
-    ports: [...new Set((record.Ports ?? []).map(portInWords))].sort(),
+    ports: [...new Set((record.Ports ?? []).map(formatPort))].sort(),
     createdAt: new Date((record.Created ?? 0) * 1000).toISOString(),
   }
 }
@@ -93,9 +93,9 @@ const healthOf = (status: string): ProjectContainer['health'] => {
 }
 
 type Port = NonNullable<ContainerRecord['Ports']>[number]
-const portInWords = ({ IP, PrivatePort, PublicPort, Type }: Port): string => {
-  const inside = `${PrivatePort}/${Type ?? 'tcp'}`
-  if (PublicPort === undefined || PublicPort === null) return inside
+const formatPort = ({ IP, PrivatePort, PublicPort, Type }: Port): string => {
+  const containerPort = `${PrivatePort}/${Type ?? 'tcp'}`
+  if (PublicPort === undefined || PublicPort === null) return containerPort
   const address = IP === undefined || IP === null || IP === '' ? '' : IP.includes(':') ? `[${IP}]:` : `${IP}:`
-  return `${address}${PublicPort}->${inside}`
+  return `${address}${PublicPort}->${containerPort}`
 }

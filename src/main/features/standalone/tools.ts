@@ -1,7 +1,7 @@
 import type { ActionTools } from '../../core/actions/tools.ts'
-import type { Project } from './project.ts'
+import type { ProjectBundle } from './project.ts'
 
 export interface ProjectTools extends ActionTools {
   /** Takes the id returned by `standalone.hold`. Errors: `input.invalid` if it has expired. */
-  project(id: string): Project
+  project(id: string): ProjectBundle
 }

@@ -7,14 +7,14 @@ import { mountVolume, unmountVolume } from './mountVolume.ts'
 import { previewRemove, removeVolumes } from './removeVolumes.ts'
 
 const create = defineAction<'volume.create'>({
-  preview: async (wish, { tools, signal }) => previewCreate(await tools.picture(signal), wish, tools, signal),
-  run: (wish, { tools, signal }) => createVolumes(wish, tools, signal),
+  preview: async (action, { tools, signal }) => previewCreate(await tools.clusterState(signal), action, tools, signal),
+  run: (action, { tools, signal }) => createVolumes(action, tools, signal),
 })
 
 const remove = defineAction<'volume.remove'>({
-  preview: async (wish, { engine, tools, signal }) =>
-    previewRemove(engine, await tools.picture(signal), wish, tools, signal),
-  run: (wish, { engine, tools, signal }) => removeVolumes(engine, wish, tools, signal),
+  preview: async (action, { engine, tools, signal }) =>
+    previewRemove(engine, await tools.clusterState(signal), action, tools, signal),
+  run: (action, { engine, tools, signal }) => removeVolumes(engine, action, tools, signal),
 })
 
 const migrate = defineAction<'volume.migrate'>({ preview: previewMigration, run: migrateVolume })

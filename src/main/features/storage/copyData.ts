@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto'
 import { AppError } from '../../../shared/errors.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
-import { mountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
-import type { Glimpse } from '../../core/actions/steps.ts'
-import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
-import type { VolumeWish } from './volumeVerbs.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
+import type { StepProgress } from '../../core/actions/steps.ts'
+import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
+import type { VolumeSpec } from './volumeVerbs.ts'
 
 /** Identifies copy containers that were left behind by a crash. */
 export const copyLabel = 'swarmdeck.volume-copy'
@@ -19,17 +19,17 @@ export const copyLabel = 'swarmdeck.volume-copy'
  */
 export async function* copyData(
   host: Host,
-  what: {
+  request: {
     readonly from: string
-    readonly to: VolumeWish
+    readonly to: VolumeSpec
     readonly mode: CopyMode
     readonly image: string
-    readonly logins: RegistryLogins
+    readonly logins: RegistryAuthProvider
   },
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, void> {
-  const { from, image, mode } = what
-  const { name: to, driver, options } = what.to
+): AsyncGenerator<StepProgress, void> {
+  const { from, image, mode } = request
+  const { name: to, driver, options } = request.to
   const about = `the copy of ${from}`
   const mount = (Source: string, Target: string, ReadOnly: boolean): object => ({
     Type: 'volume',
@@ -57,10 +57,10 @@ export async function* copyData(
       Mounts: [mount(from, '/from', true), mode === 'check' ? anonymous : mount(to, '/to', false)],
     },
   }
-  const job = { about, what: `Copying ${from} to ${to}`, logins: what.logins }
+  const job = { about, what: `Copying ${from} to ${to}`, logins: request.logins }
   try {
-    const { status, said } = yield* runContainer(host, body, job, signal)
-    if (status !== 0) throw copyFailure(status, said, { from, to })
+    const { status, output } = yield* runContainer(host, body, job, signal)
+    if (status !== 0) throw toCopyError(status, output, { from, to })
   } catch (error) {
     throw mountError(error, from, to)
   }
@@ -68,10 +68,10 @@ export async function* copyData(
 
 function mountError(error: unknown, from: string, to: string): unknown {
   if (!(error instanceof AppError)) return error
-  const failure = mountFailure(error.message)
+  const failure = parseMountFailure(error.message)
   if (failure === null) return error
-  const which = failure.volume ?? `${from} or ${to}`
-  return new AppError('volume.mountFailed', `${which} cannot be mounted: ${failure.cause}.`, {
+  const volumeName = failure.volume ?? `${from} or ${to}`
+  return new AppError('volume.mountFailed', `${volumeName} cannot be mounted: ${failure.cause}.`, {
     details: { said: withoutMountPasswords(error.message) },
     cause: error,
   })

@@ -17,7 +17,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { AppError } from '../../../shared/errors.ts'
-import { copyCommand, copyFailure, type CopyMode } from './copyScript.ts'
+import { copyCommand, toCopyError, type CopyMode } from './copyScript.ts'
 
 const shells = [
   { name: 'sh', words: ['sh'] },
@@ -26,7 +26,7 @@ const shells = [
 ].filter(({ words: [program = '', ...rest] }) => spawnSync(program, [...rest, '-c', 'true']).status === 0)
 
 /** These tests need root, both to chown files and to drop that capability. */
-const mayChown = process.getuid?.() === 0 && spawnSync('setpriv', ['true']).status === 0
+const canChown = process.getuid?.() === 0 && spawnSync('setpriv', ['true']).status === 0
 
 describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...rest] }) => {
   let folder = ''
@@ -50,8 +50,8 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     return new Promise((resolve) => {
       const child = execFile(first, words, (_, stdout, stderr) => {
         const status = child.exitCode ?? -1
-        const said = (stderr + stdout).trim().replaceAll('\n', '; ')
-        resolve(status === 0 ? null : copyFailure(status, said, { from: 'data', to: 'data-2' }))
+        const output = (stderr + stdout).trim().replaceAll('\n', '; ')
+        resolve(status === 0 ? null : toCopyError(status, output, { from: 'data', to: 'data-2' }))
       })
     })
   }
@@ -76,7 +76,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
   it('keeps the owner and mode of a non-empty target folder', async () => {
     writeFileSync(join(to, 'colleague.txt'), '')
     writeFileSync(join(from, '-dash\nand a newline'), 'odd')
-    if (mayChown) chownSync(to, 1026, 100)
+    if (canChown) chownSync(to, 1026, 100)
     chmodSync(to, 0o2775)
     const { uid, gid, mode: before } = statSync(to)
     expect(await copy()).toBeNull()
@@ -154,7 +154,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     expect(await copy()).toMatchObject({ message: expect.stringContaining('already contains data.db') })
   })
 
-  describe.skipIf(!mayChown)('if the target forbids chown, as with root_squash', () => {
+  describe.skipIf(!canChown)('if the target forbids chown, as with root_squash', () => {
     const squashed = ['setpriv', '--bounding-set', '-chown', '--inh-caps', '-chown']
 
     it('fails before copying if ownership would be lost', async () => {
@@ -182,7 +182,7 @@ describe.each(shells)('copying a volume in $name', ({ words: [program = '', ...r
     })
   })
 
-  it.skipIf(!mayChown)('preserves ownership', async () => {
+  it.skipIf(!canChown)('preserves ownership', async () => {
     chownSync(join(from, 'data.db'), 999, 998)
     expect(await copy()).toBeNull()
     expect(statSync(join(to, 'data.db'))).toMatchObject({ uid: 999, gid: 998 })

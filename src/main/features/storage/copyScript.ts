@@ -2,7 +2,7 @@
 import { AppError } from '../../../shared/errors.ts'
 
 /** Chosen so that they do not collide with the exit codes of cp or the shell. */
-const statuses = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
+const exitCodes = { samePlace: 81, taken: 82, ownersLost: 83, differs: 84 } as const
 
 /** `check` only tests that the copy can work. `copy` does not verify, because the source is still being written to. */
 export type CopyMode = 'check' | 'copy' | 'verify'
@@ -28,8 +28,8 @@ const script = [
   '  chown "$lost" "$to/$probe" && [ "$(owner "$to/$probe")" = "$lost" ] && lost=',
   'fi',
   'rm -f "$to/$probe"',
-  `[ -z "$shows" ] || exit ${statuses.samePlace}`,
-  `[ -z "$lost" ] || { echo "owner $lost"; exit ${statuses.ownersLost}; }`,
+  `[ -z "$shows" ] || exit ${exitCodes.samePlace}`,
+  `[ -z "$lost" ] || { echo "owner $lost"; exit ${exitCodes.ownersLost}; }`,
   'for each in "$from"/* "$from"/.[!.]* "$from"/..?*; do',
   '  name=${each##*/}',
   '  [ -e "$to/$name" ] || [ -L "$to/$name" ] || continue',
@@ -38,7 +38,7 @@ const script = [
   // Many file systems have their own lost+found, which is not a conflict if the source's is empty.
   '  [ "$name" != lost+found ] || [ -n "$(ls -A "$each")" ] || continue',
   '  echo "taken $name"',
-  `  exit ${statuses.taken}`,
+  `  exit ${exitCodes.taken}`,
   'done',
   '[ "$mode" != check ] || exit 0',
   'cd "$from" || exit 1',
@@ -49,8 +49,8 @@ const script = [
   '[ "$mode" = verify ] || exit 0',
   `sums='old=$(md5sum "$@") && cd "$0" && new=$(md5sum "$@") && [ "$old" = "$new" ]'`,
   `exists='cd "$0" && ls -dln "$@" >/dev/null'`,
-  `find . -type f -exec sh -c "$sums" "$to" {} + || exit ${statuses.differs}`,
-  `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${statuses.differs}`,
+  `find . -type f -exec sh -c "$sums" "$to" {} + || exit ${exitCodes.differs}`,
+  `find . "(" -type d -o -type l ")" -exec sh -c "$exists" "$to" {} + || exit ${exitCodes.differs}`,
 ].join('\n')
 
 /** Returns the container's `Cmd`. @param probe a unique file name, because others may use the same share */
@@ -66,12 +66,12 @@ export const copyCommand = (from: string, to: string, probe: string, mode: CopyM
 ]
 
 /** @param output the script's last lines, joined by `; ` */
-export function copyFailure(
+export function toCopyError(
   status: number,
-  said: string,
+  output: string,
   { from, to }: { readonly from: string; readonly to: string },
 ): AppError {
-  if (status === statuses.samePlace) {
+  if (status === exitCodes.samePlace) {
     return new AppError(
       'input.invalid',
       `Nothing was copied: ${from} and ${to} point to the same location, or ${to} is inside ${from}.`,
@@ -81,8 +81,8 @@ export function copyFailure(
       },
     )
   }
-  if (status === statuses.taken) {
-    const name = /(?:^|; )taken (.+)$/.exec(said)?.[1] ?? 'a file with the same name'
+  if (status === exitCodes.taken) {
+    const name = /(?:^|; )taken (.+)$/.exec(output)?.[1] ?? 'a file with the same name'
     return new AppError(
       'input.invalid',
       `Nothing was copied: ${to} already contains ${name}, which would be overwritten.`,
@@ -92,8 +92,8 @@ export function copyFailure(
       },
     )
   }
-  if (status === statuses.ownersLost) {
-    const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(said) ?? []
+  if (status === exitCodes.ownersLost) {
+    const [, user = '?', group = '?'] = /(?:^|; )owner ([0-9]+):([0-9]+)/.exec(output) ?? []
     return new AppError(
       'input.invalid',
       `Nothing was copied: ${from} has files owned by user ${user}, group ${group}, and ${to} cannot preserve that ownership.`,
@@ -103,12 +103,12 @@ export function copyFailure(
       },
     )
   }
-  if (status === statuses.differs) {
+  if (status === exitCodes.differs) {
     return new AppError('host.commandFailed', `The copy in ${to} does not match ${from}.`, {
       hint: `${from} is unchanged. Check that nothing else writes to it and that the target has free space. On a share, remove the copied files before you try again.`,
     })
   }
-  return new AppError('host.commandFailed', `Copying ${from} failed: ${said || `status ${status}`}.`, {
+  return new AppError('host.commandFailed', `Copying ${from} failed: ${output || `status ${status}`}.`, {
     hint: 'The old volume is unchanged. Fix the error and try again. On a share, remove any copied files first.',
   })
 }

@@ -3,14 +3,14 @@ import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { reachOf } from '../nodes/index.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { realOptions } from './realOptions.ts'
-import { nodesOf } from './storageScene.ts'
-import { takeEach } from '../../core/actions/takeEach.ts'
-import { createVolume, isSameVolume, volumeOn } from './volumeVerbs.ts'
+import { checkReachability } from '../nodes/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { unmaskOptions } from './realOptions.ts'
+import { resolveNodes } from './storageScene.ts'
+import { runBatch } from '../../core/actions/takeEach.ts'
+import { createVolume, isSameVolume, inspectVolume } from './volumeVerbs.ts'
 
 export type CreateVolumeAction = ActionOf<'volume.create'>
 
@@ -19,16 +19,16 @@ export async function createVolumes(
   action: CreateVolumeAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { name, driver, labels } = action
-  const nodes = nodesOf(await tools.picture(signal), action.nodes)
-  const wish = { name, driver, labels, options: realOptions(action, tools) }
-  const places = nodes.map(({ id, hostname }) => ({
+  const nodes = resolveNodes(await tools.clusterState(signal), action.nodes)
+  const volumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
+  const nodeSteps = nodes.map(({ id, hostname }) => ({
     title: `Create ${name} on ${hostname}`,
-    take: async (until: AbortSignal) => {
-      const host = await tools.nodeHost(id, until)
-      const made = await createVolume(await host.engine(until), wish, until)
-      return made
+    take: async (stepSignal: AbortSignal) => {
+      const host = await tools.nodeHost(id, stepSignal)
+      const wasCreated = await createVolume(await host.engine(stepSignal), volumeSpec, stepSignal)
+      return wasCreated
         ? ({ state: 'done', detail: 'Created' } as const)
         : ({ state: 'skipped', detail: 'Already exists with the same options' } as const)
     },
@@ -38,7 +38,7 @@ export async function createVolumes(
     follow: {
       kind: 'steps',
       run: (steps, stop) =>
-        takeEach(places, (done, all) => `Created on ${done} of ${counted(all, 'node')}`, steps, stop),
+        runBatch(nodeSteps, (done, all) => `Created on ${done} of ${pluralize(all, 'node')}`, steps, stop),
     },
     warnings: [],
     undo: null,
@@ -53,22 +53,22 @@ export async function previewCreate(
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
   const { name, driver, labels } = action
-  const nodes = nodesOf(state, action.nodes)
-  const wish = { name, driver, labels, options: realOptions(action, tools) }
+  const nodes = resolveNodes(state, action.nodes)
+  const volumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
   const found = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
-      const reach = await reachOf(tools, id, signal)
+      const reach = await checkReachability(tools, id, signal)
       if (reach.kind === 'failed') return { hostname, is: 'unreached', why: reach.error.message } as const
-      const there = await volumeOn(await (await tools.nodeHost(id, signal)).engine(signal), name, signal)
-      if (there === null) return { hostname, is: 'free', why: '' } as const
-      return { hostname, is: isSameVolume(there, wish) ? 'same' : 'other', why: '' } as const
+      const existing = await inspectVolume(await (await tools.nodeHost(id, signal)).engine(signal), name, signal)
+      if (existing === null) return { hostname, is: 'free', why: '' } as const
+      return { hostname, is: isSameVolume(existing, volumeSpec) ? 'same' : 'other', why: '' } as const
     }),
   )
-  const of = (is: (typeof found)[number]['is']): string[] =>
+  const hostnamesWith = (is: (typeof found)[number]['is']): string[] =>
     found.filter((each) => each.is === is).map(({ hostname }) => hostname)
-  const [free, same, other] = [of('free'), of('same'), of('other')]
-  const address = shareAddress(wish.options)
-  const kind = volumeKind(driver, wish.options)
+  const [free, same, other] = [hostnamesWith('free'), hostnamesWith('same'), hostnamesWith('other')]
+  const address = shareAddress(volumeSpec.options)
+  const kind = volumeKind(driver, volumeSpec.options)
   return {
     subject: name,
     title: `Create ${name}?`,
@@ -82,8 +82,8 @@ export async function previewCreate(
         : [
             consequence(
               'ok',
-              `${counted(free.length, 'node')} ${free.length === 1 ? 'gets' : 'get'} the volume.`,
-              listed(free, 6),
+              `${pluralize(free.length, 'node')} ${free.length === 1 ? 'gets' : 'get'} the volume.`,
+              formatList(free, 6),
             ),
           ]),
       ...(same.length === 0
@@ -91,7 +91,7 @@ export async function previewCreate(
         : [
             consequence(
               'idle',
-              `${listed(same, 4)} ${same.length === 1 ? 'has' : 'have'} it already, with the same options.`,
+              `${formatList(same, 4)} ${same.length === 1 ? 'has' : 'have'} it already, with the same options.`,
             ),
           ]),
       ...(other.length === 0
@@ -99,7 +99,7 @@ export async function previewCreate(
         : [
             consequence(
               'bad',
-              `${listed(other, 4)} ${other.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
+              `${formatList(other, 4)} ${other.length === 1 ? 'has' : 'have'} a volume with this name but different options.`,
               'Creating it fails there. Other nodes are not affected.',
             ),
           ]),

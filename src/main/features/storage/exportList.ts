@@ -6,59 +6,59 @@ import { toAppError } from '../../core/docker/toAppError.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 
-const patienceMs = 10_000
-const mostNodes = 6
-const missing = 127
+const NODE_TIMEOUT_MS = 10_000
+const MAX_NODES = 6
+const EXIT_NOT_FOUND = 127
 
 /**
  * Runs `showmount -e` (NFS version 3) on one ready node after another, because a firewall may allow only some.
  * Errors: `volume.mountFailed` if the server responds to no node, `host.commandFailed` if no node has showmount.
  */
-export async function exportList(
+export async function listNfsExports(
   tools: Pick<ActionTools, 'nodeHost'>,
   state: ClusterState,
   server: string,
   signal: AbortSignal,
 ): Promise<ExportList> {
-  const nodes = [...state.nodes.values()].filter((node) => node.state === 'ready').slice(0, mostNodes)
-  let refused: AppError | null = null
-  let unreached: AppError | null = null
+  const nodes = [...state.nodes.values()].filter((node) => node.state === 'ready').slice(0, MAX_NODES)
+  let serverError: AppError | null = null
+  let nodeError: AppError | null = null
   for (const { id, hostname } of nodes) {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
     try {
-      const shell = await (await tools.nodeHost(id, limit)).shell(limit)
+      const shell = await (await tools.nodeHost(id, deadline)).shell(deadline)
       const { code, stdout, stderr } = await shell.run(
-        `command -v showmount >/dev/null || exit ${missing}; exec timeout 5 showmount -e --no-headers ${shellQuote(server)}`,
-        { signal: limit },
+        `command -v showmount >/dev/null || exit ${EXIT_NOT_FOUND}; exec timeout 5 showmount -e --no-headers ${shellQuote(server)}`,
+        { signal: deadline },
       )
-      if (code === missing) continue
-      if (code === 0) return { hostname, exports: readExports(stdout) }
-      const said = stderr.trim() || (code === 124 ? 'no response within 5 s' : `status ${code}`)
-      refused ??= new AppError(
+      if (code === EXIT_NOT_FOUND) continue
+      if (code === 0) return { hostname, exports: parseExports(stdout) }
+      const output = stderr.trim() || (code === 124 ? 'no response within 5 s' : `status ${code}`)
+      serverError ??= new AppError(
         'volume.mountFailed',
-        `${hostname} could not list the exports of ${server}: ${said}.`,
+        `${hostname} could not list the exports of ${server}: ${output}.`,
         {
           hint: 'A server that supports only NFS 4 does not list its exports, so enter the path manually. Otherwise, check the address and the firewall.',
-          details: { said },
+          details: { said: output },
         },
       )
     } catch (error) {
       signal.throwIfAborted()
-      unreached ??= limit.aborted
+      nodeError ??= deadline.aborted
         ? new AppError('timeout', `${hostname} did not respond in time.`, { cause: error })
         : toAppError(error, hostname)
     }
   }
-  if (refused !== null) throw refused
-  if (unreached !== null && unreached.code !== 'host.noShell') throw unreached
+  if (serverError !== null) throw serverError
+  if (nodeError !== null && nodeError.code !== 'host.noShell') throw nodeError
   throw new AppError('host.commandFailed', 'No reachable node has showmount installed.', {
     hint: 'Enter the path manually, or install nfs-common (nfs-utils) on one of the nodes.',
   })
 }
 
 /** Parses lines such as `/srv/nfs  *` or `/srv/web 10.0.0.0/24,10.1.0.0/24`. */
-export const readExports = (said: string): ExportList['exports'] =>
-  said.split('\n').flatMap((line) => {
+export const parseExports = (output: string): ExportList['exports'] =>
+  output.split('\n').flatMap((line) => {
     const [, path, clients = ''] = /^(\/.*?)\s+(\S+)\s*$/.exec(line.trim()) ?? []
     if (path !== undefined) return [{ path, clients }]
     return line.trim().startsWith('/') ? [{ path: line.trim(), clients: '' }] : []

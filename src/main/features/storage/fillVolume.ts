@@ -3,15 +3,15 @@ import { Readable } from 'node:stream'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import { dropContainer, makeContainer } from '../../core/containers/makeContainer.ts'
-import { memoryFile, tarOf } from '../../core/docker/tar.ts'
+import { removeContainer, createContainer } from '../../core/containers/makeContainer.ts'
+import { memoryFile, createTarStream } from '../../core/docker/tar.ts'
 import { modeForContent } from '../../core/platform/fileModes.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { copyLabel } from './copyData.ts'
-import { createVolume, type VolumeWish } from './volumeVerbs.ts'
+import { createVolume, type VolumeSpec } from './volumeVerbs.ts'
 
-export interface VolumeFilling {
-  readonly volume: VolumeWish
+export interface FillVolumeOptions {
+  readonly volume: VolumeSpec
   /** The service's image. As on a first start, Docker initializes the volume with its content at `target`. */
   readonly image: string
   readonly target: string
@@ -20,7 +20,7 @@ export interface VolumeFilling {
   readonly files: readonly StackFile[]
 }
 
-const removingMs = 20_000
+const CLEANUP_TIMEOUT_MS = 20_000
 
 /**
  * Uploads the files through a container that is never started, and pulls its image if needed. Safe to retry.
@@ -28,8 +28,8 @@ const removingMs = 20_000
  */
 export async function fillVolume(
   engine: Engine,
-  { volume, image, target, owner, files }: VolumeFilling,
-  logins: RegistryLogins,
+  { volume, image, target, owner, files }: FillVolumeOptions,
+  logins: RegistryAuthProvider,
   signal: AbortSignal,
 ): Promise<void> {
   const about = `volume ${volume.name}`
@@ -40,18 +40,18 @@ export async function fillVolume(
     Labels: { [copyLabel]: volume.name },
     HostConfig: { NetworkMode: 'none', Mounts: [{ Type: 'volume', Source: volume.name, Target: target }] },
   }
-  const id = await makeContainer(engine, body, { about, logins }, signal)
+  const id = await createContainer(engine, body, { about, logins }, signal)
   try {
     const entries = files.map(({ path, text, encoding }) => {
       const bytes = Buffer.from(text, encoding)
       return { ...memoryFile(path, bytes, modeForContent(bytes)), owner }
     })
-    const archive = Readable.from(tarOf(entries))
+    const archive = Readable.from(createTarStream(entries))
     await engine.docker.getContainer(id).putArchive(archive, { path: target, abortSignal: signal })
   } catch (error) {
     throw toAppError(error, about)
   } finally {
-    await dropContainer(engine, id, AbortSignal.timeout(removingMs)).catch(() => {
+    await removeContainer(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {
       // The leftover container is reported if someone later tries to remove the volume.
     })
   }

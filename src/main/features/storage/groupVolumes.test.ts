@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { groupVolumes } from './groupVolumes.ts'
-import { byVolume, volumeMounts } from './serviceMounts.ts'
+import { groupByVolume, volumeMounts } from './serviceMounts.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
-import { passwordMark } from './passwordMark.ts'
+import { passwordFingerprint } from './passwordMark.ts'
 
-const mountsIn = (services: readonly unknown[]) => byVolume(services.flatMap(volumeMounts))
+const mountsIn = (services: readonly unknown[]) => groupByVolume(services.flatMap(volumeMounts))
 const volume = (
   name: string,
   node: string,
@@ -16,8 +16,8 @@ const volume = (
   nodeId: node,
   hostname: node,
   driver: 'local',
-  options: maskedOptions(options),
-  passwordMark: passwordMark(options),
+  options: maskOptions(options),
+  passwordMark: passwordFingerprint(options),
   clusterId: null,
   labels: {},
   mountpoint: `/var/lib/docker/volumes/${name}/_data`,

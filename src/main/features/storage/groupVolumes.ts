@@ -2,21 +2,21 @@
 import type { FailedMount, NodeVolume, Volume, VolumeFailure } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { mountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../core/state/health/mountInWords.ts'
 import { stackOf } from '../../core/docker/fields.ts'
 import type { EngineVolume } from './nodeVolumes.ts'
 import type { MountingService, ServiceMounts } from './serviceMounts.ts'
 
-type Placed = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
+type VolumeOnNode = EngineVolume & Pick<NodeVolume, 'nodeId' | 'hostname'>
 
 /** Includes volumes that a service mounts but no node has yet. Sorted by name, with anonymous volumes last. */
 export function groupVolumes(
-  found: readonly Placed[],
+  found: readonly VolumeOnNode[],
   mounts: ServiceMounts,
   state: Pick<ClusterState, 'tasks' | 'services' | 'nodes' | 'shares'>,
 ): Volume[] {
   const on = Map.groupBy(found.filter(isFirst), ({ name }) => name)
-  const failures = mountFailures(mounts, state)
+  const failures = findMountFailures(mounts, state)
   const spaces = new Map(
     (state.shares ?? []).flatMap(({ volumes, totalBytes, freeBytes }) =>
       totalBytes === null ? [] : volumes.map((name) => [name, { space: { totalBytes, freeBytes } }] as const),
@@ -34,12 +34,12 @@ export function groupVolumes(
 }
 
 /** Every manager lists the same cluster volume, so keep only its first occurrence. */
-const isFirst = ({ clusterId }: Placed, index: number, all: readonly Placed[]): boolean =>
+const isFirst = ({ clusterId }: VolumeOnNode, index: number, all: readonly VolumeOnNode[]): boolean =>
   clusterId === null || all.findIndex((each) => each.clusterId === clusterId) === index
 
 function group(
   name: string,
-  on: readonly Placed[],
+  on: readonly VolumeOnNode[],
   services: readonly MountingService[],
   failures: VolumeFailure[],
 ): Volume {
@@ -54,13 +54,13 @@ function group(
     kind: volumeKind(driver, options),
     on: on.toSorted((a, b) => a.hostname.localeCompare(b.hostname)),
     services: [...services],
-    differs: differing(on),
+    differs: findDifferences(on),
     drifted: [
       ...new Set(
         services
-          .filter(({ options: asked }) => Object.keys(asked).length > 0)
+          .filter(({ options: requested }) => Object.keys(requested).length > 0)
           .flatMap((service) =>
-            on.flatMap((volume) => differing([volume, { ...service, driver: volume.driver }])),
+            on.flatMap((volume) => findDifferences([volume, { ...service, driver: volume.driver }])),
           ),
       ),
     ],
@@ -74,7 +74,7 @@ function onlyStack([first, ...others]: readonly MountingService[]): string | nul
 }
 
 /** Returns the differing option keys, plus `driver` and `password` if those differ. */
-function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[]): string[] {
+function findDifferences(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'passwordMark'>[]): string[] {
   const keys = new Set(all.flatMap(({ options }) => Object.keys(options)))
   const isMixed = (values: readonly (string | undefined)[]): boolean => new Set(values).size > 1
   const differs = [
@@ -86,14 +86,14 @@ function differing(all: readonly Pick<EngineVolume, 'driver' | 'options' | 'pass
 }
 
 /** Keyed by volume. An error that names no volume is attributed to the service's volume if it has only one. */
-export function mountFailures(
+export function findMountFailures(
   mounts: ServiceMounts,
   { tasks, services, nodes }: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
 ): ReadonlyMap<string, VolumeFailure[]> {
   const found = new Map<string, VolumeFailure[]>()
   for (const task of tasks.values()) {
     if (task.phase !== 'failed' || task.error === null) continue
-    const failure = mountFailure(task.error)
+    const failure = parseMountFailure(task.error)
     if (failure === null) continue
     const mounted = [...mounts].filter(([, users]) => users.some(({ id }) => id === task.serviceId))
     const name = failure.volume ?? (mounted.length === 1 ? mounted[0]?.[0] : undefined)
@@ -117,11 +117,11 @@ export function failedMountsOf(
   mounts: ServiceMounts,
   state: Pick<ClusterState, 'tasks' | 'services' | 'nodes'>,
 ): FailedMount[] {
-  const own = new Set(
+  const stackServices = new Set(
     [...state.services.values()].filter((each) => each.stack === stack).map(({ name }) => name),
   )
-  return [...mountFailures(mounts, state)]
+  return [...findMountFailures(mounts, state)]
     .flatMap(([volume, failures]) => failures.map((failure) => ({ ...failure, volume })))
-    .filter(({ service }) => own.has(service))
+    .filter(({ service }) => stackServices.has(service))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
 }

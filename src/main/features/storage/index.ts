@@ -7,36 +7,36 @@ import { shareProfiles } from './shareProfiles.ts'
 import { ShareWatch } from './shareWatch.ts'
 import { storageActions } from './actions.ts'
 
-export { fillVolume, type VolumeFilling } from './fillVolume.ts'
+export { fillVolume, type FillVolumeOptions } from './fillVolume.ts'
 export { withStackFiles } from './migrationPreview.ts'
 export { mountAt, mountedSpec, mountsOf, withMounts, type RawMount } from './mountVolume.ts'
-export { mountWish } from './mountWish.ts'
-export { movedSpec, moving, type FileKeeper, type VolumeMove } from './moveService.ts'
+export { resolveVolume } from './mountWish.ts'
+export { movedSpec, moveServiceStep, type PrepareFileSave, type VolumeMove } from './moveService.ts'
 export { checkPin, pinService, removePin, removePinCommand } from './nodePin.ts'
-export { engineContainers, engineVolumes, type EngineContainer } from './nodeVolumes.ts'
-export { passwordMark } from './passwordMark.ts'
+export { listNodeContainers, listNodeVolumes, type EngineContainer } from './nodeVolumes.ts'
+export { passwordFingerprint } from './passwordMark.ts'
 export { pinStore, type PinStore } from './pinStore.ts'
-export { readVolumes, type ReadVolumesParts } from './readVolumes.ts'
-export { refuseMounted } from './removeVolumes.ts'
-export { byVolume, serviceMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
-export { placeOf, placedTo, type MadeOf } from './sharePlace.ts'
+export { readVolumes, type ReadVolumesDeps } from './readVolumes.ts'
+export { assertNotMounted } from './removeVolumes.ts'
+export { groupByVolume, readServiceMounts, volumeMounts, type ServiceMounts } from './serviceMounts.ts'
+export { getVolumeLocation, compareLocations, type DriverConfig } from './sharePlace.ts'
 export type { ShareProfiles } from './shareProfiles.ts'
 export {
   returnToNode,
   scaledTo,
-  startingAgain,
-  stopping,
+  restartServicesStep,
+  stopServiceStep,
   suspendRecovery,
   type StoppedService,
 } from './stopServices.ts'
-export { nodesOf, volumeScene, type HeldVolume, type VolumeScene } from './storageScene.ts'
+export { resolveNodes, readVolumeUsage, type VolumeInstance, type VolumeUsage } from './storageScene.ts'
 export {
   createVolume,
-  holdersOf,
+  listVolumeContainers,
   removeVolume,
-  volumeOn,
-  type Holder,
-  type VolumeWish,
+  inspectVolume,
+  type VolumeContainer,
+  type VolumeSpec,
 } from './volumeVerbs.ts'
 
 interface StorageFeatureDeps {
@@ -52,8 +52,8 @@ export function createStorageFeature(
     clusters: () =>
       new Map(
         clusters.all().flatMap(({ id, demo }) => {
-          const state = demo ? null : clusters.picture(id)
-          return state === null || clusters.way(id).parked ? [] : [[id, state] as const]
+          const state = demo ? null : clusters.snapshot(id)
+          return state === null || clusters.route(id).parked ? [] : [[id, state] as const]
         }),
       ),
     check: async (id, nodeId, signal) =>

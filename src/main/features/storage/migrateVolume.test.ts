@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { migrateVolume as migrateAction } from '../../../shared/actions/storage.ts'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
-import type { StepSighting } from '../../core/actions/accepted.ts'
+import type { StepStatus } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import {
   fakeEngine,
@@ -24,7 +24,7 @@ import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-const wish: MigrateAction & ActionInput = {
+const migration: MigrateAction & ActionInput = {
   kind: 'volume.migrate',
   volume: 'data',
   name: 'data-2',
@@ -41,7 +41,7 @@ const node = manager('node1')
 const state = { ...emptyClusterState({ state: 'idle' }), synced: true, nodes: new Map([[node.id, node]]) }
 const signal = new AbortController().signal
 
-let stand: FakeEngine
+let fake: FakeEngine
 let volumes: Set<string>
 let replicas: number
 let isJob: boolean
@@ -50,16 +50,16 @@ let oldOptions: object
 let otherMounts: object[]
 /** The tasks that run on the old volume. */
 let tasks: object[]
-let moved: string
+let updateState: string
 /** The state of the copy container. */
 let copy: { Status: string; ExitCode: number }
 /** The output of the copy script. */
 let printed: string
 /** Containers that use the old volume. */
 let containers: object[]
-const noted = new Map<string, object>()
+const journal = new Map<string, object>()
 /** A snapshot of the journal at each service update. */
-let notedThen: object[][]
+let journalAtUpdates: object[][]
 
 beforeEach(async () => {
   volumes = new Set(['data'])
@@ -69,15 +69,15 @@ beforeEach(async () => {
   oldOptions = {}
   otherMounts = []
   tasks = []
-  moved = 'paused'
+  updateState = 'paused'
   copy = { Status: 'running', ExitCode: 0 }
   printed = ''
   containers = []
-  noted.clear()
-  notedThen = []
-  stand = await fakeEngine(answer)
+  journal.clear()
+  journalAtUpdates = []
+  fake = await fakeEngine(respond)
 })
-afterEach(() => stand.close())
+afterEach(() => fake.close())
 
 const service = (): object => ({
   ID: 's1',
@@ -100,10 +100,10 @@ const service = (): object => ({
     },
     Mode: isJob ? { ReplicatedJob: { TotalCompletions: 1 } } : { Replicated: { Replicas: replicas } },
   },
-  ...(mounted === 'data' ? {} : { UpdateStatus: { State: moved, Message: 'a task failed' } }),
+  ...(mounted === 'data' ? {} : { UpdateStatus: { State: updateState, Message: 'a task failed' } }),
 })
 
-function answer({ method, path, body }: FakeRequest): FakeResponse | undefined {
+function respond({ method, path, body }: FakeRequest): FakeResponse | undefined {
   const name = path.split('/')[2] ?? ''
   switch (`${method} ${path}`) {
     case 'GET /services':
@@ -111,7 +111,7 @@ function answer({ method, path, body }: FakeRequest): FakeResponse | undefined {
     case 'GET /services/s1':
       return { body: service() }
     case 'POST /services/s1/update':
-      notedThen.push([...noted.values()])
+      journalAtUpdates.push([...journal.values()])
       replicas = replicasOf(rawSpec.parse(body)) ?? 0
       if (JSON.stringify(body).includes('"Source":"data-2"')) mounted = 'data-2'
       return { body: {} }
@@ -143,32 +143,32 @@ function answer({ method, path, body }: FakeRequest): FakeResponse | undefined {
 const host = {
   address: 'root@node1',
   shell: () => Promise.reject(new Error('no shell here')),
-  engine: async () => stand.engine,
+  engine: async () => fake.engine,
   close: async () => {},
 }
 const pinnedTo: Array<readonly string[]> = []
 const tools: ActionTools = toolsWith({
-  picture: async () => state,
+  clusterState: async () => state,
   nodeHost: async () => host,
-  secondTasks: {
-    note: (task) => void noted.set(task.id, task),
-    forget: (id) => void noted.delete(id),
+  replicaJournal: {
+    note: (task) => void journal.set(task.id, task),
+    forget: (id) => void journal.delete(id),
     pins: { add: ({ nodes }) => void pinnedTo.push(nodes), get: () => null, remove() {}, releaseLater() {} },
   },
 })
 
-const asked = () => ({ engine: stand.engine, tools, signal })
+const createContext = () => ({ engine: fake.engine, tools, signal })
 
 /** Runs all steps. Returns the error, or null on success. */
-async function taken(
+async function runMigration(
   action: MigrateAction,
-  until: (seen: StepSighting) => void = () => {},
+  onProgress: (progress: StepStatus) => void = () => {},
 ): Promise<unknown> {
-  const { follow } = await migrateVolume(action, asked())
+  const { follow } = await migrateVolume(action, createContext())
   if (follow.kind !== 'steps') throw new Error('expected a multi-step operation')
   try {
-    for await (const seen of follow.run({ engine: async () => stand.engine, state: () => state }, signal))
-      until(seen)
+    for await (const progress of follow.run({ engine: async () => fake.engine, state: () => state }, signal))
+      onProgress(progress)
     return null
   } catch (error) {
     return error
@@ -176,37 +176,37 @@ async function taken(
 }
 
 it('previews a migration that omits `copy`, but refuses to run it', async () => {
-  const { copy: _, ...request } = wish
+  const { copy: _, ...request } = migration
   const action = migrateAction.schema.parse(request)
-  await expect(previewMigration(action, asked())).resolves.toMatchObject({ subject: 'data' })
-  await expect(migrateVolume(action, asked())).rejects.toMatchObject({
+  await expect(previewMigration(action, createContext())).resolves.toMatchObject({ subject: 'data' })
+  await expect(migrateVolume(action, createContext())).rejects.toMatchObject({
     code: 'data.atRisk',
     hint: expect.stringMatching(/"copy": true.*"copy": false/),
     details: { dataRisks: [{ service: 'app', volumes: ['data'] }] },
   })
-  expect(stand.requests.filter(({ method }) => method !== 'GET')).toEqual([])
+  expect(fake.requests.filter(({ method }) => method !== 'GET')).toEqual([])
 })
 
 describe('a migration that stops services for its copy', () => {
   it('journals their replica counts from before the stop until they run again', async () => {
     const app = { id: 's1', name: 'app', from: 2, to: 0 }
     const whileCopying: object[] = []
-    await taken(wish, ({ detail }) => {
+    await runMigration(migration, ({ detail }) => {
       if (detail !== 'Copying data to data-2') return
-      whileCopying.push({ replicas, noted: [...noted.values()] })
+      whileCopying.push({ replicas, noted: [...journal.values()] })
       copy = { Status: 'exited', ExitCode: 1 }
     })
     expect(whileCopying).toEqual([{ replicas: 0, noted: [app] }])
-    expect(notedThen).toEqual([[app], [app]])
+    expect(journalAtUpdates).toEqual([[app], [app]])
     expect(replicas).toBe(2)
-    expect(noted.size).toBe(0)
+    expect(journal.size).toBe(0)
   })
 })
 
 it('does not wait for a job that it moved, because other services may be stopped meanwhile', async () => {
   isJob = true
   copy = { Status: 'exited', ExitCode: 0 }
-  expect(await taken(wish)).toBeNull()
+  expect(await runMigration(migration)).toBeNull()
   expect(mounted).toBe('data-2')
 })
 
@@ -220,7 +220,7 @@ it('lets a copy run for more than a day', async () => {
     },
     ExitCode: 0,
   }
-  await taken(wish)
+  await runMigration(migration)
   expect(mounted).toBe('data-2')
 })
 
@@ -234,18 +234,18 @@ describe('a migration keeps a service on its node', () => {
   })
 
   it('if it moves to a share, but only while it has another local volume', async () => {
-    const toShare = { ...wish, options: share, copy: false, stopFirst: false }
-    await taken(toShare)
+    const toShare = { ...migration, options: share, copy: false, stopFirst: false }
+    await runMigration(toShare)
     expect({ mounted, pinnedTo }).toEqual({ mounted: 'data-2', pinnedTo: [] })
     mounted = 'data'
     otherMounts = [{ Type: 'volume', Source: 'uploads', Target: '/uploads' }]
-    await taken(toShare)
+    await runMigration(toShare)
     expect(pinnedTo).toEqual([[node.id]])
   })
 
   it.each([true, false])('if its share is copied to a local volume (stopFirst: %s)', async (stopFirst) => {
     oldOptions = share
-    await taken({ ...wish, stopFirst })
+    await runMigration({ ...migration, stopFirst })
     expect(pinnedTo).toEqual([[node.id]])
   })
 })
@@ -253,27 +253,27 @@ describe('a migration keeps a service on its node', () => {
 describe('a service that does not run with the new volume', () => {
   it('fails the migration, which keeps the old volume', async () => {
     copy = { Status: 'exited', ExitCode: 0 }
-    expect(await taken({ ...wish, removeOld: true })).toMatchObject({ code: 'engine.failed' })
+    expect(await runMigration({ ...migration, removeOld: true })).toMatchObject({ code: 'engine.failed' })
     expect(volumes).toContain('data')
     expect(replicas).toBe(2)
   })
 
   it('can be rolled back if it was not stopped', async () => {
-    expect(await taken({ ...wish, copy: false, stopFirst: false })).toMatchObject({
+    expect(await runMigration({ ...migration, copy: false, stopFirst: false })).toMatchObject({
       hint: expect.stringContaining('roll it back'),
     })
   })
 
   it('uses the old volume if Docker rolled it back', async () => {
-    moved = 'rollback_completed'
-    expect(await taken({ ...wish, copy: false, stopFirst: false })).toMatchObject({
+    updateState = 'rollback_completed'
+    expect(await runMigration({ ...migration, copy: false, stopFirst: false })).toMatchObject({
       hint: expect.stringContaining('It uses data again.'),
     })
   })
 })
 
 describe('a migration with a copy', () => {
-  const refusal = {
+  const expectedError = {
     code: 'input.invalid',
     field: 'name',
     message: 'node1 already has a volume named data-2, and the copy would mix with its data.',
@@ -282,30 +282,30 @@ describe('a migration with a copy', () => {
 
   it('is rejected if the new volume already exists on a source node', async () => {
     volumes.add('data-2')
-    await expect(previewMigration(wish, asked())).rejects.toMatchObject(refusal)
-    await expect(migrateVolume(wish, asked())).rejects.toMatchObject(refusal)
-    expect(stand.requests.every(({ method }) => method === 'GET')).toBe(true)
+    await expect(previewMigration(migration, createContext())).rejects.toMatchObject(expectedError)
+    await expect(migrateVolume(migration, createContext())).rejects.toMatchObject(expectedError)
+    expect(fake.requests.every(({ method }) => method === 'GET')).toBe(true)
   })
 
   it('does not copy into a volume that was created after the migration started', async () => {
-    const error = await taken(wish, ({ detail }) => {
+    const error = await runMigration(migration, ({ detail }) => {
       if (detail === 'Stop app') volumes.add('data-2')
     })
-    expect(error).toMatchObject({ code: 'input.invalid', message: expect.stringContaining(refusal.message) })
-    expect(stand.requests.map(({ path }) => path)).not.toContain('/containers/create')
+    expect(error).toMatchObject({ code: 'input.invalid', message: expect.stringContaining(expectedError.message) })
+    expect(fake.requests.map(({ path }) => path)).not.toContain('/containers/create')
     expect(volumes).toEqual(new Set(['data', 'data-2']))
   })
 
   it('removes the new volume if the copy fails, so that it can be retried', async () => {
     copy = { Status: 'exited', ExitCode: 1 }
-    expect(await taken(wish)).toMatchObject({ code: 'host.commandFailed' })
+    expect(await runMigration(migration)).toMatchObject({ code: 'host.commandFailed' })
     expect(volumes).toEqual(new Set(['data']))
   })
 
   it('reports a file that would be overwritten, and restores everything', async () => {
     copy = { Status: 'exited', ExitCode: 82 }
     printed = 'taken site\r\n'
-    expect(await taken(wish)).toMatchObject({
+    expect(await runMigration(migration)).toMatchObject({
       code: 'input.invalid',
       message: expect.stringContaining('data-2 already contains site'),
     })
@@ -317,29 +317,29 @@ describe('a migration with a copy', () => {
     const Labels = { 'com.docker.swarm.task.id': 't1' }
     containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
     copy = { Status: 'exited', ExitCode: 1 }
-    const paths = (): string[] => stand.requests.map(({ path }) => path)
-    const ended = taken(wish)
+    const paths = (): string[] => fake.requests.map(({ path }) => path)
+    const result = runMigration(migration)
     // The plan reads the containers once; the rest are polls.
     await eventually(() =>
       expect(paths().filter((path) => path === '/containers/json').length).toBeGreaterThan(2),
     )
     expect(paths()).not.toContain('/containers/create')
     containers = []
-    await ended
+    await result
     expect(paths()).toContain('/containers/create')
   })
 
   it('stops nothing if its target fails the test', async () => {
     copy = { Status: 'exited', ExitCode: 82 }
     const options = { type: 'none', o: 'bind', device: '/srv/data' }
-    expect(await taken({ ...wish, options })).toMatchObject({ code: 'input.invalid', field: 'options' })
-    expect(notedThen).toEqual([])
+    expect(await runMigration({ ...migration, options })).toMatchObject({ code: 'input.invalid', field: 'options' })
+    expect(journalAtUpdates).toEqual([])
     expect(volumes).toEqual(new Set(['data']))
   })
 
   it('accepts an existing target volume if copying is turned off', async () => {
     volumes.add('data-2')
-    const preview = await previewMigration({ ...wish, copy: false }, asked())
+    const preview = await previewMigration({ ...migration, copy: false }, createContext())
     expect(preview.confirm).toBe('Migrate data')
   })
 })
@@ -351,11 +351,11 @@ it.each([
   const advance = mockClock()
   const Labels = { 'com.docker.swarm.task.id': 't1' }
   if (path === '/containers/json') containers = [{ Id: 'c1', Names: ['/app.1.t1'], State: 'running', Labels }]
-  await stand.close()
-  stand = await fakeEngine((request) => {
+  await fake.close()
+  fake = await fakeEngine((request) => {
     if (request.path === path) advance(8 * 24 * 60 * 60_000)
-    return answer(request)
+    return respond(request)
   })
-  expect(await taken(wish)).toMatchObject({ code: 'timeout', message: expect.stringContaining(message) })
+  expect(await runMigration(migration)).toMatchObject({ code: 'timeout', message: expect.stringContaining(message) })
   expect([replicas, mounted, [...volumes]]).toEqual([2, 'data', ['data']])
 })

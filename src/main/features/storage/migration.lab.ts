@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { removeStack } from '../../../testing/lab/labStack.ts'
 import {
   deployWithVolume,
@@ -100,8 +100,8 @@ describe.skipIf(!hasLab)('migrating a volume', () => {
     )
     onTestFinished(() => void tryOn(before.node, 'umount', '-l', device))
     const options = { type: 'none', o: 'bind', device }
-    const failed = await lab.ended({ ...migrate, options, stopFirst: true, removeOld: true })
-    expect(failed.error?.code, told(failed)).toBe('host.commandFailed')
+    const failed = await lab.runToEnd({ ...migrate, options, stopFirst: true, removeOld: true })
+    expect(failed.error?.code, formatOperation(failed)).toBe('host.commandFailed')
     expect(failed.steps.slice(0, 3).map(({ state }) => state)).toEqual(['done', 'done', 'failed'])
     expect(observe()).toEqual(before)
     expect(serviceVerbs(await planSavedFile(lab, 'mig'))).toEqual(['leave'])

@@ -1,7 +1,7 @@
 // Side effects of migrations and mounts on rules and stack files, tested through the whole app on the demo swarm.
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { keychain } from '../../../testing/appFixture.ts'
-import { appAt, type LabApp } from '../../../testing/lab/labApp.ts'
+import { connectTestApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import {
   clientOf,
   deployWithVolume,
@@ -15,7 +15,7 @@ beforeAll(startFastClock)
 
 let demo: LabApp
 beforeAll(async () => {
-  demo = await appAt(
+  demo = await connectTestApp(
     () => ({ kind: 'demo', nodes: 3, services: 12 }),
     () => [],
     false,
@@ -61,7 +61,7 @@ it('backup rules and the stack file follow a migration to a CIFS share, and a ne
   const plan = await planSavedFile(demo, 'm')
   expect(serviceVerbs(plan)).toEqual(['leave'])
   expect(JSON.stringify([preview, migrated, plan])).not.toContain('et-4711')
-  expect(demo.wroteDown('et-4711')).toBe(false)
+  expect(demo.hasRecorded('et-4711')).toBe(false)
   const rules = await client.automation.watch({ connectionId })[Symbol.asyncIterator]().next()
   expect(rules.value).toMatchObject({ rules: [{ actions: [{ sources: [{ volume: 'm_team' }] }] }] })
 }, 120_000)

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { share } from '../../../shared/model/share.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
-import { told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import {
   deployWithVolume,
   planSavedFile,
@@ -15,8 +15,8 @@ import {
   image,
   inVm,
   nfsServer,
-  patience,
-  sweepVm,
+  VM_TIMEOUT_MS,
+  cleanVm,
   tryInVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
@@ -39,18 +39,18 @@ describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
   }, 900_000)
   afterAll(async () => {
     await lab.close()
-    await sweepVm()
+    await cleanVm()
     tryInVm('sh', '-c', 'rm -rf /srv/nfs/mig-team /srv/nfs/mig-new')
-  }, patience)
+  }, VM_TIMEOUT_MS)
 
   it('tests the folder first, keeps a shared folder with its owner, and creates a missing one', async () => {
-    await deployWithVolume(lab, 'mig', image, patience)
+    await deployWithVolume(lab, 'mig', image, VM_TIMEOUT_MS)
     const node = dockerIn(1, 'service', 'ps', '--format', '{{.Node}}', 'mig_app').split('\n')[0] ?? ''
     inVm('lab.sh', 'exec', node, 'sh', '-c', 'echo precious >/var/lib/docker/volumes/mig_data/_data/file')
     const version = (): string => dockerIn(1, 'service', 'inspect', '-f', '{{.Version.Index}}', 'mig_app')
     const before = version()
-    const refused = await lab.ended(migration('mig_data', 'mig_new', '/mig-new/sub'), patience)
-    expect(refused.error, told(refused)).toMatchObject({
+    const refused = await lab.runToEnd(migration('mig_data', 'mig_new', '/mig-new/sub'), VM_TIMEOUT_MS)
+    expect(refused.error, formatOperation(refused)).toMatchObject({
       code: 'volume.mountFailed',
       details: { fix: { kind: 'create-folder', folder: 'mig-new/sub' } },
     })
@@ -61,7 +61,7 @@ describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
       '-c',
       'cd /srv/nfs && mkdir mig-team && touch mig-team/notes && chown 1026:100 mig-team && chmod 2775 mig-team',
     )
-    await runToSuccess(lab, migration('mig_data', 'mig_team', '/mig-team'), patience)
+    await runToSuccess(lab, migration('mig_data', 'mig_team', '/mig-team'), VM_TIMEOUT_MS)
     expect(inVm('sh', '-c', 'cd /srv/nfs/mig-team && stat -c "%u:%g %a" . && cat file')).toBe(
       '1026:100 2775\nprecious',
     )
@@ -70,7 +70,7 @@ describe.skipIf(!hasVm)('migrating to NFS', { timeout: 1_200_000 }, () => {
     await runToSuccess(
       lab,
       { ...migration('mig_team', 'mig_new', '/mig-new/sub'), createFolder: true },
-      patience,
+      VM_TIMEOUT_MS,
     )
     expect(inVm('cat', '/srv/nfs/mig-new/sub/file')).toBe('precious')
   })

@@ -20,22 +20,22 @@ const signal = new AbortController().signal
 
 /** The volumes of each node, by name. */
 let volumes: Record<string, Record<string, Options>>
-let stands: Map<string, FakeEngine>
+let fakes: Map<string, FakeEngine>
 beforeEach(async () => {
   volumes = { node1: {}, node2: {}, node3: {} }
-  stands = new Map()
+  fakes = new Map()
   for (const { id, hostname } of nodes) {
-    const stand = await fakeEngine(({ path }) => {
+    const fake = await fakeEngine(({ path }) => {
       if (path === '/services') return { body: [service] }
       if (path === '/containers/json') return { body: [] }
       const name = path.replace('/volumes/', '')
       const options = volumes[hostname]?.[name]
       return options && { body: { Name: name, Driver: 'local', Options: options } }
     })
-    stands.set(id, stand)
+    fakes.set(id, fake)
   }
 })
-afterEach(() => Promise.all([...stands.values()].map((stand) => stand.close())))
+afterEach(() => Promise.all([...fakes.values()].map((fake) => fake.close())))
 
 const service = {
   ID: 's1',
@@ -49,11 +49,11 @@ const service = {
   },
 }
 const tools = toolsWith({
-  picture: async () => state,
+  clusterState: async () => state,
   nodeHost: async (id) => ({
     address: `root@${id}`,
     shell: () => Promise.reject(new Error('no shell here')),
-    engine: async () => stands.get(id)!.engine,
+    engine: async () => fakes.get(id)!.engine,
     close: async () => {},
   }),
 })
@@ -62,8 +62,8 @@ const nfs = (path: string, more: Partial<ShareInput> = {}): Options =>
 const onAll = (name: string, options: Options): void => {
   for (const each of Object.values(volumes)) each[name] = options
 }
-const preview = (part: Partial<MigrateAction>, unreachable = ''): Promise<PreviewBody> => {
-  const wish = {
+const preview = (overrides: Partial<MigrateAction>, unreachable = ''): Promise<PreviewBody> => {
+  const action = {
     kind: 'volume.migrate',
     volume: 'data',
     name: 'data-2',
@@ -76,38 +76,38 @@ const preview = (part: Partial<MigrateAction>, unreachable = ''): Promise<Previe
       ? Promise.reject(new AppError('ssh.unreachable', 'No route.'))
       : tools.nodeHost(id, signal)
   return previewMigration(
-    { ...wish, options: {}, ...copying, ...part },
-    { engine: stands.get('id-node1')!.engine, tools: { ...tools, nodeHost }, signal },
+    { ...action, options: {}, ...copying, ...overrides },
+    { engine: fakes.get('id-node1')!.engine, tools: { ...tools, nodeHost }, signal },
   )
 }
-const said = ({ consequences }: PreviewBody): string[] => consequences.map(({ text }) => text)
+const textsOf = ({ consequences }: PreviewBody): string[] => consequences.map(({ text }) => text)
 
 describe('a share that gets new mount options', () => {
   beforeEach(() => onAll('data', nfs('/srv/data')))
   const newer = { version: '4.2', retry: 'soft' } as const
 
   it('is not copied onto itself, and no service is stopped', async () => {
-    const seen = await preview({ options: nfs('/srv/data', newer) })
-    expect(said(seen)).toEqual([
+    const result = await preview({ options: nfs('/srv/data', newer) })
+    expect(textsOf(result)).toEqual([
       'The share is tested before any service is changed.',
       'Both volumes point to the same location, so nothing is copied.',
       '1 service switches to the new volume: app.',
       'data is kept, with its data.',
     ])
-    expect(seen.note).toBe(
+    expect(result.note).toBe(
       'You can undo this by migrating back to the old options. Both volumes use the same files.',
     )
   })
 
   it('is recognized even if its address is written differently', async () => {
-    const seen = await preview({ options: nfs('/srv//data/', { ...newer, server: 'NAS' }) })
-    expect(said(seen)).toContain('Both volumes point to the same location, so nothing is copied.')
+    const result = await preview({ options: nfs('/srv//data/', { ...newer, server: 'NAS' }) })
+    expect(textsOf(result)).toContain('Both volumes point to the same location, so nothing is copied.')
   })
 
   it('keeps its files if the old volume is removed, so needs no typed confirmation', async () => {
-    const seen = await preview({ options: nfs('/srv/data', newer), removeOld: true })
-    expect(seen.typedName).toBeNull()
-    expect(seen.consequences.at(-1)).toMatchObject({
+    const result = await preview({ options: nfs('/srv/data', newer), removeOld: true })
+    expect(result.typedName).toBeNull()
+    expect(result.consequences.at(-1)).toMatchObject({
       text: 'data is removed from node1, node2 and node3 at the end.',
       detail: 'Stopped containers that use it are removed too. The files it points to are not deleted.',
     })
@@ -122,19 +122,19 @@ describe('a share that gets new mount options', () => {
       field: 'copy',
       message: 'nas:/srv/data is inside nas:/srv, so copying would duplicate the files.',
     })
-    expect(said(await preview({ options: nfs('/srv'), copy: false }))).toContain(
+    expect(textsOf(await preview({ options: nfs('/srv'), copy: false }))).toContain(
       'Nothing is copied: data-2 starts with whatever it already contains.',
     )
   })
 
   it('is copied to another share by only one node', async () => {
-    const seen = await preview({ options: nfs('/srv/data-2') })
-    expect(said(seen)).toContain('The data on node1 is copied.')
-    expect(said(seen)).not.toContain('The data on node2 is copied.')
+    const result = await preview({ options: nfs('/srv/data-2') })
+    expect(textsOf(result)).toContain('The data on node1 is copied.')
+    expect(textsOf(result)).not.toContain('The data on node2 is copied.')
   })
 
   it('is copied on every node if the target is a local volume', async () => {
-    const copied = said(await preview({})).filter((text) => text.endsWith('is copied.'))
+    const copied = textsOf(await preview({})).filter((text) => text.endsWith('is copied.'))
     expect(copied).toHaveLength(3)
   })
 })
@@ -147,7 +147,7 @@ describe('local volumes on several nodes', () => {
       field: 'copyFrom',
       message: 'node1, node2 and node3 have different data, which would be mixed together on the share.',
     })
-    expect(said(await preview({ options, copyFrom: ['node2'] }))).toContain('The data on node2 is copied.')
+    expect(textsOf(await preview({ options, copyFrom: ['node2'] }))).toContain('The data on node2 is copied.')
   })
 
   it('are not migrated while the node that runs the service is unreachable', async () => {
@@ -177,7 +177,7 @@ describe('local volumes on several nodes', () => {
 })
 
 describe('a new name that is already taken on a node', () => {
-  const refusal = {
+  const expectedError = {
     code: 'input.invalid',
     field: 'name',
     message: 'node3 already has a volume named data-2 with different options, which tasks there would use.',
@@ -190,8 +190,8 @@ describe('a new name that is already taken on a node', () => {
 
   it('is rejected with or without a copy', async () => {
     const options = nfs('/srv/data')
-    await expect(preview({ options, copy: false })).rejects.toMatchObject(refusal)
-    await expect(preview({ options })).rejects.toMatchObject(refusal)
+    await expect(preview({ options, copy: false })).rejects.toMatchObject(expectedError)
+    await expect(preview({ options })).rejects.toMatchObject(expectedError)
   })
 
   it('reuses the existing volume if there is no copy and no options, which undoes a migration', async () => {
@@ -200,7 +200,7 @@ describe('a new name that is already taken on a node', () => {
   })
 
   it('is accepted if the existing volume has the requested options', async () => {
-    const seen = await preview({ options: nfs('/srv/wrong') })
-    expect(said(seen)).toContain('The data on node1 is copied.')
+    const result = await preview({ options: nfs('/srv/wrong') })
+    expect(textsOf(result)).toContain('The data on node1 is copied.')
   })
 })

@@ -6,25 +6,25 @@ import { stackLabel } from '../../../shared/access/stackParts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { rawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import { rawServices } from '../../core/state/read/rawServices.ts'
+import { listRawServices } from '../../core/state/read/rawServices.ts'
 import { normalizeService } from '../../core/state/records/serviceRecord.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { withStackLabel } from './mountVolume.ts'
 import type { VolumeMove } from './moveService.ts'
-import { realOptions } from './realOptions.ts'
-import { placedTo, placeOf } from './sharePlace.ts'
-import { volumeScene, type HeldVolume, type VolumeScene } from './storageScene.ts'
+import { unmaskOptions } from './realOptions.ts'
+import { compareLocations, getVolumeLocation } from './sharePlace.ts'
+import { readVolumeUsage, type VolumeInstance, type VolumeUsage } from './storageScene.ts'
 import type { StoppedService } from './stopServices.ts'
-import { refuseTaken } from './takenName.ts'
-import type { VolumeWish } from './volumeVerbs.ts'
+import { checkVolumeName } from './takenName.ts'
+import type { VolumeSpec } from './volumeVerbs.ts'
 
 export type MigrateAction = ActionOf<'volume.migrate'>
 
 export interface MigrationPlan {
-  readonly scene: VolumeScene
+  readonly usage: VolumeUsage
   /** Contains the unmasked password, if any. */
-  readonly wish: VolumeWish
+  readonly newVolume: VolumeSpec
   /** One entry per service, even if it mounts the volume several times. */
   readonly services: ReadonlyArray<{
     readonly id: string
@@ -35,22 +35,22 @@ export interface MigrationPlan {
   }>
   readonly isShare: boolean
   /** The volumes to copy from, in order. */
-  readonly copies: readonly HeldVolume[]
+  readonly copies: readonly VolumeInstance[]
   /** Volumes that point to the same files as the new volume, and so need no copy. */
-  readonly inPlace: readonly HeldVolume[]
+  readonly inPlace: readonly VolumeInstance[]
   /** Replicated services that are stopped for the copy, with their replicas. */
   readonly stops: readonly StoppedService[]
   /** Replicated services that keep running, and must be held on the nodes that have their data. */
   readonly holds: readonly StoppedService[]
   /** Services that keep running during the copy. */
-  readonly goOn: readonly string[]
+  readonly keepRunning: readonly string[]
 }
 
 /**
  * Errors: `engine.notFound` if the volume neither exists nor is mounted. `input.invalid` if a copy would mix data
  * or has no image, if the new name is taken, or if a required password is not stored.
  */
-export async function migrationPlan(
+export async function planMigration(
   engine: Engine,
   state: ClusterState,
   action: MigrateAction,
@@ -66,8 +66,8 @@ export async function migrationPlan(
       },
     )
   const { name, driver, labels } = action
-  const asked: VolumeWish = { name, driver, labels, options: realOptions(action, tools) }
-  if (action.copy === true && volumeKind(driver, asked.options) === 'tmpfs')
+  const requested: VolumeSpec = { name, driver, labels, options: unmaskOptions(action, tools) }
+  if (action.copy === true && volumeKind(driver, requested.options) === 'tmpfs')
     throw new AppError(
       'input.invalid',
       'A tmpfs volume loses its files when it is unmounted, so the copy would be lost.',
@@ -76,19 +76,19 @@ export async function migrationPlan(
         hint: 'Migrate without copying, or choose a disk or a share.',
       },
     )
-  const scene = await volumeScene(engine, state, action.volume, tools, signal)
-  const ids = [...new Set(scene.services.map(({ id }) => id))]
-  if (ids.length === 0 && scene.held.length === 0)
+  const usage = await readVolumeUsage(engine, state, action.volume, tools, signal)
+  const ids = [...new Set(usage.services.map(({ id }) => id))]
+  if (ids.length === 0 && usage.instances.length === 0)
     throw new AppError('engine.notFound', `No service mounts ${action.volume} and no reachable node has it.`)
-  if (action.copy === true) refuseUnreachableData(action, scene, state)
-  const copies = action.copy === true ? copiesOf(action, scene.held, asked) : []
+  if (action.copy === true) assertDataReachable(action, usage, state)
+  const copies = action.copy === true ? selectCopySources(action, usage.instances, requested) : []
   if (copies.length > 0 && (action.image ?? '') === '')
     throw new AppError('input.invalid', 'Copying needs an image with a shell.', { field: 'image' })
-  const lost = new Set(scene.unreached.map(({ node }) => node.id))
-  const nodes = [...state.nodes.values()].filter(({ id }) => !lost.has(id))
-  const target = await refuseTaken(asked, { nodes, copiedOn: copies.map(({ node }) => node) }, tools, signal)
-  const inPlace = scene.held.filter((each) => placedTo(each, target) === 'same')
-  const raw = ids.length === 0 ? [] : await rawServices(engine, ids, signal)
+  const unreachable = new Set(usage.unreachable.map(({ node }) => node.id))
+  const nodes = [...state.nodes.values()].filter(({ id }) => !unreachable.has(id))
+  const target = await checkVolumeName(requested, { nodes, copiedOn: copies.map(({ node }) => node) }, tools, signal)
+  const inPlace = usage.instances.filter((each) => compareLocations(each, target) === 'same')
+  const raw = ids.length === 0 ? [] : await listRawServices(engine, ids, signal)
   const known = raw.map((each) => ({ ...normalizeService(each), spec: rawService.parse(each).Spec }))
   const isShare = ['nfs', 'cifs'].includes(volumeKind(target.driver, target.options))
   // A share's volume exists only on the nodes that have mounted it.
@@ -98,7 +98,7 @@ export async function migrationPlan(
     return { id, name: service, image, spec, move: { from: action.volume, to, ...copiedTo } }
   })
   const owners = new Set(services.map(({ move }) => move.to.labels[stackLabel]))
-  const wish = owners.size === 1 ? (services[0]?.move.to ?? target) : target
+  const newVolume = owners.size === 1 ? (services[0]?.move.to ?? target) : target
   const gainsLocalData = !isShare && copies.length > 0
   const running = known.flatMap(({ id, name, mode, data }) =>
     mode.kind === 'replicated' && mode.replicas > 0
@@ -110,19 +110,19 @@ export async function migrationPlan(
   const holds = isStopping
     ? []
     : running.filter(({ data }) => !isShare || data.localVolumes.some((volume) => volume !== action.volume))
-  const goOn =
+  const keepRunning =
     copies.length === 0
       ? []
       : known
           .filter(({ id, desired }) => desired > 0 && !stops.some((stop) => stop.id === id))
           .map(({ name }) => name)
-  return { scene, wish, services, isShare, copies, inPlace, stops, holds, goOn }
+  return { usage, newVolume, services, isShare, copies, inPlace, stops, holds, keepRunning }
 }
 
 /** A service whose data is on a node that cannot be reached would continue with an empty volume. */
-function refuseUnreachableData(
+function assertDataReachable(
   { volume, copyFrom }: MigrateAction,
-  { services, unreached }: VolumeScene,
+  { services, unreachable: unreached }: VolumeUsage,
   { tasks }: ClusterState,
 ): void {
   const local = new Set(services.flatMap(({ id, options }) => (shareAddress(options) === null ? id : [])))
@@ -132,33 +132,33 @@ function refuseUnreachableData(
       local.has(serviceId) && desiredState === 'running' ? [nodeId] : [],
     ),
   )
-  const lost = unreached.find(({ node }) => usedNodes.has(node.id))
-  if (lost === undefined) return
+  const unreachable = unreached.find(({ node }) => usedNodes.has(node.id))
+  if (unreachable === undefined) return
   throw new AppError(
-    lost.error.code,
-    `${volume} is in use on ${lost.node.hostname} and cannot be copied from there. ${lost.error.message}`,
-    { hint: lost.error.hint, cause: lost.error },
+    unreachable.error.code,
+    `${volume} is in use on ${unreachable.node.hostname} and cannot be copied from there. ${unreachable.error.message}`,
+    { hint: unreachable.error.hint, cause: unreachable.error },
   )
 }
 
 /** Errors: `input.invalid` if source and target are nested, or if different data would be merged into one share. */
-function copiesOf(
+function selectCopySources(
   { copyFrom: from }: MigrateAction,
-  held: readonly HeldVolume[],
-  wish: VolumeWish,
-): readonly HeldVolume[] {
+  held: readonly VolumeInstance[],
+  newVolume: VolumeSpec,
+): readonly VolumeInstance[] {
   const chosen = held.filter(
     (each) =>
       (from === undefined || from.includes(each.node.id) || from.includes(each.node.hostname)) &&
-      placedTo(each, wish) !== 'same',
+      compareLocations(each, newVolume) !== 'same',
   )
   for (const each of chosen) {
-    const lies = placedTo(each, wish)
-    if (lies === 'apart') continue
-    const [old, next] = [shareAddress(each.options) ?? '', shareAddress(wish.options) ?? '']
+    const relation = compareLocations(each, newVolume)
+    if (relation === 'apart') continue
+    const [old, next] = [shareAddress(each.options) ?? '', shareAddress(newVolume.options) ?? '']
     throw new AppError(
       'input.invalid',
-      lies === 'within'
+      relation === 'within'
         ? `${next} is inside ${old}, so the folder would be copied into itself.`
         : `${old} is inside ${next}, so copying would duplicate the files.`,
       {
@@ -167,12 +167,12 @@ function copiesOf(
       },
     )
   }
-  if (!['nfs', 'cifs'].includes(volumeKind(wish.driver, wish.options))) return chosen
+  if (!['nfs', 'cifs'].includes(volumeKind(newVolume.driver, newVolume.options))) return chosen
   // Nodes that mount the same share see the same files, so only one of them needs to copy.
-  const data = chosen.map(dataOf)
-  const apart = chosen.filter((_, index) => data.indexOf(data[index] ?? '') === index)
-  if (apart.length <= 1) return apart
-  const names = listed(apart.map(({ node }) => node.hostname))
+  const data = chosen.map(getDataKey)
+  const distinct = chosen.filter((_, index) => data.indexOf(data[index] ?? '') === index)
+  if (distinct.length <= 1) return distinct
+  const names = formatList(distinct.map(({ node }) => node.hostname))
   throw new AppError(
     'input.invalid',
     `${names} have different data, which would be mixed together on the share.`,
@@ -180,7 +180,7 @@ function copiesOf(
   )
 }
 
-const dataOf = (held: HeldVolume): string => {
+const getDataKey = (held: VolumeInstance): string => {
   const isShared = ['nfs', 'cifs'].includes(volumeKind(held.driver, held.options))
-  return (isShared ? placeOf(held) : null) ?? held.node.id
+  return (isShared ? getVolumeLocation(held) : null) ?? held.node.id
 }

@@ -1,35 +1,35 @@
 import type { Consequence } from '../../../shared/model/operation.ts'
 import { commandLine } from '../../../shared/actions/index.ts'
 import { shareAddress } from '../../../shared/storage/shareOptions.ts'
-import type { Asked, PreviewBody } from '../../core/actions/define.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
+import type { ActionContext, PreviewBody } from '../../core/actions/define.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { migrationPlan, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
+import { planMigration, type MigrateAction, type MigrationPlan } from './migrationPlan.ts'
 import { movedSpec } from './moveService.ts'
-import { placeOf } from './sharePlace.ts'
+import { getVolumeLocation } from './sharePlace.ts'
 
 /** Throws the same errors as `planMigration`. */
-export async function previewMigration(action: MigrateAction, asked: Asked): Promise<PreviewBody> {
-  const { engine, tools, signal } = asked
-  const state = await tools.picture(signal)
+export async function previewMigration(action: MigrateAction, context: ActionContext): Promise<PreviewBody> {
+  const { engine, tools, signal } = context
+  const state = await tools.clusterState(signal)
   const { volume, name } = action
-  const plan = await migrationPlan(engine, state, action, tools, signal)
-  const { scene, services, copies, stops, goOn } = plan
+  const plan = await planMigration(engine, state, action, tools, signal)
+  const { usage: details, services, copies, stops, keepRunning } = plan
   const names = services.map((service) => service.name)
   const tasks = [...state.services.values()]
     .filter(({ id }) => services.some((service) => service.id === id))
     .reduce((sum, { running }) => sum + running, 0)
-  const holding = scene.held.map(({ node }) => node.hostname)
-  const isRemoved = action.removeOld && holding.length > 0
+  const hostnames = details.instances.map(({ node }) => node.hostname)
+  const isRemoved = action.removeOld && hostnames.length > 0
   /** Removing these volumes deletes their files, whereas a share's files stay on its server. */
-  const own = scene.held.filter((each) => placeOf(each) === null)
-  const isThere = Object.keys(action.options).length === 0 && Object.keys(plan.wish.options).length > 0
+  const local = details.instances.filter((each) => getVolumeLocation(each) === null)
+  const alreadyExists = Object.keys(action.options).length === 0 && Object.keys(plan.newVolume.options).length > 0
   const address = shareAddress(action.options)
-  const made = `${name} is created with the new options${address === null ? '' : `, from ${address}`}`
+  const creationText = `${name} is created with the new options${address === null ? '' : `, from ${address}`}`
   const body: PreviewBody = {
     subject: volume,
     title: `Migrate ${volume} to ${name}?`,
-    intro: `${isThere ? `${name} already exists and is not changed` : made}. Services that use ${volume} switch to it.`,
+    intro: `${alreadyExists ? `${name} already exists and is not changed` : creationText}. Services that use ${volume} switch to it.`,
     consequences: [
       ...(plan.isShare
         ? [
@@ -45,17 +45,17 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
         : [
             consequence(
               'warn',
-              `${listed(stops.map((each) => each.name))} ${stops.length === 1 ? 'is' : 'are'} stopped until the copy is done.`,
+              `${formatList(stops.map((each) => each.name))} ${stops.length === 1 ? 'is' : 'are'} stopped until the copy is done.`,
               'This prevents writes during the copy.',
             ),
           ]),
-      ...whatIsCopied(plan, action),
-      ...(goOn.length === 0
+      ...describeCopies(plan, action),
+      ...(keepRunning.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${listed(goOn)} ${goOn.length === 1 ? 'keeps' : 'keep'} writing during the copy.`,
+              `${formatList(keepRunning)} ${keepRunning.length === 1 ? 'keeps' : 'keep'} writing during the copy.`,
               'Data written after the copy starts may be missing from the new volume, and the copy cannot be verified.',
             ),
           ]),
@@ -64,22 +64,22 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
         : [
             consequence(
               'busy',
-              `${counted(services.length, 'service')} ${services.length === 1 ? 'switches' : 'switch one by one'} to the new volume: ${listed(names)}.`,
+              `${pluralize(services.length, 'service')} ${services.length === 1 ? 'switches' : 'switch one by one'} to the new volume: ${formatList(names)}.`,
               tasks === 0
                 ? ''
-                : `${counted(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, according to each service’s update settings.`,
+                : `${pluralize(tasks, 'task')} ${tasks === 1 ? 'restarts' : 'restart'}, according to each service’s update settings.`,
             ),
           ]),
       isRemoved
         ? consequence(
-            own.length === 0 ? 'warn' : 'bad',
-            `${volume} is removed from ${listed(holding)} at the end.`,
-            own.length === 0
+            local.length === 0 ? 'warn' : 'bad',
+            `${volume} is removed from ${formatList(hostnames)} at the end.`,
+            local.length === 0
               ? 'Stopped containers that use it are removed too. The files it points to are not deleted.'
               : 'Its data and the stopped containers that use it are deleted.',
           )
         : consequence('ok', `${volume} is kept, with its data.`, 'Remove it once the new volume works.'),
-      ...scene.unreached.map(({ node, error }) =>
+      ...details.unreachable.map(({ node, error }) =>
         consequence(
           'warn',
           `${node.hostname} cannot be reached, so its data is neither copied nor removed.`,
@@ -97,14 +97,14 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
     ],
     confirm: `Migrate ${volume}`,
     destructive: isRemoved,
-    typedName: isRemoved && own.some((each) => !copies.includes(each) || goOn.length > 0) ? volume : null,
-    note: isRemoved && own.length > 0 ? 'Cannot be undone.' : wayBack(plan, action),
+    typedName: isRemoved && local.some((each) => !copies.includes(each) || keepRunning.length > 0) ? volume : null,
+    note: isRemoved && local.length > 0 ? 'Cannot be undone.' : describeUndo(plan, action),
   }
   const changes = services.map(({ id, spec, move }) => ({
     id,
     specs: [spec, movedSpec(spec, move)] as const,
   }))
-  return withStackFiles(body, asked, action.stackFile, changes, (stack) => [
+  return withStackFiles(body, context, action.stackFile, changes, (stack) => [
     `The file of stack ${stack} still references ${volume}.`,
     'Update the file too, or the next deploy will move the services back.',
   ])
@@ -113,20 +113,20 @@ export async function previewMigration(action: MigrateAction, asked: Asked): Pro
 /** Adds the effect on each changed service's stack file. @param stale the warning if a file is not updated */
 export async function withStackFiles(
   body: PreviewBody,
-  asked: Asked,
+  context: ActionContext,
   stackFile: boolean,
   changes: ReadonlyArray<{ readonly id: string; readonly specs: readonly [RawSpec, RawSpec] }>,
   stale: (stack: string) => readonly [string, string],
 ): Promise<PreviewBody> {
   const previews = await Promise.all(
     changes.map(({ id, specs }) =>
-      asked.tools.stackFile.preview(asked, { service: id, stackFile }, specs, body, stale),
+      context.tools.stackFile.preview(context, { service: id, stackFile }, specs, body, stale),
     ),
   )
   const consequences = [body, ...previews].flatMap((each) => each.consequences)
   const files = previews.flatMap((each) => each.stackFile ?? [])
   const joined = (key: 'now' | 'after'): string => files.map((file) => file[key]).join('\n')
-  const path = listed([...new Set(files.map((file) => file.path))])
+  const path = formatList([...new Set(files.map((file) => file.path))])
   return {
     ...body,
     consequences: [...new Map(consequences.map((each) => [JSON.stringify(each), each])).values()],
@@ -134,19 +134,19 @@ export async function withStackFiles(
   }
 }
 
-function whatIsCopied(
-  { scene: { held }, copies, inPlace, stops, wish }: MigrationPlan,
+function describeCopies(
+  { usage: { instances }, copies, inPlace, stops, newVolume: request }: MigrationPlan,
   { copy = false, volume, name }: MigrateAction,
 ): Consequence[] {
-  const nodesOf = (volumes: typeof held): string => listed(volumes.map(({ node }) => node.hostname))
-  const left = held.filter((each) => !inPlace.includes(each))
+  const nodesOf = (volumes: typeof instances): string => formatList(volumes.map(({ node }) => node.hostname))
+  const remaining = instances.filter((each) => !inPlace.includes(each))
   return [
     ...(inPlace.length === 0
       ? []
       : [
           consequence(
             'ok',
-            left.length === 0
+            remaining.length === 0
               ? 'Both volumes point to the same location, so nothing is copied.'
               : `On ${nodesOf(inPlace)}, both volumes point to the same location, so nothing is copied.`,
             `${name} uses the existing files.`,
@@ -161,7 +161,7 @@ function whatIsCopied(
           : '',
       ),
     ),
-    ...(copies.length > 0 && placeOf(wish) !== null
+    ...(copies.length > 0 && getVolumeLocation(request) !== null
       ? [
           consequence(
             'idle',
@@ -173,21 +173,21 @@ function whatIsCopied(
     ...(copy && copies.length === 0 && inPlace.length === 0
       ? [consequence('idle', 'Nothing is copied: no reachable node has this volume.')]
       : []),
-    ...(copy || left.length === 0
+    ...(copy || remaining.length === 0
       ? []
       : [
           consequence(
             'warn',
             `Nothing is copied: ${name} starts with whatever it already contains.`,
-            `${nodesOf(left)} ${left.length === 1 ? 'keeps' : 'keep'} the data in ${volume}.`,
+            `${nodesOf(remaining)} ${remaining.length === 1 ? 'keeps' : 'keep'} the data in ${volume}.`,
           ),
         ]),
   ]
 }
 
 /** Copying back is not possible while the old volume exists, because a copy needs a new volume. */
-function wayBack({ scene: { held }, inPlace }: MigrationPlan, { volume, name }: MigrateAction): string {
-  return held.length > 0 && inPlace.length === held.length
+function describeUndo({ usage: { instances }, inPlace }: MigrationPlan, { volume, name }: MigrateAction): string {
+  return instances.length > 0 && inPlace.length === instances.length
     ? 'You can undo this by migrating back to the old options. Both volumes use the same files.'
     : `You can undo this by migrating ${name} back to ${volume} without copying. Anything written in between stays in ${name}.`
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { action, commandLine } from '../../../shared/actions/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { asMounted } from './mountWish.ts'
+import { findMountOptions } from './mountWish.ts'
 import { mountedSpec, mountsOf, unmountedSpec } from './mountVolume.ts'
 
 const nfs = { type: 'nfs', device: ':/srv', o: 'addr=10.0.0.5,rw' }
@@ -11,11 +11,11 @@ const spec = (...mounts: object[]): RawSpec => ({
   Mode: { Replicated: { Replicas: 1 } },
 })
 const data = { Type: 'volume', Source: 'data', Target: '/data' }
-const wish = { name: 'site', driver: 'local', options: {}, labels: {} }
+const volumeSpec = { name: 'site', driver: 'local', options: {}, labels: {} }
 
 describe('adding a mount', () => {
   it('appends it and changes nothing else', () => {
-    const after = mountedSpec(spec(data), { target: '/www/', readOnly: true }, { ...wish, options: nfs })
+    const after = mountedSpec(spec(data), { target: '/www/', readOnly: true }, { ...volumeSpec, options: nfs })
     expect(after).toEqual(
       spec(data, {
         Type: 'volume',
@@ -27,14 +27,14 @@ describe('adding a mount', () => {
     )
   })
   it('reports an already mounted path on the target field', () => {
-    expect(() => mountedSpec(spec(data), { target: '/data/', readOnly: false }, wish)).toThrow(
+    expect(() => mountedSpec(spec(data), { target: '/data/', readOnly: false }, volumeSpec)).toThrow(
       expect.objectContaining({ code: 'input.invalid', field: 'target' }),
     )
   })
   it('reuses the volume options of another service', () => {
     const raw = { Spec: spec({ ...data, VolumeOptions: { DriverConfig: { Name: 'local', Options: nfs } } }) }
-    expect(asMounted([{ Spec: spec(data) }, raw], 'data')).toEqual({ driver: 'local', options: nfs })
-    expect(asMounted([raw], 'other')).toBeNull()
+    expect(findMountOptions([{ Spec: spec(data) }, raw], 'data')).toEqual({ driver: 'local', options: nfs })
+    expect(findMountOptions([raw], 'other')).toBeNull()
   })
   it('shows the equivalent Docker command without the password', () => {
     const mount = action.parse({

@@ -2,15 +2,15 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { at } from '../../../shared/util/json.ts'
+import { getPath } from '../../../shared/util/json.ts'
 import { stackLabel } from '../../../shared/access/stackParts.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
-import type { Asked } from '../../core/actions/define.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
+import type { ActionContext } from '../../core/actions/define.ts'
 import { labelMap, stackOf } from '../../core/docker/fields.ts'
 import { changeService } from '../services/index.ts'
 import type { RawSpec } from '../../core/state/read/rawService.ts'
-import { mountWish } from './mountWish.ts'
-import type { VolumeWish } from './volumeVerbs.ts'
+import { resolveVolume } from './mountWish.ts'
+import type { VolumeSpec } from './volumeVerbs.ts'
 
 export type MountAction = ActionOf<'volume.mount'>
 export type UnmountAction = ActionOf<'volume.unmount'>
@@ -23,9 +23,9 @@ export const mountsOf = (spec: RawSpec): readonly RawMount[] =>
   container.parse(spec.TaskTemplate.ContainerSpec ?? {}).Mounts ?? []
 
 /** Docker treats `/data/` and `/data` as the same path. */
-const place = (target: string): string => target.replace(/(?<=.)[/\\]+$/, '')
+const normalizeTarget = (target: string): string => target.replace(/(?<=.)[/\\]+$/, '')
 export const mountAt = (spec: RawSpec, target: string): RawMount | undefined =>
-  mountsOf(spec).find((each) => place(each.Target) === place(target))
+  mountsOf(spec).find((each) => normalizeTarget(each.Target) === normalizeTarget(target))
 
 export const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec => ({
   ...spec,
@@ -35,7 +35,7 @@ export const withMounts = (spec: RawSpec, mounts: readonly RawMount[]): RawSpec 
   },
 })
 
-const isPlain = ({ driver, options }: VolumeWish): boolean =>
+const isPlain = ({ driver, options }: VolumeSpec): boolean =>
   driver === 'local' && Object.keys(options).length === 0
 
 /**
@@ -43,10 +43,10 @@ const isPlain = ({ driver, options }: VolumeWish): boolean =>
  * the stack's label. Only a plain volume can be external instead.
  * @param replaces the name of the volume that it replaces
  */
-export function withStackLabel(volume: VolumeWish, spec: RawSpec, replaces?: string): VolumeWish {
+export function withStackLabel(volume: VolumeSpec, spec: RawSpec, replaces?: string): VolumeSpec {
   const stack = stackOf(labelMap.parse(spec['Labels']))
   const wasOwned = mountsOf(spec).some(
-    (each) => each.Source === replaces && at(each, 'VolumeOptions', 'Labels', stackLabel) === stack,
+    (each) => each.Source === replaces && getPath(each, 'VolumeOptions', 'Labels', stackLabel) === stack,
   )
   const isExternal = isPlain(volume) && Object.keys(volume.labels).length === 0 && !wasOwned
   return stack === null || isExternal
@@ -58,13 +58,13 @@ export function withStackLabel(volume: VolumeWish, spec: RawSpec, replaces?: str
 export function mountedSpec(
   spec: RawSpec,
   { target, readOnly }: Pick<MountAction, 'target' | 'readOnly'>,
-  volume: VolumeWish,
+  volume: VolumeSpec,
 ): RawSpec {
-  const there = mountAt(spec, target)
-  if (there !== undefined) {
+  const existing = mountAt(spec, target)
+  if (existing !== undefined) {
     throw new AppError(
       'input.invalid',
-      `${spec.Name} already mounts ${there.Source ?? 'something else'} at ${target}.`,
+      `${spec.Name} already mounts ${existing.Source ?? 'something else'} at ${target}.`,
       { field: 'target', hint: 'Choose another path, or remove that mount first.' },
     )
   }
@@ -76,7 +76,7 @@ export function mountedSpec(
   const added = {
     Type: 'volume',
     Source: volume.name,
-    Target: place(target),
+    Target: normalizeTarget(target),
     ...(readOnly ? { ReadOnly: true } : {}),
     ...(Object.keys(options).length === 0 ? {} : { VolumeOptions: options }),
   }
@@ -85,30 +85,30 @@ export function mountedSpec(
 
 /** Errors: `engine.notFound` if nothing is mounted at the target. */
 export function unmountedSpec(spec: RawSpec, target: string): RawSpec {
-  const there = mountAt(spec, target)
-  if (there === undefined)
+  const existing = mountAt(spec, target)
+  if (existing === undefined)
     throw new AppError('engine.notFound', `${spec.Name} no longer has a mount at ${target}.`)
   return withMounts(
     spec,
-    mountsOf(spec).filter((each) => each !== there && place(each.Target) !== place(target)),
+    mountsOf(spec).filter((each) => each !== existing && normalizeTarget(each.Target) !== normalizeTarget(target)),
   )
 }
 
 /** Errors: `input.invalid` if the path is already mounted or a required password is not stored. */
-export async function mountVolume(action: MountAction, asked: Asked): Promise<Accepted> {
-  const { engine, tools, signal } = asked
-  const { wish } = await mountWish(engine, await tools.picture(signal), action, tools, signal)
-  const { id, name, accepted } = await changeMounts(asked, action, (spec) => mountedSpec(spec, action, wish))
+export async function mountVolume(action: MountAction, context: ActionContext): Promise<AcceptedAction> {
+  const { engine, tools, signal } = context
+  const { volumeSpec: request } = await resolveVolume(engine, await tools.clusterState(signal), action, tools, signal)
+  const { id, name, accepted } = await changeMounts(context, action, (spec) => mountedSpec(spec, action, request))
   return {
     ...accepted,
     undo: { kind: 'volume.unmount', service: id, target: action.target, stackFile: action.stackFile },
-    action: { ...action, ...wish, options: { ...wish.options }, labels: { ...wish.labels }, service: name },
+    action: { ...action, ...request, options: { ...request.options }, labels: { ...request.labels }, service: name },
   }
 }
 
 /** Errors: `engine.notFound` if nothing is mounted at the target. */
-export async function unmountVolume(action: UnmountAction, asked: Asked): Promise<Accepted> {
-  const { id, name, accepted } = await changeMounts(asked, action, (spec) =>
+export async function unmountVolume(action: UnmountAction, context: ActionContext): Promise<AcceptedAction> {
+  const { id, name, accepted } = await changeMounts(context, action, (spec) =>
     unmountedSpec(spec, action.target),
   )
   return {
@@ -120,28 +120,28 @@ export async function unmountVolume(action: UnmountAction, asked: Asked): Promis
 }
 
 async function changeMounts(
-  asked: Asked,
+  context: ActionContext,
   action: MountAction | UnmountAction,
   change: (spec: RawSpec) => RawSpec,
 ) {
-  const { engine, tools, signal } = asked
-  const keepFile = await tools.stackFile.keeper(asked, action, change)
+  const { engine, tools, signal } = context
+  const saveFile = await tools.stackFile.prepareWrite(context, action, change)
   const { before, warnings } = await changeService(
     engine,
     action.service,
     { apply: ({ Spec }) => change(Spec) },
     signal,
   )
-  const kept = await keepFile([before.Spec, change(before.Spec)])
+  const saved = await saveFile([before.Spec, change(before.Spec)])
   const {
     ID: id,
     Spec: { Name: name },
   } = before
-  const accepted: Omit<Accepted, 'undo' | 'action'> = {
+  const accepted: Omit<AcceptedAction, 'undo' | 'action'> = {
     target: { kind: 'service', id, name },
     follow: { kind: 'serviceConverges', serviceId: id, rollback: false },
-    ...kept,
-    warnings: [...warnings, ...kept.warnings],
+    ...saved,
+    warnings: [...warnings, ...saved.warnings],
   }
   return { id, name, accepted }
 }

@@ -3,14 +3,14 @@
 import { z } from 'zod'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { realOptions } from './realOptions.ts'
+import { unmaskOptions } from './realOptions.ts'
 import type { MountAction } from './mountVolume.ts'
-import { volumeScene, type VolumeScene } from './storageScene.ts'
-import type { VolumeWish } from './volumeVerbs.ts'
+import { readVolumeUsage, type VolumeUsage } from './storageScene.ts'
+import type { VolumeSpec } from './volumeVerbs.ts'
 
-const texts = z.record(z.string(), z.string()).nullish()
+const stringMap = z.record(z.string(), z.string()).nullish()
 const service = z.object({
   Spec: z.object({
     TaskTemplate: z.object({
@@ -23,7 +23,7 @@ const service = z.object({
                 Source: z.string().nullish(),
                 VolumeOptions: z
                   .object({
-                    DriverConfig: z.object({ Name: z.string().nullish(), Options: texts }).nullish(),
+                    DriverConfig: z.object({ Name: z.string().nullish(), Options: stringMap }).nullish(),
                   })
                   .nullish(),
               }),
@@ -36,30 +36,30 @@ const service = z.object({
 })
 
 /** Errors: `input.invalid` if a required password is not stored. */
-export async function mountWish(
+export async function resolveVolume(
   engine: Engine,
   state: ClusterState,
   action: MountAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<{ readonly wish: VolumeWish; readonly scene: VolumeScene }> {
+): Promise<{ readonly volumeSpec: VolumeSpec; readonly usage: VolumeUsage }> {
   const { name, driver, labels } = action
-  const given = { name, driver, labels, options: realOptions(action, tools) }
-  const [scene, [mounted]] = await Promise.all([
-    volumeScene(engine, state, name, tools, signal),
-    fromServices(engine, (raw) => asMounted([raw], name) ?? [], signal),
+  const requested = { name, driver, labels, options: unmaskOptions(action, tools) }
+  const [usage, [mounted]] = await Promise.all([
+    readVolumeUsage(engine, state, name, tools, signal),
+    collectFromServices(engine, (raw) => findMountOptions([raw], name) ?? [], signal),
   ])
-  if (driver !== 'local' || Object.keys(given.options).length > 0) return { wish: given, scene }
-  const [held] = scene.held
-  const there = mounted ?? (held === undefined ? {} : { driver: held.driver, options: held.options })
-  return { wish: { ...given, ...there }, scene }
+  if (driver !== 'local' || Object.keys(requested.options).length > 0) return { volumeSpec: requested, usage }
+  const [onNode] = usage.instances
+  const existing = mounted ?? (onNode === undefined ? {} : { driver: onNode.driver, options: onNode.options })
+  return { volumeSpec: { ...requested, ...existing }, usage }
 }
 
 /** Returns the driver and options from the first service that specifies any, or null. */
-export function asMounted(
+export function findMountOptions(
   services: readonly unknown[],
   name: string,
-): Pick<VolumeWish, 'driver' | 'options'> | null {
+): Pick<VolumeSpec, 'driver' | 'options'> | null {
   for (const each of services) {
     const mounts = service.safeParse(each).data?.Spec.TaskTemplate.ContainerSpec?.Mounts ?? []
     for (const { Type, Source, VolumeOptions } of mounts) {

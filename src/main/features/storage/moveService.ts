@@ -3,21 +3,21 @@ import { z } from 'zod'
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
-import type { ActionTools, Kept } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import type { ActionTools, StackFileResult } from '../../core/actions/tools.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
-import type { Sighting } from '../../core/actions/sighting.ts'
-import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import type { FollowStatus } from '../../core/actions/sighting.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, type RawSpec } from '../../core/state/read/rawService.ts'
 import { changeService } from '../services/index.ts'
-import { serviceMounts } from './serviceMounts.ts'
-import type { VolumeWish } from './volumeVerbs.ts'
+import { readServiceMounts } from './serviceMounts.ts'
+import type { VolumeSpec } from './volumeVerbs.ts'
 
 export interface VolumeMove {
   readonly from: string
-  readonly to: VolumeWish
+  readonly to: VolumeSpec
   /** Replaces the service's placement constraints, if the new volume is on another node. */
   readonly constraints?: readonly string[]
   /** Ids of the nodes that have the new volume, if they may differ from the old volume's. Default: those that meet `constraints`. */
@@ -25,66 +25,66 @@ export interface VolumeMove {
 }
 
 /** Reads the stack's file before the move. Returns a function that writes the move to it. */
-export type FileKeeper = (
+export type PrepareFileSave = (
   engine: Engine,
   signal: AbortSignal,
-) => Promise<(specs: readonly [RawSpec, RawSpec]) => Promise<Kept>>
+) => Promise<(specs: readonly [RawSpec, RawSpec]) => Promise<StackFileResult>>
 
-export function moving(
+export function moveServiceStep(
   { id, name }: { readonly id: string; readonly name: string },
   move: VolumeMove,
   onDone: (warnings: readonly string[]) => void,
-  keeper: FileKeeper,
+  prepareSave: PrepareFileSave,
   rules: Pick<ActionTools, 'followMove'>,
 ): Step {
   return {
     title: `Move ${name}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      let kept: Kept = { warnings: [] }
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      let kept: StackFileResult = { warnings: [] }
       // These survive a retry after a lost response.
-      let keepFile: Awaited<ReturnType<FileKeeper>> | undefined
-      let first: RawSpec | undefined
+      let saveFile: Awaited<ReturnType<PrepareFileSave>> | undefined
+      let originalSpec: RawSpec | undefined
       try {
-        const begun = yield* insist(tools, signal, async (engine, until) => {
-          keepFile ??= await keeper(engine, until)
-          const { Spec: now } = await readService(engine, id, until)
-          const before = (first ??= now)
-          if (mountsVolume(now, move.from)) await moveService(engine, id, move, until)
+        const started = yield* retryRequest(tools, signal, async (engine, requestSignal) => {
+          saveFile ??= await prepareSave(engine, requestSignal)
+          const { Spec: current } = await readService(engine, id, requestSignal)
+          const before = (originalSpec ??= current)
+          if (mountsVolume(current, move.from)) await moveService(engine, id, move, requestSignal)
           return before
         })
-        if (begun === null) return { state: 'stopped' }
-        if (keepFile !== undefined && mountsVolume(begun.value, move.from))
-          kept = await keepFile([begun.value, movedSpec(begun.value, move)])
+        if (started === null) return { state: 'stopped' }
+        if (saveFile !== undefined && mountsVolume(started.value, move.from))
+          kept = await saveFile([started.value, movedSpec(started.value, move)])
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
         return { state: 'skipped', detail: 'The service has been removed' }
       }
-      let ended: Sighting | null = null
+      let result: FollowStatus | null = null
       try {
         // A job may take hours, or need a service that is stopped until all services are moved.
-        ended = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
+        result = yield* watch(tools, signal, followService(id, false, { skipJob: true }))
       } finally {
-        kept.ended?.(
-          ended?.state ?? 'detached',
-          ended?.detail ?? 'Swarmdeck stopped watching before it finished',
+        kept.onEnd?.(
+          result?.state ?? 'detached',
+          result?.detail ?? 'Swarmdeck stopped watching before it finished',
         )
       }
       // Even if the update is unfinished, the spec already references the new volume.
       const changed =
-        ended?.state === 'rolledBack'
+        result?.state === 'rolledBack'
           ? []
-          : await updateRules(move, ended?.state === 'converged', rules, tools)
+          : await updateRules(move, result?.state === 'converged', rules, tools)
       if (changed.length > 0)
-        yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${listed(changed)}`] }
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state === 'converged') {
+        yield { detail: 'Updating backup rules', log: [`Updated the backup rules ${formatList(changed)}`] }
+      if (result === null) return { state: 'stopped' }
+      if (result.state === 'converged') {
         onDone(kept.warnings)
-        return { state: 'done', detail: [ended.detail, ...kept.warnings].join('. ') }
+        return { state: 'done', detail: [result.detail, ...kept.warnings].join('. ') }
       }
-      if (ended.state === 'superseded') return { state: 'skipped', detail: ended.detail }
-      throw new AppError('engine.failed', `${name} is not running with the new volume. ${ended.detail}.`, {
+      if (result.state === 'superseded') return { state: 'skipped', detail: result.detail }
+      throw new AppError('engine.failed', `${name} is not running with the new volume. ${result.detail}.`, {
         hint:
-          ended.state === 'rolledBack'
+          result.state === 'rolledBack'
             ? `It uses ${move.from} again.`
             : 'Check the service, then roll it back or correct the new volume’s options.',
       })
@@ -114,7 +114,7 @@ async function updateRules(
   const isOldInUse = async (): Promise<boolean> => {
     const signal = AbortSignal.timeout(USAGE_TIMEOUT_MS)
     const engine = await tools.engine(signal)
-    const users = (await serviceMounts(engine, signal)).get(from) ?? []
+    const users = (await readServiceMounts(engine, signal)).get(from) ?? []
     if (users.length === 0 || from !== to.name) return users.length > 0
     // The name is the same, so only a task on another node uses the old volume.
     const filters = { service: users.map(({ id }) => id), 'desired-state': ['running'] }

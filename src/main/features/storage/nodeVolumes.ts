@@ -2,14 +2,14 @@
 import { z } from 'zod'
 import type { NodeVolume } from '../../../shared/model/volume.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { askJson } from '../../core/docker/ask.ts'
-import { diskUse } from '../../core/docker/diskUse.ts'
-import { list, listOf, parseRecord, text, whole } from '../../core/docker/fields.ts'
-import { passwordMark } from './passwordMark.ts'
+import { requestJson } from '../../core/docker/ask.ts'
+import { readDiskUsage } from '../../core/docker/diskUse.ts'
+import { list, parseList, parseRecord, text, numberOrZero } from '../../core/docker/fields.ts'
+import { passwordFingerprint } from './passwordMark.ts'
 
-const texts = z
+const stringMap = z
   .record(z.string(), z.string())
   .nullish()
   .transform((value) => value ?? {})
@@ -18,8 +18,8 @@ const volumeRecord = z.object({
   Driver: text,
   Mountpoint: text,
   CreatedAt: z.string().nullish(),
-  Labels: texts,
-  Options: texts,
+  Labels: stringMap,
+  Options: stringMap,
   UsageData: z.object({ Size: z.number().nullish() }).nullish(),
   ClusterVolume: z.object({ ID: z.string() }).nullish(),
 })
@@ -30,13 +30,13 @@ const containerRecord = z.object({
   Image: text,
   ImageID: text,
   State: text,
-  Labels: texts,
-  SizeRw: whole,
+  Labels: stringMap,
+  SizeRw: numberOrZero,
   NetworkSettings: z
     .object({ Networks: z.record(z.string(), z.object({ NetworkID: text }).nullable()).nullish() })
     .nullish(),
   Mounts: list(z.object({ Type: text, Name: text, Destination: text })),
-  Ports: list(z.object({ PublicPort: whole, Type: text })),
+  Ports: list(z.object({ PublicPort: numberOrZero, Type: text })),
 })
 
 export type EngineVolume = Omit<NodeVolume, 'nodeId' | 'hostname'> & {
@@ -71,15 +71,15 @@ export interface EngineContainer {
 }
 
 /** Includes stopped containers. */
-export async function engineContainers(
+export async function listNodeContainers(
   engine: Engine,
   signal: AbortSignal,
   sizes = false,
 ): Promise<EngineContainer[]> {
   const about = 'the containers'
   const query = { all: true, ...(sizes ? { size: true } : {}) }
-  const answer = await askJson(engine, { path: '/containers/json', query, about }, signal)
-  return listOf(answer, about).map((each) => {
+  const response = await requestJson(engine, { path: '/containers/json', query, about }, signal)
+  return parseList(response, about).map((each) => {
     const container = parseRecord(containerRecord, each, 'a container')
     const { Id, Names, State, Labels, Mounts, Ports, NetworkSettings } = container
     const anonymous = Mounts.filter(({ Name }) => /^[0-9a-f]{64}$/.test(Name))
@@ -110,29 +110,29 @@ export async function engineContainers(
  * @param sizes also measure the volumes, which is slow because Docker scans every file
  * @param containers lets the caller share a request that it has already started
  */
-export async function engineVolumes(
+export async function listNodeVolumes(
   engine: Engine,
   sizes: boolean,
   signal: AbortSignal,
-  containers: Promise<readonly EngineContainer[]> = engineContainers(engine, signal),
+  containers: Promise<readonly EngineContainer[]> = listNodeContainers(engine, signal),
 ): Promise<EngineVolume[]> {
   const about = 'the volumes'
-  const [volumes, using, counted] = await Promise.all([
-    askJson(engine, { path: '/volumes', about }, signal),
+  const [volumes, allContainers, usage] = await Promise.all([
+    requestJson(engine, { path: '/volumes', about }, signal),
     containers,
-    sizes ? diskUse(engine, ['volume'], signal) : null,
+    sizes ? readDiskUsage(engine, ['volume'], signal) : null,
   ])
-  const users = usersByVolume(using)
+  const users = usersByVolume(allContainers)
   const sizeOf = new Map(
-    parsed(counted?.volumes ?? []).flatMap(({ Name, UsageData }) =>
+    parseVolumes(usage?.volumes ?? []).flatMap(({ Name, UsageData }) =>
       typeof UsageData?.Size === 'number' && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : [],
     ),
   )
-  return parsed(parseRecord(volumesRecord, volumes, about).Volumes).map((each) => ({
+  return parseVolumes(parseRecord(volumesRecord, volumes, about).Volumes).map((each) => ({
     name: each.Name,
     driver: each.Driver === '' ? 'local' : each.Driver,
-    options: maskedOptions(each.Options),
-    passwordMark: passwordMark(each.Options),
+    options: maskOptions(each.Options),
+    passwordMark: passwordFingerprint(each.Options),
     clusterId: each.ClusterVolume?.ID ?? null,
     labels: each.Labels,
     mountpoint: each.Mountpoint,
@@ -146,8 +146,8 @@ export async function engineVolumes(
 const isShare = ({ Driver, Options }: z.infer<typeof volumeRecord>): boolean =>
   ['nfs', 'cifs'].includes(volumeKind(Driver, Options))
 
-const parsed = (answer: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
-  answer.map((each) => parseRecord(volumeRecord, each, 'a volume'))
+const parseVolumes = (response: readonly unknown[]): Array<z.infer<typeof volumeRecord>> =>
+  response.map((each) => parseRecord(volumeRecord, each, 'a volume'))
 
 function usersByVolume(containers: readonly EngineContainer[]): ReadonlyMap<string, NodeVolume['users']> {
   const users = new Map<string, Array<NodeVolume['users'][number]>>()

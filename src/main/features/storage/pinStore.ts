@@ -3,8 +3,8 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import type { LastLocation } from '../services/index.ts'
 import type { Pin } from '../../core/actions/tools.ts'
-import { inStore } from '../../core/store/database.ts'
-import { isGone, thisProgram } from '../../core/store/program.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
+import { hasInstanceExited, createInstanceId } from '../../core/store/program.ts'
 
 const strings = z.array(z.string())
 const json = z.string().transform((text): unknown => JSON.parse(text))
@@ -22,9 +22,9 @@ export type PinStore = ReturnType<typeof pinStore>
 
 /** Every function throws `store.failed` if SQLite fails. @param isAlive whether a process with this id runs */
 export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => boolean) {
-  const own = thisProgram()
+  const own = createInstanceId()
   const read = (connectionId: string, serviceId: string) =>
-    inStore('read the location of a service', () =>
+    withStoreErrors('read the location of a service', () =>
       row
         .optional()
         .parse(
@@ -34,7 +34,7 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
         ),
     )
   const write = (connectionId: string, serviceId: string, location: LastLocation, pin: Pin | null): void =>
-    inStore('save the location of a service', () => {
+    withStoreErrors('save the location of a service', () => {
       const at = new Date().toISOString()
       database
         .prepare('INSERT OR REPLACE INTO service_locations VALUES (?, ?, ?, ?, ?, ?)')
@@ -53,12 +53,12 @@ export function pinStore(database: DatabaseSync, isAlive?: (pid: number) => bool
     },
     /** Pins of processes that have exited. */
     abandoned: (): Array<{ readonly connectionId: string; readonly pin: Pin }> =>
-      inStore('read the pinned services', () =>
+      withStoreErrors('read the pinned services', () =>
         database
           .prepare('SELECT * FROM service_locations WHERE pin IS NOT NULL')
           .all()
           .map((each) => row.parse(each))
-          .filter((each) => isGone(each, own, isAlive))
+          .filter((each) => hasInstanceExited(each, own, isAlive))
           .flatMap(({ connection_id: connectionId, pin }) => (pin === null ? [] : [{ connectionId, pin }])),
       ),
   }

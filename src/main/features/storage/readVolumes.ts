@@ -1,18 +1,18 @@
 // Streams the volumes of all nodes, grouped by name, with an update after each node responds.
-import type { VolumesReading } from '../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../shared/model/volume.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { askNodes } from '../nodes/index.ts'
+import { queryNodes } from '../nodes/index.ts'
 import { groupVolumes } from './groupVolumes.ts'
-import { engineVolumes } from './nodeVolumes.ts'
-import { serviceMounts, type ServiceMounts } from './serviceMounts.ts'
+import { listNodeVolumes } from './nodeVolumes.ts'
+import { readServiceMounts, type ServiceMounts } from './serviceMounts.ts'
 
 // Measuring sizes may scan a whole disk, so it gets a longer timeout.
-const patienceMs = 15_000
-const countingMs = 180_000
+const TIMEOUT_MS = 15_000
+const SIZED_TIMEOUT_MS = 180_000
 
-export interface ReadVolumesParts {
+export interface ReadVolumesDeps {
   readonly engine: Engine
   readonly state: ClusterState
   readonly tools: Pick<ActionTools, 'nodeHost'>
@@ -22,19 +22,19 @@ export interface ReadVolumesParts {
 
 /** Yields immediately, then after each node. Throws only if the manager cannot be read. */
 export async function* readVolumes(
-  { engine, state, tools, mounts: known }: ReadVolumesParts,
+  { engine, state, tools, mounts: known }: ReadVolumesDeps,
   sized: boolean,
   signal: AbortSignal,
-): AsyncGenerator<VolumesReading> {
-  const mounts = known ?? (await serviceMounts(engine, signal))
-  const question = {
+): AsyncGenerator<VolumeInventory> {
+  const mounts = known ?? (await readServiceMounts(engine, signal))
+  const query = {
     nodes: [...state.nodes.values()],
     tools,
     what: 'the volumes',
-    patienceMs: sized ? countingMs : patienceMs,
-    ask: (there: Engine, _node: object, limit: AbortSignal) => engineVolumes(there, sized, limit),
+    patienceMs: sized ? SIZED_TIMEOUT_MS : TIMEOUT_MS,
+    ask: (nodeEngine: Engine, _node: object, deadline: AbortSignal) => listNodeVolumes(nodeEngine, sized, deadline),
   }
-  for await (const { readings, found, ended } of askNodes(question, signal)) {
+  for await (const { readings, found, ended } of queryNodes(query, signal)) {
     const volumes = found.flatMap(({ node, answer }) =>
       answer.map((volume) => ({ ...volume, nodeId: node.id, hostname: node.hostname })),
     )

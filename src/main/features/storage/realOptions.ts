@@ -1,20 +1,20 @@
 // Replaces the masked password in volume options with the password stored for the share profile.
 import { AppError } from '../../../shared/errors.ts'
-import { passwordPlace } from '../../../shared/storage/shareOptions.ts'
+import { passwordPlaceholder } from '../../../shared/storage/shareOptions.ts'
 import { passwordOption } from '../../../shared/storage/volumeOptions.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
 
 /** Errors: `input.invalid` for `options` if the password is masked and none is stored. */
-export function realOptions(
+export function unmaskOptions(
   {
     options,
     profile,
   }: { readonly options: Readonly<Record<string, string>>; readonly profile?: string | undefined },
   tools: Pick<ActionTools, 'sharePassword'>,
 ): Readonly<Record<string, string>> {
-  const mask = passwordOption(passwordPlace)
-  const given = options['o'] ?? ''
-  if (!given.split(',').includes(mask)) return options
+  const mask = passwordOption(passwordPlaceholder)
+  const mountOptions = options['o'] ?? ''
+  if (!mountOptions.split(',').includes(mask)) return options
   const password = profile === undefined ? null : tools.sharePassword(profile)
   if (password === null) {
     throw new AppError('input.invalid', 'No password is saved for this share.', {
@@ -22,7 +22,7 @@ export function realOptions(
       hint: 'Enter the password again.',
     })
   }
-  const o = given
+  const o = mountOptions
     .split(',')
     .map((part) => (part === mask ? passwordOption(password) : part))
     .join(',')

@@ -1,14 +1,14 @@
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { emptyClusterState } from '../../core/state/clusterState.ts'
 import { fakeEngine, type FakeEngine } from '../../../testing/engine/fakeEngine.ts'
-import { removingOld } from './removeOldVolume.ts'
+import { removeOldVolumeStep } from './removeOldVolume.ts'
 import { removeVolume } from './volumeVerbs.ts'
 import { startFastClock } from '../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
 const signal = new AbortController().signal
-let stand: FakeEngine
+let fake: FakeEngine
 let mounted: string
 /** The state of the only container that uses the volume. */
 let container: { State: string; ExitCode: number; Error: string }
@@ -18,7 +18,7 @@ beforeEach(async () => {
   mounted = 'new'
   container = { State: 'exited', ExitCode: 0, Error: '' }
   labels = { 'com.docker.swarm.task.id': 't1' }
-  stand = await fakeEngine(({ method, path }) => {
+  fake = await fakeEngine(({ method, path }) => {
     if (method === 'DELETE') return { body: {} }
     if (path === '/services') {
       const Mounts = [{ Type: 'volume', Source: mounted, Target: '/data' }]
@@ -32,35 +32,35 @@ beforeEach(async () => {
       : undefined
   })
 })
-afterEach(() => stand.close())
+afterEach(() => fake.close())
 
 const removed = (): string[] =>
-  stand.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
+  fake.requests.filter(({ method }) => method === 'DELETE').map(({ path }) => path)
 
 describe('the old volume at the end of a migration', () => {
   const host = {
     address: 'root@node1',
     shell: () => Promise.reject(new Error('no shell here')),
-    engine: async () => stand.engine,
+    engine: async () => fake.engine,
     close: async () => {},
   }
-  const take = async (): Promise<unknown> => {
-    const step = removingOld({ id: 'n1', hostname: 'node1' }, 'old', { nodeHost: async () => host })
+  const runStep = async (): Promise<unknown> => {
+    const step = removeOldVolumeStep({ id: 'n1', hostname: 'node1' }, 'old', { nodeHost: async () => host })
     const state = emptyClusterState({ state: 'idle' })
-    const taking = step.take({ engine: async () => stand.engine, state: () => state }, signal)
-    let next = await taking.next()
-    while (next.done !== true) next = await taking.next()
+    const progress = step.run({ engine: async () => fake.engine, state: () => state }, signal)
+    let next = await progress.next()
+    while (next.done !== true) next = await progress.next()
     return next.value
   }
 
   it('is removed with its stopped containers', async () => {
-    expect(await take()).toEqual({ state: 'done', detail: 'Removed' })
+    expect(await runStep()).toEqual({ state: 'done', detail: 'Removed' })
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 
   it('is kept if a redeployed service mounts it again', async () => {
     mounted = 'old'
-    await expect(take()).rejects.toMatchObject({
+    await expect(runStep()).rejects.toMatchObject({
       code: 'volume.inUse',
       message: 'old cannot be removed: app mounts it.',
     })
@@ -74,7 +74,7 @@ describe('a volume with a created but unstarted container', () => {
   })
 
   it('is kept even with force, because the container is about to start', async () => {
-    await expect(removeVolume(stand.engine, 'old', true, signal)).rejects.toMatchObject({
+    await expect(removeVolume(fake.engine, 'old', true, signal)).rejects.toMatchObject({
       code: 'volume.inUse',
       message: 'old cannot be removed: containers use it (app.1).',
     })
@@ -84,23 +84,23 @@ describe('a volume with a created but unstarted container', () => {
   it('is kept during any copy, and can be force-removed afterward', async () => {
     container = { State: 'running', ExitCode: 0, Error: '' }
     labels = { 'swarmdeck.volume-copy': 'older' }
-    await expect(removeVolume(stand.engine, 'old', true, signal)).rejects.toMatchObject({
+    await expect(removeVolume(fake.engine, 'old', true, signal)).rejects.toMatchObject({
       message: 'old cannot be removed: it is being copied (app.1).',
     })
     container.State = 'exited'
-    expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
+    expect(await removeVolume(fake.engine, 'old', true, signal)).toBe(true)
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 
   it('can be force-removed if the container failed to start', async () => {
     container = { State: 'created', ExitCode: 128, Error: 'failed to mount local volume' }
-    expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
+    expect(await removeVolume(fake.engine, 'old', true, signal)).toBe(true)
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 
   it('can be force-removed if Swarmdeck crashed before starting the copy', async () => {
     labels = { 'swarmdeck.volume-copy': 'older' }
-    expect(await removeVolume(stand.engine, 'old', true, signal)).toBe(true)
+    expect(await removeVolume(fake.engine, 'old', true, signal)).toBe(true)
     expect(removed()).toEqual(['/containers/c1', '/volumes/old'])
   })
 })

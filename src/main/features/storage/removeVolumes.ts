@@ -3,16 +3,16 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { type ActionOf, commandLine } from '../../../shared/actions/index.ts'
 import { volumeKind } from '../../../shared/storage/shareOptions.ts'
-import { serviceMounts } from './serviceMounts.ts'
+import { readServiceMounts } from './serviceMounts.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import type { Accepted } from '../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { reachOf } from '../nodes/index.ts'
-import { consequence, counted, listed } from '../../core/actions/consequence.ts'
-import { nodesOf } from './storageScene.ts'
-import { takeEach } from '../../core/actions/takeEach.ts'
-import { holdersOf, removeVolume, volumeOn } from './volumeVerbs.ts'
+import { checkReachability } from '../nodes/index.ts'
+import { consequence, pluralize, formatList } from '../../core/actions/consequence.ts'
+import { resolveNodes } from './storageScene.ts'
+import { runBatch } from '../../core/actions/takeEach.ts'
+import { listVolumeContainers, removeVolume, inspectVolume } from './volumeVerbs.ts'
 
 export type RemoveVolumesAction = ActionOf<'volume.remove'>
 
@@ -25,51 +25,51 @@ export async function removeVolumes(
   action: RemoveVolumesAction,
   tools: ActionTools,
   signal: AbortSignal,
-): Promise<Accepted> {
-  const wanted = placesOf(await tools.picture(signal), action)
+): Promise<AcceptedAction> {
+  const targets = resolveTargets(await tools.clusterState(signal), action)
   if (!action.force) {
-    const names = wanted.map(({ name }) => name)
-    await refuseMounted(engine, names, signal)
+    const names = targets.map(({ name }) => name)
+    await assertNotMounted(engine, names, signal)
   }
-  const places = wanted.map(({ node, name }) => ({
+  const removals = targets.map(({ node, name }) => ({
     title: `Remove ${name} from ${node.hostname}`,
-    take: async (until: AbortSignal) => {
-      const host = await tools.nodeHost(node.id, until)
-      const was = await removeVolume(await host.engine(until), name, action.force, until)
-      return was
+    take: async (stepSignal: AbortSignal) => {
+      const host = await tools.nodeHost(node.id, stepSignal)
+      const wasRemoved = await removeVolume(await host.engine(stepSignal), name, action.force, stepSignal)
+      return wasRemoved
         ? ({ state: 'done', detail: 'Removed' } as const)
         : ({ state: 'skipped', detail: 'Already removed' } as const)
     },
   }))
-  const [only] = wanted
-  const isOne = new Set(wanted.map(({ name }) => name)).size === 1
-  const name = isOne ? (only?.name ?? '') : counted(wanted.length, 'volume')
+  const [only] = targets
+  const isOne = new Set(targets.map(({ name }) => name)).size === 1
+  const name = isOne ? (only?.name ?? '') : pluralize(targets.length, 'volume')
   return {
     target: { kind: 'volume', id: isOne ? name : null, name },
     follow: {
       kind: 'steps',
       run: (steps, stop) =>
-        takeEach(places, (done, all) => `Removed ${done} of ${counted(all, 'volume')}`, steps, stop),
+        runBatch(removals, (done, all) => `Removed ${done} of ${pluralize(all, 'volume')}`, steps, stop),
     },
     warnings: [],
     undo: null,
-    action: { ...action, volumes: wanted.map(({ node, name: each }) => ({ node: node.id, name: each })) },
+    action: { ...action, volumes: targets.map(({ node, name: each }) => ({ node: node.id, name: each })) },
   }
 }
 
 /** Errors: `volume.inUse`, which names the services. */
-export async function refuseMounted(
+export async function assertNotMounted(
   engine: Engine,
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const mounts = await serviceMounts(engine, signal)
+  const mounts = await readServiceMounts(engine, signal)
   for (const name of names) {
     const users = [...new Set((mounts.get(name) ?? []).map((service) => service.name))]
     if (users.length > 0)
       throw new AppError(
         'volume.inUse',
-        `${name} cannot be removed: ${listed(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
+        `${name} cannot be removed: ${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
         {
           details: { services: users },
         },
@@ -77,9 +77,9 @@ export async function refuseMounted(
   }
 }
 
-const placesOf = (state: ClusterState, { volumes }: RemoveVolumesAction) =>
+const resolveTargets = (state: ClusterState, { volumes }: RemoveVolumesAction) =>
   volumes
-    .map(({ node, name }) => ({ node: nodesOf(state, [node])[0], name }))
+    .map(({ node, name }) => ({ node: resolveNodes(state, [node])[0], name }))
     .flatMap(({ node, name }) => (node === undefined ? [] : [{ node, name }]))
 
 export async function previewRemove(
@@ -89,38 +89,38 @@ export async function previewRemove(
   tools: ActionTools,
   signal: AbortSignal,
 ): Promise<Omit<ActionPreview, 'asOf'>> {
-  const wanted = placesOf(state, action)
-  const mounts = await serviceMounts(engine, signal)
+  const targets = resolveTargets(state, action)
+  const mounts = await readServiceMounts(engine, signal)
   const found = await Promise.all(
-    wanted.map(async ({ node, name }) => {
-      const reach = await reachOf(tools, node.id, signal)
+    targets.map(async ({ node, name }) => {
+      const reach = await checkReachability(tools, node.id, signal)
       if (reach.kind === 'failed') return { kind: 'unreached', node, name, error: reach.error } as const
       const there = await (await tools.nodeHost(node.id, signal)).engine(signal)
       const [volume, holders] = await Promise.all([
-        volumeOn(there, name, signal),
-        holdersOf(there, name, signal),
+        inspectVolume(there, name, signal),
+        listVolumeContainers(there, name, signal),
       ])
       return { kind: 'reached', node, name, volume, holders } as const
     }),
   )
   const reached = found.filter((each) => each.kind === 'reached')
-  const names = [...new Set(wanted.map(({ name }) => name))]
+  const names = [...new Set(targets.map(({ name }) => name))]
   const users = [...new Set(names.flatMap((name) => (mounts.get(name) ?? []).map((service) => service.name)))]
   const busy = reached.filter(({ holders }) => holders.some(({ running, task }) => running || !task))
-  const ended = reached.filter((each) => !busy.includes(each)).flatMap(({ holders }) => holders)
+  const stopped = reached.filter((each) => !busy.includes(each)).flatMap(({ holders }) => holders)
   const there = reached.filter(({ volume }) => volume !== null)
   const isShare = ({ volume }: (typeof reached)[number]): boolean =>
     volume !== null && ['nfs', 'cifs'].includes(volumeKind(volume.Driver, volume.Options))
   const shared = there.filter(isShare)
-  const own = there.filter((each) => !isShare(each) && !busy.includes(each))
-  const what = names.length === 1 ? (names[0] ?? '') : counted(wanted.length, 'volume')
+  const local = there.filter((each) => !isShare(each) && !busy.includes(each))
+  const subject = names.length === 1 ? (names[0] ?? '') : pluralize(targets.length, 'volume')
   return {
-    subject: what,
-    title: `Remove ${what}?`,
+    subject,
+    title: `Remove ${subject}?`,
     intro:
       names.length === 1
-        ? `From ${listed(
-            wanted.map(({ node }) => node.hostname),
+        ? `From ${formatList(
+            targets.map(({ node }) => node.hostname),
             6,
           )}.`
         : '',
@@ -130,7 +130,7 @@ export async function previewRemove(
         : [
             consequence(
               'bad',
-              `${listed(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
+              `${formatList(users, 3)} ${users.length === 1 ? 'mounts' : 'mount'} it.`,
               action.force
                 ? 'The next task will create an empty volume instead.'
                 : 'It will not be removed. Unmount it from the service first.',
@@ -140,20 +140,20 @@ export async function previewRemove(
         consequence(
           'bad',
           `${each.name} on ${each.node.hostname} is in use and will not be removed.`,
-          listed(
+          formatList(
             each.holders.map((holder) => holder.name),
             3,
           ),
         ),
       ),
-      ...(own.length === 0
+      ...(local.length === 0
         ? []
         : [
             consequence(
               'bad',
-              `The data in ${own.length === 1 ? 'the volume' : `${own.length} volumes`} will be lost.`,
-              listed(
-                own.map(({ node }) => node.hostname),
+              `The data in ${local.length === 1 ? 'the volume' : `${local.length} volumes`} will be lost.`,
+              formatList(
+                local.map(({ node }) => node.hostname),
                 6,
               ),
             ),
@@ -167,12 +167,12 @@ export async function previewRemove(
               'Only the volume that points to them is removed.',
             ),
           ]),
-      ...(ended.length === 0
+      ...(stopped.length === 0
         ? []
         : [
             consequence(
               'warn',
-              `${counted(ended.length, 'stopped task container')} still ${ended.length === 1 ? 'uses' : 'use'} it.`,
+              `${pluralize(stopped.length, 'stopped task container')} still ${stopped.length === 1 ? 'uses' : 'use'} it.`,
               action.force
                 ? 'These containers and their logs are removed too.'
                 : 'It is removed only if you force it.',
@@ -185,10 +185,10 @@ export async function previewRemove(
       ),
     ],
     commands: commandLine(action),
-    confirm: `Remove ${what}`,
+    confirm: `Remove ${subject}`,
     destructive: true,
     // An unreachable node may have data too.
-    typedName: own.length > 0 || reached.length < found.length ? what : null,
+    typedName: local.length > 0 || reached.length < found.length ? subject : null,
     note: 'Cannot be undone.',
   }
 }

@@ -1,7 +1,7 @@
 // Adds a volume to a running service and removes it again, verified with the Docker CLI.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasLab, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 
 const mounts = (): string =>
   dockerOn(
@@ -17,8 +17,8 @@ describe.skipIf(!hasLab)('mounts of a service, on the lab', () => {
   let lab: LabApp
   beforeAll(async () => {
     lab = await labApp()
-    const where = ['--constraint', 'node.hostname==node2', '--update-monitor=1s', '--stop-grace-period=1s']
-    dockerOn(1, 'service', 'create', '--name', 'app', ...where, 'registry.lab:5000/web:1.0')
+    const flags = ['--constraint', 'node.hostname==node2', '--update-monitor=1s', '--stop-grace-period=1s']
+    dockerOn(1, 'service', 'create', '--name', 'app', ...flags, 'registry.lab:5000/web:1.0')
   })
   afterAll(async () => {
     tryOn(1, 'docker', 'service', 'rm', 'app')
@@ -31,16 +31,16 @@ describe.skipIf(!hasLab)('mounts of a service, on the lab', () => {
     expect(preview.consequences.map(({ text }) => text)).toContain(
       'Each node has a separate volume, so a task sees only the data on its own node.',
     )
-    const mounted = await lab.ended(mount)
-    expect(mounted.state, told(mounted)).toBe('converged')
+    const mounted = await lab.runToEnd(mount)
+    expect(mounted.state, formatOperation(mounted)).toBe('converged')
     expect(mounts()).toBe('kept:/data')
     const [container = ''] = dockerOn(2, 'ps', '-q', '-f', 'name=app').split('\n')
     dockerOn(2, 'exec', container, 'sh', '-c', 'echo precious >/data/file')
 
     await expect(lab.run(mount)).rejects.toMatchObject({ code: 'input.invalid', field: 'target' })
     if (mounted.undo === null) throw new Error('The operation has no undo action.')
-    const undone = await lab.ended(mounted.undo)
-    expect(undone.state, told(undone)).toBe('converged')
+    const undone = await lab.runToEnd(mounted.undo)
+    expect(undone.state, formatOperation(undone)).toBe('converged')
     expect(mounts()).toBe('')
     expect(dockerOn(2, 'volume', 'ls', '-q')).toContain('kept')
   })

@@ -1,13 +1,13 @@
 // Finds the volumes that service specs mount.
 import { z } from 'zod'
 import type { VolumeService } from '../../../shared/model/volume.ts'
-import { maskedOptions } from '../../../shared/storage/volumeOptions.ts'
+import { maskOptions } from '../../../shared/storage/volumeOptions.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { fromServices } from '../../core/state/read/rawServices.ts'
+import { collectFromServices } from '../../core/state/read/rawServices.ts'
 import { list, parseRecord, stackOf, text } from '../../core/docker/fields.ts'
-import { passwordMark } from './passwordMark.ts'
+import { passwordFingerprint } from './passwordMark.ts'
 
-const texts = z
+const stringMap = z
   .record(z.string(), z.string())
   .nullish()
   .transform((value) => value ?? {})
@@ -16,13 +16,13 @@ const mountRecord = z.object({
   Source: text,
   Target: text,
   ReadOnly: z.boolean().nullish(),
-  VolumeOptions: z.object({ DriverConfig: z.object({ Name: text, Options: texts }).nullish() }).nullish(),
+  VolumeOptions: z.object({ DriverConfig: z.object({ Name: text, Options: stringMap }).nullish() }).nullish(),
 })
 const serviceRecord = z.object({
   ID: z.string(),
   Spec: z.object({
     Name: text,
-    Labels: texts,
+    Labels: stringMap,
     TaskTemplate: z.object({ ContainerSpec: z.object({ Mounts: list(z.unknown()) }).nullish() }),
   }),
 })
@@ -37,10 +37,10 @@ interface VolumeMount {
   readonly by: MountingService
 }
 
-export const serviceMounts = async (engine: Engine, signal: AbortSignal): Promise<ServiceMounts> =>
-  byVolume(await fromServices(engine, volumeMounts, signal))
+export const readServiceMounts = async (engine: Engine, signal: AbortSignal): Promise<ServiceMounts> =>
+  groupByVolume(await collectFromServices(engine, volumeMounts, signal))
 
-export const byVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
+export const groupByVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
   new Map(
     [...Map.groupBy(mounts, ({ volume }) => volume)].map(([volume, all]) => [
       volume,
@@ -51,8 +51,8 @@ export const byVolume = (mounts: readonly VolumeMount[]): ServiceMounts =>
 /** @param raw an item from GET /services */
 export function volumeMounts(raw: unknown): readonly VolumeMount[] {
   const { ID, Spec } = parseRecord(serviceRecord, raw, 'a service')
-  return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((given) => {
-    const mount = parseRecord(mountRecord, given, `a mount of ${Spec.Name}`)
+  return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).flatMap((rawMount) => {
+    const mount = parseRecord(mountRecord, rawMount, `a mount of ${Spec.Name}`)
     if (mount.Type !== 'volume' || mount.Source === '') return []
     const options = mount.VolumeOptions?.DriverConfig?.Options ?? {}
     const by = {
@@ -61,8 +61,8 @@ export function volumeMounts(raw: unknown): readonly VolumeMount[] {
       stack: stackOf(Spec.Labels),
       target: mount.Target,
       readOnly: mount.ReadOnly ?? false,
-      options: maskedOptions(options),
-      passwordMark: passwordMark(options),
+      options: maskOptions(options),
+      passwordMark: passwordFingerprint(options),
     }
     return { volume: mount.Source, by }
   })

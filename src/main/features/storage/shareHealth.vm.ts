@@ -1,7 +1,7 @@
 // Shares that fail while tasks use them: the findings, alerts, metrics and errors must name the server.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
-import type { VolumesReading } from '../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../shared/model/volume.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { scrape } from '../../server/metrics.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
@@ -13,30 +13,30 @@ import {
   image,
   inVm,
   nfsServer,
-  patience,
-  sweepVm,
+  VM_TIMEOUT_MS,
+  cleanVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
 
 describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, () => {
   let lab: LabApp
   const client = () => localClient(contract, lab.app.handlers, lab.context.caller)
-  const on = () => ({ connectionId: lab.connectionId })
+  const cluster = () => ({ connectionId: lab.connectionId })
   beforeAll(async () => {
-    await sweepVm()
+    await cleanVm()
     lab = await vmApp({ worksInBackground: true, shareCheckIntervalMs: 2000 })
     for (const rule of (await client().alerts.rules()).rules)
       if (rule.id.startsWith('share')) await client().alerts.saveRule({ ...rule, minutes: 0 })
   }, 900_000)
-  afterEach(() => sweepVm(), patience)
+  afterEach(() => cleanVm(), VM_TIMEOUT_MS)
   afterAll(() => lab.close())
 
   const findings = async () =>
-    (await client().cluster.health(on())).reasons.flatMap(({ kind, subject }) =>
+    (await client().cluster.health(cluster())).reasons.flatMap(({ kind, subject }) =>
       kind.startsWith('share') ? [`${kind} ${subject}`] : [],
     )
   const alerts = async () => {
-    for await (const list of client().alerts.watch(on())) return list
+    for await (const list of client().alerts.watch(cluster())) return list
     return []
   }
   const expectAlert = (kind: string, ruleName: string) =>
@@ -51,8 +51,8 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
       .filter((line) => line.startsWith(`swarmdeck_${name}{`) && line.includes(`server="${nfsServer}"`))
       .map((line) => Number(line.split(' ').at(-1)))
   const readVolumes = async () => {
-    let last: VolumesReading | null = null
-    for await (const each of client().volumes.read({ ...on(), sizes: false })) last = each
+    let last: VolumeInventory | null = null
+    for await (const each of client().volumes.read({ ...cluster(), sizes: false })) last = each
     return last
   }
 
@@ -82,7 +82,7 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
       image,
     )
     await eventually(async () => {
-      const mounted = await client().volumes.mounted(on())
+      const mounted = await client().volumes.mounted(cluster())
       expect(mounted.map(({ totalBytes }) => totalBytes !== null)).toEqual([true, true])
     })
     expect(await findings()).toEqual([])
@@ -116,7 +116,7 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
     expect(Number(checks)).toBeLessThanOrEqual(2)
 
     inVm('iptables', '-F', 'INPUT')
-    await eventually(async () => expect(await findings()).toEqual([]), patience)
+    await eventually(async () => expect(await findings()).toEqual([]), VM_TIMEOUT_MS)
   })
 
   it('names root_squash when Docker cannot copy the image’s files into the share', async () => {
@@ -136,7 +136,7 @@ describe.skipIf(!hasVm)('the health of shares in use', { timeout: 1_200_000 }, (
       image,
     )
     await eventually(async () => {
-      const { reason } = await client().services.get({ ...on(), service: 'seeded' })
+      const { reason } = await client().services.get({ ...cluster(), service: 'seeded' })
       expect(reason?.plain).toContain('root_squash')
       expect(reason?.remedy).toContain('nocopy')
     })

@@ -1,13 +1,13 @@
 // Compares the locations of share and bind volumes. Volumes with different options can point to the same files.
 import { shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 
-export interface MadeOf {
+export interface DriverConfig {
   readonly driver: string
   readonly options: Readonly<Record<string, string>>
 }
 
 /** Equal results mean the same files. Returns null if the volume stores its own data, which is deleted with it. */
-export function placeOf({ driver, options }: MadeOf): string | null {
+export function getVolumeLocation({ driver, options }: DriverConfig): string | null {
   const kind = volumeKind(driver, options)
   const address = shareAddress(options)
   if (address === null || !['nfs', 'cifs', 'bind'].includes(kind)) return null
@@ -20,8 +20,8 @@ export function placeOf({ driver, options }: MadeOf): string | null {
  * Returns where `to` is relative to `from`. Two names for the same server count as `apart`, because only a node
  * that mounts both can detect that.
  */
-export function placedTo(from: MadeOf, to: MadeOf): 'same' | 'within' | 'around' | 'apart' {
-  const [old, next] = [placeOf(from), placeOf(to)]
+export function compareLocations(from: DriverConfig, to: DriverConfig): 'same' | 'within' | 'around' | 'apart' {
+  const [old, next] = [getVolumeLocation(from), getVolumeLocation(to)]
   if (old === null || next === null) return 'apart'
   if (old === next) return 'same'
   if (next.startsWith(old)) return 'within'

@@ -4,7 +4,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import { share, type Share, type ShareProfile } from '../../../shared/model/share.ts'
-import { inStore } from '../../core/store/database.ts'
+import { withStoreErrors } from '../../core/store/database.ts'
 import { owners, type Secrets } from '../../core/store/secrets.ts'
 
 export interface ShareProfiles {
@@ -29,34 +29,34 @@ const document = z.object({ share, hasPassword: z.boolean() })
 
 export function shareProfiles(database: DatabaseSync, secrets: Secrets): ShareProfiles {
   const rows = (): Array<z.infer<typeof row>> =>
-    inStore('read the shares', () =>
+    withStoreErrors('read the shares', () =>
       database
         .prepare('SELECT id, name, document FROM share_profiles ORDER BY name COLLATE NOCASE')
         .all()
         .map((each) => row.parse(each)),
     )
   const profile = ({ id, name, document: text }: z.infer<typeof row>): ShareProfile => {
-    const { share: kept, hasPassword } = document.parse(JSON.parse(text))
-    const isThere = secrets.one(owners.share(id)) !== null
-    const password = !hasPassword ? 'none' : !isThere ? 'missing' : secrets.persistent ? 'saved' : 'session'
-    return { id, name, share: kept, password }
+    const { share: storedShare, hasPassword } = document.parse(JSON.parse(text))
+    const isStored = secrets.get(owners.share(id)) !== null
+    const password = !hasPassword ? 'none' : !isStored ? 'missing' : secrets.persistent ? 'saved' : 'session'
+    return { id, name, share: storedShare, password }
   }
   return {
     list: () => rows().map(profile),
-    save: async ({ id: given, name, share: wanted, password, passwordOf }) => {
-      const known = rows()
-      const before = known.find(({ id }) => id === given)
+    save: async ({ id: given, name, share: newShare, password, passwordOf }) => {
+      const existing = rows()
+      const before = existing.find(({ id }) => id === given)
       if (given !== undefined && before === undefined)
         throw new AppError('engine.notFound', 'This share has been removed.')
-      if (known.some((each) => each.id !== given && each.name.toLowerCase() === name.toLowerCase()))
+      if (existing.some((each) => each.id !== given && each.name.toLowerCase() === name.toLowerCase()))
         throw new AppError('object.name', `A share named ${name} already exists.`, { field: 'name' })
       const id = given ?? randomUUID()
-      const source = before ?? known.find((each) => each.id === passwordOf)
-      const had = source !== undefined && profile(source).password !== 'none'
-      const takes = wanted.kind === 'cifs' && wanted.user !== ''
-      const hasPassword = takes && (password === undefined ? had : password !== '')
-      const text = JSON.stringify({ share: wanted, hasPassword })
-      inStore('save the share', () =>
+      const source = before ?? existing.find((each) => each.id === passwordOf)
+      const hadPassword = source !== undefined && profile(source).password !== 'none'
+      const usesPassword = newShare.kind === 'cifs' && newShare.user !== ''
+      const hasPassword = usesPassword && (password === undefined ? hadPassword : password !== '')
+      const text = JSON.stringify({ share: newShare, hasPassword })
+      withStoreErrors('save the share', () =>
         database
           .prepare(
             'INSERT INTO share_profiles (id, name, document) VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE SET name = excluded.name, document = excluded.document',
@@ -64,15 +64,15 @@ export function shareProfiles(database: DatabaseSync, secrets: Secrets): SharePr
           .run(id, name, text),
       )
       if (!hasPassword) secrets.forgetAll(owners.share(id))
-      else if (password !== undefined) await secrets.keep(owners.share(id), 0, password)
+      else if (password !== undefined) await secrets.save(owners.share(id), 0, password)
       else if (source !== undefined && source.id !== id)
         secrets.copy(owners.share(source.id), owners.share(id))
       return profile({ id, name, document: text })
     },
     remove: (id) => {
-      inStore('remove the share', () => database.prepare('DELETE FROM share_profiles WHERE id = ?').run(id))
+      withStoreErrors('remove the share', () => database.prepare('DELETE FROM share_profiles WHERE id = ?').run(id))
       secrets.forgetAll(owners.share(id))
     },
-    password: (id) => secrets.one(owners.share(id)),
+    password: (id) => secrets.get(owners.share(id)),
   }
 }

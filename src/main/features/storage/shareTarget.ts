@@ -7,10 +7,10 @@ import { shellQuote } from '../../../shared/text/shellQuote.ts'
 import { runToEnd } from '../../core/actions/steps.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { runContainer } from '../../core/containers/runContainer.ts'
-import { mountFailure, type MountFailure } from '../../core/state/health/mountInWords.ts'
-import type { RegistryLogins } from '../../core/images/credentials.ts'
+import { parseMountFailure, type MountFailure } from '../../core/state/health/mountInWords.ts'
+import type { RegistryAuthProvider } from '../../core/images/credentials.ts'
 import { testLabel } from './shareTest/testJob.ts'
-import { mountPoint, portScript, readPort } from './shareTest/testScript.ts'
+import { mountPoint, portScript, parsePortOutput } from './shareTest/testScript.ts'
 
 type Options = Readonly<Record<string, string>>
 
@@ -19,7 +19,7 @@ export interface ShareTarget {
   readonly options: Options
   /** Any image with a shell. */
   readonly image: string
-  readonly logins: RegistryLogins
+  readonly logins: RegistryAuthProvider
 }
 
 /** Runs a script with the share mounted, or in the node's own network if `options` is null. */
@@ -47,28 +47,28 @@ export async function checkShareTarget(
   const kind = volumeKind('local', options)
   if ((kind !== 'nfs' && kind !== 'cifs') || host.simulated !== undefined) return { created: false }
   const address = shareAddress(options) ?? ''
-  const refuse = (cause: string, extras = {}): AppError =>
+  const mountError = (cause: string, extras = {}): AppError =>
     new AppError('volume.mountFailed', `${address} cannot be mounted: ${cause}.`, extras)
   const port = Number(mountOption(options, 'port')) || (kind === 'nfs' ? 2049 : 445)
   // The kernel would wait minutes for an unresponsive server.
-  if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isSilent(run, options, port)))
-    throw refuse(`${serverOf(options)} is not responding on port ${port}`)
+  if (!/udp|rdma/.test(mountOption(options, 'proto') ?? '') && (await isUnresponsive(run, options, port)))
+    throw mountError(`${serverOf(options)} is not responding on port ${port}`)
   const mounted = await run(options, 'true')
   if ('status' in mounted) return { created: false }
   const fix = mounted.outcome === 'no-such-export' ? await findShareFix(run, options) : null
-  if (fix === null) throw refuse(mounted.cause)
+  if (fix === null) throw mountError(mounted.cause)
   if (fix.kind === 'use-nfs3' || !createFolder) {
     const hint = fix.kind === 'use-nfs3' ? 'Choose NFS version 3.' : 'Create the folder, then try again.'
-    throw refuse(describeShareFix(fix), { hint, details: { fix } })
+    throw mountError(describeShareFix(fix), { hint, details: { fix } })
   }
-  const made = await run(parentOptions(options, fix.folder), createFolderScript(fix.folder))
-  if (!('status' in made)) throw refuse(made.cause)
-  if (made.status !== 0)
-    throw refuse(`the folder ${fix.folder} could not be created (${made.said})`, {
+  const created = await run(parentOptions(options, fix.folder), createFolderScript(fix.folder))
+  if (!('status' in created)) throw mountError(created.cause)
+  if (created.status !== 0)
+    throw mountError(`the folder ${fix.folder} could not be created (${created.said})`, {
       hint: 'Create the folder on the server.',
     })
   const again = await run(options, 'true')
-  if (!('status' in again)) throw refuse(again.cause)
+  if (!('status' in again)) throw mountError(again.cause)
   return { created: true }
 }
 
@@ -77,7 +77,7 @@ export async function findShareFix(run: RunScript, options: Options): Promise<Sh
   const isNfs = volumeKind('local', options) === 'nfs'
   const isNfs4 =
     isNfs && !/^[23]/.test(mountOption(options, 'nfsvers') ?? mountOption(options, 'vers') ?? '4')
-  const triesNfs3 = isNfs4 && !(await isSilent(run, options, PORTMAPPER_PORT))
+  const triesNfs3 = isNfs4 && !(await isUnresponsive(run, options, PORTMAPPER_PORT))
   const segments = (options['device'] ?? '')
     .split('/')
     .filter(Boolean)
@@ -126,11 +126,11 @@ function asNfs3(options: Options): Options {
 const serverOf = (options: Options): string =>
   mountOption(options, 'addr') ?? /^(?:\/\/)?([^/:]*)/.exec(options['device'] ?? '')?.[1] ?? ''
 
-async function isSilent(run: RunScript, options: Options, port: number): Promise<boolean> {
+async function isUnresponsive(run: RunScript, options: Options, port: number): Promise<boolean> {
   // Only a container that fails returns its output.
   const result = await run(null, `(\n${portScript(serverOf(options), port)}\n); exit 1`)
-  const answer = readPort('said' in result ? result.said : '')
-  return answer.kind === 'closed' && answer.outcome === 'silent'
+  const portResult = parsePortOutput('said' in result ? result.said : '')
+  return portResult.kind === 'closed' && portResult.outcome === 'silent'
 }
 
 /** The volume is anonymous, so it is removed with its container. */
@@ -152,17 +152,17 @@ export const containerRunner =
         Mounts: options === null ? [] : [{ Type: 'volume', Target: mountPoint, VolumeOptions: volume }],
       },
     }
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONTAINER_TIMEOUT_MS)])
     try {
-      const running = runContainer(host, body, { about: 'the share check', what: 'Checking', logins }, limit)
+      const running = runContainer(host, body, { about: 'the share check', description: 'Checking', logins }, deadline)
       return await runToEnd(running)
     } catch (error) {
       signal.throwIfAborted()
-      if (limit.aborted)
+      if (deadline.aborted)
         throw new AppError('timeout', `The share did not mount within ${CONTAINER_TIMEOUT_MS / 1000} s.`, {
           hint: 'Check the file server and the firewall between it and the node.',
         })
-      const failure = error instanceof AppError ? mountFailure(error.message) : null
+      const failure = error instanceof AppError ? parseMountFailure(error.message) : null
       if (failure === null) throw error
       return failure
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { MountedShare } from '../../../shared/model/share.ts'
-import { observe } from '../alerts/observe.ts'
-import { startingRules } from '../alerts/startingRules.ts'
+import { evaluateRules } from '../alerts/observe.ts'
+import { defaultAlertRules } from '../alerts/startingRules.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { clusterHealth } from '../../core/state/health/health.ts'
 import {
@@ -106,7 +106,7 @@ describe('share findings', () => {
   const alertsFor = (...shares: MountedShare[]) => {
     const state = { ...swarm(2), shares }
     const seen = { name: 'prod', state, health: clusterHealth(state), figures: null, failures: () => [] }
-    return observe(startingRules, seen, 0).holding.map(({ key, found }) => [key, found.severity])
+    return evaluateRules(defaultAlertRules, seen, 0).active.map(({ key, details }) => [key, details.severity])
   }
 
   it('raise one alert for each server that hangs', () => {

@@ -3,7 +3,7 @@ import type { MountedShare } from '../../../shared/model/share.ts'
 import { volumeNames } from '../../../shared/model/service.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Log } from '../../core/deps.ts'
-import { Slots } from '../../core/jobs/slots.ts'
+import { Semaphore } from '../../core/jobs/slots.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { SHARE_CHECK_TIMEOUT_MS, type NodeShare } from '../../core/state/health/shareMounts.ts'
 
@@ -67,10 +67,10 @@ export class ShareWatch {
     })
     const lastRound = ({ records, nodeId }: (typeof due)[number]): number => records.get(nodeId)?.round ?? 0
     const chosen = due.sort((a, b) => lastRound(a) - lastRound(b)).slice(0, MAX_NODES_PER_ROUND)
-    const slots = new Slots(CONCURRENT_CHECKS)
+    const slots = new Semaphore(CONCURRENT_CHECKS)
     await Promise.all(
       chosen.map(async ({ connectionId, nodeId, records, tasks }) => {
-        const release = await slots.take(signal)
+        const release = await slots.acquire(signal)
         try {
           const limit = AbortSignal.any([signal, AbortSignal.timeout(SHARE_CHECK_TIMEOUT_MS)])
           records.set(nodeId, { tasks, round, shares: await check(connectionId, nodeId, limit), failures: 0 })

@@ -10,37 +10,37 @@ import {
   inVm,
   nfsServer,
   nodeAddress,
-  patience,
+  VM_TIMEOUT_MS,
   resetServers,
-  sweepVm,
+  cleanVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
 
-const good = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
+const validShare = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
 const team = { kind: 'cifs', server: nfsServer, share: 'team', user: 'clerk' } as const
 
 describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
   let lab: LabApp
   beforeAll(async () => {
-    await sweepVm()
+    await cleanVm()
     lab = await vmApp()
   }, 900_000)
-  afterEach(resetServers, patience)
+  afterEach(resetServers, VM_TIMEOUT_MS)
   afterAll(async () => {
     await lab.close()
-    await sweepVm()
-  }, patience)
+    await cleanVm()
+  }, VM_TIMEOUT_MS)
 
   /** On node1 only unless `everyNode` is set, because each container takes seconds to start here. */
-  const tested = async (
-    given: ShareInput,
+  const testShare = async (
+    shareInput: ShareInput,
     { password = '', createFolder = false, everyNode = false } = {},
   ): Promise<ShareTest> => {
     const nodes = (await lab.app.handlers.nodes.list({ connectionId: lab.connectionId }, lab.context))
       .filter(({ hostname }) => everyNode || hostname === 'node1')
       .map(({ id }) => id)
     let last: ShareTest | null = null
-    const share = shareSchema.parse(given)
+    const share = shareSchema.parse(shareInput)
     const input = { connectionId: lab.connectionId, share, password, image, createFolder, nodes }
     for await (const each of lab.app.handlers.volumes.test(input, lab.context)) last = each
     if (last === null) throw new Error('The share test returned no result.')
@@ -52,7 +52,7 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
 
   it('measures a good export on each node, names the node that a firewall blocks, and leaves nothing', async () => {
     inVm('iptables', '-I', 'INPUT', '-s', nodeAddress(2), '-p', 'tcp', '--dport', '2049', '-j', 'DROP')
-    const test = await tested(good, { everyNode: true })
+    const test = await testShare(validShare, { everyNode: true })
     expect(outcomes(test)).toEqual(['ok', 'silent', 'ok'])
     for (const line of test.lines.filter(({ outcome }) => outcome === 'ok')) {
       expect(line.writeBytesPerSecond).toBeGreaterThan(0)
@@ -67,14 +67,14 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
   })
 
   it('reports a read-only export, unless the share is meant to be read-only', async () => {
-    const share = { ...good, path: '/srv/readonly', version: '3' } as const
-    expect(outcomes(await tested(share))).toEqual(['read-only'])
-    expect(outcomes(await tested({ ...share, readOnly: true }))).toEqual(['ok'])
+    const share = { ...validShare, path: '/srv/readonly', version: '3' } as const
+    expect(outcomes(await testShare(share))).toEqual(['read-only'])
+    expect(outcomes(await testShare({ ...share, readOnly: true }))).toEqual(['ok'])
   })
 
   it('reports a missing folder, and creates it only on request', async () => {
-    const share = { ...good, path: '/site/new folder/data' }
-    const missing = await tested(share)
+    const share = { ...validShare, path: '/site/new folder/data' }
+    const missing = await testShare(share)
     expect(outcomes(missing)).toEqual(['no-such-export'])
     expect(missing.fix).toEqual({
       kind: 'create-folder',
@@ -82,26 +82,26 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
       folder: 'new folder/data',
     })
     expect(inVm('find', '/srv/nfs/site', '-mindepth', '1', '-type', 'd')).toBe('')
-    expect(outcomes(await tested(share, { createFolder: true }))).toEqual(['ok'])
+    expect(outcomes(await testShare(share, { createFolder: true }))).toEqual(['ok'])
     expect(inVm('stat', '-c', '%a', `/srv/nfs${share.path}`)).toBe('777')
     expect(dockerIn(1, 'volume', 'ls', '-q')).toBe('')
   })
 
   it('suggests NFS 3 for an export that has a different path in NFS 4', async () => {
-    expect((await tested({ ...good, path: '/srv/nfs' })).fix).toEqual({ kind: 'use-nfs3' })
+    expect((await testShare({ ...validShare, path: '/srv/nfs' })).fix).toEqual({ kind: 'use-nfs3' })
   })
 
   it('reports root_squash, and a share that is full', async () => {
-    const share = { ...good, version: '3', path: addExport('squashed', 'root_squash') } as const
-    const squashed = await tested(share)
+    const share = { ...validShare, version: '3', path: addExport('squashed', 'root_squash') } as const
+    const squashed = await testShare(share)
     expect(squashed.lines).toMatchObject([{ outcome: 'ok', rootSquash: true }])
     inVm('sh', '-c', `cat /dev/zero >${share.path}/filler || true`)
-    expect(outcomes(await tested(share))).toEqual(['no-space'])
+    expect(outcomes(await testShare(share))).toEqual(['no-space'])
   })
 
   it('reports a host without an NFS server', async () => {
     // This address is a node that runs sshd but no NFS server.
-    const wrongServer = await tested({ ...good, server: nodeAddress(3) })
+    const wrongServer = await testShare({ ...validShare, server: nodeAddress(3) })
     expect(outcomes(wrongServer)).toEqual(['refused'])
   })
 
@@ -115,29 +115,29 @@ describe.skipIf(!hasVm)('the share test', { timeout: 1_200_000 }, () => {
   })
 
   it('mounts a CIFS share with credentials', async () => {
-    const test = await tested(team, { password: 'open sesame' })
+    const test = await testShare(team, { password: 'open sesame' })
     expect(outcomes(test)).toEqual(['ok'])
     expect(inVm('ls', '-A', '/srv/team')).toBe('')
-    expect(lab.wroteDown('open sesame')).toBe(false)
+    expect(lab.hasRecorded('open sesame')).toBe(false)
   })
 
   it('reports rejected CIFS credentials without recording the password', async () => {
-    const test = await tested(team, { password: 'wrong horse' })
+    const test = await testShare(team, { password: 'wrong horse' })
     expect(outcomes(test)).toEqual(['denied'])
     expect(test.lines[0]?.plain).toContain(nfsServer)
     expect(JSON.stringify(test)).not.toContain('wrong horse')
-    expect(lab.wroteDown('wrong horse')).toBe(false)
+    expect(lab.hasRecorded('wrong horse')).toBe(false)
   })
 
   it('mounts a CIFS share as a guest if no user is given', async () => {
-    expect(outcomes(await tested({ ...team, share: 'open', user: '' }))).toEqual(['ok'])
+    expect(outcomes(await testShare({ ...team, share: 'open', user: '' }))).toEqual(['ok'])
   })
 
   it('reports a missing CIFS share and a read-only one', async () => {
-    expect(outcomes(await tested({ ...team, share: 'nobody' }, { password: 'open sesame' }))).toEqual([
+    expect(outcomes(await testShare({ ...team, share: 'nobody' }, { password: 'open sesame' }))).toEqual([
       'no-such-export',
     ])
-    expect(outcomes(await tested({ ...team, share: 'papers' }, { password: 'open sesame' }))).toEqual([
+    expect(outcomes(await testShare({ ...team, share: 'papers' }, { password: 'open sesame' }))).toEqual([
       'not-writable',
     ])
   })

@@ -2,15 +2,15 @@
 import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { StepTools } from '../../core/actions/accepted.ts'
-import { listed } from '../../core/actions/consequence.ts'
+import { formatList } from '../../core/actions/consequence.ts'
 import { followService } from '../../core/actions/followService.ts'
-import { insist, watch, type Glimpse, type Outcome, type Step } from '../../core/actions/steps.ts'
+import { retryRequest, watch, type StepProgress, type Outcome, type Step } from '../../core/actions/steps.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { readService, replicasOf, type RawService, type RawSpec } from '../../core/state/read/rawService.ts'
-import type { NotedTasks, Pin, PinJournal } from '../../core/actions/tools.ts'
+import type { ReplicaJournal, Pin, PinJournal } from '../../core/actions/tools.ts'
 import {
   changeService,
-  leftDataBehind,
+  dataLeftBehindError,
   locateData,
   nodeNames,
   readMountedTasks,
@@ -36,62 +36,62 @@ export interface StoppedService {
  * Scales to 0 and pins the service in the same update, so it returns to its data no matter who starts it.
  * @param journal lets Swarmdeck restart the service after a crash
  */
-export function stopping({ id, name, replicas, gainsLocalData }: StoppedService, noted: NotedTasks): Step {
+export function stopServiceStep({ id, name, replicas, gainsLocalData }: StoppedService, journal: ReplicaJournal): Step {
   return {
     title: `Stop ${name}`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const stop = async (engine: Engine, until: AbortSignal): Promise<void> => {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const stop = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
         const apply = async (service: RawService): Promise<RawSpec> => {
-          const { pins } = noted
-          const dataNodes = pins && (await findDataNodes(engine, service, until, gainsLocalData))
+          const { pins } = journal
+          const dataNodes = pins && (await findDataNodes(engine, service, requestSignal, gainsLocalData))
           const spec = dataNodes ? addPin(service, dataNodes, tools.state().nodes, pins) : service.Spec
           return scaledTo(spec, 0)
         }
-        await changeService(engine, id, { apply }, until)
+        await changeService(engine, id, { apply }, requestSignal)
       }
       // Write the journal entry first, because the request may take effect even if its response is lost.
-      noted.note({ id, name, from: replicas, to: 0 })
-      if ((yield* insist(tools, signal, stop)) === null) return { state: 'stopped' }
-      const ended = yield* watch(tools, signal, followService(id, false))
-      if (ended === null) return { state: 'stopped' }
-      if (ended.state === 'converged') return { state: 'done', detail: ended.detail }
-      throw new AppError('engine.failed', `${name} could not be scaled to 0. ${ended.detail}.`)
+      journal.note({ id, name, from: replicas, to: 0 })
+      if ((yield* retryRequest(tools, signal, stop)) === null) return { state: 'stopped' }
+      const result = yield* watch(tools, signal, followService(id, false))
+      if (result === null) return { state: 'stopped' }
+      if (result.state === 'converged') return { state: 'done', detail: result.detail }
+      throw new AppError('engine.failed', `${name} could not be scaled to 0. ${result.detail}.`)
     },
   }
 }
 
 /** Until the returned function is called, the recovery after a crash does not start these stopped services. */
-export function suspendRecovery(stops: readonly StoppedService[], noted: NotedTasks): () => void {
+export function suspendRecovery(stops: readonly StoppedService[], journal: ReplicaJournal): () => void {
   for (const { id, name } of stops) {
     // Otherwise shutdown would take the removed entry for a service that was started again.
-    noted.note({ id, name, from: 0, to: 0 })
-    noted.forget(id)
+    journal.note({ id, name, from: 0, to: 0 })
+    journal.forget(id)
   }
   return () => {
-    for (const { id, name, replicas } of stops) noted.note({ id, name, from: replicas, to: 0 })
+    for (const { id, name, replicas } of stops) journal.note({ id, name, from: replicas, to: 0 })
   }
 }
 
 /** Pins a service that is updated without being stopped. `restartServicesStep` removes the pin. */
-export function holding(
+export function pinServiceStep(
   { id, name, gainsLocalData }: Omit<StoppedService, 'replicas'>,
-  { pins }: NotedTasks,
+  { pins }: ReplicaJournal,
 ): Step {
   return {
     title: `Keep ${name} on its node`,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const held = yield* insist(tools, signal, async (engine, until) => {
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const pinned = yield* retryRequest(tools, signal, async (engine, requestSignal) => {
         const dataNodes =
-          pins && (await findDataNodes(engine, await readService(engine, id, until), until, gainsLocalData))
+          pins && (await findDataNodes(engine, await readService(engine, id, requestSignal), requestSignal, gainsLocalData))
         if (!dataNodes || dataNodes.length === 0) return null
         const { nodes } = tools.state()
-        await pinService(engine, id, dataNodes, { nodes, journal: pins }, until)
+        await pinService(engine, id, dataNodes, { nodes, journal: pins }, requestSignal)
         return nodeNames(dataNodes, nodes)
       })
-      if (held === null) return { state: 'stopped' }
-      return held.value === null
+      if (pinned === null) return { state: 'stopped' }
+      return pinned.value === null
         ? { state: 'skipped', detail: 'Not needed' }
-        : { state: 'done', detail: `It stays on ${held.value}` }
+        : { state: 'done', detail: `It stays on ${pinned.value}` }
     },
   }
 }
@@ -111,23 +111,23 @@ async function findDataNodes(
 }
 
 /** Runs even if earlier steps failed. Tries every service before it throws the first error. */
-export function startingAgain(stops: readonly StoppedService[], noted: NotedTasks): Step {
+export function restartServicesStep(stops: readonly StoppedService[], journal: ReplicaJournal): Step {
   return {
     title: 'Restart stopped services',
     always: true,
-    async *take(tools: StepTools, signal: AbortSignal): AsyncGenerator<Glimpse, Outcome> {
-      const again: string[] = []
+    async *run(tools: StepTools, signal: AbortSignal): AsyncGenerator<StepProgress, Outcome> {
+      const restarted: string[] = []
       const errors: unknown[] = []
       try {
         for (const { id, name, replicas } of stops) {
-          const start = async (engine: Engine, until: AbortSignal): Promise<void> => {
-            const { Spec } = await readService(engine, id, until)
+          const start = async (engine: Engine, requestSignal: AbortSignal): Promise<void> => {
+            const { Spec } = await readService(engine, id, requestSignal)
             if (replicasOf(Spec) !== 0) return
-            await changeService(engine, id, { apply: (service) => scaledTo(service.Spec, replicas) }, until)
-            again.push(name)
+            await changeService(engine, id, { apply: (service) => scaledTo(service.Spec, replicas) }, requestSignal)
+            restarted.push(name)
           }
           try {
-            if ((yield* insist(tools, signal, start)) === null) return { state: 'stopped' }
+            if ((yield* retryRequest(tools, signal, start)) === null) return { state: 'stopped' }
           } catch (error) {
             // A service that was removed in the meantime is not an error.
             if (!(error instanceof AppError) || error.code !== 'engine.notFound') {
@@ -135,22 +135,22 @@ export function startingAgain(stops: readonly StoppedService[], noted: NotedTask
               continue
             }
           }
-          noted.forget(id)
+          journal.forget(id)
         }
         for (const { id } of stops) {
           try {
-            if (noted.pins) yield* returnToNode(id, noted.pins, tools, signal)
+            if (journal.pins) yield* returnToNode(id, journal.pins, tools, signal)
           } catch (error) {
             errors.push(error)
           }
         }
       } finally {
-        for (const { id } of stops) noted.pins?.releaseLater(id)
+        for (const { id } of stops) journal.pins?.releaseLater(id)
       }
       if (errors.length > 0) throw errors[0]
-      return again.length === 0
+      return restarted.length === 0
         ? { state: 'skipped', detail: 'All services are running' }
-        : { state: 'done', detail: `${listed(again)} ${again.length === 1 ? 'is' : 'are'} running again` }
+        : { state: 'done', detail: `${formatList(restarted)} ${restarted.length === 1 ? 'is' : 'are'} running again` }
     },
   }
 }
@@ -164,7 +164,7 @@ export async function* returnToNode(
   pins: PinJournal,
   tools: StepTools,
   signal: AbortSignal,
-): AsyncGenerator<Glimpse, void> {
+): AsyncGenerator<StepProgress, void> {
   const pin = pins.get(serviceId)
   if (pin === null) return
   const deadline = Date.now() + START_TIMEOUT_MS
@@ -173,7 +173,7 @@ export async function* returnToNode(
   yield { detail: `Waiting until ${pin.name} runs` }
   while (Date.now() < deadline) {
     const { nodes } = tools.state()
-    const checked = yield* insist(tools, signal, (engine, until) => checkPin(engine, pin, nodes, until))
+    const checked = yield* retryRequest(tools, signal, (engine, requestSignal) => checkPin(engine, pin, nodes, requestSignal))
     if (checked === null) break
     const status = checked.value
     if (status.state === 'stopped') return
@@ -187,8 +187,8 @@ export async function* returnToNode(
     ) {
       reason = 'its tasks are still starting'
     } else {
-      yield* insist(tools, signal, (engine, until) => removePin(engine, pin, pins, until))
-      if (status.state === 'elsewhere') throw leftDataBehind(pin.name, pin.nodes, status.nodes, nodes)
+      yield* retryRequest(tools, signal, (engine, requestSignal) => removePin(engine, pin, pins, requestSignal))
+      if (status.state === 'elsewhere') throw dataLeftBehindError(pin.name, pin.nodes, status.nodes, nodes)
       return
     }
     await pause(POLL_INTERVAL_MS, signal)

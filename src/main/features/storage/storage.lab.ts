@@ -2,13 +2,13 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ShareTest } from '../../../shared/model/share.ts'
-import type { Volume, VolumesReading } from '../../../shared/model/volume.ts'
+import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { hasLab, labScript, tryOn } from '../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 
 const image = 'registry.lab:5000/web:1.0'
-const service = (name: string, mount: string, ...more: string[]): string =>
+const createService = (name: string, mount: string, ...flags: string[]): string =>
   dockerOn(
     1,
     'service',
@@ -17,7 +17,7 @@ const service = (name: string, mount: string, ...more: string[]): string =>
     name,
     '--mount',
     mount,
-    ...more,
+    ...flags,
     '--update-monitor=1s',
     '--stop-grace-period=1s',
     image,
@@ -47,19 +47,19 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
   })
   afterAll(() => lab.close())
 
-  const read = async (sizes = false): Promise<VolumesReading> => {
-    let last: VolumesReading | null = null
+  const read = async (sizes = false): Promise<VolumeInventory> => {
+    let last: VolumeInventory | null = null
     const { connectionId, context } = lab
     for await (const each of lab.app.handlers.volumes.read({ connectionId, sizes }, context)) last = each
     if (last === null) throw new Error('nothing was read')
     return last
   }
-  const one = async (name: string): Promise<Volume> => {
+  const getVolume = async (name: string): Promise<Volume> => {
     const found = (await read()).volumes.find((each) => each.name === name)
     if (found === undefined) throw new Error(`no volume ${name}`)
     return found
   }
-  const tested = async (server: string, signal = lab.context.signal): Promise<ShareTest[]> => {
+  const testShare = async (server: string, signal = lab.context.signal): Promise<ShareTest[]> => {
     const seen: ShareTest[] = []
     const share = {
       kind: 'nfs',
@@ -89,8 +89,8 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       'o=size=1m',
       'data',
     )
-    service('app', 'type=volume,source=data,target=/data', '--constraint', 'node.hostname==node1')
-    const data = await one('data')
+    createService('app', 'type=volume,source=data,target=/data', '--constraint', 'node.hostname==node1')
+    const data = await getVolume('data')
     expect(data.on.map(({ hostname }) => hostname)).toEqual(['node1', 'node2'])
     expect(data.differs).toEqual(['device', 'o', 'type'])
     expect(data.services).toEqual([expect.objectContaining({ name: 'app', target: '/data' })])
@@ -129,15 +129,15 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     dockerOn(2, 'volume', 'create', '--opt', 'type=tmpfs', '--opt', 'device=tmpfs', 'scratch')
     dockerOn(3, 'volume', 'create', 'scratch')
     const options = { type: 'tmpfs', device: 'tmpfs' }
-    const wish = { kind: 'volume.create', name: 'scratch', nodes: ids, options } as const
-    const { consequences } = await lab.preview(wish)
+    const action = { kind: 'volume.create', name: 'scratch', nodes: ids, options } as const
+    const { consequences } = await lab.preview(action)
     expect(consequences.map(({ text }) => text)).toEqual([
       expect.stringContaining('1 node'),
       expect.stringContaining('node2'),
       expect.stringContaining('node3'),
     ])
-    const ended = await lab.ended(wish)
-    expect(ended.state, told(ended)).toBe('failed')
+    const ended = await lab.runToEnd(action)
+    expect(ended.state, formatOperation(ended)).toBe('failed')
     expect(ended.error?.code).toBe('object.name')
     expect(ended.steps.map(({ state }) => state)).toEqual(['done', 'skipped', 'failed'])
     expect(dockerOn(1, 'volume', 'inspect', '-f', '{{json .Options}}', 'scratch')).toBe(
@@ -147,23 +147,23 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
   })
 
   it('removes unused volumes, but not volumes that a service or container uses', async () => {
-    service('app', 'type=volume,source=used,target=/data', '--constraint', 'node.hostname==node2')
+    createService('app', 'type=volume,source=used,target=/data', '--constraint', 'node.hostname==node2')
     dockerOn(1, 'volume', 'create', 'free')
     const remove = (name: string, node: number, force = false): ActionInput => ({
       kind: 'volume.remove',
       volumes: [{ node: ids[node - 1] ?? '', name }],
       force,
     })
-    expect((await lab.ended(remove('free', 1))).state).toBe('converged')
+    expect((await lab.runToEnd(remove('free', 1))).state).toBe('converged')
     expect(volumesOn(1)).toEqual([])
     await expect(lab.run(remove('used', 2))).rejects.toMatchObject({ code: 'volume.inUse' })
-    const forced = await lab.ended(remove('used', 2, true))
+    const forced = await lab.runToEnd(remove('used', 2, true))
     expect(forced.error?.code).toBe('volume.inUse')
     expect(volumesOn(2)).toEqual(['used'])
   })
 
   it('stops a service, migrates its data and removes the old volume', async () => {
-    service(
+    createService(
       'app',
       'type=volume,source=old,target=/data',
       '--replicas',
@@ -172,7 +172,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       'node.hostname==node2',
     )
     labScript('exec', 'node2', 'sh', '-c', 'echo kept >/var/lib/docker/volumes/old/_data/file')
-    const wish = {
+    const action = {
       kind: 'volume.migrate',
       volume: 'old',
       name: 'new',
@@ -183,7 +183,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       stopFirst: true,
       removeOld: true,
     } as const
-    const { consequences, destructive } = await lab.preview(wish)
+    const { consequences, destructive } = await lab.preview(action)
     expect(destructive).toBe(true)
     expect(consequences.map(({ text }) => text)).toEqual([
       expect.stringMatching(/app.*stop/),
@@ -191,8 +191,8 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       expect.stringContaining('app'),
       expect.stringMatching(/old.*node2/),
     ])
-    const ended = await lab.ended(wish)
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await lab.runToEnd(action)
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(fileOn(2, 'new', 'file')).toBe('kept')
     expect(volumesOn(2)).toEqual(['new'])
     expect(
@@ -208,7 +208,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
   })
 
   it('keeps the service running and the old volume intact if the migration fails', async () => {
-    service(
+    createService(
       'app',
       'type=volume,source=old,target=/data',
       '--replicas',
@@ -216,7 +216,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       '--constraint',
       'node.hostname==node2',
     )
-    const wish = {
+    const action = {
       kind: 'volume.migrate',
       volume: 'old',
       name: 'new',
@@ -226,8 +226,8 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       stopFirst: true,
       removeOld: true,
     } as const
-    const ended = await lab.ended(wish)
-    expect(ended.state, told(ended)).toBe('failed')
+    const ended = await lab.runToEnd(action)
+    expect(ended.state, formatOperation(ended)).toBe('failed')
     expect(ended.error?.code).toBe('volume.mountFailed')
     expect(dockerOn(1, 'service', 'inspect', '-f', '{{.Spec.Mode.Replicated.Replicas}}', 'app')).toBe('1')
     expect(volumesOn(2)).toContain('old')
@@ -235,7 +235,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
 
   it('reports why no node can mount a share, and leaves nothing behind', async () => {
     // Nothing listens on port 2049 there, and this kernel has no NFS.
-    const seen = await tested('127.0.0.1')
+    const seen = await testShare('127.0.0.1')
     const last = seen.at(-1)
     expect(last).toMatchObject({ ended: true, leftBehind: [], error: null })
     expect(last?.lines.map(({ hostname, outcome }) => [hostname, outcome])).toEqual([
@@ -244,7 +244,7 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
       ['node3', 'no-client'],
     ])
     expect(last?.lines[0]?.engine).toMatch(/failed to mount local volume.*no such device/)
-    await expectNothing()
+    await expectNoLeftovers()
   })
 
   it('cleans up if the share test is stopped', async () => {
@@ -265,10 +265,10 @@ describe.skipIf(!hasLab)('storage, on the lab', () => {
     } as const
     for await (const each of lab.app.handlers.volumes.test(input, { ...lab.context, signal: stop.signal }))
       if (each.lines.some(({ state }) => state === 'running')) stop.abort()
-    await expectNothing()
+    await expectNoLeftovers()
   })
 
-  async function expectNothing(): Promise<void> {
+  async function expectNoLeftovers(): Promise<void> {
     await eventually(() => {
       expect(dockerOn(1, 'service', 'ls', '-q')).toBe('')
       for (const node of [1, 2, 3]) {

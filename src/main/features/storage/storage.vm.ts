@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { share as shareSchema } from '../../../shared/model/share.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
-import { told, type LabApp } from '../../../testing/lab/labApp.ts'
+import { formatOperation, type LabApp } from '../../../testing/lab/labApp.ts'
 import { eventually } from '../../../testing/lab/eventually.ts'
 import {
   dockerIn,
@@ -10,26 +10,26 @@ import {
   image,
   inVm,
   nfsServer,
-  patience,
-  sweepVm,
+  VM_TIMEOUT_MS,
+  cleanVm,
   vmApp,
 } from '../../../testing/lab/vmLab.ts'
 
-const good = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
+const validShare = { kind: 'nfs', server: nfsServer, path: '/', version: '4.2' } as const
 const lines = (text: string): string[] => text.split('\n').filter(Boolean)
 
 describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 }, () => {
   let lab: LabApp
   beforeAll(async () => {
-    await sweepVm()
+    await cleanVm()
     lab = await vmApp()
   }, 900_000)
-  afterEach(() => sweepVm(), patience)
+  afterEach(() => cleanVm(), VM_TIMEOUT_MS)
   afterAll(() => lab.close())
 
   it('deploys a stack that shares one volume among the tasks on all nodes, and shows it as one', async () => {
     const { connectionId } = lab
-    const { type = '', device = '', o = '' } = shareOptions(shareSchema.parse({ ...good, path: '/site' }))
+    const { type = '', device = '', o = '' } = shareOptions(shareSchema.parse({ ...validShare, path: '/site' }))
     const text = JSON.stringify({
       version: '3.8',
       services: { writer: { image, volumes: ['site:/www'], deploy: { mode: 'global' } } },
@@ -46,11 +46,11 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
       },
       lab.context,
     )
-    const deployed = await lab.ended({ kind: 'stack.deploy', stack: 'shared', plan: plan.id }, patience)
-    expect(deployed.state, told(deployed)).toBe('converged')
+    const deployed = await lab.runToEnd({ kind: 'stack.deploy', stack: 'shared', plan: plan.id }, VM_TIMEOUT_MS)
+    expect(deployed.state, formatOperation(deployed)).toBe('converged')
     await eventually(() => {
       for (const node of [1, 2, 3]) expect(dockerIn(node, 'volume', 'ls', '-q')).toBe('site')
-    }, patience)
+    }, VM_TIMEOUT_MS)
     const container = lines(dockerIn(2, 'ps', '-q'))[0] ?? ''
     dockerIn(2, 'exec', container, 'sh', '-c', 'echo from node2 >/www/note')
     expect(dockerIn(3, 'exec', lines(dockerIn(3, 'ps', '-q'))[0] ?? '', 'cat', '/www/note')).toBe(
@@ -82,18 +82,18 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
       image,
     )
     inVm('lab.sh', 'exec', 'node2', 'sh', '-c', 'echo precious >/var/lib/docker/volumes/old/_data/file')
-    const wish = {
+    const action = {
       kind: 'volume.migrate',
       volume: 'old',
       name: 'team',
-      options: shareOptions(shareSchema.parse(good)),
+      options: shareOptions(shareSchema.parse(validShare)),
       copy: true,
       image,
       stopFirst: true,
       removeOld: true,
     } as const
-    const ended = await lab.ended(wish, patience)
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await lab.runToEnd(action, VM_TIMEOUT_MS)
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(inVm('cat', '/srv/nfs/file')).toBe('precious')
     expect(lines(dockerIn(2, 'volume', 'ls', '-q'))).toEqual(['team'])
   })
@@ -123,6 +123,6 @@ describe.skipIf(!hasVm)('storage, on the virtual machine', { timeout: 1_200_000 
         last = each
       const gone = last?.volumes.find(({ name }) => name === 'gone')
       expect(gone?.failures[0]?.plain).toMatch(/10\.77\.0\.1.*\/not\/there/)
-    }, patience)
+    }, VM_TIMEOUT_MS)
   })
 })

@@ -4,28 +4,28 @@ import { AppError } from '../../../shared/errors.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { VolumeService } from '../../../shared/model/volume.ts'
 import type { Engine } from '../../core/docker/engine.ts'
-import { serviceMounts } from './serviceMounts.ts'
+import { readServiceMounts } from './serviceMounts.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { reachOf } from '../nodes/index.ts'
-import { holdersOf, volumeOn, type Holder } from './volumeVerbs.ts'
+import { checkReachability } from '../nodes/index.ts'
+import { listVolumeContainers, inspectVolume, type VolumeContainer } from './volumeVerbs.ts'
 
-export interface HeldVolume {
+export interface VolumeInstance {
   readonly node: SwarmNode
   readonly driver: string
   readonly options: Readonly<Record<string, string>>
-  readonly holders: readonly Holder[]
+  readonly holders: readonly VolumeContainer[]
 }
-export interface VolumeScene {
-  readonly held: readonly HeldVolume[]
-  readonly unreached: ReadonlyArray<{ readonly node: SwarmNode; readonly error: AppError }>
+export interface VolumeUsage {
+  readonly instances: readonly VolumeInstance[]
+  readonly unreachable: ReadonlyArray<{ readonly node: SwarmNode; readonly error: AppError }>
   readonly services: readonly VolumeService[]
 }
 
-const patienceMs = 12_000
+const TIMEOUT_MS = 12_000
 
 /** Accepts IDs and hostnames, or `*` for all ready nodes. Errors: `engine.notFound`. */
-export function nodesOf(state: ClusterState, references: readonly string[]): SwarmNode[] {
+export function resolveNodes(state: ClusterState, references: readonly string[]): SwarmNode[] {
   const all = [...state.nodes.values()]
   if (references.includes(allNodes)) return all.filter((node) => node.state === 'ready')
   return references.map((reference) => {
@@ -35,24 +35,24 @@ export function nodesOf(state: ClusterState, references: readonly string[]): Swa
   })
 }
 
-export async function volumeScene(
+export async function readVolumeUsage(
   engine: Engine,
   state: ClusterState,
   name: string,
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
-): Promise<VolumeScene> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+): Promise<VolumeUsage> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
   const nodes = [...state.nodes.values()].sort((a, b) => a.hostname.localeCompare(b.hostname))
-  const asked = Promise.all(
+  const requests = Promise.all(
     nodes.map(async (node) => {
-      const reach = await reachOf(tools, node.id, signal)
+      const reach = await checkReachability(tools, node.id, signal)
       if (reach.kind === 'failed') return { kind: 'unreached', node, error: reach.error } as const
       try {
-        const there = await (await tools.nodeHost(node.id, limit)).engine(limit)
-        const volume = await volumeOn(there, name, limit)
+        const nodeEngine = await (await tools.nodeHost(node.id, deadline)).engine(deadline)
+        const volume = await inspectVolume(nodeEngine, name, deadline)
         if (volume === null) return null
-        const holders = await holdersOf(there, name, limit)
+        const holders = await listVolumeContainers(nodeEngine, name, deadline)
         return { kind: 'held', node, driver: volume.Driver, options: volume.Options, holders } as const
       } catch (error) {
         signal.throwIfAborted()
@@ -61,11 +61,11 @@ export async function volumeScene(
       }
     }),
   )
-  const [mounts, found] = await Promise.all([serviceMounts(engine, signal), asked])
+  const [mounts, found] = await Promise.all([readServiceMounts(engine, signal), requests])
   const known = found.filter((each) => each !== null)
   return {
-    held: known.filter((each) => each.kind === 'held'),
-    unreached: known.filter((each) => each.kind === 'unreached'),
+    instances: known.filter((each) => each.kind === 'held'),
+    unreachable: known.filter((each) => each.kind === 'unreached'),
     services: mounts.get(name) ?? [],
   }
 }

@@ -2,67 +2,67 @@
 // mounts it and ignores the requested options.
 import { AppError } from '../../../shared/errors.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { listed } from '../../core/actions/consequence.ts'
-import { isSameVolume, volumeOn, type VolumeWish } from './volumeVerbs.ts'
+import { formatList } from '../../core/actions/consequence.ts'
+import { isSameVolume, inspectVolume, type VolumeSpec } from './volumeVerbs.ts'
 
-export interface Place {
+export interface NodeRef {
   readonly id: string
   readonly hostname: string
 }
 
-const patienceMs = 12_000
+const TIMEOUT_MS = 12_000
 
 /**
  * Returns the volume to use. With no copy and no options, an existing volume is reused, which is how a migration
  * is undone. Errors: `input.invalid` for `name` if a node has the volume with other options, or if a node in
  * `copiedOn` has it at all. Connection errors are thrown only for nodes in `copiedOn`.
  */
-export async function refuseTaken(
-  wish: VolumeWish,
-  { nodes, copiedOn }: { readonly nodes: readonly Place[]; readonly copiedOn: readonly Place[] },
+export async function checkVolumeName(
+  requested: VolumeSpec,
+  { nodes, copiedOn }: { readonly nodes: readonly NodeRef[]; readonly copiedOn: readonly NodeRef[] },
   tools: Pick<ActionTools, 'nodeHost'>,
   signal: AbortSignal,
-): Promise<VolumeWish> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+): Promise<VolumeSpec> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)])
   const found = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
       const isCopied = copiedOn.some((each) => each.id === id)
       try {
-        const there = await volumeOn(await (await tools.nodeHost(id, limit)).engine(limit), wish.name, limit)
-        return there === null ? [] : [{ hostname, isCopied, there }]
+        const existing = await inspectVolume(await (await tools.nodeHost(id, deadline)).engine(deadline), requested.name, deadline)
+        return existing === null ? [] : [{ hostname, isCopied, there: existing }]
       } catch (error) {
         signal.throwIfAborted()
         // Treat a node that has just dropped out like one that was unreachable from the start.
-        if (isCopied || !(error instanceof AppError || limit.aborted)) throw error
+        if (isCopied || !(error instanceof AppError || deadline.aborted)) throw error
         return []
       }
     }),
   )
   const taken = found.flat()
-  const [one] = taken
-  const isOpen = copiedOn.length === 0 && Object.keys(wish.options).length === 0
-  const will =
-    one === undefined || !isOpen ? wish : { ...wish, driver: one.there.Driver, options: one.there.Options }
-  const others = taken.filter(({ there }) => !isSameVolume(there, will)).map(({ hostname }) => hostname)
-  if (others.length > 0) throw hasOther(wish.name, others)
+  const [first] = taken
+  const canReuse = copiedOn.length === 0 && Object.keys(requested.options).length === 0
+  const effective =
+    first === undefined || !canReuse ? requested : { ...requested, driver: first.there.Driver, options: first.there.Options }
+  const others = taken.filter(({ there: existing }) => !isSameVolume(existing, effective)).map(({ hostname }) => hostname)
+  if (others.length > 0) throw optionsConflictError(requested.name, others)
   const mixed = taken.filter(({ isCopied }) => isCopied).map(({ hostname }) => hostname)
-  if (mixed.length > 0) throw wouldMix(wish.name, mixed)
-  return will
+  if (mixed.length > 0) throw volumeExistsError(requested.name, mixed)
+  return effective
 }
 
-const has = (hostnames: readonly string[]): string =>
-  `${listed(hostnames)} already ${hostnames.length === 1 ? 'has' : 'have'}`
+const formatSubject = (hostnames: readonly string[]): string =>
+  `${formatList(hostnames)} already ${hostnames.length === 1 ? 'has' : 'have'}`
 
-const hasOther = (name: string, hostnames: readonly string[]): AppError =>
+const optionsConflictError = (name: string, hostnames: readonly string[]): AppError =>
   new AppError(
     'input.invalid',
-    `${has(hostnames)} a volume named ${name} with different options, which tasks there would use.`,
+    `${formatSubject(hostnames)} a volume named ${name} with different options, which tasks there would use.`,
     { field: 'name', hint: `Choose another name, or remove ${name} there first.` },
   )
 
-export const wouldMix = (name: string, hostnames: readonly string[]): AppError =>
+export const volumeExistsError = (name: string, hostnames: readonly string[]): AppError =>
   new AppError(
     'input.invalid',
-    `${has(hostnames)} a volume named ${name}, and the copy would mix with its data.`,
+    `${formatSubject(hostnames)} a volume named ${name}, and the copy would mix with its data.`,
     { field: 'name', hint: 'Choose another name, or remove that volume first.' },
   )

@@ -3,11 +3,11 @@ import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { listOf, parseRecord, text } from '../../core/docker/fields.ts'
+import { parseList, parseRecord, text } from '../../core/docker/fields.ts'
 import { copyLabel } from './copyData.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-export interface VolumeWish {
+export interface VolumeSpec {
   readonly name: string
   readonly driver: string
   /** Contains the unmasked password, if any. */
@@ -15,7 +15,7 @@ export interface VolumeWish {
   readonly labels: Readonly<Record<string, string>>
 }
 
-const found = z.object({
+const volumeRecord = z.object({
   Name: z.string(),
   Driver: text,
   Options: z
@@ -27,15 +27,15 @@ const found = z.object({
 const pathOf = (name: string): string => `/volumes/${encodeURIComponent(name)}`
 
 /** Returns null if the volume does not exist. */
-export async function volumeOn(
+export async function inspectVolume(
   engine: Engine,
   name: string,
   signal: AbortSignal,
-): Promise<z.infer<typeof found> | null> {
+): Promise<z.infer<typeof volumeRecord> | null> {
   const about = `volume ${name}`
   try {
     return parseRecord(
-      found,
+      volumeRecord,
       await engineRequest(engine, { method: 'GET', path: pathOf(name), about }, signal),
       about,
     )
@@ -45,19 +45,19 @@ export async function volumeOn(
   }
 }
 
-export const isSameVolume = (there: z.infer<typeof found>, wish: VolumeWish): boolean =>
-  there.Driver === wish.driver &&
-  Object.keys({ ...there.Options, ...wish.options }).every((key) => there.Options[key] === wish.options[key])
+export const isSameVolume = (existing: z.infer<typeof volumeRecord>, spec: VolumeSpec): boolean =>
+  existing.Driver === spec.driver &&
+  Object.keys({ ...existing.Options, ...spec.options }).every((key) => existing.Options[key] === spec.options[key])
 
 /**
  * Returns false if an identical volume already exists. Checks first, because Docker reports success for a taken
  * name even if the options differ. Errors: `object.name` if they do.
  */
-export async function createVolume(engine: Engine, wish: VolumeWish, signal: AbortSignal): Promise<boolean> {
-  const there = await volumeOn(engine, wish.name, signal)
-  if (there !== null) {
-    if (isSameVolume(there, wish)) return false
-    throw new AppError('object.name', `A volume named ${wish.name} already exists with different options.`, {
+export async function createVolume(engine: Engine, spec: VolumeSpec, signal: AbortSignal): Promise<boolean> {
+  const existing = await inspectVolume(engine, spec.name, signal)
+  if (existing !== null) {
+    if (isSameVolume(existing, spec)) return false
+    throw new AppError('object.name', `A volume named ${spec.name} already exists with different options.`, {
       hint: 'Choose another name, or migrate that volume.',
     })
   }
@@ -66,8 +66,8 @@ export async function createVolume(engine: Engine, wish: VolumeWish, signal: Abo
     {
       method: 'POST',
       path: '/volumes/create',
-      body: { Name: wish.name, Driver: wish.driver, DriverOpts: wish.options, Labels: wish.labels },
-      about: `volume ${wish.name}`,
+      body: { Name: spec.name, Driver: spec.driver, DriverOpts: spec.options, Labels: spec.labels },
+      about: `volume ${spec.name}`,
     },
     signal,
   )
@@ -83,7 +83,7 @@ const container = z.object({
   State: text,
   Labels: z.record(z.string(), z.string()).nullish(),
 })
-export interface Holder {
+export interface VolumeContainer {
   readonly id: string
   readonly name: string
   /** Also true for a container that was just created and is about to start. */
@@ -94,23 +94,23 @@ export interface Holder {
   readonly copy: boolean
 }
 
-const start = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
+const containerState = z.object({ State: z.object({ Status: text, ExitCode: z.number().nullish(), Error: text }) })
 
 /** Swarmdeck starts a copy container right after creating it, unless it crashes in between. */
-const startedWithinMs = 3000
+const START_GRACE_MS = 3000
 
 /** For a container in the `created` state: true if it failed to start, or if its creator has crashed. */
-async function staysDown(engine: Engine, id: string, isCopy: boolean, signal: AbortSignal): Promise<boolean> {
+async function willNeverStart(engine: Engine, id: string, isCopy: boolean, signal: AbortSignal): Promise<boolean> {
   const about = 'a created container'
   const request = { method: 'GET', path: `/containers/${id}/json`, about } as const
-  const look = async (): Promise<z.infer<typeof start>['State']> =>
-    parseRecord(start, await engineRequest(engine, request, signal), about).State
+  const readState = async (): Promise<z.infer<typeof containerState>['State']> =>
+    parseRecord(containerState, await engineRequest(engine, request, signal), about).State
   try {
-    const { ExitCode, Error: why } = await look()
-    if ((ExitCode ?? 0) !== 0 || why !== '') return true
+    const { ExitCode, Error: startError } = await readState()
+    if ((ExitCode ?? 0) !== 0 || startError !== '') return true
     if (!isCopy) return false
-    await pause(startedWithinMs, signal)
-    return (await look()).Status === 'created'
+    await pause(START_GRACE_MS, signal)
+    return (await readState()).Status === 'created'
   } catch (error) {
     // The container was removed after it was listed.
     if (error instanceof AppError && error.code === 'engine.notFound') return true
@@ -118,9 +118,9 @@ async function staysDown(engine: Engine, id: string, isCopy: boolean, signal: Ab
   }
 }
 
-export async function holdersOf(engine: Engine, volume: string, signal: AbortSignal): Promise<Holder[]> {
+export async function listVolumeContainers(engine: Engine, volume: string, signal: AbortSignal): Promise<VolumeContainer[]> {
   const about = `the containers that use volume ${volume}`
-  const answer = await engineRequest(
+  const response = await engineRequest(
     engine,
     {
       method: 'GET',
@@ -131,11 +131,11 @@ export async function holdersOf(engine: Engine, volume: string, signal: AbortSig
     signal,
   )
   return Promise.all(
-    listOf(answer, about).map(async (raw) => {
+    parseList(response, about).map(async (raw) => {
       const { Id, Names, State, Labels } = parseRecord(container, raw, about)
       const copy = Labels?.[copyLabel] !== undefined
       const ended =
-        State === 'created' ? await staysDown(engine, Id, copy, signal) : ['exited', 'dead'].includes(State)
+        State === 'created' ? await willNeverStart(engine, Id, copy, signal) : ['exited', 'dead'].includes(State)
       return {
         id: Id,
         name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
@@ -154,15 +154,15 @@ export async function holdersOf(engine: Engine, volume: string, signal: AbortSig
 export async function removeVolume(
   engine: Engine,
   name: string,
-  endedToo: boolean,
+  removeStopped: boolean,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const holders = await holdersOf(engine, name, signal)
+  const holders = await listVolumeContainers(engine, name, signal)
   const removable = holders.filter(({ running, task }) => task && !running)
-  const others = endedToo ? holders.filter((each) => !removable.includes(each)) : holders
-  if (others.length > 0) throw inUse(name, others)
+  const others = removeStopped ? holders.filter((each) => !removable.includes(each)) : holders
+  if (others.length > 0) throw inUseError(name, others)
   for (const { id } of removable) {
-    await absentIsFine(
+    await ignoreNotFound(
       engineRequest(
         engine,
         { method: 'DELETE', path: `/containers/${id}`, about: 'a stopped container' },
@@ -170,26 +170,26 @@ export async function removeVolume(
       ),
     )
   }
-  return absentIsFine(
+  return ignoreNotFound(
     engineRequest(engine, { method: 'DELETE', path: pathOf(name), about: `volume ${name}` }, signal),
   )
 }
 
-function inUse(name: string, holders: readonly Holder[]): AppError {
+function inUseError(name: string, holders: readonly VolumeContainer[]): AppError {
   const names = holders
     .map((each) => each.name)
     .slice(0, 3)
     .join(', ')
   const isEnded = holders.every(({ running, task }) => task && !running)
   const isCopied = holders.every(({ running, copy }) => running && copy)
-  const what = isCopied
+  const reason = isCopied
     ? 'it is being copied'
     : isEnded
       ? 'stopped task containers still use it'
       : 'containers use it'
   return new AppError(
     'volume.inUse',
-    `${name} cannot be removed: ${what} (${names}${holders.length > 3 ? ', …' : ''}).`,
+    `${name} cannot be removed: ${reason} (${names}${holders.length > 3 ? ', …' : ''}).`,
     {
       // Even a copy left by an interrupted migration finishes on its own.
       ...(isCopied ? { hint: 'Try again when the copy has finished.' } : {}),
@@ -199,9 +199,9 @@ function inUse(name: string, holders: readonly Holder[]): AppError {
   )
 }
 
-async function absentIsFine(removing: Promise<unknown>): Promise<boolean> {
+async function ignoreNotFound(removal: Promise<unknown>): Promise<boolean> {
   try {
-    await removing
+    await removal
     return true
   } catch (error) {
     if (error instanceof AppError && error.code === 'engine.notFound') return false

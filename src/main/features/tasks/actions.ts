@@ -1,5 +1,5 @@
-import { replaceOne } from './replaceTask.ts'
+import { replaceTask } from './replaceTask.ts'
 
 export const taskActions = {
-  'task.replace': replaceOne,
+  'task.replace': replaceTask,
 }

@@ -5,7 +5,7 @@ import { tasksHandlers } from './handlers.ts'
 import { taskActions } from './actions.ts'
 
 export { statPath } from './files/archive.ts'
-export { containerEnd, rawTask } from './taskContainer.ts'
+export { readContainerExit, inspectTask } from './taskContainer.ts'
 
 export function createTasksFeature({ store, clusters, nodeLinks, work }: Core) {
   const uploads = new Uploads()

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest'
-import { readTop } from './processes.ts'
+import { parseTop } from './processes.ts'
 
 test('parses the requested columns', () => {
   const Titles = ['PID', 'UID', 'RSS', 'ELAPSED', 'TIME', 'COMMAND']
   const Processes = [
     ['4711', '0', '2048', '93784', '1-02:03:04', 'nginx: master process nginx -g daemon off;'],
   ]
-  expect(readTop({ Titles, Processes })).toEqual([
+  expect(parseTop({ Titles, Processes })).toEqual([
     {
       pid: 4711,
       user: 'root',
@@ -20,8 +20,8 @@ test('parses the requested columns', () => {
 
 test('parses BusyBox output and returns null for missing columns', () => {
   const Titles = ['PID', 'USER', 'TIME', 'COMMAND']
-  expect(readTop({ Titles, Processes: [['12', 'deploy', '1:05', 'sh']] })).toEqual([
+  expect(parseTop({ Titles, Processes: [['12', 'deploy', '1:05', 'sh']] })).toEqual([
     { pid: 12, user: 'deploy', cpuSeconds: 65, elapsedSeconds: null, memoryBytes: null, command: 'sh' },
   ])
-  expect(readTop({ Titles, Processes: null })).toEqual([])
+  expect(parseTop({ Titles, Processes: null })).toEqual([])
 })

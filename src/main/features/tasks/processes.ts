@@ -2,39 +2,39 @@
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
 import type { ContainerProcess } from '../../../shared/model/process.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import { parseRecord } from '../../core/docker/fields.ts'
 import type { TaskContainer } from './taskContainer.ts'
 
 const columns = '-eo pid,uid,rss,etimes,cputime,args'
-const answer = z.object({ Titles: z.array(z.string()), Processes: z.array(z.array(z.string())).nullish() })
+const topResponse = z.object({ Titles: z.array(z.string()), Processes: z.array(z.array(z.string())).nullish() })
 
 /** GET /containers/{id}/top. Errors: `engine.notFound`, `engine.conflict` if the container is not running. */
 export async function listProcesses(
   { engine, id, name }: TaskContainer,
   signal: AbortSignal,
 ): Promise<ContainerProcess[]> {
-  const ask = (query: Record<string, string>): Promise<unknown> =>
-    askJson(
+  const requestTop = (query: Record<string, string>): Promise<unknown> =>
+    requestJson(
       engine,
       { path: `/containers/${encodeURIComponent(id)}/top`, query, about: `container of ${name}` },
       signal,
     )
   try {
-    return readTop(await ask({ ps_args: columns }))
+    return parseTop(await requestTop({ ps_args: columns }))
   } catch (error) {
     const isRefused = error instanceof AppError && /^engine\.(?:failed|invalid)$/.test(error.code)
     if (!isRefused) throw error
     // Fall back to the default columns.
-    return readTop(await ask({}))
+    return parseTop(await requestTop({}))
   }
 }
 
 /** Parses a `docker top` response with any set of columns. */
-export function readTop(raw: unknown): ContainerProcess[] {
-  const { Titles: titles, Processes: rows } = parseRecord(answer, raw, 'the processes')
+export function parseTop(raw: unknown): ContainerProcess[] {
+  const { Titles: titles, Processes: rows } = parseRecord(topResponse, raw, 'the processes')
   const column = (...names: string[]): number => titles.findIndex((title) => names.includes(title))
-  const at = {
+  const indexes = {
     pid: column('PID'),
     user: column('UID', 'USER'),
     memory: column('RSS'),
@@ -43,21 +43,21 @@ export function readTop(raw: unknown): ContainerProcess[] {
     command: column('COMMAND', 'CMD'),
   }
   return (rows ?? []).map((row) => {
-    const user = row[at.user] ?? ''
-    const kib = Number(row[at.memory] ?? Number.NaN)
+    const user = row[indexes.user] ?? ''
+    const kib = Number(row[indexes.memory] ?? Number.NaN)
     return {
-      pid: Number(row[at.pid] ?? 0) || 0,
+      pid: Number(row[indexes.pid] ?? 0) || 0,
       user: user === '0' ? 'root' : user,
-      cpuSeconds: secondsIn(row[at.cpu]),
-      elapsedSeconds: secondsIn(row[at.elapsed]),
+      cpuSeconds: parseSeconds(row[indexes.cpu]),
+      elapsedSeconds: parseSeconds(row[indexes.elapsed]),
       memoryBytes: Number.isNaN(kib) ? null : kib * 1024,
-      command: row[at.command] ?? '',
+      command: row[indexes.command] ?? '',
     }
   })
 }
 
 /** Accepts `90`, `01:30` and `2-03:04:05`. Returns null for any other format. */
-function secondsIn(text: string | undefined): number | null {
+function parseSeconds(text: string | undefined): number | null {
   const found = /^(?:(\d+)-)?(?:(?:(\d+):)?(\d+):)?(\d+)$/.exec(text?.trim() ?? '')
   if (found === null) return null
   const [days, hours, minutes, seconds] = found.slice(1).map((part) => Number(part ?? 0))

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
 import type { Service } from '../../../shared/model/service.ts'
 import { rawSpec } from '../../core/state/read/rawService.ts'
-import type { ServiceScene } from '../services/scene.ts'
+import type { ServiceContext } from '../services/scene.ts'
 import { byId, nodeOf, serviceOf, taskOf } from '../../../testing/services/sceneFixture.ts'
 import { previewReplacement } from './replaceTask.ts'
 
-function scene(service: Service, template: Record<string, unknown> = {}): ServiceScene {
+function createContext(service: Service, template: Record<string, unknown> = {}): ServiceContext {
   const Spec = rawSpec.parse({ Name: service.name, TaskTemplate: template, Mode: { Replicated: {} } })
   return {
     service,
@@ -21,7 +21,7 @@ function scene(service: Service, template: Record<string, unknown> = {}): Servic
 }
 
 test('previews the replacement with the service’s restart delay and grace period', () => {
-  const web = scene(serviceOf('web', { restart: 'any' }), {
+  const web = createContext(serviceOf('web', { restart: 'any' }), {
     RestartPolicy: { Delay: 2e9 },
     ContainerSpec: { StopGracePeriod: 30e9 },
   })
@@ -37,15 +37,15 @@ test('previews the replacement with the service’s restart delay and grace peri
 })
 
 test('kills the container if the restart condition is on-failure, and refuses if it is none', () => {
-  const onFailure = scene(serviceOf('web', { restart: 'on-failure' }))
+  const onFailure = createContext(serviceOf('web', { restart: 'on-failure' }))
   expect(previewReplacement(onFailure, 'web.1').commands?.[1]).toBe('docker kill c1c1c1c1c1c1')
-  const never = scene(serviceOf('web', { restart: 'none' }))
+  const never = createContext(serviceOf('web', { restart: 'none' }))
   expect(() => previewReplacement(never, 'web.1')).toThrow('would not start another task')
 })
 
 test('warns about data that is local to the node', () => {
   const data = { written: ['/srv/db'], localVolumes: [], hostPaths: ['/srv/db'] }
-  const { consequences } = previewReplacement(scene(serviceOf('web', { restart: 'any', data })), 'web.1')
+  const { consequences } = previewReplacement(createContext(serviceOf('web', { restart: 'any', data })), 'web.1')
   expect(consequences).toContainEqual(
     expect.objectContaining({ tone: 'warn', text: 'The task’s data exists only on node1.' }),
   )

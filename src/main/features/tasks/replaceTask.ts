@@ -3,25 +3,25 @@
 import { z } from 'zod'
 import type { ActionOf } from '../../../shared/actions/index.ts'
 import { AppError } from '../../../shared/errors.ts'
-import { fittingNodes } from '../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes } from '../../../shared/swarm/constraintMatch.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { Accepted, StepTools } from '../../core/actions/accepted.ts'
+import type { AcceptedAction, StepTools } from '../../core/actions/accepted.ts'
 import type { ActionTools } from '../../core/actions/tools.ts'
-import { consequence, listed } from '../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../core/actions/consequence.ts'
 import { defineAction, type PreviewBody } from '../../core/actions/define.ts'
 import { readTasks } from '../../core/actions/readTasks.ts'
 import type { Follower } from '../../core/actions/sighting.ts'
-import { takeSteps, watch, type Step } from '../../core/actions/steps.ts'
+import { runSteps, watch, type Step } from '../../core/actions/steps.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { liveTasks, serviceScene, specFacts, type ServiceScene } from '../services/index.ts'
+import { liveTasks, loadServiceContext, specFacts, type ServiceContext } from '../services/index.ts'
 
-type Wish = ActionOf<'task.replace'>
+type ReplaceAction = ActionOf<'task.replace'>
 
 /** Swarm's defaults. */
-const usualDelay = 5e9
-const usualGrace = 10e9
+const DEFAULT_RESTART_DELAY_NS = 5e9
+const DEFAULT_STOP_GRACE_NS = 10e9
 
 const policySpec = z.object({
   TaskTemplate: z.object({
@@ -30,7 +30,7 @@ const policySpec = z.object({
   }),
 })
 
-interface Chosen {
+interface ReplacementPlan {
   readonly service: Service
   readonly task: Task & { readonly nodeId: string; readonly containerId: string }
   readonly node: string
@@ -42,9 +42,9 @@ interface Chosen {
 }
 
 /** Errors: `engine.notFound`, `engine.conflict` if the task is not running or Swarm would not replace it. */
-function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string): Chosen {
-  const named = tasks.filter(({ id, name }) => id === reference || name === reference)
-  const task = named.find(({ phase }) => phase === 'running') ?? named[0]
+function planReplacement({ service, raw, tasks, nodes }: ServiceContext, reference: string): ReplacementPlan {
+  const matches = tasks.filter(({ id, name }) => id === reference || name === reference)
+  const task = matches.find(({ phase }) => phase === 'running') ?? matches[0]
   if (task === undefined) throw new AppError('engine.notFound', `${service.name} has no task ${reference}.`)
   const { nodeId, containerId } = task
   if (task.phase !== 'running' || nodeId === null || containerId === null)
@@ -60,28 +60,28 @@ function choose({ service, raw, tasks, nodes }: ServiceScene, reference: string)
     node: nodes.get(nodeId)?.hostname ?? nodeId,
     container: containerId.slice(0, 12),
     // A graceful stop may exit with code 0, and the on-failure policy would then not replace the task.
-    grace: service.restart === 'any' ? Math.ceil((container?.StopGracePeriod ?? usualGrace) / 1e9) : null,
-    delay: Math.round((policy?.Delay ?? usualDelay) / 1e9),
+    grace: service.restart === 'any' ? Math.ceil((container?.StopGracePeriod ?? DEFAULT_STOP_GRACE_NS) / 1e9) : null,
+    delay: Math.round((policy?.Delay ?? DEFAULT_RESTART_DELAY_NS) / 1e9),
     maxAttempts: policy?.MaxAttempts ?? 0,
   }
 }
 
-const commandsOf = ({ node, container, grace }: Chosen): string[] => [
+const commandsOf = ({ node, container, grace }: ReplacementPlan): string[] => [
   `# on ${node}`,
   shellLine(grace === null ? ['docker', 'kill', container] : ['docker', 'stop', container]),
 ]
 
-export function previewReplacement(scene: ServiceScene, reference: string): PreviewBody {
-  const chosen = choose(scene, reference)
-  const { service, task, node, grace, delay, maxAttempts } = chosen
-  const others = liveTasks(scene.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
+export function previewReplacement(context: ServiceContext, reference: string): PreviewBody {
+  const plan = planReplacement(context, reference)
+  const { service, task, node, grace, delay, maxAttempts } = plan
+  const others = liveTasks(context.tasks).filter(({ id, phase }) => id !== task.id && phase === 'running')
   const isGlobal = service.mode.kind === 'global' || service.mode.kind === 'global-job'
   const { localVolumes, hostPaths, written } = service.data
-  const mayMove = !isGlobal && fittingNodes(scene.nodes.values(), service.constraints).length > 1
+  const mayMove = !isGlobal && eligibleNodes(context.nodes.values(), service.constraints).length > 1
   // The data guard keeps a task with a local volume on its node.
   const staysPut = localVolumes.some((volume) => written.includes(volume))
-  const bound = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
-  const startsFirst = specFacts(scene.raw.Spec).update.order === 'start-first'
+  const nodeLocalData = mayMove && !staysPut ? [...localVolumes, ...hostPaths] : []
+  const startsFirst = specFacts(context.raw.Spec).update.order === 'start-first'
   return {
     title: `Replace ${task.name}?`,
     intro: '',
@@ -110,12 +110,12 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
             'ok',
             `${others.length} ${others.length === 1 ? 'other task keeps' : 'other tasks keep'} running.`,
           ),
-      ...(bound.length > 0
+      ...(nodeLocalData.length > 0
         ? [
             consequence(
               'warn',
               `The task’s data exists only on ${node}.`,
-              `${listed(bound)} ${bound.length === 1 ? 'is' : 'are'} on that node’s local disk.`,
+              `${formatList(nodeLocalData)} ${nodeLocalData.length === 1 ? 'is' : 'are'} on that node’s local disk.`,
             ),
           ]
         : []),
@@ -128,32 +128,32 @@ export function previewReplacement(scene: ServiceScene, reference: string): Prev
     destructive: false,
     typedName: null,
     note: null,
-    commands: commandsOf(chosen),
+    commands: commandsOf(plan),
   }
 }
 
-function replace(scene: ServiceScene, wish: Wish, tools: Pick<ActionTools, 'nodeHost'>): Accepted {
-  const chosen = choose(scene, wish.task)
-  const { service, task, node } = chosen
-  let now = `${task.name} is still running on ${node}`
+function replace(context: ServiceContext, action: ReplaceAction, tools: Pick<ActionTools, 'nodeHost'>): AcceptedAction {
+  const plan = planReplacement(context, action.task)
+  const { service, task, node } = plan
+  let summary = `${task.name} is still running on ${node}`
   const stop: Step = {
     title: `Stop ${task.name} on ${node}`,
-    take: async function* (_, signal) {
+    run: async function* (_, signal) {
       yield { detail: 'Stopping' }
       const host = await tools.nodeHost(task.nodeId, signal)
-      await stopContainer(await host.engine(signal), chosen, signal)
-      now = `${task.name} was stopped; Swarm replaces it automatically`
+      await stopContainer(await host.engine(signal), plan, signal)
+      summary = `${task.name} was stopped; Swarm replaces it automatically`
       return { state: 'done', detail: 'Stopped' }
     },
   }
   const start: Step = {
     title: 'Start a new task',
-    take: async function* (steps, signal) {
-      const end = yield* watch(steps, signal, successorOf(chosen, steps))
+    run: async function* (steps, signal) {
+      const end = yield* watch(steps, signal, followReplacement(plan, steps))
       if (end === null) return { state: 'stopped' }
       if (end.state === 'superseded') return { state: 'superseded', detail: end.detail }
       if (end.state === 'failed') throw new AppError('engine.failed', end.detail)
-      now = end.detail
+      summary = end.detail
       return { state: 'done', detail: end.detail }
     },
   }
@@ -162,18 +162,18 @@ function replace(scene: ServiceScene, wish: Wish, tools: Pick<ActionTools, 'node
     follow: {
       kind: 'steps',
       run: (steps, signal) =>
-        takeSteps([stop, start], { done: () => now, standing: () => now }, steps, signal),
+        runSteps([stop, start], { done: () => summary, describeState: () => summary }, steps, signal),
     },
     warnings: [],
     undo: null,
-    action: { ...wish, service: service.name, task: task.name },
-    commands: commandsOf(chosen),
+    action: { ...action, service: service.name, task: task.name },
+    commands: commandsOf(plan),
   }
 }
 
 const stopContainer = (
   engine: Parameters<typeof engineRequest>[0],
-  { task, grace }: Chosen,
+  { task, grace }: ReplacementPlan,
   signal: AbortSignal,
 ): Promise<unknown> =>
   engineRequest(
@@ -188,15 +188,15 @@ const stopContainer = (
   )
 
 /** The operation fails once this many replacement tasks have failed. */
-const mostFailures = 3
+const MAX_FAILED_TASKS = 3
 
-function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
+function followReplacement({ service, task }: ReplacementPlan, tools: StepTools): Follower {
   return {
     resume: () => {},
-    look: async (engine, nodes, signal) => {
+    poll: async (engine, nodes, signal) => {
       const names = { service: () => service, nodeName: (id: string) => nodes.get(id)?.hostname }
       const all = await readTasks(engine, { service: [service.id] }, names, signal)
-      const heirs = all
+      const replacements = all
         .filter(
           ({ id, slot, nodeId, createdAt }) =>
             id !== task.id &&
@@ -205,31 +205,31 @@ function successorOf({ service, task }: Chosen, tools: StepTools): Follower {
             createdAt > task.createdAt,
         )
         .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))
-      const [newest] = heirs
-      const failures = heirs.filter(({ phase }) => phase === 'failed')
-      const seen = (how: 'running' | 'converged' | 'failed' | 'superseded', detail: string) => ({
-        state: how,
+      const [newest] = replacements
+      const failures = replacements.filter(({ phase }) => phase === 'failed')
+      const report = (state: 'running' | 'converged' | 'failed' | 'superseded', detail: string) => ({
+        state,
         progress: null,
         detail,
         log: [],
       })
       if (newest === undefined)
         return tools.state().services.has(service.id)
-          ? seen('running', 'Waiting for Swarm')
-          : seen('superseded', 'The service was removed in the meantime')
-      const where = nodes.get(newest.nodeId ?? '')?.hostname
+          ? report('running', 'Waiting for Swarm')
+          : report('superseded', 'The service was removed in the meantime')
+      const hostname = nodes.get(newest.nodeId ?? '')?.hostname
       if (newest.phase === 'running')
-        return seen('converged', `${newest.name} is running on ${where ?? 'a node'}`)
-      const why = newest.error ?? newest.message
-      if (failures.length >= mostFailures) return seen('failed', `The new tasks keep failing: ${why}`)
-      return seen('running', `${where === undefined ? 'No node yet' : `On ${where}`}: ${why}`)
+        return report('converged', `${newest.name} is running on ${hostname ?? 'a node'}`)
+      const reason = newest.error ?? newest.message
+      if (failures.length >= MAX_FAILED_TASKS) return report('failed', `The new tasks keep failing: ${reason}`)
+      return report('running', `${hostname === undefined ? 'No node yet' : `On ${hostname}`}: ${reason}`)
     },
   }
 }
 
-export const replaceOne = defineAction<'task.replace'>({
+export const replaceTask = defineAction<'task.replace'>({
   preview: async ({ service, task }, { engine, tools, signal }) =>
-    previewReplacement(await serviceScene(engine, await tools.picture(signal), service, signal), task),
-  run: async (wish, { engine, tools, signal }) =>
-    replace(await serviceScene(engine, await tools.picture(signal), wish.service, signal), wish, tools),
+    previewReplacement(await loadServiceContext(engine, await tools.clusterState(signal), service, signal), task),
+  run: async (action, { engine, tools, signal }) =>
+    replace(await loadServiceContext(engine, await tools.clusterState(signal), action.service, signal), action, tools),
 })

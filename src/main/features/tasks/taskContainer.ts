@@ -1,14 +1,14 @@
 // Looks up a task on a manager, then connects to the Docker Engine on the node that has its container.
 import { z } from 'zod'
 import { AppError } from '../../../shared/errors.ts'
-import { askJson } from '../../core/docker/ask.ts'
+import { requestJson } from '../../core/docker/ask.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { flag, parseRecord } from '../../core/docker/fields.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
 import { normalizeTask } from '../../core/state/records/taskRecord.ts'
 
-export interface TaskPlaces {
+export interface TaskContainerDeps {
   readonly clusters: {
     engine(id: string, signal: AbortSignal): Promise<Engine>
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
@@ -26,12 +26,12 @@ export interface TaskContainer {
 }
 
 /** GET /tasks/{id}. Errors: `engine.notFound`. */
-export const rawTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
-  askJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
+export const inspectTask = (engine: Engine, id: string, signal: AbortSignal): Promise<unknown> =>
+  requestJson(engine, { path: `/tasks/${encodeURIComponent(id)}`, about: 'such task' }, signal)
 
 /** Errors: `engine.notFound`, `engine.conflict` if the task has no container, or the node's connection error. */
-export async function taskContainer(
-  { clusters, nodeLinks }: TaskPlaces,
+export async function findTaskContainer(
+  { clusters, nodeLinks }: TaskContainerDeps,
   connectionId: string,
   taskId: string,
   signal: AbortSignal,
@@ -40,7 +40,7 @@ export async function taskContainer(
   // The cluster state contains only current tasks.
   const task =
     state.tasks.get(taskId) ??
-    normalizeTask(await rawTask(await clusters.engine(connectionId, signal), taskId, signal), {
+    normalizeTask(await inspectTask(await clusters.engine(connectionId, signal), taskId, signal), {
       service: (id) => state.services.get(id),
       nodeName: (id) => state.nodes.get(id)?.hostname,
     })
@@ -59,7 +59,7 @@ export async function taskContainer(
   }
 }
 
-const endedContainer = z.object({
+const exitedContainer = z.object({
   State: z.object({
     OOMKilled: flag,
     StartedAt: z.iso.datetime({ offset: true }),
@@ -68,17 +68,17 @@ const endedContainer = z.object({
 })
 
 /** Only the node has these exit details. Errors: those of `findTaskContainer`, and `engine.failed`. */
-export async function containerEnd(...of: Parameters<typeof taskContainer>): Promise<{
+export async function readContainerExit(...args: Parameters<typeof findTaskContainer>): Promise<{
   readonly serviceId: string
   readonly outOfMemory: boolean
   /** Unix time in milliseconds, from the node's clock. */
   readonly startedAt: number
   readonly endedAt: number
 }> {
-  const { engine, id, name, serviceId } = await taskContainer(...of)
+  const { engine, id, name, serviceId } = await findTaskContainer(...args)
   const about = `container of ${name}`
-  const raw = await askJson(engine, { path: `/containers/${id}/json`, about }, of[3])
-  const { State: state } = parseRecord(endedContainer, raw, about)
+  const raw = await requestJson(engine, { path: `/containers/${id}/json`, about }, args[3])
+  const { State: state } = parseRecord(exitedContainer, raw, about)
   return {
     serviceId,
     outOfMemory: state.OOMKilled,
@@ -88,14 +88,14 @@ export async function containerEnd(...of: Parameters<typeof taskContainer>): Pro
 }
 
 /** After a not-found error, checks whether the container itself is gone. Swarm removes those of old tasks. */
-export async function containerGone(
+export async function explainMissingContainer(
   error: unknown,
   { name, node, id, engine }: TaskContainer,
   signal: AbortSignal,
 ): Promise<unknown> {
   if (!(error instanceof AppError) || error.code !== 'engine.notFound') return error
   try {
-    await askJson(engine, { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' }, signal)
+    await requestJson(engine, { path: `/containers/${encodeURIComponent(id)}/json`, about: 'container' }, signal)
     return error
   } catch (thrown) {
     if (!(thrown instanceof AppError) || thrown.code !== 'engine.notFound') return error

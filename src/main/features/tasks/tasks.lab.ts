@@ -24,8 +24,8 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
   beforeAll(async () => {
     lab = await labApp()
     const options = ['--quiet', '--detach', '--restart-delay', '1s', '--constraint', 'node.role==worker']
-    const create = (name: string, ...more: string[]) =>
-      dockerOn(1, 'service', 'create', ...options, '--name', name, ...more)
+    const create = (name: string, ...args: string[]) =>
+      dockerOn(1, 'service', 'create', ...options, '--name', name, ...args)
     create(
       service,
       '--mount',
@@ -38,8 +38,8 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     )
     labScript('exec', 'node1', 'sh', '-c', makeBareImage)
     create(bare, bareImage)
-    await eventually(async () => void (await Promise.all([present(service), present(bare)])))
-    task = await present(service)
+    await eventually(async () => void (await Promise.all([runningTask(service), runningTask(bare)])))
+    task = await runningTask(service)
     const { connectionId, context, app } = lab
     const nodes = await app.handlers.nodes.list({ connectionId }, context)
     node = Number(nodes.find(({ id }) => id === task.nodeId)?.hostname.slice(4))
@@ -49,24 +49,24 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     await lab.close()
   })
 
-  async function present(service: string): Promise<Task> {
+  async function runningTask(service: string): Promise<Task> {
     const { connectionId, context, app } = lab
     const tasks = await app.handlers.services.tasks({ connectionId, service }, context)
     const running = tasks.find(({ phase }) => phase === 'running')
     if (running === undefined) throw new Error('No task is running.')
     return running
   }
-  const asked = () => ({ connectionId: lab.connectionId, task: task.id })
-  const inside = (...words: string[]): string => dockerOn(node, 'exec', task.containerId ?? '', ...words)
+  const taskRef = () => ({ connectionId: lab.connectionId, task: task.id })
+  const inContainer = (...args: string[]): string => dockerOn(node, 'exec', task.containerId ?? '', ...args)
   const list = async (path: string) => {
-    const { files } = await lab.app.handlers.tasks.files({ ...asked(), path }, lab.context)
+    const { files } = await lab.app.handlers.tasks.files({ ...taskRef(), path }, lab.context)
     return files
   }
 
   async function put(folder: string, name: string, bytes: Buffer, replace = false): Promise<void> {
     const { tasks } = lab.app.handlers
     const files = [{ name, bytes: bytes.length }]
-    const { id } = await tasks.upload({ ...asked(), folder, files, replace }, lab.context)
+    const { id } = await tasks.upload({ ...taskRef(), folder, files, replace }, lab.context)
     if (id === null) throw new Error('The file already exists.')
     for (let at = 0; at < bytes.length; at += 768 * 1024) {
       const base64 = bytes.subarray(at, at + 768 * 1024).toString('base64')
@@ -75,10 +75,10 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     await tasks.uploadEnd({ id }, lab.context)
   }
   async function get(path: string): Promise<Buffer> {
-    const pieces: Buffer[] = []
-    for await (const item of lab.app.handlers.tasks.download({ ...asked(), path }, lab.context))
-      if (item.kind === 'piece') pieces.push(Buffer.from(item.base64, 'base64'))
-    return Buffer.concat(pieces)
+    const chunks: Buffer[] = []
+    for await (const item of lab.app.handlers.tasks.download({ ...taskRef(), path }, lab.context))
+      if (item.kind === 'piece') chunks.push(Buffer.from(item.base64, 'base64'))
+    return Buffer.concat(chunks)
   }
 
   it('uploads and downloads a file intact', async () => {
@@ -86,59 +86,59 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     const sum = createHash('sha256').update(bytes).digest('hex')
     const name = `it's a "file" $(id).bin`
     await put('/tmp', name, bytes)
-    expect(inside('sha256sum', `/tmp/${name}`)).toContain(sum)
+    expect(inContainer('sha256sum', `/tmp/${name}`)).toContain(sum)
     expect((await get(`/tmp/${name}`)).equals(bytes)).toBe(true)
     expect(await list('/tmp')).toMatchObject([{ name, kind: 'file', bytes: bytes.length }])
   })
 
   it('replaces a file atomically, keeping its owner and mode', async () => {
-    inside('sh', '-c', 'echo before >/tmp/conf; chown 12:34 /tmp/conf; chmod 600 /tmp/conf')
+    inContainer('sh', '-c', 'echo before >/tmp/conf; chown 12:34 /tmp/conf; chmod 600 /tmp/conf')
     await expect(put('/tmp', 'conf', Buffer.from('x'))).rejects.toThrow('The file already exists.')
     await put('/tmp', 'conf', Buffer.from('after\n'), true)
-    expect(inside('stat', '-c', '%u %g %a', '/tmp/conf')).toBe('12 34 600')
+    expect(inContainer('stat', '-c', '%u %g %a', '/tmp/conf')).toBe('12 34 600')
     const files = [{ name: 'conf', bytes: 2_000_000 }]
-    const wish = { ...asked(), folder: '/tmp', files, replace: true }
-    const { id } = await lab.app.handlers.tasks.upload(wish, lab.context)
+    const request = { ...taskRef(), folder: '/tmp', files, replace: true }
+    const { id } = await lab.app.handlers.tasks.upload(request, lab.context)
     const base64 = randomBytes(500_000).toString('base64')
     await lab.app.handlers.tasks.uploadPiece({ id: id ?? '', base64 }, lab.context)
     await lab.app.handlers.tasks.uploadCancel({ id: id ?? '' }, lab.context)
-    expect(inside('cat', '/tmp/conf')).toBe('after')
-    expect(inside('ls', '-A', '/tmp')).not.toContain('swarmdeck')
+    expect(inContainer('cat', '/tmp/conf')).toBe('after')
+    expect(inContainer('ls', '-A', '/tmp')).not.toContain('swarmdeck')
   })
 
   it('merges an uploaded folder into an existing one', async () => {
-    inside(
+    inContainer(
       'sh',
       '-c',
       'mkdir /srv /srv/site; echo kept >/srv/site/kept; echo old >/srv/site/conf; chmod 600 /srv/site/conf',
     )
-    inside('chown', '12:34', '/srv')
+    inContainer('chown', '12:34', '/srv')
     const files = ['site/conf', 'site/css/main.css', 'new/one'].map((name) => ({ name, bytes: 1 }))
-    const wish = { ...asked(), folder: '/srv', files }
+    const request = { ...taskRef(), folder: '/srv', files }
     const { upload, uploadPiece, uploadEnd } = lab.app.handlers.tasks
-    const first = await upload({ ...wish, replace: false }, lab.context)
+    const first = await upload({ ...request, replace: false }, lab.context)
     expect(first).toEqual({ id: null, existing: ['site'] })
-    const { id } = await upload({ ...wish, replace: true }, lab.context)
+    const { id } = await upload({ ...request, replace: true }, lab.context)
     await uploadPiece({ id: id ?? '', base64: btoa('abc') }, lab.context)
     await uploadEnd({ id: id ?? '' }, lab.context)
-    const told = inside(
+    const output = inContainer(
       'sh',
       '-c',
       'cd /srv; cat site/kept site/conf site/css/main.css new/one; echo; stat -c "%a %u" site/conf site/css new',
     )
-    expect(told.split(/\s+/)).toEqual(['kept', 'abc', '600', '0', '755', '12', '755', '12'])
-    expect(inside('ls', '-A', '/srv').split(/\s+/)).toEqual(['new', 'site'])
+    expect(output.split(/\s+/)).toEqual(['kept', 'abc', '600', '0', '755', '12', '755', '12'])
+    expect(inContainer('ls', '-A', '/srv').split(/\s+/)).toEqual(['new', 'site'])
   })
 
   it('lists 10,000 files quickly', async () => {
-    inside('sh', '-c', 'mkdir /many; cd /many; i=0; while [ $i -lt 10000 ]; do : >f$i; i=$((i+1)); done')
-    const from = Date.now()
+    inContainer('sh', '-c', 'mkdir /many; cd /many; i=0; while [ $i -lt 10000 ]; do : >f$i; i=$((i+1)); done')
+    const startedAt = Date.now()
     expect(await list('/many')).toHaveLength(10_000)
-    expect(Date.now() - from).toBeLessThan(5_000)
+    expect(Date.now() - startedAt).toBeLessThan(5_000)
   })
 
   it('downloads from a tmpfs, but refuses to upload to it', async () => {
-    inside('sh', '-c', 'echo kept >/memory/note')
+    inContainer('sh', '-c', 'echo kept >/memory/note')
     expect((await get('/memory/note')).toString()).toBe('kept\n')
     await expect(put('/memory', 'x', Buffer.from('x'))).rejects.toMatchObject({ code: 'engine.invalid' })
     await expect(get('/memory/none')).rejects.toMatchObject({ code: 'engine.notFound' })
@@ -146,37 +146,37 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
 
   it('works without a shell', async () => {
     const { connectionId, context, app } = lab
-    const there = { connectionId, task: (await present(bare)).id }
-    const { files, missing } = await app.handlers.tasks.files({ ...there, path: '/' }, context)
+    const bareTaskRef = { connectionId, task: (await runningTask(bare)).id }
+    const { files, missing } = await app.handlers.tasks.files({ ...bareTaskRef, path: '/' }, context)
     expect([files.map(({ name }) => name), missing]).toEqual([
       expect.arrayContaining(['bin', 'web', 'www']),
       null,
     ])
-    const linked = await app.handlers.tasks.files({ ...there, path: '/web' }, context)
+    const linked = await app.handlers.tasks.files({ ...bareTaskRef, path: '/web' }, context)
     expect(linked.files.map(({ name }) => name)).toEqual(['index.html'])
-    const wish = { ...there, folder: '/www', files: [{ name: 'index.html', bytes: 3 }] }
-    expect(await app.handlers.tasks.upload({ ...wish, replace: false }, context)).toEqual({
+    const request = { ...bareTaskRef, folder: '/www', files: [{ name: 'index.html', bytes: 3 }] }
+    expect(await app.handlers.tasks.upload({ ...request, replace: false }, context)).toEqual({
       id: null,
       existing: ['index.html'],
     })
-    const { id } = await app.handlers.tasks.upload({ ...wish, replace: true }, context)
+    const { id } = await app.handlers.tasks.upload({ ...request, replace: true }, context)
     await app.handlers.tasks.uploadPiece(
       { id: id ?? '', base64: Buffer.from('new').toString('base64') },
       context,
     )
     await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
-    const now = await app.handlers.tasks.files({ ...there, path: '/www' }, context)
+    const now = await app.handlers.tasks.files({ ...bareTaskRef, path: '/www' }, context)
     expect(now.files).toMatchObject([{ name: 'index.html', bytes: 3, mode: 0o644 }])
   })
 
   it('lists its processes and replaces it', async () => {
-    const processes = await lab.app.handlers.tasks.processes(asked(), lab.context)
+    const processes = await lab.app.handlers.tasks.processes(taskRef(), lab.context)
     expect(processes).toContainEqual(
       expect.objectContaining({ user: 'root', command: expect.stringContaining('httpd') }),
     )
-    const done = await lab.ended({ kind: 'task.replace', service, task: task.id })
+    const done = await lab.runToEnd({ kind: 'task.replace', service, task: task.id })
     expect(done.state).toBe('converged')
-    const next = await present(service)
+    const next = await runningTask(service)
     expect([next.id === task.id, next.slot]).toEqual([false, task.slot])
     // The previous task's container has exited, but still exists.
     expect(await list('/many')).toHaveLength(10_000)
@@ -187,7 +187,7 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
   it('runs a program with arguments in a terminal if there is no shell, and kills it on close', async () => {
     const { connectionId, context, app } = lab
     const { terminals } = app.handlers
-    const { id: taskId, nodeId, containerId } = await present(bare)
+    const { id: taskId, nodeId, containerId } = await runningTask(bare)
     const nodes = await app.handlers.nodes.list({ connectionId }, context)
     const place = Number(nodes.find(({ id }) => id === nodeId)?.hostname.slice(4))
     const target = { kind: 'task', id: taskId } as const
@@ -219,10 +219,10 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
     const place = ['--constraint', `node.hostname==${name}`, '--env', 'RATE=5']
     dockerOn(1, 'service', 'create', '--quiet', '--detach', ...place, '--name', 'talker', talkerImage)
     try {
-      await eventually(async () => void (await present('talker')))
-      const talker = await present('talker')
+      await eventually(async () => void (await runningTask('talker')))
+      const talker = await runningTask('talker')
       const nodeId = task.nodeId ?? ''
-      const lines = async (follow: boolean, most: number): Promise<string[]> => {
+      const lines = async (follow: boolean, maxLines: number): Promise<string[]> => {
         const found: string[] = []
         const stop = new AbortController()
         const query = {
@@ -238,19 +238,19 @@ describe.skipIf(!hasLab)('a task on a worker', () => {
           if (item.kind === 'lines')
             for (const { text, taskId } of item.lines)
               if (taskId === talker.id) found.push(/^line \d+/.exec(text)?.[0] ?? text)
-          if (found.length >= most) stop.abort()
+          if (found.length >= maxLines) stop.abort()
         }
         return found
       }
-      const whole = (count: number) => Array.from({ length: count }, (_, index) => `line ${index + 1}`)
+      const expectedLines = (count: number) => Array.from({ length: count }, (_, index) => `line ${index + 1}`)
       const followed = lines(true, 50)
       labScript('cut', name)
       await new Promise((resolve) => setTimeout(resolve, 12_000))
       labScript('heal', name)
       const read = await lines(false, Infinity)
       expect(read.length).toBeGreaterThan(50)
-      expect(read).toEqual(whole(read.length))
-      expect((await followed).slice(0, 50)).toEqual(whole(50))
+      expect(read).toEqual(expectedLines(read.length))
+      expect((await followed).slice(0, 50)).toEqual(expectedLines(50))
     } finally {
       dockerOn(1, 'service', 'rm', 'talker')
     }

@@ -25,22 +25,22 @@ afterAll(async () => {
   await app.close()
 })
 
-const asked = () => ({ connectionId, task: task.id })
-const namesIn = async (path: string) =>
-  (await app.handlers.tasks.files({ ...asked(), path }, context)).files.map(({ name }) => name)
-async function fetched(path: string): Promise<{ name: string; bytes: Buffer }> {
-  const pieces: Buffer[] = []
+const taskRef = () => ({ connectionId, task: task.id })
+const listNames = async (path: string) =>
+  (await app.handlers.tasks.files({ ...taskRef(), path }, context)).files.map(({ name }) => name)
+async function download(path: string): Promise<{ name: string; bytes: Buffer }> {
+  const chunks: Buffer[] = []
   let name = ''
-  for await (const item of app.handlers.tasks.download({ ...asked(), path }, context)) {
+  for await (const item of app.handlers.tasks.download({ ...taskRef(), path }, context)) {
     if (item.kind === 'begin') name = item.name
-    else pieces.push(Buffer.from(item.base64, 'base64'))
+    else chunks.push(Buffer.from(item.base64, 'base64'))
   }
-  return { name, bytes: Buffer.concat(pieces) }
+  return { name, bytes: Buffer.concat(chunks) }
 }
-async function put(name: string, bytes: Buffer, replace = false): Promise<readonly string[]> {
+async function upload(name: string, bytes: Buffer, replace = false): Promise<readonly string[]> {
   const files = [{ name, bytes: bytes.length }]
   const { id, existing } = await app.handlers.tasks.upload(
-    { ...asked(), folder: '/app', files, replace },
+    { ...taskRef(), folder: '/app', files, replace },
     context,
   )
   if (id === null) return existing
@@ -50,29 +50,29 @@ async function put(name: string, bytes: Buffer, replace = false): Promise<readon
 }
 
 test('lists folders and follows links to folders', async () => {
-  expect(await namesIn('/')).toEqual(expect.arrayContaining(['app', 'bin', 'etc', 'usr']))
-  expect(await namesIn('/bin')).toContain('cat')
-  const opening = async (path: string) => {
-    const { files } = await app.handlers.tasks.files({ ...asked(), path }, context)
+  expect(await listNames('/')).toEqual(expect.arrayContaining(['app', 'bin', 'etc', 'usr']))
+  expect(await listNames('/bin')).toContain('cat')
+  const listLinks = async (path: string) => {
+    const { files } = await app.handlers.tasks.files({ ...taskRef(), path }, context)
     return files.flatMap(({ name, kind, opens }) => (kind === 'link' ? [[name, opens]] : []))
   }
-  expect(await opening('/')).toEqual([
+  expect(await listLinks('/')).toEqual([
     ['bin', true],
     ['lib', true],
   ])
-  expect(await opening('/usr/bin')).toEqual([['sh', false]])
-  await expect(namesIn('/nowhere')).rejects.toMatchObject({ code: 'engine.notFound' })
+  expect(await listLinks('/usr/bin')).toEqual([['sh', false]])
+  await expect(listNames('/nowhere')).rejects.toMatchObject({ code: 'engine.notFound' })
 })
 
 test('uploads and downloads a file unchanged, and replaces an existing file only on request', async () => {
   const bytes = Buffer.from([...Array(300_000).keys()].map((at) => at % 251))
-  expect(await put('data.bin', bytes)).toEqual([])
-  expect((await fetched('/app/data.bin')).bytes.equals(bytes)).toBe(true)
+  expect(await upload('data.bin', bytes)).toEqual([])
+  expect((await download('/app/data.bin')).bytes.equals(bytes)).toBe(true)
   const other = Buffer.from('other')
-  expect(await put('data.bin', other)).toEqual(['data.bin'])
-  expect((await fetched('/app/data.bin')).bytes.equals(bytes)).toBe(true)
-  expect(await put('data.bin', other, true)).toEqual([])
-  expect(await fetched('/app/data.bin')).toEqual({ name: 'data.bin', bytes: other })
+  expect(await upload('data.bin', other)).toEqual(['data.bin'])
+  expect((await download('/app/data.bin')).bytes.equals(bytes)).toBe(true)
+  expect(await upload('data.bin', other, true)).toEqual([])
+  expect(await download('/app/data.bin')).toEqual({ name: 'data.bin', bytes: other })
   const audit = await app.handlers.actions.audit({ limit: 20 }, context)
   expect(audit).toContainEqual(
     expect.objectContaining({ what: 'task.upload', target: task.name, text: 'upload data.bin to /app' }),
@@ -81,30 +81,30 @@ test('uploads and downloads a file unchanged, and replaces an existing file only
 
 test('uploads a folder recursively', async () => {
   const files = ['site/index.html', 'site/css/main.css'].map((name) => ({ name, bytes: 1 }))
-  const wish = { ...asked(), folder: '/app', files, replace: false }
-  const { id } = await app.handlers.tasks.upload(wish, context)
+  const request = { ...taskRef(), folder: '/app', files, replace: false }
+  const { id } = await app.handlers.tasks.upload(request, context)
   await app.handlers.tasks.uploadPiece({ id: id ?? '', base64: btoa('ab') }, context)
   await app.handlers.tasks.uploadEnd({ id: id ?? '' }, context)
-  expect((await fetched('/app/site/css/main.css')).bytes.toString()).toBe('b')
-  expect((await app.handlers.tasks.upload(wish, context)).existing).toEqual(['site'])
+  expect((await download('/app/site/css/main.css')).bytes.toString()).toBe('b')
+  expect((await app.handlers.tasks.upload(request, context)).existing).toEqual(['site'])
 })
 
 test('downloads a folder as a tar archive', async () => {
-  const { name, bytes } = await fetched('/app/public')
+  const { name, bytes } = await download('/app/public')
   expect(name).toBe('public.tar')
   expect(bytes.toString('latin1')).toContain('public/index.html')
 })
 
 test('rejects uploads on a read-only connection', async () => {
   await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
-  await expect(put('x', Buffer.from('x'))).rejects.toMatchObject({ code: 'connection.readOnly' })
+  await expect(upload('x', Buffer.from('x'))).rejects.toMatchObject({ code: 'connection.readOnly' })
   await app.handlers.connections.update({ id: connectionId, readOnly: false }, context)
 })
 
 test('lists processes and addresses', async () => {
-  const processes = await app.handlers.tasks.processes(asked(), context)
+  const processes = await app.handlers.tasks.processes(taskRef(), context)
   expect(processes[0]).toMatchObject({ user: '1000', command: expect.stringContaining('server.js') })
-  expect(await app.handlers.tasks.addresses(asked(), context)).toContainEqual({
+  expect(await app.handlers.tasks.addresses(taskRef(), context)).toContainEqual({
     network: 'shop_frontend',
     address: expect.stringMatching(/^10\./),
   })

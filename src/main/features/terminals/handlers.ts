@@ -4,7 +4,7 @@ import type { Terminals } from './terminals.ts'
 export function terminalsHandlers(terminals: Terminals): Handlers['terminals'] {
   return {
     watch: (_, { signal }) => terminals.watch(signal),
-    open: ({ size, ...wish }, { signal, caller }) => terminals.open(wish, size, caller, signal),
+    open: ({ size, ...options }, { signal, caller }) => terminals.open(options, size, caller, signal),
     read: ({ id }, { signal }) => terminals.read(id, signal),
     write: ({ id, text }) => terminals.write(id, text),
     resize: ({ id, size }) => terminals.resize(id, size),

@@ -1,5 +1,5 @@
 // Shells in containers and on nodes.
-import { terminalParts, terminalRole } from '../../../shared/contract/terminals.ts'
+import { terminalResources, terminalRole } from '../../../shared/contract/terminals.ts'
 import type { Core } from '../../core/core.ts'
 import { terminalsHandlers } from './handlers.ts'
 import { Terminals } from './terminals.ts'
@@ -17,7 +17,7 @@ export function createTerminalsFeature({ store, clusters, nodeLinks }: Core) {
         found && {
           connectionId: found.connectionId,
           role: terminalRole(found.target),
-          parts: terminalParts(found),
+          parts: terminalResources(found),
         }
       )
     },

@@ -12,57 +12,57 @@ import {
   hangUpScript,
   programScript,
   sizeScript,
-  startWords,
-  type ShellFacts,
+  getStartArgs,
+  type ShellInfo,
 } from './shellScripts.ts'
 
 export interface Pty {
   /** Emits `silent` with true when the node stops responding, and with false when it recovers. */
   readonly stream: Duplex
-  resize(size: TerminalSize, shell: ShellFacts): Promise<void>
+  resize(size: TerminalSize, shell: ShellInfo): Promise<void>
   /** The exit code, or null if it is unknown or a signal stopped the shell. Rejects with `link.lost` on a disconnect. */
   readonly ended: Promise<number | null>
   /** Set for a program that was started directly and sends no handshake. */
-  readonly facts?: ShellFacts
+  readonly facts?: ShellInfo
   /** Closes the local end. The remote process may keep running. */
   close(): void
 }
 
-export interface Place {
+export interface TerminalBackend {
   /** @param mark a token that the shell returns in its handshake @param shell empty selects the best available shell */
   start(mark: string, shell: string, size: TerminalSize, signal: AbortSignal): Promise<Pty>
   /** Starts a program directly, which works in images without a shell. Not supported on nodes. */
-  startProgram?(words: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<Pty>
+  startProgram?(args: readonly string[], size: TerminalSize, signal: AbortSignal): Promise<Pty>
   /** The foreground program, or null if the shell is at its prompt. */
-  program(shell: ShellFacts, signal: AbortSignal): Promise<string | null>
+  program(shell: ShellInfo, signal: AbortSignal): Promise<string | null>
   /** Whether the shell has any foreground or background job. */
-  isBusy(shell: ShellFacts, signal: AbortSignal): Promise<boolean>
+  isBusy(shell: ShellInfo, signal: AbortSignal): Promise<boolean>
   /** Terminates the shell and its jobs. */
-  hangUp(shell: ShellFacts, signal: AbortSignal): Promise<void>
+  hangUp(shell: ShellInfo, signal: AbortSignal): Promise<void>
   /** Explains to the user what happens to the shell after a disconnect. */
-  readonly afterLoss: string
+  readonly disconnectHint: string
 }
 
-export type ReachHost = (signal: AbortSignal) => Promise<Host>
+export type HostProvider = (signal: AbortSignal) => Promise<Host>
 
 /** @param user empty selects the container's default user */
-export function containerPlace(reach: ReachHost, container: string, user: string, name: string): Place {
-  const engineOf = async (signal: AbortSignal): Promise<Engine> => (await reach(signal)).engine(signal)
+export function createContainerBackend(getHost: HostProvider, container: string, user: string, name: string): TerminalBackend {
+  const getEngine = async (signal: AbortSignal): Promise<Engine> => (await getHost(signal)).engine(signal)
   const asUser = user === '' ? {} : { User: user }
   const run = async (script: string, signal: AbortSignal): Promise<string> => {
-    const { docker } = await engineOf(signal)
+    const { docker } = await getEngine(signal)
     const exec = await docker.getContainer(container).exec({
       AttachStdout: true,
       Cmd: ['sh', '-c', script],
       ...asUser,
       abortSignal: signal,
     })
-    return textOf(await exec.start({ abortSignal: signal }))
+    return readStdout(await exec.start({ abortSignal: signal }))
   }
-  const open = async (words: readonly string[], size: TerminalSize, signal: AbortSignal) => {
+  const open = async (args: readonly string[], size: TerminalSize, signal: AbortSignal) => {
     try {
-      const engine = await engineOf(signal)
-      if (engine.hasRoom?.() === false)
+      const engine = await getEngine(signal)
+      if (engine.hasCapacity?.() === false)
         throw new AppError(
           'terminal.tooMany',
           'Too many terminals are open on this connection. The node’s SSH server limits the number of sessions.',
@@ -75,7 +75,7 @@ export function containerPlace(reach: ReachHost, container: string, user: string
         AttachStdout: true,
         AttachStderr: true,
         Tty: true,
-        Cmd: [...words],
+        Cmd: [...args],
         Env: ['TERM=xterm-256color'],
         ...asUser,
         abortSignal: signal,
@@ -87,23 +87,23 @@ export function containerPlace(reach: ReachHost, container: string, user: string
       // The start script also sets the size if stty is available.
       await resize(size).catch(() => {})
       const { id } = exec
-      return { id, stream, resize, ended: endOf(stream, engine, id), close: () => stream.destroy() }
+      return { id, stream, resize, ended: waitForExit(stream, engine, id), close: () => stream.destroy() }
     } catch (error) {
       throw toAppError(error, name)
     }
   }
   /** The container may have no shell, so the signal is sent from the node. */
   const hangUpFromNode = async (exec: string, signal: AbortSignal): Promise<void> => {
-    const host = await reach(signal)
-    const said = await inspectExec(await host.engine(signal), exec, signal)
-    if (!said.Running || said.Pid === 0) return
-    await (await host.shell(signal)).must(`kill -HUP ${said.Pid}`, { signal, asRoot: true })
+    const host = await getHost(signal)
+    const execState = await inspectExec(await host.engine(signal), exec, signal)
+    if (!execState.Running || execState.Pid === 0) return
+    await (await host.shell(signal)).runOrThrow(`kill -HUP ${execState.Pid}`, { signal, asRoot: true })
   }
   return {
-    start: (mark, shell, size, signal) => open(['sh', ...startWords(mark, shell, size)], size, signal),
-    startProgram: async (words, size, signal) => {
-      const { id, ...pty } = await open(words, size, signal)
-      const [shell = ''] = words
+    start: (mark, shell, size, signal) => open(['sh', ...getStartArgs(mark, shell, size)], size, signal),
+    startProgram: async (args, size, signal) => {
+      const { id, ...pty } = await open(args, size, signal)
+      const [shell = ''] = args
       return { ...pty, facts: { pid: '', since: '', shell, user, device: '', shells: [], exec: id } }
     },
     program: async (shell, signal) => (await run(programScript(shell), signal)).trim() || null,
@@ -113,16 +113,16 @@ export function containerPlace(reach: ReachHost, container: string, user: string
       if (shell.exec === undefined) await run(hangUpScript(shell), signal)
       else await hangUpFromNode(shell.exec, signal)
     },
-    afterLoss:
+    disconnectHint:
       'Your commands are still running in the container, but Docker cannot reattach to them. Open a new terminal to check on them.',
   }
 }
 
-const sizeMs = 10_000
-const inspectMs = 5_000
+const RESIZE_TIMEOUT_MS = 10_000
+const INSPECT_TIMEOUT_MS = 5_000
 
 /** A lost connection looks like a shell exit, so this checks with Docker: GET /exec/ID/json. */
-async function endOf(stream: Duplex, engine: Engine, id: string): Promise<number | null> {
+async function waitForExit(stream: Duplex, engine: Engine, id: string): Promise<number | null> {
   await new Promise<void>((resolve) => {
     for (const event of ['end', 'close', 'error']) stream.once(event, () => resolve())
   })
@@ -133,7 +133,7 @@ async function endOf(stream: Duplex, engine: Engine, id: string): Promise<number
     const { Running: isRunning, ExitCode: code } = await inspectExec(
       engine,
       id,
-      AbortSignal.timeout(inspectMs),
+      AbortSignal.timeout(INSPECT_TIMEOUT_MS),
     )
     if (!isRunning) return code
   } catch (error) {
@@ -157,7 +157,7 @@ export const inspectExec = async (engine: Engine, id: string, signal: AbortSigna
   )
 
 /** Extracts stdout from a multiplexed stream. Each frame has an 8-byte header with its stream and length. */
-async function textOf(stream: AsyncIterable<unknown>): Promise<string> {
+async function readStdout(stream: AsyncIterable<unknown>): Promise<string> {
   const pieces: Buffer[] = []
   for await (const piece of stream) if (Buffer.isBuffer(piece)) pieces.push(piece)
   const all = Buffer.concat(pieces)
@@ -171,25 +171,25 @@ async function textOf(stream: AsyncIterable<unknown>): Promise<string> {
 }
 
 /** Opens the login shell of the connection's user on the node. */
-export function machinePlace(reach: ReachHost): Place {
+export function createNodeBackend(getHost: HostProvider): TerminalBackend {
   const run = async (script: string, signal: AbortSignal): Promise<string> =>
-    (await (await reach(signal)).shell(signal)).run(script, { signal }).then(({ stdout }) => stdout)
+    (await (await getHost(signal)).shell(signal)).run(script, { signal }).then(({ stdout }) => stdout)
   return {
     start: async (mark, _shell, size, signal) => {
-      const host = await reach(signal)
+      const host = await getHost(signal)
       if (host.terminal === undefined)
         throw new AppError('host.noShell', `Commands cannot be run over ${host.address}.`)
-      const words = startWords(mark, 'login', size)
-      const { stream, setSize, ended, close } = await host.terminal(words, size, signal)
+      const args = getStartArgs(mark, 'login', size)
+      const { stream, setSize, ended, close } = await host.terminal(args, size, signal)
       const resize: Pty['resize'] = async (next, shell) => {
         if (setSize !== null) setSize(next)
-        else await run(sizeScript(shell, next), AbortSignal.timeout(sizeMs))
+        else await run(sizeScript(shell, next), AbortSignal.timeout(RESIZE_TIMEOUT_MS))
       }
       return { stream, resize, ended, close }
     },
     program: async (shell, signal) => (await run(programScript(shell), signal)).trim() || null,
     isBusy: async (shell, signal) => (await run(busyScript(shell), signal)) !== '',
     hangUp: async (shell, signal) => void (await run(hangUpScript(shell), signal)),
-    afterLoss: 'The SSH server stops your commands unless they were started with nohup, tmux or screen.',
+    disconnectHint: 'The SSH server stops your commands unless they were started with nohup, tmux or screen.',
   }
 }

@@ -31,7 +31,7 @@ it.each([
   const engine = async () => engines.pop() ?? fakeEngine(start, () => state)
   const end = await runCommand(
     {
-      reach: async () => ({ engine, shell: () => Promise.reject(lost) }),
+      getHost: async () => ({ engine, shell: () => Promise.reject(lost) }),
       container: 'c1',
       command: 'migrate',
       timeoutMs: 600_000,

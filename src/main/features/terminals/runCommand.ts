@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { pause } from '../../../shared/util/pause.ts'
 import type { Engine } from '../../core/docker/engine.ts'
 import { engineRequest } from '../../core/docker/engineRequest.ts'
-import { demultiplexed, execIn } from '../../core/docker/execIn.ts'
+import { demultiplex, execInContainer } from '../../core/docker/execIn.ts'
 import type { Host } from '../../core/hosts/host.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
 import { waitUntil } from '../../core/jobs/waitUntil.ts'
@@ -23,7 +23,7 @@ const EXIT_CODE_POLLS = 20
 const STOP_ATTEMPTS = 3
 
 export interface CommandOptions extends Pick<ExecAction, 'command' | 'user' | 'workdir'> {
-  readonly reach: (signal: AbortSignal) => Promise<Pick<Host, 'engine' | 'shell'>>
+  readonly getHost: (signal: AbortSignal) => Promise<Pick<Host, 'engine' | 'shell'>>
   readonly container: string
   readonly timeoutMs: number
   readonly onOutput: (bytes: Buffer) => void
@@ -47,10 +47,10 @@ const argumentsOf = (command: ExecAction['command']): readonly string[] =>
 
 /** Throws only if the command was not started. Errors: `engine.notFound`, `engine.conflict`, `terminal.tooMany`, `ssh.*`. */
 export async function runCommand(options: CommandOptions, signal: AbortSignal): Promise<CommandEnd> {
-  const { reach, container, command, user, workdir, timeoutMs } = options
+  const { getHost, container, command, user, workdir, timeoutMs } = options
   const preparing = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)])
-  const engine = await (await reach(preparing)).engine(preparing)
-  if (engine.hasRoom?.() === false)
+  const engine = await (await getHost(preparing)).engine(preparing)
+  if (engine.hasCapacity?.() === false)
     throw new AppError('terminal.tooMany', 'The node’s SSH server has reached its session limit.')
   const mark = randomBytes(12).toString('hex')
   const body = {
@@ -114,7 +114,7 @@ async function readOutput(
   let stream: Duplex | undefined
   try {
     stream = await engine.docker.getExec(execId).start({ abortSignal: signal })
-    for await (const { bytes } of demultiplexed(stream)) onOutput(bytes)
+    for await (const { bytes } of demultiplex(stream)) onOutput(bytes)
     return true
   } catch (thrown) {
     const error = toAppError(thrown, 'The container')
@@ -140,8 +140,8 @@ async function pollExitCode(engine: Engine, execId: string): Promise<number | nu
 }
 
 /** Reconnects if necessary. Docker forgets a command together with its container. */
-async function inspect({ reach, execId }: StartedCommand, signal: AbortSignal) {
-  const engine = await (await reach(signal)).engine(signal)
+async function inspect({ getHost, execId }: StartedCommand, signal: AbortSignal) {
+  const engine = await (await getHost(signal)).engine(signal)
   return inspectExec(engine, execId, signal).catch((error: unknown) => {
     if (error instanceof AppError && error.code === 'engine.notFound')
       return { Running: false, ExitCode: null, Pid: 0 }
@@ -154,18 +154,18 @@ async function inspect({ reach, execId }: StartedCommand, signal: AbortSignal) {
  * @returns whether the command is confirmed to have ended
  */
 async function stopCommand(started: StartedCommand): Promise<boolean> {
-  const { reach, container, user, mark } = started
+  const { getHost, container, user, mark } = started
   const signal = AbortSignal.timeout(STOP_TIMEOUT_MS)
   try {
-    const host = await reach(signal)
+    const host = await getHost(signal)
     const inContainer = async (): Promise<string> => {
       const script = ['sh', '-c', stopCommandScript(mark)]
       const options = { signal, ...(user !== undefined && { user }) }
-      return (await execIn(await host.engine(signal), container, script, options)).stdout.toString().trim()
+      return (await execInContainer(await host.engine(signal), container, script, options)).stdout.toString().trim()
     }
     const onNode = async (pid: number): Promise<string> => {
       const shell = await host.shell(signal)
-      return (await shell.must(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })).trim()
+      return (await shell.runOrThrow(stopCommandScript(mark, { pid, container }), { signal, asRoot: true })).trim()
     }
     // More than one attempt, because the process may not exist yet right after its start.
     for (let attempt = 0; attempt < STOP_ATTEMPTS; attempt += 1) {

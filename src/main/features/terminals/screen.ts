@@ -4,14 +4,14 @@ import { Terminal } from '@xterm/headless/lib-headless/xterm-headless.mjs'
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-const scrollback = 5000
+const SCROLLBACK_LINES = 5000
 /** A reader that falls further behind, in UTF-16 code units, receives a new snapshot instead. */
-const mostWaiting = 512 * 1024
+const MAX_PENDING_CHARS = 512 * 1024
 
 /** Several chunks can be in flight. Small chunks keep typing responsive during heavy output. */
-const piece = 16 * 1024
+const CHUNK_CHARS = 16 * 1024
 /** Serializing the screen is expensive, so snapshots for slow readers are throttled. */
-const screenEveryMs = 250
+const SNAPSHOT_INTERVAL_MS = 250
 
 export type ScreenItem =
   | { readonly kind: 'screen'; readonly text: string; readonly size: TerminalSize }
@@ -29,10 +29,10 @@ export class Screen {
   readonly #readers = new Set<Reader>()
 
   /** @param onResponse receives the terminal's automatic replies, such as cursor position reports */
-  constructor({ cols, rows }: TerminalSize, onAnswer: (text: string) => void) {
-    this.#terminal = new Terminal({ cols, rows, scrollback, allowProposedApi: true })
+  constructor({ cols, rows }: TerminalSize, onResponse: (text: string) => void) {
+    this.#terminal = new Terminal({ cols, rows, scrollback: SCROLLBACK_LINES, allowProposedApi: true })
     this.#terminal.loadAddon(this.#serializer)
-    this.#terminal.onData(onAnswer)
+    this.#terminal.onData(onResponse)
   }
 
   get size(): TerminalSize {
@@ -52,10 +52,10 @@ export class Screen {
     for (const reader of this.#readers) {
       if (reader.needsScreen) continue
       reader.waiting += text
-      if (reader.waiting.length > mostWaiting) reader.needsScreen = true
+      if (reader.waiting.length > MAX_PENDING_CHARS) reader.needsScreen = true
       reader.wake()
     }
-    return this.#drawn(text)
+    return this.#render(text)
   }
 
   resize({ cols, rows }: TerminalSize): void {
@@ -71,18 +71,18 @@ export class Screen {
     try {
       for (let isFirst = true; !signal.aborted; isFirst = false) {
         if (reader.needsScreen) {
-          if (!isFirst) await pause(screenEveryMs, signal)
+          if (!isFirst) await pause(SNAPSHOT_INTERVAL_MS, signal)
           // Later writes are processed after the snapshot, so they are sent as output.
           reader.needsScreen = false
           reader.waiting = ''
-          yield await this.#whole()
+          yield await this.#snapshot()
         } else if (reader.waiting === '') {
           await new Promise<void>((resolve) => {
             reader.wake = resolve
           })
         } else {
-          const text = reader.waiting.slice(0, piece)
-          reader.waiting = reader.waiting.slice(piece)
+          const text = reader.waiting.slice(0, CHUNK_CHARS)
+          reader.waiting = reader.waiting.slice(CHUNK_CHARS)
           yield { kind: 'output', text }
         }
       }
@@ -97,7 +97,7 @@ export class Screen {
   }
 
   /** Must serialize inside the callback, because xterm processes the next chunk right after it. */
-  #whole(): Promise<ScreenItem> {
+  #snapshot(): Promise<ScreenItem> {
     return new Promise((resolve) => {
       this.#terminal.write('', () =>
         resolve({ kind: 'screen', text: this.#serializer.serialize(), size: this.size }),
@@ -105,7 +105,7 @@ export class Screen {
     })
   }
 
-  #drawn(text: string): Promise<void> {
+  #render(text: string): Promise<void> {
     return new Promise((resolve) => {
       this.#terminal.write(text, resolve)
     })

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { afterAll, expect, test, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellIntroduction.ts'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { localDeps } from '../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../core/hosts/openHost.ts'
-import { machinePlace, type Place, type Pty } from './place.ts'
+import { createNodeBackend, type TerminalBackend, type Pty } from './place.ts'
 import { Session } from './session.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'session-'))
@@ -37,7 +37,7 @@ test.runIf(process.platform === 'linux')(
     const session = new Session('here', size, events)
     const text = watch(session)
     void session.start(
-      machinePlace(async () => host),
+      createNodeBackend(async () => host),
       '',
     )
     await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }), 10_000)
@@ -57,20 +57,20 @@ test.runIf(process.platform === 'linux')(
   },
 )
 
-const noPlace: Pick<Place, 'program' | 'isBusy' | 'hangUp' | 'afterLoss'> = {
+const stubBackend: Pick<TerminalBackend, 'program' | 'isBusy' | 'hangUp' | 'disconnectHint'> = {
   program: async () => null,
   isBusy: async () => false,
   hangUp: async () => {},
-  afterLoss: 'It goes on there.',
+  disconnectHint: 'It goes on there.',
 }
 
 test('reports an unresponsive node, keeps the output after a disconnect, and terminates the orphaned shell once it is idle', async () => {
   const broken = Promise.withResolvers<number | null>()
   const stream = new PassThrough()
-  const hangUp = vi.fn<Place['hangUp']>(async () => {})
-  const isBusy = vi.fn<Place['isBusy']>(async () => false).mockResolvedValueOnce(true)
-  const place: Place = {
-    ...noPlace,
+  const hangUp = vi.fn<TerminalBackend['hangUp']>(async () => {})
+  const isBusy = vi.fn<TerminalBackend['isBusy']>(async () => false).mockResolvedValueOnce(true)
+  const backend: TerminalBackend = {
+    ...stubBackend,
     start: async (mark) => {
       setImmediate(() => stream.write(`\x1b]777;${mark};12;34;/bin/sh;root;;/bin/sh\x07last words`))
       return { stream, resize: async () => {}, ended: broken.promise, close: () => stream.destroy() }
@@ -81,7 +81,7 @@ test('reports an unresponsive node, keeps the output after a disconnect, and ter
   const session = new Session('web.1', size, events)
   const text = watch(session)
   vi.useFakeTimers({ toFake: ['setTimeout'], shouldAdvanceTime: true })
-  const over = session.start(place, '')
+  const finished = session.start(backend, '')
   await vi.waitFor(() => expect(session.state).toEqual({ state: 'running' }))
   stream.emit('silent', true)
   expect(session.state).toEqual({ state: 'running', silentSince: expect.any(String) })
@@ -89,7 +89,7 @@ test('reports an unresponsive node, keeps the output after a disconnect, and ter
   expect(session.state).toEqual({ state: 'running' })
   stream.end()
   broken.reject(new AppError('link.lost', 'The link to the node broke.'))
-  await over
+  await finished
   expect(session.state).toMatchObject({
     state: 'failed',
     error: { code: 'link.lost', hint: 'It goes on there.' },
@@ -111,14 +111,14 @@ test('buffers input during startup and discards it if the start fails', async ()
     if (!isReachable) throw new AppError('link.lost', 'The link to the node broke.')
     return { stream, resize: async () => {}, ended: Promise.resolve(0), close: () => stream.destroy() }
   }
-  const place: Place = { ...noPlace, start }
+  const backend: TerminalBackend = { ...stubBackend, start }
   const session = new Session('web.1', size, events)
   const text = watch(session)
-  const failed = session.start(place, '')
+  const failed = session.start(backend, '')
   await session.write('rm -r data\r')
   await failed
   isReachable = true
-  void session.start(place, '')
+  void session.start(backend, '')
   for (const key of 'date') await session.write(key)
   // The fake stream echoes its input.
   await vi.waitFor(() => expect(text()).toContain('date'))
@@ -129,17 +129,17 @@ test('buffers input during startup and discards it if the start fails', async ()
 test('terminates a shell that was closed before its handshake', async () => {
   const stream = new PassThrough()
   let mark = ''
-  const hangUp = vi.fn<Place['hangUp']>(async () => {})
+  const hangUp = vi.fn<TerminalBackend['hangUp']>(async () => {})
   const start = async (given: string): Promise<Pty> => {
     mark = given
     return { stream, resize: async () => {}, ended: new Promise(() => {}), close: () => stream.destroy() }
   }
   const session = new Session('web.1', size, events)
-  void session.start({ ...noPlace, start, hangUp }, '')
+  void session.start({ ...stubBackend, start, hangUp }, '')
   await vi.waitFor(() => expect(stream.listenerCount('data')).toBe(1))
   const closed = session.close()
   expect(session.state).toEqual({ state: 'ended', code: null })
-  stream.write(`\x1b]${shellIntroduction};${mark};12;34;ash;root;/dev/pts/0;ash\x07`)
+  stream.write(`\x1b]${SHELL_HANDSHAKE_OSC};${mark};12;34;ash;root;/dev/pts/0;ash\x07`)
   await closed
   expect(hangUp).toHaveBeenCalledWith(expect.objectContaining({ pid: '12' }), expect.anything())
   expect(session.state).toEqual({ state: 'ended', code: null })

@@ -3,40 +3,40 @@ import { randomBytes } from 'node:crypto'
 import { StringDecoder } from 'node:string_decoder'
 import { AppError } from '../../../shared/errors.ts'
 import type { TerminalSize, TerminalState } from '../../../shared/model/terminal.ts'
-import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellIntroduction.ts'
 import { shellWords } from '../../../shared/text/shellWords.ts'
 import { toAppError } from '../../core/docker/toAppError.ts'
-import type { Place, Pty } from './place.ts'
+import type { TerminalBackend, Pty } from './place.ts'
 import { Screen, type ScreenItem } from './screen.ts'
-import { readIntroduction, type ShellFacts } from './shellScripts.ts'
+import { parseHandshake, type ShellInfo } from './shellScripts.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
 /** The remote stream is paused when more UTF-16 code units than this are waiting to be rendered. */
-const mostUndrawn = 256 * 1024
+const MAX_UNRENDERED_CHARS = 256 * 1024
 /** The amount of output to capture for explaining a failed start. */
-const mostSaid = 2000
-const askMs = 5_000
+const MAX_STARTUP_OUTPUT_CHARS = 2000
+const SCRIPT_TIMEOUT_MS = 5_000
 /** Delays between attempts to terminate an orphaned shell on an unreachable node. */
-const tidyAfterMs = [2_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000]
+const CLEANUP_DELAYS_MS = [2_000, 10_000, 30_000, 60_000, 300_000, 900_000, 3_600_000]
 
 /** Resets any terminal modes that the previous program left on, and starts a new line. */
-const fresh = '\x1b[?1047l\x1b[!p\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[0m\r\n'
+const RESET_SEQUENCE = '\x1b[?1047l\x1b[!p\x1b[?1000l\x1b[?1002l\x1b[?1003l\x1b[?1006l\x1b[?2004l\x1b[0m\r\n'
 
 export interface SessionEvents {
   /** After each change of `state` or `shell`. */
   changed(): void
-  began(shell: ShellFacts): void
+  started(shell: ShellInfo): void
   /** Called when the shell exits or fails to start. */
-  over(error: AppError | null): void
+  ended(error: AppError | null): void
   /** Aborts at shutdown, which stops all retries. */
   readonly lifetime: AbortSignal
 }
 
 interface Run {
-  readonly place: Place
+  readonly backend: TerminalBackend
   readonly stop: AbortController
   pty: Pty | null
-  shell: ShellFacts | null
+  shell: ShellInfo | null
   /** Called once `shell` is known. */
   onShell: () => void
 }
@@ -51,19 +51,19 @@ export class Session {
   /** The token that the current shell must return in its handshake. */
   #mark = ''
   /** If the image has no shell, the requested program is started directly. */
-  #isBare = false
+  #hasNoShell = false
   /** Input typed before the shell was ready. */
-  #early = ''
+  #pendingInput = ''
 
   constructor(name: string, size: TerminalSize, events: SessionEvents) {
     this.#name = name
     this.#events = events
     this.#screen = new Screen(size, (text) => this.#run?.pty?.stream.write(text))
-    this.#screen.onSequence(shellIntroduction, (text) => this.#introduced(text))
+    this.#screen.onSequence(SHELL_HANDSHAKE_OSC, (text) => this.#onHandshake(text))
   }
 
   /** The current or most recent shell. */
-  get shell(): ShellFacts | null {
+  get shell(): ShellInfo | null {
     return this.#run?.shell ?? null
   }
 
@@ -72,54 +72,54 @@ export class Session {
   }
 
   /** Starts a shell, replacing the current one. Resolves when the new shell exits. */
-  async start(place: Place, shell: string): Promise<void> {
+  async start(backend: TerminalBackend, shell: string): Promise<void> {
     const before = this.#run
     if (before !== null) {
       void this.#end(before)
-      void this.#screen.write(fresh)
+      void this.#screen.write(RESET_SEQUENCE)
     }
-    const run: Run = { place, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
+    const run: Run = { backend, stop: new AbortController(), pty: null, shell: null, onShell: () => {} }
     this.#run = run
     this.#mark = randomBytes(12).toString('hex')
-    this.#become({ state: 'starting' })
-    let said = ''
+    this.#setState({ state: 'starting' })
+    let output = ''
     try {
       const { size } = this.#screen
-      const words = this.#isBare || /\s/.test(shell) ? wordsOf(shell) : []
+      const words = this.#hasNoShell || /\s/.test(shell) ? parseCommandLine(shell) : []
       const pty =
-        place.startProgram === undefined || words.length === 0
-          ? await place.start(this.#mark, shell, size, run.stop.signal)
-          : await place.startProgram(words, size, run.stop.signal)
+        backend.startProgram === undefined || words.length === 0
+          ? await backend.start(this.#mark, shell, size, run.stop.signal)
+          : await backend.startProgram(words, size, run.stop.signal)
       if (run.stop.signal.aborted) return pty.close()
       run.pty = pty
-      pty.stream.on('silent', (isSilent: boolean) => this.#tellSilence(run, isSilent))
-      if (this.#early !== '') pty.stream.write(this.#early)
-      this.#early = ''
-      if (pty.facts) this.#began(run, pty.facts)
-      await this.#show(pty, (text) => {
-        if (run.shell === null && said.length < mostSaid) said += text
+      pty.stream.on('silent', (isSilent: boolean) => this.#setUnresponsive(run, isSilent))
+      if (this.#pendingInput !== '') pty.stream.write(this.#pendingInput)
+      this.#pendingInput = ''
+      if (pty.facts) this.#onStarted(run, pty.facts)
+      await this.#pipeToScreen(pty, (text) => {
+        if (run.shell === null && output.length < MAX_STARTUP_OUTPUT_CHARS) output += text
       })
       const code = await pty.ended
       if (this.#run !== run || run.stop.signal.aborted) return
-      if (run.shell === null) throw noShell(this.#name, said)
-      this.#become({ state: 'ended', code })
-      this.#events.over(null)
+      if (run.shell === null) throw toStartError(this.#name, output)
+      this.#setState({ state: 'ended', code })
+      this.#events.ended(null)
     } catch (thrown) {
       if (this.#run !== run || run.stop.signal.aborted) return
       // Input meant for this shell must not run in a later one.
-      this.#early = ''
-      const error = lossOr(toAppError(thrown, this.#name), run)
-      this.#isBare ||= error.code === 'terminal.noShell'
-      if (run.shell !== null) void this.#tidy(run.place, run.shell, true)
-      this.#become({ state: 'failed', error: error.toData() })
-      this.#events.over(error)
+      this.#pendingInput = ''
+      const error = withDisconnectHint(toAppError(thrown, this.#name), run)
+      this.#hasNoShell ||= error.code === 'terminal.noShell'
+      if (run.shell !== null) void this.#cleanUpOrphan(run.backend, run.shell, true)
+      this.#setState({ state: 'failed', error: error.toData() })
+      this.#events.ended(error)
     }
   }
 
   /** Resolves when the stream can accept more input. */
   async write(text: string): Promise<void> {
     const stream = this.#run?.pty?.stream
-    if (this.state.state === 'starting' && stream === undefined) this.#early += text
+    if (this.state.state === 'starting' && stream === undefined) this.#pendingInput += text
     if (stream === undefined || !stream.writable || stream.write(text)) return
     await new Promise<void>((resolve) => {
       for (const event of ['drain', 'close', 'error']) stream.once(event, () => resolve())
@@ -138,7 +138,7 @@ export class Session {
   /** The foreground program, or null if there is none or it is unknown. */
   async program(): Promise<string | null> {
     if (this.state.state !== 'running' || !this.#run?.shell) return null
-    return this.#run.place.program(this.#run.shell, AbortSignal.timeout(askMs)).catch(() => null)
+    return this.#run.backend.program(this.#run.shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS)).catch(() => null)
   }
 
   /** Terminates the shell but keeps its output. Resolves once the signal is sent or sending fails. */
@@ -146,8 +146,8 @@ export class Session {
     const run = this.#run
     if (run === null || (this.state.state !== 'running' && this.state.state !== 'starting')) return
     const ended = this.#end(run)
-    this.#become({ state: 'ended', code: null })
-    this.#events.over(null)
+    this.#setState({ state: 'ended', code: null })
+    this.#events.ended(null)
     await ended
   }
 
@@ -159,32 +159,32 @@ export class Session {
   }
 
   async #end(run: Run): Promise<void> {
-    const { place, stop, pty } = run
+    const { backend, stop, pty } = run
     stop.abort(new AppError('cancelled', 'The terminal was closed.'))
-    const isOver = this.state.state === 'ended' || this.state.state === 'failed'
+    const hasEnded = this.state.state === 'ended' || this.state.state === 'failed'
     // Closing the stream would leave the shell running in its container, so wait for the handshake to learn its PID.
-    if (run.shell === null && pty !== null && !isOver) {
+    if (run.shell === null && pty !== null && !hasEnded) {
       const isKnown = new Promise<void>((resolve) => {
         run.onShell = resolve
       })
-      await Promise.race([isKnown, pty.ended.catch(() => null), pause(askMs, this.#events.lifetime)])
+      await Promise.race([isKnown, pty.ended.catch(() => null), pause(SCRIPT_TIMEOUT_MS, this.#events.lifetime)])
     }
     const { shell } = run
-    if (shell !== null && !isOver)
-      await place.hangUp(shell, AbortSignal.timeout(askMs)).catch(() => void this.#tidy(place, shell, false))
+    if (shell !== null && !hasEnded)
+      await backend.hangUp(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS)).catch(() => void this.#cleanUpOrphan(backend, shell, false))
     pty?.close()
   }
 
   /** @param onlyIdle postpones the cleanup while the shell has running jobs */
-  async #tidy(place: Place, shell: ShellFacts, onlyIdle: boolean): Promise<void> {
+  async #cleanUpOrphan(backend: TerminalBackend, shell: ShellInfo, onlyIdle: boolean): Promise<void> {
     let isBusy = false
-    for (let tries = 0; tries < tidyAfterMs.length || isBusy; tries += 1) {
-      await pause(tidyAfterMs[tries] ?? tidyAfterMs.at(-1) ?? 0, this.#events.lifetime)
+    for (let tries = 0; tries < CLEANUP_DELAYS_MS.length || isBusy; tries += 1) {
+      await pause(CLEANUP_DELAYS_MS[tries] ?? CLEANUP_DELAYS_MS.at(-1) ?? 0, this.#events.lifetime)
       if (this.#events.lifetime.aborted) return
       try {
-        isBusy = onlyIdle && (await place.isBusy(shell, AbortSignal.timeout(askMs)))
+        isBusy = onlyIdle && (await backend.isBusy(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS)))
         if (isBusy) continue
-        await place.hangUp(shell, AbortSignal.timeout(askMs))
+        await backend.hangUp(shell, AbortSignal.timeout(SCRIPT_TIMEOUT_MS))
         return
       } catch (error) {
         // The container was removed, along with the shell.
@@ -193,22 +193,22 @@ export class Session {
     }
   }
 
-  #tellSilence(run: Run, isSilent: boolean): void {
+  #setUnresponsive(run: Run, isSilent: boolean): void {
     if (this.#run !== run || this.state.state !== 'running') return
-    this.#become({ state: 'running', ...(isSilent && { silentSince: new Date().toISOString() }) })
+    this.#setState({ state: 'running', ...(isSilent && { silentSince: new Date().toISOString() }) })
   }
 
-  async #show({ stream }: Pty, heard: (text: string) => void): Promise<void> {
+  async #pipeToScreen({ stream }: Pty, onOutput: (text: string) => void): Promise<void> {
     const decoder = new StringDecoder('utf8')
-    let undrawn = 0
+    let unrendered = 0
     const show = async (text: string): Promise<void> => {
       if (text === '') return
-      heard(text)
-      undrawn += text.length
-      if (undrawn > mostUndrawn) stream.pause()
+      onOutput(text)
+      unrendered += text.length
+      if (unrendered > MAX_UNRENDERED_CHARS) stream.pause()
       await this.#screen.write(text)
-      undrawn -= text.length
-      if (undrawn <= mostUndrawn && stream.isPaused()) stream.resume()
+      unrendered -= text.length
+      if (unrendered <= MAX_UNRENDERED_CHARS && stream.isPaused()) stream.resume()
     }
     stream.on('data', (chunk: Buffer) => void show(decoder.write(chunk)))
     await new Promise<void>((resolve) => {
@@ -217,41 +217,41 @@ export class Session {
     await show(decoder.end())
   }
 
-  #introduced(text: string): void {
-    const shell = readIntroduction(text, this.#mark)
-    if (shell !== null && this.#run !== null && this.#run.shell === null) this.#began(this.#run, shell)
+  #onHandshake(text: string): void {
+    const shell = parseHandshake(text, this.#mark)
+    if (shell !== null && this.#run !== null && this.#run.shell === null) this.#onStarted(this.#run, shell)
   }
 
-  #began(run: Run, shell: ShellFacts): void {
+  #onStarted(run: Run, shell: ShellInfo): void {
     run.shell = shell
     run.onShell()
     if (run.stop.signal.aborted) return
-    this.#become({ state: 'running' })
-    this.#events.began(shell)
+    this.#setState({ state: 'running' })
+    this.#events.started(shell)
   }
 
-  #become(state: TerminalState): void {
+  #setState(state: TerminalState): void {
     this.state = state
     this.#events.changed()
   }
 }
 
-function wordsOf(line: string): readonly string[] {
+function parseCommandLine(line: string): readonly string[] {
   const read = shellWords(line)
   if ('problem' in read) throw new AppError('input.invalid', read.problem, { field: 'shell' })
   return read.words
 }
 
 /** A terminal cannot reattach after a disconnect, so the error explains what happened to the shell. */
-function lossOr(error: AppError, { shell, place }: Run): AppError {
+function withDisconnectHint(error: AppError, { shell, backend }: Run): AppError {
   if (error.code !== 'link.lost') return error
-  const hint = shell === null ? 'No shell had started yet.' : place.afterLoss
+  const hint = shell === null ? 'No shell had started yet.' : backend.disconnectHint
   return new AppError('link.lost', error.message, { hint, cause: error })
 }
 
 /** Builds an error from the output that arrived instead of a handshake. */
-function noShell(name: string, said: string): AppError {
-  const words = said.replace(/\s+/g, ' ').trim()
+function toStartError(name: string, output: string): AppError {
+  const words = output.replace(/\s+/g, ' ').trim()
   if (
     /no such file|not found|executable file/i.test(words) &&
     !/no matching entries|There is no/i.test(words)

@@ -1,11 +1,11 @@
 // Scripts that start, inspect and stop a terminal's shell. They use only POSIX sh, so they work in minimal containers.
 // The start script passes through the user's login shell, so it must be one line without single quotes or `!`.
 import type { TerminalSize } from '../../../shared/model/terminal.ts'
-import { shellIntroduction } from '../../../shared/text/shellIntroduction.ts'
+import { SHELL_HANDSHAKE_OSC } from '../../../shared/text/shellIntroduction.ts'
 import { shellQuote } from '../../../shared/text/shellQuote.ts'
 
 /** The details that a shell reports in its handshake. */
-export interface ShellFacts {
+export interface ShellInfo {
   readonly pid: string
   /** The process start time, which guards against PID reuse. */
   readonly since: string
@@ -19,7 +19,7 @@ export interface ShellFacts {
 }
 
 /** Arguments: the handshake token, the shell (`login` for the login shell, empty to detect one), rows, columns. */
-const start = [
+const START_SCRIPT = [
   'm=$1; w=$2',
   // A TTY opened by the ssh command has no size or modes set.
   'stty sane 2>/dev/null; stty iutf8 2>/dev/null; stty rows $3 cols $4 2>/dev/null',
@@ -30,47 +30,47 @@ const start = [
   'case $w in "") p=${a%% *};; login) p=${SHELL:-/bin/sh};; *) p=$(command -v "$w") || { echo "There is no $w here."; exit 127; };; esac',
   'u=$(id -un 2>/dev/null || id -u 2>/dev/null)',
   't=; read -r t 2>/dev/null </proc/$$/stat; set -- ${t##*) }',
-  `printf "\\033]${shellIntroduction};%s;%s;%s;%s;%s;%s;%s\\007" "$m" $$ "\${20}" "$p" "$u" "$(tty 2>/dev/null)" "$a"`,
+  `printf "\\033]${SHELL_HANDSHAKE_OSC};%s;%s;%s;%s;%s;%s;%s\\007" "$m" $$ "\${20}" "$p" "$u" "$(tty 2>/dev/null)" "$a"`,
   'if [ "$w" = login ]; then exec "$p" -l; else exec "$p"; fi',
 ].join('; ')
 
 /** The arguments for /bin/sh. */
-export const startWords = (mark: string, wanted: string, { cols, rows }: TerminalSize): readonly string[] => [
+export const getStartArgs = (mark: string, shell: string, { cols, rows }: TerminalSize): readonly string[] => [
   '-c',
-  start,
+  START_SCRIPT,
   'sh',
   mark,
-  wanted,
+  shell,
   String(rows),
   String(cols),
 ]
 
 /** Returns null if the handshake is malformed or has the wrong token. */
-export function readIntroduction(text: string, mark: string): ShellFacts | null {
-  const [said, pid = '', since = '', shell = '', user = '', device = '', shells = ''] = text.split(';')
-  if (said !== mark || !/^\d+$/.test(pid) || !/^\d*$/.test(since)) return null
+export function parseHandshake(text: string, mark: string): ShellInfo | null {
+  const [receivedMark, pid = '', since = '', shell = '', user = '', device = '', shells = ''] = text.split(';')
+  if (receivedMark !== mark || !/^\d+$/.test(pid) || !/^\d*$/.test(since)) return null
   return { pid, since, shell, user, device, shells: shells.split(' ').filter(Boolean) }
 }
 
 /** Exits if the shell is gone. Otherwise loads the fields of /proc/PID/stat into $1 (the state) and onward. */
-const find = ({ pid, since }: ShellFacts): string =>
+const requireShell = ({ pid, since }: ShellInfo): string =>
   `t=; read -r t 2>/dev/null </proc/${pid}/stat; set -- \${t##*) }; [ "\${20}" = "${since}" ] || exit 0`
 
 /** Prints the name of the foreground program, or nothing if the shell is at its prompt. */
-export const programScript = (facts: ShellFacts): string =>
-  `${find(facts)}; [ "\${6:--1}" -gt 0 ] && [ "$6" != "$3" ] || exit 0; c=; read -r c 2>/dev/null </proc/$6/comm; echo "\${c:-a program}"`
+export const programScript = (info: ShellInfo): string =>
+  `${requireShell(info)}; [ "\${6:--1}" -gt 0 ] && [ "$6" != "$3" ] || exit 0; c=; read -r c 2>/dev/null </proc/$6/comm; echo "\${c:-a program}"`
 
 /** Prints `busy` if the shell has a child process. */
-export const busyScript = (facts: ShellFacts): string =>
-  `${find(facts)}; for f in /proc/[0-9]*/stat; do t=; read -r t 2>/dev/null <$f; set -- \${t##*) }; [ "$2" != ${facts.pid} ] || { echo busy; exit; }; done`
+export const busyScript = (info: ShellInfo): string =>
+  `${requireShell(info)}; for f in /proc/[0-9]*/stat; do t=; read -r t 2>/dev/null <$f; set -- \${t##*) }; [ "$2" != ${info.pid} ] || { echo busy; exit; }; done`
 
 /** For connections that cannot resize the TTY directly. */
-export const sizeScript = ({ device }: ShellFacts, { cols, rows }: TerminalSize): string =>
+export const sizeScript = ({ device }: ShellInfo, { cols, rows }: TerminalSize): string =>
   /^\/dev\/[\w/]+$/.test(device) ? `stty -F ${device} rows ${rows} cols ${cols}` : ':'
 
 /** Sends SIGHUP, like closing a terminal window, then SIGKILL if the shell ignores it. */
-export const hangUpScript = (facts: ShellFacts): string =>
-  `${find(facts)}; kill -HUP ${facts.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${find(facts)}; i=$((i+1)); done; kill -KILL ${facts.pid}) </dev/null >/dev/null 2>&1 &`
+export const hangUpScript = (info: ShellInfo): string =>
+  `${requireShell(info)}; kill -HUP ${info.pid}; (i=0; while [ $i -lt 3 ]; do sleep 1; ${requireShell(info)}; i=$((i+1)); done; kill -KILL ${info.pid}) </dev/null >/dev/null 2>&1 &`
 
 /**
  * Stops a command with everything that it started: SIGTERM, then SIGKILL after about 5 s. Prints `stopped`, `survived`, or

@@ -82,13 +82,13 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
   const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
   /** Types a command, even before the shell has started, and waits for output that differs from its echo. */
-  async function answers(id: string): Promise<void> {
-    asked += 1
-    await app.handlers.terminals.write({ id, text: `echo answer-$((${asked}*7))\r` }, context)
-    await shows(id, `answer-${asked * 7}`)
+  async function expectResponsive(id: string): Promise<void> {
+    commandCount += 1
+    await app.handlers.terminals.write({ id, text: `echo answer-$((${commandCount}*7))\r` }, context)
+    await waitForOutput(id, `answer-${commandCount * 7}`)
   }
-  let asked = 0
-  async function shows(id: string, wanted: string): Promise<void> {
+  let commandCount = 0
+  async function waitForOutput(id: string, wanted: string): Promise<void> {
     const stop = new AbortController()
     let text = ''
     for await (const item of app.handlers.terminals.read({ id }, { ...context, signal: stop.signal })) {
@@ -108,7 +108,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
   it('run a command in a task on each of three nodes, and leave no shell behind', async () => {
     for (const task of await running()) {
       const { id, node } = await open({ kind: 'task', id: task.id })
-      await answers(id)
+      await expectResponsive(id)
       const number = Number(node.slice(-1))
       expect(processesIn(number).split('\n').length).toBeGreaterThan(1)
       await app.handlers.terminals.close({ id }, context)
@@ -124,7 +124,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     ]
     const opened = await Promise.all(targets.map(open))
     for (const { id } of opened) {
-      await answers(id)
+      await expectResponsive(id)
       const count = 'i=0; while [ $i -lt 25 ]; do i=$((i+1)); echo count-$i; sleep 1; done\r'
       await app.handlers.terminals.write({ id, text: count }, context)
     }
@@ -139,9 +139,9 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
       labScript('heal', 'node2')
     }
     for (const { id } of opened) {
-      await shows(id, 'count-25')
+      await waitForOutput(id, 'count-25')
       await eventually(() => expect(stateOf(id)).toEqual({ state: 'running' }))
-      await answers(id)
+      await expectResponsive(id)
       await app.handlers.terminals.close({ id }, context)
     }
     await eventually(() => expect(processesIn(2).split('\n')).toHaveLength(1))
@@ -153,7 +153,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     const openTask = async (): Promise<Terminal> =>
       open({ kind: 'task', id: (await running()).find(({ name }) => name.endsWith(node))?.id ?? '' })
     // Retry, because Swarm may replace the task after the previous test's outage.
-    await eventually(async () => answers((await openTask()).id))
+    await eventually(async () => expectResponsive((await openTask()).id))
     const first = list.find(({ name }) => name.endsWith(node))
     const second = await openTask()
     await eventually(() =>
@@ -168,7 +168,7 @@ describe.skipIf(!hasLab)('terminals on the lab', () => {
     const nodes = await app.handlers.nodes.list({ connectionId }, context)
     const node = nodes.find(({ hostname }) => hostname === 'node3')
     const { id } = await open({ kind: 'node', id: node?.id ?? '' })
-    await answers(id)
+    await expectResponsive(id)
     await eventually(() =>
       expect(list.find((each) => each.id === id)).toMatchObject({ user: 'root', node: 'node3' }),
     )

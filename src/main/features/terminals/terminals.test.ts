@@ -36,14 +36,14 @@ async function taskOf(service: string): Promise<Task> {
   return running
 }
 
-const openIn = async (service: string, more: { shell?: string; user?: string } = {}): Promise<Terminal> => {
+const openIn = async (service: string, overrides: { shell?: string; user?: string } = {}): Promise<Terminal> => {
   const target = { kind: 'task', id: (await taskOf(service)).id } as const
-  return app.handlers.terminals.open({ connectionId, target, shell: '', user: '', size, ...more }, context)
+  return app.handlers.terminals.open({ connectionId, target, shell: '', user: '', size, ...overrides }, context)
 }
 const stateOf = (id: string) => list.find((each) => each.id === id)?.state
 
 /** Attaches as a new client and reads until the output, ignoring colors, matches `until`. */
-async function seen(id: string, until: RegExp): Promise<string> {
+async function readUntil(id: string, until: RegExp): Promise<string> {
   const stop = new AbortController()
   let text = ''
   for await (const item of app.handlers.terminals.read({ id }, { ...context, signal: stop.signal })) {
@@ -58,20 +58,20 @@ async function seen(id: string, until: RegExp): Promise<string> {
 test('runs input in order and replays the output to a later client', async () => {
   const { id, name, node } = await openIn('shop_web', { user: 'web' })
   expect([name, node]).toEqual([expect.stringMatching(/^shop_web\.\d$/), expect.stringMatching(/^demo-node/)])
-  await seen(id, /\/app \$ $/)
+  await readUntil(id, /\/app \$ $/)
   await vi.waitFor(() =>
     expect(list.find((each) => each.id === id)).toMatchObject({ shell: '/bin/ash', user: 'web' }),
   )
   const keys = 'echo 0123456789abcdefghijklmnopqrstuvwxyz\r'
   await Promise.all(keys.split('').map((text) => app.handlers.terminals.write({ id, text }, context)))
-  await seen(id, /\n0123456789abcdefghijklmnopqrstuvwxyz\r?\n/)
-  expect(await seen(id, /\$ $/)).toContain('simulated')
+  await readUntil(id, /\n0123456789abcdefghijklmnopqrstuvwxyz\r?\n/)
+  expect(await readUntil(id, /\$ $/)).toContain('simulated')
   await app.handlers.terminals.close({ id }, context)
 })
 
 test('reports the foreground program and cleans up when closed', async () => {
   const { id } = await openIn('shop_api')
-  await seen(id, /# $/)
+  await readUntil(id, /# $/)
   expect(await app.handlers.terminals.program({ id }, context)).toEqual({ name: null })
   await app.handlers.terminals.write({ id, text: 'sleep 600\r' }, context)
   await vi.waitFor(async () =>
@@ -86,13 +86,13 @@ test('reports the foreground program and cleans up when closed', async () => {
 
 test('reports the exit code and restarts below the previous output', async () => {
   const { id } = await openIn('shop_web')
-  await seen(id, /# $/)
+  await readUntil(id, /# $/)
   await app.handlers.terminals.write({ id, text: 'echo first\rexit 3\r' }, context)
   await vi.waitFor(() => expect(stateOf(id)).toEqual({ state: 'ended', code: 3 }))
   await app.handlers.terminals.restart({ id, user: 'deploy' }, context)
   // A line break may be serialized as a cursor movement.
   // oxlint-disable-next-line no-control-regex
-  expect(await seen(id, /\/app \$ $/)).toMatch(/first\r\n[^]*exit 3(?:\r\n|\x1b\[\dB)[^]*simulated/)
+  expect(await readUntil(id, /\/app \$ $/)).toMatch(/first\r\n[^]*exit 3(?:\r\n|\x1b\[\dB)[^]*simulated/)
   await app.handlers.terminals.close({ id }, context)
 })
 
@@ -114,9 +114,9 @@ test('fails if the image or the node has no shell', async () => {
 
 test('audits the user and target, but never the input', async () => {
   const { id, name } = await openIn('shop_web')
-  await seen(id, /# $/)
+  await readUntil(id, /# $/)
   await app.handlers.terminals.write({ id, text: 'echo hunter2\r' }, context)
-  await seen(id, /\nhunter2/)
+  await readUntil(id, /\nhunter2/)
   await app.handlers.terminals.close({ id }, context)
   const audit = await app.handlers.actions.audit({ limit: 50 }, context)
   expect(audit[0]).toMatchObject({ what: 'terminal.open', who: 'ana', target: name, outcome: 'done' })
@@ -125,7 +125,7 @@ test('audits the user and target, but never the input', async () => {
 
 test('is rejected on a read-only connection and closes if the connection becomes read-only', async () => {
   const { id } = await openIn('shop_web')
-  await seen(id, /# $/)
+  await readUntil(id, /# $/)
   await app.handlers.connections.update({ id: connectionId, readOnly: true }, context)
   await vi.waitFor(() => expect(list.some((each) => each.id === id)).toBe(false))
   await expect(openIn('shop_web')).rejects.toMatchObject({ code: 'connection.readOnly' })

@@ -6,21 +6,21 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { Terminal, TerminalSize, TerminalTarget } from '../../../shared/model/terminal.ts'
 import type { NodeLinks } from '../../core/nodeLinks/nodeLinks.ts'
 import type { ClusterState } from '../../core/state/clusterState.ts'
-import { OpenThings, type OpenThingsParts } from '../../core/state/openThings.ts'
-import { presentTask } from '../../core/state/presentTask.ts'
-import { containerPlace, machinePlace, type Place } from './place.ts'
+import { SessionRegistry, type SessionRegistryDeps } from '../../core/state/openThings.ts'
+import { findCurrentTask } from '../../core/state/presentTask.ts'
+import { createContainerBackend, createNodeBackend, type TerminalBackend } from './place.ts'
 import type { ScreenItem } from './screen.ts'
 import type { Session } from './session.ts'
 import { pause } from '../../../shared/util/pause.ts'
 
-export interface TerminalsParts extends OpenThingsParts {
-  readonly clusters: OpenThingsParts['clusters'] & {
+export interface TerminalsDeps extends SessionRegistryDeps {
+  readonly clusters: SessionRegistryDeps['clusters'] & {
     get(id: string): { readonly feed: { synced(signal: AbortSignal): Promise<ClusterState> } }
   }
   readonly nodeLinks: Pick<NodeLinks, 'host'>
 }
 
-export interface Wish {
+export interface TerminalOptions {
   readonly connectionId: string
   readonly target: TerminalTarget
   /** Empty selects the best available shell. */
@@ -30,76 +30,76 @@ export interface Wish {
 }
 
 /** May differ from the requested target if the task has been replaced. */
-interface Found {
+interface ResolvedTarget {
   readonly target: TerminalTarget
   readonly name: string
   readonly nodeId: string
   readonly node: string
-  readonly place: Place
+  readonly backend: TerminalBackend
   /** Null for a node terminal. */
   readonly task: Task | null
 }
 
-interface One {
+interface OpenTerminal {
   readonly connectionId: string
-  wish: Wish
-  found: Found
+  options: TerminalOptions
+  resolved: ResolvedTarget
   readonly session: Session
   /** Completes the current shell's audit log entry. */
-  noteEnd: (error: AppError | null) => void
+  auditEnd: (error: AppError | null) => void
 }
 
-const findMs = 15_000
-const newsMs = 300
-const mostNewsMs = 3_000
+const RESOLVE_TIMEOUT_MS = 15_000
+const RETRY_INTERVAL_MS = 300
+const MAX_RETRY_MS = 3_000
 
 export class Terminals {
-  readonly #parts: TerminalsParts
-  readonly #open: OpenThings<One>
+  readonly #deps: TerminalsDeps
+  readonly #open: SessionRegistry<OpenTerminal>
   readonly #lifetime = new AbortController()
 
-  constructor(parts: TerminalsParts) {
-    this.#parts = parts
-    const whyNot = 'a terminal could change anything in the cluster'
-    this.#open = new OpenThings(parts, whyNot, (id) => void this.close(id))
+  constructor(deps: TerminalsDeps) {
+    this.#deps = deps
+    const readOnlyReason = 'a terminal could change anything in the cluster'
+    this.#open = new SessionRegistry(deps, readOnlyReason, (id) => void this.close(id))
   }
 
   watch(signal: AbortSignal): AsyncGenerator<Terminal[]> {
-    return this.#open.watch(described, signal)
+    return this.#open.watch(toTerminal, signal)
   }
 
   /** Errors: `connection.readOnly`, `engine.notFound`, connection errors. */
-  async open(wish: Wish, size: TerminalSize, caller: Caller, signal: AbortSignal): Promise<Terminal> {
-    this.#open.refuseReadOnly(wish.connectionId)
+  async open(options: TerminalOptions, size: TerminalSize, caller: Caller, signal: AbortSignal): Promise<Terminal> {
+    this.#open.assertWritable(options.connectionId)
     // Imported on first use to keep xterm out of startup.
     const { Session } = await import('./session.ts')
-    const found = await this.#find(wish, null, signal)
+    const resolved = await this.#find(options, null, signal)
     const id = randomUUID()
-    const session = new Session(found.name, size, {
-      changed: () => this.#open.tell(),
-      began: ({ user }) => {
-        const { target, text } = begunWords(one.found, user)
-        const noted = { connectionId: one.connectionId, what: 'terminal.open', target, text }
-        one.noteEnd = this.#open.note(noted, caller)
+    const session = new Session(resolved.name, size, {
+      changed: () => this.#open.notify(),
+      started: ({ user }) => {
+        const { target, text } = describeOpened(terminal.resolved, user)
+        const auditEntry = { connectionId: terminal.connectionId, what: 'terminal.open', target, text }
+        terminal.auditEnd = this.#open.audit(auditEntry, caller)
       },
-      over: (error) => {
-        one.noteEnd(error)
-        one.noteEnd = () => {}
+      ended: (error) => {
+        terminal.auditEnd(error)
+        terminal.auditEnd = () => {}
       },
       lifetime: this.#lifetime.signal,
     })
-    const { connectionId } = wish
-    const one: One = { connectionId, wish, found, session, noteEnd: () => {} }
-    this.#open.all.set(id, one)
-    void session.start(found.place, wish.shell)
-    return described(one, id)
+    const { connectionId } = options
+    const terminal: OpenTerminal = { connectionId, options, resolved, session, auditEnd: () => {} }
+    this.#open.all.set(id, terminal)
+    void session.start(resolved.backend, options.shell)
+    return toTerminal(terminal, id)
   }
 
   find(id: string): Pick<Terminal, 'connectionId' | 'target' | 'name'> | null {
-    const one = this.#open.all.get(id)
-    return one === undefined
+    const terminal = this.#open.all.get(id)
+    return terminal === undefined
       ? null
-      : { connectionId: one.connectionId, target: one.found.target, name: one.found.name }
+      : { connectionId: terminal.connectionId, target: terminal.resolved.target, name: terminal.resolved.name }
   }
 
   read(id: string, signal: AbortSignal): AsyncIterable<ScreenItem> {
@@ -119,70 +119,70 @@ export class Terminals {
   }
 
   /** Restarts in the same target, or in the task that replaced it. */
-  async restart(id: string, wish: Partial<Pick<Wish, 'shell' | 'user'>>, signal: AbortSignal): Promise<void> {
-    const one = this.#get(id)
-    this.#open.refuseReadOnly(one.connectionId)
-    const wanted = { ...one.wish, ...wish }
-    const found = await this.#find({ ...wanted, target: one.found.target }, one.found.task, signal)
-    await one.session.hangUp()
-    one.wish = wanted
-    one.found = found
-    void one.session.start(found.place, wanted.shell)
+  async restart(id: string, options: Partial<Pick<TerminalOptions, 'shell' | 'user'>>, signal: AbortSignal): Promise<void> {
+    const terminal = this.#get(id)
+    this.#open.assertWritable(terminal.connectionId)
+    const wanted = { ...terminal.options, ...options }
+    const resolved = await this.#find({ ...wanted, target: terminal.resolved.target }, terminal.resolved.task, signal)
+    await terminal.session.hangUp()
+    terminal.options = wanted
+    terminal.resolved = resolved
+    void terminal.session.start(resolved.backend, wanted.shell)
   }
 
   async close(id: string): Promise<void> {
     const closed = this.#get(id).session.close()
     this.#open.all.delete(id)
-    this.#open.tell()
+    this.#open.notify()
     await closed
   }
 
   /** Call before a manual disconnect, to terminate the shells while they are reachable. Their output is kept. */
   async hangUpAll(connectionId: string): Promise<void> {
-    const own = [...this.#open.all.values()].filter((each) => each.connectionId === connectionId)
-    await Promise.all(own.map(({ session }) => session.hangUp()))
+    const matching = [...this.#open.all.values()].filter((each) => each.connectionId === connectionId)
+    await Promise.all(matching.map(({ session }) => session.hangUp()))
   }
 
   async end(): Promise<void> {
-    this.#open.end()
+    this.#open.dispose()
     await Promise.all([...this.#open.all.keys()].map((id) => this.close(id)))
     this.#lifetime.abort()
   }
 
-  #get(id: string): One {
-    const one = this.#open.all.get(id)
-    if (one === undefined) throw new AppError('terminal.notFound', 'This terminal was closed.')
-    return one
+  #get(id: string): OpenTerminal {
+    const terminal = this.#open.all.get(id)
+    if (terminal === undefined) throw new AppError('terminal.notFound', 'This terminal was closed.')
+    return terminal
   }
 
   /** @param before the terminal's previous task */
-  async #find(wish: Wish, before: Task | null, signal: AbortSignal): Promise<Found> {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(findMs)])
-    const { feed } = this.#parts.clusters.get(wish.connectionId)
+  async #find(options: TerminalOptions, before: Task | null, signal: AbortSignal): Promise<ResolvedTarget> {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(RESOLVE_TIMEOUT_MS)])
+    const { feed } = this.#deps.clusters.get(options.connectionId)
     // A task that has just started may not be in the cluster state yet.
-    for (let waited = 0; ; waited += newsMs) {
+    for (let waited = 0; ; waited += RETRY_INTERVAL_MS) {
       const state = await feed.synced(limit)
       try {
-        return this.#findIn(state, wish, before)
+        return this.#findIn(state, options, before)
       } catch (error) {
-        if (waited >= mostNewsMs) throw error
-        await pause(newsMs, limit)
+        if (waited >= MAX_RETRY_MS) throw error
+        await pause(RETRY_INTERVAL_MS, limit)
       }
     }
   }
 
-  #findIn(state: ClusterState, { connectionId, target, user }: Wish, before: Task | null): Found {
-    const reach = (nodeId: string) => (each: AbortSignal) =>
-      this.#parts.nodeLinks.host(connectionId, nodeId, each)
+  #findIn(state: ClusterState, { connectionId, target, user }: TerminalOptions, before: Task | null): ResolvedTarget {
+    const hostProvider = (nodeId: string) => (each: AbortSignal) =>
+      this.#deps.nodeLinks.host(connectionId, nodeId, each)
     switch (target.kind) {
       case 'node': {
         const node = state.nodes.get(target.id)
         if (node === undefined) throw new AppError('engine.notFound', 'This node is no longer in the swarm.')
         const { id: nodeId, hostname: name } = node
-        return { target, name, nodeId, node: name, place: machinePlace(reach(nodeId)), task: null }
+        return { target, name, nodeId, node: name, backend: createNodeBackend(hostProvider(nodeId)), task: null }
       }
       case 'task': {
-        const task = presentTask([...state.tasks.values()], target.id, before)
+        const task = findCurrentTask([...state.tasks.values()], target.id, before)
         if (task === null)
           throw new AppError('engine.notFound', `${before?.name ?? 'This task'} is no longer running.`)
         const { id, name, nodeId, containerId } = task
@@ -199,7 +199,7 @@ export class Terminals {
           name,
           nodeId,
           node: state.nodes.get(nodeId)?.hostname ?? nodeId,
-          place: containerPlace(reach(nodeId), containerId, user, name),
+          backend: createContainerBackend(hostProvider(nodeId), containerId, user, name),
           task,
         }
       }
@@ -209,22 +209,22 @@ export class Terminals {
   }
 }
 
-const described = ({ connectionId, wish, found, session }: One, id: string): Terminal => ({
+const toTerminal = ({ connectionId, options, resolved, session }: OpenTerminal, id: string): Terminal => ({
   id,
   connectionId,
-  target: found.target,
-  name: found.name,
-  nodeId: found.nodeId,
-  node: found.node,
-  wantedShell: wish.shell,
-  wantedUser: wish.user,
+  target: resolved.target,
+  name: resolved.name,
+  nodeId: resolved.nodeId,
+  node: resolved.node,
+  wantedShell: options.shell,
+  wantedUser: options.user,
   shell: session.shell?.shell ?? '',
   user: session.shell?.user ?? '',
   shells: [...(session.shell?.shells ?? [])],
   state: session.state,
 })
 
-const begunWords = ({ name, node, task }: Found, user: string) => ({
+const describeOpened = ({ name, node, task }: ResolvedTarget, user: string) => ({
   target: name,
   text: `terminal opened${task === null ? '' : ` on ${node}`}${user === '' ? '' : ` as ${user}`}`,
 })

@@ -1,33 +1,33 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 const preview = { title: 'Drain node3?', intro: '', consequences: [], commands: [], confirm: 'Drain node3' }
-const rest = { destructive: false, typedName: null, note: null, asOf: '2026-01-01T00:00:00.000Z' }
+const previewDefaults = { destructive: false, typedName: null, note: null, asOf: '2026-01-01T00:00:00.000Z' }
 const calls: string[] = []
-const asked = (method: string, answer: unknown) => (input: unknown) => {
+const stubMethod = (method: string, result: unknown) => (input: unknown) => {
   calls.push(`${method} ${JSON.stringify(input)}`)
-  return Promise.resolve(answer)
+  return Promise.resolve(result)
 }
 let host: WebHost
 beforeAll(async () => {
   host = await startTestHost({
     connections: { list: () => Promise.resolve([sampleConnection({ id: 'only' })]) },
     actions: {
-      run: asked('run', sampleOperation({ id: 'op1', state: 'converged' })),
-      preview: asked('preview', { ...preview, ...rest }),
+      run: stubMethod('run', sampleOperation({ id: 'op1', state: 'converged' })),
+      preview: stubMethod('preview', { ...preview, ...previewDefaults }),
     },
   })
 })
 afterAll(() => host.close())
 
 it('runs any action, or only previews it with dryRun', async () => {
-  const ask = (body: unknown) => askHost(host, 'POST', '/api/actions', body)
+  const post = (body: unknown) => sendRequest(host, 'POST', '/api/actions', body)
   const drain = { kind: 'node.drain', node: 'node3' }
-  expect(await ask(drain)).toMatchObject({ status: 200, json: { data: { id: 'op1' } } })
-  expect(await ask({ ...drain, dryRun: true })).toMatchObject({ json: { data: { title: 'Drain node3?' } } })
+  expect(await post(drain)).toMatchObject({ status: 200, json: { data: { id: 'op1' } } })
+  expect(await post({ ...drain, dryRun: true })).toMatchObject({ json: { data: { title: 'Drain node3?' } } })
   expect(calls.map((call) => call.split(' ')[0])).toEqual(['run', 'preview'])
-  expect(await ask({ kind: 'node.dance' })).toMatchObject({ status: 400, json: { field: 'kind' } })
-  expect(await ask({ ...drain, nodes: 'node3' })).toMatchObject({ status: 400, json: { field: 'nodes' } })
+  expect(await post({ kind: 'node.dance' })).toMatchObject({ status: 400, json: { field: 'kind' } })
+  expect(await post({ ...drain, nodes: 'node3' })).toMatchObject({ status: 400, json: { field: 'nodes' } })
 })

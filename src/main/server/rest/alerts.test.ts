@@ -3,7 +3,7 @@ import { contract } from '../../../shared/contract/index.ts'
 import { personDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp } from '../../../testing/appFixture.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 it('shows a failed rule in the alerts and metrics of its own stack, and of no other', async () => {
   const app = await testApp({ worksInBackground: true })
@@ -17,7 +17,7 @@ it('shows a failed rule in the alerts and metrics of its own stack, and of no ot
   const tokenFor = async (stack: string) => {
     const draft = personDraft.parse({ name: stack, role: 'operator', stacks: [stack] })
     const { token } = await admin.people.add(draft)
-    return (path: string) => askHost(host, 'GET', path, undefined, { authorization: `Bearer ${token}` })
+    return (path: string) => sendRequest(host, 'GET', path, undefined, { authorization: `Bearer ${token}` })
   }
   const [asShop, asOther] = [await tokenFor('shop'), await tokenFor('other')]
   const { id } = await admin.automation.add({
@@ -31,8 +31,8 @@ it('shows a failed rule in the alerts and metrics of its own stack, and of no ot
   await admin.services.list({ connectionId })
   await admin.automation.run({ id })
 
-  const alertsOf = async (ask: typeof asShop, state: string) =>
-    (await ask(`/api/alerts?state=${state}`)).json?.['data']
+  const alertsOf = async (request: typeof asShop, state: string) =>
+    (await request(`/api/alerts?state=${state}`)).json?.['data']
   const failed = expect.objectContaining({ link: { kind: 'rule', id, name: 'Scale up' } })
   await expect.poll(() => alertsOf(asShop, 'open'), { timeout: 50_000, interval: 500 }).toContainEqual(failed)
   expect(await alertsOf(asShop, 'resolved')).not.toContainEqual(failed)

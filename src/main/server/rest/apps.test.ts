@@ -13,7 +13,7 @@ const shop = {
   versions: [{ image: 'shop@sha256:1', commit: '74a2f1c03b9e' }],
   url: 'https://shop.example',
 }
-const found = {
+const detected = {
   plan: { type: 'nodejs', port: 3000, dockerfile: 'FROM node:24' },
   commit: 'b09e3d4a7f15',
   subject: 'Recommendations',
@@ -21,12 +21,12 @@ const found = {
 }
 
 /** If set, running the action throws this error. */
-let refusal: AppError | null = null
+let runError: AppError | null = null
 afterEach(() => {
-  refusal = null
+  runError = null
 })
 
-const asked: Record<'looks' | 'lookUps', unknown[]> = { looks: [], lookUps: [] }
+const calls: Record<'looks' | 'lookUps', unknown[]> = { looks: [], lookUps: [] }
 
 /** Calls a route and returns the action that it ran. */
 async function actionOf(
@@ -35,8 +35,8 @@ async function actionOf(
   body: Readonly<Record<string, unknown>>,
 ): Promise<unknown> {
   let action: unknown
-  asked.looks = []
-  asked.lookUps = []
+  calls.looks = []
+  calls.lookUps = []
   const operation = sampleOperation({ state: 'converged' })
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
@@ -44,14 +44,14 @@ async function actionOf(
     apps: {
       list: async () => [shop],
       look: async (input: unknown) => {
-        asked.looks.push(input)
-        return found
+        calls.looks.push(input)
+        return detected
       },
-      lookUp: async (input: unknown) => void asked.lookUps.push(input),
+      lookUp: async (input: unknown) => void calls.lookUps.push(input),
     },
     actions: {
       run: async (input: { readonly action: unknown }) => {
-        if (refusal !== null) throw refusal
+        if (runError !== null) throw runError
         ;({ action } = input)
         return operation
       },
@@ -81,7 +81,7 @@ it('POST /create deploys the repository with the requested options', async () =>
     kind: 'app.deploy',
     app: 'my-app',
     context: 'held',
-    commit: found.commit,
+    commit: detected.commit,
     dockerfile: 'FROM node:24',
     port: 3000,
     autoDeploy: true,
@@ -119,9 +119,9 @@ it.each([
 
 it('POST /api/apps/NAME/deploy builds the given commit and keeps the branch', async () => {
   const path = '/api/apps/:app/deploy'
-  const action = { kind: 'app.deploy', app: 'shop', source: shop.source, commit: found.commit }
-  expect(await actionOf('POST', path, { commit: found.commit })).toMatchObject(action)
-  expect(asked).toMatchObject({ looks: [{ ...shop.source, ref: found.commit }], lookUps: [{ app: 'shop' }] })
+  const action = { kind: 'app.deploy', app: 'shop', source: shop.source, commit: detected.commit }
+  expect(await actionOf('POST', path, { commit: detected.commit })).toMatchObject(action)
+  expect(calls).toMatchObject({ looks: [{ ...shop.source, ref: detected.commit }], lookUps: [{ app: 'shop' }] })
 })
 
 it('rejects unknown fields and versions', async () => {
@@ -147,11 +147,11 @@ it('uses REST field names for misspelled fields and for errors from the action',
     field: 'memory_limt',
     hint: 'Did you mean memory_limit?',
   })
-  refusal = new AppError('input.invalid', 'node9 is down.', { field: 'buildOn' })
+  runError = new AppError('input.invalid', 'node9 is down.', { field: 'buildOn' })
   await expect(actionOf('PATCH', '/api/apps/:app', { build_on: 'node9' })).rejects.toMatchObject({
     field: 'build_on',
   })
-  refusal = new AppError('input.invalid', 'There is no such branch.', { field: 'ref' })
+  runError = new AppError('input.invalid', 'There is no such branch.', { field: 'ref' })
   await expect(actionOf('POST', '/create', { ...create, branch: 'x' })).rejects.toMatchObject({
     field: 'branch',
   })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { App } from '../../app.ts'
 import { testApp } from '../../../testing/appFixture.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../webHost.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rest-backups-'))
@@ -28,16 +28,16 @@ it('validates, adds and removes a destination, and never returns its passphrase'
     place: { kind: 'folder', path: join(folder, 'missing') },
     passphrase: 'correct horse',
   }
-  expect(await askHost(host, 'POST', path, draft)).toMatchObject({
+  expect(await sendRequest(host, 'POST', path, draft)).toMatchObject({
     status: 400,
     json: { code: 'input.invalid', field: 'place.path' },
   })
   draft.place.path = folder
-  const added = await askHost(host, 'POST', path, draft)
+  const added = await sendRequest(host, 'POST', path, draft)
   expect(added).toMatchObject({ status: 201, json: { data: { name: 'nas', encrypted: true } } })
-  const listed = await askHost(host, 'GET', path)
+  const listed = await sendRequest(host, 'GET', path)
   expect(listed.json).toMatchObject({ data: [{ name: 'nas', copies: 0, problem: null }] })
   expect(JSON.stringify([added, listed])).not.toContain('horse')
-  expect((await askHost(host, 'DELETE', `${path}/nas`)).status).toBe(200)
-  expect((await askHost(host, 'GET', path)).json).toMatchObject({ data: [] })
+  expect((await sendRequest(host, 'DELETE', `${path}/nas`)).status).toBe(200)
+  expect((await sendRequest(host, 'GET', path)).json).toMatchObject({ data: [] })
 })

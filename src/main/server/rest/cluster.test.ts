@@ -3,35 +3,35 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 const joinToken = 'SWMTKN-1-0c913qln9zk116q6ai05mqwvcac0rp0s4ij2nddmd67745utsh-2qbr4ca7gvgxxt7tuc625zz3e'
 const unlockKey = 'SWMKEY-1-7c37Cc8654o6p38HnroywCi19pllOnGtbdZEgtKxZu8'
 const calls: { method: string; input: unknown }[] = []
-let refusal: AppError | null = null
-let keyRefusal: AppError | null = null
+let handlerError: AppError | null = null
+let unlockKeyError: AppError | null = null
 
 const operation = sampleOperation({ id: 'op1', connectionId: 'only', state: 'converged' })
-const way = {
+const joinInfo = {
   role: 'worker',
   token: joinToken,
   address: '10.0.0.11:2377',
   command: `docker swarm join --token ${joinToken} 10.0.0.11:2377`,
 }
 const only = sampleConnection({ id: 'only' })
-const answering = (method: string, answer: unknown) => (input: unknown) => {
+const stubMethod = (method: string, response: unknown) => (input: unknown) => {
   calls.push({ method, input })
-  return refusal === null ? Promise.resolve(answer) : Promise.reject(refusal)
+  return handlerError === null ? Promise.resolve(response) : Promise.reject(handlerError)
 }
 const handlers = {
   connections: { list: () => Promise.resolve([only]) },
-  actions: { run: answering('actions.run', operation) },
+  actions: { run: stubMethod('actions.run', operation) },
   swarm: {
-    joinToken: answering('swarm.joinToken', way),
+    joinToken: stubMethod('swarm.joinToken', joinInfo),
     unlockKey: (input: unknown) =>
-      keyRefusal === null
-        ? answering('swarm.unlockKey', { key: unlockKey })(input)
-        : Promise.reject(keyRefusal),
+      unlockKeyError === null
+        ? stubMethod('swarm.unlockKey', { key: unlockKey })(input)
+        : Promise.reject(unlockKeyError),
   },
 }
 
@@ -42,12 +42,12 @@ beforeAll(async () => {
 afterAll(() => host.close())
 beforeEach(() => {
   calls.length = 0
-  refusal = null
-  keyRefusal = null
+  handlerError = null
+  unlockKeyError = null
 })
 
-const ask = (method: string, path: string, body?: unknown) =>
-  askHost(host, method, `/api/swarm/${path}`, body)
+const request = (method: string, path: string, body?: unknown) =>
+  sendRequest(host, method, `/api/swarm/${path}`, body)
 
 describe('a valid request', () => {
   it.each([
@@ -84,17 +84,17 @@ describe('a valid request', () => {
     ['unlock', { key: 'SWMKEY-1-abc' }, { kind: 'swarm.unlock', key: 'SWMKEY-1-abc' }],
     ['unlock', {}, { kind: 'swarm.unlock' }],
   ])('POST /%s %j runs the action', async (path, body, action) => {
-    const answer = await ask('POST', path, body)
-    expect(answer).toMatchObject({ status: 200, json: { success: true, data: { id: 'op1' } } })
+    const response = await request('POST', path, body)
+    expect(response).toMatchObject({ status: 200, json: { success: true, data: { id: 'op1' } } })
     expect(calls).toMatchObject([{ method: 'actions.run', input: { connectionId: 'only', action } }])
   })
 
   it('returns the unlock key when it creates a swarm with autolock', async () => {
-    const made = await ask('POST', 'init', { advertiseAddr: '10.0.0.11', autolock: true })
-    expect(made.json).toEqual({ success: true, data: { ...operation, unlockKey } })
+    const created = await request('POST', 'init', { advertiseAddr: '10.0.0.11', autolock: true })
+    expect(created.json).toEqual({ success: true, data: { ...operation, unlockKey } })
     expect(calls.map(({ method }) => method)).toEqual(['actions.run', 'swarm.unlockKey'])
-    keyRefusal = new AppError('timeout', 'No answer.')
-    expect(await ask('POST', 'init', { advertiseAddr: '10.0.0.11', autolock: true })).toMatchObject({
+    unlockKeyError = new AppError('timeout', 'No answer.')
+    expect(await request('POST', 'init', { advertiseAddr: '10.0.0.11', autolock: true })).toMatchObject({
       status: 504,
       json: {
         error: 'The swarm was created, but its unlock key could not be read. No answer.',
@@ -104,13 +104,13 @@ describe('a valid request', () => {
   })
 
   it('returns the join token and the join command for a role', async () => {
-    expect((await ask('GET', 'join-token/worker')).json).toEqual({ success: true, data: way })
+    expect((await request('GET', 'join-token/worker')).json).toEqual({ success: true, data: joinInfo })
     expect(calls).toEqual([{ method: 'swarm.joinToken', input: { connectionId: 'only', role: 'worker' } }])
   })
 
   it('returns the new token and the operation after a rotation', async () => {
-    const answer = await ask('POST', 'join-token/worker/rotate')
-    expect(answer.json).toEqual({ success: true, data: { ...way, operation } })
+    const response = await request('POST', 'join-token/worker/rotate')
+    expect(response.json).toEqual({ success: true, data: { ...joinInfo, operation } })
     expect(calls.map(({ method }) => method)).toEqual(['actions.run', 'swarm.joinToken'])
     expect(calls[0]?.input).toMatchObject({ action: { kind: 'swarm.rotateToken', role: 'worker' } })
   })
@@ -129,9 +129,9 @@ describe('an invalid request', () => {
     ['GET', 'join-token/boss', undefined, 'role'],
     ['POST', 'join-token/boss/rotate', {}, 'role'],
   ])('%s /%s %j is rejected at the invalid field', async (method, path, body, field) => {
-    const answer = await ask(method, path, body)
-    expect(answer).toMatchObject({ status: 400, json: { success: false, code: 'input.invalid', field } })
-    expect(JSON.stringify(answer.json)).not.toContain(joinToken)
+    const response = await request(method, path, body)
+    expect(response).toMatchObject({ status: 400, json: { success: false, code: 'input.invalid', field } })
+    expect(JSON.stringify(response.json)).not.toContain(joinToken)
     expect(calls).toEqual([])
   })
 })
@@ -159,6 +159,6 @@ it.each([
   ['backup.notFound', 404],
   ['backup.damaged', 409],
 ] satisfies [ErrorCode, number][])('%s has status %i', async (code, status) => {
-  refusal = new AppError(code, 'It was so.')
-  expect(await ask('POST', 'leave', {})).toMatchObject({ status, json: { code, error: 'It was so.' } })
+  handlerError = new AppError(code, 'It was so.')
+  expect(await request('POST', 'leave', {})).toMatchObject({ status, json: { code, error: 'It was so.' } })
 })

@@ -7,7 +7,7 @@ import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 type Exec = Extract<ActionInput, { kind: 'service.exec' }>
 
@@ -29,17 +29,17 @@ afterAll(async () => {
   await app.close()
 })
 
-const exec = (command: Exec['command'], more: Partial<Exec> = {}): Exec => ({
+const exec = (command: Exec['command'], overrides: Partial<Exec> = {}): Exec => ({
   kind: 'service.exec',
   service: 'shop_web',
   command,
-  ...more,
+  ...overrides,
 })
-const post = (body: unknown) => askHost(host, 'POST', '/api/actions?wait=60', body)
-const until = (operationId: string, isReady: (now: Operation) => boolean): Promise<Operation> =>
+const post = (body: unknown) => sendRequest(host, 'POST', '/api/actions?wait=60', body)
+const waitForOperation = (operationId: string, isReady: (current: Operation) => boolean): Promise<Operation> =>
   vi.waitUntil(async () => {
-    const now = await admin.actions.get({ operationId })
-    return isReady(now) && now
+    const current = await admin.actions.get({ operationId })
+    return isReady(current) && current
   }, WAIT)
 
 async function first<T>(stream: AsyncIterable<T>): Promise<T> {
@@ -49,9 +49,9 @@ async function first<T>(stream: AsyncIterable<T>): Promise<T> {
 
 async function clientFor(draft: Partial<PersonDraft>): Promise<Client> {
   const { token } = await admin.people.add(personDraft.parse({ name: crypto.randomUUID(), ...draft }))
-  const visit = app.people.enter(token, 'a test', () => {})
-  if (visit === null) throw new Error('The token was rejected.')
-  return localClient(contract, app.handlers, { via: 'browser', ...visit.caller })
+  const session = app.people.authenticate(token, 'a test', () => {})
+  if (session === null) throw new Error('The token was rejected.')
+  return localClient(contract, app.handlers, { via: 'browser', ...session.caller })
 }
 
 describe('results', { timeout: 30_000 }, () => {
@@ -86,11 +86,11 @@ describe('results', { timeout: 30_000 }, () => {
   it('stops a canceled command and skips the remaining tasks', async () => {
     const action = exec('echo started; sleep 600', { tasks: 'all' })
     const { id } = await admin.actions.run({ connectionId, action })
-    await until(id, (now) => commandResults(now)[0]?.output === 'started\n')
+    await waitForOperation(id, (current) => commandResults(current)[0]?.output === 'started\n')
     await admin.actions.detach({ operationId: id })
-    const ended = await until(id, ({ state }) => state !== 'running')
-    expect(ended.state).toBe('stopped')
-    expect(commandResults(ended)).toHaveLength(1)
+    const finished = await waitForOperation(id, ({ state }) => state !== 'running')
+    expect(finished.state).toBe('stopped')
+    expect(commandResults(finished)).toHaveLength(1)
   })
 
   it('previews the docker command without running it', async () => {
@@ -105,7 +105,7 @@ describe('results', { timeout: 30_000 }, () => {
 
   it('refuses a service without a running task', async () => {
     const draft = { name: 'idle', image: 'nginx:1.27', mode: { kind: 'replicated', replicas: 0 } }
-    await askHost(host, 'POST', '/api/actions', { kind: 'service.create', draft })
+    await sendRequest(host, 'POST', '/api/actions', { kind: 'service.create', draft })
     expect((await post(exec('date', { service: 'idle' }))).json).toMatchObject({ code: 'engine.conflict' })
   })
 
@@ -153,9 +153,9 @@ describe('access', { timeout: 30_000 }, () => {
   it('is refused on a read-only connection', async () => {
     const endpoint = { kind: 'local', socket: `${app.home}/none.sock` } as const
     const { id } = await admin.connections.add({ name: 'read-only', readOnly: true, endpoint })
-    const refusal = { code: 'connection.readOnly' }
-    await expect(admin.actions.run({ connectionId: id, action: exec(SECRET) })).rejects.toMatchObject(refusal)
-    await expect(addRule(admin, exec(SECRET), id)).rejects.toMatchObject(refusal)
+    const readOnlyError = { code: 'connection.readOnly' }
+    await expect(admin.actions.run({ connectionId: id, action: exec(SECRET) })).rejects.toMatchObject(readOnlyError)
+    await expect(addRule(admin, exec(SECRET), id)).rejects.toMatchObject(readOnlyError)
     await admin.connections.remove({ id })
   })
 
@@ -179,7 +179,7 @@ describe('access', { timeout: 30_000 }, () => {
     const viewer = await clientFor({ role: 'viewer' })
     const { token } = await admin.people.add(personDraft.parse({ name: 'script', role: 'viewer' }))
     const get = async (path: string) => {
-      const { status, text } = await askHost(host, 'GET', path, undefined, {
+      const { status, text } = await sendRequest(host, 'GET', path, undefined, {
         authorization: `Bearer ${token}`,
       })
       expect(status).toBe(200)

@@ -5,11 +5,11 @@ import { sampleConnection, sampleOperation } from '../../../testing/shared/sampl
 import type { SetupChoices } from '../../../shared/model/setup.ts'
 import { emptyDocument } from '../../features/setup/setupDocument.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 const { choices: empty } = emptyDocument('lab', 'only')
 let choices: SetupChoices = empty
-let looks = 0
+let pollCount = 0
 let removed = 0
 const repair = {
   id: 'm1/docker.install',
@@ -23,7 +23,7 @@ const repair = {
 }
 const setup = () => {
   const chosen = choices.repairs[repair.id] ?? true
-  const isChecking = looks < 2
+  const isChecking = pollCount < 2
   const error = isChecking
     ? new AppError('setup.notReady', 'The check is still under way.', { details: { isChecking } })
     : chosen
@@ -64,7 +64,7 @@ beforeAll(async () => {
       },
       check: () => Promise.resolve(),
       get: () => {
-        looks += 1
+        pollCount += 1
         return Promise.resolve(setup())
       },
       run: () => Promise.resolve(sampleOperation({ id: 'op1', state: 'converged' })),
@@ -77,13 +77,13 @@ beforeAll(async () => {
 })
 afterAll(() => host.close())
 beforeEach(() => {
-  looks = 0
+  pollCount = 0
   removed = 0
 })
-const ask = (body: unknown) => askHost(host, 'POST', '/api/swarm/machines', body)
+const post = (body: unknown) => sendRequest(host, 'POST', '/api/swarm/machines', body)
 
 it('a dry run returns the plan and removes its draft', async () => {
-  const { json } = await ask({ machines: ['ops@10.0.0.4:2222'], dryRun: true })
+  const { json } = await post({ machines: ['ops@10.0.0.4:2222'], dryRun: true })
   expect(json).toMatchObject({ data: { repairs: [{ label: 'Install Docker', chosen: false }], steps: [{}] } })
   expect(choices.machines).toMatchObject([
     { way: { kind: 'own', endpoint: { host: '10.0.0.4', user: 'ops', port: 2222 } } },
@@ -93,16 +93,16 @@ it('a dry run returns the plan and removes its draft', async () => {
 
 it('reports what is missing, and runs repairs only if requested', async () => {
   const machines = ['10.0.0.4']
-  expect(await ask({ machines })).toMatchObject({
+  expect(await post({ machines })).toMatchObject({
     status: 409,
     json: { code: 'setup.notReady', error: 'm1: Docker is not installed.' },
   })
-  expect(await ask({ machines, repair: true })).toMatchObject({ status: 200, json: { data: { id: 'op1' } } })
+  expect(await post({ machines, repair: true })).toMatchObject({ status: 200, json: { data: { id: 'op1' } } })
   expect(removed).toBe(1)
 })
 
 it('rejects an invalid address at its field', async () => {
-  expect(await ask({ machines: ['10.0.0.4', 'a b'] })).toMatchObject({
+  expect(await post({ machines: ['10.0.0.4', 'a b'] })).toMatchObject({
     status: 400,
     json: { field: 'machines.1' },
   })

@@ -3,7 +3,7 @@ import { z } from 'zod'
 import { action, type ActionKind } from '../../../shared/actions/index.ts'
 import type { Contract, Method, OutputOf } from '../../../shared/contract/define.ts'
 import { contract, type AppContract } from '../../../shared/contract/index.ts'
-import { at, isRecord, type Json } from '../../../shared/util/json.ts'
+import { getPath, isRecord, type Json } from '../../../shared/util/json.ts'
 import { firstOf } from '../../../shared/util/streams.ts'
 import { operationQuery, runAction } from './operation.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from './request.ts'
@@ -43,14 +43,14 @@ export function call<D extends keyof AppContract, N extends keyof AppContract[D]
           ...readParams(request, params),
           ...(needsConnection && { connectionId: await resolveConnection(request) }),
         }
-        const method = at(request.client, domain, name)
+        const method = getPath(request.client, domain, name)
         if (typeof method !== 'function') throw new Error(`The client has no method ${domain}.${name}.`)
         const pending: unknown = Reflect.apply(method, undefined, [
           schema instanceof z.ZodVoid ? undefined : input,
           kind !== 'command' || cancelable ? { signal: request.signal } : {},
         ])
         const result = await (isStream(pending) ? firstOf(pending) : pending)
-        return data(pick === undefined ? result : at(result, pick))
+        return data(pick === undefined ? result : getPath(result, pick))
       },
     }
   }

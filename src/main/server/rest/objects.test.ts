@@ -29,7 +29,7 @@ afterAll(async () => {
   await app.close()
 })
 
-const answered = z.looseObject({
+const envelope = z.looseObject({
   success: z.boolean(),
   data: z.looseObject({}).nullish(),
   error: z.string().optional(),
@@ -37,19 +37,19 @@ const answered = z.looseObject({
   field: z.string().optional(),
 })
 
-async function ask(method: string, path: string, body?: unknown) {
-  const answer = await fetch(new URL(path.startsWith('/') ? path : `/api/swarm/${path}`, host.address), {
+async function send(method: string, path: string, body?: unknown) {
+  const response = await fetch(new URL(path.startsWith('/') ? path : `/api/swarm/${path}`, host.address), {
     method,
     headers: { authorization: `Bearer ${token}` },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
   })
-  const { success, data, error, code, field } = answered.parse(await answer.json())
-  return { status: answer.status, success, data, error, code, field }
+  const { success, data, error, code, field } = envelope.parse(await response.json())
+  return { status: response.status, success, data, error, code, field }
 }
 
 it('splits a share’s full address, and lets other fields override its options', async () => {
   const nfs = { server: 'nas.test:/srv /mnt nfs vers=4.1,soft 0 0', retry: 'hard' }
-  const { data } = await ask('POST', 'volumes', { name: 'pasted', nfs })
+  const { data } = await send('POST', 'volumes', { name: 'pasted', nfs })
   expect(data).toMatchObject({
     action: { options: { device: ':/srv', o: 'addr=nas.test,nfsvers=4.1,rw,hard' } },
   })
@@ -57,19 +57,19 @@ it('splits a share’s full address, and lets other fields override its options'
 
 it('saves and removes Git credentials, and never returns the token', async () => {
   const login = { url: 'https://git.example/shop.git', username: 'mia', token: 'hunter2' }
-  const kept = await ask('PUT', '/api/git-login', login)
-  expect(kept.data).toEqual({ server: 'https://git.example', persistent: false })
+  const saved = await send('PUT', '/api/git-login', login)
+  expect(saved.data).toEqual({ server: 'https://git.example', persistent: false })
   const request = { signal: new AbortController().signal, caller: { via: 'rest', user: 'ana' } } as const
   expect(await app.handlers.apps.logins(undefined, request)).toEqual([
     { server: 'https://git.example', username: 'mia' },
   ])
-  const forgotten = await ask('DELETE', '/api/git-login', { server: 'https://git.example' })
-  expect(forgotten.data).toEqual({ servers: [] })
+  const removed = await send('DELETE', '/api/git-login', { server: 'https://git.example' })
+  expect(removed.data).toEqual({ servers: [] })
 })
 
 describe('bad input', () => {
   const nfs = { server: '10.0.0.5', path: '/srv' }
-  const subnet = (more: object) => ({ name: 'n', subnets: [{ subnet: '10.99.0.0/24', ...more }] })
+  const subnet = (overrides: object) => ({ name: 'n', subnets: [{ subnet: '10.99.0.0/24', ...overrides }] })
   it.each<[string, string, unknown, number, string, string | undefined]>([
     ['POST', 'secrets', {}, 400, 'input.invalid', 'text'],
     ['POST', 'secrets', { text: 'x' }, 400, 'input.invalid', 'name'],
@@ -116,10 +116,10 @@ describe('bad input', () => {
   ])(
     '%s %s %j returns the expected error code and field',
     async (method, path, body, status, code, field) => {
-      const answer = await ask(method, path, body)
-      expect(answer).toMatchObject({ status, success: false, code, error: expect.stringMatching(/\w \w/) })
-      expect(answer.field).toBe(field)
-      expect(answer.error).not.toContain('redacted from the recorded action')
+      const response = await send(method, path, body)
+      expect(response).toMatchObject({ status, success: false, code, error: expect.stringMatching(/\w \w/) })
+      expect(response.field).toBe(field)
+      expect(response.error).not.toContain('redacted from the recorded action')
     },
   )
 })
@@ -127,28 +127,28 @@ describe('bad input', () => {
 it('round-trips a binary config of the maximum size', async () => {
   const bytes = Buffer.alloc(
     1000 * 1024 - 1,
-    Uint8Array.from({ length: 251 }, (_, at) => at),
+    Uint8Array.from({ length: 251 }, (_, index) => index),
   )
-  expect(await ask('POST', 'configs', { name: 'large', base64: bytes.toString('base64') })).toMatchObject({
+  expect(await send('POST', 'configs', { name: 'large', base64: bytes.toString('base64') })).toMatchObject({
     status: 201,
   })
-  const { data } = await ask('GET', 'configs/large')
+  const { data } = await send('GET', 'configs/large')
   expect(data).toMatchObject({ kind: 'config', name: 'large', bytes: bytes.length, users: [] })
   expect(Buffer.from(String(data?.['base64']), 'base64').equals(bytes)).toBe(true)
 })
 
 it('creates a secret with a driver and no value', async () => {
-  expect(await ask('POST', 'secrets', { name: 'kept', driver: 'vault:latest' })).toMatchObject({
+  expect(await send('POST', 'secrets', { name: 'kept', driver: 'vault:latest' })).toMatchObject({
     status: 201,
   })
-  expect((await ask('GET', 'secrets/kept')).data).toMatchObject({ driver: 'vault:latest', bytes: null })
+  expect((await send('GET', 'secrets/kept')).data).toMatchObject({ driver: 'vault:latest', bytes: null })
 })
 
 it('responds to a rotation when it has finished', async () => {
-  expect(await ask('POST', 'secrets', { name: 'turned', generate: 16 })).toMatchObject({ status: 201 })
-  expect(await ask('POST', 'secrets/turned/rotate', { text: 'x', keep: 0 })).toMatchObject({
+  expect(await send('POST', 'secrets', { name: 'turned', generate: 16 })).toMatchObject({ status: 201 })
+  expect(await send('POST', 'secrets/turned/rotate', { text: 'x', keep: 0 })).toMatchObject({
     status: 200,
     data: { state: 'converged', target: { name: 'turned_v2' } },
   })
-  expect(await ask('GET', 'secrets/turned')).toMatchObject({ status: 404 })
+  expect(await send('GET', 'secrets/turned')).toMatchObject({ status: 404 })
 })

@@ -5,9 +5,9 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleConnection, sampleOperation } from '../../../testing/shared/samples.ts'
 import type { StackPlan } from '../../../shared/model/stack.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
-const begun = sampleOperation({ id: 'op1', connectionId: 'only', title: 'Updating web', state: 'running' })
+const started = sampleOperation({ id: 'op1', connectionId: 'only', title: 'Updating web', state: 'running' })
 const plan: StackPlan = {
   id: 'plan1',
   connectionId: 'only',
@@ -19,10 +19,10 @@ const plan: StackPlan = {
   resolveImage: 'always',
   commands: [],
   revision: null,
-  asOf: begun.startedAt,
+  asOf: started.startedAt,
 }
-let end: Partial<Operation> = {}
-let nodeIsThere = true
+let outcome: Partial<Operation> = {}
+let nodeExists = true
 
 let host: WebHost
 beforeAll(async () => {
@@ -31,10 +31,10 @@ beforeAll(async () => {
     stacks: { plan: async () => plan },
     nodes: {
       get: async () => {
-        throw nodeIsThere ? new Error('only its absence matters') : new AppError('engine.notFound', 'Gone.')
+        throw nodeExists ? new Error('only its absence matters') : new AppError('engine.notFound', 'Gone.')
       },
     },
-    actions: { run: async () => begun, get: async () => ({ ...begun, ...end }) },
+    actions: { run: async () => started, get: async () => ({ ...started, ...outcome }) },
   })
 })
 afterAll(() => host.close())
@@ -51,43 +51,43 @@ const routes: readonly (readonly [string, string, object])[] = [
   ['DELETE', 'swarm/stacks/shop?wait=0.3', {}],
   ['POST', 'swarm/secrets/key/rotate?wait=0.3', { text: 'x' }],
 ]
-const refused = new AppError('engine.invalid', 'The engine takes no such image.').toData()
+const dockerError = new AppError('engine.invalid', 'The engine takes no such image.').toData()
 
 it.each([
   ['converged', null, 200, undefined, undefined],
   ['failed', null, 502, 'operation.failed', 'Updating web failed: exit code 3.'],
-  ['failed', refused, 400, 'engine.invalid', refused.message],
+  ['failed', dockerError, 400, 'engine.invalid', dockerError.message],
   ['paused', null, 502, 'operation.failed', 'Updating web stopped partway: exit code 3.'],
   ['rolledBack', null, 502, 'operation.failed', 'Updating web was rolled back: exit code 3.'],
   ['stopped', null, 409, 'engine.conflict', 'Updating web was stopped manually: exit code 3.'],
   ['superseded', null, 409, 'engine.conflict', 'Updating web was superseded by another change: exit code 3.'],
   ['running', null, 504, 'timeout', 'Updating web did not finish in time and is still running: exit code 3.'],
 ] as const)('reports an operation in the state %s', async (state, reason, status, code, error) => {
-  end = { state, error: reason, detail: 'exit code 3' }
+  outcome = { state, error: reason, detail: 'exit code 3' }
   for (const [method, path, body] of routes) {
-    const answer = await askHost(host, method, `/api/${path}`, body)
-    expect([path, answer.status]).toEqual([path, status])
-    expect(answer.json).toMatchObject({ success: status === 200, data: { id: 'op1', state } })
-    expect(answer.json).toMatchObject(code === undefined ? {} : { code, error })
+    const response = await sendRequest(host, method, `/api/${path}`, body)
+    expect([path, response.status]).toEqual([path, status])
+    expect(response.json).toMatchObject({ success: status === 200, data: { id: 'op1', state } })
+    expect(response.json).toMatchObject(code === undefined ? {} : { code, error })
   }
 })
 
 it('a failed job is a 502 with its exit code', async () => {
-  end = { state: 'failed', exitCode: 3 }
-  const answer = await askHost(host, 'POST', '/api/swarm/deploy-stack', { name: 'shop', compose, wait: 5 })
-  expect(answer).toMatchObject({ status: 502, json: { details: { exitCode: 3 } } })
+  outcome = { state: 'failed', exitCode: 3 }
+  const response = await sendRequest(host, 'POST', '/api/swarm/deploy-stack', { name: 'shop', compose, wait: 5 })
+  expect(response).toMatchObject({ status: 502, json: { details: { exitCode: 3 } } })
 })
 
 it('responds immediately without wait, and rejects an invalid wait', async () => {
-  end = { state: 'failed' }
-  const scaled = await askHost(host, 'POST', '/api/swarm/services/web/scale', { replicas: 2 })
+  outcome = { state: 'failed' }
+  const scaled = await sendRequest(host, 'POST', '/api/swarm/services/web/scale', { replicas: 2 })
   expect(scaled).toMatchObject({ status: 200, json: { success: true, data: { state: 'running' } } })
-  const wrong = await askHost(host, 'POST', '/api/swarm/services/web/scale?wait=long', { replicas: 2 })
-  expect(wrong).toMatchObject({ status: 400, json: { field: 'wait' } })
+  const invalid = await sendRequest(host, 'POST', '/api/swarm/services/web/scale?wait=long', { replicas: 2 })
+  expect(invalid).toMatchObject({ status: 400, json: { field: 'wait' } })
 })
 
 it('succeeds if someone else removed the node first', async () => {
-  end = { state: 'superseded' }
-  nodeIsThere = false
-  expect(await askHost(host, 'DELETE', '/api/swarm/nodes/node1')).toMatchObject({ status: 200 })
+  outcome = { state: 'superseded' }
+  nodeExists = false
+  expect(await sendRequest(host, 'DELETE', '/api/swarm/nodes/node1')).toMatchObject({ status: 200 })
 })

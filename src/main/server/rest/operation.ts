@@ -30,8 +30,8 @@ export class OperationError extends AppError {
 
 /** Copies the error with another field name. */
 export function atField(error: AppError, field: string): AppError {
-  const there = AppError.fromData({ ...error.toData(), field })
-  return error instanceof OperationError ? new OperationError(there, error.operation, error.data) : there
+  const renamed = AppError.fromData({ ...error.toData(), field })
+  return error instanceof OperationError ? new OperationError(renamed, error.operation, error.data) : renamed
 }
 
 export interface Wait {
@@ -52,8 +52,8 @@ export function waitFromQuery(request: RestRequest, defaultSeconds = 0): Wait {
 }
 
 /** Only an explicit `wait` is a deadline. */
-export const waitFromBody = (wait: number | undefined, usual: number): Wait => ({
-  seconds: wait ?? usual,
+export const waitFromBody = (wait: number | undefined, defaultSeconds: number): Wait => ({
+  seconds: wait ?? defaultSeconds,
   isDeadline: wait !== undefined && wait > 0,
 })
 
@@ -73,7 +73,7 @@ export async function waitForOperation(
   { client, signal }: Pick<RestRequest, 'client' | 'signal'>,
   started: Operation,
   { seconds, isDeadline }: Wait,
-  shown: (operation: Operation) => unknown = (operation) => operation,
+  toErrorData: (operation: Operation) => unknown = (operation) => operation,
 ): Promise<Operation> {
   const operation = await waitUntil({
     read: (attempt) =>
@@ -84,26 +84,26 @@ export async function waitForOperation(
     signal,
   })
   const { state, error, title, detail, exitCode } = operation
-  if (error !== null) throw new OperationError(AppError.fromData(error), operation, shown(operation))
+  if (error !== null) throw new OperationError(AppError.fromData(error), operation, toErrorData(operation))
   if (state === 'converged' || (state === 'running' && !isDeadline)) return operation
-  const { code, became } = ends[state]
-  const message = `${title} ${became}${detail === '' ? '' : `: ${detail}`}.`
+  const { code, outcome } = errorsByState[state]
+  const message = `${title} ${outcome}${detail === '' ? '' : `: ${detail}`}.`
   throw new OperationError(
     new AppError(code, message, exitCode === undefined ? {} : { details: { exitCode } }),
     operation,
-    shown(operation),
+    toErrorData(operation),
   )
 }
 
 /** The error for each state other than success. */
-const ends: Readonly<
-  Record<Exclude<OperationState, 'converged'>, { readonly code: ErrorCode; readonly became: string }>
+const errorsByState: Readonly<
+  Record<Exclude<OperationState, 'converged'>, { readonly code: ErrorCode; readonly outcome: string }>
 > = {
-  running: { code: 'timeout', became: 'did not finish in time and is still running' },
-  failed: { code: 'operation.failed', became: 'failed' },
-  paused: { code: 'operation.failed', became: 'stopped partway' },
-  rolledBack: { code: 'operation.failed', became: 'was rolled back' },
-  stopped: { code: 'engine.conflict', became: 'was stopped manually' },
-  superseded: { code: 'engine.conflict', became: 'was superseded by another change' },
-  detached: { code: 'engine.conflict', became: 'has not finished' },
+  running: { code: 'timeout', outcome: 'did not finish in time and is still running' },
+  failed: { code: 'operation.failed', outcome: 'failed' },
+  paused: { code: 'operation.failed', outcome: 'stopped partway' },
+  rolledBack: { code: 'operation.failed', outcome: 'was rolled back' },
+  stopped: { code: 'engine.conflict', outcome: 'was stopped manually' },
+  superseded: { code: 'engine.conflict', outcome: 'was superseded by another change' },
+  detached: { code: 'engine.conflict', outcome: 'has not finished' },
 }

@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { isRecord, type Json } from '../../../shared/util/json.ts'
-import { refuseUnknown } from './unknownField.ts'
+import { rejectUnknownFields } from './unknownField.ts'
 
 export const MIB = 1024 * 1024
 
@@ -22,7 +22,7 @@ export interface RestRequest {
 
 /** Throws `input.invalid` at the first unknown or invalid field. */
 export function parseInput<S extends z.ZodType>(schema: S, input: unknown): z.output<S> {
-  refuseUnknown(schema, input)
+  rejectUnknownFields(schema, input)
   const parsed = schema.safeParse(input)
   if (parsed.success) return parsed.data
   const error = AppError.fromZod(parsed.error).toData()
@@ -70,14 +70,14 @@ export async function readBody(
 
 /** Null if the body is too large. */
 export async function readBytes(request: IncomingMessage, maxBytes: number): Promise<Buffer | null> {
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   let length = 0
   // Not destroyed when reading stops early: the socket still carries the response.
-  for await (const piece of request.iterator({ destroyOnReturn: false })) {
-    if (!Buffer.isBuffer(piece)) continue
-    length += piece.length
+  for await (const chunk of request.iterator({ destroyOnReturn: false })) {
+    if (!Buffer.isBuffer(chunk)) continue
+    length += chunk.length
     if (length > maxBytes) return null
-    pieces.push(piece)
+    chunks.push(chunk)
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }

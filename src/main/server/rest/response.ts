@@ -6,7 +6,7 @@ import type { Json } from '../../../shared/util/json.ts'
 
 export type RestResponse =
   | { readonly kind: 'data'; readonly data: unknown; readonly extra?: Json }
-  | { readonly kind: 'text'; readonly pieces: AsyncIterable<string> }
+  | { readonly kind: 'text'; readonly chunks: AsyncIterable<string> }
 
 /** @param extra fields to add at the top level of the response, next to `data` */
 export const data = (value: unknown, extra?: Json): RestResponse => ({
@@ -16,10 +16,10 @@ export const data = (value: unknown, extra?: Json): RestResponse => ({
 })
 
 /** Failures to reach a host or Docker are not the caller's fault, so they all map to 502. */
-type WayCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
+type ConnectionErrorCode = Extract<ErrorCode, `${'ssh' | 'docker' | 'tls'}.${string}`>
 
 /** Exhaustive, so that a new error code does not compile without a status. */
-const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
+const statuses: Readonly<Record<Exclude<ErrorCode, ConnectionErrorCode>, number>> = {
   'input.invalid': 400,
   'connection.ambiguous': 400,
   'engine.invalid': 400,
@@ -96,9 +96,9 @@ const statuses: Readonly<Record<Exclude<ErrorCode, WayCode>, number>> = {
   timeout: 504,
 }
 
-const isWayCode = (code: ErrorCode): code is WayCode => /^(?:ssh|docker|tls)\./.test(code)
+const isConnectionErrorCode = (code: ErrorCode): code is ConnectionErrorCode => /^(?:ssh|docker|tls)\./.test(code)
 
-export const statusOf = (code: ErrorCode): number => (isWayCode(code) ? 502 : statuses[code])
+export const statusOf = (code: ErrorCode): number => (isConnectionErrorCode(code) ? 502 : statuses[code])
 
 /** Sends `{"success":true,"data":…}`, with `count` for lists. */
 export async function sendData(
@@ -108,19 +108,19 @@ export async function sendData(
   extra: Readonly<Record<string, unknown>> = {},
 ): Promise<void> {
   if (!Array.isArray(data)) sendJson(response, status, { success: true, data: data ?? null, ...extra })
-  else if (data.length <= portion)
+  else if (data.length <= ITEMS_PER_CHUNK)
     sendJson(response, status, { success: true, data, count: data.length, ...extra })
-  else await sendPieces(response, status, json, listPieces(data, extra))
+  else await sendChunks(response, status, JSON_TYPE, toJsonChunks(data, extra))
 }
 
 /** Long lists are streamed so that their JSON is never all in memory: 10,000 services take 10 MB. */
-const portion = 100
+const ITEMS_PER_CHUNK = 100
 
-async function* listPieces(items: readonly unknown[], extra: object): AsyncGenerator<string> {
-  for (let from = 0; from < items.length; from += portion) {
+async function* toJsonChunks(items: readonly unknown[], extra: object): AsyncGenerator<string> {
+  for (let from = 0; from < items.length; from += ITEMS_PER_CHUNK) {
     yield (
       (from === 0 ? '{"success":true,"data":[' : ',') +
-      JSON.stringify(items.slice(from, from + portion)).slice(1, -1)
+      JSON.stringify(items.slice(from, from + ITEMS_PER_CHUNK)).slice(1, -1)
     )
     await setImmediate()
   }
@@ -145,7 +145,7 @@ export function sendError(
   sendJson(response, status, body)
 }
 
-const json = 'application/json'
+const JSON_TYPE = 'application/json'
 const headersOf = (type: string): Record<string, string> => ({
   'content-type': `${type}; charset=utf-8`,
   'cache-control': 'no-store',
@@ -158,29 +158,29 @@ function sendJson(response: ServerResponse, status: number, body: object): void 
     return
   }
   const text = `${JSON.stringify(body)}\n`
-  response.writeHead(status, { ...headersOf(json), 'content-length': Buffer.byteLength(text) }).end(text)
+  response.writeHead(status, { ...headersOf(JSON_TYPE), 'content-length': Buffer.byteLength(text) }).end(text)
 }
 
-export const sendText = (response: ServerResponse, pieces: AsyncIterable<string>): Promise<void> =>
-  sendPieces(response, 200, 'text/plain', pieces)
+export const sendText = (response: ServerResponse, chunks: AsyncIterable<string>): Promise<void> =>
+  sendChunks(response, 200, 'text/plain', chunks)
 
 /**
  * Streams chunks as they arrive. The headers wait for the first chunk, so that an early failure still gets a
  * normal error response. After a later failure, the caller appends an error line and closes the connection.
  */
-async function sendPieces(
+async function sendChunks(
   response: ServerResponse,
   status: number,
   type: string,
-  pieces: AsyncIterable<string>,
+  chunks: AsyncIterable<string>,
 ): Promise<void> {
-  const iterator = pieces[Symbol.asyncIterator]()
+  const iterator = chunks[Symbol.asyncIterator]()
   try {
     let next = await iterator.next()
     response.writeHead(status, headersOf(type))
     response.flushHeaders()
     while (next.done !== true && !response.destroyed) {
-      if (!response.write(next.value)) await drained(response)
+      if (!response.write(next.value)) await waitForDrain(response)
       next = await iterator.next()
     }
     response.end()
@@ -189,7 +189,7 @@ async function sendPieces(
   }
 }
 
-function drained(response: ServerResponse): Promise<void> {
+function waitForDrain(response: ServerResponse): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {
       response.off('drain', done)

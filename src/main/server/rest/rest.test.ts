@@ -5,18 +5,18 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { sampleConnection, sampleOperation, sampleService } from '../../../testing/shared/samples.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost, token } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost, token } from '../../../testing/server/webHostFixture.ts'
 
 type Calls = { method: string; input: unknown; via: string; signal: AbortSignal }[]
 const calls: Calls = []
 /** Overrides a handler's default result. */
-const answers = new Map<string, () => unknown>()
+const overrides = new Map<string, () => unknown>()
 
 const connectionNamed = (id: string) => sampleConnection({ id, name: id })
 
 const operation = sampleOperation({ id: 'op1', connectionId: 'only' })
 
-const usual: Record<string, () => unknown> = {
+const defaultResults: Record<string, () => unknown> = {
   'connections.list': () => [connectionNamed('only')],
   'connections.get': () => connectionNamed('only'),
   'connections.add': () => connectionNamed('new'),
@@ -41,73 +41,73 @@ const usual: Record<string, () => unknown> = {
   'actions.run': () => operation,
 }
 
-const domain = (name: string, verbs: readonly string[]) =>
+const stubDomain = (name: string, verbs: readonly string[]) =>
   Object.fromEntries(
     verbs.map((verb) => [
       verb,
       (input: unknown, context: { signal: AbortSignal; caller: { via: string } }) => {
         const method = `${name}.${verb}`
         calls.push({ method, input, via: context.caller.via, signal: context.signal })
-        const answer = (answers.get(method) ?? usual[method])?.()
-        return verb === 'read' ? answer : Promise.resolve(answer)
+        const result = (overrides.get(method) ?? defaultResults[method])?.()
+        return verb === 'read' ? result : Promise.resolve(result)
       },
     ]),
   )
 
 const handlers = {
-  app: domain('app', ['info']),
-  connections: domain('connections', ['list', 'get', 'add', 'update', 'remove', 'test']),
-  cluster: domain('cluster', ['info', 'health', 'singlePoints', 'statistics', 'networks', 'events']),
-  nodes: domain('nodes', ['list', 'get', 'failure']),
-  services: domain('services', ['list', 'get', 'tasks']),
-  stacks: domain('stacks', ['list', 'get']),
-  logs: domain('logs', ['read', 'search']),
-  actions: domain('actions', ['run', 'get']),
+  app: stubDomain('app', ['info']),
+  connections: stubDomain('connections', ['list', 'get', 'add', 'update', 'remove', 'test']),
+  cluster: stubDomain('cluster', ['info', 'health', 'singlePoints', 'statistics', 'networks', 'events']),
+  nodes: stubDomain('nodes', ['list', 'get', 'failure']),
+  services: stubDomain('services', ['list', 'get', 'tasks']),
+  stacks: stubDomain('stacks', ['list', 'get']),
+  logs: stubDomain('logs', ['read', 'search']),
+  actions: stubDomain('actions', ['run', 'get']),
 }
 
 let host: WebHost
-const faults: unknown[] = []
+const logEntries: unknown[] = []
 beforeAll(async () => {
   host = await startTestHost(handlers, {
     assets: (path) =>
       path.startsWith('/assets/')
         ? null
         : { body: Buffer.from('<p>page'), headers: { 'content-type': 'text/html' } },
-    log: (level, message, facts) => faults.push([level, message, facts]),
+    log: (level, message, details) => logEntries.push([level, message, details]),
   })
 })
 afterAll(() => host.close())
 beforeEach(() => {
   calls.length = 0
-  faults.length = 0
-  answers.clear()
+  logEntries.length = 0
+  overrides.clear()
 })
 
-const ask = (method: string, path: string, body?: unknown, headers?: Record<string, string>) =>
-  askHost(host, method, path, body, headers)
+const request = (method: string, path: string, body?: unknown, headers?: Record<string, string>) =>
+  sendRequest(host, method, path, body, headers)
 const lastCall = () => calls.at(-1)
 
 describe('a valid request', () => {
   it('gets the success envelope, with a count for lists', async () => {
-    const list = await ask('GET', '/api/connections')
+    const list = await request('GET', '/api/connections')
     expect(list.status).toBe(200)
     expect(list.json).toEqual({ success: true, data: [connectionNamed('only')], count: 1 })
-    const one = await ask('GET', '/api/connections/only')
+    const one = await request('GET', '/api/connections/only')
     expect(one.json).toEqual({ success: true, data: connectionNamed('only') })
-    expect((await ask('DELETE', '/api/connections/only')).json).toEqual({ success: true, data: null })
+    expect((await request('DELETE', '/api/connections/only')).json).toEqual({ success: true, data: null })
   })
 
   it('returns the complete list when it is streamed in chunks', async () => {
-    const ids = Array.from({ length: 250 }, (_, at) => `größe-${at}`)
-    answers.set('services.list', () => ids.map((id) => sampleService({ id })))
-    const { json } = await ask('GET', '/api/swarm/services')
+    const ids = Array.from({ length: 250 }, (_, index) => `größe-${index}`)
+    overrides.set('services.list', () => ids.map((id) => sampleService({ id })))
+    const { json } = await request('GET', '/api/swarm/services')
     expect(json).toMatchObject({ success: true, count: 250, data: ids.map((id) => ({ id })) })
   })
 
   it('paginates a list', async () => {
-    answers.set('services.list', () => ['a', 'b', 'c'].map((id) => sampleService({ id, name: `the ${id}` })))
+    overrides.set('services.list', () => ['a', 'b', 'c'].map((id) => sampleService({ id, name: `the ${id}` })))
     const page = async (query: string) => {
-      const { data, count, next } = (await ask('GET', `/api/swarm/services${query}`)).json ?? {}
+      const { data, count, next } = (await request('GET', `/api/swarm/services${query}`)).json ?? {}
       return [Array.isArray(data) && data.map(({ id }: { id: string }) => id).join(), count, next]
     }
     expect(await page('')).toEqual(['a,b,c', 3, undefined])
@@ -153,8 +153,8 @@ describe('a valid request', () => {
       { kind: 'node.role', node: 'n1', force: true },
     ],
   ])('%s /api/swarm%s runs the action with a REST caller', async (method, path, body, action) => {
-    const answer = await ask(method, `/api/swarm${path}`, body)
-    expect(answer.json).toMatchObject({ success: true, data: { id: 'op1' } })
+    const result = await request(method, `/api/swarm${path}`, body)
+    expect(result.json).toMatchObject({ success: true, data: { id: 'op1' } })
     expect(lastCall()).toMatchObject({
       method: 'actions.run',
       via: 'rest',
@@ -168,9 +168,9 @@ describe('a valid request', () => {
     ['n1?force', 'n1', true],
     ['n1?force=0', 'n1', false],
   ])('DELETE /api/swarm/nodes/%s responds when the node has been removed', async (path, node, force) => {
-    answers.set('actions.get', () => ({ ...operation, state: 'converged' }))
-    const answer = await ask('DELETE', `/api/swarm/nodes/${path}`)
-    expect(answer).toMatchObject({ status: 200, json: { success: true, data: { state: 'converged' } } })
+    overrides.set('actions.get', () => ({ ...operation, state: 'converged' }))
+    const result = await request('DELETE', `/api/swarm/nodes/${path}`)
+    expect(result).toMatchObject({ status: 200, json: { success: true, data: { state: 'converged' } } })
     expect(calls.filter(({ method }) => method.startsWith('actions.'))).toMatchObject([
       { method: 'actions.run', via: 'rest', input: { action: { kind: 'node.remove', node, force } } },
       { method: 'actions.get', input: { operationId: 'op1' } },
@@ -178,12 +178,12 @@ describe('a valid request', () => {
   })
 
   it('creates a service from a draft, with default values', async () => {
-    const answer = await ask('POST', '/api/swarm/services', {
+    const result = await request('POST', '/api/swarm/services', {
       name: 'web',
       image: 'nginx:1.27',
       mode: { kind: 'replicated', replicas: 2 },
     })
-    expect(answer.status).toBe(201)
+    expect(result.status).toBe(201)
     expect(lastCall()?.input).toMatchObject({
       action: { kind: 'service.create', draft: { name: 'web', env: [] } },
     })
@@ -191,18 +191,18 @@ describe('a valid request', () => {
 
   it('passes the other routes to their handlers', async () => {
     for (const path of ['services', 'nodes', 'networks', 'events?limit=5', 'stacks', 'services/web/tasks']) {
-      const answer = await ask('GET', `/api/swarm/${path}`)
-      expect([path, answer.json]).toEqual([path, { success: true, data: [], count: 0 }])
+      const result = await request('GET', `/api/swarm/${path}`)
+      expect([path, result.json]).toEqual([path, { success: true, data: [], count: 0 }])
     }
-    expect((await ask('POST', '/api/connections/only/test')).json).toMatchObject({
+    expect((await request('POST', '/api/connections/only/test')).json).toMatchObject({
       data: { swarm: 'manager' },
     })
-    expect((await ask('PATCH', '/api/connections/only', { readOnly: true })).status).toBe(200)
+    expect((await request('PATCH', '/api/connections/only', { readOnly: true })).status).toBe(200)
     expect(lastCall()?.input).toEqual({ id: 'only', readOnly: true })
   })
 
   it('selects the connection with ?connection=ID', async () => {
-    await ask('GET', '/api/swarm/services?connection=c7')
+    await request('GET', '/api/swarm/services?connection=c7')
     expect(calls).toMatchObject([{ method: 'services.list', input: { connectionId: 'c7' } }])
   })
 })
@@ -210,14 +210,14 @@ describe('a valid request', () => {
 describe('an invalid request', () => {
   it('with a missing or wrong token gets 401 and reaches no handler', async () => {
     for (const authorization of ['', 'Bearer nonsense', `Basic ${token}`, token]) {
-      const answer = await ask('GET', '/api/connections', undefined, { authorization })
-      expect(answer.status).toBe(401)
-      expect(answer.json).toMatchObject({ success: false, code: 'rpc.forbidden' })
+      const result = await request('GET', '/api/connections', undefined, { authorization })
+      expect(result.status).toBe(401)
+      expect(result.json).toMatchObject({ success: false, code: 'rpc.forbidden' })
     }
-    expect((await ask('GET', '/metrics', undefined, { authorization: '' })).status).toBe(401)
-    expect((await ask('GET', '/api/nothing', undefined, { authorization: '' })).status).toBe(401)
+    expect((await request('GET', '/metrics', undefined, { authorization: '' })).status).toBe(401)
+    expect((await request('GET', '/api/nothing', undefined, { authorization: '' })).status).toBe(401)
     expect(
-      (await ask('GET', `/api/connections?token=${token}`, undefined, { authorization: '' })).status,
+      (await request('GET', `/api/connections?token=${token}`, undefined, { authorization: '' })).status,
     ).toBe(401)
     expect(calls).toEqual([])
   })
@@ -257,51 +257,51 @@ describe('an invalid request', () => {
     ['GET', '/api/swarm/services?limit=0', undefined, 'limit'],
     ['GET', '/api/swarm/services?after=gone', undefined, 'after'],
   ])('%s %s %j is rejected at the invalid field', async (method, path, body, field) => {
-    const answer = await ask(method, path, body)
-    expect(answer.status).toBe(400)
-    expect(answer.json).toMatchObject({ success: false, code: 'input.invalid', field })
-    expect(answer.json?.hint).not.toBe('')
+    const result = await request(method, path, body)
+    expect(result.status).toBe(400)
+    expect(result.json).toMatchObject({ success: false, code: 'input.invalid', field })
+    expect(result.json?.hint).not.toBe('')
     expect(calls.map((call) => call.method)).not.toContain('actions.run')
   })
 
   it('with a body that is not a JSON object or is too large gets an error response', async () => {
     for (const body of ['{', '[1]', '"x"', '1']) {
-      expect((await ask('POST', '/api/connections', body)).json).toMatchObject({ code: 'input.invalid' })
+      expect((await request('POST', '/api/connections', body)).json).toMatchObject({ code: 'input.invalid' })
     }
-    const large = await ask('POST', '/api/connections', `{"name":"${'x'.repeat(1_200_000)}"}`)
+    const large = await request('POST', '/api/connections', `{"name":"${'x'.repeat(1_200_000)}"}`)
     expect([large.status, large.json?.code]).toEqual([400, 'input.invalid'])
-    expect((await ask('GET', '/api/connections')).status).toBe(200)
+    expect((await request('GET', '/api/connections')).status).toBe(200)
   })
 
   it('for an unknown route or method gets 404 or 405', async () => {
-    expect(await ask('POST', '/api/swarm/explode', {})).toMatchObject({
+    expect(await request('POST', '/api/swarm/explode', {})).toMatchObject({
       status: 404,
       json: { code: 'rest.unknownRoute' },
     })
-    expect((await ask('GET', '/api/swarm/services/%ff')).status).toBe(400)
-    const wrong = await ask('PUT', '/api/swarm/services/web')
+    expect((await request('GET', '/api/swarm/services/%ff')).status).toBe(400)
+    const wrong = await request('PUT', '/api/swarm/services/web')
     expect(wrong).toMatchObject({ status: 405, json: { code: 'rest.methodNotAllowed' } })
     expect(wrong.headers.get('allow')).toBe('GET, PATCH, DELETE')
-    expect((await ask('POST', '/')).status).toBe(405)
+    expect((await request('POST', '/')).status).toBe(405)
   })
 
   it('without ?connection fails unless exactly one connection exists', async () => {
-    answers.set('connections.list', () => [connectionNamed('a'), connectionNamed('b')])
-    expect(await ask('GET', '/api/swarm/services')).toMatchObject({
+    overrides.set('connections.list', () => [connectionNamed('a'), connectionNamed('b')])
+    expect(await request('GET', '/api/swarm/services')).toMatchObject({
       status: 400,
       json: { code: 'connection.ambiguous' },
     })
-    answers.set('connections.list', () => [])
-    expect((await ask('GET', '/api/swarm/services')).status).toBe(404)
+    overrides.set('connections.list', () => [])
+    expect((await request('GET', '/api/swarm/services')).status).toBe(404)
   })
 })
 
 describe('handler errors', () => {
   it.each(['draft.name', 'action.draft.name'])('an error at %s is reported at `name`', async (field) => {
     const taken = new AppError('engine.conflict', 'There is a service named web already.', { field })
-    answers.set('actions.run', () => Promise.reject(taken))
-    const answer = await ask('POST', '/api/swarm/services', { name: 'web', image: 'nginx' })
-    expect(answer).toMatchObject({ status: 409, json: { code: 'engine.conflict', field: 'name' } })
+    overrides.set('actions.run', () => Promise.reject(taken))
+    const result = await request('POST', '/api/swarm/services', { name: 'web', image: 'nginx' })
+    expect(result).toMatchObject({ status: 409, json: { code: 'engine.conflict', field: 'name' } })
   })
 
   it.each([
@@ -316,30 +316,30 @@ describe('handler errors', () => {
     ['cancelled', 503],
     ['rpc.disconnected', 503],
   ] as const)('%s has status %i', async (code, status) => {
-    answers.set('services.list', () => Promise.reject(new AppError(code, 'It was so.')))
-    const answer = await ask('GET', '/api/swarm/services')
-    expect(answer.status).toBe(status)
-    expect(answer.json).toMatchObject({ success: false, error: 'It was so.', code })
+    overrides.set('services.list', () => Promise.reject(new AppError(code, 'It was so.')))
+    const result = await request('GET', '/api/swarm/services')
+    expect(result.status).toBe(status)
+    expect(result.json).toMatchObject({ success: false, error: 'It was so.', code })
   })
 
   it('an unknown host key comes with its fingerprint and is not saved', async () => {
-    const refusal = new AppError('ssh.hostKeyUnknown', 'Never met.', {
+    const hostKeyError = new AppError('ssh.hostKeyUnknown', 'Never met.', {
       details: { fingerprint: 'SHA256:abc' },
     })
-    answers.set('connections.test', () => Promise.reject(refusal))
+    overrides.set('connections.test', () => Promise.reject(hostKeyError))
     const draft = { name: 'prod', endpoint: { kind: 'ssh', host: '10.0.0.1', user: 'root' } }
-    const answer = await ask('POST', '/api/connections', draft)
-    expect(answer.status).toBe(502)
-    expect(answer.json).toMatchObject({ code: 'ssh.hostKeyUnknown', details: { fingerprint: 'SHA256:abc' } })
+    const result = await request('POST', '/api/connections', draft)
+    expect(result.status).toBe(502)
+    expect(result.json).toMatchObject({ code: 'ssh.hostKeyUnknown', details: { fingerprint: 'SHA256:abc' } })
     expect(calls.map((call) => call.method)).toEqual(['connections.test'])
 
-    answers.set('connections.test', () => Promise.reject(new AppError('ssh.unreachable', 'Down.')))
-    expect((await ask('POST', '/api/connections', draft)).status).toBe(201)
+    overrides.set('connections.test', () => Promise.reject(new AppError('ssh.unreachable', 'Down.')))
+    expect((await request('POST', '/api/connections', draft)).status).toBe(201)
   })
 
   it('the host field may include the user and the port', async () => {
     const endpoint = { kind: 'ssh', host: 'root@10.0.0.1:2222', jump: [{ host: 'ops@gate' }] }
-    expect((await ask('POST', '/api/connections', { name: 'prod', endpoint })).status).toBe(201)
+    expect((await request('POST', '/api/connections', { name: 'prod', endpoint })).status).toBe(201)
     expect(calls.at(-1)?.input).toMatchObject({
       endpoint: {
         host: '10.0.0.1',
@@ -351,11 +351,11 @@ describe('handler errors', () => {
   })
 
   it('an unexpected error is logged, and its message is not sent to the caller', async () => {
-    answers.set('services.list', () => Promise.reject(new Error('hunter2')))
-    const answer = await ask('GET', '/api/swarm/services')
-    expect(answer.status).toBe(500)
-    expect(answer.text).not.toContain('hunter2')
-    expect(faults).toHaveLength(1)
+    overrides.set('services.list', () => Promise.reject(new Error('hunter2')))
+    const result = await request('GET', '/api/swarm/services')
+    expect(result.status).toBe(500)
+    expect(result.text).not.toContain('hunter2')
+    expect(logEntries).toHaveLength(1)
   })
 })
 
@@ -372,7 +372,7 @@ describe('logs', () => {
   })
 
   it('are sent as text, with notes and truncated lines marked', async () => {
-    answers.set('logs.read', async function* () {
+    overrides.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('one'), { ...line('two'), cut: true }] }
       yield { kind: 'note', at: '2026-01-01T00:00:00.000Z', text: 'node3 is out of reach' }
       yield {
@@ -382,11 +382,11 @@ describe('logs', () => {
         command: 'docker service update',
       }
     })
-    const answer = await ask('GET', '/api/swarm/services/web/logs?tail=10&since=15m')
-    expect(answer.text).toBe(
+    const result = await request('GET', '/api/swarm/services/web/logs?tail=10&since=15m')
+    expect(result.text).toBe(
       'one\ntwo [cut at 1 MiB]\n# node3 is out of reach\n# Docker keeps no logs.\n# docker service update\n',
     )
-    expect(answer.headers.get('content-type')).toBe('text/plain; charset=utf-8')
+    expect(result.headers.get('content-type')).toBe('text/plain; charset=utf-8')
     expect(lastCall()?.input).toEqual({
       connectionId: 'only',
       target: { kind: 'service', id: 's1' },
@@ -394,46 +394,46 @@ describe('logs', () => {
       tail: 10,
       since: '15m',
     })
-    const stamped = await ask('GET', '/api/swarm/services/web/logs?timestamps=true')
+    const stamped = await request('GET', '/api/swarm/services/web/logs?timestamps=true')
     expect(stamped.text).toMatch(/^2026-01-01T00:00:00.000000001Z one\n/)
   })
 
   it('get a normal error response if they fail before the first line', async () => {
     // oxlint-disable-next-line require-yield
-    answers.set('logs.read', async function* () {
+    overrides.set('logs.read', async function* () {
       throw new AppError('engine.notFound', 'There is no service web.')
     })
-    expect(await ask('GET', '/api/swarm/services/web/logs')).toMatchObject({
+    expect(await request('GET', '/api/swarm/services/web/logs')).toMatchObject({
       status: 404,
       json: { code: 'engine.notFound' },
     })
   })
 
   it('stream with follow until the client disconnects, which aborts the handler', async () => {
-    answers.set('logs.read', async function* () {
+    overrides.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('first')] }
       await new Promise(() => {})
     })
-    const leave = new AbortController()
+    const controller = new AbortController()
     const response = await fetch(new URL('/api/swarm/services/web/logs?follow=true', host.address), {
       headers: { authorization: `Bearer ${token}` },
-      signal: leave.signal,
+      signal: controller.signal,
     })
     const reader = response.body!.getReader()
     expect(new TextDecoder().decode((await reader.read()).value)).toBe('first\n')
     const { signal } = lastCall()!
     expect(signal.aborted).toBe(false)
-    leave.abort()
+    controller.abort()
     await new Promise((resolve) => signal.addEventListener('abort', resolve))
   })
 
   it('report a failure mid-stream and close the connection', async () => {
-    answers.set('logs.read', async function* () {
+    overrides.set('logs.read', async function* () {
       yield { kind: 'lines', lines: [line('first')] }
       throw new AppError('link.lost', 'The link is gone.')
     })
-    const text = await ask('GET', '/api/swarm/services/web/logs').then(
-      (answer) => answer.text,
+    const text = await request('GET', '/api/swarm/services/web/logs').then(
+      (result) => result.text,
       () => 'broken off',
     )
     expect(text).toMatch(/broken off|# The link is gone\./)
@@ -446,7 +446,7 @@ it('survives a request that is not HTTP', async () => {
     socket.on('close', () => resolve())
     socket.resume()
   })
-  expect((await ask('GET', '/api/connections')).status).toBe(200)
+  expect((await request('GET', '/api/connections')).status).toBe(200)
 })
 
 /** fetch forbids setting Host and Origin. */

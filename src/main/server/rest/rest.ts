@@ -4,22 +4,22 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { asAppError } from '../../../shared/rpc/dispatch.ts'
 import type { Log } from '../../core/deps.ts'
-import { pageOf } from './page.ts'
+import { paginate } from './page.ts'
 import { readBody } from './request.ts'
 import { sendData, sendError, sendText } from './response.ts'
 import type { Route } from './route.ts'
 import { routes } from './routes.ts'
 
 /** Never rejects. */
-export async function answerRest(
+export async function handleRestRequest(
   client: Client,
   log: Log,
   request: IncomingMessage,
   response: ServerResponse,
   url: URL,
 ): Promise<void> {
-  const gone = new AbortController()
-  response.once('close', () => gone.abort())
+  const disconnected = new AbortController()
+  response.once('close', () => disconnected.abort())
   try {
     const { route, params } = findRoute(
       request.method === 'HEAD' ? 'GET' : (request.method ?? ''),
@@ -30,21 +30,21 @@ export async function answerRest(
       query: url.searchParams,
       param: (name) => params[name] ?? '',
       body: route.method === 'GET' ? {} : await readBody(request, route.maxBodyBytes),
-      signal: gone.signal,
+      signal: disconnected.signal,
     })
-    const page = route.method === 'GET' ? pageOf(result, url.searchParams) : result
-    if (page.kind === 'text') await sendText(response, page.pieces)
+    const page = route.method === 'GET' ? paginate(result, url.searchParams) : result
+    if (page.kind === 'text') await sendText(response, page.chunks)
     else await sendData(response, route.status ?? 200, page.data, page.extra)
   } catch (error) {
-    if (gone.signal.aborted) return
-    const shown = asAppError(error, `${request.method} ${url.pathname}`)
+    if (disconnected.signal.aborted) return
+    const appError = asAppError(error, `${request.method} ${url.pathname}`)
     // The client already logs unexpected errors from contract methods. This logs errors from route code.
-    if (shown !== error) log('error', shown.message, { error })
+    if (appError !== error) log('error', appError.message, { error })
     if (error instanceof MethodNotAllowed) response.setHeader('allow', error.allowed.join(', '))
     // The unread part of the body must not be parsed as the next request.
     if (!request.complete) response.setHeader('connection', 'close')
-    if (!response.headersSent) return sendError(response, shown)
-    response.end(`# ${shown.message} ${shown.hint}\n`, () => response.destroy())
+    if (!response.headersSent) return sendError(response, appError)
+    response.end(`# ${appError.message} ${appError.hint}\n`, () => response.destroy())
   }
 }
 
@@ -61,9 +61,9 @@ function findRoute(
   method: string,
   path: string,
 ): { readonly route: Route; readonly params: Readonly<Record<string, string>> } {
-  const parts = pathParts(path)
+  const segments = splitPath(path)
   const found = routes.flatMap((route) => {
-    const params = match(route.path.split('/').slice(1), parts)
+    const params = match(route.path.split('/').slice(1), segments)
     return params === null ? [] : [{ route, params }]
   })
   const chosen = found.find(({ route }) => route.method === method)
@@ -78,7 +78,7 @@ function findRoute(
   throw new AppError('rest.unknownRoute', `The route ${path} does not exist in this version of Swarmdeck.`)
 }
 
-function pathParts(path: string): readonly string[] {
+function splitPath(path: string): readonly string[] {
   try {
     return path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent)
   } catch (cause) {
@@ -86,13 +86,13 @@ function pathParts(path: string): readonly string[] {
   }
 }
 
-function match(pattern: readonly string[], parts: readonly string[]): Record<string, string> | null {
-  if (pattern.length !== parts.length) return null
+function match(pattern: readonly string[], segments: readonly string[]): Record<string, string> | null {
+  if (pattern.length !== segments.length) return null
   const params: Record<string, string> = {}
   for (const [index, expected] of pattern.entries()) {
-    const part = parts[index] ?? ''
-    if (expected.startsWith(':') && part !== '') params[expected.slice(1)] = part
-    else if (expected !== part) return null
+    const segment = segments[index] ?? ''
+    if (expected.startsWith(':') && segment !== '') params[expected.slice(1)] = segment
+    else if (expected !== segment) return null
   }
   return params
 }

@@ -6,7 +6,7 @@ import { personDraft, type PersonDraft } from '../../../shared/model/person.ts'
 import { localClient } from '../../../shared/rpc/localClient.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import type { WebHost } from '../webHost.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 
 let app: TestApp
 let host: WebHost
@@ -34,7 +34,7 @@ const failing = [{ kind: 'node.availability', node: 'nosuch', availability: 'act
 function apiFor(token?: string) {
   const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
   const request = (method: string, path: string, body?: object) =>
-    askHost(host, method, `/api/automation${path}`, body, headers)
+    sendRequest(host, method, `/api/automation${path}`, body, headers)
   const add = async (fields: object = {}): Promise<string> => {
     const rule = { name: 'Test', schedule: '0 0 1 1 *', actions: restart('shop_web'), ...fields }
     const { json } = await request('POST', '', rule)
@@ -185,7 +185,7 @@ describe('tokens', () => {
     await request('PATCH', takenOver, { on: true })
     const owned = [created, edited].map((path) => ({ id: path.slice(1) }))
     expect((await admin.people.list()).find(({ name }) => name === 'mia')?.rules).toMatchObject(owned)
-    expect(await askHost(host, 'DELETE', '/api/people/mia')).toMatchObject(withData({ disabledRules: owned }))
+    expect(await sendRequest(host, 'DELETE', '/api/people/mia')).toMatchObject(withData({ disabledRules: owned }))
     expect(await admin.actions.audit({ limit: 20 })).toContainEqual(
       expect.objectContaining({ who: 'ada', what: 'rule.change', target: 'Edited' }),
     )

@@ -8,7 +8,7 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { statusOf, type RestResponse } from './response.ts'
 import { routes } from './routes.ts'
 
-const begun = sampleOperation({
+const started = sampleOperation({
   id: 'op1',
   connectionId: 'only',
   action: { kind: 'stack.deploy', stack: 'shop', plan: 'plan1' },
@@ -23,43 +23,43 @@ interface Call {
 }
 
 /** Calls a route. The operation reaches its final state on the second poll. */
-async function ask(
+async function callRoute(
   method: string,
   path: string,
   body: Readonly<Record<string, unknown>>,
-  ended: Partial<Operation> = { state: 'converged' },
+  outcome: Partial<Operation> = { state: 'converged' },
   plan: () => unknown = () => ({ id: 'plan1' }),
-): Promise<{ readonly answer: RestResponse; readonly calls: readonly Call[] }> {
+): Promise<{ readonly response: RestResponse; readonly calls: readonly Call[] }> {
   const calls: Call[] = []
-  const note =
+  const stubMethod =
     <T>(name: string, value: () => T) =>
     (input: unknown): Promise<T> => {
       calls.push({ method: name, input })
       return new Promise((resolve) => resolve(value()))
     }
-  let looks = 0
+  let pollCount = 0
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { list: note('connections.list', () => [{ id: 'only' }]) },
-    stacks: { plan: note('stacks.plan', plan) },
+    connections: { list: stubMethod('connections.list', () => [{ id: 'only' }]) },
+    stacks: { plan: stubMethod('stacks.plan', plan) },
     actions: {
-      run: note('actions.run', () => begun),
-      get: note('actions.get', () => (looks++ === 0 ? begun : { ...begun, ...ended })),
+      run: stubMethod('actions.run', () => started),
+      get: stubMethod('actions.get', () => (pollCount++ === 0 ? started : { ...started, ...outcome })),
     },
   } as unknown as Client
   const route = routes.find((each) => each.method === method && each.path === path)
   if (route === undefined) throw new Error(`no route ${method} ${path}`)
-  const answer = await route.run({
+  const response = await route.run({
     client,
     body,
     query: new URLSearchParams(),
     param: () => 'shop',
     signal: new AbortController().signal,
   })
-  return { answer, calls }
+  return { response, calls }
 }
-const deploy = (body: Readonly<Record<string, unknown>>, ended?: Partial<Operation>, plan?: () => unknown) =>
-  ask('POST', '/api/swarm/deploy-stack', body, ended, plan)
+const deploy = (body: Readonly<Record<string, unknown>>, outcome?: Partial<Operation>, plan?: () => unknown) =>
+  callRoute('POST', '/api/swarm/deploy-stack', body, outcome, plan)
 const compose = 'services: {web: {image: nginx}}'
 
 describe('POST /api/swarm/deploy-stack', () => {
@@ -70,7 +70,7 @@ describe('POST /api/swarm/deploy-stack', () => {
   })
 
   it('creates a plan, deploys it and returns the outcome', async () => {
-    const { answer, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
+    const { response, calls } = await deploy({ name: 'shop', compose, env: { TAG: 2, ON: true } })
     expect(calls.map(({ method }) => method)).toEqual([
       'connections.list',
       'stacks.plan',
@@ -98,7 +98,7 @@ describe('POST /api/swarm/deploy-stack', () => {
       connectionId: 'only',
       action: { kind: 'stack.deploy', stack: 'shop', plan: 'plan1' },
     })
-    expect(answer).toMatchObject({ kind: 'data', data: { state: 'converged', plan: { id: 'plan1' } } })
+    expect(response).toMatchObject({ kind: 'data', data: { state: 'converged', plan: { id: 'plan1' } } })
   })
 
   it('accepts variables as a list and the stack file as a JSON object', async () => {
@@ -140,14 +140,14 @@ describe('POST /api/swarm/deploy-stack', () => {
   })
 
   it('returns only the plan for a dry run', async () => {
-    const { answer, calls } = await deploy({ name: 'shop', compose, dryRun: true, prune: true })
-    expect(answer).toEqual({ kind: 'data', data: { id: 'plan1' } })
+    const { response, calls } = await deploy({ name: 'shop', compose, dryRun: true, prune: true })
+    expect(response).toEqual({ kind: 'data', data: { id: 'plan1' } })
     expect(calls.map(({ method }) => method)).not.toContain('actions.run')
   })
 
   it('returns the current state immediately if `wait` is 0', async () => {
-    const { answer, calls } = await deploy({ name: 'shop', compose, wait: 0 })
-    expect(answer).toMatchObject({ data: { state: 'running' } })
+    const { response, calls } = await deploy({ name: 'shop', compose, wait: 0 })
+    expect(response).toMatchObject({ data: { state: 'running' } })
     expect(calls.map(({ method }) => method)).not.toContain('actions.get')
   })
 
@@ -192,15 +192,15 @@ describe('POST /api/swarm/deploy-stack', () => {
 })
 
 describe('DELETE /api/swarm/stacks/NAME', () => {
-  const remove = (ended: Partial<Operation>, body = {}) =>
-    ask('DELETE', '/api/swarm/stacks/:stack', body, ended)
+  const remove = (outcome: Partial<Operation>, body = {}) =>
+    callRoute('DELETE', '/api/swarm/stacks/:stack', body, outcome)
 
   it('responds when the stack has been removed', async () => {
-    const { answer, calls } = await remove(
+    const { response, calls } = await remove(
       { state: 'converged' },
       { volumes: [{ node: 'n1', name: 'shop_data' }] },
     )
-    expect(answer).toMatchObject({ data: { state: 'converged' } })
+    expect(response).toMatchObject({ data: { state: 'converged' } })
     expect(calls[1]?.input).toMatchObject({
       action: { kind: 'stack.remove', stack: 'shop', volumes: [{ node: 'n1', name: 'shop_data' }] },
     })

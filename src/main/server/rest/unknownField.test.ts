@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { action } from '../../../shared/actions/index.ts'
 import { connectionDraft } from '../../../shared/model/connection.ts'
-import { refuseUnknown } from './unknownField.ts'
+import { rejectUnknownFields } from './unknownField.ts'
 
 const network = { kind: 'network.create', name: 'n' }
 
@@ -16,7 +16,7 @@ it.each([
     'The valid fields are service, replicas, from, stackFile, acceptDataLoss.',
   ],
 ])('rejects %j and suggests valid fields', (given, field, hint) => {
-  expect(() => refuseUnknown(action, given)).toThrow(
+  expect(() => rejectUnknownFields(action, given)).toThrow(
     expect.objectContaining({ code: 'input.invalid', field, hint }),
   )
 })
@@ -24,9 +24,9 @@ it.each([
 it('accepts known fields at any depth, null values and free-form keys', () => {
   const jump = [{ host: 'b', user: 'me', auth: { kind: 'agent' } }]
   const endpoint = { kind: 'ssh', host: 'a', user: 'me', hostKey: null, jump }
-  expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint, id: null })).not.toThrow()
-  expect(() => refuseUnknown(action, { ...network, labels: { any: 'name' } })).not.toThrow()
-  expect(() => refuseUnknown(z.looseObject({}), { any: 1 })).not.toThrow()
+  expect(() => rejectUnknownFields(connectionDraft, { name: 'prod', endpoint, id: null })).not.toThrow()
+  expect(() => rejectUnknownFields(action, { ...network, labels: { any: 'name' } })).not.toThrow()
+  expect(() => rejectUnknownFields(z.looseObject({}), { any: 1 })).not.toThrow()
   const deep = { ...endpoint, jump: [{ ...jump[0], Port: 22 }] }
-  expect(() => refuseUnknown(connectionDraft, { name: 'prod', endpoint: deep })).toThrow('Unknown field Port')
+  expect(() => rejectUnknownFields(connectionDraft, { name: 'prod', endpoint: deep })).toThrow('Unknown field Port')
 })

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { dockerOn, labApp, type LabApp } from '../../../testing/lab/labApp.ts'
 import { addressOfNode, hasLab, labScript, sshTo, tryOn } from '../../../testing/lab/labMachines.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../webHost.ts'
 
 const image = (name: string): string => `registry.lab:5000/${name}`
@@ -82,7 +82,7 @@ describe.skipIf(!hasLab)('REST on a real swarm', () => {
   it('limits logs by `tail` for each task, and by `since`', async () => {
     createService('chatty:1.0', '--replicas=2', '--env=RATE=20', '--constraint=node.hostname==node1')
     const countLines = async (query: string): Promise<number> => {
-      const { status, text } = await askHost(host, 'GET', `/api/swarm/services/rest_web/logs?${query}`)
+      const { status, text } = await sendRequest(host, 'GET', `/api/swarm/services/rest_web/logs?${query}`)
       expect(status).toBe(200)
       return text.match(/^line \d+ from/gm)?.length ?? 0
     }

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { type DemoEngine, startDemoEngine } from '../../../demo/engine.ts'
 import { testApp, type TestApp } from '../../../testing/appFixture.ts'
 import { restClient, type RestClient } from '../../../testing/server/restClient.ts'
-import { askHost, startTestHost } from '../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../webHost.ts'
 
 const image = 'registry.lab:5000/web:1.0'
@@ -152,7 +152,7 @@ describe('the cluster', () => {
       replicas: { desired: 3, running: 3 },
     })
     await poll('health').toMatchObject({ overall: 'healthy' })
-    const metrics = await askHost(host, 'GET', '/metrics')
+    const metrics = await sendRequest(host, 'GET', '/metrics')
     expect(metrics.headers.get('content-type')).toMatch(/^text\/plain/)
     expect(metrics.text).toMatch(/^swarmdeck_replicas_running\{connection="demo"\} 3$/m)
 

@@ -3,8 +3,8 @@ import { Button } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useAct } from './useAct.tsx'
-import { neededFor, useBlocked } from './useBlocked.ts'
+import { useActionDialog } from './useAct.tsx'
+import { getRequiredAccess, useBlocked } from './useBlocked.ts'
 
 export interface ActionButtonProps {
   readonly action: ActionInput | readonly ActionInput[]
@@ -12,7 +12,7 @@ export interface ActionButtonProps {
   readonly children: ReactNode
   readonly color?: 'red'
   /** A reason specific to this object. Cluster-wide reasons are checked automatically. */
-  readonly unfit?: string | null
+  readonly disabledReason?: string | null
   readonly size?: 'xs' | 'sm'
   /** Use for at most one button per view. */
   readonly isPrimary?: boolean
@@ -23,14 +23,14 @@ export function ActionButton({
   icon,
   children,
   color,
-  unfit = null,
+  disabledReason = null,
   size = 'sm',
   isPrimary = false,
 }: ActionButtonProps) {
-  const act = useAct()
-  const blocked = useBlocked(neededFor([action].flat()))
+  const act = useActionDialog()
+  const blocked = useBlocked(getRequiredAccess([action].flat()))
   return (
-    <DisabledReason reason={blocked ?? unfit}>
+    <DisabledReason reason={blocked ?? disabledReason}>
       <Button
         variant={isPrimary ? 'filled' : 'default'}
         size={size}

@@ -11,12 +11,12 @@ import type { ClusterStore } from '../../api/clusterStore.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { useLater } from '../automation/useLater.tsx'
-import type { WhenTyped } from '../automation/useWhen.ts'
-import { WhenChoice } from '../automation/WhenFields.tsx'
+import { useSaveAsRule } from '../automation/useLater.tsx'
+import type { TriggerValues } from '../automation/useWhen.ts'
+import { TriggerPicker } from '../automation/WhenFields.tsx'
 import { provisionalTitle, targetOf, mergePreviews } from './actionWords.ts'
 import { DataRiskNotice, unlessDataRisk, useDataConsent } from './DataRiskNotice.tsx'
-import { Unattended } from './Unattended.tsx'
+import { UnattendedNotice } from './Unattended.tsx'
 import { useDialogBlock } from './useBlocked.ts'
 import { StackFileChoice } from './StackFileChoice.tsx'
 import { withTypedName } from './withTypedName.ts'
@@ -35,17 +35,17 @@ export interface ActionFormProps {
   /** The title until the preview supplies one. By default, it is derived from the actions. */
   readonly provisional?: string
   /** False while a field is invalid or unchanged. There is no preview then, and the button is disabled. */
-  readonly asked?: boolean | ((isLater: boolean) => boolean)
+  readonly isReady?: boolean | ((isLater: boolean) => boolean)
   /** True while a required checkbox is unchecked. The preview is still shown. */
   readonly held?: boolean
   /** True while the input is being debounced. The last preview stays visible, and the button waits. */
   readonly settling?: boolean
   /** Called when the user has seen a conflict. Should adopt the latest state as the new baseline. */
-  readonly onLookAgain?: () => void
+  readonly onRecheck?: () => void
   /** A function receives the current preview and error. */
-  readonly children?: ReactNode | ((seen: SeenSoFar) => ReactNode)
+  readonly children?: ReactNode | ((state: ActionFormState) => ReactNode)
   /** Rendered below the error, to offer a way to proceed. */
-  readonly afterRefusal?: (refusal: AppErrorData) => ReactNode
+  readonly afterError?: (refusal: AppErrorData) => ReactNode
   /** Whether `children` contain a field to focus. Default: true if there are children. */
   readonly hasField?: boolean
   /** The actions of a rule, if they differ from those that are previewed and run now. */
@@ -54,11 +54,11 @@ export interface ActionFormProps {
   readonly onLater?: (isLater: boolean) => void
 }
 
-export interface SeenSoFar {
+export interface ActionFormState {
   readonly preview: ActionPreview | null
   readonly refusal: AppErrorData | null
   /** When the action should run. */
-  readonly kind: WhenTyped['kind']
+  readonly kind: TriggerValues['kind']
 }
 
 export function ActionForm(props: ActionFormProps) {
@@ -69,15 +69,15 @@ export function ActionForm(props: ActionFormProps) {
     onTitle,
     onClose,
     onAccepted = onClose,
-    asked: isAsked = true,
+    isReady = true,
     held = false,
     settling = false,
-    onLookAgain,
+    onRecheck,
     children,
-    afterRefusal,
+    afterError,
     hasField = children !== undefined,
   } = props
-  const later = useLater(connectionId, onClose)
+  const later = useSaveAsRule(connectionId, onClose)
   const { isEditing } = later
   const [changesFile, setChangesFile] = useState(
     !isEditing || ('stackFile' in actions[0] && actions[0].stackFile === true),
@@ -86,21 +86,21 @@ export function ActionForm(props: ActionFormProps) {
     () => [withStackFile(actions, changesFile), withStackFile(keptAs, changesFile)],
     [actions, keptAs, changesFile],
   )
-  const { kind } = later.read.typed
+  const { kind } = later.trigger.values
   const mayRepeatAll = actions.every(mayRepeat)
-  const asked = typeof isAsked === 'boolean' ? isAsked : isAsked(mayRepeatAll && kind !== 'now')
+  const prepared = typeof isReady === 'boolean' ? isReady : isReady(mayRepeatAll && kind !== 'now')
   const {
-    preview: answer,
+    preview: latestPreview,
     isCurrent,
     error,
     retry,
-  } = usePreview(connectionId, wanted, asked && !settling, known)
-  const preview = asked ? answer : null
+  } = usePreview(connectionId, wanted, prepared && !settling, known)
+  const preview = prepared ? latestPreview : null
   const run = useRunActions(connectionId, onAccepted)
   const blocked = useDialogBlock(connectionId, actions)
   // An action that needs a typed confirmation cannot run unattended.
-  const mayBeLater = mayRepeatAll && (preview?.typedName ?? null) === null
-  const isLater = isEditing || (mayBeLater && kind !== 'now')
+  const canSchedule = mayRepeatAll && (preview?.typedName ?? null) === null
+  const isLater = isEditing || (canSchedule && kind !== 'now')
   const { onLater } = props
   useEffect(() => onLater?.(isLater), [onLater, isLater])
   // With autoscaling, the replica count is not known in advance.
@@ -114,15 +114,15 @@ export function ActionForm(props: ActionFormProps) {
     // oxlint-disable-next-line react/exhaustive-deps
   }, [title])
 
-  const isComing = settling || !isCurrent
+  const isPreviewPending = settling || !isCurrent
   const consent = useDataConsent(preview?.dataRisks, run.error)
   const refusal = unlessDataRisk(run.error) ?? later.error ?? error
-  const lookAgain = () => {
+  const recheck = () => {
     run.reset()
-    onLookAgain?.()
+    onRecheck?.()
     retry()
   }
-  const canLookAgain = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
+  const canRecheck = refusal !== null && (run.error === null || refusal.code === 'engine.conflict')
   const content =
     typeof children === 'function' ? children({ preview, refusal, kind: isLater ? kind : 'now' }) : children
   // A consent checkbox goes below the consequences that it refers to.
@@ -154,44 +154,44 @@ export function ActionForm(props: ActionFormProps) {
       waiting={
         // A rule stays editable while its cluster is unreachable, so editing does not wait for the preview.
         isEditing
-          ? held || settling || !asked
+          ? held || settling || !prepared
           : held ||
-            isComing ||
+            isPreviewPending ||
             preview === null ||
             error !== null ||
-            (isLater ? later.read.when === null : consent.isMissing)
+            (isLater ? later.trigger.when === null : consent.isMissing)
       }
-      coming={asked && !held && (isEditing ? settling : isComing && (settling || error === null))}
+      pending={prepared && !held && (isEditing ? settling : isPreviewPending && (settling || error === null))}
       error={refusal}
       {...(run.errorTitle === undefined ? {} : { errorTitle: run.errorTitle })}
       errorAction={
-        canLookAgain ? (
-          <Button size="xs" variant="default" onClick={lookAgain}>
+        canRecheck ? (
+          <Button size="xs" variant="default" onClick={recheck}>
             Check again
           </Button>
         ) : undefined
       }
-      afterError={refusal === null ? undefined : afterRefusal?.(refusal)}
+      afterError={refusal === null ? undefined : afterError?.(refusal)}
       hasField={hasField}
       fields={isFieldsFirst && content}
     >
       {!isFieldsFirst && content}
       <DataRiskNotice connectionId={connectionId} consent={consent} isRule={isLater} />
-      {mayBeLater && !isEditing && (preview !== null || !asked) && (
-        <WhenChoice
-          read={later.read}
-          scaled={
+      {canSchedule && !isEditing && (preview !== null || !prepared) && (
+        <TriggerPicker
+          trigger={later.trigger}
+          scaleTarget={
             actions.length === 1 && actions[0].kind === 'service.scale'
               ? { connectionId, service: actions[0].service }
               : null
           }
         />
       )}
-      {isLater && <Unattended connectionId={connectionId} risks={preview?.unattended ?? []} />}
+      {isLater && <UnattendedNotice connectionId={connectionId} risks={preview?.unattended ?? []} />}
       {preview?.stackFile && (
         <StackFileChoice file={preview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
       )}
-      {preview === null && error === null && asked && <LoadingRows label="Loading preview" rows={2} />}
+      {preview === null && error === null && prepared && <LoadingRows label="Loading preview" rows={2} />}
     </ConfirmForm>
   )
 }
@@ -209,9 +209,9 @@ const withStackFile = (
   [first, ...rest]: readonly [ActionInput, ...ActionInput[]],
   stackFile: boolean,
 ): readonly [ActionInput, ...ActionInput[]] => {
-  const asked = (each: ActionInput): ActionInput =>
+  const prepared = (each: ActionInput): ActionInput =>
     CHANGES_STACK_FILE.has(each.kind) ? Object.assign({}, each, { stackFile }) : each
-  return [asked(first), ...rest.map(asked)]
+  return [prepared(first), ...rest.map(prepared)]
 }
 
 export interface RunActions {
@@ -279,9 +279,9 @@ export interface Preview {
   readonly retry: () => void
 }
 
-const everyMs = 5_000
+const REFETCH_INTERVAL_MS = 5_000
 /** Throttles refetches for a cluster that changes constantly. */
-const atMostEveryMs = 1_500
+const MIN_REFETCH_MS = 1_500
 
 /**
  * Loads the previews of the actions and merges them into one.
@@ -301,15 +301,15 @@ export function usePreview(
       queryFn: ({ signal }: { readonly signal: AbortSignal }) =>
         client.actions.preview({ connectionId, action }, { signal }),
       enabled,
-      refetchInterval: everyMs,
+      refetchInterval: REFETCH_INTERVAL_MS,
       staleTime: 0,
       gcTime: 0,
     })),
   })
-  const askAgain = async (): Promise<void> => {
+  const refetch = async (): Promise<void> => {
     await Promise.all(results.map((result) => result.refetch({ cancelRefetch: false })))
   }
-  useEachChange(useLiveCluster(connectionId), enabled, askAgain)
+  useClusterChange(useLiveCluster(connectionId), enabled, refetch)
   const previews = results.flatMap((result) => result.data ?? [])
   const failed = results.find((result) => result.error !== null)
   const signature = previews.map((each) => each.asOf).join()
@@ -322,13 +322,13 @@ export function usePreview(
     preview: merged ?? last,
     isCurrent: merged !== null,
     error: failed === undefined ? null : errorData(failed.error),
-    retry: () => void askAgain(),
+    retry: () => void refetch(),
   }
 }
 
 /** Calls `onChange` when the cluster's objects change. Calls are throttled and never overlap. */
-function useEachChange(store: ClusterStore | null, enabled: boolean, onChange: () => Promise<void>): void {
-  const tell = useEffectEvent(onChange)
+function useClusterChange(store: ClusterStore | null, enabled: boolean, onChange: () => Promise<void>): void {
+  const notify = useEffectEvent(onChange)
   useEffect(() => {
     if (store === null || !enabled) return undefined
     const objects = (): readonly unknown[] => {
@@ -338,20 +338,20 @@ function useEachChange(store: ClusterStore | null, enabled: boolean, onChange: (
     let known = objects()
     let timer: ReturnType<typeof setTimeout> | null = null
     let isOpen = true
-    const look = (): void => {
+    const check = (): void => {
       if (!isOpen || timer !== null || objects().every((each, index) => each === known[index])) return
       timer = setTimeout(() => {
         known = objects()
-        void tell().finally(() => {
+        void notify().finally(() => {
           timer = null
-          look()
+          check()
         })
-      }, atMostEveryMs)
+      }, MIN_REFETCH_MS)
     }
-    const leave = store.subscribe(look)
+    const unsubscribe = store.subscribe(check)
     return () => {
       isOpen = false
-      leave()
+      unsubscribe()
       if (timer !== null) clearTimeout(timer)
     }
   }, [store, enabled])

@@ -7,7 +7,7 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import { dataRiskDetails, type DataRisk } from '../../../shared/model/dataRisk.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 
 export interface DataConsent {
   readonly risks: readonly DataRisk[]
@@ -110,7 +110,7 @@ function PinButton({ connectionId, risk, onPinned }: PinButtonProps) {
         },
       }),
     onSuccess: () => onPinned(risk),
-    onError: tellFailure,
+    onError: notifyError,
   })
   if (pin === undefined) return null
   return (

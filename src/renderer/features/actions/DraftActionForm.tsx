@@ -3,7 +3,7 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useMemo } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm, type ActionFormProps } from './ActionForm.tsx'
-import { unasked } from './unasked.ts'
+import { placeholderAction } from './unasked.ts'
 
 const TYPING_DELAY_MS = 250
 
@@ -23,7 +23,7 @@ export interface DraftActionFormProps extends Omit<
 }
 
 export function DraftActionForm({
-  action = unasked,
+  action = placeholderAction,
   isReady = true,
   masked,
   ...props
@@ -39,7 +39,7 @@ export function DraftActionForm({
     <ActionForm
       {...props}
       {...settled}
-      asked={isReady && action !== unasked}
+      isReady={isReady && action !== placeholderAction}
       settling={settled !== current}
     />
   )

@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { health, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { FindingNotice } from './FindingNotice.tsx'
 
 it('shows a matching finding with its cause and remedy, and no findings about other objects', async () => {
@@ -12,13 +12,13 @@ it('shows a matching finding with its cause and remedy, and no findings about ot
     remedy: 'Publish the port in host mode.',
     link: null,
   })
-  const picture = { health: health({ ongoing: [mesh] }) }
-  const drawn = drawCluster(<FindingNotice kind="meshMissing" id={null} />, { picture })
+  const state = { health: health({ ongoing: [mesh] }) }
+  const drawn = renderCluster(<FindingNotice kind="meshMissing" id={null} />, { snapshot: state })
   expect(screen.getByText('Published ports of web do not answer on node2')).toBeVisible()
   expect(screen.getByRole('status')).toHaveTextContent(
     /The mesh needs ip_vs\.\s*Publish the port in host mode\./,
   )
   expect(await accessibilityFindings()).toEqual([])
-  drawn.show(<FindingNotice kind="meshMissing" id="s1" />)
+  drawn.rerender(<FindingNotice kind="meshMissing" id="s1" />)
   expect(screen.queryByRole('status')).toBeNull()
 })

@@ -4,7 +4,7 @@ import { useClusterSelect } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { ActionButton } from './ActionButton.tsx'
 import classes from './FindingNotice.module.css'
-import { capital } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/words.ts'
 
 export interface FindingNoticeProps {
   readonly kind: HealthReason['kind']
@@ -13,7 +13,7 @@ export interface FindingNoticeProps {
 }
 
 export function FindingNotice({ kind, id }: FindingNoticeProps) {
-  const health = useClusterSelect((picture) => picture.health)
+  const health = useClusterSelect((state) => state.health)
   const all = health === null ? [] : [...health.reasons, ...health.ongoing]
   const finding = all.find((each) => each.kind === kind && (each.link?.id ?? null) === id)
   if (finding === undefined) return null
@@ -22,12 +22,12 @@ export function FindingNotice({ kind, id }: FindingNoticeProps) {
     <div className={classes.notice}>
       <AttentionNotice
         tone="warn"
-        title={link !== null && text.startsWith(link.name) ? text : capital(text)}
+        title={link !== null && text.startsWith(link.name) ? text : capitalize(text)}
         {...(action === null
           ? {}
           : { actions: <ActionButton action={action.action}>{action.label}</ActionButton> })}
       >
-        {because !== null && <p>{capital(because)}.</p>}
+        {because !== null && <p>{capitalize(because)}.</p>}
         {remedy}
       </AttentionNotice>
     </div>

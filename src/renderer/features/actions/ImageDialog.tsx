@@ -10,7 +10,7 @@ import { withoutDigest } from '../../../shared/text/words.ts'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { RaiseInstead } from '../databases/RaiseInstead.tsx'
+import { UpgradeButton } from '../databases/RaiseInstead.tsx'
 import { ActionForm } from './ActionForm.tsx'
 import { withoutFrom } from './withoutFrom.ts'
 
@@ -43,44 +43,44 @@ export interface ImageDialogProps {
 
 export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
   const [wanted, setWanted] = useState<Actions>([withDefaults(all[0]), ...all.slice(1).map(withDefaults)])
-  const [asked] = wanted
+  const [primary] = wanted
   const isOne = wanted.length === 1
   // The actions of a saved rule may differ from each other, so only what the user changes applies to all of them.
   const noChoices: Pick<ChangeImage, 'newest' | 'withRegistryAuth'> = {}
   const form = useFormState({
-    initial: { image: asked.image, choices: noChoices },
+    initial: { image: primary.image, choices: noChoices },
     validate: (values) => validate(imageField, values),
   })
   const { choices } = form.values
-  const { newest, withRegistryAuth = false } = { ...asked, ...choices }
+  const { newest, withRegistryAuth = false } = { ...primary, ...choices }
   const isByVersion = newest === 'patch' || newest === 'minor'
-  const [settled] = useDebouncedValue(form.data?.image ?? asked.image, 300)
+  const [settled] = useDebouncedValue(form.data?.image ?? primary.image, 300)
   const actions = useMemo<Actions>(() => {
     const [first, ...others] = wanted
     return [{ ...first, image: settled, ...choices }, ...others.map((each) => ({ ...each, ...choices }))]
   }, [wanted, settled, choices])
   const offersVersions = isByVersion || wanted.some(({ image }) => hasVersion.test(withoutDigest(image)))
   const changeTyped = (image: string) => {
-    const isCurrentTag = asked.newest !== undefined && image.trim() === asked.image
+    const isCurrentTag = primary.newest !== undefined && image.trim() === primary.image
     form.set({ image, choices: { ...choices, newest: isCurrentTag ? 'build' : undefined } })
   }
   const chooseVersion = (value: string | null) => {
     const chosen = value === 'build' || value === 'patch' || value === 'minor' ? value : undefined
     // These choices ignore the field, so it must not show another image.
-    form.set({ ...(chosen !== undefined && { image: asked.image }), choices: { ...choices, newest: chosen } })
+    form.set({ ...(chosen !== undefined && { image: primary.image }), choices: { ...choices, newest: chosen } })
   }
-  const raiseInstead = (refusal: AppErrorData) => (
-    <RaiseInstead connectionId={common.connectionId} refusal={refusal} onLeave={common.onClose} />
+  const offerUpgrade = (error: AppErrorData) => (
+    <UpgradeButton connectionId={common.connectionId} error={error} onLeave={common.onClose} />
   )
   return (
     <ActionForm
       {...common}
       actions={actions}
-      confirm={isOne ? `Change image of ${asked.service}` : 'Update images'}
-      asked={form.isValid}
+      confirm={isOne ? `Change image of ${primary.service}` : 'Update images'}
+      isReady={form.isValid}
       settling={form.isValid && settled !== form.data?.image}
-      onLookAgain={() => setWanted(withoutFrom(wanted))}
-      afterRefusal={raiseInstead}
+      onRecheck={() => setWanted(withoutFrom(wanted))}
+      afterError={offerUpgrade}
     >
       {isOne && (
         <TextInput
@@ -95,7 +95,7 @@ export function ImageDialog({ actions: all, ...common }: ImageDialogProps) {
       <Select
         label="Version"
         data={versions.filter(({ value }) =>
-          value === 'exact' ? isOne || asked.newest === undefined : value === 'build' || offersVersions,
+          value === 'exact' ? isOne || primary.newest === undefined : value === 'build' || offersVersions,
         )}
         value={newest ?? 'exact'}
         onChange={chooseVersion}

@@ -12,14 +12,14 @@ export interface PreviewDialogProps {
   readonly onClose: () => void
 }
 
-export function PreviewDialog({ actions: asked, ...common }: PreviewDialogProps) {
-  const [actions, setActions] = useState(asked)
+export function PreviewDialog({ actions: initial, ...common }: PreviewDialogProps) {
+  const [actions, setActions] = useState(initial)
   return (
     <ActionForm
       {...common}
       actions={actions}
       confirm={provisionalTitle(actions)}
-      onLookAgain={() => setActions(withoutFrom(actions))}
+      onRecheck={() => setActions(withoutFrom(actions))}
     />
   )
 }

@@ -3,8 +3,8 @@ import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
-import { isOwnVolume, markIn } from '../../../shared/apps/appPreviews.ts'
-import type { Volume, VolumesReading } from '../../../shared/model/volume.ts'
+import { isPreviewVolume, readPreviewMark } from '../../../shared/apps/appPreviews.ts'
+import type { Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLiveCluster } from '../../api/cluster.ts'
 import { formatList } from '../../ui/format.ts'
@@ -21,38 +21,38 @@ export interface RemoveWithVolumesProps {
   readonly onClose: () => void
 }
 
-interface Offered {
+interface VolumeOption {
   readonly key: string
   readonly node: string
   readonly hostname: string
   readonly name: string
 }
 
-export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolumesProps) {
+export function RemoveWithVolumes({ action: removal, ...common }: RemoveWithVolumesProps) {
   const { connectionId } = common
   const reading = useVolumes(connectionId)
   const [chosen, setChosen] = useState<readonly string[]>([])
   const service = useLiveCluster(connectionId)
     ?.get()
-    .services.find(({ name }) => name === nameOf(asked))
-  const isPreview = asked.kind === 'app.remove' && markIn(service?.labels ?? {}) !== null
+    .services.find(({ name }) => name === nameOf(removal))
+  const isPreview = removal.kind === 'app.remove' && readPreviewMark(service?.labels ?? {}) !== null
   // A preview environment's own volumes are always removed.
   const offered = useMemo(
-    () => volumesOf(reading, asked).filter(({ name }) => !isPreview || !isOwnVolume(nameOf(asked), name)),
-    [reading, asked, isPreview],
+    () => volumesOf(reading, removal).filter(({ name }) => !isPreview || !isPreviewVolume(nameOf(removal), name)),
+    [reading, removal, isPreview],
   )
   const actions = useMemo<readonly [Remove]>(
     () => [
       {
-        ...asked,
+        ...removal,
         volumes: offered.flatMap(({ key, node, name }) => (chosen.includes(key) ? [{ node, name }] : [])),
       },
     ],
-    [asked, offered, chosen],
+    [removal, offered, chosen],
   )
   const unread = reading?.nodes.filter((node) => node.state === 'failed') ?? []
   return (
-    <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(asked)}`} hasField={false}>
+    <ActionForm {...common} actions={actions} confirm={`Remove ${nameOf(removal)}`} hasField={false}>
       {offered.length > 0 && (
         <fieldset className={classes.volumes}>
           <legend>Volumes to remove with their data</legend>
@@ -85,23 +85,23 @@ export function RemoveWithVolumes({ action: asked, ...common }: RemoveWithVolume
 const nameOf = (action: Remove): string => (action.kind === 'app.remove' ? action.app : action.stack)
 
 /** For an app, only volumes that no other service mounts. */
-function isOwn({ stack, services }: Volume, action: Remove): boolean {
+function belongsToTarget({ stack, services }: Volume, action: Remove): boolean {
   if (action.kind === 'stack.remove') return stack === action.stack
   const { app } = action
   return services.length > 0 && services.every(({ name }) => name === app || name === `${app}-next`)
 }
 
-function volumesOf(reading: VolumesReading | null, action: Remove): readonly Offered[] {
-  const own = reading?.volumes.filter((volume) => isOwn(volume, action)) ?? []
-  return own.flatMap(({ name, on }) =>
+function volumesOf(reading: VolumeInventory | null, action: Remove): readonly VolumeOption[] {
+  const owned = reading?.volumes.filter((volume) => belongsToTarget(volume, action)) ?? []
+  return owned.flatMap(({ name, on }) =>
     on.map(({ nodeId, hostname }) => ({ key: `${nodeId} ${name}`, node: nodeId, hostname, name })),
   )
 }
 
 /** Updates as nodes respond. Null before the first response, or if the request fails. */
-function useVolumes(connectionId: string): VolumesReading | null {
+function useVolumes(connectionId: string): VolumeInventory | null {
   const client = useClient()
-  const [reading, setReading] = useState<VolumesReading | null>(null)
+  const [reading, setReading] = useState<VolumeInventory | null>(null)
   useEffect(() => {
     const stop = new AbortController()
     // On failure, the removal still works, but offers no volumes.
@@ -115,7 +115,7 @@ async function follow(
   client: Client,
   connectionId: string,
   signal: AbortSignal,
-  onReading: (reading: VolumesReading) => void,
+  onReading: (reading: VolumeInventory) => void,
 ): Promise<void> {
   for await (const next of client.volumes.read({ connectionId }, { signal })) onReading(next)
 }

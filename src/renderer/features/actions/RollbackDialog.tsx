@@ -9,7 +9,7 @@ import { keys } from '../../api/queries.ts'
 import { imageParts } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ActionForm } from './ActionForm.tsx'
-import { earlierImages } from './earlierImages.ts'
+import { findEarlierImages } from './earlierImages.ts'
 
 type Rollback = Extract<ActionInput, { readonly kind: 'service.rollback' }>
 
@@ -27,7 +27,7 @@ function versionOf(image: string): string {
 }
 
 /** The service page has the full history. */
-const most = 5
+const MAX_OLDER_IMAGES = 5
 
 export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
   const client = useClient()
@@ -41,7 +41,7 @@ export function RollbackDialog({ action, ...common }: RollbackDialogProps) {
       client.cluster.events({ connectionId, name: service?.name, limit: 300 }, { signal }),
     enabled: service !== undefined,
   }).data
-  const older = service === undefined ? [] : earlierImages(events ?? [], service.image).slice(0, most)
+  const older = service === undefined ? [] : findEarlierImages(events ?? [], service.image).slice(0, MAX_OLDER_IMAGES)
   const [image, setImage] = useState('')
   const [chosen, setChosen] = useState<readonly [ActionInput]>([action])
   const choose = (image: string) => {

@@ -6,8 +6,8 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { ActionForm } from './ActionForm.tsx'
 import { groupName, targetOf } from './actionWords.ts'
-import { replicasOf } from './replicasField.ts'
-import { useBackAt } from './useBackAt.tsx'
+import { parseReplicas } from './replicasField.ts'
+import { useScaleBack } from './useBackAt.tsx'
 import { withoutFrom } from './withoutFrom.ts'
 
 type Scale = Extract<ActionInput, { readonly kind: 'service.scale' }>
@@ -20,33 +20,33 @@ export interface ScaleDialogProps {
 }
 
 /** One service, or the same count for several. */
-export function ScaleDialog({ actions: asked, ...common }: ScaleDialogProps) {
-  const [wanted, setWanted] = useState(asked)
-  const initial: { readonly replicas: string | number } = { replicas: asked[0].replicas }
-  const form = useFormState({ initial, validate: ({ replicas }) => replicasOf(replicas) })
+export function ScaleDialog({ actions: initialActions, ...common }: ScaleDialogProps) {
+  const [wanted, setWanted] = useState(initialActions)
+  const initial: { readonly replicas: string | number } = { replicas: initialActions[0].replicas }
+  const form = useFormState({ initial, validate: ({ replicas }) => parseReplicas(replicas) })
   const [settled] = useDebouncedValue(form.data ?? wanted[0].replicas, 150)
   const actions = useMemo<readonly [Scale, ...Scale[]]>(() => {
     const [first, ...rest] = wanted
     return [{ ...first, replicas: settled }, ...rest.map((each) => ({ ...each, replicas: settled }))]
   }, [wanted, settled])
-  const back = useBackAt(common.connectionId)
+  const scaleBack = useScaleBack(common.connectionId)
   const name = actions.length === 1 ? targetOf(actions[0]) : groupName(actions)
   return (
     <ActionForm
       {...common}
       actions={actions}
       confirm={`Scale ${name}`}
-      asked={(isLater) =>
+      isReady={(isLater) =>
         form.isValid &&
-        (isLater || back.isReady) &&
+        (isLater || scaleBack.isReady) &&
         (isLater || !(actions.length === 1 && form.data === wanted[0].from))
       }
       settling={settled !== form.data}
       onAccepted={(done) => {
-        back.save(done)
+        scaleBack.save(done)
         common.onClose()
       }}
-      onLookAgain={() => setWanted(withoutFrom(wanted))}
+      onRecheck={() => setWanted(withoutFrom(wanted))}
     >
       {({ kind }) =>
         kind !== 'load' && (
@@ -62,7 +62,7 @@ export function ScaleDialog({ actions: asked, ...common }: ScaleDialogProps) {
               selectAllOnFocus
               data-autofocus
             />
-            {kind === 'now' && back.field}
+            {kind === 'now' && scaleBack.field}
           </Group>
         )
       }

@@ -4,20 +4,20 @@ import { useMutation } from '@tanstack/react-query'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 
-interface UnattendedProps {
+interface UnattendedNoticeProps {
   readonly connectionId: string
   readonly risks: NonNullable<ActionPreview['unattended']>
 }
 
-export function Unattended({ connectionId, risks }: UnattendedProps) {
+export function UnattendedNotice({ connectionId, risks }: UnattendedNoticeProps) {
   const client = useClient()
   const prevent = useMutation({
     mutationFn: async () => {
       for (const { action } of risks) await client.actions.run({ connectionId, action })
     },
-    onError: tellFailure,
+    onError: notifyError,
   })
   if (risks.length === 0) return null
   return (

@@ -32,8 +32,8 @@ export function targetOf(action: ActionInput): string {
   return action.kind === 'cluster.rebalance' ? 'the cluster' : 'the swarm'
 }
 
-const namesOf = (names: readonly string[], what: string): string =>
-  names.length === 1 ? (names[0] ?? what) : `${names.length} ${what}`
+const namesOf = (names: readonly string[], noun: string): string =>
+  names.length === 1 ? (names[0] ?? noun) : `${names.length} ${noun}`
 
 /** As in `Restart shop_api` or `Restart 3 services`. For a single action, the preview's title replaces it. */
 export function provisionalTitle(actions: readonly [ActionInput, ...ActionInput[]]): string {
@@ -66,7 +66,7 @@ export function mergePreviews(
   return {
     title: `${groupVerb(actions)}?`,
     intro: `${formatList(names)}.`,
-    consequences: withoutRepeats(
+    consequences: deduplicate(
       previews.flatMap((preview, index) =>
         preview.consequences.map((each) => ({
           ...each,
@@ -94,7 +94,7 @@ export function mergePreviews(
 }
 
 /** A consequence of the whole group appears in every preview. */
-const withoutRepeats = (all: readonly Consequence[]): Consequence[] => [
+const deduplicate = (all: readonly Consequence[]): Consequence[] => [
   ...new Map(all.map((each) => [`${each.text}${each.detail}`, each])).values(),
 ]
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
-import { earlierImages } from './earlierImages.ts'
+import { findEarlierImages } from './earlierImages.ts'
 
 const update = (day: number, attributes: Record<string, string>): SwarmEvent => ({
   id: String(day),
@@ -15,8 +15,8 @@ const update = (day: number, attributes: Record<string, string>): SwarmEvent => 
 })
 const image = (day: number, old: number, next: number) =>
   update(day, { 'image.old': `web:${old}`, 'image.new': `web:${next}` })
-const images = (events: readonly SwarmEvent[], present: string) =>
-  earlierImages(events, present).map((each) => each.image)
+const images = (events: readonly SwarmEvent[], current: string) =>
+  findEarlierImages(events, current).map((each) => each.image)
 
 it('lists the images older than the one that a rollback restores', () => {
   const events = [
@@ -26,7 +26,7 @@ it('lists the images older than the one that a rollback restores', () => {
     update(4, { 'updatestate.new': 'completed' }),
   ]
   expect(images(events, 'web:4')).toEqual(['web:2', 'web:1'])
-  expect(earlierImages(events, 'web:4')[0]?.until).toBe('2026-01-02T10:00:00.000Z')
+  expect(findEarlierImages(events, 'web:4')[0]?.until).toBe('2026-01-02T10:00:00.000Z')
 })
 
 it('lists the previous image if the last update did not change the image', () => {

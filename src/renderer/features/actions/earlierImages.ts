@@ -11,18 +11,18 @@ export interface EarlierImage {
  * Newest first, without duplicates. Omits the current image, and the one that a normal rollback restores.
  * @param events the service's events, oldest first
  */
-export function earlierImages(events: readonly SwarmEvent[], present: string): readonly EarlierImage[] {
+export function findEarlierImages(events: readonly SwarmEvent[], current: string): readonly EarlierImage[] {
   const updates = events
     .filter(({ type, action, attributes, changes = [] }) => {
       const isChange = changes.length > 0 || 'image.new' in attributes || 'replicas.new' in attributes
       return type === 'service' && action === 'update' && isChange
     })
     .toReversed()
-  const before = updates[0]?.attributes['image.old'] ?? present
+  const before = updates[0]?.attributes['image.old'] ?? current
   const found = new Map<string, EarlierImage>()
   for (const { at, attributes } of updates) {
     const image = attributes['image.old']
-    if (image === undefined || image === present || image === before || found.has(image)) continue
+    if (image === undefined || image === current || image === before || found.has(image)) continue
     found.set(image, { image, until: at })
   }
   return [...found.values()]

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { replicasOf } from './replicasField.ts'
+import { parseReplicas } from './replicasField.ts'
 
 describe('parseReplicas', () => {
   it.each([
     [0, 0],
     ['5', 5],
     ['1,000', 1000],
-  ])('accepts %s', (typed, value) => expect(replicasOf(typed)).toEqual({ data: value }))
+  ])('accepts %s', (typed, value) => expect(parseReplicas(typed)).toEqual({ data: value }))
 
   it.each([
     [-1, 'Replicas cannot be negative.'],
@@ -15,6 +15,6 @@ describe('parseReplicas', () => {
     ['', 'Enter a whole number.'],
     [1e9, 'At most 1,000,000 replicas.'],
   ])('rejects %s with a field error', (typed, error) =>
-    expect(replicasOf(typed)).toEqual({ errors: { replicas: error } }),
+    expect(parseReplicas(typed)).toEqual({ errors: { replicas: error } }),
   )
 })

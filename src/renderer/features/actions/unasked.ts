@@ -2,4 +2,4 @@
 // Docker would reject it, because no network has this name.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 
-export const unasked: ActionInput = { kind: 'network.remove', network: 'nothing/yet' }
+export const placeholderAction: ActionInput = { kind: 'network.remove', network: 'nothing/yet' }

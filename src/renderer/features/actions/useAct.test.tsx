@@ -11,11 +11,11 @@ import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { change, connection, service } from '../../../testing/renderer/apiFixtures.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { connected } from '../../../testing/renderer/testCluster.tsx'
 import { ActionDialog } from './useAct.tsx'
 
-const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
+const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Scale web to 5?',
   intro: '',
   consequences: [{ tone: 'busy', text: '3 tasks start.', detail: '' }],
@@ -25,10 +25,10 @@ const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
   typedName: null,
   note: null,
   asOf: '2026-01-01T10:00:00.000Z',
-  ...part,
+  ...overrides,
 })
 
-async function* silence(): AsyncIterable<never> {
+async function* neverYields(): AsyncIterable<never> {
   await new Promise(() => {})
   yield* []
 }
@@ -38,38 +38,38 @@ async function* saved(): AsyncIterable<unknown> {
   await new Promise(() => {})
 }
 
-interface Asked {
+interface ActionRequest {
   readonly action: ActionInput
 }
 
 function open(
   actions: readonly [ActionInput, ...ActionInput[]],
-  answers: {
-    readonly preview?: (input: Asked) => ActionPreview
-    readonly run?: (input: Asked) => Promise<unknown>
+  responses: {
+    readonly preview?: (input: ActionRequest) => ActionPreview
+    readonly run?: (input: ActionRequest) => Promise<unknown>
     readonly picture?: () => AsyncIterable<unknown>
   } = {},
 ) {
-  const run = vi.fn(answers.run ?? (() => Promise.resolve({})))
-  const ask = vi.fn((input: Asked) => Promise.resolve((answers.preview ?? (() => preview()))(input)))
+  const run = vi.fn(responses.run ?? (() => Promise.resolve({})))
+  const previewMock = vi.fn((input: ActionRequest) => Promise.resolve((responses.preview ?? (() => preview()))(input)))
   // A partial client shows that the dialogs call only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { watch: answers.picture ? saved : silence },
-    cluster: { watch: answers.picture },
-    actions: { watch: silence, preview: ask, run },
+    connections: { watch: responses.picture ? saved : neverYields },
+    cluster: { watch: responses.picture },
+    actions: { watch: neverYields, preview: previewMock, run },
   } as unknown as Client
-  const wire = liveValue<WireStatus>({ state: 'open' })
+  const transport = liveValue<TransportStatus>({ state: 'open' })
   const onClose = vi.fn()
   const onTitle = vi.fn()
   render(
     <MantineProvider env="test">
-      <ApiProvider api={createLiveApi(client, wire, () => {})}>
+      <ApiProvider api={createLiveApi(client, transport, () => {})}>
         <ActionDialog connectionId="c1" actions={actions} onClose={onClose} onTitle={onTitle} />
       </ApiProvider>
     </MantineProvider>,
   )
-  return { run, ask, onClose, onTitle }
+  return { run, ask: previewMock, onClose, onTitle }
 }
 
 const scale: ActionInput = { kind: 'service.scale', service: 'web', replicas: 2, from: 2 }
@@ -151,7 +151,7 @@ describe('scaling', () => {
 
 describe('removing', () => {
   const removal: ActionInput = { kind: 'service.remove', service: 'web' }
-  const question = preview({
+  const removalPreview = preview({
     title: 'Remove web?',
     confirm: 'Remove web',
     destructive: true,
@@ -159,7 +159,7 @@ describe('removing', () => {
   })
 
   it('waits until the name is typed', async () => {
-    const dialog = open([removal], { preview: () => question })
+    const dialog = open([removal], { preview: () => removalPreview })
     const field = await screen.findByRole('textbox', { name: 'Type web to confirm' })
     expect(dialog.onTitle).toHaveBeenLastCalledWith('Remove web?')
     await userEvent.type(field, 'we')
@@ -171,7 +171,7 @@ describe('removing', () => {
 
   it('resumes at the rejected action without repeating earlier actions', async () => {
     const conflict = new AppError('engine.conflict', 'web was changed meanwhile.')
-    let refusals = 1
+    let rejections = 1
     const dialog = open(
       [
         { kind: 'service.restart', service: 'api' },
@@ -180,7 +180,7 @@ describe('removing', () => {
       {
         preview: () => preview({ title: 'Restart?', confirm: 'Restart' }),
         run: ({ action }) =>
-          'service' in action && action.service === 'web' && refusals-- > 0
+          'service' in action && action.service === 'web' && rejections-- > 0
             ? Promise.reject(conflict)
             : Promise.resolve({}),
       },
@@ -207,7 +207,7 @@ describe('while the cluster changes', () => {
     vi.useFakeTimers({ shouldAdvanceTime: true })
     let push = (): void => {}
     let mounts = false
-    async function* picture(): AsyncIterable<unknown> {
+    async function* state(): AsyncIterable<unknown> {
       yield change({ reset: true, services: [] })
       for (let version = 1; ; version += 1) {
         await new Promise<void>((resolve) => (push = resolve))
@@ -215,7 +215,7 @@ describe('while the cluster changes', () => {
       }
     }
     const dialog = open([{ kind: 'volume.remove', volumes: [{ node: 'n1', name: 'data' }] }], {
-      picture,
+      picture: state,
       preview: () =>
         preview({
           consequences: [
@@ -231,14 +231,14 @@ describe('while the cluster changes', () => {
     const user = userEvent.setup({ advanceTimers: vi.advanceTimersByTime })
     await user.type(field, 'data')
     expect(screen.getByText('What is in it is lost.')).toBeVisible()
-    const asked = dialog.ask.mock.calls.length
+    const callsBefore = dialog.ask.mock.calls.length
     mounts = true
     for (let times = 0; times < 20; times += 1) await act(() => vi.advanceTimersByTimeAsync(50).then(push))
     await act(() => vi.advanceTimersByTimeAsync(1_500))
     expect(screen.getByText('app mounts it.')).toBeVisible()
     expect(screen.queryByText('What is in it is lost.')).toBeNull()
     expect(field).toHaveValue('data')
-    expect(dialog.ask.mock.calls.length - asked).toBeLessThanOrEqual(3)
+    expect(dialog.ask.mock.calls.length - callsBefore).toBeLessThanOrEqual(3)
   })
 
   it('disables the button if the preview starts to fail', async () => {
@@ -263,8 +263,8 @@ describe('changing the image', () => {
   const update = { kind: 'service.image', service: 'web', image: current, from: current } as const
 
   it('follows the tag of the service until another tag is typed', async () => {
-    const { ask } = open([update])
-    const previewed = () => ask.mock.lastCall?.[0].action
+    const { ask: previewMock } = open([update])
+    const previewed = () => previewMock.mock.lastCall?.[0].action
     await waitFor(() => expect(previewed()).toMatchObject({ image: 'nginx:1.27', newest: 'build' }))
     await userEvent.type(screen.getByRole('textbox', { name: 'Image' }), '.1')
     await waitFor(() => expect(previewed()).toMatchObject({ image: 'nginx:1.27.1', newest: undefined }))
@@ -275,8 +275,8 @@ describe('changing the image', () => {
       { kind: 'service.image', service: 'web', image: current, except: ['nginx:1.28'] },
       { kind: 'service.image', service: 'api', image: 'api:1.0', newest: 'minor', withRegistryAuth: true },
     ] satisfies [ActionInput, ActionInput]
-    const { ask } = open(saved)
-    await waitFor(() => expect(ask.mock.calls.slice(0, 2).map(([{ action }]) => action)).toMatchObject(saved))
+    const { ask: previewMock } = open(saved)
+    await waitFor(() => expect(previewMock.mock.calls.slice(0, 2).map(([{ action }]) => action)).toMatchObject(saved))
   })
 
   it('rejects an invalid image reference', async () => {
@@ -311,10 +311,10 @@ describe('an action that leaves data behind', () => {
   })
 
   it('offers the checkbox after an error that the preview did not predict', async () => {
-    const refusal = new AppError('data.atRisk', 'Nothing was changed.', { details: { dataRisks: [risk] } })
+    const error = new AppError('data.atRisk', 'Nothing was changed.', { details: { dataRisks: [risk] } })
     const { run } = open([restart], {
       preview: () => preview({ confirm: 'Restart' }),
-      run: () => Promise.reject(refusal),
+      run: () => Promise.reject(error),
     })
     await userEvent.click(await confirm())
     await userEvent.click(await consent())

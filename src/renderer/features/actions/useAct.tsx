@@ -22,11 +22,11 @@ import { provisionalTitle } from './actionWords.ts'
  * image changes, pass the current value, and repeat it in `from` so that concurrent changes are detected.
  * @param connectionId defaults to the current cluster
  */
-export function useAct(connectionId?: string): (action: ActionInput | readonly ActionInput[]) => void {
+export function useActionDialog(connectionId?: string): (action: ActionInput | readonly ActionInput[]) => void {
   const store = useContext(ClusterContext)
   return useCallback(
-    (wanted) => {
-      const actions = isList(wanted) ? wanted : [wanted]
+    (input) => {
+      const actions = isList(input) ? input : [input]
       const id = connectionId ?? store?.get().connection.id
       if (id === undefined) throw new AppError('internal', 'An action was requested outside a cluster.')
       const [first] = actions
@@ -36,8 +36,8 @@ export function useAct(connectionId?: string): (action: ActionInput | readonly A
   )
 }
 
-const isList = (wanted: ActionInput | readonly ActionInput[]): wanted is readonly ActionInput[] =>
-  Array.isArray(wanted)
+const isList = (input: ActionInput | readonly ActionInput[]): input is readonly ActionInput[] =>
+  Array.isArray(input)
 
 function openActionDialog(connectionId: string, actions: readonly [ActionInput, ...ActionInput[]]): void {
   openDialog(provisionalTitle(actions), ({ close, setTitle }) => (

@@ -7,11 +7,11 @@ import type { Operation } from '../../../shared/model/operation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { scheduleQuery } from '../../api/queries.ts'
-import { here, typingMs } from '../automation/useWhen.ts'
+import { localTimeZone, SCHEDULE_DEBOUNCE_MS } from '../automation/useWhen.ts'
 import { formatDay } from '../automation/whenWords.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 
-interface BackAt {
+interface ScaleBack {
   readonly field: ReactNode
   /** The field is empty or holds a valid time. */
   readonly isReady: boolean
@@ -19,22 +19,22 @@ interface BackAt {
   readonly save: (done: readonly Operation[]) => void
 }
 
-export function useBackAt(connectionId: string): BackAt {
+export function useScaleBack(connectionId: string): ScaleBack {
   const client = useClient()
   const [typed, setTyped] = useState('')
-  const [text] = useDebouncedValue(typed.trim(), typingMs)
-  const read = useQuery({ ...scheduleQuery(client, text, here), enabled: text !== '' })
-  const isRead = text === typed.trim() && read.data !== undefined
-  const error = text === '' || read.error === null ? null : errorData(read.error)
-  const [next] = read.data?.next ?? []
+  const [text] = useDebouncedValue(typed.trim(), SCHEDULE_DEBOUNCE_MS)
+  const parsed = useQuery({ ...scheduleQuery(client, text, localTimeZone), enabled: text !== '' })
+  const isParsed = text === typed.trim() && parsed.data !== undefined
+  const error = text === '' || parsed.error === null ? null : errorData(parsed.error)
+  const [next] = parsed.data?.next ?? []
   return {
-    isReady: typed.trim() === '' || isRead,
+    isReady: typed.trim() === '' || isParsed,
     field: (
       <TextInput
         label="Scale back at"
         placeholder="Never, or a time such as 18:00"
         inputWrapperOrder={['label', 'input', 'description', 'error']}
-        description={isRead && text !== '' && next !== undefined && `on ${formatDay(next)} (${here})`}
+        description={isParsed && text !== '' && next !== undefined && `on ${formatDay(next)} (${localTimeZone})`}
         value={typed}
         onChange={(event) => setTyped(event.currentTarget.value)}
         error={error !== null && `${error.message} ${error.hint}`}
@@ -43,14 +43,14 @@ export function useBackAt(connectionId: string): BackAt {
       />
     ),
     save: (done) => {
-      if (text === '' || read.data === undefined) return
-      const { next: _, ...schedule } = read.data
+      if (text === '' || parsed.data === undefined) return
+      const { next: _, ...schedule } = parsed.data
       for (const { undo } of done) {
         if (undo?.kind !== 'service.scale') continue
         const { from: __, ...back } = undo
         const name = `Scale ${back.service} back to ${back.replicas}`
         const when = { kind: 'schedule', ...schedule, once: true } as const
-        client.automation.add({ connectionId, name, on: true, when, actions: [back] }).catch(tellFailure)
+        client.automation.add({ connectionId, name, on: true, when, actions: [back] }).catch(notifyError)
       }
     },
   }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { blockOf } from './useBlocked.ts'
+import { getBlockedReason } from './useBlocked.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 const connected = {
@@ -15,25 +15,25 @@ const connected = {
 
 describe('the reason why changes are blocked', () => {
   it('is null for a connected cluster', () => {
-    expect(blockOf({ connection: connection(), link: connected, problem: null })).toBeNull()
+    expect(getBlockedReason({ connection: connection(), link: connected, problem: null })).toBeNull()
   })
   it('is the read-only setting, regardless of the connection state', () => {
-    expect(blockOf({ connection: connection({ readOnly: true }), link: connected, problem: null })).toBe(
+    expect(getBlockedReason({ connection: connection({ readOnly: true }), link: connected, problem: null })).toBe(
       'This connection is read-only',
     )
   })
   it('names the required role if the token lacks it', () => {
     const cluster = { connection: connection({ role: 'operator' }), link: connected, problem: null }
-    expect(blockOf(cluster)).toBeNull()
-    expect(blockOf(cluster, 'admin')).toBe('This needs the role Admin')
+    expect(getBlockedReason(cluster)).toBeNull()
+    expect(getBlockedReason(cluster, 'admin')).toBe('This needs the role Admin')
   })
   it('is the connection state while disconnected', () => {
-    expect(blockOf({ connection: connection(), link: { state: 'idle' }, problem: null })).toBe(
+    expect(getBlockedReason({ connection: connection(), link: { state: 'idle' }, problem: null })).toBe(
       'Not connected',
     )
   })
   it('is the message of a swarm error', () => {
     const problem = new AppError('swarm.noQuorum', '1 of 3 managers answers.').toData()
-    expect(blockOf({ connection: connection(), link: connected, problem })).toBe('1 of 3 managers answers.')
+    expect(getBlockedReason({ connection: connection(), link: connected, problem })).toBe('1 of 3 managers answers.')
   })
 })

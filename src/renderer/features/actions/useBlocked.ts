@@ -1,33 +1,33 @@
 // Why changes are not possible right now. Disabled controls show this reason, including any required role.
 import { useQuery } from '@tanstack/react-query'
-import { highestRole, mayAct, roleNeeded, type Role } from '../../../shared/access/access.ts'
+import { highestRole, mayAct, formatRequiredRole, type Role } from '../../../shared/access/access.ts'
 import { assertNever } from '../../../shared/errors.ts'
-import { beyondStacks } from '../../../shared/access/stackParts.ts'
-import { partsOf, roleOf, type ActionInput, type ActionKind } from '../../../shared/actions/index.ts'
+import { allStacksRequiredMessage } from '../../../shared/access/stackParts.ts'
+import { getAffectedResources, getRequiredRole, type ActionInput, type ActionKind } from '../../../shared/actions/index.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
-import { useClusterSelect, useConnections, useWireState, type ClusterPicture } from '../../api/cluster.ts'
+import { useClusterSelect, useConnections, useTransportStatus, type ClusterSnapshot } from '../../api/cluster.ts'
 
 /** `cluster`: an operator whose token is for all stacks. */
-export type Needed = Role | 'cluster'
+export type RequiredAccess = Role | 'cluster'
 
-export function neededFor(actions: readonly ActionInput[]): Needed {
-  const role = highestRole(actions.map(roleOf))
-  return role === 'operator' && partsOf(actions) === null ? 'cluster' : role
+export function getRequiredAccess(actions: readonly ActionInput[]): RequiredAccess {
+  const role = highestRole(actions.map(getRequiredRole))
+  return role === 'operator' && getAffectedResources(actions) === null ? 'cluster' : role
 }
 
-const blocks: Readonly<Record<Needed, (picture: ClusterPicture) => string | null>> = {
-  viewer: (picture) => blockOf(picture, 'viewer'),
-  operator: (picture) => blockOf(picture, 'operator'),
-  cluster: (picture) => blockOf(picture, 'cluster'),
-  admin: (picture) => blockOf(picture, 'admin'),
+const blocks: Readonly<Record<RequiredAccess, (state: ClusterSnapshot) => string | null>> = {
+  viewer: (state) => getBlockedReason(state, 'viewer'),
+  operator: (state) => getBlockedReason(state, 'operator'),
+  cluster: (state) => getBlockedReason(state, 'cluster'),
+  admin: (state) => getBlockedReason(state, 'admin'),
 }
 
 /** Null if changes are possible. @param needed the required role */
-export function useBlocked(needed: Needed = 'operator'): string | null {
-  const wire = useWireState()
+export function useBlocked(needed: RequiredAccess = 'operator'): string | null {
+  const transport = useTransportStatus()
   const reason = useClusterSelect(blocks[needed])
-  return wire.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
+  return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
 /** Actions for a host that is not in a swarm, or whose swarm is broken. */
@@ -45,40 +45,40 @@ const worksWithoutSwarm: ReadonlySet<ActionKind> = new Set<ActionKind>([
 
 /** Like `useBlocked`, but ignores swarm errors. */
 export function useBlockedWithoutSwarm(): string | null {
-  const wire = useWireState()
-  const reason = useClusterSelect((picture) => blockOf({ ...picture, problem: null }, 'cluster'))
-  return wire.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
+  const transport = useTransportStatus()
+  const reason = useClusterSelect((state) => getBlockedReason({ ...state, problem: null }, 'cluster'))
+  return transport.state === 'open' ? reason : 'The page has lost its connection to Swarmdeck'
 }
 
 /** Like `useBlocked`, for dialogs, which render outside the cluster context. */
 export function useDialogBlock(connectionId: string, actions: readonly ActionInput[]): string | null {
-  const wire = useWireState()
+  const transport = useTransportStatus()
   const { list } = useConnections()
   const saved = list?.find((each) => each.connection.id === connectionId)
-  if (wire.state !== 'open') return 'The page has lost its connection to Swarmdeck'
+  if (transport.state !== 'open') return 'The page has lost its connection to Swarmdeck'
   if (saved === undefined) return null
   const needsSwarm = !actions.every((each) => worksWithoutSwarm.has(each.kind))
   const problem = needsSwarm ? saved.glance.problem : null
-  return blockOf({ connection: saved.connection, link: saved.glance.link, problem }, neededFor(actions))
+  return getBlockedReason({ connection: saved.connection, link: saved.glance.link, problem }, getRequiredAccess(actions))
 }
 
 /** Checks only the role. For actions that do not change the cluster, such as muting its alerts. */
 export const useRoleBlock = (): string | null =>
-  useClusterSelect(({ connection: { role } }) => (role === 'viewer' ? roleNeeded('operator') : null))
+  useClusterSelect(({ connection: { role } }) => (role === 'viewer' ? formatRequiredRole('operator') : null))
 
 /** Checks the role for app-wide changes, such as editing the cluster list. */
-export function useProgramBlock(needed: Role = 'admin'): string | null {
+export function useGlobalRoleBlock(needed: Role = 'admin'): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
-  return data === undefined || mayAct(data.role, needed) ? null : `${roleNeeded(needed)} for all clusters`
+  return data === undefined || mayAct(data.role, needed) ? null : `${formatRequiredRole(needed)} for all clusters`
 }
 
-export function blockOf(
-  { connection, link, problem }: Pick<ClusterPicture, 'connection' | 'link' | 'problem'>,
-  needed: Needed = 'operator',
+export function getBlockedReason(
+  { connection, link, problem }: Pick<ClusterSnapshot, 'connection' | 'link' | 'problem'>,
+  needed: RequiredAccess = 'operator',
 ): string | null {
   const role = needed === 'cluster' ? 'operator' : needed
-  if (connection.role !== undefined && !mayAct(connection.role, role)) return roleNeeded(role)
-  if (needed === 'cluster' && connection.stacks !== undefined) return beyondStacks
+  if (connection.role !== undefined && !mayAct(connection.role, role)) return formatRequiredRole(role)
+  if (needed === 'cluster' && connection.stacks !== undefined) return allStacksRequiredMessage
   if (connection.readOnly) return 'This connection is read-only'
   switch (link.state) {
     case 'connected':

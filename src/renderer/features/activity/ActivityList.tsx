@@ -10,18 +10,18 @@ import { auditQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Timeline } from './Timeline.tsx'
-import { askedTime, moments, momentsOfService, type TimelineShow } from './timeline.ts'
+import { getLinkedTime, buildTimeline, filterByService, type TimelineFilter } from './timeline.ts'
 import { useEvents } from './useEvents.ts'
 import classes from './Timeline.module.css'
 
-const first = 300
-const most = 1000
+const INITIAL_LIMIT = 300
+const MAX_LIMIT = 1000
 
 export interface ActivityListProps {
   readonly connectionId: string
   /** Limits the list to changes of this service or its stack. */
   readonly service?: Pick<Service, 'name' | 'stack'>
-  readonly show?: TimelineShow
+  readonly show?: TimelineFilter
   /** Filter text. Every word must match. */
   readonly typed?: string
   /** Shown if the list is empty. */
@@ -30,18 +30,18 @@ export interface ActivityListProps {
 
 export function ActivityList({ connectionId, service, show = 'all', typed = '', empty }: ActivityListProps) {
   const [params] = useSearchParams()
-  const at = askedTime(params)
+  const at = getLinkedTime(params)
   // A chart marker can link to an old change, so load as much as possible.
-  const [limit, setLimit] = useState(at === null ? first : most)
+  const [limit, setLimit] = useState(at === null ? INITIAL_LIMIT : MAX_LIMIT)
   const { events, error } = useEvents(connectionId, limit, service?.name)
   const audit = useQuery(auditQuery(useClient(), connectionId, limit))
   const entries = audit.data
   const shown = useMemo(() => {
-    const all = moments(events ?? [], entries ?? [], show, typed)
-    return service === undefined ? all : momentsOfService(all, service.name, service.stack)
+    const all = buildTimeline(events ?? [], entries ?? [], show, typed)
+    return service === undefined ? all : filterByService(all, service.name, service.stack)
   }, [events, entries, show, typed, service])
   const isLoading = (events === null && error === null) || audit.isPending
-  const isMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < most
+  const hasMore = Math.max(events?.length ?? 0, entries?.length ?? 0) >= limit && limit < MAX_LIMIT
   return (
     <>
       {error !== null && events === null && show !== 'deeds' && (
@@ -56,9 +56,9 @@ export function ActivityList({ connectionId, service, show = 'all', typed = '', 
       )}
       {shown.length > 0 && <Timeline moments={shown} connectionId={connectionId} at={at} />}
       {shown.length === 0 && (isLoading ? <LoadingRows label="Loading activity" rows={10} /> : empty)}
-      {isMore && (
+      {hasMore && (
         <div className={classes.more}>
-          <Button variant="default" onClick={() => setLimit(most)}>
+          <Button variant="default" onClick={() => setLimit(MAX_LIMIT)}>
             Show older activity
           </Button>
         </div>

@@ -5,10 +5,10 @@ import { useSearchParams } from 'react-router'
 import { useConnectionId } from '../../api/cluster.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ActivityList } from './ActivityList.tsx'
-import type { TimelineShow } from './timeline.ts'
+import type { TimelineFilter } from './timeline.ts'
 import page from './ActivityPage.module.css'
 
-const shows: readonly { readonly value: TimelineShow; readonly label: string }[] = [
+const typeOptions: readonly { readonly value: TimelineFilter; readonly label: string }[] = [
   { value: 'all', label: 'All' },
   { value: 'events', label: 'Cluster events' },
   { value: 'deeds', label: 'Swarmdeck actions' },
@@ -17,8 +17,8 @@ const shows: readonly { readonly value: TimelineShow; readonly label: string }[]
 export function ActivityPage() {
   const connectionId = useConnectionId()
   const [params, setParams] = useSearchParams()
-  const show = shows.find((each) => each.value === params.get('show'))?.value ?? 'all'
-  const typed = params.get('filter') ?? ''
+  const show = typeOptions.find((each) => each.value === params.get('show'))?.value ?? 'all'
+  const filterText = params.get('filter') ?? ''
   const set = (key: string, value: string) =>
     setParams(
       (before) => {
@@ -28,7 +28,7 @@ export function ActivityPage() {
       },
       { replace: true },
     )
-  const isFiltered = show !== 'all' || typed !== ''
+  const isFiltered = show !== 'all' || filterText !== ''
   return (
     <div className={page.page}>
       <div className={page.toolbar}>
@@ -38,21 +38,21 @@ export function ActivityPage() {
           aria-label="Filter activity"
           placeholder="Filter"
           leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
-          value={typed}
+          value={filterText}
           onChange={(event) => set('filter', event.currentTarget.value)}
         />
         <SegmentedControl
           aria-label="Activity type"
           value={show}
           onChange={(value) => set('show', value)}
-          data={shows.map((each) => ({ ...each }))}
+          data={typeOptions.map((each) => ({ ...each }))}
         />
       </div>
       <div className={page.days}>
         <ActivityList
           connectionId={connectionId}
           show={show}
-          typed={typed}
+          typed={filterText}
           empty={
             <EmptyState
               title={isFiltered ? 'No matching activity' : 'No activity yet'}

@@ -3,7 +3,7 @@ import type { ReactNode } from 'react'
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 import classes from './Timeline.module.css'
 
 export interface AuditRowProps {
@@ -42,7 +42,7 @@ export function AuditRow({ entry, withCluster = false, isCurrent = false, childr
   )
 }
 
-const outcomes: Readonly<Record<AuditEntry['outcome'], StatusAndWord>> = {
+const outcomes: Readonly<Record<AuditEntry['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
   done: { status: 'done', word: 'Done' },
   converged: { status: 'ok', word: 'Done' },
@@ -55,4 +55,4 @@ const outcomes: Readonly<Record<AuditEntry['outcome'], StatusAndWord>> = {
   stopped: { status: 'hold', word: 'Stopped' },
 }
 
-const auditStatus = (entry: Pick<AuditEntry, 'outcome'>): StatusAndWord => outcomes[entry.outcome]
+const auditStatus = (entry: Pick<AuditEntry, 'outcome'>): LabeledStatus => outcomes[entry.outcome]

@@ -9,7 +9,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import classes from './Timeline.module.css'
 
-const typeWords: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
+const typePrefixes: Readonly<Partial<Record<SwarmEvent['type'], string>>> = {
   secret: 'secret ',
   config: 'config ',
   network: 'network ',
@@ -26,27 +26,27 @@ export interface EventRowProps {
 
 export function EventRow({ event, connectionId, isCurrent = false, children }: EventRowProps) {
   const { type, actorId, actorName, changes = [] } = event
-  const [isWhole, setWhole] = useState(false)
+  const [isExpanded, setExpanded] = useState(false)
   const isStack = event.action === 'deploy'
-  const exists = useClusterSelect((picture) =>
+  const exists = useClusterSelect((state) =>
     isStack
-      ? picture.services.some(({ stack }) => stack === actorName)
+      ? state.services.some(({ stack }) => stack === actorName)
       : type === 'service' || type === 'task'
-        ? picture.servicesById.has(actorId)
-        : type === 'node' && picture.nodesById.has(actorId),
+        ? state.servicesById.has(actorId)
+        : type === 'node' && state.nodesById.has(actorId),
   )
   // The event for a joining node has no name, but the cluster state may have it by now.
-  const hostname = useClusterSelect((picture) => picture.nodesById.get(actorId)?.hostname)
+  const hostname = useClusterSelect((state) => state.nodesById.get(actorId)?.hostname)
   if (event.action === 'gap') return <Gap event={event} />
   const name = actorName || hostname || shortId(actorId)
   return (
     <li className={classes.row} aria-current={isCurrent || undefined} tabIndex={isCurrent ? -1 : undefined}>
-      <StatusGlyph status={event.tone} size={14} isStill />
+      <StatusGlyph status={event.tone} size={14} isStatic />
       <span className={classes.time}>
         <RelativeTime at={event.at} />
       </span>
-      <span className={classes.what} title={event.text} data-whole={isWhole || undefined}>
-        {typeWords[type]}
+      <span className={classes.what} title={event.text} data-whole={isExpanded || undefined}>
+        {typePrefixes[type]}
         {exists ? (
           <Link
             to={
@@ -62,16 +62,16 @@ export function EventRow({ event, connectionId, isCurrent = false, children }: E
         ) : (
           <b>{name}</b>
         )}{' '}
-        {isWhole ? `updated: ${changes.join(', ')}` : event.text}
+        {isExpanded ? `updated: ${changes.join(', ')}` : event.text}
       </span>
       {changes.length > 1 && (
         <button
           type="button"
           className={classes.all}
-          aria-expanded={isWhole}
-          onClick={() => setWhole(!isWhole)}
+          aria-expanded={isExpanded}
+          onClick={() => setExpanded(!isExpanded)}
         >
-          {isWhole ? 'Less' : 'All changes'}
+          {isExpanded ? 'Less' : 'All changes'}
         </button>
       )}
       {children}

@@ -1,19 +1,19 @@
 // Cluster events and Swarmdeck actions by day, newest first. A chart marker can link to one of them.
 import { useEffect, useMemo, useRef, useState, type ReactNode } from 'react'
-import { useClusterSelect, type ClusterPicture } from '../../api/cluster.ts'
+import { useClusterSelect, type ClusterSnapshot } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
 import { AuditRow } from './AuditRow.tsx'
 import { EventRow } from './EventRow.tsx'
-import { byDay, type Moment } from './timeline.ts'
+import { groupByDay, type TimelineEntry } from './timeline.ts'
 import { timelineRows, type TimelineRow } from './timelineRows.ts'
 import classes from './Timeline.module.css'
 
 /** One change emits several events, a few seconds apart. */
-const together = 20_000
+const MATCH_WINDOW_MS = 20_000
 
 export interface TimelineProps {
-  readonly moments: readonly Moment[]
+  readonly moments: readonly TimelineEntry[]
   readonly connectionId: string
   /** The time of the change to highlight, in Unix milliseconds. */
   readonly at: number | null
@@ -23,18 +23,18 @@ export function Timeline({ moments, connectionId, at }: TimelineProps) {
   // Changes once a day, which updates the labels "Today" and "Yesterday".
   const today = new Date(useNow()).toDateString()
   const rows = useTimelineRows(moments)
-  const days = useMemo(() => byDay(rows, new Date(today)), [rows, today])
-  const place = useRef<HTMLDivElement>(null)
-  const isAsked = (moment: Moment): boolean => at !== null && Math.abs(Date.parse(moment.at) - at) < together
-  const isFound = moments.some(isAsked)
+  const days = useMemo(() => groupByDay(rows, new Date(today)), [rows, today])
+  const container = useRef<HTMLDivElement>(null)
+  const isTarget = (item: TimelineEntry): boolean => at !== null && Math.abs(Date.parse(item.at) - at) < MATCH_WINDOW_MS
+  const isFound = moments.some(isTarget)
   useEffect(() => {
     if (!isFound) return
-    const row = place.current?.querySelector<HTMLElement>('[aria-current]')
+    const row = container.current?.querySelector<HTMLElement>('[aria-current]')
     row?.focus({ preventScroll: true })
     row?.scrollIntoView({ block: 'center' })
   }, [isFound])
   return (
-    <div ref={place}>
+    <div ref={container}>
       {days.map((day) => (
         <section key={day.name}>
           <h2 className={classes.day}>{day.name}</h2>
@@ -44,7 +44,7 @@ export function Timeline({ moments, connectionId, at }: TimelineProps) {
                 key={keyOf(row.head)}
                 row={row}
                 connectionId={connectionId}
-                isCurrent={[row.head, ...row.parts].some(isAsked)}
+                isCurrent={[row.head, ...row.details].some(isTarget)}
               />
             ))}
           </ul>
@@ -54,24 +54,24 @@ export function Timeline({ moments, connectionId, at }: TimelineProps) {
   )
 }
 
-const stackNames = ({ services }: ClusterPicture): string =>
+const stackNames = ({ services }: ClusterSnapshot): string =>
   [...new Set(services.map(({ stack }) => stack))]
     .filter((stack) => stack !== null)
     .sort()
     .join(' ')
 
-export function useTimelineRows(moments: readonly Moment[]): readonly TimelineRow[] {
+export function useTimelineRows(moments: readonly TimelineEntry[]): readonly TimelineRow[] {
   const running = useClusterSelect(stackNames)
   return useMemo(() => {
-    const deployed = moments.flatMap((moment) =>
-      moment.kind === 'deed' && moment.entry.what.startsWith('stack.') ? [moment.entry.target] : [],
+    const deployed = moments.flatMap((item) =>
+      item.kind === 'deed' && item.entry.what.startsWith('stack.') ? [item.entry.target] : [],
     )
     return timelineRows(moments, new Set([...running.split(' '), ...deployed]))
   }, [moments, running])
 }
 
-export const keyOf = (moment: Moment): string | number =>
-  moment.kind === 'event' ? moment.event.id : moment.entry.id
+export const keyOf = (item: TimelineEntry): string | number =>
+  item.kind === 'event' ? item.event.id : item.entry.id
 
 interface TimelineItemProps {
   readonly row: TimelineRow
@@ -80,18 +80,18 @@ interface TimelineItemProps {
   readonly isCurrent?: boolean
 }
 
-export function TimelineItem({ row: { head, parts }, connectionId, isCurrent = false }: TimelineItemProps) {
+export function TimelineItem({ row: { head, details }, connectionId, isCurrent = false }: TimelineItemProps) {
   const [isOpen, setOpen] = useState(false)
-  const one = (moment: Moment, more: { readonly isCurrent?: boolean; readonly children?: ReactNode }) =>
-    moment.kind === 'event' ? (
-      <EventRow key={moment.event.id} event={moment.event} connectionId={connectionId} {...more} />
+  const renderEntry = (item: TimelineEntry, more: { readonly isCurrent?: boolean; readonly children?: ReactNode }) =>
+    item.kind === 'event' ? (
+      <EventRow key={item.event.id} event={item.event} connectionId={connectionId} {...more} />
     ) : (
-      <AuditRow key={moment.entry.id} entry={moment.entry} {...more} />
+      <AuditRow key={item.entry.id} entry={item.entry} {...more} />
     )
-  if (parts.length === 0) return one(head, { isCurrent })
+  if (details.length === 0) return renderEntry(head, { isCurrent })
   return (
     <>
-      {one(head, {
+      {renderEntry(head, {
         isCurrent,
         children: (
           <button
@@ -100,13 +100,13 @@ export function TimelineItem({ row: { head, parts }, connectionId, isCurrent = f
             aria-expanded={isOpen}
             onClick={() => setOpen(!isOpen)}
           >
-            {isOpen ? 'Collapse' : formatPlural(parts.length, 'event')}
+            {isOpen ? 'Collapse' : formatPlural(details.length, 'event')}
           </button>
         ),
       })}
       {isOpen && (
         <li className={classes.parts}>
-          <ul className={classes.rows}>{parts.map((part) => one(part, {}))}</ul>
+          <ul className={classes.rows}>{details.map((part) => renderEntry(part, {}))}</ul>
         </li>
       )}
     </>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
-import { byDay, mergeEvents, moments, momentsOfService } from './timeline.ts'
+import { groupByDay, mergeEvents, buildTimeline, filterByService } from './timeline.ts'
 
 const event = (id: string, at: string, actorName = 'web'): SwarmEvent => ({
   id,
@@ -30,7 +30,7 @@ const entry = (id: number, at: string): AuditEntry => ({
 })
 const early = event('e1', '2026-01-01T10:00:00.000Z')
 const late = event('e2', '2026-01-01T12:00:00.000Z', 'api')
-const deed = entry(1, '2026-01-01T11:00:00.000Z')
+const auditEntry = entry(1, '2026-01-01T11:00:00.000Z')
 
 test('an event that is replayed after a reconnect is listed once', () => {
   expect(mergeEvents([early], [early, late], 10).map((each) => each.id)).toEqual(['e2', 'e1'])
@@ -38,21 +38,21 @@ test('an event that is replayed after a reconnect is listed once', () => {
 })
 
 test('events and audit entries are interleaved by time', () => {
-  const all = moments([early, late], [deed], 'all', '')
+  const all = buildTimeline([early, late], [auditEntry], 'all', '')
   expect(all.map((each) => each.kind)).toEqual(['event', 'deed', 'event'])
 })
 
 test('filters by type and requires every word to match', () => {
-  expect(moments([early, late], [deed], 'deeds', '')).toHaveLength(1)
-  expect(moments([early, late], [deed], 'all', 'WEB scale')).toMatchObject([{ kind: 'deed' }])
-  expect(moments([early, late], [deed], 'events', 'api')).toMatchObject([{ at: late.at }])
+  expect(buildTimeline([early, late], [auditEntry], 'deeds', '')).toHaveLength(1)
+  expect(buildTimeline([early, late], [auditEntry], 'all', 'WEB scale')).toMatchObject([{ kind: 'deed' }])
+  expect(buildTimeline([early, late], [auditEntry], 'events', 'api')).toMatchObject([{ at: late.at }])
 })
 
 test('a service has its own changes and those of its stack', () => {
   const others = [
-    { ...deed, id: 2, what: 'stack.deploy', target: 'shop' },
-    { ...deed, id: 3, what: 'stack.deploy', target: 'web' },
-    { ...deed, id: 4, what: 'node.drain' },
+    { ...auditEntry, id: 2, what: 'stack.deploy', target: 'shop' },
+    { ...auditEntry, id: 3, what: 'stack.deploy', target: 'web' },
+    { ...auditEntry, id: 4, what: 'node.drain' },
   ]
   const events = [
     early,
@@ -60,8 +60,8 @@ test('a service has its own changes and those of its stack', () => {
     { ...early, id: 'exit', type: 'task' as const },
     { ...early, id: 'node', type: 'node' as const },
   ]
-  const own = momentsOfService(moments(events, [deed, ...others], 'all', ''), 'web', 'shop')
-  expect(own.map((each) => (each.kind === 'event' ? each.event.id : each.entry.id))).toEqual([
+  const filtered = filterByService(buildTimeline(events, [auditEntry, ...others], 'all', ''), 'web', 'shop')
+  expect(filtered.map((each) => (each.kind === 'event' ? each.event.id : each.entry.id))).toEqual([
     1,
     2,
     'e1',
@@ -72,6 +72,6 @@ test('a service has its own changes and those of its stack', () => {
 test('recent days are labeled Today and Yesterday', () => {
   const now = new Date(2026, 0, 2, 12)
   const at = (day: number) => new Date(2026, 0, day, 9).toISOString()
-  const days = byDay(moments([event('a', at(2)), event('b', at(1))], [], 'all', ''), now)
+  const days = groupByDay(buildTimeline([event('a', at(2)), event('b', at(1))], [], 'all', ''), now)
   expect(days.map((day) => day.name)).toEqual(['Today', 'Yesterday'])
 })

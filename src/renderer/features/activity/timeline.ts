@@ -2,11 +2,11 @@
 import type { AuditEntry } from '../../../shared/model/audit.ts'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 
-export type Moment =
+export type TimelineEntry =
   | { readonly kind: 'event'; readonly at: string; readonly event: SwarmEvent }
   | { readonly kind: 'deed'; readonly at: string; readonly entry: AuditEntry }
 
-export type TimelineShow = 'all' | 'events' | 'deeds'
+export type TimelineFilter = 'all' | 'events' | 'deeds'
 
 export interface Day<Row> {
   /** As in `Today` or `Friday, 20 November 2026`. */
@@ -18,53 +18,53 @@ export interface Day<Row> {
 export function mergeEvents(
   known: readonly SwarmEvent[],
   arrived: readonly SwarmEvent[],
-  most: number,
+  max: number,
 ): readonly SwarmEvent[] {
   const byId = new Map(known.map((event) => [event.id, event]))
   for (const event of arrived) byId.set(event.id, event)
-  return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, most)
+  return [...byId.values()].sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0)).slice(0, max)
 }
 
 /** The matching entries, newest first. Every word of the filter text must occur. */
-export function moments(
+export function buildTimeline(
   events: readonly SwarmEvent[],
   entries: readonly AuditEntry[],
-  show: TimelineShow,
-  typed: string,
-): readonly Moment[] {
-  const words = typed.toLowerCase().split(/\s+/).filter(Boolean)
-  const all: Moment[] = [
-    ...(show === 'deeds' ? [] : events.map((event): Moment => ({ kind: 'event', at: event.at, event }))),
-    ...(show === 'events' ? [] : entries.map((entry): Moment => ({ kind: 'deed', at: entry.at, entry }))),
+  show: TimelineFilter,
+  filterText: string,
+): readonly TimelineEntry[] {
+  const words = filterText.toLowerCase().split(/\s+/).filter(Boolean)
+  const all: TimelineEntry[] = [
+    ...(show === 'deeds' ? [] : events.map((event): TimelineEntry => ({ kind: 'event', at: event.at, event }))),
+    ...(show === 'events' ? [] : entries.map((entry): TimelineEntry => ({ kind: 'deed', at: entry.at, entry }))),
   ]
   return all
-    .filter((moment) => words.every((word) => textOf(moment).includes(word)))
+    .filter((item) => words.every((word) => textOf(item).includes(word)))
     .sort((a, b) => (a.at < b.at ? 1 : a.at > b.at ? -1 : 0))
 }
 
 /** Keeps the entries about a service or its stack, and the gap markers. */
-export const momentsOfService = (
-  all: readonly Moment[],
+export const filterByService = (
+  all: readonly TimelineEntry[],
   name: string,
   stack: string | null,
-): readonly Moment[] =>
-  all.filter((moment) => {
-    if (moment.kind === 'event') {
-      const { type, actorName } = moment.event
+): readonly TimelineEntry[] =>
+  all.filter((item) => {
+    if (item.kind === 'event') {
+      const { type, actorName } = item.event
       return type === 'record' || ((type === 'service' || type === 'task') && actorName === name)
     }
-    const { what, target } = moment.entry
+    const { what, target } = item.entry
     return (what.startsWith('service.') && target === name) || (what.startsWith('stack.') && target === stack)
   })
 
 /** The time of the change that the URL links to, in Unix milliseconds. */
-export function askedTime(params: URLSearchParams): number | null {
+export function getLinkedTime(params: URLSearchParams): number | null {
   const at = Number(params.get('at') ?? NaN)
   return Number.isFinite(at) ? at : null
 }
 
 /** Groups rows (newest first) by day in the user's time zone. */
-export function byDay<Row extends { readonly at: string }>(
+export function groupByDay<Row extends { readonly at: string }>(
   all: readonly Row[],
   now: Date,
 ): readonly Day<Row>[] {
@@ -78,18 +78,18 @@ export function byDay<Row extends { readonly at: string }>(
   return days
 }
 
-function textOf(moment: Moment): string {
-  const parts =
-    moment.kind === 'event'
-      ? [moment.event.actorName, moment.event.text, moment.event.type, ...(moment.event.changes ?? [])]
+function textOf(item: TimelineEntry): string {
+  const fields =
+    item.kind === 'event'
+      ? [item.event.actorName, item.event.text, item.event.type, ...(item.event.changes ?? [])]
       : [
-          moment.entry.target,
-          moment.entry.text,
-          moment.entry.who,
-          moment.entry.command ?? '',
-          moment.entry.detail,
+          item.entry.target,
+          item.entry.text,
+          item.entry.who,
+          item.entry.command ?? '',
+          item.entry.detail,
         ]
-  return parts.join(' ').toLowerCase()
+  return fields.join(' ').toLowerCase()
 }
 
 const fullDay = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
-import { moments } from './timeline.ts'
+import { buildTimeline } from './timeline.ts'
 import { timelineRows } from './timelineRows.ts'
 
 const at = (second: number) => new Date(Date.UTC(2026, 0, 1, 10, 0, second)).toISOString()
-const event = (second: number, actorName: string, part: Partial<SwarmEvent> = {}): SwarmEvent => ({
+const event = (second: number, actorName: string, overrides: Partial<SwarmEvent> = {}): SwarmEvent => ({
   id: `${actorName} ${second}`,
   at: at(second),
   type: 'service',
@@ -14,9 +14,9 @@ const event = (second: number, actorName: string, part: Partial<SwarmEvent> = {}
   text: 'updated',
   tone: 'busy',
   attributes: {},
-  ...part,
+  ...overrides,
 })
-const begun = (second: number, name: string) =>
+const started = (second: number, name: string) =>
   event(second, name, {
     text: 'update started, image set to web:2',
     attributes: { 'updatestate.new': 'updating' },
@@ -41,26 +41,26 @@ const deploy = {
   outcome: 'converged',
   detail: '',
 } as const
-const told = (events: readonly SwarmEvent[], entries: readonly (typeof deploy)[] = []) =>
-  timelineRows(moments(events, entries, 'all', ''), new Set(['shop'])).map(({ head, parts }) => [
+const rowsFor = (events: readonly SwarmEvent[], entries: readonly (typeof deploy)[] = []) =>
+  timelineRows(buildTimeline(events, entries, 'all', ''), new Set(['shop'])).map(({ head, details }) => [
     head.kind === 'event' ? `${head.event.actorName} ${head.event.text}` : head.entry.text,
-    parts.length,
+    details.length,
   ])
 
 test('the start and end of an update share a row, however long it takes', () => {
-  expect(told([begun(0, 'web'), completed(300, 'web')])).toEqual([
+  expect(rowsFor([started(0, 'web'), completed(300, 'web')])).toEqual([
     ['web update completed: image set to web:2', 2],
   ])
-  expect(told([begun(0, 'web'), completed(5, 'web'), begun(10, 'web')])).toHaveLength(2)
+  expect(rowsFor([started(0, 'web'), completed(5, 'web'), started(10, 'web')])).toHaveLength(2)
 })
 
 test('a deploy from the Docker CLI becomes one row for the stack', () => {
   const config = event(0, 'shop_conf', { type: 'config', action: 'create', text: 'created', tone: 'ok' })
   expect(
-    told([
+    rowsFor([
       config,
-      begun(1, 'shop_web'),
-      begun(2, 'shop_api'),
+      started(1, 'shop_web'),
+      started(2, 'shop_api'),
       completed(20, 'shop_api'),
       completed(90, 'shop_web'),
     ]),
@@ -68,8 +68,8 @@ test('a deploy from the Docker CLI becomes one row for the stack', () => {
 })
 
 test('a Swarmdeck deploy groups its own events, but not unrelated events', () => {
-  const events = [begun(1, 'shop_web'), completed(20, 'shop_web'), event(3, 'db'), event(200, 'shop_api')]
-  expect(told(events, [deploy])).toEqual([
+  const events = [started(1, 'shop_web'), completed(20, 'shop_web'), event(3, 'db'), event(200, 'shop_api')]
+  expect(rowsFor(events, [deploy])).toEqual([
     ['shop_api updated', 0],
     ['db updated', 0],
     ['deployed', 2],
@@ -81,5 +81,5 @@ test('a service that is removed right after its creation is shown as removed', (
     event(1, 'web', { action: 'remove', text: 'removed' }),
     event(0, 'web', { action: 'create', text: 'created' }),
   ]
-  expect(told(events)).toEqual([['web removed', 2]])
+  expect(rowsFor(events)).toEqual([['web removed', 2]])
 })

@@ -2,32 +2,32 @@
 // network, and for the start and end of each update.
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
-import type { Moment } from './timeline.ts'
+import type { TimelineEntry } from './timeline.ts'
 
 export interface TimelineRow {
   readonly at: string
-  readonly head: Moment
+  readonly head: TimelineEntry
   /** The grouped entries, newest first. Empty for a row with a single entry. */
-  readonly parts: readonly Moment[]
+  readonly details: readonly TimelineEntry[]
 }
 
-type Moments = [Moment, ...Moment[]]
+type EntryGroup = [TimelineEntry, ...TimelineEntry[]]
 
 /** The maximum gap between two events of the same deploy. */
-const together = 60_000
+const GROUP_WINDOW_MS = 60_000
 
 /** @param all newest first @param stacks stack names */
-export function timelineRows(all: readonly Moment[], stacks: ReadonlySet<string>): readonly TimelineRow[] {
-  const latest = new Map<string, Moments>()
-  const groups: Moments[] = []
-  for (const moment of all.toReversed()) {
-    const subject = subjectOf(moment, stacks)
+export function timelineRows(all: readonly TimelineEntry[], stacks: ReadonlySet<string>): readonly TimelineRow[] {
+  const latest = new Map<string, EntryGroup>()
+  const groups: EntryGroup[] = []
+  for (const item of all.toReversed()) {
+    const subject = subjectOf(item, stacks)
     const last = subject === null ? undefined : latest.get(subject)
-    if (last !== undefined && belongs(moment, last)) {
-      last.push(moment)
+    if (last !== undefined && belongs(item, last)) {
+      last.push(item)
       continue
     }
-    const group: Moments = [moment]
+    const group: EntryGroup = [item]
     groups.push(group)
     if (subject !== null) latest.set(subject, group)
   }
@@ -35,13 +35,13 @@ export function timelineRows(all: readonly Moment[], stacks: ReadonlySet<string>
 }
 
 /** The stack or service to group an entry by, or null if it is never grouped. */
-function subjectOf(moment: Moment, stacks: ReadonlySet<string>): string | null {
-  if (moment.kind === 'deed') {
-    const { what, target } = moment.entry
+function subjectOf(item: TimelineEntry, stacks: ReadonlySet<string>): string | null {
+  if (item.kind === 'deed') {
+    const { what, target } = item.entry
     if (what.startsWith('stack.')) return target
     return what.startsWith('service.') ? (stackOf(target, stacks) ?? target) : null
   }
-  const { type, actorName } = moment.event
+  const { type, actorName } = item.event
   if (type === 'service') return stackOf(actorName, stacks) ?? actorName
   return type === 'secret' || type === 'config' || type === 'network' ? stackOf(actorName, stacks) : null
 }
@@ -55,25 +55,25 @@ function stackOf(name: string, stacks: ReadonlySet<string>): string | null {
 const updateState = ({ attributes }: SwarmEvent): string | undefined => attributes['updatestate.new']
 
 /** A Swarmdeck action always starts a new row, and so does a second update of the same service. */
-function belongs(moment: Moment, group: Moments): boolean {
-  if (moment.kind === 'deed') return false
-  const own = group.flatMap((each) =>
-    each.kind === 'event' && each.event.actorId === moment.event.actorId ? [each.event] : [],
+function belongs(item: TimelineEntry, group: EntryGroup): boolean {
+  if (item.kind === 'deed') return false
+  const objectEvents = group.flatMap((each) =>
+    each.kind === 'event' && each.event.actorId === item.event.actorId ? [each.event] : [],
   )
-  const begun = own.findLast((event) => updateState(event) === 'updating')
-  if (updateState(moment.event) === 'updating' && begun !== undefined) return false
-  const isItsEnd = updateState(moment.event) !== undefined && begun !== undefined
+  const started = objectEvents.findLast((event) => updateState(event) === 'updating')
+  if (updateState(item.event) === 'updating' && started !== undefined) return false
+  const endsUpdate = updateState(item.event) !== undefined && started !== undefined
   const last = group.at(-1) ?? group[0]
-  return isItsEnd || Date.parse(moment.at) - Date.parse(last.at) < together
+  return endsUpdate || Date.parse(item.at) - Date.parse(last.at) < GROUP_WINDOW_MS
 }
 
-function rowOf(group: Moments, stacks: ReadonlySet<string>): TimelineRow {
+function rowOf(group: EntryGroup, stacks: ReadonlySet<string>): TimelineRow {
   const [first, ...others] = group
-  if (others.length === 0) return { at: first.at, head: first, parts: [] }
-  if (first.kind === 'deed') return { at: first.at, head: first, parts: others.toReversed() }
+  if (others.length === 0) return { at: first.at, head: first, details: [] }
+  if (first.kind === 'deed') return { at: first.at, head: first, details: others.toReversed() }
   const events = group.flatMap((each) => (each.kind === 'event' ? [each.event] : []))
   const event = summary(first.event, events, stacks)
-  return { at: event.at, head: { kind: 'event', at: event.at, event }, parts: group.toReversed() }
+  return { at: event.at, head: { kind: 'event', at: event.at, event }, details: group.toReversed() }
 }
 
 const tones: readonly SwarmEvent['tone'][] = ['bad', 'warn', 'hold', 'busy', 'ok', 'done', 'idle']
@@ -92,13 +92,13 @@ function summary(first: SwarmEvent, events: readonly SwarmEvent[], stacks: Reado
       changes: first.changes ?? [],
     }
   }
-  const done = objects.map((own) => {
-    const verb = own.some(({ action }) => action === 'create')
+  const done = objects.map((objectEvents) => {
+    const verb = objectEvents.some(({ action }) => action === 'create')
       ? 'created'
-      : own.some(({ action }) => action === 'remove' || action === 'destroy')
+      : objectEvents.some(({ action }) => action === 'remove' || action === 'destroy')
         ? 'removed'
         : 'updated'
-    return { type: own[0]?.type ?? 'other', verb, tone: own.at(-1)?.tone ?? 'idle' }
+    return { type: objectEvents[0]?.type ?? 'other', verb, tone: objectEvents.at(-1)?.tone ?? 'idle' }
   })
   const counts = [...Map.groupBy(done, ({ type, verb }) => `${type} ${verb}`).values()].flatMap((same) =>
     same[0] === undefined ? [] : [`${formatPlural(same.length, same[0].type)} ${same[0].verb}`],

@@ -34,7 +34,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
         if (!stop.signal.aborted) setState((before) => ({ ...before, error: errorData(error) }))
       },
     )
-    const leave = followStream({
+    const unsubscribe = followStream({
       wire,
       open: (signal) => client.cluster.watchEvents(asked, { signal }),
       onItem: batch.add,
@@ -42,7 +42,7 @@ export function useEvents(connectionId: string, limit: number, name?: string): E
     })
     return () => {
       stop.abort()
-      leave()
+      unsubscribe()
       batch.close()
     }
   }, [client, wire, connectionId, limit, name])

@@ -1,6 +1,6 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
-import { isLoud, untilOver, type Alert } from '../../../shared/model/alert.ts'
+import { isOpenAndUnmuted, UNTIL_RESOLVED, type Alert } from '../../../shared/model/alert.ts'
 import { address } from '../../api/addresses.ts'
 import { formatClock, formatExact } from '../../ui/format.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -12,8 +12,8 @@ import { MuteMenu } from './MuteMenu.tsx'
 import { useMute } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
-const mutedWords = ({ mutedUntil }: Alert): string =>
-  mutedUntil === null || mutedUntil === untilOver
+const formatMuteStatus = ({ mutedUntil }: Alert): string =>
+  mutedUntil === null || mutedUntil === UNTIL_RESOLVED
     ? 'Muted until resolved'
     : `Muted until ${formatClock(mutedUntil)}`
 
@@ -34,7 +34,7 @@ export function AlertLine({ alert, onOpen }: { readonly alert: Alert; readonly o
   const blocked = useRoleBlock()
   const now = useNow()
   const { text, because, remedy, link, connectionId, severity, since } = alert
-  const isMuted = !isLoud(alert, now)
+  const isMuted = !isOpenAndUnmuted(alert, now)
   return (
     <li className={classes.alert} data-muted={isMuted || undefined}>
       <StatusGlyph status={severity === 'critical' ? 'bad' : 'warn'} size={16} label={severity} />
@@ -57,7 +57,7 @@ export function AlertLine({ alert, onOpen }: { readonly alert: Alert; readonly o
           {isMuted ? (
             <DisabledReason reason={blocked}>
               <Button size="xs" variant="subtle" onClick={() => mute([alert], null)}>
-                {mutedWords(alert)}: unmute
+                {formatMuteStatus(alert)}: unmute
               </Button>
             </DisabledReason>
           ) : (
@@ -72,7 +72,7 @@ export function AlertLine({ alert, onOpen }: { readonly alert: Alert; readonly o
   )
 }
 
-export function EndedAlert({ alert: { text, since, endedAt } }: { readonly alert: Alert }) {
+export function ResolvedAlert({ alert: { text, since, endedAt } }: { readonly alert: Alert }) {
   const minutes = Math.max(1, Math.round((Date.parse(endedAt ?? since) - Date.parse(since)) / 60_000))
   return (
     <li className={classes.rule}>

@@ -3,27 +3,27 @@ import { ActionIcon, Popover } from '@mantine/core'
 import { IconBell } from '@tabler/icons-react'
 import { useState } from 'react'
 import { Link } from 'react-router'
-import { isLoud } from '../../../shared/model/alert.ts'
+import { isOpenAndUnmuted } from '../../../shared/model/alert.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
-import { AlertLine, EndedAlert } from './AlertLine.tsx'
+import { AlertLine, ResolvedAlert } from './AlertLine.tsx'
 import { useAlerts } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
-const most = 5
-const mostEnded = 3
-const dayMs = 86_400_000
+const MAX_FIRING_SHOWN = 5
+const MAX_RESOLVED_SHOWN = 3
+const DAY_MS = 86_400_000
 
 export function AlertsBell() {
   const [isOpen, setOpen] = useState(false)
   const now = useNow()
   const connectionId = useConnectionId()
   const alerts = useAlerts().value ?? []
-  const loud = alerts.filter((alert) => isLoud(alert, now))
-  const ended = alerts.filter(({ endedAt }) => endedAt !== null && now - Date.parse(endedAt) < dayMs)
-  const left = loud.length - most
+  const unmuted = alerts.filter((alert) => isOpenAndUnmuted(alert, now))
+  const resolved = alerts.filter(({ endedAt }) => endedAt !== null && now - Date.parse(endedAt) < DAY_MS)
+  const hiddenCount = unmuted.length - MAX_FIRING_SHOWN
   const close = () => setOpen(false)
   return (
     <Popover opened={isOpen} onChange={setOpen} position="bottom-end" width={400} trapFocus>
@@ -32,18 +32,18 @@ export function AlertsBell() {
           className={classes.bell}
           variant="subtle"
           color="gray"
-          aria-label={loud.length === 0 ? 'Alerts: none' : formatPlural(loud.length, 'alert')}
+          aria-label={unmuted.length === 0 ? 'Alerts: none' : formatPlural(unmuted.length, 'alert')}
           aria-expanded={isOpen}
           onClick={() => setOpen(!isOpen)}
         >
           <IconBell size={16} stroke={1.6} aria-hidden />
-          {loud.length > 0 && (
+          {unmuted.length > 0 && (
             <span
               className={classes.badge}
-              data-critical={loud.some(({ severity }) => severity === 'critical') || undefined}
+              data-critical={unmuted.some(({ severity }) => severity === 'critical') || undefined}
               aria-hidden
             >
-              {loud.length > 99 ? '99+' : loud.length}
+              {unmuted.length > 99 ? '99+' : unmuted.length}
             </span>
           )}
         </ActionIcon>
@@ -55,19 +55,19 @@ export function AlertsBell() {
             All alerts and rules
           </Link>
         </div>
-        {loud.length === 0 && <p className={classes.note}>No alerts need attention in this cluster.</p>}
+        {unmuted.length === 0 && <p className={classes.note}>No alerts need attention in this cluster.</p>}
         <ul className={classes.alerts}>
-          {loud.slice(0, most).map((alert) => (
+          {unmuted.slice(0, MAX_FIRING_SHOWN).map((alert) => (
             <AlertLine key={alert.id} alert={alert} onOpen={close} />
           ))}
         </ul>
-        {left > 0 && <p className={classes.note}>{left} more</p>}
-        {ended.length > 0 && (
+        {hiddenCount > 0 && <p className={classes.note}>{hiddenCount} more</p>}
+        {resolved.length > 0 && (
           <>
             <p className={classes.note}>Resolved in the last 24 h</p>
             <ul className={classes.rules} aria-label="Resolved alerts">
-              {ended.slice(0, mostEnded).map((alert) => (
-                <EndedAlert key={alert.id} alert={alert} />
+              {resolved.slice(0, MAX_RESOLVED_SHOWN).map((alert) => (
+                <ResolvedAlert key={alert.id} alert={alert} />
               ))}
             </ul>
           </>

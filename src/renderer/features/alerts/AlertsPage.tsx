@@ -2,21 +2,21 @@
 import { Button } from '@mantine/core'
 import { IconBellOff, IconPlus } from '@tabler/icons-react'
 import { useState } from 'react'
-import { isLoud, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import { isOpenAndUnmuted, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
-import { useOtherProgram } from '../../api/useOtherProgram.ts'
-import { Barred } from '../../ui/Barred.tsx'
+import { useBackgroundOwner } from '../../api/useOtherProgram.ts'
+import { DisabledFieldset } from '../../ui/Barred.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHead.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
-import { AlertLine, EndedAlert } from './AlertLine.tsx'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { AlertLine, ResolvedAlert } from './AlertLine.tsx'
 import { ChannelsPanel } from './ChannelsPanel.tsx'
 import { MuteMenu } from './MuteMenu.tsx'
 import { RuleForm } from './RuleForm.tsx'
@@ -26,7 +26,7 @@ import classes from './Alerts.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
 /** Limits the list of firing alerts, so that the rules below it stay in view. */
-const mostShown = 10
+const MAX_FIRING_SHOWN = 10
 
 export function AlertsPage() {
   const alerts = useAlerts()
@@ -34,15 +34,15 @@ export function AlertsPage() {
   const now = useNow()
   const connectionId = useConnectionId()
   const names = useNames()
-  const other = useOtherProgram()
-  const fixed = useProgramBlock('operator')
-  const channelsFixed = useProgramBlock()
+  const otherProcess = useBackgroundOwner()
+  const rulesBlocked = useGlobalRoleBlock('operator')
+  const channelsBlocked = useGlobalRoleBlock()
   const hasRules = useStacksBlock() === null
   const firing = (alerts.value ?? []).filter(({ endedAt }) => endedAt === null)
-  const ended = (alerts.value ?? []).filter(({ endedAt }) => endedAt !== null)
-  const [isWhole, setWhole] = useState(false)
-  const loud = firing.filter((alert) => isLoud(alert, now))
-  const { rules: known = [], channels = [] } = rules.data ?? {}
+  const resolved = (alerts.value ?? []).filter(({ endedAt }) => endedAt !== null)
+  const [isExpanded, setExpanded] = useState(false)
+  const unmuted = firing.filter((alert) => isOpenAndUnmuted(alert, now))
+  const { rules: alertRules = [], channels = [] } = rules.data ?? {}
   const edit = (rule: AlertRule, isNew = false) =>
     openDialog(isNew ? 'New rule' : rule.name, ({ close }) => (
       <RuleForm
@@ -56,16 +56,16 @@ export function AlertsPage() {
     ))
   return (
     <div className={classes.page}>
-      <PageHead
+      <PageHeader
         title="Alerts"
         note={
-          other === null ? 'Monitored while Swarmdeck is running' : `Monitored by ${other} on this computer`
+          otherProcess === null ? 'Monitored while Swarmdeck is running' : `Monitored by ${otherProcess} on this computer`
         }
         actions={
           <>
-            {loud.length > 0 && (
+            {unmuted.length > 0 && (
               <MuteMenu
-                alerts={loud}
+                alerts={unmuted}
                 size="sm"
                 variant="default"
                 icon={<IconBellOff size={14} stroke={1.8} aria-hidden />}
@@ -74,7 +74,7 @@ export function AlertsPage() {
               </MuteMenu>
             )}
             {hasRules && (
-              <DisabledReason reason={fixed}>
+              <DisabledReason reason={rulesBlocked}>
                 <Button
                   leftSection={<IconPlus size={14} stroke={1.8} aria-hidden />}
                   disabled={rules.data === undefined}
@@ -97,26 +97,26 @@ export function AlertsPage() {
         )}
         {firing.length > 0 && (
           <ul className={classes.alerts} aria-label="Firing alerts">
-            {(isWhole ? firing : firing.slice(0, mostShown)).map((alert) => (
+            {(isExpanded ? firing : firing.slice(0, MAX_FIRING_SHOWN)).map((alert) => (
               <AlertLine key={alert.id} alert={alert} />
             ))}
           </ul>
         )}
-        {firing.length > mostShown && (
-          <Button variant="subtle" size="xs" onClick={() => setWhole(!isWhole)}>
-            {isWhole ? `Show the first ${mostShown}` : `Show all ${firing.length}`}
+        {firing.length > MAX_FIRING_SHOWN && (
+          <Button variant="subtle" size="xs" onClick={() => setExpanded(!isExpanded)}>
+            {isExpanded ? `Show the first ${MAX_FIRING_SHOWN}` : `Show all ${firing.length}`}
           </Button>
         )}
       </Panel>
       {hasRules && (
-        <Panel title="Rules" count="for all clusters" flush={known.length > 0}>
+        <Panel title="Rules" count="for all clusters" flush={alertRules.length > 0}>
           {rules.isPending && <LoadingRows label="Loading rules" rows={6} />}
           {rules.isError && (
             <ErrorNotice error={errorData(rules.error)} onRetry={() => void rules.refetch()} />
           )}
-          <Barred reason={fixed}>
+          <DisabledFieldset reason={rulesBlocked}>
             <ul className={classes.ruleRows} aria-label="Rules">
-              {known.map((rule) => (
+              {alertRules.map((rule) => (
                 <RuleRow
                   key={rule.id}
                   rule={rule}
@@ -126,19 +126,19 @@ export function AlertsPage() {
                 />
               ))}
             </ul>
-          </Barred>
+          </DisabledFieldset>
         </Panel>
       )}
       {rules.data !== undefined && (
-        <Barred reason={channelsFixed}>
-          <ChannelsPanel channels={channels} rules={known} />
-        </Barred>
+        <DisabledFieldset reason={channelsBlocked}>
+          <ChannelsPanel channels={channels} rules={alertRules} />
+        </DisabledFieldset>
       )}
-      {ended.length > 0 && (
-        <Panel title="History" count={`${ended.length} in 30 days`} flush>
+      {resolved.length > 0 && (
+        <Panel title="History" count={`${resolved.length} in 30 days`} flush>
           <ul className={classes.rules} aria-label="Resolved alerts">
-            {ended.map((alert) => (
-              <EndedAlert key={alert.id} alert={alert} />
+            {resolved.map((alert) => (
+              <ResolvedAlert key={alert.id} alert={alert} />
             ))}
           </ul>
         </Panel>
@@ -160,8 +160,8 @@ const newRule = (channels: readonly AlertChannel[]): AlertRule => ({
 
 /** The stack, service and node names that a rule can be limited to. */
 function useNames(): readonly string[] {
-  const nodes = useClusterSelect((picture) => picture.nodes)
-  const services = useClusterSelect((picture) => picture.services)
+  const nodes = useClusterSelect((state) => state.nodes)
+  const services = useClusterSelect((state) => state.services)
   return [
     ...new Set([
       ...services.flatMap(({ stack }) => stack ?? []),

@@ -12,7 +12,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretsKept.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
@@ -24,22 +24,22 @@ export interface ChannelFormProps {
 }
 
 /** Empty in the desktop app, which has no URL that others could open. */
-const ownPage = (): string =>
+const getCurrentPageUrl = (): string =>
   window.location.protocol.startsWith('http') ? `${window.location.origin}${window.location.pathname}` : ''
 
 export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
   const client = useClient()
-  const kept = useSecretsKept()
+  const secretStorageNote = useSecretStorageNote()
   const isNew = channel === null
-  const telling = rules.filter((rule) => isNew || rule.channels.includes(channel.id)).map(({ id }) => id)
+  const subscribedRuleIds = rules.filter((rule) => isNew || rule.channels.includes(channel.id)).map(({ id }) => id)
   const form = useFormState({
     initial: {
       kind: channel?.kind ?? 'webhook',
       name: channel?.name ?? '',
       target: channel?.kind === 'command' ? channel.target : '',
-      page: channel?.page ?? ownPage(),
-      isAll: telling.length === rules.length,
-      chosen: telling,
+      page: channel?.page ?? getCurrentPageUrl(),
+      isAll: subscribedRuleIds.length === rules.length,
+      chosen: subscribedRuleIds,
     },
     validate: ({ isAll, chosen, ...fields }) =>
       // If the stored address is lost, it must be entered again.
@@ -59,7 +59,7 @@ export function ChannelForm({ channel, rules, onClose }: ChannelFormProps) {
       onSubmit={(draft) => save.mutateAsync(draft)}
       onCancel={onClose}
       submitLabel={isNew ? 'Add' : 'Save'}
-      note={isWebhook && kept}
+      note={isWebhook && secretStorageNote}
     >
       {isNew && (
         <SegmentedControl

@@ -8,7 +8,7 @@ import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import typography from '../../ui/typography.module.css'
 import { ChannelForm } from './ChannelForm.tsx'
 import { QuietHoursForm } from './QuietHoursForm.tsx'
@@ -57,7 +57,7 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
   // Without persistent secret storage, the webhook works only until Swarmdeck closes.
-  const isShort = kind === 'webhook' && usable && app.data?.secrets.persistent === false
+  const isTemporary = kind === 'webhook' && usable && app.data?.secrets.persistent === false
   const test = useMutation({ mutationFn: () => client.alerts.testChannel({ id }) })
   const remove = useRuleChange(() => client.alerts.removeChannel({ id }))
   const error = test.error ?? remove.error
@@ -71,9 +71,9 @@ function Channel({ channel, onEdit }: { readonly channel: AlertChannel; readonly
             {quiet !== null && `, quiet from ${quiet.from} to ${quiet.to}`}
           </span>
         </div>
-        {!usable && <StatusWord status="bad">Inactive: enter its address again</StatusWord>}
-        {isShort && <StatusWord status="warn">Address kept until Swarmdeck closes</StatusWord>}
-        {test.data !== undefined && <StatusWord status="ok">{test.data.detail}</StatusWord>}
+        {!usable && <StatusLabel status="bad">Inactive: enter its address again</StatusLabel>}
+        {isTemporary && <StatusLabel status="warn">Address kept until Swarmdeck closes</StatusLabel>}
+        {test.data !== undefined && <StatusLabel status="ok">{test.data.detail}</StatusLabel>}
         <Button size="xs" variant="default" aria-label={`Edit ${name}`} onClick={onEdit}>
           Edit…
         </Button>

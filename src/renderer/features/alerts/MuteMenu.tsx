@@ -1,6 +1,6 @@
 import { Button, Menu } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { untilOver, type Alert } from '../../../shared/model/alert.ts'
+import { UNTIL_RESOLVED, type Alert } from '../../../shared/model/alert.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 import { useMute } from './useAlerts.ts'
@@ -28,7 +28,7 @@ export function MuteMenu({ alerts, size = 'xs', variant = 'subtle', icon, childr
       <Menu.Dropdown>
         <Menu.Item onClick={() => mute(alerts, inAnHour())}>For 1 h</Menu.Item>
         <Menu.Item onClick={() => mute(alerts, tomorrow())}>Until tomorrow, 08:00</Menu.Item>
-        <Menu.Item onClick={() => mute(alerts, untilOver)}>Until resolved</Menu.Item>
+        <Menu.Item onClick={() => mute(alerts, UNTIL_RESOLVED)}>Until resolved</Menu.Item>
       </Menu.Dropdown>
     </Menu>
   )

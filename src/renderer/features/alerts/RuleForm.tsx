@@ -7,7 +7,7 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { RulePreview } from './RulePreview.tsx'
-import { findingWords, selfLabels } from './ruleWords.ts'
+import { FINDING_LABELS, selfLabels } from './ruleWords.ts'
 import { useRuleChange } from './useAlerts.ts'
 
 export interface RuleFormProps {
@@ -35,7 +35,7 @@ const kinds = [
   ...Object.entries(selfLabels).map(([value, label]) => ({ value, label })),
 ]
 /** Maps each metric choice in the form to the fields of the rule. */
-const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>> = {
+const METRIC_CHOICES: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' | 'memory' | 'disk' }>> = {
   cpu: { of: 'node', figure: 'cpu' },
   memory: { of: 'node', figure: 'memory' },
   disk: { of: 'node', figure: 'disk' },
@@ -45,16 +45,16 @@ const figures: Readonly<Record<string, { of: 'node' | 'service'; figure: 'cpu' |
 function choiceOf(when: AlertRule['when']): string {
   if (when.kind === 'failed' || when.kind === 'self') return when.what
   if (when.kind !== 'figure') return when.kind
-  const { of, figure } = when
+  const { of, figure: metric } = when
   return (
-    Object.keys(figures).find((key) => figures[key]?.of === of && figures[key].figure === figure) ?? 'cpu'
+    Object.keys(METRIC_CHOICES).find((key) => METRIC_CHOICES[key]?.of === of && METRIC_CHOICES[key].figure === metric) ?? 'cpu'
   )
 }
-const findingChoices = Object.entries(findingWords).map(([value, label]) => ({ value, label }))
+const findingChoices = Object.entries(FINDING_LABELS).map(([value, label]) => ({ value, label }))
 
 /** The standard intervals, plus the rule's current one. */
-const remindersWith = (present: number) =>
-  [...new Set([0, 1, 4, 12, 24, present])]
+const getReminderOptions = (current: number) =>
+  [...new Set([0, 1, 4, 12, 24, current])]
     .sort((a, b) => a - b)
     .map((hours) => ({ value: String(hours), label: hours === 0 ? 'Never' : `Every ${hours} h` }))
 
@@ -81,7 +81,7 @@ const toValues = ({ name, when, minutes, only, channels, remindHours }: AlertRul
 })
 
 function toCondition({ kind, findings, over }: RuleValues) {
-  if (kind in figures) return { kind: 'figure', ...figures[kind], over }
+  if (kind in METRIC_CHOICES) return { kind: 'figure', ...METRIC_CHOICES[kind], over }
   if (kind === 'finding') return { kind, findings }
   return kind === 'away' ? { kind } : { kind: kind in selfLabels ? 'self' : 'failed', what: kind }
 }
@@ -99,7 +99,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
   const { kind } = form.values
   const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next), onClose)
   const remove = useRuleChange(() => client.alerts.removeRule({ id: rule.id }), onClose)
-  const figure = figures[kind]
+  const metric = METRIC_CHOICES[kind]
   const preview = validateRule({ ...form.values, name: 'preview', channels: [] }).data
   return (
     <DialogForm
@@ -135,11 +135,11 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
           error={form.errors['when.findings'] && 'Choose at least one.'}
         />
       )}
-      {figure !== undefined && (
+      {metric !== undefined && (
         <NumberInput
           label="Threshold"
           description={
-            figure.of === 'service'
+            metric.of === 'service'
               ? 'Percentage of a task’s limit, or of its node’s capacity if the service has no limit.'
               : undefined
           }
@@ -169,7 +169,7 @@ export function RuleForm({ connectionId, rule, channels, names, isNew, onClose }
       )}
       <Select
         label="Remind while firing"
-        data={remindersWith(rule.remindHours)}
+        data={getReminderOptions(rule.remindHours)}
         {...form.select('remindHours')}
       />
     </DialogForm>

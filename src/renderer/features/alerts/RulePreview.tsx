@@ -15,28 +15,28 @@ export interface RulePreviewProps {
   readonly rule: AlertRule
 }
 
-const typingMs = 300
+const DEBOUNCE_MS = 300
 
 export function RulePreview({ connectionId, rule }: RulePreviewProps) {
-  const [asked] = useDebouncedValue(JSON.stringify(rule), typingMs)
+  const [debouncedRule] = useDebouncedValue(JSON.stringify(rule), DEBOUNCE_MS)
   const { data, error } = useQuery({
-    ...rulePreviewQuery(useClient(), connectionId, asked),
+    ...rulePreviewQuery(useClient(), connectionId, debouncedRule),
     placeholderData: keepPreviousData,
   })
   const { when } = rule
   return (
     <div className={classes.preview} aria-live="polite">
-      {data?.highest && when.kind === 'figure' && <Past highest={data.highest} over={when.over} />}
+      {data?.highest && when.kind === 'figure' && <HistoryChart highest={data.highest} threshold={when.over} />}
       {error !== null
         ? `The preview is unavailable: ${errorData(error).message}`
         : data === undefined
           ? 'Loading history…'
-          : previewInWords(data, when.kind)}
+          : describePreview(data, when.kind)}
     </div>
   )
 }
 
-function previewInWords({ day, week, basis, highest }: Preview, kind: AlertRule['when']['kind']): string {
+function describePreview({ day, week, basis, highest }: Preview, kind: AlertRule['when']['kind']): string {
   if (kind === 'figure' && highest === null) return 'No metrics have been recorded yet for a preview.'
   const fired =
     week === 0
@@ -45,20 +45,20 @@ function previewInWords({ day, week, basis, highest }: Preview, kind: AlertRule[
   return `${fired}, based on ${basis}.`
 }
 
-interface PastProps {
+interface HistoryChartProps {
   readonly highest: NonNullable<Preview['highest']>
-  readonly over: number
+  readonly threshold: number
 }
 
 /** Charts the last week of the node or service that would have fired most often, with the rule's threshold. */
-function Past({ highest: { name, times, percents }, over }: PastProps) {
+function HistoryChart({ highest: { name, times, percents }, threshold }: HistoryChartProps) {
   const lines = useMemo(() => [{ values: percents, colour: 'chart-3' as const, dashed: false }], [percents])
   return (
     <figure className={classes.history}>
       <div className={classes.plot}>
-        <LinePlot times={times} lines={lines} band={null} filled top={100} grid={hundred} />
-        <span className={classes.threshold} style={{ bottom: `${over}%` }}>
-          <span data-below={over > 80 || undefined}>{over}%</span>
+        <LinePlot times={times} lines={lines} band={null} filled top={100} grid={GRID_PERCENTS} />
+        <span className={classes.threshold} style={{ bottom: `${threshold}%` }}>
+          <span data-below={threshold > 80 || undefined}>{threshold}%</span>
         </span>
       </div>
       <figcaption>
@@ -69,4 +69,4 @@ function Past({ highest: { name, times, percents }, over }: PastProps) {
     </figure>
   )
 }
-const hundred = [100, 50]
+const GRID_PERCENTS = [100, 50]

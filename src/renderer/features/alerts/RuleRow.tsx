@@ -3,9 +3,9 @@ import { Button, Switch } from '@mantine/core'
 import type { Alert, AlertChannel, AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { formatExact, formatPlural } from '../../ui/format.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { ruleInWords } from './ruleWords.ts'
+import { describeRule } from './ruleWords.ts'
 import { useRuleChange } from './useAlerts.ts'
 import classes from './Alerts.module.css'
 
@@ -20,27 +20,27 @@ export interface RuleRowProps {
 export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
   const client = useClient()
   const save = useRuleChange((next: AlertRule) => client.alerts.saveRule(next))
-  const told = channels.filter(({ id }) => rule.channels.includes(id)).map(({ name }) => name)
-  const words = ruleInWords(rule)
+  const channelNames = channels.filter(({ id }) => rule.channels.includes(id)).map(({ name }) => name)
+  const description = describeRule(rule)
   const firing = alerts.filter(({ endedAt }) => endedAt === null)
   const isCritical = firing.some(({ severity }) => severity === 'critical')
   return (
     <li className={classes.ruleRow}>
       {!rule.on ? (
-        <StatusWord status="idle">Off</StatusWord>
+        <StatusLabel status="idle">Off</StatusLabel>
       ) : firing.length > 0 ? (
-        <StatusWord status={isCritical ? 'bad' : 'warn'}>Firing</StatusWord>
+        <StatusLabel status={isCritical ? 'bad' : 'warn'}>Firing</StatusLabel>
       ) : (
-        <StatusWord status="ok">Normal</StatusWord>
+        <StatusLabel status="ok">Normal</StatusLabel>
       )}
       <strong>{rule.name}</strong>
-      <span className={classes.condition} title={words}>
-        {words}
+      <span className={classes.condition} title={description}>
+        {description}
       </span>
-      <span className={classes.channelNames} title={told.join(', ')}>
-        {told.join(', ')}
+      <span className={classes.channelNames} title={channelNames.join(', ')}>
+        {channelNames.join(', ')}
       </span>
-      <Week alerts={alerts} />
+      <WeekTimeline alerts={alerts} />
       <Button size="xs" variant="default" aria-label={`Edit ${rule.name}`} onClick={onEdit}>
         Edit…
       </Button>
@@ -54,18 +54,18 @@ export function RuleRow({ rule, channels, alerts, onEdit }: RuleRowProps) {
   )
 }
 
-const weekMs = 7 * 24 * 3_600_000
+const WEEK_MS = 7 * 24 * 3_600_000
 
 /** The last seven days from left to right, with a mark for each alert. */
-function Week({ alerts }: Pick<RuleRowProps, 'alerts'>) {
+function WeekTimeline({ alerts }: Pick<RuleRowProps, 'alerts'>) {
   const now = useNow()
-  const from = now - weekMs
+  const from = now - WEEK_MS
   const marks = alerts.flatMap(({ id, since, endedAt, severity, text }) => {
     const start = Math.max(from, Date.parse(since))
     const end = endedAt === null ? now : Date.parse(endedAt)
     return end < from ? [] : [{ id, severity, start, end, title: `${text}, ${formatExact(since)}` }]
   })
-  const percent = (ms: number): string => `${(100 * ms) / weekMs}%`
+  const percent = (ms: number): string => `${(100 * ms) / WEEK_MS}%`
   return (
     <span className={classes.week} role="img" aria-label={`${formatPlural(marks.length, 'alert')} in 7 days`}>
       {marks.map(({ id, severity, start, end, title }) => (

@@ -2,8 +2,8 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { untilOver, type Alert, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { UNTIL_RESOLVED, type Alert, type AlertChannel, type AlertRule } from '../../../shared/model/alert.ts'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { AlertsPage } from './AlertsPage.tsx'
 
 const alert: Alert = {
@@ -32,20 +32,20 @@ const press = (name: string) => userEvent.click(screen.getByRole('button', { nam
 
 it('mutes an alert until it is resolved, and shows that it is muted', async () => {
   const rules = { 'alerts.rules': () => ({ rules: [], channels: [] }) }
-  const drawn = drawCluster(<AlertsPage />, { answers: { ...rules, 'alerts.watch': () => [[alert]] } })
+  const view = renderCluster(<AlertsPage />, { answers: { ...rules, 'alerts.watch': () => [[alert]] } })
   await screen.findByText('node3 is down')
   await press('Mute…')
   await userEvent.click(await screen.findByRole('menuitem', { name: 'Until resolved' }))
-  expect(drawn.inputsOf('alerts.mute')).toEqual([{ ids: [7], until: untilOver }])
-  drawn.leave()
-  drawCluster(<AlertsPage />, {
-    answers: { ...rules, 'alerts.watch': () => [[{ ...alert, mutedUntil: untilOver }]] },
+  expect(view.inputsOf('alerts.mute')).toEqual([{ ids: [7], until: UNTIL_RESOLVED }])
+  view.unmount()
+  renderCluster(<AlertsPage />, {
+    answers: { ...rules, 'alerts.watch': () => [[{ ...alert, mutedUntil: UNTIL_RESOLVED }]] },
   })
   expect(await screen.findByRole('button', { name: 'Muted until resolved: unmute' })).toBeVisible()
 })
 
 it('names the other process that evaluates the alerts', async () => {
-  drawCluster(<AlertsPage />, {
+  renderCluster(<AlertsPage />, {
     answers: {
       'alerts.rules': () => ({ rules: [], channels: [] }),
       'alerts.watch': () => [[]],
@@ -56,14 +56,14 @@ it('names the other process that evaluates the alerts', async () => {
 })
 
 it('gives a channel quiet hours', async () => {
-  const drawn = drawCluster(<AlertsPage />, {
+  const view = renderCluster(<AlertsPage />, {
     answers: { 'alerts.rules': () => ({ rules: [], channels: [channel] }), 'alerts.watch': () => [[]] },
   })
   await userEvent.click(await screen.findByRole('button', { name: 'Quiet hours of #ops' }))
   await userEvent.click(await screen.findByRole('switch', { name: 'Quiet hours, every day' }))
   await press('Save')
   await waitFor(() =>
-    expect(drawn.inputsOf('alerts.setQuietHours')).toEqual([
+    expect(view.inputsOf('alerts.setQuietHours')).toEqual([
       { id: 'ops', quiet: { from: '22:00', to: '07:00', exceptCritical: true } },
     ]),
   )
@@ -80,7 +80,7 @@ it('lets the user re-enter a lost webhook address, and keeps the rules of the ch
     channels: ['ops'],
     remindHours: 0,
   }
-  const drawn = drawCluster(<AlertsPage />, {
+  const view = renderCluster(<AlertsPage />, {
     answers: {
       'alerts.rules': () => ({
         rules: [rule, { ...rule, id: 'disk', name: 'Disk filling', channels: [] }],
@@ -97,7 +97,7 @@ it('lets the user re-enter a lost webhook address, and keeps the rules of the ch
   await userEvent.type(within(dialog).getByLabelText('Address'), 'https://chat.example/hook')
   await userEvent.click(within(dialog).getByRole('button', { name: 'Save' }))
   await waitFor(() =>
-    expect(drawn.inputsOf('alerts.changeChannel')).toEqual([
+    expect(view.inputsOf('alerts.changeChannel')).toEqual([
       {
         id: 'ops',
         to: {

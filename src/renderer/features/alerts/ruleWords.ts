@@ -4,7 +4,7 @@ import type { AlertRule } from '../../../shared/model/alert.ts'
 type Finding = Extract<AlertRule['when'], { kind: 'finding' }>['findings'][number]
 
 /** Only the findings that count as health problems. */
-export const findingWords: Partial<Record<Finding, string>> = {
+export const FINDING_LABELS: Partial<Record<Finding, string>> = {
   quorumLost: 'the quorum is lost',
   quorumTight: 'one more manager failure would lose the quorum',
   managerUnreachable: 'a manager is unreachable',
@@ -27,16 +27,16 @@ export const findingWords: Partial<Record<Finding, string>> = {
   clockApart: 'a clock is wrong',
   certificateEnds: 'a certificate expires soon',
 }
-export const figureWords = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
+export const METRIC_LABELS = { cpu: 'CPU', memory: 'Memory', disk: 'Disk' } as const
 
 /** For example, `A node is down, for 1 min, on node3`. */
-export function ruleInWords({ when, minutes, only }: AlertRule): string {
-  const long = minutes === 0 ? '' : `, for ${minutes} min`
-  const [first = '', ...rest] = whatOf(when)
-  return `${first.toUpperCase()}${rest.join('')}${long}${only.length === 0 ? '' : `, on ${only.join(', ')}`}`
+export function describeRule({ when, minutes, only }: AlertRule): string {
+  const duration = minutes === 0 ? '' : `, for ${minutes} min`
+  const [first = '', ...rest] = describeCondition(when)
+  return `${first.toUpperCase()}${rest.join('')}${duration}${only.length === 0 ? '' : `, on ${only.join(', ')}`}`
 }
 
-const failedWords = {
+const FAILURE_LABELS = {
   deploy: 'a stack or app could not be deployed',
   automation: 'an automation rule or a backup failed',
   operation: 'another operation failed',
@@ -48,13 +48,13 @@ export const selfLabels = {
   downtime: 'Swarmdeck on a server starts after an outage',
 } as const
 
-function whatOf(when: AlertRule['when']): string {
+function describeCondition(when: AlertRule['when']): string {
   if (when.kind === 'away') return 'the cluster is unreachable'
   if (when.kind === 'self') return selfLabels[when.what]
-  if (when.kind === 'failed') return failedWords[when.what]
+  if (when.kind === 'failed') return FAILURE_LABELS[when.what]
   if (when.kind === 'finding')
-    return when.findings.map((finding) => findingWords[finding] ?? finding).join(', or ')
+    return when.findings.map((finding) => FINDING_LABELS[finding] ?? finding).join(', or ')
   return when.of === 'node'
-    ? `${figureWords[when.figure]} of a node over ${when.over}%`
-    : `${figureWords[when.figure]} of a service over ${when.over}% of its limit`
+    ? `${METRIC_LABELS[when.figure]} of a node over ${when.over}%`
+    : `${METRIC_LABELS[when.figure]} of a service over ${when.over}% of its limit`
 }

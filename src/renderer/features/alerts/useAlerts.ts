@@ -6,7 +6,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { alertRulesQuery, keys } from '../../api/queries.ts'
 import { useLatest, type Latest } from '../../api/useLatest.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
 export function useAlerts(): Latest<Alert[]> {
@@ -34,6 +34,6 @@ export function useRuleChange<I, O>(change: (input: I) => Promise<O>, onSuccess:
 export function useMute(): (alerts: readonly Alert[], until: string | null) => void {
   const client = useClient()
   return (alerts, until) => {
-    client.alerts.mute({ ids: alerts.map(({ id }) => id), until }).catch(tellFailure)
+    client.alerts.mute({ ids: alerts.map(({ id }) => id), until }).catch(notifyError)
   }
 }

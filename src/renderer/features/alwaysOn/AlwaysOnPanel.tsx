@@ -13,11 +13,11 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
 import { AttachDialog } from './AttachDialog.tsx'
 import { MoveClusters } from './MoveClusters.tsx'
-import { useShow } from './useShow.ts'
+import { useSwitchHost } from './useShow.ts'
 import classes from './AlwaysOn.module.css'
 
 export function AlwaysOnPanel() {
@@ -51,7 +51,7 @@ export function AlwaysOnPanel() {
         </div>
       )}
       {host.data && <Host host={host.data} />}
-      {isChoosing && <AttachDialog known={host.data ?? null} onClose={() => setChoosing(false)} />}
+      {isChoosing && <AttachDialog current={host.data ?? null} onClose={() => setChoosing(false)} />}
     </Panel>
   )
 }
@@ -59,10 +59,10 @@ export function AlwaysOnPanel() {
 function Host({ host: { name, address, running, error } }: { readonly host: AlwaysOnHost }) {
   const client = useClient()
   const cache = useQueryClient()
-  const show = useShow()
+  const switchHost = useSwitchHost()
   const detach = useMutation({
     mutationFn: () => client.alwaysOn.detach(),
-    onError: tellFailure,
+    onError: notifyError,
     onSettled: () =>
       Promise.all([keys.alwaysOn, keys.app].map((queryKey) => cache.invalidateQueries({ queryKey }))),
   })
@@ -81,11 +81,11 @@ function Host({ host: { name, address, running, error } }: { readonly host: Alwa
             label: 'State',
             value:
               running === null ? (
-                <StatusWord status="bad">Unreachable</StatusWord>
+                <StatusLabel status="bad">Unreachable</StatusLabel>
               ) : (
-                <StatusWord status="ok">
+                <StatusLabel status="ok">
                   Running for <RelativeTime at={running.since} />
-                </StatusWord>
+                </StatusLabel>
               ),
           },
           ...(running === null ? [] : [{ label: 'Version', value: `Swarmdeck ${running.version}` }]),
@@ -93,7 +93,7 @@ function Host({ host: { name, address, running, error } }: { readonly host: Alwa
       />
       {error !== null && <ErrorNotice error={error} />}
       <div className={classes.buttons}>
-        <Button disabled={running === null} onClick={() => show(name)}>
+        <Button disabled={running === null} onClick={() => switchHost(name)}>
           Switch to {name}
         </Button>
         <Button variant="default" disabled={running === null} onClick={move}>

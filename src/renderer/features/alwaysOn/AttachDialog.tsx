@@ -9,22 +9,22 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import type { Send } from '../../ui/form/useFormState.ts'
 import { emptyForm, formOf, readForm } from '../connections/connectionForm.ts'
 import { EndpointFields } from '../connections/EndpointFields.tsx'
-import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { VerifyHostKeyDialog } from '../connections/FirstContactDialog.tsx'
+import { useSecretStorageNote } from '../connections/secretsKept.ts'
 import { useEndpointForm } from '../connections/useEndpointForm.ts'
 
 interface AttachDialogProps {
-  readonly known: AlwaysOnHost | null
+  readonly current: AlwaysOnHost | null
   readonly onClose: () => void
 }
 
-export function AttachDialog({ known, onClose }: AttachDialogProps) {
+export function AttachDialog({ current, onClose }: AttachDialogProps) {
   const client = useClient()
   const cache = useQueryClient()
-  const kept = useSecretsKept()
+  const secretStorageNote = useSecretStorageNote()
   const form = useEndpointForm(
-    known === null ? emptyForm() : formOf({ name: known.name, readOnly: false, endpoint: known.endpoint }),
-    (values) => readForm({ ...values, name: 'host' }, known?.endpoint),
+    current === null ? emptyForm() : formOf({ name: current.name, readOnly: false, endpoint: current.endpoint }),
+    (values) => readForm({ ...values, name: 'host' }, current?.endpoint),
   )
   const save: Send<ConnectionDraft> = async ({ endpoint }, signal) => {
     cache.setQueryData(keys.alwaysOn, await client.alwaysOn.attach({ endpoint }, { signal }))
@@ -34,7 +34,7 @@ export function AttachDialog({ known, onClose }: AttachDialogProps) {
   const hostKey = form.unknownHostKey
   if (hostKey !== null)
     return (
-      <FirstContactDialog
+      <VerifyHostKeyDialog
         name={hostKey.host}
         hostKey={hostKey}
         onClose={() => form.setFailure(null)}
@@ -50,9 +50,9 @@ export function AttachDialog({ known, onClose }: AttachDialogProps) {
         submitLabel="Connect"
         intro="A server that runs Swarmdeck as a service. Log in as root or as a user with sudo, so that its access token can be read."
         errorTitle="The host was not saved."
-        note={kept}
+        note={secretStorageNote}
       >
-        <EndpointFields {...form.endpointProps} secretKnown={known !== null} hasEngine={false} autoFocus />
+        <EndpointFields {...form.endpointProps} secretKnown={current !== null} hasEngine={false} autoFocus />
       </DialogForm>
     </Modal>
   )

@@ -10,8 +10,8 @@ import { FactList } from '../../ui/FactList.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
 import classes from './AlwaysOn.module.css'
 
 export const HEARTBEAT_KEY = ['heartbeat'] as const
@@ -31,11 +31,11 @@ export function HeartbeatPanel() {
     mutationFn: () => client.heartbeat.test(),
     onError: (error) => {
       // A failed request is shown as the last result.
-      if (errorData(error).code !== 'alert.undelivered') tellFailure(error)
+      if (errorData(error).code !== 'alert.undelivered') notifyError(error)
     },
     onSettled,
   })
-  const remove = useMutation({ mutationFn: () => client.heartbeat.remove(), onError: tellFailure, onSettled })
+  const remove = useMutation({ mutationFn: () => client.heartbeat.remove(), onError: notifyError, onSettled })
   const { data } = heartbeat
   return (
     <Panel
@@ -87,15 +87,15 @@ export function HeartbeatPanel() {
 }
 
 function LastResult({ heartbeat: { last, failures } }: { readonly heartbeat: Heartbeat }) {
-  if (last === null) return <StatusWord status="idle">Not sent yet</StatusWord>
+  if (last === null) return <StatusLabel status="idle">Not sent yet</StatusLabel>
   const time = <RelativeTime at={last.at} suffix="ago" />
-  if (last.error === null) return <StatusWord status="ok">Succeeded {time}</StatusWord>
+  if (last.error === null) return <StatusLabel status="ok">Succeeded {time}</StatusLabel>
   return (
     <>
-      <StatusWord status="bad">
+      <StatusLabel status="bad">
         Failed {time}
         {failures > 1 && `, ${failures} times in a row`}
-      </StatusWord>
+      </StatusLabel>
       <p>{last.error}</p>
     </>
   )

@@ -4,24 +4,24 @@ import { IconDeviceLaptop, IconServer } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
-import { useShownHost } from '../../api/shownHost.ts'
-import { useMayAttach } from './useMayAttach.ts'
-import { useShow } from './useShow.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
+import { useCanAttachHost } from './useMayAttach.ts'
+import { useSwitchHost } from './useShow.ts'
 import classes from './AlwaysOn.module.css'
 
 export function HostBar() {
-  const shown = useShownHost()
+  const shown = useActiveHost()
   return shown === null ? <OnThisComputer /> : <Bar host={shown.name} isShown />
 }
 
 function OnThisComputer() {
   const client = useClient()
   const host = useQuery(backgroundQuery(client)).data?.alwaysOn
-  return useMayAttach() && host ? <Bar host={host.name} isShown={false} /> : null
+  return useCanAttachHost() && host ? <Bar host={host.name} isShown={false} /> : null
 }
 
 function Bar({ host, isShown }: { readonly host: string; readonly isShown: boolean }) {
-  const show = useShow()
+  const switchHost = useSwitchHost()
   const Icon = isShown ? IconServer : IconDeviceLaptop
   return (
     <section className={classes.bar} data-host={isShown || undefined} aria-label="Swarmdeck instance">
@@ -30,7 +30,7 @@ function Bar({ host, isShown }: { readonly host: string; readonly isShown: boole
         Swarmdeck on <b>{isShown ? host : 'this computer'}</b>
         {isShown && ', the always-on host'}
       </p>
-      <Button size="xs" variant="default" onClick={() => show(isShown ? null : host)}>
+      <Button size="xs" variant="default" onClick={() => switchHost(isShown ? null : host)}>
         Switch to {isShown ? 'this computer' : host}
       </Button>
     </section>

@@ -14,7 +14,7 @@ import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { OperationSteps } from '../operations/OperationSteps.tsx'
 import { HEARTBEAT_KEY } from './HeartbeatPanel.tsx'
@@ -38,18 +38,18 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
     gcTime: 0,
     retry: false,
   })
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
+  const [deselected, setDeselected] = useState<ReadonlySet<string>>(new Set())
   const [outcomes, setOutcomes] = useState<ReadonlyMap<string, Outcome>>(new Map())
   const [phase, setPhase] = useState<'choosing' | 'moving' | 'stopping' | 'done'>('choosing')
   const [withHeartbeat, setWithHeartbeat] = useState(true)
   const stop = useRef(new AbortController())
-  const wanted = (plans.data ?? []).filter((each) => isOffered(each) && !left.has(each.connectionId))
+  const selected = (plans.data ?? []).filter((each) => canMove(each) && !deselected.has(each.connectionId))
 
   const move = async () => {
     const { signal } = stop.current
-    control.hold(true)
+    control.setLocked(true)
     setPhase('moving')
-    for (const { connectionId } of wanted) {
+    for (const { connectionId } of selected) {
       if (signal.aborted) break
       const show = (outcome: Outcome) => setOutcomes((before) => new Map(before).set(connectionId, outcome))
       try {
@@ -62,7 +62,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
       }
     }
     setPhase('done')
-    control.hold(false)
+    control.setLocked(false)
     await Promise.all([keys.audits, HEARTBEAT_KEY].map((queryKey) => cache.invalidateQueries({ queryKey })))
   }
   return (
@@ -80,21 +80,21 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
             <Checkbox
               label={plan.name}
               description={!outcomes.has(plan.connectionId) && <Effects plan={plan} host={host} />}
-              checked={isOffered(plan) && !left.has(plan.connectionId)}
-              disabled={!isOffered(plan) || phase !== 'choosing'}
+              checked={canMove(plan) && !deselected.has(plan.connectionId)}
+              disabled={!canMove(plan) || phase !== 'choosing'}
               onChange={({ currentTarget: { checked } }) => {
-                const next = new Set(left)
+                const next = new Set(deselected)
                 if (checked) next.delete(plan.connectionId)
                 else next.add(plan.connectionId)
-                setLeft(next)
+                setDeselected(next)
               }}
             />
             <Result outcome={outcomes.get(plan.connectionId)} />
           </li>
         ))}
       </ul>
-      {phase === 'choosing' && wanted.length > 0 && (
-        <Notifications plans={wanted} host={host} heartbeat={withHeartbeat} onHeartbeat={setWithHeartbeat} />
+      {phase === 'choosing' && selected.length > 0 && (
+        <Notifications plans={selected} host={host} heartbeat={withHeartbeat} onHeartbeat={setWithHeartbeat} />
       )}
       <div className={classes.footer}>
         {phase === 'choosing' && (
@@ -102,8 +102,8 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
             <Button variant="default" size="md" onClick={control.close}>
               Cancel
             </Button>
-            <Button size="md" disabled={wanted.length === 0} onClick={() => void move()}>
-              Move {formatPlural(wanted.length, 'cluster')}
+            <Button size="md" disabled={selected.length === 0} onClick={() => void move()}>
+              Move {formatPlural(selected.length, 'cluster')}
             </Button>
           </>
         )}
@@ -132,7 +132,7 @@ export function MoveClusters({ host, control }: MoveClustersProps) {
 
 /** Stops the operation if `signal` aborts, and still waits for its end. */
 async function waitForEnd(client: Client, operationId: string, signal: AbortSignal): Promise<void> {
-  const stop = () => void client.actions.detach({ operationId }).catch(tellFailure)
+  const stop = () => void client.actions.detach({ operationId }).catch(notifyError)
   if (signal.aborted) stop()
   signal.addEventListener('abort', stop)
   try {
@@ -146,7 +146,7 @@ async function waitForEnd(client: Client, operationId: string, signal: AbortSign
   }
 }
 
-const isOffered = (plan: AlwaysOnMove): boolean => {
+const canMove = (plan: AlwaysOnMove): boolean => {
   const { obstacle, isThere, heartbeat, rules, stacks, gitLogins, registryLogins, channels } = plan
   const lists = [rules, stacks, gitLogins, registryLogins, channels, plan.alertRules]
   return obstacle === null && (!isThere || heartbeat === 'moves' || lists.some(({ length }) => length > 0))

@@ -3,8 +3,8 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { AlwaysOnMove } from '../../../shared/model/alwaysOn.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
-import { RunsOn } from '../automation/RunsOn.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { RuleHostStatus } from '../automation/RunsOn.tsx'
 import { MoveClusters } from './MoveClusters.tsx'
 
 const plan: AlwaysOnMove = {
@@ -30,7 +30,7 @@ const plan: AlwaysOnMove = {
 const control = { close: vi.fn(), setTitle: vi.fn(), hold: vi.fn() }
 
 it.each([true, false])('warns before a move unless somebody is notified: %s', async (notifies) => {
-  drawCluster(<MoveClusters host="server" control={control} />, {
+  renderCluster(<MoveClusters host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [{ ...plan, notifies }] },
   })
   expect(await screen.findByRole('region', { name: 'Notifications' })).toHaveTextContent('Pager script')
@@ -38,13 +38,13 @@ it.each([true, false])('warns before a move unless somebody is notified: %s', as
 })
 
 it('keeps the heartbeat here on request', async () => {
-  const drawn = drawCluster(<MoveClusters host="server" control={control} />, {
+  const view = renderCluster(<MoveClusters host="server" control={control} />, {
     answers: { 'alwaysOn.plan': () => [plan] },
   })
   await userEvent.click(await screen.findByRole('checkbox', { name: /Move the heartbeat/ }))
   await userEvent.click(screen.getByRole('button', { name: 'Move 1 cluster' }))
   await vi.waitFor(() =>
-    expect(drawn.inputsOf('actions.run')).toMatchObject([
+    expect(view.inputsOf('actions.run')).toMatchObject([
       { action: { kind: 'alwaysOn.move', heartbeat: false } },
     ]),
   )
@@ -52,7 +52,7 @@ it('keeps the heartbeat here on request', async () => {
 
 it.each([true, false])('says whether the host is reachable: %s', async (reachable) => {
   const alwaysOn = { name: 'server', here: false, reachable }
-  drawCluster(<RunsOn missed={0}>{null}</RunsOn>, {
+  renderCluster(<RuleHostStatus missed={0}>{null}</RuleHostStatus>, {
     answers: { 'app.background': () => ({ by: 'desktop', here: true, alwaysOn }) },
   })
   await screen.findByText('server')

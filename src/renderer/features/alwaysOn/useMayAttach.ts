@@ -2,11 +2,11 @@
 import { useQuery } from '@tanstack/react-query'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery, backgroundQuery } from '../../api/queries.ts'
-import { useShownHost } from '../../api/shownHost.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
 
-export function useMayAttach(): boolean {
+export function useCanAttachHost(): boolean {
   const client = useClient()
   const role = useQuery(appInfoQuery(client)).data?.role
   const { data } = useQuery(backgroundQuery(client))
-  return useShownHost() === null && role === 'admin' && data !== undefined && data.alwaysOn?.here !== true
+  return useActiveHost() === null && role === 'admin' && data !== undefined && data.alwaysOn?.here !== true
 }

@@ -1,6 +1,6 @@
 // Shows and edits an app's address and its Traefik route.
 import { Button, PasswordInput, TagsInput, TextInput } from '@mantine/core'
-import { addressIn, loginKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
+import { readAppAddress, basicAuthKey, type AppAddress } from '../../../shared/apps/appAddress.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { isTraefik } from '../../../shared/apps/proxyService.ts'
@@ -18,25 +18,25 @@ import classes from './Apps.module.css'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import { SiteState } from './SiteState.tsx'
 
-const none: AppAddress = { domains: [], path: '', user: '', headers: {} }
+const emptyAddress: AppAddress = { domains: [], path: '', user: '', headers: {} }
 
 export function AddressPanel({ app, service }: { readonly app: App; readonly service: Service }) {
   const connectionId = useConnectionId()
   const blocked = useBlocked()
   const traefik = useClusterSelect(({ services }) => services.find(({ image }) => isTraefik(image))?.name)
-  const address = addressIn(app.name, service.labels)
-  const isByHand = address === null && service.labels['traefik.enable'] === 'true'
-  const secure = service.labels[`traefik.http.routers.${app.name}.tls`] === 'true' ? 'https' : 'http'
+  const address = readAppAddress(app.name, service.labels)
+  const hasManualLabels = address === null && service.labels['traefik.enable'] === 'true'
+  const scheme = service.labels[`traefik.http.routers.${app.name}.tls`] === 'true' ? 'https' : 'http'
   const lines = Object.entries(service.labels)
     .filter(([key]) => key.startsWith('traefik.'))
-    .map(([key, value]) => `${key}=${key === loginKey(app.name) ? value.replace(/:.*/, ':…') : value}`)
+    .map(([key, value]) => `${key}=${key === basicAuthKey(app.name) ? value.replace(/:.*/, ':…') : value}`)
   const headers = Object.entries(address?.headers ?? {})
-  const why = isByHand ? 'The Traefik labels were set manually' : null
+  const disabledReason = hasManualLabels ? 'The Traefik labels were set manually' : null
   return (
     <Panel
       title="Address"
       action={
-        <DisabledReason reason={blocked ?? why}>
+        <DisabledReason reason={blocked ?? disabledReason}>
           <Button
             size="xs"
             variant="default"
@@ -46,7 +46,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
                 <AddressDialog
                   connectionId={connectionId}
                   app={app.name}
-                  address={address ?? none}
+                  address={address ?? emptyAddress}
                   hasTraefik={traefik !== undefined}
                   control={control}
                 />
@@ -67,7 +67,7 @@ export function AddressPanel({ app, service }: { readonly app: App; readonly ser
               key={domain}
               app={app.name}
               domain={domain}
-              url={`${secure}://${domain}${address.path}`}
+              url={`${scheme}://${domain}${address.path}`}
               isRunning={service.running > 0}
             />
           ))}

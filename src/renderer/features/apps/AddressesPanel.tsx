@@ -3,8 +3,8 @@ import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { Link } from 'react-router'
-import { addressIn } from '../../../shared/apps/appAddress.ts'
-import type { SiteAnswer } from '../../../shared/model/app.ts'
+import { readAppAddress } from '../../../shared/apps/appAddress.ts'
+import type { SiteCheck } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -17,15 +17,15 @@ import { useNow } from '../../ui/useNow.ts'
 import classes from './AppsPage.module.css'
 
 /** Only this many domains are checked automatically. The user can request more. */
-const askedAtOnce = 10
+const BATCH_SIZE = 10
 
-function useSite(app: string, domain: string): SiteAnswer | 'unknown' | undefined {
+function useSite(app: string, domain: string): SiteCheck | 'unknown' | undefined {
   const site = useQuery(siteQuery(useClient(), useConnectionId(), app, domain))
   return site.data ?? (site.error === null ? undefined : 'unknown')
 }
 
 /** Returns text such as `renews in 31 d`, or the problem. */
-const useCertificateWords = (site: SiteAnswer | 'unknown' | undefined): string => {
+const useCertificateLabel = (site: SiteCheck | 'unknown' | undefined): string => {
   const now = useNow()
   if (site === undefined) return 'checking'
   if (site === 'unknown') return 'not checked'
@@ -33,7 +33,7 @@ const useCertificateWords = (site: SiteAnswer | 'unknown' | undefined): string =
   return `renews in ${formatAge(new Date(now).toISOString(), Date.parse(site.certificate.renewsAt))}`
 }
 
-const statusOf = (site: SiteAnswer | 'unknown' | undefined) =>
+const statusOf = (site: SiteCheck | 'unknown' | undefined) =>
   site === undefined || site === 'unknown' ? 'idle' : site.status
 
 interface SiteProps {
@@ -43,19 +43,19 @@ interface SiteProps {
 
 export function CertificateLine({ app, domain }: SiteProps) {
   const site = useSite(app, domain)
-  const words = useCertificateWords(site)
+  const label = useCertificateLabel(site)
   const hint = typeof site === 'object' ? site.hint : ''
   return (
     <span data-status={statusOf(site)} title={hint || undefined}>
-      {words}
+      {label}
     </span>
   )
 }
 
 export function AddressesPanel({ services }: { readonly services: readonly Service[] }) {
-  const [shown, setShown] = useState(askedAtOnce)
+  const [shown, setShown] = useState(BATCH_SIZE)
   const sites = services.flatMap(({ name, labels }) =>
-    (addressIn(name, labels)?.domains ?? []).map((domain) => ({ app: name, domain })),
+    (readAppAddress(name, labels)?.domains ?? []).map((domain) => ({ app: name, domain })),
   )
   return (
     <Panel title="Addresses and certificates" count={sites.length} flush={sites.length > 0}>
@@ -69,8 +69,8 @@ export function AddressesPanel({ services }: { readonly services: readonly Servi
         </ul>
       )}
       {sites.length > shown && (
-        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(shown + askedAtOnce)}>
-          Check {Math.min(askedAtOnce, sites.length - shown)} more
+        <Button variant="subtle" size="xs" fullWidth onClick={() => setShown(shown + BATCH_SIZE)}>
+          Check {Math.min(BATCH_SIZE, sites.length - shown)} more
         </Button>
       )}
     </Panel>
@@ -80,7 +80,7 @@ export function AddressesPanel({ services }: { readonly services: readonly Servi
 function SiteItem({ app, domain }: SiteProps) {
   const connectionId = useConnectionId()
   const site = useSite(app, domain)
-  const words = useCertificateWords(site)
+  const label = useCertificateLabel(site)
   const status = statusOf(site)
   return (
     <li>
@@ -100,7 +100,7 @@ function SiteItem({ app, domain }: SiteProps) {
         data-status={status}
         title={typeof site === 'object' ? site.hint : undefined}
       >
-        {words}
+        {label}
       </span>
     </li>
   )

@@ -6,7 +6,7 @@ import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import tabs from '../../ui/PageTabs.module.css'
 import { Pill } from '../../ui/Pill.tsx'
@@ -15,12 +15,12 @@ import { useBlocked } from '../actions/useBlocked.ts'
 import { AppMenuItems } from './AppMenu.tsx'
 import { openDeployCommit } from './DeployCommitDialog.tsx'
 
-export function AppHead({ app, service }: { readonly app: App; readonly service: Service }) {
+export function AppHeader({ app, service }: { readonly app: App; readonly service: Service }) {
   const { id: connectionId, demo: isDemo } = useClusterSelect(({ connection }) => connection)
   const blocked = useBlocked()
   const state = serviceStatus(service)
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Apps', to: address.apps(connectionId) }}
       title={app.name}
       pill={<Pill status={state.status}>{state.word}</Pill>}

@@ -16,10 +16,10 @@ import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { restartOf, scaleOf } from '../services/serviceWords.ts'
+import { notifyError } from '../connections/tellFailure.ts'
+import { toRestartAction, toScaleAction } from '../services/serviceWords.ts'
 import { openDeployCommit } from './DeployCommitDialog.tsx'
 import { openNewPreview } from './previews/NewPreviewDialog.tsx'
 import { useDeployCommit } from './useApps.ts'
@@ -31,39 +31,39 @@ export interface AppMenuItemsProps {
 
 export function AppMenuItems({ app, service }: AppMenuItemsProps) {
   const connectionId = useConnectionId()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const isDemo = useClusterSelect(({ connection }) => connection.demo)
   const deploy = useDeployCommit(app)
-  const why = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)
-  const item = (icon: ReactNode, words: string, onClick: () => void, disabled = blocked !== null) => (
+  const disabledReason = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)
+  const item = (icon: ReactNode, label: string, onClick: () => void, disabled = blocked !== null) => (
     <Menu.Item disabled={disabled} leftSection={icon} onClick={onClick}>
-      {words}
+      {label}
     </Menu.Item>
   )
-  const drawn = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
+  const iconProps = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
   return (
     <>
-      {why !== null && <Menu.Label>{why}</Menu.Label>}
+      {disabledReason !== null && <Menu.Label>{disabledReason}</Menu.Label>}
       {item(
-        <IconGitCommit {...drawn} />,
+        <IconGitCommit {...iconProps} />,
         'Deploy latest commit…',
-        () => void deploy.mutateAsync(null).catch(tellFailure),
-        why !== null,
+        () => void deploy.mutateAsync(null).catch(notifyError),
+        disabledReason !== null,
       )}
-      {item(<IconGitBranch {...drawn} />, 'Deploy a commit…', () =>
+      {item(<IconGitBranch {...iconProps} />, 'Deploy a commit…', () =>
         openDeployCommit({ connectionId, app, isDemo }),
       )}
       {app.preview === undefined &&
-        item(<IconGitPullRequest {...drawn} />, 'Preview a branch…', () =>
+        item(<IconGitPullRequest {...iconProps} />, 'Preview a branch…', () =>
           openNewPreview({ connectionId, app }),
         )}
-      {item(<IconArrowsDiagonal {...drawn} />, 'Scale…', () => act(scaleOf(service)))}
-      {item(<IconRefresh {...drawn} />, 'Restart…', () => act(restartOf(service)))}
+      {item(<IconArrowsDiagonal {...iconProps} />, 'Scale…', () => act(toScaleAction(service)))}
+      {item(<IconRefresh {...iconProps} />, 'Restart…', () => act(toRestartAction(service)))}
       <Menu.Item
         component={Link}
         to={address.appLogs(connectionId, app.name)}
-        leftSection={<IconFileText {...drawn} />}
+        leftSection={<IconFileText {...iconProps} />}
       >
         Logs
       </Menu.Item>
@@ -73,7 +73,7 @@ export function AppMenuItems({ app, service }: AppMenuItemsProps) {
           href={app.url}
           target="_blank"
           rel="noreferrer"
-          leftSection={<IconExternalLink {...drawn} />}
+          leftSection={<IconExternalLink {...iconProps} />}
         >
           Open site
         </Menu.Item>
@@ -82,7 +82,7 @@ export function AppMenuItems({ app, service }: AppMenuItemsProps) {
       <Menu.Item
         color="red"
         disabled={blocked !== null}
-        leftSection={<IconTrash {...drawn} />}
+        leftSection={<IconTrash {...iconProps} />}
         onClick={() => act({ kind: 'app.remove', app: app.name })}
       >
         Remove…

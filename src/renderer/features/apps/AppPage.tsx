@@ -14,7 +14,7 @@ import type { LogTarget } from '../logs/logSource.ts'
 import { DatabasesPanel } from '../databases/DatabasesPanel.tsx'
 import classes from './Apps.module.css'
 import { AddressPanel } from './AddressPanel.tsx'
-import { AppHead } from './AppHead.tsx'
+import { AppHeader } from './AppHead.tsx'
 import { AutoDeployPanel } from './AutoDeployPanel.tsx'
 import { BuildPanel } from './BuildPanel.tsx'
 import { EnvironmentPanel } from './EnvironmentPanel.tsx'
@@ -23,7 +23,7 @@ import { PreviewsPanel } from './previews/PreviewsPanel.tsx'
 import { WebhookPanel } from './previews/WebhookPanel.tsx'
 import { ReplicasPanel } from './ReplicasPanel.tsx'
 import { TrafficPanel } from './TrafficPanel.tsx'
-import { useAppBuilds, useLatest } from './useApps.ts'
+import { useAppBuilds, useLatestOperation } from './useApps.ts'
 import { VersionsPanel } from './VersionsPanel.tsx'
 
 export function AppPage() {
@@ -32,8 +32,8 @@ export function AppPage() {
   const app = appsOf(services, nodes).find((each) => each.name === name)
   const service = services.find(({ id }) => id === app?.serviceId)
   const builds = useAppBuilds()
-  const deploy = useLatest(name, 'app.deploy')
-  const removal = useLatest(name, 'app.remove')
+  const deploy = useLatestOperation(name, 'app.deploy')
+  const removal = useLatestOperation(name, 'app.remove')
   if (app === undefined || service === undefined) {
     const build = builds.find((each) => each.app === name)
     const ranOnce = deploy?.state !== 'running' && build?.state === 'deployed'
@@ -62,14 +62,14 @@ export function AppPage() {
   }
   if (tab === 'logs')
     return (
-      <DetailPage head={<AppHead app={app} service={service} />}>
+      <DetailPage head={<AppHeader app={app} service={service} />}>
         <AppLogs app={app} />
       </DetailPage>
     )
   const state = serviceStatus(service)
   const isRouted = service.labels['traefik.enable'] === 'true'
   return (
-    <DetailPage scrolls head={<AppHead app={app} service={service} />}>
+    <DetailPage scrolls head={<AppHeader app={app} service={service} />}>
       <div className={`${classes.columns} ${classes.overview}`}>
         <div className={classes.column}>
           <TrafficPanel app={app} />

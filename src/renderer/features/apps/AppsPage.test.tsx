@@ -2,12 +2,12 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
-import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import type { AppCommits } from '../../../shared/model/app.ts'
 import { proxySettings } from '../../../shared/model/proxy.ts'
 import { proxyLabels } from '../../../shared/apps/proxyService.ts'
 import { operation, service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { AppPage } from './AppPage.tsx'
 import { AppsPage } from './AppsPage.tsx'
 
@@ -18,7 +18,7 @@ const app = (name: string, labels: Readonly<Record<string, string>> = {}) =>
     name,
     image: `${name}:1`,
     labels: {
-      ...recordLabel({
+      ...toAppRecordLabel({
         source: { url: `https://git.lab/${name}.git`, ref: 'main', path: '' },
         type: 'nodejs',
         port: 3000,
@@ -27,15 +27,15 @@ const app = (name: string, labels: Readonly<Record<string, string>> = {}) =>
       ...labels,
     },
   })
-const commits = (name: string, part: Partial<AppCommits>): AppCommits => ({
+const commits = (name: string, overrides: Partial<AppCommits>): AppCommits => ({
   app: name,
   newest: 'a'.repeat(40),
   recent: [],
   readAt: at,
   problem: null,
-  ...part,
+  ...overrides,
 })
-const answers: Answers = {
+const answers: FakeHandlers = {
   'apps.commits': () => [
     commits('returns', { newest: 'b'.repeat(40) }),
     commits('shop', { problem: 'git.lab does not answer.' }),
@@ -50,7 +50,7 @@ it("shows each app's pending commits, certificate status and repository errors",
     'traefik.http.routers.shop.rule': 'Host(`shop.lab`)',
     'traefik.http.routers.shop.tls': 'true',
   }
-  drawCluster(<AppsPage />, {
+  renderCluster(<AppsPage />, {
     answers: {
       ...answers,
       'apps.ask': () => {
@@ -59,15 +59,15 @@ it("shows each app's pending commits, certificate status and repository errors",
         return { status: 'ok', text: 'Responds with 200', hint: '', record: null, certificate }
       },
     },
-    picture: { services: [app('returns'), app('shop', route)] },
+    snapshot: { services: [app('returns'), app('shop', route)] },
   })
   const table = within(screen.getByRole('grid', { name: 'Apps' }))
   expect(await table.findByText('New commit bbbbbbb')).toBeVisible()
   expect(await table.findByText('renews in 31 d')).toBeVisible()
   expect(table.getByText(/Not checked since/)).toBeVisible()
-  const use = screen.getByRole('list', { name: 'App infrastructure' })
-  expect(use).toHaveTextContent(/1 repository could not be read.*shop: not checked since/)
-  expect(within(use).getByRole('button', { name: 'Set up Traefik…' })).toBeVisible()
+  const infrastructure = screen.getByRole('list', { name: 'App infrastructure' })
+  expect(infrastructure).toHaveTextContent(/1 repository could not be read.*shop: not checked since/)
+  expect(within(infrastructure).getByRole('button', { name: 'Set up Traefik…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
 })
 
@@ -80,12 +80,12 @@ it('offers to update the options of a Traefik set up by an older release', async
     image: 'traefik:v3.7.9',
     labels: proxyLabels(settings),
   })
-  const page = drawCluster(<AppsPage />, {
+  const page = renderCluster(<AppsPage />, {
     answers: {
       ...answers,
       'services.inspect': () => ({ Spec: { TaskTemplate: { ContainerSpec: { Args: args } } } }),
     },
-    picture: { services: [app('shop'), traefik] },
+    snapshot: { services: [app('shop'), traefik] },
   })
   await userEvent.click(await screen.findByRole('button', { name: 'Update options…' }))
   await waitFor(() =>
@@ -103,14 +103,14 @@ const returnsPage = (
 it('shows that a previously deployed app was removed', async () => {
   const build = { id: 1, app: 'returns', commit: 'aaaaaaaaaaaa', subject: '', by: 'mia', at, seconds: 60 }
   const builds = [{ ...build, state: 'deployed' as const, detail: '', node: '', listensOn: null }]
-  drawCluster(returnsPage, { answers: { ...answers, 'apps.builds': () => builds } })
+  renderCluster(returnsPage, { answers: { ...answers, 'apps.builds': () => builds } })
   expect(await screen.findByText('returns was removed')).toBeVisible()
 })
 
 it('shows that auto-deploy skips the latest commit after switching to an older version', async () => {
   const newest = 'b'.repeat(40)
   const version = (image: string, commit: string) => ({ image, commit, at, subject: '', by: 'mia' })
-  const record = recordLabel({
+  const record = toAppRecordLabel({
     source: { url: 'https://git.lab/returns.git', ref: 'main', path: '' },
     type: 'nodejs',
     port: 3000,
@@ -118,18 +118,18 @@ it('shows that auto-deploy skips the latest commit after switching to an older v
     autoDeploy: true,
     skipped: newest,
   })
-  const withNews = { ...answers, 'apps.commits': () => [commits('returns', { newest })] }
-  drawCluster(returnsPage, {
-    answers: withNews,
-    picture: { services: [app('returns', record)] },
+  const withNewCommit = { ...answers, 'apps.commits': () => [commits('returns', { newest })] }
+  renderCluster(returnsPage, {
+    answers: withNewCommit,
+    snapshot: { services: [app('returns', record)] },
   })
   expect(await screen.findByText('Skips bbbbbbb')).toBeVisible()
   expect(screen.getByText(/skips the latest commit and waits for the next one/)).toBeVisible()
 })
 
 it("shows the first build's progress before the app has a service", async () => {
-  const page = drawCluster(returnsPage, { answers })
-  page.operate(
+  const page = renderCluster(returnsPage, { answers })
+  page.emitOperation(
     operation({
       action: {
         kind: 'app.deploy',

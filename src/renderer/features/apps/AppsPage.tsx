@@ -6,7 +6,7 @@ import { Link } from 'react-router'
 import { appsOf } from '../../../shared/apps/appRecord.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster, useOperations } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
+import { useThrottledMetrics } from '../../api/figures.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatClock } from '../../ui/format.ts'
@@ -18,14 +18,14 @@ import { AppMenuItems } from './AppMenu.tsx'
 import { appColumns, appStatus, type AppRow } from './appColumns.tsx'
 import classes from './AppsPage.module.css'
 import { AddressesPanel } from './AddressesPanel.tsx'
-import { AppsUsePanel } from './AppsUsePanel.tsx'
-import { commitNews, typeNames } from './appWords.ts'
+import { InfrastructurePanel } from './AppsUsePanel.tsx'
+import { getCommitStatus, typeNames } from './appWords.ts'
 import { BuildsPanel } from './BuildsPanel.tsx'
 import { useAppBuilds, useAppCommits } from './useApps.ts'
 
 const idOf = ({ app }: AppRow): string => app.serviceId
 const nameOf = ({ app }: AppRow): string => app.name
-const appAbove = ({ app }: AppRow): string | undefined => app.preview?.of
+const parentAppOf = ({ app }: AppRow): string | undefined => app.preview?.of
 const menu: RowMenu<AppRow> = {
   label: ({ app }) => `Actions on ${app.name}`,
   items: ({ app, service }) => <AppMenuItems app={app} service={service} />,
@@ -36,7 +36,7 @@ const facets: readonly Facet<AppRow>[] = [
     id: 'commits',
     label: 'Commits',
     kind: 'menu',
-    of: ({ news }) => (news.commit === null ? 'Up to date' : 'Pending commits'),
+    of: ({ commitStatus }) => (commitStatus.commit === null ? 'Up to date' : 'Pending commits'),
   },
   { id: 'stack', label: 'Stack', kind: 'menu', of: ({ service }) => service.stack ?? 'No stack' },
   { id: 'type', label: 'Type', kind: 'menu', of: ({ app }) => typeNames[app.type] },
@@ -58,16 +58,16 @@ export function AppsPage() {
   const apps = useMemo(() => appsOf(services, nodes), [services, nodes])
   const rows = useMemo(() => {
     const byId = new Map(services.map((service) => [service.id, service]))
-    const lookedUp = new Map(commits.map((each) => [each.app, each]))
+    const commitsByApp = new Map(commits.map((each) => [each.app, each]))
     const deploying = new Set(running.map(({ target }) => target.name))
     return apps.flatMap((app): AppRow[] => {
       const service = byId.get(app.serviceId)
       if (service === undefined) return []
-      const news = commitNews(app, lookedUp.get(app.name), builds, formatClock)
-      return [{ app, service, news, isDeploying: deploying.has(app.name) }]
+      const commitStatus = getCommitStatus(app, commitsByApp.get(app.name), builds, formatClock)
+      return [{ app, service, commitStatus, isDeploying: deploying.has(app.name) }]
     })
   }, [apps, services, commits, builds, running])
-  const settled = useSettledFigures()
+  const settled = useThrottledMetrics()
   const columns = useMemo(() => appColumns(connection.id, settled), [connection.id, settled])
   const routed = useMemo(() => rows.map(({ service }) => service), [rows])
   const blocked = useBlocked()
@@ -92,7 +92,7 @@ export function AppsPage() {
       facets={facets}
       rowId={idOf}
       rowName={nameOf}
-      under={appAbove}
+      parentName={parentAppOf}
 
       isTall
       menu={menu}
@@ -109,7 +109,7 @@ export function AppsPage() {
           <BuildsPanel apps={apps} builds={builds} running={running} />
           <div className={classes.side}>
             <AddressesPanel services={routed} />
-            <AppsUsePanel apps={apps} commits={commits} />
+            <InfrastructurePanel apps={apps} commits={commits} />
           </div>
         </div>
       )}

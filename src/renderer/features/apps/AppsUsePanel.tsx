@@ -4,12 +4,12 @@ import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 import type { App, AppCommits } from '../../../shared/model/app.ts'
-import { hasOtherOptions, isTraefik, settingsIn } from '../../../shared/apps/proxyService.ts'
+import { hasOutdatedArgs, isTraefik, readProxySettings } from '../../../shared/apps/proxyService.ts'
 import {
   isInSwarmRegistry,
   registryStack,
   relayService,
-  storeIn,
+  findRegistryStore,
 } from '../../../shared/apps/swarmRegistry.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
@@ -28,24 +28,24 @@ import classes from './AppsPage.module.css'
 import { openProxyDialog } from './ProxyDialog.tsx'
 import { openRegistryDialog } from './RegistryDialog.tsx'
 
-export interface AppsUsePanelProps {
+export interface InfrastructurePanelProps {
   readonly apps: readonly App[]
   readonly commits: readonly AppCommits[]
 }
 
-export function AppsUsePanel({ apps, commits }: AppsUsePanelProps) {
+export function InfrastructurePanel({ apps, commits }: InfrastructurePanelProps) {
   const { nodes } = useCluster()
   const registries = [...new Set(apps.map(({ registry }) => registry))].filter((each) => each !== '')
   const builders = [...new Set(apps.map(({ buildOn }) => buildOn))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
-  const silent = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
-  const [longest] = silent.toSorted((a, b) => String(a.readAt).localeCompare(String(b.readAt)))
+  const unreadable = commits.filter(({ readAt, problem }) => problem !== null && readAt !== null)
+  const [stalest] = unreadable.toSorted((a, b) => String(a.readAt).localeCompare(String(b.readAt)))
   return (
     <Panel title="App infrastructure" flush>
       <ul className={classes.list} aria-label="App infrastructure">
         <ProxyItem />
-        <OldOptionsItem />
+        <OutdatedOptionsItem />
         <RegistryItem apps={apps.filter(({ registry }) => registry === '')} />
         {registries.length > 0 && (
           <Item
@@ -63,7 +63,7 @@ export function AppsUsePanel({ apps, commits }: AppsUsePanelProps) {
               : 'apps without a selected build node use the least loaded one'
           }
         />
-        {longest === undefined ? (
+        {stalest === undefined ? (
           <Item
             status="ok"
             name="New commits are checked every minute"
@@ -72,8 +72,8 @@ export function AppsUsePanel({ apps, commits }: AppsUsePanelProps) {
         ) : (
           <Item
             status="warn"
-            name={`${formatPlural(silent.length, 'repository', 'repositories')} could not be read`}
-            detail={`${longest.app}: not checked since ${formatClock(longest.readAt ?? '')}`}
+            name={`${formatPlural(unreadable.length, 'repository', 'repositories')} could not be read`}
+            detail={`${stalest.app}: not checked since ${formatClock(stalest.readAt ?? '')}`}
           />
         )}
       </ul>
@@ -103,12 +103,12 @@ function ProxyItem() {
   const { connection, services, nodes, tasksByService } = useCluster()
   const blocked = useBlocked()
   const traefik = services.find(({ image }) => isTraefik(image))
-  const settings = traefik === undefined ? null : settingsIn(traefik.labels)
+  const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const dialog = (words: string) => (
+  const dialog = (label: string) => (
     <DisabledReason reason={blocked}>
       <Button size="xs" variant="default" onClick={() => openProxyDialog(connection.id, managers, settings)}>
-        {words}
+        {label}
       </Button>
     </DisabledReason>
   )
@@ -122,7 +122,7 @@ function ProxyItem() {
       />
     )
   const running = (tasksByService.get(traefik.id) ?? []).filter(({ phase }) => phase === 'running')
-  const places = [...new Set(running.map(({ nodeId }) => nodeId))].flatMap(
+  const hostnames = [...new Set(running.map(({ nodeId }) => nodeId))].flatMap(
     (id) => nodes.find((node) => node.id === id)?.hostname ?? [],
   )
   const { status } = serviceStatus(traefik)
@@ -134,18 +134,18 @@ function ProxyItem() {
           {traefik.name} {imageParts(traefik.image).tag}
         </Link>
       }
-      detail={places.length === 0 ? 'not running' : `accepts requests on ${formatList(places, 4)}`}
+      detail={hostnames.length === 0 ? 'not running' : `accepts requests on ${formatList(hostnames, 4)}`}
       action={settings === null ? undefined : dialog('Settings…')}
     />
   )
 }
 
 /** @param apps the apps that do not use an external registry */
-function RegistryItem({ apps }: Pick<AppsUsePanelProps, 'apps'>) {
+function RegistryItem({ apps }: Pick<InfrastructurePanelProps, 'apps'>) {
   const { connection, services, nodes, tasksByService } = useCluster()
   const blocked = useBlocked()
   const choices = useNodeChoices('any')
-  const store = storeIn(services)
+  const store = findRegistryStore(services)
   if (store === undefined)
     return (
       <Item
@@ -180,17 +180,17 @@ function RegistryItem({ apps }: Pick<AppsUsePanelProps, 'apps'>) {
 }
 
 /** Offers to update Traefik's options if an older Swarmdeck release set it up. */
-function OldOptionsItem() {
+function OutdatedOptionsItem() {
   const { connection, services } = useCluster()
-  const traefik = services.find(({ labels }) => settingsIn(labels) !== null)
-  const settings = traefik === undefined ? null : settingsIn(traefik.labels)
+  const traefik = services.find(({ labels }) => readProxySettings(labels) !== null)
+  const settings = traefik === undefined ? null : readProxySettings(traefik.labels)
   const { data } = useQuery({
     ...serviceInspectQuery(useClient(), connection.id, traefik?.id ?? ''),
     enabled: traefik !== undefined,
   })
   if (settings === null || data === undefined) return null
   const args = serviceSpecRecord.parse(data).Spec?.TaskTemplate?.ContainerSpec?.Args ?? []
-  if (!hasOtherOptions(args, settings)) return null
+  if (!hasOutdatedArgs(args, settings)) return null
   return (
     <Item
       status="warn"

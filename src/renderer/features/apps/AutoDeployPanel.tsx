@@ -1,6 +1,6 @@
 // Shows an app's pending commits and its auto-deploy settings.
 import { Button, Switch, TextInput } from '@mantine/core'
-import { waitingCommits } from '../../../shared/apps/appRecord.ts'
+import { pendingCommits } from '../../../shared/apps/appRecord.ts'
 import type { App } from '../../../shared/model/app.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
@@ -13,19 +13,19 @@ import { formatClock } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Apps.module.css'
-import { commitNews, placeIn } from './appWords.ts'
+import { getCommitStatus, formatSource } from './appWords.ts'
 import { RepositoryLogin } from './RepositoryLogin.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 import {
   useAppBuilds,
   useAppCommits,
   useDeployCommit,
-  useLookUp,
-  useRunAtOnce,
-  useRunning,
+  useCheckCommits,
+  useRunWithoutConfirm,
+  useRunningOperation,
 } from './useApps.ts'
 
 interface AutoDeployPanelProps {
@@ -39,15 +39,15 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
   const connectionId = useConnectionId()
   const commits = useAppCommits().find((each) => each.app === app.name)
   const builds = useAppBuilds()
-  const running = useRunning(app.name, 'app.deploy')
-  const news = commitNews(app, commits, builds, formatClock)
-  const waiting = running === undefined && commits !== undefined ? waitingCommits(app, commits) : []
-  const change = useRunAtOnce()
-  const lookUp = useLookUp(app.name)
+  const running = useRunningOperation(app.name, 'app.deploy')
+  const commitStatus = getCommitStatus(app, commits, builds, formatClock)
+  const pending = running === undefined && commits !== undefined ? pendingCommits(app, commits) : []
+  const change = useRunWithoutConfirm()
+  const check = useCheckCommits(app.name)
   const deploy = useDeployCommit(app)
-  const refusal = deploy.error === null ? null : errorData(deploy.error)
+  const deployError = deploy.error === null ? null : errorData(deploy.error)
   const isDemo = useClusterSelect(({ connection }) => connection.demo)
-  const why = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)
+  const disabledReason = blocked ?? (isDemo ? 'The demo swarm cannot build images' : null)
   return (
     <Panel
       title="Auto-deploy"
@@ -66,7 +66,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
     >
       <FactList
         facts={[
-          { label: 'Repository', value: <span className={classes.mono}>{placeIn(app.source)}</span> },
+          { label: 'Repository', value: <span className={classes.mono}>{formatSource(app.source)}</span> },
           {
             label: 'Last checked',
             value: (
@@ -88,7 +88,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
                     aria-label="Change the pre-deploy command"
                     onClick={() =>
                       openDialog('Pre-deploy command', (control) => (
-                        <BeforeDialog connectionId={connectionId} app={app} control={control} />
+                        <PreDeployDialog connectionId={connectionId} app={app} control={control} />
                       ))
                     }
                   >
@@ -114,14 +114,14 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
       </DisabledReason>
       <div className={classes.check} aria-live="polite">
         {running === undefined ? (
-          <StatusWord status={news.status}>{news.text}</StatusWord>
+          <StatusLabel status={commitStatus.status}>{commitStatus.text}</StatusLabel>
         ) : (
-          <StatusWord status="busy">{running.title}</StatusWord>
+          <StatusLabel status="busy">{running.title}</StatusLabel>
         )}
-        {running === undefined && news.detail !== '' && <p className={classes.faint}>{news.detail}</p>}
-        {waiting.length > 0 && (
+        {running === undefined && commitStatus.detail !== '' && <p className={classes.faint}>{commitStatus.detail}</p>}
+        {pending.length > 0 && (
           <ul className={classes.waiting} aria-label="Pending commits">
-            {waiting.map(({ commit, subject, by, at }) => (
+            {pending.map(({ commit, subject, by, at }) => (
               <li key={commit}>
                 <Button
                   size="compact-xs"
@@ -129,7 +129,7 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
                   variant="subtle"
                   classNames={{ root: classes.mono ?? '' }}
                   aria-label={`Deploy ${commit.slice(0, 7)}`}
-                  disabled={why !== null || deploy.isPending}
+                  disabled={disabledReason !== null || deploy.isPending}
                   onClick={() => deploy.mutate(commit)}
                 >
                   {commit.slice(0, 7)}
@@ -142,22 +142,22 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
             ))}
           </ul>
         )}
-        {refusal !== null && <ErrorNotice error={refusal} />}
-        {refusal?.code === 'git.loginNeeded' && (
+        {deployError !== null && <ErrorNotice error={deployError} />}
+        {deployError?.code === 'git.loginNeeded' && (
           <RepositoryLogin url={app.source.url} onSaved={() => deploy.mutate(null)} />
         )}
         <div className={classes.buttons}>
-          <DisabledReason reason={why ?? (running === undefined ? null : 'A deploy is in progress')}>
+          <DisabledReason reason={disabledReason ?? (running === undefined ? null : 'A deploy is in progress')}>
             <Button
               size="xs"
-              variant={news.commit === null ? 'default' : 'filled'}
+              variant={commitStatus.commit === null ? 'default' : 'filled'}
               loading={deploy.isPending}
               onClick={() => deploy.mutate(null)}
             >
-              {news.commit === null ? 'Deploy latest commit…' : `Deploy ${news.commit.slice(0, 7)}…`}
+              {commitStatus.commit === null ? 'Deploy latest commit…' : `Deploy ${commitStatus.commit.slice(0, 7)}…`}
             </Button>
           </DisabledReason>
-          <Button size="xs" variant="default" loading={lookUp.isPending} onClick={() => lookUp.mutate()}>
+          <Button size="xs" variant="default" loading={check.isPending} onClick={() => check.mutate()}>
             Check now
           </Button>
         </div>
@@ -166,13 +166,13 @@ export function AutoDeployPanel({ app, isRouted }: AutoDeployPanelProps) {
   )
 }
 
-interface BeforeDialogProps {
+interface PreDeployDialogProps {
   readonly connectionId: string
   readonly app: App
   readonly control: DialogControl
 }
 
-function BeforeDialog({ connectionId, app, control }: BeforeDialogProps) {
+function PreDeployDialog({ connectionId, app, control }: PreDeployDialogProps) {
   const form = useFormState({
     initial: { before: app.before },
     validate: (values) => validateSettings(app.name, values),

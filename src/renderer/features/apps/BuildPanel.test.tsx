@@ -1,10 +1,10 @@
 import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { appsOf, recordLabel } from '../../../shared/apps/appRecord.ts'
+import { appsOf, toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import type { AppBuild } from '../../../shared/model/app.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { BuildPanel } from './BuildPanel.tsx'
 import { VersionsPanel } from './VersionsPanel.tsx'
@@ -12,7 +12,7 @@ import { VersionsPanel } from './VersionsPanel.tsx'
 const at = '2026-01-01T10:00:00.000Z'
 const version = { image: 'shop:1', commit: 'aaaaaaaaaaaa', at, subject: 'Print labels', by: 'mia' }
 const source = { url: 'https://git.lab/shop.git', ref: 'main', path: '' }
-const labels = recordLabel({ source, type: 'nodejs', port: 3000, versions: [version], unbuilt: ['VITE_API'] })
+const labels = toAppRecordLabel({ source, type: 'nodejs', port: 3000, versions: [version], unbuilt: ['VITE_API'] })
 const [app] = appsOf([service({ id: 'shop', name: 'shop', image: 'shop:1', labels })], [])
 const build = (part: Partial<AppBuild>): AppBuild => ({
   id: 1,
@@ -32,7 +32,7 @@ const build = (part: Partial<AppBuild>): AppBuild => ({
 it('offers to use the detected port and to rebuild a version whose image was removed', async () => {
   if (app === undefined) throw new Error('expected the service to be an app')
   const user = userEvent.setup()
-  const page = drawCluster(
+  const page = renderCluster(
     <>
       <VersionsPanel app={app} state={{ status: 'ok', word: 'Running' }} isRouted={false} />
       <BuildPanel name="shop" app={app} />

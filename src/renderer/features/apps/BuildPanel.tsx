@@ -14,18 +14,18 @@ import { formatClock, formatList, formatSeconds } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Apps.module.css'
 import { BuildSettings } from './BuildSettings.tsx'
-import { buildWords, currentVersion } from './appWords.ts'
-import { useAppBuilds, useDeployCommit, useLatest } from './useApps.ts'
+import { buildStateLabels, currentVersion } from './appWords.ts'
+import { useAppBuilds, useDeployCommit, useLatestOperation } from './useApps.ts'
 
-const nameOf = ({ commit, state, at }: AppBuild): string =>
-  `${commit.slice(0, 7)} · ${buildWords[state].word.toLowerCase()} · ${formatClock(at)}`
+const buildLabel = ({ commit, state, at }: AppBuild): string =>
+  `${commit.slice(0, 7)} · ${buildStateLabels[state].word.toLowerCase()} · ${formatClock(at)}`
 
 export interface BuildPanelProps {
   readonly name: string
@@ -36,7 +36,7 @@ export interface BuildPanelProps {
 }
 
 export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
-  const latest = useLatest(name, 'app.deploy')
+  const latest = useLatestOperation(name, 'app.deploy')
   const builds = useAppBuilds().filter((each) => each.app === name)
   // Keep showing a finished operation until its build appears in the history.
   const isListed = builds.some(({ at }) => at >= (latest?.startedAt ?? ''))
@@ -51,9 +51,9 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
   })
   if (running !== undefined) {
     const state = operationStatus(running)
-    const began = Date.parse(running.startedAt)
+    const startedAt = Date.parse(running.startedAt)
     const lines = running.log.map(({ at, text }) => ({
-      at: Math.max(0, Date.parse(at) - began) / 1000,
+      at: Math.max(0, Date.parse(at) - startedAt) / 1000,
       text,
     }))
     return (
@@ -62,9 +62,9 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
         action={
           <>
             <div className={classes.progress} title={running.detail}>
-              <StatusWord status={state.status}>
+              <StatusLabel status={state.status}>
                 {running.state === 'running' ? running.detail : state.word}
-              </StatusWord>
+              </StatusLabel>
             </div>
             {running.state === 'running' && <StopButton key={running.id} operationId={running.id} />}
           </>
@@ -83,24 +83,24 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
         </p>
       </Panel>
     )
-  const { status, word } = buildWords[build.state]
+  const { status, word } = buildStateLabels[build.state]
   // A failed version can recover on its own or after a settings change.
-  const isMended = isHealthy && app !== null && currentVersion(app)?.commit === build.commit
+  const hasRecovered = isHealthy && app !== null && currentVersion(app)?.commit === build.commit
   return (
     <Panel
       title={`Build of ${build.commit.slice(0, 7)}`}
       count={[build.subject, build.node === '' ? '' : `on ${build.node}`].filter(Boolean).join(', ')}
       action={
         <>
-          <StatusWord status={status}>
+          <StatusLabel status={status}>
             {word} in {formatSeconds(build.seconds)}
-          </StatusWord>
+          </StatusLabel>
           {builds.length > 1 && (
             <Select
               aria-label="Build"
               size="xs"
               w={220}
-              data={builds.map((each) => ({ value: String(each.id), label: nameOf(each) }))}
+              data={builds.map((each) => ({ value: String(each.id), label: buildLabel(each) }))}
               value={String(build.id)}
               onChange={(id) => setChosen(id === null ? null : Number(id))}
               allowDeselect={false}
@@ -114,14 +114,14 @@ export function BuildPanel({ name, app, isHealthy = false }: BuildPanelProps) {
       }
       flush
     >
-      {app !== null && build.state === 'failed' && !isMended && (
+      {app !== null && build.state === 'failed' && !hasRecovered && (
         <p className={classes.failure}>
           <StatusGlyph status="bad" size={14} />
           {build.detail}
         </p>
       )}
-      {app !== null && build === builds[0] && <Unbuilt app={app} />}
-      {app !== null && build === builds[0] && <OtherPort app={app} build={build} />}
+      {app !== null && build === builds[0] && <RebuildNotice app={app} />}
+      {app !== null && build === builds[0] && <PortMismatchNotice app={app} build={build} />}
       {log.error !== null && <ErrorNotice error={errorData(log.error)} />}
       {log.isPending && <LoadingRows label="Reading the log" rows={6} />}
       {log.data !== undefined && (
@@ -138,7 +138,7 @@ function StopButton({ operationId }: { readonly operationId: string }) {
     setStopping(true)
     client.actions.detach({ operationId }).catch((error: unknown) => {
       setStopping(false)
-      tellFailure(error)
+      notifyError(error)
     })
   }
   return (
@@ -149,7 +149,7 @@ function StopButton({ operationId }: { readonly operationId: string }) {
 }
 
 /** Offers a rebuild if variables used by the last build have changed. */
-function Unbuilt({ app }: { readonly app: App }) {
+function RebuildNotice({ app }: { readonly app: App }) {
   const { unbuilt = [] } = app
   const deploy = useDeployCommit(app)
   const blocked = useBlocked()
@@ -157,9 +157,9 @@ function Unbuilt({ app }: { readonly app: App }) {
   if (unbuilt.length === 0 || commit === undefined) return null
   return (
     <div className={classes.notice}>
-      <StatusWord status="warn">
+      <StatusLabel status="warn">
         {formatList(unbuilt)} changed since this build, which reads {unbuilt.length === 1 ? 'it' : 'them'}.
-      </StatusWord>
+      </StatusLabel>
       <DisabledReason reason={blocked}>
         <Button size="xs" variant="default" loading={deploy.isPending} onClick={() => deploy.mutate(commit)}>
           Build again…
@@ -170,19 +170,19 @@ function Unbuilt({ app }: { readonly app: App }) {
 }
 
 /** Offers to switch to the port that the latest build actually listens on. */
-function OtherPort({ app, build }: { readonly app: App; readonly build: AppBuild }) {
+function PortMismatchNotice({ app, build }: { readonly app: App; readonly build: AppBuild }) {
   const port = build.listensOn
   const deploy = useDeployCommit(port === null ? app : { ...app, port })
   const blocked = useBlocked()
   if (port === null || port === app.port) return null
   // After a rollback, the previous version still uses the old port, so changing the port needs a redeploy.
-  const isThere = currentVersion(app)?.commit === build.commit
+  const isLive = currentVersion(app)?.commit === build.commit
   return (
     <div className={classes.notice}>
-      <StatusWord status="warn">
+      <StatusLabel status="warn">
         The app listens on port {port}, but requests go to port {app.port}.
-      </StatusWord>
-      {isThere ? (
+      </StatusLabel>
+      {isLive ? (
         <ActionButton size="xs" action={{ kind: 'app.settings', app: app.name, port }}>
           Use port {port}…
         </ActionButton>

@@ -46,14 +46,14 @@ interface BuildDialogProps {
 }
 
 function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
-  const [known] = useState<readonly KeyValue[]>(() => app.buildSecrets.map((key) => ({ key, value: '' })))
+  const [initialSecrets] = useState<readonly KeyValue[]>(() => app.buildSecrets.map((key) => ({ key, value: '' })))
   const form = useFormState({
-    initial: { buildOn: app.buildOn, registry: app.registry, target: app.target ?? '', secrets: known },
+    initial: { buildOn: app.buildOn, registry: app.registry, target: app.target ?? '', secrets: initialSecrets },
     validate: ({ secrets, target, ...settings }) =>
       validateSettings(app.name, {
         ...settings,
         target: target.trim(),
-        ...(secrets !== known && {
+        ...(secrets !== initialSecrets && {
           buildSecrets: Object.fromEntries(secrets.map(({ key, value }) => [key, value])),
         }),
       }),
@@ -64,8 +64,8 @@ function BuildDialog({ connectionId, app, nodes, control }: BuildDialogProps) {
       connectionId={connectionId}
       control={control}
       action={form.data}
-      masked={secrets === known ? {} : { buildSecrets: {} }}
-      isReady={form.isDirty || secrets !== known}
+      masked={secrets === initialSecrets ? {} : { buildSecrets: {} }}
+      isReady={form.isDirty || secrets !== initialSecrets}
     >
       <Select
         label="Node"

@@ -10,7 +10,7 @@ import { formatSeconds } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useNow } from '../../ui/useNow.ts'
 import { buildStatus } from './appWords.ts'
 
@@ -22,15 +22,15 @@ export interface BuildsPanelProps {
 }
 
 const BUILDING = { status: 'busy', word: 'Building' } as const
-const shownAtFirst = 15
-const monthMs = 30 * 24 * 60 * 60_000
+const INITIAL_ROWS = 15
+const MONTH_MS = 30 * 24 * 60 * 60_000
 
 export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
   const connectionId = useConnectionId()
-  const [isWhole, setWhole] = useState(false)
+  const [showAll, setShowAll] = useState(false)
   const isEmpty = builds.length === 0 && running.length === 0
   const now = useNow()
-  const recent = builds.filter(({ at }) => now - Date.parse(at) < monthMs).length
+  const recent = builds.filter(({ at }) => now - Date.parse(at) < MONTH_MS).length
   const rows = [
     // A running build has no duration yet. Its progress spans the last two columns.
     ...running.flatMap(({ id, action, startedAt, detail }) =>
@@ -38,7 +38,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
         ? { ...action, ...BUILDING, id, at: startedAt, by: detail, seconds: null }
         : [],
     ),
-    ...(isWhole ? builds : builds.slice(0, shownAtFirst)).map((build) => ({
+    ...(showAll ? builds : builds.slice(0, INITIAL_ROWS)).map((build) => ({
       ...build,
       ...buildStatus(
         build,
@@ -59,7 +59,7 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
           {
             label: 'Result',
             width: 116,
-            render: ({ status, word }) => <StatusWord status={status}>{word}</StatusWord>,
+            render: ({ status, word }) => <StatusLabel status={status}>{word}</StatusLabel>,
           },
           { label: 'When', width: 74, render: ({ at }) => <RelativeTime at={at} /> },
           {
@@ -89,8 +89,8 @@ export function BuildsPanel({ apps, builds, running }: BuildsPanelProps) {
           },
         ]}
       />
-      {!isWhole && builds.length > shownAtFirst && (
-        <Button variant="subtle" size="xs" fullWidth onClick={() => setWhole(true)}>
+      {!showAll && builds.length > INITIAL_ROWS && (
+        <Button variant="subtle" size="xs" fullWidth onClick={() => setShowAll(true)}>
           Show all {builds.length} builds
         </Button>
       )}

@@ -5,12 +5,12 @@ import { useEffect } from 'react'
 import type { App, RepositoryCommit, RepositoryRefs } from '../../../shared/model/app.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './CommitPicker.module.css'
-import { builtVersion, currentVersion } from './appWords.ts'
+import { findBuiltVersion, currentVersion } from './appWords.ts'
 
-export interface CommitOffers {
+export interface CommitSuggestions {
   readonly commits: readonly RepositoryCommit[]
   readonly refs: RepositoryRefs
 }
@@ -26,10 +26,10 @@ export interface CommitChoice {
 export interface CommitPickerProps {
   readonly app: App
   /** Null while loading or if the repository could not be read. */
-  readonly offers: CommitOffers | null
+  readonly offers: CommitSuggestions | null
   readonly isLoading: boolean
-  readonly typed: string
-  readonly onType: (typed: string) => void
+  readonly query: string
+  readonly onQueryChange: (query: string) => void
   readonly chosen: CommitChoice | null
   readonly onChoose: (choice: CommitChoice) => void
   /** Called on Enter if no option is highlighted. */
@@ -38,11 +38,11 @@ export interface CommitPickerProps {
 }
 
 /** Applies separately to matching branches and matching tags. */
-const mostRefs = 8
+const MAX_REF_MATCHES = 8
 
 /** Returns the recent commits for an empty query. Otherwise returns the matches, or the query as a literal ref. */
-export function choicesFor(offers: CommitOffers | null, typed: string): CommitChoice[] {
-  const text = typed.trim()
+export function getChoices(offers: CommitSuggestions | null, query: string): CommitChoice[] {
+  const text = query.trim()
   const wanted = text.toLowerCase()
   const { commits = [], refs } = offers ?? {}
   const listed = commits
@@ -52,12 +52,12 @@ export function choicesFor(offers: CommitOffers | null, typed: string): CommitCh
     )
     .map((commit): CommitChoice => ({ ref: commit.commit, kind: 'commit', commit }))
   if (wanted === '') return listed
-  const named = (kind: 'branch' | 'tag', names: readonly string[] = []): CommitChoice[] =>
+  const matchRefs = (kind: 'branch' | 'tag', names: readonly string[] = []): CommitChoice[] =>
     names
       .filter((name) => name.toLowerCase().includes(wanted))
-      .slice(0, mostRefs)
+      .slice(0, MAX_REF_MATCHES)
       .map((ref) => ({ ref, kind, commit: null }))
-  const found = [...named('branch', refs?.branches), ...named('tag', refs?.tags), ...listed]
+  const found = [...matchRefs('branch', refs?.branches), ...matchRefs('tag', refs?.tags), ...listed]
   const isCommit = /^[0-9a-f]{4,40}$/.test(wanted)
   const isKnown = found.some(({ ref, kind }) => (kind === 'commit' ? ref.startsWith(wanted) : ref === text))
   // Accept the hash of an older commit, or any text if the repository could not be read.
@@ -66,16 +66,16 @@ export function choicesFor(offers: CommitOffers | null, typed: string): CommitCh
 }
 
 export function CommitPicker(props: CommitPickerProps) {
-  const { app, offers, isLoading, typed, onType, chosen, onChoose, onEnter, onEscape } = props
+  const { app, offers, isLoading, query, onQueryChange, chosen, onChoose, onEnter, onEscape } = props
   const combobox = useCombobox({ opened: true })
-  const choices = choicesFor(offers, typed)
+  const choices = getChoices(offers, query)
   const keyOf = ({ kind, ref }: CommitChoice): string => `${kind} ${ref}`
   // The options have changed, so the highlighted index is stale.
   useEffect(() => {
-    if (typed === '') combobox.resetSelectedOption()
+    if (query === '') combobox.resetSelectedOption()
     else combobox.selectFirstOption()
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [typed, offers])
+  }, [query, offers])
   return (
     <Combobox
       store={combobox}
@@ -90,8 +90,8 @@ export function CommitPicker(props: CommitPickerProps) {
           aria-label="Commit, tag or branch"
           placeholder="Search commits, or enter a hash, tag or branch"
           leftSection={<IconSearch size={15} stroke={1.6} aria-hidden />}
-          value={typed}
-          onChange={(event) => onType(event.currentTarget.value)}
+          value={query}
+          onChange={(event) => onQueryChange(event.currentTarget.value)}
           onKeyDown={(event) => {
             if (event.key === 'Escape') onEscape()
             if (event.key === 'Enter' && combobox.getSelectedOptionIndex() === -1) onEnter()
@@ -117,9 +117,9 @@ export function CommitPicker(props: CommitPickerProps) {
           <Combobox.Empty>
             {offers === null
               ? 'Enter a commit, a tag or a branch'
-              : typed === ''
+              : query === ''
                 ? 'The branch has no commits yet'
-                : `No matches for “${typed.trim()}”`}
+                : `No matches for “${query.trim()}”`}
           </Combobox.Empty>
         )}
       </Combobox.Options>
@@ -135,7 +135,7 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
         <span className={classes.ref}>{ref}</span>
       </>
     )
-  const version = builtVersion(app, commit.commit)
+  const version = findBuiltVersion(app, commit.commit)
   return (
     <>
       <span className={classes.mono}>{commit.commit.slice(0, 7)}</span>
@@ -149,11 +149,11 @@ function Row({ app, choice: { commit, ref, kind } }: { readonly app: App; readon
       {version === undefined ? (
         <span />
       ) : version === currentVersion(app) ? (
-        <StatusWord status="ok">Live</StatusWord>
+        <StatusLabel status="ok">Live</StatusLabel>
       ) : version.image === app.next?.version.image ? (
-        <StatusWord status="busy">New</StatusWord>
+        <StatusLabel status="busy">New</StatusLabel>
       ) : (
-        <StatusWord status="done">Built</StatusWord>
+        <StatusLabel status="done">Built</StatusLabel>
       )}
     </>
   )

@@ -2,20 +2,20 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { Route, Routes, Navigate } from 'react-router'
 import { expect, it } from 'vitest'
-import { recordLabel } from '../../../shared/apps/appRecord.ts'
+import { toAppRecordLabel } from '../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { AppPage } from './AppPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
-const of = (digit: string, subject: string) => ({ commit: digit.repeat(40), subject, by: 'mia', at })
+const commitOf = (digit: string, subject: string) => ({ commit: digit.repeat(40), subject, by: 'mia', at })
 const version = (digit: string) => ({ image: `shop:${digit}`, commit: digit.repeat(12), at })
 const source = { url: 'https://git.lab/shop.git', ref: 'main', path: '' }
-const labels = recordLabel({ source, type: 'nodejs', port: 3000, versions: [version('b'), version('a')] })
+const labels = toAppRecordLabel({ source, type: 'nodejs', port: 3000, versions: [version('b'), version('a')] })
 const offers = {
-  commits: [of('c', 'Round prices'), of('b', 'Print labels'), of('a', 'Fix focus')],
+  commits: [commitOf('c', 'Round prices'), commitOf('b', 'Print labels'), commitOf('a', 'Fix focus')],
   refs: { head: 'main', branches: ['main'], tags: ['v1.2'] },
 }
 const plan = {
@@ -31,18 +31,18 @@ const plan = {
   variables: [],
 }
 
-async function open(answers: Answers = {}) {
-  const page = drawCluster(
+async function open(answers: FakeHandlers = {}) {
+  const page = renderCluster(
     <Routes>
       <Route path="/apps/:app" element={<AppPage />} />
       <Route path="*" element={<Navigate to="/apps/shop" />} />
     </Routes>,
     {
-      picture: { services: [service({ id: 'shop', name: 'shop', image: 'shop:b', labels })] },
+      snapshot: { services: [service({ id: 'shop', name: 'shop', image: 'shop:b', labels })] },
       answers: {
         'apps.offers': () => offers,
         'apps.look': ({ ref }: { readonly ref: string }) => ({
-          ...(offers.commits.find(({ commit }) => commit === ref) ?? of('d', 'Version 1.2')),
+          ...(offers.commits.find(({ commit }) => commit === ref) ?? commitOf('d', 'Version 1.2')),
           plan,
           context: `files of ${ref}`,
           files: 1,

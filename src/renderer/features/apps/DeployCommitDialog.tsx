@@ -11,12 +11,12 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { unasked } from '../actions/unasked.ts'
+import { placeholderAction } from '../actions/unasked.ts'
 import classes from './Apps.module.css'
-import { builtVersion, currentVersion, placeIn } from './appWords.ts'
+import { findBuiltVersion, currentVersion, formatSource } from './appWords.ts'
 import { CommitPicker, type CommitChoice } from './CommitPicker.tsx'
 import { RepositoryLogin } from './RepositoryLogin.tsx'
-import { deployOf } from './useApps.ts'
+import { toDeployAction } from './useApps.ts'
 
 export interface DeployCommitProps {
   readonly connectionId: string
@@ -40,67 +40,67 @@ function DeployCommitDialog({
 }: DeployCommitProps & { readonly control: DialogControl }) {
   const client = useClient()
   const { source, type, port } = app
-  const [typed, setTyped] = useState('')
+  const [query, setQuery] = useState('')
   const [chosen, setChosen] = useState<CommitChoice | null>(null)
   /** The commit was built before, but its image has been removed. */
-  const [isGone, setGone] = useState(false)
+  const [isImageMissing, setImageMissing] = useState(false)
   const form = useRef<HTMLDivElement>(null)
   const offers = useQuery({
     queryKey: ['offers', connectionId, app.name],
     queryFn: ({ signal }) => client.apps.offers({ connectionId, app: app.name }, { signal }),
     retry: false,
   })
-  const built = chosen?.commit ? switchable(app, chosen.commit.commit) : undefined
-  const isRead = chosen !== null && !isDemo && (built === undefined || isGone)
-  const look = useQuery({
+  const built = chosen?.commit ? findSwitchableVersion(app, chosen.commit.commit) : undefined
+  const needsInspection = chosen !== null && !isDemo && (built === undefined || isImageMissing)
+  const inspection = useQuery({
     queryKey: ['look', source.url, source.path, chosen?.ref ?? ''],
     queryFn: ({ signal }) => client.apps.look({ ...source, ref: chosen?.ref ?? '', type, port }, { signal }),
-    enabled: isRead,
+    enabled: needsInspection,
     retry: false,
     // The server caches the build context for an hour.
     staleTime: 30 * 60_000,
     gcTime: 0,
   })
-  const found = isRead ? look.data : undefined
+  const found = needsInspection ? inspection.data : undefined
   const action = useMemo<ActionInput | null>(() => {
-    const version = isGone ? undefined : (built ?? (found && switchable(app, found.commit)))
+    const version = isImageMissing ? undefined : (built ?? (found && findSwitchableVersion(app, found.commit)))
     if (version !== undefined) return { kind: 'app.switch', app: app.name, image: version.image }
-    return found === undefined ? null : deployOf(app, found)
-  }, [app, built, found, isGone])
-  const actions = useMemo<readonly [ActionInput]>(() => [action ?? unasked], [action])
-  const failed = isRead && look.error !== null ? look : offers.error !== null ? offers : null
+    return found === undefined ? null : toDeployAction(app, found)
+  }, [app, built, found, isImageMissing])
+  const actions = useMemo<readonly [ActionInput]>(() => [action ?? placeholderAction], [action])
+  const failed = needsInspection && inspection.error !== null ? inspection : offers.error !== null ? offers : null
   const retry = () => {
     if (offers.error !== null) void offers.refetch()
-    if (isRead) void look.refetch()
+    if (needsInspection) void inspection.refetch()
   }
   const choose = (choice: CommitChoice) => {
     setChosen(choice)
-    setGone(false)
+    setImageMissing(false)
   }
   const buildAgain = (
-    <Button size="xs" variant="default" onClick={() => setGone(true)}>
+    <Button size="xs" variant="default" onClick={() => setImageMissing(true)}>
       Build it again
     </Button>
   )
   return (
     <div className={classes.deployCommit}>
       <p className={classes.faint}>
-        Recent commits of <span className={classes.mono}>{placeIn(source)}</span>
+        Recent commits of <span className={classes.mono}>{formatSource(source)}</span>
       </p>
       <CommitPicker
         app={app}
         offers={offers.data ?? null}
         isLoading={offers.isFetching && offers.data === undefined}
-        typed={typed}
-        onType={setTyped}
+        query={query}
+        onQueryChange={setQuery}
         chosen={chosen}
         onChoose={choose}
         onEnter={() => form.current?.querySelector('form')?.requestSubmit()}
         onEscape={control.close}
       />
-      {isRead && look.isFetching && <LoadingRows label={`Reading ${chosen.ref.slice(0, 40)}`} rows={2} />}
+      {needsInspection && inspection.isFetching && <LoadingRows label={`Reading ${chosen.ref.slice(0, 40)}`} rows={2} />}
       {failed !== null && !failed.isFetching && (
-        <Refused error={errorData(failed.error)} url={source.url} onRetry={retry} />
+        <RepositoryError error={errorData(failed.error)} url={source.url} onRetry={retry} />
       )}
       {isDemo && chosen !== null && built === undefined && (
         <p className={classes.faint}>
@@ -110,13 +110,13 @@ function DeployCommitDialog({
       <div ref={form}>
         <ActionForm
           // Reset the preview and any error when the commit changes.
-          key={`${chosen?.kind} ${chosen?.ref} ${isGone}`}
+          key={`${chosen?.kind} ${chosen?.ref} ${isImageMissing}`}
           connectionId={connectionId}
           actions={actions}
           onClose={control.close}
           confirm="Deploy"
-          asked={action !== null}
-          afterRefusal={({ code }) => (code === 'image.unresolved' ? buildAgain : null)}
+          isReady={action !== null}
+          afterError={({ code }) => (code === 'image.unresolved' ? buildAgain : null)}
           hasField
         />
       </div>
@@ -125,18 +125,18 @@ function DeployCommitDialog({
 }
 
 /** Returns the commit's built version, unless it is already live or the canary. */
-function switchable(app: App, commit: string) {
-  const version = builtVersion(app, commit)
+function findSwitchableVersion(app: App, commit: string) {
+  const version = findBuiltVersion(app, commit)
   return version === currentVersion(app) || version?.image === app.next?.version.image ? undefined : version
 }
 
-interface RefusedProps {
+interface RepositoryErrorProps {
   readonly error: AppErrorData
   readonly url: string
   readonly onRetry: () => void
 }
 
-const Refused = ({ error, url, onRetry }: RefusedProps) => (
+const RepositoryError = ({ error, url, onRetry }: RepositoryErrorProps) => (
   <>
     <ErrorNotice error={error} onRetry={onRetry} />
     {error.code === 'git.loginNeeded' && <RepositoryLogin url={url} onSaved={onRetry} />}

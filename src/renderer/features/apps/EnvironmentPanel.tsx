@@ -2,7 +2,7 @@
 import { Button, Input, MultiSelect, NumberInput, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
-import { networkOfProxy } from '../../../shared/apps/appAddress.ts'
+import { getProxyNetwork } from '../../../shared/apps/appAddress.ts'
 import { mayBeSecret } from '../../../shared/access/mayBeSecret.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Network } from '../../../shared/model/network.ts'
@@ -22,7 +22,7 @@ import { Panel } from '../../ui/Panel.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { serviceSpecRecord } from '../services/serviceSpecRecord.ts'
 import classes from './Apps.module.css'
-import { inShort, NetworksField, reachedNames } from './NetworksField.tsx'
+import { formatNames, NetworksField, getReachableNames } from './NetworksField.tsx'
 import { SettingsForm, validateSettings } from './SettingsForm.tsx'
 
 interface Environment {
@@ -36,12 +36,12 @@ interface Environment {
   readonly memoryMiB: number | string
 }
 
-const mebibyte = 1024 * 1024
+const MEBIBYTE = 1024 * 1024
 
-function environmentIn(raw: unknown, networks: readonly Network[]): Environment {
+function parseEnvironment(raw: unknown, networks: readonly Network[]): Environment {
   const spec = serviceSpecRecord.parse(raw).Spec
   const template = spec?.TaskTemplate
-  const proxys = networkOfProxy(spec?.Labels ?? {})
+  const proxyNetwork = getProxyNetwork(spec?.Labels ?? {})
   const container = template?.ContainerSpec
   const limit = template?.Resources?.Limits?.MemoryBytes
   return {
@@ -55,8 +55,8 @@ function environmentIn(raw: unknown, networks: readonly Network[]): Environment 
     ),
     networks: (template?.Networks ?? [])
       .flatMap(({ Target: id }) => networks.find((each) => each.id === id)?.name ?? id ?? [])
-      .filter((name) => name !== proxys),
-    memoryMiB: limit ? Math.round(limit / mebibyte) : '',
+      .filter((name) => name !== proxyNetwork),
+    memoryMiB: limit ? Math.round(limit / MEBIBYTE) : '',
   }
 }
 
@@ -65,30 +65,30 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
   const connectionId = connection.id
   const blocked = useBlocked()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, app.serviceId))
-  const found = query.data === undefined ? null : environmentIn(query.data, networks)
+  const environment = query.data === undefined ? null : parseEnvironment(query.data, networks)
   const count =
-    found === null
+    environment === null
       ? undefined
-      : found.env.length + found.secrets.length + found.volumes.length + found.networks.length
+      : environment.env.length + environment.secrets.length + environment.volumes.length + environment.networks.length
   return (
     <Panel
       title="Settings"
       count={count}
       action={
-        <DisabledReason reason={blocked ?? (found === null ? 'The settings are still loading' : null)}>
+        <DisabledReason reason={blocked ?? (environment === null ? 'The settings are still loading' : null)}>
           <Button
             size="xs"
             variant="default"
             aria-label="Edit settings"
             onClick={() =>
-              found !== null &&
+              environment !== null &&
               openDialog(
                 `Settings of ${app.name}`,
                 (control) => (
                   <EnvironmentDialog
                     connectionId={connectionId}
                     app={app}
-                    found={found}
+                    environment={environment}
                     networks={networks}
                     services={services}
                     control={control}
@@ -108,9 +108,9 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
       )}
       {query.isPending && <LoadingRows label="Reading the settings" rows={3} />}
       {count === 0 && <p className={classes.faint}>No variables, secrets, volumes or networks.</p>}
-      {found !== null && count !== 0 && (
+      {environment !== null && count !== 0 && (
         <dl className={classes.env}>
-          {found.env.map(({ key, value }) => (
+          {environment.env.map(({ key, value }) => (
             <div key={key}>
               <dt>{key}</dt>
               {mayBeSecret(key, value) ? (
@@ -120,25 +120,25 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
               )}
             </div>
           ))}
-          {found.secrets.map((name) => (
+          {environment.secrets.map((name) => (
             <div key={name}>
               <dt>{name}</dt>
               <dd className={classes.faint}>secret, in /run/secrets</dd>
             </div>
           ))}
-          {found.volumes.map(({ key, value }) => (
+          {environment.volumes.map(({ key, value }) => (
             <div key={value}>
               <dt>{key}</dt>
               <dd className={classes.faint}>volume, at {value}</dd>
             </div>
           ))}
-          {found.networks.map((name) => {
-            const reached = reachedNames(app.name, [name], networks, services)
+          {environment.networks.map((name) => {
+            const reachable = getReachableNames(app.name, [name], networks, services)
             return (
               <div key={name}>
                 <dt>{name}</dt>
-                <dd className={classes.faint} title={reached.join(', ')}>
-                  network{reached.length > 0 && `, with ${inShort(reached)}`}
+                <dd className={classes.faint} title={reachable.join(', ')}>
+                  network{reachable.length > 0 && `, with ${formatNames(reachable)}`}
                 </dd>
               </div>
             )
@@ -152,7 +152,7 @@ export function EnvironmentPanel({ app }: { readonly app: App }) {
 interface EnvironmentDialogProps {
   readonly connectionId: string
   readonly app: App
-  readonly found: Environment
+  readonly environment: Environment
   readonly networks: readonly Network[]
   readonly services: readonly Service[]
   readonly control: DialogControl
@@ -169,24 +169,24 @@ const settingsOf = ({ env, secrets, volumes, networks, memoryMiB, port, healthCh
   secrets,
   volumes: volumes.map(({ key: name, value: path }) => ({ name, path })),
   networks,
-  memoryLimit: Math.round(Number(memoryMiB) * mebibyte),
+  memoryLimit: Math.round(Number(memoryMiB) * MEBIBYTE),
   port: Number(port),
   healthCheck,
 })
 
 function EnvironmentDialog(props: EnvironmentDialogProps) {
-  const { connectionId, app, found, networks, services, control } = props
+  const { connectionId, app, environment, networks, services, control } = props
   const { data: names } = useQuery(objectNamesQuery(useClient(), connectionId))
-  const [first] = useState<Form>({ ...found, port: app.port, healthCheck: app.healthCheck ?? 'port' })
+  const [initialValues] = useState<Form>({ ...environment, port: app.port, healthCheck: app.healthCheck ?? 'port' })
   // Only changed fields are sent, because someone else may have changed the others.
   const getChanges = (values: Form) => {
-    const before = new Map(Object.entries(settingsOf(first)))
+    const before = new Map(Object.entries(settingsOf(initialValues)))
     return Object.entries(settingsOf(values)).filter(
       ([field, value]) => JSON.stringify(value) !== JSON.stringify(before.get(field)),
     )
   }
   const form = useFormState({
-    initial: first,
+    initial: initialValues,
     validate: (values) => validateSettings(app.name, Object.fromEntries(getChanges(values))),
   })
   const { values, errors } = form
@@ -207,7 +207,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
       <MultiSelect
         label="Secrets"
         description="Each secret is mounted as a file in /run/secrets."
-        data={[...new Set([...(names?.secrets ?? []), ...found.secrets])]}
+        data={[...new Set([...(names?.secrets ?? []), ...environment.secrets])]}
         value={[...values.secrets]}
         onChange={(secrets) => form.set({ secrets })}
         error={errors['secrets']}
@@ -232,7 +232,7 @@ function EnvironmentDialog(props: EnvironmentDialogProps) {
         {...form.field('networks')}
         networks={networks}
         services={services}
-        proxys={networkOfProxy(services.find(({ id }) => id === app.serviceId)?.labels ?? {})}
+        proxyNetwork={getProxyNetwork(services.find(({ id }) => id === app.serviceId)?.labels ?? {})}
       />
       <div className={classes.pair}>
         <NumberInput

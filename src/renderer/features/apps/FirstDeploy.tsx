@@ -5,7 +5,7 @@ import type { AppBuild } from '../../../shared/model/app.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
@@ -15,8 +15,8 @@ import { operationStatus } from '../operations/operationStatus.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Apps.module.css'
 import { BuildPanel } from './BuildPanel.tsx'
-import { buildWords } from './appWords.ts'
-import { rebuildOf } from './previews/PreviewOfPanel.tsx'
+import { buildStateLabels } from './appWords.ts'
+import { toRebuildAction } from './previews/PreviewOfPanel.tsx'
 
 export interface FirstDeployProps {
   readonly name: string
@@ -35,18 +35,18 @@ export function FirstDeploy({ name, operation, build }: FirstDeployProps) {
       ? operationStatus(operation)
       : build === undefined
         ? { status: 'idle' as const, word: 'Not created' }
-        : buildWords[build.state]
+        : buildStateLabels[build.state]
   return (
     <DetailPage
       scrolls
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Apps', to: address.apps(connectionId) }}
           title={name}
           pill={<Pill status={status}>{word}</Pill>}
           actions={
             isRunning ? undefined : preview !== undefined ? (
-              <ActionButton action={rebuildOf(preview)}>Try again…</ActionButton>
+              <ActionButton action={toRebuildAction(preview)}>Try again…</ActionButton>
             ) : (
               <Button
                 component={Link}

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
 import { sampleNetwork, sampleService } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NetworksField } from './NetworksField.tsx'
 
 const networks = [
@@ -28,7 +28,7 @@ function Field() {
 }
 
 it('lists overlay networks and the DNS names of the services on them', async () => {
-  drawCluster(<Field />)
+  renderCluster(<Field />)
   const field = screen.getByRole('combobox', { name: 'Networks' })
   await userEvent.click(field)
   expect(screen.getAllByRole('option').map(({ textContent }) => textContent)).toEqual([

@@ -1,6 +1,6 @@
 // Selects an app's networks and shows which services it can reach on them.
 import { MultiSelect } from '@mantine/core'
-import { nextIn } from '../../../shared/apps/appRecord.ts'
+import { readCanaryRecord } from '../../../shared/apps/appRecord.ts'
 import type { Network } from '../../../shared/model/network.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { formatList } from '../../ui/format.ts'
@@ -14,25 +14,25 @@ export interface NetworksFieldProps {
   readonly networks: readonly Network[]
   readonly services: readonly Service[]
   /** Traefik's network, which is joined automatically and not offered. */
-  readonly proxys?: string | null
+  readonly proxyNetwork?: string | null
   readonly error?: string | undefined
 }
 
 export function NetworksField(props: NetworksFieldProps) {
-  const { app, value, onChange, networks, services, proxys = null, error } = props
+  const { app, value, onChange, networks, services, proxyNetwork = null, error } = props
   const offered = networks
-    .filter(({ scope, ingress, name }) => scope === 'swarm' && !ingress && name !== proxys)
+    .filter(({ scope, ingress, name }) => scope === 'swarm' && !ingress && name !== proxyNetwork)
     .toSorted((a, b) => a.name.localeCompare(b.name))
   const stacks = Map.groupBy(offered, ({ stack }) => stack)
   /** Maps each "All networks of …" option to the stack's networks. */
-  const together = new Map<string, readonly string[]>()
+  const stackOptions = new Map<string, readonly string[]>()
   const data = [...stacks].flatMap(([stack, all]) => {
     const names = all.map(({ name }) => name)
     if (stack === null || all.length < 2) return names
-    together.set(`All networks of ${stack}`, names)
+    stackOptions.set(`All networks of ${stack}`, names)
     return [...names, `All networks of ${stack}`]
   })
-  const reached = reachedNames(app, value, networks, services)
+  const reachable = getReachableNames(app, value, networks, services)
   return (
     <MultiSelect
       label="Networks"
@@ -40,15 +40,15 @@ export function NetworksField(props: NetworksFieldProps) {
       description={
         value.length === 0
           ? 'Overlay networks connect services across nodes. Join one to reach its services by name.'
-          : reached.length === 0
+          : reachable.length === 0
             ? 'No other services use these networks yet.'
-            : `Reaches ${inShort(reached)}`
+            : `Reaches ${formatNames(reachable)}`
       }
       inputWrapperOrder={['label', 'input', 'description', 'error']}
       // Include selected networks that no longer exist, so that they can be deselected.
       data={[...new Set([...data, ...value])]}
       value={[...value]}
-      onChange={(chosen) => onChange([...new Set(chosen.flatMap((name) => together.get(name) ?? name))])}
+      onChange={(chosen) => onChange([...new Set(chosen.flatMap((name) => stackOptions.get(name) ?? name))])}
       error={error}
       nothingFoundMessage="No such overlay network: create it on the Networks page"
       searchable
@@ -60,7 +60,7 @@ export function NetworksField(props: NetworksFieldProps) {
  * Returns the DNS names of the services on these networks. Uses a stack service's short alias, unless another
  * service shares it and makes it ambiguous.
  */
-export function reachedNames(
+export function getReachableNames(
   app: string,
   joined: readonly string[],
   networks: readonly Network[],
@@ -68,25 +68,25 @@ export function reachedNames(
 ): string[] {
   // A service can refer to a network by ID or by name.
   const keys = networks.flatMap(({ id, name }) => (joined.includes(name) ? [id, name] : []))
-  const there = services.filter(
+  const peers = services.filter(
     (each) =>
       each.name !== app &&
       (each.mode.kind === 'replicated' || each.mode.kind === 'global') &&
-      nextIn(each.labels) === null &&
+      readCanaryRecord(each.labels) === null &&
       each.networks.some((key) => keys.includes(key)),
   )
   const aliasesOf = ({ aliases }: Service): string[] => [
     ...new Set(keys.flatMap((key) => aliases[key] ?? [])),
   ]
-  const all = there.flatMap(aliasesOf)
+  const all = peers.flatMap(aliasesOf)
   const isShared = (alias: string): boolean => all.indexOf(alias) !== all.lastIndexOf(alias)
-  return there
+  return peers
     .flatMap((service) => {
-      const own = aliasesOf(service).filter((alias) => !isShared(alias))
-      return own.length === 0 ? [service.name] : own
+      const uniqueAliases = aliasesOf(service).filter((alias) => !isShared(alias))
+      return uniqueAliases.length === 0 ? [service.name] : uniqueAliases
     })
     .toSorted()
 }
 
 /** Formats as `db and redis`, truncating long lists. */
-export const inShort = (names: readonly string[]): string => formatList(names, 8)
+export const formatNames = (names: readonly string[]): string => formatList(names, 8)

@@ -28,7 +28,7 @@ function RegistryDialog({ connectionId, choices, control }: RegistryDialogProps)
       actions={actions}
       onClose={control.close}
       confirm="Set up registry"
-      asked={node !== ''}
+      isReady={node !== ''}
     >
       <DataNodeField label="Node for the images" choices={choices} value={node} onChange={setNode} />
     </ActionForm>

@@ -10,20 +10,20 @@ import { formatList, formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { taskStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { whenInWords } from '../automation/whenWords.ts'
-import { scaleOf, unscalable } from '../services/serviceWords.ts'
-import { placeOf } from '../tasks/taskAt.ts'
+import { describeTrigger } from '../automation/whenWords.ts'
+import { toScaleAction, getScaleDisabledReason } from '../services/serviceWords.ts'
+import { slotKeyOf } from '../tasks/taskAt.ts'
 import classes from './Apps.module.css'
 
-const mostRows = 3
+const MAX_ROWS = 3
 
 export function ReplicasPanel({ service }: { readonly service: Service }) {
   const connectionId = useConnectionId()
-  const nodesById = useClusterSelect((picture) => picture.nodesById)
+  const nodesById = useClusterSelect((state) => state.nodesById)
   const tasks = useTasksOfService(service.id).filter(({ phase }) => phase !== 'ended')
-  const others = tasks.filter(({ phase }) => phase !== 'running')
+  const notRunning = tasks.filter(({ phase }) => phase !== 'running')
   const nodes = new Set(
     tasks.flatMap(({ phase, nodeId }) =>
       phase === 'running' ? (nodesById.get(nodeId ?? '')?.hostname ?? []) : [],
@@ -35,7 +35,7 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
       title="Replicas"
       count={<ReplicaBar running={service.running} desired={service.desired} />}
       action={
-        <ActionButton size="xs" action={scaleOf(service)} unfit={unscalable(service)}>
+        <ActionButton size="xs" action={toScaleAction(service)} disabledReason={getScaleDisabledReason(service)}>
           Scale…
         </ActionButton>
       }
@@ -46,29 +46,29 @@ export function ReplicasPanel({ service }: { readonly service: Service }) {
         )}
         {nodes.size > 0 && (
           <li>
-            <StatusWord status="ok">Running</StatusWord>
+            <StatusLabel status="ok">Running</StatusLabel>
             <Link to={address.service(connectionId, service.name)}>
               on{' '}
-              {nodes.size > mostRows ? formatPlural(nodes.size, 'node') : formatList([...nodes].toSorted())}
+              {nodes.size > MAX_ROWS ? formatPlural(nodes.size, 'node') : formatList([...nodes].toSorted())}
             </Link>
           </li>
         )}
-        {others.slice(0, mostRows).map((task) => (
+        {notRunning.slice(0, MAX_ROWS).map((task) => (
           <li key={task.id}>
-            <StatusWord status={taskStatus(task).status}>{taskStatus(task).word}</StatusWord>
-            <Link to={address.task(connectionId, service.name, placeOf(task))}>{task.name}</Link>
+            <StatusLabel status={taskStatus(task).status}>{taskStatus(task).word}</StatusLabel>
+            <Link to={address.task(connectionId, service.name, slotKeyOf(task))}>{task.name}</Link>
             {task.error !== null && <p className={classes.faint}>{task.error}</p>}
           </li>
         ))}
       </ul>
-      {others.length > mostRows && (
+      {notRunning.length > MAX_ROWS && (
         <Link className={classes.more} to={address.service(connectionId, service.name)}>
-          {others.length - mostRows} more
+          {notRunning.length - MAX_ROWS} more
         </Link>
       )}
       {load !== undefined && (
         <Link className={classes.more} to={address.automation(connectionId)}>
-          A rule scales it from {load.min} to {load.max}, for {whenInWords(load, [])}
+          A rule scales it from {load.min} to {load.max}, for {describeTrigger(load, [])}
         </Link>
       )}
     </Panel>

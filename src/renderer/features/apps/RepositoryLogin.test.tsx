@@ -1,13 +1,13 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { RepositoryLogin } from './RepositoryLogin.tsx'
 
 it('saves the credentials on Enter inside another form, without submitting that form', async () => {
   const [outer, onSaved] = [vi.fn(), vi.fn()]
   const url = 'https://git.example.com/shop.git'
-  const page = drawCluster(
+  const page = renderCluster(
     <form onSubmit={outer}>
       <RepositoryLogin url={url} onSaved={onSaved} />
       <button type="submit">Add</button>

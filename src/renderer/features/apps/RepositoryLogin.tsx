@@ -8,7 +8,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validIf } from '../../ui/form/validation.ts'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretsKept.ts'
 import classes from './Apps.module.css'
 
 export interface RepositoryLoginProps {
@@ -24,7 +24,7 @@ export function RepositoryLogin({ url, onSaved }: RepositoryLoginProps) {
     initial: { username: '', token: '' },
     validate: (login) => validIf(login.username.trim() !== '' && login.token !== '', login),
   })
-  const kept = useSecretsKept()
+  const storageNote = useSecretStorageNote()
   const save = () =>
     form.submit(async (login) => {
       await client.apps.saveLogin({ url, ...login })
@@ -56,7 +56,7 @@ export function RepositoryLogin({ url, onSaved }: RepositoryLoginProps) {
           Save and retry
         </Button>
         <p className={classes.faint}>
-          Used for all repositories on {server} and never sent to the swarm. {kept}
+          Used for all repositories on {server} and never sent to the swarm. {storageNote}
         </p>
       </div>
     </div>

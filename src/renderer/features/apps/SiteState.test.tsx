@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { certificateInWords } from './SiteState.tsx'
+import { describeCertificate } from './SiteState.tsx'
 
 test("describes a certificate's validity and renewal date", () => {
   const now = Date.parse('2026-12-01T10:00:00Z')
@@ -9,11 +9,11 @@ test("describes a certificate's validity and renewal date", () => {
     validTo: '2027-01-31T12:00:00Z',
     renewsAt: '2027-01-01T12:00:00Z',
   }
-  expect(certificateInWords(certificate, now)).toBe('Let’s Encrypt, valid 61 d, renews in 31 d')
-  expect(certificateInWords({ ...certificate, staging: true, renewsAt: '2026-11-30T12:00:00Z' }, now)).toBe(
+  expect(describeCertificate(certificate, now)).toBe('Let’s Encrypt, valid 61 d, renews in 31 d')
+  expect(describeCertificate({ ...certificate, staging: true, renewsAt: '2026-11-30T12:00:00Z' }, now)).toBe(
     'Let’s Encrypt (staging), valid 61 d, renewal is due',
   )
-  expect(certificateInWords({ ...certificate, validTo: '2026-11-30T12:00:00Z' }, now)).toBe(
+  expect(describeCertificate({ ...certificate, validTo: '2026-11-30T12:00:00Z' }, now)).toBe(
     'Let’s Encrypt, expired',
   )
 })

@@ -2,7 +2,7 @@
 import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconRefresh } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
-import type { SiteAnswer } from '../../../shared/model/app.ts'
+import type { SiteCheck } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
@@ -10,7 +10,7 @@ import { siteQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { formatAge } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { useAtNow } from '../../ui/useNow.ts'
+import { useNowSelector } from '../../ui/useNow.ts'
 import classes from './Apps.module.css'
 import { SiteLink } from './SiteLink.tsx'
 
@@ -27,7 +27,7 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
   const { data, error, isFetching, refetch } = useQuery(
     siteQuery(useClient(), useConnectionId(), app, domain, isRunning),
   )
-  const certificate = useAtNow((now) => (data?.certificate ? certificateInWords(data.certificate, now) : ''))
+  const certificate = useNowSelector((now) => (data?.certificate ? describeCertificate(data.certificate, now) : ''))
   return (
     <div className={classes.site} aria-live="polite">
       <div className={classes.siteHead}>
@@ -63,8 +63,8 @@ export function SiteState({ app, domain, url, isRunning }: SiteStateProps) {
 }
 
 /** Example: `Let's Encrypt, valid 61 d, renews in 31 d`. */
-export function certificateInWords(
-  { issuer, staging, validTo, renewsAt }: NonNullable<SiteAnswer['certificate']>,
+export function describeCertificate(
+  { issuer, staging, validTo, renewsAt }: NonNullable<SiteCheck['certificate']>,
   now: number,
 ): string {
   const until = (iso: string): string => formatAge(new Date(now).toISOString(), Date.parse(iso))

@@ -1,11 +1,11 @@
 // Compares the live version with the canary and controls the traffic split between them.
 import { Button } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { nextShare, shareStepMs, shareSteps } from '../../../shared/apps/appRecord.ts'
+import { nextShare, SHARE_STEP_MS, shareSteps } from '../../../shared/apps/appRecord.ts'
 import type { App, AppVersion } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/figures.ts'
 import { appErrorsQuery } from '../../api/queries.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
@@ -14,46 +14,46 @@ import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { useAtNow } from '../../ui/useNow.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { useNowSelector } from '../../ui/useNow.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { formatLoad, loadOfServices } from '../metrics/figureWords.ts'
 import classes from './Apps.module.css'
 import { currentVersion } from './appWords.ts'
-import { useRunAtOnce, useRunning } from './useApps.ts'
+import { useRunWithoutConfirm, useRunningOperation } from './useApps.ts'
 
-type Next = NonNullable<App['next']>
+type Canary = NonNullable<App['next']>
 
 export function TrafficPanel({ app }: { readonly app: App }) {
   const { next } = app
-  const settling = useRunning(app.name, 'app.settle')
+  const finishing = useRunningOperation(app.name, 'app.settle')
   if (next === null) return null
-  if (settling !== undefined)
+  if (finishing !== undefined)
     return (
       <Panel title="Traffic">
-        <StatusWord status="busy">{settling.title}</StatusWord>
-        <p className={classes.faint}>{settling.detail}</p>
+        <StatusLabel status="busy">{finishing.title}</StatusLabel>
+        <p className={classes.faint}>{finishing.detail}</p>
       </Panel>
     )
   return <Traffic app={app} next={next} />
 }
 
-function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
+function Traffic({ app, next }: { readonly app: App; readonly next: Canary }) {
   const blocked = useBlocked()
-  const change = useRunAtOnce()
-  const [starting, deploying] = [useRunning(app.name, 'app.beside'), useRunning(app.name, 'app.deploy')]
+  const change = useRunWithoutConfirm()
+  const [starting, deploying] = [useRunningOperation(app.name, 'app.beside'), useRunningOperation(app.name, 'app.deploy')]
   const errors = useQuery(appErrorsQuery(useClient(), useConnectionId(), app.name)).data
   const old = currentVersion(app)
   const oldName = old?.commit.slice(0, 7) ?? 'the old version'
   const newName = next.version.commit.slice(0, 7)
   const { percent, grows } = next
   const isStarting = starting !== undefined || deploying !== undefined || next.running === 0
-  const unfit = isStarting ? 'The new version is still starting' : null
+  const notReadyReason = isStarting ? 'The new version is still starting' : null
   const send = (to: number, isGrowing = false): void =>
     change.mutate({ kind: 'app.share', app: app.name, percent: to, grows: isGrowing })
   const button = (text: string, to: number, isGrowing = false, isDone = percent === to) => (
-    <DisabledReason reason={blocked ?? (to === 0 ? null : unfit)}>
+    <DisabledReason reason={blocked ?? (to === 0 ? null : notReadyReason)}>
       <Button
         size="xs"
         variant="default"
@@ -64,8 +64,8 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
       </Button>
     </DisabledReason>
   )
-  const oldLoad = usePerTask(app.serviceId)
-  const newLoad = usePerTask(next.serviceId)
+  const oldLoad = useLoadPerTask(app.serviceId)
+  const newLoad = useLoadPerTask(next.serviceId)
   return (
     <Panel
       title="Traffic"
@@ -88,7 +88,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
             {percent > 0 && <span data-version="new" style={{ flexGrow: percent }} />}
           </div>
           <div className={classes.sides}>
-            <Side
+            <VersionSummary
               kind="old"
               version={old}
               name={oldName}
@@ -98,7 +98,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
               errors={errors?.present}
               load={oldLoad}
             />
-            <Side
+            <VersionSummary
               kind="new"
               version={next.version}
               name={newName}
@@ -107,15 +107,15 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
               desired={next.desired}
               errors={errors?.next}
               load={newLoad}
-              than={oldLoad}
+              baseline={oldLoad}
             />
           </div>
         </div>
-        <Steps next={next} name={newName} why={blocked ?? unfit} isPending={change.isPending} onSend={send} />
+        <Steps next={next} name={newName} disabledReason={blocked ?? notReadyReason} isPending={change.isPending} onSend={send} />
       </div>
       {next.wentBack !== '' && (
         <p className={classes.wentBack}>
-          <StatusWord status="bad">Traffic to {newName} was rolled back</StatusWord>{' '}
+          <StatusLabel status="bad">Traffic to {newName} was rolled back</StatusLabel>{' '}
           <RelativeTime at={next.since} suffix="ago" />. {next.wentBack}
         </p>
       )}
@@ -132,7 +132,7 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
           size="xs"
           isPrimary={percent === 100}
           action={{ kind: 'app.settle', app: app.name, keep: 'next' }}
-          unfit={unfit}
+          disabledReason={notReadyReason}
         >
           Replace {oldName}…
         </ActionButton>
@@ -142,25 +142,25 @@ function Traffic({ app, next }: { readonly app: App; readonly next: Next }) {
 }
 
 interface StepsProps {
-  readonly next: Next
+  readonly next: Canary
   readonly name: string
-  readonly why: string | null
+  readonly disabledReason: string | null
   readonly isPending: boolean
   readonly onSend: (percent: number) => void
 }
 
 /** Lists the traffic percentages. During a gradual rollout, also shows when each one is due. */
-function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }: StepsProps) {
+function Steps({ next: { percent, grows, since }, name, disabledReason, isPending, onSend }: StepsProps) {
   /** Time until the next step, which is applied within 30 seconds of being due. */
-  const leftSeconds = useAtNow((now) =>
-    Math.max(0, Math.ceil((Date.parse(since) + shareStepMs - now) / 60_000) * 60),
+  const remainingSeconds = useNowSelector((now) =>
+    Math.max(0, Math.ceil((Date.parse(since) + SHARE_STEP_MS - now) / 60_000) * 60),
   )
   const following = nextShare(percent)
   const timeOf = (step: number) => {
     if (step === percent) return <RelativeTime at={since} prefix="for" />
     if (!grows || step < following) return null
     const steps = shareSteps.indexOf(step) - shareSteps.indexOf(following)
-    const seconds = leftSeconds + steps * (shareStepMs / 1000)
+    const seconds = remainingSeconds + steps * (SHARE_STEP_MS / 1000)
     return seconds === 0 ? 'now' : `in ${formatSeconds(seconds)}`
   }
   return (
@@ -170,7 +170,7 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
         {shareSteps.map((step) => (
           <li key={step}>
             <StatusGlyph status={step === percent ? 'ok' : step < percent ? 'done' : 'idle'} />
-            <DisabledReason reason={why}>
+            <DisabledReason reason={disabledReason}>
               <Button
                 size="xs"
                 variant="subtle"
@@ -193,19 +193,19 @@ function Steps({ next: { percent, grows, since }, name, why, isPending, onSend }
   )
 }
 
-interface PerTask {
+interface TaskLoad {
   readonly cpu: number | null
   readonly memory: number | null
 }
 
-function usePerTask(serviceId: string): PerTask {
-  const load = loadOfServices([serviceId], useFigures())
+function useLoadPerTask(serviceId: string): TaskLoad {
+  const load = loadOfServices([serviceId], useMetrics())
   const share = (value: number | null): number | null =>
     value === null || load === null ? null : value / load.measured
   return { cpu: share(load?.cpuPercent ?? null), memory: share(load?.memoryUsed ?? null) }
 }
 
-interface SideProps {
+interface VersionSummaryProps {
   readonly kind: 'old' | 'new'
   readonly version: AppVersion | undefined
   readonly name: string
@@ -214,17 +214,17 @@ interface SideProps {
   readonly desired: number
   /** Error lines in the last minute. Null if the log cannot be read. */
   readonly errors: number | null | undefined
-  readonly load: PerTask
-  readonly than?: PerTask
+  readonly load: TaskLoad
+  readonly baseline?: TaskLoad
 }
 
 /** Smaller differences in memory use are not shown. */
-const worthTelling = 10
+const MIN_DIFFERENCE_PERCENT = 10
 
-function Side({ kind, version, name, percent, running, desired, errors, load, than }: SideProps) {
+function VersionSummary({ kind, version, name, percent, running, desired, errors, load, baseline }: VersionSummaryProps) {
   const unmeasured = running === 0 ? 'No running tasks' : 'Not measured yet'
-  const more =
-    load.memory === null || !than?.memory ? 0 : Math.round((100 * (load.memory - than.memory)) / than.memory)
+  const memoryChange =
+    load.memory === null || !baseline?.memory ? 0 : Math.round((100 * (load.memory - baseline.memory)) / baseline.memory)
   return (
     <section aria-label={name}>
       <div className={classes.sideHead}>
@@ -250,9 +250,9 @@ function Side({ kind, version, name, percent, running, desired, errors, load, th
         <dt>CPU per task</dt>
         <dd>{load.cpu === null ? <UnknownValue reason={unmeasured} /> : `${formatLoad(load.cpu)} cores`}</dd>
         <dt>Memory per task</dt>
-        <dd data-more={more >= worthTelling || undefined}>
+        <dd data-more={memoryChange >= MIN_DIFFERENCE_PERCENT || undefined}>
           {load.memory === null ? <UnknownValue reason={unmeasured} /> : formatBytes(load.memory)}
-          {Math.abs(more) >= worthTelling && `, ${more > 0 ? '+' : '−'}${Math.abs(more)}%`}
+          {Math.abs(memoryChange) >= MIN_DIFFERENCE_PERCENT && `, ${memoryChange > 0 ? '+' : '−'}${Math.abs(memoryChange)}%`}
         </dd>
       </dl>
     </section>

@@ -8,38 +8,38 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Apps.module.css'
 import { currentVersion } from './appWords.ts'
 import { useAppBuilds, useDeployCommit } from './useApps.ts'
 
 /** Older versions still appear in the build history. */
-const mostGone = 3
+const MAX_PRUNED_ROWS = 3
 
 interface VersionsPanelProps {
   readonly app: App
   /** The status of the app's service. */
-  readonly state: StatusAndWord
+  readonly state: LabeledStatus
   /** Whether Traefik routes to the app, which a canary requires. */
   readonly isRouted: boolean
 }
 
 export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
   const current = currentVersion(app)
-  const unfit = app.next === null ? null : 'Two versions are already running'
-  const why = useBlocked() ?? unfit
-  const act = useAct()
-  const stateOf = (version: AppVersion): StatusAndWord => {
+  const conflictReason = app.next === null ? null : 'Two versions are already running'
+  const disabledReason = useBlocked() ?? conflictReason
+  const act = useActionDialog()
+  const stateOf = (version: AppVersion): LabeledStatus => {
     if (version === current) return state.status === 'ok' ? { status: 'ok', word: 'Live' } : state
     if (version.image !== app.next?.version.image) return { status: 'idle', word: 'Earlier' }
     return { status: 'busy', word: `New, ${app.next.percent}%` }
   }
   const build = useDeployCommit(app)
-  const gone = useAppBuilds().filter(
+  const pruned = useAppBuilds().filter(
     ({ app: name, state, commit }, index, all) =>
       name === app.name &&
       state === 'deployed' &&
@@ -55,7 +55,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
       <ul className={classes.versions} aria-label="Versions">
         {app.versions.map((version) => (
           <li key={version.image} className={classes.version}>
-            <StatusWord status={stateOf(version).status}>{stateOf(version).word}</StatusWord>
+            <StatusLabel status={stateOf(version).status}>{stateOf(version).word}</StatusLabel>
             <span className={classes.mono}>{version.commit.slice(0, 7)}</span>
             <span title={version.subject}>{version.subject}</span>
             <span className={classes.faint}>
@@ -68,7 +68,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
                   <ActionButton
                     size="xs"
                     action={{ kind: 'app.switch', app: app.name, image: version.image }}
-                    unfit={unfit}
+                    disabledReason={conflictReason}
                   >
                     Switch back…
                   </ActionButton>
@@ -79,16 +79,16 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
                       </ActionIcon>
                     </Menu.Target>
                     <Menu.Dropdown>
-                      {why !== null && <Menu.Label>{why}</Menu.Label>}
+                      {disabledReason !== null && <Menu.Label>{disabledReason}</Menu.Label>}
                       {isRouted && (
                         <Menu.Item
-                          disabled={why !== null}
+                          disabled={disabledReason !== null}
                           onClick={() => act({ kind: 'app.beside', app: app.name, image: version.image })}
                         >
                           Start as canary…
                         </Menu.Item>
                       )}
-                      <Menu.Item disabled={why !== null} onClick={() => build.mutate(version.commit)}>
+                      <Menu.Item disabled={disabledReason !== null} onClick={() => build.mutate(version.commit)}>
                         Build again…
                       </Menu.Item>
                     </Menu.Dropdown>
@@ -98,9 +98,9 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
             </span>
           </li>
         ))}
-        {gone.slice(0, mostGone).map(({ id, commit, subject, at, by }) => (
+        {pruned.slice(0, MAX_PRUNED_ROWS).map(({ id, commit, subject, at, by }) => (
           <li key={id} className={classes.version}>
-            <StatusWord status="idle">No image</StatusWord>
+            <StatusLabel status="idle">No image</StatusLabel>
             <span className={classes.mono}>{commit.slice(0, 7)}</span>
             <span title={subject}>{subject}</span>
             <span className={classes.faint}>
@@ -108,7 +108,7 @@ export function VersionsPanel({ app, state, isRouted }: VersionsPanelProps) {
             </span>
             <span className={classes.faint}>{by}</span>
             <span className={classes.act}>
-              <DisabledReason reason={why}>
+              <DisabledReason reason={disabledReason}>
                 <Button
                   size="xs"
                   variant="default"

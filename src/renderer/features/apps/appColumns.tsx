@@ -1,21 +1,21 @@
 // Columns for the apps table. Each cell has two lines.
-import { addressIn } from '../../../shared/apps/appAddress.ts'
+import { readAppAddress } from '../../../shared/apps/appAddress.ts'
 import { originOf } from '../../../shared/apps/appPreviews.ts'
 import type { App } from '../../../shared/model/app.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { ThrottledMetrics } from '../../api/figures.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { serviceStatus, type StatusAndWord } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { serviceStatus, type LabeledStatus } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/figureColumns.tsx'
 import { ServiceReplicas } from '../services/ServiceReplicas.tsx'
 import classes from './AppsPage.module.css'
-import { currentVersion, placeIn, type CommitNews } from './appWords.ts'
+import { currentVersion, formatSource, type CommitStatus } from './appWords.ts'
 import { CertificateLine } from './AddressesPanel.tsx'
 import { SiteLink } from './SiteLink.tsx'
 
@@ -23,11 +23,11 @@ export interface AppRow {
   readonly app: App
   readonly service: Service
   readonly isDeploying: boolean
-  readonly news: CommitNews
+  readonly commitStatus: CommitStatus
 }
 
 /** A service problem takes precedence, followed by a deploy in progress and then a canary. */
-export function appStatus({ app, service, isDeploying }: AppRow): StatusAndWord {
+export function appStatus({ app, service, isDeploying }: AppRow): LabeledStatus {
   const status = serviceStatus(service)
   if (status.status === 'bad' || status.status === 'warn') return status
   if (isDeploying) return { status: 'busy', word: 'Deploying' }
@@ -35,9 +35,9 @@ export function appStatus({ app, service, isDeploying }: AppRow): StatusAndWord 
 }
 
 const secondLine = ({ preview, source }: App): string =>
-  preview === undefined ? placeIn(source) : `preview of ${originOf(preview)}`
+  preview === undefined ? formatSource(source) : `preview of ${originOf(preview)}`
 
-export function appColumns(connectionId: string, settled: SettledFigures): readonly Column<AppRow>[] {
+export function appColumns(connectionId: string, settled: ThrottledMetrics): readonly Column<AppRow>[] {
   return [
     {
       id: 'status',
@@ -48,7 +48,7 @@ export function appColumns(connectionId: string, settled: SettledFigures): reado
       text: (row) => appStatus(row).word,
       cell: (row) => {
         const { status, word } = appStatus(row)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -105,7 +105,7 @@ export function appColumns(connectionId: string, settled: SettledFigures): reado
       text: ({ app }) => app.url ?? '',
       sortBy: ({ app }) => app.url,
       cell: ({ app, service }) => {
-        const domain = addressIn(app.name, service.labels)?.domains[0]
+        const domain = readAppAddress(app.name, service.labels)?.domains[0]
         return app.url === null ? (
           <>
             <div>
@@ -140,9 +140,9 @@ export function appColumns(connectionId: string, settled: SettledFigures): reado
       label: 'Auto-deploy',
       width: 130,
       priority: 1,
-      text: ({ news }) => news.text,
-      sortBy: ({ news }) => news.text,
-      cell: ({ app, news: { status, text, detail } }) => (
+      text: ({ commitStatus }) => commitStatus.text,
+      sortBy: ({ commitStatus }) => commitStatus.text,
+      cell: ({ app, commitStatus: { status, text, detail } }) => (
         <>
           <div>{app.autoDeploy ? 'On' : 'Off'}</div>
           <div className={classes.second} data-status={status} title={detail || undefined}>

@@ -1,7 +1,7 @@
 // Display text and statuses for apps, commits and builds.
-import { newCommitOf, waitingCommits } from '../../../shared/apps/appRecord.ts'
+import { newCommitOf, pendingCommits } from '../../../shared/apps/appRecord.ts'
 import {
-  mostCommits,
+  MAX_COMMITS,
   type App,
   type AppBuild,
   type AppCommits,
@@ -9,10 +9,10 @@ import {
   type AppType,
   type AppVersion,
 } from '../../../shared/model/app.ts'
-import type { Status, StatusAndWord } from '../../ui/status.ts'
+import type { Status, LabeledStatus } from '../../ui/status.ts'
 
 /** Example: `github.com/example/shop · main · web`. */
-export const placeIn = ({ url, ref, path }: AppSource): string =>
+export const formatSource = ({ url, ref, path }: AppSource): string =>
   [
     url
       .replace(/^[a-z]+:\/\/(?:[^@/]*@)?/, '')
@@ -29,10 +29,10 @@ export const currentVersion = ({ versions, current }: App): AppVersion | undefin
   versions.find(({ image }) => image === current)
 
 /** Returns undefined if the commit has no retained image and must be built. */
-export const builtVersion = ({ versions }: App, commit: string): AppVersion | undefined =>
+export const findBuiltVersion = ({ versions }: App, commit: string): AppVersion | undefined =>
   versions.find((version) => commit.startsWith(version.commit))
 
-export interface CommitNews {
+export interface CommitStatus {
   readonly status: Status
   readonly text: string
   /** The first 12 characters of the deployable commit, or null if there is none. */
@@ -42,34 +42,34 @@ export interface CommitNews {
 }
 
 /** Summarizes the commits that have not been deployed yet. */
-export function commitNews(
+export function getCommitStatus(
   app: App,
   commits: AppCommits | undefined,
   builds: readonly AppBuild[],
-  clock: (iso: string) => string,
-): CommitNews {
+  formatTime: (iso: string) => string,
+): CommitStatus {
   if (commits === undefined) return { status: 'idle', text: 'Not checked yet', commit: null, detail: '' }
   const newest = newCommitOf(app, commits)?.slice(0, 12) ?? null
   const short = newest?.slice(0, 7) ?? ''
-  const { length } = waitingCommits(app, commits)
-  const waiting =
+  const { length } = pendingCommits(app, commits)
+  const pendingText =
     length === 0
       ? `New commit ${short}`
       : length === 1
         ? '1 pending commit'
-        : `${length === mostCommits ? 'Over ' : ''}${length} pending commits`
+        : `${length === MAX_COMMITS ? 'Over ' : ''}${length} pending commits`
   const failed = builds.find((each) => each.app === app.name && each.commit === newest)
   if (failed !== undefined && failed.state !== 'deployed')
     return { status: 'bad', text: `Deploy of ${short} failed`, commit: newest, detail: failed.detail }
   if (commits.problem !== null) {
-    const text = commits.readAt === null ? 'Not checked yet' : `Not checked since ${clock(commits.readAt)}`
+    const text = commits.readAt === null ? 'Not checked yet' : `Not checked since ${formatTime(commits.readAt)}`
     return newest === null
       ? { status: 'warn', text, commit: null, detail: commits.problem }
-      : { status: 'warn', text: waiting, commit: newest, detail: commits.problem }
+      : { status: 'warn', text: pendingText, commit: newest, detail: commits.problem }
   }
   const skipped = app.autoDeploy && commits.newest === app.skipped ? commits.newest : null
   // The latest commit is built, but the user switched to another version.
-  if (newest === null && skipped !== null && builtVersion(app, skipped) !== currentVersion(app))
+  if (newest === null && skipped !== null && findBuiltVersion(app, skipped) !== currentVersion(app))
     return {
       status: 'idle',
       text: `Skips ${skipped.slice(0, 7)}`,
@@ -80,7 +80,7 @@ export function commitNews(
     ? { status: 'ok', text: 'No new commit', commit: null, detail: '' }
     : {
         status: 'warn',
-        text: waiting,
+        text: pendingText,
         commit: newest,
         detail:
           skipped !== null
@@ -103,15 +103,15 @@ export const typeNames: Readonly<Record<AppType, string>> = {
   deno: 'Deno',
 }
 
-export const buildWords: Readonly<Record<AppBuild['state'], StatusAndWord>> = {
+export const buildStateLabels: Readonly<Record<AppBuild['state'], LabeledStatus>> = {
   deployed: { status: 'ok', word: 'Deployed' },
   failed: { status: 'bad', word: 'Failed' },
   stopped: { status: 'idle', word: 'Stopped' },
 }
 
 /** @param app undefined if the app was removed */
-export function buildStatus({ state, commit }: AppBuild, app: App | undefined): StatusAndWord {
-  if (state !== 'deployed') return buildWords[state]
+export function buildStatus({ state, commit }: AppBuild, app: App | undefined): LabeledStatus {
+  if (state !== 'deployed') return buildStateLabels[state]
   if (app !== undefined && currentVersion(app)?.commit === commit) return { status: 'ok', word: 'Live' }
   if (app?.next?.version.commit === commit) return { status: 'busy', word: 'Switching' }
   return { status: 'done', word: app === undefined ? 'Removed' : 'Replaced' }

@@ -6,8 +6,8 @@ import type { App, AppBuild, AppCommits } from '../../../shared/model/app.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../api/cluster.ts'
 import { appBuildsQuery, appCommitsQuery, keys } from '../../api/queries.ts'
-import { useAct } from '../actions/useAct.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { useActionDialog } from '../actions/useAct.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
 
 const none: readonly never[] = []
 
@@ -17,32 +17,32 @@ export const useAppCommits = (): readonly AppCommits[] =>
 export const useAppBuilds = (): readonly AppBuild[] =>
   useQuery(appBuildsQuery(useClient(), useConnectionId())).data ?? none
 
-export function useRunning(app: string, kind: 'app.deploy' | 'app.beside' | 'app.settle') {
+export function useRunningOperation(app: string, kind: 'app.deploy' | 'app.beside' | 'app.settle') {
   const connectionId = useConnectionId()
   return useOperations().find(
-    ({ state, action, connectionId: on }) =>
-      state === 'running' && on === connectionId && action.kind === kind && action.app === app,
+    ({ state, action, connectionId: operationConnectionId }) =>
+      state === 'running' && operationConnectionId === connectionId && action.kind === kind && action.app === app,
   )
 }
 
 /** Includes finished operations, as long as this process still knows about them. */
-export function useLatest(app: string, kind: 'app.deploy' | 'app.remove') {
+export function useLatestOperation(app: string, kind: 'app.deploy' | 'app.remove') {
   const connectionId = useConnectionId()
   return useOperations()
     .filter(
-      ({ action, connectionId: on }) => on === connectionId && action.kind === kind && action.app === app,
+      ({ action, connectionId: operationConnectionId }) => operationConnectionId === connectionId && action.kind === kind && action.app === app,
     )
     .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt))[0]
 }
 
 /** Checks the repository for new commits now and refreshes the app queries. */
-export function useLookUp(app: string) {
+export function useCheckCommits(app: string) {
   const client = useClient()
   const connectionId = useConnectionId()
   const cache = useQueryClient()
   return useMutation({
     mutationFn: () => client.apps.lookUp({ connectionId, app }),
-    onError: tellFailure,
+    onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.apps(connectionId) }),
   })
 }
@@ -50,17 +50,17 @@ export function useLookUp(app: string) {
 /** Inspects the given ref, or the latest commit if null, and opens the deploy confirmation. */
 export function useDeployCommit(app: App) {
   const client = useClient()
-  const act = useAct()
+  const act = useActionDialog()
   return useMutation({
     mutationFn: (ref: string | null) =>
       client.apps.look({ ...app.source, ref: ref ?? app.source.ref, type: app.type, port: app.port }),
-    onSuccess: (found) => act(deployOf(app, found)),
+    onSuccess: (found) => act(toDeployAction(app, found)),
   })
 }
 
-type Found = Awaited<ReturnType<Client['apps']['look']>>
+type InspectedSource = Awaited<ReturnType<Client['apps']['look']>>
 
-export const deployOf = (app: App, { plan, context, commit, subject }: Found): ActionInput => ({
+export const toDeployAction = (app: App, { plan, context, commit, subject }: InspectedSource): ActionInput => ({
   kind: 'app.deploy',
   app: app.name,
   source: app.source,
@@ -74,11 +74,11 @@ export const deployOf = (app: App, { plan, context, commit, subject }: Found): A
 })
 
 /** For actions that restart nothing and therefore need no confirmation. */
-export function useRunAtOnce() {
+export function useRunWithoutConfirm() {
   const client = useClient()
   const connectionId = useConnectionId()
   return useMutation({
     mutationFn: (action: ActionInput) => client.actions.run({ connectionId, action }),
-    onError: tellFailure,
+    onError: notifyError,
   })
 }

@@ -5,17 +5,17 @@ import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { searched } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searched.ts'
 import { revisionsQuery } from '../stacks/editor/startingSource.ts'
 import { isBranch } from '../stacks/FollowBranch.tsx'
 import { ruleChoices, type RuleChoice } from './ruleChoices.ts'
 
 interface ActionPickerProps {
-  readonly picture: ClusterPicture
+  readonly cluster: ClusterSnapshot
   /** The label of the choice that is selected first. */
   readonly initial?: string | undefined
   /** Leaves out choices that need a trigger of their own. */
@@ -27,11 +27,11 @@ interface ActionPickerProps {
 }
 
 export function ActionPicker(props: ActionPickerProps) {
-  const { picture, initial, isForExistingRule = false, followedStacks, onPick, onCancel } = props
-  const connectionId = picture.connection.id
+  const { cluster, initial, isForExistingRule = false, followedStacks, onPick, onCancel } = props
+  const connectionId = cluster.connection.id
   const choices = useMemo(
-    () => ruleChoices(picture).filter(({ trigger }) => !isForExistingRule || trigger !== 'load'),
-    [picture, isForExistingRule],
+    () => ruleChoices(cluster).filter(({ trigger }) => !isForExistingRule || trigger !== 'load'),
+    [cluster, isForExistingRule],
   )
   const form = useFormState<{ label: string | null; target: string | null }>({
     initial: { label: initial ?? null, target: null },
@@ -47,9 +47,9 @@ export function ActionPicker(props: ActionPickerProps) {
     if (!isStack || target === null) return null
     if (revisions.error !== null) return errorData(revisions.error).message
     if (revisions.data === undefined) return null
-    const place = revisions.data[0]?.git
-    if (!place) return `${target} was not deployed from Git with this Swarmdeck.`
-    if (!isBranch(place)) return `${target} was deployed from a commit, so it has no branch to follow.`
+    const gitSource = revisions.data[0]?.git
+    if (!gitSource) return `${target} was not deployed from Git with this Swarmdeck.`
+    if (!isBranch(gitSource)) return `${target} was deployed from a commit, so it has no branch to follow.`
     return followedStacks?.includes(target) ? `${target} already has a rule for new commits.` : null
   }
   const stackError = findStackError()
@@ -88,7 +88,7 @@ export function ActionPicker(props: ActionPickerProps) {
         maxDropdownHeight={340}
         value={label}
         onChange={(next) => form.set({ label: next, target: null })}
-        {...searched}
+        {...searchableSelectProps}
       />
       {targets !== undefined && (
         <Select
@@ -97,7 +97,7 @@ export function ActionPicker(props: ActionPickerProps) {
           data={[...targets.options]}
           {...form.field('target')}
           error={targets.options.length === 0 ? targets.whenEmpty : stackError}
-          {...searched}
+          {...searchableSelectProps}
         />
       )}
     </DialogForm>

@@ -12,19 +12,19 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
 import { CronjobProposals } from './CronjobProposals.tsx'
 import { openRule } from './EditRule.tsx'
 import { openNewRule } from './NewRule.tsx'
-import { Proposals } from './Proposals.tsx'
-import { RunsOn } from './RunsOn.tsx'
+import { SuggestedRules } from './Proposals.tsx'
+import { RuleHostStatus } from './RunsOn.tsx'
 import { ruleColumns, ruleFacets, type RuleRow } from './ruleColumns.tsx'
 import { RulePane } from './RulePane.tsx'
 import { reasonOf } from './ruleProblems.tsx'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
-const none: readonly RuleRow[] = []
+const NO_RULES: readonly RuleRow[] = []
 const idOf = ({ id }: RuleRow): string => id
 const nameOf = ({ name }: RuleRow): string => name
 const byState = { column: 'state', descending: false } as const
@@ -39,7 +39,7 @@ function RuleMenuItems({ rule, onShowRuns }: { readonly rule: RuleRow; readonly 
   const store = useClusterStore()
   const blocked = useRoleBlock()
   const [action] = rule.actions
-  const run = () => client.automation.run({ id: rule.id }).then(onShowRuns, tellFailure)
+  const run = () => client.automation.run({ id: rule.id }).then(onShowRuns, notifyError)
   return (
     <>
       <Menu.Item onClick={onShowRuns}>Show runs</Menu.Item>
@@ -71,9 +71,9 @@ export function AutomationPage() {
   )
   const alerts = useAlertRules().data?.rules
   const columns = useMemo(() => ruleColumns(alerts ?? []), [alerts])
-  const rows = value?.rules ?? none
+  const rows = value?.rules ?? NO_RULES
   const blocked = useRoleBlock()
-  const beyond = useStacksBlock()
+  const stacksBlocked = useStacksBlock()
   const [params, setParams] = useSearchParams()
   const shownId = params.get('rule')
   const showRuns = useCallback(
@@ -95,14 +95,14 @@ export function AutomationPage() {
   const followedStacks = rows.flatMap(({ when, actions: [action] }) =>
     when.kind === 'commit' && action?.kind === 'stack.deployNewest' ? action.stack : [],
   )
-  const follow = (on: boolean) => client.automation.followLabels({ connectionId, on }).catch(tellFailure)
+  const follow = (on: boolean) => client.automation.followLabels({ connectionId, on }).catch(notifyError)
   const labels = (
     <Switch
       size="xs"
       label="Follow autoscaler labels"
       title="Autoscales services that have the label swarm.autoscaler=true."
       checked={value?.followsLabels === true}
-      disabled={value === null || (blocked ?? beyond) !== null}
+      disabled={value === null || (blocked ?? stacksBlocked) !== null}
       onChange={(event) => void follow(event.currentTarget.checked)}
     />
   )
@@ -110,7 +110,7 @@ export function AutomationPage() {
     <DisabledReason reason={blocked}>
       <Button
         leftSection={<IconPlus size={15} stroke={2} aria-hidden />}
-        onClick={() => openNewRule({ picture: store.get(), followedStacks })}
+        onClick={() => openNewRule({ cluster: store.get(), followedStacks })}
       >
         New rule
       </Button>
@@ -135,9 +135,9 @@ export function AutomationPage() {
       paneControl={{ id: rows.some(({ id }) => id === shownId) ? shownId : null, onChange: showRuns }}
       note={
         <>
-          <RunsOn missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
+          <RuleHostStatus missed={rows.filter(({ on, last }) => on && last?.outcome === 'missed').length}>
             {labels}
-          </RunsOn>
+          </RuleHostStatus>
           <CronjobProposals rules={rows} />
         </>
       }
@@ -145,7 +145,7 @@ export function AutomationPage() {
       error={error}
       loading={value === null ? 'Loading rules' : null}
       empty={
-        <EmptyState title="No automation rules yet" action={<Proposals />}>
+        <EmptyState title="No automation rules yet" action={<SuggestedRules />}>
           A rule runs actions for you, on a schedule or in response to an event.
         </EmptyState>
       }

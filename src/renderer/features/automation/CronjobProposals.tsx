@@ -5,21 +5,21 @@ import { useState } from 'react'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { CronjobProposals as Proposed } from '../../../shared/model/cronjob.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useConnectionId, type ClusterPicture } from '../../api/cluster.ts'
+import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
-import { here } from './useWhen.ts'
-import { whenInWords } from './whenWords.ts'
+import { localTimeZone } from './useWhen.ts'
+import { describeTrigger } from './whenWords.ts'
 import classes from './Automation.module.css'
 
 /** Changes when the proposals may have changed. Empty if no service has the labels. */
-function labelSignature({ services }: ClusterPicture): string {
+function labelSignature({ services }: ClusterSnapshot): string {
   const labeled = services.filter(({ labels }) => 'swarm.cronjob.enable' in labels)
   if (labeled.length === 0) return ''
   const schedulers = services.filter(({ image, desired }) => desired > 0 && image.includes('swarm-cronjob'))
@@ -38,7 +38,7 @@ export function CronjobProposals({ rules }: { readonly rules: readonly Automatio
   const restarts = rules.flatMap(({ actions }) => actions.filter(({ kind }) => kind === 'service.restart'))
   const { data } = useQuery({
     queryKey: ['cronjobProposals', connectionId, signature, restarts],
-    queryFn: ({ signal }) => client.automation.cronjobProposals({ connectionId, timeZone: here }, { signal }),
+    queryFn: ({ signal }) => client.automation.cronjobProposals({ connectionId, timeZone: localTimeZone }, { signal }),
     enabled: isOffered,
     placeholderData: keepPreviousData,
   })
@@ -52,15 +52,15 @@ export function CronjobProposals({ rules }: { readonly rules: readonly Automatio
     return (
       data.warning !== null && (
         <div className={classes.notice}>
-          <StatusWord status="warn">{data.warning}</StatusWord>
+          <StatusLabel status="warn">{data.warning}</StatusLabel>
         </div>
       )
     )
   return (
     <div className={classes.notice}>
-      <StatusWord status="idle">
+      <StatusLabel status="idle">
         {formatPlural(count, 'service has', 'services have')} swarm-cronjob labels and no rule.
-      </StatusWord>
+      </StatusLabel>
       <DisabledReason reason={blocked}>
         <Button size="xs" variant="default" onClick={open}>
           Create rules…
@@ -113,7 +113,7 @@ function ProposalForm({ connectionId, proposed: { proposals, warning }, onClose 
               label={service}
               disabled={rule === null || created.includes(service)}
               description={
-                rule !== null && (created.includes(service) ? 'Created' : whenInWords(rule.when, []))
+                rule !== null && (created.includes(service) ? 'Created' : describeTrigger(rule.when, []))
               }
               error={problem}
             />

@@ -12,7 +12,7 @@ import {
   type AutomationState,
 } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -26,8 +26,8 @@ import { stacksOf } from './ruleChoices.ts'
 import { applyDialog, errorsOf, toSteps, type RuleStep } from './ruleSteps.ts'
 import { StepFields, summaryOf, titleOf } from './StepFields.tsx'
 import { ApplyToRule } from './useLater.tsx'
-import { FirstWhen, useWhen, type WhenTyped } from './useWhen.ts'
-import { useWhenKinds, WhenFields } from './WhenFields.tsx'
+import { InitialTrigger, useTrigger, type TriggerValues } from './useWhen.ts'
+import { useTriggerKinds, TriggerFields } from './WhenFields.tsx'
 import classes from './Automation.module.css'
 import dialog from '../../ui/DialogForm.module.css'
 
@@ -37,13 +37,13 @@ export type EditedRule = Pick<AutomationDraft, 'name' | 'actions'> &
 
 export const RULE_DIALOG_WIDTH = 600
 
-export const openRule = (rule: EditedRule, picture: ClusterPicture): void =>
+export const openRule = (rule: EditedRule, cluster: ClusterSnapshot): void =>
   openDialog(
     rule.id === undefined ? 'New rule' : 'Edit rule',
     (control) => (
-      <FirstWhen value="schedule">
-        <EditRule rule={rule} picture={picture} control={control} />
-      </FirstWhen>
+      <InitialTrigger value="schedule">
+        <EditRule rule={rule} cluster={cluster} control={control} />
+      </InitialTrigger>
     ),
     RULE_DIALOG_WIDTH,
   )
@@ -78,13 +78,13 @@ const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.s
 
 interface EditRuleProps {
   readonly rule: EditedRule
-  readonly picture: ClusterPicture
+  readonly cluster: ClusterSnapshot
   readonly control: DialogControl
 }
 
-export function EditRule({ rule, picture, control }: EditRuleProps) {
+export function EditRule({ rule, cluster, control }: EditRuleProps) {
   const client = useClient()
-  const connectionId = picture.connection.id
+  const connectionId = cluster.connection.id
   const [initialSteps] = useState<readonly RuleStep[]>(() => toSteps(rule.actions))
   const form = useFormState({
     initial: { name: rule.name, overlap: rule.overlap, steps: initialSteps },
@@ -94,9 +94,9 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   const [screen, setScreen] = useState<Screen>({ kind: 'rule' })
   const [isSubmitted, setSubmitted] = useState(false)
   const [isRemoving, setRemoving] = useState(false)
-  const read = useWhen(rule.when)
-  const [initialTrigger] = useState(read.typed)
-  const trigger = read.typed.kind
+  const triggerState = useTrigger(rule.when)
+  const [initialTrigger] = useState(triggerState.values)
+  const trigger = triggerState.values.kind
   const actions = steps.flatMap((step) => step.actions)
   // By default, a new rule handles every alert, including those that fire during a run.
   const chosenOverlap = overlap ?? (trigger === 'alert' ? 'wait' : 'skip')
@@ -142,7 +142,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
     focusNext.current = null
   })
   // The schedule is parsed after a pause in typing. A submit before that waits for the result.
-  const isParsing = trigger === 'schedule' && read.when === null && read.error === null
+  const isParsing = trigger === 'schedule' && triggerState.when === null && triggerState.error === null
   const submitsWhenParsed = useRef(false)
   useEffect(() => {
     if (isParsing || !submitsWhenParsed.current) return
@@ -152,7 +152,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   const isDirty =
     name !== rule.name ||
     overlap !== rule.overlap ||
-    !isSame(read.typed, initialTrigger) ||
+    !isSame(triggerState.values, initialTrigger) ||
     !isSame(actions, rule.actions)
   // Escape or a click outside must not discard the draft.
   const isHeld = isDirty || screen.kind !== 'rule'
@@ -162,9 +162,9 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
       ? mainTitle
       : screen.kind === 'add'
         ? 'Add an action'
-        : titleOf(screen.step, picture)
+        : titleOf(screen.step, cluster)
   const updateDialog = useEffectEvent((held: boolean, text: string) => {
-    control.hold(held)
+    control.setLocked(held)
     control.setTitle(text)
   })
   useEffect(() => updateDialog(isHeld, title), [isHeld, title])
@@ -180,7 +180,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   if (screen.kind === 'add')
     return (
       <ActionPicker
-        picture={picture}
+        cluster={cluster}
         isForExistingRule
         onCancel={leaveScreen}
         onPick={(choice, target) => {
@@ -198,7 +198,7 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
       <StepDialog
         rule={rule}
         step={step}
-        picture={picture}
+        cluster={cluster}
         trigger={trigger}
         onCancel={leaveScreen}
         onApply={(edited) => {
@@ -211,25 +211,25 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
   }
 
   const [first] = actions
-  const fitting = SPECIAL_TRIGGERS.filter(({ kind }) => actions.length === 1 && first?.kind === kind)
+  const compatible = SPECIAL_TRIGGERS.filter(({ kind }) => actions.length === 1 && first?.kind === kind)
   const special = SPECIAL_TRIGGERS.find(({ value }) => value === trigger)
-  const refusal = save.error === null ? null : errorData(save.error)
-  const [refusedField, refusedIndex] = refusal?.field?.replace(/^to\./, '').split('.') ?? []
-  const refusalText = refusal === null ? undefined : `${refusal.message} ${refusal.hint}`
-  const refusedAction = refusedField === 'actions' ? actions[Number(refusedIndex)] : undefined
+  const saveError = save.error === null ? null : errorData(save.error)
+  const [errorField, errorIndex] = saveError?.field?.replace(/^to\./, '').split('.') ?? []
+  const errorText = saveError === null ? undefined : `${saveError.message} ${saveError.hint}`
+  const invalidAction = errorField === 'actions' ? actions[Number(errorIndex)] : undefined
   const nameError = form.errors['name']
   const listError =
     steps.length === 0
       ? 'Add at least one action.'
-      : special !== undefined && actions.length > 0 && !fitting.includes(special)
+      : special !== undefined && actions.length > 0 && !compatible.includes(special)
         ? special.error
         : undefined
   const stepErrors = steps.map(errorsOf)
   const hasValidSteps = stepErrors.every((errors) => Object.keys(errors).length === 0)
-  const isAtField = ['name', 'when', 'actions'].includes(refusedField ?? '')
-  const otherError = remove.error === null ? (isAtField ? null : refusal) : errorData(remove.error)
+  const isFieldError = ['name', 'when', 'actions'].includes(errorField ?? '')
+  const otherError = remove.error === null ? (isFieldError ? null : saveError) : errorData(remove.error)
   const actionsError =
-    listError ?? (refusedField === 'actions' && refusedAction === undefined ? refusalText : undefined)
+    listError ?? (errorField === 'actions' && invalidAction === undefined ? errorText : undefined)
   const showFirstError = () => {
     const field = formRef.current?.querySelector<HTMLElement>('[aria-invalid="true"], [role="alert"]')
     field?.scrollIntoView({ block: 'center' })
@@ -240,8 +240,8 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
     submitsWhenParsed.current = isParsing
     if (isParsing) return
     setSubmitted(true)
-    if (read.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
-      save.mutate(read.when, { onError: () => requestAnimationFrame(showFirstError) })
+    if (triggerState.when !== null && nameError === undefined && listError === undefined && hasValidSteps)
+      save.mutate(triggerState.when, { onError: () => requestAnimationFrame(showFirstError) })
     else requestAnimationFrame(showFirstError)
   }
   return (
@@ -255,12 +255,12 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
       <TextInput
         label="Name"
         {...form.text('name')}
-        error={nameError ?? (refusedField === 'name' && refusalText)}
+        error={nameError ?? (errorField === 'name' && errorText)}
         data-autofocus
       />
       <div className={classes.steps} role="group" aria-label="Actions">
         {steps.map((step, index) => {
-          const stepTitle = titleOf(step, picture)
+          const stepTitle = titleOf(step, cluster)
           return (
             <div
               key={step.key}
@@ -296,14 +296,14 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
               </div>
               <StepFields
                 step={step}
-                picture={picture}
+                cluster={cluster}
                 errors={isSubmitted ? (stepErrors[index] ?? {}) : {}}
                 isByLoad={trigger === 'load'}
                 onChange={(changed) => changeSteps(steps.with(index, changed))}
                 onOpenDialog={() => setScreen({ kind: 'step', step })}
               />
-              {refusedAction !== undefined && step.actions.includes(refusedAction) && (
-                <Input.Error role="alert">{refusalText}</Input.Error>
+              {invalidAction !== undefined && step.actions.includes(invalidAction) && (
+                <Input.Error role="alert">{errorText}</Input.Error>
               )}
             </div>
           )
@@ -320,18 +320,18 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
       </div>
       <TriggerChoice
         value={trigger}
-        special={SPECIAL_TRIGGERS.filter((each) => each === special || fitting.includes(each))}
+        special={SPECIAL_TRIGGERS.filter((each) => each === special || compatible.includes(each))}
         onChange={(kind) => {
-          read.change({ kind })
+          triggerState.change({ kind })
           save.reset()
         }}
       />
-      <WhenFields
-        read={read}
+      <TriggerFields
+        trigger={triggerState}
         isSubmitted={isSubmitted}
-        scaled={first?.kind === 'service.scale' ? { connectionId, service: first.service } : null}
+        scaleTarget={first?.kind === 'service.scale' ? { connectionId, service: first.service } : null}
       />
-      {refusedField === 'when' && <Input.Error role="alert">{refusalText}</Input.Error>}
+      {errorField === 'when' && <Input.Error role="alert">{errorText}</Input.Error>}
       {special === undefined && (
         <Select
           label="If the previous run is still running"
@@ -367,13 +367,13 @@ export function EditRule({ rule, picture, control }: EditRuleProps) {
 }
 
 interface TriggerChoiceProps {
-  readonly value: WhenTyped['kind']
+  readonly value: TriggerValues['kind']
   readonly special: ReadonlyArray<(typeof SPECIAL_TRIGGERS)[number]>
-  readonly onChange: (kind: WhenTyped['kind']) => void
+  readonly onChange: (kind: TriggerValues['kind']) => void
 }
 
 function TriggerChoice({ value, special, onChange }: TriggerChoiceProps) {
-  const kinds = [...useWhenKinds().filter((each) => each.value !== 'now'), ...special]
+  const kinds = [...useTriggerKinds().filter((each) => each.value !== 'now'), ...special]
   return (
     <SegmentedControl
       aria-label="When it runs"
@@ -388,8 +388,8 @@ function TriggerChoice({ value, special, onChange }: TriggerChoiceProps) {
 interface StepDialogProps {
   readonly rule: EditedRule
   readonly step: RuleStep
-  readonly picture: ClusterPicture
-  readonly trigger: WhenTyped['kind']
+  readonly cluster: ClusterSnapshot
+  readonly trigger: TriggerValues['kind']
   readonly onApply: (actions: readonly Action[]) => void
   readonly onCancel: () => void
 }
@@ -404,12 +404,12 @@ export function Autofocus({ children }: { readonly children: ReactNode }) {
 const ignore = (): void => {}
 
 /** The action's own dialog, which returns the changed actions instead of running them. */
-function StepDialog({ rule, step, picture, trigger, onApply, onCancel }: StepDialogProps) {
-  const connectionId = picture.connection.id
+function StepDialog({ rule, step, cluster, trigger, onApply, onCancel }: StepDialogProps) {
+  const connectionId = cluster.connection.id
   // An image rule that follows its service ignores the stored image, so the dialog shows the current one.
   const [first = step.template, ...others] = step.actions.map((action) => {
     if (action.kind !== 'service.image' || action.newest === undefined) return action
-    const current = picture.services.find(({ name }) => name === action.service)
+    const current = cluster.services.find(({ name }) => name === action.service)
     return { ...action, image: current?.image ?? action.image }
   })
   return (
@@ -417,18 +417,18 @@ function StepDialog({ rule, step, picture, trigger, onApply, onCancel }: StepDia
       {first.kind === 'backup.create' ? (
         <BackUpDialog
           connectionId={connectionId}
-          wanted={{ kind: 'sources', sources: first.sources }}
-          control={{ close: onCancel, setTitle: ignore, hold: ignore }}
+          selection={{ kind: 'sources', sources: first.sources }}
+          control={{ close: onCancel, setTitle: ignore, setLocked: ignore }}
           editing={{
             // A rule that is not saved yet owns no backups, and no saved rule has this id.
             rule: { id: rule.id ?? 'new', nextAt: rule.nextAt ?? null },
             action: first,
-            stacks: stacksOf(picture),
+            stacks: stacksOf(cluster),
             onApply: (action) => onApply([action]),
           }}
         />
       ) : (
-        <FirstWhen value={trigger === 'alert' ? 'alert' : 'schedule'}>
+        <InitialTrigger value={trigger === 'alert' ? 'alert' : 'schedule'}>
           <ApplyToRule value={onApply}>
             <ActionDialog
               connectionId={connectionId}
@@ -437,7 +437,7 @@ function StepDialog({ rule, step, picture, trigger, onApply, onCancel }: StepDia
               onClose={onCancel}
             />
           </ApplyToRule>
-        </FirstWhen>
+        </InitialTrigger>
       )}
     </Autofocus>
   )

@@ -11,22 +11,22 @@ import { LinePlot } from '../../ui/chart/LinePlot.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import classes from './Automation.module.css'
 
-export interface Scaled {
+export interface ScaleTarget {
   readonly connectionId: string
   readonly service: string
 }
 
-const typingMs = 300
+const DEBOUNCE_MS = 300
 const ranges = [
   { value: 'day', label: '24 h' },
   { value: 'week', label: '7 d' },
 ] as const
 
-export function LoadPreview({ connectionId, service, when }: Scaled & { readonly when: ByLoad }) {
+export function LoadPreview({ connectionId, service, when }: ScaleTarget & { readonly when: ByLoad }) {
   const [range, setRange] = useState<'day' | 'week'>('day')
-  const [asked] = useDebouncedValue(JSON.stringify(when), typingMs)
+  const [debouncedTrigger] = useDebouncedValue(JSON.stringify(when), DEBOUNCE_MS)
   const { data, error } = useQuery({
-    ...loadPreviewQuery(useClient(), connectionId, service, asked, range),
+    ...loadPreviewQuery(useClient(), connectionId, service, debouncedTrigger, range),
     placeholderData: keepPreviousData,
   })
   return (
@@ -37,7 +37,7 @@ export function LoadPreview({ connectionId, service, when }: Scaled & { readonly
             ? `The preview is unavailable: ${errorData(error).message}`
             : data === undefined
               ? 'Loading history…'
-              : inWords(data, range)}
+              : describePreview(data, range)}
         </span>
         <SegmentedControl
           size="xs"
@@ -47,25 +47,25 @@ export function LoadPreview({ connectionId, service, when }: Scaled & { readonly
           onChange={(value) => setRange(value)}
         />
       </div>
-      {data !== undefined && isKnown(data) && <Past past={data} />}
+      {data !== undefined && hasData(data) && <HistoryChart preview={data} />}
     </div>
   )
 }
 
-const isKnown = ({ needed }: Preview): boolean => needed.some((value) => value !== null)
+const hasData = ({ needed }: Preview): boolean => needed.some((value) => value !== null)
 
-function inWords(past: Preview, range: 'day' | 'week'): string {
-  if (!isKnown(past)) return 'No metrics have been recorded yet for a preview.'
-  const { replicas } = past
-  const [least, most] = [Math.min(...replicas), Math.max(...replicas)]
-  const changes = replicas.filter((count, at) => at > 0 && count !== replicas[at - 1]).length
+function describePreview(preview: Preview, range: 'day' | 'week'): string {
+  if (!hasData(preview)) return 'No metrics have been recorded yet for a preview.'
+  const { replicas } = preview
+  const [min, max] = [Math.min(...replicas), Math.max(...replicas)]
+  const changes = replicas.filter((count, index) => index > 0 && count !== replicas[index - 1]).length
   const span = range === 'day' ? 'the last 24 h' : 'the last 7 d'
-  return least === most
-    ? `In ${span}, it would have kept ${formatPlural(least, 'replica')}.`
-    : `In ${span}, it would have run ${least} to ${most} replicas, with ${formatPlural(changes, 'change')}.`
+  return min === max
+    ? `In ${span}, it would have kept ${formatPlural(min, 'replica')}.`
+    : `In ${span}, it would have run ${min} to ${max} replicas, with ${formatPlural(changes, 'change')}.`
 }
 
-function Past({ past: { times, needed, replicas } }: { readonly past: Preview }) {
+function HistoryChart({ preview: { times, needed, replicas } }: { readonly preview: Preview }) {
   const lines = useMemo(
     () => [
       { values: needed, colour: 'chart-3' as const, dashed: false },

@@ -1,6 +1,6 @@
 // A new rule starts with what it does. It continues in the action's own dialog if that has fields or a preview, or else in the rule editor.
 import { useState } from 'react'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useAct.tsx'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
@@ -8,10 +8,10 @@ import { ActionPicker } from './ActionPicker.tsx'
 import { Autofocus, EditRule, RULE_DIALOG_WIDTH } from './EditRule.tsx'
 import type { RuleChoice } from './ruleChoices.ts'
 import { RuleName } from './useLater.tsx'
-import { FirstWhen } from './useWhen.ts'
+import { InitialTrigger } from './useWhen.ts'
 
 interface NewRuleProps {
-  readonly picture: ClusterPicture
+  readonly cluster: ClusterSnapshot
   /** The label of the choice that is selected first. */
   readonly initial?: string
   readonly followedStacks?: readonly string[]
@@ -31,17 +31,17 @@ function NewRule({ control, ...props }: NewRuleProps & { readonly control: Dialo
       />
     )
   const { choice, target } = picked
-  const { picture } = props
-  const connectionId = picture.connection.id
+  const { cluster } = props
+  const connectionId = cluster.connection.id
   const action = choice.create(target)
   const name = choice.name?.(choice.targets?.options.find(({ value }) => value === target)?.label ?? target)
   return (
-    <FirstWhen value={choice.trigger ?? 'schedule'}>
+    <InitialTrigger value={choice.trigger ?? 'schedule'}>
       <Autofocus>
         {action.kind === 'backup.create' ? (
           <BackUpDialog
             connectionId={connectionId}
-            wanted={{ kind: 'sources', sources: [] }}
+            selection={{ kind: 'sources', sources: [] }}
             control={control}
           />
         ) : 'service' in action ? (
@@ -56,11 +56,11 @@ function NewRule({ control, ...props }: NewRuleProps & { readonly control: Dialo
         ) : (
           <EditRule
             rule={{ name: name ?? choice.label, actions: [action] }}
-            picture={picture}
+            cluster={cluster}
             control={control}
           />
         )}
       </Autofocus>
-    </FirstWhen>
+    </InitialTrigger>
   )
 }

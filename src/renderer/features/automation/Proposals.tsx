@@ -12,11 +12,11 @@ import { scheduleQuery } from '../../api/queries.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionDialog } from '../actions/useAct.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { openRule } from './EditRule.tsx'
 import { openNewRule } from './NewRule.tsx'
 import { freeSpaceOnAllNodes, SCALE_BY_LOAD } from './ruleChoices.ts'
-import { FirstWhen, here } from './useWhen.ts'
+import { InitialTrigger, localTimeZone } from './useWhen.ts'
 import classes from './Automation.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
@@ -24,25 +24,25 @@ type Draft = Parameters<ReturnType<typeof useClient>['automation']['add']>[0]
 
 const hasVersion = ({ image }: Service): boolean => /:v?\d+\.\d[^:/]*$/.test(image.replace(/@.*$/, ''))
 
-export function Proposals() {
+export function SuggestedRules() {
   const client = useClient()
   const store = useClusterStore()
   const connectionId = useConnectionId()
   const blocked = useRoleBlock()
-  const isWhole = useStacksBlock() === null
-  const nightly = useQuery(scheduleQuery(client, 'daily at 02:00', here)).data
+  const hasFullAccess = useStacksBlock() === null
+  const nightly = useQuery(scheduleQuery(client, 'daily at 02:00', localTimeZone)).data
   const destinations = useQuery({
     queryKey: ['backupDestinations', connectionId],
     queryFn: ({ signal }) => client.backups.destinations({ connectionId }, { signal }),
     retry: false,
-    enabled: isWhole,
+    enabled: hasFullAccess,
   }).data
   const add = useMutation({
     mutationFn: (draft: Omit<Draft, 'connectionId' | 'on'>) =>
       client.automation.add({ ...draft, connectionId, on: true }),
-    onError: tellFailure,
+    onError: notifyError,
   })
-  const proposal = (icon: ReactNode, title: string, when: string, onClick: () => void) => (
+  const suggestion = (icon: ReactNode, title: string, when: string, onClick: () => void) => (
     <Button
       variant="default"
       leftSection={icon}
@@ -68,22 +68,22 @@ export function Proposals() {
       return
     }
     openDialog('Update images', ({ close, setTitle }) => (
-      <FirstWhen value="schedule">
+      <InitialTrigger value="schedule">
         <ActionDialog
           connectionId={connectionId}
           actions={[first, ...others]}
           onTitle={setTitle}
           onClose={close}
         />
-      </FirstWhen>
+      </InitialTrigger>
     ))
   }
-  const scale = () => openNewRule({ picture: store.get(), initial: SCALE_BY_LOAD })
+  const scale = () => openNewRule({ cluster: store.get(), initial: SCALE_BY_LOAD })
   const [destination] = destinations ?? []
   return (
     <div className={classes.proposals}>
-      {isWhole &&
-        proposal(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space…', 'when a disk fills', () =>
+      {hasFullAccess &&
+        suggestion(<IconTrash size={15} stroke={1.6} aria-hidden />, 'Free space…', 'when a disk fills', () =>
           openRule(
             {
               name: 'Free space on full nodes',
@@ -93,23 +93,23 @@ export function Proposals() {
             store.get(),
           ),
         )}
-      {proposal(
+      {suggestion(
         <IconTag size={15} stroke={1.6} aria-hidden />,
         'Update images…',
         'to new patch versions',
         updateImages,
       )}
       {destination === undefined
-        ? proposal(
+        ? suggestion(
             <IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />,
             'Scale a service…',
             'by its load',
             scale,
           )
-        : proposal(
+        : suggestion(
             <IconDeviceFloppy size={15} stroke={1.6} aria-hidden />,
             'Back up all data',
-            `daily at 02:00 (${here})`,
+            `daily at 02:00 (${localTimeZone})`,
             () => {
               if (nightly === undefined) return
               const { next: _, ...schedule } = nightly

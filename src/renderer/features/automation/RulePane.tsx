@@ -13,12 +13,12 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatSeconds } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { PaneProps } from '../../ui/table/DataTable.tsx'
 import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { CommandOutput } from '../terminals/CommandOutput.tsx'
 import { openRule } from './EditRule.tsx'
 import type { RuleRow } from './ruleColumns.tsx'
@@ -26,7 +26,7 @@ import { ProblemNotice } from './ruleProblems.tsx'
 import { formatDay, stateOf } from './whenWords.ts'
 import classes from './Automation.module.css'
 
-const OUTCOMES: Readonly<Record<AutomationRun['outcome'], StatusAndWord>> = {
+const OUTCOMES: Readonly<Record<AutomationRun['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'Running' },
   done: { status: 'ok', word: 'Done' },
   failed: { status: 'bad', word: 'Failed' },
@@ -58,7 +58,7 @@ export function RulePane({ row: rule, ...frame }: PaneProps<RuleRow>) {
         <>
           {!isByLoad && (
             <DisabledReason reason={blocked ?? (isRunning ? 'The rule is running' : null)}>
-              <Button variant="default" onClick={() => void client.automation.run({ id }).catch(tellFailure)}>
+              <Button variant="default" onClick={() => void client.automation.run({ id }).catch(notifyError)}>
                 Run now
               </Button>
             </DisabledReason>
@@ -107,7 +107,7 @@ function Run({ run, isNewest }: { readonly run: AutomationRun; readonly isNewest
     <details open={isNewest}>
       <summary>
         <IconChevronRight size={14} stroke={1.6} aria-hidden />
-        <StatusWord status={OUTCOMES[outcome].status}>{OUTCOMES[outcome].word}</StatusWord>
+        <StatusLabel status={OUTCOMES[outcome].status}>{OUTCOMES[outcome].word}</StatusLabel>
         <RelativeTime at={beganAt} suffix="ago" />
         <span>{detail === '' ? why : detail}</span>
         <span>{exitCode !== undefined && `exit code ${exitCode}`}</span>

@@ -5,30 +5,30 @@ import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { backgroundQuery } from '../../api/queries.ts'
-import { useOtherProgram } from '../../api/useOtherProgram.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { useMayAttach } from '../alwaysOn/useMayAttach.ts'
+import { useBackgroundOwner } from '../../api/useOtherProgram.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { useCanAttachHost } from '../alwaysOn/useMayAttach.ts'
 import classes from './Automation.module.css'
 
-export function RunsOn({ missed, children }: { readonly missed: number; readonly children: ReactNode }) {
+export function RuleHostStatus({ missed, children }: { readonly missed: number; readonly children: ReactNode }) {
   const client = useClient()
-  const other = useOtherProgram()
-  const mayAttach = useMayAttach()
+  const otherProcess = useBackgroundOwner()
+  const canAttach = useCanAttachHost()
   const { data } = useQuery(backgroundQuery(client))
   if (data === undefined) return null
   const { alwaysOn } = data
-  const link = mayAttach && (
+  const link = canAttach && (
     <Link to={address.settings}>{alwaysOn === null ? 'Set up an always-on host' : 'Always-on host'}</Link>
   )
   return (
     <div className={classes.runsOn}>
       {alwaysOn?.here === true ? (
-        <StatusWord status="ok">
+        <StatusLabel status="ok">
           Runs on <b>{alwaysOn.name}</b>, always on
-        </StatusWord>
+        </StatusLabel>
       ) : (
-        <StatusWord status={alwaysOn === null ? 'warn' : alwaysOn.reachable === false ? 'bad' : 'idle'}>
-          These rules run only while {other ?? 'Swarmdeck'} is running on this computer.
+        <StatusLabel status={alwaysOn === null ? 'warn' : alwaysOn.reachable === false ? 'bad' : 'idle'}>
+          These rules run only while {otherProcess ?? 'Swarmdeck'} is running on this computer.
           {missed > 0 && ` ${missed} ${missed === 1 ? 'run was' : 'runs were'} missed.`}
           {alwaysOn?.reachable === true && (
             <>
@@ -42,7 +42,7 @@ export function RunsOn({ missed, children }: { readonly missed: number; readonly
               <b>{alwaysOn.name}</b> is unreachable, so its rules may not be running.
             </>
           )}
-        </StatusWord>
+        </StatusLabel>
       )}
       {link}
       {children}

@@ -1,12 +1,12 @@
 // The fields of one step of a rule. Settings that have a dialog are summarized here and edited there.
 import { Button, Checkbox, Input, MultiSelect, Select, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
-import { inWords, type Action } from '../../../shared/actions/index.ts'
+import { getActionLabels, type Action } from '../../../shared/actions/index.ts'
 import { runsToCompletion } from '../../../shared/model/service.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../ui/format.ts'
-import { searched } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searched.ts'
 import { SpaceChoices } from '../images/SpaceChoices.tsx'
 import { isScalable, nodeOptions, stacksOf } from './ruleChoices.ts'
 import {
@@ -40,13 +40,13 @@ const IMAGE_POLICIES = {
   minor: 'To the newest minor version',
 } as const
 
-export function titleOf({ template, actions }: RuleStep, { services }: ClusterPicture): string {
+export function titleOf({ template, actions }: RuleStep, { services }: ClusterSnapshot): string {
   const runsJob = (action: Action): boolean =>
     services.some((service) => service.name === targetOfAction(action) && runsToCompletion(service))
   if (template.kind === 'service.restart' && actions.length > 0 && actions.every(runsJob)) return 'Run a job'
   return (
     TITLES[template.kind] ??
-    inWords(template)
+    getActionLabels(template)
       .title.replace(/^Rotating/, 'Rotate')
       .replace(/^Testing/, 'Test')
   )
@@ -60,12 +60,12 @@ export function summaryOf(action: Action): string | null {
   if (action.kind === 'service.exec') return [action.command].flat().join(' ')
   if (action.kind !== 'backup.create') return null
   const kept = formatPlural(action.keep?.copies ?? 7, 'backup')
-  return `${inWords(action).target.name} to ${action.destination}, keeping ${kept}`.replace(/^all/, 'All')
+  return `${getActionLabels(action).target.name} to ${action.destination}, keeping ${kept}`.replace(/^all/, 'All')
 }
 
 interface StepFieldsProps {
   readonly step: RuleStep
-  readonly picture: ClusterPicture
+  readonly cluster: ClusterSnapshot
   readonly errors: FieldErrors
   /** The load sets the replicas, and the rule scales one service. */
   readonly isByLoad: boolean
@@ -104,7 +104,7 @@ interface Option {
 }
 
 /** A rule may name a node by its host name, or something that no longer exists. Both must stay selectable. */
-function including(options: readonly Option[], selected: readonly string[]): Option[] {
+function withSelected(options: readonly Option[], selected: readonly string[]): Option[] {
   const known = new Set(options.map(({ value }) => value))
   const others = selected.filter((value) => !known.has(value))
   return [
@@ -113,28 +113,28 @@ function including(options: readonly Option[], selected: readonly string[]): Opt
   ]
 }
 
-const serviceOptions = (services: ClusterPicture['services']): Option[] =>
+const serviceOptions = (services: ClusterSnapshot['services']): Option[] =>
   services.map(({ name }) => ({ value: name, label: name }))
 
-function TargetField({ step, picture, errors, isByLoad, onChange }: StepFieldsProps) {
+function TargetField({ step, cluster, errors, isByLoad, onChange }: StepFieldsProps) {
   const { template } = step
   const isService = 'service' in template
   const selected = step.actions.flatMap((action) => targetOfAction(action) ?? [])
   const options = isService
-    ? serviceOptions(picture.services.filter((each) => template.kind !== 'service.scale' || isScalable(each)))
-    : nodeOptions(picture)
+    ? serviceOptions(cluster.services.filter((each) => template.kind !== 'service.scale' || isScalable(each)))
+    : nodeOptions(cluster)
   const exists = (target: string): boolean =>
     isService
-      ? picture.services.some(({ id, name }) => target === id || target === name)
-      : picture.nodes.some(({ id, hostname }) => target === id || target === hostname)
-  const missing = picture.synced ? selected.filter((target) => !exists(target)) : []
+      ? cluster.services.some(({ id, name }) => target === id || target === name)
+      : cluster.nodes.some(({ id, hostname }) => target === id || target === hostname)
+  const missing = cluster.synced ? selected.filter((target) => !exists(target)) : []
   const noun = isService ? 'Service' : 'Node'
   const common = {
-    data: including(options, selected),
+    data: withSelected(options, selected),
     error: errors['target'] ?? (missing.length > 0 && `Not found in this cluster: ${formatList(missing)}.`),
-    ...searched,
+    ...searchableSelectProps,
   }
-  const change = (targets: readonly string[]) => onChange(withTargets(step, targets, picture.services))
+  const change = (targets: readonly string[]) => onChange(withTargets(step, targets, cluster.services))
   return allowsManyTargets(template) && !(isByLoad && selected.length <= 1) ? (
     <MultiSelect label={`${noun}s`} value={selected} onChange={change} hidePickedOptions {...common} />
   ) : (
@@ -148,7 +148,7 @@ function TargetField({ step, picture, errors, isByLoad, onChange }: StepFieldsPr
   )
 }
 
-function InlineSettings({ step, picture, errors, onChange }: StepFieldsProps) {
+function InlineSettings({ step, cluster, errors, onChange }: StepFieldsProps) {
   const { template: action } = step
   const set = (change: Readonly<Record<string, unknown>>) => onChange(withSettings(step, change))
   const text = (field: string, label: string, value: string, description?: string) => (
@@ -175,12 +175,12 @@ function InlineSettings({ step, picture, errors, onChange }: StepFieldsProps) {
   const nodes = (selected: string[]) => (
     <MultiSelect
       label="Nodes"
-      data={including([{ value: allNodes, label: 'All nodes' }, ...nodeOptions(picture)], selected)}
+      data={withSelected([{ value: allNodes, label: 'All nodes' }, ...nodeOptions(cluster)], selected)}
       value={selected}
       onChange={(next) => set({ nodes: normalizeNodes(next) })}
       error={errors['nodes']}
       hidePickedOptions
-      {...searched}
+      {...searchableSelectProps}
     />
   )
   if (action.kind === 'image.prune')
@@ -202,12 +202,12 @@ function InlineSettings({ step, picture, errors, onChange }: StepFieldsProps) {
     return (
       <MultiSelect
         label="Services"
-        data={including(serviceOptions(picture.services.filter(isScalable)), action.services)}
+        data={withSelected(serviceOptions(cluster.services.filter(isScalable)), action.services)}
         value={action.services}
         onChange={(services) => set({ services })}
         error={errors['services']}
         hidePickedOptions
-        {...searched}
+        {...searchableSelectProps}
       />
     )
   if (action.kind === 'node.drain')
@@ -228,7 +228,7 @@ function InlineSettings({ step, picture, errors, onChange }: StepFieldsProps) {
     )
   if (action.kind === 'node.availability')
     return select('availability', 'Availability', action.availability, ['active', 'pause', 'drain'])
-  if (action.kind === 'stack.deployNewest') return select('stack', 'Stack', action.stack, stacksOf(picture))
+  if (action.kind === 'stack.deployNewest') return select('stack', 'Stack', action.stack, stacksOf(cluster))
   if (action.kind === 'swarm.rotateToken') return select('role', 'Token', action.role, ['worker', 'manager'])
   return action.kind === 'cluster.testOverlay' ? text('image', 'Image', action.image) : null
 }

@@ -1,87 +1,87 @@
 // Form fields for a rule's trigger: a schedule with its next run times, an alert, or load.
 import { Checkbox, NumberInput, SegmentedControl, Select, TextInput } from '@mantine/core'
 import { useMemo } from 'react'
-import { byLoad } from '../../../shared/model/automation.ts'
+import { loadTrigger } from '../../../shared/model/automation.ts'
 import { useAlertRules } from '../alerts/useAlerts.ts'
-import { searched } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searched.ts'
 import { useNow } from '../../ui/useNow.ts'
-import { formatDay, inTime } from './whenWords.ts'
-import { LoadPreview, type Scaled } from './LoadPreview.tsx'
-import { here, type WhenRead } from './useWhen.ts'
+import { formatDay, formatTimeUntil } from './whenWords.ts'
+import { LoadPreview, type ScaleTarget } from './LoadPreview.tsx'
+import { localTimeZone, type TriggerState } from './useWhen.ts'
 import classes from './Automation.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
-const whenKinds = [
+const TRIGGER_KINDS = [
   { value: 'now', label: 'Run now' },
   { value: 'schedule', label: 'On a schedule' },
   { value: 'alert', label: 'When…' },
 ] as const
 
 /** Stack-scoped tokens cannot use alert triggers, because alerts cover all stacks. */
-export function useWhenKinds() {
-  const isWhole = useStacksBlock() === null
-  return whenKinds.filter(({ value }) => isWhole || value !== 'alert')
+export function useTriggerKinds() {
+  const hasFullAccess = useStacksBlock() === null
+  return TRIGGER_KINDS.filter(({ value }) => hasFullAccess || value !== 'alert')
 }
 
-interface WhenChoiceProps {
-  readonly read: WhenRead
+interface TriggerFieldsProps {
+  readonly trigger: TriggerState
   /** Set if the action scales exactly one service, which enables the load trigger. */
-  readonly scaled?: Scaled | null
+  readonly scaleTarget?: ScaleTarget | null
   /** Marks a missing value as an error. */
   readonly isSubmitted?: boolean
 }
 
 /** Chooses between running now and creating a rule. Shown in the dialog of every action that can be automated. */
-export function WhenChoice({ read, scaled = null }: WhenChoiceProps) {
-  const kinds = useWhenKinds()
+export function TriggerPicker({ trigger, scaleTarget = null }: TriggerFieldsProps) {
+  const kinds = useTriggerKinds()
   return (
     <div className={classes.choice}>
       <SegmentedControl
         aria-label="When it runs"
         fullWidth
-        value={read.typed.kind}
-        onChange={(kind) => read.change({ kind })}
-        data={scaled !== null ? [...kinds, { value: 'load', label: 'By load' }] : kinds}
+        value={trigger.values.kind}
+        onChange={(kind) => trigger.change({ kind })}
+        data={scaleTarget !== null ? [...kinds, { value: 'load', label: 'By load' }] : kinds}
       />
-      <WhenFields read={read} scaled={scaled} />
+      <TriggerFields trigger={trigger} scaleTarget={scaleTarget} />
     </div>
   )
 }
 
-export function WhenFields({ read, scaled = null, isSubmitted = false }: WhenChoiceProps) {
-  const { typed, change, next, error } = read
+export function TriggerFields({ trigger, scaleTarget = null, isSubmitted = false }: TriggerFieldsProps) {
+  const { values, change, next, error } = trigger
   const now = useNow()
-  if (typed.kind === 'alert') return <AlertSelect read={read} isSubmitted={isSubmitted} />
-  if (typed.kind === 'load') return <LoadFields read={read} scaled={scaled} />
-  if (typed.kind === 'commit') return <p>Runs when new commits change files of the stack.</p>
-  if (typed.kind === 'now') return null
+  if (values.kind === 'alert') return <AlertSelect trigger={trigger} isSubmitted={isSubmitted} />
+  if (values.kind === 'load') return <LoadFields trigger={trigger} scaleTarget={scaleTarget} />
+  if (values.kind === 'commit') return <p>Runs when new commits change files of the stack.</p>
+  if (values.kind === 'now') return null
   return (
     <div className={classes.when}>
       <div className={classes.schedule}>
         <TextInput
           label="Schedule"
           data-autofocus
-          value={typed.text}
+          value={values.text}
           onChange={(event) => change({ text: event.currentTarget.value })}
           error={error === null ? undefined : `${error.message} ${error.hint}`}
           spellCheck={false}
           autoComplete="off"
         />
-        <TimeZoneSelect value={typed.timeZone} onChange={(timeZone) => change({ timeZone })} />
+        <TimeZoneSelect value={values.timeZone} onChange={(timeZone) => change({ timeZone })} />
       </div>
       {error === null && (
         <ol className={classes.next} aria-label="Next times" aria-live="polite">
           {next.map((at) => (
             <li key={at}>
-              <time dateTime={at}>{formatDay(at, typed.timeZone)}</time>
-              <span>{inTime(at, now)}</span>
+              <time dateTime={at}>{formatDay(at, values.timeZone)}</time>
+              <span>{formatTimeUntil(at, now)}</span>
             </li>
           ))}
         </ol>
       )}
       <Checkbox
         label="Catch up once if Swarmdeck was not running at that time"
-        checked={typed.catchUp}
+        checked={values.catchUp}
         onChange={(event) => change({ catchUp: event.currentTarget.checked })}
       />
     </div>
@@ -96,7 +96,7 @@ interface TimeZoneSelectProps {
 function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
   // The runtime's list omits UTC and aliases such as Asia/Kolkata, which a rule may use.
   const zones = useMemo(
-    () => [...new Set([here, 'UTC', value, ...Intl.supportedValuesOf('timeZone')])],
+    () => [...new Set([localTimeZone, 'UTC', value, ...Intl.supportedValuesOf('timeZone')])],
     [value],
   )
   return (
@@ -114,19 +114,19 @@ function TimeZoneSelect({ value, onChange }: TimeZoneSelectProps) {
           .slice(0, limit)
           .map((zone) => ({ value: zone, label: zone }))
       }
-      {...searched}
+      {...searchableSelectProps}
     />
   )
 }
 
-const figures = [
+const METRIC_OPTIONS = [
   { value: 'cpu', label: 'CPU' },
   { value: 'memory', label: 'Memory' },
 ] as const
 
-function LoadFields({ read: { typed, change, when }, scaled }: WhenChoiceProps) {
-  const { load } = typed
-  const issues = byLoad.safeParse({ ...load, kind: 'load' }).error?.issues ?? []
+function LoadFields({ trigger: { values, change, when }, scaleTarget }: TriggerFieldsProps) {
+  const { load } = values
+  const issues = loadTrigger.safeParse({ ...load, kind: 'load' }).error?.issues ?? []
   const number = (key: 'target' | 'min' | 'max', label: string) => (
     <NumberInput
       label={label}
@@ -141,7 +141,7 @@ function LoadFields({ read: { typed, change, when }, scaled }: WhenChoiceProps) 
     <div className={classes.load}>
       <Select
         label="Metric"
-        data={[...figures]}
+        data={[...METRIC_OPTIONS]}
         value={load.figure}
         allowDeselect={false}
         onChange={(figure) => change({ load: { ...load, figure: figure ?? 'cpu' } })}
@@ -153,12 +153,12 @@ function LoadFields({ read: { typed, change, when }, scaled }: WhenChoiceProps) 
         The target is a percentage of a task’s limit, or of its node if it has no limit. The service scales up
         immediately, and scales down after the load has stayed low for 5 minutes.
       </p>
-      {scaled && when?.kind === 'load' && <LoadPreview {...scaled} when={when} />}
+      {scaleTarget && when?.kind === 'load' && <LoadPreview {...scaleTarget} when={when} />}
     </div>
   )
 }
 
-function AlertSelect({ read: { typed, change }, isSubmitted }: WhenChoiceProps) {
+function AlertSelect({ trigger: { values, change }, isSubmitted }: TriggerFieldsProps) {
   const rules = useAlertRules()
   const choices = (rules.data?.rules ?? []).map(({ id, name, on }) => ({
     value: id,
@@ -170,10 +170,10 @@ function AlertSelect({ read: { typed, change }, isSubmitted }: WhenChoiceProps) 
       description="Thresholds and durations are set in the alert rule on the Alerts page."
       placeholder="Choose an alert"
       data={choices}
-      value={typed.alertRule}
-      error={isSubmitted === true && typed.alertRule === null && 'Choose an alert.'}
+      value={values.alertRule}
+      error={isSubmitted === true && values.alertRule === null && 'Choose an alert.'}
       onChange={(alertRule) => change({ alertRule })}
-      {...searched}
+      {...searchableSelectProps}
     />
   )
 }

@@ -7,7 +7,7 @@ import { AppError } from '../../../shared/errors.ts'
 import { automationState } from '../../../shared/model/automation.ts'
 import { address } from '../../api/addresses.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { AutomationPage } from './AutomationPage.tsx'
 
 const when = { kind: 'schedule', words: 'daily at 03:00', cron: '0 3 * * *', timeZone: 'Asia/Tokyo' }
@@ -60,10 +60,10 @@ const preview = {
   asOf: '2026-01-01T10:00:00.000Z',
 }
 
-function draw(fields: object = {}, answers: Answers = {}, page = <AutomationPage />) {
+function renderPage(fields: object = {}, answers: FakeHandlers = {}, page = <AutomationPage />) {
   const rule = ruleWith(fields)
-  return drawCluster(page, {
-    picture: { services },
+  return renderCluster(page, {
+    snapshot: { services },
     answers: {
       'automation.watch': () => [{ rules: [rule], runs: rule.last ? [rule.last] : [], followsLabels: false }],
       'automation.readSchedule': ({ timeZone }: { timeZone: string }) => ({ ...when, timeZone, next: [] }),
@@ -88,8 +88,8 @@ async function fill(label: string, text: string): Promise<void> {
   await user.clear(await screen.findByLabelText(label, { selector: 'input, textarea' }))
   await user.paste(text)
 }
-async function edit(fields: object = {}, answers: Answers = {}) {
-  const { inputsOf } = draw(fields, answers)
+async function edit(fields: object = {}, answers: FakeHandlers = {}) {
+  const { inputsOf } = renderPage(fields, answers)
   await user.click(await screen.findByLabelText('Actions on Nightly'))
   await press('Edit…')
   return () => inputsOf('automation.change')
@@ -98,7 +98,7 @@ const runs = () => screen.findByLabelText('Runs of Nightly')
 
 describe('the runs of a rule', () => {
   it('open on a click, with the reason, exit code and output', async () => {
-    draw({ last: failedRun })
+    renderPage({ last: failedRun })
     await user.click(await screen.findByText('Nightly'))
     const pane = await runs()
     expect(await within(pane).findByText('no such table')).toBeVisible()
@@ -107,7 +107,7 @@ describe('the runs of a rule', () => {
   })
 
   it('open with Enter and from the menu, and say when the first run is', async () => {
-    draw()
+    renderPage()
     ;(await screen.findByText('Nightly')).closest('tr')?.focus()
     await user.keyboard('{Enter}')
     await within(await runs()).findByText(/3 January, 03:00 \(Asia\/Tokyo\)/)
@@ -125,7 +125,7 @@ describe('the runs of a rule', () => {
       return <AutomationPage />
     }
     const problem = { code: 'tokenRevoked', text: 'Token gone', since: failedRun.beganAt }
-    const { inputsOf } = draw({ on: false, problem }, {}, <Linked />)
+    const { inputsOf } = renderPage({ on: false, problem }, {}, <Linked />)
     await runs()
     expect(await screen.findByRole('row', { name: /^Blocked/ })).toHaveTextContent('Token gone')
     await press('Take over and turn on')
@@ -278,7 +278,7 @@ describe('New rule', () => {
       { when: { kind: 'commit' }, actions: [{ stack: 'shop' }] },
     ],
   ] as const)('offers "%s"', async (choice, [label, target], draft) => {
-    const { inputsOf } = draw({}, { 'stacks.revisions': () => revisions })
+    const { inputsOf } = renderPage({}, { 'stacks.revisions': () => revisions })
     await press('New rule')
     await choose('What it does', choice)
     await choose(label, target)
@@ -288,7 +288,7 @@ describe('New rule', () => {
   })
 
   it('lets the user choose what "Free space" removes', async () => {
-    const { inputsOf } = draw()
+    const { inputsOf } = renderPage()
     await press('New rule')
     await choose('What it does', 'Free space')
     await press('Next')
@@ -306,7 +306,7 @@ describe('New rule', () => {
       { service: 'report', label: '0 3 * * *', rule, problem: null },
       { service: 'broken', label: '', rule: null, problem: 'No schedule.' },
     ]
-    const { inputsOf } = draw(
+    const { inputsOf } = renderPage(
       {},
       { 'automation.cronjobProposals': () => ({ proposals, warning: 'Runs twice.' }) },
     )

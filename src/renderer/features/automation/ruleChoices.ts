@@ -2,10 +2,10 @@
 import { mayAct } from '../../../shared/access/access.ts'
 import { DEFAULT_EXEC_TIMEOUT_SECONDS } from '../../../shared/actions/exec.ts'
 import { allNodes, freeSpace } from '../../../shared/actions/images.ts'
-import { partsOf, roleOf, type Action } from '../../../shared/actions/index.ts'
+import { getAffectedResources, getRequiredRole, type Action } from '../../../shared/actions/index.ts'
 import { isJob, runsToCompletion, type Service } from '../../../shared/model/service.ts'
-import { usualVerifyImage } from '../../../shared/model/setupChoices.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import { defaultVerifyImage } from '../../../shared/model/setupChoices.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 
 interface Option {
   readonly value: string
@@ -33,25 +33,25 @@ export const SCALE_BY_LOAD = 'Scale by load'
 export const freeSpaceOnAllNodes = (): Action =>
   freeSpace.schema.parse({ kind: 'image.prune', nodes: [allNodes] })
 
-export const stacksOf = ({ services }: Pick<ClusterPicture, 'services'>): string[] =>
+export const stacksOf = ({ services }: Pick<ClusterSnapshot, 'services'>): string[] =>
   [...new Set(services.flatMap(({ stack }) => stack ?? []))].toSorted()
 
-export const nodeOptions = ({ nodes }: Pick<ClusterPicture, 'nodes'>): Option[] =>
+export const nodeOptions = ({ nodes }: Pick<ClusterSnapshot, 'nodes'>): Option[] =>
   nodes.map(({ id, hostname }) => ({ value: id, label: hostname }))
 
 export const isScalable = ({ mode }: Service): boolean => mode.kind === 'replicated'
 
 const named = (names: readonly string[]): Option[] => names.map((name) => ({ value: name, label: name }))
 
-export function ruleChoices(picture: ClusterPicture): RuleChoice[] {
-  const { connection, services } = picture
+export function ruleChoices(cluster: ClusterSnapshot): RuleChoice[] {
+  const { connection, services } = cluster
   const find = (name: string) => services.find((service) => service.name === name)
   const servicesWhere = (fits: (service: Service) => boolean, label = 'Service') => ({
     label,
     options: named(services.filter(fits).map(({ name }) => name)),
     whenEmpty: `This cluster has no suitable ${label.toLowerCase()}.`,
   })
-  const nodes = { label: 'Node', options: nodeOptions(picture), whenEmpty: 'The nodes are not known yet.' }
+  const nodes = { label: 'Node', options: nodeOptions(cluster), whenEmpty: 'The nodes are not known yet.' }
   const restart = (service: string): Action => ({ kind: 'service.restart', service })
   const scale = (service: string): Action => {
     const mode = find(service)?.mode
@@ -120,7 +120,7 @@ export function ruleChoices(picture: ClusterPicture): RuleChoice[] {
       trigger: 'commit',
       targets: {
         label: 'Stack',
-        options: named(stacksOf(picture)),
+        options: named(stacksOf(cluster)),
         whenEmpty: 'This cluster has no stacks.',
       },
       create: (stack) => ({ kind: 'stack.deployNewest', stack }),
@@ -154,7 +154,7 @@ export function ruleChoices(picture: ClusterPicture): RuleChoice[] {
     {
       group: 'Cluster',
       label: 'Test the overlay network',
-      create: () => ({ kind: 'cluster.testOverlay', image: usualVerifyImage }),
+      create: () => ({ kind: 'cluster.testOverlay', image: defaultVerifyImage }),
     },
     {
       group: 'Cluster',
@@ -165,7 +165,7 @@ export function ruleChoices(picture: ClusterPicture): RuleChoice[] {
   ]
   return all.filter(({ create }) => {
     const action = create('any')
-    const hasRole = connection.role === undefined || mayAct(connection.role, roleOf(action))
-    return hasRole && (connection.stacks === undefined || partsOf([action]) !== null)
+    const hasRole = connection.role === undefined || mayAct(connection.role, getRequiredRole(action))
+    return hasRole && (connection.stacks === undefined || getAffectedResources([action]) !== null)
   })
 }

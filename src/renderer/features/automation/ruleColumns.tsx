@@ -4,18 +4,18 @@ import type { AutomationState } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { Dash } from '../../ui/Dash.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import classes from './Automation.module.css'
-import { formatDay, inTime, stateOf, whenInWords } from './whenWords.ts'
+import { formatDay, formatTimeUntil, stateOf, describeTrigger } from './whenWords.ts'
 
 export type RuleRow = AutomationState
 
-const kindWords = {
+const TRIGGER_LABELS = {
   schedule: 'On a schedule',
   alert: 'On an alert',
   commit: 'On commits',
@@ -23,15 +23,15 @@ const kindWords = {
 } as const
 
 /** Most urgent first. */
-const states = ['Failed', 'Blocked', 'Running', 'Active', 'Off']
+const STATE_ORDER = ['Failed', 'Blocked', 'Running', 'Active', 'Off']
 
 export const ruleFacets: readonly Facet<RuleRow>[] = [
-  { id: 'state', label: 'State', kind: 'joined', of: (rule) => stateOf(rule).word, order: states },
-  { id: 'kind', label: 'Kind', kind: 'menu', of: ({ when }) => kindWords[when.kind] },
+  { id: 'state', label: 'State', kind: 'joined', of: (rule) => stateOf(rule).word, order: STATE_ORDER },
+  { id: 'kind', label: 'Kind', kind: 'menu', of: ({ when }) => TRIGGER_LABELS[when.kind] },
 ]
 
 /** For triggers that have no scheduled time. */
-const nextWords = {
+const NEXT_RUN_LABELS = {
   alert: 'on the next alert',
   commit: 'on the next commit',
   load: 'when load changes',
@@ -43,10 +43,10 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
     label: 'State',
     width: 110,
     hideable: false,
-    sortBy: (rule) => states.indexOf(stateOf(rule).word),
+    sortBy: (rule) => STATE_ORDER.indexOf(stateOf(rule).word),
     cell: (rule) => {
       const { status, word } = stateOf(rule)
-      return <StatusWord status={status}>{word}</StatusWord>
+      return <StatusLabel status={status}>{word}</StatusLabel>
     },
   },
   {
@@ -67,9 +67,9 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
     id: 'when',
     label: 'When',
     width: 260,
-    sortBy: ({ when }) => whenInWords(when, alerts),
-    text: ({ when }) => whenInWords(when, alerts),
-    cell: ({ when }) => <span title={whenInWords(when, alerts)}>{whenInWords(when, alerts)}</span>,
+    sortBy: ({ when }) => describeTrigger(when, alerts),
+    text: ({ when }) => describeTrigger(when, alerts),
+    cell: ({ when }) => <span title={describeTrigger(when, alerts)}>{describeTrigger(when, alerts)}</span>,
   },
   {
     id: 'last',
@@ -100,7 +100,7 @@ export const ruleColumns = (alerts: readonly AlertRule[]): readonly Column<RuleR
       const { on, when, nextAt, last } = rule
       if (on && last?.outcome === 'failed' && when.kind !== 'load') return <RunAgain rule={rule} />
       if (nextAt !== null) return <NextTime at={nextAt} rule={rule} />
-      return on && when.kind !== 'schedule' ? nextWords[when.kind] : <Dash label="no time is set" />
+      return on && when.kind !== 'schedule' ? NEXT_RUN_LABELS[when.kind] : <Dash label="no time is set" />
     },
   },
   {
@@ -119,7 +119,7 @@ function NextTime({ at, rule }: { readonly at: string; readonly rule: RuleRow })
   const now = useNow()
   return (
     <time dateTime={at} title={formatNext(at, rule)}>
-      {inTime(at, now)}
+      {formatTimeUntil(at, now)}
     </time>
   )
 }
@@ -134,7 +134,7 @@ function RunAgain({ rule }: { readonly rule: RuleRow }) {
       variant="default"
       disabled={blocked !== null}
       title={blocked ?? (nextAt === null ? undefined : `Next run: ${formatNext(nextAt, rule)}`)}
-      onClick={() => void client.automation.run({ id }).catch(tellFailure)}
+      onClick={() => void client.automation.run({ id }).catch(notifyError)}
     >
       Run again
     </Button>
@@ -151,7 +151,7 @@ function OnSwitch({ rule: { id, name, on, fromLabels } }: { readonly rule: RuleR
       disabled={fromLabels || blocked !== null}
       aria-label={`Run “${name}” automatically`}
       onChange={(event) => {
-        client.automation.change({ id, to: { on: event.currentTarget.checked } }).catch(tellFailure)
+        client.automation.change({ id, to: { on: event.currentTarget.checked } }).catch(notifyError)
       }}
     />
   )

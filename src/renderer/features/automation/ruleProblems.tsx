@@ -9,8 +9,8 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { RowReason } from '../../ui/table/column.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { lostItsOwner } from './whenWords.ts'
+import { notifyError } from '../connections/tellFailure.ts'
+import { isOrphanedRule } from './whenWords.ts'
 
 const TAKE_OVER = 'Check what the rule does. If you turn it on, you become its owner.'
 
@@ -31,7 +31,7 @@ const REMEDIES: Partial<Record<RuleProblem['code'], string>> = {
 /** The second line of a rule's row. */
 export function reasonOf(rule: AutomationState): RowReason | null {
   const { on, last, problem, connectionId } = rule
-  if (problem !== null && (lostItsOwner(rule) || (on && last?.outcome !== 'failed')))
+  if (problem !== null && (isOrphanedRule(rule) || (on && last?.outcome !== 'failed')))
     return { status: 'warn', text: problem.text }
   if (!on) return null
   if (last?.outcome === 'missed') return { status: 'warn', text: `Missed: ${last.detail}` }
@@ -52,14 +52,14 @@ export function ProblemNotice({ rule }: { readonly rule: AutomationState }) {
   const client = useClient()
   const blocked = useRoleBlock()
   const { id, on, problem } = rule
-  const isOrphaned = lostItsOwner(rule)
+  const isOrphaned = isOrphanedRule(rule)
   if (problem === null || !(on || isOrphaned)) return null
   const turnOn = (
     <DisabledReason reason={blocked}>
       <Button
         size="xs"
         variant="default"
-        onClick={() => void client.automation.change({ id, to: { on: true } }).catch(tellFailure)}
+        onClick={() => void client.automation.change({ id, to: { on: true } }).catch(notifyError)}
       >
         Take over and turn on
       </Button>

@@ -8,7 +8,7 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { withoutFrom } from '../actions/withoutFrom.ts'
-import { useWhen, type WhenRead } from './useWhen.ts'
+import { useTrigger, type TriggerState } from './useWhen.ts'
 
 /** Set by the rule editor: an action's dialog then returns its actions instead of running them or creating a rule. */
 export const ApplyToRule = createContext<((actions: readonly Action[]) => void) | null>(null)
@@ -16,21 +16,21 @@ export const ApplyToRule = createContext<((actions: readonly Action[]) => void) 
 /** Replaces the name that an action's dialog proposes for a new rule. */
 export const RuleName = createContext<string | null>(null)
 
-export interface Later {
+export interface SaveAsRule {
   /** Whether the dialog edits the actions of a rule. */
   readonly isEditing: boolean
   /** Replaces the name that the dialog proposes. */
   readonly ruleName: string | null
-  readonly read: WhenRead
+  readonly trigger: TriggerState
   readonly busy: boolean
   readonly error: AppErrorData | null
   /** @param name the rule's name, such as `Restart web` */
   readonly save: (name: string, actions: readonly [ActionInput, ...ActionInput[]]) => void
 }
 
-export function useLater(connectionId: string, onSaved: () => void): Later {
+export function useSaveAsRule(connectionId: string, onSaved: () => void): SaveAsRule {
   const client = useClient()
-  const read = useWhen()
+  const trigger = useTrigger()
   const apply = useContext(ApplyToRule)
   const ruleName = useContext(RuleName)
   const add = useMutation({
@@ -47,14 +47,14 @@ export function useLater(connectionId: string, onSaved: () => void): Later {
   return {
     ruleName,
     isEditing: apply !== null,
-    read,
+    trigger,
     busy: add.isPending,
     error: add.error === null ? null : errorData(add.error),
     save: (name, actions) => {
       // Drop the expected current values, because they may have changed by the time the rule runs.
-      const wanted = withoutFrom(actions).map((each) => action.parse(each))
-      if (apply !== null) return apply(wanted)
-      const { when } = read
+      const ruleActions = withoutFrom(actions).map((each) => action.parse(each))
+      if (apply !== null) return apply(ruleActions)
+      const { when } = trigger
       if (when === null) return
       const [first] = actions
       const isByLoad = when.kind === 'load' && first.kind === 'service.scale'
@@ -63,7 +63,7 @@ export function useLater(connectionId: string, onSaved: () => void): Later {
         : (ruleName ?? name)
       // Wait rather than skip, so that every alert is handled.
       const overlap = when.kind === 'alert' ? 'wait' : 'skip'
-      add.mutate({ connectionId, name: title, on: true, when, actions: wanted, overlap })
+      add.mutate({ connectionId, name: title, on: true, when, actions: ruleActions, overlap })
     },
   }
 }

@@ -3,12 +3,12 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { createContext, useContext, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { byLoad, type AutomationRule, type ByLoad } from '../../../shared/model/automation.ts'
+import { loadTrigger, type AutomationRule, type ByLoad } from '../../../shared/model/automation.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { scheduleQuery } from '../../api/queries.ts'
 
-export interface WhenTyped {
+export interface TriggerValues {
   /** `now` runs the action immediately and creates no rule. */
   readonly kind: 'now' | AutomationRule['when']['kind']
   readonly text: string
@@ -20,9 +20,9 @@ export interface WhenTyped {
   readonly load: Omit<ByLoad, 'kind'>
 }
 
-export interface WhenRead {
-  readonly typed: WhenTyped
-  readonly change: (part: Partial<WhenTyped>) => void
+export interface TriggerState {
+  readonly values: TriggerValues
+  readonly change: (changes: Partial<TriggerValues>) => void
   /** Null while the input is invalid or not parsed yet. */
   readonly when: AutomationRule['when'] | null
   /** The next run times, as ISO timestamps. */
@@ -30,47 +30,47 @@ export interface WhenRead {
   readonly error: AppErrorData | null
 }
 
-export const typingMs = 250
-export const here = Intl.DateTimeFormat().resolvedOptions().timeZone
+export const SCHEDULE_DEBOUNCE_MS = 250
+export const localTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone
 
 /** The trigger that is preselected in an action dialog. */
-export const FirstWhen = createContext<WhenTyped['kind']>('now')
+export const InitialTrigger = createContext<TriggerValues['kind']>('now')
 
-export function useWhen(before?: AutomationRule['when']): WhenRead {
+export function useTrigger(initial?: AutomationRule['when']): TriggerState {
   const client = useClient()
-  const first = useContext(FirstWhen)
-  const [typed, setTyped] = useState<WhenTyped>({
-    kind: before?.kind ?? first,
-    text: before?.kind === 'schedule' ? before.words : 'daily at 03:00',
-    timeZone: before?.kind === 'schedule' ? before.timeZone : here,
-    catchUp: before?.kind !== 'schedule' || before.catchUp,
-    alertRule: before?.kind === 'alert' ? before.rule : null,
-    load: before?.kind === 'load' ? before : { figure: 'cpu', target: 60, min: 2, max: 10 },
+  const initialKind = useContext(InitialTrigger)
+  const [values, setValues] = useState<TriggerValues>({
+    kind: initial?.kind ?? initialKind,
+    text: initial?.kind === 'schedule' ? initial.words : 'daily at 03:00',
+    timeZone: initial?.kind === 'schedule' ? initial.timeZone : localTimeZone,
+    catchUp: initial?.kind !== 'schedule' || initial.catchUp,
+    alertRule: initial?.kind === 'alert' ? initial.rule : null,
+    load: initial?.kind === 'load' ? initial : { figure: 'cpu', target: 60, min: 2, max: 10 },
   })
-  const { timeZone } = typed
-  const [text] = useDebouncedValue(typed.text, typingMs)
-  const read = useQuery({ ...scheduleQuery(client, text, timeZone), enabled: typed.kind === 'schedule' })
-  const isRead = typed.kind === 'schedule' && text === typed.text && read.data !== undefined
-  const { next = [], ...schedule } = read.data ?? {}
-  const load = byLoad.safeParse({ ...typed.load, kind: 'load' })
-  const readWhen = (): WhenRead['when'] => {
-    const saved = before?.kind === typed.kind ? before : undefined
-    if (typed.kind === 'load') return load.data ?? null
-    if (typed.kind === 'commit') return { ...saved, kind: 'commit' }
-    if (typed.kind === 'alert')
-      return typed.alertRule === null ? null : { ...saved, kind: 'alert', rule: typed.alertRule }
-    const { catchUp } = typed
+  const { timeZone } = values
+  const [text] = useDebouncedValue(values.text, SCHEDULE_DEBOUNCE_MS)
+  const parsed = useQuery({ ...scheduleQuery(client, text, timeZone), enabled: values.kind === 'schedule' })
+  const isParsed = values.kind === 'schedule' && text === values.text && parsed.data !== undefined
+  const { next = [], ...schedule } = parsed.data ?? {}
+  const load = loadTrigger.safeParse({ ...values.load, kind: 'load' })
+  const buildTrigger = (): TriggerState['when'] => {
+    const saved = initial?.kind === values.kind ? initial : undefined
+    if (values.kind === 'load') return load.data ?? null
+    if (values.kind === 'commit') return { ...saved, kind: 'commit' }
+    if (values.kind === 'alert')
+      return values.alertRule === null ? null : { ...saved, kind: 'alert', rule: values.alertRule }
+    const { catchUp } = values
     // A saved schedule is not parsed again, so editing other fields cannot change its times.
-    if (saved?.kind === 'schedule' && typed.text === saved.words && timeZone === saved.timeZone)
+    if (saved?.kind === 'schedule' && values.text === saved.words && timeZone === saved.timeZone)
       return { ...saved, catchUp }
-    return isRead && 'cron' in schedule ? { ...saved, kind: 'schedule', ...schedule, catchUp } : null
+    return isParsed && 'cron' in schedule ? { ...saved, kind: 'schedule', ...schedule, catchUp } : null
   }
   return {
-    typed,
-    change: (part) => setTyped((now) => ({ ...now, ...part })),
-    when: readWhen(),
-    next: typed.kind === 'schedule' ? next : [],
+    values,
+    change: (changes) => setValues((current) => ({ ...current, ...changes })),
+    when: buildTrigger(),
+    next: values.kind === 'schedule' ? next : [],
     error:
-      typed.kind === 'schedule' && text === typed.text && read.error !== null ? errorData(read.error) : null,
+      values.kind === 'schedule' && text === values.text && parsed.error !== null ? errorData(parsed.error) : null,
   }
 }

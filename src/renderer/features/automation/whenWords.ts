@@ -1,7 +1,7 @@
 // Formats the triggers, run times and status of automation rules.
 import type { AlertRule } from '../../../shared/model/alert.ts'
 import type { AutomationRule, AutomationState, Schedule } from '../../../shared/model/automation.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 
 const DAY_FORMAT = {
   weekday: 'short',
@@ -17,17 +17,17 @@ export const formatDay = (iso: string, timeZone?: string): string =>
 
 export const formatSchedule = ({ words, timeZone }: Schedule): string => `${words} (${timeZone})`
 
-const minuteMs = 60_000
+const MINUTE_MS = 60_000
 
 /** For example, `in 15 h`. */
-export function inTime(iso: string, now: number): string {
-  const minutes = Math.round((Date.parse(iso) - now) / minuteMs)
+export function formatTimeUntil(iso: string, now: number): string {
+  const minutes = Math.round((Date.parse(iso) - now) / MINUTE_MS)
   if (minutes < 1) return 'now'
   if (minutes < 60) return `in ${minutes} min`
   return minutes < 48 * 60 ? `in ${Math.round(minutes / 60)} h` : `in ${Math.round(minutes / 1440)} d`
 }
 
-export const whenInWords = (when: AutomationRule['when'], alerts: readonly AlertRule[]): string =>
+export const describeTrigger = (when: AutomationRule['when'], alerts: readonly AlertRule[]): string =>
   when.kind === 'schedule'
     ? when.once === true
       ? `once, ${formatSchedule(when).replace(/^daily /, '')}`
@@ -39,13 +39,13 @@ export const whenInWords = (when: AutomationRule['when'], alerts: readonly Alert
         : `alert: ${alerts.find(({ id }) => id === when.rule)?.name ?? 'deleted alert rule'}`
 
 /** Whether the rule was turned off because its owner's token is no longer valid. */
-export const lostItsOwner = ({ on, problem }: AutomationState): boolean =>
+export const isOrphanedRule = ({ on, problem }: AutomationState): boolean =>
   !on && (problem?.code === 'tokenRevoked' || problem?.code === 'tokenExpired')
 
-export function stateOf(rule: AutomationState): StatusAndWord {
+export function stateOf(rule: AutomationState): LabeledStatus {
   const { on, last, problem } = rule
   if (last?.outcome === 'running') return { status: 'busy', word: 'Running' }
-  if (lostItsOwner(rule)) return { status: 'warn', word: 'Blocked' }
+  if (isOrphanedRule(rule)) return { status: 'warn', word: 'Blocked' }
   if (!on) return { status: 'idle', word: 'Off' }
   if (last?.outcome === 'failed') return { status: 'bad', word: 'Failed' }
   return problem === null ? { status: 'ok', word: 'Active' } : { status: 'warn', word: 'Blocked' }

@@ -1,21 +1,21 @@
 // Confirms that data is meant to be empty or smaller, which lets retention delete its last full backup.
 import { useMutation } from '@tanstack/react-query'
 import type { Consequence } from '../../../shared/model/operation.ts'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 
-export const openAcceptSize = (connectionId: string, data: BackedData, onAccepted: () => void): void =>
+export const openAcceptSize = (connectionId: string, data: DataWithBackups, onAccepted: () => void): void =>
   openDialog(`Accept the size of ${data.name}?`, ({ close }) => (
     <AcceptSize connectionId={connectionId} data={data} onAccepted={onAccepted} onClose={close} />
   ))
 
 interface AcceptSizeProps {
   readonly connectionId: string
-  readonly data: BackedData
+  readonly data: DataWithBackups
   readonly onAccepted: () => void
   readonly onClose: () => void
 }

@@ -2,8 +2,8 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { ActionOf } from '../../../shared/actions/index.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
-import { FirstWhen } from '../automation/useWhen.ts'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { InitialTrigger } from '../automation/useWhen.ts'
 import { BackUpDialog, type BackUpDialogProps } from './BackUpDialog.tsx'
 
 const destination = {
@@ -63,10 +63,10 @@ const base = { kind: 'backup.create', sources: [], destination: 'disk', meanwhil
 
 function open(when: 'now' | 'schedule', more: Partial<BackUpDialogProps> = {}) {
   const control = { close: () => {}, setTitle: () => {}, hold: () => {} }
-  return drawCluster(
-    <FirstWhen value={when}>
-      <BackUpDialog connectionId="c1" wanted={{ kind: 'sources', sources: [] }} control={control} {...more} />
-    </FirstWhen>,
+  return renderCluster(
+    <InitialTrigger value={when}>
+      <BackUpDialog connectionId="c1" selection={{ kind: 'sources', sources: [] }} control={control} {...more} />
+    </InitialTrigger>,
     { answers },
   )
 }
@@ -99,7 +99,7 @@ it('gives a rule retention and a restore test, and previews no deletion for it',
 })
 
 it('reports a selected service that has no data to back up', async () => {
-  const { inputsOf } = open('now', { wanted: { kind: 'services', names: ['web', 'wiki'] } })
+  const { inputsOf } = open('now', { selection: { kind: 'services', names: ['web', 'wiki'] } })
   await press('Back up all data')
   const action = { ...base, sources: [uploads.source], reportedServices: ['wiki'] }
   expect(inputsOf('actions.preview').at(-1)).toMatchObject({ action })

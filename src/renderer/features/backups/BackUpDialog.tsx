@@ -5,7 +5,7 @@ import { useMemo, useState, type ReactNode } from 'react'
 import type { ActionInput, ActionOf } from '../../../shared/actions/index.ts'
 import type { AutomationState } from '../../../shared/model/automation.ts'
 import type { DataSource } from '../../../shared/model/backup.ts'
-import { isAvailable, type BackedData } from '../../../shared/model/backupReading.ts'
+import { isAvailable, type DataWithBackups } from '../../../shared/model/backupReading.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
@@ -14,14 +14,14 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
-import { searched } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searched.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceName } from './backupWords.ts'
 import { DestinationForm } from './DestinationForm.tsx'
 import { useBackups, useDemoBlock } from './useBackups.ts'
 import classes from './Backups.module.css'
 
-export type WantedData =
+export type BackupSelection =
   /** An empty list means all data that is not excluded. */
   | { readonly kind: 'sources'; readonly sources: readonly DataSource[] }
   | { readonly kind: 'services'; readonly names: readonly string[] }
@@ -31,7 +31,7 @@ type BackupAction = ActionOf<'backup.create'>
 
 export interface BackUpDialogProps {
   readonly connectionId: string
-  readonly wanted: WantedData
+  readonly selection: BackupSelection
   readonly control: DialogControl
   /** Edits the action of a rule instead of running a backup. */
   readonly editing?: EditedRule
@@ -45,26 +45,26 @@ interface EditedRule {
   readonly onApply: (action: BackupAction) => void
 }
 
-type Meanwhile = BackupAction['meanwhile']
+type ServiceMode = BackupAction['meanwhile']
 
-const meanwhileWords: readonly { readonly value: Meanwhile; readonly label: string }[] = [
+const SERVICE_MODE_OPTIONS: readonly { readonly value: ServiceMode; readonly label: string }[] = [
   { value: 'run', label: 'Keep services running' },
   { value: 'pause', label: 'Pause the containers that write' },
   { value: 'stop', label: 'Stop the services that write' },
 ]
 
-export function wantedWords(wanted: WantedData): string {
-  if (wanted.kind === 'stack') return wanted.name
-  const names = wanted.kind === 'services' ? wanted.names : wanted.sources.map(sourceName)
+export function describeSelection(selection: BackupSelection): string {
+  if (selection.kind === 'stack') return selection.name
+  const names = selection.kind === 'services' ? selection.names : selection.sources.map(sourceName)
   const [first = 'all data'] = names
-  return names.length < 2 ? first : `${names.length} ${wanted.kind === 'services' ? 'services' : 'items'}`
+  return names.length < 2 ? first : `${names.length} ${selection.kind === 'services' ? 'services' : 'items'}`
 }
 
-const isWanted = (wanted: WantedData, { stack, services, state, excluded }: BackedData): boolean =>
+const isSelected = (selection: BackupSelection, { stack, services, state, excluded }: DataWithBackups): boolean =>
   state !== 'unused' &&
-  (wanted.kind === 'stack'
-    ? stack === wanted.name && !excluded
-    : wanted.kind === 'services' && services.some((name) => wanted.names.includes(name)))
+  (selection.kind === 'stack'
+    ? stack === selection.name && !excluded
+    : selection.kind === 'services' && services.some((name) => selection.names.includes(name)))
 
 const DEFAULT_TEST_EVERY_DAYS = 7
 
@@ -79,7 +79,7 @@ interface BackupValues {
   readonly chosen: string | null
   readonly sources: readonly DataSource[]
   readonly stack: string | undefined
-  readonly meanwhile: Meanwhile
+  readonly meanwhile: ServiceMode
   readonly deletesOlder: boolean
   readonly copies: string | number
   readonly days: string | number
@@ -87,9 +87,9 @@ interface BackupValues {
   readonly testEveryDays: string | number
 }
 
-export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpDialogProps) {
+export function BackUpDialog({ connectionId, selection, control, editing }: BackUpDialogProps) {
   const initial = editing?.action
-  const { reading, error, again } = useBackups(connectionId)
+  const { reading, error, again: refresh } = useBackups(connectionId)
   const demoBlock = useDemoBlock(connectionId)
   const [isAdding, setAdding] = useState(false)
   const form = useFormState<BackupValues>({
@@ -111,21 +111,21 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
   const destinations = reading?.destinations ?? []
   const found = useMemo(() => {
     if (initial !== undefined) return sources
-    if (wanted.kind === 'sources') return wanted.sources
-    return (reading?.data ?? []).filter((each) => isWanted(wanted, each)).map(({ source }) => source)
-  }, [initial, sources, wanted, reading])
+    if (selection.kind === 'sources') return selection.sources
+    return (reading?.data ?? []).filter((each) => isSelected(selection, each)).map(({ source }) => source)
+  }, [initial, sources, selection, reading])
   // Without a source, a selected service would not appear in the preview or the result.
   const reportedServices = useMemo(() => {
-    if (wanted.kind !== 'services') return []
-    const covered = new Set(reading?.data.flatMap((each) => (isWanted(wanted, each) ? each.services : [])))
-    return wanted.names.filter((name) => !covered.has(name))
-  }, [wanted, reading])
+    if (selection.kind !== 'services') return []
+    const covered = new Set(reading?.data.flatMap((each) => (isSelected(selection, each) ? each.services : [])))
+    return selection.names.filter((name) => !covered.has(name))
+  }, [selection, reading])
   // The sources of selected services are resolved only once, so wait until every node has responded.
   const isFound =
-    wanted.kind === 'sources' || reading?.ended === true || (wanted.kind === 'stack' && found.length > 0)
-  const usual =
+    selection.kind === 'sources' || reading?.ended === true || (selection.kind === 'stack' && found.length > 0)
+  const defaultDestination =
     destinations.find(({ problem, copies: count }) => isAvailable(problem) && count > 0) ?? destinations[0]
-  const destination = chosen ?? usual?.name ?? ''
+  const destination = chosen ?? defaultDestination?.name ?? ''
   const keep = useMemo(
     () => (isCount(copies, 1, 1000) && isCount(days, 0, 3650) ? { copies, days } : undefined),
     [copies, days],
@@ -138,12 +138,12 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     (): BackupAction => ({
       kind: 'backup.create',
       // Naming the stack lets a rule include data that is added to it later.
-      ...(wanted.kind === 'stack' ? { sources: [], stack: wanted.name } : { sources: [...found] }),
+      ...(selection.kind === 'stack' ? { sources: [], stack: selection.name } : { sources: [...found] }),
       ...(reportedServices.length === 0 ? {} : { reportedServices }),
       destination,
       meanwhile,
     }),
-    [wanted, found, reportedServices, destination, meanwhile],
+    [selection, found, reportedServices, destination, meanwhile],
   )
   // A new rule is previewed without `keep`: it has no backups of its own to delete yet.
   const actions = useMemo<readonly [ActionInput]>(
@@ -156,7 +156,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
     return error === null ? (
       <LoadingRows label="Looking for data and destinations" rows={3} />
     ) : (
-      <ErrorNotice error={error} title="The data could not be read." onRetry={again} />
+      <ErrorNotice error={error} title="The data could not be read." onRetry={refresh} />
     )
   if (isAdding || (destinations.length === 0 && !chosen))
     return (
@@ -167,24 +167,24 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           onSaved={(name) => {
             form.set({ chosen: name })
             setAdding(false)
-            again()
+            refresh()
           }}
           onCancel={() => (destinations.length === 0 ? control.close() : setAdding(false))}
         />
       </div>
     )
   if (!isFound) return <LoadingRows label="Looking for data" rows={3} />
-  if (reading !== null && wanted.kind !== 'sources' && found.length === 0) {
+  if (reading !== null && selection.kind !== 'sources' && found.length === 0) {
     const unsupported = reading.unsupported
       .filter((mount) =>
-        wanted.kind === 'stack' ? mount.stack === wanted.name : wanted.names.includes(mount.service),
+        selection.kind === 'stack' ? mount.stack === selection.name : selection.names.includes(mount.service),
       )
       .map(({ service, target }) => `${service} at ${target}`)
     const unread = reading.nodes.flatMap(({ hostname, error: failure }) => (failure === null ? [] : hostname))
     return (
       <div className={classes.form}>
         <p className={classes.intro}>
-          No named volume or database was found for {wantedWords(wanted)}.
+          No named volume or database was found for {describeSelection(selection)}.
           {unread.length > 0 &&
             ` The volumes of ${unread.join(', ')} could not be read, so its data may be there.`}
           {unsupported.length > 0 &&
@@ -230,7 +230,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
           onChange={(value) => form.set({ stack: value ?? undefined })}
           clearable
           clearButtonProps={{ 'aria-label': 'Back up all stacks' }}
-          {...searched}
+          {...searchableSelectProps}
         />
       )}
       <div className={classes.inlineRow}>
@@ -242,7 +242,7 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
         </DisabledReason>
       </div>
       {hasSource('volume') && (
-        <Select label="While volumes are read" data={[...meanwhileWords]} {...form.select('meanwhile')} />
+        <Select label="While volumes are read" data={[...SERVICE_MODE_OPTIONS]} {...form.select('meanwhile')} />
       )}
       {!isRule && <Checkbox label="Delete older manual backups" {...form.checkbox('deletesOlder')} />}
       {hasRetention && (
@@ -300,9 +300,9 @@ export function BackUpDialog({ connectionId, wanted, control, editing }: BackUpD
       onLater={setRule}
       onTitle={control.setTitle}
       onClose={control.close}
-      confirm={`Back up ${wantedWords(wanted)}`}
-      provisional={`Back up ${wantedWords(wanted)}`}
-      asked={isValid}
+      confirm={`Back up ${describeSelection(selection)}`}
+      provisional={`Back up ${describeSelection(selection)}`}
+      isReady={isValid}
     >
       {fields}
     </ActionForm>

@@ -2,21 +2,21 @@
 import { Button, Menu } from '@mantine/core'
 import { IconArchive, IconMapPin } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { isAvailable, type BackedData, type BackupsReading } from '../../../shared/model/backupReading.ts'
+import { isAvailable, type DataWithBackups, type BackupOverview } from '../../../shared/model/backupReading.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ListPage } from '../../ui/ListPage.tsx'
 import type { Facet, RowReason } from '../../ui/table/column.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { NodesMissing } from '../nodes/NodesMissing.tsx'
-import { readingWords } from '../nodes/nodeWords.ts'
+import { UnreachableNodesNotice } from '../nodes/NodesMissing.tsx'
+import { formatReadProgress } from '../nodes/nodeWords.ts'
 import { StorageTabs } from '../storage/StorageTabs.tsx'
 import { openAcceptSize } from './AcceptSizeDialog.tsx'
 import { backupColumns } from './backupColumns.tsx'
-import { hasSizeWarning, idOf, lastGood, stateOrder, stateWords } from './backupWords.ts'
+import { hasSizeWarning, idOf, findLastGoodBackup, stateOrder, getDataStatus } from './backupWords.ts'
 import { openDestinations } from './DestinationsDialog.tsx'
 import { openRemoveBackups } from './RemoveBackupsDialog.tsx'
 import { openRestore } from './RestoreDialog.tsx'
@@ -26,15 +26,15 @@ import { useBackups } from './useBackups.ts'
 import { useRestoreLink } from './useRestoreLink.tsx'
 import classes from './Backups.module.css'
 
-const nameOf = ({ name }: BackedData): string => name
+const nameOf = ({ name }: DataWithBackups): string => name
 const byState = { column: 'state', descending: false } as const
-const noData: readonly BackedData[] = []
-const facets: readonly Facet<BackedData>[] = [
+const noData: readonly DataWithBackups[] = []
+const facets: readonly Facet<DataWithBackups>[] = [
   {
     id: 'state',
     label: 'Status',
     kind: 'menu',
-    of: (data) => stateWords(data).word,
+    of: (data) => getDataStatus(data).word,
     order: stateOrder,
   },
   { id: 'stack', label: 'Stack', kind: 'menu', of: ({ stack }) => stack ?? 'none' },
@@ -45,28 +45,28 @@ const facets: readonly Facet<BackedData>[] = [
     of: ({ copies }) => (copies.length === 0 ? 'nowhere' : copies.map(({ destination }) => destination)),
   },
 ]
-const reasonOf = (data: BackedData): RowReason | null =>
-  data.why === null ? null : { status: stateWords(data).status, text: data.why }
+const reasonOf = (data: DataWithBackups): RowReason | null =>
+  data.why === null ? null : { status: getDataStatus(data).status, text: data.why }
 
 const rowMenu = (onAcceptSize: RowItemsProps['onAcceptSize']) => ({
-  label: ({ name }: BackedData) => `Actions on ${name}`,
-  items: (data: BackedData) => <RowItems data={data} onAcceptSize={onAcceptSize} />,
+  label: ({ name }: DataWithBackups) => `Actions on ${name}`,
+  items: (data: DataWithBackups) => <RowItems data={data} onAcceptSize={onAcceptSize} />,
 })
 
 export function BackupsPage() {
   const connectionId = useConnectionId()
-  const { reading, error, again } = useBackups(connectionId)
+  const { reading, error, again: refresh } = useBackups(connectionId)
   const backUp = useBackUp()
   const blocked = useBlocked()
-  const restore = useCallback((data: BackedData) => openRestore(connectionId, data), [connectionId])
+  const restore = useCallback((data: DataWithBackups) => openRestore(connectionId, data), [connectionId])
   useRestoreLink(connectionId, reading)
   const acceptSize = useCallback(
-    (data: BackedData) => openAcceptSize(connectionId, data, again),
-    [connectionId, again],
+    (data: DataWithBackups) => openAcceptSize(connectionId, data, refresh),
+    [connectionId, refresh],
   )
   const menu = useMemo(() => rowMenu(acceptSize), [acceptSize])
   const backUpRows = useCallback(
-    (rows: readonly BackedData[]) => backUp({ kind: 'sources', sources: rows.map(({ source }) => source) }),
+    (rows: readonly DataWithBackups[]) => backUp({ kind: 'sources', sources: rows.map(({ source }) => source) }),
     [backUp],
   )
   const columns = useMemo(
@@ -80,15 +80,15 @@ export function BackupsPage() {
     [blocked, backUpRows, acceptSize, restore],
   )
   const bulk = useCallback(
-    (rows: readonly BackedData[]) => {
-      const present = rows.filter(({ state }) => state !== 'unused')
+    (rows: readonly DataWithBackups[]) => {
+      const inUse = rows.filter(({ state }) => state !== 'unused')
       return (
         <DisabledReason
           reason={
-            blocked ?? (present.length === 0 ? 'The selected data is not in use in this cluster' : null)
+            blocked ?? (inUse.length === 0 ? 'The selected data is not in use in this cluster' : null)
           }
         >
-          <Button size="xs" variant="default" onClick={() => backUpRows(present)}>
+          <Button size="xs" variant="default" onClick={() => backUpRows(inUse)}>
             Back up…
           </Button>
         </DisabledReason>
@@ -96,7 +96,7 @@ export function BackupsPage() {
     },
     [blocked, backUpRows],
   )
-  const isFirst = reading === null || (!reading.ended && reading.data.length === 0)
+  const isLoading = reading === null || (!reading.ended && reading.data.length === 0)
   const hasDestination = (reading?.destinations.length ?? 0) > 0
   return (
     <ListPage
@@ -116,14 +116,14 @@ export function BackupsPage() {
       bulk={bulk}
       error={error}
       errorTitle="The backups could not be read."
-      onRetry={again}
-      loading={isFirst ? readingWords(reading?.nodes ?? []) : null}
+      onRetry={refresh}
+      loading={isLoading ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
         <>
           <Button
             variant="default"
             leftSection={<IconMapPin size={14} stroke={1.6} aria-hidden />}
-            onClick={() => openDestinations(connectionId, again)}
+            onClick={() => openDestinations(connectionId, refresh)}
           >
             Destinations…
           </Button>
@@ -142,7 +142,7 @@ export function BackupsPage() {
           title="No backups yet."
           action={
             hasDestination ? undefined : (
-              <Button onClick={() => openDestinations(connectionId, again, true)}>Add a destination…</Button>
+              <Button onClick={() => openDestinations(connectionId, refresh, true)}>Add a destination…</Button>
             )
           }
         >
@@ -152,24 +152,24 @@ export function BackupsPage() {
       }
     >
       {reading !== null && (
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={refresh} />
       )}
       {reading !== null && <UnsupportedMounts mounts={reading.unsupported} />}
       {reading !== null && reading.data.length > 0 && (
-        <Summary reading={reading} onChoose={() => openDestinations(connectionId, again, true)} />
+        <Summary reading={reading} onChoose={() => openDestinations(connectionId, refresh, true)} />
       )}
     </ListPage>
   )
 }
 
 interface RowItemsProps {
-  readonly data: BackedData
-  readonly onAcceptSize: (data: BackedData) => void
+  readonly data: DataWithBackups
+  readonly onAcceptSize: (data: DataWithBackups) => void
 }
 
 function RowItems({ data, onAcceptSize }: RowItemsProps) {
   const connectionId = useConnectionId()
-  const act = useAct()
+  const act = useActionDialog()
   const backUp = useBackUp()
   const blocked = useBlocked()
   const { name, state, copies } = data
@@ -209,17 +209,17 @@ function RowItems({ data, onAcceptSize }: RowItemsProps) {
   )
 }
 
-function Summary({ reading, onChoose }: { readonly reading: BackupsReading; readonly onChoose: () => void }) {
+function Summary({ reading, onChoose }: { readonly reading: BackupOverview; readonly onChoose: () => void }) {
   const { data, destinations } = reading
-  const wanted = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
-  const backed = wanted.filter(
-    (each) => lastGood(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
+  const expected = data.filter(({ state }) => state !== 'unused' && state !== 'excluded')
+  const backedUp = expected.filter(
+    (each) => findLastGoodBackup(each) !== undefined && !['untrusted', 'damaged', 'undersized'].includes(each.state),
   )
   const broken = destinations.filter(({ problem }) => problem !== null)
   return (
     <div className={classes.status} role="status">
       <span>
-        {backed.length} of {wanted.length} backed up
+        {backedUp.length} of {expected.length} backed up
       </span>
       {destinations.length === 0 && (
         <Button size="xs" variant="subtle" onClick={onChoose}>

@@ -14,14 +14,14 @@ import {
   fieldOf,
   formOf,
   readForm,
-  spreadForm,
+  expandForm,
   type ConnectionForm,
 } from '../connections/connectionForm.ts'
-import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from '../connections/FirstContactDialog.tsx'
 import { HopFields } from '../connections/HopFields.tsx'
 import { hostKeyOf } from '../connections/hostKeyDetails.ts'
 import { JumpFields } from '../connections/JumpFields.tsx'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretsKept.ts'
 import dialog from '../connections/Dialog.module.css'
 
 export interface DestinationFormProps {
@@ -40,7 +40,7 @@ type Kind = (typeof kinds)[number]['value']
 
 type Draft = ReturnType<typeof destinationDraft.parse>
 
-interface Typed {
+interface DestinationValues {
   readonly kind: Kind
   readonly name: string
   readonly path: string
@@ -60,20 +60,20 @@ type TextField = 'path' | 'url' | 'region' | 'bucket' | 'folder' | 'accessKey'
 
 export function DestinationForm({ destination, onSaved, onCancel }: DestinationFormProps) {
   const client = useClient()
-  const kept = useSecretsKept()
+  const secretStorageNote = useSecretStorageNote()
   const isNew = destination === null
   const form = useFormState({
-    initial: typedOf(destination),
-    validate: (values) => read(values, destination),
+    initial: toFormValues(destination),
+    validate: (values) => validateValues(values, destination),
     showErrors: 'onSubmit',
-    normalize: (values) => ({ ...values, ssh: spreadForm(values.ssh) }),
+    normalize: (values) => ({ ...values, ssh: expandForm(values.ssh) }),
     toFieldErrors: ({ code, field, message, hint }) =>
       field === undefined
         ? null
-        : { [placeOf(field)]: code === 'input.invalid' ? `${message} ${hint}` : message },
+        : { [toFormField(field)]: code === 'input.invalid' ? `${message} ${hint}` : message },
   })
-  const { values: typed, errors, failure, set } = form
-  const { kind } = typed
+  const { values: formValues, errors, failure, set } = form
+  const { kind } = formValues
   const save = async (draft: Draft) => {
     const saved = await client.backups.saveDestination({ ...draft, isNew })
     onSaved(saved.name)
@@ -114,10 +114,10 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         <>
           <fieldset className={dialog.group}>
             <HopFields
-              hop={typed.ssh.target}
-              onChange={(target) => set({ ssh: { ...typed.ssh, target } })}
+              hop={formValues.ssh.target}
+              onChange={(target) => set({ ssh: { ...formValues.ssh, target } })}
               onJump={(jump, target) =>
-                set({ ssh: { ...typed.ssh, target, jump: [...typed.ssh.jump, ...jump] } })
+                set({ ssh: { ...formValues.ssh, target, jump: [...formValues.ssh.jump, ...jump] } })
               }
               errors={errors}
               path="target"
@@ -126,8 +126,8 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           </fieldset>
           {text('path', 'Remote folder', '/srv/backups')}
           <JumpFields
-            jump={typed.ssh.jump}
-            onChange={(jump) => set({ ssh: { ...typed.ssh, jump } })}
+            jump={formValues.ssh.jump}
+            onChange={(jump) => set({ ssh: { ...formValues.ssh, jump } })}
             errors={errors}
             secretKnown={!isNew}
           />
@@ -154,7 +154,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         </>
       )}
       {!isEncrypted && <Switch label="Encrypt backups with a passphrase" {...form.checkbox('encrypts')} />}
-      {(typed.encrypts || isEncrypted) && (
+      {(formValues.encrypts || isEncrypted) && (
         <PasswordInput
           label="Passphrase"
           description={
@@ -168,7 +168,7 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
           visibilityToggleButtonProps={{ 'aria-label': 'Show the passphrase' }}
         />
       )}
-      {typed.encrypts && (
+      {formValues.encrypts && (
         <PasswordInput
           label="Repeat the passphrase"
           {...form.text('repeatedPassphrase')}
@@ -180,8 +180,8 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         <ErrorNotice error={failure} title="The destination was not saved." />
       )}
       {hostKey !== null && (
-        <FirstContactDialog
-          name={typed.name.trim() || hostKey.host}
+        <VerifyHostKeyDialog
+          name={formValues.name.trim() || hostKey.host}
           hostKey={hostKey}
           onClose={() => form.setFailure(null)}
           onTrusted={() => form.submit(save)}
@@ -192,17 +192,17 @@ export function DestinationForm({ destination, onSaved, onCancel }: DestinationF
         submitLabel={isNew ? 'Add destination' : 'Save'}
         isPending={form.isPending}
         note={
-          kind === 'folder' && !typed.encrypts
+          kind === 'folder' && !formValues.encrypts
             ? 'Swarmdeck tests the folder by writing, reading and removing a small file.'
-            : kept &&
-              `${kind === 'folder' ? 'Passphrase' : 'Credentials'}: ${kept.charAt(0).toLowerCase()}${kept.slice(1)}`
+            : secretStorageNote &&
+              `${kind === 'folder' ? 'Passphrase' : 'Credentials'}: ${secretStorageNote.charAt(0).toLowerCase()}${secretStorageNote.slice(1)}`
         }
       />
     </form>
   )
 }
 
-function typedOf(destination: DestinationState | null): Typed {
+function toFormValues(destination: DestinationState | null): DestinationValues {
   const place = destination?.place
   const s3 = place?.kind === 's3' ? place : null
   return {
@@ -225,10 +225,10 @@ function typedOf(destination: DestinationState | null): Typed {
   }
 }
 
-function read(typed: Typed, destination: DestinationState | null): Validated<Draft> {
-  const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = typed
+function validateValues(formValues: DestinationValues, destination: DestinationState | null): Validated<Draft> {
+  const { kind, name, path, url, region, bucket, folder, accessKey, secretKey, passphrase } = formValues
   const before = destination?.place.kind === 'ssh' ? destination.place.endpoint : undefined
-  const ssh = kind === 'ssh' ? readForm({ ...typed.ssh, name: 'destination' }, before) : null
+  const ssh = kind === 'ssh' ? readForm({ ...formValues.ssh, name: 'destination' }, before) : null
   const place =
     kind === 'folder'
       ? { kind, path }
@@ -239,20 +239,20 @@ function read(typed: Typed, destination: DestinationState | null): Validated<Dra
     name,
     place,
     ...(kind === 's3' && secretKey !== '' ? { secretKey } : {}),
-    ...(typed.encrypts || (destination?.encrypted === true && passphrase !== '') ? { passphrase } : {}),
+    ...(formValues.encrypts || (destination?.encrypted === true && passphrase !== '') ? { passphrase } : {}),
   })
   const errors: Record<string, string> = ssh !== null && 'errors' in ssh ? { ...ssh.errors } : {}
-  for (const { path: at, message } of parsed.error?.issues ?? []) {
-    const field = placeOf(at.join('.'))
+  for (const { path: issuePath, message } of parsed.error?.issues ?? []) {
+    const field = toFormField(issuePath.join('.'))
     if (field !== 'ssh') errors[field] ??= message
   }
-  if (typed.encrypts && typed.repeatedPassphrase !== passphrase)
+  if (formValues.encrypts && formValues.repeatedPassphrase !== passphrase)
     errors['repeatedPassphrase'] = 'The passphrases do not match.'
   return parsed.success && Object.keys(errors).length === 0 ? { data: parsed.data } : { errors }
 }
 
 /** Maps a field path from the main process, such as `place.bucket`, to the form's field name. */
-function placeOf(field: string): string {
+function toFormField(field: string): string {
   const path = field.replace(/^place\./, '').split('.')
   if (path[0] !== 'endpoint') return path[0] ?? 'name'
   return path.length === 1 ? 'ssh' : fieldOf('ssh', path)

@@ -10,24 +10,24 @@ import { formatBytes, formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { Barred } from '../../ui/Barred.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
+import { DisabledFieldset } from '../../ui/Barred.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import typography from '../../ui/typography.module.css'
-import { useProgramBlock } from '../actions/useBlocked.ts'
-import { placeWords } from './backupWords.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { formatLocation } from './backupWords.ts'
 import { DestinationForm } from './DestinationForm.tsx'
 import { useDemoBlock } from './useBackups.ts'
 import classes from './Backups.module.css'
 
 const destinationsKey = ['backupDestinations'] as const
 
-export function openDestinations(connectionId: string, onChanged: () => void, isFirst = false): void {
+export function openDestinations(connectionId: string, onChanged: () => void, startWithForm = false): void {
   openDialog(
-    isFirst ? 'Where to keep backups' : 'Destinations',
+    startWithForm ? 'Where to keep backups' : 'Destinations',
     ({ close }) => (
-      <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} isFirst={isFirst} />
+      <Destinations connectionId={connectionId} onChanged={onChanged} onClose={close} startWithForm={startWithForm} />
     ),
     600,
   )
@@ -37,10 +37,10 @@ interface DestinationsProps {
   readonly connectionId: string
   readonly onChanged: () => void
   readonly onClose: () => void
-  readonly isFirst: boolean
+  readonly startWithForm: boolean
 }
 
-function Destinations({ connectionId, onChanged, onClose, isFirst }: DestinationsProps) {
+function Destinations({ connectionId, onChanged, onClose, startWithForm }: DestinationsProps) {
   const client = useClient()
   const queryClient = useQueryClient()
   const list = useQuery({
@@ -48,11 +48,11 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
     queryFn: () => client.backups.destinations({ connectionId }),
   })
   const demoBlock = useDemoBlock(connectionId)
-  const blocked = useProgramBlock() ?? demoBlock
+  const blocked = useGlobalRoleBlock() ?? demoBlock
   const [edited, setEdited] = useState<DestinationState | 'new' | null>(
-    isFirst && blocked === null ? 'new' : null,
+    startWithForm && blocked === null ? 'new' : null,
   )
-  const changed = () => {
+  const handleChange = () => {
     void queryClient.invalidateQueries({ queryKey: destinationsKey })
     onChanged()
   }
@@ -61,11 +61,11 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
       <DestinationForm
         destination={edited === 'new' ? null : edited}
         onSaved={() => {
-          changed()
-          if (isFirst) onClose()
+          handleChange()
+          if (startWithForm) onClose()
           else setEdited(null)
         }}
-        onCancel={() => (isFirst ? onClose() : setEdited(null))}
+        onCancel={() => (startWithForm ? onClose() : setEdited(null))}
       />
     )
   return (
@@ -74,7 +74,7 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
       {list.isPending && <LoadingRows label="Loading destinations" rows={2} />}
       {list.data?.length === 0 && <p className={classes.intro}>No destinations yet.</p>}
       {list.data !== undefined && list.data.length > 0 && (
-        <Barred reason={blocked}>
+        <DisabledFieldset reason={blocked}>
           <ul className={classes.destinations} aria-label="Destinations">
             {list.data.map((each) => (
               <Destination
@@ -82,12 +82,12 @@ function Destinations({ connectionId, onChanged, onClose, isFirst }: Destination
                 destination={each}
                 onEdit={() => setEdited(each)}
                 onRemove={() => {
-                  client.backups.removeDestination({ name: each.name }).then(changed).catch(tellFailure)
+                  client.backups.removeDestination({ name: each.name }).then(handleChange).catch(notifyError)
                 }}
               />
             ))}
           </ul>
-        </Barred>
+        </DisabledFieldset>
       )}
       <div className={classes.footer}>
         <span className={classes.note} />
@@ -112,8 +112,8 @@ interface DestinationProps {
 
 function Destination({ destination, onEdit, onRemove }: DestinationProps) {
   const { name, encrypted, problem, seenAt, copies, storedBytes } = destination
-  const [isAsking, setAsking] = useState(false)
-  if (isAsking)
+  const [isConfirming, setConfirming] = useState(false)
+  if (isConfirming)
     return (
       <li>
         <div className={classes.destination} role="alert">
@@ -123,7 +123,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
             {encrypted && ' The saved passphrase is deleted. Without it, the backups cannot be restored.'}
           </span>
         </div>
-        <Button key="keep" size="xs" variant="default" onClick={() => setAsking(false)} autoFocus>
+        <Button key="keep" size="xs" variant="default" onClick={() => setConfirming(false)} autoFocus>
           Keep
         </Button>
         <Button key="remove" size="xs" color="red" aria-label={`Remove ${name}`} onClick={onRemove}>
@@ -135,7 +135,7 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
     <li>
       <div className={classes.destination}>
         <strong>{name}</strong>
-        <span>{placeWords(destination)}</span>
+        <span>{formatLocation(destination)}</span>
         <span className={typography.faint}>
           {copies === 0 ? 'No backups' : `${formatPlural(copies, 'backup')}, ${formatBytes(storedBytes)}`}
           {encrypted && ', encrypted'}
@@ -146,15 +146,15 @@ function Destination({ destination, onEdit, onRemove }: DestinationProps) {
           )}
         </span>
         {problem !== null && (
-          <StatusWord status="bad">
+          <StatusLabel status="bad">
             {problem.message} {problem.hint}
-          </StatusWord>
+          </StatusLabel>
         )}
       </div>
       <Button size="xs" variant="default" aria-label={`Edit ${name}`} onClick={onEdit}>
         Edit…
       </Button>
-      <Button size="xs" variant="default" aria-label={`Remove ${name}`} onClick={() => setAsking(true)}>
+      <Button size="xs" variant="default" aria-label={`Remove ${name}`} onClick={() => setConfirming(true)}>
         Remove…
       </Button>
     </li>

@@ -1,17 +1,17 @@
 // Lists every backup of one volume or database with its origin and condition, and removes the selected ones.
 import { Button, Checkbox } from '@mantine/core'
 import { useState } from 'react'
-import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupReading.ts'
 import { formatBytes, formatExact, formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { useAct } from '../actions/useAct.tsx'
-import { copyStatus } from './backupWords.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
+import { getBackupStatus } from './backupWords.ts'
 import classes from './Backups.module.css'
 
 const ORIGINS = { rule: 'by a rule', manual: 'manual', legacy: 'earlier version' } as const
 
-export const openRemoveBackups = (connectionId: string, data: BackedData): void =>
+export const openRemoveBackups = (connectionId: string, data: DataWithBackups): void =>
   openDialog(
     `Remove backups of ${data.name}`,
     ({ close }) => <RemoveBackups connectionId={connectionId} data={data} onClose={close} />,
@@ -20,13 +20,13 @@ export const openRemoveBackups = (connectionId: string, data: BackedData): void 
 
 interface RemoveBackupsProps {
   readonly connectionId: string
-  readonly data: BackedData
+  readonly data: DataWithBackups
   readonly onClose: () => void
 }
 
 function RemoveBackups({ connectionId, data: { name, copies }, onClose }: RemoveBackupsProps) {
-  const act = useAct(connectionId)
-  const [selected, setSelected] = useState<readonly CopySummary[]>([])
+  const act = useActionDialog(connectionId)
+  const [selected, setSelected] = useState<readonly BackupSummary[]>([])
   const remove = (): void => {
     onClose()
     act({
@@ -42,22 +42,22 @@ function RemoveBackups({ connectionId, data: { name, copies }, onClose }: Remove
         </p>
       )}
       <div className={classes.backupList} role="group" aria-label="Backups">
-        {copies.map((copy) => {
-          const status = copyStatus(copy)
-          const isSelected = selected.includes(copy)
+        {copies.map((backup) => {
+          const status = getBackupStatus(backup)
+          const isSelected = selected.includes(backup)
           return (
-            <label key={`${copy.destination} ${copy.path}`} className={classes.backupRow}>
+            <label key={`${backup.destination} ${backup.path}`} className={classes.backupRow}>
               <input
                 type="checkbox"
                 checked={isSelected}
                 onChange={() =>
-                  setSelected(isSelected ? selected.filter((each) => each !== copy) : [...selected, copy])
+                  setSelected(isSelected ? selected.filter((each) => each !== backup) : [...selected, backup])
                 }
               />
-              <span className={classes.timestamp}>{formatExact(copy.createdAt)}</span>
-              {status !== null && <StatusWord status={status.status}>{status.word}</StatusWord>}
+              <span className={classes.timestamp}>{formatExact(backup.createdAt)}</span>
+              {status !== null && <StatusLabel status={status.status}>{status.word}</StatusLabel>}
               <span>
-                {[copy.origin && ORIGINS[copy.origin], formatBytes(copy.bytes), copy.destination]
+                {[backup.origin && ORIGINS[backup.origin], formatBytes(backup.bytes), backup.destination]
                   .filter(Boolean)
                   .join(' · ')}
               </span>

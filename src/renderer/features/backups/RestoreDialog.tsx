@@ -3,23 +3,23 @@ import { Button, Checkbox, Select, TextInput } from '@mantine/core'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
-import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupReading.ts'
 import { useLiveCluster } from '../../api/cluster.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
-import { searched } from '../../ui/searched.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { searchableSelectProps } from '../../ui/searched.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import typography from '../../ui/typography.module.css'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { validateAction } from '../actions/validateAction.ts'
-import { copyStatus, kindWords } from './backupWords.ts'
+import { getBackupStatus, formatDataKind } from './backupWords.ts'
 import { restoreDefaults } from './restoreDefaults.ts'
 import classes from './Backups.module.css'
 
-export const openRestore = (connectionId: string, data: BackedData): void =>
+export const openRestore = (connectionId: string, data: DataWithBackups): void =>
   openDialog(
     `Restore ${data.name}`,
     (control) => <RestoreDialog connectionId={connectionId} data={data} control={control} />,
@@ -28,7 +28,7 @@ export const openRestore = (connectionId: string, data: BackedData): void =>
 
 interface RestoreDialogProps {
   readonly connectionId: string
-  readonly data: BackedData
+  readonly data: DataWithBackups
   readonly control: DialogControl
 }
 
@@ -41,56 +41,56 @@ interface RestoreValues {
   readonly move: boolean
 }
 
-const keyOf = ({ destination, path }: CopySummary): string => `${destination} ${path}`
+const keyOf = ({ destination, path }: BackupSummary): string => `${destination} ${path}`
 
 /** For example, `23dec`. */
-const dayIn = (iso: string): string =>
+const formatDaySuffix = (iso: string): string =>
   new Date(iso)
     .toLocaleDateString('en-GB', { day: 'numeric', month: 'short' })
     .replaceAll(' ', '')
     .toLowerCase()
 
-function BackupStatus({ copy }: { readonly copy: CopySummary }) {
-  const shown = copyStatus(copy)
+function BackupStatus({ backup }: { readonly backup: BackupSummary }) {
+  const shown = getBackupStatus(backup)
   if (shown === null) return null
   return (
-    <span title={copy.tested?.detail}>
-      <StatusWord status={shown.status}>{shown.word}</StatusWord>
+    <span title={backup.tested?.detail}>
+      <StatusLabel status={shown.status}>{shown.word}</StatusLabel>
     </span>
   )
 }
 
 function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
   const { name, copies, state } = data
-  const act = useAct(connectionId)
-  const picture = useLiveCluster(connectionId)?.get()
-  const nodes = [...(picture?.nodes ?? [])]
+  const act = useActionDialog(connectionId)
+  const cluster = useLiveCluster(connectionId)?.get()
+  const nodes = [...(cluster?.nodes ?? [])]
   // Includes services whose data is gone, because a service on a lost node needs a restore the most.
-  const users = (picture?.services ?? []).filter((service) => data.services.includes(service.name))
+  const users = (cluster?.services ?? []).filter((service) => data.services.includes(service.name))
   const services = users.map((service) => service.name).join(', ')
   // Computed once, so that a change in the cluster does not change the form while the user reads it.
   const [defaults] = useState(() => restoreDefaults(data, users, nodes))
-  const first = defaults.copy
+  const first = defaults.backup
   const ready = nodes.filter((each) => each.state === 'ready').map(({ hostname }) => hostname)
   const form = useFormState<RestoreValues>({
     initial: { chosen: '', isInPlace: false, volume: null, node: '', move: defaults.move },
     suggested: { chosen: first === undefined ? '' : keyOf(first), node: defaults.node ?? ready[0] ?? '' },
   })
   const { chosen, isInPlace, node, move } = form.values
-  const copy = copies.find((each) => keyOf(each) === chosen) ?? first
-  if (copy === undefined) return null
-  const volume = form.values.volume ?? `${name}-${dayIn(copy.createdAt)}`
+  const backup = copies.find((each) => keyOf(each) === chosen) ?? first
+  if (backup === undefined) return null
+  const volume = form.values.volume ?? `${name}-${formatDaySuffix(backup.createdAt)}`
   const action: ActionInput = {
     kind: 'backup.restore',
-    destination: copy.destination,
-    copy: copy.path,
+    destination: backup.destination,
+    copy: backup.path,
     name,
     into: isInPlace ? { kind: 'inPlace' } : { kind: 'newVolume', volume, node, move },
   }
   const { errors } = validateAction(action)
   const isUsed = services !== ''
   const isShare = typeof data.share === 'string'
-  const lastFull = copy.undersized === true ? copies.find((each) => each.protected === true) : undefined
+  const lastFull = backup.undersized === true ? copies.find((each) => each.protected === true) : undefined
   const newest = copies.find(isUsable)
   return (
     <DraftActionForm
@@ -109,42 +109,42 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
           </legend>
           <div className={classes.backupList} tabIndex={-1}>
             {copies.map((each) => (
-              <label key={keyOf(each)} className={classes.backupRow} data-chosen={each === copy || undefined}>
+              <label key={keyOf(each)} className={classes.backupRow} data-chosen={each === backup || undefined}>
                 <input
                   type="radio"
                   name="copy"
-                  checked={each === copy}
+                  checked={each === backup}
                   onChange={() => form.set({ chosen: keyOf(each) })}
                   data-autofocus={each === first || undefined}
                 />
                 <span className={classes.timestamp}>{formatExact(each.createdAt)}</span>
-                <BackupStatus copy={each} />
+                <BackupStatus backup={each} />
                 <span>{formatBytes(each.bytes)}</span>
               </label>
             ))}
           </div>
           <span className={typography.faint}>
-            {kindWords(data)}, stored in {copy.destination}. Restoring does not change the backup.
+            {formatDataKind(data)}, stored in {backup.destination}. Restoring does not change the backup.
           </span>
-          {copy.undersized === true && (
-            <StatusWord status="warn">
+          {backup.undersized === true && (
+            <StatusLabel status="warn">
               {lastFull === undefined
                 ? 'This backup is unusually small'
                 : `Unusually small. The last full backup is from ${formatExact(lastFull.createdAt)}`}
-            </StatusWord>
+            </StatusLabel>
           )}
-          {newest !== undefined && newest.createdAt > copy.createdAt && (
-            <StatusWord status="warn">A newer backup exists</StatusWord>
+          {newest !== undefined && newest.createdAt > backup.createdAt && (
+            <StatusLabel status="warn">A newer backup exists</StatusLabel>
           )}
-          {copy.tested === undefined && isUsable(copy) && (
+          {backup.tested === undefined && isUsable(backup) && (
             <span className={classes.inlineRow}>
-              <StatusWord status="warn">This backup has never been restored</StatusWord>
+              <StatusLabel status="warn">This backup has never been restored</StatusLabel>
               <Button
                 size="xs"
                 variant="default"
                 onClick={() => {
                   control.close()
-                  act({ kind: 'backup.test', destination: copy.destination, copy: copy.path, name })
+                  act({ kind: 'backup.test', destination: backup.destination, copy: backup.path, name })
                 }}
               >
                 Test it first…
@@ -181,7 +181,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
                   error={errors?.['into.volume']}
                   {...plainText}
                 />
-                <Select label="Node" data={[...new Set(ready)]} {...form.select('node')} {...searched} />
+                <Select label="Node" data={[...new Set(ready)]} {...form.select('node')} {...searchableSelectProps} />
               </div>
               {isUsed && <Checkbox label={`Then move ${services} to it`} {...form.checkbox('move')} />}
             </>
@@ -198,7 +198,7 @@ function RestoreDialog({ connectionId, data, control }: RestoreDialogProps) {
               <b>In place</b>
               <small>
                 {state === 'unreached'
-                  ? `${data.node ?? copy.node} cannot be reached.`
+                  ? `${data.node ?? backup.node} cannot be reached.`
                   : isUsed
                     ? `Replaces the current data of ${services}. The earlier data is kept in ${isShare ? 'a hidden folder on the share' : 'another volume'}.`
                     : 'No service in this cluster currently uses this data.'}

@@ -1,42 +1,42 @@
 import { Button } from '@mantine/core'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import typography from '../../ui/typography.module.css'
-import { keptIn, kindWords, lastGood, lastTest, stateOrder, stateWords } from './backupWords.ts'
+import { formatDestinations, formatDataKind, findLastGoodBackup, findLastTest, stateOrder, getDataStatus } from './backupWords.ts'
 import classes from './Backups.module.css'
 
-interface Deeds {
+interface ColumnActions {
   /** Why the actions are disabled, or null if they are enabled. */
   readonly blocked: string | null
-  readonly onBackUp: (data: BackedData) => void
-  readonly onAcceptSize: (data: BackedData) => void
-  readonly onRestore: (data: BackedData) => void
+  readonly onBackUp: (data: DataWithBackups) => void
+  readonly onAcceptSize: (data: DataWithBackups) => void
+  readonly onRestore: (data: DataWithBackups) => void
 }
 
-const sizeOf = ({ sizeBytes, copies }: BackedData): number | null => copies[0]?.bytes ?? sizeBytes
+const sizeOf = ({ sizeBytes, copies }: DataWithBackups): number | null => copies[0]?.bytes ?? sizeBytes
 
 export const backupColumns = ({
   blocked,
   onBackUp,
   onAcceptSize,
   onRestore,
-}: Deeds): readonly Column<BackedData>[] => [
+}: ColumnActions): readonly Column<DataWithBackups>[] => [
   {
     id: 'state',
     label: 'Status',
     width: 116,
     hideable: false,
-    sortBy: (data) => stateOrder.indexOf(stateWords(data).word),
+    sortBy: (data) => stateOrder.indexOf(getDataStatus(data).word),
     cell: (data) => {
-      const { status, word } = stateWords(data)
+      const { status, word } = getDataStatus(data)
       return (
         <span title={data.excluded ? 'Excluded by its label swarmdeck.backup=false' : undefined}>
-          <StatusWord status={status}>{word}</StatusWord>
+          <StatusLabel status={status}>{word}</StatusLabel>
         </span>
       )
     },
@@ -60,11 +60,11 @@ export const backupColumns = ({
     id: 'kind',
     label: 'Kind',
     width: 150,
-    characters: (data) => kindWords(data).length + 2,
+    characters: (data) => formatDataKind(data).length + 2,
     priority: 2,
-    sortBy: kindWords,
-    text: kindWords,
-    cell: kindWords,
+    sortBy: formatDataKind,
+    text: formatDataKind,
+    cell: formatDataKind,
   },
   {
     id: 'last',
@@ -72,9 +72,9 @@ export const backupColumns = ({
     width: 90,
     align: 'right',
     highestFirst: true,
-    sortBy: (data) => lastGood(data)?.createdAt ?? null,
+    sortBy: (data) => findLastGoodBackup(data)?.createdAt ?? null,
     cell: (data) => {
-      const good = lastGood(data)
+      const good = findLastGoodBackup(data)
       return good === undefined ? <Dash label="never" /> : <RelativeTime at={good.createdAt} suffix="ago" />
     },
   },
@@ -94,10 +94,10 @@ export const backupColumns = ({
     id: 'kept',
     label: 'Destination',
     width: 110,
-    characters: (data) => keptIn(data).length,
-    sortBy: (data) => keptIn(data) || null,
-    text: keptIn,
-    cell: (data) => keptIn(data) || <Dash label="nowhere" />,
+    characters: (data) => formatDestinations(data).length,
+    sortBy: (data) => formatDestinations(data) || null,
+    text: formatDestinations,
+    cell: (data) => formatDestinations(data) || <Dash label="nowhere" />,
   },
   {
     id: 'copies',
@@ -114,9 +114,9 @@ export const backupColumns = ({
     width: 110,
     priority: 1,
     highestFirst: true,
-    sortBy: (data) => lastTest(data)?.at ?? null,
+    sortBy: (data) => findLastTest(data)?.at ?? null,
     cell: (data) => {
-      const test = lastTest(data)
+      const test = findLastTest(data)
       if (test === undefined) return data.copies.length === 0 ? <Dash label="no backup" /> : 'never'
       return (
         <span title={test.detail}>

@@ -1,10 +1,10 @@
 // Labels and formatting for backups and the data they cover.
 import { isUsable, type DataKind, type DataSource } from '../../../shared/model/backup.ts'
-import type { BackedData, CopySummary, DestinationState } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupSummary, DestinationState } from '../../../shared/model/backupReading.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 
-const states: Readonly<Record<BackedData['state'], StatusAndWord>> = {
+const states: Readonly<Record<DataWithBackups['state'], LabeledStatus>> = {
   none: { status: 'bad', word: 'No backup' },
   untrusted: { status: 'bad', word: 'Test failed' },
   damaged: { status: 'bad', word: 'Damaged' },
@@ -15,27 +15,27 @@ const states: Readonly<Record<BackedData['state'], StatusAndWord>> = {
   excluded: { status: 'idle', word: 'Excluded' },
   unused: { status: 'idle', word: 'Not in use' },
 }
-const OTHER_SWARM: StatusAndWord = { status: 'idle', word: 'Other swarm' }
-export const stateWords = ({ state, cluster }: Pick<BackedData, 'state' | 'cluster'>): StatusAndWord =>
+const OTHER_SWARM: LabeledStatus = { status: 'idle', word: 'Other swarm' }
+export const getDataStatus = ({ state, cluster }: Pick<DataWithBackups, 'state' | 'cluster'>): LabeledStatus =>
   cluster === null ? states[state] : OTHER_SWARM
 /** Most urgent first. */
 export const stateOrder = [...Object.values(states), OTHER_SWARM].map(({ word }) => word)
 
 /** Null if there is nothing to note about this backup. */
-export function copyStatus(copy: CopySummary): StatusAndWord | null {
-  if (copy.fileProblem !== undefined)
-    return { status: 'bad', word: copy.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
-  if (copy.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
-  if (copy.empty === true) return { status: 'warn', word: 'Empty' }
-  if (copy.undersized === true) return { status: 'warn', word: 'Much smaller' }
-  if (copy.protected === true) return { status: 'ok', word: 'Last full backup' }
-  return copy.tested === undefined ? null : { status: 'ok', word: 'Tested' }
+export function getBackupStatus(backup: BackupSummary): LabeledStatus | null {
+  if (backup.fileProblem !== undefined)
+    return { status: 'bad', word: backup.fileProblem === 'missing' ? 'File missing' : 'Wrong size' }
+  if (backup.tested?.passed === false) return { status: 'bad', word: 'Test failed' }
+  if (backup.empty === true) return { status: 'warn', word: 'Empty' }
+  if (backup.undersized === true) return { status: 'warn', word: 'Much smaller' }
+  if (backup.protected === true) return { status: 'ok', word: 'Last full backup' }
+  return backup.tested === undefined ? null : { status: 'ok', word: 'Tested' }
 }
 
-export const lastGood = ({ copies }: BackedData): CopySummary | undefined =>
-  copies.find((copy) => isUsable(copy) && copy.undersized !== true)
+export const findLastGoodBackup = ({ copies }: DataWithBackups): BackupSummary | undefined =>
+  copies.find((backup) => isUsable(backup) && backup.undersized !== true)
 
-export const hasSizeWarning = ({ cluster, copies }: BackedData): boolean =>
+export const hasSizeWarning = ({ cluster, copies }: DataWithBackups): boolean =>
   cluster === null && copies.some(({ undersized }) => undersized === true)
 
 const kinds: Readonly<Record<DataKind, string>> = {
@@ -46,7 +46,7 @@ const kinds: Readonly<Record<DataKind, string>> = {
   redis: 'Redis',
 }
 /** For example, `Volume on node4` or `PostgreSQL 17`. */
-export function kindWords({ kind, node, image, version, share }: BackedData): string {
+export function formatDataKind({ kind, node, image, version, share }: DataWithBackups): string {
   if (typeof share === 'string') return `Share ${share}`
   if (kind === 'volume') return node === null ? kinds.volume : `Volume on ${node}`
   const name = kind === 'mysql' && image?.includes('mariadb') === true ? 'MariaDB' : kinds[kind]
@@ -54,18 +54,18 @@ export function kindWords({ kind, node, image, version, share }: BackedData): st
   return number === undefined ? name : `${name} ${number}`
 }
 
-export const idOf = ({ cluster, otherSwarmId, dataId, name }: BackedData): string =>
+export const idOf = ({ cluster, otherSwarmId, dataId, name }: DataWithBackups): string =>
   JSON.stringify([otherSwarmId ?? cluster, dataId, name])
 
-export const keptIn = ({ copies }: BackedData): string =>
+export const formatDestinations = ({ copies }: DataWithBackups): string =>
   [...new Set(copies.map(({ destination }) => destination))].sort().join(', ')
 
-export const lastTest = ({ copies }: BackedData): CopySummary['tested'] =>
+export const findLastTest = ({ copies }: DataWithBackups): BackupSummary['tested'] =>
   copies
     .flatMap(({ tested, earlierTest }) => tested ?? earlierTest ?? [])
     .sort((a, b) => b.at.localeCompare(a.at))[0]
 
-export function placeWords({ place }: Pick<DestinationState, 'place'>): string {
+export function formatLocation({ place }: Pick<DestinationState, 'place'>): string {
   if (place.kind === 'folder') return `${place.path} on the computer that runs Swarmdeck`
   if (place.kind === 's3')
     return `${[place.bucket, place.folder].filter(Boolean).join('/')} at ${place.url.replace(/^https?:\/\//, '')}`

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import type { CopySummary } from '../../../shared/model/backupReading.ts'
+import type { BackupSummary } from '../../../shared/model/backupReading.ts'
 import { sampleNode, sampleService } from '../../../testing/shared/samples.ts'
 import { restoreDefaults } from './restoreDefaults.ts'
 
 const at = '2026-01-01T00:00:00.000Z'
-const backup = (path: string, more: Partial<CopySummary> = {}): CopySummary => ({
+const backup = (path: string, more: Partial<BackupSummary> = {}): BackupSummary => ({
   destination: 'disk',
   path,
   createdAt: at,
@@ -29,7 +29,7 @@ describe('the restore dialog defaults to', () => {
       backup('untested'),
       backup('tested', { tested: { at, passed: true, detail: '' } }),
     ]
-    expect(restoreDefaults({ ...data, copies }, [], []).copy?.path).toBe('untested')
+    expect(restoreDefaults({ ...data, copies }, [], []).backup?.path).toBe('untested')
   })
 
   it('the data’s own node and no move while the service runs', () => {

@@ -1,12 +1,12 @@
 // Default values for the restore dialog.
 import { meetsConstraints } from '../../../shared/swarm/constraintMatch.ts'
 import { isUsable } from '../../../shared/model/backup.ts'
-import type { BackedData, CopySummary } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupSummary } from '../../../shared/model/backupReading.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 
 interface RestoreDefaults {
-  readonly copy: CopySummary | undefined
+  readonly backup: BackupSummary | undefined
   /** A hostname. */
   readonly node: string | undefined
   readonly move: boolean
@@ -14,14 +14,14 @@ interface RestoreDefaults {
 
 /** @param users the services that use the data */
 export function restoreDefaults(
-  data: Pick<BackedData, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
+  data: Pick<DataWithBackups, 'copies' | 'node' | 'state' | 'share' | 'cluster'>,
   users: readonly Service[],
   nodes: readonly SwarmNode[],
 ): RestoreDefaults {
   const { copies, state } = data
-  const copy =
+  const backup =
     copies.find((each) => isUsable(each) && each.undersized !== true) ?? copies.find(isUsable) ?? copies[0]
-  const origin = data.node ?? copy?.node
+  const origin = data.node ?? backup?.node
   const constraints = users.flatMap((service) => service.constraints)
   // In order of importance. Managers come last, because a move pins the service's load to the node.
   const rank = (node: SwarmNode): readonly number[] => [
@@ -41,5 +41,5 @@ export function restoreDefaults(
   )
   // Leaving a share, or taking another swarm's data, is never the default.
   const mayMove = users.length > 0 && (data.share ?? null) === null && data.cluster === null
-  return { copy, node: best?.node.hostname, move: mayMove && isDown }
+  return { backup, node: best?.node.hostname, move: mayMove && isDown }
 }

@@ -2,14 +2,14 @@
 import { useCallback } from 'react'
 import { useConnectionId } from '../../api/cluster.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { BackUpDialog, wantedWords, type WantedData } from './BackUpDialog.tsx'
+import { BackUpDialog, describeSelection, type BackupSelection } from './BackUpDialog.tsx'
 
-export function useBackUp(): (wanted: WantedData) => void {
+export function useBackUp(): (selection: BackupSelection) => void {
   const connectionId = useConnectionId()
   return useCallback(
-    (wanted) =>
-      openDialog(`Back up ${wantedWords(wanted)}`, (control) => (
-        <BackUpDialog connectionId={connectionId} wanted={wanted} control={control} />
+    (selection) =>
+      openDialog(`Back up ${describeSelection(selection)}`, (control) => (
+        <BackUpDialog connectionId={connectionId} selection={selection} control={control} />
       )),
     [connectionId],
   )

@@ -1,16 +1,16 @@
 // Loads a cluster's data and backups, and refreshes them every minute.
 import { useCallback } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { BackupOverview } from '../../../shared/model/backupReading.ts'
 import { useConnections } from '../../api/cluster.ts'
-import { useReading, type Reading } from '../../api/useReading.ts'
+import { useNodeScan, type NodeScan } from '../../api/useReading.ts'
 
-export function useBackups(connectionId: string): Reading<BackupsReading> {
+export function useBackups(connectionId: string): NodeScan<BackupOverview> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.backups.read({ connectionId }, { signal }),
     [connectionId],
   )
-  return useReading({ connectionId, read, changedBy: 'backup.', everyMs: 60_000 })
+  return useNodeScan({ connectionId, read, changedBy: 'backup.', intervalMs: 60_000 })
 }
 
 /** Why the destinations cannot be changed from this cluster, or null. */

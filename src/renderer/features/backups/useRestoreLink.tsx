@@ -2,13 +2,13 @@
 import { Button } from '@mantine/core'
 import { useEffect } from 'react'
 import { useSearchParams } from 'react-router'
-import type { BackedData, BackupsReading } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups, BackupOverview } from '../../../shared/model/backupReading.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { kindWords } from './backupWords.ts'
+import { formatDataKind } from './backupWords.ts'
 import { openRestore } from './RestoreDialog.tsx'
 import classes from './Backups.module.css'
 
-export function useRestoreLink(connectionId: string, reading: BackupsReading | null): void {
+export function useRestoreLink(connectionId: string, reading: BackupOverview | null): void {
   const [params, setParams] = useSearchParams()
   const service = params.get('restore')
   useEffect(() => {
@@ -32,7 +32,7 @@ export function useRestoreLink(connectionId: string, reading: BackupsReading | n
 interface DataChoiceProps {
   readonly connectionId: string
   readonly service: string
-  readonly found: readonly BackedData[]
+  readonly found: readonly DataWithBackups[]
   readonly onClose: () => void
 }
 
@@ -50,7 +50,7 @@ function DataChoice({ connectionId, service, found, onClose }: DataChoiceProps) 
             <li key={`${data.dataId} ${data.name}`}>
               <div className={classes.destination}>
                 <strong>{data.name}</strong>
-                <span>{kindWords(data)}</span>
+                <span>{formatDataKind(data)}</span>
               </div>
               <Button
                 size="xs"

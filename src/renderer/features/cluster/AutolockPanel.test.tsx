@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
@@ -13,33 +13,33 @@ const running = operation({
   action: { kind: 'swarm.autolock', on: true, keepKey: false },
   detail: 'Asking the engine',
 })
-const answers: Answers = {
+const answers: FakeHandlers = {
   'swarm.details': () => details({ autolock: true }),
   'swarm.unlockKey': () => ({ key }),
   'swarm.keepUnlockKey': () => ({ persistent: false }),
   'actions.preview': () => preview({ title: 'Switch autolock on?', confirm: 'Switch autolock on' }),
   'actions.run': () => running,
 }
-const panel = (part = {}) => <AutolockPanel connectionId="c1" details={details(part)} />
+const panel = (overrides = {}) => <AutolockPanel connectionId="c1" details={details(overrides)} />
 
-async function switchOn(extra: Answers = {}) {
-  const drawn = drawCluster(panel(), { answers: { ...answers, ...extra } })
+async function switchOn(extra: FakeHandlers = {}) {
+  const view = renderCluster(panel(), { answers: { ...answers, ...extra } })
   await userEvent.click(screen.getByRole('switch', { name: 'Autolock' }))
   const confirm = await screen.findByRole('button', { name: 'Switch autolock on' })
   await waitFor(() => expect(confirm).toBeEnabled())
   expect(await accessibilityFindings()).toEqual([])
   await userEvent.click(confirm)
-  await waitFor(() => expect(drawn.inputsOf('actions.run')).toHaveLength(1))
-  return drawn
+  await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(1))
+  return view
 }
 
 describe('switching autolock on', () => {
   it('shows the key when finished and stays open until the user has stored it', async () => {
-    const drawn = await switchOn()
-    expect(drawn.inputsOf('swarm.unlockKey')).toEqual([])
-    drawn.operate({ ...running, state: 'converged' })
+    const view = await switchOn()
+    expect(view.inputsOf('swarm.unlockKey')).toEqual([])
+    view.emitOperation({ ...running, state: 'converged' })
     expect(await screen.findByText(key)).toBeVisible()
-    expect(drawn.kept()).not.toContain(key)
+    expect(view.dumpCache()).not.toContain(key)
     expect(screen.getByText('Store the new unlock key')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     const close = screen.getByRole('button', { name: 'Close' })
@@ -52,8 +52,8 @@ describe('switching autolock on', () => {
   })
 
   it('saves the key on request and explains how long it is stored', async () => {
-    const drawn = await switchOn()
-    drawn.operate({ ...running, state: 'converged' })
+    const view = await switchOn()
+    view.emitOperation({ ...running, state: 'converged' })
     const keep = await screen.findByRole('checkbox', { name: 'Save the key in Swarmdeck' })
     expect(
       await screen.findByText('Kept only until Swarmdeck closes. There is no keychain here.'),
@@ -61,14 +61,14 @@ describe('switching autolock on', () => {
     await waitFor(() => expect(keep).toBeEnabled())
     await userEvent.click(keep)
     expect(keep).toBeChecked()
-    expect(drawn.inputsOf('swarm.keepUnlockKey')).toEqual([{ connectionId: 'c1', keep: true }])
+    expect(view.inputsOf('swarm.keepUnlockKey')).toEqual([{ connectionId: 'c1', keep: true }])
   })
 
   it('clears the checkbox if saving the key fails', async () => {
-    const drawn = await switchOn({
+    const view = await switchOn({
       'swarm.keepUnlockKey': () => Promise.reject(new AppError('store.failed', 'The disk is full.')),
     })
-    drawn.operate({ ...running, state: 'converged' })
+    view.emitOperation({ ...running, state: 'converged' })
     const keep = await screen.findByRole('checkbox', { name: 'Save the key in Swarmdeck' })
     await waitFor(() => expect(keep).toBeEnabled())
     await userEvent.click(keep)
@@ -77,27 +77,27 @@ describe('switching autolock on', () => {
   })
 
   it('shows no key and can be closed if the operation fails', async () => {
-    const drawn = await switchOn()
-    drawn.operate({
+    const view = await switchOn()
+    view.emitOperation({
       ...running,
       state: 'failed',
       error: new AppError('engine.failed', 'The engine refused it.').toData(),
     })
     expect(await screen.findByText('The engine refused it.')).toBeVisible()
-    expect(drawn.inputsOf('swarm.unlockKey')).toEqual([])
+    expect(view.inputsOf('swarm.unlockKey')).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Close' }))
     await waitFor(() => expect(screen.queryByText('The engine refused it.')).toBeNull())
   })
 
   it('can retry loading the key', async () => {
     let tries = 0
-    const drawn = await switchOn({
+    const view = await switchOn({
       'swarm.unlockKey': () => {
         tries += 1
         return tries === 1 ? Promise.reject(new AppError('timeout', 'No answer.')) : { key }
       },
     })
-    drawn.operate({ ...running, state: 'converged' })
+    view.emitOperation({ ...running, state: 'converged' })
     expect(await screen.findByText('No answer.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
     expect(await screen.findByText(key)).toBeVisible()
@@ -106,26 +106,26 @@ describe('switching autolock on', () => {
 
 describe('with autolock on', () => {
   it('loads the key only on request and does not cache it', async () => {
-    const drawn = drawCluster(panel({ autolock: true, unlockKeyKept: true }), { answers })
+    const view = renderCluster(panel({ autolock: true, unlockKeyKept: true }), { answers })
     expect(screen.getByText(/The key is saved in Swarmdeck/)).toBeVisible()
-    expect(drawn.inputsOf('swarm.unlockKey')).toEqual([])
+    expect(view.inputsOf('swarm.unlockKey')).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Show the key…' }))
     expect(await screen.findByText(key)).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Close' }))
     await waitFor(() => expect(screen.queryByText(key)).toBeNull())
     await userEvent.click(screen.getByRole('button', { name: 'Show the key…' }))
     expect(await screen.findByText(key)).toBeVisible()
-    expect(drawn.inputsOf('swarm.unlockKey')).toHaveLength(2)
+    expect(view.inputsOf('swarm.unlockKey')).toHaveLength(2)
   })
 
   it('asks for confirmation before turning off', async () => {
-    const drawn = drawCluster(panel({ autolock: true }), {
+    const view = renderCluster(panel({ autolock: true }), {
       answers: { ...answers, 'actions.preview': () => preview({ confirm: 'Switch autolock off' }) },
     })
     await userEvent.click(screen.getByRole('switch', { name: 'Autolock' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Switch autolock off' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toMatchObject([
+      expect(view.inputsOf('actions.run')).toMatchObject([
         { action: { kind: 'swarm.autolock', on: false } },
       ]),
     )
@@ -133,14 +133,14 @@ describe('with autolock on', () => {
 })
 
 it('disables all controls with a reason on a read-only connection', async () => {
-  const drawn = drawCluster(panel({ autolock: true }), {
+  const view = renderCluster(panel({ autolock: true }), {
     answers,
-    picture: { connection: connection({ readOnly: true }) },
+    snapshot: { connection: connection({ readOnly: true }) },
   })
   const toggle = screen.getByRole('switch', { name: 'Autolock' })
   expect(toggle).toHaveAccessibleDescription(/This connection is read-only/)
   await userEvent.click(toggle)
   await userEvent.click(screen.getByRole('button', { name: 'Show the key…' }))
   expect(screen.queryByRole('dialog')).toBeNull()
-  expect(drawn.calls.filter((each) => each.name.startsWith('swarm.'))).toEqual([])
+  expect(view.calls.filter((each) => each.name.startsWith('swarm.'))).toEqual([])
 })

@@ -8,7 +8,7 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { provisionalTitle } from '../actions/actionWords.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { UnlockKey } from './UnlockKey.tsx'
 import { UnlockKeyDialog } from './UnlockKeyDialog.tsx'
@@ -20,18 +20,18 @@ export interface AutolockPanelProps {
 }
 
 export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
-  const words = useId()
+  const descriptionId = useId()
   const on = details?.autolock ?? false
-  const askWithKey = (action: ActionInput) =>
+  const confirmAndShowKey = (action: ActionInput) =>
     openDialog(provisionalTitle([action]), (control) => (
       <UnlockKeyDialog connectionId={connectionId} action={action} control={control} />
     ))
   const change = () =>
     on
       ? act({ kind: 'swarm.autolock', on: false })
-      : askWithKey({ kind: 'swarm.autolock', on: true, keepKey: false })
+      : confirmAndShowKey({ kind: 'swarm.autolock', on: true, keepKey: false })
   return (
     <Panel
       title="Autolock"
@@ -39,7 +39,7 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
         details !== null && (
           <Switch
             aria-label="Autolock"
-            aria-describedby={words}
+            aria-describedby={descriptionId}
             checked={on}
             onChange={blocked === null ? change : () => {}}
             {...(blocked === null ? {} : { 'aria-disabled': true, 'data-disabled': true })}
@@ -52,7 +52,7 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
         <LoadingRows label="Loading autolock status" rows={2} />
       ) : (
         <>
-          <p id={words} className={classes.description}>
+          <p id={descriptionId} className={classes.description}>
             {on
               ? `On. Each manager must be unlocked with the key after a restart. ${details.unlockKeyKept ? 'The key is saved in Swarmdeck.' : 'The key is not saved in Swarmdeck.'}`
               : "Off. Anyone with a copy of a manager's disk can read its Raft keys. With autolock on, each manager must be unlocked after a restart."}
@@ -73,7 +73,7 @@ export function AutolockPanel({ connectionId, details }: AutolockPanelProps) {
                 </Button>
               </DisabledReason>
               <DisabledReason reason={blocked}>
-                <Button variant="default" onClick={() => askWithKey({ kind: 'swarm.rotateUnlockKey' })}>
+                <Button variant="default" onClick={() => confirmAndShowKey({ kind: 'swarm.rotateUnlockKey' })}>
                   Rotate the key…
                 </Button>
               </DisabledReason>

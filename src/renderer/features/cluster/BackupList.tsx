@@ -13,17 +13,17 @@ import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatBytes, formatExact } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { bytesOf, saveFile } from '../../ui/saveFile.ts'
+import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import classes from './Cluster.module.css'
-import { backupFileName, engineInWords } from './backupFacts.ts'
+import { backupFileName, formatEngineVersion } from './backupFacts.ts'
 
-const mostShown = 3
+const MAX_COLLAPSED_BACKUPS = 3
 
 export function BackupList({ backups }: { readonly backups: readonly Backup[] }) {
   const [all, setAll] = useState(false)
-  const shown = all ? backups : backups.slice(0, mostShown)
+  const shown = all ? backups : backups.slice(0, MAX_COLLAPSED_BACKUPS)
   return (
     <div className={classes.backups}>
       <ul aria-label="Backups">
@@ -31,9 +31,9 @@ export function BackupList({ backups }: { readonly backups: readonly Backup[] })
           <BackupRow key={backup.id} backup={backup} />
         ))}
       </ul>
-      {backups.length > mostShown && (
+      {backups.length > MAX_COLLAPSED_BACKUPS && (
         <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the newest ${mostShown}` : `Show all ${backups.length}`}
+          {all ? `Show the newest ${MAX_COLLAPSED_BACKUPS}` : `Show all ${backups.length}`}
         </Button>
       )}
     </div>
@@ -54,12 +54,12 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
 
   const save = async () => {
     const stop = new AbortController()
-    const begun = { stop, progress: { done: 0, total: bytes } }
-    setSaving(begun)
+    const initial = { stop, progress: { done: 0, total: bytes } }
+    setSaving(initial)
     try {
       await saveBackup(client, backup, stop.signal, (progress) => setSaving({ stop, progress }))
     } catch (error) {
-      if (!stop.signal.aborted) tellFailure(error)
+      if (!stop.signal.aborted) notifyError(error)
     }
     setSaving(null)
   }
@@ -81,7 +81,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
         {saving === null ? (
           <span className={classes.faint}>
             {formatBytes(bytes)}
-            {engineInWords(backup)}
+            {formatEngineVersion(backup)}
             {autolock && ' · requires its original unlock key'} ·{' '}
             <code title={sha256}>{sha256.slice(0, 8)}</code>
           </span>
@@ -117,7 +117,7 @@ function BackupRow({ backup }: { readonly backup: Backup }) {
           </Menu.Item>
           <Menu.Item
             leftSection={<IconCopy size={15} stroke={1.6} />}
-            onClick={() => void navigator.clipboard.writeText(sha256).catch(tellFailure)}
+            onClick={() => void navigator.clipboard.writeText(sha256).catch(notifyError)}
           >
             Copy the SHA-256 checksum
           </Menu.Item>
@@ -149,11 +149,11 @@ async function saveBackup(
   signal: AbortSignal,
   onProgress: (progress: SaveProgress) => void,
 ): Promise<void> {
-  const pieces: BlobPart[] = []
+  const chunks: BlobPart[] = []
   let done = 0
-  for await (const piece of client.swarm.readBackup({ id: backup.id }, { signal })) {
-    const bytes = bytesOf(piece)
-    pieces.push(bytes)
+  for await (const chunk of client.swarm.readBackup({ id: backup.id }, { signal })) {
+    const bytes = decodeBase64(chunk)
+    chunks.push(bytes)
     done += bytes.length
     onProgress({ done, total: backup.bytes })
   }
@@ -161,7 +161,7 @@ async function saveBackup(
   if (done !== backup.bytes) {
     throw new AppError('backup.damaged', `The archive ended after ${done} of ${backup.bytes} bytes.`)
   }
-  saveFile(new Blob(pieces, { type: 'application/gzip' }), backupFileName(backup))
+  saveFile(new Blob(chunks, { type: 'application/gzip' }), backupFileName(backup))
 }
 
 interface DeleteBackupProps {

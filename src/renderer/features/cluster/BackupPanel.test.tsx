@@ -5,9 +5,9 @@ import { AppError } from '../../../shared/errors.ts'
 import { connection, node } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
-  type ClusterScene,
+  renderCluster,
+  type FakeHandlers,
+  type RenderClusterOptions,
 } from '../../../testing/renderer/testCluster.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
 import { backup, operation } from '../../../testing/renderer/clusterFixtures.ts'
@@ -19,13 +19,13 @@ const list = [
   backup({ id: 'b0', node: 'node2', at: '2026-01-01T10:00:00.000Z', autolock: true }),
 ]
 const key = 'SWMKEY-1-abcdefghijklmnopqrstuvwxyz'
-const answers: Answers = {
+const answers: FakeHandlers = {
   'swarm.backups': () => list,
   'actions.preview': () => preview({ title: 'Back up node2?', confirm: 'Back up node2' }),
   'actions.run': () => operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }),
 }
-const draw = (scene: ClusterScene = {}) =>
-  drawCluster(<BackupPanel connectionId="c1" />, { ...scene, answers: { ...answers, ...scene.answers } })
+const renderPanel = (options: RenderClusterOptions = {}) =>
+  renderCluster(<BackupPanel connectionId="c1" />, { ...options, answers: { ...answers, ...options.answers } })
 const oneManager = [
   node({
     id: 'n1',
@@ -34,13 +34,13 @@ const oneManager = [
     manager: { leader: true, reachability: 'reachable', address: '' },
   }),
 ]
-const menuOf = async (name: string) => {
+const openMenu = async (name: string) => {
   await userEvent.click(await screen.findByRole('button', { name: `Actions for the backup of ${name}` }))
 }
 
 describe('the backup age', () => {
   it('is a warning after a week, shown above the backup list', async () => {
-    draw()
+    renderPanel()
     expect(await screen.findByText('9 d old')).toBeVisible()
     expect(screen.getByText(/The Raft state was last backed up/)).toHaveTextContent('9 d ago')
     expect(screen.getByText(/requires its original unlock key/)).toBeVisible()
@@ -51,13 +51,13 @@ describe('the backup age', () => {
   })
 
   it('explains the risk if there is no backup', async () => {
-    draw({ answers: { 'swarm.backups': () => [] } })
+    renderPanel({ answers: { 'swarm.backups': () => [] } })
     expect(await screen.findByText('None yet')).toBeVisible()
     expect(screen.getByText(/This swarm has no backup yet/)).toBeVisible()
   })
 
   it('is hidden if the list cannot be loaded', async () => {
-    draw({
+    renderPanel({
       answers: { 'swarm.backups': () => Promise.reject(new AppError('internal', 'The folder is gone.')) },
     })
     expect(await screen.findByText('The folder is gone.')).toBeVisible()
@@ -67,7 +67,7 @@ describe('the backup age', () => {
 
 describe('creating a backup', () => {
   it('recommends a non-leader and backs up the selected manager', async () => {
-    const drawn = draw()
+    const view = renderPanel()
     await userEvent.click(await screen.findByRole('button', { name: 'Back up now…' }))
     expect(await screen.findByRole('radio', { name: 'node2' })).toBeChecked()
     expect(screen.getByRole('radio', { name: 'node2' })).toHaveAccessibleDescription('recommended')
@@ -78,14 +78,14 @@ describe('creating a backup', () => {
     await waitFor(() => expect(confirm).toBeEnabled())
     await userEvent.click(confirm)
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.backup', node: 'node3', consent: false } },
       ]),
     )
   })
 
   it('requires consent for the only manager', async () => {
-    const drawn = draw({ picture: { nodes: oneManager } })
+    const view = renderPanel({ snapshot: { nodes: oneManager } })
     expect(await screen.findByText(/It is the only manager/)).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Back up now…' }))
     const confirm = await screen.findByRole('button', { name: /^Back up node/ })
@@ -95,16 +95,16 @@ describe('creating a backup', () => {
     await waitFor(() => expect(confirm).toBeEnabled())
     await userEvent.click(confirm)
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toMatchObject([
+      expect(view.inputsOf('actions.run')).toMatchObject([
         { action: { kind: 'swarm.backup', consent: true } },
       ]),
     )
   })
 
   it('is disabled while another backup is running', async () => {
-    const drawn = draw()
+    const view = renderPanel()
     await screen.findByText('9 d old')
-    drawn.operate(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
+    view.emitOperation(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
     await waitFor(() =>
       expect(screen.getByRole('button', { name: 'Back up now…' })).toHaveAccessibleDescription(
         'A backup is in progress',
@@ -126,7 +126,7 @@ describe('a stored backup', () => {
     vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(function (this: HTMLAnchorElement) {
       void blob.text().then((bytes) => saved.push({ name: this.download, bytes }))
     })
-    draw({
+    renderPanel({
       answers: {
         'swarm.readBackup': async function* () {
           yield btoa(archive.slice(0, 4))
@@ -134,7 +134,7 @@ describe('a stored backup', () => {
         },
       },
     })
-    await menuOf('node3')
+    await openMenu('node3')
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Save file…' }))
     await waitFor(() => expect(saved).toHaveLength(1))
     expect(saved[0]?.bytes).toBe(archive)
@@ -144,7 +144,7 @@ describe('a stored backup', () => {
 
   it('shows download progress and saves nothing if canceled', async () => {
     const click = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {})
-    draw({
+    renderPanel({
       answers: {
         'swarm.readBackup': async function* (_: never, signal: AbortSignal) {
           yield btoa('abc')
@@ -152,7 +152,7 @@ describe('a stored backup', () => {
         },
       },
     })
-    await menuOf('node3')
+    await openMenu('node3')
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Save file…' }))
     expect(await screen.findByText('3 B of 6 B')).toBeVisible()
     expect(screen.getByRole('progressbar', { name: 'Saving the backup of node3' })).toHaveAttribute(
@@ -167,14 +167,14 @@ describe('a stored backup', () => {
 
   it('is not saved if the download is truncated', async () => {
     const click = vi.spyOn(HTMLAnchorElement.prototype, 'click').mockImplementation(() => {})
-    draw({
+    renderPanel({
       answers: {
         'swarm.readBackup': async function* () {
           yield btoa('abc')
         },
       },
     })
-    await menuOf('node3')
+    await openMenu('node3')
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Save file…' }))
     expect(await screen.findByText('The archive ended after 3 of 6 bytes.')).toBeVisible()
     expect(click).not.toHaveBeenCalled()
@@ -182,21 +182,21 @@ describe('a stored backup', () => {
   })
 
   it('is deleted after confirmation', async () => {
-    const drawn = draw()
-    await menuOf('node3')
+    const view = renderPanel()
+    await openMenu('node3')
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Delete…' }))
     expect(await screen.findByText(/backups\/b1\.tar\.gz/)).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.type(screen.getByRole('textbox', { name: 'Type node3 to confirm' }), 'node3')
     await userEvent.click(screen.getByRole('button', { name: 'Delete backup' }))
-    await waitFor(() => expect(drawn.inputsOf('swarm.removeBackup')).toEqual([{ id: 'b1' }]))
+    await waitFor(() => expect(view.inputsOf('swarm.removeBackup')).toEqual([{ id: 'b1' }]))
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
 })
 
 describe('restoring', () => {
   it('asks for a backup, its unlock key and the typed name, and does not cache the key', async () => {
-    const drawn = draw({
+    const view = renderPanel({
       answers: {
         'actions.preview': () =>
           preview({
@@ -223,18 +223,18 @@ describe('restoring', () => {
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.type(await dialog.findByRole('textbox', { name: 'Type prod to confirm' }), 'prod')
     await waitFor(() => expect(confirm).toBeEnabled())
-    expect(drawn.kept()).toContain('SWMKEY-1-…')
-    expect(drawn.kept()).not.toContain(key)
+    expect(view.dumpCache()).toContain('SWMKEY-1-…')
+    expect(view.dumpCache()).not.toContain(key)
     await userEvent.click(confirm)
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.restore', backup: 'b0', key } },
       ]),
     )
   })
 
   it('does not ask for a key if autolock was off', async () => {
-    draw()
+    renderPanel()
     await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
     await userEvent.click(await screen.findByRole('radio', { name: /node3/ }))
     await userEvent.click(screen.getByRole('button', { name: 'Preview restore' }))
@@ -243,14 +243,14 @@ describe('restoring', () => {
   })
 
   it('explains where to copy a backup file and finds it on refresh', async () => {
-    let kept: readonly unknown[] = []
-    draw({ answers: { 'swarm.backups': () => kept } })
+    let stored: readonly unknown[] = []
+    renderPanel({ answers: { 'swarm.backups': () => stored } })
     await userEvent.click(await screen.findByRole('button', { name: 'Restore…' }))
     expect(await screen.findByText(/No backups found/)).toBeVisible()
     expect(await screen.findByText('/data/backups')).toBeVisible()
     const go = screen.getByRole('button', { name: 'Preview restore' })
     expect(go).toBeDisabled()
-    kept = [backup({ node: 'i8f3', engineVersion: '' })]
+    stored = [backup({ node: 'i8f3', engineVersion: '' })]
     await userEvent.click(screen.getByRole('button', { name: 'Refresh' }))
     expect(await screen.findByRole('radio', { name: /i8f3/ })).toBeChecked()
     expect(screen.queryByText(/Engine/)).toBeNull()
@@ -260,14 +260,14 @@ describe('restoring', () => {
 })
 
 it('allows only saving backups on a read-only connection', async () => {
-  draw({ picture: { connection: connection({ readOnly: true }) } })
+  renderPanel({ snapshot: { connection: connection({ readOnly: true }) } })
   for (const name of ['Back up now…', 'Restore…']) {
     const button = await screen.findByRole('button', { name })
     expect(button).toHaveAccessibleDescription('This connection is read-only')
     await userEvent.click(button)
   }
   expect(screen.queryByRole('dialog')).toBeNull()
-  await menuOf('node3')
+  await openMenu('node3')
   expect(await screen.findByRole('menuitem', { name: 'Save file…' })).toBeEnabled()
   expect(screen.getByRole('menuitem', { name: 'Delete (This connection is read-only)' })).toBeDisabled()
 })

@@ -14,7 +14,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { useNow } from '../../ui/useNow.ts'
@@ -24,7 +24,7 @@ import { useNodeLinks } from '../nodes/useNodeLinks.ts'
 import { BackupList } from './BackupList.tsx'
 import classes from './Cluster.module.css'
 import { RestoreDialog } from './RestoreDialog.tsx'
-import { quorumMeanwhile, type BackupChoice, backupAge, backupChoices } from './backupFacts.ts'
+import { describeBackupQuorum, type BackupChoice, backupAge, backupChoices } from './backupFacts.ts'
 import { useSwarmOperations } from './useSwarmDetails.ts'
 
 export function BackupPanel({ connectionId }: { readonly connectionId: string }) {
@@ -35,13 +35,13 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
   const isRunning = useSwarmOperations(connectionId).some(
     (each) => each.action.kind === 'swarm.backup' && each.state === 'running',
   )
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const nodes = useClusterSelect((state) => state.nodes)
   const nodeId = useClusterSelect(({ info }) => info?.nodeId ?? null)
   const choices = useChoices(connectionId, nodes, nodeId)
   const list = backups.data
   const last = list?.[0] ?? null
   const first = choices[0]
-  const unfit = isRunning ? 'A backup is in progress' : first === undefined ? 'No manager is known yet' : null
+  const disabledReason = isRunning ? 'A backup is in progress' : first === undefined ? 'No manager is known yet' : null
   const backUp = () =>
     openDialog('Back up the swarm', (control) => (
       <BackUpDialog connectionId={connectionId} nodes={nodes} nodeId={nodeId} control={control} />
@@ -75,7 +75,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
           </p>
         )}
         <div className={classes.buttons}>
-          <DisabledReason reason={blocked ?? unfit}>
+          <DisabledReason reason={blocked ?? disabledReason}>
             <Button leftSection={<IconDownload size={15} stroke={1.6} aria-hidden />} onClick={backUp}>
               Back up now…
             </Button>
@@ -90,7 +90,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
           <p className={classes.note}>
             Stops Docker on {first.name} for a few seconds, copies
             {last === null ? ' the Raft state' : ` about ${formatBytes(last.bytes)}`}, then restarts Docker.{' '}
-            {quorumMeanwhile(choices.length, choices.filter((each) => each.reachable).length).words}
+            {describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length).message}
           </p>
         )}
       </div>
@@ -102,7 +102,7 @@ export function BackupPanel({ connectionId }: { readonly connectionId: string })
 /** A separate component, so that the whole panel does not rerender every second. */
 function Age({ last }: { readonly last: Parameters<typeof backupAge>[0] }) {
   const { status, word } = backupAge(last, useNow())
-  return <StatusWord status={status}>{word}</StatusWord>
+  return <StatusLabel status={status}>{word}</StatusLabel>
 }
 
 interface BackUpDialogProps {
@@ -119,7 +119,7 @@ function BackUpDialog({ connectionId, nodes, nodeId, control }: BackUpDialogProp
   const [chosen, setChosen] = useState<string | null>(null)
   const node = chosen ?? choices[0]?.reference ?? ''
   const [consent, setConsent] = useState(false)
-  const { holds } = quorumMeanwhile(choices.length, choices.filter((each) => each.reachable).length)
+  const { holds } = describeBackupQuorum(choices.length, choices.filter((each) => each.reachable).length)
   // Preview as if consent were given, so that the user can read the consequences before agreeing.
   const previewed = useMemo<readonly [ActionInput]>(
     () => [{ kind: 'swarm.backup', node, consent: !holds }],
@@ -172,12 +172,12 @@ function useChoices(
 ): readonly BackupChoice[] {
   const client = useClient()
   const { links } = useNodeLinks(connectionId)
-  const asked = useRef(new Set<string>())
+  const tested = useRef(new Set<string>())
   useEffect(() => {
     if (!test || links === null) return
     for (const { id, manager } of nodes) {
-      if (manager === null || asked.current.has(id) || links.get(id)?.state.state !== 'untested') continue
-      asked.current.add(id)
+      if (manager === null || tested.current.has(id) || links.get(id)?.state.state !== 'untested') continue
+      tested.current.add(id)
       // The result arrives through `useNodeLinks`.
       client.nodes.testLink({ connectionId, node: id }).catch(() => {})
     }

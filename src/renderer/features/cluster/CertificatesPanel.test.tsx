@@ -3,35 +3,35 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { NodeCertificate } from '../../../shared/model/swarm.ts'
-import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
+import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, connection, node } from '../../../testing/renderer/apiFixtures.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { CertificatesPanel } from './CertificatesPanel.tsx'
 import { certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 
-const day = 86_400_000
-const lasting = (hostname: string, days: number, part: Partial<NodeCertificate> = {}) =>
+const DAY_MS = 86_400_000
+const expiringIn = (hostname: string, days: number, overrides: Partial<NodeCertificate> = {}) =>
   certificate({
     nodeId: hostname,
     hostname,
-    from: new Date(Date.now() - (90 - days) * day).toISOString(),
+    from: new Date(Date.now() - (90 - days) * DAY_MS).toISOString(),
     // Add two minutes, so that rounding down does not drop a day.
-    until: new Date(Date.now() + days * day + 120_000).toISOString(),
-    ...part,
+    until: new Date(Date.now() + days * DAY_MS + 120_000).toISOString(),
+    ...overrides,
   })
-const noWay = new AppError('nodeLink.none', 'There is no way to reach node3.').toData()
-const draw = (list: readonly NodeCertificate[], part = {}, scene = {}) =>
-  drawCluster(<CertificatesPanel connectionId="c1" details={details(part)} />, {
+const noConnectionError = new AppError('nodeLink.none', 'There is no way to reach node3.').toData()
+const renderPanel = (list: readonly NodeCertificate[], overrides = {}, options = {}) =>
+  renderCluster(<CertificatesPanel connectionId="c1" details={details(overrides)} />, {
     answers: { 'swarm.certificates': () => [list] },
-    ...scene,
+    ...options,
   })
-const pictureOf = (nodes: SwarmNode[]) => applyChanges(emptyPicture, [change({ reset: true, nodes })]).shown
+const stateWith = (nodes: SwarmNode[]) => applyChanges(emptySnapshot, [change({ reset: true, nodes })]).shown
 const bar = async (name: string) =>
   within((await screen.findAllByRole('listitem')).find((each) => each.textContent?.includes(name))!)
 
 it('shows the time left for each certificate and marks overdue renewals', async () => {
-  draw([lasting('node1', 71), lasting('node2', 12)])
+  renderPanel([expiringIn('node1', 71), expiringIn('node2', 12)])
   expect((await bar('node1')).getByText('71 d')).toBeVisible()
   expect((await bar('node1')).queryByRole('img')).toBeNull()
   expect((await bar('node2')).getByRole('img', { name: /should have been renewed/ })).toBeVisible()
@@ -42,7 +42,7 @@ it('shows the time left for each certificate and marks overdue renewals', async 
 })
 
 it('explains why a certificate cannot be read and links to the fix', async () => {
-  draw([lasting('node1', 71), lasting('node3', 1, { from: null, until: null, error: noWay })])
+  renderPanel([expiringIn('node1', 71), expiringIn('node3', 1, { from: null, until: null, error: noConnectionError })])
   const row = await bar('node3')
   expect(row.getByText('There is no way to reach node3.')).toBeVisible()
   expect(row.getByRole('link', { name: 'Fix connection to node3' })).toHaveAttribute(
@@ -53,19 +53,19 @@ it('explains why a certificate cannot be read and links to the fix', async () =>
 
 it('shows one message if all certificates fail for the same reason', async () => {
   const error = new AppError('host.noShell', 'A demo has no machines to look into.').toData()
-  draw(['node1', 'node2'].map((name) => lasting(name, 1, { from: null, until: null, error })))
+  renderPanel(['node1', 'node2'].map((name) => expiringIn(name, 1, { from: null, until: null, error })))
   expect(await screen.findByText('A demo has no machines to look into.')).toBeVisible()
   expect(screen.queryByRole('listitem')).toBeNull()
 })
 
 it('shows a node that has not responded yet as being checked', async () => {
-  draw([lasting('node1', 71), lasting('node3', 1, { from: null, until: null })])
+  renderPanel([expiringIn('node1', 71), expiringIn('node3', 1, { from: null, until: null })])
   expect((await bar('node3')).getByText('Checking')).toBeVisible()
   expect(screen.queryByRole('link', { name: /Fix connection/ })).toBeNull()
 })
 
 it('collapses a long list to the certificates that expire first', async () => {
-  draw(Array.from({ length: 20 }, (_, index) => lasting(`node${index + 1}`, 80 - index)))
+  renderPanel(Array.from({ length: 20 }, (_, index) => expiringIn(`node${index + 1}`, 80 - index)))
   expect(await screen.findAllByRole('listitem')).toHaveLength(12)
   expect(screen.getByText('node20')).toBeVisible()
   expect(screen.queryByText('node1')).toBeNull()
@@ -74,7 +74,7 @@ it('collapses a long list to the certificates that expire first', async () => {
 })
 
 it('shows a rotation started elsewhere, with the pending nodes', async () => {
-  draw([lasting('node1', 89), lasting('node2', 12, { currentRoot: false })], {
+  renderPanel([expiringIn('node1', 89), expiringIn('node2', 12, { currentRoot: false })], {
     ca: { validUntil: null, fingerprint: '', rotating: true },
   })
   expect(await screen.findByText('1 of 2 nodes have the new root')).toBeVisible()
@@ -86,28 +86,28 @@ it('shows a rotation started elsewhere, with the pending nodes', async () => {
 })
 
 it('explains how to finish a rotation that is blocked by down nodes', async () => {
-  const away = lasting('node9', 12, { nodeId: 'n9', currentRoot: false })
-  const part = { ca: { validUntil: null, fingerprint: '', rotating: true } }
-  const drawn = draw([lasting('node1', 89), away], part, {
-    picture: { ...pictureOf([node({ id: 'n9', hostname: 'node9', state: 'down' })]) },
+  const downNode = expiringIn('node9', 12, { nodeId: 'n9', currentRoot: false })
+  const overrides = { ca: { validUntil: null, fingerprint: '', rotating: true } }
+  const view = renderPanel([expiringIn('node1', 89), downNode], overrides, {
+    picture: { ...stateWith([node({ id: 'n9', hostname: 'node9', state: 'down' })]) },
   })
   expect(
     await screen.findByText('This node is down. The rotation finishes once it is back or removed'),
   ).toBeVisible()
-  drawn.setPicture(pictureOf([node({ id: 'n9', hostname: 'node9' })]))
+  view.setSnapshot(stateWith([node({ id: 'n9', hostname: 'node9' })]))
   expect(screen.queryByText(/This node is down/)).toBeNull()
 })
 
 it('uses the progress of the operation for a rotation started in Swarmdeck', async () => {
-  const drawn = draw([lasting('node1', 89), lasting('node2', 12)])
-  drawn.operate(operation({ action: { kind: 'swarm.rotateCa' }, progress: { done: 1, total: 5 } }))
+  const view = renderPanel([expiringIn('node1', 89), expiringIn('node2', 12)])
+  view.emitOperation(operation({ action: { kind: 'swarm.rotateCa' }, progress: { done: 1, total: 5 } }))
   expect(await screen.findByText('1 of 5 nodes have the new root')).toBeVisible()
-  drawn.operate(operation({ action: { kind: 'swarm.rotateCa' }, state: 'converged' }))
+  view.emitOperation(operation({ action: { kind: 'swarm.rotateCa' }, state: 'converged' }))
   await waitFor(() => expect(screen.queryByText(/have the new root/)).toBeNull())
 })
 
 it('disables rotation with a reason on a read-only connection', () => {
-  draw([], {}, { picture: { connection: connection({ readOnly: true }) } })
+  renderPanel([], {}, { picture: { connection: connection({ readOnly: true }) } })
   expect(screen.getByRole('button', { name: 'Rotate the CA…' })).toHaveAccessibleDescription(
     'This connection is read-only',
   )

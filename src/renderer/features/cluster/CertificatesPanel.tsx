@@ -15,15 +15,15 @@ import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { formatExact, formatList, formatSeconds } from '../../ui/format.ts'
 import { useNow } from '../../ui/useNow.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import classes from './Cluster.module.css'
 import {
   commonReason,
-  leftWords,
+  formatTimeLeft,
   soonestFirst,
   type CertificateRow,
   certificateRows,
@@ -37,13 +37,13 @@ export interface CertificatesPanelProps {
 }
 
 /** The bars change slowly, so updating once a minute is enough. */
-const clockStepMs = 60_000
+const CLOCK_STEP_MS = 60_000
 
 export function CertificatesPanel({ connectionId, details }: CertificatesPanelProps) {
   const client = useClient()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
-  const now = Math.floor(useNow() / clockStepMs) * clockStepMs
+  const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
   const { value, error } = useLatest(
     useCallback(
       (signal: AbortSignal) => client.swarm.certificates({ connectionId }, { signal }),
@@ -98,8 +98,8 @@ interface FactsProps {
 }
 
 function Facts({ details: { ca, settings }, next }: FactsProps) {
-  const life = settings.certificateSeconds
-  const half = leftWords(life / 2)
+  const lifetime = settings.certificateSeconds
+  const half = formatTimeLeft(lifetime / 2)
   return (
     <FactList
       facts={[
@@ -126,7 +126,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
           label: 'Node validity',
           value: (
             <>
-              <b className={classes.strong}>{formatSeconds(life)}</b>{' '}
+              <b className={classes.strong}>{formatSeconds(lifetime)}</b>{' '}
               <span className={classes.faint}>renewed automatically</span>
             </>
           ),
@@ -143,7 +143,7 @@ function Facts({ details: { ca, settings }, next }: FactsProps) {
                       {...(next.until === null ? {} : { title: formatExact(next.until) })}
                     >
                       {next.hostname},{' '}
-                      {next.secondsLeft <= 0 ? 'expired' : `in ${leftWords(next.secondsLeft)}`}
+                      {next.secondsLeft <= 0 ? 'expired' : `in ${formatTimeLeft(next.secondsLeft)}`}
                     </b>{' '}
                     <span className={classes.faint}>renews when less than {half} remains</span>
                   </>
@@ -162,40 +162,40 @@ interface CaRotationProps {
   readonly rows: readonly CertificateRow[] | null
 }
 
-const mostNamed = 4
+const MAX_NAMED_NODES = 4
 
 /** Renders only during a rotation, including one started outside Swarmdeck. */
 function CaRotation({ connectionId, rotating, rows }: CaRotationProps) {
-  const nodesById = useClusterSelect((picture) => picture.nodesById)
+  const nodesById = useClusterSelect((state) => state.nodesById)
   const operation = useSwarmOperations(connectionId).find(
     (each) => each.action.kind === 'swarm.rotateCa' && each.state === 'running',
   )
   if (!rotating && operation === undefined) return null
-  const counted =
+  const progress =
     operation?.progress ??
     (rows === null ? null : { done: rows.filter((each) => each.currentRoot).length, total: rows.length })
   const missing = rows?.filter((each) => !each.currentRoot) ?? []
-  const away = missing.filter(({ nodeId }) => nodesById.get(nodeId)?.state !== 'ready')
+  const down = missing.filter(({ nodeId }) => nodesById.get(nodeId)?.state !== 'ready')
   return (
     <div className={classes.rotation} role="status">
-      <StatusWord status="busy">The CA is being rotated</StatusWord>
-      {counted !== null && counted.total > 0 && (
+      <StatusLabel status="busy">The CA is being rotated</StatusLabel>
+      {progress !== null && progress.total > 0 && (
         <>
           <span className={classes.rotationTrack} aria-hidden="true">
-            <span style={{ width: `${(counted.done / counted.total) * 100}%` }} />
+            <span style={{ width: `${(progress.done / progress.total) * 100}%` }} />
           </span>
           <span>
-            {counted.done} of {counted.total} nodes have the new root
+            {progress.done} of {progress.total} nodes have the new root
           </span>
         </>
       )}
-      {missing.length > 0 && missing.length <= mostNamed && (
+      {missing.length > 0 && missing.length <= MAX_NAMED_NODES && (
         <span className={classes.faint}>waiting for {formatList(missing.map((each) => each.hostname))}</span>
       )}
-      {away.length > 0 && away.length === missing.length && (
+      {down.length > 0 && down.length === missing.length && (
         <span className={classes.faint}>
-          {away.length === 1 ? 'This node is down' : 'These nodes are down'}. The rotation finishes once{' '}
-          {away.length === 1 ? 'it is' : 'they are'} back or removed
+          {down.length === 1 ? 'This node is down' : 'These nodes are down'}. The rotation finishes once{' '}
+          {down.length === 1 ? 'it is' : 'they are'} back or removed
         </span>
       )}
     </div>
@@ -208,7 +208,7 @@ interface CertificateBarsProps {
 }
 
 /** Longer lists initially show only the certificates that expire first. */
-const mostRows = 12
+const MAX_COLLAPSED_ROWS = 12
 
 function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
   const [all, setAll] = useState(false)
@@ -228,7 +228,7 @@ function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
       </div>
     )
   }
-  const shown = all ? rows : soonestFirst(rows, mostRows)
+  const shown = all ? rows : soonestFirst(rows, MAX_COLLAPSED_ROWS)
   return (
     <>
       <ul className={classes.bars} aria-label="Node certificates">
@@ -236,9 +236,9 @@ function CertificateBars({ connectionId, rows }: CertificateBarsProps) {
           <CertificateBar key={row.nodeId} connectionId={connectionId} row={row} />
         ))}
       </ul>
-      {rows.length > mostRows && (
+      {rows.length > MAX_COLLAPSED_ROWS && (
         <Button variant="subtle" size="xs" aria-expanded={all} onClick={() => setAll(!all)}>
-          {all ? `Show the ${mostRows} that expire first` : `Show all ${rows.length}`}
+          {all ? `Show the ${MAX_COLLAPSED_ROWS} that expire first` : `Show all ${rows.length}`}
         </Button>
       )}
     </>
@@ -287,7 +287,7 @@ function CertificateBar({
         <span style={{ width: `${Math.max(1, share * 100)}%` }} />
       </span>
       <span className={classes.barLeft} title={until === null ? undefined : formatExact(until)}>
-        {leftWords(secondsLeft)}
+        {formatTimeLeft(secondsLeft)}
       </span>
       <span className={classes.barGlyph}>
         {isLate && (

@@ -3,12 +3,12 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { ClusterPage } from './ClusterPage.tsx'
 import { backup, certificate, details, operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 
-const answers: Answers = {
+const answers: FakeHandlers = {
   'swarm.details': () => details(),
   'swarm.certificates': () => [[certificate()]],
   'swarm.backups': () => [backup()],
@@ -16,7 +16,7 @@ const answers: Answers = {
 }
 
 it('shows every panel under its heading', async () => {
-  drawCluster(<ClusterPage />, { answers })
+  renderCluster(<ClusterPage />, { answers })
   expect(await screen.findByRole('region', { name: 'Raft and scheduling' })).toBeVisible()
   expect(screen.getAllByRole('heading', { level: 2 }).map((each) => each.textContent)).toEqual([
     'Join this swarm',
@@ -34,7 +34,7 @@ it('shows every panel under its heading', async () => {
 })
 
 it('shows a load error once and keeps the panels that do not depend on it', async () => {
-  const drawn = drawCluster(<ClusterPage />, {
+  const view = renderCluster(<ClusterPage />, {
     answers: {
       ...answers,
       'swarm.details': () => Promise.reject(new AppError('engine.invalid', 'The engine refused it.')),
@@ -44,22 +44,22 @@ it('shows a load error once and keeps the panels that do not depend on it', asyn
   expect(screen.getAllByRole('alert')).toHaveLength(1)
   expect(screen.getByRole('table', { name: 'Managers' })).toBeVisible()
   expect(screen.queryByText(/^Loading (?:settings|the CA|join tokens)/)).toBeNull()
-  const before = drawn.inputsOf('swarm.details').length
+  const before = view.inputsOf('swarm.details').length
   await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
-  await waitFor(() => expect(drawn.inputsOf('swarm.details').length).toBeGreaterThan(before))
+  await waitFor(() => expect(view.inputsOf('swarm.details').length).toBeGreaterThan(before))
   expect(screen.getByText("The swarm's settings could not be read.")).toBeVisible()
 })
 
 it('warns about a stale manager address and offers to update it', async () => {
   const old = { nodeId: 'n1', name: 'node1', told: '10.20.0.12:2377', now: '10.20.0.14:2377' }
-  const drawn = drawCluster(<ClusterPage />, {
+  const view = renderCluster(<ClusterPage />, {
     answers: { ...answers, 'swarm.details': () => details({ oldAddress: old }) },
   })
   expect(await screen.findByText('Docker sends new managers to an old address of node1')).toBeVisible()
   expect(screen.getByText(/^do not use yet: a new manager could not reach node1/)).toBeVisible()
   await userEvent.click(screen.getByRole('button', { name: 'Update address…' }))
   await waitFor(() =>
-    expect(drawn.inputsOf('actions.preview')).toContainEqual({
+    expect(view.inputsOf('actions.preview')).toContainEqual({
       connectionId: 'c1',
       action: { kind: 'swarm.renewAddress', node: 'n1' },
     }),
@@ -67,42 +67,42 @@ it('warns about a stale manager address and offers to update it', async () => {
 })
 
 it('reloads when a swarm operation starts or finishes', async () => {
-  const drawn = drawCluster(<ClusterPage />, { answers })
+  const view = renderCluster(<ClusterPage />, { answers })
   await screen.findByRole('list', { name: 'Backups' })
-  const asked = () => drawn.inputsOf('swarm.details').length + drawn.inputsOf('swarm.backups').length
-  const first = asked()
-  drawn.operate(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
-  await waitFor(() => expect(asked()).toBe(first + 2))
-  drawn.operate(
+  const requestCount = () => view.inputsOf('swarm.details').length + view.inputsOf('swarm.backups').length
+  const first = requestCount()
+  view.emitOperation(operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false } }))
+  await waitFor(() => expect(requestCount()).toBe(first + 2))
+  view.emitOperation(
     operation({ action: { kind: 'swarm.backup', node: 'n2', consent: false }, state: 'converged' }),
   )
-  await waitFor(() => expect(asked()).toBe(first + 4))
+  await waitFor(() => expect(requestCount()).toBe(first + 4))
 })
 
 it('ignores operations on other clusters', async () => {
-  const drawn = drawCluster(<ClusterPage />, { answers })
+  const view = renderCluster(<ClusterPage />, { answers })
   await screen.findByRole('list', { name: 'Backups' })
-  drawn.operate(operation({ id: 'o2', connectionId: 'c2', action: { kind: 'swarm.rotateCa' } }))
-  drawn.operate(operation({ id: 'o3', action: { kind: 'swarm.rotateCa' } }))
+  view.emitOperation(operation({ id: 'o2', connectionId: 'c2', action: { kind: 'swarm.rotateCa' } }))
+  view.emitOperation(operation({ id: 'o3', action: { kind: 'swarm.rotateCa' } }))
   await screen.findByText('The CA is being rotated')
-  expect(drawn.inputsOf('swarm.details')).toHaveLength(2)
+  expect(view.inputsOf('swarm.details')).toHaveLength(2)
 })
 
 describe('leaving', () => {
   it('requires the typed cluster name', async () => {
-    const drawn = drawCluster(<ClusterPage />, { answers })
+    const view = renderCluster(<ClusterPage />, { answers })
     await userEvent.click(screen.getByRole('button', { name: 'Leave swarm…' }))
     await userEvent.type(await screen.findByRole('textbox', { name: 'Type prod to confirm' }), 'prod')
     await userEvent.click(screen.getByRole('button', { name: 'Leave swarm' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.leave', force: true, typedName: 'prod' } },
       ]),
     )
   })
 
   it('is disabled on a read-only connection, like all other changes', async () => {
-    drawCluster(<ClusterPage />, { answers, picture: { connection: connection({ readOnly: true }) } })
+    renderCluster(<ClusterPage />, { answers, snapshot: { connection: connection({ readOnly: true }) } })
     await screen.findByRole('list', { name: 'Backups' })
     const changing = [
       'Leave swarm…',

@@ -14,12 +14,12 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { Page } from '../../ui/Page.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHead.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { formatPlural, shortId } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { AutolockPanel } from './AutolockPanel.tsx'
 import { BackupPanel } from './BackupPanel.tsx'
@@ -28,7 +28,7 @@ import classes from './Cluster.module.css'
 import { JoinPanel } from './JoinPanel.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 import { RaftPanel } from './RaftPanel.tsx'
-import { GoneAddressNotice } from './recovery/GoneAddressNotice.tsx'
+import { StaleAddressNotice } from './recovery/GoneAddressNotice.tsx'
 import { useSwarmDetails } from './useSwarmDetails.ts'
 
 export function ClusterPage() {
@@ -41,10 +41,10 @@ export function ClusterPage() {
   const swarmId = details?.swarmId ?? info?.swarmId ?? null
   const createdAt = details?.createdAt ?? info?.createdAt ?? null
   const panels = { connectionId: id, details }
-  const isUnread = details === null && error !== null
+  const failedToLoad = details === null && error !== null
   return (
     <Page scrolls>
-      <PageHead
+      <PageHeader
         title="Cluster"
         note={
           <span className={classes.identity}>
@@ -63,14 +63,14 @@ export function ClusterPage() {
         }
         actions={<ActionButton action={{ kind: 'swarm.leave', force: true }}>Leave swarm…</ActionButton>}
       />
-      {error !== null && (live || isUnread) && (
+      {error !== null && (live || failedToLoad) && (
         <div className={classes.notice}>
           <ErrorNotice error={error} title="The swarm's settings could not be read." onRetry={retry} />
         </div>
       )}
       {details?.goneAddress && (
         <div className={classes.notice}>
-          <GoneAddressNotice gone={details.goneAddress} />
+          <StaleAddressNotice stale={details.goneAddress} />
         </div>
       )}
       {details !== null && details.oldAddress !== null && (
@@ -80,14 +80,14 @@ export function ClusterPage() {
       )}
       <div className={classes.columns}>
         <div className={classes.column}>
-          {!isUnread && <JoinPanel {...panels} />}
+          {!failedToLoad && <JoinPanel {...panels} />}
           <ManagersPanel />
-          {!isUnread && <CertificatesPanel {...panels} />}
+          {!failedToLoad && <CertificatesPanel {...panels} />}
         </div>
         <div className={classes.column}>
           <BackupPanel connectionId={id} />
-          {!isUnread && <AutolockPanel {...panels} />}
-          {!isUnread && <RaftPanel {...panels} />}
+          {!failedToLoad && <AutolockPanel {...panels} />}
+          {!failedToLoad && <RaftPanel {...panels} />}
           <EnginesPanel />
         </div>
       </div>
@@ -98,7 +98,7 @@ export function ClusterPage() {
 // Warns that new managers are sent to a restored manager's old address, and offers to update it.
 
 function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: OldAddress }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
   return (
     <AttentionNotice
@@ -121,7 +121,7 @@ function OldAddressNotice({ old: { nodeId, name, told, now } }: { readonly old: 
 
 /** Nodes on a less common Docker version are listed by name, up to this many. */
 
-const mostNamed = 3
+const MAX_NAMED_NODES = 3
 
 export function EnginesPanel() {
   const { connection, nodes, info } = useClusterSelect(
@@ -129,7 +129,7 @@ export function EnginesPanel() {
     shallowEqual,
   )
   const counts = useMemo(() => engineCounts(nodes), [nodes])
-  const most = Math.max(...counts.map((each) => each.nodes.length))
+  const maxCount = Math.max(...counts.map((each) => each.nodes.length))
   return (
     <Panel
       title="Engines"
@@ -141,7 +141,7 @@ export function EnginesPanel() {
           value: (
             <>
               {formatPlural(each.nodes.length, 'node')}
-              {each.nodes.length < most && <Named connectionId={connection.id} nodes={each.nodes} />}
+              {each.nodes.length < maxCount && <NodeLinks connectionId={connection.id} nodes={each.nodes} />}
             </>
           ),
         }))}
@@ -150,14 +150,14 @@ export function EnginesPanel() {
   )
 }
 
-function Named({
+function NodeLinks({
   connectionId,
   nodes,
 }: {
   readonly connectionId: string
   readonly nodes: EngineCount['nodes']
 }) {
-  if (nodes.length > mostNamed) return null
+  if (nodes.length > MAX_NAMED_NODES) return null
   return nodes.map((node) => (
     <span key={node.id}>
       , <Link to={address.node(connectionId, node.id)}>{node.hostname}</Link>
@@ -174,11 +174,11 @@ export function engineCounts(nodes: readonly SwarmNode[]): readonly EngineCount[
   const counts = new Map<string, Pick<SwarmNode, 'id' | 'hostname'>[]>()
   for (const { id, hostname, engineVersion } of nodes) {
     const version = engineVersion === '' ? 'Unknown' : engineVersion
-    const of = counts.get(version) ?? []
-    of.push({ id, hostname })
-    counts.set(version, of)
+    const versionNodes = counts.get(version) ?? []
+    versionNodes.push({ id, hostname })
+    counts.set(version, versionNodes)
   }
   return [...counts]
-    .map(([version, of]) => ({ version, nodes: of }))
+    .map(([version, versionNodes]) => ({ version, nodes: versionNodes }))
     .sort((a, b) => byName(b.version, a.version))
 }

@@ -3,12 +3,12 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { details } from '../../../testing/renderer/clusterFixtures.ts'
 import { JoinPanel } from './JoinPanel.tsx'
 
 const line = 'docker swarm join --token SWMTKN-1-3p9kwhole-x7q2 10.20.0.11:2377'
-const answers: Answers = {
+const answers: FakeHandlers = {
   'swarm.joinToken': ({ role }: { role: 'worker' | 'manager' }) => ({
     role,
     token: 'SWMTKN-1-3p9kwhole-x7q2',
@@ -16,39 +16,39 @@ const answers: Answers = {
     command: line,
   }),
 }
-const panel = (part = {}) => <JoinPanel connectionId="c1" details={details(part)} />
+const panel = (overrides = {}) => <JoinPanel connectionId="c1" details={details(overrides)} />
 const worker = () => within(screen.getByRole('group', { name: 'Worker join command' }))
 
 describe('a join command', () => {
   it('is masked and does not fetch the full token', async () => {
-    const drawn = drawCluster(panel(), { answers })
+    const view = renderCluster(panel(), { answers })
     expect(worker().getByText(/SWMTKN-1-3p9k/)).toHaveTextContent('x7q2 10.20.0.11:2377')
-    expect(drawn.inputsOf('swarm.joinToken')).toEqual([])
+    expect(view.inputsOf('swarm.joinToken')).toEqual([])
     expect(await accessibilityFindings()).toEqual([])
   })
 
   it('shows the token on request and hides it again', async () => {
-    const drawn = drawCluster(panel(), { answers })
+    const view = renderCluster(panel(), { answers })
     await userEvent.click(screen.getByRole('button', { name: 'Show the worker token' }))
     expect(await screen.findByText(line)).toBeVisible()
-    expect(drawn.kept()).not.toContain('3p9kwhole')
-    expect(drawn.inputsOf('swarm.joinToken')).toEqual([{ connectionId: 'c1', role: 'worker' }])
+    expect(view.dumpCache()).not.toContain('3p9kwhole')
+    expect(view.inputsOf('swarm.joinToken')).toEqual([{ connectionId: 'c1', role: 'worker' }])
     await userEvent.click(screen.getByRole('button', { name: 'Hide the worker token' }))
     expect(screen.queryByText(line)).toBeNull()
   })
 
   it('hides a revealed token after a rotation', async () => {
-    const drawn = drawCluster(panel(), { answers })
+    const view = renderCluster(panel(), { answers })
     await userEvent.click(screen.getByRole('button', { name: 'Show the worker token' }))
     expect(await screen.findByText(line)).toBeVisible()
-    drawn.show(panel({ maskedTokens: { worker: 'SWMTKN-1-3p9k…new1', manager: 'SWMTKN-1-3p9k…m04c' } }))
+    view.rerender(panel({ maskedTokens: { worker: 'SWMTKN-1-3p9k…new1', manager: 'SWMTKN-1-3p9k…m04c' } }))
     expect(screen.queryByText(line)).toBeNull()
     expect(worker().getByText(/SWMTKN-1-3p9k/)).toHaveTextContent('new1')
   })
 
   it('is copied in full without being shown', async () => {
     const user = userEvent.setup()
-    drawCluster(panel(), { answers })
+    renderCluster(panel(), { answers })
     await user.click(screen.getByRole('button', { name: 'Copy for workers' }))
     await waitFor(async () => expect(await navigator.clipboard.readText()).toBe(line))
     expect(screen.getByRole('button', { name: 'Copied for workers' })).toBeVisible()
@@ -56,7 +56,7 @@ describe('a join command', () => {
   })
 
   it('shows an error if the token cannot be read', async () => {
-    drawCluster(panel(), {
+    renderCluster(panel(), {
       answers: { 'swarm.joinToken': () => Promise.reject(new AppError('swarm.noQuorum', 'Nobody leads.')) },
     })
     await userEvent.click(screen.getByRole('button', { name: 'Show the manager token' }))
@@ -64,7 +64,7 @@ describe('a join command', () => {
   })
 
   it('rotates the token after a preview', async () => {
-    const drawn = drawCluster(panel(), {
+    const view = renderCluster(panel(), {
       answers: {
         ...answers,
         'actions.preview': () => ({
@@ -84,7 +84,7 @@ describe('a join command', () => {
     expect(await screen.findByText('The old token lets nobody in any more.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Rotate token' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.rotateToken', role: 'worker' } },
       ]),
     )
@@ -92,7 +92,7 @@ describe('a join command', () => {
 })
 
 it('disables every control with a reason on a read-only connection', async () => {
-  const drawn = drawCluster(panel(), { answers, picture: { connection: connection({ readOnly: true }) } })
+  const view = renderCluster(panel(), { answers, snapshot: { connection: connection({ readOnly: true }) } })
   for (const name of [
     'Show the worker token',
     'Copy for managers',
@@ -104,15 +104,15 @@ it('disables every control with a reason on a read-only connection', async () =>
     expect(button).toHaveAccessibleDescription('This connection is read-only')
     await userEvent.click(button)
   }
-  expect(drawn.inputsOf('swarm.joinToken')).toEqual([])
-  expect(drawn.inputsOf('setup.create')).toEqual([])
+  expect(view.inputsOf('swarm.joinToken')).toEqual([])
+  expect(view.inputsOf('setup.create')).toEqual([])
 })
 
 it('starts a setup that adds servers to this swarm', async () => {
-  const drawn = drawCluster(panel(), {
+  const view = renderCluster(panel(), {
     answers: { 'setup.create': () => Promise.reject(new AppError('store.failed', 'The disk is full.')) },
   })
   await userEvent.click(screen.getByRole('button', { name: 'Add servers…' }))
   expect(await screen.findByText('The disk is full.')).toBeVisible()
-  expect(drawn.inputsOf('setup.create')).toEqual([{ connectionId: 'c1' }])
+  expect(view.inputsOf('setup.create')).toEqual([{ connectionId: 'c1' }])
 })

@@ -9,9 +9,9 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import classes from './Cluster.module.css'
 
@@ -23,7 +23,7 @@ export interface JoinPanelProps {
 export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   const managers = useClusterSelect(({ nodes }) => nodes.filter((node) => node.manager !== null).length)
   const port = details?.joinAddress.split(':').at(-1) ?? '2377'
-  const more = oneMoreManager(managers)
+  const advice = describeExtraManager(managers)
   return (
     <Panel
       title="Join this swarm"
@@ -44,22 +44,22 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
         </p>
       ) : (
         <>
-          <JoinLine
+          <JoinCommand
             // Remount when the token changes, so that a revealed token is hidden again.
             key={`worker ${details.maskedTokens.worker}`}
             connectionId={connectionId}
             role="worker"
-            about="runs tasks and receives only the secrets that they use"
+            description="runs tasks and receives only the secrets that they use"
             masked={details.maskedTokens.worker}
             joinAddress={details.joinAddress}
           />
-          <JoinLine
+          <JoinCommand
             key={`manager ${details.maskedTokens.manager}`}
             connectionId={connectionId}
             role="manager"
-            about={
+            description={
               details.oldAddress === null
-                ? `can read and change everything${more === '' ? '' : `; ${more}`}`
+                ? `can read and change everything${advice === '' ? '' : `; ${advice}`}`
                 : `do not use yet: a new manager could not reach ${details.oldAddress.name}, and quorum would be lost`
             }
             masked={details.maskedTokens.manager}
@@ -71,12 +71,12 @@ export function JoinPanel({ connectionId, details }: JoinPanelProps) {
   )
 }
 
-export const survivable = (managers: number): number => Math.floor((managers - 1) / 2)
+export const toleratedFailures = (managers: number): number => Math.floor((managers - 1) / 2)
 
 /** `1st`, `2nd`, `3rd`, `4th`, `11th`. */
 export function ordinal(count: number): string {
   const tens = count % 100
-  const ending =
+  const suffix =
     tens >= 11 && tens <= 13
       ? 'th'
       : count % 10 === 1
@@ -86,78 +86,78 @@ export function ordinal(count: number): string {
           : count % 10 === 3
             ? 'rd'
             : 'th'
-  return `${count}${ending}`
+  return `${count}${suffix}`
 }
 
 /** Describes how one more manager affects fault tolerance. Empty if the count is unknown. */
-export function oneMoreManager(managers: number): string {
+export function describeExtraManager(managers: number): string {
   if (managers < 1) return ''
   const next = managers + 1
   if (next > 7) return 'more than 7 managers add little and slow down every change'
-  if (survivable(next) === survivable(managers))
+  if (toleratedFailures(next) === toleratedFailures(managers))
     return `a ${ordinal(next)} adds no fault tolerance, so aim for ${next + 1}`
-  const lost = survivable(next)
+  const lost = toleratedFailures(next)
   return `with a ${ordinal(next)}, ${lost} can fail`
 }
 
 // The full token is fetched only to show or copy it, and is never cached.
 
-interface JoinLineProps {
+interface JoinCommandProps {
   readonly connectionId: string
   readonly role: JoinRole
-  readonly about: string
+  readonly description: string
   /** For example, `SWMTKN-1-3p9k…x7q2`. */
   readonly masked: string
   readonly joinAddress: string
 }
 
 const names: Readonly<Record<JoinRole, string>> = { worker: 'Worker', manager: 'Manager' }
-const saidMs = 1500
+const COPIED_FEEDBACK_MS = 1500
 
-function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLineProps) {
+function JoinCommand({ connectionId, role, description, masked, joinAddress }: JoinCommandProps) {
   const client = useClient()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('admin')
   const [shown, setShown] = useState<string | null>(null)
   const [copied, setCopied] = useState(false)
-  const leaving = useRef<AbortController | null>(null)
+  const unmount = useRef<AbortController | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    leaving.current = stop
+    unmount.current = stop
     return () => stop.abort()
   }, [])
   useEffect(() => {
     if (!copied) return undefined
-    const timer = setTimeout(() => setCopied(false), saidMs)
+    const timer = setTimeout(() => setCopied(false), COPIED_FEEDBACK_MS)
     return () => clearTimeout(timer)
   }, [copied])
 
   /** Fetches the unmasked command. Skips the callback if the component has unmounted. */
-  const withLine = async (take: (line: string) => Promise<void> | void) => {
-    const signal = leaving.current?.signal
+  const withCommand = async (handle: (line: string) => Promise<void> | void) => {
+    const signal = unmount.current?.signal
     try {
       const { command } = await client.swarm.joinToken(
         { connectionId, role },
         signal === undefined ? {} : { signal },
       )
-      if (signal?.aborted !== true) await take(command)
+      if (signal?.aborted !== true) await handle(command)
     } catch (error) {
-      if (signal?.aborted !== true) tellFailure(error)
+      if (signal?.aborted !== true) notifyError(error)
     }
   }
-  const reveal = () => (shown === null ? void withLine(setShown) : setShown(null))
+  const reveal = () => (shown === null ? void withCommand(setShown) : setShown(null))
   const copy = () =>
-    void withLine(async (line) => {
+    void withCommand(async (line) => {
       await navigator.clipboard.writeText(line)
       setCopied(true)
     })
   const name = names[role]
-  const eye = shown === null ? `Show the ${role} token` : `Hide the ${role} token`
+  const toggleLabel = shown === null ? `Show the ${role} token` : `Hide the ${role} token`
   return (
     <div className={classes.join} role="group" aria-label={`${name} join command`}>
       <div className={classes.joinHead}>
         <b>{name}</b>
-        <span className={classes.joinDescription}>{about}</span>
+        <span className={classes.joinDescription}>{description}</span>
         <DisabledReason reason={blocked}>
           <Button
             variant="subtle"
@@ -178,10 +178,10 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
           data-whole={shown !== null || undefined}
           aria-label={`${name} join command`}
         >
-          {shown ?? <MaskedLine masked={masked} joinAddress={joinAddress} />}
+          {shown ?? <MaskedCommand masked={masked} joinAddress={joinAddress} />}
         </pre>
         <DisabledReason reason={blocked}>
-          <ActionIcon size="xs" aria-label={eye} aria-pressed={shown !== null} title={eye} onClick={reveal}>
+          <ActionIcon size="xs" aria-label={toggleLabel} aria-pressed={shown !== null} title={toggleLabel} onClick={reveal}>
             {shown === null ? (
               <IconEye size={15} stroke={1.6} aria-hidden />
             ) : (
@@ -205,7 +205,7 @@ function JoinLine({ connectionId, role, about, masked, joinAddress }: JoinLinePr
   )
 }
 
-function MaskedLine({ masked, joinAddress }: Pick<JoinLineProps, 'masked' | 'joinAddress'>) {
+function MaskedCommand({ masked, joinAddress }: Pick<JoinCommandProps, 'masked' | 'joinAddress'>) {
   const [before = '', after = ''] = masked.split('…', 2)
   return (
     <>

@@ -1,18 +1,18 @@
 import { act, fireEvent, screen, waitFor } from '@testing-library/react'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
-import { KeyedAction } from './KeyedAction.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { RecoveryActionForm } from './KeyedAction.tsx'
 
 it('keeps the title of its action while a field is invalid', async () => {
   const control = { close: vi.fn(), hold: vi.fn(), setTitle: vi.fn() }
-  drawCluster(
-    <KeyedAction
+  renderCluster(
+    <RecoveryActionForm
       connectionId="c1"
       base={{ kind: 'swarm.forceNew' }}
       control={control}
       confirm="Force new cluster"
-      usualAddress=""
+      defaultAddress=""
       keyNote={null}
     />,
     { answers: { 'actions.preview': () => preview({ title: 'Previewed' }) } },

@@ -8,22 +8,22 @@ import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 
-export interface KeyedActionProps {
+export interface RecoveryActionFormProps {
   readonly connectionId: string
   /** The action without its key and address. */
   readonly base: Readonly<Record<string, string>>
   readonly control: DialogControl
   readonly confirm: string
   /** Shown as the placeholder. Empty if unknown. */
-  readonly usualAddress: string
+  readonly defaultAddress: string
   /** The description of the key field. Null hides the field. */
   readonly keyNote: string | null
   readonly onAccepted?: (operations: readonly Operation[]) => void
   readonly children?: ReactNode
 }
 
-export function KeyedAction(props: KeyedActionProps) {
-  const { connectionId, base, control, confirm, usualAddress, keyNote, onAccepted, children } = props
+export function RecoveryActionForm(props: RecoveryActionFormProps) {
+  const { connectionId, base, control, confirm, defaultAddress, keyNote, onAccepted, children } = props
   const form = useFormState({
     initial: { advertiseAddr: '', key: '' },
     validate: ({ advertiseAddr, key }) =>
@@ -46,7 +46,7 @@ export function KeyedAction(props: KeyedActionProps) {
       <TextInput
         label="Advertise address"
         description="Other nodes connect to this address. Leave empty to use the previous address if possible, or else the node's own."
-        placeholder={usualAddress}
+        placeholder={defaultAddress}
         {...form.text('advertiseAddr')}
         {...monoText}
       />

@@ -1,14 +1,14 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { health, node } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, threeManagers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, threeManagers } from '../../../testing/renderer/testCluster.tsx'
 import { EnginesPanel } from './ClusterPage.tsx'
 import { ManagersPanel } from './ManagersPanel.tsx'
 
 const row = (name: string) => within(screen.getByRole('row', { name: new RegExp(`^${name}`) }))
 
 it('lists the managers with state and address, leader first, and shows the quorum status', async () => {
-  drawCluster(<ManagersPanel />)
+  renderCluster(<ManagersPanel />)
   const rows = screen.getAllByRole('row').map((each) => each.textContent)
   expect(rows[1]).toContain('node1Leader10.20.0.11:2377')
   expect(rows).toHaveLength(4)
@@ -22,8 +22,8 @@ it('links an unreachable manager to the recovery page', () => {
       ? { ...each, manager: { leader: false, reachability: 'unreachable' as const, address: '' } }
       : each,
   )
-  drawCluster(<ManagersPanel />, {
-    picture: { nodes, health: health({ quorum: { managers: 3, reachable: 2, needed: 2 } }) },
+  renderCluster(<ManagersPanel />, {
+    snapshot: { nodes, health: health({ quorum: { managers: 3, reachable: 2, needed: 2 } }) },
   })
   expect(row('node2').getByText('Unreachable')).toBeVisible()
   expect(row('node2').getByRole('link', { name: 'What to do' })).toHaveAttribute(
@@ -34,7 +34,7 @@ it('links an unreachable manager to the recovery page', () => {
 })
 
 it('shows the latency and zone columns only if they have values', async () => {
-  const drawn = drawCluster(<ManagersPanel />, {
+  const view = renderCluster(<ManagersPanel />, {
     answers: {
       'nodes.watchLinks': () => [
         [
@@ -60,13 +60,13 @@ it('shows the latency and zone columns only if they have values', async () => {
   expect(await screen.findByRole('columnheader', { name: 'Latency' })).toBeVisible()
   expect(row('node2').getByText('3 ms')).toBeVisible()
   expect(row('node3').getByRole('img', { name: 'not measured' })).toBeVisible()
-  drawn.setPicture({ nodes: threeManagers.map((each) => ({ ...each, labels: { zone: `fra-${each.id}` } })) })
+  view.setSnapshot({ nodes: threeManagers.map((each) => ({ ...each, labels: { zone: `fra-${each.id}` } })) })
   expect(row('node3').getByText('fra-n3')).toBeVisible()
 })
 
 it('counts nodes by Docker version and names the outliers', async () => {
-  drawCluster(<EnginesPanel />, {
-    picture: { nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4', engineVersion: '27.0.1' })] },
+  renderCluster(<EnginesPanel />, {
+    snapshot: { nodes: [...threeManagers, node({ id: 'n4', hostname: 'node4', engineVersion: '27.0.1' })] },
   })
   const facts = screen.getAllByRole('definition').map((each) => each.textContent)
   expect(facts).toEqual(['3 nodes', '1 node, node4'])

@@ -11,14 +11,14 @@ import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { QuorumComb } from '../../ui/QuorumComb.tsx'
+import { QuorumDiagram } from '../../ui/QuorumComb.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
 import { formatLatency } from '../connections/latency.ts'
 import { useNodeLinks } from '../nodes/useNodeLinks.ts'
-import { quorumWords } from '../overview/quorumWords.ts'
-import { withoutCommonPart } from '../overview/shortNames.ts'
+import { describeQuorum } from '../overview/quorumWords.ts'
+import { stripCommonPrefix } from '../overview/shortNames.ts'
 import classes from './Cluster.module.css'
 
 export function ManagersPanel() {
@@ -33,7 +33,7 @@ export function ManagersPanel() {
     () => managerRows(nodes, links, { nodeId, latencyMs }),
     [nodes, links, nodeId, latencyMs],
   )
-  const quorum = health === null ? null : quorumInShort(health.quorum)
+  const quorum = health === null ? null : summarizeQuorum(health.quorum)
   return (
     <Panel
       title="Managers"
@@ -41,9 +41,9 @@ export function ManagersPanel() {
       flush
       action={
         quorum !== null && (
-          <StatusWord status={quorum.status} strong>
+          <StatusLabel status={quorum.status} strong>
             {quorum.word}
-          </StatusWord>
+          </StatusLabel>
         )
       }
     >
@@ -55,7 +55,7 @@ export function ManagersPanel() {
 function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   const connectionId = useConnectionId()
   const shortNames = useMemo(
-    () => withoutCommonPart(rows.map(({ id, name }) => ({ id, hostname: name }))),
+    () => stripCommonPrefix(rows.map(({ id, name }) => ({ id, hostname: name }))),
     [rows],
   )
   const withZone = rows.some((row) => row.zone !== null)
@@ -63,7 +63,7 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
   return (
     <div className={classes.managers}>
       <div className={classes.quorum}>
-        <QuorumComb
+        <QuorumDiagram
           managers={rows.map(({ id, name, leader, reachable, latencyMs }) => ({
             id,
             name: shortNames.get(id) ?? name,
@@ -96,7 +96,7 @@ function Managers({ rows }: { readonly rows: readonly ManagerRow[] }) {
               label: 'State',
               render: (row) => (
                 <>
-                  <StatusWord status={row.state.status}>{row.state.word}</StatusWord>
+                  <StatusLabel status={row.state.status}>{row.state.word}</StatusLabel>
                   {!row.reachable && (
                     <Link to={address.recovery(connectionId)} className={classes.remedy}>
                       What to do
@@ -131,7 +131,7 @@ export interface ManagerRow {
   readonly name: string
   readonly leader: boolean
   readonly reachable: boolean
-  readonly state: StatusAndWord
+  readonly state: LabeledStatus
   readonly address: string
   /** Null if not measured. */
   readonly latencyMs: number | null
@@ -146,7 +146,7 @@ const zoneLabels = ['zone', 'az', 'availability-zone', 'topology.kubernetes.io/z
 export function managerRows(
   nodes: readonly SwarmNode[],
   links: ReadonlyMap<string, NodeLink> | null,
-  own: { readonly nodeId: string | null; readonly latencyMs: number | null },
+  connected: { readonly nodeId: string | null; readonly latencyMs: number | null },
 ): readonly ManagerRow[] {
   return nodes
     .flatMap((node): readonly ManagerRow[] => {
@@ -164,7 +164,7 @@ export function managerRows(
             ? { status: 'ok', word: leader ? 'Leader' : 'Reachable' }
             : { status: 'bad', word: reachability === 'unknown' ? 'Unknown' : 'Unreachable' },
           address,
-          latencyMs: node.id === own.nodeId ? own.latencyMs : link?.state === 'ready' ? link.latencyMs : null,
+          latencyMs: node.id === connected.nodeId ? connected.latencyMs : link?.state === 'ready' ? link.latencyMs : null,
           zone:
             zoneLabels.map((label) => node.labels[label]).find((each) => each !== undefined && each !== '') ??
             null,
@@ -175,8 +175,8 @@ export function managerRows(
 }
 
 /** The quorum status, followed by how many managers can fail or must recover. */
-export function quorumInShort(quorum: ClusterHealth['quorum']): StatusAndWord {
-  const { status, word } = quorumWords(quorum)
+export function summarizeQuorum(quorum: ClusterHealth['quorum']): LabeledStatus {
+  const { status, word } = describeQuorum(quorum)
   const spare = quorum.reachable - quorum.needed
   if (spare < 0) return { status, word: `${word}, ${-spare} must recover` }
   return { status, word: `${word}, ${spare === 0 ? 'none' : spare} can fail` }

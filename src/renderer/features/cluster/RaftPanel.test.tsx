@@ -3,20 +3,20 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { details, operation, settings } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { RaftPanel } from './RaftPanel.tsx'
 
-const answers: Answers = {
+const answers: FakeHandlers = {
   'actions.preview': () => preview({ title: 'Change settings of the swarm?', confirm: 'Change settings' }),
   'actions.run': () => operation({ action: { kind: 'swarm.rotateCa' } }),
 }
-const draw = (extra: Answers = {}, part = {}) =>
-  drawCluster(<RaftPanel connectionId="c1" details={details(part)} />, { answers: { ...answers, ...extra } })
+const renderPanel = (extra: FakeHandlers = {}, overrides = {}) =>
+  renderCluster(<RaftPanel connectionId="c1" details={details(overrides)} />, { answers: { ...answers, ...extra } })
 
-async function edit(extra: Answers = {}, part = {}) {
-  const drawn = draw(extra, part)
+async function edit(extra: FakeHandlers = {}, overrides = {}) {
+  const view = renderPanel(extra, overrides)
   await userEvent.click(screen.getByRole('button', { name: 'Edit the settings…' }))
   const dialog = within(await screen.findByRole('dialog'))
   const type = async (name: RegExp, text: string) => {
@@ -26,11 +26,11 @@ async function edit(extra: Answers = {}, part = {}) {
     await userEvent.paste(text)
   }
   const confirm = () => dialog.getByRole('button', { name: 'Change settings' })
-  return { drawn, dialog, type, confirm }
+  return { drawn: view, dialog, type, confirm }
 }
 
 it('shows the settings with units and marks those fixed at init', async () => {
-  draw({}, { settings: settings({ taskHistory: -1 }), defaultAddressPool: ['10.20.0.0/16'], dataPathPort: 0 })
+  renderPanel({}, { settings: settings({ taskHistory: -1 }), defaultAddressPool: ['10.20.0.0/16'], dataPathPort: 0 })
   const facts = screen.getAllByRole('definition').map((each) => each.textContent)
   expect(facts).toEqual([
     '10,000 entries',
@@ -47,14 +47,14 @@ it('shows the settings with units and marks those fixed at init', async () => {
 
 describe('editing the settings', () => {
   it('requires a change and sends the original values with it', async () => {
-    const { drawn, type, confirm } = await edit()
+    const { drawn: view, type, confirm } = await edit()
     expect(confirm()).toBeDisabled()
     expect(await accessibilityFindings()).toEqual([])
     await type(/Stopped tasks kept/, '2')
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         {
           connectionId: 'c1',
           action: { kind: 'swarm.settings', settings: settings({ taskHistory: 2 }), from: settings() },
@@ -64,17 +64,17 @@ describe('editing the settings', () => {
   })
 
   it('shows field errors for values that Docker would reject', async () => {
-    const { drawn, dialog, type, confirm } = await edit()
+    const { drawn: view, dialog, type, confirm } = await edit()
     await type(/Node certificate lifetime/, '0.01')
     expect(await dialog.findByText('At least one hour.')).toBeVisible()
     await type(/Snapshot every/, '0')
     expect(await dialog.findByText('At least 1.')).toBeVisible()
     expect(confirm()).toBeDisabled()
-    expect(drawn.inputsOf('actions.preview')).toEqual([])
+    expect(view.inputsOf('actions.preview')).toEqual([])
   })
 
   it('edits external CAs as a list', async () => {
-    const { drawn, dialog, type, confirm } = await edit()
+    const { drawn: view, dialog, type, confirm } = await edit()
     await userEvent.click(dialog.getByRole('button', { name: 'Add an external CA' }))
     await type(/Address of CA 1/, 'http://ca.example.com')
     expect(await dialog.findByText('An external CA is reached with https://.')).toBeVisible()
@@ -83,18 +83,18 @@ describe('editing the settings', () => {
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toMatchObject([
+      expect(view.inputsOf('actions.run')).toMatchObject([
         { action: { settings: { externalCas: [{ url: 'https://ca.example.com/sign', caCert: '' }] } } },
       ]),
     )
   })
 
   it('reapplies the edits to the latest settings after a conflict', async () => {
-    let refusals = 1
+    let conflictsLeft = 1
     const latest = settings({ heartbeatSeconds: 9 })
-    const { drawn, dialog, type, confirm } = await edit({
+    const { drawn: view, dialog, type, confirm } = await edit({
       'actions.run': () =>
-        refusals-- > 0
+        conflictsLeft-- > 0
           ? Promise.reject(new AppError('engine.conflict', 'The heartbeat is 9 s by now.'))
           : operation(),
       'swarm.details': () => details({ settings: latest }),
@@ -109,8 +109,8 @@ describe('editing the settings', () => {
     )
     await waitFor(() => expect(confirm()).toBeEnabled())
     await userEvent.click(confirm())
-    await waitFor(() => expect(drawn.inputsOf('actions.run')).toHaveLength(2))
-    expect(drawn.inputsOf('actions.run')[1]).toEqual({
+    await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(2))
+    expect(view.inputsOf('actions.run')[1]).toEqual({
       connectionId: 'c1',
       action: { kind: 'swarm.settings', settings: { ...latest, taskHistory: 2 }, from: latest },
     })
@@ -118,8 +118,8 @@ describe('editing the settings', () => {
 })
 
 it('disables editing with a reason on a read-only connection', async () => {
-  drawCluster(<RaftPanel connectionId="c1" details={details()} />, {
-    picture: { connection: connection({ readOnly: true }) },
+  renderCluster(<RaftPanel connectionId="c1" details={details()} />, {
+    snapshot: { connection: connection({ readOnly: true }) },
   })
   const button = screen.getByRole('button', { name: 'Edit the settings…' })
   expect(button).toHaveAccessibleDescription('This connection is read-only')

@@ -51,7 +51,7 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
         { label: 'Old snapshots kept', value: formatCount(settings.keepOldSnapshots) },
         { label: 'Heartbeat', value: formatPlural(heartbeatTicks, 'tick') },
         { label: 'Election', value: formatPlural(electionTicks, 'tick') },
-        { label: 'Stopped tasks kept', value: taskHistoryWords(settings.taskHistory) },
+        { label: 'Stopped tasks kept', value: formatTaskHistory(settings.taskHistory) },
         { label: 'Dispatcher heartbeat', value: `${formatCount(settings.heartbeatSeconds)} s` },
         {
           label: 'Address pool',
@@ -84,4 +84,4 @@ function Facts({ details }: { readonly details: SwarmDetails }) {
 }
 
 /** Docker treats any negative value as unlimited. */
-const taskHistoryWords = (kept: number): string => (kept < 0 ? 'all' : `${formatCount(kept)} per slot`)
+const formatTaskHistory = (limit: number): string => (limit < 0 ? 'all' : `${formatCount(limit)} per slot`)

@@ -11,8 +11,8 @@ import { formatBytes, formatExact } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { backupFolder, engineInWords } from './backupFacts.ts'
-import { KeyedAction } from './KeyedAction.tsx'
+import { backupFolder, formatEngineVersion } from './backupFacts.ts'
+import { RecoveryActionForm } from './KeyedAction.tsx'
 import classes from './Cluster.module.css'
 
 export interface RestoreDialogProps {
@@ -27,15 +27,15 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   const [chosen, setChosen] = useState<Backup | null>(null)
   if (chosen !== null) {
     return (
-      <Ask connectionId={connectionId} backup={chosen} control={control} onBack={() => setChosen(null)} />
+      <ConfirmRestore connectionId={connectionId} backup={chosen} control={control} onBack={() => setChosen(null)} />
     )
   }
   if (backups.data !== undefined) {
     return (
-      <Choose
+      <BackupPicker
         backups={backups.data}
-        looking={backups.isFetching}
-        onLook={() => void backups.refetch()}
+        isRefreshing={backups.isFetching}
+        onRefresh={() => void backups.refetch()}
         onChoose={setChosen}
         onClose={control.close}
       />
@@ -62,15 +62,15 @@ export function RestoreDialog({ connectionId, control }: RestoreDialogProps) {
   )
 }
 
-interface ChooseProps {
+interface BackupPickerProps {
   readonly backups: readonly Backup[]
-  readonly looking: boolean
-  readonly onLook: () => void
+  readonly isRefreshing: boolean
+  readonly onRefresh: () => void
   readonly onChoose: (backup: Backup) => void
   readonly onClose: () => void
 }
 
-function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
+function BackupPicker({ backups, isRefreshing, onRefresh, onChoose, onClose }: BackupPickerProps) {
   const [id, setId] = useState<string | null>(null)
   const backup = backups.find((each) => each.id === id) ?? backups[0]
   return (
@@ -89,13 +89,13 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
                     {each.connectionName}, {each.node}, <RelativeTime at={each.at} suffix="ago" />
                   </>
                 }
-                description={`${formatExact(each.at)} · ${formatBytes(each.bytes)}${engineInWords(each)}${each.autolock ? ' · requires its original unlock key' : ''}`}
+                description={`${formatExact(each.at)} · ${formatBytes(each.bytes)}${formatEngineVersion(each)}${each.autolock ? ' · requires its original unlock key' : ''}`}
               />
             ))}
           </div>
         </Radio.Group>
       )}
-      <SavedElsewhere looking={looking} onLook={onLook} />
+      <ImportHint isRefreshing={isRefreshing} onRefresh={onRefresh} />
       <div className={classes.foot}>
         <span className={classes.note}>You can review the changes in the next step.</span>
         {/* Takes over focus from the Cancel button that was shown while loading. */}
@@ -115,7 +115,7 @@ function Choose({ backups, looking, onLook, onChoose, onClose }: ChooseProps) {
 }
 
 /** Explains how to import a backup file, for example if the computer that made it is lost. */
-function SavedElsewhere({ looking, onLook }: Pick<ChooseProps, 'looking' | 'onLook'>) {
+function ImportHint({ isRefreshing, onRefresh }: Pick<BackupPickerProps, 'isRefreshing' | 'onRefresh'>) {
   const { data } = useQuery(appInfoQuery(useClient()))
   return (
     <div className={classes.note}>
@@ -126,27 +126,27 @@ function SavedElsewhere({ looking, onLook }: Pick<ChooseProps, 'looking' | 'onLo
         <code>{backupFolder(data.dataDir)}</code>
       )}{' '}
       on the computer that runs Swarmdeck.{' '}
-      <Button variant="subtle" size="xs" loading={looking} onClick={onLook}>
+      <Button variant="subtle" size="xs" loading={isRefreshing} onClick={onRefresh}>
         Refresh
       </Button>
     </div>
   )
 }
 
-interface AskProps extends RestoreDialogProps {
+interface ConfirmRestoreProps extends RestoreDialogProps {
   readonly backup: Backup
   readonly onBack: () => void
 }
 
-function Ask({ connectionId, backup, control, onBack }: AskProps) {
+function ConfirmRestore({ connectionId, backup, control, onBack }: ConfirmRestoreProps) {
   const base = useMemo(() => ({ kind: 'swarm.restore', backup: backup.id }), [backup.id])
   return (
-    <KeyedAction
+    <RecoveryActionForm
       connectionId={connectionId}
       base={base}
       control={control}
       confirm="Restore backup"
-      usualAddress={backup.nodeAddress}
+      defaultAddress={backup.nodeAddress}
       keyNote={
         backup.autolock
           ? 'Autolock was on. Enter the key from when the backup was made, or leave empty to use the saved key.'
@@ -158,6 +158,6 @@ function Ask({ connectionId, backup, control, onBack }: AskProps) {
           Choose another backup
         </Button>
       </div>
-    </KeyedAction>
+    </RecoveryActionForm>
   )
 }

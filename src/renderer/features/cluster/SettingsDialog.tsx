@@ -10,7 +10,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import classes from './Cluster.module.css'
 import {
   emptyCa,
@@ -28,19 +28,19 @@ export interface SettingsDialogProps {
   readonly control: DialogControl
 }
 
-export function SettingsDialog({ connectionId, from: opened, control }: SettingsDialogProps) {
+export function SettingsDialog({ connectionId, from: initial, control }: SettingsDialogProps) {
   const client = useClient()
-  const [from, setFrom] = useState(opened)
+  const [from, setFrom] = useState(initial)
   const form = useFormState({
-    initial: settingsFormOf(opened),
+    initial: settingsFormOf(initial),
     validate: (values) => readSettings(values, from),
   })
-  const { data: wanted, errors } = form
+  const { data: edited, errors } = form
 
   /** Reapplies the user's edits to the latest settings. */
-  const lookAgain = async () => {
+  const reload = async () => {
     const { settings: latest } = await client.swarm.details({ connectionId })
-    if (wanted !== undefined) form.set(settingsFormOf(rebaseSettings(wanted, from, latest)))
+    if (edited !== undefined) form.set(settingsFormOf(rebaseSettings(edited, from, latest)))
     setFrom(latest)
   }
   const number = (
@@ -62,12 +62,12 @@ export function SettingsDialog({ connectionId, from: opened, control }: Settings
   return (
     <DraftActionForm
       connectionId={connectionId}
-      action={{ kind: 'swarm.settings', settings: wanted ?? from, from }}
+      action={{ kind: 'swarm.settings', settings: edited ?? from, from }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm="Change settings"
-      isReady={changedSettings(wanted ?? from, from).length > 0}
-      onLookAgain={() => void lookAgain().catch(tellFailure)}
+      isReady={changedSettings(edited ?? from, from).length > 0}
+      onRecheck={() => void reload().catch(notifyError)}
     >
       <div className={classes.twoColumns}>
         {number('snapshotInterval', 'Snapshot every', ' entries', 'Log entries between two Raft snapshots.')}
@@ -108,11 +108,11 @@ interface ExternalCasProps {
   readonly onChange: (cas: readonly CaForm[]) => void
 }
 
-const mostCas = 16
+const MAX_EXTERNAL_CAS = 16
 
 function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
-  const replace = (index: number, part: Partial<CaForm>) =>
-    onChange(cas.map((each, at) => (at === index ? { ...each, ...part } : each)))
+  const replace = (index: number, patch: Partial<CaForm>) =>
+    onChange(cas.map((each, at) => (at === index ? { ...each, ...patch } : each)))
   return (
     <fieldset className={classes.group}>
       <legend>External CAs</legend>
@@ -151,7 +151,7 @@ function ExternalCas({ cas, errors, onChange }: ExternalCasProps) {
         </div>
       ))}
       <div>
-        <AddButton size="xs" disabled={cas.length >= mostCas} onAdd={() => onChange([...cas, emptyCa()])}>
+        <AddButton size="xs" disabled={cas.length >= MAX_EXTERNAL_CAS} onAdd={() => onChange([...cas, emptyCa()])}>
           Add an external CA
         </AddButton>
       </div>

@@ -10,8 +10,8 @@ import { appInfoQuery, keys, swarmDetailsQuery } from '../../api/queries.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { secretsKept } from '../connections/secretsKept.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { describeSecretStorage } from '../connections/secretsKept.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import classes from './Cluster.module.css'
 
 export interface UnlockKeyProps {
@@ -25,21 +25,21 @@ export interface UnlockKeyProps {
 
 export function UnlockKey(props: UnlockKeyProps) {
   const [attempt, setAttempt] = useState(0)
-  return <ReadKey key={attempt} {...props} retry={() => setAttempt(attempt + 1)} />
+  return <KeyView key={attempt} {...props} retry={() => setAttempt(attempt + 1)} />
 }
 
-interface ReadKeyProps extends UnlockKeyProps {
+interface KeyViewProps extends UnlockKeyProps {
   readonly retry: () => void
 }
 
-function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadKeyProps) {
-  const { key, error, isFirst } = useUnlockKey(connectionId, setupId)
+function KeyView({ connectionId, onClose, retry, isNew = false, setupId }: KeyViewProps) {
+  const { key, error, isFromSetup } = useUnlockKey(connectionId, setupId)
   const [stored, setStored] = useState(!isNew)
   if (error !== null) {
     return (
       <div className={classes.form}>
         <ErrorNotice error={error} title="The unlock key could not be read." onRetry={retry} />
-        <CloseFoot onClose={onClose} closable />
+        <CloseFooter onClose={onClose} closable />
       </div>
     )
   }
@@ -48,7 +48,7 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
     return (
       <div className={classes.form}>
         <p className={classes.description}>Autolock is off, so there is no key.</p>
-        <CloseFoot onClose={onClose} closable />
+        <CloseFooter onClose={onClose} closable />
       </div>
     )
   }
@@ -62,13 +62,13 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
         <code>{key}</code>
         <CopyButton text={key} label="Copy the key" />
       </div>
-      {isFirst ? (
+      {isFromSetup ? (
         <p className={classes.note}>
           No manager can provide the current key, so this is the key from when the swarm was created. It works
           unless the key has been rotated since.
         </p>
       ) : (
-        <KeepKey connectionId={connectionId} />
+        <SaveKeyCheckbox connectionId={connectionId} />
       )}
       {isNew && (
         <Checkbox
@@ -78,12 +78,12 @@ function ReadKey({ connectionId, onClose, retry, isNew = false, setupId }: ReadK
           data-autofocus
         />
       )}
-      <CloseFoot onClose={onClose} closable={stored} />
+      <CloseFooter onClose={onClose} closable={stored} />
     </div>
   )
 }
 
-function CloseFoot({ onClose, closable }: { readonly onClose: () => void; readonly closable: boolean }) {
+function CloseFooter({ onClose, closable }: { readonly onClose: () => void; readonly closable: boolean }) {
   return (
     <div className={classes.foot}>
       <span className={classes.note}>{closable ? '' : 'The key will not be shown again automatically.'}</span>
@@ -95,20 +95,20 @@ function CloseFoot({ onClose, closable }: { readonly onClose: () => void; readon
 }
 
 /** The description explains where the key is stored and whether it survives a restart. */
-function KeepKey({ connectionId }: { readonly connectionId: string }) {
+function SaveKeyCheckbox({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   const queryClient = useQueryClient()
   const app = useQuery(appInfoQuery(client))
   const details = useQuery(swarmDetailsQuery(client, connectionId))
-  const [wanted, setWanted] = useState<boolean | null>(null)
-  const kept = wanted ?? details.data?.unlockKeyKept ?? false
-  const keep = async (next: boolean) => {
-    setWanted(next)
+  const [optimistic, setOptimistic] = useState<boolean | null>(null)
+  const isSaved = optimistic ?? details.data?.unlockKeyKept ?? false
+  const setSaved = async (next: boolean) => {
+    setOptimistic(next)
     try {
       await client.swarm.keepUnlockKey({ connectionId, keep: next })
     } catch (thrown) {
-      setWanted(!next)
-      tellFailure(thrown)
+      setOptimistic(!next)
+      notifyError(thrown)
     }
     await queryClient.invalidateQueries({ queryKey: keys.swarm(connectionId) })
   }
@@ -116,10 +116,10 @@ function KeepKey({ connectionId }: { readonly connectionId: string }) {
     <Checkbox
       label="Save the key in Swarmdeck"
       classNames={{ body: classes.checkTop ?? '' }}
-      description={secretsKept(app.data?.secrets ?? null)}
-      checked={kept}
+      description={describeSecretStorage(app.data?.secrets ?? null)}
+      checked={isSaved}
       disabled={details.data === undefined}
-      onChange={(event) => void keep(event.currentTarget.checked)}
+      onChange={(event) => void setSaved(event.currentTarget.checked)}
     />
   )
 }
@@ -128,20 +128,20 @@ interface KeyOrError {
   readonly key: string | null
   readonly error: AppErrorData | null
   /** True if the key came from the setup instead of a manager. */
-  readonly isFirst?: boolean
+  readonly isFromSetup?: boolean
 }
 /** Uses component state, so that the key never enters the query cache. */
 function useUnlockKey(connectionId: string, setupId: string | undefined): KeyOrError {
   const client = useClient()
-  const [held, setHeld] = useState<KeyOrError>({ key: null, error: null })
+  const [result, setResult] = useState<KeyOrError>({ key: null, error: null })
   useEffect(() => {
     const stop = new AbortController()
-    void readKey(client, { connectionId, setupId }, stop.signal).then((answer) =>
-      stop.signal.aborted ? undefined : setHeld(answer),
+    void readKey(client, { connectionId, setupId }, stop.signal).then((response) =>
+      stop.signal.aborted ? undefined : setResult(response),
     )
     return () => stop.abort()
   }, [client, connectionId, setupId])
-  return held
+  return result
 }
 
 async function readKey(
@@ -153,13 +153,13 @@ async function readKey(
     const { key } = await client.swarm.unlockKey({ connectionId }, { signal })
     return { key, error: null }
   } catch (error) {
-    const first = setupId === undefined ? '' : await firstKey(client, setupId, signal)
-    return first === '' ? { key: null, error: errorData(error) } : { key: first, error: null, isFirst: true }
+    const setupKey = setupId === undefined ? '' : await readSetupKey(client, setupId, signal)
+    return setupKey === '' ? { key: null, error: errorData(error) } : { key: setupKey, error: null, isFromSetup: true }
   }
 }
 
 /** Returns an empty string on failure, because the manager's error is the more useful one to show. */
-async function firstKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
+async function readSetupKey(client: Client, setupId: string, signal: AbortSignal): Promise<string> {
   try {
     return (await client.setup.unlockKey({ id: setupId }, { signal })).key
   } catch {

@@ -51,7 +51,7 @@ export function NewKey({ connectionId, operation: accepted, control }: NewKeyPro
   const failed = state === 'failed' || state === 'stopped'
   useEffect(() => {
     // Keep the dialog open, so that the user cannot miss the new key.
-    control.hold(!failed)
+    control.setLocked(!failed)
     control.setTitle(failed ? title : 'Store the new unlock key')
     // `control` is a new object on every render, but its behavior never changes.
     // oxlint-disable-next-line react/exhaustive-deps

@@ -4,19 +4,19 @@ import { majority } from '../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { Backup } from '../../../shared/model/swarm.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 import { formatAge } from '../../ui/format.ts'
 
-const day = 86_400_000
+const DAY_MS = 86_400_000
 /** Older backups are shown with a warning. */
-const oldAfter = 7 * day
+const STALE_AFTER_MS = 7 * DAY_MS
 
 /** For example, `None yet`, `2 h old` or `9 d old`. */
-export function backupAge(last: Backup | null, now: number): StatusAndWord {
+export function backupAge(last: Backup | null, now: number): LabeledStatus {
   if (last === null) return { status: 'warn', word: 'None yet' }
   const age = formatAge(last.at, now)
   const word = age === 'now' ? 'Just now' : `${age} old`
-  return { status: now - Date.parse(last.at) > oldAfter ? 'warn' : 'ok', word }
+  return { status: now - Date.parse(last.at) > STALE_AFTER_MS ? 'warn' : 'ok', word }
 }
 
 export interface BackupChoice {
@@ -36,7 +36,7 @@ export interface BackupChoice {
  */
 export function backupChoices(
   nodes: readonly SwarmNode[],
-  ownNodeId: string | null,
+  connectedNodeId: string | null,
   links: ReadonlyMap<string, Pick<NodeLink, 'state'>> | null,
 ): readonly BackupChoice[] {
   return nodes
@@ -48,15 +48,15 @@ export function backupChoices(
         ...(reachable ? [] : ['not responding']),
         ...(obstacle === null ? [] : [obstacle]),
         ...(node.manager.leader ? ['current leader, so another manager takes over'] : []),
-        ...(node.id === ownNodeId ? ['Swarmdeck connects through this node and briefly disconnects'] : []),
+        ...(node.id === connectedNodeId ? ['Swarmdeck connects through this node and briefly disconnects'] : []),
       ]
       const rank =
         (reachable ? 0 : 8) +
         (obstacle === null ? 0 : 4) +
         (node.manager.leader ? 2 : 0) +
-        (node.id === ownNodeId ? 1 : 0)
-      const isAlone = nodes.every((each) => each.id === node.id || each.hostname !== node.hostname)
-      const reference = isAlone ? node.hostname : node.id
+        (node.id === connectedNodeId ? 1 : 0)
+      const isNameUnique = nodes.every((each) => each.id === node.id || each.hostname !== node.hostname)
+      const reference = isNameUnique ? node.hostname : node.id
       return [{ id: node.id, name: node.hostname, reference, reachable, note: notes.join('; '), rank }]
     })
     .sort((a, b) => a.rank - b.rank || byName(a.name, b.name))
@@ -68,20 +68,20 @@ function obstacleOf(link: NodeLink['state'] | undefined): string | null {
   return link?.state === 'ready' && link.root === 'none' ? 'no root access' : null
 }
 
-export function quorumMeanwhile(
+export function describeBackupQuorum(
   managers: number,
   reachable: number,
-): { readonly holds: boolean; readonly words: string } {
+): { readonly holds: boolean; readonly message: string } {
   const needed = majority(managers)
-  const left = reachable - 1
-  return left >= needed
-    ? { holds: true, words: `Quorum is maintained with ${left} of ${managers} managers.` }
+  const remaining = reachable - 1
+  return remaining >= needed
+    ? { holds: true, message: `Quorum is maintained with ${remaining} of ${managers} managers.` }
     : {
         holds: false,
-        words:
+        message:
           managers === 1
             ? 'It is the only manager, so the swarm cannot be changed during the backup.'
-            : `Quorum is lost during the backup: ${left} of ${managers} managers remain, and ${needed} are needed.`,
+            : `Quorum is lost during the backup: ${remaining} of ${managers} managers remain, and ${needed} are needed.`,
       }
 }
 
@@ -93,7 +93,7 @@ export function backupFileName({ connectionName, node, at }: Backup): string {
 }
 
 /** For example, ` · Engine 28.5.2`. Empty for an imported backup, whose version is unknown. */
-export const engineInWords = ({ engineVersion }: Pick<Backup, 'engineVersion'>): string =>
+export const formatEngineVersion = ({ engineVersion }: Pick<Backup, 'engineVersion'>): string =>
   engineVersion === '' ? '' : ` · Engine ${engineVersion}`
 
 /** Uses the path separator of the computer that runs Swarmdeck. */

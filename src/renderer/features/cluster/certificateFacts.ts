@@ -16,10 +16,10 @@ export interface CertificateRow {
   readonly error: AppErrorData | null
 }
 
-const day = 86_400
+const DAY_SECONDS = 86_400
 /** Nodes renew their certificates automatically at 50% to 80% of the lifetime. */
-const lateSeconds = 14 * day
-const lateShare = 0.2
+const OVERDUE_SECONDS = 14 * DAY_SECONDS
+const OVERDUE_FRACTION = 0.2
 
 /**
  * Sorted by hostname. A renewal is late if less than 14 days and less than 20% of the lifetime remain. The second
@@ -34,22 +34,22 @@ export function certificateRows(
       const until = each.until === null ? null : Date.parse(each.until)
       const from = each.from === null ? null : Date.parse(each.from)
       const secondsLeft = until === null ? null : (until - now) / 1000
-      const life = until === null || from === null ? null : (until - from) / 1000
+      const lifetime = until === null || from === null ? null : (until - from) / 1000
       const share =
         secondsLeft === null
           ? 0
-          : life === null || life <= 0
+          : lifetime === null || lifetime <= 0
             ? secondsLeft > 0
               ? 1
               : 0
-            : clamp(secondsLeft / life)
+            : clamp(secondsLeft / lifetime)
       return {
         nodeId: each.nodeId,
         hostname: each.hostname,
         secondsLeft,
         until: each.until,
         share,
-        isLate: secondsLeft !== null && secondsLeft < lateSeconds && share < lateShare,
+        isLate: secondsLeft !== null && secondsLeft < OVERDUE_SECONDS && share < OVERDUE_FRACTION,
         currentRoot: each.currentRoot,
         error: each.error,
       }
@@ -66,27 +66,27 @@ export function nextToExpire(rows: readonly CertificateRow[]): CertificateRow | 
 }
 
 /** For example, `71 d`, `5 h`, `12 min` or `expired`. */
-export function leftWords(seconds: number): string {
+export function formatTimeLeft(seconds: number): string {
   if (seconds <= 0) return 'expired'
-  if (seconds >= 2 * day) return `${Math.floor(seconds / day)} d`
+  if (seconds >= 2 * DAY_SECONDS) return `${Math.floor(seconds / DAY_SECONDS)} d`
   if (seconds >= 2 * 3600) return `${Math.floor(seconds / 3600)} h`
   return `${Math.max(1, Math.floor(seconds / 60))} min`
 }
 
 /** If there are more rows than the limit, keeps those that expire first. */
-export function soonestFirst(rows: readonly CertificateRow[], most: number): readonly CertificateRow[] {
-  if (rows.length <= most) return rows
-  return [...rows].sort((a, b) => (a.secondsLeft ?? Infinity) - (b.secondsLeft ?? Infinity)).slice(0, most)
+export function soonestFirst(rows: readonly CertificateRow[], limit: number): readonly CertificateRow[] {
+  if (rows.length <= limit) return rows
+  return [...rows].sort((a, b) => (a.secondsLeft ?? Infinity) - (b.secondsLeft ?? Infinity)).slice(0, limit)
 }
 
 /** These errors count as the same reason, because their messages differ only in the node name. */
-const noWay: ReadonlySet<string> = new Set(['nodeLink.none', 'host.noShell'])
+const noAccessCodes: ReadonlySet<string> = new Set(['nodeLink.none', 'host.noShell'])
 
 /** Returns the first error if all rows failed for the same reason, and otherwise null. */
 export function commonReason(rows: readonly CertificateRow[]): AppErrorData | null {
   const first = rows[0]?.error ?? null
   if (first === null) return null
   const isSame = ({ error }: CertificateRow): boolean =>
-    error !== null && (error.message === first.message || (noWay.has(error.code) && noWay.has(first.code)))
+    error !== null && (error.message === first.message || (noAccessCodes.has(error.code) && noAccessCodes.has(first.code)))
   return rows.every(isSame) ? first : null
 }

@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { backupAge, backupChoices, backupFileName, quorumMeanwhile } from './backupFacts.ts'
-import { certificateRows, commonReason, leftWords, nextToExpire, soonestFirst } from './certificateFacts.ts'
+import { backupAge, backupChoices, backupFileName, describeBackupQuorum } from './backupFacts.ts'
+import { certificateRows, commonReason, formatTimeLeft, nextToExpire, soonestFirst } from './certificateFacts.ts'
 import { ready } from '../../../testing/renderer/nodeFixtures.ts'
 import { backup, certificate } from '../../../testing/renderer/clusterFixtures.ts'
 import { engineCounts } from './ClusterPage.tsx'
-import { oneMoreManager, ordinal } from './JoinPanel.tsx'
-import { managerRows, quorumInShort } from './ManagersPanel.tsx'
+import { describeExtraManager, ordinal } from './JoinPanel.tsx'
+import { managerRows, summarizeQuorum } from './ManagersPanel.tsx'
 
 const now = Date.parse('2026-06-01T00:00:00.000Z')
-const day = 86_400_000
-const at = (days: number): string => new Date(now + days * day).toISOString()
+const DAY_MS = 86_400_000
+const at = (days: number): string => new Date(now + days * DAY_MS).toISOString()
 
 describe('one more manager', () => {
   it.each([
@@ -20,8 +20,8 @@ describe('one more manager', () => {
     [4, 'with a 5th, 2 can fail'],
     [7, 'more than 7 managers add little and slow down every change'],
     [0, ''],
-  ])('with %i managers: %s', (managers, words) => {
-    expect(oneMoreManager(managers)).toBe(words)
+  ])('with %i managers: %s', (managers, message) => {
+    expect(describeExtraManager(managers)).toBe(message)
   })
 
   it('formats ordinals', () => {
@@ -84,34 +84,34 @@ describe('the managers', () => {
     [{ managers: 1, reachable: 1, needed: 1 }, 'One manager, none can fail', 'ok'],
     [{ managers: 3, reachable: 1, needed: 2 }, 'Quorum lost, 1 must recover', 'bad'],
   ])('summarize quorum %o as %s', (quorum, word, status) => {
-    expect(quorumInShort(quorum)).toEqual({ word, status })
+    expect(summarizeQuorum(quorum)).toEqual({ word, status })
   })
 })
 
 describe('certificates', () => {
-  const of = (hostname: string, from: number, until: number) =>
+  const create = (hostname: string, from: number, until: number) =>
     certificate({ nodeId: hostname, hostname, from: at(from), until: at(until) })
 
   it('are late with less than 14 of 90 days left', () => {
-    const rows = certificateRows([of('a', -77, 13), of('b', -75, 15)], now)
+    const rows = certificateRows([create('a', -77, 13), create('b', -75, 15)], now)
     expect(rows.map((row) => row.isLate)).toEqual([true, false])
   })
 
   it('are not late just because their lifetime is short', () => {
-    const [row] = certificateRows([of('a', -1, 6)], now)
+    const [row] = certificateRows([create('a', -1, 6)], now)
     expect(row?.isLate).toBe(false)
     expect(row?.share).toBeCloseTo(6 / 7)
   })
 
   it('are late and labeled as expired after their expiry date', () => {
-    const [row] = certificateRows([of('a', -91, -1)], now)
+    const [row] = certificateRows([create('a', -91, -1)], now)
     expect(row).toMatchObject({ isLate: true, share: 0 })
-    expect(leftWords(row?.secondsLeft ?? 1)).toBe('expired')
+    expect(formatTimeLeft(row?.secondsLeft ?? 1)).toBe('expired')
   })
 
   it('are ordered by expiry, ignoring unknown dates', () => {
     const unknown = certificate({ nodeId: 'z', hostname: 'z', from: null, until: null })
-    const rows = certificateRows([unknown, of('node10', -10, 80), of('node2', -10, 30)], now)
+    const rows = certificateRows([unknown, create('node10', -10, 80), create('node2', -10, 30)], now)
     expect(rows.map((row) => row.hostname)).toEqual(['node2', 'node10', 'z'])
     expect(nextToExpire(rows)?.hostname).toBe('node2')
     expect(nextToExpire(certificateRows([unknown], now))).toBeNull()
@@ -123,7 +123,7 @@ describe('certificates', () => {
     const unknown = (hostname: string) =>
       certificate({ nodeId: hostname, hostname, from: null, until: null, error })
     expect(commonReason(certificateRows([unknown('a'), unknown('b')], now))).toEqual(error)
-    expect(commonReason(certificateRows([unknown('a'), of('b', -1, 9)], now))).toBeNull()
+    expect(commonReason(certificateRows([unknown('a'), create('b', -1, 9)], now))).toBeNull()
   })
 
   it.each([
@@ -131,16 +131,16 @@ describe('certificates', () => {
     [30 * 3600, '30 h'],
     [90, '1 min'],
     [0, 'expired'],
-  ])('format %d s left as %s', (seconds, words) => {
-    expect(leftWords(seconds)).toBe(words)
+  ])('format %d s left as %s', (seconds, message) => {
+    expect(formatTimeLeft(seconds)).toBe(message)
   })
 })
 
 describe('engines', () => {
   it('are counted and sorted numerically, newest first', () => {
-    const of = (id: string, engineVersion: string) => node({ id, hostname: id, engineVersion })
+    const create = (id: string, engineVersion: string) => node({ id, hostname: id, engineVersion })
     expect(
-      engineCounts([of('a', '9.0.1'), of('b', '28.5.2'), of('c', '28.5.2')]).map((each) => [
+      engineCounts([create('a', '9.0.1'), create('b', '28.5.2'), create('c', '28.5.2')]).map((each) => [
         each.version,
         each.nodes.length,
       ]),
@@ -159,14 +159,14 @@ describe('backups', () => {
   })
 
   it('prefer a reachable manager that is neither the leader nor the connected node', () => {
-    const of = (id: string, leader: boolean, reachable = true) =>
+    const create = (id: string, leader: boolean, reachable = true) =>
       node({
         id,
         hostname: id,
         manager: { leader, reachability: reachable ? 'reachable' : 'unreachable', address: '' },
       })
     const choices = backupChoices(
-      [of('a', true), of('b', false), of('c', false), of('d', false, false)],
+      [create('a', true), create('b', false), create('c', false), create('d', false, false)],
       'b',
       null,
     )
@@ -176,21 +176,21 @@ describe('backups', () => {
   })
 
   it('rank managers without root access last', () => {
-    const of = (id: string) =>
+    const create = (id: string) =>
       node({ id, hostname: id, manager: { leader: id === 'c', reachability: 'reachable', address: '' } })
     const links = new Map([
       ['a', { state: { ...ready, root: 'none' } as const }],
       ['b', { state: ready }],
     ])
-    const choices = backupChoices([of('a'), of('b'), of('c')], 'b', links)
+    const choices = backupChoices([create('a'), create('b'), create('c')], 'b', links)
     expect(choices.map(({ id }) => id)).toEqual(['b', 'c', 'a'])
     expect(choices[2]?.note).toBe('no root access')
   })
 
   it('refer to a manager by ID if its hostname is not unique', () => {
-    const of = (id: string) =>
+    const create = (id: string) =>
       node({ id, hostname: 'same', manager: { leader: false, reachability: 'reachable', address: '' } })
-    expect(backupChoices([of('a'), of('b')], null, null).map((each) => each.reference)).toEqual(['a', 'b'])
+    expect(backupChoices([create('a'), create('b')], null, null).map((each) => each.reference)).toEqual(['a', 'b'])
   })
 
   it.each([
@@ -198,8 +198,8 @@ describe('backups', () => {
     [3, 2, false, 'Quorum is lost during the backup: 1 of 3 managers remain, and 2 are needed.'],
     [1, 1, false, 'It is the only manager, so the swarm cannot be changed during the backup.'],
     [5, 4, true, 'Quorum is maintained with 3 of 5 managers.'],
-  ])('describe quorum with %i managers, %i of them up', (managers, reachable, holds, words) => {
-    expect(quorumMeanwhile(managers, reachable)).toEqual({ holds, words })
+  ])('describe quorum with %i managers, %i of them up', (managers, reachable, holds, message) => {
+    expect(describeBackupQuorum(managers, reachable)).toEqual({ holds, words: message })
   })
 
   it('get file names that are valid on every OS', () => {

@@ -13,8 +13,8 @@ const from = settings()
 
 describe('the settings form', () => {
   it('round-trips unchanged settings', () => {
-    const read = readSettings(settingsFormOf(from), from)
-    expect(read.data && changedSettings(read.data, from)).toEqual([])
+    const result = readSettings(settingsFormOf(from), from)
+    expect(result.data && changedSettings(result.data, from)).toEqual([])
   })
 
   it('shows the certificate lifetime in the largest whole unit', () => {
@@ -62,15 +62,15 @@ describe('the settings form', () => {
     const withCa = settings({
       externalCas: [{ protocol: 'cfssl', url: 'https://ca.example.com', caCert: 'PEM\n' }],
     })
-    const read = readSettings(settingsFormOf(withCa), withCa)
-    expect(read.data).toEqual(withCa)
+    const result = readSettings(settingsFormOf(withCa), withCa)
+    expect(result.data).toEqual(withCa)
   })
 })
 
 describe('a concurrent change', () => {
   it('is preserved when local edits are reapplied', () => {
-    const wanted = settings({ taskHistory: 2 })
+    const edited = settings({ taskHistory: 2 })
     const latest = settings({ heartbeatSeconds: 9, taskHistory: 7 })
-    expect(rebaseSettings(wanted, from, latest)).toEqual(settings({ heartbeatSeconds: 9, taskHistory: 2 }))
+    expect(rebaseSettings(edited, from, latest)).toEqual(settings({ heartbeatSeconds: 9, taskHistory: 2 }))
   })
 })

@@ -1,5 +1,5 @@
 // Converts between the settings form and `SwarmSettings`.
-import { seenSwarmSettings, swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
+import { liveSwarmSettings, swarmSettings, type SwarmSettings } from '../../../shared/model/swarm.ts'
 import { validate, type Validated } from '../../ui/form/validation.ts'
 
 export const lifeUnits = ['minutes', 'hours', 'days'] as const
@@ -52,14 +52,14 @@ export function readSettings(form: SettingsForm, from: SwarmSettings): Validated
     heartbeatSeconds: numberOf(form.heartbeatSeconds),
     snapshotInterval: numberOf(form.snapshotInterval),
     keepOldSnapshots: numberOf(form.keepOldSnapshots),
-    certificateSeconds: times(numberOf(form.certificateLife), unitSeconds[form.lifeUnit]),
+    certificateSeconds: multiply(numberOf(form.certificateLife), unitSeconds[form.lifeUnit]),
     externalCas: form.externalCas.map(({ url, caCert }) => ({ url: url.trim(), caCert: caCert.trim() })),
   })
-  return result.data === undefined ? result : { data: keepSame(result.data, from) }
+  return result.data === undefined ? result : { data: ignoreWhitespaceChanges(result.data, from) }
 }
 
 /** External CAs that differ only in surrounding whitespace count as unchanged. */
-function keepSame(settings: SwarmSettings, from: SwarmSettings): SwarmSettings {
+function ignoreWhitespaceChanges(settings: SwarmSettings, from: SwarmSettings): SwarmSettings {
   const trimmed = from.externalCas.map((each) => ({
     ...each,
     url: each.url.trim(),
@@ -78,20 +78,20 @@ const settingKeys = swarmSettings.keyof().options
 
 /** Reapplies the user's changes to the latest settings. */
 export function rebaseSettings(
-  wanted: SwarmSettings,
+  edited: SwarmSettings,
   from: SwarmSettings,
   latest: SwarmSettings,
 ): SwarmSettings {
-  const changes = changedSettings(wanted, from).map((key) => [key, wanted[key]])
-  return seenSwarmSettings.parse({ ...latest, ...Object.fromEntries(changes) })
+  const changes = changedSettings(edited, from).map((key) => [key, edited[key]])
+  return liveSwarmSettings.parse({ ...latest, ...Object.fromEntries(changes) })
 }
 
 const sameValue = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
-function numberOf(typed: string | number): number | undefined {
-  const text = String(typed).replaceAll(',', '').trim()
+function numberOf(input: string | number): number | undefined {
+  const text = String(input).replaceAll(',', '').trim()
   return text === '' || Number.isNaN(Number(text)) ? undefined : Number(text)
 }
 
-const times = (value: number | undefined, factor: number): number | undefined =>
+const multiply = (value: number | undefined, factor: number): number | undefined =>
   value === undefined ? undefined : value * factor

@@ -16,16 +16,16 @@ export interface SwarmDetailsState {
 }
 
 /** No event reports a settings change, so polling is required. */
-const usualMs = 10_000
-const rotatingMs = 2_000
+const POLL_INTERVAL_MS = 10_000
+const ROTATION_POLL_INTERVAL_MS = 2_000
 
 export function useSwarmDetails(connectionId: string): SwarmDetailsState {
   const client = useClient()
   const result = useQuery({
     ...swarmDetailsQuery(client, connectionId),
-    refetchInterval: ({ state }) => (state.data?.ca.rotating === true ? rotatingMs : usualMs),
+    refetchInterval: ({ state }) => (state.data?.ca.rotating === true ? ROTATION_POLL_INTERVAL_MS : POLL_INTERVAL_MS),
   })
-  useReadAgain(connectionId)
+  useRefetchOnOperation(connectionId)
   // Keep the last error. A query without data clears it on refetch, which takes 20 s without a leader.
   const [failed, setFailed] = useState<unknown>(null)
   if (result.error !== null && result.error !== failed) setFailed(result.error)
@@ -44,7 +44,7 @@ export function useSwarmOperations(connectionId: string): readonly Operation[] {
   )
 }
 
-function useReadAgain(connectionId: string): void {
+function useRefetchOnOperation(connectionId: string): void {
   const queryClient = useQueryClient()
   const states = useSwarmOperations(connectionId)
     .map(({ id, state }) => `${id} ${state}`)

@@ -6,7 +6,7 @@ import type {
   ConnectionTest,
   Connection,
   ConnectionDraft,
-  FoundPlace,
+  DiscoveredEndpoint,
 } from '../../../shared/model/connection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
@@ -14,85 +14,85 @@ import { useConnections } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { DialogFooter } from '../../ui/form/DialogForm.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useEndpointForm, ENDPOINT_KINDS } from './useEndpointForm.ts'
 import dialog from './Dialog.module.css'
 import { EndpointFields } from './EndpointFields.tsx'
-import { FirstContactDialog } from './FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from './FirstContactDialog.tsx'
 import {
   emptyForm,
   formOf,
   readForm,
-  spreadForm,
+  expandForm,
   suggestedName,
   withKey,
   type ConnectionForm,
 } from './connectionForm.ts'
-import { asksUser, hopOf, needsKey } from './hostKeyDetails.ts'
+import { needsUserInput, hopOf, needsKeyChoice } from './hostKeyDetails.ts'
 import { formatLatency } from './latency.ts'
-import { useSecretsKept } from './secretsKept.ts'
-import { viaWords } from './viaWords.ts'
+import { useSecretStorageNote } from './secretsKept.ts'
+import { transportLabels } from './viaWords.ts'
 
 export interface AddressDialogProps {
   /** Omit to add a new connection. */
   readonly connection?: Connection
   /** Prefills the form from an endpoint found on this computer. */
-  readonly place?: FoundPlace | null
+  readonly discovered?: DiscoveredEndpoint | null
   readonly onClose: () => void
 }
 
-export function AddressDialog({ connection, place = null, onClose }: AddressDialogProps) {
+export function AddressDialog({ connection, discovered = null, onClose }: AddressDialogProps) {
   const client = useClient()
   const navigate = useNavigate()
-  const secretsNote = useSecretsKept()
+  const secretsNote = useSecretStorageNote()
   const [request, setRequest] = useState<'save' | 'test'>('save')
-  const [tested, setTested] = useState<ConnectionTest | null>(null)
+  const [testResult, setTestResult] = useState<ConnectionTest | null>(null)
   /** Set if the new address belongs to a cluster that is already saved. */
-  const [same, setSame] = useState<Connection | null>(null)
+  const [duplicate, setDuplicate] = useState<Connection | null>(null)
   const connections = (useConnections().list ?? []).map((each) => each.connection)
   const isNew = connection === undefined
   // Saved secrets belong to the old address, so they do not carry over to another endpoint.
-  const kept = place === null ? connection : undefined
+  const existing = discovered === null ? connection : undefined
   const isDemo = connection?.demo === true
-  const form = useEndpointForm(initialForm(connection, place), (values) =>
+  const form = useEndpointForm(initialForm(connection, discovered), (values) =>
     // The demo has no address to change.
     isDemo
       ? { draft: { name: values.name, readOnly: values.readOnly, endpoint: connection.endpoint } }
-      : readForm(values, kept?.endpoint),
+      : readForm(values, existing?.endpoint),
   )
   const { values, failure, unknownHostKey: hostKey } = form
 
-  const change = (part: Partial<ConnectionForm>) => {
-    form.set(part)
-    setTested(null)
-    setSame(null)
+  const change = (patch: Partial<ConnectionForm>) => {
+    form.set(patch)
+    setTestResult(null)
+    setDuplicate(null)
   }
 
   const submit = (kind: typeof request, send: (draft: ConnectionDraft) => Promise<void>) => {
     setRequest(kind)
-    setTested(null)
+    setTestResult(null)
     form.submit((draft) => send(draft).catch(askForKey))
   }
   const askForKey = (thrown: unknown) => {
     const error = errorData(thrown)
-    const asked = needsKey(error) ? withKey(spreadForm(values), hopOf(error), '') : null
-    if (asked === null) throw thrown
-    form.set(asked.form)
-    form.setErrors({ [asked.field]: `${error.message} ${error.hint}` })
+    const keyPrompt = needsKeyChoice(error) ? withKey(expandForm(values), hopOf(error), '') : null
+    if (keyPrompt === null) throw thrown
+    form.set(keyPrompt.form)
+    form.setErrors({ [keyPrompt.field]: `${error.message} ${error.hint}` })
   }
   /** Skipped if no swarm is saved yet. An address that is unreachable now can still be saved. */
-  const savedSwarmOf = async (draft: ConnectionDraft): Promise<Connection | null> => {
+  const findSavedSwarm = async (draft: ConnectionDraft): Promise<Connection | null> => {
     if (!connections.some(({ swarmId }) => swarmId !== undefined)) return null
-    const found = tested ?? (await client.connections.test(draft).catch(() => null))
+    const found = testResult ?? (await client.connections.test(draft).catch(() => null))
     return connections.find(({ id }) => id === found?.savedAs) ?? null
   }
-  const test = () => submit('test', async (draft) => setTested(await client.connections.test(draft)))
+  const test = () => submit('test', async (draft) => setTestResult(await client.connections.test(draft)))
   const save = (event: FormEvent) => {
     event.preventDefault()
     submit('save', async (draft) => {
       if (isNew) {
-        const known = same === null ? await savedSwarmOf(draft) : null
-        if (known !== null) return setSame(known)
+        const known = duplicate === null ? await findSavedSwarm(draft) : null
+        if (known !== null) return setDuplicate(known)
         const added = await client.connections.add(draft)
         onClose()
         await navigate(address.overview(added.id))
@@ -104,7 +104,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
   }
   if (hostKey !== null) {
     return (
-      <FirstContactDialog
+      <VerifyHostKeyDialog
         name={values.name.trim() || suggestedName(values)}
         hostKey={hostKey}
         onClose={() => form.setFailure(null)}
@@ -140,7 +140,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
             <EndpointFields
               {...form.endpointProps}
               onChange={change}
-              secretKnown={kept?.secrets === 'saved' || kept?.secrets === 'session'}
+              secretKnown={existing?.secrets === 'saved' || existing?.secrets === 'session'}
               autoFocus={isNew}
             />
           </>
@@ -150,32 +150,32 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
           checked={values.readOnly}
           onChange={(event) => change({ readOnly: event.currentTarget.checked })}
         />
-        {tested !== null && <TestResult result={tested} />}
-        {same !== null && (
+        {testResult !== null && <TestResult result={testResult} />}
+        {duplicate !== null && (
           <div className={dialog.found} data-status="warn" role="status">
-            <StatusWord status="warn" strong>
-              This node belongs to {same.name}, which is already saved
-            </StatusWord>
+            <StatusLabel status="warn" strong>
+              This node belongs to {duplicate.name}, which is already saved
+            </StatusLabel>
             <div>
-              {same.name} shows the whole swarm, and switches to another manager if the saved one is not
+              {duplicate.name} shows the whole swarm, and switches to another manager if the saved one is not
               responding.{' '}
-              <Link to={address.overview(same.id)} onClick={onClose}>
-                Open {same.name}
+              <Link to={address.overview(duplicate.id)} onClick={onClose}>
+                Open {duplicate.name}
               </Link>
             </div>
           </div>
         )}
-        {failure !== null && asksUser(failure) && (
+        {failure !== null && needsUserInput(failure) && (
           <div className={dialog.found} data-status="warn" role="status">
-            <StatusWord status="warn" strong>
+            <StatusLabel status="warn" strong>
               The server needs more input to log you in
-            </StatusWord>
+            </StatusLabel>
             <div>
               {failure.message} {failure.hint}
             </div>
           </div>
         )}
-        {failure !== null && !asksUser(failure) && (
+        {failure !== null && !needsUserInput(failure) && (
           <ErrorNotice
             error={failure}
             title={request === 'test' ? 'Could not connect.' : 'The connection was not saved.'}
@@ -183,7 +183,7 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
         )}
         <DialogFooter
           onCancel={onClose}
-          submitLabel={isNew ? (same === null ? 'Add cluster' : 'Add anyway') : 'Save changes'}
+          submitLabel={isNew ? (duplicate === null ? 'Add cluster' : 'Add anyway') : 'Save changes'}
           isPending={form.isPending && request === 'save'}
           note={form.hasSecret && secretsNote}
           extraButton={
@@ -204,14 +204,14 @@ export function AddressDialog({ connection, place = null, onClose }: AddressDial
   )
 }
 
-function initialForm(connection: Connection | undefined, place: FoundPlace | null): ConnectionForm {
+function initialForm(connection: Connection | undefined, discovered: DiscoveredEndpoint | null): ConnectionForm {
   if (connection !== undefined)
-    return formOf(place === null ? connection : { ...connection, endpoint: place.endpoint })
-  if (place !== null) return formOf({ name: place.name, readOnly: false, endpoint: place.endpoint })
+    return formOf(discovered === null ? connection : { ...connection, endpoint: discovered.endpoint })
+  if (discovered !== null) return formOf({ name: discovered.name, readOnly: false, endpoint: discovered.endpoint })
   return emptyForm()
 }
 
-const swarmWords: Readonly<Record<ConnectionTest['swarm'], string>> = {
+const swarmDescriptions: Readonly<Record<ConnectionTest['swarm'], string>> = {
   manager: 'a manager of its swarm',
   worker:
     'a worker, which only runs tasks. To see the cluster, connect to a manager, one of the nodes that control the swarm',
@@ -223,12 +223,12 @@ function TestResult({ result }: { readonly result: ConnectionTest }) {
   const isManager = result.swarm === 'manager'
   return (
     <div className={dialog.found} data-status={isManager ? 'ok' : 'warn'} role="status">
-      <StatusWord status={isManager ? 'ok' : 'warn'} strong>
+      <StatusLabel status={isManager ? 'ok' : 'warn'} strong>
         Reached {result.nodeName} in {formatLatency(result.latencyMs)}
-      </StatusWord>
+      </StatusLabel>
       <div>
-        Engine {result.engineVersion}, API {result.apiVersion}, {viaWords[result.via]}. It is{' '}
-        {swarmWords[result.swarm]}.
+        Engine {result.engineVersion}, API {result.apiVersion}, {transportLabels[result.via]}. It is{' '}
+        {swarmDescriptions[result.swarm]}.
       </div>
     </div>
   )

@@ -1,14 +1,14 @@
 // Starts connecting. The connection's status shows the progress and the result.
 import { Button } from '@mantine/core'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { tellFailure } from './tellFailure.ts'
+import { notifyError } from './tellFailure.ts'
 
 export function ConnectButton({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
   return (
     <Button
       size="xs"
-      onClick={() => void client.connections.connect({ id: connectionId }).catch(tellFailure)}
+      onClick={() => void client.connections.connect({ id: connectionId }).catch(notifyError)}
     >
       Connect
     </Button>

@@ -4,7 +4,7 @@ import { useMutation } from '@tanstack/react-query'
 import { useState, useMemo, type ReactNode } from 'react'
 import { useNavigate, useMatch } from 'react-router'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
-import type { LinkState, Connection, FoundPlace } from '../../../shared/model/connection.ts'
+import type { LinkState, Connection, DiscoveredEndpoint } from '../../../shared/model/connection.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'
@@ -12,62 +12,62 @@ import { errorData } from '../../api/followStream.ts'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validIf } from '../../ui/form/validation.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { ConfirmDialog } from '../../ui/ConfirmDialog.tsx'
 import { AddressDialog } from './AddressDialog.tsx'
 import { formOf, readForm, withKey } from './connectionForm.ts'
-import { FirstContactDialog } from './FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from './FirstContactDialog.tsx'
 import { ConnectionDialogsContext, type ConnectionDialogActions } from './connectionDialogsContext.ts'
 import { hopOf, hostKeyOf } from './hostKeyDetails.ts'
 import { KeyFileField } from './KeyFileField.tsx'
-import { aboutSecret } from './LinkRemedy.tsx'
-import { QuestionFields } from './QuestionFields.tsx'
-import { useSecretsKept } from './secretsKept.ts'
-import { tellFailure } from './tellFailure.ts'
+import { missingSecretCodes } from './LinkRemedy.tsx'
+import { AuthPromptFields } from './QuestionFields.tsx'
+import { useSecretStorageNote } from './secretsKept.ts'
+import { notifyError } from './tellFailure.ts'
 
 type LinkDialogKind = 'meet' | 'key' | 'secret'
-type Open =
-  | { readonly kind: 'add'; readonly place: FoundPlace | null }
-  | { readonly kind: 'edit'; readonly connection: Connection; readonly place: FoundPlace | null }
+type OpenDialog =
+  | { readonly kind: 'add'; readonly place: DiscoveredEndpoint | null }
+  | { readonly kind: 'edit'; readonly connection: Connection; readonly place: DiscoveredEndpoint | null }
   | { readonly kind: 'remove'; readonly connection: Connection }
   | { readonly kind: LinkDialogKind; readonly connectionId: string }
 
 export function ConnectionDialogs({ children }: { readonly children: ReactNode }) {
-  const [open, setOpen] = useState<Open | null>(null)
-  const [secretsOf, setSecretsOf] = useState<readonly string[]>([])
-  const blocked = useProgramBlock()
+  const [open, setOpen] = useState<OpenDialog | null>(null)
+  const [secretQueue, setSecretQueue] = useState<readonly string[]>([])
+  const blocked = useGlobalRoleBlock()
   const actions = useMemo<ConnectionDialogActions>(() => {
     // "Add Cluster" in the native menu also works while a dialog is open. That dialog stays, so its input is not lost.
-    const unlessBlocked = (next: Open) =>
+    const unlessBlocked = (next: OpenDialog) =>
       blocked === null
         ? setOpen((current) => (next.kind === 'add' ? (current ?? next) : next))
-        : tellFailure(new AppError('access.denied', `${blocked}.`))
+        : notifyError(new AppError('access.denied', `${blocked}.`))
     return {
       add: (place) => unlessBlocked({ kind: 'add', place: place ?? null }),
       edit: (connection, place) => unlessBlocked({ kind: 'edit', connection, place: place ?? null }),
       remove: (connection) => unlessBlocked({ kind: 'remove', connection }),
-      meet: (connectionId) => setOpen({ kind: 'meet', connectionId }),
-      askKey: (connectionId) => setOpen({ kind: 'key', connectionId }),
-      askSecret: (connectionId) => setOpen({ kind: 'secret', connectionId }),
-      askSecrets: setSecretsOf,
+      verifyHostKey: (connectionId) => setOpen({ kind: 'meet', connectionId }),
+      promptForKey: (connectionId) => setOpen({ kind: 'key', connectionId }),
+      promptForSecret: (connectionId) => setOpen({ kind: 'secret', connectionId }),
+      promptForSecrets: setSecretQueue,
     }
   }, [blocked])
   const close = () => setOpen(null)
   return (
     <ConnectionDialogsContext value={actions}>
       {children}
-      {open?.kind === 'add' && <AddressDialog place={open.place} onClose={close} />}
+      {open?.kind === 'add' && <AddressDialog discovered={open.place} onClose={close} />}
       {open?.kind === 'edit' && (
-        <AddressDialog connection={open.connection} place={open.place} onClose={close} />
+        <AddressDialog connection={open.connection} discovered={open.place} onClose={close} />
       )}
       {open?.kind === 'remove' && <RemoveDialog connection={open.connection} onClose={close} />}
       {(open?.kind === 'meet' || open?.kind === 'key' || open?.kind === 'secret') && (
         <LinkDialog kind={open.kind} connectionId={open.connectionId} onClose={close} />
       )}
       {open === null && (
-        <SecretsInTurn
-          connectionIds={secretsOf}
-          onAsked={(id) => setSecretsOf((before) => before.filter((each) => each !== id))}
+        <SecretPromptQueue
+          connectionIds={secretQueue}
+          onDone={(id) => setSecretQueue((before) => before.filter((each) => each !== id))}
         />
       )}
     </ConnectionDialogsContext>
@@ -80,21 +80,21 @@ interface LinkDialogProps {
   readonly onClose: () => void
 }
 
-interface SecretsInTurnProps {
+interface SecretPromptQueueProps {
   readonly connectionIds: readonly string[]
-  readonly onAsked: (connectionId: string) => void
+  readonly onDone: (connectionId: string) => void
 }
 
 /** Prompts for missing secrets one at a time, then shows any interactive server prompts. */
-function SecretsInTurn({ connectionIds, onAsked }: SecretsInTurnProps) {
+function SecretPromptQueue({ connectionIds, onDone }: SecretPromptQueueProps) {
   const { list } = useConnections()
   const next = list?.find(
     ({ connection, glance: { link } }) =>
-      connectionIds.includes(connection.id) && link.state === 'failed' && aboutSecret.has(link.error.code),
+      connectionIds.includes(connection.id) && link.state === 'failed' && missingSecretCodes.has(link.error.code),
   )
-  if (next === undefined) return <AskDialog />
+  if (next === undefined) return <AuthPromptDialog />
   const { id } = next.connection
-  return <LinkDialog key={id} kind="secret" connectionId={id} onClose={() => onAsked(id)} />
+  return <LinkDialog key={id} kind="secret" connectionId={id} onClose={() => onDone(id)} />
 }
 
 /** Prompts for the input that a failed connection needs, and closes once it is no longer needed. */
@@ -109,7 +109,7 @@ function LinkDialog({ kind, connectionId, onClose }: LinkDialogProps) {
   if (kind === 'key') return <KeyDialog connection={saved.connection} error={link.error} onClose={onClose} />
   const hostKey = hostKeyOf(link.error)
   if (hostKey === null || link.error.code !== 'ssh.hostKeyUnknown') return null
-  return <FirstContactDialog name={saved.connection.name} hostKey={hostKey} onClose={onClose} />
+  return <VerifyHostKeyDialog name={saved.connection.name} hostKey={hostKey} onClose={onClose} />
 }
 
 interface RemoveDialogProps {
@@ -120,12 +120,12 @@ interface RemoveDialogProps {
 function RemoveDialog({ connection, onClose }: RemoveDialogProps) {
   const client = useClient()
   const navigate = useNavigate()
-  const isHere = useMatch('/c/:connectionId/*')?.params.connectionId === connection.id
+  const isCurrent = useMatch('/c/:connectionId/*')?.params.connectionId === connection.id
   const remove = useMutation({
     mutationFn: async () => {
       await client.connections.remove({ id: connection.id })
       onClose()
-      if (isHere) await navigate(address.welcome)
+      if (isCurrent) await navigate(address.welcome)
     },
   })
   return (
@@ -172,9 +172,9 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
   })
   const connect = async (path: string) => {
     const chosen = withKey(formOf(connection), hopOf(error), path)
-    const read = chosen && readForm(chosen.form, connection.endpoint)
-    if (read === null || 'errors' in read) return
-    await client.connections.update({ id: connection.id, endpoint: read.draft.endpoint })
+    const parsed = chosen && readForm(chosen.form, connection.endpoint)
+    if (parsed === null || 'errors' in parsed) return
+    await client.connections.update({ id: connection.id, endpoint: parsed.draft.endpoint })
     await client.connections.connect({ id: connection.id })
     onClose()
   }
@@ -198,14 +198,14 @@ function KeyDialog({ connection, error, onClose }: ErrorDialogProps) {
 
 function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
   const client = useClient()
-  const secretsNote = useSecretsKept()
+  const secretsNote = useSecretStorageNote()
   const form = useFormState({
     initial: { secret: '' },
     validate: ({ secret }) => validIf(secret !== '', secret),
   })
   const hop = hopOf(error)
   const isPassphrase = error.code === 'ssh.passphraseNeeded'
-  const what = isPassphrase ? 'passphrase' : 'password'
+  const secretKind = isPassphrase ? 'passphrase' : 'password'
 
   const connect = async (secret: string) => {
     await client.connections.provideSecret({ id: connection.id, secret, hop })
@@ -228,10 +228,10 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
         note={secretsNote}
       >
         <PasswordInput
-          label={`Enter the ${what} for ${machineOf(connection, hop)}`}
+          label={`Enter the ${secretKind} for ${formatHop(connection, hop)}`}
           {...form.text('secret')}
           autoComplete="off"
-          visibilityToggleButtonProps={{ 'aria-label': `Show the ${what}` }}
+          visibilityToggleButtonProps={{ 'aria-label': `Show the ${secretKind}` }}
           data-autofocus
         />
       </DialogForm>
@@ -240,7 +240,7 @@ function SecretDialog({ connection, error, onClose }: ErrorDialogProps) {
 }
 
 /** Formats the target or jump host, for example `deploy@10.20.0.11`. */
-function machineOf({ endpoint }: Connection, hop: number): string {
+function formatHop({ endpoint }: Connection, hop: number): string {
   if (endpoint.kind !== 'ssh') return 'this connection'
   const machine = hop === 0 ? endpoint : endpoint.jump[hop - 1]
   return machine === undefined ? 'this connection' : `${machine.user}@${machine.host}`
@@ -248,15 +248,15 @@ function machineOf({ endpoint }: Connection, hop: number): string {
 
 // Keyboard-interactive SSH authentication.
 
-type Asking = Extract<LinkState, { state: 'asking' }>
+type PromptState = Extract<LinkState, { state: 'asking' }>
 
 /** Opens automatically for the first connection with a pending prompt. */
-function AskDialog() {
+function AuthPromptDialog() {
   const { list } = useConnections()
   for (const { connection, glance } of list ?? []) {
     if (glance.link.state === 'asking') {
       return (
-        <Questions
+        <PromptForm
           key={glance.link.askId}
           connectionId={connection.id}
           name={connection.name}
@@ -268,23 +268,23 @@ function AskDialog() {
   return null
 }
 
-interface QuestionsProps {
+interface PromptFormProps {
   readonly connectionId: string
   readonly name: string
-  readonly link: Asking
+  readonly link: PromptState
 }
 
-function Questions({ connectionId, name, link }: QuestionsProps) {
+function PromptForm({ connectionId, name, link }: PromptFormProps) {
   const client = useClient()
   const form = useFormState({ initial: { answers: link.prompts.map(() => '') } })
   const [isSent, setSent] = useState(false)
-  const send = (given: string[] | null) => {
+  const send = (values: string[] | null) => {
     setSent(true)
     client.connections
-      .answer({ id: connectionId, askId: link.askId, answers: given })
+      .answer({ id: connectionId, askId: link.askId, answers: values })
       .catch((error: unknown) => {
         setSent(false)
-        tellFailure(error)
+        notifyError(error)
       })
   }
   return (
@@ -302,7 +302,7 @@ function Questions({ connectionId, name, link }: QuestionsProps) {
             : `${link.host}: ${link.title}`
         }
       >
-        <QuestionFields
+        <AuthPromptFields
           prompts={link.prompts}
           answers={form.values.answers}
           onChange={(answers) => form.set({ answers: [...answers] })}

@@ -1,14 +1,14 @@
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
 import { PathInput } from '../../ui/PathInput.tsx'
-import { spreadTls, type ConnectionForm } from './connectionForm.ts'
+import { expandTlsAddress, type ConnectionForm } from './connectionForm.ts'
 import { HopFields } from './HopFields.tsx'
 import { JumpFields } from './JumpFields.tsx'
 import dialog from './Dialog.module.css'
 
 export interface EndpointFieldsProps {
   readonly form: ConnectionForm
-  readonly onChange: (part: Partial<ConnectionForm>) => void
+  readonly onChange: (patch: Partial<ConnectionForm>) => void
   readonly errors: FieldErrors
   readonly secretKnown: boolean
   readonly autoFocus: boolean
@@ -88,12 +88,12 @@ type SudoFieldProps = Pick<EndpointFieldsProps, 'form' | 'onChange' | 'secretKno
 
 /** Needed only for tasks that require root: manager backups, firewall ports and the Docker service. */
 function SudoField({ form, onChange, secretKnown }: SudoFieldProps) {
-  const isByPassword = form.kind === 'ssh' && form.target.auth === 'password'
+  const usesPassword = form.kind === 'ssh' && form.target.auth === 'password'
   return (
     <PasswordInput
       label="Password for sudo (if needed)"
       placeholder={
-        isByPassword ? 'Same as the login password' : secretKnown ? 'Leave empty to keep the saved one' : ''
+        usesPassword ? 'Same as the login password' : secretKnown ? 'Leave empty to keep the saved one' : ''
       }
       value={form.sudoPassword}
       onChange={(event) => onChange({ sudoPassword: event.currentTarget.value })}
@@ -123,8 +123,8 @@ function TlsFields({ form, onChange, errors, autoFocus }: EndpointFieldsProps) {
           value={form.tlsHost}
           onChange={(event) => onChange({ tlsHost: event.currentTarget.value })}
           onBlur={() => {
-            const spread = spreadTls(form)
-            if (spread.tlsHost !== form.tlsHost) onChange(spread)
+            const parsed = expandTlsAddress(form)
+            if (parsed.tlsHost !== form.tlsHost) onChange(parsed)
           }}
           error={errors['tlsHost']}
           autoComplete="off"

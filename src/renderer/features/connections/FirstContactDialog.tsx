@@ -9,13 +9,13 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { compareFingerprint, fingerprintGroups, keyFile, keyKind, type Comparison } from './hostKey.ts'
 import type { HostKeyDetails } from './hostKeyDetails.ts'
 import dialog from './Dialog.module.css'
 import classes from './HostKey.module.css'
 
-export interface FirstContactDialogProps {
+export interface VerifyHostKeyDialogProps {
   /** The display name of the connection or node. */
   readonly name: string
   readonly hostKey: HostKeyDetails
@@ -24,7 +24,7 @@ export interface FirstContactDialogProps {
   readonly onTrusted?: () => void
 }
 
-export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstContactDialogProps) {
+export function VerifyHostKeyDialog({ name, hostKey, onClose, onTrusted }: VerifyHostKeyDialogProps) {
   const client = useClient()
   const queryClient = useQueryClient()
   const form = useFormState<{ pasted: string; isCompared: boolean; remember: 'app' | 'user' }>({
@@ -33,10 +33,10 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
   const { pasted, isCompared, remember } = form.values
   const { host, port, gate, fingerprint, key, keyType } = hostKey
   const comparison = compareFingerprint(fingerprint, keyType, pasted)
-  const mayTrust = comparison.outcome === 'agrees' || (isCompared && comparison.outcome !== 'differs')
+  const canTrust = comparison.outcome === 'agrees' || (isCompared && comparison.outcome !== 'differs')
 
   const trust = async () => {
-    if (!mayTrust) return
+    if (!canTrust) return
     await client.connections.trustHostKey({ host, port, gate, key, remember })
     void queryClient.invalidateQueries({ queryKey: keys.audits })
     onTrusted?.()
@@ -57,7 +57,7 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
         onSubmit={trust}
         onCancel={onClose}
         submitLabel="Trust this key"
-        disabled={!mayTrust}
+        disabled={!canTrust}
         errorTitle="The key was not saved."
         note={
           <SegmentedControl
@@ -101,7 +101,7 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
         </div>
         <TextInput label="Paste the output" {...form.text('pasted')} {...monoText} data-autofocus />
         <div className={classes.verdict} role="status">
-          <Verdict comparison={comparison} />
+          <ComparisonResult comparison={comparison} />
           {(comparison.outcome === 'empty' ||
             comparison.outcome === 'unreadable' ||
             comparison.outcome === 'otherKind') && (
@@ -113,30 +113,30 @@ export function FirstContactDialog({ name, hostKey, onClose, onTrusted }: FirstC
   )
 }
 
-function Verdict({ comparison }: { readonly comparison: Comparison }) {
+function ComparisonResult({ comparison }: { readonly comparison: Comparison }) {
   switch (comparison.outcome) {
     case 'empty':
       return null
     case 'agrees':
       return (
-        <StatusWord status="ok" strong>
+        <StatusLabel status="ok" strong>
           The fingerprints match
-        </StatusWord>
+        </StatusLabel>
       )
     case 'differs':
       return (
-        <StatusWord status="bad" strong>
+        <StatusLabel status="bad" strong>
           The fingerprints do not match. Do not trust this key: someone may be intercepting the connection.
-        </StatusWord>
+        </StatusLabel>
       )
     case 'otherKind':
       return (
-        <StatusWord status="warn">
+        <StatusLabel status="warn">
           That is the server&apos;s {comparison.kind} key. Paste the fingerprint for the key type shown above.
-        </StatusWord>
+        </StatusLabel>
       )
     case 'unreadable':
-      return <StatusWord status="warn">The text contains no complete SHA256 fingerprint.</StatusWord>
+      return <StatusLabel status="warn">The text contains no complete SHA256 fingerprint.</StatusLabel>
   }
   return null
 }

@@ -2,7 +2,7 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { useState } from 'react'
 import { expect, it } from 'vitest'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { emptyHop } from './connectionForm.ts'
 import { HopFields } from './HopFields.tsx'
 
@@ -21,9 +21,9 @@ it.each([
       await userEvent.paste('ssh root@10.0.0.1 -p 2222')
     },
   ],
-])('splits a %s address into its fields', async (_, give) => {
-  drawCluster(<Fields />)
-  await give()
+])('splits a %s address into its fields', async (_, enter) => {
+  renderCluster(<Fields />)
+  await enter()
   const [host, port, login] = values()
   expect(host).toHaveValue('10.0.0.1')
   expect(port).toHaveValue('2222')

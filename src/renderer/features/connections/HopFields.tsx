@@ -1,7 +1,7 @@
 // Address and authentication fields for one SSH hop: the target or a jump host.
 import { PasswordInput, Select, TextInput } from '@mantine/core'
 import type { FieldErrors } from '../../ui/form/validation.ts'
-import { spreadHop, type AuthKind, type HopForm } from './connectionForm.ts'
+import { expandHop, type AuthKind, type HopForm } from './connectionForm.ts'
 import dialog from './Dialog.module.css'
 import { KeyFileField } from './KeyFileField.tsx'
 
@@ -20,7 +20,7 @@ export interface HopFieldsProps {
   readonly onJump?: (jump: readonly HopForm[], hop: HopForm) => void
 }
 
-const authWords: readonly { readonly value: AuthKind; readonly label: string }[] = [
+const authOptions: readonly { readonly value: AuthKind; readonly label: string }[] = [
   { value: 'auto', label: 'SSH agent, then default keys' },
   { value: 'agent', label: 'SSH agent only' },
   { value: 'key', label: 'Private key file' },
@@ -39,25 +39,25 @@ export function HopFields({
   onJump,
 }: HopFieldsProps) {
   const error = (field: string) => errors[`${path}.${field}`]
-  const set = (part: Partial<HopForm>) => onChange({ ...hop, ...part })
+  const set = (patch: Partial<HopForm>) => onChange({ ...hop, ...patch })
   /** Splits input such as `root@10.0.0.1:2222` or `ssh …` into the matching fields. */
   const setAddress = (host: string) => {
     const typed = { ...hop, host }
-    const spread = spreadHop(typed)
-    if (spread.jump.length === 0) onChange(spread.hop)
-    else if (onJump) onJump(spread.jump, spread.hop)
+    const parsed = expandHop(typed)
+    if (parsed.jump.length === 0) onChange(parsed.hop)
+    else if (onJump) onJump(parsed.jump, parsed.hop)
     else onChange(typed)
   }
-  const typeHost = (host: string) => {
+  const onHostInput = (host: string) => {
     const isPasted = host.length - hop.host.length > 1
     if (isPasted) return setAddress(host)
     const [, user, rest] = /^([^\s@:/\\]+)@(\S+)$/.exec(host) ?? []
     set(user === undefined || rest === undefined ? { host } : { user, host: rest })
   }
   /** Does not change the user on blur, because that can add or remove fields just as the user clicks. */
-  const leaveHost = () => {
-    const spread = spreadHop(hop)
-    if (spread.hop !== hop && spread.hop.user === hop.user && spread.jump.length === 0) onChange(spread.hop)
+  const onHostBlur = () => {
+    const parsed = expandHop(hop)
+    if (parsed.hop !== hop && parsed.hop.user === hop.user && parsed.jump.length === 0) onChange(parsed.hop)
   }
   const port = (
     <TextInput
@@ -77,9 +77,9 @@ export function HopFields({
             label="Host"
             placeholder="10.20.0.11"
             value={hop.host}
-            onChange={(event) => typeHost(event.currentTarget.value)}
+            onChange={(event) => onHostInput(event.currentTarget.value)}
             onKeyDown={(event) => event.key === 'Tab' && setAddress(hop.host)}
-            onBlur={leaveHost}
+            onBlur={onHostBlur}
             error={error('host')}
             autoComplete="off"
             spellCheck={false}
@@ -100,10 +100,10 @@ export function HopFields({
       </div>
       <Select
         label="Log in with"
-        data={[...authWords]}
+        data={[...authOptions]}
         value={hop.auth}
         onChange={(value) => {
-          const auth = authWords.find((each) => each.value === value)?.value
+          const auth = authOptions.find((each) => each.value === value)?.value
           if (auth !== undefined) set({ auth, secret: '' })
         }}
         comboboxProps={{ withinPortal: true }}

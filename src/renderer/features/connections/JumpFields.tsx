@@ -16,7 +16,7 @@ export interface JumpFieldsProps {
 }
 
 export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsProps) {
-  const set = (index: number, hop: HopForm) => onChange(jump.map((each, at) => (at === index ? hop : each)))
+  const set = (index: number, hop: HopForm) => onChange(jump.map((each, position) => (position === index ? hop : each)))
   return (
     <>
       {jump.map((hop, index) => (
@@ -31,7 +31,7 @@ export function JumpFields({ jump, onChange, errors, secretKnown }: JumpFieldsPr
               <ActionIcon
                 size="xs"
                 aria-label={`Remove jump host ${index + 1}`}
-                onClick={() => onChange(jump.filter((_, at) => at !== index))}
+                onClick={() => onChange(jump.filter((_, position) => position !== index))}
               >
                 <IconX size={14} stroke={1.6} aria-hidden />
               </ActionIcon>

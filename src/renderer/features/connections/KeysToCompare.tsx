@@ -4,7 +4,7 @@ import { useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { compareFingerprint, keyKind } from './hostKey.ts'
 import type { HostKeyDetails } from './hostKeyDetails.ts'
 import classes from './KeysToCompare.module.css'
@@ -12,36 +12,36 @@ import classes from './KeysToCompare.module.css'
 export interface KeyToCompare {
   readonly key: HostKeyDetails
   /** The host's name, or the number of hosts behind it. Empty if the address is enough. */
-  readonly of: string
+  readonly label: string
 }
 
 export interface KeyComparison {
   readonly keys: readonly KeyToCompare[]
   /** Keys that match the pasted text or that the user confirmed. */
   readonly trusted: readonly KeyToCompare[]
-  readonly agrees: (each: KeyToCompare) => boolean
+  readonly matches: (each: KeyToCompare) => boolean
   readonly pasted: string
   readonly paste: (text: string) => void
   readonly isCompared: boolean
   readonly setCompared: (isCompared: boolean) => void
 }
 
-const placeOf = ({ key }: KeyToCompare): string => `${key.host} ${key.port} ${key.fingerprint}`
+const idOf = ({ key }: KeyToCompare): string => `${key.host} ${key.port} ${key.fingerprint}`
 
 export function useKeyComparison(keys: readonly KeyToCompare[]): KeyComparison {
   const [pasted, paste] = useState('')
   // Tracked per key, so that the checkbox does not cover keys that appear later.
   const [compared, setCompared] = useState<ReadonlySet<string>>(new Set())
-  const agrees = ({ key }: KeyToCompare): boolean =>
+  const matches = ({ key }: KeyToCompare): boolean =>
     compareFingerprint(key.fingerprint, key.keyType, pasted).outcome === 'agrees'
   return {
     keys,
-    trusted: keys.filter((each) => compared.has(placeOf(each)) || agrees(each)),
-    agrees,
+    trusted: keys.filter((each) => compared.has(idOf(each)) || matches(each)),
+    matches,
     pasted,
     paste,
-    isCompared: keys.length > 0 && keys.every((each) => compared.has(placeOf(each))),
-    setCompared: (isCompared) => setCompared(new Set(isCompared ? keys.map(placeOf) : [])),
+    isCompared: keys.length > 0 && keys.every((each) => compared.has(idOf(each))),
+    setCompared: (isCompared) => setCompared(new Set(isCompared ? keys.map(idOf) : [])),
   }
 }
 
@@ -52,14 +52,14 @@ export async function trustKeys(client: Client, keys: readonly KeyToCompare[]): 
   }
 }
 
-export function KeysToCompare({ comparison }: { readonly comparison: KeyComparison }) {
-  const { keys, agrees, pasted, paste, isCompared, setCompared } = comparison
+export function HostKeyComparison({ comparison }: { readonly comparison: KeyComparison }) {
+  const { keys, matches, pasted, paste, isCompared, setCompared } = comparison
   return (
     <>
       <div className={classes.keys} tabIndex={0} role="group" aria-label="Keys">
         <SimpleTable
           rows={keys}
-          rowId={(each) => placeOf(each)}
+          rowId={(each) => idOf(each)}
           overflow="nowrap"
           muted
           stickyHeader
@@ -71,7 +71,7 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
               render: (each) => (
                 <>
                   {each.key.host}:{each.key.port}
-                  {each.of !== '' && <span className={classes.faint}> {each.of}</span>}
+                  {each.label !== '' && <span className={classes.faint}> {each.label}</span>}
                 </>
               ),
             },
@@ -87,12 +87,12 @@ export function KeysToCompare({ comparison }: { readonly comparison: KeyComparis
               unlabelled: true,
               render: (each) =>
                 pasted.trim() !== '' &&
-                (agrees(each) ? (
-                  <StatusWord status="ok" strong>
+                (matches(each) ? (
+                  <StatusLabel status="ok" strong>
                     Matches
-                  </StatusWord>
+                  </StatusLabel>
                 ) : (
-                  <StatusWord status="idle">Not found</StatusWord>
+                  <StatusLabel status="idle">Not found</StatusLabel>
                 )),
             },
           ]}

@@ -4,14 +4,14 @@ import { Button } from '@mantine/core'
 import type { AppErrorData, ErrorCode } from '../../../shared/errors.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { useConnectionDialogs } from './connectionDialogsContext.ts'
-import { hopOf, needsKey } from './hostKeyDetails.ts'
+import { hopOf, needsKeyChoice } from './hostKeyDetails.ts'
 
-export const aboutSecret: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+export const missingSecretCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.passphraseNeeded',
   'ssh.secretNeeded',
 ])
 
-export interface LinkRemedyProps {
+export interface ConnectionFixProps {
   readonly connection: Connection
   readonly error: AppErrorData
   readonly onRetry: () => void
@@ -19,27 +19,27 @@ export interface LinkRemedyProps {
 }
 
 /** Picks the most useful action for the error. */
-export function useLinkRemedy({ connection, error, onRetry }: LinkRemedyProps): {
+export function useConnectionFix({ connection, error, onRetry }: ConnectionFixProps): {
   readonly label: string
   readonly run: () => void
 } {
   const dialogs = useConnectionDialogs()
   if (error.code === 'ssh.hostKeyUnknown')
-    return { label: 'Verify host key…', run: () => dialogs.meet(connection.id) }
-  if (aboutSecret.has(error.code)) {
-    const what = error.code === 'ssh.passphraseNeeded' ? 'passphrase' : 'password'
-    return { label: `Enter the ${what}…`, run: () => dialogs.askSecret(connection.id) }
+    return { label: 'Verify host key…', run: () => dialogs.verifyHostKey(connection.id) }
+  if (missingSecretCodes.has(error.code)) {
+    const secretKind = error.code === 'ssh.passphraseNeeded' ? 'passphrase' : 'password'
+    return { label: `Enter the ${secretKind}…`, run: () => dialogs.promptForSecret(connection.id) }
   }
-  const mayChooseKey = connection.endpoint.kind === 'ssh' && hopOf(error) <= connection.endpoint.jump.length
-  if (needsKey(error) && mayChooseKey)
-    return { label: 'Choose the key…', run: () => dialogs.askKey(connection.id) }
+  const canChooseKey = connection.endpoint.kind === 'ssh' && hopOf(error) <= connection.endpoint.jump.length
+  if (needsKeyChoice(error) && canChooseKey)
+    return { label: 'Choose the key…', run: () => dialogs.promptForKey(connection.id) }
   return { label: 'Try now', run: onRetry }
 }
 
-export function LinkRemedy(props: LinkRemedyProps) {
+export function ConnectionFix(props: ConnectionFixProps) {
   const { connection, withEdit = false } = props
   const dialogs = useConnectionDialogs()
-  const { label, run } = useLinkRemedy(props)
+  const { label, run } = useConnectionFix(props)
   return (
     <>
       <Button size="xs" onClick={run}>

@@ -1,10 +1,10 @@
 // Input fields for keyboard-interactive SSH prompts.
 import { PasswordInput, TextInput } from '@mantine/core'
 import type { KeyboardEvent } from 'react'
-import type { ServerQuestion } from '../../../shared/model/connection.ts'
+import type { AuthPrompt } from '../../../shared/model/connection.ts'
 
-export interface QuestionFieldsProps {
-  readonly prompts: ServerQuestion['prompts']
+export interface AuthPromptFieldsProps {
+  readonly prompts: AuthPrompt['prompts']
   readonly answers: readonly string[]
   readonly onChange: (answers: readonly string[]) => void
   readonly autoFocus?: boolean
@@ -12,13 +12,13 @@ export interface QuestionFieldsProps {
   readonly onEnter?: () => void
 }
 
-export function QuestionFields({
+export function AuthPromptFields({
   prompts,
   answers,
   onChange,
   autoFocus = false,
   onEnter,
-}: QuestionFieldsProps) {
+}: AuthPromptFieldsProps) {
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== 'Enter' || onEnter === undefined) return
     event.preventDefault()
@@ -33,7 +33,7 @@ export function QuestionFields({
         value={answers[index] ?? ''}
         onChange={(event) => {
           const text = event.currentTarget.value
-          onChange(prompts.map((_, at) => (at === index ? text : (answers[at] ?? ''))))
+          onChange(prompts.map((_, position) => (position === index ? text : (answers[position] ?? ''))))
         }}
         onKeyDown={onKeyDown}
         autoComplete="off"

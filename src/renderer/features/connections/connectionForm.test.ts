@@ -2,15 +2,15 @@ import { describe, expect, test } from 'vitest'
 import type { Endpoint } from '../../../shared/model/connection.ts'
 import { emptyForm, emptyHop, fieldOf, formOf, readForm, type ConnectionForm } from './connectionForm.ts'
 
-const ssh = (part: Partial<ConnectionForm> = {}): ConnectionForm => ({
+const ssh = (overrides: Partial<ConnectionForm> = {}): ConnectionForm => ({
   ...emptyForm(),
   name: 'prod',
   target: { ...emptyHop(), host: '10.20.0.11', user: 'deploy' },
-  ...part,
+  ...overrides,
 })
 const errorsOf = (form: ConnectionForm) => {
-  const read = readForm(form)
-  return 'errors' in read ? read.errors : {}
+  const result = readForm(form)
+  return 'errors' in result ? result.errors : {}
 }
 
 describe('an ssh address', () => {
@@ -48,9 +48,9 @@ describe('an ssh address', () => {
     ['ssh deploy@node1 -p 2222', {}],
     ['ssh -i ~/k deploy@node1 -p 2222', { auth: { kind: 'key', path: '~/k', passphrase: null } }],
     ['ssh -J ops@gate deploy@node1 -p 2222', { jump: [{ host: 'gate', port: 22, user: 'ops' }] }],
-  ])('splits %s into fields', (host, more) => {
+  ])('splits %s into fields', (host, expected) => {
     expect(readForm(ssh({ name: '', target: { ...emptyHop(), host } }))).toMatchObject({
-      draft: { name: 'node1', endpoint: { host: 'node1', port: 2222, user: 'deploy', ...more } },
+      draft: { name: 'node1', endpoint: { host: 'node1', port: 2222, user: 'deploy', ...expected } },
     })
   })
 
@@ -80,7 +80,7 @@ describe('an ssh address', () => {
 
   test('keeps the pinned key only if the host is unchanged', () => {
     const hostKey = 'SHA256:q7Vn0c3MTz9LxR4aYw2Ke8HdPf6UjB1sGoN5mEi7Ck4'
-    const kept: Endpoint = {
+    const existing: Endpoint = {
       kind: 'ssh',
       host: '10.20.0.11',
       port: 22,
@@ -90,8 +90,8 @@ describe('an ssh address', () => {
       jump: [],
       socket: '/var/run/docker.sock',
     }
-    expect(readForm(ssh(), kept)).toMatchObject({ draft: { endpoint: { hostKey } } })
-    const moved = readForm(ssh({ target: { ...ssh().target, host: '10.20.0.12' } }), kept)
+    expect(readForm(ssh(), existing)).toMatchObject({ draft: { endpoint: { hostKey } } })
+    const moved = readForm(ssh({ target: { ...ssh().target, host: '10.20.0.12' } }), existing)
     expect('draft' in moved && moved.draft.endpoint).not.toHaveProperty('hostKey')
   })
 })
@@ -112,8 +112,8 @@ test('a TLS address accepts a DOCKER_HOST value', () => {
 
 test('includes a sudo password for SSH and local endpoints unless it is empty', () => {
   const endpointOf = (form: ConnectionForm) => {
-    const read = readForm(form)
-    return 'draft' in read ? read.draft.endpoint : null
+    const result = readForm(form)
+    return 'draft' in result ? result.draft.endpoint : null
   }
   expect(endpointOf(ssh({ sudoPassword: 'hunter2' }))).toMatchObject({ sudoPassword: 'hunter2' })
   expect(endpointOf(ssh({ kind: 'local', sudoPassword: 'hunter2' }))).toMatchObject({

@@ -69,20 +69,20 @@ export const emptyForm = (): ConnectionForm => ({
 })
 
 /** A hop, and the jump hosts that lead to it. */
-interface SpreadHop {
+interface ExpandedHop {
   readonly hop: HopForm
   readonly jump: readonly HopForm[]
 }
 
 /** Splits a host field such as `root@10.0.0.1:2222`, or a whole ssh command, into separate fields. */
-export function spreadHop(hop: HopForm): SpreadHop {
-  const read = /[@:\s]/.test(hop.host.trim()) ? parseAddress(hop.host) : null
-  if (read === null || typeof read === 'string') return { hop, jump: [] }
-  const { host, user, port, keyPath } = read
+export function expandHop(hop: HopForm): ExpandedHop {
+  const parsed = /[@:\s]/.test(hop.host.trim()) ? parseAddress(hop.host) : null
+  if (parsed === null || typeof parsed === 'string') return { hop, jump: [] }
+  const { host, user, port, keyPath } = parsed
   // A bare IPv6 address contains colons but has nothing to split.
   if (host === hop.host && user === null && port === null && keyPath === null) return { hop, jump: [] }
-  const key = read.keyPath === null ? {} : ({ auth: 'key', keyPath: read.keyPath, secret: '' } as const)
-  return { hop: { ...hop, ...addressOf(read, hop), ...key }, jump: read.jump.map(jumpOf) }
+  const key = parsed.keyPath === null ? {} : ({ auth: 'key', keyPath: parsed.keyPath, secret: '' } as const)
+  return { hop: { ...hop, ...addressOf(parsed, hop), ...key }, jump: parsed.jump.map(jumpOf) }
 }
 
 const jumpOf = (hop: ParsedHop): HopForm => {
@@ -92,11 +92,11 @@ const jumpOf = (hop: ParsedHop): HopForm => {
 
 const addressOf = (
   { host, user, port }: ParsedHop,
-  before: HopForm,
+  previous: HopForm,
 ): Pick<HopForm, 'host' | 'user' | 'port'> => ({
   host,
-  user: user ?? before.user,
-  port: port === null ? before.port : String(port),
+  user: user ?? previous.user,
+  port: port === null ? previous.port : String(port),
 })
 
 /** Switches a hop to key authentication. Hop 0 is the target; jump hosts start at 1. Null if there is no such hop. */
@@ -108,23 +108,23 @@ export function withKey(
   const set = (each: HopForm): HopForm => ({ ...each, auth: 'key', keyPath, secret: '' })
   if (form.kind !== 'ssh' || hop > form.jump.length) return null
   if (hop === 0) return { form: { ...form, target: set(form.target) }, field: 'target.keyPath' }
-  const jump = form.jump.map((each, at) => (at === hop - 1 ? set(each) : each))
+  const jump = form.jump.map((each, index) => (index === hop - 1 ? set(each) : each))
   return { form: { ...form, jump }, field: `jump.${hop - 1}.keyPath` }
 }
 
 /** Splits `10.0.0.1:2376`, or a DOCKER_HOST value such as `tcp://…`, into host and port. */
-export function spreadTls({ tlsHost, tlsPort }: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
-  const read = parseTarget(tlsHost.trim().replace(/^(?:tcp|https):\/\//i, ''))
-  if (typeof read === 'string' || read.user !== null) return { tlsHost, tlsPort }
-  return { tlsHost: read.host, tlsPort: read.port === null ? tlsPort : String(read.port) }
+export function expandTlsAddress({ tlsHost, tlsPort }: ConnectionForm): Pick<ConnectionForm, 'tlsHost' | 'tlsPort'> {
+  const parsed = parseTarget(tlsHost.trim().replace(/^(?:tcp|https):\/\//i, ''))
+  if (typeof parsed === 'string' || parsed.user !== null) return { tlsHost, tlsPort }
+  return { tlsHost: parsed.host, tlsPort: parsed.port === null ? tlsPort : String(parsed.port) }
 }
 
 /** Expands all address fields, as if the user had tabbed through them. */
-export function spreadForm(form: ConnectionForm): ConnectionForm {
-  if (form.kind === 'tls') return { ...form, ...spreadTls(form) }
+export function expandForm(form: ConnectionForm): ConnectionForm {
+  if (form.kind === 'tls') return { ...form, ...expandTlsAddress(form) }
   if (form.kind !== 'ssh') return form
-  const target = spreadHop(form.target)
-  const jump = form.jump.map(spreadHop).flatMap((each) => [...each.jump, each.hop])
+  const target = expandHop(form.target)
+  const jump = form.jump.map(expandHop).flatMap((each) => [...each.jump, each.hop])
   return { ...form, target: target.hop, jump: [...jump, ...target.jump] }
 }
 
@@ -164,15 +164,15 @@ export function formOf(saved: Pick<Connection, 'name' | 'readOnly' | 'endpoint'>
  * for hops whose host and port are unchanged.
  */
 export function readForm(
-  typed: ConnectionForm,
-  kept?: Endpoint,
+  input: ConnectionForm,
+  existing?: Endpoint,
 ): { readonly draft: ConnectionDraft } | { readonly errors: FieldErrors } {
-  const form = spreadForm(typed)
+  const form = expandForm(input)
   const name = form.name.trim() === '' ? suggestedName(form) : form.name
   const parsed = connectionDraft.safeParse({
     name,
     readOnly: form.readOnly,
-    endpoint: endpointOf(form, kept),
+    endpoint: endpointOf(form, existing),
   })
   if (parsed.success) return { draft: parsed.data }
   const errors: Record<string, string> = {}
@@ -211,18 +211,18 @@ function hopField(path: readonly string[]): string {
   return path[1] === 'path' ? 'keyPath' : 'secret'
 }
 
-function endpointOf(form: ConnectionForm, kept?: Endpoint): unknown {
+function endpointOf(form: ConnectionForm, existing?: Endpoint): unknown {
   const sudo = form.sudoPassword === '' ? {} : { sudoPassword: form.sudoPassword }
   if (form.kind === 'local') return { kind: 'local', socket: form.localSocket, ...sudo }
   if (form.kind === 'tls') {
     const { tlsHost: host, tlsPort, ca, cert, certKey: key } = form
     return { kind: 'tls', host, port: portOf(tlsPort), ca, cert, key }
   }
-  const before = kept?.kind === 'ssh' ? kept : null
+  const previous = existing?.kind === 'ssh' ? existing : null
   return {
     kind: 'ssh',
-    ...hopOf(form.target, before === null ? [] : [before]),
-    jump: form.jump.map((hop) => hopOf(hop, before?.jump ?? [])),
+    ...hopOf(form.target, previous === null ? [] : [previous]),
+    jump: form.jump.map((hop) => hopOf(hop, previous?.jump ?? [])),
     socket: form.remoteSocket,
     ...sudo,
   }
@@ -234,9 +234,9 @@ interface PinnedHop {
   readonly hostKey?: string | null | undefined
 }
 
-function hopOf(hop: HopForm, before: readonly PinnedHop[]): Readonly<Record<string, unknown>> {
+function hopOf(hop: HopForm, previous: readonly PinnedHop[]): Readonly<Record<string, unknown>> {
   const port = portOf(hop.port)
-  const pinned = before.find((each) => each.host === hop.host.trim() && each.port === port)?.hostKey
+  const pinned = previous.find((each) => each.host === hop.host.trim() && each.port === port)?.hostKey
   return {
     host: hop.host,
     port,

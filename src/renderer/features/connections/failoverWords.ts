@@ -10,8 +10,8 @@ const states: Readonly<Partial<Record<ErrorCode, string>>> = {
 }
 
 /** For example `node1 is not responding; connected through node2`. */
-export function failoverWords({ from, to, answers, error }: Failover): string {
+export function describeFailover({ from, to, answers, error }: Failover): string {
   if (error === null) return `${from} is responding again; still connected through ${to}`
-  const why = answers ? (states[error.code] ?? 'is not ready') : 'is not responding'
-  return `${from} ${why}; connected through ${to}`
+  const reason = answers ? (states[error.code] ?? 'is not ready') : 'is not responding'
+  return `${from} ${reason}; connected through ${to}`
 }

@@ -13,7 +13,7 @@ export type Comparison =
 
 /** Splits the 43 characters of a SHA256 fingerprint into groups of four for easier reading. */
 export function fingerprintGroups(fingerprint: string): readonly string[] {
-  return bare(fingerprint).match(/.{1,4}/g) ?? []
+  return stripFingerprint(fingerprint).match(/.{1,4}/g) ?? []
 }
 
 /** The type as ssh-keygen prints it, such as `ED25519` for `ssh-ed25519`. */
@@ -34,23 +34,23 @@ export function compareFingerprint(fingerprint: string, algorithm: string, paste
   const text = pasted.trim()
   if (text === '') return { outcome: 'empty' }
   const lines = text.split(/\r?\n/).flatMap((line) => {
-    const found = /SHA256:([A-Za-z0-9+/]{43})(?![A-Za-z0-9+/])/.exec(line)?.[1] ?? bareFingerprint(line)
+    const found = /SHA256:([A-Za-z0-9+/]{43})(?![A-Za-z0-9+/])/.exec(line)?.[1] ?? parseBareFingerprint(line)
     return found === undefined
       ? []
       : [{ found, kind: /\(([A-Za-z0-9-]+)\)\s*$/.exec(line.trim())?.[1] ?? null }]
   })
   const first = lines[0]
   if (first === undefined) return { outcome: 'unreadable' }
-  if (lines.some((line) => line.found === bare(fingerprint))) return { outcome: 'agrees' }
+  if (lines.some((line) => line.found === stripFingerprint(fingerprint))) return { outcome: 'agrees' }
   const sameKind = lines.find((line) => line.kind === null || line.kind === keyKind(algorithm))
   if (sameKind === undefined) return { outcome: 'otherKind', kind: first.kind ?? 'unknown' }
   return { outcome: 'differs', pasted: `SHA256:${sameKind.found}` }
 }
 
-const bare = (fingerprint: string): string => fingerprint.replace(/^SHA256:/, '').replace(/=+$/, '')
+const stripFingerprint = (fingerprint: string): string => fingerprint.replace(/^SHA256:/, '').replace(/=+$/, '')
 
 /** A fingerprint without its prefix, perhaps typed in groups as the dialog shows it. */
-function bareFingerprint(line: string): string | undefined {
+function parseBareFingerprint(line: string): string | undefined {
   const joined = line.replace(/\s+/g, '').replace(/=+$/, '')
   return /^[A-Za-z0-9+/]{43}$/.test(joined) ? joined : undefined
 }

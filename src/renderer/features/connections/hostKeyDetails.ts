@@ -33,9 +33,9 @@ export function hopOf(error: AppErrorData): number {
 const keysDetails = z.object({ keys: z.number() })
 
 /** Whether the server disconnected before all keys were tried, so the user has to choose one. */
-export const needsKey = (error: AppErrorData): boolean =>
+export const needsKeyChoice = (error: AppErrorData): boolean =>
   error.code === 'ssh.authFailed' && keysDetails.safeParse(error.details).success
 
 /** Whether the server is waiting for interactive input, such as a one-time code. */
-export const asksUser = ({ code, details }: AppErrorData): boolean =>
+export const needsUserInput = ({ code, details }: AppErrorData): boolean =>
   code === 'ssh.secretNeeded' && details?.['isQuestion'] === true

@@ -4,10 +4,10 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../api/queries.ts'
 
 /** A note to show next to a secret field. Empty while loading. */
-export const useSecretsKept = (): string =>
-  secretsKept(useQuery(appInfoQuery(useClient())).data?.secrets ?? null)
+export const useSecretStorageNote = (): string =>
+  describeSecretStorage(useQuery(appInfoQuery(useClient())).data?.secrets ?? null)
 
-export function secretsKept(
+export function describeSecretStorage(
   secrets: { readonly persistent: boolean; readonly reason: string | null } | null,
 ): string {
   if (secrets === null) return ''

@@ -2,7 +2,7 @@ import { notifications } from '@mantine/notifications'
 import { errorData } from '../../api/followStream.ts'
 
 /** Shows an error and its hint as a notification. Use it as `.catch(notifyError)`. */
-export function tellFailure(error: unknown): void {
+export function notifyError(error: unknown): void {
   const { code, message, hint } = errorData(error)
   notifications.show({ id: `${code}:${message}`, color: 'red', title: message, message: hint })
 }

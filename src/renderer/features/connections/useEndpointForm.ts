@@ -1,6 +1,6 @@
 import type { ConnectionDraft } from '../../../shared/model/connection.ts'
 import { useFormState, type FormState } from '../../ui/form/useFormState.ts'
-import { fieldOf, spreadForm, type ConnectionForm, type readForm } from './connectionForm.ts'
+import { fieldOf, expandForm, type ConnectionForm, type readForm } from './connectionForm.ts'
 import { hostKeyOf } from './hostKeyDetails.ts'
 
 export const ENDPOINT_KINDS: { value: ConnectionForm['kind']; label: string }[] = [
@@ -21,7 +21,7 @@ export function useEndpointForm(
       return 'errors' in result ? result : { data: result.draft }
     },
     showErrors: 'onSubmit',
-    normalize: spreadForm,
+    normalize: expandForm,
     toFieldErrors: ({ code, field, message }, { kind }) =>
       code === 'input.invalid' && field !== undefined ? { [fieldOf(kind, field.split('.'))]: message } : null,
   })

@@ -1,6 +1,6 @@
 import type { LinkVia } from '../../../shared/model/connection.ts'
 
-export const viaWords: Readonly<Record<LinkVia, string>> = {
+export const transportLabels: Readonly<Record<LinkVia, string>> = {
   socket: 'through the socket',
   tls: 'over TLS',
   'ssh-stream': 'through a forwarded socket',
@@ -10,7 +10,7 @@ export const viaWords: Readonly<Record<LinkVia, string>> = {
 }
 
 /** Fallbacks are unusual enough to be shown next to the address. */
-const detours: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
+const fallbackTransports: ReadonlySet<LinkVia> = new Set<LinkVia>(['ssh-dial-stdio', 'ssh-sudo-dial-stdio'])
 
 /** Returns null for a regular transport. */
-export const detourWords = (via: LinkVia): string | null => (detours.has(via) ? viaWords[via] : null)
+export const describeFallbackTransport = (via: LinkVia): string | null => (fallbackTransports.has(via) ? transportLabels[via] : null)

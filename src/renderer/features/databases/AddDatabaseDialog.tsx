@@ -5,14 +5,14 @@ import { useState } from 'react'
 import {
   engines,
   offeredImages,
-  usualImage,
+  defaultImage,
   type DatabaseEngine,
 } from '../../../shared/databases/databaseEngines.ts'
 import {
-  keptIn,
-  nodesByRoom,
-  secretOf,
-  usualName,
+  readRetainedDatabase,
+  sortNodesByFreeSpace,
+  passwordSecretName,
+  defaultDatabaseName,
   variableNames,
 } from '../../../shared/databases/databaseRecord.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
@@ -54,18 +54,18 @@ interface Form extends Pick<Access, 'passwordAs'> {
 }
 
 /** Tries `preferred`, then `fallback`, then `fallback` with a number. */
-function firstFree(usual: string, other: string, joint: string, isTaken: (name: string) => boolean): string {
-  let name = isTaken(usual) ? other : usual
-  for (let number = 2; isTaken(name); number += 1) name = `${other}${joint}${number}`
+function findFreeName(preferred: string, fallback: string, separator: string, isTaken: (name: string) => boolean): string {
+  let name = isTaken(preferred) ? fallback : preferred
+  for (let number = 2; isTaken(name); number += 1) name = `${fallback}${separator}${number}`
   return name
 }
 
 function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
   const { connection, nodes, services } = useCluster()
-  const usual = usualName(app, engine)
+  const preferred = defaultDatabaseName(app, engine)
   const form = useFormState<Form>({
     initial: {
-      name: firstFree(usual, usual, '-', (each) => services.some(({ name }) => name === each)),
+      name: findFreeName(preferred, preferred, '-', (each) => services.some(({ name }) => name === each)),
       passwordAs: 'variable',
     },
   })
@@ -75,22 +75,22 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
     variableNames({ engine, prefix, passwordAs: values.passwordAs }).some((name) =>
       env.some((line) => line.startsWith(`${name}=`)),
     )
-  const prefix = values.prefix ?? firstFree(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
+  const prefix = values.prefix ?? findFreeName(engines[engine].prefix, engine.toUpperCase(), '_', isTaken)
   const free = useFreeDisk()
-  const fitting = nodesByRoom(nodes, free)
+  const candidates = sortNodesByFreeSpace(nodes, free)
   // Freeze the default once all nodes have metrics, so that it does not change while the user edits the form.
-  const [roomiest, setRoomiest] = useState<string | undefined>()
-  if (roomiest === undefined && fitting.length > 0 && fitting.every(({ id }) => free.has(id)))
-    setRoomiest(fitting[0]?.id)
-  const secret = useObjects(connection.id).objects?.find(({ name }) => name === secretOf(values.name))
-  const kept = keptIn(secret?.labels ?? {})?.data
-  const image = values.image ?? (kept === undefined ? usualImage(engine) : withoutDigest(kept.image))
+  const [defaultNodeId, setDefaultNodeId] = useState<string | undefined>()
+  if (defaultNodeId === undefined && candidates.length > 0 && candidates.every(({ id }) => free.has(id)))
+    setDefaultNodeId(candidates[0]?.id)
+  const secret = useObjects(connection.id).objects?.find(({ name }) => name === passwordSecretName(values.name))
+  const retained = readRetainedDatabase(secret?.labels ?? {})?.data
+  const image = values.image ?? (retained === undefined ? defaultImage(engine) : withoutDigest(retained.image))
   const node =
-    values.node ?? fitting.find(({ hostname }) => hostname === kept?.node)?.id ?? roomiest ?? fitting[0]?.id
+    values.node ?? candidates.find(({ hostname }) => hostname === retained?.node)?.id ?? defaultNodeId ?? candidates[0]?.id
   return (
     <DatabaseForm
       connectionId={connection.id}
-      wish={{ kind: 'database.add', app, engine, ...values, image, node, prefix }}
+      action={{ kind: 'database.add', app, engine, ...values, image, node, prefix }}
       confirm={`Add ${engines[engine].title}`}
       control={control}
     >
@@ -106,7 +106,7 @@ function AddDatabaseDialog({ app, engine, control }: AddDatabaseDialogProps) {
             />
             <Select
               label="Node"
-              data={fitting.map(({ id, hostname }) => {
+              data={candidates.map(({ id, hostname }) => {
                 const bytes = free.get(id)
                 return {
                   value: id,

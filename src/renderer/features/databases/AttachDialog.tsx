@@ -28,11 +28,11 @@ function AttachDialog({
   return (
     <DatabaseForm
       connectionId={connectionId}
-      wish={{ kind: 'database.attach', service: service.name, app, ...form.values }}
+      action={{ kind: 'database.attach', service: service.name, app, ...form.values }}
       confirm={`Attach ${service.name}`}
       control={control}
     >
-      {(errors) => <AccessFields value={form.values} onChange={form.set} errors={errors} isFirst />}
+      {(errors) => <AccessFields value={form.values} onChange={form.set} errors={errors} hasInitialFocus />}
     </DatabaseForm>
   )
 }

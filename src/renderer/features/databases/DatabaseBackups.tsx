@@ -4,7 +4,7 @@ import { useCallback } from 'react'
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import type { AutomationRule } from '../../../shared/model/automation.ts'
-import type { BackedData } from '../../../shared/model/backupReading.ts'
+import type { DataWithBackups } from '../../../shared/model/backupReading.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
@@ -13,18 +13,18 @@ import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { FirstWhen } from '../automation/useWhen.ts'
+import { InitialTrigger } from '../automation/useWhen.ts'
 import { formatSchedule } from '../automation/whenWords.ts'
 import { BackUpDialog } from '../backups/BackUpDialog.tsx'
-import { stateWords } from '../backups/backupWords.ts'
+import { getDataStatus } from '../backups/backupWords.ts'
 import { useBackups } from '../backups/useBackups.ts'
 import classes from './Databases.module.css'
 
 export interface DatabaseBackups {
   /** Null if the database is not listed. Undefined while loading. */
-  readonly data: BackedData | null | undefined
+  readonly data: DataWithBackups | null | undefined
   /** The rule that backs it up, or null if there is none. Undefined while loading or if the database is excluded. */
   readonly rule: AutomationRule | null | undefined
   readonly error: AppErrorData | null
@@ -63,7 +63,7 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
   const connectionId = useConnectionId()
   if (data === undefined) return <span className={classes.faint}>{error?.message ?? 'Loading'}</span>
   const [newest] = data?.copies ?? []
-  const state = data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : stateWords(data)
+  const state = data === null || ['none', 'backedUp', 'unused'].includes(data.state) ? null : getDataStatus(data)
   return (
     <div className={classes.line}>
       {newest === undefined ? (
@@ -73,7 +73,7 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
           <RelativeTime at={newest.createdAt} suffix="ago" />, in {newest.destination}
         </Anchor>
       )}
-      {state !== null && <StatusWord status={state.status}>{state.word}</StatusWord>}
+      {state !== null && <StatusLabel status={state.status}>{state.word}</StatusLabel>}
       {rule && (
         <Anchor component={Link} to={address.automation(connectionId)} size="sm">
           {rule.when.kind === 'schedule' ? `Runs ${formatSchedule(rule.when)}` : rule.name}
@@ -83,15 +83,15 @@ export function LastBackup({ backups: { data, rule, error } }: { readonly backup
   )
 }
 
-export function BackupProposal({ name }: { readonly name: string }) {
+export function BackupSuggestion({ name }: { readonly name: string }) {
   const blocked = useBlocked('cluster')
   const connectionId = useConnectionId()
-  const wanted = { kind: 'sources', sources: [{ kind: 'database', service: name }] } as const
-  const propose = (): void =>
+  const selection = { kind: 'sources', sources: [{ kind: 'database', service: name }] } as const
+  const openScheduleDialog = (): void =>
     openDialog(`Back up ${name}`, (control) => (
-      <FirstWhen value="schedule">
-        <BackUpDialog connectionId={connectionId} wanted={wanted} control={control} />
-      </FirstWhen>
+      <InitialTrigger value="schedule">
+        <BackUpDialog connectionId={connectionId} selection={selection} control={control} />
+      </InitialTrigger>
     ))
   return (
     <AttentionNotice
@@ -99,7 +99,7 @@ export function BackupProposal({ name }: { readonly name: string }) {
       title={`No rule backs up ${name}.`}
       actions={
         <DisabledReason reason={blocked}>
-          <Button size="xs" variant="default" onClick={propose}>
+          <Button size="xs" variant="default" onClick={openScheduleDialog}>
             Back up daily…
           </Button>
         </DisabledReason>

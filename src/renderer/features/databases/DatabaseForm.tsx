@@ -11,19 +11,19 @@ import { validateAction } from '../actions/validateAction.ts'
 import classes from './Databases.module.css'
 
 /** `true` highlights the field without a message, because the notice below the form explains the error. */
-type FieldMarks = Readonly<Record<string, string | true>>
+type FieldErrorStates = Readonly<Record<string, string | true>>
 
 interface DatabaseFormProps {
   readonly connectionId: string
-  readonly wish: ActionInput
+  readonly action: ActionInput
   readonly errors?: FieldErrors
   readonly confirm: string
   readonly control: DialogControl
-  readonly children: (errors: FieldMarks) => ReactNode
+  readonly children: (errors: FieldErrorStates) => ReactNode
 }
 
-export function DatabaseForm({ connectionId, wish, errors, confirm, control, children }: DatabaseFormProps) {
-  const result = validateAction(wish, errors)
+export function DatabaseForm({ connectionId, action, errors, confirm, control, children }: DatabaseFormProps) {
+  const result = validateAction(action, errors)
   return (
     <DraftActionForm
       connectionId={connectionId}
@@ -44,19 +44,19 @@ export type Access = Pick<DatabaseRecord, 'prefix' | 'passwordAs'>
 
 interface AccessFieldsProps {
   readonly value: Access
-  readonly onChange: (part: Partial<Access>) => void
-  readonly errors: FieldMarks
-  readonly isFirst?: boolean
+  readonly onChange: (changes: Partial<Access>) => void
+  readonly errors: FieldErrorStates
+  readonly hasInitialFocus?: boolean
 }
 
-export const AccessFields = ({ value, onChange, errors, isFirst = false }: AccessFieldsProps) => (
+export const AccessFields = ({ value, onChange, errors, hasInitialFocus = false }: AccessFieldsProps) => (
   <div className={classes.pair}>
     <TextInput
       label="Variable prefix"
       value={value.prefix}
       onChange={(event) => onChange({ prefix: event.currentTarget.value })}
       error={errors['prefix']}
-      data-autofocus={isFirst || undefined}
+      data-autofocus={hasInitialFocus || undefined}
       {...plainText}
     />
     <Select

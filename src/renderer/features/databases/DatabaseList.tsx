@@ -3,11 +3,11 @@ import { ActionIcon, Anchor, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import { isApp } from '../../../shared/apps/appRecord.ts'
-import { engines, majorInWords, versionOf } from '../../../shared/databases/databaseEngines.ts'
+import { engines, formatMajorVersion, versionOf } from '../../../shared/databases/databaseEngines.ts'
 import {
-  connectionOf,
-  nodeOf,
-  reaches,
+  connectionVariables,
+  findPinnedNode,
+  sharesNetwork,
   variableNames,
   type AppDatabase,
 } from '../../../shared/databases/databaseRecord.ts'
@@ -19,18 +19,18 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
-import { imageChangeOf } from '../services/serviceWords.ts'
+import { toImageAction } from '../services/serviceWords.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 import { openAttach } from './AttachDialog.tsx'
-import { BackupProposal, LastBackup, useDatabaseBackups, type DatabaseBackups } from './DatabaseBackups.tsx'
+import { BackupSuggestion, LastBackup, useDatabaseBackups, type DatabaseBackups } from './DatabaseBackups.tsx'
 import classes from './Databases.module.css'
-import { openRaise } from './RaiseDialog.tsx'
+import { openUpgrade } from './RaiseDialog.tsx'
 import { openRemoveDatabase } from './RemoveDatabaseDialog.tsx'
 import { useVariables } from './useVariables.ts'
 
@@ -53,12 +53,12 @@ function WithBackups({ databases }: ListProps) {
   ))
 }
 
-function useUnderWay(name: string) {
+function useRunningOperation(name: string) {
   const connectionId = useConnectionId()
   return useOperations().find(
-    ({ state, action, target, connectionId: on }) =>
+    ({ state, action, target, connectionId: operationConnectionId }) =>
       state === 'running' &&
-      on === connectionId &&
+      operationConnectionId === connectionId &&
       action.kind.startsWith('database.') &&
       target.name === name,
   )
@@ -73,18 +73,18 @@ function Database({ database, backups }: DatabaseProps) {
   const { service, engine, others } = database
   const { name } = service
   const { connection, nodes, services } = useCluster()
-  const act = useAct()
-  const underWay = useUnderWay(name)
+  const act = useActionDialog()
+  const operation = useRunningOperation(name)
   const blocked =
-    useBlocked('cluster') ?? (underWay === undefined ? null : `${underWay.title} is in progress`)
+    useBlocked('cluster') ?? (operation === undefined ? null : `${operation.title} is in progress`)
   const app = services.find((each) => each.name === database.app && isApp(each.labels))
-  const isAttached = app !== undefined && reaches(app, service)
-  const node = nodeOf(service, nodes)
+  const isAttached = app !== undefined && sharesNetwork(app, service)
+  const node = findPinnedNode(service, nodes)
   const { status, word } = serviceStatus(service)
-  const small = (words: string, label: string, onClick: () => void) => (
+  const renderButton = (text: string, label: string, onClick: () => void) => (
     <DisabledReason reason={blocked}>
       <Button size="xs" variant="subtle" aria-label={label} onClick={onClick}>
-        {words}
+        {text}
       </Button>
     </DisabledReason>
   )
@@ -99,22 +99,22 @@ function Database({ database, backups }: DatabaseProps) {
         <span title={service.image}>
           {engines[engine].title} {versionOf(engine, service.image)}
         </span>
-        <StatusWord status={status}>{word}</StatusWord>
+        <StatusLabel status={status}>{word}</StatusLabel>
         <div className={classes.buttons}>
           <DisabledReason reason={blocked ?? (service.running === 0 ? 'The database is not running' : null)}>
-            <Button size="xs" variant="default" onClick={() => openRaise(connection.id, database)}>
+            <Button size="xs" variant="default" onClick={() => openUpgrade(connection.id, database)}>
               Upgrade…
             </Button>
           </DisabledReason>
           <DatabaseMenu database={database} isAttached={isAttached} blocked={blocked} />
         </div>
       </div>
-      {underWay !== undefined && (
-        <StatusWord status="busy">
-          {underWay.title}: {underWay.detail}
-        </StatusWord>
+      {operation !== undefined && (
+        <StatusLabel status="busy">
+          {operation.title}: {operation.detail}
+        </StatusLabel>
       )}
-      {underWay === undefined && service.reason !== null && (
+      {operation === undefined && service.reason !== null && (
         <p className={classes.faint}>{service.reason.plain}</p>
       )}
       <FactList
@@ -132,7 +132,7 @@ function Database({ database, backups }: DatabaseProps) {
             ) : (
               <div className={classes.line}>
                 Not attached
-                {small('Attach…', `Attach ${name}`, () => openAttach(connection.id, database, app.name))}
+                {renderButton('Attach…', `Attach ${name}`, () => openAttach(connection.id, database, app.name))}
               </div>
             ),
           },
@@ -150,13 +150,13 @@ function Database({ database, backups }: DatabaseProps) {
             value: (
               <div className={classes.line}>
                 <span>
-                  {majorInWords(engine, image)}, last used <RelativeTime at={until} suffix="ago" />
+                  {formatMajorVersion(engine, image)}, last used <RelativeTime at={until} suffix="ago" />
                 </span>
                 <span>
-                  {small('Switch…', `Switch to ${volume}`, () =>
+                  {renderButton('Switch…', `Switch to ${volume}`, () =>
                     act({ kind: 'database.switch', service: name, volume }),
                   )}
-                  {small('Remove…', `Remove ${volume}`, () =>
+                  {renderButton('Remove…', `Remove ${volume}`, () =>
                     act({ kind: 'database.prune', service: name, volume }),
                   )}
                 </span>
@@ -165,7 +165,7 @@ function Database({ database, backups }: DatabaseProps) {
           })),
         ]}
       />
-      {backups?.rule === null && service.running > 0 && <BackupProposal name={name} />}
+      {backups?.rule === null && service.running > 0 && <BackupSuggestion name={name} />}
     </article>
   )
 }
@@ -181,7 +181,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
   if (env !== null && url?.includes(`@${name}:`) !== true)
     return (
       <div className={classes.line}>
-        <StatusWord status="warn">{key} does not point to this database</StatusWord>
+        <StatusLabel status="warn">{key} does not point to this database</StatusLabel>
         <DisabledReason reason={blocked}>
           <Button size="xs" variant="subtle" onClick={() => openAttach(connectionId, database, app.name)}>
             Attach again…
@@ -192,7 +192,7 @@ function Connection({ database, app }: { readonly database: AppDatabase; readonl
   return (
     <div className={classes.line}>
       <span className={typography.mono}>
-        {connectionOf(name, database, '***')[key]?.replace('***', '••••••')}
+        {connectionVariables(name, database, '***')[key]?.replace('***', '••••••')}
       </span>
       {url !== undefined && <CopyButton text={url} label={`Copy ${key}`} />}
     </div>
@@ -209,7 +209,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
   const { service } = database
   const { name } = service
   const connectionId = useConnectionId()
-  const act = useAct()
+  const act = useActionDialog()
   const backUp = useBackUp()
   const openTerminal = useOpenTerminal()
   const task = useTasksOfService(service.id).find(({ phase }) => phase === 'running')
@@ -238,7 +238,7 @@ function DatabaseMenu({ database, isAttached, blocked }: DatabaseMenuProps) {
         >
           Back up…
         </Menu.Item>
-        <Menu.Item disabled={disabled} onClick={() => act(imageChangeOf(service))}>
+        <Menu.Item disabled={disabled} onClick={() => act(toImageAction(service))}>
           Update within this version…
         </Menu.Item>
         {isAttached && (

@@ -3,9 +3,9 @@ import { IconChevronDown } from '@tabler/icons-react'
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import { databaseEngine, engines } from '../../../shared/databases/databaseEngines.ts'
 import {
-  databaseIn,
+  readDatabaseRecord,
   databasesOf,
-  reaches,
+  sharesNetwork,
   type AppDatabase,
 } from '../../../shared/databases/databaseRecord.ts'
 import type { Service } from '../../../shared/model/service.ts'
@@ -19,12 +19,12 @@ import { DatabaseList } from './DatabaseList.tsx'
 import classes from './Databases.module.css'
 
 /** Databases that were detached from another app, or whose app no longer exists. */
-const freeFor = (app: string, services: readonly Service[]): AppDatabase[] =>
+const findAttachableDatabases = (app: string, services: readonly Service[]): AppDatabase[] =>
   services.flatMap((service) => {
-    const record = databaseIn(service.labels)
+    const record = readDatabaseRecord(service.labels)
     if (record === null || record.app === app) return []
     const owner = services.find(({ name, labels }) => name === record.app && isApp(labels))
-    return owner !== undefined && reaches(owner, service) ? [] : [{ ...record, service }]
+    return owner !== undefined && sharesNetwork(owner, service) ? [] : [{ ...record, service }]
   })
 
 export function DatabasesPanel({ app }: { readonly app: string }) {
@@ -32,7 +32,7 @@ export function DatabasesPanel({ app }: { readonly app: string }) {
   const { connection, services } = useCluster()
   const blocked = useBlocked('cluster')
   const databases = databasesOf(app, services)
-  const free = freeFor(app, services)
+  const attachable = findAttachableDatabases(app, services)
   const button = (
     <Button size="xs" variant="default" rightSection={<IconChevronDown size={13} stroke={1.6} aria-hidden />}>
       Add database
@@ -55,8 +55,8 @@ export function DatabasesPanel({ app }: { readonly app: string }) {
                   Add {engines[engine].title}…
                 </Menu.Item>
               ))}
-              {free.length > 0 && <Menu.Divider />}
-              {free.map((database) => (
+              {attachable.length > 0 && <Menu.Divider />}
+              {attachable.map((database) => (
                 <Menu.Item key={database.service.id} onClick={() => openAttach(connection.id, database, app)}>
                   Attach {database.service.name}…
                 </Menu.Item>
@@ -81,7 +81,7 @@ export function DatabasesPanel({ app }: { readonly app: string }) {
 
 /** Shown on the database's service page, which remains available after its app is removed. */
 export function DatabaseOfService({ service }: { readonly service: Service }) {
-  const record = databaseIn(service.labels)
+  const record = readDatabaseRecord(service.labels)
   return (
     record !== null && (
       <div className={classes.page}>

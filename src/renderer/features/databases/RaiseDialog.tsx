@@ -1,6 +1,6 @@
 // Upgrades a database to a new major version. Defaults to the newest version that can load its data.
 import { Autocomplete } from '@mantine/core'
-import { higherImages, whyNotRaised } from '../../../shared/databases/databaseEngines.ts'
+import { upgradeImages, findUpgradeProblem } from '../../../shared/databases/databaseEngines.ts'
 import type { AppDatabase } from '../../../shared/databases/databaseRecord.ts'
 import { withoutDigest } from '../../../shared/text/words.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
@@ -9,33 +9,33 @@ import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { DatabaseForm } from './DatabaseForm.tsx'
 
 /** @param initialImage an image that the user entered in another dialog */
-export const openRaise = (connectionId: string, database: AppDatabase, wanted?: string): void =>
+export const openUpgrade = (connectionId: string, database: AppDatabase, initialImage?: string): void =>
   openDialog(
     'Upgrade database',
     (control) => (
-      <RaiseDialog connectionId={connectionId} database={database} wanted={wanted} control={control} />
+      <UpgradeDialog connectionId={connectionId} database={database} initialImage={initialImage} control={control} />
     ),
     560,
   )
 
-interface RaiseDialogProps {
+interface UpgradeDialogProps {
   readonly connectionId: string
   readonly database: AppDatabase
-  readonly wanted: string | undefined
+  readonly initialImage: string | undefined
   readonly control: DialogControl
 }
 
-function RaiseDialog({ connectionId, database: { engine, service }, wanted, control }: RaiseDialogProps) {
-  const offered = higherImages(engine, service.image)
-  const form = useFormState({ initial: { image: wanted ?? offered[0] ?? '' } })
+function UpgradeDialog({ connectionId, database: { engine, service }, initialImage, control }: UpgradeDialogProps) {
+  const offered = upgradeImages(engine, service.image)
+  const form = useFormState({ initial: { image: initialImage ?? offered[0] ?? '' } })
   const { image } = form.values
-  const why = whyNotRaised(engine, service.image, image.trim())
-  const runs = `${service.name} runs ${withoutDigest(service.image)}.`
+  const problem = findUpgradeProblem(engine, service.image, image.trim())
+  const currentVersionText = `${service.name} runs ${withoutDigest(service.image)}.`
   return (
     <DatabaseForm
       connectionId={connectionId}
-      wish={{ kind: 'database.raise', service: service.name, image }}
-      {...(why !== null && { errors: { image: why } })}
+      action={{ kind: 'database.raise', service: service.name, image }}
+      {...(problem !== null && { errors: { image: problem } })}
       confirm="Upgrade"
       control={control}
     >
@@ -44,8 +44,8 @@ function RaiseDialog({ connectionId, database: { engine, service }, wanted, cont
           label="New image"
           description={
             offered.length > 0
-              ? runs
-              : `${runs} Swarmdeck does not know of a newer version, so enter the image yourself.`
+              ? currentVersionText
+              : `${currentVersionText} Swarmdeck does not know of a newer version, so enter the image yourself.`
           }
           data={offered}
           filter={({ options }) => options}

@@ -1,25 +1,25 @@
 // Offers the upgrade dialog when an image change is rejected because it would change a database's major version.
 import { Button } from '@mantine/core'
 import { z } from 'zod'
-import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { serviceOf, useLiveCluster } from '../../api/cluster.ts'
-import { openRaise } from './RaiseDialog.tsx'
+import { openUpgrade } from './RaiseDialog.tsx'
 
-const raise = z.object({ service: z.string(), image: z.string() })
+const upgradeDetails = z.object({ service: z.string(), image: z.string() })
 
-interface RaiseInsteadProps {
+interface UpgradeButtonProps {
   readonly connectionId: string
-  readonly refusal: AppErrorData
+  readonly error: AppErrorData
   /** Called before the upgrade dialog opens. */
   readonly onLeave?: () => void
 }
 
-export function RaiseInstead({ connectionId, refusal, onLeave }: RaiseInsteadProps) {
-  const picture = useLiveCluster(connectionId)?.get()
-  const wanted = raise.safeParse(refusal.details?.['raise']).data
-  const service = wanted === undefined || picture === undefined ? null : serviceOf(picture, wanted.service)
-  const record = service === null ? null : databaseIn(service.labels)
+export function UpgradeButton({ connectionId, error, onLeave }: UpgradeButtonProps) {
+  const state = useLiveCluster(connectionId)?.get()
+  const requested = upgradeDetails.safeParse(error.details?.['raise']).data
+  const service = requested === undefined || state === undefined ? null : serviceOf(state, requested.service)
+  const record = service === null ? null : readDatabaseRecord(service.labels)
   if (service === null || record === null) return null
   return (
     <div>
@@ -28,7 +28,7 @@ export function RaiseInstead({ connectionId, refusal, onLeave }: RaiseInsteadPro
         size="xs"
         onClick={() => {
           onLeave?.()
-          openRaise(connectionId, { ...record, service }, wanted?.image)
+          openUpgrade(connectionId, { ...record, service }, requested?.image)
         }}
       >
         Upgrade…

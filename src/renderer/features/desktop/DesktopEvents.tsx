@@ -8,10 +8,10 @@ import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
 import { address } from '../../api/addresses.ts'
 import { useDesktop, type DesktopClient } from '../../api/desktop.ts'
 import { followStream } from '../../api/followStream.ts'
-import { useShownHost } from '../../api/shownHost.ts'
-import { useShow } from '../alwaysOn/useShow.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
+import { useSwitchHost } from '../alwaysOn/useShow.ts'
 import { ConnectionDialogsContext } from '../connections/connectionDialogsContext.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { openPalette } from '../palette/openPalette.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 
@@ -21,8 +21,8 @@ const SAVED_NOTICE_MS = 10_000
 
 export function DesktopEvents() {
   const desktop = useDesktop()
-  const host = useShownHost()
-  const switchHost = useShow()
+  const host = useActiveHost()
+  const switchHost = useSwitchHost()
   const navigate = useNavigate()
   const runCommand = useMenuCommands()
 
@@ -75,7 +75,7 @@ function keepFocusAfterAltShortcuts(): () => void {
 function useMenuCommands(): (command: EventOf<'menu'>['command']) => void {
   const navigate = useNavigate()
   const setup = useStartSetup()
-  const host = useShownHost()
+  const host = useActiveHost()
   // Null while the window waits for an always-on host: no pages or dialogs are mounted then.
   const dialogs = useContext(ConnectionDialogsContext)
   return (command) => {
@@ -113,7 +113,7 @@ function notifyDownload({ id, fileName, outcome }: EventOf<'download'>, client: 
   notifications.show({
     title: `Saved ${fileName}`,
     message: (
-      <Button size="xs" variant="default" onClick={() => void client.showDownload({ id }).catch(tellFailure)}>
+      <Button size="xs" variant="default" onClick={() => void client.showDownload({ id }).catch(notifyError)}>
         Show in folder
       </Button>
     ),

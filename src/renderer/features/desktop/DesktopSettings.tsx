@@ -8,7 +8,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import classes from '../settings/SettingsPage.module.css'
 
 interface DesktopProps {
@@ -78,7 +78,7 @@ export function DesktopSupportButtons({ client }: DesktopProps) {
 }
 
 function CommandButton({ label, run }: { readonly label: string; readonly run: () => Promise<void> }) {
-  const command = useMutation({ mutationFn: run, onError: tellFailure })
+  const command = useMutation({ mutationFn: run, onError: notifyError })
   return (
     <Button size="xs" variant="default" loading={command.isPending} onClick={() => command.mutate()}>
       {label}

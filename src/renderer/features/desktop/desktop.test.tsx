@@ -7,16 +7,16 @@ import type { DesktopEvent } from '../../../shared/contract/desktop.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { useDesktop } from '../../api/desktop.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import { ShownHostContext } from '../../api/shownHost.ts'
+import { ActiveHostContext } from '../../api/shownHost.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { PathInput } from '../../ui/PathInput.tsx'
 import { DesktopEvents } from './DesktopEvents.tsx'
 import { DesktopPanel, DesktopSupportButtons } from './DesktopSettings.tsx'
 
 describe('events from the shell', () => {
   const receive = (...events: DesktopEvent[]) =>
-    drawCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': () => events } })
+    renderCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': () => events } })
 
   it.each<[string, DesktopEvent[]]>([
     ['/settings', [{ kind: 'menu', command: 'settings' }]],
@@ -32,7 +32,7 @@ describe('events from the shell', () => {
       .mockImplementationOnce(() => {
         throw new AppError('rpc.disconnected', 'Disconnected.')
       })
-    drawCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': events } })
+    renderCluster(<DesktopEvents />, { isDesktop: true, answers: { 'desktop.events': events } })
     expect(await screen.findByRole('dialog')).toHaveTextContent('Local socket')
   })
 
@@ -77,16 +77,16 @@ describe('PathInput', () => {
   }
   function OnAlwaysOnHost() {
     return (
-      <ShownHostContext value={{ name: 'ops', own: useClient(), trouble: liveValue(null) }}>
+      <ActiveHostContext value={{ name: 'ops', localClient: useClient(), error: liveValue(null) }}>
         <KeyField />
-      </ShownHostContext>
+      </ActiveHostContext>
     )
   }
   const browse = () => userEvent.click(screen.getByRole('button', { name: 'Browse…' }))
 
   it('takes the chosen path, and keeps it if the chooser is canceled', async () => {
     const choosePath = vi.fn<() => string | null>(() => null).mockReturnValueOnce('C:\\keys\\prod')
-    const page = drawCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': choosePath } })
+    const page = renderCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': choosePath } })
     await browse()
     await screen.findByDisplayValue('C:\\keys\\prod')
     await browse()
@@ -98,7 +98,7 @@ describe('PathInput', () => {
   })
 
   it('opens the chooser while the computer is offline', async ({ onTestFinished }) => {
-    drawCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': () => '/keys/prod' } })
+    renderCluster(<KeyField />, { isDesktop: true, answers: { 'desktop.choosePath': () => '/keys/prod' } })
     window.dispatchEvent(new Event('offline'))
     onTestFinished(() => onlineManager.setOnline(true))
     await browse()
@@ -109,7 +109,7 @@ describe('PathInput', () => {
     ['in a browser', <KeyField key="field" />, false],
     ['while an always-on host is shown', <OnAlwaysOnHost key="field" />, true],
   ])('has no button %s', (_case, field, isDesktop) => {
-    drawCluster(field, { isDesktop })
+    renderCluster(field, { isDesktop })
     expect(screen.getByLabelText('Key')).toBeInTheDocument()
     expect(screen.queryByRole('button')).toBeNull()
   })
@@ -126,8 +126,8 @@ describe('desktop settings', () => {
       </>
     )
   }
-  const renderSettings = (answers: Answers) =>
-    drawCluster(<Settings />, {
+  const renderSettings = (answers: FakeHandlers) =>
+    renderCluster(<Settings />, {
       isDesktop: true,
       answers: { 'desktop.settings': () => settings, ...answers },
     })

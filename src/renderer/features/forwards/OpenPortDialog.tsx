@@ -7,17 +7,17 @@ import type { PortForward } from '../../../shared/model/portForward.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useShownHost } from '../../api/shownHost.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { atFields } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { useShow } from '../alwaysOn/useShow.ts'
+import { useSwitchHost } from '../alwaysOn/useShow.ts'
 import { localAddress } from './localAddress.ts'
 import classes from './Forwards.module.css'
 
-interface Wish {
+interface OpenPortOptions {
   readonly connectionId: string
   readonly service: Pick<Service, 'name' | 'ports'>
   /** Running tasks only. */
@@ -26,16 +26,16 @@ interface Wish {
   readonly target?: number
 }
 
-export function openPortDialog(wish: Wish): void {
-  openDialog(`Open a port of ${wish.service.name}`, ({ close }) => (
-    <OnThisComputer {...wish} onClose={close} />
+export function openPortDialog(options: OpenPortOptions): void {
+  openDialog(`Open a port of ${options.service.name}`, ({ close }) => (
+    <OnThisComputer {...options} onClose={close} />
   ))
 }
 
 /** A browser on this computer cannot reach a port on the always-on host's 127.0.0.1. */
-function OnThisComputer(props: Wish & { readonly onClose: () => void }) {
-  const host = useShownHost()
-  const show = useShow()
+function OnThisComputer(props: OpenPortOptions & { readonly onClose: () => void }) {
+  const host = useActiveHost()
+  const show = useSwitchHost()
   if (host === null) return <OpenPort {...props} />
   return (
     <ConfirmForm
@@ -47,7 +47,7 @@ function OnThisComputer(props: Wish & { readonly onClose: () => void }) {
   )
 }
 
-const notPort = 'Enter a number from 1 to 65535.'
+const invalidPortMessage = 'Enter a number from 1 to 65535.'
 const isPortNumber = (text: string): boolean =>
   /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535
 
@@ -57,7 +57,7 @@ function OpenPort({
   tasks,
   target,
   onClose,
-}: Wish & { readonly onClose: () => void }) {
+}: OpenPortOptions & { readonly onClose: () => void }) {
   const client = useClient()
   const form = useFormState({
     initial: { task: tasks[0]?.id ?? '', port: target === undefined ? null : String(target), localPort: '' },
@@ -78,7 +78,7 @@ function OpenPort({
     const chosen = localPort === '' ? {} : { localPort: Number(localPort) }
     setOpened(await client.forwards.open({ connectionId, task, port: Number(port), ...chosen }))
   }
-  if (opened !== null) return <Opened forward={opened} onClose={onClose} />
+  if (opened !== null) return <ForwardResult forward={opened} onClose={onClose} />
   return (
     <ConfirmForm
       intro="Forwards a container port to 127.0.0.1 on the computer that runs Swarmdeck, through the connection to the task’s node."
@@ -101,7 +101,7 @@ function OpenPort({
         data={ports}
         {...form.field('port')}
         value={port}
-        error={port !== '' && !isPortNumber(port) ? notPort : null}
+        error={port !== '' && !isPortNumber(port) ? invalidPortMessage : null}
         openOnFocus={false}
         filter={({ options }) => options}
       />
@@ -113,13 +113,13 @@ function OpenPort({
         inputMode="numeric"
         value={localPort}
         onChange={(event) => form.set({ localPort: event.currentTarget.value.trim() })}
-        error={isLocalPort ? form.errors['localPort'] : notPort}
+        error={isLocalPort ? form.errors['localPort'] : invalidPortMessage}
       />
     </ConfirmForm>
   )
 }
 
-function Opened({ forward, onClose }: { readonly forward: PortForward; readonly onClose: () => void }) {
+function ForwardResult({ forward, onClose }: { readonly forward: PortForward; readonly onClose: () => void }) {
   const address = localAddress(forward)
   return (
     <div className={classes.opened}>

@@ -5,15 +5,15 @@ import { useEffect, useState } from 'react'
 import type { PortForward } from '../../../shared/model/portForward.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
-import { useShownHost } from '../../api/shownHost.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { localAddress } from './localAddress.ts'
 import classes from './Forwards.module.css'
 
 export function OpenPorts() {
   const { client, wire } = useApi()
-  const host = useShownHost()
+  const host = useActiveHost()
   const [forwards, setForwards] = useState<readonly PortForward[]>([])
   useEffect(
     () =>
@@ -54,7 +54,7 @@ export function OpenPorts() {
             <ActionIcon
               size="xs"
               aria-label={`Close port ${forward.port} of ${forward.name}`}
-              onClick={() => void client.forwards.close({ id: forward.id }).catch(tellFailure)}
+              onClick={() => void client.forwards.close({ id: forward.id }).catch(notifyError)}
             >
               <IconX size={13} stroke={1.8} aria-hidden />
             </ActionIcon>

@@ -8,19 +8,19 @@ export interface BannerProps {
   readonly status: Status
   readonly children: ReactNode
   /** The cause, shown on a single line. */
-  readonly why?: string
+  readonly detail?: string
   readonly actions?: ReactNode
 }
 
-export function Banner({ status, children, why, actions }: BannerProps) {
+export function Banner({ status, children, detail, actions }: BannerProps) {
   return (
     <div className={classes.banner} data-status={status} role="status">
       <StatusGlyph status={status} size={15} />
       <div className={classes.text}>
         {children}
-        {why !== undefined && (
-          <span className={classes.detail} title={why}>
-            {why}
+        {detail !== undefined && (
+          <span className={classes.detail} title={detail}>
+            {detail}
           </span>
         )}
       </div>

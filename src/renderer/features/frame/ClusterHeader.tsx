@@ -1,12 +1,12 @@
 // Shows the current cluster's name, address and connection status.
 import { shallowEqual } from '@mantine/hooks'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { detourWords } from '../connections/viaWords.ts'
+import { describeFallbackTransport } from '../connections/viaWords.ts'
 import { AlertsBell } from '../alerts/AlertsBell.tsx'
-import { DemoMark, ReadOnlyMark, StacksMark } from './ClusterMarks.tsx'
+import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from './ClusterMarks.tsx'
 import { ClusterSwitcher } from './ClusterSwitcher.tsx'
 import { HistoryButtons } from './HistoryButtons.tsx'
-import { LinkStatus } from './LinkStatus.tsx'
+import { ConnectionIndicator } from './LinkStatus.tsx'
 import { SearchButton } from './SearchButton.tsx'
 import classes from './Header.module.css'
 
@@ -15,24 +15,24 @@ export function ClusterHeader() {
     ({ connection, link, info }) => ({
       connection,
       version: link.state === 'connected' ? link.engineVersion : (info?.engineVersion ?? null),
-      detour: link.state === 'connected' ? detourWords(link.via) : null,
+      detour: link.state === 'connected' ? describeFallbackTransport(link.via) : null,
     }),
     shallowEqual,
   )
-  const way = `${connection.address}${version === null ? '' : ` · Engine ${version}`}${detour === null ? '' : ` · ${detour}`}`
+  const endpointText = `${connection.address}${version === null ? '' : ` · Engine ${version}`}${detour === null ? '' : ` · ${detour}`}`
   return (
     <header className={classes.header}>
       <ClusterSwitcher />
       <HistoryButtons />
-      <LinkStatus />
-      {connection.demo && <DemoMark />}
-      {connection.readOnly && <ReadOnlyMark role={connection.role} />}
-      <StacksMark stacks={connection.stacks} />
-      <span className={classes.address} title={way}>
-        {way}
+      <ConnectionIndicator />
+      {connection.demo && <DemoBadge />}
+      {connection.readOnly && <ReadOnlyBadge role={connection.role} />}
+      <StackScopeBadge stacks={connection.stacks} />
+      <span className={classes.address} title={endpointText}>
+        {endpointText}
       </span>
       <span className={classes.space} />
-      <SearchButton words="Search or run a command" />
+      <SearchButton label="Search or run a command" />
       <AlertsBell />
     </header>
   )

@@ -4,7 +4,7 @@ import type { Connection } from '../../../shared/model/connection.ts'
 import classes from './Header.module.css'
 
 /** Keeps users from mistaking the demo for a real cluster. */
-export function DemoMark() {
+export function DemoBadge() {
   return (
     <span className={classes.mark} data-demo title="A simulated swarm: nothing real is read or changed">
       <IconFlask size={13} stroke={1.8} aria-hidden />
@@ -13,10 +13,10 @@ export function DemoMark() {
   )
 }
 
-export function ReadOnlyMark({ role }: Pick<Connection, 'role'>) {
-  const why = role === 'viewer' ? 'Your role is Viewer' : 'This connection is read-only'
+export function ReadOnlyBadge({ role }: Pick<Connection, 'role'>) {
+  const reason = role === 'viewer' ? 'Your role is Viewer' : 'This connection is read-only'
   return (
-    <span className={classes.mark} title={`${why}: changes are refused`}>
+    <span className={classes.mark} title={`${reason}: changes are refused`}>
       <IconLock size={13} stroke={1.8} aria-hidden />
       Read-only
     </span>
@@ -24,7 +24,7 @@ export function ReadOnlyMark({ role }: Pick<Connection, 'role'>) {
 }
 
 /** Renders nothing if the token has access to all stacks. */
-export function StacksMark({ stacks }: Pick<Connection, 'stacks'>) {
+export function StackScopeBadge({ stacks }: Pick<Connection, 'stacks'>) {
   if (stacks === undefined) return null
   return (
     <span className={classes.mark} title={`Lists and totals include only your stacks: ${stacks.join(', ')}`}>

@@ -4,29 +4,29 @@ import { expect, it } from 'vitest'
 import { contract } from '../../../shared/contract/index.ts'
 import { AppError, type ErrorCode } from '../../../shared/errors.ts'
 import { sampleNode } from '../../../testing/shared/samples.ts'
-import { clientOver } from '../../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
-import { emptyPicture } from '../../api/applyChanges.ts'
+import { emptySnapshot } from '../../api/applyChanges.ts'
 import { ClusterContext } from '../../api/cluster.ts'
-import type { ClusterPicture, ClusterStore } from '../../api/clusterStore.ts'
+import type { ClusterSnapshot, ClusterStore } from '../../api/clusterStore.ts'
 import { address } from '../../api/addresses.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { renderPage } from '../../../testing/renderer/testRender.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { ClusterPages } from './ClusterPages.tsx'
 
 const never = new Promise<never>(() => {})
-const silent = clientOver(contract, {
+const pendingClient = buildTypedClient(contract, {
   call: () => never,
   listen: () => ({ [Symbol.asyncIterator]: () => ({ next: () => never }) }),
 })
 
-function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['nodes'] = [], at = '/'): void {
-  const picture: ClusterPicture = {
-    ...emptyPicture.shown,
+function show(problem: ErrorCode | null, synced = true, nodes: ClusterSnapshot['nodes'] = [], path = '/'): void {
+  const state: ClusterSnapshot = {
+    ...emptySnapshot.shown,
     connection: connection(),
     link: {
       state: 'connected',
@@ -42,15 +42,15 @@ function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['n
     asOf: '2026-01-31T10:00:00.000Z',
     problem: problem === null ? null : new AppError(problem, 'The engine did not answer.').toData(),
   }
-  const idle = (): void => {}
+  const noop = (): void => {}
   const store: ClusterStore = {
-    ...liveValue(picture),
-    acquire: () => idle,
-    setConnection: idle,
-    restart: idle,
-    close: idle,
+    ...liveValue(state),
+    acquire: () => noop,
+    setConnection: noop,
+    restart: noop,
+    close: noop,
   }
-  const api = createLiveApi(silent, liveValue<WireStatus>({ state: 'open' }), idle)
+  const api = createLiveApi(pendingClient, liveValue<TransportStatus>({ state: 'open' }), noop)
   renderPage(
     <ApiProvider api={api}>
       <ConnectionDialogs>
@@ -63,7 +63,7 @@ function show(problem: ErrorCode | null, synced = true, nodes: ClusterPicture['n
         </ClusterContext>
       </ConnectionDialogs>
     </ApiProvider>,
-    at,
+    path,
   )
 }
 

@@ -2,16 +2,16 @@
 import { useContext } from 'react'
 import { Outlet, useLocation } from 'react-router'
 import { address } from '../../api/addresses.ts'
-import { ClusterContext, useConnections, useLiveValue, useWireState } from '../../api/cluster.ts'
+import { ClusterContext, useConnections, useLiveValue, useTransportStatus } from '../../api/cluster.ts'
 import type { ClusterStore } from '../../api/clusterStore.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { TableScope } from '../../ui/table/TableScope.ts'
-import { BeyondStacks } from '../people/BeyondStacks.tsx'
-import { mayOpen } from '../people/useOwnStacks.ts'
+import { StackAccessDenied } from '../people/BeyondStacks.tsx'
+import { canOpenPage } from '../people/useOwnStacks.ts'
 import { ClusterProblem } from './ClusterProblem.tsx'
 import { ConnectionMissing } from './ConnectionMissing.tsx'
-import { LinkBanner } from './LinkBanner.tsx'
-import { NoPictureYet } from './NoPictureYet.tsx'
+import { ConnectionBanner } from './LinkBanner.tsx'
+import { ClusterPlaceholder } from './NoPictureYet.tsx'
 import { clusterPageTitle, usePageTitle } from './usePageTitle.ts'
 import classes from './Frame.module.css'
 
@@ -28,29 +28,29 @@ export function ClusterPages() {
 }
 
 function Pages({ store }: { readonly store: ClusterStore }) {
-  const picture = useLiveValue(store)
+  const state = useLiveValue(store)
   const { pathname } = useLocation()
-  const wire = useWireState()
-  const { connection, problem, synced, live } = picture
+  const wire = useTransportStatus()
+  const { connection, problem, synced, live } = state
   // Tasks load slowly in a large swarm, so lists that do not need them are shown first.
-  const isEarly = [address.services, address.stacks].some((of) => of(connection.id) === pathname)
-  const pageTitle = clusterPageTitle(pathname, (id) => picture.nodesById.get(id)?.hostname)
+  const worksWithoutTasks = [address.services, address.stacks].some((toPath) => toPath(connection.id) === pathname)
+  const pageTitle = clusterPageTitle(pathname, (id) => state.nodesById.get(id)?.hostname)
   usePageTitle(`${pageTitle} · ${connection.name}${connection.demo ? ' (demo)' : ''}`)
   const scope = pathname === address.stacks(connection.id) ? null : 'of your stacks'
-  const isAnswered = wire.state === 'open' && picture.link.state === 'connected'
-  if (!mayOpen(connection, pathname)) return <BeyondStacks connection={connection} />
+  const isConnected = wire.state === 'open' && state.link.state === 'connected'
+  if (!canOpenPage(connection, pathname)) return <StackAccessDenied connection={connection} />
   // Swarm state errors replace the page. Other errors may be temporary, so the page stays and is marked as stale.
-  if (problem !== null && isAnswered && (!synced || problem.code.startsWith('swarm.'))) {
+  if (problem !== null && isConnected && (!synced || problem.code.startsWith('swarm.'))) {
     return <ClusterProblem problem={problem} connection={connection} onRetry={() => store.restart()} />
   }
-  const hasLists = synced || picture.nodes.length > 0
-  if (!hasLists) return <NoPictureYet picture={picture} />
+  const hasLists = synced || state.nodes.length > 0
+  if (!hasLists) return <ClusterPlaceholder picture={state} />
   return (
     <>
-      <LinkBanner picture={picture} />
+      <ConnectionBanner picture={state} />
       <div className={classes.page} data-stale={(synced && !live) || undefined}>
         <TableScope value={connection.stacks === undefined ? null : scope}>
-          {synced || isEarly ? <Outlet /> : <NoPictureYet picture={picture} />}
+          {synced || worksWithoutTasks ? <Outlet /> : <ClusterPlaceholder picture={state} />}
         </TableScope>
       </div>
     </>

@@ -7,24 +7,24 @@ import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnections } from '../../api/cluster.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
+import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
 import classes from './Header.module.css'
 
-const many = 8
+const MIN_CLUSTERS_FOR_FILTER = 8
 
 export function ClusterSwitcher() {
-  const [typed, setTyped] = useState('')
-  const connection = useClusterSelect((picture) => picture.connection)
+  const [filter, setFilter] = useState('')
+  const connection = useClusterSelect((state) => state.connection)
   const { list } = useConnections()
   const dialogs = useConnectionDialogs()
   const all = list ?? []
-  const wanted = typed.trim().toLowerCase()
-  const shown = all.filter(({ connection: { name, address: where } }) =>
-    `${name} ${where}`.toLowerCase().includes(wanted),
+  const query = filter.trim().toLowerCase()
+  const shown = all.filter(({ connection: { name, address: clusterAddress } }) =>
+    `${name} ${clusterAddress}`.toLowerCase().includes(query),
   )
   return (
     <div className={classes.switcher}>
-      <Menu position="bottom-start" width={300} onClose={() => setTyped('')}>
+      <Menu position="bottom-start" width={300} onClose={() => setFilter('')}>
         <Menu.Target>
           <button type="button" aria-label={`${connection.name}, switch cluster`}>
             <span className={classes.switcherName}>{connection.name}</span>
@@ -32,21 +32,21 @@ export function ClusterSwitcher() {
           </button>
         </Menu.Target>
         <Menu.Dropdown>
-          {all.length >= many && (
+          {all.length >= MIN_CLUSTERS_FOR_FILTER && (
             <TextInput
               data-autofocus
               size="xs"
               p={4}
               aria-label="Filter clusters"
               placeholder="Filter"
-              value={typed}
-              onChange={(event) => setTyped(event.currentTarget.value)}
+              value={filter}
+              onChange={(event) => setFilter(event.currentTarget.value)}
             />
           )}
           <div className={classes.menuList}>
             {shown.length === 0 && <p className={classes.menuEmpty}>No matching clusters</p>}
             {shown.map(({ connection: each, glance }) => {
-              const { status, word } = glanceStatus(glance)
+              const { status, word } = getClusterStatus(glance)
               return (
                 <Menu.Item
                   key={each.id}

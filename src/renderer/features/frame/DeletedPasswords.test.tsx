@@ -1,7 +1,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { DeletedPasswords } from './DeletedPasswords.tsx'
 
 it('names the connections whose passwords were deleted, until that is dismissed', async () => {
@@ -15,13 +15,13 @@ it('names the connections whose passwords were deleted, until that is dismissed'
     dataDir: '/data',
     secrets: { persistent: false, reason: 'No keyring.', deleted: ['prod', 'stage'] },
   }
-  const scene = { answers: { 'app.info': () => info } }
-  const { leave } = drawCluster(<DeletedPasswords />, scene)
+  const context = { answers: { 'app.info': () => info } }
+  const { unmount } = renderCluster(<DeletedPasswords />, context)
   expect(await screen.findByRole('status')).toHaveTextContent('Saved passwords deleted: prod, stage')
   await userEvent.click(screen.getByRole('button', { name: 'Dismiss' }))
   expect(screen.queryByRole('status')).toBeNull()
-  leave()
-  const again = drawCluster(<DeletedPasswords />, scene)
+  unmount()
+  const again = renderCluster(<DeletedPasswords />, context)
   await waitFor(() => expect(again.inputsOf('app.info')).toHaveLength(1))
   expect(screen.queryByRole('status')).toBeNull()
 })

@@ -7,16 +7,16 @@ import { appInfoQuery } from '../../api/queries.ts'
 import { Banner } from './Banner.tsx'
 
 /** The backend reports them until it exits, so the dismissal is remembered for the session. */
-const readMark = 'swarmdeck.deletedPasswords'
+const DISMISSED_KEY = 'swarmdeck.deletedPasswords'
 
 export function DeletedPasswords() {
   const { data } = useQuery(appInfoQuery(useClient()))
-  const [read, setRead] = useState(() => sessionStorage.getItem(readMark) !== null)
+  const [isDismissed, setDismissed] = useState(() => sessionStorage.getItem(DISMISSED_KEY) !== null)
   const deleted = data?.secrets.deleted ?? []
-  if (read || deleted.length === 0) return null
+  if (isDismissed || deleted.length === 0) return null
   const dismiss = () => {
-    sessionStorage.setItem(readMark, 'read')
-    setRead(true)
+    sessionStorage.setItem(DISMISSED_KEY, 'read')
+    setDismissed(true)
   }
   return (
     <Banner

@@ -2,10 +2,10 @@
 import { ModalsProvider } from '@mantine/modals'
 import { memo, useEffect, useRef } from 'react'
 import { NavigationType, Outlet, useLocation, useMatch, useNavigationType } from 'react-router'
-import { ClusterContext, useLiveCluster, useWireState } from '../../api/cluster.ts'
-import { useShownHost } from '../../api/shownHost.ts'
+import { ClusterContext, useLiveCluster, useTransportStatus } from '../../api/cluster.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
 import { HostBar } from '../alwaysOn/HostBar.tsx'
-import { HostUnreached } from '../alwaysOn/HostUnreached.tsx'
+import { HostUnreachable } from '../alwaysOn/HostUnreached.tsx'
 import { ConnectionDialogs } from '../connections/ConnectionDialogs.tsx'
 import { DesktopEvents } from '../desktop/DesktopEvents.tsx'
 import { OperationsTray } from '../operations/OperationsTray.tsx'
@@ -20,28 +20,28 @@ import { PlainHeader } from './PlainHeader.tsx'
 import { Rail } from './Rail.tsx'
 import { Sidebar } from './Sidebar.tsx'
 import { TokenRefused } from './TokenRefused.tsx'
-import { useFrameKeys } from './useFrameKeys.tsx'
-import { WireBanner } from './WireBanner.tsx'
+import { useGlobalShortcuts } from './useFrameKeys.tsx'
+import { BackendLostBanner } from './WireBanner.tsx'
 import classes from './Frame.module.css'
 
 export function Frame() {
   const connectionId = useMatch('/c/:connectionId/*')?.params.connectionId ?? null
   const isSetup = useMatch('/setup/*') !== null
-  useFrameKeys()
-  return <Parts connectionId={connectionId} isSetup={isSetup} />
+  useGlobalShortcuts()
+  return <FrameLayout connectionId={connectionId} isSetup={isSetup} />
 }
 
-interface PartsProps {
+interface FrameLayoutProps {
   readonly connectionId: string | null
   readonly isSetup: boolean
 }
 
 /** Memoized, so that it does not rerender on every URL change, such as each keystroke in a filter. */
-const Parts = memo(function Parts({ connectionId, isSetup }: PartsProps) {
-  const wire = useWireState()
-  const host = useShownHost()
+const FrameLayout = memo(function Parts({ connectionId, isSetup }: FrameLayoutProps) {
+  const wire = useTransportStatus()
+  const host = useActiveHost()
   if (host !== null && (wire.state === 'connecting' || wire.state === 'refused'))
-    return <HostUnreached host={host} />
+    return <HostUnreachable host={host} />
   if (wire.state === 'refused') return <TokenRefused error={wire.error} />
   return (
     // Must be inside the router, because dialogs contain links.
@@ -96,12 +96,12 @@ function ClusterFrame({ connectionId }: { readonly connectionId: string }) {
 }
 
 function Content() {
-  const ref = usePlaceMemory()
+  const ref = useScrollAndFocusRestoration()
   const { pathname } = useLocation()
   return (
     // The URL can change before the page renders. `data-page` identifies the page that is actually shown.
     <main id="content" className={classes.content} data-page={pathname}>
-      <WireBanner />
+      <BackendLostBanner />
       <OfflineBanner />
       <DeletedPasswords />
       <div ref={ref} className={classes.scroll} tabIndex={-1}>
@@ -112,16 +112,16 @@ function Content() {
 }
 
 /** Scrolls a new page to the top and focuses it. Going back restores the scroll position and the focus. */
-function usePlaceMemory() {
+function useScrollAndFocusRestoration() {
   const ref = useRef<HTMLDivElement>(null)
-  const places = useRef(new Map<string, number>())
+  const scrollPositions = useRef(new Map<string, number>())
   const focused = useRef(new Map<string, string>())
   const { key, pathname } = useLocation()
   const kind = useNavigationType()
   useEffect(() => rememberPosition(kind === NavigationType.Push), [key, kind])
   useEffect(() => {
     const element = ref.current
-    const remembered = places.current
+    const remembered = scrollPositions.current
     if (element === null) return undefined
     element.scrollTop = kind === NavigationType.Pop ? (remembered.get(key) ?? 0) : 0
     const remember = () => void remembered.set(key, element.scrollTop)
@@ -134,8 +134,8 @@ function usePlaceMemory() {
     const element = ref.current
     const remembered = focused.current
     const remember = ({ target }: FocusEvent) => {
-      const place = target instanceof Element ? placeOf(target) : null
-      if (place !== null) remembered.set(key, place)
+      const selector = target instanceof Element ? selectorOf(target) : null
+      if (selector !== null) remembered.set(key, selector)
     }
     element?.addEventListener('focusin', remember)
     return () => element?.removeEventListener('focusin', remember)
@@ -143,16 +143,16 @@ function usePlaceMemory() {
   useEffect(() => {
     // Move the focus only if it was lost with the previous page. A sidebar link keeps it.
     if (document.activeElement !== document.body) return
-    const place = kind === NavigationType.Pop ? focused.current.get(key) : undefined
-    const before = place === undefined ? null : ref.current?.querySelector<HTMLElement>(place)
-    ;(before ?? ref.current)?.focus({ preventScroll: true })
+    const selector = kind === NavigationType.Pop ? focused.current.get(key) : undefined
+    const previous = selector === undefined ? null : ref.current?.querySelector<HTMLElement>(selector)
+    ;(previous ?? ref.current)?.focus({ preventScroll: true })
     // oxlint-disable-next-line react/exhaustive-deps -- as above
   }, [pathname])
   return ref
 }
 
 /** Builds a selector that finds the same row or link after the page is rendered again. */
-function placeOf(element: Element): string | null {
+function selectorOf(element: Element): string | null {
   const row = element.closest<HTMLElement>('[data-row]')?.dataset['row']
   if (row !== undefined) return `[data-row="${CSS.escape(row)}"]`
   const link = element.closest('a')?.getAttribute('href')

@@ -4,44 +4,44 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { Failover } from '../../../shared/model/connection.ts'
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useWireState, type ClusterPicture } from '../../api/cluster.ts'
+import { useTransportStatus, type ClusterSnapshot } from '../../api/cluster.ts'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { errorReport } from '../../ui/ErrorNotice.tsx'
 import { formatExact } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
 import { Countdown } from '../connections/Countdown.tsx'
-import { LinkRemedy } from '../connections/LinkRemedy.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { ConnectionFix } from '../connections/LinkRemedy.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
 import { OtherManagersButton } from '../cluster/recovery/OtherManagers.tsx'
 import { Banner } from './Banner.tsx'
 
-export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
-  const wire = useWireState()
+export function ConnectionBanner({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const wire = useTransportStatus()
   const api = useApi()
-  const { connection, link, live } = picture
+  const { connection, link, live } = state
   // If the page has lost the backend, BackendLostBanner already covers this.
   if (wire.state !== 'open') return null
   const failover = link.state === 'connected' ? link.failover : undefined
-  if (live && failover?.answers && failover.error !== null && needsReader(failover.error)) {
+  if (live && failover?.answers && failover.error !== null && needsUserAction(failover.error)) {
     return <SavedManagerBanner connectionId={connection.id} failover={failover} error={failover.error} />
   }
   // OfflineBanner covers all clusters at once.
   if (live || isOffline(link)) return null
-  const asOf = <AsOf at={picture.asOf} />
+  const asOf = <AsOf at={state.asOf} />
   switch (link.state) {
     case 'connected':
-      return picture.problem !== null ? (
+      return state.problem !== null ? (
         <Banner
           status="bad"
-          why={picture.problem.message}
-          actions={<CopyButton text={errorReport(picture.problem)} label="Copy details" />}
+          detail={state.problem.message}
+          actions={<CopyButton text={errorReport(state.problem)} label="Copy details" />}
         >
           <b>Cannot read the cluster. Retrying automatically.</b> {asOf}
         </Banner>
       ) : (
         <Banner status="busy">
-          {picture.synced ? (
+          {state.synced ? (
             <>
               <b>Reloading the cluster.</b> {asOf}
             </>
@@ -52,7 +52,7 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
       )
     case 'connecting':
       return (
-        <Banner status="busy" why={link.step}>
+        <Banner status="busy" detail={link.step}>
           <b>Connecting.</b> {asOf}
         </Banner>
       )
@@ -73,13 +73,13 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
       return (
         <Banner
           status={link.state === 'failed' ? 'bad' : 'busy'}
-          why={link.error.message}
+          detail={link.error.message}
           actions={
             <>
-              <LinkRemedy
+              <ConnectionFix
                 connection={connection}
                 error={link.error}
-                onRetry={() => void api.client.connections.connect({ id: connection.id }).catch(tellFailure)}
+                onRetry={() => void api.client.connections.connect({ id: connection.id }).catch(notifyError)}
               />
               {/* Brief outages usually resolve themselves, so offer other managers only after a few attempts. */}
               {(link.state === 'failed' || link.attempt > 2) && (
@@ -103,7 +103,7 @@ export function LinkBanner({ picture }: { readonly picture: ClusterPicture }) {
 }
 
 /** A restarting Docker daemon recovers without help. */
-const needsReader = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
+const needsUserAction = ({ code }: AppErrorData): boolean => code !== 'docker.notRunning'
 
 /** The saved manager responds, but the user has to fix it, for example by unlocking or promoting it. */
 function SavedManagerBanner({
@@ -116,11 +116,11 @@ function SavedManagerBanner({
   readonly error: AppErrorData
 }) {
   const api = useApi()
-  const open = () => void api.client.connections.connect({ id: connectionId }).catch(tellFailure)
+  const open = () => void api.client.connections.connect({ id: connectionId }).catch(notifyError)
   return (
     <Banner
       status="warn"
-      why={`You are connected through ${to}.`}
+      detail={`You are connected through ${to}.`}
       actions={
         <Button size="xs" variant="default" onClick={open}>
           {error.code === 'swarm.locked' ? `Unlock ${from}…` : `Open ${from}`}

@@ -1,20 +1,20 @@
 // Shows the cluster connection's status, latency and next retry.
-import { useClusterSelect, useWireState } from '../../api/cluster.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { formatLatency } from '../connections/latency.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { linkStatus } from '../../../shared/model/connectionStatus.ts'
-import { failoverWords } from '../connections/failoverWords.ts'
+import { describeFailover } from '../connections/failoverWords.ts'
 import classes from './Header.module.css'
 
-export function LinkStatus() {
-  const link = useClusterSelect((picture) => picture.link)
-  const wire = useWireState()
+export function ConnectionIndicator() {
+  const link = useClusterSelect((state) => state.link)
+  const wire = useTransportStatus()
   // The status comes from the backend, so it is unknown while the backend is unreachable.
   if (wire.state !== 'open') {
     return (
       <div className={classes.link} role="status">
-        <StatusWord status="busy">Swarmdeck is not responding</StatusWord>
+        <StatusLabel status="busy">Swarmdeck is not responding</StatusLabel>
       </div>
     )
   }
@@ -22,7 +22,7 @@ export function LinkStatus() {
   const failover = link.state === 'connected' ? link.failover : undefined
   return (
     <div className={classes.link} role="status" title={failover?.error?.message}>
-      <StatusWord status={status}>{failover === undefined ? word : failoverWords(failover)}</StatusWord>
+      <StatusLabel status={status}>{failover === undefined ? word : describeFailover(failover)}</StatusLabel>
       {link.state === 'connected' && link.latencyMs !== null && (
         <span className={classes.quiet}>{formatLatency(link.latencyMs)}</span>
       )}

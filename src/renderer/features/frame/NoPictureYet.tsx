@@ -1,24 +1,24 @@
 // Shows connection progress or errors until the first cluster snapshot arrives.
 import type { ErrorCode } from '../../../shared/errors.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import typography from '../../ui/typography.module.css'
 import { ConnectButton } from '../connections/ConnectButton.tsx'
-import { waitsForReader } from '../../../shared/model/connectionStatus.ts'
+import { needsUserInput } from '../../../shared/model/connectionStatus.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { HostKeyChanged } from '../connections/HostKeyChanged.tsx'
 import { hostKeyOf } from '../connections/hostKeyDetails.ts'
-import { LinkRemedy } from '../connections/LinkRemedy.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { ConnectionFix } from '../connections/LinkRemedy.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
 import { OtherManagers } from '../cluster/recovery/OtherManagers.tsx'
 import classes from './Frame.module.css'
 
-export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) {
+export function ClusterPlaceholder({ picture: state }: { readonly picture: ClusterSnapshot }) {
   const api = useApi()
-  const { connection, link } = picture
+  const { connection, link } = state
   switch (link.state) {
     case 'idle':
       return (
@@ -42,7 +42,7 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
     case 'failed':
       break
   }
-  const retry = () => void api.client.connections.connect({ id: connection.id }).catch(tellFailure)
+  const retry = () => void api.client.connections.connect({ id: connection.id }).catch(notifyError)
   const changed = link.error.code === 'ssh.hostKeyChanged' ? hostKeyOf(link.error) : null
   return (
     <div className={classes.centre}>
@@ -52,7 +52,7 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
           <ErrorNotice
             error={link.error}
             title={titleOf(link.error.code, connection.name)}
-            action={<LinkRemedy connection={connection} error={link.error} onRetry={retry} withEdit />}
+            action={<ConnectionFix connection={connection} error={link.error} onRetry={retry} withEdit />}
           />
         ) : (
           <HostKeyChanged connection={connection} error={link.error} hostKey={changed} onRetry={retry} />
@@ -62,7 +62,7 @@ export function NoPictureYet({ picture }: { readonly picture: ClusterPicture }) 
             Retrying <Countdown until={link.nextTryAt} />.
           </p>
         )}
-        {!waitsForReader(link.error) && (
+        {!needsUserInput(link.error) && (
           <div style={{ marginTop: 16 }}>
             <OtherManagers connection={connection} />
           </div>

@@ -2,14 +2,14 @@ import { screen } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
-import { LinkBanner } from './LinkBanner.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { ConnectionBanner } from './LinkBanner.tsx'
 import { OfflineBanner } from './OfflineBanner.tsx'
 
 const Banners = () => (
   <>
     <OfflineBanner />
-    <LinkBanner picture={useCluster()} />
+    <ConnectionBanner picture={useCluster()} />
   </>
 )
 
@@ -17,7 +17,7 @@ it('replaces the connection error of a cluster while the computer is offline', a
   const at = '2026-01-01T10:00:00.000Z'
   const error = new AppError('ssh.unreachable', 'No route.', { details: { offline: true } }).toData()
   const link = { state: 'reconnecting', since: at, lastLiveAt: at, nextTryAt: at, attempt: 1, error } as const
-  drawCluster(<Banners />, { picture: { link, live: false } })
+  renderCluster(<Banners />, { snapshot: { link, live: false } })
   expect(await screen.findByText('This computer is offline.')).toBeVisible()
   expect(screen.queryByText('No route.')).toBeNull()
 })

@@ -1,11 +1,11 @@
 // One notice for all clusters that are unreachable because the computer has no network connection.
 import { isOffline } from '../../../shared/model/connectionStatus.ts'
-import { useConnections, useWireState } from '../../api/cluster.ts'
+import { useConnections, useTransportStatus } from '../../api/cluster.ts'
 import { Banner } from './Banner.tsx'
 
 export function OfflineBanner() {
   const { list } = useConnections()
-  const wire = useWireState()
+  const wire = useTransportStatus()
   if (wire.state !== 'open' || list?.some(({ glance }) => isOffline(glance.link)) !== true) return null
   return (
     <Banner status="warn">

@@ -6,16 +6,16 @@ import { errorData } from '../../api/followStream.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './Frame.module.css'
-import { helpsToLoadAnew, loadAnew } from './missingPart.ts'
+import { shouldReload, reloadPage } from './missingPart.ts'
 
-export function PageFault() {
-  const raised = useRouteError()
-  const [isPassing] = useState(() => helpsToLoadAnew(raised, window))
+export function PageError() {
+  const thrown = useRouteError()
+  const [willReload] = useState(() => shouldReload(thrown, window))
   useEffect(() => {
-    if (isPassing) loadAnew(window)
-  }, [isPassing])
-  if (isPassing) return null
-  const error = errorData(raised)
+    if (willReload) reloadPage(window)
+  }, [willReload])
+  if (willReload) return null
+  const error = errorData(thrown)
   return (
     <div className={classes.centre}>
       <div className={classes.notice}>

@@ -7,7 +7,7 @@ export function PlainHeader() {
     <header className={classes.header}>
       <span className={classes.product}>Swarmdeck</span>
       <span className={classes.space} />
-      <SearchButton words="Search all clusters" />
+      <SearchButton label="Search all clusters" />
     </header>
   )
 }

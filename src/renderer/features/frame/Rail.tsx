@@ -3,23 +3,23 @@ import { ActionIcon, Tooltip } from '@mantine/core'
 import { IconPlus, IconSettings } from '@tabler/icons-react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
-import { useConnections, useWireState, type SavedConnection } from '../../api/cluster.ts'
+import { useConnections, useTransportStatus, type SavedConnection } from '../../api/cluster.ts'
 import { HexBadge } from '../../ui/HexBadge.tsx'
 import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
+import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
 import { distinctInitials } from './distinctInitials.ts'
 import { Logo } from './Logo.tsx'
 import classes from './Rail.module.css'
 
 /** With this many clusters, the badges are packed more tightly. */
-const many = 14
+const COMPACT_CLUSTER_COUNT = 14
 
 export function Rail({ current }: { readonly current: string | null }) {
   const { list } = useConnections()
   const initials = distinctInitials((list ?? []).map(({ connection }) => connection.name))
   const dialogs = useConnectionDialogs()
-  const isLive = useWireState().state === 'open'
+  const isLive = useTransportStatus().state === 'open'
   return (
     <nav className={classes.rail} aria-label="Clusters" data-stale={!isLive || undefined}>
       <Tooltip label="Your clusters" position="right">
@@ -27,7 +27,7 @@ export function Rail({ current }: { readonly current: string | null }) {
           <Logo size={26} />
         </Link>
       </Tooltip>
-      <ul className={classes.clusters} data-many={(list?.length ?? 0) >= many || undefined}>
+      <ul className={classes.clusters} data-many={(list?.length ?? 0) >= COMPACT_CLUSTER_COUNT || undefined}>
         {(list ?? []).map((saved) => (
           <Badge
             key={saved.connection.id}
@@ -60,17 +60,17 @@ interface BadgeProps {
 
 function Badge({ saved, initials, isCurrent }: BadgeProps) {
   const { connection, glance } = saved
-  const { status, word } = glanceStatus(glance)
+  const { status, word } = getClusterStatus(glance)
   const name = `${connection.name}${connection.demo ? ', demo' : ''}`
-  const said = `${name}: ${glance.link.state === 'connected' ? (glance.summary ?? word) : word}`
+  const description = `${name}: ${glance.link.state === 'connected' ? (glance.summary ?? word) : word}`
   return (
     <li className={classes.cluster} data-current={isCurrent || undefined}>
-      <Tooltip label={said} position="right">
+      <Tooltip label={description} position="right">
         <Link
           to={address.overview(connection.id)}
           {...(isCurrent ? { 'aria-current': 'true' as const } : {})}
         >
-          <span className={typography.visuallyHidden}>{said}</span>
+          <span className={typography.visuallyHidden}>{description}</span>
           <HexBadge name={connection.name} initials={initials} status={status} selected={isCurrent} />
         </Link>
       </Tooltip>

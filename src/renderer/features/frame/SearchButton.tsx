@@ -5,7 +5,7 @@ import { IconSearch } from '@tabler/icons-react'
 import { commandKey } from './shortcuts.ts'
 import classes from './Header.module.css'
 
-export function SearchButton({ words }: { readonly words: string }) {
+export function SearchButton({ label }: { readonly label: string }) {
   return (
     <button
       type="button"
@@ -14,7 +14,7 @@ export function SearchButton({ words }: { readonly words: string }) {
       aria-keyshortcuts="Control+K"
     >
       <IconSearch size={15} stroke={1.6} aria-hidden />
-      <span>{words}</span>
+      <span>{label}</span>
       <Kbd>{commandKey} K</Kbd>
     </button>
   )

@@ -8,14 +8,14 @@ export function ShortcutList() {
   const all = useDesktop() === null ? shortcuts : [...shortcuts, ...desktopShortcuts]
   return (
     <dl className={classes.keys}>
-      {all.map(({ keys, does }) => (
+      {all.map(({ keys, description }) => (
         <Fragment key={keys.join('+')}>
           <dt>
             {keys.map((key) => (
               <Kbd key={key}>{key}</Kbd>
             ))}
           </dt>
-          <dd>{does}</dd>
+          <dd>{description}</dd>
         </Fragment>
       ))}
     </dl>

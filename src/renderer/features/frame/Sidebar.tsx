@@ -20,59 +20,59 @@ import {
 } from '@tabler/icons-react'
 import { NavLink } from 'react-router'
 import { address } from '../../api/addresses.ts'
-import { useClusterSelect, useConnectionId, type ClusterPicture } from '../../api/cluster.ts'
+import { useClusterSelect, useConnectionId, type ClusterSnapshot } from '../../api/cluster.ts'
 import { formatCount } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import {
-  appsFigure,
-  networksFigure,
-  nodesFigure,
-  servicesFigure,
-  stacksFigure,
-  type PlaceFigure,
+  summarizeApps,
+  summarizeNetworks,
+  summarizeNodes,
+  summarizeServices,
+  summarizeStacks,
+  type SidebarSummary,
 } from './placeFigures.ts'
 import classes from './Sidebar.module.css'
-import { mayOpen } from '../people/useOwnStacks.ts'
+import { canOpenPage } from '../people/useOwnStacks.ts'
 
-interface Place {
+interface NavItem {
   readonly name: string
   readonly to: (connectionId: string) => string
   readonly icon: TablerIcon
-  readonly figure?: (picture: ClusterPicture) => PlaceFigure
+  readonly getSummary?: (state: ClusterSnapshot) => SidebarSummary
   /** Adds a gap above the item. */
-  readonly apart?: boolean
+  readonly startsGroup?: boolean
 }
 
-const places: readonly Place[] = [
+const navItems: readonly NavItem[] = [
   { name: 'Overview', to: address.overview, icon: IconLayoutDashboard },
   { name: 'Topology', to: address.topology, icon: IconTopologyStar3 },
-  { name: 'Nodes', to: address.nodes, icon: IconServer2, figure: nodesFigure, apart: true },
-  { name: 'Services', to: address.services, icon: IconBox, figure: servicesFigure },
-  { name: 'Stacks', to: address.stacks, icon: IconStack2, figure: stacksFigure },
-  { name: 'Apps', to: address.apps, icon: IconApps, figure: appsFigure },
+  { name: 'Nodes', to: address.nodes, icon: IconServer2, getSummary: summarizeNodes, startsGroup: true },
+  { name: 'Services', to: address.services, icon: IconBox, getSummary: summarizeServices },
+  { name: 'Stacks', to: address.stacks, icon: IconStack2, getSummary: summarizeStacks },
+  { name: 'Apps', to: address.apps, icon: IconApps, getSummary: summarizeApps },
   { name: 'Storage', to: address.storage, icon: IconDatabase },
   { name: 'Secrets & configs', to: address.secrets, icon: IconKey },
-  { name: 'Networks', to: address.networks, icon: IconNetwork, figure: networksFigure },
+  { name: 'Networks', to: address.networks, icon: IconNetwork, getSummary: summarizeNetworks },
   { name: 'Images', to: address.images, icon: IconPhoto },
-  { name: 'Activity', to: address.activity, icon: IconHistory, apart: true },
+  { name: 'Activity', to: address.activity, icon: IconHistory, startsGroup: true },
   { name: 'Alerts', to: address.alerts, icon: IconBell },
   { name: 'Automation', to: address.automation, icon: IconClockPlay },
   { name: 'Cluster', to: address.cluster, icon: IconHexagons },
 ]
 
-const noFigure = (): PlaceFigure => ({ count: 0, worst: null, word: null })
+const emptySummary = (): SidebarSummary => ({ count: 0, worst: null, word: null })
 
 export function Sidebar() {
-  const isLive = useClusterSelect((picture) => picture.live)
-  const connection = useClusterSelect((picture) => picture.connection)
+  const isLive = useClusterSelect((state) => state.live)
+  const connection = useClusterSelect((state) => state.connection)
   const isNarrow = useMediaQuery('(max-width: 1119px)', false, { getInitialValueInEffect: false })
-  const open = places.filter(({ to }) => mayOpen(connection, to(connection.id)))
+  const allowed = navItems.filter(({ to }) => canOpenPage(connection, to(connection.id)))
   return (
     <nav className={classes.sidebar} aria-label="Cluster pages" data-stale={!isLive || undefined}>
       <ul className={classes.items}>
-        {open.map((place) => (
-          <li key={place.name} data-apart={place.apart || undefined}>
-            <PlaceLink place={place} isNarrow={isNarrow} />
+        {allowed.map((item) => (
+          <li key={item.name} data-apart={item.startsGroup || undefined}>
+            <NavItemLink item={item} isNarrow={isNarrow} />
           </li>
         ))}
       </ul>
@@ -80,27 +80,27 @@ export function Sidebar() {
   )
 }
 
-function PlaceLink({ place, isNarrow }: { readonly place: Place; readonly isNarrow: boolean }) {
+function NavItemLink({ item, isNarrow }: { readonly item: NavItem; readonly isNarrow: boolean }) {
   const connectionId = useConnectionId()
-  const { count, worst, word } = useClusterSelect(place.figure ?? noFigure, shallowEqual)
-  const isKnown = useClusterSelect((picture) => picture.synced && picture.problem === null)
-  const Icon = place.icon
+  const { count, worst, word } = useClusterSelect(item.getSummary ?? emptySummary, shallowEqual)
+  const isKnown = useClusterSelect((state) => state.synced && state.problem === null)
+  const Icon = item.icon
   const link = (
-    <NavLink to={place.to(connectionId)} className={classes.item ?? ''}>
+    <NavLink to={item.to(connectionId)} className={classes.item ?? ''}>
       <Icon size={16} stroke={1.6} aria-hidden />
-      <span className={classes.name}>{place.name}</span>
+      <span className={classes.name}>{item.name}</span>
       {isKnown && worst !== null && (
         <span className={classes.glyph}>
           <StatusGlyph status={worst} size={13} label={word ?? worst} />
         </span>
       )}
-      {isKnown && place.figure !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
+      {isKnown && item.getSummary !== undefined && <span className={classes.count}>{formatCount(count)}</span>}
     </NavLink>
   )
   // Even disabled tooltips take a noticeable time to render.
   if (!isNarrow) return link
   return (
-    <Tooltip label={place.name} position="right">
+    <Tooltip label={item.name} position="right">
       {link}
     </Tooltip>
   )

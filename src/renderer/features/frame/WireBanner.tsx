@@ -1,26 +1,26 @@
 // Warns that the page has lost its connection to the Swarmdeck backend.
 import { Button } from '@mantine/core'
 import { useApi } from '../../api/ApiProvider.tsx'
-import { useLiveValue, useWireState } from '../../api/cluster.ts'
+import { useLiveValue, useTransportStatus } from '../../api/cluster.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import { useShownHost } from '../../api/shownHost.ts'
+import { useActiveHost } from '../../api/shownHost.ts'
 import { Countdown } from '../connections/Countdown.tsx'
 import { Banner } from './Banner.tsx'
 
-const noTrouble = liveValue(null)
+const noError = liveValue(null)
 
-export function WireBanner() {
+export function BackendLostBanner() {
   const api = useApi()
-  const wire = useWireState()
-  const host = useShownHost()
-  const trouble = useLiveValue(host?.trouble ?? noTrouble)
+  const wire = useTransportStatus()
+  const host = useActiveHost()
+  const hostError = useLiveValue(host?.error ?? noError)
   if (wire.state !== 'lost') return null
   return (
     <Banner
       status="bad"
-      {...(trouble !== null && { why: `${trouble.message} ${trouble.hint}` })}
+      {...(hostError !== null && { detail: `${hostError.message} ${hostError.hint}` })}
       actions={
-        <Button size="xs" onClick={api.retryWire}>
+        <Button size="xs" onClick={api.reconnect}>
           Try now
         </Button>
       }

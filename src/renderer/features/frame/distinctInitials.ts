@@ -6,17 +6,17 @@ export function distinctInitials(names: readonly string[]): ReadonlyMap<string, 
   const taken = new Set<string>()
   return new Map(
     names.map((name) => {
-      const usual = clusterInitials(name)
+      const preferred = clusterInitials(name)
       const letters =
         name
           .slice(1)
           .toUpperCase()
           .match(/[\p{L}\p{N}]/gu) ?? []
-      const found = [usual, ...letters.map((letter) => usual.slice(0, 1) + letter)].find(
+      const found = [preferred, ...letters.map((letter) => preferred.slice(0, 1) + letter)].find(
         (each) => !taken.has(each),
       )
-      taken.add(found ?? usual)
-      return [name, found ?? usual]
+      taken.add(found ?? preferred)
+      return [name, found ?? preferred]
     }),
   )
 }

@@ -2,21 +2,21 @@
 // changes mid-request, which aborts even requests to localhost. Browsers cache the failure until a reload.
 
 /** Matches the messages of Chromium, Firefox and Safari, and Vite's message for stylesheets. */
-const words = /dynamically imported module|importing a module script failed|unable to preload css/i
-const key = 'swarmdeck.loadedAnewAt'
+const chunkErrorPattern = /dynamically imported module|importing a module script failed|unable to preload css/i
+const STORAGE_KEY = 'swarmdeck.loadedAnewAt'
 /** If loading fails again within this time, the error is shown instead. */
-const onceInMs = 20_000
+const RELOAD_COOLDOWN_MS = 20_000
 
 interface Page extends Pick<Window, 'sessionStorage'> {
   readonly location: Pick<Location, 'reload'>
 }
 
-export const helpsToLoadAnew = (error: unknown, { sessionStorage }: Pick<Page, 'sessionStorage'>): boolean =>
+export const shouldReload = (error: unknown, { sessionStorage }: Pick<Page, 'sessionStorage'>): boolean =>
   error instanceof Error &&
-  words.test(error.message) &&
-  Date.now() - Number(sessionStorage.getItem(key) ?? 0) > onceInMs
+  chunkErrorPattern.test(error.message) &&
+  Date.now() - Number(sessionStorage.getItem(STORAGE_KEY) ?? 0) > RELOAD_COOLDOWN_MS
 
-export function loadAnew({ location, sessionStorage }: Page): void {
-  sessionStorage.setItem(key, String(Date.now()))
+export function reloadPage({ location, sessionStorage }: Page): void {
+  sessionStorage.setItem(STORAGE_KEY, String(Date.now()))
   location.reload()
 }

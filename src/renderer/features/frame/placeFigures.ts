@@ -1,11 +1,11 @@
 // Computes the object count and the worst status for each sidebar item.
 import { isApp } from '../../../shared/apps/appRecord.ts'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 import type { ClusterObjects } from '../../api/applyChanges.ts'
-import { nodeStatus, serviceStatus, type Status, type StatusAndWord } from '../../ui/status.ts'
+import { nodeStatus, serviceStatus, type Status, type LabeledStatus } from '../../ui/status.ts'
 
-export interface PlaceFigure {
+export interface SidebarSummary {
   readonly count: number
   /** Null if nothing needs attention. */
   readonly worst: Status | null
@@ -14,37 +14,37 @@ export interface PlaceFigure {
 }
 
 /** Most severe first. Healthy and intentionally stopped objects are not flagged. */
-const loud: readonly Status[] = ['bad', 'warn', 'hold', 'busy']
+const statusesBySeverity: readonly Status[] = ['bad', 'warn', 'hold', 'busy']
 
-type Picture = ClusterObjects & { readonly health?: ClusterHealth | null }
+type SummaryInput = ClusterObjects & { readonly health?: ClusterHealth | null }
 
-export const nodesFigure = ({ nodes, tasksByNode, health }: Picture): PlaceFigure =>
-  ofNodes(nodes, tasksByNode, health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false)
-export const servicesFigure = ({ services }: ClusterObjects): PlaceFigure => ofServices(services)
-export const stacksFigure = ({ services }: ClusterObjects): PlaceFigure => ofStacks(services)
-export const appsFigure = ({ services }: ClusterObjects): PlaceFigure => ofApps(services)
-export const networksFigure = ({ networks }: ClusterObjects): PlaceFigure => figure(networks.length, [])
+export const summarizeNodes = ({ nodes, tasksByNode, health }: SummaryInput): SidebarSummary =>
+  cachedNodeSummary(nodes, tasksByNode, health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false)
+export const summarizeServices = ({ services }: ClusterObjects): SidebarSummary => cachedServiceSummary(services)
+export const summarizeStacks = ({ services }: ClusterObjects): SidebarSummary => cachedStackSummary(services)
+export const summarizeApps = ({ services }: ClusterObjects): SidebarSummary => cachedAppSummary(services)
+export const summarizeNetworks = ({ networks }: ClusterObjects): SidebarSummary => toSummary(networks.length, [])
 
-const ofNodes = remembered(
-  (nodes: Picture['nodes'], tasksByNode: Picture['tasksByNode'], isBroken: boolean): PlaceFigure =>
-    figure(nodes.length, [
+const cachedNodeSummary = memoize(
+  (nodes: SummaryInput['nodes'], tasksByNode: SummaryInput['tasksByNode'], isBroken: boolean): SidebarSummary =>
+    toSummary(nodes.length, [
       ...nodes.map((node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0)),
       ...(isBroken ? [{ status: 'bad', word: 'Packet loss' } as const] : []),
     ]),
 )
-const ofServices = remembered((services: Picture['services']): PlaceFigure =>
-  figure(services.length, services.map(serviceStatus)),
+const cachedServiceSummary = memoize((services: SummaryInput['services']): SidebarSummary =>
+  toSummary(services.length, services.map(serviceStatus)),
 )
-const ofStacks = remembered((services: Picture['services']): PlaceFigure =>
-  figure(new Set(services.flatMap((each) => each.stack ?? [])).size, []),
+const cachedStackSummary = memoize((services: SummaryInput['services']): SidebarSummary =>
+  toSummary(new Set(services.flatMap((each) => each.stack ?? [])).size, []),
 )
-const ofApps = remembered((services: Picture['services']): PlaceFigure => {
+const cachedAppSummary = memoize((services: SummaryInput['services']): SidebarSummary => {
   const apps = services.filter(({ labels }) => isApp(labels))
-  return figure(apps.length, apps.map(serviceStatus))
+  return toSummary(apps.length, apps.map(serviceStatus))
 })
 
-function figure(count: number, statuses: readonly StatusAndWord[]): PlaceFigure {
-  for (const status of loud) {
+function toSummary(count: number, statuses: readonly LabeledStatus[]): SidebarSummary {
+  for (const status of statusesBySeverity) {
     const found = statuses.find((each) => each.status === status)
     if (found) return { count, worst: status, word: found.word }
   }

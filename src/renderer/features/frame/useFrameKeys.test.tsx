@@ -3,10 +3,10 @@ import userEvent from '@testing-library/user-event'
 import { useLocation } from 'react-router'
 import { expect, it } from 'vitest'
 import { renderPage } from '../../../testing/renderer/testRender.tsx'
-import { useFrameKeys } from './useFrameKeys.tsx'
+import { useGlobalShortcuts } from './useFrameKeys.tsx'
 
-function Place() {
-  useFrameKeys()
+function TestPage() {
+  useGlobalShortcuts()
   return (
     <>
       <p>at {useLocation().pathname}</p>
@@ -16,7 +16,7 @@ function Place() {
 }
 
 it('opens Settings, and goes back and forward except in text fields', async () => {
-  renderPage(<Place />, '/c/prod/nodes')
+  renderPage(<TestPage />, '/c/prod/nodes')
   await userEvent.keyboard('{Control>},{/Control}')
   expect(screen.getByText('at /settings')).toBeInTheDocument()
   await userEvent.keyboard('{Alt>}{ArrowLeft}{/Alt}')

@@ -6,7 +6,7 @@ import { openDialog } from '../../ui/openDialog.tsx'
 import { ShortcutList } from './ShortcutList.tsx'
 
 /** Back and forward are disabled in text fields, in which the same keys move the cursor by word. */
-export function useFrameKeys(): void {
+export function useGlobalShortcuts(): void {
   const navigate = useNavigate()
   useHotkeys([['mod+,', () => void navigate(address.settings)]], [])
   useHotkeys([

@@ -2,19 +2,19 @@
 import { Checkbox } from '@mantine/core'
 import { useEffect, useMemo, useState } from 'react'
 import { commandLine, type ActionOf } from '../../../shared/actions/index.ts'
-import { allNodes, volumesWord } from '../../../shared/actions/images.ts'
+import { allNodes, volumesConfirmation } from '../../../shared/actions/images.ts'
 import {
   planNodes,
   spaceCommands,
-  usualSpaceWish,
+  defaultPruneOptions,
   type SpaceItem,
   type SpaceKind,
   type SpacePlan,
-  type SpaceWish,
+  type PruneOptions,
 } from '../../../shared/storage/freeSpace.ts'
-import type { ImagesReading } from '../../../shared/model/image.ts'
-import type { NodeFigures } from '../../../shared/model/metrics.ts'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import type { ImageInventory } from '../../../shared/model/image.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
@@ -28,9 +28,9 @@ import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
 import { useDialogBlock } from '../actions/useBlocked.ts'
 import { useRunActions } from '../actions/ActionForm.tsx'
-import { useLater } from '../automation/useLater.tsx'
-import { WhenChoice } from '../automation/WhenFields.tsx'
-import { readingWords } from '../nodes/nodeWords.ts'
+import { useSaveAsRule } from '../automation/useLater.tsx'
+import { TriggerPicker } from '../automation/WhenFields.tsx'
+import { formatReadProgress } from '../nodes/nodeWords.ts'
 import classes from './FreeSpace.module.css'
 import { SpaceChoices } from './SpaceChoices.tsx'
 import { useImages } from './useImages.ts'
@@ -48,28 +48,28 @@ interface Disk {
 }
 
 export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps) {
-  const [wish, setWish] = useState<SpaceWish>(usualSpaceWish)
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
-  const [looked, setLooked] = useState<string | null>(null)
-  const { reading, isReading, error } = useImages(connectionId, wish.volumes)
+  const [options, setOptions] = useState<PruneOptions>(defaultPruneOptions)
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const [selectedNodeId, setSelectedNodeId] = useState<string | null>(null)
+  const { reading, isReading, error } = useImages(connectionId, options.volumes)
   const disks = useDisks(connectionId)
   const now = useNow()
   const plans = useMemo(
     () =>
       reading === null
         ? []
-        : planNodes(reading, wish, Date.parse(reading.asOf)).toSorted((a, b) => b.bytes - a.bytes),
-    [reading, wish],
+        : planNodes(reading, options, Date.parse(reading.asOf)).toSorted((a, b) => b.bytes - a.bytes),
+    [reading, options],
   )
-  const chosen = plans.filter(({ nodeId }) => !left.has(nodeId))
+  const chosen = plans.filter(({ nodeId }) => !excluded.has(nodeId))
   const bytes = sum(chosen.map((plan) => plan.bytes))
   const commands = useMemo(() => spaceCommands(chosen), [chosen])
-  const isAny = chosen.some(({ goes }) => goes.length > 0)
-  const later = useLater(connectionId, control.close)
-  const isLater = !wish.volumes && later.read.typed.kind !== 'now'
-  const isAll = left.size === 0
+  const hasItems = chosen.some(({ goes }) => goes.length > 0)
+  const later = useSaveAsRule(connectionId, control.close)
+  const isScheduled = !options.volumes && later.trigger.values.kind !== 'now'
+  const isAll = excluded.size === 0
   const ruleName = `Free space on ${isAll ? 'all nodes' : formatPlural(chosen.length, 'node')}`
-  const title = isLater ? ruleName : `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
+  const title = isScheduled ? ruleName : `Free ${formatBytes(bytes)} on ${formatPlural(chosen.length, 'node')}?`
   const { setTitle } = control
   useEffect(() => {
     setTitle(title)
@@ -80,80 +80,80 @@ export function FreeSpaceDialog({ connectionId, control }: FreeSpaceDialogProps)
   const action = (typedName: string): FreeSpace => ({
     kind: 'image.prune',
     nodes: chosen.map(({ nodeId }) => nodeId),
-    ...wish,
+    ...options,
     typedName,
   })
   const run = useRunActions(connectionId, control.close)
   const blocked = useDialogBlock(connectionId, [action('')])
-  const change = (part: Partial<SpaceWish>): void => setWish((before) => ({ ...before, ...part }))
-  const shown = plans.find(({ nodeId }) => nodeId === looked) ?? plans[0]
+  const change = (patch: Partial<PruneOptions>): void => setOptions((before) => ({ ...before, ...patch }))
+  const shown = plans.find(({ nodeId }) => nodeId === selectedNodeId) ?? plans[0]
   const isReady = reading !== null && reading.ended
   return (
     <ConfirmForm
       onClose={control.close}
       onConfirm={(typed) => {
         const rule = { ...action(''), ...(isAll ? { nodes: [allNodes] } : {}) }
-        if (isLater) later.save(ruleName, [rule])
+        if (isScheduled) later.save(ruleName, [rule])
         else run.run([action(typed.trim())])
       }}
       intro={
-        isLater
+        isScheduled
           ? 'Each run removes the selected item types. The list shows what a run would remove right now.'
           : 'No running task needs any of this. Removed images are pulled again when needed.'
       }
-      commands={isLater ? commandLine(action('')) : commands}
+      commands={isScheduled ? commandLine(action('')) : commands}
       foldCommands
-      confirm={isLater ? 'Create rule' : `Free ${formatBytes(bytes)}`}
-      destructive={!isLater}
-      typedName={wish.volumes ? volumesWord : null}
+      confirm={isScheduled ? 'Create rule' : `Free ${formatBytes(bytes)}`}
+      destructive={!isScheduled}
+      typedName={options.volumes ? volumesConfirmation : null}
       busy={run.busy || later.busy}
-      blocked={blocked ?? (isReady && !isAny && !isLater ? 'Nothing can be freed' : null)}
+      blocked={blocked ?? (isReady && !hasItems && !isScheduled ? 'Nothing can be freed' : null)}
       waiting={
         !isReady ||
-        (wish.volumes && isReading) ||
-        (isLater && (later.read.when === null || chosen.length === 0))
+        (options.volumes && isReading) ||
+        (isScheduled && (later.trigger.when === null || chosen.length === 0))
       }
       note={
         reading === null
           ? null
           : isReading
-            ? readingWords(reading.nodes)
-            : `Measured ${countedAgo(reading, now)}. Each node is checked again just before it is cleaned.`
+            ? formatReadProgress(reading.nodes)
+            : `Measured ${formatMeasuredAge(reading, now)}. Each node is checked again just before it is cleaned.`
       }
       error={run.error ?? later.error ?? error}
     >
       {reading === null || plans.length === 0 ? (
-        error === null && <LoadingRows label={readingWords(reading?.nodes ?? [])} rows={6} />
+        error === null && <LoadingRows label={formatReadProgress(reading?.nodes ?? [])} rows={6} />
       ) : (
         <>
-          <Ticks reading={reading} wish={wish} isRule={isLater} onChange={change} />
+          <CleanupChoices reading={reading} options={options} isRule={isScheduled} onChange={change} />
           <div className={classes.panes}>
             <NodeList
               plans={plans}
               missing={reading.nodes.filter(({ state }) => state === 'failed')}
               disks={disks}
-              left={left}
-              onLeft={setLeft}
+              excluded={excluded}
+              onExcludedChange={setExcluded}
               shown={shown?.nodeId ?? ''}
-              onShow={setLooked}
+              onShow={setSelectedNodeId}
             />
-            {shown !== undefined && <PlanOfNode plan={shown} />}
+            {shown !== undefined && <NodePlan plan={shown} />}
           </div>
-          {!wish.volumes && <WhenChoice read={later.read} />}
+          {!options.volumes && <TriggerPicker trigger={later.trigger} />}
         </>
       )}
     </ConfirmForm>
   )
 }
 
-const countedAgo = ({ asOf }: ImagesReading, now: number): string => {
+const formatMeasuredAge = ({ asOf }: ImageInventory, now: number): string => {
   const age = formatAge(asOf, now)
   return age === 'now' ? 'just now' : `${age} ago`
 }
 
 const sum = (all: readonly number[]): number => all.reduce((total, each) => total + each, 0)
 
-const diskOf = ({ nodeId, diskUsed, diskTotal }: NodeFigures): Array<[string, Disk]> =>
+const diskOf = ({ nodeId, diskUsed, diskTotal }: NodeMetrics): Array<[string, Disk]> =>
   diskUsed === null || !diskTotal ? [] : [[nodeId, { used: diskUsed, total: diskTotal }]]
 
 /** Disk usage by node ID. The list shows a dash for a node without metrics. */
@@ -173,17 +173,17 @@ function useDisks(connectionId: string): ReadonlyMap<string, Disk> {
   return disks
 }
 
-interface TicksProps {
-  readonly reading: ImagesReading
-  readonly wish: SpaceWish
+interface CleanupChoicesProps {
+  readonly reading: ImageInventory
+  readonly options: PruneOptions
   readonly isRule: boolean
-  readonly onChange: (part: Partial<SpaceWish>) => void
+  readonly onChange: (patch: Partial<PruneOptions>) => void
 }
 
 /** The choices, each with the space that it alone would free. */
-function Ticks({ reading, wish, isRule, onChange }: TicksProps) {
-  const every = useMemo(() => {
-    const all: SpaceWish = {
+function CleanupChoices({ reading, options, isRule, onChange }: CleanupChoicesProps) {
+  const itemsByKind = useMemo(() => {
+    const all: PruneOptions = {
       images: 'unused',
       uncertain: true,
       buildCache: true,
@@ -191,10 +191,10 @@ function Ticks({ reading, wish, isRule, onChange }: TicksProps) {
       stopped: true,
       networks: true,
       volumes: true,
-      keepHours: wish.keepHours,
+      keepHours: options.keepHours,
     }
     const now = Date.parse(reading.asOf)
-    const goes = (some: SpaceWish): SpaceItem[] => planNodes(reading, some, now).flatMap((plan) => plan.goes)
+    const goes = (some: PruneOptions): SpaceItem[] => planNodes(reading, some, now).flatMap((plan) => plan.goes)
     const found = goes(all)
     const of = (kind: SpaceKind, items = found): SpaceItem[] => items.filter((each) => each.kind === kind)
     const certain = goes({ ...all, uncertain: false })
@@ -208,29 +208,29 @@ function Ticks({ reading, wish, isRule, onChange }: TicksProps) {
       networks: of('network'),
       volumes: of('volume'),
     }
-  }, [reading, wish.keepHours])
+  }, [reading, options.keepHours])
   return (
     <div className={classes.options}>
-      <SpaceChoices value={wish} found={every} isRule={isRule} onChange={onChange} />
+      <SpaceChoices value={options} found={itemsByKind} isRule={isRule} onChange={onChange} />
     </div>
   )
 }
 
 interface NodeListProps {
   readonly plans: readonly SpacePlan[]
-  readonly missing: readonly NodeReading[]
+  readonly missing: readonly NodeReadStatus[]
   readonly disks: ReadonlyMap<string, Disk>
-  readonly left: ReadonlySet<string>
-  readonly onLeft: (left: ReadonlySet<string>) => void
+  readonly excluded: ReadonlySet<string>
+  readonly onExcludedChange: (excluded: ReadonlySet<string>) => void
   readonly shown: string
   readonly onShow: (nodeId: string) => void
 }
 
-function NodeList({ plans, missing, disks, left, onLeft, shown, onShow }: NodeListProps) {
+function NodeList({ plans, missing, disks, excluded, onExcludedChange, shown, onShow }: NodeListProps) {
   const toggle = (nodeId: string): void => {
-    const next = new Set(left)
+    const next = new Set(excluded)
     if (!next.delete(nodeId)) next.add(nodeId)
-    onLeft(next)
+    onExcludedChange(next)
   }
   return (
     <div className={classes.list}>
@@ -243,15 +243,15 @@ function NodeList({ plans, missing, disks, left, onLeft, shown, onShow }: NodeLi
           <li key={nodeId} data-shown={nodeId === shown || undefined}>
             <Checkbox
               aria-label={`Free space on ${hostname}`}
-              checked={!left.has(nodeId)}
+              checked={!excluded.has(nodeId)}
               onChange={() => toggle(nodeId)}
             />
             <button type="button" aria-pressed={nodeId === shown} onClick={() => onShow(nodeId)}>
               <b className={classes.name}>{hostname}</b>
-              <DiskBar disk={disks.get(nodeId)} frees={left.has(nodeId) ? 0 : bytes} />
+              <DiskBar disk={disks.get(nodeId)} frees={excluded.has(nodeId) ? 0 : bytes} />
               <b className={classes.amount}>{formatBytes(bytes)}</b>
               <span className={classes.free}>
-                {freeWords(disks.get(nodeId), left.has(nodeId) ? 0 : bytes)}
+                {formatFreeAfter(disks.get(nodeId), excluded.has(nodeId) ? 0 : bytes)}
               </span>
             </button>
           </li>
@@ -269,7 +269,7 @@ function NodeList({ plans, missing, disks, left, onLeft, shown, onShow }: NodeLi
   )
 }
 
-const freeWords = (disk: Disk | undefined, frees: number): string =>
+const formatFreeAfter = (disk: Disk | undefined, frees: number): string =>
   disk === undefined ? '' : formatBytes(Math.min(disk.total, disk.total - disk.used + frees))
 
 /** Shows disk usage, and highlights the part that will be freed. */
@@ -290,7 +290,7 @@ function DiskBar({ disk, frees }: { readonly disk: Disk | undefined; readonly fr
   )
 }
 
-function PlanOfNode({ plan }: { readonly plan: SpacePlan }) {
+function NodePlan({ plan }: { readonly plan: SpacePlan }) {
   const { hostname, goes, stays, bytes } = plan
   return (
     <div className={classes.plan} tabIndex={0} role="region" aria-label={`Plan for ${hostname}`}>
@@ -315,7 +315,7 @@ interface ItemsProps {
 function Items({ title, note, items, sign }: ItemsProps) {
   return (
     <SimpleTable
-      rows={folded(items)}
+      rows={groupContainers(items)}
       rowId={(item) => `${item.kind} ${item.id}`}
       caption={
         <>
@@ -352,7 +352,7 @@ function Items({ title, note, items, sign }: ItemsProps) {
 const withoutRegistry = (name: string): string => name.replace(/^[^/]*[.:][^/]*\/(?=.)/, '')
 
 /** Groups containers into one row per reason, because their names are not useful. */
-function folded(items: readonly SpaceItem[]): readonly SpaceItem[] {
+function groupContainers(items: readonly SpaceItem[]): readonly SpaceItem[] {
   const containers = items.filter(({ kind }) => kind === 'container')
   const rest = items
     .filter(({ kind }) => kind !== 'container')
@@ -365,10 +365,10 @@ function folded(items: readonly SpaceItem[]): readonly SpaceItem[] {
           }
         : item,
     )
-  const byWhy = [...Map.groupBy(containers, ({ why }) => why.replace(/\d+ \w+ ago$/, 'a moment ago'))]
+  const byReason = [...Map.groupBy(containers, ({ why }) => why.replace(/\d+ \w+ ago$/, 'a moment ago'))]
   return [
     ...rest,
-    ...byWhy.map(([why, some]): SpaceItem => ({
+    ...byReason.map(([why, some]): SpaceItem => ({
       kind: 'container',
       id: why,
       name: formatPlural(some.length, 'stopped container'),

@@ -2,9 +2,9 @@
 import { Button } from '@mantine/core'
 import { IconDownload, IconTrash } from '@tabler/icons-react'
 import { useCallback, useMemo } from 'react'
-import { planNodes, usualSpaceWish } from '../../../shared/storage/freeSpace.ts'
-import type { Image, ImagesReading, NewerTag } from '../../../shared/model/image.ts'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import { planNodes, defaultPruneOptions } from '../../../shared/storage/freeSpace.ts'
+import type { Image, ImageInventory, NewerTag } from '../../../shared/model/image.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
@@ -15,19 +15,19 @@ import { ImageName, imageLength } from '../../ui/ImageName.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { NodesMissing } from '../nodes/NodesMissing.tsx'
-import { readingWords } from '../nodes/nodeWords.ts'
+import { UnreachableNodesNotice } from '../nodes/NodesMissing.tsx'
+import { formatReadProgress } from '../nodes/nodeWords.ts'
 import { FreeSpaceDialog } from './FreeSpaceDialog.tsx'
 import classes from './Images.module.css'
 import { PullDialog } from './PullDialog.tsx'
 import { NodeCells } from './NodeCells.tsx'
-import { imageStatus, isRebuilt, registryOf, rollbackWords, usersOf } from './imageWords.ts'
+import { imageStatus, isRebuilt, registryOf, formatRollbackUse, usersOf } from './imageWords.ts'
 import { useImages, useNewerTags } from './useImages.ts'
 
 /** `newer` is undefined until the registry has been checked. */
@@ -36,16 +36,16 @@ type ImageRow = Image & { readonly newer: NewerTag | undefined }
 const idOf = ({ id }: Image): string => id
 const nameOf = ({ name }: Image): string => name
 const byName = { column: 'image', descending: false } as const
-const hasNewer = 'Newer'
+const newerFacetValue = 'Newer'
 /** Limits only the display. The filter still searches all services that use an image. */
-const mostLinked = 8
-const mostInTip = 40
+const MAX_LINKED_USERS = 8
+const MAX_TOOLTIP_USERS = 40
 
 export function ImagesPage() {
   const connectionId = useConnectionId()
   const { reading, isReading, error, again } = useImages(connectionId)
   const newer = useNewerTags(connectionId, reading)
-  const services = useClusterSelect((picture) => picture.services.map(({ name }) => name).join('\n'))
+  const services = useClusterSelect((state) => state.services.map(({ name }) => name).join('\n'))
   const nodes = reading?.nodes
   const columns = useMemo(
     () => imageColumns({ connectionId, nodes: nodes ?? [], services: new Set(services.split('\n')) }),
@@ -56,8 +56,8 @@ export function ImagesPage() {
     [reading, newer],
   )
   const blocked = useBlocked()
-  const bulk = useCallback((images: readonly ImageRow[]) => <RemoveTicked images={images} />, [])
-  const isFirst = reading === null || (!reading.ended && reading.images.length === 0)
+  const bulk = useCallback((images: readonly ImageRow[]) => <RemoveSelectedButton images={images} />, [])
+  const isInitialLoad = reading === null || (!reading.ended && reading.images.length === 0)
   const pull = () =>
     openDialog('Pull an image', ({ close, setTitle }) => (
       <PullDialog connectionId={connectionId} nodes={nodes ?? []} onTitle={setTitle} onClose={close} />
@@ -81,7 +81,7 @@ export function ImagesPage() {
       error={error}
       errorTitle="The images could not be read."
       onRetry={again}
-      loading={isFirst ? readingWords(reading?.nodes ?? []) : null}
+      loading={isInitialLoad ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
         <>
           <DisabledReason reason={blocked}>
@@ -103,14 +103,14 @@ export function ImagesPage() {
       empty={<EmptyState title="No images">Nodes pull an image when a task first needs it.</EmptyState>}
     >
       {reading !== null && (
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="images" onRetry={again} />
+        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="images" onRetry={again} />
       )}
-      {reading !== null && !isFirst && <Foot reading={reading} isReading={isReading} newer={newer} />}
+      {reading !== null && !isInitialLoad && <Footer reading={reading} isReading={isReading} newer={newer} />}
     </ListPage>
   )
 }
 
-function RemoveTicked({ images }: { readonly images: readonly Image[] }) {
+function RemoveSelectedButton({ images }: { readonly images: readonly Image[] }) {
   return (
     <ActionButton
       size="xs"
@@ -122,32 +122,32 @@ function RemoveTicked({ images }: { readonly images: readonly Image[] }) {
   )
 }
 
-interface FootProps {
-  readonly reading: ImagesReading
+interface FooterProps {
+  readonly reading: ImageInventory
   readonly isReading: boolean
   readonly newer: ReadonlyMap<string, NewerTag>
 }
 
-function Foot({ reading, isReading, newer }: FootProps) {
+function Footer({ reading, isReading, newer }: FooterProps) {
   const { images, spaces, nodes, asOf } = reading
-  const once = sum(images.map(({ sizeBytes }) => sizeBytes))
-  const plans = useMemo(() => planNodes(reading, usualSpaceWish, Date.parse(reading.asOf)), [reading])
-  const most = plans.toSorted((a, b) => b.bytes - a.bytes)[0]
+  const uniqueBytes = sum(images.map(({ sizeBytes }) => sizeBytes))
+  const plans = useMemo(() => planNodes(reading, defaultPruneOptions, Date.parse(reading.asOf)), [reading])
+  const largest = plans.toSorted((a, b) => b.bytes - a.bytes)[0]
   const lookedUp = [...newer.values()].map(({ lookedUpAt }) => lookedUpAt).toSorted()[0]
   return (
     <div className={classes.foot}>
       <span>
-        {formatBytes(once)} of images, <b>{formatBytes(sum(spaces.map(({ imageBytes }) => imageBytes)))}</b>{' '}
+        {formatBytes(uniqueBytes)} of images, <b>{formatBytes(sum(spaces.map(({ imageBytes }) => imageBytes)))}</b>{' '}
         on all nodes
       </span>
-      {most !== undefined && most.bytes > 0 && (
+      {largest !== undefined && largest.bytes > 0 && (
         <span>
-          <b>{formatBytes(sum(plans.map(({ bytes }) => bytes)))}</b> can be freed, most on {most.hostname}
+          <b>{formatBytes(sum(plans.map(({ bytes }) => bytes)))}</b> can be freed, most on {largest.hostname}
         </span>
       )}
       <span className={classes.footEnd} role="status">
         {isReading ? (
-          readingWords(nodes)
+          formatReadProgress(nodes)
         ) : (
           <>
             {nodes.filter(({ state }) => state === 'read').length} of {nodes.length} nodes read{' '}
@@ -173,9 +173,9 @@ const facets: ReadonlyArray<Facet<ImageRow>> = [
     kind: 'joined',
     of: (image) => {
       const isOld = (image.newer?.tag ?? null) !== null || isRebuilt(image, image.newer)
-      return [imageStatus(image).word, ...(isOld ? [hasNewer] : [])]
+      return [imageStatus(image).word, ...(isOld ? [newerFacetValue] : [])]
     },
-    order: ['In use', 'Unused', hasNewer, 'Kept', 'Untagged'],
+    order: ['In use', 'Unused', newerFacetValue, 'Kept', 'Untagged'],
   },
   {
     id: 'node',
@@ -186,14 +186,14 @@ const facets: ReadonlyArray<Facet<ImageRow>> = [
   { id: 'registry', label: 'Registry', kind: 'menu', of: registryOf },
 ]
 
-interface ColumnParts {
+interface ColumnOptions {
   readonly connectionId: string
-  readonly nodes: readonly NodeReading[]
+  readonly nodes: readonly NodeReadStatus[]
   /** Service names. Any other user of an image is a standalone container. */
   readonly services: ReadonlySet<string>
 }
 
-function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyArray<Column<ImageRow>> {
+function imageColumns({ connectionId, nodes, services }: ColumnOptions): ReadonlyArray<Column<ImageRow>> {
   return [
     {
       id: 'status',
@@ -202,7 +202,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
       sortBy: (image) => imageStatus(image).word,
       cell: (image) => {
         const { status, word } = imageStatus(image)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -247,7 +247,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
       text: (image) => usersOf(image).join(' '),
       cell: (image) => {
         const users = usersOf(image)
-        const rollback = rollbackWords(image)
+        const rollback = formatRollbackUse(image)
         if (users.length === 0)
           return rollback === null ? (
             <Dash label="nothing" />
@@ -255,9 +255,9 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
             <span className={typography.faint}>{rollback}</span>
           )
         return (
-          <span title={[...users.slice(0, mostInTip), ...(users.length > mostInTip ? ['…'] : [])].join('\n')}>
-            {users.length > mostLinked && `${formatCount(users.length)}: `}
-            {users.slice(0, mostLinked).map((name, index) => (
+          <span title={[...users.slice(0, MAX_TOOLTIP_USERS), ...(users.length > MAX_TOOLTIP_USERS ? ['…'] : [])].join('\n')}>
+            {users.length > MAX_LINKED_USERS && `${formatCount(users.length)}: `}
+            {users.slice(0, MAX_LINKED_USERS).map((name, index) => (
               <span key={name}>
                 {index > 0 && ', '}
                 {services.has(name) ? (
@@ -267,7 +267,7 @@ function imageColumns({ connectionId, nodes, services }: ColumnParts): ReadonlyA
                 )}
               </span>
             ))}
-            {users.length > mostLinked && ', …'}
+            {users.length > MAX_LINKED_USERS && ', …'}
           </span>
         )
       },

@@ -1,6 +1,6 @@
 import { Checkbox, TextInput } from '@mantine/core'
 import { allNodes } from '../../../shared/actions/images.ts'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
@@ -10,7 +10,7 @@ import classes from './FreeSpace.module.css'
 export interface PullDialogProps {
   readonly connectionId: string
   /** Nodes that responded are selected by default. */
-  readonly nodes: readonly NodeReading[]
+  readonly nodes: readonly NodeReadStatus[]
   readonly onTitle: (title: string) => void
   readonly onClose: () => void
 }

@@ -1,6 +1,6 @@
 // The kinds of things that "Free space" removes, shared by its dialog and the rule editor.
 import { Checkbox, NumberInput } from '@mantine/core'
-import type { SpaceItem, SpaceWish } from '../../../shared/storage/freeSpace.ts'
+import type { SpaceItem, PruneOptions } from '../../../shared/storage/freeSpace.ts'
 import { formatBytes } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import classes from './FreeSpace.module.css'
@@ -18,12 +18,12 @@ const KINDS = [
 type Kind = (typeof KINDS)[number][0]
 
 interface SpaceChoicesProps {
-  readonly value: SpaceWish
+  readonly value: PruneOptions
   /** The items of each kind that could be removed right now. */
   readonly found?: Readonly<Record<Kind, readonly SpaceItem[]>>
   /** A rule lists kinds that have no items yet, because later runs remove those too. */
   readonly isRule: boolean
-  readonly onChange: (change: Partial<SpaceWish>) => void
+  readonly onChange: (change: Partial<PruneOptions>) => void
 }
 
 export function SpaceChoices({ value, found, isRule, onChange }: SpaceChoicesProps) {

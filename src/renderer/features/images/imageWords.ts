@@ -1,13 +1,13 @@
 // Status and labels for the image list.
 import type { Image, ImageNeed, NewerTag } from '../../../shared/model/image.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 
-const needsOn = remembered((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))
+const needsOn = memoize((on: Image['on']): readonly ImageNeed[] => on.flatMap(({ needs }) => needs))
 const needsOf = ({ on }: Image): readonly ImageNeed[] => needsOn(on)
 
 /** `Kept` means that only a rollback needs the image. */
-export function imageStatus(image: Image): StatusAndWord {
+export function imageStatus(image: Image): LabeledStatus {
   const needs = needsOf(image)
   if (needs.some(({ kind }) => kind !== 'previous')) return { status: 'ok', word: 'In use' }
   if (needs.length > 0) return { status: 'done', word: 'Kept' }
@@ -17,12 +17,12 @@ export function imageStatus(image: Image): StatusAndWord {
 /** Unique names of the services and containers that use the image. */
 export const usersOf = (image: Image): readonly string[] => usersIn(needsOf(image))
 
-const usersIn = remembered((needs: readonly ImageNeed[]) => [
+const usersIn = memoize((needs: readonly ImageNeed[]) => [
   ...new Set(needs.filter(({ kind }) => kind !== 'previous').map(({ name }) => name)),
 ])
 
 /** For example, `Rollback of shop_api`. Null if no rollback needs the image. */
-export function rollbackWords(image: Image): string | null {
+export function formatRollbackUse(image: Image): string | null {
   const services = [
     ...new Set(needsOf(image).flatMap(({ kind, name }) => (kind === 'previous' ? [name] : []))),
   ]
@@ -30,7 +30,7 @@ export function rollbackWords(image: Image): string | null {
 }
 
 /** Returns tagged names such as `nginx:1.27`. Skips locally built images, which are in no registry. */
-export const lookedUp = (images: readonly Image[]): string[] =>
+export const getImagesToCheck = (images: readonly Image[]): string[] =>
   images.filter(({ tagged, on }) => tagged && on.some(({ pulled }) => pulled)).map(({ name }) => name)
 
 /** Whether the tag now points to a different image in the registry. */

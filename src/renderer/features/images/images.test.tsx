@@ -2,16 +2,16 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import type { Image, ImagesReading, NewerTag, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
+import type { Image, ImageInventory, NewerTag, NodeImage, NodeSpace } from '../../../shared/model/image.ts'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { ImagesPage } from './ImagesPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
 const digest = (letter: string): string => `sha256:${letter.repeat(64)}`
 
-const on = (node: string, part: Partial<NodeImage> = {}): NodeImage => ({
+const on = (node: string, overrides: Partial<NodeImage> = {}): NodeImage => ({
   nodeId: node,
   hostname: node,
   id: digest('a'),
@@ -23,16 +23,16 @@ const on = (node: string, part: Partial<NodeImage> = {}): NodeImage => ({
   endedContainers: [],
   lastUsedAt: '2025-12-20T10:00:00.000Z',
   pulled: true,
-  ...part,
+  ...overrides,
 })
-const image = (name: string, places: NodeImage[]): Image => ({
+const image = (name: string, copies: NodeImage[]): Image => ({
   id: name,
   name,
   tagged: true,
   otherNames: [],
   sizeBytes: 300 * 1024 ** 2,
   createdAt: at,
-  on: places,
+  on: copies,
 })
 const space = (node: string): NodeSpace => ({
   nodeId: node,
@@ -43,7 +43,7 @@ const space = (node: string): NodeSpace => ({
   networks: [],
   volumes: [{ name: 'spare', sizeBytes: null }],
 })
-const reading = (): ImagesReading => ({
+const reading = (): ImageInventory => ({
   nodes: [
     { nodeId: 'n1', hostname: 'n1', state: 'read', error: null },
     { nodeId: 'n2', hostname: 'n2', state: 'read', error: null },
@@ -64,19 +64,19 @@ const reading = (): ImagesReading => ({
   asOf: at,
   ended: true,
 })
-const newer = (part: Partial<NewerTag>): NewerTag => ({
+const newer = (overrides: Partial<NewerTag>): NewerTag => ({
   image: 'shop/web:1.1',
   tag: null,
   step: null,
   digest: null,
   lookedUpAt: at,
   error: null,
-  ...part,
+  ...overrides,
 })
 
 describe('the Images page', () => {
   it('shows each image’s users, nodes and newer version', async () => {
-    drawCluster(<ImagesPage />, {
+    renderCluster(<ImagesPage />, {
       answers: {
         'images.read': () => [reading()],
         'images.newer': () => [
@@ -104,7 +104,7 @@ describe('the Images page', () => {
 describe('freeing space', () => {
   const open = async () => {
     const user = userEvent.setup()
-    const cluster = drawCluster(<ImagesPage />, {
+    const cluster = renderCluster(<ImagesPage />, {
       answers: {
         'images.read': () => [reading()],
         'images.newer': () => [[]],

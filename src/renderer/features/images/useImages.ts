@@ -1,39 +1,39 @@
 import { useCallback, useEffect, useMemo, useState } from 'react'
 import type { Client } from '../../../shared/contract/index.ts'
-import type { ImagesReading, NewerTag } from '../../../shared/model/image.ts'
+import type { ImageInventory, NewerTag } from '../../../shared/model/image.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
-import { wireOpen } from '../../api/followStream.ts'
+import { waitForTransport } from '../../api/followStream.ts'
 import type { LiveValue } from '../../api/liveValue.ts'
-import { useReading, type Reading } from '../../api/useReading.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
-import { lookedUp } from './imageWords.ts'
+import { useNodeScan, type NodeScan } from '../../api/useReading.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
+import { getImagesToCheck } from './imageWords.ts'
 
 /** Long, because Docker recalculates disk usage on every request. */
-const everyMs = 5 * 60_000
+const REFRESH_INTERVAL_MS = 5 * 60_000
 
 /** @param sizes also measure volumes. This is slow, so it turns off automatic refresh. */
-export function useImages(connectionId: string, sizes = false): Reading<ImagesReading> {
+export function useImages(connectionId: string, sizes = false): NodeScan<ImageInventory> {
   const read = useCallback(
     (client: Client, signal: AbortSignal) => client.images.read({ connectionId, sizes }, { signal }),
     [connectionId, sizes],
   )
-  return useReading({ connectionId, read, changedBy: 'image.', everyMs: sizes ? null : everyMs })
+  return useNodeScan({ connectionId, read, changedBy: 'image.', intervalMs: sizes ? null : REFRESH_INTERVAL_MS })
 }
 
 /** By image name. Starts after all nodes have responded. The main process caches the results for a day. */
 export function useNewerTags(
   connectionId: string,
-  reading: ImagesReading | null,
+  reading: ImageInventory | null,
 ): ReadonlyMap<string, NewerTag> {
   const client = useClient()
   const { wire } = useApi()
   const [found, setFound] = useState<readonly NewerTag[]>([])
-  const images = reading?.ended === true ? lookedUp(reading.images).join('\n') : ''
+  const images = reading?.ended === true ? getImagesToCheck(reading.images).join('\n') : ''
   useEffect(() => {
     if (images === '') return undefined
     const stop = new AbortController()
-    const wanted = { connectionId, images: images.split('\n') }
-    const open = (): AsyncIterable<NewerTag[]> => client.images.newer(wanted, { signal: stop.signal })
+    const request = { connectionId, images: images.split('\n') }
+    const open = (): AsyncIterable<NewerTag[]> => client.images.newer(request, { signal: stop.signal })
     // On failure, the column keeps showing dashes until the next lookup.
     lookUp(wire, open, setFound, stop.signal).catch(() => {})
     return () => stop.abort()
@@ -42,12 +42,12 @@ export function useNewerTags(
 }
 
 async function lookUp(
-  wire: LiveValue<WireStatus>,
+  wire: LiveValue<TransportStatus>,
   open: () => AsyncIterable<NewerTag[]>,
-  see: (found: NewerTag[]) => void,
+  onResult: (found: NewerTag[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  await wireOpen(wire, signal)
+  await waitForTransport(wire, signal)
   if (signal.aborted) return
-  for await (const found of open()) if (!signal.aborted) see(found)
+  for await (const found of open()) if (!signal.aborted) onResult(found)
 }

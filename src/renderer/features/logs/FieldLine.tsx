@@ -3,20 +3,20 @@ import { Button } from '@mantine/core'
 import { CopyButton } from '../../ui/CopyButton.tsx'
 import { splitTexts } from './logView.ts'
 import { fieldsOf, type LineFields, type LogColumn } from './lineFields.ts'
-import type { ShownLine } from './logBuffer.ts'
-import { expressionOf, type Hits } from './searchHits.ts'
+import type { DisplayLine } from './logBuffer.ts'
+import { toRegExp, type Hits } from './searchHits.ts'
 import classes from './FieldLine.module.css'
 import lines from './LogLines.module.css'
 
 const widthOf = ({ width }: LogColumn) => ({ flexBasis: `calc(${width}ch + 16px)` })
 
-export interface ColumnHeadsProps {
+export interface ColumnHeadersProps {
   readonly columns: readonly LogColumn[]
   readonly stamps: boolean
   readonly withDate: boolean
 }
 
-export function ColumnHeads({ columns, stamps, withDate }: ColumnHeadsProps) {
+export function ColumnHeaders({ columns, stamps, withDate }: ColumnHeadersProps) {
   return (
     <div className={classes.heads} aria-hidden="true">
       {stamps && (
@@ -49,19 +49,19 @@ export function summaryOf({ message, cause, fields }: LineFields, columns: reado
 }
 
 export interface FieldCellsProps {
-  readonly line: ShownLine
-  readonly read: LineFields
+  readonly line: DisplayLine
+  readonly parsed: LineFields
   readonly columns: readonly LogColumn[]
   readonly hits: Hits
   readonly isCurrent: boolean
 }
 
-export function FieldCells({ line, read, columns, hits, isCurrent }: FieldCellsProps) {
-  const summary = summaryOf(read, columns)
+export function FieldCells({ line, parsed, columns, hits, isCurrent }: FieldCellsProps) {
+  const summary = summaryOf(parsed, columns)
   const found = new Set<string>()
   for (let index = 0; index < hits.length; index += 2)
     found.add(line.text.slice(hits[index], hits[index + 1]))
-  const marked = (text: string) =>
+  const highlight = (text: string) =>
     splitTexts(text, found).map((part, index) =>
       part.hit ? (
         <mark key={index} className={lines.mark} data-now={isCurrent || undefined}>
@@ -74,10 +74,10 @@ export function FieldCells({ line, read, columns, hits, isCurrent }: FieldCellsP
   return (
     <>
       <span className={classes.message} data-cell title={summary}>
-        {marked(summary)}
+        {highlight(summary)}
       </span>
       {columns.map((column) => {
-        const value = read.fields.get(column.name)
+        const value = parsed.fields.get(column.name)
         return (
           <span
             key={column.name}
@@ -87,7 +87,7 @@ export function FieldCells({ line, read, columns, hits, isCurrent }: FieldCellsP
             style={widthOf(column)}
             title={value}
           >
-            {value === undefined ? '' : marked(value)}
+            {value === undefined ? '' : highlight(value)}
           </span>
         )
       })}
@@ -96,27 +96,27 @@ export function FieldCells({ line, read, columns, hits, isCurrent }: FieldCellsP
 }
 
 export interface LineDetailsProps {
-  readonly line: ShownLine
+  readonly line: DisplayLine
   /** Shows only lines with this text. */
   readonly onFind: (text: string) => void
   /** Shows the lines of all tasks around this line's time. */
-  readonly onAround: (line: ShownLine) => void
+  readonly onAround: (line: DisplayLine) => void
 }
 
 export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
-  const read = fieldsOf(line)
+  const parsed = fieldsOf(line)
   return (
     <div className={classes.details} data-details>
-      {read === null ? (
+      {parsed === null ? (
         <p className={classes.whole}>{line.text}</p>
       ) : (
         <>
           {/* Short messages are fully visible in the row above. */}
-          {read.message !== null && read.message.length > 60 && (
-            <p className={classes.whole}>{read.message}</p>
+          {parsed.message !== null && parsed.message.length > 60 && (
+            <p className={classes.whole}>{parsed.message}</p>
           )}
           <dl className={classes.fields}>
-            {[...read.fields].map(([name, value]) => (
+            {[...parsed.fields].map(([name, value]) => (
               <div key={name} className={classes.pair} data-long={value.length > 60 || undefined}>
                 <dt>{name}</dt>
                 <dd>
@@ -127,7 +127,7 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
                       type="button"
                       className={classes.value}
                       title={`Show only lines with ${name} ${value}`}
-                      onClick={() => onFind(asWritten(line.text, name, value))}
+                      onClick={() => onFind(findFieldText(line.text, name, value))}
                     >
                       {value}
                     </button>
@@ -149,9 +149,9 @@ export function LineDetails({ line, onFind, onAround }: LineDetailsProps) {
 }
 
 /** Returns the field as it appears in the line, such as `"status":400`. The value alone would match too much. */
-function asWritten(text: string, name: string, value: string): string {
+function findFieldText(text: string, name: string, value: string): string {
   const key = name.slice(name.lastIndexOf('.') + 1)
   const literal = (part: string): string =>
-    expressionOf({ text: part, isRegex: false, matchCase: true }).source
+    toRegExp({ text: part, isRegex: false, matchCase: true }).source
   return new RegExp(`"?${literal(key)}"?\\s*[:=]\\s*"?${literal(value)}"?`).exec(text)?.[0] ?? value
 }

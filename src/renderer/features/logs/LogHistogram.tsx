@@ -1,9 +1,9 @@
 // A histogram of log lines by level. Click to jump to a time or drag to select a range. Arrow keys do both, and Escape
 // clears the selection.
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react'
-import type { ShownLine } from './logBuffer.ts'
-import { axisTicks, spanTime } from './logTime.ts'
-import { GrowingHistogram, type HistogramBin } from './linesOverTime.ts'
+import type { DisplayLine } from './logBuffer.ts'
+import { axisTicks, formatSpanTime } from './logTime.ts'
+import { IncrementalHistogram, type HistogramBin } from './linesOverTime.ts'
 import classes from './LogHistogram.module.css'
 
 export interface Span {
@@ -11,9 +11,9 @@ export interface Span {
   readonly to: number
 }
 export interface LogHistogramProps {
-  readonly lines: readonly ShownLine[]
+  readonly lines: readonly DisplayLine[]
   /** Null if no search is active. */
-  readonly isHit: ((line: ShownLine) => boolean) | null
+  readonly isHit: ((line: DisplayLine) => boolean) | null
   /** The selected time range, or null for all lines. */
   readonly span: Span | null
   /** The time that the user last jumped to, or null after moving away from it. */
@@ -22,18 +22,18 @@ export interface LogHistogramProps {
   readonly onMoment: (ms: number) => void
 }
 
-const bins = 90
+const BIN_COUNT = 90
 /** Stacked from bottom to top. */
-const parts = ['rest', 'hit', 'warn', 'error'] as const
-const height = 36
-const mostTicks = 7
+const SEGMENTS = ['rest', 'hit', 'warn', 'error'] as const
+const HEIGHT_PX = 36
+const MAX_TICKS = 7
 
 export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: LogHistogramProps) {
-  const [growing] = useState(() => new GrowingHistogram())
-  const data = useMemo(() => growing.of(lines, bins, isHit), [growing, lines, isHit])
+  const [histogram] = useState(() => new IncrementalHistogram())
+  const data = useMemo(() => histogram.of(lines, BIN_COUNT, isHit), [histogram, lines, isHit])
   const [drag, setDrag] = useState<{ readonly from: number; readonly to: number } | null>(null)
   const plot = useRef<SVGSVGElement>(null)
-  const most = Math.max(1, ...data.map(total))
+  const maxTotal = Math.max(1, ...data.map(total))
   const first = data[0]
   const last = data.at(-1)
   if (first === undefined || last === undefined) return null
@@ -41,7 +41,7 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
   const binAt = (event: PointerEvent) => {
     const box = plot.current?.getBoundingClientRect()
     if (box === undefined || box.width === 0) return 0
-    return Math.min(bins - 1, Math.max(0, Math.floor(((event.clientX - box.left) / box.width) * bins)))
+    return Math.min(BIN_COUNT - 1, Math.max(0, Math.floor(((event.clientX - box.left) / box.width) * BIN_COUNT)))
   }
   const choose = (from: number, to: number) => {
     const a = data[Math.min(from, to)]
@@ -56,8 +56,8 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
     const step = event.key === 'ArrowLeft' ? -1 : event.key === 'ArrowRight' ? 1 : 0
     if (step === 0) return
     event.preventDefault()
-    const at = marked?.to ?? bins
-    const next = Math.min(bins - 1, Math.max(0, at + step))
+    const at = marked?.to ?? BIN_COUNT
+    const next = Math.min(BIN_COUNT - 1, Math.max(0, at + step))
     choose(event.shiftKey ? (marked?.from ?? next) : next, next)
   }
 
@@ -66,14 +66,14 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
       <svg
         ref={plot}
         className={classes.plot}
-        viewBox={`0 0 ${bins * 10} ${height}`}
+        viewBox={`0 0 ${BIN_COUNT * 10} ${HEIGHT_PX}`}
         preserveAspectRatio="none"
         role="slider"
         tabIndex={0}
         aria-label="Log lines over time. Use the arrow keys to jump to a time, hold Shift to select a range, or press Escape to show all"
         aria-valuemin={0}
-        aria-valuemax={bins - 1}
-        aria-valuenow={marked?.to ?? bins - 1}
+        aria-valuemax={BIN_COUNT - 1}
+        aria-valuenow={marked?.to ?? BIN_COUNT - 1}
         aria-valuetext={spanText(span, moment)}
         onKeyDown={onKeyDown}
         onPointerDown={(event) => {
@@ -91,7 +91,7 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
         onPointerCancel={() => setDrag(null)}
       >
         {data.map((bin, index) => (
-          <Bar key={index} bin={bin} x={index * 10} scale={height / most} />
+          <Bar key={index} bin={bin} x={index * 10} scale={HEIGHT_PX / maxTotal} />
         ))}
         {marked !== null && (
           <rect
@@ -99,19 +99,19 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
             x={Math.min(marked.from, marked.to) * 10}
             width={(Math.abs(marked.to - marked.from) + 1) * 10}
             y={0}
-            height={height}
+            height={HEIGHT_PX}
           />
         )}
       </svg>
       <div className={classes.axis} aria-hidden="true">
-        {axisTicks(first.from, last.to, mostTicks).map(({ at, label }) => {
-          const place = (at - first.from) / (last.to - first.from)
+        {axisTicks(first.from, last.to, MAX_TICKS).map(({ at, label }) => {
+          const position = (at - first.from) / (last.to - first.from)
           return (
             <span
               key={at}
               className={classes.tick}
-              data-edge={place < 0.04 ? 'left' : place > 0.96 ? 'right' : undefined}
-              style={{ left: `${place * 100}%` }}
+              data-edge={position < 0.04 ? 'left' : position > 0.96 ? 'right' : undefined}
+              style={{ left: `${position * 100}%` }}
             >
               {label}
             </span>
@@ -124,17 +124,17 @@ export function LogHistogram({ lines, isHit, span, moment, onSpan, onMoment }: L
 
 function spanText(span: Span | null, moment: number | null): string {
   const now = Date.now()
-  if (span !== null) return `${spanTime(span.from, now)} to ${spanTime(span.to, span.from)}`
-  return moment === null ? 'All lines' : `From ${spanTime(moment, now)}`
+  if (span !== null) return `${formatSpanTime(span.from, now)} to ${formatSpanTime(span.to, span.from)}`
+  return moment === null ? 'All lines' : `From ${formatSpanTime(moment, now)}`
 }
 
 function Bar({ bin, x, scale }: { readonly bin: HistogramBin; readonly x: number; readonly scale: number }) {
-  let top = height
-  return parts.map((part) => {
-    const size = bin.counts[part] * scale
+  let top = HEIGHT_PX
+  return SEGMENTS.map((segment) => {
+    const size = bin.counts[segment] * scale
     if (size === 0) return null
     top -= size
-    return <rect key={part} className={classes[part]} x={x + 1} width={8} y={top} height={size} />
+    return <rect key={segment} className={classes[segment]} x={x + 1} width={8} y={top} height={size} />
   })
 }
 
@@ -145,4 +145,4 @@ function indexes(data: readonly HistogramBin[], span: Span | null): { from: numb
   return from === -1 || to === -1 ? null : { from, to }
 }
 
-const total = ({ counts }: HistogramBin): number => parts.reduce((sum, part) => sum + counts[part], 0)
+const total = ({ counts }: HistogramBin): number => SEGMENTS.reduce((sum, segment) => sum + counts[segment], 0)

@@ -116,7 +116,7 @@ function Rows({ items, hidden, onToggle, onOnly }: RowsProps) {
             label={
               <span className={classes.label} title={`${item.name} ${item.note}`.trim()}>
                 <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
-                  <path d={hexagonPath(6, 6, 5)} fill={item.colour} />
+                  <path d={hexagonPath(6, 6, 5)} fill={item.color} />
                 </svg>
                 <span className={classes.name}>{item.name}</span>
                 <span className={classes.note}>{item.note}</span>

@@ -12,16 +12,16 @@ import {
   type ReactNode,
 } from 'react'
 import { formatCount } from '../../ui/format.ts'
-import { copiedText, indexOf, rowAt } from './copyLines.ts'
-import { ColumnHeads, FieldCells, LineDetails, summaryOf, type LineDetailsProps } from './FieldLine.tsx'
+import { getClipboardText, indexOf, rowAt } from './copyLines.ts'
+import { ColumnHeaders, FieldCells, LineDetails, summaryOf, type LineDetailsProps } from './FieldLine.tsx'
 import { fieldsOf, type LogColumn } from './lineFields.ts'
-import { dayStarts, fullDate, lineTime } from './logTime.ts'
-import { splitHits, wholeText, type LinePart, type LogRow } from './logView.ts'
+import { dayStarts, formatFullDate, formatLineTime } from './logTime.ts'
+import { splitHits, getExportText, type LinePart, type LogRow } from './logView.ts'
 import type { Hits } from './searchHits.ts'
 import classes from './LogLines.module.css'
 
 /** A line's key, or a time for the first line at or after it. Each new object triggers one scroll. */
-export type LogPlace = { readonly key: number } | { readonly ms: number }
+export type ScrollTarget = { readonly key: number } | { readonly ms: number }
 
 export interface LogLinesProps extends Pick<LineDetailsProps, 'onFind' | 'onAround'> {
   readonly rows: readonly LogRow[]
@@ -31,43 +31,43 @@ export interface LogLinesProps extends Pick<LineDetailsProps, 'onFind' | 'onArou
   readonly hits: ReadonlyMap<number, Hits>
   /** The key of the line with the current match. */
   readonly current: number | null
-  readonly place: LogPlace | null
+  readonly scrollTarget: ScrollTarget | null
   readonly following: boolean
   readonly wrap: boolean
   readonly stamps: boolean
   readonly taskName: (taskId: string) => string
   /** The color of the bar to the left of a line. */
-  readonly colourOf: (line: LogRow['line']) => string
+  readonly colorOf: (line: LogRow['line']) => string
   readonly onOpenTrace: (row: LogRow) => void
   /** Called with false when the user scrolls up or selects text, and with true when they scroll back to the end. */
   readonly onAtEnd: (atEnd: boolean) => void
 }
 
-const lineHeight = 20
-const dayHeight = 24
+const LINE_HEIGHT_PX = 20
+const DAY_HEADER_HEIGHT_PX = 24
 /** Within this distance, the view counts as scrolled to the end. */
-const endSlack = 24
+const END_THRESHOLD_PX = 24
 /** Longer lines are truncated until the user expands them. */
-const preview = 4_000
-const none: Hits = []
+const PREVIEW_CHARS = 4_000
+const NO_HITS: Hits = []
 
-const isAtEnd = (box: HTMLElement): boolean => box.scrollHeight - box.scrollTop - box.clientHeight < endSlack
+const isAtEnd = (viewport: HTMLElement): boolean => viewport.scrollHeight - viewport.scrollTop - viewport.clientHeight < END_THRESHOLD_PX
 
 export function LogLines(props: LogLinesProps) {
-  const { rows, columns, hits, current, place, following, wrap, stamps, taskName, onAtEnd } = props
+  const { rows, columns, hits, current, scrollTarget, following, wrap, stamps, taskName, onAtEnd } = props
   const hasColumns = columns !== null
   const isMeasured = wrap || hasColumns
-  const box = useRef<HTMLDivElement>(null)
-  const all = useRef<HTMLDivElement>(null)
+  const viewport = useRef<HTMLDivElement>(null)
+  const content = useRef<HTMLDivElement>(null)
   /** The top visible row, which stays in place when the filter changes. */
   const top = useRef({ key: 0, ms: 0, into: 0 })
   /** Only user scrolling may resume following. Programmatic scrolling must not. */
-  const readerScrolls = useRef(false)
+  const isUserScrolling = useRef(false)
   /** The keys of the first and last selected rows. They must stay mounted, or the selection is lost. */
-  const held = useRef<readonly number[]>([])
+  const selectionKeys = useRef<readonly number[]>([])
   /** The rows at the time of the last automatic scroll. */
   const followed = useRef(rows)
-  const [whole, setWhole] = useState<ReadonlySet<number>>(new Set())
+  const [expanded, setExpanded] = useState<ReadonlySet<number>>(new Set())
   /** The keys of lines whose details are expanded. */
   const [detailed, setDetailed] = useState<ReadonlySet<number>>(new Set())
   const days = useMemo(() => dayStarts(rows.length, (index) => rows[index]?.line.ms ?? 0, Date.now()), [rows])
@@ -76,8 +76,8 @@ export function LogLines(props: LogLinesProps) {
   // oxlint-disable-next-line react/incompatible-library -- the virtualizer is not passed to memoized components
   const virtual = useVirtualizer({
     count: rows.length,
-    getScrollElement: () => box.current,
-    estimateSize: (index) => (days.has(index) ? lineHeight + dayHeight : lineHeight),
+    getScrollElement: () => viewport.current,
+    estimateSize: (index) => (days.has(index) ? LINE_HEIGHT_PX + DAY_HEADER_HEIGHT_PX : LINE_HEIGHT_PX),
     overscan: following ? 4 : 20,
     // A new callback tells the virtualizer that the rows changed. Stable keys only matter for measured heights.
     getItemKey: useCallback(
@@ -93,16 +93,16 @@ export function LogLines(props: LogLinesProps) {
           startIndex: range.startIndex + ahead,
           endIndex: range.endIndex + ahead,
         })
-        if (held.current.length === 0) return shown
-        const kept = held.current.map((key) => rows.findIndex((row) => row.line.key === key))
-        return [...new Set([...kept.filter((index) => index >= 0), ...shown])].sort((a, b) => a - b)
+        if (selectionKeys.current.length === 0) return shown
+        const pinned = selectionKeys.current.map((key) => rows.findIndex((row) => row.line.key === key))
+        return [...new Set([...pinned.filter((index) => index >= 0), ...shown])].sort((a, b) => a - b)
       },
       [rows, following],
     ),
   })
 
-  const noteTop = useCallback(() => {
-    const scrollTop = box.current?.scrollTop ?? 0
+  const rememberTopRow = useCallback(() => {
+    const scrollTop = viewport.current?.scrollTop ?? 0
     const item = virtual.getVirtualItemForOffset(scrollTop)
     const line = item === undefined ? undefined : rows[item.index]?.line
     if (item !== undefined && line !== undefined)
@@ -125,30 +125,30 @@ export function LogLines(props: LogLinesProps) {
   useLayoutEffect(() => {
     followed.current = rows
     if (!following || rows.length === 0) return
-    readerScrolls.current = false
+    isUserScrolling.current = false
     virtual.scrollToIndex(rows.length - 1, { align: 'end' })
     // The rows can change without a scroll event if their count stays the same.
-    noteTop()
-  }, [following, rows, boxHeight, virtual, noteTop])
+    rememberTopRow()
+  }, [following, rows, boxHeight, virtual, rememberTopRow])
   useEffect(() => {
-    if (place === null || rows.length === 0) return
+    if (scrollTarget === null || rows.length === 0) return
     const index =
-      'key' in place
-        ? rows.findIndex((row) => row.line.key === place.key)
-        : rows.findIndex((row) => row.line.ms >= place.ms)
-    readerScrolls.current = false
-    virtual.scrollToIndex(index < 0 ? rows.length - 1 : index, { align: 'key' in place ? 'center' : 'start' })
+      'key' in scrollTarget
+        ? rows.findIndex((row) => row.line.key === scrollTarget.key)
+        : rows.findIndex((row) => row.line.ms >= scrollTarget.ms)
+    isUserScrolling.current = false
+    virtual.scrollToIndex(index < 0 ? rows.length - 1 : index, { align: 'key' in scrollTarget ? 'center' : 'start' })
     // Runs once per scroll target.
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [place])
+  }, [scrollTarget])
 
   useEffect(() => {
     const onSelect = () => {
       const selection = document.getSelection()
       const ends = [selection?.anchorNode ?? null, selection?.focusNode ?? null]
       const isHere =
-        selection !== null && !selection.isCollapsed && ends.some((node) => all.current?.contains(node))
-      held.current = isHere
+        selection !== null && !selection.isCollapsed && ends.some((node) => content.current?.contains(node))
+      selectionKeys.current = isHere
         ? ends.flatMap((node) => {
             const row = rowAt(node)
             return row === null ? [] : (rows[indexOf(row)]?.line.key ?? [])
@@ -162,17 +162,17 @@ export function LogLines(props: LogLinesProps) {
 
   const onCopy = (event: ClipboardEvent) => {
     const selection = document.getSelection()
-    if (all.current === null || selection === null || selection.isCollapsed) return
+    if (content.current === null || selection === null || selection.isCollapsed) return
     // Use the browser's default for a selection within one line's details.
     const details = detailsAt(selection.anchorNode)
     if (details !== null && details === detailsAt(selection.focusNode)) return
-    const text = copiedText(selection.getRangeAt(0), all.current, rows.length, (index) => {
+    const text = getClipboardText(selection.getRangeAt(0), content.current, rows.length, (index) => {
       const line = rows[index]?.line
       if (line === undefined) return []
       return [
-        ...(stamps ? [lineTime(line.ms, withDate)] : []),
+        ...(stamps ? [formatLineTime(line.ms, withDate)] : []),
         taskName(line.taskId),
-        levelWord(line),
+        formatLevel(line),
         ...cellTexts(line, columns),
       ]
     })
@@ -182,7 +182,7 @@ export function LogLines(props: LogLinesProps) {
 
   const lines = (
     <div
-      ref={box}
+      ref={viewport}
       className={classes.box}
       role="region"
       aria-label="Log lines"
@@ -193,30 +193,30 @@ export function LogLines(props: LogLinesProps) {
       data-columns={hasColumns || undefined}
       onCopy={onCopy}
       onWheel={(event) => {
-        readerScrolls.current = event.deltaY > 0
+        isUserScrolling.current = event.deltaY > 0
         if (event.deltaY < 0) onAtEnd(false)
         else if (event.deltaY > 0 && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
       onPointerDown={(event) => {
         // The container is only the target when the user grabs its scrollbar, which pauses following.
-        readerScrolls.current = event.target === event.currentTarget
-        if (readerScrolls.current) onAtEnd(false)
+        isUserScrolling.current = event.target === event.currentTarget
+        if (isUserScrolling.current) onAtEnd(false)
       }}
       onKeyDown={(event) => {
         if (['ArrowUp', 'PageUp', 'Home'].includes(event.key)) onAtEnd(false)
         if (event.key === 'End') onAtEnd(true)
-        readerScrolls.current = ['ArrowDown', 'PageDown', 'End', ' '].includes(event.key)
-        if (event.key === 'a' && (event.ctrlKey || event.metaKey) && all.current !== null) {
+        isUserScrolling.current = ['ArrowDown', 'PageDown', 'End', ' '].includes(event.key)
+        if (event.key === 'a' && (event.ctrlKey || event.metaKey) && content.current !== null) {
           event.preventDefault()
-          document.getSelection()?.selectAllChildren(all.current)
+          document.getSelection()?.selectAllChildren(content.current)
         }
       }}
       onScroll={(event) => {
-        noteTop()
-        if (readerScrolls.current && !following && isAtEnd(event.currentTarget)) onAtEnd(true)
+        rememberTopRow()
+        if (isUserScrolling.current && !following && isAtEnd(event.currentTarget)) onAtEnd(true)
       }}
     >
-      <div ref={all} className={classes.all} style={{ height: virtual.getTotalSize() }}>
+      <div ref={content} className={classes.all} style={{ height: virtual.getTotalSize() }}>
         {virtual.getVirtualItems().map((item, at, items) => {
           const row = rows[item.index]
           if (row === undefined) return null
@@ -231,22 +231,22 @@ export function LogLines(props: LogLinesProps) {
               className={classes.item}
               style={gap > 0 ? { marginTop: gap } : undefined}
             >
-              {days.has(item.index) && <div className={classes.day}>{fullDate(line.ms)}</div>}
+              {days.has(item.index) && <div className={classes.day}>{formatFullDate(line.ms)}</div>}
               <div className={classes.line} data-level={line.level} data-frame={line.frame || undefined}>
                 <Line
                   stamps={stamps}
                   taskName={taskName}
-                  colourOf={props.colourOf}
+                  colorOf={props.colorOf}
                   onOpenTrace={props.onOpenTrace}
                   row={row}
                   columns={columns}
                   isDetailed={detailed.has(line.key)}
-                  onDetails={() => setDetailed((now) => toggled(now, line.key))}
+                  onDetails={() => setDetailed((previous) => toggled(previous, line.key))}
                   isCurrent={line.key === current}
                   withDate={withDate}
-                  hits={hits.get(line.key) ?? none}
-                  isWhole={whole.has(line.key) || (hits.get(line.key)?.at(-1) ?? 0) > preview}
-                  onWhole={() => setWhole((now) => new Set([...now, line.key]))}
+                  hits={hits.get(line.key) ?? NO_HITS}
+                  isExpanded={expanded.has(line.key) || (hits.get(line.key)?.at(-1) ?? 0) > PREVIEW_CHARS}
+                  onExpand={() => setExpanded((previous) => new Set([...previous, line.key]))}
                 />
               </div>
               {hasColumns && detailed.has(line.key) && (
@@ -261,7 +261,7 @@ export function LogLines(props: LogLinesProps) {
   if (!hasColumns) return lines
   return (
     <>
-      <ColumnHeads columns={columns} stamps={stamps} withDate={withDate} />
+      <ColumnHeaders columns={columns} stamps={stamps} withDate={withDate} />
       {lines}
     </>
   )
@@ -278,9 +278,9 @@ const detailsAt = (node: Node | null): Element | null =>
 
 /** The text of the cells after the level column. */
 function cellTexts(line: LogRow['line'], columns: readonly LogColumn[] | null): readonly string[] {
-  const read = columns === null ? null : fieldsOf(line)
-  if (columns === null || read === null) return [wholeText(line)]
-  return [summaryOf(read, columns), ...columns.map(({ name }) => read.fields.get(name) ?? '')]
+  const parsed = columns === null ? null : fieldsOf(line)
+  if (columns === null || parsed === null) return [getExportText(line)]
+  return [summaryOf(parsed, columns), ...columns.map(({ name }) => parsed.fields.get(name) ?? '')]
 }
 
 interface LineProps extends Pick<LogLinesProps, 'stamps' | 'taskName' | 'colourOf' | 'onOpenTrace'> {
@@ -291,20 +291,20 @@ interface LineProps extends Pick<LogLinesProps, 'stamps' | 'taskName' | 'colourO
   readonly hits: Hits
   readonly isCurrent: boolean
   readonly withDate: boolean
-  readonly isWhole: boolean
-  readonly onWhole: () => void
+  readonly isExpanded: boolean
+  readonly onExpand: () => void
 }
 
 /** Only elements with `data-cell` are included when copying. */
-function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...props }: LineProps) {
-  const { taskName, colourOf, onOpenTrace } = props
+function Line({ row, hits, isCurrent, stamps, withDate, isExpanded, onExpand, ...props }: LineProps) {
+  const { taskName, colorOf, onOpenTrace } = props
   const { line } = row
   const { columns, isDetailed, onDetails } = props
-  const isShort = isWhole || line.text.length <= preview
-  const read = columns === null ? null : fieldsOf(line)
+  const isShort = isExpanded || line.text.length <= PREVIEW_CHARS
+  const parsed = columns === null ? null : fieldsOf(line)
   return (
     <>
-      <span className={classes.bar} style={{ background: colourOf(line) }} />
+      <span className={classes.bar} style={{ background: colorOf(line) }} />
       {columns !== null && (
         <button
           type="button"
@@ -318,14 +318,14 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
       )}
       {stamps && (
         <time className={classes.stamp} data-cell dateTime={line.at} title={line.at}>
-          {lineTime(line.ms, withDate)}
+          {formatLineTime(line.ms, withDate)}
         </time>
       )}
       <span className={classes.task} data-cell title={taskName(line.taskId)}>
         {taskName(line.taskId)}
       </span>
       <span className={classes.level} data-cell>
-        {levelWord(line)}
+        {formatLevel(line)}
       </span>
       {row.repeats > 0 && (
         <button
@@ -338,24 +338,24 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
           {formatCount(row.repeats + 1)} ×
         </button>
       )}
-      {columns !== null && read !== null ? (
-        <FieldCells line={line} read={read} columns={columns} hits={hits} isCurrent={isCurrent} />
+      {columns !== null && parsed !== null ? (
+        <FieldCells line={line} parsed={parsed} columns={columns} hits={hits} isCurrent={isCurrent} />
       ) : (
         <span className={classes.text}>
           {line.stream === 'stderr' && <span className={classes.stderr}>stderr</span>}
           <span data-cell>
-            {splitHits(isShort ? line.text : line.text.slice(0, preview), hits).map((part, index) =>
+            {splitHits(isShort ? line.text : line.text.slice(0, PREVIEW_CHARS), hits).map((part, index) =>
               part.hit ? (
                 <mark key={index} className={classes.mark} data-now={isCurrent || undefined}>
                   {part.text}
                 </mark>
               ) : (
-                <Coloured key={index} part={part} colours={line.colours} />
+                <ColoredText key={index} part={part} colours={line.colours} />
               ),
             )}
           </span>
           {!isShort && (
-            <button type="button" className={classes.folded} onClick={onWhole}>
+            <button type="button" className={classes.folded} onClick={onExpand}>
               Show all {formatCount(line.text.length)} characters
             </button>
           )}
@@ -372,7 +372,7 @@ function Line({ row, hits, isCurrent, stamps, withDate, isWhole, onWhole, ...pro
 }
 
 /** Renders part of a line with its ANSI colors. */
-function Coloured({ part, colours }: { readonly part: LinePart; readonly colours: readonly number[] }) {
+function ColoredText({ part, colours }: { readonly part: LinePart; readonly colours: readonly number[] }) {
   const { text, from } = part
   const spans: ReactNode[] = []
   let done = 0
@@ -391,4 +391,4 @@ function Coloured({ part, colours }: { readonly part: LinePart; readonly colours
   return [...spans, text.slice(done)]
 }
 
-const levelWord = ({ frame, level }: LogRow['line']): string => (frame || level === 'none' ? '' : level)
+const formatLevel = ({ frame, level }: LogRow['line']): string => (frame || level === 'none' ? '' : level)

@@ -16,8 +16,8 @@ import { formatCount, formatPlural } from '../../ui/format.ts'
 import typography from '../../ui/typography.module.css'
 import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { LogRangePicker } from './LogRangePicker.tsx'
-import { searchedPasts, type LogRange } from './logRange.ts'
-import { chosenLevels } from './logView.ts'
+import { historySearchRanges, type LogRange } from './logRange.ts'
+import { selectLevel } from './logView.ts'
 import type { LogSearch } from './searchHits.ts'
 import classes from './LogsPane.module.css'
 
@@ -32,7 +32,7 @@ export interface LogToolbarProps {
   readonly onSearch: (search: LogSearch) => void
   readonly isSearching: boolean
   /** Whether the regular expression is invalid. */
-  readonly isFaulty: boolean
+  readonly isInvalid: boolean
   readonly onlyHits: boolean
   readonly onOnlyHits: (onlyHits: boolean) => void
   /** The number of matching lines. */
@@ -41,7 +41,7 @@ export interface LogToolbarProps {
   readonly hit: number | null
   readonly onStep: (step: 1 | -1) => void
   /** Runs the current search against the log history on the nodes. */
-  readonly onSearchPast: (since: string | null) => void
+  readonly onSearchHistory: (since: string | null) => void
   readonly byLevel: ReadonlyMap<LogLevel, number>
   /** The levels to show. Empty shows all levels. */
   readonly levels: ReadonlySet<LogLevel>
@@ -55,7 +55,7 @@ export interface LogToolbarProps {
   readonly onFollow: (follow: boolean) => void
   readonly onDownload: () => void
   /** Moves the focus to the lines. */
-  readonly onLines: () => void
+  readonly onFocusLines: () => void
 }
 
 export const levelNames: Readonly<Record<LogLevel, string>> = {
@@ -83,14 +83,14 @@ export function LogToolbar(props: LogToolbarProps) {
         placeholder="Search"
         leftSection={<IconSearch size={15} stroke={1.6} aria-hidden />}
         value={search.text}
-        error={props.isFaulty}
+        error={props.isInvalid}
         spellCheck={false}
         onChange={(event) => onSearch({ ...search, text: event.currentTarget.value })}
         onKeyDown={(event) => {
           if (event.key === 'Enter') props.onStep(event.shiftKey ? -1 : 1)
           if (event.key === 'Escape') onSearch({ ...search, text: '' })
           // Move focus to the lines so that single-key shortcuts work again.
-          if (event.key === 'Escape' || event.key === 'ArrowDown') props.onLines()
+          if (event.key === 'Escape' || event.key === 'ArrowDown') props.onFocusLines()
         }}
         rightSectionWidth={78}
         rightSection={
@@ -116,7 +116,7 @@ export function LogToolbar(props: LogToolbarProps) {
         }
       />
       {search.text !== '' && <Hits {...props} />}
-      {search.text !== '' && !props.isFaulty && range.found === undefined && (
+      {search.text !== '' && !props.isInvalid && range.search === undefined && (
         <Menu position="bottom-start">
           <Menu.Target>
             <Button size="xs" variant="subtle" rightSection={<IconChevronDown size={13} aria-hidden />}>
@@ -125,8 +125,8 @@ export function LogToolbar(props: LogToolbarProps) {
           </Menu.Target>
           <Menu.Dropdown>
             <Menu.Label>Searches on the nodes and loads only matching lines</Menu.Label>
-            {searchedPasts.map(({ label, since }) => (
-              <Menu.Item key={label} onClick={() => props.onSearchPast(since)}>
+            {historySearchRanges.map(({ label, since }) => (
+              <Menu.Item key={label} onClick={() => props.onSearchHistory(since)}>
                 {label}
               </Menu.Item>
             ))}
@@ -168,9 +168,9 @@ const hitsText = (hits: number, hit: number | null): string => {
 }
 
 function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
-  const present = logLevels.filter((level) => (byLevel.get(level) ?? 0) > 0 || levels.has(level))
+  const available = logLevels.filter((level) => (byLevel.get(level) ?? 0) > 0 || levels.has(level))
   // There is nothing to filter unless the log has at least two levels.
-  if (present.length < 2) return null
+  if (available.length < 2) return null
   return (
     <div className={classes.levels} role="group" aria-label="Levels">
       <button
@@ -181,7 +181,7 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
       >
         All
       </button>
-      {present.map((level) => (
+      {available.map((level) => (
         <Tooltip
           key={level}
           label={levels.has(level) ? 'Ctrl+click to deselect' : 'Show only this level. Ctrl+click to add it'}
@@ -191,7 +191,7 @@ function Levels({ byLevel, levels, onLevels }: LogToolbarProps) {
             className={classes.level}
             aria-pressed={levels.has(level)}
             onClick={(event) =>
-              onLevels(chosenLevels(levels, level, event.ctrlKey || event.metaKey || event.shiftKey))
+              onLevels(selectLevel(levels, level, event.ctrlKey || event.metaKey || event.shiftKey))
             }
           >
             <span className={classes.swatch} data-level={level} aria-hidden="true" />

@@ -14,19 +14,19 @@ import { formatCount, formatList, formatPlural, shortId } from '../../ui/format.
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { saveFile } from '../../ui/saveFile.ts'
 import { serviceItems, taskItems, withoutStack } from './legendItems.ts'
-import { GrowingColumns } from './lineFields.ts'
-import type { ShownLine } from './logBuffer.ts'
+import { IncrementalColumns } from './lineFields.ts'
+import type { DisplayLine } from './logBuffer.ts'
 import { LogHistogram, type Span } from './LogHistogram.tsx'
 import { logLevels, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { LogLegend } from './LogLegend.tsx'
-import { LogLines, type LogPlace } from './LogLines.tsx'
-import { heldTexts } from './heldTexts.ts'
-import { allLines, firstRange, firstRangeTogether, pastLabel, type LogRange } from './logRange.ts'
-import { fileTime, spanTime } from './logTime.ts'
+import { LogLines, type ScrollTarget } from './LogLines.tsx'
+import { getRequiredLiterals } from './heldTexts.ts'
+import { allLines, DEFAULT_RANGE, DEFAULT_COMBINED_RANGE, formatHistoryRange, type LogRange } from './logRange.ts'
+import { formatFileTime, formatSpanTime } from './logTime.ts'
 import { levelNames, LogToolbar, type LogDisplay } from './LogToolbar.tsx'
-import { GrowingView, logText, type LogFilter } from './logView.ts'
+import { IncrementalView, formatLogDownload, type LogFilter } from './logView.ts'
 import type { LogTarget } from './logSource.ts'
-import { faultOf, type LogSearch, type PatternFault } from './searchHits.ts'
+import { findPatternError, type LogSearch, type PatternError } from './searchHits.ts'
 import { useBufferedLines } from './useBufferedLines.ts'
 import { useLineSearch } from './useLineSearch.ts'
 import { useLogStream, type LogStream } from './useLogStream.ts'
@@ -38,26 +38,26 @@ export interface LogsPaneProps {
 }
 
 /** While following heavy output, only this many rows are laid out. All rows would allocate megabytes per render. */
-const tailRows = 1_000
+const MAX_TAIL_ROWS = 1_000
 
-const nothing: ReadonlySet<never> = new Set()
+const EMPTY_SET: ReadonlySet<never> = new Set()
 const noSearch: LogSearch = { text: '', isRegex: false, matchCase: false }
 
 export function LogsPane({ target }: LogsPaneProps) {
   const { connection, tasksByNode, tasksByService, nodesById, services } = useCluster()
-  const isTogether = target.kind === 'stack' || target.kind === 'services'
-  const usualRange = isTogether || target.kind === 'node' ? firstRangeTogether : firstRange
-  const [range, setRange] = useState<LogRange>(usualRange)
+  const isMultiService = target.kind === 'stack' || target.kind === 'services'
+  const defaultRange = isMultiService || target.kind === 'node' ? DEFAULT_COMBINED_RANGE : DEFAULT_RANGE
+  const [range, setRange] = useState<LogRange>(defaultRange)
   const [search, setSearch] = useState(noSearch)
   const [wantsOnlyHits, setOnlyHits] = useState(false)
   /** The key of the line with the current match. */
   const [hit, setHit] = useState<number | null>(null)
-  const [levels, setLevels] = useState<ReadonlySet<LogLevel>>(nothing)
-  const [hidden, setHidden] = useState<ReadonlySet<string>>(nothing)
-  const [opened, setOpened] = useState<ReadonlySet<number>>(nothing)
+  const [levels, setLevels] = useState<ReadonlySet<LogLevel>>(EMPTY_SET)
+  const [hidden, setHidden] = useState<ReadonlySet<string>>(EMPTY_SET)
+  const [opened, setOpened] = useState<ReadonlySet<number>>(EMPTY_SET)
   const [span, setSpan] = useState<Span | null>(null)
   const [moment, setMoment] = useState<number | null>(null)
-  const [place, setPlace] = useState<LogPlace | null>(null)
+  const [scrollTarget, setScrollTarget] = useState<ScrollTarget | null>(null)
   const [display, setDisplay] = useDisplay()
   const [following, setFollowing] = useState(true)
   const [lastTarget, setLastTarget] = useState(target)
@@ -69,32 +69,32 @@ export function LogsPane({ target }: LogsPaneProps) {
   }
   const searchInput = useRef<HTMLInputElement>(null)
   const pane = useRef<HTMLElement>(null)
-  const toSearch = () => searchInput.current?.select()
+  const focusSearch = () => searchInput.current?.select()
   // The browser's find only sees rendered rows.
   useHotkeys([
-    ['/', toSearch],
-    ['mod+F', toSearch],
+    ['/', focusSearch],
+    ['mod+F', focusSearch],
   ])
 
   const stream = useLogStream(connection.id, target, range)
   const { lines, waiting, isFlood } = useBufferedLines(stream.buffer, !following)
   const found = useLineSearch(stream.buffer, lines, search)
   const isSearch = search.text !== ''
-  const isPast = range.found !== undefined
-  const onlyHits = isSearch && (wantsOnlyHits || isPast)
+  const isHistorySearch = range.search !== undefined
+  const onlyHits = isSearch && (wantsOnlyHits || isHistorySearch)
   const filter = useMemo<LogFilter>(
     () => ({ hits: found.hits, onlyHits, levels, hidden, foldTraces: display.fold, opened, span }),
     [found.hits, onlyHits, levels, hidden, display.fold, opened, span],
   )
-  const [growing] = useState(() => new GrowingView())
-  const view = useMemo(() => growing.of(lines, filter), [growing, lines, filter])
+  const [incremental] = useState(() => new IncrementalView())
+  const view = useMemo(() => incremental.update(lines, filter), [incremental, lines, filter])
   const isAtEnd = following && span === null
   const isTail = isAtEnd && isFlood
-  const rows = useMemo(() => (isTail ? view.rows.slice(-tailRows) : view.rows), [isTail, view])
+  const rows = useMemo(() => (isTail ? view.rows.slice(-MAX_TAIL_ROWS) : view.rows), [isTail, view])
   const hits = useMemo(() => view.hits.map((index) => view.rows[index]?.line.key), [view])
   const hitAt = hit === null ? -1 : hits.indexOf(hit)
   const targetServices = useMemo(
-    () => services.filter(isIn(target, tasksByNode)),
+    () => services.filter(belongsToTarget(target, tasksByNode)),
     [services, tasksByNode, target],
   )
   const columns = useColumns(
@@ -102,15 +102,15 @@ export function LogsPane({ target }: LogsPaneProps) {
     lines,
   )
   const isHit = useMemo(
-    () => (isSearch ? (line: ShownLine) => filter.hits.has(line.key) : null),
+    () => (isSearch ? (line: DisplayLine) => filter.hits.has(line.key) : null),
     [isSearch, filter],
   )
   const tasksById = useMemo(() => {
-    const present = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
-    return new Map([...stream.tasks, ...present.map((task) => [task.id, task] as const)])
+    const currentTasks = targetServices.flatMap(({ id }) => tasksByService.get(id) ?? [])
+    return new Map([...stream.tasks, ...currentTasks.map((task) => [task.id, task] as const)])
   }, [stream.tasks, targetServices, tasksByService])
   // Not memoized, because the buffer's counts change between renders.
-  const legend = isTogether
+  const legend = isMultiService
     ? serviceItems(stream.buffer, targetServices)
     : target.kind === 'node'
       ? taskItems(
@@ -120,7 +120,7 @@ export function LogsPane({ target }: LogsPaneProps) {
           (name) => name,
         )
       : taskItems(stream.buffer, tasksById, (id) => nodesById.get(id)?.hostname)
-  const colours = new Map(legend.map((item) => [item.id, item.colour]))
+  const colors = new Map(legend.map((item) => [item.id, item.color]))
   const isOneStack = new Set(targetServices.map((service) => service.stack)).size <= 1
   const taskName = (id: string) => {
     const name = tasksById.get(id)?.name
@@ -141,7 +141,7 @@ export function LogsPane({ target }: LogsPaneProps) {
     if (next === undefined) return
     setFollowing(false)
     setHit(next)
-    setPlace({ key: next })
+    setScrollTarget({ key: next })
   }
   const follow = (on: boolean) => {
     if (on) {
@@ -151,24 +151,24 @@ export function LogsPane({ target }: LogsPaneProps) {
     }
     setFollowing(on)
   }
-  const searchPast = (next: LogSearch, since: string | null) => {
-    if (faultOf(next) !== null) return
+  const searchHistory = (next: LogSearch, since: string | null) => {
+    if (findPatternError(next) !== null) return
     setRange(
       next.text === ''
-        ? usualRange
-        : { tail: 'all', since, found: { holds: heldTexts(next), matchCase: next.matchCase } },
+        ? defaultRange
+        : { tail: 'all', since, search: { holds: getRequiredLiterals(next), matchCase: next.matchCase } },
     )
     follow(true)
   }
-  const searchPastSoon = useDebouncedCallback(searchPast, 600)
+  const debouncedSearchHistory = useDebouncedCallback(searchHistory, 600)
   const showAll = () => {
-    setLevels(nothing)
-    setHidden(nothing)
+    setLevels(EMPTY_SET)
+    setHidden(EMPTY_SET)
     setSpan(null)
     setOnlyHits(false)
   }
   const isEmpty = lines.length === 0
-  const isFiltered = levels.size > 0 || hidden.size > 0 || span !== null || (onlyHits && !isPast)
+  const isFiltered = levels.size > 0 || hidden.size > 0 || span !== null || (onlyHits && !isHistorySearch)
   const { late, dropped } = stream.buffer
   const notes = [
     ...stream.notes,
@@ -187,11 +187,11 @@ export function LogsPane({ target }: LogsPaneProps) {
         onSearch={(next) => {
           setSearch(next)
           setHit(null)
-          if (isPast) searchPastSoon(next, range.since)
+          if (isHistorySearch) debouncedSearchHistory(next, range.since)
         }}
-        onSearchPast={(since) => searchPast(search, since)}
+        onSearchHistory={(since) => searchHistory(search, since)}
         isSearching={found.state === 'searching'}
-        isFaulty={found.fault !== null}
+        isInvalid={found.patternError !== null}
         onlyHits={wantsOnlyHits}
         onOnlyHits={setOnlyHits}
         hits={hits.length}
@@ -210,25 +210,25 @@ export function LogsPane({ target }: LogsPaneProps) {
         following={following}
         ended={stream.state === 'ended'}
         onFollow={follow}
-        onLines={() => pane.current?.querySelector<HTMLElement>('[data-log-lines]')?.focus()}
-        onDownload={() => download(targetName ?? 'log', logText(lines, filter, taskName))}
+        onFocusLines={() => pane.current?.querySelector<HTMLElement>('[data-log-lines]')?.focus()}
+        onDownload={() => download(targetName ?? 'log', formatLogDownload(lines, filter, taskName))}
       />
-      {found.fault !== null && <Fault pattern={search.text} fault={found.fault} />}
+      {found.patternError !== null && <PatternErrorNotice pattern={search.text} error={found.patternError} />}
       {found.state === 'stopped' && (
         <div className={classes.strip} role="alert">
           Search stopped: this pattern took too long on some lines. Simplify it.
         </div>
       )}
-      {isPast && (
+      {isHistorySearch && (
         <div className={classes.strip} role="status">
           {stream.state === 'reading'
             ? 'Searching the logs on the nodes…'
-            : `Matching lines from ${range.since === null ? 'all available logs' : `the ${pastLabel(range.since)}`}.`}
+            : `Matching lines from ${range.since === null ? 'all available logs' : `the ${formatHistoryRange(range.since)}`}.`}
           <Button
             size="xs"
             variant="subtle"
             onClick={() => {
-              setRange(usualRange)
+              setRange(defaultRange)
               follow(true)
             }}
           >
@@ -250,8 +250,8 @@ export function LogsPane({ target }: LogsPaneProps) {
       {stream.buffer.lines.length === 0 && (stream.state === 'live' || stream.state === 'ended') && (
         <NoLines
           stream={stream}
-          name={isTogether && targetServices.length > 1 ? 'these services' : (targetName ?? 'this task')}
-          isPast={isPast}
+          name={isMultiService && targetServices.length > 1 ? 'these services' : (targetName ?? 'this task')}
+          isHistorySearch={isHistorySearch}
           isRange={range.since !== null}
           onAll={() => setRange(allLines)}
         />
@@ -260,7 +260,7 @@ export function LogsPane({ target }: LogsPaneProps) {
         <div className={classes.body}>
           {(target.kind !== 'task' || columns.all.length > 0) && (
             <LogLegend
-              title={isTogether ? 'Services' : 'Tasks'}
+              title={isMultiService ? 'Services' : 'Tasks'}
               columns={columns}
               items={legend}
               hidden={hidden}
@@ -282,7 +282,7 @@ export function LogsPane({ target }: LogsPaneProps) {
               onMoment={(ms) => {
                 setSpan(null)
                 setMoment(ms)
-                setPlace({ ms })
+                setScrollTarget({ ms })
                 setFollowing(false)
               }}
             />
@@ -308,17 +308,17 @@ export function LogsPane({ target }: LogsPaneProps) {
                 setSearch(noSearch)
                 setFollowing(false)
                 setSpan({ from: ms - 15_000, to: ms + 15_000 })
-                setPlace({ ms })
+                setScrollTarget({ ms })
               }}
               hits={filter.hits}
               current={hit}
-              place={place}
+              scrollTarget={scrollTarget}
               following={isAtEnd}
               wrap={display.wrap}
               stamps={display.stamps}
               taskName={taskName}
-              colourOf={(line) =>
-                colours.get(isTogether ? line.serviceId : line.taskId) ?? 'var(--sd-line-strong)'
+              colorOf={(line) =>
+                colors.get(isMultiService ? line.serviceId : line.taskId) ?? 'var(--sd-line-strong)'
               }
               onOpenTrace={(row) => setOpened((now) => new Set([...now, traceHead(view.rows, row)]))}
               onAtEnd={(atEnd) => {
@@ -343,13 +343,13 @@ export function LogsPane({ target }: LogsPaneProps) {
   )
 }
 
-interface FaultProps {
+interface PatternErrorNoticeProps {
   readonly pattern: string
-  readonly fault: PatternFault
+  readonly error: PatternError
 }
 
 /** The matches of the last valid pattern stay visible. */
-function Fault({ pattern, fault: { reason, at } }: FaultProps) {
+function PatternErrorNotice({ pattern, error: { reason, at } }: PatternErrorNoticeProps) {
   return (
     <div className={classes.strip} role="status">
       {reason}
@@ -362,7 +362,7 @@ function Fault({ pattern, fault: { reason, at } }: FaultProps) {
   )
 }
 
-const isIn =
+const belongsToTarget =
   (target: LogTarget, tasksByNode: ReadonlyMap<string, readonly Task[]>) =>
   (service: Service): boolean => {
     if (target.kind === 'stack') return service.stack === target.id
@@ -371,59 +371,59 @@ const isIn =
     return target.kind === 'services' ? target.ids.includes(service.id) : service.id === target.id
   }
 
-const displayChoice = z.object({ wrap: z.boolean(), stamps: z.boolean(), fold: z.boolean() })
-const firstDisplay: LogDisplay = { wrap: false, stamps: true, fold: true }
+const displaySchema = z.object({ wrap: z.boolean(), stamps: z.boolean(), fold: z.boolean() })
+const DEFAULT_DISPLAY: LogDisplay = { wrap: false, stamps: true, fold: true }
 
 /** Display options, saved locally and shared by all logs. */
 const useDisplay = () =>
   useLocalStorage<LogDisplay>({
     key: 'swarmdeck.logs',
-    defaultValue: firstDisplay,
+    defaultValue: DEFAULT_DISPLAY,
     getInitialValueInEffect: false,
     deserialize: (text) => {
       try {
-        return displayChoice.parse(JSON.parse(text ?? ''))
+        return displaySchema.parse(JSON.parse(text ?? ''))
       } catch {
-        return firstDisplay
+        return DEFAULT_DISPLAY
       }
     },
   })
 
-const columnChoice = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
+const columnChoiceSchema = z.object({ isOn: z.boolean(), chosen: z.array(z.string()).readonly() })
 
 /** The column selection is saved per subject: a stack, a standalone service or a node. */
-function useColumns(subject: string, lines: readonly ShownLine[]) {
-  const [growing] = useState(() => new GrowingColumns())
-  const { all, isUsual, first } = useMemo(() => growing.of(lines), [growing, lines])
-  const [own, setOwn] = useLocalStorage<z.infer<typeof columnChoice> | null>({
+function useColumns(subject: string, lines: readonly DisplayLine[]) {
+  const [incremental] = useState(() => new IncrementalColumns())
+  const { all, isStructured, first } = useMemo(() => incremental.update(lines), [incremental, lines])
+  const [saved, setSaved] = useLocalStorage<z.infer<typeof columnChoiceSchema> | null>({
     key: `swarmdeck.logColumns.${subject}`,
     defaultValue: null,
     getInitialValueInEffect: false,
     deserialize: (text) => {
       try {
-        return columnChoice.parse(JSON.parse(text ?? ''))
+        return columnChoiceSchema.parse(JSON.parse(text ?? ''))
       } catch {
         return null
       }
     },
   })
-  const { isOn, chosen } = own ?? { isOn: isUsual, chosen: first }
+  const { isOn, chosen } = saved ?? { isOn: isStructured, chosen: first }
   const shown = useMemo(
     () => (isOn && all.length > 0 ? all.filter(({ name }) => chosen.includes(name)) : null),
     [isOn, all, chosen],
   )
-  return { all, isOn, chosen, shown, onChange: setOwn }
+  return { all, isOn, chosen, shown, onChange: setSaved }
 }
 
 interface NoLinesProps {
   readonly stream: LogStream
   readonly name: string
-  readonly isPast: boolean
+  readonly isHistorySearch: boolean
   readonly isRange: boolean
   readonly onAll: () => void
 }
 
-function NoLines({ stream, name, isPast, isRange, onAll }: NoLinesProps) {
+function NoLines({ stream, name, isHistorySearch, isRange, onAll }: NoLinesProps) {
   const [unreadable] = stream.unreadable
   if (unreadable !== undefined) {
     return (
@@ -435,7 +435,7 @@ function NoLines({ stream, name, isPast, isRange, onAll }: NoLinesProps) {
       </EmptyState>
     )
   }
-  if (isPast)
+  if (isHistorySearch)
     return (
       <EmptyState title="No matching lines">
         Nothing was found in this time range. Logs of removed containers are no longer available.
@@ -476,7 +476,7 @@ function filterText(
   const parts = [
     ...(onlyHits ? ['only matching lines'] : []),
     ...(names.length === 0 ? [] : [`only ${formatList(names)}`]),
-    ...(span === null ? [] : [`${spanTime(span.from, Date.now())} to ${spanTime(span.to, span.from)}`]),
+    ...(span === null ? [] : [`${formatSpanTime(span.from, Date.now())} to ${formatSpanTime(span.to, span.from)}`]),
   ]
   return `${formatCount(shown)} of ${formatPlural(all, 'line')}${parts.length === 0 ? '' : `: ${parts.join(', ')}`}`
 }
@@ -497,4 +497,4 @@ function traceHead(
 }
 
 const download = (name: string, text: string): void =>
-  saveFile(new Blob([text], { type: 'text/plain;charset=utf-8' }), `${name}-${fileTime(Date.now())}.log`)
+  saveFile(new Blob([text], { type: 'text/plain;charset=utf-8' }), `${name}-${formatFileTime(Date.now())}.log`)

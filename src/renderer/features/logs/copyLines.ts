@@ -2,16 +2,16 @@
 // between the ends of the selection come from the data rather than the DOM.
 
 /** @param cells returns the full text of a row's cells, in display order */
-export function copiedText(
+export function getClipboardText(
   selection: Range,
-  all: Element,
+  container: Element,
   count: number,
   cells: (index: number) => readonly string[],
 ): string {
   const first = rowAt(selection.startContainer)
   const last = rowAt(selection.endContainer)
   const from = first === null ? 0 : indexOf(first)
-  const to = last === null || !all.contains(last) ? count - 1 : indexOf(last)
+  const to = last === null || !container.contains(last) ? count - 1 : indexOf(last)
   const lines: string[] = []
   for (let index = from; index <= to; index++) {
     const row = index === from ? first : index === to ? last : null
@@ -30,11 +30,11 @@ export const rowAt = (node: Node | null): HTMLElement | null =>
 
 export const indexOf = (row: HTMLElement): number => Number(row.dataset['index'])
 
-function selectedCells(selection: Range, row: Element, whole: readonly string[]): readonly string[] {
+function selectedCells(selection: Range, row: Element, fullTexts: readonly string[]): readonly string[] {
   return [...row.querySelectorAll('[data-cell]')].map((cell, index) => {
     const part = selectedText(selection, cell)
     // A truncated line is copied in full.
-    return part === cell.textContent ? (whole[index] ?? part) : part
+    return part === cell.textContent ? (fullTexts[index] ?? part) : part
   })
 }
 

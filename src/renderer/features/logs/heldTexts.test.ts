@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { heldTexts } from './heldTexts.ts'
+import { getRequiredLiterals } from './heldTexts.ts'
 
 it.each([
   ['pays?.*(timeout|timed out|refused)', ['timeout', 'timed out', 'refused']],
@@ -12,11 +12,11 @@ it.each([
   ['(?:x|)y*', []],
   ['.*', []],
 ])('a line that matches /%s/ contains one of %j', (text, texts) => {
-  expect(heldTexts({ text, isRegex: true, matchCase: true })).toEqual(texts)
+  expect(getRequiredLiterals({ text, isRegex: true, matchCase: true })).toEqual(texts)
 })
 
 it('omits non-ASCII characters from a case-insensitive search', () => {
-  expect(heldTexts({ text: 'Zähler läuft', isRegex: false, matchCase: false })).toEqual(['hler l'])
-  expect(heldTexts({ text: 'Zähler', isRegex: false, matchCase: true })).toEqual(['Zähler'])
-  expect(heldTexts({ text: 'é', isRegex: false, matchCase: false })).toEqual([])
+  expect(getRequiredLiterals({ text: 'Zähler läuft', isRegex: false, matchCase: false })).toEqual(['hler l'])
+  expect(getRequiredLiterals({ text: 'Zähler', isRegex: false, matchCase: true })).toEqual(['Zähler'])
+  expect(getRequiredLiterals({ text: 'é', isRegex: false, matchCase: false })).toEqual([])
 })

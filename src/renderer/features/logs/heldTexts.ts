@@ -3,33 +3,33 @@ import { RegExpParser, type AST } from '@eslint-community/regexpp'
 import type { LogSearch } from './searchHits.ts'
 
 /** With more literals, filtering on the node is slower than downloading the lines. */
-const most = 20
+const MAX_LITERALS = 20
 
 /** Every matching line contains at least one of these. Empty if no prefilter is possible. */
-export function heldTexts({ text, isRegex, matchCase }: LogSearch): readonly string[] {
-  if (!isRegex) return bestOf([plainPart(text, matchCase)]) ?? []
+export function getRequiredLiterals({ text, isRegex, matchCase }: LogSearch): readonly string[] {
+  if (!isRegex) return usableOrNull([toSearchableLiteral(text, matchCase)]) ?? []
   const pattern = new RegExpParser().parsePattern(text, 0, text.length)
-  const texts = ofAny(pattern.alternatives, matchCase)
-  return texts === null || texts.length > most ? [] : [...new Set(texts)]
+  const texts = fromAlternatives(pattern.alternatives, matchCase)
+  return texts === null || texts.length > MAX_LITERALS ? [] : [...new Set(texts)]
 }
 
 /** Case-insensitive grep on the nodes only works for ASCII, so this keeps the longest ASCII run. */
-function plainPart(text: string, matchCase: boolean): string {
+function toSearchableLiteral(text: string, matchCase: boolean): string {
   if (matchCase) return text
   const parts = text.split(/[^\x20-\x7e]+/)
   return parts.reduce((longest, part) => (part.length > longest.length ? part : longest), '')
 }
 
-function ofAny(alternatives: readonly AST.Alternative[], matchCase: boolean): readonly string[] | null {
-  const all = alternatives.map((each) => ofAlternative(each, matchCase))
+function fromAlternatives(alternatives: readonly AST.Alternative[], matchCase: boolean): readonly string[] | null {
+  const all = alternatives.map((each) => fromAlternative(each, matchCase))
   return all.includes(null) ? null : all.flatMap((each) => each ?? [])
 }
 
-function ofAlternative({ elements }: AST.Alternative, matchCase: boolean): readonly string[] | null {
+function fromAlternative({ elements }: AST.Alternative, matchCase: boolean): readonly string[] | null {
   const choices: (readonly string[] | null)[] = []
   let run = ''
   const endRun = () => {
-    choices.push([plainPart(run, matchCase)])
+    choices.push([toSearchableLiteral(run, matchCase)])
     run = ''
   }
   for (const element of elements) {
@@ -37,27 +37,27 @@ function ofAlternative({ elements }: AST.Alternative, matchCase: boolean): reado
     // Assertions have zero width, so they do not end a run of characters.
     else if (element.type !== 'Assertion') {
       endRun()
-      choices.push(ofElement(element, matchCase))
+      choices.push(fromElement(element, matchCase))
     }
   }
   endRun()
-  return choices.reduce(better, null)
+  return choices.reduce(pickMoreSelective, null)
 }
 
-function ofElement(element: AST.Element, matchCase: boolean): readonly string[] | null {
+function fromElement(element: AST.Element, matchCase: boolean): readonly string[] | null {
   if (element.type === 'Group' || element.type === 'CapturingGroup')
-    return ofAny(element.alternatives, matchCase)
-  if (element.type === 'Quantifier' && element.min > 0) return ofElement(element.element, matchCase)
-  if (element.type === 'Character') return [plainPart(String.fromCodePoint(element.value), matchCase)]
+    return fromAlternatives(element.alternatives, matchCase)
+  if (element.type === 'Quantifier' && element.min > 0) return fromElement(element.element, matchCase)
+  if (element.type === 'Character') return [toSearchableLiteral(String.fromCodePoint(element.value), matchCase)]
   return null
 }
 
 /** Prefers the set whose shortest literal is longer, because it filters out more lines. */
-function better(a: readonly string[] | null, b: readonly string[] | null): readonly string[] | null {
+function pickMoreSelective(a: readonly string[] | null, b: readonly string[] | null): readonly string[] | null {
   const shortest = (texts: readonly string[] | null): number =>
     texts === null ? 0 : Math.min(...texts.map((text) => text.length))
-  return bestOf(shortest(b) > shortest(a) ? b : a)
+  return usableOrNull(shortest(b) > shortest(a) ? b : a)
 }
 
-const bestOf = (texts: readonly string[] | null): readonly string[] | null =>
+const usableOrNull = (texts: readonly string[] | null): readonly string[] | null =>
   texts === null || texts.includes('') ? null : texts

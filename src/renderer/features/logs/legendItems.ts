@@ -15,10 +15,10 @@ export interface LegendItem {
   readonly lines: number
   readonly ended: boolean
   /** A CSS color. */
-  readonly colour: string
+  readonly color: string
 }
 
-const colourOf = (index: number): string => `var(--sd-chart-${(index % 6) + 1})`
+const colorOf = (index: number): string => `var(--sd-chart-${(index % 6) + 1})`
 
 const endedPhases: ReadonlySet<Task['phase']> = new Set(['failed', 'complete', 'ended'])
 
@@ -41,7 +41,7 @@ export function taskItems(
       note: nodeId === null ? '' : (hostname(nodeId) ?? shortId(nodeId)),
       lines: buffer.byTask.get(id) ?? 0,
       ended: task === undefined || endedPhases.has(task.phase),
-      colour: colourOf(index),
+      colour: colorOf(index),
     }
   })
 }
@@ -58,7 +58,7 @@ export function serviceItems(buffer: LogBuffer, services: readonly Service[]): r
       ended: false,
     })),
     ...removed.map((id) => ({ id, name: shortId(id), note: 'removed', ended: true })),
-  ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, colour: colourOf(index) }))
+  ].map((item, index) => ({ ...item, lines: buffer.byService.get(item.id) ?? 0, colour: colorOf(index) }))
 }
 
 /** Shortens `shop_api.3` to `api.3`, for pages whose title already names the stack. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { columnsOf, fieldsOf, firstColumns } from './lineFields.ts'
+import { detectColumns, fieldsOf, pickDefaultColumns } from './lineFields.ts'
 import { LogBuffer } from './logBuffer.ts'
 
 function linesOf(texts: readonly string[]) {
@@ -63,13 +63,13 @@ it('sorts columns by frequency and defaults to those whose values vary', () => {
       }),
     ),
   ])
-  const { all, isUsual } = columnsOf(lines)
-  expect(isUsual).toBe(true)
+  const { all, isStructured } = detectColumns(lines)
+  expect(isStructured).toBe(true)
   expect(all.map(({ name, note }) => [name, note])).toEqual([
     ['ms', '0 to 4,500'],
     ['release', '1.0'],
     ['status', '200 to 502'],
     ['job', '1'],
   ])
-  expect(firstColumns(all)).toEqual(['ms', 'status'])
+  expect(pickDefaultColumns(all)).toEqual(['ms', 'status'])
 })

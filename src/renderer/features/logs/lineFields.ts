@@ -1,5 +1,5 @@
 // Parses structured log lines (JSON or logfmt) into a message and fields that can be shown as columns.
-import type { ShownLine } from './logBuffer.ts'
+import type { DisplayLine } from './logBuffer.ts'
 
 export interface LineFields {
   /** Null if the line has no message field. */
@@ -32,49 +32,49 @@ const shownElsewhere = new Set(
   ),
 )
 /** Columns are detected from this many recent lines. */
-const looksAt = 500
-const mostColumns = 20
-const mostFields = 200
-const widest = 26
-const byItself = 4
+const SAMPLE_LINES = 500
+const MAX_COLUMNS = 20
+const MAX_FIELDS = 200
+const MAX_WIDTH_CHARS = 26
+const MAX_DEFAULT_COLUMNS = 4
 
-const read = new WeakMap<ShownLine, LineFields | null>()
+const fieldCache = new WeakMap<DisplayLine, LineFields | null>()
 
 /** Null for a line that is plain text. */
-export function fieldsOf(line: ShownLine): LineFields | null {
-  const known = read.get(line)
-  if (known !== undefined) return known
+export function fieldsOf(line: DisplayLine): LineFields | null {
+  const cached = fieldCache.get(line)
+  if (cached !== undefined) return cached
   const fields = parse(line)
-  read.set(line, fields)
+  fieldCache.set(line, fields)
   return fields
 }
 
-const sayings = new WeakMap<ShownLine, string>()
+const signatureCache = new WeakMap<DisplayLine, string>()
 
 /** Identifies repeats of an error or warning, ignoring varying fields such as the time. Null for other levels. */
-export function sayingOf(line: ShownLine): string | null {
-  if (!isTrouble(line)) return null
-  const known = sayings.get(line)
-  if (known !== undefined) return known
+export function getErrorSignature(line: DisplayLine): string | null {
+  if (!isErrorOrWarning(line)) return null
+  const cached = signatureCache.get(line)
+  if (cached !== undefined) return cached
   // Bypasses the field cache, which would be too large for 200,000 lines.
   const fields = parse(line)
-  const saying =
+  const signature =
     fields === null || fields.message === null ? line.text : `${fields.message}\n${fields.cause ?? ''}`
-  sayings.set(line, saying)
-  return saying
+  signatureCache.set(line, signature)
+  return signature
 }
 
-const isTrouble = ({ level }: Pick<ShownLine, 'level'>): boolean => level === 'error' || level === 'warn'
+const isErrorOrWarning = ({ level }: Pick<DisplayLine, 'level'>): boolean => level === 'error' || level === 'warn'
 
-function parse(line: ShownLine): LineFields | null {
+function parse(line: DisplayLine): LineFields | null {
   const { text, cut } = line
   if (cut) return null
-  const all = text.startsWith('{') ? fromJson(text) : fromPairs(text)
+  const all = text.startsWith('{') ? fromJson(text) : fromLogfmt(text)
   if (all === null || all.size === 0) return null
   const named = messageNames.find((name) => all.has(name))
   const fields = new Map([...all].filter(([name]) => !shownElsewhere.has(name.toLowerCase())))
   const message = named === undefined ? null : (all.get(named) ?? null)
-  const cause = isTrouble(line)
+  const cause = isErrorOrWarning(line)
     ? causeNames.map((name) => all.get(name)).find((value) => value !== undefined && value !== '')
     : undefined
   return { message, cause: cause === undefined || message?.includes(cause) ? null : cause, fields }
@@ -91,7 +91,7 @@ function fromJson(text: string): Map<string, string> | null {
 }
 
 function flatten(value: unknown, name: string, into: Map<string, string>): void {
-  if (into.size >= mostFields) return
+  if (into.size >= MAX_FIELDS) return
   if (value === null || typeof value !== 'object' || Array.isArray(value)) {
     into.set(name, typeof value === 'string' ? value : JSON.stringify(value))
     return
@@ -102,13 +102,13 @@ function flatten(value: unknown, name: string, into: Map<string, string>): void 
 const pair = /([A-Za-z_][\w.-]*)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?:\s+|$)/y
 
 /** Parses logfmt, such as `level=info msg="Configuration loaded"`. The whole line must be in that format. */
-function fromPairs(text: string): Map<string, string> | null {
+function fromLogfmt(text: string): Map<string, string> | null {
   const fields = new Map<string, string>()
   const end = text.trimEnd().length
   pair.lastIndex = 0
   while (pair.lastIndex < end) {
     const [, name, value] = pair.exec(text) ?? []
-    if (name === undefined || value === undefined || fields.size >= mostFields) return null
+    if (name === undefined || value === undefined || fields.size >= MAX_FIELDS) return null
     fields.set(name, value.startsWith('"') ? unquoted(value) : value)
   }
   return fields.size < 2 ? null : fields
@@ -126,14 +126,14 @@ export interface LogColumns {
   /** Sorted by frequency, most common first. */
   readonly all: readonly LogColumn[]
   /** Whether most lines have fields. Columns are then enabled by default. */
-  readonly isUsual: boolean
+  readonly isStructured: boolean
 }
 
-export function columnsOf(lines: readonly ShownLine[]): LogColumns {
+export function detectColumns(lines: readonly DisplayLine[]): LogColumns {
   const values = new Map<string, Map<string, number>>()
   let counted = 0
   let withFields = 0
-  for (let index = lines.length - 1; index >= 0 && counted < looksAt; index--) {
+  for (let index = lines.length - 1; index >= 0 && counted < SAMPLE_LINES; index--) {
     const line = lines[index]
     // Stack frames belong to the preceding line.
     if (line === undefined || line.frame) continue
@@ -142,9 +142,9 @@ export function columnsOf(lines: readonly ShownLine[]): LogColumns {
     if (fields === null) continue
     withFields += 1
     for (const [name, value] of fields.fields) {
-      const ofName = values.get(name) ?? new Map<string, number>()
-      ofName.set(value, (ofName.get(value) ?? 0) + 1)
-      values.set(name, ofName)
+      const counts = values.get(name) ?? new Map<string, number>()
+      counts.set(value, (counts.get(value) ?? 0) + 1)
+      values.set(name, counts)
     }
   }
   const linesWith = (name: string): number =>
@@ -152,10 +152,10 @@ export function columnsOf(lines: readonly ShownLine[]): LogColumns {
   const names = [...values.keys()]
     .map((name) => ({ name, lines: linesWith(name) }))
     .sort((a, b) => b.lines - a.lines || a.name.localeCompare(b.name, 'en'))
-    .slice(0, mostColumns)
+    .slice(0, MAX_COLUMNS)
   return {
     all: names.map(({ name }) => column(name, [...(values.get(name)?.keys() ?? [])])),
-    isUsual: withFields * 2 > counted,
+    isStructured: withFields * 2 > counted,
   }
 }
 
@@ -164,14 +164,14 @@ function column(name: string, values: readonly string[]): LogColumn {
   const longest = Math.max(name.length, ...values.map((value) => value.length))
   return {
     name,
-    note: noteOf(values, isNumeric),
+    note: summarizeValues(values, isNumeric),
     distinct: values.length,
     isNumeric,
-    width: Math.min(widest, longest),
+    width: Math.min(MAX_WIDTH_CHARS, longest),
   }
 }
 
-function noteOf(values: readonly string[], isNumeric: boolean): string {
+function summarizeValues(values: readonly string[], isNumeric: boolean): string {
   if (values.length <= 3) return values.join(', ')
   if (!isNumeric) return `${values.length} values`
   const numbers = values.map(Number)
@@ -180,31 +180,31 @@ function noteOf(values: readonly string[], isNumeric: boolean): string {
 }
 
 /** Picks narrow columns whose values vary. */
-export const firstColumns = (all: readonly LogColumn[]): readonly string[] =>
+export const pickDefaultColumns = (all: readonly LogColumn[]): readonly string[] =>
   all
-    .filter(({ distinct, width }) => width < widest && distinct > 1)
-    .slice(0, byItself)
+    .filter(({ distinct, width }) => width < MAX_WIDTH_CHARS && distinct > 1)
+    .slice(0, MAX_DEFAULT_COLUMNS)
     .map(({ name }) => name)
 
 /** Keeps the layout stable as the log grows: columns never move or shrink. */
-export class GrowingColumns {
-  #first: readonly string[] | null = null
-  #isUsual = false
+export class IncrementalColumns {
+  #defaults: readonly string[] | null = null
+  #isStructured = false
   #known = new Map<string, LogColumn>()
 
-  of(lines: readonly ShownLine[]): LogColumns & { readonly first: readonly string[] } {
-    const now = columnsOf(lines)
+  update(lines: readonly DisplayLine[]): LogColumns & { readonly first: readonly string[] } {
+    const detected = detectColumns(lines)
     if (lines.length === 0) {
-      this.#first = null
+      this.#defaults = null
       this.#known = new Map()
-    } else if (this.#first === null && now.all.length > 0) {
-      this.#first = firstColumns(now.all)
-      this.#isUsual = now.isUsual
+    } else if (this.#defaults === null && detected.all.length > 0) {
+      this.#defaults = pickDefaultColumns(detected.all)
+      this.#isStructured = detected.isStructured
     }
-    for (const each of now.all) {
+    for (const each of detected.all) {
       const before = this.#known.get(each.name)
       this.#known.set(each.name, { ...each, width: Math.max(each.width, before?.width ?? 0) })
     }
-    return { all: [...this.#known.values()], isUsual: this.#isUsual, first: this.#first ?? [] }
+    return { all: [...this.#known.values()], isStructured: this.#isStructured, first: this.#defaults ?? [] }
   }
 }

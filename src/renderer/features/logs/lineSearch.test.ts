@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { LineSearch, patience, type Searcher } from './lineSearch.ts'
+import { LineSearch, REGEX_TIMEOUT_MS, type Searcher } from './lineSearch.ts'
 import { LogBuffer } from './logBuffer.ts'
-import { expressionOf, faultOf, findHits, type LogSearch } from './searchHits.ts'
+import { toRegExp, findPatternError, findHits, type LogSearch } from './searchHits.ts'
 
 const search = (text: string, options: Partial<LogSearch> = {}): LogSearch => ({
   text,
@@ -12,8 +12,8 @@ const search = (text: string, options: Partial<LogSearch> = {}): LogSearch => ({
 const regex = { isRegex: true }
 
 describe('findHits', () => {
-  const hits = (line: string, ...asked: Parameters<typeof search>) =>
-    findHits(expressionOf(search(...asked)), line)
+  const hits = (line: string, ...query: Parameters<typeof search>) =>
+    findHits(toRegExp(search(...query)), line)
 
   it('matches plain text literally', () => {
     expect(hits('a TimeOut b timeout', 'timeout')).toEqual([2, 9, 12, 19])
@@ -33,8 +33,8 @@ it.each([
   ['a)b', "Unmatched ')'", 0],
   ['*a', 'Nothing to repeat', 0],
 ])('reports the error and its position in the pattern %s', (text, reason, at) => {
-  expect(faultOf(search(text, regex))).toEqual({ reason, at })
-  expect(faultOf(search(text))).toBeNull()
+  expect(findPatternError(search(text, regex))).toEqual({ reason, at })
+  expect(findPatternError(search(text))).toBeNull()
 })
 
 describe('LineSearch', () => {
@@ -44,11 +44,11 @@ describe('LineSearch', () => {
   let ended = 0
   /** Responds on the next tick, except to a pattern with catastrophic backtracking. */
   const start = (): Searcher => ({
-    search({ search: asked, lines }, told) {
-      told('begun')
-      if (asked.text === '(a+)+$') return
-      const expression = expressionOf(asked)
-      setTimeout(() => told(lines.map((line) => findHits(expression, line))))
+    search({ search: query, lines }, onMessage) {
+      onMessage('begun')
+      if (query.text === '(a+)+$') return
+      const expression = toRegExp(query)
+      setTimeout(() => onMessage(lines.map((line) => findHits(expression, line))))
     },
     end: () => void (ended += 1),
   })
@@ -69,23 +69,23 @@ describe('LineSearch', () => {
   it('searches new lines and keeps the previous results until a new search finishes', () => {
     const buffer = new LogBuffer()
     const lines = new LineSearch(start)
-    const keys = () => [...lines.found.get().hits.keys()]
+    const keys = () => [...lines.results.get().hits.keys()]
     write(buffer, 'one', 'two', 'one more')
     const one = search('one')
-    lines.look(one, buffer.lines)
-    expect(lines.found.get().state).toBe('searching')
+    lines.update(one, buffer.lines)
+    expect(lines.results.get().state).toBe('searching')
     vi.runAllTimers()
     expect(keys()).toEqual([0, 2])
     write(buffer, 'none', 'other')
-    lines.look(one, buffer.lines)
+    lines.update(one, buffer.lines)
     vi.runAllTimers()
     expect(keys()).toEqual([0, 2, 3])
 
-    lines.look(search('two'), buffer.lines)
+    lines.update(search('two'), buffer.lines)
     expect(keys()).toEqual([0, 2, 3])
     vi.runAllTimers()
     expect(keys()).toEqual([1])
-    lines.look(null, buffer.lines)
+    lines.update(null, buffer.lines)
     expect(keys()).toEqual([])
   })
 
@@ -95,14 +95,14 @@ describe('LineSearch', () => {
     write(buffer, 'aaaa!')
     const endless = search('(a+)+$', regex)
     const before = ended
-    lines.look(endless, buffer.lines)
-    vi.advanceTimersByTime(patience)
-    expect(lines.found.get().state).toBe('stopped')
+    lines.update(endless, buffer.lines)
+    vi.advanceTimersByTime(REGEX_TIMEOUT_MS)
+    expect(lines.results.get().state).toBe('stopped')
     expect(ended).toBe(before + 1)
-    lines.look(endless, buffer.lines)
-    expect(lines.found.get().state).toBe('stopped')
-    lines.look(search('!'), buffer.lines)
+    lines.update(endless, buffer.lines)
+    expect(lines.results.get().state).toBe('stopped')
+    lines.update(search('!'), buffer.lines)
     vi.runAllTimers()
-    expect(lines.found.get()).toMatchObject({ state: 'done', hits: new Map([[0, [4, 5]]]) })
+    expect(lines.results.get()).toMatchObject({ state: 'done', hits: new Map([[0, [4, 5]]]) })
   })
 })

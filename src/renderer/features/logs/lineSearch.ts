@@ -1,11 +1,11 @@
 // Keeps search results up to date as a log grows. Lines are sent to a worker in batches, and the worker is terminated if
 // it does not respond in time.
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { ShownLine } from './logBuffer.ts'
+import type { DisplayLine } from './logBuffer.ts'
 import type { Hits, LogSearch } from './searchHits.ts'
-import type { SearchAnswer, SearchNews, SearchTask } from './searchWorker.ts'
+import type { SearchResponse, SearchMessage, SearchTask } from './searchWorker.ts'
 
-export interface Found {
+export interface SearchResults {
   /** Matches by line key. The previous results remain until a new search finishes. */
   readonly hits: ReadonlyMap<number, Hits>
   readonly state: 'searching' | 'done' | 'stopped'
@@ -13,122 +13,122 @@ export interface Found {
 
 export interface Searcher {
   /** Only one task may run at a time. */
-  search(task: SearchTask, told: (news: SearchNews) => void): void
+  search(task: SearchTask, onMessage: (message: SearchMessage) => void): void
   /** Also interrupts a running task. */
   end(): void
 }
 
 /** Applies per batch, from when the worker starts it. Plain text searches need no timeout. */
-export const patience = 2_000
-const mostLines = 5_000
-const mostCharacters = 1_000_000
+export const REGEX_TIMEOUT_MS = 2_000
+const BATCH_LINES = 5_000
+const BATCH_CHARS = 1_000_000
 
-const nothing: Found = { hits: new Map(), state: 'done' }
+const NO_RESULTS: SearchResults = { hits: new Map(), state: 'done' }
 
 export class LineSearch {
-  readonly #found = liveValue<Found>(nothing)
+  readonly #results = liveValue<SearchResults>(NO_RESULTS)
   readonly #startSearcher: () => Searcher
   #searcher: Searcher | null = null
   #isBusy = false
   #timer: ReturnType<typeof setTimeout> | undefined
   #search: LogSearch | null = null
   #hits = new Map<number, Hits>()
-  #waiting: ShownLine[] = []
+  #waiting: DisplayLine[] = []
   /** The highest queued key. Keys follow arrival order, so late lines are not skipped. */
-  #taken = -1
+  #lastQueuedKey = -1
 
   constructor(startSearcher: () => Searcher) {
     this.#startSearcher = startSearcher
   }
 
-  get found(): LiveValue<Found> {
-    return this.#found
+  get results(): LiveValue<SearchResults> {
+    return this.#results
   }
 
   /** Searches any new lines. @param search must be referentially stable; null clears the search */
-  look(search: LogSearch | null, lines: readonly ShownLine[]): void {
+  update(search: LogSearch | null, lines: readonly DisplayLine[]): void {
     if (search !== this.#search) {
       this.#search = search
-      this.#begin()
+      this.#reset()
     }
-    if (search === null || this.#found.get().state === 'stopped') return
-    let newest = this.#taken
+    if (search === null || this.#results.get().state === 'stopped') return
+    let newest = this.#lastQueuedKey
     for (const line of lines) {
-      if (line.key <= this.#taken) continue
+      if (line.key <= this.#lastQueuedKey) continue
       this.#waiting.push(line)
       newest = Math.max(newest, line.key)
     }
-    this.#taken = newest
-    this.#forget(lines)
+    this.#lastQueuedKey = newest
+    this.#prune(lines)
     if (!this.#isBusy) this.#next()
   }
 
   close(): void {
     this.#search = null
-    this.#begin()
-    this.#end()
+    this.#reset()
+    this.#terminateWorker()
   }
 
-  #begin(): void {
+  #reset(): void {
     // The running task belongs to the previous search.
-    if (this.#isBusy) this.#end()
+    if (this.#isBusy) this.#terminateWorker()
     this.#hits = new Map()
     this.#waiting = []
-    this.#taken = -1
-    this.#found.set(this.#search === null ? nothing : { ...this.#found.get(), state: 'searching' })
+    this.#lastQueuedKey = -1
+    this.#results.set(this.#search === null ? NO_RESULTS : { ...this.#results.get(), state: 'searching' })
   }
 
   #next(): void {
-    const { lines, rest } = portion(this.#waiting)
+    const { lines, rest } = takeBatch(this.#waiting)
     this.#waiting = rest
     if (this.#search === null || lines.length === 0) {
-      if (this.#found.get().state === 'searching') this.#show()
+      if (this.#results.get().state === 'searching') this.#publish()
       return
     }
     this.#searcher ??= this.#startSearcher()
     this.#isBusy = true
     const task = { search: this.#search, lines: lines.map((line) => line.text) }
-    this.#searcher.search(task, (news) => {
-      if (news === 'begun') {
-        if (task.search.isRegex) this.#timer = setTimeout(() => this.#stop(), patience)
+    this.#searcher.search(task, (message) => {
+      if (message === 'begun') {
+        if (task.search.isRegex) this.#timer = setTimeout(() => this.#stop(), REGEX_TIMEOUT_MS)
         return
       }
       clearTimeout(this.#timer)
       this.#isBusy = false
-      this.#take(lines, news)
+      this.#addResults(lines, message)
       this.#next()
     })
   }
 
   #stop(): void {
-    this.#end()
+    this.#terminateWorker()
     this.#waiting = []
-    this.#found.set({ ...this.#found.get(), state: 'stopped' })
+    this.#results.set({ ...this.#results.get(), state: 'stopped' })
   }
 
-  #take(lines: readonly ShownLine[], answer: SearchAnswer): void {
+  #addResults(lines: readonly DisplayLine[], response: SearchResponse): void {
     let isNew = false
     for (const [index, line] of lines.entries()) {
-      const hits = answer[index]
+      const hits = response[index]
       if (hits === null || hits === undefined) continue
       this.#hits.set(line.key, hits)
       isNew = true
     }
-    if (isNew && this.#found.get().state === 'done') this.#show()
+    if (isNew && this.#results.get().state === 'done') this.#publish()
   }
 
-  #show(): void {
-    this.#found.set({ hits: new Map(this.#hits), state: 'done' })
+  #publish(): void {
+    this.#results.set({ hits: new Map(this.#hits), state: 'done' })
   }
 
   /** Removes matches for lines that the buffer has dropped. */
-  #forget(lines: readonly ShownLine[]): void {
+  #prune(lines: readonly DisplayLine[]): void {
     if (this.#hits.size <= lines.length * 1.5) return
     const kept = new Set(lines.map((line) => line.key))
     for (const key of this.#hits.keys()) if (!kept.has(key)) this.#hits.delete(key)
   }
 
-  #end(): void {
+  #terminateWorker(): void {
     clearTimeout(this.#timer)
     this.#isBusy = false
     this.#searcher?.end()
@@ -136,11 +136,11 @@ export class LineSearch {
   }
 }
 
-function portion(waiting: ShownLine[]): { readonly lines: ShownLine[]; readonly rest: ShownLine[] } {
+function takeBatch(waiting: DisplayLine[]): { readonly lines: DisplayLine[]; readonly rest: DisplayLine[] } {
   let characters = 0
   let count = 0
   for (const line of waiting) {
-    if (count > 0 && (count >= mostLines || characters + line.text.length > mostCharacters)) break
+    if (count > 0 && (count >= BATCH_LINES || characters + line.text.length > BATCH_CHARS)) break
     characters += line.text.length
     count += 1
   }

@@ -1,6 +1,6 @@
 // Computes the histogram above a log: line counts by time and level.
-import { firstIndex } from './firstIndex.ts'
-import type { ShownLine } from './logBuffer.ts'
+import { binarySearch } from './firstIndex.ts'
+import type { DisplayLine } from './logBuffer.ts'
 import { droppedSince } from './logView.ts'
 
 type Kind = 'error' | 'warn' | 'hit'
@@ -13,17 +13,17 @@ export interface HistogramBin {
   readonly counts: Readonly<Record<Kind | 'rest', number>>
 }
 
-type IsHit = ((line: ShownLine) => boolean) | null
+type IsHit = ((line: DisplayLine) => boolean) | null
 
 /** Processes only new lines while the search is unchanged. */
-export class GrowingHistogram {
-  #lines: readonly ShownLine[] = []
+export class IncrementalHistogram {
+  #lines: readonly DisplayLine[] = []
   #isHit: IsHit = null
   /** Prefix sums: the number of lines of each kind before each index, with a final entry for the total. */
-  #before: Record<Kind, number[]> = { error: [0], warn: [0], hit: [0] }
+  #prefixSums: Record<Kind, number[]> = { error: [0], warn: [0], hit: [0] }
 
   /** Divides the time between the first and last line into `bins` equal intervals. Empty if there are no lines. */
-  of(lines: readonly ShownLine[], bins: number, isHit: IsHit): readonly HistogramBin[] {
+  of(lines: readonly DisplayLine[], bins: number, isHit: IsHit): readonly HistogramBin[] {
     this.#count(lines, isHit)
     const first = lines[0]
     const last = lines.at(-1)
@@ -35,20 +35,20 @@ export class GrowingHistogram {
       const to =
         index === bins - 1
           ? lines.length
-          : firstIndex(from, lines.length, (line) => (lines[line]?.ms ?? 0) >= end)
-      const of = (kind: Kind): number => (this.#before[kind][to] ?? 0) - (this.#before[kind][from] ?? 0)
-      const counts = { error: of('error'), warn: of('warn'), hit: of('hit') }
+          : binarySearch(from, lines.length, (line) => (lines[line]?.ms ?? 0) >= end)
+      const countOf = (kind: Kind): number => (this.#prefixSums[kind][to] ?? 0) - (this.#prefixSums[kind][from] ?? 0)
+      const counts = { error: countOf('error'), warn: countOf('warn'), hit: countOf('hit') }
       const rest = to - from - counts.error - counts.warn - counts.hit
       from = to
       return { from: end - width, to: end, counts: { ...counts, rest } }
     })
   }
 
-  #count(lines: readonly ShownLine[], isHit: IsHit): void {
+  #count(lines: readonly DisplayLine[], isHit: IsHit): void {
     const dropped = isHit === this.#isHit ? droppedSince(this.#lines, lines) : null
-    if (dropped === null) this.#before = { error: [0], warn: [0], hit: [0] }
-    else if (dropped > 0) for (const kind of kinds) this.#before[kind].splice(0, dropped)
-    const { error, warn, hit } = this.#before
+    if (dropped === null) this.#prefixSums = { error: [0], warn: [0], hit: [0] }
+    else if (dropped > 0) for (const kind of kinds) this.#prefixSums[kind].splice(0, dropped)
+    const { error, warn, hit } = this.#prefixSums
     for (let index = error.length - 1; index < lines.length; index++) {
       const line = lines[index]
       const kind = line === undefined ? 'rest' : kindOf(line, isHit)
@@ -61,7 +61,7 @@ export class GrowingHistogram {
   }
 }
 
-function kindOf(line: ShownLine, isHit: IsHit): Kind | 'rest' {
+function kindOf(line: DisplayLine, isHit: IsHit): Kind | 'rest' {
   if (isHit?.(line) === false) return 'rest'
   if (line.level === 'error' || line.level === 'warn') return line.level
   return isHit === null ? 'rest' : 'hit'

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { compareStamps, LogBuffer } from './logBuffer.ts'
+import { compareTimestamps, LogBuffer } from './logBuffer.ts'
 
 let seq = 0
 const line = (at: string, text: string, taskId = 't1') => ({
@@ -47,20 +47,20 @@ describe('a log buffer', () => {
 
   it('notifies subscribers once per batch', () => {
     const buffer = new LogBuffer()
-    const told = vi.fn()
-    const leave = buffer.subscribe(told)
+    const listener = vi.fn()
+    const unsubscribe = buffer.subscribe(listener)
     buffer.append([line('2026-01-01T00:00:01Z', 'a'), line('2026-01-01T00:00:02Z', 'b')])
-    expect(told).toHaveBeenCalledTimes(1)
-    leave()
+    expect(listener).toHaveBeenCalledTimes(1)
+    unsubscribe()
     buffer.clear()
-    expect(told).toHaveBeenCalledTimes(1)
+    expect(listener).toHaveBeenCalledTimes(1)
   })
 })
 
 describe('timestamps', () => {
   it('compare to the nanosecond regardless of precision', () => {
-    expect(compareStamps('2026-01-01T00:00:01.1Z', '2026-01-01T00:00:01.10Z')).toBe(0)
-    expect(compareStamps('2026-01-01T00:00:01.100000001Z', '2026-01-01T00:00:01.1Z')).toBe(1)
-    expect(compareStamps('2026-01-01T00:00:01Z', '2026-01-01T00:00:01.000000001Z')).toBe(-1)
+    expect(compareTimestamps('2026-01-01T00:00:01.1Z', '2026-01-01T00:00:01.10Z')).toBe(0)
+    expect(compareTimestamps('2026-01-01T00:00:01.100000001Z', '2026-01-01T00:00:01.1Z')).toBe(1)
+    expect(compareTimestamps('2026-01-01T00:00:01Z', '2026-01-01T00:00:01.000000001Z')).toBe(-1)
   })
 })

@@ -3,7 +3,7 @@ import type { LogLine } from '../../../shared/model/logLine.ts'
 import { isTraceFrame, logLevel, type LogLevel } from '../../../shared/text/logLevel.ts'
 import { terminalLine, type TerminalLine } from '../../../shared/text/terminalLine.ts'
 
-export interface ShownLine extends LogLine, Pick<TerminalLine, 'colours'> {
+export interface DisplayLine extends LogLine, Pick<TerminalLine, 'colours'> {
   /** A sequence number within the buffer. Used as the React key and to identify search matches. */
   readonly key: number
   readonly level: LogLevel
@@ -14,13 +14,13 @@ export interface ShownLine extends LogLine, Pick<TerminalLine, 'colours'> {
 }
 
 /** Limits memory use. The oldest lines are dropped first, and the UI reports how many. */
-export const keptLines = 200_000
+export const MAX_BUFFER_LINES = 200_000
 /** A second limit, for logs with very long lines. */
-const keptCharacters = 50_000_000
+const MAX_BUFFER_CHARS = 50_000_000
 
 /** Mutable and versioned, so that appending thousands of lines causes only one render. */
 export class LogBuffer {
-  readonly lines: ShownLine[] = []
+  readonly lines: DisplayLine[] = []
   readonly byTask = new Map<string, number>()
   readonly byService = new Map<string, number>()
   readonly byLevel = new Map<LogLevel, number>()
@@ -31,18 +31,18 @@ export class LogBuffer {
   version = 0
   private characters = 0
   private readonly listeners = new Set<() => void>()
-  private readonly kept: number
+  private readonly maxLines: number
   /** Interns IDs, because every incoming line has its own copies of the same few strings. */
   private readonly ids = new Map<string, string>()
   private nextKey = 0
 
-  constructor(kept: number = keptLines) {
-    this.kept = kept
+  constructor(maxLines: number = MAX_BUFFER_LINES) {
+    this.maxLines = maxLines
   }
 
   /** Out-of-order lines are inserted by timestamp. */
   append(lines: readonly LogLine[]): void {
-    for (const line of lines) this.place(line)
+    for (const line of lines) this.insert(line)
     this.trim()
     this.changed()
   }
@@ -63,17 +63,17 @@ export class LogBuffer {
     return () => this.listeners.delete(listener)
   }
 
-  private place(line: LogLine): void {
+  private insert(line: LogLine): void {
     const { text, colours } = terminalLine(line.text)
-    const shown: ShownLine = {
+    const shown: DisplayLine = {
       // Listing the fields is faster than a spread, which matters at 10,000 lines per second.
       seq: line.seq,
       at: line.at,
       stream: line.stream,
       cut: line.cut,
-      taskId: this.oneOf(line.taskId),
-      serviceId: this.oneOf(line.serviceId),
-      nodeId: this.oneOf(line.nodeId),
+      taskId: this.intern(line.taskId),
+      serviceId: this.intern(line.serviceId),
+      nodeId: this.intern(line.nodeId),
       text,
       colours,
       key: this.nextKey++,
@@ -94,7 +94,7 @@ export class LogBuffer {
     increase(this.byLevel, shown.level)
   }
 
-  private oneOf(id: string): string {
+  private intern(id: string): string {
     const known = this.ids.get(id)
     if (known === undefined) this.ids.set(id, id)
     return known ?? id
@@ -102,9 +102,9 @@ export class LogBuffer {
 
   private trim(): void {
     // Trim in steps of 2%. Removing one line per append would shift the whole array each time.
-    if (this.lines.length <= this.kept * 1.02 && this.characters <= keptCharacters * 1.02) return
+    if (this.lines.length <= this.maxLines * 1.02 && this.characters <= MAX_BUFFER_CHARS * 1.02) return
     let count = 0
-    while (this.lines.length - count > this.kept || this.characters > keptCharacters) {
+    while (this.lines.length - count > this.maxLines || this.characters > MAX_BUFFER_CHARS) {
       const line = this.lines[count]
       if (line === undefined) break
       count += 1
@@ -124,12 +124,12 @@ export class LogBuffer {
 }
 
 /** Compares timestamps as text, because `Date` would lose the nanoseconds. */
-function isAfter(earlier: ShownLine | undefined, later: ShownLine): boolean {
-  return earlier !== undefined && compareStamps(earlier.at, later.at) > 0
+function isAfter(earlier: DisplayLine | undefined, later: DisplayLine): boolean {
+  return earlier !== undefined && compareTimestamps(earlier.at, later.at) > 0
 }
 
 /** Compares two RFC 3339 UTC timestamps of any precision. */
-export function compareStamps(a: string, b: string): number {
+export function compareTimestamps(a: string, b: string): number {
   if (a.length === b.length) return a === b ? 0 : a < b ? -1 : 1
   const [secondsA = '', fractionA = ''] = a.replace(/Z$/, '').split('.')
   const [secondsB = '', fractionB = ''] = b.replace(/Z$/, '').split('.')

@@ -5,24 +5,24 @@ export interface LogRange {
   /** A duration before now, an ISO timestamp, or null for no time limit. */
   readonly since: string | null
   /** Set for a history search. The nodes return only lines that contain one of these strings, and following is off. */
-  readonly found?: { readonly holds: readonly string[]; readonly matchCase: boolean }
+  readonly search?: { readonly holds: readonly string[]; readonly matchCase: boolean }
 }
 
-export const firstRange: LogRange = { tail: 500, since: null }
+export const DEFAULT_RANGE: LogRange = { tail: 500, since: null }
 /** Combined logs are limited by time, because services log at very different rates. */
-export const firstRangeTogether: LogRange = { tail: 'all', since: '15m' }
+export const DEFAULT_COMBINED_RANGE: LogRange = { tail: 'all', since: '15m' }
 export const allLines: LogRange = { tail: 'all', since: null }
 
 export const rangePresets: readonly { readonly label: string; readonly range: LogRange }[] = [
-  { label: 'Last 500 lines', range: firstRange },
+  { label: 'Last 500 lines', range: DEFAULT_RANGE },
   { label: 'Last 5,000 lines', range: { tail: 5000, since: null } },
-  { label: 'Last 15 min', range: firstRangeTogether },
+  { label: 'Last 15 min', range: DEFAULT_COMBINED_RANGE },
   { label: 'Last hour', range: { tail: 'all', since: '1h' } },
   { label: 'Last 24 h', range: { tail: 'all', since: '24h' } },
   { label: 'Everything', range: allLines },
 ]
 
-export const searchedPasts: readonly { readonly label: string; readonly since: string | null }[] = [
+export const historySearchRanges: readonly { readonly label: string; readonly since: string | null }[] = [
   { label: 'Last hour', since: '1h' },
   { label: 'Last 24 h', since: '24h' },
   { label: 'Last 7 days', since: '168h' },
@@ -30,12 +30,12 @@ export const searchedPasts: readonly { readonly label: string; readonly since: s
 ]
 
 /** For example, `last 24 h`. */
-export const pastLabel = (since: string | null): string =>
-  searchedPasts.find((each) => each.since === since)?.label.toLowerCase() ?? ''
+export const formatHistoryRange = (since: string | null): string =>
+  historySearchRanges.find((each) => each.since === since)?.label.toLowerCase() ?? ''
 
 /** For example, `Last 15 min` or `200 lines since 2h`. */
 export function rangeLabel(range: LogRange): string {
-  if (range.found !== undefined) return `Matches, ${pastLabel(range.since)}`
+  if (range.search !== undefined) return `Matches, ${formatHistoryRange(range.since)}`
   const preset = rangePresets.find(
     ({ range: each }) => each.tail === range.tail && each.since === range.since,
   )

@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { LogItem } from '../../../shared/model/logLine.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { LogSource } from './logSource.ts'
 
 const line = (at: string, text: string, taskId = 't') => ({
@@ -25,12 +25,12 @@ const linesOf = (taskId: string, ...entries: readonly (readonly [at: string, tex
   lines: entries.map(([at, text]) => line(at, text, taskId)),
 })
 
-function sourceOf(...answers: readonly (() => AsyncGenerator<LogItem>)[]) {
-  const wire = liveValue<WireStatus>({ state: 'open' })
-  const left = [...answers]
-  const read = vi.fn((_input: unknown, _options: unknown) => left.shift()?.() ?? nothing())
+function createSource(...responses: readonly (() => AsyncGenerator<LogItem>)[]) {
+  const wire = liveValue<TransportStatus>({ state: 'open' })
+  const left = [...responses]
+  const read = vi.fn((_input: unknown, _options: unknown) => left.shift()?.() ?? emptyStream())
   const source = new LogSource({
-    logs: { read, search: nothing },
+    logs: { read, search: emptyStream },
     wire,
     connectionId: 'c',
     target: { kind: 'service', id: 's' },
@@ -38,11 +38,11 @@ function sourceOf(...answers: readonly (() => AsyncGenerator<LogItem>)[]) {
   })
   return { source, wire, read }
 }
-async function* nothing(): AsyncGenerator<LogItem> {}
+async function* emptyStream(): AsyncGenerator<LogItem> {}
 
 describe('reading a log', () => {
   it('fills the buffer and reports the end of the stream', async () => {
-    const { source } = sourceOf(async function* () {
+    const { source } = createSource(async function* () {
       yield lines(['2026-01-01T00:00:01Z', 'a'])
       yield { kind: 'live' }
     })
@@ -52,7 +52,7 @@ describe('reading a log', () => {
   })
 
   it('resumes after a reconnect without duplicate lines', async () => {
-    const { source, wire, read } = sourceOf(
+    const { source, wire, read } = createSource(
       async function* () {
         yield lines(['2026-01-01T00:00:01Z', 'a'], ['2026-01-01T00:00:02Z', 'b'])
         wire.set({ state: 'lost', nextTryAt: null })
@@ -77,7 +77,7 @@ describe('reading a log', () => {
   })
 
   it('does not lose lines from a node with a slow clock', async () => {
-    const { source, wire, read } = sourceOf(
+    const { source, wire, read } = createSource(
       async function* () {
         yield linesOf('slow', ['2026-01-01T00:00:01Z', 's1'])
         yield linesOf('fast', ['2026-01-01T00:00:09Z', 'f1'])
@@ -98,7 +98,7 @@ describe('reading a log', () => {
   })
 
   it('stops on any other error and keeps the buffered lines', async () => {
-    const { source, read } = sourceOf(async function* () {
+    const { source, read } = createSource(async function* () {
       yield lines(['2026-01-01T00:00:01Z', 'a'])
       throw new AppError('engine.notFound', 'There is no service s.')
     })
@@ -113,7 +113,7 @@ describe('reading a log', () => {
     const gate = new Promise<void>((resolve) => {
       release = resolve
     })
-    const { source } = sourceOf(async function* () {
+    const { source } = createSource(async function* () {
       await gate
       yield lines(['2026-01-01T00:00:01Z', 'late'])
     })

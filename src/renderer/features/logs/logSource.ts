@@ -4,10 +4,10 @@ import type { AppErrorData } from '../../../shared/errors.ts'
 import type { LogQuery } from '../../../shared/contract/logs.ts'
 import type { LogItem, LogLine } from '../../../shared/model/logLine.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { errorData, wireOpen } from '../../api/followStream.ts'
+import { errorData, waitForTransport } from '../../api/followStream.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
-import { compareStamps, LogBuffer, type ShownLine } from './logBuffer.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
+import { compareTimestamps, LogBuffer, type DisplayLine } from './logBuffer.ts'
 import type { LogRange } from './logRange.ts'
 
 export type LogTarget = LogQuery['target']
@@ -28,14 +28,14 @@ export interface LogStatus {
 
 export interface LogSourceOptions {
   readonly logs: Client['logs']
-  readonly wire: LiveValue<WireStatus>
+  readonly wire: LiveValue<TransportStatus>
   readonly connectionId: string
   readonly target: LogTarget
   readonly range: LogRange
 }
 
-const keptNotes = 5
-const turnMs = 8
+const MAX_NOTES = 5
+const SLICE_MS = 8
 
 export class LogSource {
   readonly buffer = new LogBuffer()
@@ -47,7 +47,7 @@ export class LogSource {
     unreadable: [],
   })
   private readonly options: LogSourceOptions
-  private turnBegan = 0
+  private sliceStart = 0
 
   constructor(options: LogSourceOptions) {
     this.options = options
@@ -64,57 +64,57 @@ export class LogSource {
     while (!signal.aborted) {
       try {
         await this.read(signal)
-        if (!signal.aborted) this.tell({ state: 'ended' })
+        if (!signal.aborted) this.updateStatus({ state: 'ended' })
         return
       } catch (error) {
         if (signal.aborted) return
         const cause = errorData(error)
-        this.tell({ state: 'failed', error: cause })
+        this.updateStatus({ state: 'failed', error: cause })
         if (cause.code !== 'rpc.disconnected') return
         // The transport reconnects automatically. Reading then resumes after the last line.
-        await wireOpen(this.options.wire, signal)
-        this.tell({ state: 'reading', error: null })
+        await waitForTransport(this.options.wire, signal)
+        this.updateStatus({ state: 'reading', error: null })
       }
     }
   }
 
   private async read(signal: AbortSignal): Promise<void> {
     const { logs, connectionId, target, range } = this.options
-    if (range.found !== undefined) {
+    if (range.search !== undefined) {
       this.buffer.clear()
-      const { holds, matchCase } = range.found
+      const { holds, matchCase } = range.search
       const since = range.since === null ? {} : { since: range.since }
-      const question = { connectionId, target, holds, matchCase, ...since }
-      for await (const item of logs.search(question, { signal })) {
+      const request = { connectionId, target, holds, matchCase, ...since }
+      for await (const item of logs.search(request, { signal })) {
         if (signal.aborted) return
-        this.take(item, () => true)
-        await this.rest()
+        this.handleItem(item, () => true)
+        await this.yieldIfBusy()
       }
       return
     }
     const last = this.buffer.lines.at(-1)
-    const standing = standingOf(this.buffer.lines)
+    const positions = getReadPositions(this.buffer.lines)
     const bounds =
       last === undefined
         ? { tail: range.tail, ...(range.since === null ? {} : { since: range.since }) }
-        : { tail: 'all' as const, since: resumeFrom(standing, last) }
-    const isNew = isNewTo(standing)
-    this.tell({ unreadable: [] })
+        : { tail: 'all' as const, since: resumeFrom(positions, last) }
+    const isNew = createNewLineFilter(positions)
+    this.updateStatus({ unreadable: [] })
     for await (const item of logs.read({ connectionId, target, follow: true, ...bounds }, { signal })) {
       if (signal.aborted) return
-      this.take(item, isNew)
-      await this.rest()
+      this.handleItem(item, isNew)
+      await this.yieldIfBusy()
     }
   }
 
   /** Yields during bursts so that input and rendering are not blocked. */
-  private async rest(): Promise<void> {
-    if (performance.now() - this.turnBegan < turnMs) return
+  private async yieldIfBusy(): Promise<void> {
+    if (performance.now() - this.sliceStart < SLICE_MS) return
     await new Promise((resolve) => setTimeout(resolve))
-    this.turnBegan = performance.now()
+    this.sliceStart = performance.now()
   }
 
-  private take(item: LogItem, isNew: (line: LogLine) => boolean): void {
+  private handleItem(item: LogItem, isNew: (line: LogLine) => boolean): void {
     const { tasks, notes, unreadable } = this.status.get()
     if (item.kind === 'lines') {
       this.buffer.append(item.lines.filter(isNew))
@@ -122,21 +122,21 @@ export class LogSource {
       const left = unreadable.filter(({ serviceId }) =>
         item.lines.every((line) => line.serviceId !== serviceId),
       )
-      if (left.length < unreadable.length) this.tell({ unreadable: left })
-    } else if (item.kind === 'live') this.tell({ state: 'live' })
+      if (left.length < unreadable.length) this.updateStatus({ unreadable: left })
+    } else if (item.kind === 'live') this.updateStatus({ state: 'live' })
     else if (item.kind === 'tasks')
-      this.tell({ tasks: new Map([...tasks, ...item.tasks.map((task) => [task.id, task] as const)]) })
-    else if (item.kind === 'unreadable') this.tell({ unreadable: [...unreadable, item] })
-    else this.tell({ notes: [...notes, item.text].slice(-keptNotes) })
+      this.updateStatus({ tasks: new Map([...tasks, ...item.tasks.map((task) => [task.id, task] as const)]) })
+    else if (item.kind === 'unreadable') this.updateStatus({ unreadable: [...unreadable, item] })
+    else this.updateStatus({ notes: [...notes, item.text].slice(-MAX_NOTES) })
   }
 
-  private tell(change: Partial<LogStatus>): void {
+  private updateStatus(change: Partial<LogStatus>): void {
     this.status.set({ ...this.status.get(), ...change })
   }
 }
 
 /** The read position in one task's stdout or stderr: the newest timestamp and the lines that have it. */
-interface Standing {
+interface ReadPosition {
   readonly at: string
   readonly texts: ReadonlySet<string>
 }
@@ -144,37 +144,37 @@ interface Standing {
 const sourceOf = (line: LogLine): string => `${line.taskId} ${line.stream}`
 
 /** Node clocks differ, so the position is tracked per task and stream. */
-function standingOf(lines: readonly LogLine[]): ReadonlyMap<string, Standing> {
-  const standing = new Map<string, { at: string; texts: Set<string> }>()
+function getReadPositions(lines: readonly LogLine[]): ReadonlyMap<string, ReadPosition> {
+  const positions = new Map<string, { at: string; texts: Set<string> }>()
   for (const line of lines) {
     const source = sourceOf(line)
-    const known = standing.get(source)
-    const order = known === undefined ? 1 : compareStamps(line.at, known.at)
-    if (order > 0) standing.set(source, { at: line.at, texts: new Set([line.text]) })
+    const known = positions.get(source)
+    const order = known === undefined ? 1 : compareTimestamps(line.at, known.at)
+    if (order > 0) positions.set(source, { at: line.at, texts: new Set([line.text]) })
     else if (order === 0) known?.texts.add(line.text)
   }
-  return standing
+  return positions
 }
 
 /** A resumed stream repeats lines, because `since` is inclusive and follows the slowest clock. */
-function isNewTo(standing: ReadonlyMap<string, Standing>): (line: LogLine) => boolean {
+function createNewLineFilter(positions: ReadonlyMap<string, ReadPosition>): (line: LogLine) => boolean {
   return (line) => {
-    const known = standing.get(sourceOf(line))
+    const known = positions.get(sourceOf(line))
     if (known === undefined) return true
-    const order = compareStamps(line.at, known.at)
+    const order = compareTimestamps(line.at, known.at)
     return order > 0 || (order === 0 && !known.texts.has(line.text))
   }
 }
 
 /** Older positions are assumed to belong to stopped tasks rather than to slow clocks. */
-const clockSlackMs = 300_000
+const MAX_CLOCK_SKEW_MS = 300_000
 
 /** Returns the oldest read position that is within the maximum clock skew. */
-function resumeFrom(standing: ReadonlyMap<string, Standing>, newest: ShownLine): string {
-  const bound = new Date(newest.ms - clockSlackMs).toISOString()
-  const oldest = [...standing.values()]
+function resumeFrom(positions: ReadonlyMap<string, ReadPosition>, newest: DisplayLine): string {
+  const bound = new Date(newest.ms - MAX_CLOCK_SKEW_MS).toISOString()
+  const oldest = [...positions.values()]
     .map(({ at }) => at)
-    .filter((at) => compareStamps(at, bound) > 0)
-    .sort(compareStamps)[0]
+    .filter((at) => compareTimestamps(at, bound) > 0)
+    .sort(compareTimestamps)[0]
   return oldest ?? newest.at
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { axisTicks, dayStarts, fileTime, lineTime } from './logTime.ts'
+import { axisTicks, dayStarts, formatFileTime, formatLineTime } from './logTime.ts'
 
 /** Local time, as the user sees it. */
 const at = (day: number, hour: number, minute = 0, second = 0): number =>
@@ -14,11 +14,11 @@ describe('log timestamps', () => {
     expect(starts(times, at(22, 12))).toEqual([0, 2])
     expect(starts(times.slice(2), at(22, 12))).toEqual([])
     expect(starts(times.slice(2), at(23, 12))).toEqual([0])
-    expect(lineTime(at(19, 10) + 7, true)).toBe('19 Dec 10:00:00.007')
-    expect(lineTime(at(19, 10) + 7, false)).toBe('10:00:00.007')
+    expect(formatLineTime(at(19, 10) + 7, true)).toBe('19 Dec 10:00:00.007')
+    expect(formatLineTime(at(19, 10) + 7, false)).toBe('10:00:00.007')
   })
 
-  it('have minute precision in file names', () => expect(fileTime(at(22, 7, 12, 59))).toBe('2026-12-22T0712'))
+  it('have minute precision in file names', () => expect(formatFileTime(at(22, 7, 12, 59))).toBe('2026-12-22T0712'))
 })
 
 describe('the axis', () => {

@@ -1,18 +1,18 @@
 // Formats log timestamps and histogram ticks in the user's time zone. Line timestamps avoid Intl, which is ten times slower.
-import { firstIndex } from './firstIndex.ts'
+import { binarySearch } from './firstIndex.ts'
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 const longDate = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full' })
-const two = (value: number): string => String(value).padStart(2, '0')
+const pad2 = (value: number): string => String(value).padStart(2, '0')
 
 const startOfDay = (ms: number): number => new Date(ms).setHours(0, 0, 0, 0)
-const minutes = (at: Date): string => `${two(at.getHours())}:${two(at.getMinutes())}`
+const minutes = (at: Date): string => `${pad2(at.getHours())}:${pad2(at.getMinutes())}`
 
 /** `14:05:01.257`, or `19 Dec 14:05:01.257`. */
-export function lineTime(ms: number, withDate: boolean): string {
+export function formatLineTime(ms: number, withDate: boolean): string {
   const at = new Date(ms)
   if (Number.isNaN(at.getTime())) return ''
-  const time = `${minutes(at)}:${two(at.getSeconds())}.${String(at.getMilliseconds()).padStart(3, '0')}`
+  const time = `${minutes(at)}:${pad2(at.getSeconds())}.${String(at.getMilliseconds()).padStart(3, '0')}`
   return withDate ? `${shortDate(ms)} ${time}` : time
 }
 
@@ -23,19 +23,19 @@ function shortDate(ms: number): string {
 }
 
 /** `Saturday 19 December 2026`. */
-export const fullDate = (ms: number): string => longDate.format(ms)
+export const formatFullDate = (ms: number): string => longDate.format(ms)
 
 /** `14:05:01`, preceded by the date if `reference` is on another day. */
-export function spanTime(ms: number, beside: number): string {
+export function formatSpanTime(ms: number, reference: number): string {
   const at = new Date(ms)
-  const time = `${minutes(at)}:${two(at.getSeconds())}`
-  return startOfDay(ms) === startOfDay(beside) ? time : `${shortDate(ms)} ${time}`
+  const time = `${minutes(at)}:${pad2(at.getSeconds())}`
+  return startOfDay(ms) === startOfDay(reference) ? time : `${shortDate(ms)} ${time}`
 }
 
 /** A timestamp for file names: `2026-12-22T0712`. */
-export function fileTime(ms: number): string {
+export function formatFileTime(ms: number): string {
   const at = new Date(ms)
-  return `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())}T${two(at.getHours())}${two(at.getMinutes())}`
+  return `${at.getFullYear()}-${pad2(at.getMonth() + 1)}-${pad2(at.getDate())}T${pad2(at.getHours())}${pad2(at.getMinutes())}`
 }
 
 /**
@@ -53,7 +53,7 @@ export function dayStarts(
     day = startOfDay(timeOf(index))
     starts.add(index)
     const next = new Date(day).setDate(new Date(day).getDate() + 1)
-    index = firstIndex(index + 1, count, (each) => timeOf(each) >= next)
+    index = binarySearch(index + 1, count, (each) => timeOf(each) >= next)
   }
   return starts.size === 1 && day === startOfDay(now) ? new Set() : starts
 }
@@ -63,20 +63,20 @@ export interface Tick {
   readonly label: string
 }
 
-const second = 1_000
-const minute = 60 * second
-const hour = 60 * minute
-const DAY_MS = 24 * hour
-const steps = [
-  ...[1, 2, 5, 10, 15, 30].map((each) => each * second),
-  ...[1, 2, 5, 10, 15, 30].map((each) => each * minute),
-  ...[1, 2, 3, 6, 12].map((each) => each * hour),
+const SECOND_MS = 1_000
+const MINUTE_MS = 60 * SECOND_MS
+const HOUR_MS = 60 * MINUTE_MS
+const DAY_MS = 24 * HOUR_MS
+const TICK_STEPS_MS = [
+  ...[1, 2, 5, 10, 15, 30].map((each) => each * SECOND_MS),
+  ...[1, 2, 5, 10, 15, 30].map((each) => each * MINUTE_MS),
+  ...[1, 2, 3, 6, 12].map((each) => each * HOUR_MS),
   ...[1, 2, 7, 14, 30, 90, 365].map((each) => each * DAY_MS),
 ]
 
 /** Returns up to `maxTicks` round times. Labels include the date when the day changes, and on the first tick unless it is today. */
-export function axisTicks(from: number, to: number, most: number, now = Date.now()): readonly Tick[] {
-  const step = steps.find((each) => (to - from) / each <= most) ?? 365 * DAY_MS
+export function axisTicks(from: number, to: number, maxTicks: number, now = Date.now()): readonly Tick[] {
+  const step = TICK_STEPS_MS.find((each) => (to - from) / each <= maxTicks) ?? 365 * DAY_MS
   const midnight = startOfDay(from)
   const times: number[] = []
   if (step < DAY_MS) {
@@ -92,7 +92,7 @@ export function axisTicks(from: number, to: number, most: number, now = Date.now
     before = startOfDay(at)
     if (step >= DAY_MS) return { at, label: shortDate(at) }
     const time =
-      step < minute ? `${minutes(new Date(at))}:${two(new Date(at).getSeconds())}` : minutes(new Date(at))
+      step < MINUTE_MS ? `${minutes(new Date(at))}:${pad2(new Date(at).getSeconds())}` : minutes(new Date(at))
     return { at, label: isNewDay ? `${shortDate(at)} ${time}` : time }
   })
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { GrowingHistogram } from './linesOverTime.ts'
-import { LogBuffer, type ShownLine } from './logBuffer.ts'
-import { chosenLevels, GrowingView, logText, logView, splitHits, type LogFilter } from './logView.ts'
+import { IncrementalHistogram } from './linesOverTime.ts'
+import { LogBuffer, type DisplayLine } from './logBuffer.ts'
+import { selectLevel, IncrementalView, formatLogDownload, logView, splitHits, type LogFilter } from './logView.ts'
 
 const all: LogFilter = {
   hits: new Map(),
@@ -30,7 +30,7 @@ function linesOf(...entries: readonly (readonly [second: number, text: string, t
   return buffer.lines
 }
 
-const hitsIn = (lines: readonly ShownLine[], text: string) =>
+const hitsIn = (lines: readonly DisplayLine[], text: string) =>
   new Map(lines.filter((line) => line.text.toLowerCase().includes(text)).map((line) => [line.key, []]))
 
 describe('logView', () => {
@@ -115,8 +115,8 @@ describe('logView', () => {
 it('incremental updates match a full rebuild, even with late or dropped lines', () => {
   const frame = '    at f (/a.js:1:1)'
   const buffer = new LogBuffer(8)
-  const growing = new GrowingView()
-  const histogram = new GrowingHistogram()
+  const growing = new IncrementalView()
+  const histogram = new IncrementalHistogram()
   const batches = [
     [line(1, 'ERROR a'), line(2, frame)],
     [line(4, frame), line(5, frame), line(6, 'b')],
@@ -127,23 +127,23 @@ it('incremental updates match a full rebuild, even with late or dropped lines', 
   for (const batch of batches) {
     buffer.append(batch)
     const lines = [...buffer.lines]
-    expect(growing.of(lines, all)).toEqual(logView(lines, all))
-    expect(histogram.of(lines, 4, null)).toEqual(new GrowingHistogram().of(lines, 4, null))
+    expect(growing.update(lines, all)).toEqual(logView(lines, all))
+    expect(histogram.of(lines, 4, null)).toEqual(new IncrementalHistogram().of(lines, 4, null))
   }
   expect(buffer.dropped).toBeGreaterThan(0)
-  expect(growing.of([...buffer.lines], { ...all, foldTraces: false }).rows).toHaveLength(8)
+  expect(growing.update([...buffer.lines], { ...all, foldTraces: false }).rows).toHaveLength(8)
 })
 
 it('a click selects one level, a second click selects all, and a modifier key adds a level', () => {
-  const errors = chosenLevels(new Set(), 'error', false)
+  const errors = selectLevel(new Set(), 'error', false)
   expect([...errors]).toEqual(['error'])
-  expect([...chosenLevels(errors, 'warn', false)]).toEqual(['warn'])
-  expect([...chosenLevels(errors, 'warn', true)]).toEqual(['error', 'warn'])
-  expect([...chosenLevels(errors, 'error', false)]).toEqual([])
+  expect([...selectLevel(errors, 'warn', false)]).toEqual(['warn'])
+  expect([...selectLevel(errors, 'warn', true)]).toEqual(['error', 'warn'])
+  expect([...selectLevel(errors, 'error', false)]).toEqual([])
 })
 
 describe('the histogram', () => {
-  const histogram = (...of: Parameters<GrowingHistogram['of']>) => new GrowingHistogram().of(...of)
+  const histogram = (...of: Parameters<IncrementalHistogram['of']>) => new IncrementalHistogram().of(...of)
   it('counts every line once, including the last', () => {
     const bins = histogram(linesOf([0, 'ERROR'], [5, 'x'], [10, 'x']), 4, null)
     expect(bins.map((bin) => bin.counts.rest + bin.counts.error)).toEqual([1, 1, 0, 1])
@@ -175,7 +175,7 @@ describe('splitHits', () => {
 })
 
 it('a download contains the timestamp, task, stream and text of each line', () => {
-  expect(logText(linesOf([1, 'hello']), all, () => 'web.1')).toBe(
+  expect(formatLogDownload(linesOf([1, 'hello']), all, () => 'web.1')).toBe(
     '2026-01-01T00:00:01Z\tweb.1\tstdout\thello\n',
   )
 })
@@ -188,7 +188,7 @@ it('a download includes folded frames but not hidden tasks', () => {
     [4, 'no', 't2'],
   )
   expect(logView(lines, all).rows).toHaveLength(3)
-  const text = logText(lines, { ...all, hidden: new Set(['t2']) }, () => 'web.1')
+  const text = formatLogDownload(lines, { ...all, hidden: new Set(['t2']) }, () => 'web.1')
   expect(text.split('\n').map((line) => line.split('\t')[3])).toEqual([
     'Error: x',
     '    at a (a.js:1:1)',

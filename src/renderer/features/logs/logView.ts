@@ -1,7 +1,7 @@
 // Applies filters, folding and search matches to the buffered lines to produce the rows to render.
-import { cutMark } from '../../../shared/model/logLine.ts'
-import { sayingOf } from './lineFields.ts'
-import type { ShownLine } from './logBuffer.ts'
+import { truncationMarker } from '../../../shared/model/logLine.ts'
+import { getErrorSignature } from './lineFields.ts'
+import type { DisplayLine } from './logBuffer.ts'
 import type { LogLevel } from '../../../shared/text/logLevel.ts'
 import type { Hits } from './searchHits.ts'
 
@@ -22,7 +22,7 @@ export interface LogFilter {
 }
 
 export interface LogRow {
-  readonly line: ShownLine
+  readonly line: DisplayLine
   /** The number of stack frames folded into this row. */
   readonly folded: number
   /** The number of repeated lines folded into this row. */
@@ -38,27 +38,27 @@ export interface LogView {
 }
 
 /** The number of frames that a folded stack trace still shows. */
-const framesInSight = 1
+const VISIBLE_FRAMES = 1
 
 /** A click selects only that level, and a second click selects all levels. With a modifier key, it toggles the level. */
-export function chosenLevels(
+export function selectLevel(
   before: ReadonlySet<LogLevel>,
   level: LogLevel,
-  adds: boolean,
+  isAdditive: boolean,
 ): ReadonlySet<LogLevel> {
-  if (!adds) return before.size === 1 && before.has(level) ? new Set() : new Set([level])
+  if (!isAdditive) return before.size === 1 && before.has(level) ? new Set() : new Set([level])
   const next = new Set(before)
   if (!next.delete(level)) next.add(level)
   return next
 }
 
 /** Applies the filter to the buffered lines. */
-export const logView = (lines: readonly ShownLine[], filter: LogFilter): LogView =>
-  new GrowingView().of(lines, filter)
+export const logView = (lines: readonly DisplayLine[], filter: LogFilter): LogView =>
+  new IncrementalView().update(lines, filter)
 
 /** Processes only new lines while the filter is unchanged. */
-export class GrowingView {
-  #lines: readonly ShownLine[] = []
+export class IncrementalView {
+  #lines: readonly DisplayLine[] = []
   #filter: LogFilter | null = null
   #rows: LogRow[] = []
   #hits: number[] = []
@@ -69,7 +69,7 @@ export class GrowingView {
   /** Tracked per task, because lines from several tasks are interleaved. */
   #traces = new Map<string, { head: number; frames: number; row: number; hidden: boolean }>()
 
-  of(lines: readonly ShownLine[], filter: LogFilter): LogView {
+  update(lines: readonly DisplayLine[], filter: LogFilter): LogView {
     const dropped = filter === this.#filter ? droppedSince(this.#lines, lines) : null
     if (dropped !== null) this.#drop(dropped)
     else {
@@ -98,7 +98,7 @@ export class GrowingView {
     for (const trace of this.#traces.values()) trace.row -= gone
   }
 
-  #add(line: ShownLine, filter: LogFilter): void {
+  #add(line: DisplayLine, filter: LogFilter): void {
     if (filter.hidden.has(line.taskId) || filter.hidden.has(line.serviceId)) return
     if (filter.span !== null && (line.ms < filter.span.from || line.ms >= filter.span.to)) return
     const hit = filter.hits.has(line.key)
@@ -110,7 +110,7 @@ export class GrowingView {
       this.#traces.set(line.taskId, { head: line.key, frames: 0, row: rows.length, hidden })
       if (hidden) return
       const last = rows.at(-1)
-      const isRepeat = last !== undefined && saysTheSame(last.line, line)
+      const isRepeat = last !== undefined && isRepeatedError(last.line, line)
       if (!isRepeat) this.#run = line.key
       if (
         isRepeat &&
@@ -127,7 +127,7 @@ export class GrowingView {
     } else {
       if (trace.hidden) return
       trace.frames++
-      const fold = filter.foldTraces && trace.frames > framesInSight && !filter.opened.has(trace.head) && !hit
+      const fold = filter.foldTraces && trace.frames > VISIBLE_FRAMES && !filter.opened.has(trace.head) && !hit
       const row = rows[trace.row]
       if (fold && row !== undefined) {
         rows[trace.row] = { ...row, folded: row.folded + 1 }
@@ -142,38 +142,38 @@ export class GrowingView {
   }
 }
 
-function saysTheSame(before: ShownLine, line: ShownLine): boolean {
+function isRepeatedError(before: DisplayLine, line: DisplayLine): boolean {
   if (before.frame || before.level !== line.level || before.serviceId !== line.serviceId) return false
-  const saying = sayingOf(line)
-  return saying !== null && saying === sayingOf(before)
+  const signature = getErrorSignature(line)
+  return signature !== null && signature === getErrorSignature(before)
 }
 
 /**
  * Returns how many lines were dropped from the front, provided that new lines were only appended. Returns null after any
  * other change.
  */
-export function droppedSince(before: readonly ShownLine[], now: readonly ShownLine[]): number | null {
-  const [first] = now
+export function droppedSince(before: readonly DisplayLine[], current: readonly DisplayLine[]): number | null {
+  const [first] = current
   if (before.length === 0) return 0
   const dropped = first === undefined ? -1 : before.indexOf(first)
-  return dropped >= 0 && now[before.length - 1 - dropped] === before.at(-1) ? dropped : null
+  return dropped >= 0 && current[before.length - 1 - dropped] === before.at(-1) ? dropped : null
 }
 
 /**
  * Formats the filtered lines, including folded lines, for download: timestamp, task, stream and text, separated by tabs.
  */
-export function logText(
-  lines: readonly ShownLine[],
+export function formatLogDownload(
+  lines: readonly DisplayLine[],
   filter: LogFilter,
   taskName: (taskId: string) => string,
 ): string {
   return logView(lines, { ...filter, foldTraces: false })
-    .rows.map(({ line }) => `${line.at}\t${taskName(line.taskId)}\t${line.stream}\t${wholeText(line)}\n`)
+    .rows.map(({ line }) => `${line.at}\t${taskName(line.taskId)}\t${line.stream}\t${getExportText(line)}\n`)
     .join('')
 }
 
 /** The text for copying or downloading, with a marker if the line was truncated. */
-export const wholeText = (line: ShownLine): string => (line.cut ? line.text + cutMark : line.text)
+export const getExportText = (line: DisplayLine): string => (line.cut ? line.text + truncationMarker : line.text)
 
 export interface LinePart {
   readonly text: string

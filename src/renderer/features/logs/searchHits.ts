@@ -11,10 +11,10 @@ export interface LogSearch {
 /** Alternating start and end offsets. Empty if the line has only zero-length matches, as with `^`. */
 export type Hits = readonly number[]
 
-const mostHits = 500
+const MAX_HITS_PER_LINE = 500
 
 /** @throws SyntaxError if the pattern is invalid; check with `findPatternError` first */
-export const expressionOf = ({ text, isRegex, matchCase }: LogSearch): RegExp =>
+export const toRegExp = ({ text, isRegex, matchCase }: LogSearch): RegExp =>
   new RegExp(isRegex ? text : text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), matchCase ? 'g' : 'gi')
 
 /** Returns null if the line does not match. */
@@ -24,31 +24,31 @@ export function findHits(expression: RegExp, line: string): Hits | null {
   for (const match of line.matchAll(expression)) {
     found += 1
     if (match[0] !== '') hits.push(match.index, match.index + match[0].length)
-    if (found >= mostHits) break
+    if (found >= MAX_HITS_PER_LINE) break
   }
   return found === 0 ? null : hits
 }
 
-export interface PatternFault {
+export interface PatternError {
   /** For example, `Unterminated group`. */
   readonly reason: string
   /** The zero-based index of the offending character. */
   readonly at: number
 }
 
-export function faultOf(search: LogSearch): PatternFault | null {
+export function findPatternError(search: LogSearch): PatternError | null {
   if (!search.isRegex) return null
   try {
-    expressionOf(search)
+    toRegExp(search)
     return null
   } catch (error) {
     const reason = error instanceof Error ? error.message.replace(/^.*\/[a-z]*: /s, '') : ''
-    return { reason, at: Math.max(0, faultIndex(search.text) - 1) }
+    return { reason, at: Math.max(0, findErrorIndex(search.text) - 1) }
   }
 }
 
 /** The browser's SyntaxError has no position, so a separate parser finds it. */
-function faultIndex(pattern: string): number {
+function findErrorIndex(pattern: string): number {
   try {
     new RegExpValidator().validatePattern(pattern)
   } catch (error) {

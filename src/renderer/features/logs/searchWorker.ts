@@ -1,21 +1,21 @@
 // Searches log lines off the main thread so that a slow pattern cannot freeze the UI.
-import { expressionOf, findHits, type Hits, type LogSearch } from './searchHits.ts'
+import { toRegExp, findHits, type Hits, type LogSearch } from './searchHits.ts'
 
 export interface SearchTask {
   readonly search: LogSearch
   readonly lines: readonly string[]
 }
-export type SearchAnswer = readonly (Hits | null)[]
+export type SearchResponse = readonly (Hits | null)[]
 /** `begun` precedes each response, so that worker startup does not count toward the timeout. */
-export type SearchNews = 'begun' | SearchAnswer
+export type SearchMessage = 'begun' | SearchResponse
 
-const tell = (news: SearchNews): void => {
+const post = (message: SearchMessage): void => {
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- to the page that started this worker
-  self.postMessage(news)
+  self.postMessage(message)
 }
 
 self.addEventListener('message', ({ data }: MessageEvent<SearchTask>) => {
-  tell('begun')
-  const expression = expressionOf(data.search)
-  tell(data.lines.map((line) => findHits(expression, line)))
+  post('begun')
+  const expression = toRegExp(data.search)
+  post(data.lines.map((line) => findHits(expression, line)))
 })

@@ -1,17 +1,17 @@
 // Table cells for metrics. Each subscribes to the metrics itself, so the table does not rerender.
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import type { MetricsHistory, NodeFigures, TasksOf } from '../../../shared/model/metrics.ts'
+import type { MetricsHistory, NodeMetrics, TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../api/cluster.ts'
-import { useFigures, type Figures, type TrendPoint } from '../../api/figures.ts'
-import { percentOf, trendMs } from '../../api/figuresStore.ts'
+import { useMetrics, type LiveMetrics, type TrendPoint } from '../../api/figures.ts'
+import { percentOf, TREND_WINDOW_MS } from '../../api/figuresStore.ts'
 import { metricsQuery } from '../../api/queries.ts'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { formatBytes, formatSeconds } from '../../ui/format.ts'
-import { ShareBar, shareLevel } from '../../ui/ShareBar.tsx'
-import { Spark } from '../../ui/Spark.tsx'
+import { UsageBar, getUsageLevel } from '../../ui/ShareBar.tsx'
+import { Sparkline } from '../../ui/Spark.tsx'
 import typography from '../../ui/typography.module.css'
 import {
   formatLoad,
@@ -20,17 +20,17 @@ import {
   loadOfServices,
   loadOfTask,
   nodePercent,
-  usualWarnAt,
-  whyNotNode,
-  whyNotRunning,
+  defaultWarnAt,
+  explainMissingNodeMetrics,
+  explainMissingTaskMetrics,
   type Load,
 } from './figureWords.ts'
-import { useFigureAge } from './useFigureAge.ts'
-import { useWarnAt } from './useWarnAt.ts'
+import { useMetricAge } from './useFigureAge.ts'
+import { useWarningThresholds } from './useWarnAt.ts'
 import classes from './FigureCells.module.css'
 
-interface OldProps {
-  readonly figures: Figures
+interface MetricValueProps {
+  readonly metrics: LiveMetrics
   /** Null means the time of the latest reading. */
   readonly at: string | null
   readonly title?: string | undefined
@@ -38,8 +38,8 @@ interface OldProps {
 }
 
 /** A value older than three poll intervals is grayed out and shows its age. */
-function Figure({ figures, at, title, children }: OldProps) {
-  const age = useFigureAge(figures, at)
+function MetricValue({ metrics, at, title, children }: MetricValueProps) {
+  const age = useMetricAge(metrics, at)
   if (age === null) return <span title={title}>{children}</span>
   return (
     <span className={typography.faint} title={`${age} old`}>
@@ -49,7 +49,7 @@ function Figure({ figures, at, title, children }: OldProps) {
   )
 }
 
-export interface NodeShareProps {
+export interface NodeUsageProps {
   readonly nodeId: string
   readonly of: 'cpu' | 'memory' | 'disk'
   /** Adds a sparkline of the last 15 minutes. */
@@ -57,26 +57,26 @@ export interface NodeShareProps {
 }
 
 /** A node's CPU, memory or disk usage as a bar and a percentage. Disks also show the free space. */
-export function NodeShare({ nodeId, of, trend = false }: NodeShareProps) {
-  const figures = useFigures()
-  const node = figures.nodes.get(nodeId)
-  const age = useFigureAge(figures, node?.at ?? null)
-  const warnAt = useWarnAt(nodeId)
+export function NodeUsage({ nodeId, of, trend = false }: NodeUsageProps) {
+  const metrics = useMetrics()
+  const node = metrics.nodes.get(nodeId)
+  const age = useMetricAge(metrics, node?.at ?? null)
+  const warnAt = useWarningThresholds(nodeId)
   const percent = node === undefined ? null : nodePercent(node, of)
-  if (node === undefined || percent === null) return <UnknownValue reason={whyNotNode(nodeId, figures)} />
-  const level = age === null ? shareLevel(percent, warnAt[of]) : undefined
+  if (node === undefined || percent === null) return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
+  const level = age === null ? getUsageLevel(percent, warnAt[of]) : undefined
   return (
     <span className={classes.share}>
       {trend && of !== 'disk' && <NodeTrend nodeId={nodeId} of={of} />}
       {age === null ? (
-        <ShareBar percent={percent} warnAt={warnAt[of]} />
+        <UsageBar percent={percent} warnAt={warnAt[of]} />
       ) : (
         <span className={classes.age}>{age}</span>
       )}
-      <span className={classes.percent} data-level={level} title={shareTitle(node, of)}>
-        <Figure figures={figures} at={node.at}>
+      <span className={classes.percent} data-level={level} title={getUsageTitle(node, of)}>
+        <MetricValue metrics={metrics} at={node.at}>
           {formatPercent(percent)}
-        </Figure>
+        </MetricValue>
       </span>
       {of === 'disk' && node.diskTotal !== null && node.diskUsed !== null && (
         <span className={classes.free} data-level={level}>
@@ -92,9 +92,9 @@ interface NodeTrendProps {
   readonly of: 'cpu' | 'memory'
 }
 
-const nothing: readonly TrendPoint[] = []
+const noPoints: readonly TrendPoint[] = []
 /** The history has a reading every 10 s; one may be missing. */
-const widestStepMs = 25_000
+const MAX_STEP_MS = 25_000
 
 const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | null): readonly TrendPoint[] =>
   times.map((at, index) => ({
@@ -105,33 +105,33 @@ const trendOf = ({ times, cpu, memory }: MetricsHistory, memoryTotal: number | n
 
 /** A 15-minute sparkline that combines the recorded history with live readings. */
 function NodeTrend({ nodeId, of }: NodeTrendProps) {
-  const figures = useFigures()
+  const metrics = useMetrics()
   const recorded = useQuery({
     ...metricsQuery(useClient(), useConnectionId(), { kind: 'node', id: nodeId }, '15m'),
     // The trend cannot be drawn before the first reading, and the page's other requests are more urgent.
-    enabled: figures.at !== null,
+    enabled: metrics.at !== null,
     refetchInterval: false,
     staleTime: 60_000,
   }).data
-  const live = figures.trends.get(nodeId) ?? nothing
-  const total = figures.nodes.get(nodeId)?.memoryTotal ?? null
-  const from = (figures.at ?? 0) - trendMs
+  const live = metrics.trends.get(nodeId) ?? noPoints
+  const total = metrics.nodes.get(nodeId)?.memoryTotal ?? null
+  const from = (metrics.at ?? 0) - TREND_WINDOW_MS
   const liveFrom = live[0]?.at ?? Infinity
-  const earlier = recorded === undefined ? nothing : trendOf(recorded, total)
+  const earlier = recorded === undefined ? noPoints : trendOf(recorded, total)
   const points = [...earlier.filter(({ at }) => at >= from && at < liveFrom), ...live]
   return (
-    <Spark
-      colour={of === 'cpu' ? 1 : 2}
-      widestStep={Math.max(widestStepMs, 2.5 * figures.paceMs) / trendMs}
+    <Sparkline
+      color={of === 'cpu' ? 1 : 2}
+      maxStep={Math.max(MAX_STEP_MS, 2.5 * metrics.paceMs) / TREND_WINDOW_MS}
       points={points.map((point) => {
         const value = point[of]
-        return { x: Math.max(0, (point.at - from) / trendMs), y: value === null ? null : value / 100 }
+        return { x: Math.max(0, (point.at - from) / TREND_WINDOW_MS), y: value === null ? null : value / 100 }
       })}
     />
   )
 }
 
-function shareTitle(node: NodeFigures, of: 'cpu' | 'memory' | 'disk'): string | undefined {
+function getUsageTitle(node: NodeMetrics, of: 'cpu' | 'memory' | 'disk'): string | undefined {
   if (of === 'cpu')
     return node.load === null ? undefined : `Load ${node.load.map((each) => each.toFixed(2)).join(', ')}`
   const [used, total] =
@@ -147,14 +147,14 @@ export function NodeNumber({
   readonly nodeId: string
   readonly of: 'networkIn' | 'networkOut' | 'uptimeSeconds'
 }) {
-  const figures = useFigures()
-  const node = figures.nodes.get(nodeId)
+  const metrics = useMetrics()
+  const node = metrics.nodes.get(nodeId)
   const value = node?.[of] ?? null
-  if (node === undefined || value === null) return <UnknownValue reason={whyNotNode(nodeId, figures)} />
+  if (node === undefined || value === null) return <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
   return (
-    <Figure figures={figures} at={node.at} title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}>
+    <MetricValue metrics={metrics} at={node.at} title={of === 'uptimeSeconds' ? formatSeconds(value) : undefined}>
       {of === 'uptimeSeconds' ? formatSeconds(value).split(' ').slice(0, 2).join(' ') : formatRate(value)}
-    </Figure>
+    </MetricValue>
   )
 }
 
@@ -171,16 +171,16 @@ export function ServicesLoad({
   readonly running: number
   readonly of: LoadKind
 }) {
-  const figures = useFigures()
-  const load = loadOfServices(ids, figures)
-  const nodes = running === 0 || load !== null ? [] : [...figures.missing.keys()]
+  const metrics = useMetrics()
+  const load = loadOfServices(ids, metrics)
+  const nodes = running === 0 || load !== null ? [] : [...metrics.missing.keys()]
   return (
     <LoadNumber
-      figures={figures}
+      metrics={metrics}
       load={load}
       of={of}
       at={null}
-      why={whyNotRunning(running, nodes, figures)}
+      why={explainMissingTaskMetrics(running, nodes, metrics)}
     />
   )
 }
@@ -192,57 +192,57 @@ export function TaskLoad({
 }: {
   readonly task: Pick<Task, 'id' | 'nodeId' | 'phase'>
   /** The service or node whose task metrics are subscribed to. */
-  readonly tasksOf: TasksOf | null
+  readonly tasksOf: TaskScope | null
   readonly of: LoadKind
 }) {
-  const figures = useFigures(tasksOf)
-  const own = figures.tasks.get(id)
-  const why = whyNotRunning(phase === 'running' ? 1 : 0, nodeId === null ? [] : [nodeId], figures)
+  const metrics = useMetrics(tasksOf)
+  const taskMetrics = metrics.tasks.get(id)
+  const why = explainMissingTaskMetrics(phase === 'running' ? 1 : 0, nodeId === null ? [] : [nodeId], metrics)
   return (
     <LoadNumber
-      figures={figures}
-      load={own === undefined ? null : loadOfTask(own)}
-      limit={own?.memoryLimit ?? null}
-      heldBack={own?.throttledPercent ?? 0}
+      metrics={metrics}
+      load={taskMetrics === undefined ? null : loadOfTask(taskMetrics)}
+      limit={taskMetrics?.memoryLimit ?? null}
+      throttledPercent={taskMetrics?.throttledPercent ?? 0}
       of={of}
-      at={figures.nodes.get(nodeId ?? '')?.at ?? null}
+      at={metrics.nodes.get(nodeId ?? '')?.at ?? null}
       why={why}
     />
   )
 }
 
 interface LoadNumberProps {
-  readonly figures: Figures
+  readonly metrics: LiveMetrics
   readonly load: Load | null
   /** The memory limit. */
   readonly limit?: number | null
   /** The percentage of time in which the CPU limit throttled the task. */
-  readonly heldBack?: number
+  readonly throttledPercent?: number
   readonly of: LoadKind
   readonly at: string | null
   readonly why: string
 }
 
-function LoadNumber({ figures, load, limit = null, heldBack = 0, of, at, why }: LoadNumberProps) {
+function LoadNumber({ metrics, load, limit = null, throttledPercent = 0, of, at, why }: LoadNumberProps) {
   const value = load === null ? null : loadValue(load, of)
   if (load === null || value === null) return <UnknownValue reason={why} />
-  const isPart = load.measured < load.running
+  const isPartial = load.measured < load.running
   const percent = of === 'memory' ? percentOf(value, limit) : null
-  const note = isPart
+  const note = isPartial
     ? `${load.measured} of ${load.running} tasks are measured`
-    : of === 'cpu' && heldBack >= 1
-      ? `Throttled by its CPU limit ${formatPercent(heldBack)} of the time`
+    : of === 'cpu' && throttledPercent >= 1
+      ? `Throttled by its CPU limit ${formatPercent(throttledPercent)} of the time`
       : undefined
   return (
-    <Figure figures={figures} at={at} title={note}>
-      {isPart && '≥ '}
+    <MetricValue metrics={metrics} at={at} title={note}>
+      {isPartial && '≥ '}
       {of === 'cpu' ? formatLoad(value) : of === 'memory' ? formatBytes(value) : formatRate(value)}
       {percent !== null && (
-        <span className={classes.ofLimit} data-level={shareLevel(percent, usualWarnAt.memory)}>
+        <span className={classes.ofLimit} data-level={getUsageLevel(percent, defaultWarnAt.memory)}>
           {formatPercent(percent)}
         </span>
       )}
-    </Figure>
+    </MetricValue>
   )
 }
 
@@ -251,9 +251,9 @@ export const loadValue = (load: Load, of: LoadKind): number | null =>
 
 /** CPU and memory with 15-minute sparklines, for the node map. */
 export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
-  const figures = useFigures()
-  const node = figures.nodes.get(nodeId)
-  const warnAt = useWarnAt(nodeId)
+  const metrics = useMetrics()
+  const node = metrics.nodes.get(nodeId)
+  const warnAt = useWarningThresholds(nodeId)
   return (
     <div className={classes.gauges}>
       {(['cpu', 'memory'] as const).map((of) => {
@@ -262,12 +262,12 @@ export function NodeGauges({ nodeId }: { readonly nodeId: string }) {
           <div key={of} className={classes.gauge}>
             <span className={classes.gaugeName}>{of === 'cpu' ? 'CPU' : 'Memory'}</span>
             {node === undefined || percent === null ? (
-              <UnknownValue reason={whyNotNode(nodeId, figures)} />
+              <UnknownValue reason={explainMissingNodeMetrics(nodeId, metrics)} />
             ) : (
-              <span className={classes.gaugeValue} data-level={shareLevel(percent, warnAt[of])}>
-                <Figure figures={figures} at={node.at}>
+              <span className={classes.gaugeValue} data-level={getUsageLevel(percent, warnAt[of])}>
+                <MetricValue metrics={metrics} at={node.at}>
                   {formatPercent(percent)}
-                </Figure>
+                </MetricValue>
               </span>
             )}
             <NodeTrend nodeId={nodeId} of={of} />

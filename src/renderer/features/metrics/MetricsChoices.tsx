@@ -4,14 +4,14 @@ import { useSearchParams } from 'react-router'
 import { metricsRange, type MetricsRange, type MetricsSubject } from '../../../shared/model/metrics.ts'
 import classes from './MetricsPane.module.css'
 
-const words: Readonly<Record<MetricsRange, string>> = {
+const rangeLabels: Readonly<Record<MetricsRange, string>> = {
   '15m': '15 min',
   '1h': '1 h',
   '24h': '24 h',
   '7d': '7 d',
   '30d': '30 d',
 }
-const ranges = metricsRange.options.map((value) => ({ value, label: words[value] }))
+const ranges = metricsRange.options.map((value) => ({ value, label: rangeLabels[value] }))
 
 export function useMetricsRange(): readonly [MetricsRange, (range: string) => void] {
   const [search, setSearch] = useSearch()
@@ -45,21 +45,21 @@ function useSearch(): readonly [URLSearchParams, (name: string, value: string) =
   return [search, set]
 }
 
-const wholeWords = { node: 'Whole node', service: 'Sum', stack: 'Sum' } as const
-const partWords = { node: 'Each task', service: 'Each task', stack: 'Each service' } as const
+const totalLabels = { node: 'Whole node', service: 'Sum', stack: 'Sum' } as const
+const breakdownLabels = { node: 'Each task', service: 'Each task', stack: 'Each service' } as const
 
-export interface MetricsChoicesProps {
+export interface MetricsControlsProps {
   readonly kind: MetricsSubject['kind']
   /** Hides the breakdown control, such as for a single task. */
   readonly isOneLine?: boolean
 }
 
-export function MetricsChoices({ kind, isOneLine = false }: MetricsChoicesProps) {
+export function MetricsControls({ kind, isOneLine = false }: MetricsControlsProps) {
   const [range, setRange] = useMetricsRange()
   const [chosen, setLines] = useMetricsLines(kind)
   const lines = [
-    { value: 'each', label: partWords[kind] },
-    { value: 'sum', label: wholeWords[kind] },
+    { value: 'each', label: breakdownLabels[kind] },
+    { value: 'sum', label: totalLabels[kind] },
     ...(kind === 'service' ? [{ value: 'node', label: 'By node' }] : []),
   ]
   return (

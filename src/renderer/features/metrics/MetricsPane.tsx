@@ -6,11 +6,11 @@ import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/figures.ts'
 import { metricsQuery } from '../../api/queries.ts'
-import { useOtherProgram } from '../../api/useOtherProgram.ts'
+import { useBackgroundOwner } from '../../api/useOtherProgram.ts'
 import { role } from '../../theme/roles.ts'
-import { gapsIn, nearestIndex, spreadOf } from '../../ui/chart/chartScale.ts'
+import { findGaps, nearestIndex, getSeriesStats } from '../../ui/chart/chartScale.ts'
 import { TimeChart, type ChartCursor, type ChartDot, type ChartLine } from '../../ui/chart/TimeChart.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { hexagonPath } from '../../ui/hexagon.ts'
@@ -18,8 +18,8 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import typography from '../../ui/typography.module.css'
-import { axisTicks, spanTime } from '../logs/logTime.ts'
-import { whyNotNode } from './figureWords.ts'
+import { axisTicks, formatSpanTime } from '../logs/logTime.ts'
+import { explainMissingNodeMetrics } from './figureWords.ts'
 import {
   chartViews,
   historyBetween,
@@ -51,7 +51,7 @@ export function MetricsPane(props: MetricsPaneProps) {
     ...metricsQuery(client, useConnectionId(), subject, range),
     placeholderData: keepPreviousData,
   })
-  const figures = useFigures()
+  const metrics = useMetrics()
   const shown = useMemo(
     () => (history.data === undefined || line === undefined ? history.data : onlyLine(history.data, line)),
     [history.data, line],
@@ -70,8 +70,8 @@ export function MetricsPane(props: MetricsPaneProps) {
   if (!hasValues(shown) && shown.exits.list.length === 0) {
     return (
       <EmptyState title="Nothing recorded yet">
-        {subject.kind === 'node' && figures.missing.has(subject.id)
-          ? whyNotNode(subject.id, figures)
+        {subject.kind === 'node' && metrics.missing.has(subject.id)
+          ? explainMissingNodeMetrics(subject.id, metrics)
           : 'Swarmdeck records metrics while it is running. The first values appear within 30 seconds.'}
       </EmptyState>
     )
@@ -99,14 +99,14 @@ function Charts({
   tasks = null,
 }: MetricsPaneProps & { readonly history: MetricsHistory }) {
   const [cursor, setCursor] = useState<ChartCursor | null>(null)
-  const other = useOtherProgram()
+  const other = useBackgroundOwner()
   const [zooms, setZooms] = useState<readonly Span[]>([])
   const [lines] = useMetricsLines(subject.kind)
   // A large swarm has no per-task history.
-  const hasParts = [...history.cpu, ...history.memory].some((series) => series.name !== '')
-  const isSum = (lines === 'sum' || !hasParts) && line === undefined
-  const isByNode = lines === 'node' && hasParts && line === undefined
-  const nodes = useClusterSelect((picture) => picture.nodesById)
+  const hasBreakdown = [...history.cpu, ...history.memory].some((series) => series.name !== '')
+  const isSum = (lines === 'sum' || !hasBreakdown) && line === undefined
+  const isByNode = lines === 'node' && hasBreakdown && line === undefined
+  const nodes = useClusterSelect((state) => state.nodesById)
   const nodeOfTask = useMemo(
     () =>
       new Map(
@@ -116,7 +116,7 @@ function Charts({
       ),
     [tasks, nodes],
   )
-  const diskTotal = useFigures().nodes.get(subject.id)?.diskTotal ?? null
+  const diskTotal = useMetrics().nodes.get(subject.id)?.diskTotal ?? null
   const span = zooms.at(-1)
   const shown = useMemo(
     () => (span === undefined ? history : historyBetween(history, span.from, span.to)),
@@ -142,7 +142,7 @@ function Charts({
   const last = times.at(-1) ?? 0
   const gaps = useMemo(() => {
     const all = [...shown.cpu, ...shown.memory, ...shown.disk, ...shown.network]
-    return gapsIn(
+    return findGaps(
       times,
       all.map((series) => series.values),
     ).map((gap) => ({
@@ -151,8 +151,8 @@ function Charts({
     }))
   }, [shown, times, last])
   const connectionId = useConnectionId()
-  const service = useClusterSelect((picture) =>
-    subject.kind === 'service' ? (picture.servicesById.get(subject.id)?.name ?? null) : null,
+  const service = useClusterSelect((state) =>
+    subject.kind === 'service' ? (state.servicesById.get(subject.id)?.name ?? null) : null,
   )
   const changeAt = useCallback(
     (at: number) =>
@@ -173,7 +173,7 @@ function Charts({
   )
   const cursorAt = cursor === null ? null : cursor.at
   const hasSeconds = (times[1] ?? 0) - first < 60_000
-  const readingTime = (at: number): string => (hasSeconds ? spanTime(at, last) : timeText(at, last))
+  const readingTime = (at: number): string => (hasSeconds ? formatSpanTime(at, last) : timeText(at, last))
   const ticks = useMemo(() => axisTicks(first, last, 5), [first, last])
   return (
     <div className={classes.pane}>
@@ -240,7 +240,7 @@ function Charts({
   )
 }
 
-const timeText = (at: number, beside: number): string => spanTime(at, beside).replace(/:\d\d$/, '')
+const timeText = (at: number, reference: number): string => formatSpanTime(at, reference).replace(/:\d\d$/, '')
 
 /** The newest values, as in `2.4 cores total` or `25 GiB of 32 GiB`. */
 function nowText(chart: ChartView): string {
@@ -279,7 +279,7 @@ interface ValuesProps {
   readonly nodeOfTask: ReadonlyMap<string, string>
 }
 
-const mostParts = 5
+const MAX_BREAKDOWN_ROWS = 5
 
 /** The values at the crosshair, highest first. A total also lists its largest contributors. */
 function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
@@ -291,8 +291,8 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
       })
       .toSorted((a, b) => b.value - a.value)
   const rows = at(chart.lines)
-  const isWhole = chart.lines.length === 1 && chart.lines[0]?.name === ''
-  const parts = isWhole ? at(chart.parts).slice(0, mostParts) : []
+  const isTotal = chart.lines.length === 1 && chart.lines[0]?.name === ''
+  const breakdown = isTotal ? at(chart.breakdown).slice(0, MAX_BREAKDOWN_ROWS) : []
   return (
     <>
       <div>
@@ -311,7 +311,7 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
             <span className={classes.amount}>{chart.format(value)}</span>
           </div>
         ))}
-        {parts.map(({ line, value }) => (
+        {breakdown.map(({ line, value }) => (
           <div key={line.name} className={classes.value} data-part>
             {line.name}
             <span className={classes.amount}>{chart.format(value)}</span>
@@ -324,7 +324,7 @@ function Values({ chart, index, time, events, nodeOfTask }: ValuesProps) {
 
 const Mark = ({ line }: { readonly line: ChartLine }) => (
   <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
-    <path d={hexagonPath(6, 6, 5)} fill={role(line.colour)} />
+    <path d={hexagonPath(6, 6, 5)} fill={role(line.color)} />
   </svg>
 )
 
@@ -341,7 +341,7 @@ function Summary({ chart, gaps, marks }: SummaryProps) {
     <div className={typography.visuallyHidden}>
       <SimpleTable
         caption={chart.title}
-        rows={chart.lines.map(({ name, values }) => ({ name, spread: spreadOf(values) }))}
+        rows={chart.lines.map(({ name, values }) => ({ name, spread: getSeriesStats(values) }))}
         rowId={({ name }) => name}
         columns={[
           { label: 'Line', isRowHeader: true, render: ({ name }) => name || chart.title },

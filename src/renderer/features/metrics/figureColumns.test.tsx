@@ -1,14 +1,14 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { ClusterFigures } from '../../../shared/model/metrics.ts'
+import type { ClusterMetrics } from '../../../shared/model/metrics.ts'
 import {
-  sampleFigures,
-  sampleNodeFigures,
-  sampleServiceFigures,
+  sampleMetrics,
+  sampleNodeMetrics,
+  sampleServiceMetrics,
 } from '../../../testing/shared/metricsSamples.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NodesPage } from '../nodes/NodesPage.tsx'
 import { ServicesPage } from '../services/ServicesPage.tsx'
 
@@ -19,15 +19,15 @@ const cellsOf = async (name: string): Promise<readonly (string | null)[]> => {
     .getAllByRole('cell')
     .map((cell) => cell.textContent)
 }
-const watching = (figures: ClusterFigures) => ({ 'metrics.watch': () => [figures] })
+const watching = (metrics: ClusterMetrics) => ({ 'metrics.watch': () => [metrics] })
 
 it('shows node metrics, the reason for missing values and the age of stale values', async () => {
   const old = new Date(Date.now() - 130_000).toISOString()
-  const figures = sampleFigures({
+  const metrics = sampleMetrics({
     at: now(),
     nodes: [
-      sampleNodeFigures({ nodeId: 'n1', at: now() }),
-      sampleNodeFigures({ nodeId: 'n2', at: old, cpuPercent: 57 }),
+      sampleNodeMetrics({ nodeId: 'n1', at: now() }),
+      sampleNodeMetrics({ nodeId: 'n2', at: old, cpuPercent: 57 }),
     ],
     missing: [
       {
@@ -41,10 +41,10 @@ it('shows node metrics, the reason for missing values and the age of stale value
       },
     ],
   })
-  drawCluster(<NodesPage />, { answers: watching(figures) })
+  renderCluster(<NodesPage />, { answers: watching(metrics) })
   await screen.findByText('31%')
-  const well = await cellsOf('node1')
-  expect(well).toEqual(expect.arrayContaining(['31%', '44%', '52%46 GiB', '4.2', '6.1', '41 d']))
+  const healthy = await cellsOf('node1')
+  expect(healthy).toEqual(expect.arrayContaining(['31%', '44%', '52%46 GiB', '4.2', '6.1', '41 d']))
   expect((await cellsOf('node2')).some((text) => text?.includes('2 min') && text.includes('57%'))).toBe(true)
 
   const row = await screen.findByRole('row', { name: /node3/ })
@@ -55,24 +55,24 @@ it('shows node metrics, the reason for missing values and the age of stale value
 })
 
 it('does not mark metrics as stale if a large cluster is polled slowly', async () => {
-  const nodes = [sampleNodeFigures({ nodeId: 'n1', at: new Date(Date.now() - 130_000).toISOString() })]
-  drawCluster(<NodesPage />, { answers: watching(sampleFigures({ at: now(), paceMs: 50_000, nodes })) })
+  const nodes = [sampleNodeMetrics({ nodeId: 'n1', at: new Date(Date.now() - 130_000).toISOString() })]
+  renderCluster(<NodesPage />, { answers: watching(sampleMetrics({ at: now(), paceMs: 50_000, nodes })) })
   await screen.findByText('31%')
   expect(await cellsOf('node1')).toContain('31%')
 })
 
 it('sorts services by usage, with unmeasured services last', async () => {
   const services = ['web', 'api', 'db'].map((name) => service({ id: name, name, running: 2 }))
-  const figures = sampleFigures({
+  const metrics = sampleMetrics({
     at: now(),
     services: [
-      sampleServiceFigures({ serviceId: 'web', cpuPercent: 20 }),
-      sampleServiceFigures({ serviceId: 'api', cpuPercent: 140, measured: 1 }),
+      sampleServiceMetrics({ serviceId: 'web', cpuPercent: 20 }),
+      sampleServiceMetrics({ serviceId: 'api', cpuPercent: 140, measured: 1 }),
     ],
   })
-  drawCluster(<ServicesPage />, {
-    answers: watching(figures),
-    picture: { services, servicesById: new Map(services.map((each) => [each.id, each])) },
+  renderCluster(<ServicesPage />, {
+    answers: watching(metrics),
+    snapshot: { services, servicesById: new Map(services.map((each) => [each.id, each])) },
   })
   await screen.findByText('0.20')
   await userEvent.click(screen.getByRole('button', { name: 'CPU, cores' }))

@@ -3,17 +3,17 @@ import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import type { TasksOf } from '../../../shared/model/metrics.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { TaskScope } from '../../../shared/model/metrics.ts'
+import type { ThrottledMetrics } from '../../api/figures.ts'
 import type { Column } from '../../ui/table/column.ts'
-import { loadValue, NodeNumber, NodeShare, ServicesLoad, TaskLoad, type LoadKind } from './FigureCells.tsx'
+import { loadValue, NodeNumber, NodeUsage, ServicesLoad, TaskLoad, type LoadKind } from './FigureCells.tsx'
 import { loadOfServices, loadOfTask, nodePercent, type Load } from './figureWords.ts'
 
 interface LoadColumns<Row> {
   readonly cell: (row: Row, of: LoadKind) => ReactNode
   readonly load: (row: Row) => Load | null
   readonly memoryWidth: number
-  readonly settled: SettledFigures
+  readonly settled: ThrottledMetrics
 }
 
 function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>): readonly Column<Row>[] {
@@ -41,7 +41,7 @@ function loadColumns<Row>({ cell, load, memoryWidth, settled }: LoadColumns<Row>
 /** For services and stacks. A stack shows the sum of its services. */
 export const servicesLoadColumns = <Row,>(
   servicesOf: (row: Row) => readonly Pick<Service, 'id' | 'running'>[],
-  settled: SettledFigures,
+  settled: ThrottledMetrics,
 ): readonly Column<Row>[] =>
   loadColumns({
     settled,
@@ -63,7 +63,7 @@ export const servicesLoadColumns = <Row,>(
     },
   })
 
-export const taskLoadColumns = (settled: SettledFigures, of: TasksOf | null): readonly Column<Task>[] =>
+export const taskLoadColumns = (settled: ThrottledMetrics, of: TaskScope | null): readonly Column<Task>[] =>
   loadColumns({
     settled,
     memoryWidth: 126,
@@ -75,11 +75,11 @@ export const taskLoadColumns = (settled: SettledFigures, of: TasksOf | null): re
   })
 
 /** CPU, memory, disk, network traffic and uptime. */
-export function nodeFigureColumns<Row>(
+export function nodeMetricColumns<Row>(
   nodeOf: (row: Row) => Pick<SwarmNode, 'id'>,
-  settled: SettledFigures,
+  settled: ThrottledMetrics,
 ): readonly Column<Row>[] {
-  const share = (of: 'cpu' | 'memory' | 'disk', label: string): Column<Row> => ({
+  const usageColumn = (of: 'cpu' | 'memory' | 'disk', label: string): Column<Row> => ({
     id: `${of}Share`,
     label,
     width: of === 'disk' ? 166 : 110,
@@ -89,12 +89,12 @@ export function nodeFigureColumns<Row>(
       const node = settled.get().nodes.get(nodeOf(row).id)
       return node === undefined ? null : nodePercent(node, of)
     },
-    cell: (row) => <NodeShare nodeId={nodeOf(row).id} of={of} />,
+    cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} />,
     ...(of !== 'disk' && {
       wide: {
         label: `${label}, 15 min`,
         width: 154,
-        cell: (row) => <NodeShare nodeId={nodeOf(row).id} of={of} trend />,
+        cell: (row) => <NodeUsage nodeId={nodeOf(row).id} of={of} trend />,
       },
     }),
   })
@@ -115,9 +115,9 @@ export function nodeFigureColumns<Row>(
     cell: (row) => <NodeNumber nodeId={nodeOf(row).id} of={of} />,
   })
   return [
-    share('cpu', 'CPU'),
-    share('memory', 'Memory'),
-    share('disk', 'Disk used'),
+    usageColumn('cpu', 'CPU'),
+    usageColumn('memory', 'Memory'),
+    usageColumn('disk', 'Disk used'),
     number('networkIn', 'In, MiB/s', 68, 3),
     number('networkOut', 'Out', 48, 3),
     number('uptimeSeconds', 'Uptime', 60, 2),

@@ -1,10 +1,10 @@
 // Formats metrics for tables, and explains missing values.
-import type { NodeFigures, ServiceFigures, TaskFigures } from '../../../shared/model/metrics.ts'
-import type { Figures } from '../../api/figures.ts'
+import type { NodeMetrics, ServiceMetrics, TaskMetrics } from '../../../shared/model/metrics.ts'
+import type { LiveMetrics } from '../../api/figures.ts'
 import { percentOf } from '../../api/figuresStore.ts'
 
 /** The percentage at which a bar turns amber if no alert rule covers the metric. */
-export const usualWarnAt = { cpu: 90, memory: 90, disk: 85 } as const
+export const defaultWarnAt = { cpu: 90, memory: 90, disk: 85 } as const
 
 export const formatPercent = (percent: number): string => `${Math.round(percent)}%`
 
@@ -22,10 +22,10 @@ export function formatRate(bytesPerSecond: number): string {
   return mib < 0.005 ? '0' : mib.toFixed(2)
 }
 
-type Running = Pick<ServiceFigures, 'cpuPercent' | 'memoryUsed' | 'diskRead' | 'diskWrite'>
+type Usage = Pick<ServiceMetrics, 'cpuPercent' | 'memoryUsed' | 'diskRead' | 'diskWrite'>
 
 /** Usage from 0 to 100. */
-export function nodePercent(node: NodeFigures, of: 'cpu' | 'memory' | 'disk'): number | null {
+export function nodePercent(node: NodeMetrics, of: 'cpu' | 'memory' | 'disk'): number | null {
   if (of === 'cpu') return node.cpuPercent
   return of === 'memory'
     ? percentOf(node.memoryUsed, node.memoryTotal)
@@ -44,17 +44,17 @@ export interface Load {
   readonly running: number
 }
 
-export const loadOfTask = (task: TaskFigures): Load => ({ ...loadOf([task]), measured: 1, running: 1 })
+export const loadOfTask = (task: TaskMetrics): Load => ({ ...loadOf([task]), measured: 1, running: 1 })
 
 /** The sum over the services. Null if no task is measured. */
-export function loadOfServices(ids: readonly string[], figures: Figures): Load | null {
-  const found = ids.flatMap((id) => figures.services.get(id) ?? [])
+export function loadOfServices(ids: readonly string[], metrics: LiveMetrics): Load | null {
+  const found = ids.flatMap((id) => metrics.services.get(id) ?? [])
   const measured = found.reduce((sum, each) => sum + each.measured, 0)
   if (measured === 0) return null
   return { ...loadOf(found), measured, running: found.reduce((sum, each) => sum + each.running, 0) }
 }
 
-function loadOf(all: readonly Running[]): Pick<Load, 'cpuPercent' | 'memoryUsed' | 'disk'> {
+function loadOf(all: readonly Usage[]): Pick<Load, 'cpuPercent' | 'memoryUsed' | 'disk'> {
   return {
     cpuPercent: sum(all.map((each) => each.cpuPercent)),
     memoryUsed: sum(all.map((each) => each.memoryUsed)),
@@ -68,22 +68,22 @@ function sum(values: readonly (number | null)[]): number | null {
   return known.length === 0 ? null : known.reduce((total, value) => total + value, 0)
 }
 
-export function whyNotNode(nodeId: string, figures: Figures): string {
-  const error = figures.missing.get(nodeId)
+export function explainMissingNodeMetrics(nodeId: string, metrics: LiveMetrics): string {
+  const error = metrics.missing.get(nodeId)
   if (error !== undefined) return `${error.message} ${error.hint}`
   return (
-    whyNotYet(figures) ?? 'Docker does not report this metric. It is available for nodes connected over SSH.'
+    explainNoReading(metrics) ?? 'Docker does not report this metric. It is available for nodes connected over SSH.'
   )
 }
 
-export function whyNotRunning(running: number, nodeIds: readonly string[], figures: Figures): string {
+export function explainMissingTaskMetrics(running: number, nodeIds: readonly string[], metrics: LiveMetrics): string {
   if (running === 0) return 'No tasks are running.'
-  const error = nodeIds.map((id) => figures.missing.get(id)).find((each) => each !== undefined)
+  const error = nodeIds.map((id) => metrics.missing.get(id)).find((each) => each !== undefined)
   if (error !== undefined) return `${error.message} ${error.hint}`
-  return whyNotYet(figures) ?? 'Not measured yet.'
+  return explainNoReading(metrics) ?? 'Not measured yet.'
 }
 
-function whyNotYet({ at, error }: Figures): string | null {
+function explainNoReading({ at, error }: LiveMetrics): string | null {
   if (error !== null) return `${error.message} ${error.hint}`
   return at === null ? 'Not measured yet.' : null
 }

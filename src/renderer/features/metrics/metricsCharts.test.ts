@@ -5,14 +5,14 @@ import { task } from '../../../testing/renderer/apiFixtures.ts'
 import { chartViews, historyBetween, markLabel, restartsView, type ChartsInput } from './metricsCharts.ts'
 
 const line = (name: string, ...values: (number | null)[]) => ({ name, values })
-const chart = (id: string, history: Partial<MetricsHistory>, part: Partial<ChartsInput> = {}) => {
+const chart = (id: string, history: Partial<MetricsHistory>, overrides: Partial<ChartsInput> = {}) => {
   const views = chartViews({
     history: sampleHistory(history),
     kind: 'service',
     isSum: false,
     memoryTotal: null,
     diskTotal: null,
-    ...part,
+    ...overrides,
   })
   const found = views.find((view) => view.id === id)
   if (found === undefined) throw new Error(`There is no chart ${id}.`)
@@ -24,7 +24,7 @@ describe('a service', () => {
   it('has a line per task in the color of its slot, and shows the per-task limit', () => {
     const cpu = [line('', 90, 100), line('api.2', 60, 70), line('api.1', 30, 30)]
     const view = chart('cpu', { cpu, bounds })
-    expect(view.lines.map(({ name, short, colour }) => [name, short, colour])).toEqual([
+    expect(view.lines.map(({ name, short, color }) => [name, short, color])).toEqual([
       ['api.1', '.1', 'chart-1'],
       ['api.2', '.2', 'chart-2'],
     ])
@@ -47,8 +47,8 @@ describe('a service', () => {
     expect([view.total, view.bounds, view.note]).toEqual([[90], [], 'cores per node'])
   })
   it('shows the five largest of many tasks, and a band for the others', () => {
-    const parts = [9, 8, 7, 6, 5, 4, 3].map((value, index) => line(`api.${index + 1}`, value, null))
-    const view = chart('memory', { memory: [line('', 42, null), ...parts] })
+    const breakdown = [9, 8, 7, 6, 5, 4, 3].map((value, index) => line(`api.${index + 1}`, value, null))
+    const view = chart('memory', { memory: [line('', 42, null), ...breakdown] })
     expect(view.lines).toHaveLength(5)
     expect(view.band).toEqual({ lowest: [3, null], highest: [4, null] })
   })
@@ -56,7 +56,7 @@ describe('a service', () => {
 
 it('names the service of each task on a node', () => {
   const cpu = [line('', 9), line('shop_busy.1', 5), line('idle.1', 4)]
-  expect(chart('cpu', { cpu }, { kind: 'node' }).lines.map(({ short, colour }) => [short, colour])).toEqual([
+  expect(chart('cpu', { cpu }, { kind: 'node' }).lines.map(({ short, color }) => [short, color])).toEqual([
     ['idle.1', 'chart-1'],
     ['busy.1', 'chart-2'],
   ])
@@ -65,8 +65,8 @@ it('names the service of each task on a node', () => {
 it("scales a node's charts to its capacity", () => {
   const gib = 2 ** 30
   const history = { memory: [line('', 4 * gib)], disk: [line('', 50 * gib)] }
-  const part = { kind: 'node', isSum: true, memoryTotal: 16 * gib, diskTotal: 96 * gib } as const
-  expect([chart('memory', history, part).top, chart('disk', history, part).top]).toEqual([16 * gib, 96 * gib])
+  const overrides = { kind: 'node', isSum: true, memoryTotal: 16 * gib, diskTotal: 96 * gib } as const
+  expect([chart('memory', history, overrides).top, chart('disk', history, overrides).top]).toEqual([16 * gib, 96 * gib])
 })
 
 it('shows failed and replaced tasks within the time range', () => {

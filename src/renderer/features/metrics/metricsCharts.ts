@@ -2,12 +2,12 @@
 import { byName } from '../../../shared/text/byName.ts'
 import type { MetricsHistory, MetricsSubject } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { highestOf, roundBytesTop, roundTop } from '../../ui/chart/chartScale.ts'
+import { highestOf, roundBytesAxisMax, roundAxisMax } from '../../ui/chart/chartScale.ts'
 import type { Values } from '../../ui/chart/LinePlot.tsx'
 import type { ChartLine, TimeChartProps } from '../../ui/chart/TimeChart.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import type { Role } from '../../theme/roles.ts'
-import { withoutCommonPart } from '../overview/shortNames.ts'
+import { stripCommonPrefix } from '../overview/shortNames.ts'
 import { taskReason } from '../services/taskReason.ts'
 import { formatLoad, formatPercent } from './figureWords.ts'
 
@@ -20,7 +20,7 @@ export interface ChartView extends Pick<
   readonly note: string
   readonly format: (value: number) => string
   /** Largest first. */
-  readonly parts: readonly Series[]
+  readonly breakdown: readonly Series[]
   /** Null if a sum is not meaningful. */
   readonly total: Values | null
   /** The maximum possible total. */
@@ -49,7 +49,7 @@ export function onlyLine(history: MetricsHistory, name: string): MetricsHistory 
 }
 
 /** With more series, only the largest are drawn, and a band shows the range of the others. */
-const mostLines = 6
+const MAX_LINES = 6
 
 export function chartViews(input: ChartsInput): readonly ChartView[] {
   const { history, kind, isSum, isByNode = false } = input
@@ -61,9 +61,9 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
   const cores = (value: number): string => `${formatLoad(value)} cores`
   const lines = (of: 'cpu' | 'memory') =>
     isByNode ? [...history[of].filter(({ name }) => name === ''), ...history.byNode[of]] : history[of]
-  const named = (drawn: Drawn): Drawn => {
+  const named = (drawn: ChartSeries): ChartSeries => {
     if (!isByNode) return drawn
-    const short = withoutCommonPart(drawn.lines.map(({ name }) => ({ id: name, hostname: name })))
+    const short = stripCommonPrefix(drawn.lines.map(({ name }) => ({ id: name, hostname: name })))
     return {
       ...drawn,
       lines: drawn.lines.map((line) => ({ ...line, short: short.get(line.name) ?? line.name })),
@@ -89,7 +89,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
           format: cores,
           // The note already gives the unit.
           scaleText: (value) => String(Number((value / 100).toPrecision(3))),
-          round: (highest) => roundTop(highest / 100) * 100,
+          round: (highest) => roundAxisMax(highest / 100) * 100,
           bounds: withBounds ? boundsOf(cpuLimit, cpuReserved, cores) : [],
         }),
     view({
@@ -98,7 +98,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
       note: `without file cache, ${note}`,
       ...memory,
       format: formatBytes,
-      round: roundBytesTop,
+      round: roundBytesAxisMax,
       capacity: isSum ? input.memoryTotal : null,
       bounds: withBounds ? boundsOf(memoryLimit, memoryReserved, formatBytes) : [],
     }),
@@ -110,7 +110,7 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
             note: "used on Docker's data disk",
             ...linesOf(history.disk, true, 'chart-3'),
             format: formatBytes,
-            round: roundBytesTop,
+            round: roundBytesAxisMax,
             capacity: input.diskTotal,
           }),
         ]
@@ -121,21 +121,21 @@ export function chartViews(input: ChartsInput): readonly ChartView[] {
       note: 'received and sent',
       lines: history.network.map((series, index) => {
         const name = series.name === 'in' ? 'received' : 'sent'
-        const colour = index === 0 ? 'chart-3' : 'chart-4'
-        return { name, short: name, values: series.values, colour, dashed: index > 0 }
+        const color = index === 0 ? 'chart-3' : 'chart-4'
+        return { name, short: name, values: series.values, colour: color, dashed: index > 0 }
       }),
       band: null,
-      parts: [],
+      breakdown: [],
       total: null,
       format: (value) => `${formatBytes(value)}/s`,
-      round: roundBytesTop,
+      round: roundBytesAxisMax,
     }),
   ]
 }
 
-interface Drawn extends Pick<ChartView, 'lines' | 'band' | 'parts' | 'total'> {}
+interface ChartSeries extends Pick<ChartView, 'lines' | 'band' | 'parts' | 'total'> {}
 
-interface ViewInput extends Drawn, Pick<ChartView, 'id' | 'title' | 'note' | 'format'> {
+interface ViewInput extends ChartSeries, Pick<ChartView, 'id' | 'title' | 'note' | 'format'> {
   /** Rounds the highest value up to the top of the scale. */
   readonly round?: (highest: number) => number
   readonly scaleText?: (value: number) => string
@@ -143,7 +143,7 @@ interface ViewInput extends Drawn, Pick<ChartView, 'id' | 'title' | 'note' | 'fo
   readonly bounds?: ChartView['bounds']
 }
 
-function view({ round = roundTop, scaleText, capacity = null, bounds = [], ...drawn }: ViewInput): ChartView {
+function view({ round = roundAxisMax, scaleText, capacity = null, bounds = [], ...drawn }: ViewInput): ChartView {
   const highest = highestOf([...drawn.lines.map((line) => line.values), drawn.band?.highest ?? []])
   const bound = Math.max(0, ...bounds.map((each) => each.value))
   // Room for the limit's name above its line.
@@ -169,42 +169,42 @@ function boundsOf(
 type Series = MetricsHistory['cpu'][number]
 
 /** The total in the given color, or the breakdown with one color per series. */
-function linesOf(all: readonly Series[], isSum: boolean, colour: Role, bySlot = false): Drawn {
-  const parts = all.filter((series) => series.name !== '')
+function linesOf(all: readonly Series[], isSum: boolean, color: Role, bySlot = false): ChartSeries {
+  const breakdown = all.filter((series) => series.name !== '')
   const total = all.find((series) => series.name === '')?.values ?? null
-  if (isSum || parts.length === 0) {
-    const whole = total === null ? [] : [{ name: '', short: '', values: total, colour, dashed: false }]
-    return { lines: whole, band: null, parts, total }
+  if (isSum || breakdown.length === 0) {
+    const whole = total === null ? [] : [{ name: '', short: '', values: total, colour: color, dashed: false }]
+    return { lines: whole, band: null, breakdown, total }
   }
-  const named = parts
+  const named = breakdown
     .toSorted((a, b) => byName(a.name, b.name))
     .map((series, index): ChartLine => ({
-      ...look(series.name, index, bySlot),
+      ...getLineStyle(series.name, index, bySlot),
       name: series.name,
       values: series.values,
     }))
-  if (named.length <= mostLines) return { lines: named, band: null, parts, total }
+  if (named.length <= MAX_LINES) return { lines: named, band: null, breakdown, total }
   // The biggest come first.
-  const biggest = new Set(parts.slice(0, mostLines - 1).map((series) => series.name))
+  const biggest = new Set(breakdown.slice(0, MAX_LINES - 1).map((series) => series.name))
   const rest = named.filter((line) => !biggest.has(line.name)).map((line) => line.values)
   return {
     lines: named.filter((line) => biggest.has(line.name)),
     band: { lowest: foldAll(rest, Math.min), highest: foldAll(rest, Math.max) },
-    parts,
+    breakdown,
     total,
   }
 }
 
-const lineColours = ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const
+const lineColors = ['chart-1', 'chart-2', 'chart-3', 'chart-4', 'chart-5', 'chart-6'] as const
 
 /** Within a service, a task's label and color follow its slot, as in Logs. Otherwise they follow its index. */
-function look(name: string, index: number, bySlot: boolean): Pick<ChartLine, 'short' | 'colour' | 'dashed'> {
+function getLineStyle(name: string, index: number, bySlot: boolean): Pick<ChartLine, 'short' | 'color' | 'dashed'> {
   const slot = bySlot ? /\.(\d+)$/.exec(name)?.[1] : undefined
-  const place = slot === undefined ? index : Number(slot) - 1
+  const position = slot === undefined ? index : Number(slot) - 1
   return {
     short: slot === undefined ? name.slice(name.indexOf('_') + 1) : `.${slot}`,
-    colour: lineColours[place % lineColours.length] ?? 'chart-1',
-    dashed: place >= lineColours.length,
+    color: lineColors[position % lineColors.length] ?? 'chart-1',
+    dashed: position >= lineColors.length,
   }
 }
 
@@ -241,7 +241,7 @@ export function historyBetween(history: MetricsHistory, from: number, to: number
   }
 }
 
-const mostReplicas = 8
+const MAX_REPLICA_ROWS = 8
 
 /**
  * Plots task exits with one row per replica. If not all replicas fit, those with the most failures are shown.
@@ -266,30 +266,30 @@ export function restartsView(
       isBad: task.phase === 'failed',
     }))
   const ends = [...exits.list.map((exit) => ({ ...exit, isBad: true })), ...known]
-  const badEnds = (name: string): number => ends.filter((end) => end.isBad && end.name === name).length
+  const countFailures = (name: string): number => ends.filter((end) => end.isBad && end.name === name).length
   const names = [...new Set([...tasks, ...exits.list].map(({ name }) => name))]
-    .toSorted((a, b) => badEnds(b) - badEnds(a) || byName(a, b))
-    .slice(0, mostReplicas)
+    .toSorted((a, b) => countFailures(b) - countFailures(a) || byName(a, b))
+    .slice(0, MAX_REPLICA_ROWS)
     .toSorted(byName)
   // The first replica goes in the top row.
-  const placeOf = (name: string): number => names.length - names.indexOf(name) - 0.5
+  const rowOf = (name: string): number => names.length - names.indexOf(name) - 0.5
   return {
     id: 'restarts',
     title: 'Restarts',
     note: 'hollow: replaced; red: failed',
     lines: [],
     band: null,
-    parts: [],
+    breakdown: [],
     total: null,
     filled: false,
     bounds: [],
     capacity: null,
     format: String,
     top: Math.max(1, names.length),
-    scale: names.map((name) => ({ value: placeOf(name), text: name.slice(name.indexOf('.')) })),
+    scale: names.map((name) => ({ value: rowOf(name), text: name.slice(name.indexOf('.')) })),
     dots: ends
       .filter(({ name }) => names.includes(name))
-      .map(({ at, name, why, isBad }) => ({ at, value: placeOf(name), text: `${name}: ${why}`, isBad })),
+      .map(({ at, name, why, isBad }) => ({ at, value: rowOf(name), text: `${name}: ${why}`, isBad })),
     failed:
       (exits.list.at(-1)?.number ?? exits.before) - exits.before + known.filter(({ isBad }) => isBad).length,
   }

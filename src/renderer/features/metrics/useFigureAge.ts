@@ -1,17 +1,17 @@
-import type { Figures } from '../../api/figures.ts'
+import type { LiveMetrics } from '../../api/figures.ts'
 import { formatSeconds } from '../../ui/format.ts'
-import { useAtNow } from '../../ui/useNow.ts'
+import { useNowSelector } from '../../ui/useNow.ts'
 
 /**
  * The formatted age of a stale value. Null if it is at most three poll intervals old.
  * @param at the time of the reading by the server's clock, or null for the latest reading
  */
-export function useFigureAge(figures: Figures, at: string | null): string | null {
-  const read = at === null ? figures.at : Date.parse(at)
+export function useMetricAge(metrics: LiveMetrics, at: string | null): string | null {
+  const read = at === null ? metrics.at : Date.parse(at)
   // The server's clock may differ from the browser's, so measure from when the latest reading arrived.
-  const here = read === null || figures.at === null ? null : figures.receivedAt - (figures.at - read)
-  return useAtNow((now) =>
-    here === null || now - here <= 3 * figures.paceMs ? null : formatSeconds(rounded(now - here)),
+  const localTime = read === null || metrics.at === null ? null : metrics.receivedAt - (metrics.at - read)
+  return useNowSelector((now) =>
+    localTime === null || now - localTime <= 3 * metrics.paceMs ? null : formatSeconds(rounded(now - localTime)),
   )
 }
 

@@ -5,18 +5,18 @@ import type { AlertRule } from '../../../shared/model/alert.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useNode } from '../../api/cluster.ts'
 import { alertRulesQuery } from '../../api/queries.ts'
-import { usualWarnAt } from './figureWords.ts'
+import { defaultWarnAt } from './figureWords.ts'
 
-type Limits = Readonly<Record<keyof typeof usualWarnAt, number>>
+type Limits = Readonly<Record<keyof typeof defaultWarnAt, number>>
 
-export function useWarnAt(nodeId: string): Limits {
+export function useWarningThresholds(nodeId: string): Limits {
   const rules = useQuery({ ...alertRulesQuery(useClient()), staleTime: 60_000 }).data?.rules
   const name = useNode(nodeId)?.hostname
-  return useMemo(() => warnAtOf(rules ?? [], name), [rules, name])
+  return useMemo(() => getWarningThresholds(rules ?? [], name), [rules, name])
 }
 
 /** For each metric, the lowest threshold of the rules that cover this node, or else the default. */
-export function warnAtOf(rules: readonly AlertRule[], name: string | undefined): Limits {
+export function getWarningThresholds(rules: readonly AlertRule[], name: string | undefined): Limits {
   const watched = rules.filter(
     ({ on, only }) => on && (only.length === 0 || (name !== undefined && only.includes(name))),
   )
@@ -24,7 +24,7 @@ export function warnAtOf(rules: readonly AlertRule[], name: string | undefined):
     const limits = watched.flatMap(({ when }) =>
       when.kind === 'figure' && when.figure === of ? when.over : [],
     )
-    return limits.length === 0 ? usualWarnAt[of] : Math.min(...limits)
+    return limits.length === 0 ? defaultWarnAt[of] : Math.min(...limits)
   }
   return { cpu: lowest('cpu'), memory: lowest('memory'), disk: lowest('disk') }
 }

@@ -3,7 +3,7 @@ import { useDisclosure } from '@mantine/hooks'
 import { IconTrash } from '@tabler/icons-react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Network } from '../../../shared/model/network.ts'
-import { subnetFaults } from '../../../shared/network/networkCheck.ts'
+import { validateSubnets } from '../../../shared/network/networkCheck.ts'
 import { AddButton } from '../../ui/AddButton.tsx'
 import { monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
@@ -17,24 +17,24 @@ import { labelsOf, labelErrors } from '../nodes/labelPairs.ts'
 import classes from '../secrets/Secrets.module.css'
 
 /** @param existing used to detect conflicting names and subnets */
-export const openCreateNetwork = (connectionId: string, present: readonly Network[]): void =>
+export const openCreateNetwork = (connectionId: string, existing: readonly Network[]): void =>
   openDialog(
     'Create network',
-    (control) => <CreateNetworkDialog connectionId={connectionId} present={present} control={control} />,
+    (control) => <CreateNetworkDialog connectionId={connectionId} existing={existing} control={control} />,
     560,
   )
 
 interface CreateNetworkDialogProps {
   readonly connectionId: string
-  readonly present: readonly Network[]
+  readonly existing: readonly Network[]
   readonly control: DialogControl
 }
 
-export function CreateNetworkDialog({ connectionId, present, control }: CreateNetworkDialogProps) {
+export function CreateNetworkDialog({ connectionId, existing, control }: CreateNetworkDialogProps) {
   const [isOpen, { toggle }] = useDisclosure(false)
   const form = useFormState({
     initial: emptyNetwork,
-    validate: (values) => readNetwork(values, present),
+    validate: (values) => validateNetwork(values, existing),
   })
   const { values, errors } = form
   return (
@@ -65,7 +65,7 @@ export function CreateNetworkDialog({ connectionId, present, control }: CreateNe
           />
           <Switch label="Allow standalone containers to attach" {...form.checkbox('attachable')} />
           <Switch label="Internal: block external access" {...form.checkbox('internal')} />
-          {!present.some(({ ingress }) => ingress) && (
+          {!existing.some(({ ingress }) => ingress) && (
             <Switch
               label="Ingress: publish ports through it"
               description="The ingress network makes published ports available on every node. This swarm does not have one."
@@ -108,8 +108,8 @@ interface SubnetsProps {
 }
 
 function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
-  const replace = (index: number, part: Partial<SubnetForm>) =>
-    onChange(subnets.map((each, at) => (at === index ? { ...each, ...part } : each)))
+  const replace = (index: number, patch: Partial<SubnetForm>) =>
+    onChange(subnets.map((each, position) => (position === index ? { ...each, ...patch } : each)))
   return (
     <div className={classes.form} role="group" aria-label="Subnets">
       {subnets.length === 0 && (
@@ -136,7 +136,7 @@ function Subnets({ form: { subnets }, errors, onChange }: SubnetsProps) {
             <ActionIcon
               aria-label={`Remove subnet ${index + 1}`}
               mt={index === 0 ? 20 : 0}
-              onClick={() => onChange(subnets.filter((_, at) => at !== index))}
+              onClick={() => onChange(subnets.filter((_, position) => position !== index))}
             >
               <IconTrash size={16} stroke={1.6} aria-hidden />
             </ActionIcon>
@@ -181,7 +181,7 @@ const emptyNetwork: NetworkForm = {
 }
 const emptySubnet: SubnetForm = { subnet: '', gateway: '', ipRange: '' }
 
-function readNetwork(values: NetworkForm, present: readonly Network[]): Validated<ActionInput> {
+function validateNetwork(values: NetworkForm, existing: readonly Network[]): Validated<ActionInput> {
   const subnets = values.subnets
     .map(({ subnet, gateway, ipRange }) => ({
       subnet: subnet.trim(),
@@ -189,9 +189,9 @@ function readNetwork(values: NetworkForm, present: readonly Network[]): Validate
       ...(ipRange.trim() === '' ? {} : { ipRange: ipRange.trim() }),
     }))
     .filter(({ subnet, ...rest }) => subnet !== '' || Object.keys(rest).length > 0)
-  const faults = subnetFaults(
+  const problems = validateSubnets(
     subnets,
-    present.filter(({ scope }) => scope === 'swarm'),
+    existing.filter(({ scope }) => scope === 'swarm'),
   )
   const action = {
     ...values,
@@ -202,7 +202,7 @@ function readNetwork(values: NetworkForm, present: readonly Network[]): Validate
   }
   const name = values.name.trim()
   return validateAction(action, {
-    name: present.some((network) => network.name === name) && `A network named ${name} already exists.`,
-    ...Object.fromEntries(faults.toReversed().map(({ field, message }) => [field, message])),
+    name: existing.some((network) => network.name === name) && `A network named ${name} already exists.`,
+    ...Object.fromEntries(problems.toReversed().map(({ field, message }) => [field, message])),
   })
 }

@@ -11,7 +11,7 @@ import { useCluster } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { networkQuery } from '../../api/queries.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
@@ -22,7 +22,7 @@ import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import { networkRows, networkTraits } from './networkRows.ts'
@@ -46,17 +46,17 @@ export function NetworkPage() {
   const shared = sharedNames(members, (each) => ids.get(each) ?? each).filter(
     ({ network }) => network === found.id,
   )
-  return <Found key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
+  return <NetworkView key={found.id} connectionId={connection.id} network={found} users={users} shared={shared} />
 }
 
-interface FoundProps {
+interface NetworkViewProps {
   readonly connectionId: string
   readonly network: Network
   readonly users: readonly string[]
   readonly shared: readonly SharedName[]
 }
 
-function Found({ connectionId, network, users, shared }: FoundProps) {
+function NetworkView({ connectionId, network, users, shared }: NetworkViewProps) {
   const { id, name } = network
   const details = useQuery({
     ...networkQuery(useClient(), connectionId, id),
@@ -64,7 +64,7 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
     refetchInterval: 10_000,
   })
   const traits = networkTraits(network)
-  const unfit = predefinedNetworks.has(name)
+  const disabledReason = predefinedNetworks.has(name)
     ? 'Predefined Docker networks cannot be removed'
     : users.length > 0
       ? `${formatList(users, 6)} ${users.length === 1 ? 'is' : 'are'} attached to it`
@@ -72,7 +72,7 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
   return (
     <DetailPage
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Networks', to: address.networks(connectionId) }}
           title={name}
           pill={
@@ -84,7 +84,7 @@ function Found({ connectionId, network, users, shared }: FoundProps) {
               action={{ kind: 'network.remove', network: name }}
               icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
               color="red"
-              unfit={unfit}
+              disabledReason={disabledReason}
             >
               Remove…
             </ActionButton>
@@ -135,8 +135,8 @@ interface DetailsProps {
 
 function Details({ connectionId, network, shared }: DetailsProps) {
   const { services, containers, unread, ipam, options, peers, labels } = network
-  const given = Object.entries(options).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
-  const named = Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
+  const optionList = Object.entries(options).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
+  const labelList = Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
   return (
     <>
       {shared.length > 0 && (
@@ -150,7 +150,7 @@ function Details({ connectionId, network, shared }: DetailsProps) {
               {
                 label: 'Name',
                 mono: true,
-                render: ({ name }) => <StatusWord status="warn">{name}</StatusWord>,
+                render: ({ name }) => <StatusLabel status="warn">{name}</StatusLabel>,
               },
               {
                 label: 'Resolves to',
@@ -242,8 +242,8 @@ function Details({ connectionId, network, shared }: DetailsProps) {
             })),
             { label: 'Address driver', value: ipam.driver || 'default' },
             { label: 'IPv6', value: network.ipv6 ? 'on' : 'off' },
-            { label: 'Options', value: given.join(', ') || 'none' },
-            { label: 'Labels', value: named.join(', ') || 'none' },
+            { label: 'Options', value: optionList.join(', ') || 'none' },
+            { label: 'Labels', value: labelList.join(', ') || 'none' },
             {
               label: 'Peer nodes',
               value: peers.map((peer) => peer.address).join(', ') || 'not reported by this manager',

@@ -5,12 +5,12 @@ import { notifications } from '@mantine/notifications'
 import { useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { unevenServices } from '../../../shared/swarm/unevenServices.ts'
-import { useLivePictures, type ClusterPicture } from '../../api/cluster.ts'
+import { useClusterSnapshots, type ClusterSnapshot } from '../../api/cluster.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
 import { RebalanceDialog } from './RebalanceDialog.tsx'
-import { useNamedTitle } from './useNamedTitle.ts'
+import { useNodeActionTitle } from './useNamedTitle.ts'
 
 type Availability = Extract<ActionInput, { readonly kind: 'node.availability' }>
 
@@ -21,14 +21,14 @@ export interface ActivateDialogProps {
   readonly onClose: () => void
 }
 
-export function ActivateDialog({ actions: asked, ...common }: ActivateDialogProps) {
-  const [actions, setActions] = useState(asked)
-  const title = useNamedTitle(common.connectionId, actions)
-  const picture = useLivePictures().find(({ connection }) => connection.id === common.connectionId)
+export function ActivateDialog({ actions: requested, ...common }: ActivateDialogProps) {
+  const [actions, setActions] = useState(requested)
+  const title = useNodeActionTitle(common.connectionId, actions)
+  const state = useClusterSnapshots().find(({ connection }) => connection.id === common.connectionId)
   const onAccepted = () => {
     common.onClose()
-    const services = picture === undefined ? [] : unevenWith(picture, asked)
-    if (services.length > 0) offerRebalance(common.connectionId, services, asked.length)
+    const services = state === undefined ? [] : findUnbalancedServices(state, requested)
+    if (services.length > 0) offerRebalance(common.connectionId, services, requested.length)
   }
   return (
     <ActionForm
@@ -37,7 +37,7 @@ export function ActivateDialog({ actions: asked, ...common }: ActivateDialogProp
       confirm={title}
       provisional={title}
       onAccepted={onAccepted}
-      onLookAgain={() => setActions(withoutFrom(actions))}
+      onRecheck={() => setActions(withoutFrom(actions))}
     />
   )
 }
@@ -72,13 +72,13 @@ function offerRebalance(connectionId: string, services: readonly string[], nodes
 }
 
 /** Treats the nodes as active, because the cluster state may not reflect the change yet. */
-function unevenWith(picture: ClusterPicture, actions: readonly Availability[]): readonly string[] {
+function findUnbalancedServices(state: ClusterSnapshot, actions: readonly Availability[]): readonly string[] {
   const activated = new Set(actions.map((each) => each.node))
-  const nodes = picture.nodes.map((node) =>
+  const nodes = state.nodes.map((node) =>
     activated.has(node.id) || activated.has(node.hostname)
       ? { ...node, availability: 'active' as const }
       : node,
   )
-  const tasks = [...picture.tasksByService.values()].flat()
-  return unevenServices(nodes, picture.services, tasks).map(({ service }) => service.name)
+  const tasks = [...state.tasksByService.values()].flat()
+  return unevenServices(nodes, state.services, tasks).map(({ service }) => service.name)
 }

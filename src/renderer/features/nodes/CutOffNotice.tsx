@@ -6,49 +6,49 @@ import { useOperations } from '../../api/cluster.ts'
 import { AttentionNotice } from '../../ui/AttentionNotice.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { againOf, wasCutOff } from '../operations/again.ts'
+import { getRetryAction, wasInterrupted } from '../operations/again.ts'
 import classes from './NodePage.module.css'
 
-export interface CutOffNoticeProps {
+export interface InterruptedNodeNoticeProps {
   readonly connectionId: string
   readonly node: SwarmNode
 }
 
 /** Covers operations that stop a node from accepting tasks. Others appear only in the operations list. */
-const doingOf = ({ action }: Operation): string | null => {
+const activityOf = ({ action }: Operation): string | null => {
   if (action.kind === 'node.drain') return 'draining'
   return action.kind === 'node.remove' ? 'removing' : null
 }
 
-export function CutOffNotice({ connectionId, node }: CutOffNoticeProps) {
-  const act = useAct(connectionId)
+export function InterruptedNodeNotice({ connectionId, node }: InterruptedNodeNoticeProps) {
+  const act = useActionDialog(connectionId)
   const blocked = useBlocked()
-  const cutOff = useOperations().find(
+  const interrupted = useOperations().find(
     (each) =>
-      wasCutOff(each) &&
-      doingOf(each) !== null &&
+      wasInterrupted(each) &&
+      activityOf(each) !== null &&
       each.connectionId === connectionId &&
       each.target.kind === 'node' &&
       each.target.id === node.id,
   )
-  if (cutOff === undefined) return null
-  const { undo, detail, startedAt, error } = cutOff
-  const again = againOf(cutOff)
+  if (interrupted === undefined) return null
+  const { undo, detail, startedAt, error } = interrupted
+  const retryAction = getRetryAction(interrupted)
   const who = error?.details?.['who']
-  const doing = doingOf(cutOff)
+  const activity = activityOf(interrupted)
   return (
     <div className={classes.interrupted}>
       <AttentionNotice
         tone="hold"
-        title={`Swarmdeck quit while ${doing} ${node.hostname}`}
+        title={`Swarmdeck quit while ${activity} ${node.hostname}`}
         actions={
           <>
-            {again !== null && (
+            {retryAction !== null && (
               <DisabledReason reason={blocked}>
-                <Button size="xs" onClick={() => act(again)}>
-                  Resume {doing}…
+                <Button size="xs" onClick={() => act(retryAction)}>
+                  Resume {activity}…
                 </Button>
               </DisabledReason>
             )}

@@ -3,9 +3,9 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
-import { goingTogether } from './goingTogether.ts'
-import { PlacesTable } from './PlacesTable.tsx'
-import { useNamedTitle } from './useNamedTitle.ts'
+import { withOtherNodes } from './goingTogether.ts'
+import { PlacementTable } from './PlacesTable.tsx'
+import { useNodeActionTitle } from './useNamedTitle.ts'
 
 type Drain = Extract<ActionInput, { readonly kind: 'node.drain' }>
 
@@ -16,14 +16,14 @@ export interface DrainDialogProps {
   readonly onClose: () => void
 }
 
-export function DrainDialog({ actions: asked, ...common }: DrainDialogProps) {
-  const [wanted, setWanted] = useState(asked)
-  const [scaleUpFirst, setScaleUpFirst] = useState(asked[0].scaleUpFirst ?? false)
+export function DrainDialog({ actions: requested, ...common }: DrainDialogProps) {
+  const [baseActions, setBaseActions] = useState(requested)
+  const [scaleUpFirst, setScaleUpFirst] = useState(requested[0].scaleUpFirst ?? false)
   const actions = useMemo<readonly [Drain, ...Drain[]]>(() => {
-    const [first, ...rest] = goingTogether(wanted)
+    const [first, ...rest] = withOtherNodes(baseActions)
     return [{ ...first, scaleUpFirst }, ...rest.map((each) => ({ ...each, scaleUpFirst }))]
-  }, [wanted, scaleUpFirst])
-  const title = useNamedTitle(common.connectionId, actions)
+  }, [baseActions, scaleUpFirst])
+  const title = useNodeActionTitle(common.connectionId, actions)
   return (
     <ActionForm
       {...common}
@@ -31,11 +31,11 @@ export function DrainDialog({ actions: asked, ...common }: DrainDialogProps) {
       confirm={title}
       provisional={title}
       hasField={false}
-      onLookAgain={() => setWanted(withoutFrom(wanted))}
+      onRecheck={() => setBaseActions(withoutFrom(baseActions))}
     >
       {({ preview }) => (
         <>
-          <PlacesTable places={preview?.places ?? []} />
+          <PlacementTable placements={preview?.places ?? []} />
           {preview !== null && (preview.places ?? []).length > 0 && (
             <Switch
               label="Start a second task first"

@@ -3,7 +3,7 @@ import { Checkbox } from '@mantine/core'
 import type { ReactNode } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 
-export interface ForceChoiceProps {
+export interface ForceCheckboxProps {
   readonly force: boolean
   readonly onChange: (force: boolean) => void
   /** For example `Demote anyway`. */
@@ -11,7 +11,7 @@ export interface ForceChoiceProps {
   readonly consequence: string
 }
 
-export function ForceChoice({ force, onChange, label, consequence }: ForceChoiceProps) {
+export function ForceCheckbox({ force, onChange, label, consequence }: ForceCheckboxProps) {
   return (
     <Checkbox
       label={label}
@@ -23,13 +23,13 @@ export function ForceChoice({ force, onChange, label, consequence }: ForceChoice
 }
 
 /** Renders the checkbox below the error at first, and with the other fields once it is checked. */
-export function forceChoice(choice: ForceChoiceProps): {
-  readonly among: (refusal: AppErrorData | null) => ReactNode
-  readonly afterRefusal: (refusal: AppErrorData) => ReactNode
+export function createForceSlots(props: ForceCheckboxProps): {
+  readonly inForm: (error: AppErrorData | null) => ReactNode
+  readonly afterRefusal: (error: AppErrorData) => ReactNode
 } {
-  const drawn = <ForceChoice {...choice} />
+  const checkbox = <ForceCheckbox {...props} />
   return {
-    among: (refusal) => (choice.force && refusal === null ? drawn : null),
-    afterRefusal: ({ details }) => (choice.force || details?.['forcible'] === true ? drawn : null),
+    inForm: (error) => (props.force && error === null ? checkbox : null),
+    afterRefusal: ({ details }) => (props.force || details?.['forcible'] === true ? checkbox : null),
   }
 }

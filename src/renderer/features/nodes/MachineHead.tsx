@@ -3,19 +3,19 @@ import { IconRefresh } from '@tabler/icons-react'
 import type { UseQueryResult } from '@tanstack/react-query'
 import classes from './NodeMachine.module.css'
 
-export interface MachineHeadProps {
+export interface MachineSectionHeaderProps {
   readonly id: string
   readonly title: string
-  readonly again: string
+  readonly refreshLabel: string
   readonly query: Pick<UseQueryResult, 'data' | 'isFetching' | 'refetch'>
-  readonly isDown: boolean
+  readonly isUnreachable: boolean
 }
 
-export function MachineHead({ id, title, again, query, isDown }: MachineHeadProps) {
+export function MachineSectionHeader({ id, title, refreshLabel, query, isUnreachable }: MachineSectionHeaderProps) {
   return (
     <div className={classes.head}>
       <h2 id={id}>{title}</h2>
-      {query.data !== undefined && !isDown && (
+      {query.data !== undefined && !isUnreachable && (
         <Button
           size="xs"
           variant="subtle"
@@ -24,7 +24,7 @@ export function MachineHead({ id, title, again, query, isDown }: MachineHeadProp
           leftSection={<IconRefresh size={13} stroke={1.8} aria-hidden />}
           onClick={() => void query.refetch()}
         >
-          {again}
+          {refreshLabel}
         </Button>
       )}
     </div>

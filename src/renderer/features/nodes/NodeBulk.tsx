@@ -12,16 +12,16 @@ import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import {
-  availabilityOf,
+  toAvailabilityAction,
   availabilityVerbs,
-  drainOf,
-  otherRoleOf,
-  removalOf,
-  removalUnfit,
-  roleUnfit,
+  toDrainAction,
+  toRoleAction,
+  toRemoveAction,
+  getRemoveDisabledReason,
+  getRoleDisabledReason,
 } from './nodeWords.ts'
 
-export interface NodeBulkProps {
+export interface NodeBulkActionsProps {
   readonly nodes: readonly SwarmNode[]
 }
 
@@ -29,16 +29,16 @@ const icons = { active: IconPlayerPlay, pause: IconPlayerPause, drain: IconTrans
 const order: readonly Availability[] = ['drain', 'pause', 'active']
 
 /** Shows only the buttons that would change at least one of the nodes. */
-export function NodeBulk({ nodes }: NodeBulkProps) {
+export function NodeBulkActions({ nodes }: NodeBulkActionsProps) {
   const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
   return (
     <>
       <NodeButtons nodes={nodes} />
       <ActionButton
-        action={nodes.map(removalOf)}
+        action={nodes.map(toRemoveAction)}
         icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
         color="red"
-        unfit={removalUnfit(nodes, connected)}
+        disabledReason={getRemoveDisabledReason(nodes, connected)}
       >
         Remove
       </ActionButton>
@@ -47,21 +47,21 @@ export function NodeBulk({ nodes }: NodeBulkProps) {
 }
 
 /** All buttons except Remove. */
-export function NodeButtons({ nodes }: NodeBulkProps) {
+export function NodeButtons({ nodes }: NodeBulkActionsProps) {
   const managers = useClusterSelect(
-    (picture) => picture.nodes.filter(({ role }) => role === 'manager').length,
+    (state) => state.nodes.filter(({ role }) => role === 'manager').length,
   )
   return (
     <>
       {order.map((availability) => {
         const Icon = icons[availability]
-        const others = nodes.filter((node) => node.availability !== availability)
-        if (others.length === 0) return null
+        const affected = nodes.filter((node) => node.availability !== availability)
+        if (affected.length === 0) return null
         return (
           <ActionButton
             key={availability}
-            action={others.map((node): ActionInput =>
-              availability === 'drain' ? drainOf(node) : availabilityOf(node, availability),
+            action={affected.map((node): ActionInput =>
+              availability === 'drain' ? toDrainAction(node) : toAvailabilityAction(node, availability),
             )}
             icon={<Icon size={15} stroke={1.6} aria-hidden />}
           >
@@ -71,14 +71,14 @@ export function NodeButtons({ nodes }: NodeBulkProps) {
       })}
       {(['worker', 'manager'] as const).map((role) => {
         const Icon = role === 'worker' ? IconArrowBigUpLine : IconArrowBigDownLine
-        const same = nodes.filter((node) => node.role === role)
-        if (same.length === 0) return null
+        const withRole = nodes.filter((node) => node.role === role)
+        if (withRole.length === 0) return null
         return (
           <ActionButton
             key={role}
-            action={same.map(otherRoleOf)}
+            action={withRole.map(toRoleAction)}
             icon={<Icon size={15} stroke={1.6} aria-hidden />}
-            unfit={roleUnfit(same, managers)}
+            disabledReason={getRoleDisabledReason(withRole, managers)}
           >
             {role === 'worker' ? 'Promote' : 'Demote'}
           </ActionButton>

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeDisk, NodeLink } from '../../../shared/model/nodeLink.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/figures.ts'
 import { errorData } from '../../api/followStream.ts'
 import { nodeDiskQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -12,11 +12,11 @@ import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { MachineHead } from './MachineHead.tsx'
+import { MachineSectionHeader } from './MachineHead.tsx'
 import machine from './NodeMachine.module.css'
 import classes from './NodeDisk.module.css'
 
-const words: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {
+const categoryLabels: Readonly<Record<NodeDisk['parts'][number]['kind'], string>> = {
   images: 'Images',
   containers: 'Container files',
   volumes: 'Volumes',
@@ -33,10 +33,10 @@ export interface NodeDiskPanelProps {
 export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) {
   const isDown = link.state.state === 'failed'
   const disk = useQuery({ ...nodeDiskQuery(useClient(), connectionId, node.id), enabled: !isDown })
-  const { diskUsed = null, diskTotal = null } = useFigures().nodes.get(node.id) ?? {}
+  const { diskUsed = null, diskTotal = null } = useMetrics().nodes.get(node.id) ?? {}
   return (
     <section className={machine.section} aria-labelledby="node-disk">
-      <MachineHead id="node-disk" title="Disk" again="Measure again" query={disk} isDown={isDown} />
+      <MachineSectionHeader id="node-disk" title="Disk" refreshLabel="Measure again" query={disk} isUnreachable={isDown} />
       <p>
         {diskUsed !== null && diskTotal !== null
           ? `${formatBytes(diskUsed)} of ${formatBytes(diskTotal)} used. `
@@ -49,7 +49,7 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
         )}
       </p>
       {disk.data !== undefined ? (
-        <DiskParts disk={disk.data} used={diskUsed} total={diskTotal} />
+        <DiskUsage disk={disk.data} used={diskUsed} total={diskTotal} />
       ) : isDown ? (
         <p className={machine.waiting}>Connect to the node to measure its disk usage.</p>
       ) : disk.error !== null ? (
@@ -73,26 +73,26 @@ export function NodeDiskPanel({ connectionId, node, link }: NodeDiskPanelProps) 
   )
 }
 
-interface DiskPartsProps {
+interface DiskUsageProps {
   readonly disk: NodeDisk
   readonly used: number | null
   readonly total: number | null
 }
 
-export function DiskParts({ disk: { parts, notes }, used, total }: DiskPartsProps) {
-  const counted = parts.reduce((sum, { bytes }) => sum + bytes, 0)
+export function DiskUsage({ disk: { parts: categories, notes }, used, total }: DiskUsageProps) {
+  const measured = categories.reduce((sum, { bytes }) => sum + bytes, 0)
   // Docker counts links and sparse files differently from the file system, so the remainder can be negative.
-  const other = used === null ? 0 : Math.max(0, used - counted)
+  const other = used === null ? 0 : Math.max(0, used - measured)
   const rows = [
-    ...parts.map(({ kind, bytes, largest }) => ({ kind: kind as string, word: words[kind], bytes, largest })),
+    ...categories.map(({ kind, bytes, largest }) => ({ kind: kind as string, word: categoryLabels[kind], bytes, largest })),
     ...(other > 0 ? [{ kind: 'other', word: 'Other files', bytes: other, largest: null }] : []),
   ]
-  const whole = Math.max(total ?? 0, counted + other, 1)
+  const scale = Math.max(total ?? 0, measured + other, 1)
   return (
     <>
       <div className={classes.bar} aria-hidden="true">
         {rows.map(({ kind, bytes }) => (
-          <span key={kind} data-kind={kind} style={{ width: `${(bytes / whole) * 100}%` }} />
+          <span key={kind} data-kind={kind} style={{ width: `${(bytes / scale) * 100}%` }} />
         ))}
       </div>
       <ul className={classes.parts} aria-label="Disk usage">

@@ -2,14 +2,14 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { Comb } from '../../ui/Comb.tsx'
+import { Honeycomb } from '../../ui/Comb.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { presentTasks } from '../../ui/phases.ts'
+import { currentTasks } from '../../ui/phases.ts'
 import typography from '../../ui/typography.module.css'
-import { placeOf } from '../tasks/taskAt.ts'
-import { availabilityWord } from './nodeWords.ts'
+import { slotKeyOf } from '../tasks/taskAt.ts'
+import { formatAvailability } from './nodeWords.ts'
 
 export interface NodeFactsProps {
   readonly node: SwarmNode
@@ -18,22 +18,22 @@ export interface NodeFactsProps {
 
 export function NodeFacts({ node, tasks }: NodeFactsProps) {
   const { connection, servicesById } = useCluster()
-  const present = presentTasks(tasks)
+  const current = currentTasks(tasks)
   const taskHref = (task: Task) => {
     const service = servicesById.get(task.serviceId)
-    return service && address.task(connection.id, service.name, placeOf(task))
+    return service && address.task(connection.id, service.name, slotKeyOf(task))
   }
   return (
     <FactStrip
       facts={[
-        ...(present.length === 0
+        ...(current.length === 0
           ? []
           : [
               {
                 label: 'Tasks',
                 value: (
-                  <Comb
-                    tasks={present}
+                  <Honeycomb
+                    tasks={current}
                     radius={7.1}
                     width={300}
                     label={`Tasks of ${node.hostname}`}
@@ -42,7 +42,7 @@ export function NodeFacts({ node, tasks }: NodeFactsProps) {
                 ),
               },
             ]),
-        { label: 'Availability', value: availabilityWord(node.availability) },
+        { label: 'Availability', value: formatAvailability(node.availability) },
         { label: 'Address', value: <span className={typography.mono}>{node.address || '–'}</span> },
         ...(node.manager === null
           ? []

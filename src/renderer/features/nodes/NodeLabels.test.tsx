@@ -3,22 +3,22 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { node } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NodeLabels } from './NodeLabels.tsx'
 
-const labelled = (labels: Record<string, string>) => <NodeLabels node={node({ id: 'n4', labels })} />
+const editorWith = (labels: Record<string, string>) => <NodeLabels node={node({ id: 'n4', labels })} />
 const valueOf = (line: number) => screen.getByRole('textbox', { name: `Value of label ${line}` })
 const keys = () =>
   screen.getAllByRole('textbox', { name: /^Key of label/ }).map((each) => each.getAttribute('value'))
 
 it('sends the labels from the start of the edit, so that concurrent additions are kept', async () => {
-  const drawn = drawCluster(labelled({ zone: 'a' }))
+  const view = renderCluster(editorWith({ zone: 'a' }))
   await userEvent.type(valueOf(1), 'b')
-  drawn.show(labelled({ zone: 'a', added: '1' }))
+  view.rerender(editorWith({ zone: 'a', added: '1' }))
   expect(valueOf(1)).toHaveValue('ab')
   await userEvent.click(screen.getByRole('button', { name: 'Save labels…' }))
   await waitFor(() =>
-    expect(drawn.inputsOf('actions.preview')).toEqual([
+    expect(view.inputsOf('actions.preview')).toEqual([
       {
         connectionId: 'c1',
         action: { kind: 'node.labels', node: 'n4', labels: { zone: 'ab' }, from: { zone: 'a' } },
@@ -28,12 +28,12 @@ it('sends the labels from the start of the edit, so that concurrent additions ar
 })
 
 it('returns to the live labels once they include the edit', async () => {
-  const drawn = drawCluster(labelled({ zone: 'a' }))
+  const view = renderCluster(editorWith({ zone: 'a' }))
   await userEvent.type(valueOf(1), 'b')
   expect(screen.getByRole('button', { name: 'Undo changes' })).toBeVisible()
-  drawn.show(labelled({ zone: 'ab', added: '1' }))
+  view.rerender(editorWith({ zone: 'ab', added: '1' }))
   expect(keys()).toEqual(['added', 'zone'])
   expect(screen.queryByRole('button', { name: 'Undo changes' })).toBeNull()
-  drawn.show(labelled({ zone: 'c' }))
+  view.rerender(editorWith({ zone: 'c' }))
   expect(valueOf(1)).toHaveValue('c')
 })

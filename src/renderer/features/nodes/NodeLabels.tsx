@@ -4,23 +4,23 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { KeyValueEditor } from '../../ui/KeyValueEditor.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { labelErrors, labelsOf, sameLabels } from './labelPairs.ts'
-import { labelList } from './nodeWords.ts'
+import { formatLabels } from './nodeWords.ts'
 import { useLabelEdit } from './useLabelEdit.ts'
 import classes from './NodePage.module.css'
 
 export function NodeLabels({ node }: { readonly node: SwarmNode }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const { pairs, from, edited, change, discard } = useLabelEdit(node.labels)
   const errors = labelErrors(pairs)
-  const wanted = labelsOf(pairs)
-  const isSame = sameLabels(wanted, from)
-  const isWrong = Object.keys(errors).length > 0
-  const unfit = isSame && !isWrong ? 'No changes to save' : isWrong ? 'Fix the invalid labels first' : null
-  const save = () => act({ kind: 'node.labels', node: node.id, labels: wanted, from })
+  const editedLabels = labelsOf(pairs)
+  const isSame = sameLabels(editedLabels, from)
+  const hasErrors = Object.keys(errors).length > 0
+  const disabledReason = isSame && !hasErrors ? 'No changes to save' : hasErrors ? 'Fix the invalid labels first' : null
+  const save = () => act({ kind: 'node.labels', node: node.id, labels: editedLabels, from })
   return (
     <div className={classes.labels}>
       <section className={classes.section}>
@@ -34,11 +34,11 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
           disabled={blocked !== null}
         />
         <div className={classes.actions}>
-          <DisabledReason reason={blocked ?? unfit}>
+          <DisabledReason reason={blocked ?? disabledReason}>
             <Button onClick={save}>Save labels…</Button>
           </DisabledReason>
           {blocked !== null && <span className={typography.small}>{blocked}</span>}
-          {edited && !sameLabels(wanted, node.labels) && (
+          {edited && !sameLabels(editedLabels, node.labels) && (
             <Button variant="subtle" color="gray" onClick={discard}>
               Undo changes
             </Button>
@@ -53,7 +53,7 @@ export function NodeLabels({ node }: { readonly node: SwarmNode }) {
             engine.labels.
           </p>
           <ul className={classes.fixed}>
-            {labelList(node.engineLabels).map((label) => (
+            {formatLabels(node.engineLabels).map((label) => (
               <li key={label}>{label}</li>
             ))}
           </ul>

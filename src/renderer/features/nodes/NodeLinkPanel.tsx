@@ -4,20 +4,20 @@ import { useState } from 'react'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useClusterSelect, useWireState } from '../../api/cluster.ts'
+import { useClusterSelect, useTransportStatus } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import typography from '../../ui/typography.module.css'
-import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
+import { VerifyHostKeyDialog } from '../connections/FirstContactDialog.tsx'
 import { hostKeyOf } from '../connections/hostKeyDetails.ts'
 import { formatLatency } from '../connections/latency.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { LinkQuestion } from './LinkQuestion.tsx'
-import { linkStatus, rootWords, triedWays, wayWords } from './linkWords.ts'
-import { NodeWayDialog } from './NodeWayDialog.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
+import { NodeAuthPrompt } from './LinkQuestion.tsx'
+import { linkStatus, describeRootAccess, listRouteAttempts, describeRoute } from './linkWords.ts'
+import { NodeRouteDialog } from './NodeWayDialog.tsx'
 import classes from './NodeMachine.module.css'
 
 export interface NodeLinkPanelProps {
@@ -26,24 +26,24 @@ export interface NodeLinkPanelProps {
   readonly link: NodeLink
 }
 
-type Open = 'way' | 'key' | null
+type OpenDialog = 'way' | 'key' | null
 
 export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) {
   const client = useClient()
-  const wire = useWireState()
+  const transport = useTransportStatus()
   const demo = useClusterSelect(({ connection }) => connection.demo)
-  const [open, setOpen] = useState<Open>(null)
+  const [open, setOpen] = useState<OpenDialog>(null)
   const [busy, setBusy] = useState<'test' | 'forget' | null>(null)
-  const blocked = wire.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
+  const blocked = transport.state === 'open' ? null : 'The page has lost its connection to Swarmdeck'
   const { state } = link
   const failure = state.state === 'failed' ? state.error : null
-  const isNone = failure?.code === 'nodeLink.none'
+  const hasNoRoute = failure?.code === 'nodeLink.none'
   const hostKey = failure?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(failure) : null
   const testing = (busy === 'test' && state.state !== 'asking') || state.state === 'testing'
 
   const run = (kind: 'test' | 'forget', work: Promise<unknown>) => {
     setBusy(kind)
-    work.catch(tellFailure).finally(() => setBusy(null))
+    work.catch(notifyError).finally(() => setBusy(null))
   }
   const test = () => run('test', client.nodes.testLink({ connectionId, node: node.id, ask: true }))
   const forget = () => run('forget', client.nodes.clearLink({ connectionId, node: node.id }))
@@ -53,8 +53,8 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
       <h2 id="node-link">Connection to this node</h2>
       <p>Used for files, commands and certificates on this node.</p>
       <FactList facts={factsOf(link)} />
-      <LinkQuestion connectionId={connectionId} link={link} />
-      {failure !== null && isNone && (
+      <NodeAuthPrompt connectionId={connectionId} link={link} />
+      {failure !== null && hasNoRoute && (
         <div className={classes.none}>
           <p>
             <b>No connection to {node.hostname}.</b>
@@ -63,7 +63,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
           <p>{failure.hint}</p>
         </div>
       )}
-      {failure !== null && !isNone && (
+      {failure !== null && !hasNoRoute && (
         <div className={classes.failure}>
           <ErrorNotice
             error={failure}
@@ -82,7 +82,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
               )
             }
           />
-          <TriedWays link={link} />
+          <RouteAttempts link={link} />
         </div>
       )}
       <div className={classes.actions}>
@@ -98,7 +98,7 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
           </DisabledReason>
         )}
         <DisabledReason reason={blocked}>
-          <Button variant={isNone && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
+          <Button variant={hasNoRoute && !demo ? 'filled' : 'default'} onClick={() => setOpen('way')}>
             Set custom route…
           </Button>
         </DisabledReason>
@@ -111,10 +111,10 @@ export function NodeLinkPanel({ connectionId, node, link }: NodeLinkPanelProps) 
         )}
       </div>
       {open === 'way' && (
-        <NodeWayDialog connectionId={connectionId} node={node} link={link} onClose={() => setOpen(null)} />
+        <NodeRouteDialog connectionId={connectionId} node={node} link={link} onClose={() => setOpen(null)} />
       )}
       {open === 'key' && hostKey !== null && (
-        <FirstContactDialog
+        <VerifyHostKeyDialog
           name={node.hostname}
           hostKey={hostKey}
           onClose={() => setOpen(null)}
@@ -137,12 +137,12 @@ function factsOf(link: NodeLink) {
       label: 'State',
       value: (
         <div role="status">
-          <StatusWord status={status}>{word}</StatusWord>
+          <StatusLabel status={status}>{word}</StatusLabel>
           {state.state === 'testing' && <p className={typography.note}>{state.step}</p>}
         </div>
       ),
     },
-    ...(link.way === null ? [] : [{ label: 'Route', value: wayWords(link.way) }]),
+    ...(link.way === null ? [] : [{ label: 'Route', value: describeRoute(link.way) }]),
     ...(link.address === ''
       ? []
       : [{ label: 'Address', value: <span className={classes.mono}>{link.address}</span> }]),
@@ -155,7 +155,7 @@ function factsOf(link: NodeLink) {
               `Engine ${state.engineVersion}`,
             ].join(', '),
           },
-          { label: 'Root access', value: rootWords(state.root, link.address) },
+          { label: 'Root access', value: describeRootAccess(state.root, link.address) },
         ]
       : []),
     ...(tested === null ? [] : [{ label: 'Tested', value: <RelativeTime at={tested} suffix="ago" /> }]),
@@ -163,12 +163,12 @@ function factsOf(link: NodeLink) {
   ]
 }
 
-function TriedWays({ link }: { readonly link: NodeLink }) {
-  const tried = triedWays(link)
-  if (tried.length === 0) return null
+function RouteAttempts({ link }: { readonly link: NodeLink }) {
+  const attempts = listRouteAttempts(link)
+  if (attempts.length === 0) return null
   return (
     <ul className={classes.tried} aria-label="Connection attempts">
-      {tried.map(({ way, address, message }) => (
+      {attempts.map(({ way, address, message }) => (
         <li key={`${way} ${address} ${message}`}>
           {way}, <span className={classes.mono}>{address}</span>: {message}
         </li>

@@ -2,18 +2,18 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError, type AppErrorExtras, type ErrorCode } from '../../../shared/errors.ts'
-import { usualSpaceWish } from '../../../shared/storage/freeSpace.ts'
+import { defaultPruneOptions } from '../../../shared/storage/freeSpace.ts'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import { connection, health, node } from '../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type ClusterScene,
+  renderCluster,
+  type RenderClusterOptions,
 } from '../../../testing/renderer/testCluster.tsx'
 import { NodeMachine } from './NodeMachine.tsx'
 import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
 import { NodesPage } from './NodesPage.tsx'
-import { TestLinks } from './TestLinks.tsx'
+import { TestConnectionsButton } from './TestLinks.tsx'
 
 const failed = (code: ErrorCode, message: string, extras: AppErrorExtras = {}): NodeLink['state'] => ({
   state: 'failed',
@@ -28,18 +28,18 @@ const hostKey = {
   keyType: 'ssh-ed25519',
 }
 const node4 = node({ id: 'n4', hostname: 'node4', address: '10.20.0.14' })
-const draw = (link: Partial<NodeLink> | null, scene: ClusterScene = {}) => {
+const renderTab = (link: Partial<NodeLink> | null, context: RenderClusterOptions = {}) => {
   const links = link === null ? new Map() : new Map([['n4', nodeLink(link)]])
-  return drawCluster(<NodeMachine connectionId="c1" node={node4} links={{ links, error: null }} />, {
-    ...scene,
-    answers: { 'nodes.machine': () => machine(), 'nodes.testLink': () => [nodeLink()], ...scene.answers },
+  return renderCluster(<NodeMachine connectionId="c1" node={node4} links={{ links, error: null }} />, {
+    ...context,
+    answers: { 'nodes.machine': () => machine(), 'nodes.testLink': () => [nodeLink()], ...context.answers },
   })
 }
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 
 describe('a working connection', () => {
   it('shows the route, latency, root access and system information', async () => {
-    draw({ way: 'throughManager', address: 'root@10.20.0.14 through root@10.20.0.11' })
+    renderTab({ way: 'throughManager', address: 'root@10.20.0.14 through root@10.20.0.11' })
     expect(screen.getByText('Ready')).toBeVisible()
     expect(screen.getByText(/as a jump host/)).toBeVisible()
     expect(screen.getByText('root@10.20.0.14 through root@10.20.0.11')).toBeVisible()
@@ -55,7 +55,7 @@ describe('a working connection', () => {
       { type: 'Volume', name: 'local' },
     ]
     const links = new Map([['n4', nodeLink({})]])
-    drawCluster(
+    renderCluster(
       <NodeMachine connectionId="c1" node={{ ...node4, plugins }} links={{ links, error: null }} />,
       {
         answers: { 'nodes.machine': () => machine() },
@@ -68,13 +68,13 @@ describe('a working connection', () => {
     ])
   })
   it('shows disk usage and offers to free space', async () => {
-    const parts = [
+    const categories = [
       { kind: 'volumes', bytes: 22 * 2 ** 30, largest: { name: 'billing_db', bytes: 14 * 2 ** 30 } },
       { kind: 'images', bytes: 2 ** 30, largest: null },
     ]
-    draw(
+    renderTab(
       {},
-      { answers: { 'nodes.disk': () => ({ parts, notes: ['Container logs: ops may not become root.'] }) } },
+      { answers: { 'nodes.disk': () => ({ parts: categories, notes: ['Container logs: ops may not become root.'] }) } },
     )
     const disk = within(screen.getByRole('region', { name: 'Disk' }))
     expect(await disk.findByText('billing_db 14 GiB')).toBeVisible()
@@ -83,12 +83,12 @@ describe('a working connection', () => {
     expect(disk.getByRole('button', { name: 'Free space…' })).toBeEnabled()
   })
   it('can be retested in read-only mode, because a test changes nothing', async () => {
-    const drawn = draw({}, { picture: { connection: connection({ readOnly: true }) } })
+    const view = renderTab({}, { snapshot: { connection: connection({ readOnly: true }) } })
     await press('Test connection')
-    expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n4', ask: true }])
+    expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n4', ask: true }])
   })
   it('explains which information could not be read', async () => {
-    draw(
+    renderTab(
       {},
       {
         answers: {
@@ -102,7 +102,7 @@ describe('a working connection', () => {
   })
   it('shows an error with a retry button if the system information cannot be read', async () => {
     let reads = 0
-    draw(
+    renderTab(
       {},
       {
         answers: {
@@ -122,7 +122,7 @@ describe('a working connection', () => {
 
 describe('a failed connection', () => {
   it('shows the error, the attempts and a hint, and does not query the node', async () => {
-    const tried = [
+    const attempts = [
       { way: 'direct', address: 'root@10.20.0.14', code: 'ssh.unreachable', message: 'It does not answer.' },
       {
         way: 'throughManager',
@@ -131,8 +131,8 @@ describe('a failed connection', () => {
         message: 'No link within 9 s.',
       },
     ]
-    const drawn = draw({
-      state: failed('ssh.unreachable', '10.20.0.14:22 does not answer.', { details: { tried } }),
+    const view = renderTab({
+      state: failed('ssh.unreachable', '10.20.0.14:22 does not answer.', { details: { tried: attempts } }),
     })
     const notice = within(screen.getByRole('alert'))
     expect(notice.getByText('node4 cannot be reached.')).toBeVisible()
@@ -142,20 +142,20 @@ describe('a failed connection', () => {
     ).toHaveLength(2)
     expect(screen.getByText('Connect to the node to see its system information.')).toBeVisible()
     await press('Test again')
-    expect(drawn.inputsOf('nodes.testLink')).toHaveLength(1)
-    expect(drawn.inputsOf('nodes.machine')).toEqual([])
+    expect(view.inputsOf('nodes.testLink')).toHaveLength(1)
+    expect(view.inputsOf('nodes.machine')).toEqual([])
     expect(await accessibilityFindings()).toEqual([])
   })
   it('keeps the previous data and marks it as outdated', async () => {
-    const drawn = draw({})
+    const view = renderTab({})
     expect(await screen.findByText('6.1.0')).toBeVisible()
     const links = new Map([['n4', nodeLink({ state: failed('ssh.unreachable', 'It does not answer.') })]])
-    drawn.show(<NodeMachine connectionId="c1" node={node4} links={{ links, error: null }} />)
+    view.rerender(<NodeMachine connectionId="c1" node={node4} links={{ links, error: null }} />)
     expect(screen.getByText('6.1.0')).toBeVisible()
     expect(screen.getByText(/before the connection failed/)).toBeVisible()
   })
   it('lets the user verify and trust an unknown host key', async () => {
-    const drawn = draw(
+    const view = renderTab(
       { state: failed('ssh.hostKeyUnknown', 'Not known.', { details: hostKey }) },
       { answers: { 'connections.trustHostKey': () => null } },
     )
@@ -165,17 +165,17 @@ describe('a failed connection', () => {
     await userEvent.paste(hostKey.fingerprint)
     await press('Trust this key')
     await waitFor(() =>
-      expect(drawn.inputsOf('connections.trustHostKey')).toMatchObject([
+      expect(view.inputsOf('connections.trustHostKey')).toMatchObject([
         { host: '10.20.0.14', remember: 'app' },
       ]),
     )
   })
   it('offers no way to trust a changed host key', () => {
-    draw({ state: failed('ssh.hostKeyChanged', 'It changed.', { details: hostKey }) })
+    renderTab({ state: failed('ssh.hostKeyChanged', 'It changed.', { details: hostKey }) })
     expect(screen.queryByRole('button', { name: /trust|Verify/i })).toBeNull()
   })
   it('shows no alert if there is simply no route', () => {
-    draw({ way: null, address: '', state: failed('nodeLink.none', 'Not known.') })
+    renderTab({ way: null, address: '', state: failed('nodeLink.none', 'Not known.') })
     expect(screen.getByText('No connection to node4.')).toBeVisible()
     expect(screen.getByText('None')).toBeVisible()
     expect(screen.queryByRole('alert')).toBeNull()
@@ -193,21 +193,21 @@ describe('a custom route', () => {
       jump: [],
       socket: '/var/run/docker.sock',
     } as const
-    const drawn = draw(
+    const view = renderTab(
       {},
       {
-        picture: { connection: connection({ endpoint: { ...endpoint, jump: [] } }) },
+        snapshot: { connection: connection({ endpoint: { ...endpoint, jump: [] } }) },
         answers: { 'nodes.setLink': () => nodeLink({ way: 'own' }) },
       },
     )
-    await waitFor(() => expect(drawn.calls.length).toBeGreaterThan(0))
+    await waitFor(() => expect(view.calls.length).toBeGreaterThan(0))
     await press('Set custom route…')
     const dialog = within(await screen.findByRole('dialog', { name: 'Custom route to node4' }))
     expect(dialog.getByLabelText('Host')).toHaveValue('10.20.0.14')
     expect(dialog.getByLabelText('Login')).toHaveValue('deploy')
     await userEvent.click(dialog.getByRole('button', { name: 'Test and save' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('nodes.setLink')).toMatchObject([
+      expect(view.inputsOf('nodes.setLink')).toMatchObject([
         {
           connectionId: 'c1',
           node: 'n4',
@@ -218,7 +218,7 @@ describe('a custom route', () => {
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
   it('shows an error and keeps the dialog open if it leads to another node', async () => {
-    const drawn = draw(
+    const view = renderTab(
       {},
       {
         answers: {
@@ -232,34 +232,34 @@ describe('a custom route', () => {
     await userEvent.type(await screen.findByLabelText('Login'), 'ops')
     await press('Test and save')
     expect(await screen.findByText('It leads to node9, which is another node.')).toBeVisible()
-    expect(drawn.inputsOf('nodes.setLink')).toHaveLength(1)
+    expect(view.inputsOf('nodes.setLink')).toHaveLength(1)
   })
   it('is not submitted while a field is invalid', async () => {
-    const drawn = draw({})
+    const view = renderTab({})
     await press('Set custom route…')
     await press('Test and save')
     expect(await screen.findByText('Enter the login.')).toBeVisible()
-    expect(drawn.inputsOf('nodes.setLink')).toEqual([])
+    expect(view.inputsOf('nodes.setLink')).toEqual([])
   })
   it('can be removed', async () => {
     const own = { kind: 'local', socket: '/run/docker.sock' } as const
-    const drawn = draw({ way: 'own', own }, { answers: { 'nodes.clearLink': () => nodeLink() } })
+    const view = renderTab({ way: 'own', own }, { answers: { 'nodes.clearLink': () => nodeLink() } })
     await press('Remove custom route')
-    expect(drawn.inputsOf('nodes.clearLink')).toEqual([{ connectionId: 'c1', node: 'n4' }])
+    expect(view.inputsOf('nodes.clearLink')).toEqual([{ connectionId: 'c1', node: 'n4' }])
   })
 })
 
 it('shows a loading state, then an empty state for an unknown node', () => {
-  const drawn = drawCluster(
+  const view = renderCluster(
     <NodeMachine connectionId="c1" node={node4} links={{ links: null, error: null }} />,
   )
   expect(screen.getByRole('status', { name: 'Loading connections' })).toBeVisible()
-  drawn.show(<NodeMachine connectionId="c1" node={node4} links={{ links: new Map(), error: null }} />)
+  view.rerender(<NodeMachine connectionId="c1" node={node4} links={{ links: new Map(), error: null }} />)
   expect(screen.getByText('No connection details for node4 yet')).toBeVisible()
 })
 
 it('the table shows each connection’s status and links to the details', async () => {
-  drawCluster(<NodesPage />, {
+  renderCluster(<NodesPage />, {
     answers: {
       'nodes.watchLinks': () => [
         [nodeLink(), nodeLink({ nodeId: 'n2', hostname: 'node2', state: failed('ssh.unreachable', 'x') })],
@@ -275,9 +275,9 @@ it('the table shows each connection’s status and links to the details', async 
 
 it('the table warns about a nearly full disk and offers a fix', async () => {
   const link = { kind: 'node', id: 'n2', name: 'node2' } as const
-  const action = { kind: 'image.prune' as const, nodes: ['n2'], ...usualSpaceWish, typedName: '' }
-  drawCluster(<NodesPage />, {
-    picture: {
+  const action = { kind: 'image.prune' as const, nodes: ['n2'], ...defaultPruneOptions, typedName: '' }
+  renderCluster(<NodesPage />, {
+    snapshot: {
       health: health({
         reasons: [
           {
@@ -299,7 +299,7 @@ it('the table warns about a nearly full disk and offers a fix', async () => {
 })
 
 it('tests all connections at once and reports errors', async () => {
-  const drawn = drawCluster(<TestLinks connectionId="c1" />, {
+  const view = renderCluster(<TestConnectionsButton connectionId="c1" />, {
     answers: {
       'nodes.testLink': () => {
         throw new AppError('connection.notConnected', 'This connection was disconnected by hand.')
@@ -307,6 +307,6 @@ it('tests all connections at once and reports errors', async () => {
     },
   })
   await press('Test connections')
-  expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1' }])
+  expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1' }])
   expect(await screen.findByText('This connection was disconnected by hand.')).toBeVisible()
 })

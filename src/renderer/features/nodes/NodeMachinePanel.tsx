@@ -10,9 +10,9 @@ import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { MachineHead } from './MachineHead.tsx'
+import { MachineSectionHeader } from './MachineHead.tsx'
 import { machineFacts, type MachineFact } from './machineFacts.ts'
 import classes from './NodeMachine.module.css'
 
@@ -23,11 +23,11 @@ export interface NodeMachinePanelProps {
 }
 
 /** The panel shows durations in days, so it does not need to update every second. */
-const clockStepMs = 60_000
+const CLOCK_STEP_MS = 60_000
 
 export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelProps) {
   const client = useClient()
-  const now = Math.floor(useNow() / clockStepMs) * clockStepMs
+  const now = Math.floor(useNow() / CLOCK_STEP_MS) * CLOCK_STEP_MS
   const isDown = link.state.state === 'failed'
   const machine = useQuery({
     ...nodeMachineQuery(client, connectionId, node.id, link.address),
@@ -35,7 +35,7 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
   })
   return (
     <section className={classes.section} aria-labelledby="node-machine">
-      <MachineHead id="node-machine" title="Machine" again="Refresh" query={machine} isDown={isDown} />
+      <MachineSectionHeader id="node-machine" title="Machine" refreshLabel="Refresh" query={machine} isUnreachable={isDown} />
       {machine.data !== undefined && isDown ? (
         <p>
           Last read <RelativeTime at={new Date(machine.dataUpdatedAt).toISOString()} suffix="ago" />, before
@@ -46,7 +46,7 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
       )}
       {machine.data !== undefined ? (
         <>
-          <FactList facts={machineFacts(machine.data, now).map(shown)} />
+          <FactList facts={machineFacts(machine.data, now).map(toFact)} />
           {machine.data.notes.length > 0 && (
             <ul className={classes.notes} aria-label="Information that could not be read">
               {machine.data.notes.map((note) => (
@@ -73,7 +73,7 @@ export function NodeMachinePanel({ connectionId, node, link }: NodeMachinePanelP
   )
 }
 
-const shown = ({ label, value, isWarning }: MachineFact) => ({
+const toFact = ({ label, value, isWarning }: MachineFact) => ({
   label,
-  value: isWarning ? <StatusWord status="warn">{value}</StatusWord> : value,
+  value: isWarning ? <StatusLabel status="warn">{value}</StatusLabel> : value,
 })

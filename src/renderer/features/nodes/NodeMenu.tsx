@@ -12,15 +12,15 @@ import {
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { availabilityOf, drainOf, otherRoleOf, removalOf, removalUnfit, roleUnfit } from './nodeWords.ts'
+import { toAvailabilityAction, toDrainAction, toRoleAction, toRemoveAction, getRemoveDisabledReason, getRoleDisabledReason } from './nodeWords.ts'
 import classes from './NodeMenu.module.css'
 
 export interface NodeMenuProps {
   readonly node: SwarmNode
   /** Omits the actions that already have a button next to the menu. */
-  readonly rest?: boolean
+  readonly overflowOnly?: boolean
 }
 
 /** The menu with its button, for the page header. */
@@ -39,39 +39,39 @@ export function NodeMenu(props: NodeMenuProps) {
   )
 }
 
-export function NodeMenuItems({ node, rest = false }: NodeMenuProps) {
-  const act = useAct()
+export function NodeMenuItems({ node, overflowOnly = false }: NodeMenuProps) {
+  const act = useActionDialog()
   const blocked = useBlocked()
   const connected = useClusterSelect(({ info }) => info?.nodeId ?? null)
   const managers = useClusterSelect(
-    (picture) => picture.nodes.filter(({ role }) => role === 'manager').length,
+    (state) => state.nodes.filter(({ role }) => role === 'manager').length,
   )
   const { availability, role } = node
-  const unfit = { role: roleUnfit([node], managers), removal: removalUnfit([node], connected) }
-  const item = (Icon: typeof IconDots, words: string, action: ActionInput, why: string | null = null) => (
+  const disabledReasons = { role: getRoleDisabledReason([node], managers), removal: getRemoveDisabledReason([node], connected) }
+  const item = (Icon: typeof IconDots, label: string, action: ActionInput, reason: string | null = null) => (
     <Menu.Item
-      disabled={blocked !== null || why !== null}
+      disabled={blocked !== null || reason !== null}
       leftSection={<Icon size={15} stroke={1.6} aria-hidden />}
       {...(action.kind === 'node.remove' ? { color: 'red' } : {})}
       onClick={() => act(action)}
     >
-      {words}
-      {blocked === null && why !== null && <span className={classes.reason}>{why}</span>}
+      {label}
+      {blocked === null && reason !== null && <span className={classes.reason}>{reason}</span>}
     </Menu.Item>
   )
   return (
     <>
       {blocked !== null && <Menu.Label>{blocked}</Menu.Label>}
-      {!rest && availability !== 'drain' && item(IconTransferOut, 'Drain…', drainOf(node))}
-      {!rest && availability !== 'pause' && item(IconPlayerPause, 'Pause…', availabilityOf(node, 'pause'))}
-      {!rest &&
+      {!overflowOnly && availability !== 'drain' && item(IconTransferOut, 'Drain…', toDrainAction(node))}
+      {!overflowOnly && availability !== 'pause' && item(IconPlayerPause, 'Pause…', toAvailabilityAction(node, 'pause'))}
+      {!overflowOnly &&
         availability !== 'active' &&
-        item(IconPlayerPlay, 'Activate…', availabilityOf(node, 'active'))}
-      {!rest &&
+        item(IconPlayerPlay, 'Activate…', toAvailabilityAction(node, 'active'))}
+      {!overflowOnly &&
         (role === 'worker'
-          ? item(IconArrowBigUpLine, 'Promote…', otherRoleOf(node), unfit.role)
-          : item(IconArrowBigDownLine, 'Demote…', otherRoleOf(node), unfit.role))}
-      {item(IconTrash, 'Remove…', removalOf(node), unfit.removal)}
+          ? item(IconArrowBigUpLine, 'Promote…', toRoleAction(node), disabledReasons.role)
+          : item(IconArrowBigDownLine, 'Demote…', toRoleAction(node), disabledReasons.role))}
+      {item(IconTrash, 'Remove…', toRemoveAction(node), disabledReasons.removal)}
     </>
   )
 }

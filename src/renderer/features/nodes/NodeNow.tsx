@@ -1,16 +1,16 @@
 // Current metrics that the charts do not show: per-core usage, load, swap and pressure.
-import type { NodeFigures } from '../../../shared/model/metrics.ts'
-import { useFigures } from '../../api/figures.ts'
+import type { NodeMetrics } from '../../../shared/model/metrics.ts'
+import { useMetrics } from '../../api/figures.ts'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { formatBytes } from '../../ui/format.ts'
-import { shareLevel } from '../../ui/ShareBar.tsx'
+import { getUsageLevel } from '../../ui/ShareBar.tsx'
 import { formatPercent } from '../metrics/figureWords.ts'
 import classes from './NodeNow.module.css'
 
-export function NodeNow({ nodeId }: { readonly nodeId: string }) {
-  const figures = useFigures().nodes.get(nodeId)
-  if (figures === undefined) return null
-  const { load, cores, perCore, pressure } = figures
+export function NodeLiveMetrics({ nodeId }: { readonly nodeId: string }) {
+  const metrics = useMetrics().nodes.get(nodeId)
+  if (metrics === undefined) return null
+  const { load, cores, perCore, pressure } = metrics
   const facts = [
     ...(perCore.length > 1 ? [{ label: 'Per core', value: <Cores perCore={perCore} /> }] : []),
     ...(load === null
@@ -21,7 +21,7 @@ export function NodeNow({ nodeId }: { readonly nodeId: string }) {
             value: `${load.map((each) => each.toFixed(2)).join(', ')} on ${cores} cores`,
           },
         ]),
-    ...swapFact(figures),
+    ...swapFact(metrics),
     ...(pressure === null
       ? []
       : [
@@ -38,20 +38,20 @@ export function NodeNow({ nodeId }: { readonly nodeId: string }) {
   )
 }
 
-function swapFact({ swapUsed, swapTotal }: NodeFigures) {
+function swapFact({ swapUsed, swapTotal }: NodeMetrics) {
   if (swapUsed === null || swapTotal === null) return []
   const value = swapTotal === 0 ? 'None' : `${formatBytes(swapUsed)} of ${formatBytes(swapTotal)}`
   return [{ label: 'Swap', value }]
 }
 
-const busyAt = 90
+const BUSY_CORE_PERCENT = 90
 
-function Cores({ perCore }: Pick<NodeFigures, 'perCore'>) {
+function Cores({ perCore }: Pick<NodeMetrics, 'perCore'>) {
   return (
     <span className={classes.cores} role="img" aria-label={perCore.map(formatPercent).join(', ')}>
       {perCore.map((percent, index) => (
         <span key={index} title={`Core ${index + 1}: ${formatPercent(percent)}`}>
-          <i data-level={shareLevel(percent, busyAt)} style={{ height: `${Math.min(100, percent)}%` }} />
+          <i data-level={getUsageLevel(percent, BUSY_CORE_PERCENT)} style={{ height: `${Math.min(100, percent)}%` }} />
         </span>
       ))}
     </span>

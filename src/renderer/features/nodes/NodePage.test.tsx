@@ -3,32 +3,32 @@ import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
 import { health, node, operation, reason, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster, threeManagers, type ClusterScene } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster, threeManagers, type RenderClusterOptions } from '../../../testing/renderer/testCluster.tsx'
 import { NodePage } from './NodePage.tsx'
 
 const node4 = node({ id: 'n4', hostname: 'node4', state: 'down', message: 'heartbeat failure' })
-const draw = (scene: ClusterScene = {}) =>
-  drawCluster(
+const renderPage = (context: RenderClusterOptions = {}) =>
+  renderCluster(
     <Routes>
       <Route path="/c/c1/cluster" element={<Navigate to="/c/c1/nodes/n4" />} />
       <Route path="/c/c1/nodes" element="All nodes" />
       <Route path="/c/c1/nodes/:node" element={<NodePage />} />
     </Routes>,
-    scene,
+    context,
   )
-const picture = { nodes: [...threeManagers, node4], nodesById: new Map([['n4', node4]]) }
+const state = { nodes: [...threeManagers, node4], nodesById: new Map([['n4', node4]]) }
 
 it('lists only the tasks that may still be running on a down node', async () => {
   const lost = task({ id: 'lost', name: 'db.1', nodeId: 'n4', phase: 'ended', state: 'running' })
   const ended = task({ id: 'over', name: 'web.1', nodeId: 'n4', phase: 'ended', state: 'shutdown' })
-  draw({ picture, answers: { 'nodes.tasks': () => [lost, ended] } })
+  renderPage({ snapshot: state, answers: { 'nodes.tasks': () => [lost, ended] } })
   expect(await screen.findByText('May still run: its node is down')).toBeVisible()
   expect(screen.getByText('Unknown')).toBeVisible()
   expect(screen.queryByText('web.1')).toBeNull()
 })
 
 it('does not claim that a down node is idle if the swarm has no record of its tasks', async () => {
-  draw({ picture, answers: { 'nodes.tasks': () => [] } })
+  renderPage({ snapshot: state, answers: { 'nodes.tasks': () => [] } })
   expect(await screen.findByText('node4 is down. Its containers may still run.')).toBeVisible()
 })
 
@@ -37,8 +37,8 @@ it('warns about a task that started with an empty volume', async () => {
   const here = task({ id: 't1', name: 'db.1', nodeId: 'n4' })
   const ready = { ...node4, state: 'ready' } as const
   const nodesById = new Map([...threeManagers, ready].map((each) => [each.id, each]))
-  draw({
-    picture: {
+  renderPage({
+    snapshot: {
       nodes: [...threeManagers, ready],
       nodesById,
       servicesById: new Map([['s1', db]]),
@@ -56,8 +56,8 @@ it('offers to remove the entry of a node that left', async () => {
     link: { kind: 'node', id: 'n4', name: 'node4' },
   })
   const last = task({ name: 'db.1', nodeId: 'n4', phase: 'ended', state: 'running' })
-  draw({
-    picture: { ...picture, health: health({ reasons: [left] }) },
+  renderPage({
+    snapshot: { ...state, health: health({ reasons: [left] }) },
     answers: { 'nodes.tasks': () => [last] },
   })
   expect(await screen.findByText(left.text)).toBeVisible()
@@ -67,9 +67,9 @@ it('offers to remove the entry of a node that left', async () => {
 })
 
 it('shows an unknown node as not found, and returns to the list after a removal', async () => {
-  const drawn = draw({ picture: { nodes: threeManagers, nodesById: new Map() } })
+  const view = renderPage({ snapshot: { nodes: threeManagers, nodesById: new Map() } })
   expect(await screen.findByText('There is no node n4')).toBeVisible()
-  drawn.operate(
+  view.emitOperation(
     operation({
       connectionId: 'c1',
       action: { kind: 'node.remove', node: 'node4', force: false },

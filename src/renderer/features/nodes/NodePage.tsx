@@ -8,7 +8,7 @@ import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId, useNode, useTasksOfNode } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { nodeInspectQuery, nodeTasksQuery } from '../../api/queries.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { LoadError } from '../../ui/Page.tsx'
 import { Pill } from '../../ui/Pill.tsx'
@@ -19,24 +19,24 @@ import { usePageKeys } from '../../ui/usePageKeys.ts'
 import { FindingNotice } from '../actions/FindingNotice.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
-import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
+import { MetricsControls } from '../metrics/MetricsChoices.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
-import { leftNodes, withLeftNodes } from '../services/taskOrder.ts'
+import { findDepartedNodes, markDepartedTasksStopped } from '../services/taskOrder.ts'
 import { TaskTable } from '../services/TaskTable.tsx'
-import { WithEnded } from '../services/WithEnded.tsx'
+import { StoppedTasksToggle } from '../services/WithEnded.tsx'
 import { NodeTerminalButton } from '../terminals/TerminalButton.tsx'
-import { CutOffNotice } from './CutOffNotice.tsx'
+import { InterruptedNodeNotice } from './CutOffNotice.tsx'
 import { NodeButtons } from './NodeBulk.tsx'
 import { NodeFacts } from './NodeFacts.tsx'
 import { FailureMark, NodeFailurePanel } from './NodeFailurePanel.tsx'
 import { linkCommand, linkStatus } from './linkWords.ts'
 import { NodeLabels } from './NodeLabels.tsx'
-import { NodeNow } from './NodeNow.tsx'
+import { NodeLiveMetrics } from './NodeNow.tsx'
 import { NodeMenu } from './NodeMenu.tsx'
 import { NodeMachine } from './NodeMachine.tsx'
-import { roleWord, withoutTasks } from './nodeWords.ts'
+import { formatRole, formatNoTasks } from './nodeWords.ts'
 import { useNodeLinks } from './useNodeLinks.ts'
-import { useNodeKeys } from './useNodeKeys.ts'
+import { useNodeShortcuts } from './useNodeKeys.ts'
 import classes from './NodePage.module.css'
 
 export function NodePage() {
@@ -54,44 +54,44 @@ function Detail({ node }: { readonly node: SwarmNode }) {
   const tab = search.get('tab') ?? 'tasks'
   const nodeLinks = useNodeLinks(connectionId)
   const link = nodeLinks.links?.get(node.id) ?? null
-  const linkNow = link === null ? null : linkStatus(link.state)
-  const [withEnded, setWithEnded] = useState(false)
+  const connectionStatus = link === null ? null : linkStatus(link.state)
+  const [showStopped, setShowStopped] = useState(false)
   const client = useClient()
-  const remembered = useQuery({
+  const taskHistory = useQuery({
     ...nodeTasksQuery(client, connectionId, node.id),
-    enabled: withEnded || node.state === 'down',
+    enabled: showStopped || node.state === 'down',
   })
   const spec = useQuery({ ...nodeInspectQuery(client, connectionId, node.id), enabled: tab === 'spec' })
   const running = live.filter((task) => task.phase === 'running').length
-  const health = useClusterSelect((picture) => picture.health)
+  const health = useClusterSelect((state) => state.health)
   // If the node left the swarm, its containers were stopped at that point.
-  const isDown = node.state === 'down' && !leftNodes(health).has(node.id)
-  const all = remembered.data === undefined ? null : withLeftNodes(remembered.data, health)
-  const unheard = isDown ? (all?.filter(mayStillRun) ?? null) : null
+  const isDown = node.state === 'down' && !findDepartedNodes(health).has(node.id)
+  const all = taskHistory.data === undefined ? null : markDepartedTasksStopped(taskHistory.data, health)
+  const possiblyRunning = isDown ? (all?.filter(mayStillRun) ?? null) : null
   const { status, word } = nodeStatus(node, running)
-  const press = useNodeKeys()
+  const press = useNodeShortcuts()
   usePageKeys(['l', 't'], (key) => press(key, node))
   const inspect = `docker node inspect ${node.id}`
   const logs = useMemo(() => ({ kind: 'node' as const, id: node.id }), [node.id])
   return (
     <DetailPage
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Nodes', to: address.nodes(connectionId) }}
           title={node.hostname}
           pill={<Pill status={status}>{word}</Pill>}
-          note={roleWord(node)}
+          note={formatRole(node)}
           actions={
             <>
               <NodeButtons nodes={[node]} />
               <NodeTerminalButton nodeId={node.id} />
-              <NodeMenu node={node} rest />
+              <NodeMenu node={node} overflowOnly />
             </>
           }
         />
       }
     >
-      <CutOffNotice connectionId={connectionId} node={node} />
+      <InterruptedNodeNotice connectionId={connectionId} node={node} />
       <FindingNotice kind="nodeLeft" id={node.id} />
       <NodeFacts node={node} tasks={live} />
       {status === 'bad' && node.message !== '' && <p className={classes.message}>{node.message}</p>}
@@ -103,25 +103,25 @@ function Detail({ node }: { readonly node: SwarmNode }) {
           {
             id: 'tasks',
             label: 'Tasks',
-            count: unheard?.length ?? running,
+            count: possiblyRunning?.length ?? running,
             command: `docker node ps ${node.id} --no-trunc`,
-            tools: <WithEnded checked={withEnded} onChange={setWithEnded} />,
+            tools: <StoppedTasksToggle checked={showStopped} onChange={setShowStopped} />,
             content: (
               <>
                 <LoadError
-                  error={remembered.error}
+                  error={taskHistory.error}
                   errorTitle={`${isDown ? 'The' : 'Stopped'} tasks of ${node.hostname} could not be read.`}
-                  onRetry={() => void remembered.refetch()}
+                  onRetry={() => void taskHistory.refetch()}
                 />
                 <TaskTable
                   label={`Tasks of ${node.hostname}`}
-                  tasks={withEnded ? (all ?? live) : isDown ? unheard : live}
-                  withEnded={withEnded}
+                  tasks={showStopped ? (all ?? live) : isDown ? possiblyRunning : live}
+                  showStopped={showStopped}
                   of="node"
                   {...(isDown
                     ? {
-                        nothing: [
-                          withoutTasks(node),
+                        emptyText: [
+                          formatNoTasks(node),
                           `${node.hostname} is down. Its containers may still run.`,
                         ],
                       }
@@ -134,10 +134,10 @@ function Detail({ node }: { readonly node: SwarmNode }) {
           {
             id: 'metrics',
             label: 'Metrics',
-            tools: <MetricsChoices kind="node" />,
+            tools: <MetricsControls kind="node" />,
             content: (
               <>
-                <NodeNow nodeId={node.id} />
+                <NodeLiveMetrics nodeId={node.id} />
                 <MetricsPane
                   subject={{ kind: 'node', id: node.id }}
                   name={node.hostname}
@@ -157,8 +157,8 @@ function Detail({ node }: { readonly node: SwarmNode }) {
             id: 'machine',
             label: 'Machine',
             command: link === null ? inspect : linkCommand(link),
-            icon: (linkNow?.status === 'bad' || linkNow?.status === 'warn') && (
-              <StatusGlyph status={linkNow.status} size={13} label={`Connection: ${linkNow.word}`} />
+            icon: (connectionStatus?.status === 'bad' || connectionStatus?.status === 'warn') && (
+              <StatusGlyph status={connectionStatus.status} size={13} label={`Connection: ${connectionStatus.word}`} />
             ),
             content: <NodeMachine connectionId={connectionId} node={node} links={nodeLinks} />,
           },

@@ -6,7 +6,7 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useCluster } from '../../api/cluster.ts'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/figures.ts'
 import { errorData } from '../../api/followStream.ts'
 import { nodeDiskQuery } from '../../api/queries.ts'
 import { formatBytes, formatCores } from '../../ui/format.ts'
@@ -19,10 +19,10 @@ import { PaneFrame } from '../../ui/table/PaneFrame.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useAlerts } from '../alerts/useAlerts.ts'
 import { formatLoad } from '../metrics/figureWords.ts'
-import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
+import { MetricsControls } from '../metrics/MetricsChoices.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
-import { DiskParts } from './NodeDiskPanel.tsx'
-import { roleWord } from './nodeWords.ts'
+import { DiskUsage } from './NodeDiskPanel.tsx'
+import { formatRole } from './nodeWords.ts'
 import classes from './NodePane.module.css'
 
 export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ readonly node: SwarmNode }>) {
@@ -33,11 +33,11 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
       label={`Metrics for ${hostname}`}
       status={nodeStatus(node)}
       name={hostname}
-      facts={`${roleWord(node)}, ${formatCores(nanoCpus)}, ${formatBytes(memoryBytes)}`}
+      facts={`${formatRole(node)}, ${formatCores(nanoCpus)}, ${formatBytes(memoryBytes)}`}
       actions={
         <>
           <div className={classes.choices}>
-            <MetricsChoices kind="node" />
+            <MetricsControls kind="node" />
           </div>
           <ActionButton action={{ kind: 'image.prune', nodes: [id] }}>Free space…</ActionButton>
         </>
@@ -58,14 +58,14 @@ export function NodePane({ row: { node }, isBeside, onClose }: PaneProps<{ reado
   )
 }
 
-interface PartProps {
+interface SectionProps {
   readonly node: SwarmNode
 }
 
 /** Measuring reads every volume, so it runs only on request. */
-function Disk({ node: { id } }: PartProps) {
+function Disk({ node: { id } }: SectionProps) {
   const disk = useQuery({ ...nodeDiskQuery(useClient(), useCluster().connection.id, id), enabled: false })
-  const { diskUsed = null, diskTotal = null } = useFigures().nodes.get(id) ?? {}
+  const { diskUsed = null, diskTotal = null } = useMetrics().nodes.get(id) ?? {}
   return (
     <section>
       <h3>
@@ -82,26 +82,26 @@ function Disk({ node: { id } }: PartProps) {
         </span>
       </h3>
       {disk.error !== null && <p>{errorData(disk.error).message}</p>}
-      {disk.data !== undefined && <DiskParts disk={disk.data} used={diskUsed} total={diskTotal} />}
+      {disk.data !== undefined && <DiskUsage disk={disk.data} used={diskUsed} total={diskTotal} />}
     </section>
   )
 }
 
-const mostTasks = 5
+const MAX_TASKS = 5
 
-function LargestTasks({ node: { id } }: PartProps) {
+function LargestTasks({ node: { id } }: SectionProps) {
   const { connection, tasksByNode, servicesById } = useCluster()
-  const figures = useFigures({ kind: 'node', id })
+  const metrics = useMetrics({ kind: 'node', id })
   const running = (tasksByNode.get(id) ?? []).filter(({ phase }) => phase === 'running')
   const largest = running
     .flatMap((task) => {
-      const own = figures.tasks.get(task.id)
-      return own?.memoryUsed === undefined || own.memoryUsed === null
+      const matching = metrics.tasks.get(task.id)
+      return matching?.memoryUsed === undefined || matching.memoryUsed === null
         ? []
-        : { task, memory: own.memoryUsed, cpu: own.cpuPercent }
+        : { task, memory: matching.memoryUsed, cpu: matching.cpuPercent }
     })
     .toSorted((a, b) => b.memory - a.memory)
-    .slice(0, mostTasks)
+    .slice(0, MAX_TASKS)
   if (largest.length === 0) return null
   return (
     <section>
@@ -131,19 +131,19 @@ function LargestTasks({ node: { id } }: PartProps) {
   )
 }
 
-const mostAlerts = 4
+const MAX_ALERTS = 4
 
-function NodeAlerts({ node: { id } }: PartProps) {
+function NodeAlerts({ node: { id } }: SectionProps) {
   const { connection } = useCluster()
-  const own = (useAlerts().value ?? []).filter(({ link }) => link?.id === id).slice(0, mostAlerts)
+  const matching = (useAlerts().value ?? []).filter(({ link }) => link?.id === id).slice(0, MAX_ALERTS)
   return (
     <section>
       <h3>
         Alerts
         <Link to={address.alerts(connection.id)}>Rules</Link>
       </h3>
-      {own.length === 0 && <p>None in 30 days.</p>}
-      {own.map(({ id: alertId, text, since, endedAt, severity }) => (
+      {matching.length === 0 && <p>None in 30 days.</p>}
+      {matching.map(({ id: alertId, text, since, endedAt, severity }) => (
         <p key={alertId} className={classes.alert}>
           <StatusGlyph
             status={endedAt !== null ? 'done' : severity === 'critical' ? 'bad' : 'warn'}

@@ -1,7 +1,7 @@
 // Shows a node's task count in a table row, with one cell per task or a bar if there are too many.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { Comb } from '../../ui/Comb.tsx'
+import { Honeycomb } from '../../ui/Comb.tsx'
 import { UnknownValue } from '../../ui/Dash.tsx'
 import { PhaseBar } from '../../ui/PhaseBar.tsx'
 import { countPhases } from '../../ui/phases.ts'
@@ -12,7 +12,7 @@ export interface NodeTasksProps {
   readonly tasks: readonly Task[]
 }
 
-const mostCells = 11
+const MAX_CELLS = 11
 
 export function NodeTasks({ node, tasks }: NodeTasksProps) {
   const label = `Tasks of ${node.hostname}`
@@ -20,10 +20,10 @@ export function NodeTasks({ node, tasks }: NodeTasksProps) {
   return (
     <span className={classes.tasks}>
       <span className={classes.cells}>
-        {tasks.length === 0 ? null : tasks.length > mostCells ? (
+        {tasks.length === 0 ? null : tasks.length > MAX_CELLS ? (
           <PhaseBar counts={counts} label={label} />
         ) : (
-          <Comb tasks={tasks} radius={5.4} width={160} label={label} />
+          <Honeycomb tasks={tasks} radius={5.4} width={160} label={label} />
         )}
       </span>
       <span className={classes.taskCount}>

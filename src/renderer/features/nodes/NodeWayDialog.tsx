@@ -11,19 +11,19 @@ import { DialogForm } from '../../ui/form/DialogForm.tsx'
 import type { Send } from '../../ui/form/useFormState.ts'
 import { emptyForm, formOf, readForm, type ConnectionForm } from '../connections/connectionForm.ts'
 import { EndpointFields } from '../connections/EndpointFields.tsx'
-import { FirstContactDialog } from '../connections/FirstContactDialog.tsx'
-import { secretsKept } from '../connections/secretsKept.ts'
+import { VerifyHostKeyDialog } from '../connections/FirstContactDialog.tsx'
+import { describeSecretStorage } from '../connections/secretsKept.ts'
 import { useEndpointForm, ENDPOINT_KINDS } from '../connections/useEndpointForm.ts'
-import { LinkQuestion } from './LinkQuestion.tsx'
+import { NodeAuthPrompt } from './LinkQuestion.tsx'
 
-export interface NodeWayDialogProps {
+export interface NodeRouteDialogProps {
   readonly connectionId: string
   readonly node: SwarmNode
   readonly link: NodeLink
   readonly onClose: () => void
 }
 
-export function NodeWayDialog({ connectionId, node, link, onClose }: NodeWayDialogProps) {
+export function NodeRouteDialog({ connectionId, node, link, onClose }: NodeRouteDialogProps) {
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
   const { list } = useConnections()
@@ -38,7 +38,7 @@ export function NodeWayDialog({ connectionId, node, link, onClose }: NodeWayDial
   const hostKey = form.unknownHostKey
   if (hostKey !== null) {
     return (
-      <FirstContactDialog
+      <VerifyHostKeyDialog
         name={node.hostname}
         hostKey={hostKey}
         onClose={() => form.setFailure(null)}
@@ -61,22 +61,22 @@ export function NodeWayDialog({ connectionId, node, link, onClose }: NodeWayDial
         submitLabel="Test and save"
         intro="Swarmdeck tests the route and saves it only if it leads to this node. Nothing is changed on the node."
         errorTitle="The route was not saved."
-        note={form.hasSecret && secretsKept(app.data?.secrets ?? null)}
+        note={form.hasSecret && describeSecretStorage(app.data?.secrets ?? null)}
       >
         <SegmentedControl aria-label="Connection type" {...form.field('kind')} data={ENDPOINT_KINDS} />
         <EndpointFields {...form.endpointProps} secretKnown={link.own !== null} autoFocus />
-        {form.isPending && <LinkQuestion connectionId={connectionId} link={link} />}
+        {form.isPending && <NodeAuthPrompt connectionId={connectionId} link={link} />}
       </DialogForm>
     </Modal>
   )
 }
 
 /** Uses the existing custom route, or else the cluster's SSH settings with the node's address. */
-function initialForm(own: Endpoint | null, connection: Connection | null, node: SwarmNode): ConnectionForm {
-  const named = { name: node.hostname, readOnly: false }
-  if (own !== null) return formOf({ ...named, endpoint: own })
+function initialForm(custom: Endpoint | null, connection: Connection | null, node: SwarmNode): ConnectionForm {
+  const base = { name: node.hostname, readOnly: false }
+  if (custom !== null) return formOf({ ...base, endpoint: custom })
   const form =
-    connection?.endpoint.kind === 'ssh' ? formOf({ ...named, endpoint: connection.endpoint }) : emptyForm()
+    connection?.endpoint.kind === 'ssh' ? formOf({ ...base, endpoint: connection.endpoint }) : emptyForm()
   const host = node.address === '0.0.0.0' ? '' : node.address
   return { ...form, kind: 'ssh', target: { ...form.target, host } }
 }

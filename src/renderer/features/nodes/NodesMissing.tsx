@@ -2,38 +2,38 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 import { Link } from 'react-router'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'
 import { formatPlural } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ConnectNodesButton } from './connect/ConnectNodesButton.tsx'
 import classes from './NodesMissing.module.css'
 
-export interface NodesMissingProps {
+export interface UnreachableNodesNoticeProps {
   readonly connectionId: string
-  readonly nodes: readonly NodeReading[]
+  readonly nodes: readonly NodeReadStatus[]
   /** The missing data, for example `volumes`. */
-  readonly what: string
+  readonly subject: string
   readonly onRetry: () => void
 }
 
-const isShareHang = (error: NodeReading['error']): boolean => error?.code === 'volume.mountFailed'
+const isShareHang = (error: NodeReadStatus['error']): boolean => error?.code === 'volume.mountFailed'
 
 /** Renders nothing if every node responded. */
-export function NodesMissing({ connectionId, nodes, what, onRetry }: NodesMissingProps) {
+export function UnreachableNodesNotice({ connectionId, nodes, subject, onRetry }: UnreachableNodesNoticeProps) {
   const missing = nodes.filter(({ state }) => state === 'failed')
   const [open, setOpen] = useState(false)
   if (missing.length === 0) return null
-  const isFolded = missing.length > 2 && !open
+  const isCollapsed = missing.length > 2 && !open
   return (
     <div className={classes.missing} role="status">
       <StatusGlyph status="warn" size={14} />
       <div className={classes.missingWords}>
         <b>
-          {missing.length} of {formatPlural(nodes.length, 'node')} could not be queried, so their {what} are
+          {missing.length} of {formatPlural(nodes.length, 'node')} could not be queried, so their {subject} are
           not shown.{missing.some(({ error }) => isShareHang(error)) && ' A share is not responding.'}
         </b>
-        {!isFolded && (
+        {!isCollapsed && (
           <ul>
             {missing.map(({ nodeId, hostname, error }) => (
               <li key={nodeId}>

@@ -1,30 +1,30 @@
 import { useCallback, useMemo, type ReactNode } from 'react'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
+import { useThrottledMetrics } from '../../api/figures.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Status } from '../../ui/status.ts'
 import type { Facet } from '../../ui/table/column.ts'
-import { presentTasks } from '../../ui/phases.ts'
+import { currentTasks } from '../../ui/phases.ts'
 import type { RowMenu } from '../../ui/table/RowMenu.tsx'
 import { AddMachinesButton } from '../setup/AddMachinesButton.tsx'
 import { ConnectMissingNodes } from './connect/ConnectNodesButton.tsx'
 import { NodesTabs } from './network/NodesTabs.tsx'
-import { NodeBulk } from './NodeBulk.tsx'
+import { NodeBulkActions } from './NodeBulk.tsx'
 import { nodeColumns, nodeReason, nodeStatusOrder, statusOfRow, type NodeRow } from './nodeColumns.tsx'
 import { linkStatus } from './linkWords.ts'
-import { availabilityWord, labelList, roleWord } from './nodeWords.ts'
+import { formatAvailability, formatLabels, formatRole } from './nodeWords.ts'
 import { NodeMenuItems } from './NodeMenu.tsx'
 import { NodePane } from './NodePane.tsx'
 import { RebalanceButton } from './RebalanceButton.tsx'
-import { TestLinks } from './TestLinks.tsx'
+import { TestConnectionsButton } from './TestLinks.tsx'
 import { useNodeLinks } from './useNodeLinks.ts'
-import { useNodeKeys } from './useNodeKeys.ts'
+import { useNodeShortcuts } from './useNodeKeys.ts'
 
 const idOf = (row: NodeRow): string => row.node.id
 const nameOf = (row: NodeRow): string => row.node.hostname
@@ -33,7 +33,7 @@ const menu: RowMenu<NodeRow> = {
   label: ({ node }) => `Actions on ${node.hostname}`,
   items: ({ node }) => <NodeMenuItems node={node} />,
 }
-const bulkActions = (rows: readonly NodeRow[]) => <NodeBulk nodes={rows.map((row) => row.node)} />
+const bulkActions = (rows: readonly NodeRow[]) => <NodeBulkActions nodes={rows.map((row) => row.node)} />
 
 const glyphs: Readonly<Record<string, Status>> = {
   Down: 'bad',
@@ -61,19 +61,19 @@ const facets: readonly Facet<NodeRow>[] = [
     order: nodeStatusOrder,
     render: renderStatus,
   },
-  { id: 'role', label: 'Role', kind: 'menu', of: ({ node }) => roleWord(node) },
+  { id: 'role', label: 'Role', kind: 'menu', of: ({ node }) => formatRole(node) },
   {
     id: 'availability',
     label: 'Availability',
     kind: 'menu',
-    of: ({ node }) => availabilityWord(node.availability),
+    of: ({ node }) => formatAvailability(node.availability),
   },
-  { id: 'label', label: 'Label', kind: 'menu', of: ({ node }) => labelList(node.labels) },
+  { id: 'label', label: 'Label', kind: 'menu', of: ({ node }) => formatLabels(node.labels) },
 ]
 
 export function NodesPage() {
   const { connection, nodes, tasksByNode, health } = useCluster()
-  const settled = useSettledFigures()
+  const settled = useThrottledMetrics()
   const { links } = useNodeLinks(connection.id)
   // Hide the column if all connections work.
   const withLinks = [...(links?.values() ?? [])].some((link) => linkStatus(link.state).status !== 'ok')
@@ -81,18 +81,18 @@ export function NodesPage() {
     () => nodeColumns(connection.id, settled).filter((column) => withLinks || column.id !== 'link'),
     [connection.id, settled, withLinks],
   )
-  const strains = useMemo(() => (health?.reasons ?? []).filter(({ kind }) => isStrain(kind)), [health])
+  const problems = useMemo(() => (health?.reasons ?? []).filter(({ kind }) => isNodeProblem(kind)), [health])
   const rows = useMemo<readonly NodeRow[]>(
     () =>
       nodes.map((node) => {
-        const tasks = loadOf(tasksByNode.get(node.id) ?? noTasks)
+        const tasks = activeTasksOf(tasksByNode.get(node.id) ?? noTasks)
         const link = links?.get(node.id) ?? null
-        const strain = strains.find((each) => each.link?.id === node.id) ?? null
-        return { node, tasks, link, strain, running: tasks.filter((task) => task.phase === 'running').length }
+        const problem = problems.find((each) => each.link?.id === node.id) ?? null
+        return { node, tasks, link, strain: problem, running: tasks.filter((task) => task.phase === 'running').length }
       }),
-    [nodes, tasksByNode, links, strains],
+    [nodes, tasksByNode, links, problems],
   )
-  const press = useNodeKeys()
+  const press = useNodeShortcuts()
   const onLetter = useCallback((key: string, { node }: NodeRow) => press(key, node), [press])
   return (
     <ListPage
@@ -114,7 +114,7 @@ export function NodesPage() {
       bulk={bulkActions}
       create={
         <>
-          <TestLinks connectionId={connection.id} />
+          <TestConnectionsButton connectionId={connection.id} />
           <ConnectMissingNodes connectionId={connection.id} />
           <RebalanceButton />
           <AddMachinesButton connectionId={connection.id} isPrimary>
@@ -132,10 +132,10 @@ export function NodesPage() {
 }
 
 /** Problems found by node metrics or the network test. */
-const isStrain = (kind: HealthReason['kind']): boolean =>
+const isNodeProblem = (kind: HealthReason['kind']): boolean =>
   kind === 'diskFull' || kind === 'memoryFull' || kind === 'networkBroken'
 
 /** Excludes finished tasks. Memoized, so that unchanged rows do not rerender. */
-const loadOf = remembered((tasks: readonly Task[]) =>
-  presentTasks(tasks).filter(({ phase }) => phase !== 'failed'),
+const activeTasksOf = memoize((tasks: readonly Task[]) =>
+  currentTasks(tasks).filter(({ phase }) => phase !== 'failed'),
 )

@@ -1,39 +1,39 @@
 // Shows where each service's tasks go when a node is drained. Services that cannot be placed come first.
-import type { ServicePlace } from '../../../shared/model/operation.ts'
+import type { ServiceRelocation } from '../../../shared/model/operation.ts'
 import { formatCount, formatList } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 import classes from './PlacesTable.module.css'
 
-const fates: Readonly<Record<ServicePlace['fate'], StatusAndWord>> = {
+const outcomes: Readonly<Record<ServiceRelocation['fate'], LabeledStatus>> = {
   nowhere: { status: 'bad', word: 'No eligible node' },
   partly: { status: 'warn', word: 'Only some tasks fit' },
   ends: { status: 'idle', word: 'Stops' },
   finishes: { status: 'hold', word: 'Runs to completion' },
   moves: { status: 'ok', word: 'Moves' },
 }
-const order = Object.keys(fates)
+const order = Object.keys(outcomes)
 
-export interface PlacesTableProps {
-  readonly places: readonly ServicePlace[]
-  readonly folded?: boolean
+export interface PlacementTableProps {
+  readonly placements: readonly ServiceRelocation[]
+  readonly collapsed?: boolean
 }
 
-export function PlacesTable({ places, folded = false }: PlacesTableProps) {
-  if (places.length === 0) return null
-  if (!folded) return <Table places={places} />
-  const tasks = places.reduce((sum, place) => sum + place.tasks, 0)
+export function PlacementTable({ placements, collapsed = false }: PlacementTableProps) {
+  if (placements.length === 0) return null
+  if (!collapsed) return <Table placements={placements} />
+  const tasks = placements.reduce((sum, place) => sum + place.tasks, 0)
   return (
     <details className={classes.collapsed}>
       <summary>Where its {tasks === 1 ? 'task goes' : `${formatCount(tasks)} tasks go`}</summary>
-      <Table places={places} />
+      <Table placements={placements} />
     </details>
   )
 }
 
-function Table({ places }: Pick<PlacesTableProps, 'places'>) {
-  const sorted = [...places].sort((a, b) => order.indexOf(a.fate) - order.indexOf(b.fate))
+function Table({ placements }: Pick<PlacementTableProps, 'placements'>) {
+  const sorted = [...placements].sort((a, b) => order.indexOf(a.fate) - order.indexOf(b.fate))
   return (
     // A scrollable region must be focusable for keyboard users.
     <div className={classes.scroller} role="region" aria-label="Where its tasks go" tabIndex={0}>
@@ -50,7 +50,7 @@ function Table({ places }: Pick<PlacesTableProps, 'places'>) {
             label: 'Service',
             render: ({ service, fate }) => (
               <span className={classes.service}>
-                <StatusGlyph status={fates[fate].status} size={12} label={fates[fate].word} />
+                <StatusGlyph status={outcomes[fate].status} size={12} label={outcomes[fate].word} />
                 {service}
               </span>
             ),
@@ -60,7 +60,7 @@ function Table({ places }: Pick<PlacesTableProps, 'places'>) {
             label: 'Can move to',
             render: ({ fate, to, note }) => (
               <>
-                {to.length === 0 ? fates[fate].word : <span title={to.join(', ')}>{formatNodes(to)}</span>}
+                {to.length === 0 ? outcomes[fate].word : <span title={to.join(', ')}>{formatNodes(to)}</span>}
                 {/* Placement failures are already explained in the list of consequences. */}
                 {note !== '' && fate !== 'nowhere' && fate !== 'partly' && (
                   <span className={classes.note}>{note}</span>
@@ -74,11 +74,11 @@ function Table({ places }: Pick<PlacesTableProps, 'places'>) {
   )
 }
 
-const mostNames = 4
+const MAX_NAMES = 4
 
 const formatNodes = (names: readonly string[]): string =>
   formatList(
-    names.length > mostNames
-      ? [...names.slice(0, mostNames - 1), `${names.length - mostNames + 1} more`]
+    names.length > MAX_NAMES
+      ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} more`]
       : names,
   )

@@ -15,33 +15,33 @@ export interface RebalanceDialogProps {
   readonly onClose: () => void
 }
 
-export function RebalanceDialog({ action: asked, ...common }: RebalanceDialogProps) {
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
-  const { services } = asked
+export function RebalanceDialog({ action: requested, ...common }: RebalanceDialogProps) {
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const { services } = requested
   const actions = useMemo<readonly [Rebalance]>(
-    () => [{ ...asked, services: services.filter((each) => !left.has(each)) }],
-    [asked, services, left],
+    () => [{ ...requested, services: services.filter((each) => !excluded.has(each)) }],
+    [requested, services, excluded],
   )
   const toggle = (name: string) =>
-    setLeft((before) => {
+    setExcluded((before) => {
       const next = new Set(before)
       if (!next.delete(name)) next.add(name)
       return next
     })
-  const isAny = left.size < services.length
+  const hasSelection = excluded.size < services.length
   return (
     <ActionForm
       {...common}
       actions={actions}
       confirm="Rebalance"
-      provisional={isAny ? 'Rebalance' : 'No services selected'}
-      asked={isAny}
+      provisional={hasSelection ? 'Rebalance' : 'No services selected'}
+      isReady={hasSelection}
       hasField={false}
     >
       {services.length > 1 && (
         <div className={classes.list} role="group" aria-label="Services to restart">
           {services.map((name) => (
-            <Checkbox key={name} label={name} checked={!left.has(name)} onChange={() => toggle(name)} />
+            <Checkbox key={name} label={name} checked={!excluded.has(name)} onChange={() => toggle(name)} />
           ))}
         </div>
       )}

@@ -2,10 +2,10 @@
 import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { forceChoice } from './ForceChoice.tsx'
-import { goingTogether } from './goingTogether.ts'
-import { PlacesTable } from './PlacesTable.tsx'
-import { useNamedTitle } from './useNamedTitle.ts'
+import { createForceSlots } from './ForceChoice.tsx'
+import { withOtherNodes } from './goingTogether.ts'
+import { PlacementTable } from './PlacesTable.tsx'
+import { useNodeActionTitle } from './useNamedTitle.ts'
 
 type Remove = Extract<ActionInput, { readonly kind: 'node.remove' }>
 
@@ -16,19 +16,19 @@ export interface RemoveNodeDialogProps {
   readonly onClose: () => void
 }
 
-export function RemoveNodeDialog({ actions: asked, ...common }: RemoveNodeDialogProps) {
-  const [force, setForce] = useState(asked[0].force ?? false)
+export function RemoveNodeDialog({ actions: requested, ...common }: RemoveNodeDialogProps) {
+  const [force, setForce] = useState(requested[0].force ?? false)
   const actions = useMemo<readonly [Remove, ...Remove[]]>(() => {
-    const [first, ...rest] = goingTogether(asked)
+    const [first, ...rest] = withOtherNodes(requested)
     return [{ ...first, force }, ...rest.map((each) => ({ ...each, force }))]
-  }, [asked, force])
-  const choice = forceChoice({
+  }, [requested, force])
+  const forceSlots = createForceSlots({
     force,
     onChange: setForce,
     label: 'Remove it by force',
     consequence: 'The node is removed from the swarm, but still considers itself a member.',
   })
-  const title = useNamedTitle(common.connectionId, actions)
+  const title = useNodeActionTitle(common.connectionId, actions)
   return (
     <ActionForm
       {...common}
@@ -36,12 +36,12 @@ export function RemoveNodeDialog({ actions: asked, ...common }: RemoveNodeDialog
       confirm={title}
       provisional={title}
       hasField={false}
-      afterRefusal={choice.afterRefusal}
+      afterError={forceSlots.afterRefusal}
     >
       {({ preview, refusal }) => (
         <>
-          <PlacesTable places={preview?.places ?? []} folded />
-          {choice.among(refusal)}
+          <PlacementTable placements={preview?.places ?? []} collapsed />
+          {forceSlots.inForm(refusal)}
         </>
       )}
     </ActionForm>

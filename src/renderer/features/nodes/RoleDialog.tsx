@@ -3,8 +3,8 @@ import { useMemo, useState } from 'react'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { withoutFrom } from '../actions/withoutFrom.ts'
-import { forceChoice } from './ForceChoice.tsx'
-import { useNamedTitle } from './useNamedTitle.ts'
+import { createForceSlots } from './ForceChoice.tsx'
+import { useNodeActionTitle } from './useNamedTitle.ts'
 
 type ChangeRole = Extract<ActionInput, { readonly kind: 'node.role' }>
 
@@ -15,17 +15,17 @@ export interface RoleDialogProps {
   readonly onClose: () => void
 }
 
-export function RoleDialog({ action: asked, ...common }: RoleDialogProps) {
-  const [wanted, setWanted] = useState(asked)
-  const [force, setForce] = useState(asked.force ?? false)
-  const actions = useMemo<readonly [ChangeRole]>(() => [{ ...wanted, force }], [wanted, force])
-  const choice = forceChoice({
+export function RoleDialog({ action: requested, ...common }: RoleDialogProps) {
+  const [baseAction, setBaseAction] = useState(requested)
+  const [force, setForce] = useState(requested.force ?? false)
+  const actions = useMemo<readonly [ChangeRole]>(() => [{ ...baseAction, force }], [baseAction, force])
+  const forceSlots = createForceSlots({
     force,
     onChange: setForce,
-    label: `${asked.role === 'manager' ? 'Promote' : 'Demote'} anyway`,
+    label: `${requested.role === 'manager' ? 'Promote' : 'Demote'} anyway`,
     consequence: 'The swarm may become unable to accept any changes.',
   })
-  const title = useNamedTitle(common.connectionId, actions)
+  const title = useNodeActionTitle(common.connectionId, actions)
   return (
     <ActionForm
       {...common}
@@ -33,10 +33,10 @@ export function RoleDialog({ action: asked, ...common }: RoleDialogProps) {
       confirm={title}
       provisional={title}
       hasField={false}
-      onLookAgain={() => setWanted(withoutFrom([wanted])[0])}
-      afterRefusal={choice.afterRefusal}
+      onRecheck={() => setBaseAction(withoutFrom([baseAction])[0])}
+      afterError={forceSlots.afterRefusal}
     >
-      {({ refusal }) => choice.among(refusal)}
+      {({ refusal }) => forceSlots.inForm(refusal)}
     </ActionForm>
   )
 }

@@ -4,29 +4,29 @@ import { IconPlugConnected } from '@tabler/icons-react'
 import { useState } from 'react'
 import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useWireState } from '../../api/cluster.ts'
+import { useTransportStatus } from '../../api/cluster.ts'
 import { formatCount, formatList, formatPlural } from '../../ui/format.ts'
 import { ToolButton } from '../../ui/ToolButton.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { useRoleBlock } from '../actions/useBlocked.ts'
 
-export function TestLinks({ connectionId }: { readonly connectionId: string }) {
+export function TestConnectionsButton({ connectionId }: { readonly connectionId: string }) {
   const client = useClient()
-  const mayNot = useRoleBlock()
-  const wire = useWireState()
+  const roleBlock = useRoleBlock()
+  const transport = useTransportStatus()
   const [busy, setBusy] = useState(false)
   const test = () => {
     setBusy(true)
     client.nodes
       .testLink({ connectionId })
-      .then(tellOutcome)
-      .catch(tellFailure)
+      .then(notifyResult)
+      .catch(notifyError)
       .finally(() => setBusy(false))
   }
   return (
     <ToolButton
       label="Test connections"
-      reason={wire.state === 'open' ? mayNot : 'The page has lost its connection to Swarmdeck'}
+      reason={transport.state === 'open' ? roleBlock : 'The page has lost its connection to Swarmdeck'}
       busy={busy}
       onClick={test}
     >
@@ -35,21 +35,21 @@ export function TestLinks({ connectionId }: { readonly connectionId: string }) {
   )
 }
 
-const mostNames = 5
+const MAX_NAMES = 5
 
-function tellOutcome(links: readonly NodeLink[]): void {
-  const silent = links.filter(({ state }) => state.state !== 'ready').map(({ hostname }) => hostname)
-  const named = silent.length > mostNames ? [...silent.slice(0, mostNames), 'others'] : silent
+function notifyResult(links: readonly NodeLink[]): void {
+  const failed = links.filter(({ state }) => state.state !== 'ready').map(({ hostname }) => hostname)
+  const named = failed.length > MAX_NAMES ? [...failed.slice(0, MAX_NAMES), 'others'] : failed
   const nodes = formatPlural(links.length, 'node')
   notifications.show({
     id: 'nodes.testLinks',
-    color: silent.length === 0 ? 'teal' : 'orange',
+    color: failed.length === 0 ? 'teal' : 'orange',
     title:
-      silent.length === 0
+      failed.length === 0
         ? `${nodes} responded`
-        : `${formatCount(links.length - silent.length)} of ${nodes} responded`,
+        : `${formatCount(links.length - failed.length)} of ${nodes} responded`,
     message:
-      silent.length === 0
+      failed.length === 0
         ? 'All connections work.'
         : `Could not connect to ${formatList(named)}. Open a node to see why or to set a custom route.`,
   })

@@ -20,8 +20,8 @@ const changedKeys = (from: Labels, to: Labels): readonly string[] =>
 export const sameLabels = (one: Labels, other: Labels): boolean => changedKeys(one, other).length === 0
 
 /** Whether `current` contains all changes between `from` and `wanted`. Other changes are ignored. */
-export function hasArrived(from: Labels, wanted: Labels, now: Labels): boolean {
-  const missing = new Set(changedKeys(now, wanted))
+export function includesEdit(from: Labels, wanted: Labels, current: Labels): boolean {
+  const missing = new Set(changedKeys(current, wanted))
   return changedKeys(from, wanted).every((key) => !missing.has(key))
 }
 

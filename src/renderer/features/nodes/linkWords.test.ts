@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { linkCommand, linkStatus, rootWords, triedWays } from './linkWords.ts'
+import { linkCommand, linkStatus, describeRootAccess, listRouteAttempts } from './linkWords.ts'
 import { machineFacts } from './machineFacts.ts'
 import { machine, nodeLink } from '../../../testing/renderer/nodeFixtures.ts'
 
@@ -17,23 +17,23 @@ describe('a node connection', () => {
     })
   })
   it('has no root access if it cannot run commands', () => {
-    expect(rootWords('none', 'tls a:2376')).toBe('No: this connection type cannot run commands')
-    expect(rootWords('none', 'ops@a')).toMatch(/neither root nor sudo/)
+    expect(describeRootAccess('none', 'tls a:2376')).toBe('No: this connection type cannot run commands')
+    expect(describeRootAccess('none', 'ops@a')).toMatch(/neither root nor sudo/)
   })
   it('lists its attempts only if several routes were tried', () => {
-    const tried = [
+    const attempts = [
       { way: 'direct', address: 'root@a', code: 'ssh.unreachable', message: 'a does not answer.' },
       { way: 'throughManager', address: 'root@a through root@m', code: 'timeout', message: 'No link.' },
     ]
     const link = (details: object) =>
       nodeLink({ state: failed(new AppError('ssh.unreachable', 'x', { details: { ...details } })) })
-    expect(triedWays(link({ tried }))).toEqual([
+    expect(listRouteAttempts(link({ tried: attempts }))).toEqual([
       { way: 'Direct', address: 'root@a', message: 'a does not answer.' },
       { way: 'Through the manager', address: 'root@a through root@m', message: 'No link.' },
     ])
-    expect(triedWays(link({ tried: tried.slice(0, 1) }))).toEqual([])
-    expect(triedWays(link({ tried: 'nonsense' }))).toEqual([])
-    expect(triedWays(nodeLink())).toEqual([])
+    expect(listRouteAttempts(link({ tried: attempts.slice(0, 1) }))).toEqual([])
+    expect(listRouteAttempts(link({ tried: 'nonsense' }))).toEqual([])
+    expect(listRouteAttempts(nodeLink())).toEqual([])
   })
   it.each([
     ['root@10.0.0.2', 'ssh root@10.0.0.2 docker info'],
@@ -50,9 +50,9 @@ describe('a node connection', () => {
 
 describe('machineFacts', () => {
   const now = Date.parse('2026-02-01T00:00:00.000Z')
-  const read = (part: Parameters<typeof machine>[0], at = now) =>
+  const read = (overrides: Parameters<typeof machine>[0], at = now) =>
     Object.fromEntries(
-      machineFacts(machine(part), at).map(({ label, value, isWarning }) => [
+      machineFacts(machine(overrides), at).map(({ label, value, isWarning }) => [
         label,
         isWarning ? `! ${value}` : value,
       ]),

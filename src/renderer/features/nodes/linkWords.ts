@@ -1,11 +1,11 @@
 // Labels for the status, route and root access of a node connection.
 import { assertNever, type ErrorCode } from '../../../shared/errors.ts'
-import type { NodeLink, NodeLinkState, NodeWay } from '../../../shared/model/nodeLink.ts'
+import type { NodeLink, NodeLinkState, NodeRoute } from '../../../shared/model/nodeLink.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 
 /** A node without a route is shown as `None` instead of as failed. */
-export function linkStatus(state: NodeLinkState): StatusAndWord {
+export function linkStatus(state: NodeLinkState): LabeledStatus {
   switch (state.state) {
     case 'untested':
       return { status: 'idle', word: 'Untested' }
@@ -22,7 +22,7 @@ export function linkStatus(state: NodeLinkState): StatusAndWord {
   }
 }
 
-function failedStatus(code: ErrorCode): StatusAndWord {
+function failedStatus(code: ErrorCode): LabeledStatus {
   if (code === 'nodeLink.none') return { status: 'idle', word: 'None' }
   // These are not failures. The connection is waiting for the user.
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'New key' }
@@ -34,31 +34,31 @@ function failedStatus(code: ErrorCode): StatusAndWord {
 /** Sort order in the table: statuses that need attention come first. */
 export const linkOrder = ['Failed', 'New key', 'Prompt', 'Testing', 'None', 'Untested', 'Ready'] as const
 
-const ways: Readonly<Record<NodeWay, string>> = {
+const routeDescriptions: Readonly<Record<NodeRoute, string>> = {
   connection: 'The cluster connection goes to this node',
   direct: 'Directly to its address, with the cluster’s credentials',
   throughManager: 'Through the connected manager as a jump host, with the same credentials',
   own: 'Custom route for this node',
 }
-export const wayWords = (way: NodeWay): string => ways[way]
+export const describeRoute = (route: NodeRoute): string => routeDescriptions[route]
 
-const rights: Readonly<Record<Extract<NodeLinkState, { state: 'ready' }>['root'], string>> = {
+const rootAccessLabels: Readonly<Record<Extract<NodeLinkState, { state: 'ready' }>['root'], string>> = {
   root: 'Yes, logged in as root',
   sudo: 'Yes, with sudo',
   none: 'No: the user has neither root nor sudo access, or sudo needs a password that Swarmdeck does not have',
 }
 /** TLS and demo connections cannot run commands at all. */
-export const rootWords = (root: keyof typeof rights, address: string): string =>
-  /^(?:tls|demo) /.test(address) ? 'No: this connection type cannot run commands' : rights[root]
+export const describeRootAccess = (root: keyof typeof rootAccessLabels, address: string): string =>
+  /^(?:tls|demo) /.test(address) ? 'No: this connection type cannot run commands' : rootAccessLabels[root]
 
 /** One attempt of a failed connection test, taken from the error details. */
-export interface Tried {
+export interface RouteAttempt {
   readonly way: string
   readonly address: string
   readonly message: string
 }
 
-const shortWays: Readonly<Record<string, string>> = {
+const routeLabels: Readonly<Record<string, string>> = {
   connection: 'Cluster connection',
   direct: 'Direct',
   throughManager: 'Through the manager',
@@ -66,14 +66,14 @@ const shortWays: Readonly<Record<string, string>> = {
 }
 
 /** Empty unless more than one route was tried. */
-export function triedWays(link: NodeLink): readonly Tried[] {
+export function listRouteAttempts(link: NodeLink): readonly RouteAttempt[] {
   if (link.state.state !== 'failed') return []
-  const tried: unknown = link.state.error.details?.['tried']
-  const all = (Array.isArray(tried) ? tried : []).flatMap((each: unknown) => {
+  const attempts: unknown = link.state.error.details?.['tried']
+  const all = (Array.isArray(attempts) ? attempts : []).flatMap((each: unknown) => {
     if (typeof each !== 'object' || each === null) return []
-    const { way, address, message } = Object.fromEntries(Object.entries(each))
-    if (typeof way !== 'string' || typeof address !== 'string' || typeof message !== 'string') return []
-    return [{ way: shortWays[way] ?? way, address, message }]
+    const { way: route, address, message } = Object.fromEntries(Object.entries(each))
+    if (typeof route !== 'string' || typeof address !== 'string' || typeof message !== 'string') return []
+    return [{ way: routeLabels[route] ?? route, address, message }]
   })
   return all.length > 1 ? all : []
 }

@@ -2,7 +2,7 @@
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { NodeMachine } from '../../../shared/model/nodeLink.ts'
 import { formatBytes, formatExact, formatPlural, formatSeconds } from '../../ui/format.ts'
-import { certificateRows, leftWords } from '../cluster/certificateFacts.ts'
+import { certificateRows, formatTimeLeft } from '../cluster/certificateFacts.ts'
 
 export interface MachineFact {
   readonly label: string
@@ -11,9 +11,9 @@ export interface MachineFact {
 }
 
 /** Images and logs need space. Below this, Docker soon fails in unexpected ways. */
-const littleDisk = 0.1
+const LOW_DISK_RATIO = 0.1
 /** Certificates and Raft tolerate little more skew than this. */
-const muchOffsetMs = 2000
+const MAX_CLOCK_SKEW_MS = 2000
 
 /** @param now milliseconds since the epoch */
 export function machineFacts(machine: NodeMachine, now: number): readonly MachineFact[] {
@@ -30,7 +30,7 @@ export function machineFacts(machine: NodeMachine, now: number): readonly Machin
     fact(
       'Disk',
       disk === null ? null : `${formatBytes(disk.freeBytes)} free of ${formatBytes(disk.totalBytes)}`,
-      disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < littleDisk,
+      disk !== null && disk.totalBytes > 0 && disk.freeBytes / disk.totalBytes < LOW_DISK_RATIO,
     ),
     fact('Up for', uptimeSeconds === null ? null : formatSeconds(uptimeSeconds)),
     clockFact(machine.clockOffsetMs),
@@ -53,17 +53,17 @@ function certificateFact({ certificate }: NodeMachine, now: number): MachineFact
   const until = formatExact(certificate.until)
   return fact(
     'Certificate',
-    left <= 0 ? `Expired on ${until}` : `${leftWords(left)} left, until ${until}`,
+    left <= 0 ? `Expired on ${until}` : `${formatTimeLeft(left)} left, until ${until}`,
     left <= 0 || (row?.isLate ?? false),
   )
 }
 
 function clockFact(offsetMs: number | null): MachineFact {
   if (offsetMs === null) return fact('Clock', null)
-  const off = Math.abs(offsetMs)
-  if (off < 500) return fact('Clock', 'In sync')
-  const by = off < 10_000 ? `${Math.round(off / 100) / 10} s` : formatSeconds(off / 1000)
-  return fact('Clock', `${by} ${offsetMs > 0 ? 'ahead of' : 'behind'} this computer`, off >= muchOffsetMs)
+  const skewMs = Math.abs(offsetMs)
+  if (skewMs < 500) return fact('Clock', 'In sync')
+  const amount = skewMs < 10_000 ? `${Math.round(skewMs / 100) / 10} s` : formatSeconds(skewMs / 1000)
+  return fact('Clock', `${amount} ${offsetMs > 0 ? 'ahead of' : 'behind'} this computer`, skewMs >= MAX_CLOCK_SKEW_MS)
 }
 
 const pluginKinds: Readonly<Record<string, string>> = {

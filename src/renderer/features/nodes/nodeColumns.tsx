@@ -4,22 +4,22 @@ import type { NodeLink } from '../../../shared/model/nodeLink.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { ThrottledMetrics } from '../../api/figures.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatBytes, formatCount } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { nodeStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column, RowReason } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { nodeFigureColumns } from '../metrics/figureColumns.tsx'
+import { nodeMetricColumns } from '../metrics/figureColumns.tsx'
 import { Restarts } from '../services/Restarts.tsx'
 import { linkOrder, linkStatus } from './linkWords.ts'
 import { NodeTasks } from './NodeTasks.tsx'
-import { availabilityWord, labelList, roleWord } from './nodeWords.ts'
+import { formatAvailability, formatLabels, formatRole } from './nodeWords.ts'
 import classes from './NodesPage.module.css'
 
 /** A node with its unfinished tasks. */
@@ -30,7 +30,7 @@ export interface NodeRow {
   /** Null while loading. */
   readonly link: NodeLink | null
   /** A disk, memory or network problem on this node. */
-  readonly strain: HealthReason | null
+  readonly problem: HealthReason | null
 }
 
 export const nodeStatusOrder = [
@@ -47,7 +47,7 @@ export const nodeStatusOrder = [
 export const statusOfRow = ({ node, running }: NodeRow) => nodeStatus(node, running)
 
 /** @param settled the values by which the metric columns are sorted */
-export function nodeColumns(connectionId: string, settled: SettledFigures): readonly Column<NodeRow>[] {
+export function nodeColumns(connectionId: string, settled: ThrottledMetrics): readonly Column<NodeRow>[] {
   return [
     {
       id: 'status',
@@ -58,7 +58,7 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       text: (row) => statusOfRow(row).word,
       cell: (row) => {
         const { status, word } = statusOfRow(row)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -79,10 +79,10 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       id: 'role',
       label: 'Role',
       width: 72,
-      sortBy: ({ node }) => roleWord(node),
-      text: ({ node }) => roleWord(node),
+      sortBy: ({ node }) => formatRole(node),
+      text: ({ node }) => formatRole(node),
       cell: ({ node }) =>
-        roleWord(node) === 'Leader' ? <span className={classes.leader}>Leader</span> : roleWord(node),
+        formatRole(node) === 'Leader' ? <span className={classes.leader}>Leader</span> : formatRole(node),
     },
     {
       id: 'availability',
@@ -91,8 +91,8 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       priority: 3,
       hidden: true,
       sortBy: ({ node }) => node.availability,
-      text: ({ node }) => availabilityWord(node.availability),
-      cell: ({ node }) => availabilityWord(node.availability),
+      text: ({ node }) => formatAvailability(node.availability),
+      cell: ({ node }) => formatAvailability(node.availability),
     },
     {
       id: 'tasks',
@@ -101,7 +101,7 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       sortBy: (row) => row.running,
       cell: ({ node, tasks }) => <NodeTasks node={node} tasks={tasks} />,
     },
-    ...nodeFigureColumns<NodeRow>((row) => row.node, settled),
+    ...nodeMetricColumns<NodeRow>((row) => row.node, settled),
     {
       id: 'restarts',
       label: 'Restarts',
@@ -154,7 +154,7 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
             to={address.node(connectionId, node.id, 'machine')}
             title={link.address}
           >
-            <StatusWord status={status}>{word}</StatusWord>
+            <StatusLabel status={status}>{word}</StatusLabel>
           </RowLink>
         )
       },
@@ -183,13 +183,13 @@ export function nodeColumns(connectionId: string, settled: SettledFigures): read
       id: 'labels',
       label: 'Labels',
       width: 160,
-      characters: ({ node }) => labelList(node.labels).join(', ').length,
+      characters: ({ node }) => formatLabels(node.labels).join(', ').length,
       priority: 5,
       hidden: true,
-      sortBy: ({ node }) => labelList(node.labels).join(' ') || null,
-      text: ({ node }) => labelList(node.labels).join(' '),
+      sortBy: ({ node }) => formatLabels(node.labels).join(' ') || null,
+      text: ({ node }) => formatLabels(node.labels).join(' '),
       cell: ({ node }) => {
-        const labels = labelList(node.labels)
+        const labels = formatLabels(node.labels)
         return labels.length === 0 ? (
           <Dash label="no labels" />
         ) : (
@@ -209,16 +209,16 @@ const restartsOn = ({ tasks }: NodeRow): number => tasks.reduce((sum, task) => s
 export function nodeReason(row: NodeRow): RowReason | null {
   const { status } = statusOfRow(row)
   if (status === 'bad') return row.node.message === '' ? null : { status, text: row.node.message }
-  if (row.strain === null) return null
-  const { kind, text, because, action, link } = row.strain
-  const about =
+  if (row.problem === null) return null
+  const { kind, text, because, action, link } = row.problem
+  const summary =
     link === null ? text : text.replace(`${link.name} has `, '').replace(`${link.name} gets`, 'Gets')
-  if (kind === 'networkBroken') return { status: 'bad', text: <LostPackets text={about} because={because} /> }
+  if (kind === 'networkBroken') return { status: 'bad', text: <LostPackets text={summary} because={because} /> }
   return {
     status: 'warn',
     text: (
       <span title={because ?? undefined}>
-        {about}. {action !== null && <ReasonAction {...action} />} {because}
+        {summary}. {action !== null && <ReasonAction {...action} />} {because}
       </span>
     ),
   }
@@ -226,7 +226,7 @@ export function nodeReason(row: NodeRow): RowReason | null {
 
 /** The suggested fix, shown as an inline link. */
 function ReasonAction({ label, action }: NonNullable<HealthReason['action']>) {
-  const act = useAct()
+  const act = useActionDialog()
   if (useBlocked() !== null) return null
   return (
     <button type="button" className={classes.help} onClick={() => act(action)}>

@@ -9,15 +9,15 @@ import { AppError } from '../../../shared/errors.ts'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { ActionPreview } from '../../../shared/model/operation.ts'
 import type { ClusterChange } from '../../../shared/model/cluster.ts'
-import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { change, connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { ActionDialog } from '../actions/useAct.tsx'
 
-const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
+const preview = (overrides: Partial<ActionPreview> = {}): ActionPreview => ({
   title: 'Drain node3?',
   intro: '',
   consequences: [{ tone: 'hold', text: '2 tasks move.', detail: '' }],
@@ -27,19 +27,19 @@ const preview = (part: Partial<ActionPreview> = {}): ActionPreview => ({
   typedName: null,
   note: null,
   asOf: '2026-01-01T10:00:00.000Z',
-  ...part,
+  ...overrides,
 })
 
-async function* always<T>(...items: readonly T[]): AsyncIterable<T> {
+async function* openStream<T>(...items: readonly T[]): AsyncIterable<T> {
   yield* items
   await new Promise(() => {})
 }
 
-interface Asked {
+interface ActionRequest {
   readonly action: ActionInput
 }
 
-const glance: ConnectionGlance = {
+const summary: ConnectionSummary = {
   connectionId: 'c1',
   link: {
     state: 'connected',
@@ -61,23 +61,23 @@ const glance: ConnectionGlance = {
 
 function open(
   actions: readonly [ActionInput, ...ActionInput[]],
-  answer: (action: ActionInput) => ActionPreview,
-  picture: Partial<ClusterChange> = {},
+  respond: (action: ActionInput) => ActionPreview,
+  state: Partial<ClusterChange> = {},
 ) {
-  const run = vi.fn((asked: Asked) => Promise.resolve(asked))
-  const ask = vi.fn(async ({ action }: Asked) => answer(action))
+  const run = vi.fn((asked: ActionRequest) => Promise.resolve(asked))
+  const previewMock = vi.fn(async ({ action }: ActionRequest) => respond(action))
   // A partial client makes clear that the dialogs call only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { watch: () => always([{ connection: connection(), glance }]) },
-    cluster: { watch: () => always(change({ reset: true, ...picture })) },
-    actions: { watch: () => always(), preview: ask, run },
+    connections: { watch: () => openStream([{ connection: connection(), glance: summary }]) },
+    cluster: { watch: () => openStream(change({ reset: true, ...state })) },
+    actions: { watch: () => openStream(), preview: previewMock, run },
   } as unknown as Client
   // Notifications are stored outside React, so they would leak between tests.
   notifications.clean()
   const onClose = vi.fn()
   const onTitle = vi.fn()
-  const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), () => {})
+  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>
@@ -88,7 +88,7 @@ function open(
       </ApiProvider>
     </MantineProvider>,
   )
-  return { run, ask, onClose, onTitle }
+  return { run, ask: previewMock, onClose, onTitle }
 }
 const button = (name: string) => screen.findByRole('button', { name })
 const refused = (code: 'swarm.quorumAtRisk' | 'nodeLink.none' | 'swarm.lastManager', forcible: boolean) =>
@@ -206,17 +206,17 @@ describe('activating', () => {
     node({ id: 'n1', hostname: 'node1' }),
     node({ id: 'n2', hostname: 'node2', availability: 'drain' }),
   ]
-  const piled = ['web', 'api'].flatMap((name) =>
+  const tasksOnNode1 = ['web', 'api'].flatMap((name) =>
     [1, 2].map((slot) => task({ id: `${name}${slot}`, serviceId: name, slot, nodeId: 'n1' })),
   )
   const services = ['web', 'api'].map((name) => service({ id: name, name }))
-  const answer = (action: ActionInput) =>
+  const respond = (action: ActionInput) =>
     action.kind === 'cluster.rebalance'
       ? preview({ title: 'Rebalance?', confirm: `Rebalance ${action.services.join(' and ')}` })
       : preview({ title: 'Activate node2?', confirm: 'Activate node2' })
 
   it('offers to rebalance, and restarts only the checked services', async () => {
-    const dialog = open([activate], answer, { nodes, services, tasks: piled })
+    const dialog = open([activate], respond, { nodes, services, tasks: tasksOnNode1 })
     await userEvent.click(await button('Activate node2'))
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())
     await userEvent.click(await button('Rebalance 2 services…'))
@@ -231,7 +231,7 @@ describe('activating', () => {
     ])
   })
   it('does not offer to rebalance if all services are balanced', async () => {
-    const dialog = open([activate], answer, { nodes, services, tasks: [] })
+    const dialog = open([activate], respond, { nodes, services, tasks: [] })
     await userEvent.click(await button('Activate node2'))
     await waitFor(() => expect(dialog.onClose).toHaveBeenCalled())
     expect(screen.queryByRole('button', { name: /^Rebalance/ })).toBeNull()

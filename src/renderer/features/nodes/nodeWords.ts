@@ -1,18 +1,18 @@
 // Display text and action builders for nodes.
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Availability, SwarmNode } from '../../../shared/model/node.ts'
-import type { NodeReading } from '../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../shared/model/volume.ts'
 import { formatPlural } from '../../ui/format.ts'
 
 /** Text for a node without tasks in the cluster state. A down node may still be running some. */
-export const withoutTasks = ({ state }: Pick<SwarmNode, 'state'>): string =>
+export const formatNoTasks = ({ state }: Pick<SwarmNode, 'state'>): string =>
   state === 'down' ? 'Tasks unknown' : 'No tasks'
 
-export const roleWord = (node: Pick<SwarmNode, 'role' | 'manager'>): 'Leader' | 'Manager' | 'Worker' =>
+export const formatRole = (node: Pick<SwarmNode, 'role' | 'manager'>): 'Leader' | 'Manager' | 'Worker' =>
   node.manager?.leader === true ? 'Leader' : node.role === 'manager' ? 'Manager' : 'Worker'
 
-const words: Readonly<Record<Availability, string>> = { active: 'Active', pause: 'Paused', drain: 'Drained' }
-export const availabilityWord = (availability: Availability): string => words[availability]
+const availabilityLabels: Readonly<Record<Availability, string>> = { active: 'Active', pause: 'Paused', drain: 'Drained' }
+export const formatAvailability = (availability: Availability): string => availabilityLabels[availability]
 
 export const availabilityVerbs: Readonly<Record<Availability, string>> = {
   active: 'Activate',
@@ -21,30 +21,30 @@ export const availabilityVerbs: Readonly<Record<Availability, string>> = {
 }
 
 /** Uses the node id, because hostnames are not unique. */
-export const availabilityOf = (node: SwarmNode, availability: Availability): ActionInput => ({
+export const toAvailabilityAction = (node: SwarmNode, availability: Availability): ActionInput => ({
   kind: 'node.availability',
   node: node.id,
   availability,
   from: node.availability,
 })
 
-export const drainOf = (node: SwarmNode): ActionInput => ({
+export const toDrainAction = (node: SwarmNode): ActionInput => ({
   kind: 'node.drain',
   node: node.id,
   from: node.availability,
 })
 
 /** Promotes a worker, demotes a manager. */
-export const otherRoleOf = (node: SwarmNode): ActionInput => ({
+export const toRoleAction = (node: SwarmNode): ActionInput => ({
   kind: 'node.role',
   node: node.id,
   role: node.role === 'manager' ? 'worker' : 'manager',
   from: node.role,
 })
 
-export const removalOf = (node: SwarmNode): ActionInput => ({ kind: 'node.remove', node: node.id })
+export const toRemoveAction = (node: SwarmNode): ActionInput => ({ kind: 'node.remove', node: node.id })
 
-export function roleUnfit(nodes: readonly SwarmNode[], managers: number): string | null {
+export function getRoleDisabledReason(nodes: readonly SwarmNode[], managers: number): string | null {
   const [first] = nodes
   if (nodes.length > 1) {
     return first?.role === 'manager'
@@ -54,22 +54,22 @@ export function roleUnfit(nodes: readonly SwarmNode[], managers: number): string
   return first?.role === 'manager' && managers === 1 ? 'It is the only manager' : null
 }
 
-export function removalUnfit(nodes: readonly SwarmNode[], connected: string | null): string | null {
-  const own = nodes.find(({ id }) => id === connected)
-  if (own !== undefined)
-    return `Swarmdeck is connected through ${own.hostname}. Connect to another manager to remove it`
+export function getRemoveDisabledReason(nodes: readonly SwarmNode[], connectedNodeId: string | null): string | null {
+  const connectedNode = nodes.find(({ id }) => id === connectedNodeId)
+  if (connectedNode !== undefined)
+    return `Swarmdeck is connected through ${connectedNode.hostname}. Connect to another manager to remove it`
   return nodes.length > 1 && nodes.some(({ role }) => role === 'manager')
     ? 'Remove managers one at a time'
     : null
 }
 
 /** Returns entries such as `disk=ssd`, or just the key if the value is empty. */
-export const labelList = (labels: Readonly<Record<string, string>>): readonly string[] =>
+export const formatLabels = (labels: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))
 
 /** For example `Reading 8 nodes, 6 responded`. */
-export function readingWords(nodes: readonly NodeReading[]): string {
-  const answered = nodes.filter(({ state }) => state !== 'waiting').length
+export function formatReadProgress(nodes: readonly NodeReadStatus[]): string {
+  const responded = nodes.filter(({ state }) => state !== 'waiting').length
   if (nodes.length === 0) return 'Reading the nodes'
-  return `Reading ${formatPlural(nodes.length, 'node')}, ${answered} responded`
+  return `Reading ${formatPlural(nodes.length, 'node')}, ${responded} responded`
 }

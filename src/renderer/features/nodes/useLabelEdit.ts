@@ -1,7 +1,7 @@
 // State of the label editor. It keeps the original labels, because someone else may change them during the edit.
 import { useState } from 'react'
 import type { KeyValue } from '../../ui/KeyValueEditor.tsx'
-import { hasArrived, labelsOf, pairsOf, sameLabels, type Labels } from './labelPairs.ts'
+import { includesEdit, labelsOf, pairsOf, sameLabels, type Labels } from './labelPairs.ts'
 
 export interface LabelEdit {
   readonly pairs: readonly KeyValue[]
@@ -19,7 +19,7 @@ export function useLabelEdit(live: Labels): LabelEdit {
   // Check only when the live labels change, because a half-typed row can match them by coincidence.
   if (!sameLabels(seen, live)) {
     setSeen(live)
-    if (edit !== null && hasArrived(edit.from, labelsOf(edit.pairs), live)) setEdit(null)
+    if (edit !== null && includesEdit(edit.from, labelsOf(edit.pairs), live)) setEdit(null)
   }
   return {
     pairs: edit?.pairs ?? pairsOf(live),

@@ -7,7 +7,7 @@ import { useConnectionId } from '../../api/cluster.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
 
-export function useNodeKeys(): (key: string, node: SwarmNode) => void {
+export function useNodeShortcuts(): (key: string, node: SwarmNode) => void {
   const connectionId = useConnectionId()
   const isBlocked = useBlocked() !== null
   const navigate = useNavigate()

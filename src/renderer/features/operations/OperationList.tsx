@@ -13,10 +13,10 @@ import { formatExact } from '../../ui/format.ts'
 import { LinkedText } from '../../ui/LinkedText.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { useAct } from '../actions/useAct.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { useActionDialog } from '../actions/useAct.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
 import { CommandOutput } from '../terminals/CommandOutput.tsx'
-import { againOf, wasCutOff } from './again.ts'
+import { getRetryAction, wasInterrupted } from './again.ts'
 import { OperationSteps } from './OperationSteps.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
 import { operationStatus } from './operationStatus.ts'
@@ -30,10 +30,10 @@ export interface OperationListProps {
 export function OperationList({ operations, onCleared }: OperationListProps) {
   const client = useClient()
   const { list } = useConnections()
-  const ended = operations.filter((each) => each.state !== 'running')
+  const finished = operations.filter((each) => each.state !== 'running')
   const clear = async () => {
-    await client.actions.clear({ operationIds: ended.map((each) => each.id) })
-    if (ended.length === operations.length) onCleared()
+    await client.actions.clear({ operationIds: finished.map((each) => each.id) })
+    if (finished.length === operations.length) onCleared()
   }
   return (
     <div className={classes.panel}>
@@ -43,8 +43,8 @@ export function OperationList({ operations, onCleared }: OperationListProps) {
         <Button
           variant="subtle"
           size="xs"
-          disabled={ended.length === 0}
-          onClick={() => void clear().catch(tellFailure)}
+          disabled={finished.length === 0}
+          onClick={() => void clear().catch(notifyError)}
         >
           Clear finished
         </Button>
@@ -72,20 +72,20 @@ interface OperationRowProps {
 
 function OperationRow({ operation, cluster }: OperationRowProps) {
   const client = useClient()
-  const act = useAct(operation.connectionId)
+  const act = useActionDialog(operation.connectionId)
   const [isOpen, setOpen] = useState(operation.error !== null || hasStepsToShow(operation))
   const { status, word } = operationStatus(operation)
   const { undo, error, commands, log } = operation
   const isRunning = operation.state === 'running'
-  const again = againOf(operation)
-  const goOn = operation.state === 'failed' ? 'Try again' : 'Continue'
+  const retryAction = getRetryAction(operation)
+  const retryLabel = operation.state === 'failed' ? 'Try again' : 'Continue'
   const isStop = operation.ending === 'stop'
   const [isStopping, setStopping] = useState(false)
-  const leave = () => {
+  const stopOrDetach = () => {
     if (isStop) setStopping(true)
     client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
       setStopping(false)
-      tellFailure(error)
+      notifyError(error)
     })
   }
   return (
@@ -120,14 +120,14 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
         >
           {isOpen ? 'Hide log' : 'Log'}
         </Button>
-        {again !== null && cluster !== null && (
+        {retryAction !== null && cluster !== null && (
           <Button
             variant="default"
             size="xs"
-            aria-label={`${goOn}: ${operation.title}`}
-            onClick={() => act(again)}
+            aria-label={`${retryLabel}: ${operation.title}`}
+            onClick={() => act(retryAction)}
           >
-            {goOn}…
+            {retryLabel}…
           </Button>
         )}
         {undo !== null && cluster !== null && !isRunning && (
@@ -146,7 +146,7 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
             size="xs"
             disabled={isStopping}
             {...(isStop ? { 'aria-label': `Stop: ${operation.title}` } : {})}
-            onClick={leave}
+            onClick={stopOrDetach}
           >
             {isStop ? (isStopping ? 'Stopping' : 'Stop') : 'Stop following'}
           </Button>
@@ -154,14 +154,14 @@ function OperationRow({ operation, cluster }: OperationRowProps) {
       </div>
       {isOpen && (
         <div className={classes.log}>
-          {error !== null && !wasCutOff(operation) && <ErrorNotice error={error} />}
+          {error !== null && !wasInterrupted(operation) && <ErrorNotice error={error} />}
           <OperationSteps operation={operation} />
           <CommandOutput results={commandResults(operation)} />
           <ol className={classes.lines}>
             {log.map((line, index) => (
               <li key={`${line.at}${index}`}>
                 <time dateTime={line.at} title={formatExact(line.at)}>
-                  {clock(line.at)}
+                  {formatTime(line.at)}
                 </time>
                 <span>
                   <LinkedText text={line.text} />
@@ -214,5 +214,5 @@ function targetAddress({ connectionId, target, action }: Operation): string {
   }
 }
 
-const clock = (iso: string): string =>
+const formatTime = (iso: string): string =>
   new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' }).format(new Date(iso))

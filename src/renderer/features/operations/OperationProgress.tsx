@@ -5,7 +5,7 @@ import typography from '../../ui/typography.module.css'
 import { operationStatus } from './operationStatus.ts'
 import classes from './Operations.module.css'
 
-const mostSegments = 12
+const MAX_SEGMENTS = 12
 
 export function OperationProgress({ operation }: { readonly operation: Operation }) {
   const { progress } = operation
@@ -15,7 +15,7 @@ export function OperationProgress({ operation }: { readonly operation: Operation
   return (
     <span className={classes.progress}>
       <span className={classes.bar} data-status={status} aria-hidden="true">
-        {total <= mostSegments ? (
+        {total <= MAX_SEGMENTS ? (
           Array.from({ length: total }, (_, index) => (
             <span key={index} className={classes.segment} data-done={index < done || undefined} />
           ))

@@ -10,10 +10,10 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { OperationList } from './OperationList.tsx'
 
-const operation = (part: Partial<Operation> = {}): Operation =>
+const operation = (overrides: Partial<Operation> = {}): Operation =>
   sampleOperation({
     action: { kind: 'node.drain', node: 'node3', scaleUpFirst: true },
     title: 'Draining node3',
@@ -27,10 +27,10 @@ const operation = (part: Partial<Operation> = {}): Operation =>
     ],
     ending: 'stop',
     detail: '3 tasks have yet to leave',
-    ...part,
+    ...overrides,
   })
 
-async function* silence(): AsyncIterable<never> {
+async function* neverYields(): AsyncIterable<never> {
   await new Promise(() => {})
   yield* []
 }
@@ -40,10 +40,10 @@ function show(shown: Operation, detach: () => Promise<unknown> = () => Promise.r
   // A partial client shows that the list calls only these methods.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = {
-    connections: { watch: silence },
-    actions: { watch: silence, detach: stop },
+    connections: { watch: neverYields },
+    actions: { watch: neverYields, detach: stop },
   } as unknown as Client
-  const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), () => {})
+  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>

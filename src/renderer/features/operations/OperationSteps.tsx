@@ -1,10 +1,10 @@
 // Lists the steps of a multi-step operation with their status.
 import type { Operation, OperationStep } from '../../../shared/model/operation.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
 import classes from './Operations.module.css'
 
-const states: Readonly<Record<OperationStep['state'], StatusAndWord>> = {
+const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
   waiting: { status: 'idle', word: 'Waiting' },
   running: { status: 'busy', word: 'In progress' },
   done: { status: 'ok', word: 'Done' },

@@ -3,14 +3,14 @@ import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import { operation } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { OperationsTray } from './OperationsTray.tsx'
 
 const endedAt = new Date().toISOString()
 
 it('clicking a failed operation shows its error', async () => {
   const error = new AppError('host.rootNeeded', 'ops may not become root.').toData()
-  drawCluster(<OperationsTray />).operate(
+  renderCluster(<OperationsTray />).emitOperation(
     operation({ title: 'Backing up node2', state: 'failed', endedAt, error, detail: error.message }),
   )
   await userEvent.click(await screen.findByRole('button', { name: /Backing up node2.*failed/ }))
@@ -19,7 +19,7 @@ it('clicking a failed operation shows its error', async () => {
 
 it('shows the URL of a finished deploy in the strip and in its log', async () => {
   const log = [{ at: endedAt, text: 'Open http://10.0.0.2:8080 (node2)' }]
-  drawCluster(<OperationsTray />).operate(
+  renderCluster(<OperationsTray />).emitOperation(
     operation({ title: 'Deploying shop', state: 'converged', endedAt, log }),
   )
   expect(await screen.findByRole('link', { name: 'Open 10.0.0.2:8080' })).toHaveAttribute(
@@ -33,8 +33,8 @@ it('shows the URL of a finished deploy in the strip and in its log', async () =>
 
 it('offers Undo for an operation that has just finished', async () => {
   const undo = { kind: 'service.restart', service: 'web' } as const
-  const { operate, inputsOf } = drawCluster(<OperationsTray />)
-  operate(operation({ title: 'Updating web', state: 'converged', endedAt, undo }))
+  const { emitOperation, inputsOf } = renderCluster(<OperationsTray />)
+  emitOperation(operation({ title: 'Updating web', state: 'converged', endedAt, undo }))
   await userEvent.click(await screen.findByRole('button', { name: 'Undo: Updating web' }))
   await vi.waitFor(() => expect(inputsOf('actions.preview')).toMatchObject([{ action: undo }]))
 })

@@ -10,12 +10,12 @@ import { formatSeconds } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
-import { useAct } from '../actions/useAct.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { wasCutOff } from './again.ts'
+import { useActionDialog } from '../actions/useAct.tsx'
+import { notifyError } from '../connections/tellFailure.ts'
+import { wasInterrupted } from './again.ts'
 import { OperationList } from './OperationList.tsx'
 import { OperationProgress } from './OperationProgress.tsx'
-import { inStrip, operationStatus, presentStep, resultOf, secondsOf } from './operationStatus.ts'
+import { selectForStrip, operationStatus, formatCurrentStep, getDeployedUrl, getElapsedSeconds } from './operationStatus.ts'
 import classes from './Operations.module.css'
 
 export function OperationsTray() {
@@ -27,8 +27,8 @@ export function OperationsTray() {
 function Tray({ operations }: { readonly operations: readonly Operation[] }) {
   const [isOpen, { toggle, open, close }] = useDisclosure(false)
   const now = useNow()
-  const strip = inStrip(operations, now)
-  const ended = operations.filter((each) => each.state !== 'running').length
+  const strip = selectForStrip(operations, now)
+  const finished = operations.filter((each) => each.state !== 'running').length
   return (
     <section className={classes.tray} aria-label="Operations">
       {isOpen && <OperationList operations={operations} onCleared={close} />}
@@ -40,13 +40,13 @@ function Tray({ operations }: { readonly operations: readonly Operation[] }) {
                 key={operation.id}
                 operation={operation}
                 now={now}
-                isFolded={!isOpen}
+                isCollapsed={!isOpen}
                 onOpen={open}
               />
             ))}
           </ul>
         </div>
-        {ended > 0 && <span className={classes.faint}>{ended} finished</span>}
+        {finished > 0 && <span className={classes.faint}>{finished} finished</span>}
         <Tooltip label={isOpen ? 'Collapse' : 'All operations'}>
           <ActionIcon
             size="xs"
@@ -70,27 +70,27 @@ interface StripItemProps {
   readonly operation: Operation
   readonly now: number
   /** Open and Undo appear only while collapsed, because the expanded list has them too. */
-  readonly isFolded: boolean
+  readonly isCollapsed: boolean
   /** Expands the list, which shows the error details. */
   readonly onOpen: () => void
 }
 
-function StripItem({ operation, now, isFolded, onOpen }: StripItemProps) {
+function StripItem({ operation, now, isCollapsed, onOpen }: StripItemProps) {
   const client = useClient()
-  const act = useAct(operation.connectionId)
+  const act = useActionDialog(operation.connectionId)
   const { id, title, state, detail, undo } = operation
-  const result = resultOf(operation)
+  const result = getDeployedUrl(operation)
   const { status, word } = operationStatus(operation)
   const isRunning = state === 'running'
-  const step = presentStep(operation)
+  const step = formatCurrentStep(operation)
   // To prevent accidental clicks, a multi-step operation can be stopped only from the expanded list.
-  const canLeave = !isRunning || operation.ending === 'detach'
+  const canDismiss = !isRunning || operation.ending === 'detach'
   const label = isRunning ? 'Stop following; the change continues in the cluster' : 'Clear'
-  const leave = () =>
+  const dismiss = () =>
     (isRunning
       ? client.actions.detach({ operationId: id })
       : client.actions.clear({ operationIds: [id] })
-    ).catch(tellFailure)
+    ).catch(notifyError)
   return (
     <li className={classes.item} data-state={state}>
       <button type="button" className={classes.open} title={detail} onClick={onOpen}>
@@ -99,25 +99,25 @@ function StripItem({ operation, now, isFolded, onOpen }: StripItemProps) {
         <OperationProgress operation={operation} />
         {step !== null && <span className={typography.muted}>{step}</span>}
         {!isRunning && <span className={typography.muted}>{word.toLowerCase()}</span>}
-        {!wasCutOff(operation) && (
+        {!wasInterrupted(operation) && (
           <span className={classes.faint} aria-live="off">
-            {formatSeconds(secondsOf(operation, now))}
+            {formatSeconds(getElapsedSeconds(operation, now))}
           </span>
         )}
       </button>
-      {isFolded && result !== null && (
+      {isCollapsed && result !== null && (
         <Anchor href={result} target="_blank" rel="noreferrer">
           Open {new URL(result).host}
         </Anchor>
       )}
-      {isFolded && !isRunning && undo !== null && (
+      {isCollapsed && !isRunning && undo !== null && (
         <Button variant="default" size="xs" aria-label={`Undo: ${title}`} onClick={() => act(undo)}>
           Undo…
         </Button>
       )}
-      {canLeave && (
+      {canDismiss && (
         <Tooltip label={label}>
-          <ActionIcon size="xs" aria-label={`${label}: ${title}`} onClick={() => void leave()}>
+          <ActionIcon size="xs" aria-label={`${label}: ${title}`} onClick={() => void dismiss()}>
             <IconX size={13} stroke={1.8} aria-hidden />
           </ActionIcon>
         </Tooltip>

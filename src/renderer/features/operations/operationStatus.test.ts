@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import type { Operation } from '../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../testing/shared/samples.ts'
-import { inStrip, operationStatus, presentStep, secondsOf } from './operationStatus.ts'
+import { selectForStrip, operationStatus, formatCurrentStep, getElapsedSeconds } from './operationStatus.ts'
 
 const now = Date.parse('2026-01-01T12:00:00.000Z')
 const ago = (seconds: number) => new Date(now - seconds * 1000).toISOString()
-const operation = (id: string, part: Partial<Operation>): Operation =>
-  sampleOperation({ id, startedAt: ago(60), ...part })
-const ids = (operations: readonly Operation[]) => inStrip(operations, now).map((each) => each.id)
+const operation = (id: string, overrides: Partial<Operation>): Operation =>
+  sampleOperation({ id, startedAt: ago(60), ...overrides })
+const ids = (operations: readonly Operation[]) => selectForStrip(operations, now).map((each) => each.id)
 
 test('shows running operations, oldest first', () => {
   expect(ids([operation('new', { startedAt: ago(1) }), operation('old', {})])).toEqual(['old', 'new'])
@@ -42,14 +42,14 @@ test('converged, rolled back, paused and failed have distinct statuses', () => {
 })
 
 test('the elapsed time stops when an operation finishes', () => {
-  expect(secondsOf(operation('a', {}), now)).toBe(60)
-  expect(secondsOf(operation('a', { endedAt: ago(50) }), now)).toBe(10)
+  expect(getElapsedSeconds(operation('a', {}), now)).toBe(60)
+  expect(getElapsedSeconds(operation('a', { endedAt: ago(50) }), now)).toBe(10)
 })
 
 test('shows the current step, unless there is a task count', () => {
   const steps = (['done', 'running', 'waiting'] as const).map((state) => ({ title: '', state, detail: '' }))
-  expect(presentStep(operation('a', { steps }))).toBe('step 2 of 3')
-  expect(presentStep(operation('a', { steps, progress: { done: 0, total: 2 } }))).toBeNull()
-  expect(presentStep(operation('a', { steps, state: 'failed' }))).toBeNull()
-  expect(presentStep(operation('a', {}))).toBeNull()
+  expect(formatCurrentStep(operation('a', { steps }))).toBe('step 2 of 3')
+  expect(formatCurrentStep(operation('a', { steps, progress: { done: 0, total: 2 } }))).toBeNull()
+  expect(formatCurrentStep(operation('a', { steps, state: 'failed' }))).toBeNull()
+  expect(formatCurrentStep(operation('a', {}))).toBeNull()
 })

@@ -5,13 +5,13 @@ import { sampleOperation } from '../../../testing/shared/samples.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { FirstSteps } from './FirstSteps.tsx'
 
 const Shown = () => <FirstSteps picture={useCluster()} />
 
 it('creates the sample service and then links to its page', async () => {
-  const page = drawCluster(<Shown />, {
+  const page = renderCluster(<Shown />, {
     answers: {
       'actions.preview': () => ({
         title: 'Create hello?',
@@ -42,10 +42,10 @@ it('creates the sample service and then links to its page', async () => {
     image: 'nginx:1.29-alpine@sha256:1',
     ports: [{ published: 8080, target: 80, protocol: 'tcp', mode: 'ingress' }],
   })
-  page.setPicture({ services: [hello] })
+  page.setSnapshot({ services: [hello] })
   expect(screen.getByRole('link', { name: /^Open node1:8080/ }).getAttribute('href')).toMatch(
     /^http:.*:8080$/,
   )
-  page.setPicture({ services: [hello, service({ id: 's2', name: 'web' })] })
+  page.setSnapshot({ services: [hello, service({ id: 's2', name: 'web' })] })
   expect(screen.queryByRole('link')).toBeNull()
 })

@@ -8,15 +8,15 @@ import { pinnedImage } from '../../../shared/imageTags.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { portAddress } from '../../../shared/network/portAddress.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import classes from './Overview.module.css'
 
 /** nginx is small and serves a page without any configuration. */
-const trial: ActionInput = {
+const createSample: ActionInput = {
   kind: 'service.create',
   draft: {
     name: 'hello',
@@ -26,14 +26,14 @@ const trial: ActionInput = {
   },
 }
 
-const isTrial = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
+const isSample = ({ name, image }: Service): boolean => name === 'hello' && /^nginx:[\d.]+-alpine/.test(image)
 
 /** Shown until the cluster has a service other than the sample. */
-export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
-  const { connection, services, synced } = picture
+export function FirstSteps({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const { connection, services, synced } = state
   const [first] = services
   if (connection.stacks !== undefined) return null
-  if (!synced || services.length > 1 || (first !== undefined && !isTrial(first))) return null
+  if (!synced || services.length > 1 || (first !== undefined && !isSample(first))) return null
   return (
     <Panel
       title={
@@ -54,22 +54,22 @@ export function FirstSteps({ picture }: { readonly picture: ClusterPicture }) {
         </Step>
         {first === undefined ? (
           <Step title="Try a service" sentence="A small web server on port 8080, to see that it works.">
-            <ActionButton action={trial}>Create hello…</ActionButton>
+            <ActionButton action={createSample}>Create hello…</ActionButton>
           </Step>
         ) : (
-          <TrialStep service={first} picture={picture} />
+          <SampleStep service={first} picture={state} />
         )}
       </ul>
     </Panel>
   )
 }
 
-function TrialStep({ service, picture }: { readonly service: Service; readonly picture: ClusterPicture }) {
+function SampleStep({ service, picture: state }: { readonly service: Service; readonly picture: ClusterSnapshot }) {
   const [port] = service.ports
-  const at = port === undefined ? null : portAddress(port, picture.nodes)
+  const at = port === undefined ? null : portAddress(port, state.nodes)
   const { status, word } = serviceStatus(service)
   return (
-    <Step title={service.name} sentence={<StatusWord status={status}>{word}</StatusWord>}>
+    <Step title={service.name} sentence={<StatusLabel status={status}>{word}</StatusLabel>}>
       {at !== null && (
         <Button
           variant="default"

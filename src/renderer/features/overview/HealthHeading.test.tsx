@@ -1,24 +1,24 @@
 import { act, screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { emptyPicture } from '../../api/applyChanges.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import { emptySnapshot } from '../../api/applyChanges.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { connection, health, reason } from '../../../testing/renderer/apiFixtures.ts'
 import { renderPage } from '../../../testing/renderer/testRender.tsx'
 import { HealthHeading } from './HealthHeading.tsx'
 import { NeedsAttention } from './NeedsAttention.tsx'
 
-const picture = (part: Partial<ClusterPicture>): ClusterPicture => ({
-  ...emptyPicture.shown,
+const state = (overrides: Partial<ClusterSnapshot>): ClusterSnapshot => ({
+  ...emptySnapshot.shown,
   connection: connection(),
   link: { state: 'idle' },
   synced: true,
   live: true,
   asOf: null,
   problem: null,
-  ...part,
+  ...overrides,
 })
-const gaps = ['web', 'api', 'db', 'cache'].map((name) =>
+const degraded = ['web', 'api', 'db', 'cache'].map((name) =>
   reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
 )
 
@@ -26,7 +26,7 @@ it('lists five reasons and expands to show the rest', async () => {
   const reasons = ['web', 'api', 'db', 'cache', 'mail', 'cron', 'proxy'].map((name) =>
     reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
   )
-  renderPage(<NeedsAttention picture={picture({ health: health({ overall: 'degraded', reasons }) })} />)
+  renderPage(<NeedsAttention picture={state({ health: health({ overall: 'degraded', reasons }) })} />)
   expect(screen.getAllByRole('listitem')).toHaveLength(5)
   await userEvent.click(screen.getByRole('button', { name: 'Show 2 more' }))
   expect(screen.getAllByRole('listitem')).toHaveLength(7)
@@ -34,26 +34,26 @@ it('lists five reasons and expands to show the rest', async () => {
 
 it('shows the timestamp of stale data', () => {
   const asOf = '2026-01-31T10:00:00.000Z'
-  renderPage(<HealthHeading picture={picture({ live: false, asOf, health: health({ reasons: [] }) })} />)
+  renderPage(<HealthHeading picture={state({ live: false, asOf, health: health({ reasons: [] }) })} />)
   expect(screen.getByRole('heading').textContent).toMatch(/^As of /)
 })
 
 it('shows worse health immediately and holds it for five seconds', () => {
   vi.useFakeTimers()
   try {
-    const heading = (part: Parameters<typeof health>[0]) => (
-      <HealthHeading picture={picture({ health: health(part) })} />
+    const heading = (overrides: Parameters<typeof health>[0]) => (
+      <HealthHeading picture={state({ health: health(overrides) })} />
     )
-    const isWell = () => !screen.getByRole('heading').textContent.includes('degraded')
+    const isHealthy = () => !screen.getByRole('heading').textContent.includes('degraded')
     const page = renderPage(heading({}))
-    page.show(heading({ overall: 'degraded', reasons: gaps }))
+    page.rerender(heading({ overall: 'degraded', reasons: degraded }))
     act(() => void vi.advanceTimersByTime(0))
-    expect(isWell()).toBe(false)
-    page.show(heading({}))
+    expect(isHealthy()).toBe(false)
+    page.rerender(heading({}))
     act(() => void vi.advanceTimersByTime(4_900))
-    expect(isWell()).toBe(false)
+    expect(isHealthy()).toBe(false)
     act(() => void vi.advanceTimersByTime(200))
-    expect(isWell()).toBe(true)
+    expect(isHealthy()).toBe(true)
   } finally {
     vi.useRealTimers()
   }

@@ -1,6 +1,6 @@
 // The one-line health summary at the top of the overview.
 import { Link } from 'react-router'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { formatExact } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import typography from '../../ui/typography.module.css'
@@ -8,16 +8,16 @@ import { healthSentence, reasonAddress, type SentencePart } from './healthSenten
 import classes from './Overview.module.css'
 import { useHeldHealth } from './useHeldHealth.ts'
 
-export function HealthHeading({ picture }: { readonly picture: ClusterPicture }) {
-  const { connection, services, live, asOf } = picture
-  const health = useHeldHealth(picture.health)
+export function HealthHeading({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const { connection, services, live, asOf } = state
+  const health = useHeldHealth(state.health)
   if (health === null) return <h1 className={classes.sentence}>{connection.name}</h1>
-  const parts = healthSentence(health, services, connection.stacks === undefined ? '' : ' of your stacks')
+  const segments = healthSentence(health, services, connection.stacks === undefined ? '' : ' of your stacks')
   return (
-    <h1 className={classes.sentence} title={parts.map(({ text }) => text).join('')}>
+    <h1 className={classes.sentence} title={segments.map(({ text }) => text).join('')}>
       {/* Mark stale data, so that it is not mistaken for the current state. */}
       {!live && asOf !== null && <span className={typography.faint}>As of {formatExact(asOf)}: </span>}
-      {parts.map((part, index) => (
+      {segments.map((part, index) => (
         <Part key={index} part={part} connectionId={connection.id} />
       ))}
     </h1>

@@ -5,21 +5,21 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { keyOf, TimelineItem, useTimelineRows } from '../activity/Timeline.tsx'
-import { moments } from '../activity/timeline.ts'
+import { buildTimeline } from '../activity/timeline.ts'
 import type { Events } from '../activity/useEvents.ts'
 import timeline from '../activity/Timeline.module.css'
 import classes from './Overview.module.css'
 
-const shown = 10
+const MAX_ROWS = 10
 
 interface LatestEventsProps {
   readonly connectionId: string
-  readonly happened: Events
+  readonly history: Events
 }
 
-export function LatestEvents({ connectionId, happened: { events: all, error } }: LatestEventsProps) {
+export function LatestEvents({ connectionId, history: { events: all, error } }: LatestEventsProps) {
   const events = useMemo(() => all?.filter(({ type }) => type !== 'record') ?? null, [all])
-  const rows = useTimelineRows(useMemo(() => moments(events ?? [], [], 'events', ''), [events]))
+  const rows = useTimelineRows(useMemo(() => buildTimeline(events ?? [], [], 'events', ''), [events]))
   return (
     <Panel title="Latest events" action={<Link to={address.activity(connectionId)}>Activity</Link>} flush>
       {error !== null && events === null && (
@@ -29,7 +29,7 @@ export function LatestEvents({ connectionId, happened: { events: all, error } }:
       {events?.length === 0 && <p className={classes.calm}>No recent events.</p>}
       {events !== null && events.length > 0 && (
         <ul className={timeline.rows}>
-          {rows.slice(0, shown).map((row) => (
+          {rows.slice(0, MAX_ROWS).map((row) => (
             <TimelineItem key={keyOf(row.head)} row={row} connectionId={connectionId} />
           ))}
         </ul>

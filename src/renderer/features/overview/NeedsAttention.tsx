@@ -5,26 +5,26 @@ import { Link } from 'react-router'
 import { isJob } from '../../../shared/model/service.ts'
 import type { HealthReason } from '../../../shared/model/cluster.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { reasonAddress, toneOf } from './healthSentence.ts'
-import { useSteadyList } from './useSteadyList.ts'
+import { useStableList } from './useSteadyList.ts'
 import classes from './Overview.module.css'
-import { capital } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/words.ts'
 
-const shown = 5
+const MAX_ROWS = 5
 
 const idOf = ({ kind, link, subject }: HealthReason): string => `${kind} ${link?.id ?? subject ?? ''}`
 
-export function NeedsAttention({ picture }: { readonly picture: ClusterPicture }) {
-  const { connection, health } = picture
+export function NeedsAttention({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const { connection, health } = state
   const reasons = health?.reasons ?? []
-  const { items: all, handlers } = useSteadyList([...reasons, ...(health?.ongoing ?? [])], idOf)
-  const [isWhole, { toggle }] = useDisclosure(false)
+  const { items: all, handlers } = useStableList([...reasons, ...(health?.ongoing ?? [])], idOf)
+  const [isExpanded, { toggle }] = useDisclosure(false)
   return (
     <Panel
       title="Needs attention"
@@ -34,20 +34,20 @@ export function NeedsAttention({ picture }: { readonly picture: ClusterPicture }
     >
       {reasons.length === 0 && !all.some(({ kind }) => kind === 'notBackedUp') && (
         <div className={classes.calm}>
-          <StatusWord status="ok">No problems found.</StatusWord>
+          <StatusLabel status="ok">No problems found.</StatusLabel>
         </div>
       )}
       {all.length > 0 && (
         <ul className={classes.list} {...handlers}>
-          {(isWhole ? all : all.slice(0, shown)).map((finding) => (
-            <Item key={idOf(finding)} finding={finding} picture={picture} />
+          {(isExpanded ? all : all.slice(0, MAX_ROWS)).map((finding) => (
+            <Item key={idOf(finding)} finding={finding} picture={state} />
           ))}
         </ul>
       )}
-      {all.length > shown && (
+      {all.length > MAX_ROWS && (
         <div className={classes.rest}>
-          <Button size="xs" variant="subtle" aria-expanded={isWhole} onClick={toggle}>
-            {isWhole ? 'Show fewer' : `Show ${all.length - shown} more`}
+          <Button size="xs" variant="subtle" aria-expanded={isExpanded} onClick={toggle}>
+            {isExpanded ? 'Show fewer' : `Show ${all.length - MAX_ROWS} more`}
           </Button>
         </div>
       )}
@@ -57,13 +57,13 @@ export function NeedsAttention({ picture }: { readonly picture: ClusterPicture }
 
 interface ItemProps {
   readonly finding: HealthReason
-  readonly picture: ClusterPicture
+  readonly picture: ClusterSnapshot
 }
 
-function Item({ finding, picture }: ItemProps) {
+function Item({ finding, picture: state }: ItemProps) {
   const { text, because, remedy, action, link } = finding
   const tone = toneOf(finding)
-  const service = link?.kind === 'service' ? picture.servicesById.get(link.id) : undefined
+  const service = link?.kind === 'service' ? state.servicesById.get(link.id) : undefined
   const isNamed = link !== null && text.startsWith(link.name)
   const details = [because, remedy].filter((each) => each !== null)
   return (
@@ -72,7 +72,7 @@ function Item({ finding, picture }: ItemProps) {
       <div className={classes.itemWords}>
         <div className={classes.itemTitle} title={text}>
           {isNamed && <b>{link.name}</b>}
-          {isNamed ? text.slice(link.name.length) : capital(text)}
+          {isNamed ? text.slice(link.name.length) : capitalize(text)}
         </div>
         {details.length > 0 && (
           <div className={classes.itemWhy} title={details.join('\n')}>
@@ -82,12 +82,12 @@ function Item({ finding, picture }: ItemProps) {
       </div>
       {service !== undefined && !isJob(service) && <ReplicaBar {...service} />}
       {finding.kind === 'notBackedUp' && (
-        <Button component={Link} to={address.backups(picture.connection.id)} variant="default" size="xs">
+        <Button component={Link} to={address.backups(state.connection.id)} variant="default" size="xs">
           Show backups
         </Button>
       )}
       {(finding.kind === 'shareHung' || finding.kind === 'shareFull') && (
-        <Button component={Link} to={address.storage(picture.connection.id)} variant="default" size="xs">
+        <Button component={Link} to={address.storage(state.connection.id)} variant="default" size="xs">
           Show storage
         </Button>
       )}
@@ -99,17 +99,17 @@ function Item({ finding, picture }: ItemProps) {
       {link !== null && (link.kind === 'service' || action === null) && (
         <Button
           component={Link}
-          to={reasonAddress(picture.connection.id, finding.kind, link)}
+          to={reasonAddress(state.connection.id, finding.kind, link)}
           variant="default"
           size="xs"
-          aria-label={`${verbOf(link.kind, tone)} ${link.name}`}
+          aria-label={`${getButtonLabel(link.kind, tone)} ${link.name}`}
         >
-          {verbOf(link.kind, tone)}
+          {getButtonLabel(link.kind, tone)}
         </Button>
       )}
     </li>
   )
 }
 
-const verbOf = (kind: 'node' | 'service', tone: string): string =>
+const getButtonLabel = (kind: 'node' | 'service', tone: string): string =>
   kind === 'node' ? 'Open' : tone === 'busy' ? 'Follow' : 'Why?'

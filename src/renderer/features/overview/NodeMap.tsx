@@ -3,29 +3,29 @@ import { useMemo } from 'react'
 import { Link } from 'react-router'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
-import { CombLegend } from '../../ui/CombLegend.tsx'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import { HoneycombLegend } from '../../ui/CombLegend.tsx'
 import { formatBytes, formatCores, formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
-import { countPhases, presentTasks, sumOfPhases } from '../../ui/phases.ts'
-import { placeOf } from '../tasks/taskAt.ts'
+import { countPhases, currentTasks, sumOfPhases } from '../../ui/phases.ts'
+import { slotKeyOf } from '../tasks/taskAt.ts'
 import { NodeTile } from './NodeTile.tsx'
 import { nodeTiles } from './nodeTiles.ts'
 import { QuorumTile } from './QuorumTile.tsx'
 import classes from './Overview.module.css'
 
 /** Eight rows of five cells, two of which show the quorum. If the nodes do not all fit, only four rows are shown. */
-const mostTiles = 38
-const fewTiles = 18
+const MAX_TILES = 38
+const TRUNCATED_TILES = 18
 
-export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
-  const { connection, nodes, tasksByNode, servicesById, health } = picture
-  const { tiles, left, leftUnwell } = useMemo(
-    () => nodeTiles({ nodes, tasksByNode }, nodes.length > mostTiles ? fewTiles : mostTiles),
+export function NodeMap({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const { connection, nodes, tasksByNode, servicesById, health } = state
+  const { tiles, hidden, hiddenUnhealthy } = useMemo(
+    () => nodeTiles({ nodes, tasksByNode }, nodes.length > MAX_TILES ? TRUNCATED_TILES : MAX_TILES),
     [nodes, tasksByNode],
   )
   const counts = useMemo(
-    () => sumOfPhases([...tasksByNode.values()].map((tasks) => countPhases(presentTasks(tasks)))),
+    () => sumOfPhases([...tasksByNode.values()].map((tasks) => countPhases(currentTasks(tasks)))),
     [tasksByNode],
   )
   const hardware = useMemo(
@@ -37,13 +37,13 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
   )
   const taskHref = (task: Task) => {
     const service = servicesById.get(task.serviceId)
-    return service && address.task(connection.id, service.name, placeOf(task))
+    return service && address.task(connection.id, service.name, slotKeyOf(task))
   }
   return (
     <Panel
       title={connection.stacks === undefined ? 'Nodes and their tasks' : 'Nodes and the tasks of your stacks'}
       count={`${formatPlural(nodes.length, 'node')} · ${formatCores(hardware.nanoCpus)} · ${formatBytes(hardware.memoryBytes)}`}
-      action={<CombLegend counts={counts} />}
+      action={<HoneycombLegend counts={counts} />}
       flush
     >
       <ul className={classes.tiles}>
@@ -60,10 +60,10 @@ export function NodeMap({ picture }: { readonly picture: ClusterPicture }) {
           />
         ))}
       </ul>
-      {left > 0 && (
+      {hidden > 0 && (
         <p className={classes.rest}>
-          {formatPlural(left, 'more node')},{' '}
-          {leftUnwell === 0 ? 'all ready' : `${leftUnwell} of them not ready`}.{' '}
+          {formatPlural(hidden, 'more node')},{' '}
+          {hiddenUnhealthy === 0 ? 'all ready' : `${hiddenUnhealthy} of them not ready`}.{' '}
           <Link to={address.nodes(connection.id)}>All nodes</Link>
         </p>
       )}

@@ -4,13 +4,13 @@ import { Link } from 'react-router'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
-import { Comb } from '../../ui/Comb.tsx'
+import { Honeycomb } from '../../ui/Comb.tsx'
 import { formatBytes, formatCores } from '../../ui/format.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { taskStatus, type Status } from '../../ui/status.ts'
 import typography from '../../ui/typography.module.css'
 import { NodeGauges } from '../metrics/FigureCells.tsx'
-import { withoutTasks } from '../nodes/nodeWords.ts'
+import { formatNoTasks } from '../nodes/nodeWords.ts'
 import classes from './Overview.module.css'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
@@ -24,7 +24,7 @@ export interface NodeTileProps {
 }
 
 /** Rerenders only if the node or its tasks change. A new `taskHref` function does not affect the output. */
-export const NodeTile = memo(DrawnTile, (before, after) => {
+export const NodeTile = memo(TileContent, (before, after) => {
   return (
     before.node === after.node &&
     before.tasks === after.tasks &&
@@ -35,9 +35,9 @@ export const NodeTile = memo(DrawnTile, (before, after) => {
 
 const tipOf = (task: Task): string => `${task.name}, ${taskStatus(task).word.toLowerCase()}`
 
-function DrawnTile({ connectionId, node, status, word, tasks, taskHref }: NodeTileProps) {
+function TileContent({ connectionId, node, status, word, tasks, taskHref }: NodeTileProps) {
   const { manager } = node
-  const hasFigures = useStacksBlock() === null
+  const hasMetrics = useStacksBlock() === null
   return (
     <li className={classes.tile} data-held={status === 'hold' || undefined}>
       <div className={classes.tileHead}>
@@ -50,7 +50,7 @@ function DrawnTile({ connectionId, node, status, word, tasks, taskHref }: NodeTi
           </span>
         )}
         <span className={classes.tileStatus} data-well={status === 'ok' || undefined}>
-          <StatusWord status={status}>{word}</StatusWord>
+          <StatusLabel status={status}>{word}</StatusLabel>
         </span>
       </div>
       <div className={classes.hardware}>
@@ -61,11 +61,11 @@ function DrawnTile({ connectionId, node, status, word, tasks, taskHref }: NodeTi
         </span>
       </div>
       {tasks.length === 0 ? (
-        <span className={typography.note}>{withoutTasks(node)}</span>
+        <span className={typography.note}>{formatNoTasks(node)}</span>
       ) : (
-        <Comb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} href={taskHref} />
+        <Honeycomb tasks={tasks} tip={tipOf} label={`Tasks of ${node.hostname}`} href={taskHref} />
       )}
-      {hasFigures && <NodeGauges nodeId={node.id} />}
+      {hasMetrics && <NodeGauges nodeId={node.id} />}
     </li>
   )
 }

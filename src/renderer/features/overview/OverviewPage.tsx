@@ -7,27 +7,27 @@ import { LatestEvents } from './LatestEvents.tsx'
 import { NodeMap } from './NodeMap.tsx'
 import { NeedsAttention } from './NeedsAttention.tsx'
 import { RecentFailures } from './RecentFailures.tsx'
-import { SinglePoints } from './SinglePoints.tsx'
+import { SinglePointsOfFailure } from './SinglePoints.tsx'
 import classes from './Overview.module.css'
 
 /** Large enough to include a day's failures among all the other events. */
-const mostEvents = 200
+const MAX_EVENTS = 200
 
 export function OverviewPage() {
-  const picture = useCluster()
-  const happened = useEvents(picture.connection.id, mostEvents)
+  const state = useCluster()
+  const history = useEvents(state.connection.id, MAX_EVENTS)
   return (
     <div className={classes.page}>
-      <HealthHeading key={picture.connection.id} picture={picture} />
-      <FirstSteps picture={picture} />
+      <HealthHeading key={state.connection.id} picture={state} />
+      <FirstSteps picture={state} />
       <div className={classes.columns}>
-        <NeedsAttention picture={picture} />
-        <RecentFailures picture={picture} events={happened.events} />
+        <NeedsAttention picture={state} />
+        <RecentFailures picture={state} events={history.events} />
       </div>
-      <NodeMap picture={picture} />
+      <NodeMap picture={state} />
       <div className={classes.columns}>
-        <LatestEvents connectionId={picture.connection.id} happened={happened} />
-        {picture.connection.stacks === undefined && <SinglePoints picture={picture} />}
+        <LatestEvents connectionId={state.connection.id} history={history} />
+        {state.connection.stacks === undefined && <SinglePointsOfFailure picture={state} />}
       </div>
     </div>
   )

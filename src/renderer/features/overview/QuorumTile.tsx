@@ -5,10 +5,10 @@ import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
-import { QuorumComb } from '../../ui/QuorumComb.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { quorumWords } from './quorumWords.ts'
-import { withoutCommonPart } from './shortNames.ts'
+import { QuorumDiagram } from '../../ui/QuorumComb.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { describeQuorum } from './quorumWords.ts'
+import { stripCommonPrefix } from './shortNames.ts'
 import classes from './Overview.module.css'
 
 export interface QuorumTileProps {
@@ -17,7 +17,7 @@ export interface QuorumTileProps {
 }
 
 export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
-  const shortNames = useMemo(() => withoutCommonPart(nodes.filter((node) => node.manager !== null)), [nodes])
+  const shortNames = useMemo(() => stripCommonPrefix(nodes.filter((node) => node.manager !== null)), [nodes])
   const managers = nodes.flatMap(({ id, hostname, manager }) =>
     manager === null
       ? []
@@ -30,15 +30,15 @@ export function QuorumTile({ quorum, nodes }: QuorumTileProps) {
           },
         ],
   )
-  const { status, word, sentence } = quorumWords(quorum)
+  const { status, word, sentence } = describeQuorum(quorum)
   const connectionId = useConnectionId()
   return (
     <li className={classes.quorumTile}>
-      <QuorumComb managers={managers} href={(manager) => address.node(connectionId, manager.id)} />
+      <QuorumDiagram managers={managers} href={(manager) => address.node(connectionId, manager.id)} />
       <div className={classes.quorumWords}>
-        <StatusWord status={status} strong>
+        <StatusLabel status={status} strong>
           {word}
-        </StatusWord>
+        </StatusLabel>
         <p>
           {sentence}
           {status === 'bad' && (

@@ -4,37 +4,37 @@ import { Link } from 'react-router'
 import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 import type { ServiceHealth } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { useAtNow } from '../../ui/useNow.ts'
+import { useNowSelector } from '../../ui/useNow.ts'
 import { recentFailures } from './recentFailures.ts'
-import { useSteadyList } from './useSteadyList.ts'
+import { useStableList } from './useSteadyList.ts'
 import classes from './Overview.module.css'
 
-const shown = 5
-const minuteMs = 60_000
+const MAX_ROWS = 5
+const MINUTE_MS = 60_000
 
-const well: ReadonlySet<ServiceHealth> = new Set(['running', 'complete', 'stopped'])
+const HEALTHY_STATES: ReadonlySet<ServiceHealth> = new Set(['running', 'complete', 'stopped'])
 
 export interface RecentFailuresProps {
-  readonly picture: ClusterPicture
+  readonly picture: ClusterSnapshot
   /** Newest first; null while loading. */
   readonly events: readonly SwarmEvent[] | null
 }
 
-export function RecentFailures({ picture, events }: RecentFailuresProps) {
-  const { connection, servicesById, nodesById } = picture
-  const now = useAtNow((at) => at - (at % minuteMs))
-  const isWell = ({ type, actorId }: SwarmEvent): boolean => {
+export function RecentFailures({ picture: state, events }: RecentFailuresProps) {
+  const { connection, servicesById, nodesById } = state
+  const now = useNowSelector((at) => at - (at % MINUTE_MS))
+  const isHealthy = ({ type, actorId }: SwarmEvent): boolean => {
     if (type === 'node') return (nodesById.get(actorId)?.state ?? 'ready') === 'ready'
     const health = servicesById.get(actorId)?.health
-    return health === undefined || well.has(health)
+    return health === undefined || HEALTHY_STATES.has(health)
   }
-  const failures = recentFailures(events ?? [], isWell, now)
-  const { items, handlers } = useSteadyList(failures, ({ event }) => event.actorId)
-  const left = items.length - shown
+  const failures = recentFailures(events ?? [], isHealthy, now)
+  const { items, handlers } = useStableList(failures, ({ event }) => event.actorId)
+  const hidden = items.length - MAX_ROWS
   return (
     <Panel
       title="Recent failures"
@@ -44,24 +44,24 @@ export function RecentFailures({ picture, events }: RecentFailuresProps) {
     >
       {items.length > 0 && (
         <ul className={classes.list} {...handlers}>
-          {items.slice(0, shown).map(({ event, isSolved }) => {
+          {items.slice(0, MAX_ROWS).map(({ event, isResolved }) => {
             const { type, actorId, actorName, text, at } = event
             const isNode = type === 'node'
             const exists = (isNode ? nodesById : servicesById).has(actorId)
             // For repeated failures, the first line shows the count and the second shows the last exit.
-            const [what = text, last] = text.split(', last: ')
+            const [headline = text, last] = text.split(', last: ')
             const name = actorName || nodesById.get(actorId)?.hostname || actorId
             return (
-              <li key={actorId} className={classes.item} data-solved={isSolved || undefined}>
-                <StatusGlyph status={isSolved ? 'idle' : 'bad'} size={15} />
+              <li key={actorId} className={classes.item} data-solved={isResolved || undefined}>
+                <StatusGlyph status={isResolved ? 'idle' : 'bad'} size={15} />
                 <div className={classes.itemWords}>
                   <div className={classes.itemTitle} title={text}>
-                    <b>{name}</b> {what}
+                    <b>{name}</b> {headline}
                   </div>
                   <div className={classes.itemWhy}>
                     <RelativeTime at={at} suffix="ago" />
                     {last !== undefined && `: ${last}`}
-                    {isSolved && (exists ? ', recovered' : ', removed')}
+                    {isResolved && (exists ? ', recovered' : ', removed')}
                   </div>
                 </div>
                 {exists && (
@@ -84,9 +84,9 @@ export function RecentFailures({ picture, events }: RecentFailuresProps) {
           })}
         </ul>
       )}
-      {left > 0 && (
+      {hidden > 0 && (
         <p className={classes.rest}>
-          {left} more under <Link to={address.activity(connection.id)}>Activity</Link>
+          {hidden} more under <Link to={address.activity(connection.id)}>Activity</Link>
         </p>
       )}
     </Panel>

@@ -5,26 +5,26 @@ import { useState } from 'react'
 import { Link } from 'react-router'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { errorData } from '../../api/followStream.ts'
 import { singlePointsQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { FailureItem } from '../nodes/FailureItem.tsx'
 import failure from '../nodes/Failure.module.css'
-import { pointRows, type PointRow } from './pointRows.ts'
+import { toSinglePointRows, type SinglePointRow } from './pointRows.ts'
 import classes from './Overview.module.css'
 
-const shown = 5
+const MAX_ROWS = 5
 
-export function SinglePoints({ picture }: { readonly picture: ClusterPicture }) {
-  const { connection, services } = picture
+export function SinglePointsOfFailure({ picture: state }: { readonly picture: ClusterSnapshot }) {
+  const { connection, services } = state
   const points = useQuery(singlePointsQuery(useClient(), connection.id, services.length))
   const [all, setAll] = useState(false)
-  const rows = pointRows(points.data ?? [], all)
-  const visible = all ? rows : rows.slice(0, shown)
+  const rows = toSinglePointRows(points.data ?? [], all)
+  const visible = all ? rows : rows.slice(0, MAX_ROWS)
   const count = points.data?.length ?? 0
   return (
     <Panel title="Single points of failure" count={count === 0 ? undefined : count} flush>
@@ -40,7 +40,7 @@ export function SinglePoints({ picture }: { readonly picture: ClusterPicture }) 
       )}
       {points.data?.length === 0 && (
         <div className={classes.calm}>
-          <StatusWord status="ok">All services keep running if any single node fails.</StatusWord>
+          <StatusLabel status="ok">All services keep running if any single node fails.</StatusLabel>
         </div>
       )}
       {visible.length > 0 && (
@@ -79,7 +79,7 @@ function Title({
   row: { text, link },
   connectionId,
 }: {
-  readonly row: PointRow
+  readonly row: SinglePointRow
   readonly connectionId: string
 }) {
   if (link === null || !text.startsWith(link.name)) return text

@@ -13,8 +13,8 @@ test('a healthy cluster gets only the service count', () => {
 })
 
 test('a single degraded service is shown with its replica count and cause', () => {
-  const gap = reason({ text: 'web runs 1 of 2 replicas', because: 'no node fits the second' })
-  expect(read(health({ overall: 'degraded', reasons: [gap] }))).toBe(
+  const degraded = reason({ text: 'web runs 1 of 2 replicas', because: 'no node fits the second' })
+  expect(read(health({ overall: 'degraded', reasons: [degraded] }))).toBe(
     '1 service degraded: web runs 1 of 2 replicas because no node fits the second.',
   )
 })
@@ -32,23 +32,23 @@ test('intentional changes are mentioned even if the cluster is healthy', () => {
 })
 
 test("the object's name is a link in the reason's tone, and the rest is plain text", () => {
-  const parts = healthSentence(health({ overall: 'degraded', reasons: [reason()] }), [])
-  expect(parts[2]).toMatchObject({ kind: 'link', text: 'web', tone: 'warn', target: { id: 's1' } })
-  expect(parts[3]).toEqual({ kind: 'text', text: ' runs 1 of 2 replicas' })
+  const segments = healthSentence(health({ overall: 'degraded', reasons: [reason()] }), [])
+  expect(segments[2]).toMatchObject({ kind: 'link', text: 'web', tone: 'warn', target: { id: 's1' } })
+  expect(segments[3]).toEqual({ kind: 'text', text: ' runs 1 of 2 replicas' })
 })
 
 test('with several problems, names one of each kind first and counts the rest', () => {
   const link = { kind: 'node', id: 'n3', name: 'node3' } as const
   const down = reason({ kind: 'nodeDown', text: 'node3 is down', link })
-  const gaps = ['a', 'b', 'c', 'd'].map((name) =>
+  const degraded = ['a', 'b', 'c', 'd'].map((name) =>
     reason({ text: `${name} runs 1 of 2 replicas`, link: { kind: 'service', id: name, name } }),
   )
   const full = reason({ kind: 'diskFull', text: 'node3 has 1 GiB left', link })
-  const told = (...reasons: readonly (typeof down)[]) =>
+  const sentenceFor = (...reasons: readonly (typeof down)[]) =>
     read(health({ overall: 'degraded', reasons: [...reasons] }))
-  expect(told(...gaps.slice(0, 2))).toBe('2 services degraded: a and b.')
-  expect(told(...gaps, down)).toBe('4 services degraded, 1 node down: a, node3, b and 2 more.')
-  expect(told(...gaps, down, full)).toBe('6 problems: a, node3, b and 2 more.')
+  expect(sentenceFor(...degraded.slice(0, 2))).toBe('2 services degraded: a and b.')
+  expect(sentenceFor(...degraded, down)).toBe('4 services degraded, 1 node down: a, node3, b and 2 more.')
+  expect(sentenceFor(...degraded, down, full)).toBe('6 problems: a, node3, b and 2 more.')
 })
 
 test('a lost quorum leads the sentence', () => {

@@ -19,7 +19,7 @@ export type SentencePart =
     }
 
 /** The headline must fit on one line. The list below it shows the rest. */
-const mostNames = 3
+const MAX_NAMES = 3
 
 /**
  * One problem: `1 service degraded: shop_search runs 2 of 3 replicas because no node fits.`
@@ -32,45 +32,45 @@ export function healthSentence(
   scope = '',
 ): readonly SentencePart[] {
   const { reasons } = health
-  const parts: SentencePart[] = [{ kind: 'lead', text: lead(health, services, scope) }]
-  const say = (text: string) => parts.push({ kind: 'text', text })
-  const [first, ...others] = oneOfEachFirst(reasons)
+  const segments: SentencePart[] = [{ kind: 'lead', text: formatLead(health, services, scope) }]
+  const addText = (text: string) => segments.push({ kind: 'text', text })
+  const [first, ...others] = interleaveByKind(reasons)
   if (first !== undefined && others.length === 0) {
-    say(': ')
-    sayReason(parts, first)
+    addText(': ')
+    addReason(segments, first)
   } else if (first !== undefined) {
     const objects = [
       ...Map.groupBy([first, ...others], ({ link, kind, subject }) => link?.id ?? subject ?? kind).values(),
     ]
-    const shown = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, mostNames)
-    const left = objects.length - shown.length
+    const shown = objects.flatMap(([worst]) => (worst?.link ? [worst] : [])).slice(0, MAX_NAMES)
+    const hidden = objects.length - shown.length
     for (const [index, reason] of shown.entries()) {
-      say(index === 0 ? ': ' : index === shown.length - 1 && left === 0 ? ' and ' : ', ')
-      if (reason.link !== null) parts.push(linkTo(reason, reason.link, reason.link.name))
+      addText(index === 0 ? ': ' : index === shown.length - 1 && hidden === 0 ? ' and ' : ', ')
+      if (reason.link !== null) segments.push(linkTo(reason, reason.link, reason.link.name))
     }
-    if (left > 0 && shown.length > 0) say(` and ${left} more`)
+    if (hidden > 0 && shown.length > 0) addText(` and ${hidden} more`)
   } else {
     // These can last for months, so they appear only in the list of findings.
-    const lasting = ['versionsApart', 'namesShared', 'notBackedUp']
-    const passing = health.ongoing.filter(({ kind }) => !lasting.includes(kind))
-    const [change, ...more] = passing
+    const longLived = ['versionsApart', 'namesShared', 'notBackedUp']
+    const temporary = health.ongoing.filter(({ kind }) => !longLived.includes(kind))
+    const [change, ...more] = temporary
     if (change !== undefined) {
-      say(', while ')
-      sayReason(parts, change)
+      addText(', while ')
+      addReason(segments, change)
       if (more.length > 0)
-        say(
+        addText(
           more.length === 1
             ? ' and 1 more change is in progress'
             : ` and ${more.length} more changes are in progress`,
         )
     }
   }
-  say('.')
-  return parts
+  addText('.')
+  return segments
 }
 
 /** A node that is down must not be hidden behind ten services that crash. */
-function oneOfEachFirst(reasons: readonly HealthReason[]): readonly HealthReason[] {
+function interleaveByKind(reasons: readonly HealthReason[]): readonly HealthReason[] {
   const turns = [...Map.groupBy(reasons, ({ kind }) => kind).values()]
   const turnOf = new Map(turns.flatMap((same) => same.map((reason, turn) => [reason, turn] as const)))
   return reasons.toSorted((a, b) => (turnOf.get(a) ?? 0) - (turnOf.get(b) ?? 0))
@@ -87,7 +87,7 @@ export function reasonAddress(
 }
 
 /** Conditions that are intentional or long-lived are not shown as warnings. */
-const calm: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
+const mutedTones: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
   versionsApart: 'hold',
   namesShared: 'hold',
   meshMissing: 'hold',
@@ -97,10 +97,10 @@ const calm: Readonly<Partial<Record<HealthReason['kind'], Tone>>> = {
 }
 
 export const toneOf = ({ severity, kind }: HealthReason): Tone =>
-  severity === 'critical' ? 'bad' : (calm[kind] ?? 'warn')
+  severity === 'critical' ? 'bad' : (mutedTones[kind] ?? 'warn')
 
 /** The kinds that the first clause counts, in display order. */
-const counted: readonly (readonly [
+const countLabels: readonly (readonly [
   HealthReason['kind'],
   'service' | 'node' | 'manager' | 'file server',
   string,
@@ -126,19 +126,19 @@ const counted: readonly (readonly [
   ['clockApart', 'node', 'with clock skew'],
 ]
 
-const mostKinds = 2
+const MAX_KINDS = 2
 
-function lead(
+function formatLead(
   { reasons }: ClusterHealth,
   services: readonly Pick<Service, 'health'>[],
   scope: string,
 ): string {
   if (reasons.some(({ kind }) => kind === 'quorumLost')) return 'No quorum'
-  const counts = counted.flatMap(([kind, noun, word]) => {
+  const counts = countLabels.flatMap(([kind, noun, word]) => {
     const count = reasons.filter((reason) => reason.kind === kind).length
     return count === 0 ? [] : [`${formatPlural(count, noun)}${noun === 'service' ? scope : ''} ${word}`]
   })
-  if (counts.length > mostKinds) return formatPlural(reasons.length, 'problem')
+  if (counts.length > MAX_KINDS) return formatPlural(reasons.length, 'problem')
   if (counts.length > 0) return counts.join(', ')
   if (reasons.length > 0) return 'Quorum at risk'
   const expected = services.filter(({ health }) => health !== 'stopped' && health !== 'complete')
@@ -156,17 +156,17 @@ const linkTo = (
 ): SentencePart => ({ kind: 'link', text, tone: toneOf(reason), target, about: reason.kind })
 
 /** Links the object's name, or the whole clause if the text does not start with the name. */
-function sayReason(parts: SentencePart[], reason: HealthReason): void {
+function addReason(segments: SentencePart[], reason: HealthReason): void {
   const because = causeOf(reason)
   const { link } = reason
   if (link === null) {
-    parts.push({ kind: 'text', text: reason.text + because })
+    segments.push({ kind: 'text', text: reason.text + because })
   } else if (reason.text.startsWith(link.name)) {
-    parts.push(linkTo(reason, link, link.name))
-    parts.push({ kind: 'text', text: reason.text.slice(link.name.length) + because })
+    segments.push(linkTo(reason, link, link.name))
+    segments.push({ kind: 'text', text: reason.text.slice(link.name.length) + because })
   } else {
-    parts.push(linkTo(reason, link, reason.text))
-    if (because !== '') parts.push({ kind: 'text', text: because })
+    segments.push(linkTo(reason, link, reason.text))
+    if (because !== '') segments.push({ kind: 'text', text: because })
   }
 }
 

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
-import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
+import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, node, task } from '../../../testing/renderer/apiFixtures.ts'
 import { nodeTiles } from './nodeTiles.ts'
 
 const leader = { leader: true, reachability: 'reachable' as const, address: '' }
-const objects = (part: Parameters<typeof change>[0]) =>
-  applyChanges(emptyPicture, [change({ reset: true, ...part })]).shown
-const names = (part: Parameters<typeof change>[0], most: number) =>
-  nodeTiles(objects(part), most).tiles.map((tile) => tile.node.hostname)
+const objects = (overrides: Parameters<typeof change>[0]) =>
+  applyChanges(emptySnapshot, [change({ reset: true, ...overrides })]).shown
+const names = (overrides: Parameters<typeof change>[0], max: number) =>
+  nodeTiles(objects(overrides), max).tiles.map((tile) => tile.node.hostname)
 
 const nodes = [
   node({ id: 'a', hostname: 'node10' }),

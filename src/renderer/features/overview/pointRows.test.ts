@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { SinglePoint } from '../../../shared/model/failure.ts'
-import { pointRows } from './pointRows.ts'
+import { toSinglePointRows } from './pointRows.ts'
 
 const point = (name: string, kind: 'oneReplica' | 'volume', remedy: string): SinglePoint => ({
   service: { id: name, name },
@@ -16,12 +16,12 @@ test('services that only lack a second replica share a row until the list is exp
     point('db', 'volume', 'Use a share.'),
     ...['a', 'b', 'c', 'd', 'e', 'f'].map((name) => point(name, 'oneReplica', 'Run 2 replicas.')),
   ]
-  const rows = pointRows(points, false)
+  const rows = toSinglePointRows(points, false)
   expect(rows.map(({ tone, text }) => [tone, text])).toEqual([
     ['warn', 'db runs on node1 only'],
     ['idle', '6 services run one replica'],
   ])
   expect(rows[1]?.detail).toMatch(/^a, b, c, d and 2 more\. /)
-  expect(pointRows(points, true)).toHaveLength(7)
-  expect(pointRows(points.slice(0, 3), false)).toHaveLength(3)
+  expect(toSinglePointRows(points, true)).toHaveLength(7)
+  expect(toSinglePointRows(points.slice(0, 3), false)).toHaveLength(3)
 })

@@ -3,7 +3,7 @@ import type { FailureCause, SinglePoint } from '../../../shared/model/failure.ts
 import { formatList } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
 
-export interface PointRow {
+export interface SinglePointRow {
   readonly tone: Status
   readonly text: string
   readonly link: { readonly kind: 'service' | 'node'; readonly id: string; readonly name: string } | null
@@ -14,27 +14,27 @@ export interface PointRow {
 
 const isOneReplica = ({ causes }: SinglePoint): boolean => causes.every(({ kind }) => kind === 'oneReplica')
 /** As many names as fit into a line. */
-const mostNamed = 5
+const MAX_NAMES = 5
 
 /** @param isExpanded gives every service its own row */
-export function pointRows(points: readonly SinglePoint[], apart: boolean): readonly PointRow[] {
-  const together = points.filter(isOneReplica)
-  if (apart || together.length < 3) return points.map(rowOf)
-  const names = together.flatMap(({ service }) => service?.name ?? [])
+export function toSinglePointRows(points: readonly SinglePoint[], isExpanded: boolean): readonly SinglePointRow[] {
+  const singleReplica = points.filter(isOneReplica)
+  if (isExpanded || singleReplica.length < 3) return points.map(rowOf)
+  const names = singleReplica.flatMap(({ service }) => service?.name ?? [])
   return [
     ...points.filter((point) => !isOneReplica(point)).map(rowOf),
     {
       tone: 'idle',
-      text: `${together.length} services run one replica`,
+      text: `${singleReplica.length} services run one replica`,
       link: null,
-      detail: `${formatList(names, mostNamed)}. If a node fails, its services are down until they restart.`,
+      detail: `${formatList(names, MAX_NAMES)}. If a node fails, its services are down until they restart.`,
       remedies: ['Scale to 2 replicas if the service supports it.'],
       action: null,
     },
   ]
 }
 
-function rowOf({ service, nodes, outcome, text, effect, causes }: SinglePoint): PointRow {
+function rowOf({ service, nodes, outcome, text, effect, causes }: SinglePoint): SinglePointRow {
   const [node] = nodes
   const link =
     service !== null

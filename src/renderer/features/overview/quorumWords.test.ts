@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { quorumWords } from './quorumWords.ts'
+import { describeQuorum } from './quorumWords.ts'
 
 test.each([
   [
@@ -28,5 +28,5 @@ test.each([
     '1 of 5 managers reachable. Changes need a majority of 3, so bring back 2.',
   ],
 ])('%j', (quorum, status, sentence) => {
-  expect(quorumWords(quorum)).toMatchObject({ status, sentence })
+  expect(describeQuorum(quorum)).toMatchObject({ status, sentence })
 })

@@ -19,9 +19,9 @@ const event = (
   tone,
   attributes: {},
 })
-const shown = (events: readonly SwarmEvent[], well: readonly string[] = []) =>
-  recentFailures(events, ({ actorId }) => well.includes(actorId), now).map(
-    (failure) => `${failure.event.id}${failure.isSolved ? ' solved' : ''}`,
+const shown = (events: readonly SwarmEvent[], healthy: readonly string[] = []) =>
+  recentFailures(events, ({ actorId }) => healthy.includes(actorId), now).map(
+    (failure) => `${failure.event.id}${failure.isResolved ? ' solved' : ''}`,
   )
 
 test('each service or node is named once, with its latest failure', () => {

@@ -4,11 +4,11 @@ import type { SwarmEvent } from '../../../shared/model/cluster.ts'
 export interface Failure {
   readonly event: SwarmEvent
   /** The service or node has recovered. */
-  readonly isSolved: boolean
+  readonly isResolved: boolean
 }
 
-const hourMs = 3_600_000
-const dayMs = 24 * hourMs
+const HOUR_MS = 3_600_000
+const DAY_MS = 24 * HOUR_MS
 
 /**
  * @param events newest first
@@ -16,15 +16,15 @@ const dayMs = 24 * hourMs
  */
 export function recentFailures(
   events: readonly SwarmEvent[],
-  isWell: (event: SwarmEvent) => boolean,
+  isHealthy: (event: SwarmEvent) => boolean,
   now: number,
 ): readonly Failure[] {
   const seen = new Set<string>()
   return events.flatMap((event) => {
     const age = now - Date.parse(event.at)
-    if (event.tone !== 'bad' || age > dayMs || seen.has(event.actorId)) return []
+    if (event.tone !== 'bad' || age > DAY_MS || seen.has(event.actorId)) return []
     seen.add(event.actorId)
-    const isSolved = isWell(event)
-    return isSolved && age > hourMs ? [] : [{ event, isSolved }]
+    const isResolved = isHealthy(event)
+    return isResolved && age > HOUR_MS ? [] : [{ event, isSolved: isResolved }]
   })
 }

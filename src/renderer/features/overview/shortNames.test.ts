@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { withoutCommonPart } from './shortNames.ts'
+import { stripCommonPrefix } from './shortNames.ts'
 
 const shorten = (...hostnames: string[]) => [
-  ...withoutCommonPart(hostnames.map((hostname) => ({ id: hostname, hostname }))).values(),
+  ...stripCommonPrefix(hostnames.map((hostname) => ({ id: hostname, hostname }))).values(),
 ]
 
 test('removes the common prefix and the domain', () => {

@@ -6,7 +6,7 @@ interface Named {
 }
 
 /** `demo-node1` and `demo-node2` become `node1` and `node2`. Drops domains, and always keeps the last segment. */
-export function withoutCommonPart(nodes: readonly Named[]): ReadonlyMap<string, string> {
+export function stripCommonPrefix(nodes: readonly Named[]): ReadonlyMap<string, string> {
   const hosts = nodes.map(({ id, hostname }) => ({
     id,
     words: (hostname.split('.', 1)[0] ?? hostname).split('-'),

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'react'
 import type { ClusterHealth } from '../../../shared/model/cluster.ts'
 
-const holdMs = 5_000
+const HOLD_MS = 5_000
 const weights = { healthy: 0, degraded: 1, critical: 2 } as const
 
 /** Worse health is shown immediately. Other changes wait until the last value has been shown for `HOLD_MS`. */
@@ -10,7 +10,7 @@ export function useHeldHealth(health: ClusterHealth | null): ClusterHealth | nul
   const [held, setHeld] = useState({ health, since: 0 })
   useEffect(() => {
     if (held.health === health) return undefined
-    const wait = isWorse(health, held.health) ? 0 : held.since + holdMs - Date.now()
+    const wait = isWorse(health, held.health) ? 0 : held.since + HOLD_MS - Date.now()
     const timer = setTimeout(() => setHeld({ health, since: Date.now() }), Math.max(0, wait))
     return () => clearTimeout(timer)
   }, [health, held])

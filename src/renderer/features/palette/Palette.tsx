@@ -7,21 +7,21 @@ import { Fragment, useEffect, useLayoutEffect, useMemo, useRef, useState, type R
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useConnections, useLivePictures } from '../../api/cluster.ts'
+import { useConnections, useClusterSnapshots } from '../../api/cluster.ts'
 import { objectNamesQuery, volumeNamesQuery } from '../../api/queries.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
 import { paletteEntries, type PaletteCommand, type PaletteEntry } from './paletteEntries.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
-import { takeTyped } from './openPalette.ts'
+import { takeInitialQuery } from './openPalette.ts'
 import { pressWhenShown } from './pageButtons.ts'
 import classes from './Palette.module.css'
 
 export function Palette({ connectionId }: { readonly connectionId: string | null }) {
-  const [typed, setTyped] = useState('')
+  const [query, setQuery] = useState('')
   const [isOpen, setOpen] = useState(false)
   const focused = useRef<Element | null>(null)
   // The input gets the focus shortly after opening, so capture anything typed before then.
@@ -32,18 +32,18 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
       if (!isLetter || event.target instanceof HTMLInputElement) return
       event.preventDefault()
       event.stopPropagation()
-      setTyped((now) => now + event.key)
+      setQuery((current) => current + event.key)
     }
     window.addEventListener('keydown', onKeyDown, true)
     return () => window.removeEventListener('keydown', onKeyDown, true)
   }, [isOpen])
   return (
     <Spotlight.Root
-      query={typed}
-      onQueryChange={setTyped}
+      query={query}
+      onQueryChange={setQuery}
       onSpotlightOpen={() => {
         focused.current = document.activeElement
-        setTyped(takeTyped())
+        setQuery(takeInitialQuery())
         setOpen(true)
       }}
       onSpotlightClose={() => setOpen(false)}
@@ -64,7 +64,7 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
         leftSection={<IconSearch size={16} stroke={1.6} aria-hidden />}
       />
       {/* Subscribes to all clusters, so it is mounted only while the palette is open. */}
-      {isOpen && <Entries typed={typed} connectionId={connectionId} focused={focused} />}
+      {isOpen && <Entries query={query} connectionId={connectionId} focused={focused} />}
       <Spotlight.Footer className={classes.foot ?? ''}>
         Try &quot;scale web&quot; or &quot;drain node1&quot;
       </Spotlight.Footer>
@@ -73,31 +73,31 @@ export function Palette({ connectionId }: { readonly connectionId: string | null
 }
 
 interface EntriesProps {
-  readonly typed: string
+  readonly query: string
   readonly connectionId: string | null
   /** The element that had the focus before the palette opened. */
   readonly focused: RefObject<Element | null>
 }
 
-function Entries({ typed, connectionId, focused }: EntriesProps) {
-  const pictures = useLivePictures()
+function Entries({ query, connectionId, focused }: EntriesProps) {
+  const states = useClusterSnapshots()
   const { list } = useConnections()
   const client = useClient()
-  const isAsked = connectionId !== null && typed !== ''
-  const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isAsked }).data
-  const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isAsked }).data
+  const isEnabled = connectionId !== null && query !== ''
+  const objects = useQuery({ ...objectNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
+  const volumes = useQuery({ ...volumeNamesQuery(client, connectionId ?? ''), enabled: isEnabled }).data
   const entries = useMemo(
     () =>
       paletteEntries(
-        pictures,
+        states,
         (list ?? []).map((each) => each.connection),
-        typed,
+        query,
         connectionId,
         { secrets: objects?.secrets ?? [], configs: objects?.configs ?? [], volumes: volumes ?? [] },
       ),
-    [pictures, list, typed, connectionId, objects, volumes],
+    [states, list, query, connectionId, objects, volumes],
   )
-  useFirstSelected(typed)
+  useFirstSelected(query)
   return (
     <Spotlight.ActionsList className={classes.list ?? ''}>
       {entries.length === 0 && <Spotlight.Empty>No matches in any connected cluster</Spotlight.Empty>}
@@ -112,34 +112,34 @@ function Entries({ typed, connectionId, focused }: EntriesProps) {
 }
 
 /** Spotlight selects the first entry before the new results render. Select it again, so that Enter works. */
-function useFirstSelected(typed: string): void {
-  const last = useRef(typed)
+function useFirstSelected(query: string): void {
+  const last = useRef(query)
   useLayoutEffect(() => {
     const all = [...document.querySelectorAll('[role="dialog"] [data-action]')]
-    const isSame = last.current === typed && all.some((each) => each.hasAttribute('data-selected'))
-    last.current = typed
-    if (isSame || typed === '') return
+    const isSame = last.current === query && all.some((each) => each.hasAttribute('data-selected'))
+    last.current = query
+    if (isSame || query === '') return
     for (const each of all) each.removeAttribute('data-selected')
     all[0]?.setAttribute('data-selected', 'true')
   })
 }
 
 function Entry({ entry, focused }: Pick<EntriesProps, 'focused'> & { readonly entry: PaletteEntry }) {
-  const { deed, status, label, note, keys = [] } = entry
+  const { effect, status, label, note, keys = [] } = entry
   const navigate = useNavigate()
   const run = useCommands()
   const setup = useStartSetup()
   const openTerminal = useOpenTerminal()
-  const act = useAct(deed.kind === 'act' ? deed.connectionId : '')
+  const act = useActionDialog(effect.kind === 'act' ? effect.connectionId : '')
   const choose = () => {
     // Restore the focus first. Otherwise a dialog would later try to return it to the closed palette.
     if (focused.current instanceof HTMLElement) focused.current.focus({ preventScroll: true })
-    if (deed.kind === 'open' || deed.kind === 'press') void navigate(deed.to)
-    if (deed.kind === 'press') pressWhenShown(deed.to, deed.button)
-    else if (deed.kind === 'act') act(deed.action)
-    else if (deed.kind === 'terminal') openTerminal(deed.connectionId, deed.target)
-    else if (deed.kind === 'setUp') void setup.start(deed.connectionId ?? undefined)
-    else if (deed.kind === 'command') run(deed.command)
+    if (effect.kind === 'open' || effect.kind === 'press') void navigate(effect.to)
+    if (effect.kind === 'press') pressWhenShown(effect.to, effect.button)
+    else if (effect.kind === 'act') act(effect.action)
+    else if (effect.kind === 'terminal') openTerminal(effect.connectionId, effect.target)
+    else if (effect.kind === 'setUp') void setup.start(effect.connectionId ?? undefined)
+    else if (effect.kind === 'command') run(effect.command)
   }
   return (
     <Spotlight.Action onClick={choose} className={classes.action ?? ''} label={label}>
@@ -166,7 +166,7 @@ function useCommands(): (command: PaletteCommand) => void {
   }
   const commands: Readonly<Record<PaletteCommand, () => void>> = {
     add: () => dialogs.add(),
-    demo: () => void openDemo().catch(tellFailure),
+    demo: () => void openDemo().catch(notifyError),
     schemeAuto: () => setColorScheme('auto'),
     schemeLight: () => setColorScheme('light'),
     schemeDark: () => setColorScheme('dark'),

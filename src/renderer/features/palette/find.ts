@@ -1,14 +1,14 @@
 // Name search that is fast enough to run on 100,000 items per keystroke.
 
 /** Both fields must be lowercase. */
-export interface Findable {
+export interface Searchable {
   readonly name: string
   /** Other searchable text, such as the image, labels and synonyms. */
-  readonly others: string
+  readonly keywords: string
 }
 
-export interface Found<Thing> {
-  readonly thing: Thing
+export interface SearchMatch<T> {
+  readonly item: T
   /**
    * Lower is better. 0: exact name, 1: name prefix, 2: prefixes of words in the name, 3: substring, 4: keyword,
    * 5: match with a typo.
@@ -16,58 +16,58 @@ export interface Found<Thing> {
   readonly distance: number
 }
 
-const byTheWay = 4
-const misspelt = 5
+const KEYWORD_DISTANCE = 4
+const TYPO_DISTANCE = 5
 
-export const most = 8
+export const MAX_RESULTS = 8
 
 /** Returns the best matches. Ties keep their original order. */
-export function nearest<Thing extends Findable>(
-  things: Iterable<Thing>,
+export function findMatches<T extends Searchable>(
+  items: Iterable<T>,
   words: readonly string[],
-  fits: (thing: Thing) => boolean = () => true,
-): readonly Found<Thing>[] {
-  const typed = words.join(' ')
-  const found: Thing[][] = [[], [], [], [], []]
-  for (const thing of things) {
-    const same = found[distanceOf(words, typed, thing) ?? misspelt]
-    if (same !== undefined && same.length < most && fits(thing)) same.push(thing)
+  isEligible: (item: T) => boolean = () => true,
+): readonly SearchMatch<T>[] {
+  const query = words.join(' ')
+  const found: T[][] = [[], [], [], [], []]
+  for (const item of items) {
+    const bucket = found[distanceOf(words, query, item) ?? TYPO_DISTANCE]
+    if (bucket !== undefined && bucket.length < MAX_RESULTS && isEligible(item)) bucket.push(item)
   }
-  return found.flatMap((same, distance) => same.map((thing) => ({ thing, distance }))).slice(0, most)
+  return found.flatMap((bucket, distance) => bucket.map((item) => ({ thing: item, distance }))).slice(0, MAX_RESULTS)
 }
 
 /** A fallback that tolerates typos, so that `shp api` finds `shop_api`. */
-export function meantBy<Thing extends Findable>(
-  things: Iterable<Thing>,
+export function findFuzzyMatches<T extends Searchable>(
+  items: Iterable<T>,
   words: readonly string[],
-): readonly Found<Thing>[] {
-  const found: Found<Thing>[] = []
-  for (const thing of things) {
-    const parts = thing.name.split(/[^\p{L}\p{N}]+/u)
-    if (words.every((word) => parts.some((part) => part.startsWith(word) || isMistyped(word, part))))
-      found.push({ thing, distance: misspelt })
-    if (found.length === most) break
+): readonly SearchMatch<T>[] {
+  const found: SearchMatch<T>[] = []
+  for (const item of items) {
+    const segments = item.name.split(/[^\p{L}\p{N}]+/u)
+    if (words.every((word) => segments.some((segment) => segment.startsWith(word) || isMistyped(word, segment))))
+      found.push({ item, distance: TYPO_DISTANCE })
+    if (found.length === MAX_RESULTS) break
   }
   return found
 }
 
-function distanceOf(words: readonly string[], typed: string, { name, others }: Findable): number | null {
-  if (typed === '') return 3
-  let isNamed = true
+function distanceOf(words: readonly string[], query: string, { name, keywords }: Searchable): number | null {
+  if (query === '') return 3
+  let matchesName = true
   for (const word of words) {
     if (name.includes(word)) continue
-    if (!others.includes(word)) return null
-    isNamed = false
+    if (!keywords.includes(word)) return null
+    matchesName = false
   }
-  if (!isNamed) return byTheWay
-  if (name === typed) return 0
-  if (name.startsWith(typed)) return 1
-  return words.every((word) => beginsPart(name, word)) ? 2 : 3
+  if (!matchesName) return KEYWORD_DISTANCE
+  if (name === query) return 0
+  if (name.startsWith(query)) return 1
+  return words.every((word) => startsSegment(name, word)) ? 2 : 3
 }
 
-function beginsPart(name: string, word: string): boolean {
-  for (let at = name.indexOf(word); at !== -1; at = name.indexOf(word, at + 1))
-    if (at === 0 || !/[\p{L}\p{N}]/u.test(name.charAt(at - 1))) return true
+function startsSegment(name: string, word: string): boolean {
+  for (let index = name.indexOf(word); index !== -1; index = name.indexOf(word, index + 1))
+    if (index === 0 || !/[\p{L}\p{N}]/u.test(name.charAt(index - 1))) return true
   return false
 }
 
@@ -75,13 +75,13 @@ function beginsPart(name: string, word: string): boolean {
  * Allows one extra, missing or wrong letter, or two swapped letters. Three-letter words may only miss a letter.
  * Words with digits never match, because `node7` is not a typo of `node8`.
  */
-export function isMistyped(word: string, meant: string): boolean {
-  if (word.length < 3 || Math.abs(word.length - meant.length) > 1 || /\d/.test(word)) return false
-  let begin = 0
-  while (begin < word.length && word[begin] === meant[begin]) begin += 1
-  const [left, right] = [word.slice(begin), meant.slice(begin)]
+export function isMistyped(word: string, candidate: string): boolean {
+  if (word.length < 3 || Math.abs(word.length - candidate.length) > 1 || /\d/.test(word)) return false
+  let prefixLength = 0
+  while (prefixLength < word.length && word[prefixLength] === candidate[prefixLength]) prefixLength += 1
+  const [left, right] = [word.slice(prefixLength), candidate.slice(prefixLength)]
   const isOneMissing = left === right.slice(1)
-  if (word.length === 3) return isOneMissing && begin > 0
+  if (word.length === 3) return isOneMissing && prefixLength > 0
   return (
     isOneMissing ||
     left.slice(1) === right ||

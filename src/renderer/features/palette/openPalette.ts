@@ -1,15 +1,15 @@
 import { spotlight } from '@mantine/spotlight'
 
-let typed = ''
+let initialQuery = ''
 
 export function openPalette(text: string): void {
-  typed = text
+  initialQuery = text
   spotlight.open()
 }
 
 /** Returns the text passed to `openPalette` and clears it. */
-export function takeTyped(): string {
-  const taken = typed
-  typed = ''
+export function takeInitialQuery(): string {
+  const taken = initialQuery
+  initialQuery = ''
   return taken
 }

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest'
-import { applyChanges, emptyPicture } from '../../api/applyChanges.ts'
+import { applyChanges, emptySnapshot } from '../../api/applyChanges.ts'
 import { change, connection, node, service } from '../../../testing/renderer/apiFixtures.ts'
-import { paletteEntries, type PalettePicture } from './paletteEntries.ts'
+import { paletteEntries, type PaletteClusterState } from './paletteEntries.ts'
 
-const picture = (id: string, readOnly = false): PalettePicture => ({
-  ...applyChanges(emptyPicture, [
+const createState = (id: string, readOnly = false): PaletteClusterState => ({
+  ...applyChanges(emptySnapshot, [
     change({
       reset: true,
       services: [
@@ -17,14 +17,14 @@ const picture = (id: string, readOnly = false): PalettePicture => ({
   connection: connection({ id, name: id, readOnly }),
   problem: null,
 })
-const find = (typed: string, pictures = [picture('prod'), picture('lab')], at: string | null = 'lab') =>
+const find = (query: string, states = [createState('prod'), createState('lab')], currentId: string | null = 'lab') =>
   paletteEntries(
-    pictures,
-    pictures.map((each) => each.connection),
-    typed,
-    at,
+    states,
+    states.map((each) => each.connection),
+    query,
+    currentId,
   )
-const labels = (typed: string) => find(typed).map((entry) => `${entry.label} @${entry.note}`)
+const labels = (query: string) => find(query).map((entry) => `${entry.label} @${entry.note}`)
 
 describe('the palette', () => {
   test('finds services in all clusters, ranking the current cluster and exact names first', () => {
@@ -32,18 +32,18 @@ describe('the palette', () => {
   })
 
   test('offers to set up a swarm, and to add nodes unless the cluster is read-only', () => {
-    const deeds = (typed: string, readOnly = false) =>
-      find(typed, [picture('lab', readOnly)]).map((entry) => entry.deed)
-    expect(deeds('new swarm')).toEqual([{ kind: 'setUp', connectionId: null }])
-    expect(deeds('add machines')).toEqual([{ kind: 'setUp', connectionId: 'lab' }])
-    expect(deeds('add machines', true)).toEqual([])
+    const effects = (query: string, readOnly = false) =>
+      find(query, [createState('lab', readOnly)]).map((entry) => entry.effect)
+    expect(effects('new swarm')).toEqual([{ kind: 'setUp', connectionId: null }])
+    expect(effects('add machines')).toEqual([{ kind: 'setUp', connectionId: 'lab' }])
+    expect(effects('add machines', true)).toEqual([])
   })
 
   test('offers a stack-scoped token only the entries that it can use', () => {
-    const own = [{ ...picture('lab'), connection: connection({ id: 'lab', stacks: ['shop'] }) }]
-    expect(find('restart shop', own).map(({ label }) => label)).toEqual(['Restart shop_api…'])
-    for (const typed of ['drain node7', 'terminal node7', 'node7', 'new volume', 'free space'])
-      expect([typed, find(typed, own)]).toEqual([typed, []])
+    const scoped = [{ ...createState('lab'), connection: connection({ id: 'lab', stacks: ['shop'] }) }]
+    expect(find('restart shop', scoped).map(({ label }) => label)).toEqual(['Restart shop_api…'])
+    for (const query of ['drain node7', 'terminal node7', 'node7', 'new volume', 'free space'])
+      expect([query, find(query, scoped)]).toEqual([query, []])
   })
 
   test('finds nodes, stacks and pages', () => {
@@ -62,25 +62,25 @@ describe('the palette', () => {
   })
 
   test('offers to run a command, but not on a read-only connection', () => {
-    const deeds = (readOnly: boolean) =>
-      find('run command shop', [picture('lab', readOnly)]).map(({ deed }) => deed)
-    expect(deeds(false)).toMatchObject([{ action: { kind: 'service.exec', service: 'shop_api' } }])
-    expect(deeds(true)).toEqual([])
+    const effects = (readOnly: boolean) =>
+      find('run command shop', [createState('lab', readOnly)]).map(({ effect }) => effect)
+    expect(effects(false)).toMatchObject([{ action: { kind: 'service.exec', service: 'shop_api' } }])
+    expect(effects(true)).toEqual([])
   })
 
   test('offers logs on a read-only connection, with the exact name first', () => {
-    const lab = [picture('lab', true)]
+    const lab = [createState('lab', true)]
     expect(find('logs shop', lab).map(({ label }) => label)).toEqual(['Logs of shop', 'Logs of shop_api'])
-    expect(find('logs node7', lab)[0]?.deed).toMatchObject({ to: expect.stringContaining('logs') })
+    expect(find('logs node7', lab)[0]?.effect).toMatchObject({ to: expect.stringContaining('logs') })
   })
 
   test('offers node terminals, but not on a read-only connection', () => {
-    const deeds = (readOnly: boolean) =>
-      find('terminal node7', [picture('lab', readOnly)]).map(({ deed }) => deed)
-    expect(deeds(false)).toEqual([
+    const effects = (readOnly: boolean) =>
+      find('terminal node7', [createState('lab', readOnly)]).map(({ effect }) => effect)
+    expect(effects(false)).toEqual([
       { kind: 'terminal', connectionId: 'lab', target: { kind: 'node', id: 'labn' } },
     ])
-    expect(deeds(true)).toEqual([])
+    expect(effects(true)).toEqual([])
   })
 
   test('offers a rollback only if there is a previous version', () => {
@@ -101,7 +101,7 @@ describe('the palette', () => {
       label: 'Leave the swarm…',
       deed: { connectionId: 'lab', action: { kind: 'swarm.leave', force: true } },
     })
-    expect(find('back up').map(({ deed }) => deed)).toContainEqual({ kind: 'open', to: '/c/lab/cluster' })
+    expect(find('back up').map(({ effect }) => effect)).toContainEqual({ kind: 'open', to: '/c/lab/cluster' })
   })
 
   test.each([
@@ -116,8 +116,8 @@ describe('the palette', () => {
     ['shp api', 'shop_api'],
     ['cpu of shop_api', 'Metrics of shop_api'],
     ['topolgy', 'Topology'],
-  ])('handles synonyms, typos and word order: %s', (typed, label) => {
-    expect(find(typed)[0]?.label).toBe(label)
+  ])('handles synonyms, typos and word order: %s', (query, label) => {
+    expect(find(query)[0]?.label).toBe(label)
   })
 
   test('shows the equivalent shortcuts', () => {
@@ -133,15 +133,15 @@ describe('the palette', () => {
   })
 
   test('offers no action on a read-only connection', () => {
-    expect(find('restart api', [picture('lab', true)]).filter((entry) => entry.deed.kind === 'act')).toEqual(
+    expect(find('restart api', [createState('lab', true)]).filter((entry) => entry.effect.kind === 'act')).toEqual(
       [],
     )
   })
 })
 
 describe('finds', () => {
-  const busy: PalettePicture = {
-    ...applyChanges(emptyPicture, [
+  const busy: PaletteClusterState = {
+    ...applyChanges(emptySnapshot, [
       change({
         reset: true,
         services: [
@@ -161,8 +161,8 @@ describe('finds', () => {
     problem: null,
   }
   const others = { secrets: ['db-password'], configs: ['db.conf'], volumes: ['pgdata'] }
-  const first = (typed: string) => {
-    const [entry] = paletteEntries([busy], [busy.connection], typed, 'lab', others)
+  const first = (query: string) => {
+    const [entry] = paletteEntries([busy], [busy.connection], query, 'lab', others)
     return `${entry?.group}: ${entry?.label} @${entry?.note}`
   }
   test.each([
@@ -177,7 +177,7 @@ describe('finds', () => {
     ['db.conf', 'Configs: db.conf @lab'],
     ['pgdata', 'Volumes: pgdata @lab'],
     ['storage', 'Pages: Storage @lab'],
-  ])('%s', (typed, found) => expect(first(typed)).toBe(found))
+  ])('%s', (query, found) => expect(first(query)).toBe(found))
 })
 
 test('an empty query lists only pages, clusters and commands', () => {

@@ -1,18 +1,18 @@
 // Builds the palette's results for a query: objects in all connected clusters, and actions on them.
-import { offers, partsOf, type ActionInput } from '../../../shared/actions/index.ts'
+import { offers, getAffectedResources, type ActionInput } from '../../../shared/actions/index.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { TerminalTarget } from '../../../shared/model/terminal.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import { commandKey } from '../frame/shortcuts.ts'
-import { isMistyped, meantBy, most, nearest, type Findable, type Found } from './find.ts'
+import { isMistyped, findFuzzyMatches, MAX_RESULTS, findMatches, type Searchable, type SearchMatch } from './find.ts'
 import { pageButtons } from './pageButtons.ts'
-import { mayOpen } from '../people/useOwnStacks.ts'
+import { canOpenPage } from '../people/useOwnStacks.ts'
 
-export type PaletteDeed =
+export type PaletteEffect =
   | { readonly kind: 'open'; readonly to: string }
   /** Opens a page and presses a button there. */
   | { readonly kind: 'press'; readonly to: string; readonly button: string }
@@ -31,30 +31,30 @@ export interface PaletteEntry {
   /** Secondary text, usually the cluster name. */
   readonly note: string
   readonly status: Status | null
-  readonly deed: PaletteDeed
+  readonly effect: PaletteEffect
   /** The equivalent keyboard shortcut. */
   readonly keys?: readonly string[]
 }
 
-export type PalettePicture = Pick<
-  ClusterPicture,
+export type PaletteClusterState = Pick<
+  ClusterSnapshot,
   'connection' | 'info' | 'nodes' | 'services' | 'networks' | 'tasksByNode' | 'tasksByService' | 'problem'
 >
 
 /** Names in the current cluster that are not part of the cluster state. */
-export interface OtherNames {
+export interface ExtraObjectNames {
   readonly secrets: readonly string[]
   readonly configs: readonly string[]
   readonly volumes: readonly string[]
 }
 
-const doing = 'Actions'
-const terminals = 'Terminals'
+const actionsGroup = 'Actions'
+const terminalsGroup = 'Terminals'
 
 /** Breaks ties between groups that match equally well. */
-const order: readonly string[] = [
-  doing,
-  terminals,
+const groupOrder: readonly string[] = [
+  actionsGroup,
+  terminalsGroup,
   'Services',
   'Nodes',
   'Stacks',
@@ -69,88 +69,88 @@ const order: readonly string[] = [
 ]
 
 /** Ranks matches in other clusters below all matches in the current one. */
-const elsewhere = 10
+const OTHER_CLUSTER_PENALTY = 10
 
 /**
  * @param query if it has a verb or verb prefix (`sca shop`, `shop restart`), the other words select the target
  * @param at id of the current cluster, whose objects come first
  */
 export function paletteEntries(
-  pictures: readonly PalettePicture[],
+  states: readonly PaletteClusterState[],
   connections: readonly Connection[],
-  typed: string,
+  query: string,
   at: string | null,
-  others: OtherNames = { secrets: [], configs: [], volumes: [] },
+  others: ExtraObjectNames = { secrets: [], configs: [], volumes: [] },
 ): readonly PaletteEntry[] {
-  const words = typed.toLowerCase().split(/\s+/).filter(Boolean)
-  const ordered = pictures.toSorted((a, b) => Number(a.connection.id !== at) - Number(b.connection.id !== at))
-  const here = ordered.find(({ connection }) => connection.id === at)
+  const words = query.toLowerCase().split(/\s+/).filter(Boolean)
+  const ordered = states.toSorted((a, b) => Number(a.connection.id !== at) - Number(b.connection.id !== at))
+  const current = ordered.find(({ connection }) => connection.id === at)
   const groups = new Map<string, { readonly entry: PaletteEntry; readonly distance: number }[]>()
   /** Ranks by cluster first, then by match quality. */
-  const offerIn =
-    ({ connection }: PalettePicture): Offer =>
+  const addEntryFor =
+    ({ connection }: PaletteClusterState): AddEntry =>
     (entry, distance) =>
-      offer(entry, distance + (connection.id === at ? 0 : elsewhere))
+      offer(entry, distance + (connection.id === at ? 0 : OTHER_CLUSTER_PENALTY))
   const stacks = connections[0]?.stacks
-  const offer: Offer = (entry, distance) => {
-    if (stacks !== undefined && !isForStacks(entry.deed, stacks)) return
+  const offer: AddEntry = (entry, distance) => {
+    if (stacks !== undefined && !isAllowedForStacks(entry.effect, stacks)) return
     const group = groups.get(entry.group) ?? []
     group.push({ entry, distance })
     groups.set(entry.group, group)
   }
-  const fixed = [
+  const staticEntries = [
     ...commands,
     ...connections.map(clusterEntry),
-    ...(here === undefined ? [] : placeEntries(here.connection)),
+    ...(current === undefined ? [] : pageEntries(current.connection)),
   ]
   if (words.length === 0) {
-    for (const { entry } of fixed) if (entry.group !== doing) offer(entry, 0)
+    for (const { entry } of staticEntries) if (entry.group !== actionsGroup) offer(entry, 0)
   } else {
-    for (const picture of ordered) {
-      offerActions(picture, words, offerIn(picture))
-      offerObjects(picture, (things) => nearest(things, words), words, offerIn(picture))
+    for (const state of ordered) {
+      addActionEntries(state, words, addEntryFor(state))
+      addObjectEntries(state, (items) => findMatches(items, words), words, addEntryFor(state))
     }
-    if (here !== undefined) offerOthers(here.connection, others, words, offer)
-    const found = nearest(fixed, words)
-    for (const { thing, distance } of found.length === 0 ? meantBy(fixed, words) : found)
-      offer(thing.entry, distance)
+    if (current !== undefined) addExtraObjectEntries(current.connection, others, words, offer)
+    const found = findMatches(staticEntries, words)
+    for (const { item, distance } of found.length === 0 ? findFuzzyMatches(staticEntries, words) : found)
+      offer(item.entry, distance)
   }
   if (groups.size === 0) {
-    for (const picture of ordered)
-      offerObjects(picture, (things) => meantBy(things, words), words, offerIn(picture))
+    for (const state of ordered)
+      addObjectEntries(state, (items) => findFuzzyMatches(items, words), words, addEntryFor(state))
   }
   return [...groups]
     .map(([group, found]) => {
       const sorted = found.toSorted((a, b) => a.distance - b.distance)
-      return { group, entries: sorted.slice(0, most), nearest: sorted[0]?.distance ?? 0 }
+      return { group, entries: sorted.slice(0, MAX_RESULTS), nearest: sorted[0]?.distance ?? 0 }
     })
-    .sort((a, b) => a.nearest - b.nearest || order.indexOf(a.group) - order.indexOf(b.group))
+    .sort((a, b) => a.nearest - b.nearest || groupOrder.indexOf(a.group) - groupOrder.indexOf(b.group))
     .flatMap(({ entries }) => entries.map(({ entry }) => entry))
 }
 
 /** Whether a token limited to these stacks can use the entry. */
-function isForStacks(deed: PaletteDeed, stacks: string[]): boolean {
-  if (deed.kind === 'act') return partsOf([deed.action]) !== null
-  if (deed.kind === 'terminal') return deed.target.kind === 'task'
-  if (deed.kind === 'command') return deed.command.startsWith('scheme')
-  return deed.kind !== 'setUp' && (!deed.to.startsWith('/c/') || mayOpen({ stacks }, deed.to))
+function isAllowedForStacks(effect: PaletteEffect, stacks: string[]): boolean {
+  if (effect.kind === 'act') return getAffectedResources([effect.action]) !== null
+  if (effect.kind === 'terminal') return effect.target.kind === 'task'
+  if (effect.kind === 'command') return effect.command.startsWith('scheme')
+  return effect.kind !== 'setUp' && (!effect.to.startsWith('/c/') || canOpenPage({ stacks }, effect.to))
 }
 
-type Offer = (entry: PaletteEntry, distance: number) => void
+type AddEntry = (entry: PaletteEntry, distance: number) => void
 
-interface Named<Thing> extends Findable {
-  readonly of: Thing
+interface SearchItem<T> extends Searchable {
+  readonly value: T
   readonly label: string
   /** Keywords such as `port 9093`. The matching one is shown if the name itself did not match. */
   readonly traits: readonly string[]
 }
 
-const named = <Thing>(of: Thing, label: string, traits: readonly string[] = []): Named<Thing> => ({
-  of,
+const toSearchItem = <T>(value: T, label: string, traits: readonly string[] = []): SearchItem<T> => ({
+  value,
   label,
   name: label.toLowerCase(),
   // Strip the prefix, so that `add node` does not match the word "address".
-  others: traits
+  keywords: traits
     .join('\n')
     .toLowerCase()
     .replace(/^address /, ''),
@@ -158,11 +158,11 @@ const named = <Thing>(of: Thing, label: string, traits: readonly string[] = []):
 })
 
 /** Caches by identity. The cluster state reuses its lists until their contents change. */
-function once<Item extends object, Result>(make: (items: Item) => Result): (items: Item) => Result {
-  const known = new WeakMap<Item, Result>()
+function memoize<Item extends object, Result>(make: (items: Item) => Result): (items: Item) => Result {
+  const cache = new WeakMap<Item, Result>()
   return (items) => {
-    const found = known.get(items) ?? make(items)
-    known.set(items, found)
+    const found = cache.get(items) ?? make(items)
+    cache.set(items, found)
     return found
   }
 }
@@ -170,131 +170,131 @@ function once<Item extends object, Result>(make: (items: Item) => Result): (item
 const labelsOf = (labels: Readonly<Record<string, string>>): readonly string[] =>
   Object.entries(labels).map(([name, value]) => `label ${name}=${value}`)
 
-const serviceName = once((service: Service) =>
-  named(service, service.name, [
+const serviceName = memoize((service: Service) =>
+  toSearchItem(service, service.name, [
     `image ${service.image.split('@')[0] ?? ''}`,
     ...service.ports.flatMap(({ published }) => (published === null ? [] : `port ${published}`)),
     ...labelsOf(service.labels),
   ]),
 )
-const serviceNames = once((services: readonly Service[]) => services.map(serviceName))
-const nodeNames = once((nodes: readonly SwarmNode[]) =>
+const serviceNames = memoize((services: readonly Service[]) => services.map(serviceName))
+const nodeNames = memoize((nodes: readonly SwarmNode[]) =>
   nodes.map((node) =>
-    named(node, node.hostname, [`address ${node.address}`, `id ${node.id}`, ...labelsOf(node.labels)]),
+    toSearchItem(node, node.hostname, [`address ${node.address}`, `id ${node.id}`, ...labelsOf(node.labels)]),
   ),
 )
-const stackNames = once((services: readonly Service[]) =>
-  [...new Set(services.flatMap(({ stack }) => stack ?? []))].map((stack) => named(stack, stack)),
+const stackNames = memoize((services: readonly Service[]) =>
+  [...new Set(services.flatMap(({ stack }) => stack ?? []))].map((stack) => toSearchItem(stack, stack)),
 )
 
-type Find = <Thing extends Findable>(things: Iterable<Thing>) => readonly Found<Thing>[]
+type Find = <T extends Searchable>(items: Iterable<T>) => readonly SearchMatch<T>[]
 
-function offerObjects(picture: PalettePicture, find: Find, words: readonly string[], offer: Offer): void {
-  const { connection, services, nodes, networks, tasksByNode } = picture
+function addObjectEntries(state: PaletteClusterState, find: Find, words: readonly string[], offer: AddEntry): void {
+  const { connection, services, nodes, networks, tasksByNode } = state
   const { id } = connection
-  const offerAll = <Thing>(
+  const addMatches = <T>(
     group: string,
-    found: readonly Found<Named<Thing>>[],
-    to: (thing: Thing) => string,
-    status: (thing: Thing) => Status | null = () => null,
+    found: readonly SearchMatch<SearchItem<T>>[],
+    to: (item: T) => string,
+    status: (item: T) => Status | null = () => null,
   ): void => {
-    for (const { thing, distance } of found) {
-      const { of, label, name, traits } = thing
+    for (const { item, distance } of found) {
+      const { value, label, name, traits } = item
       const isNamed = words.every((word) => name.includes(word))
-      const by = isNamed
+      const matchedTrait = isNamed
         ? undefined
         : traits.find((trait) => words.every((word) => trait.toLowerCase().includes(word)))
-      const note = by === undefined ? connection.name : `${by} · ${connection.name}`
-      const deed = { kind: 'open', to: to(of) } as const
-      offer({ id: `${group} ${deed.to}`, group, label, note, status: status(of), deed }, distance)
+      const note = matchedTrait === undefined ? connection.name : `${matchedTrait} · ${connection.name}`
+      const effect = { kind: 'open', to: to(value) } as const
+      offer({ id: `${group} ${effect.to}`, group, label, note, status: status(value), effect }, distance)
     }
   }
-  offerAll(
+  addMatches(
     'Services',
     find(serviceNames(services)),
     ({ name }) => address.service(id, name),
     (service) => serviceStatus(service).status,
   )
-  offerAll(
+  addMatches(
     'Nodes',
     find(nodeNames(nodes)),
     (node) => address.node(id, node.id),
     (node) => nodeStatus(node, tasksByNode.get(node.id)?.length ?? 0).status,
   )
-  offerAll('Stacks', find(stackNames(services)), (stack) => address.stack(id, stack))
-  offerAll('Tasks', nearest(tasksMeant(picture, words), words), ({ service, task }) =>
+  addMatches('Stacks', find(stackNames(services)), (stack) => address.stack(id, stack))
+  addMatches('Tasks', findMatches(findTaskCandidates(state, words), words), ({ service, task }) =>
     address.task(id, service, task),
   )
-  offerAll('Networks', find(networks.map((each) => named(each, each.name))), ({ name }) =>
+  addMatches('Networks', find(networks.map((each) => toSearchItem(each, each.name))), ({ name }) =>
     address.network(id, name),
   )
 }
 
 /** Tasks match only by slot number or id, because a plain service name means the service. */
-function tasksMeant(
-  { services, tasksByService }: PalettePicture,
+function findTaskCandidates(
+  { services, tasksByService }: PaletteClusterState,
   words: readonly string[],
-): readonly Named<{ readonly service: string; readonly task: string }>[] {
+): readonly SearchItem<{ readonly service: string; readonly task: string }>[] {
   const numbered = words.find((word) => /\.\d*$/.test(word))?.replace(/\.\d*$/, '')
   const ids = words.filter((word) => /^[a-z0-9]{8,}$/.test(word))
   if (numbered === undefined && ids.length === 0) return []
   return services.flatMap((service) => {
-    const isMeant = numbered !== undefined && service.name.toLowerCase().includes(numbered)
-    if (!isMeant && ids.length === 0) return []
+    const isMatch = numbered !== undefined && service.name.toLowerCase().includes(numbered)
+    if (!isMatch && ids.length === 0) return []
     return (tasksByService.get(service.id) ?? []).flatMap((task) =>
-      task.phase === 'running' && (isMeant || ids.some((id) => task.id.startsWith(id)))
-        ? [named({ service: service.name, task: task.id }, task.name, [`id ${task.id}`])]
+      task.phase === 'running' && (isMatch || ids.some((id) => task.id.startsWith(id)))
+        ? [toSearchItem({ service: service.name, task: task.id }, task.name, [`id ${task.id}`])]
         : [],
     )
   })
 }
 
-function offerOthers(
+function addExtraObjectEntries(
   { id, name: note }: Connection,
-  { secrets, configs, volumes }: OtherNames,
+  { secrets, configs, volumes }: ExtraObjectNames,
   words: readonly string[],
-  offer: Offer,
+  offer: AddEntry,
 ): void {
   for (const [group, names, to] of [
     ['Secrets', secrets, address.secret],
     ['Configs', configs, address.config],
     ['Volumes', volumes, address.volume],
   ] as const)
-    for (const { thing, distance } of nearest(
-      names.map((name) => named(name, name)),
+    for (const { item, distance } of findMatches(
+      names.map((name) => toSearchItem(name, name)),
       words,
     )) {
-      const deed = { kind: 'open', to: to(id, thing.of) } as const
-      offer({ id: `${group} ${thing.of}`, group, label: thing.of, note, status: null, deed }, distance)
+      const effect = { kind: 'open', to: to(id, item.value) } as const
+      offer({ id: `${group} ${item.value}`, group, label: item.value, note, status: null, effect }, distance)
     }
 }
 
 /** A query that matches an action. `rest` holds the remaining words, which name the target. */
-interface Meant {
+interface VerbMatch {
   readonly rest: readonly string[]
   readonly distance: number
 }
 
-const fillers: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'in', 'for'])
+const stopWords: ReadonlySet<string> = new Set(['the', 'a', 'of', 'to', 'on', 'in', 'for'])
 
 /**
  * Returns null unless the first or last word is a prefix of the action's verb. Longer words may have a typo.
  * @param keywords space-separated synonyms
  */
-function meant(words: readonly string[], label: string, also = ''): Meant | null {
+function matchVerb(words: readonly string[], label: string, keywords = ''): VerbMatch | null {
   const own = label.toLowerCase().split(' ')
-  const synonyms = also.split(' ').filter(Boolean)
-  const far = (word: string): number => {
+  const synonyms = keywords.split(' ').filter(Boolean)
+  const distanceOf = (word: string): number => {
     if (own.some((each) => each.startsWith(word))) return 0
     if (synonyms.some((each) => each.startsWith(word))) return 1
     return word.length > 3 && [...own, ...synonyms].some((each) => isMistyped(word, each)) ? 2 : 9
   }
   const [first = '', ...rest] = words
-  const distance = first.length < 2 || fillers.has(first) ? 9 : far(first)
+  const distance = first.length < 2 || stopWords.has(first) ? 9 : distanceOf(first)
   if (distance < 9) {
-    const taken = rest.findIndex((word) => !fillers.has(word) && far(word) === 9)
+    const taken = rest.findIndex((word) => !stopWords.has(word) && distanceOf(word) === 9)
     const left = taken === -1 ? [] : rest.slice(taken)
-    return { rest: left.filter((word) => !fillers.has(word)), distance }
+    return { rest: left.filter((word) => !stopWords.has(word)), distance }
   }
   // The verb can also come last, as in `web restart`.
   const last = words.at(-1) ?? ''
@@ -303,19 +303,19 @@ function meant(words: readonly string[], label: string, also = ''): Meant | null
 }
 
 /** A verb that opens one of an object's pages. */
-interface Opener {
+interface PageVerb {
   readonly label: string
-  readonly also: string
+  readonly keywords: string
   readonly key?: string
-  readonly changes?: true
+  readonly needsWriteAccess?: true
   readonly stack?: (connectionId: string, stack: string) => string
   readonly service?: (connectionId: string, service: string) => string
   readonly node?: (connectionId: string, nodeId: string) => string
 }
-const openers: readonly Opener[] = [
+const pageVerbs: readonly PageVerb[] = [
   {
     label: 'Logs of',
-    also: 'log errors output',
+    keywords: 'log errors output',
     key: 'L',
     stack: address.stackLogs,
     service: (id, name) => address.service(id, name, 'logs'),
@@ -323,22 +323,22 @@ const openers: readonly Opener[] = [
   },
   {
     label: 'Metrics of',
-    also: 'figures charts cpu memory usage',
+    keywords: 'figures charts cpu memory usage',
     stack: address.stackMetrics,
     service: (id, name) => address.service(id, name, 'metrics'),
     node: (id, node) => address.node(id, node, 'metrics'),
   },
   {
     label: 'Edit',
-    also: 'change settings configure variable environment limit',
+    keywords: 'change settings configure variable environment limit',
     key: 'E',
-    changes: true,
+    needsWriteAccess: true,
     stack: address.editStack,
     service: address.editService,
   },
   {
     label: 'History of',
-    also: 'changes versions revisions',
+    keywords: 'changes versions revisions',
     stack: address.stackHistory,
     service: (id, name) => address.service(id, name, 'history'),
   },
@@ -347,143 +347,143 @@ const openers: readonly Opener[] = [
 /** Shortcuts that work on a service's page and table row. */
 const actionKeys: Readonly<Record<string, string>> = { Scale: 'S', Restart: 'R' }
 
-function offerActions(picture: PalettePicture, words: readonly string[], offerAt: Offer): void {
-  const { connection, services, nodes, info, problem } = picture
+function addActionEntries(state: PaletteClusterState, words: readonly string[], addEntry: AddEntry): void {
+  const { connection, services, nodes, info, problem } = state
   const { id: connectionId, name: note } = connection
-  const isFixed = connection.readOnly || problem !== null
-  const say = (label: string, deed: PaletteDeed, { rest, distance }: Meant, key?: string): void => {
+  const isReadOnly = connection.readOnly || problem !== null
+  const add = (label: string, effect: PaletteEffect, { rest, distance }: VerbMatch, key?: string): void => {
     // A verb with a target is unambiguous. A lone verb prefix ranks lower, because it may be the start of a name.
-    const isMeant = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
-    const entry = { id: `${label} ${connectionId}`, group: doing, label, note, status: null, deed }
-    offerAt(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isMeant ? 0 : 2))
+    const isMatch = rest.length > 0 || label.toLowerCase().startsWith(`${words[0] ?? ''} `)
+    const entry = { id: `${label} ${connectionId}`, group: actionsGroup, label, note, status: null, deed: effect }
+    addEntry(key === undefined ? entry : { ...entry, keys: [key] }, distance + (isMatch ? 0 : 2))
   }
-  for (const { label, also, key, changes, stack, service, node } of openers) {
-    const found = isFixed && changes === true ? null : meant(words, label, also)
+  for (const { label, keywords, key, needsWriteAccess, stack, service, node } of pageVerbs) {
+    const found = isReadOnly && needsWriteAccess === true ? null : matchVerb(words, label, keywords)
     if (found === null) continue
     const open = (name: string, to: string, own?: string): void =>
-      say(`${label} ${name}`, { kind: 'open', to }, found, own)
+      add(`${label} ${name}`, { kind: 'open', to }, found, own)
     const { rest } = found
     const all = [
-      ...(stack === undefined ? [] : nearest(stackNames(services), rest)).map(({ thing, distance }) => ({
+      ...(stack === undefined ? [] : findMatches(stackNames(services), rest)).map(({ item, distance }) => ({
         distance,
-        open: () => open(thing.label, stack?.(connectionId, thing.of) ?? ''),
+        open: () => open(item.label, stack?.(connectionId, item.value) ?? ''),
       })),
-      ...(service === undefined ? [] : nearest(serviceNames(services), rest)).map(({ thing, distance }) => ({
+      ...(service === undefined ? [] : findMatches(serviceNames(services), rest)).map(({ item, distance }) => ({
         distance,
-        open: () => open(thing.label, service?.(connectionId, thing.label) ?? '', key),
+        open: () => open(item.label, service?.(connectionId, item.label) ?? '', key),
       })),
-      ...(node === undefined ? [] : nearest(nodeNames(nodes), rest)).map(({ thing, distance }) => ({
+      ...(node === undefined ? [] : findMatches(nodeNames(nodes), rest)).map(({ item, distance }) => ({
         distance,
-        open: () => open(thing.label, node?.(connectionId, thing.of.id) ?? ''),
+        open: () => open(item.label, node?.(connectionId, item.value.id) ?? ''),
       })),
     ]
-    for (const each of all.filter(isByName).toSorted((a, b) => a.distance - b.distance)) each.open()
+    for (const each of all.filter(isNameMatch).toSorted((a, b) => a.distance - b.distance)) each.open()
   }
-  if (isFixed) return
+  if (isReadOnly) return
   const managers = nodes.filter(({ role }) => role === 'manager').length
   for (const offer of offers) {
-    const found = meant(words, offer.label, offer.also)
+    const found = matchVerb(words, offer.label, offer.keywords)
     if (found === null) continue
     const last = found.rest.at(-1) ?? ''
     const number = found.rest.length > 1 && /^\d+$/.test(last) ? Number(last) : null
     const names = number === null ? found.rest : found.rest.slice(0, -1)
-    const around = { number, managers, connectedNode: info?.nodeId ?? null }
+    const context = { number, managers, connectedNode: info?.nodeId ?? null }
     const act = (name: string, action: ActionInput | null, key?: string): void => {
-      if (action !== null) say(`${offer.label}${name}…`, { kind: 'act', connectionId, action }, found, key)
+      if (action !== null) add(`${offer.label}${name}…`, { kind: 'act', connectionId, action }, found, key)
     }
     if (offer.on === 'cluster') {
-      if (names.length === 0) act('', offer.wish(null, around))
+      if (names.length === 0) act('', offer.toAction(null, context))
     } else if (offer.on === 'service') {
-      const fits = ({ of }: Named<Service>): boolean => offer.wish(of, around) !== null
-      for (const { thing } of nearest(serviceNames(services), names, fits).filter(isByName))
-        act(` ${thing.label}`, offer.wish(thing.of, around), actionKeys[offer.label])
+      const fits = ({ value }: SearchItem<Service>): boolean => offer.toAction(value, context) !== null
+      for (const { item } of findMatches(serviceNames(services), names, fits).filter(isNameMatch))
+        act(` ${item.label}`, offer.toAction(item.value, context), actionKeys[offer.label])
     } else {
-      const fits = ({ of }: Named<SwarmNode>): boolean => offer.wish(of, around) !== null
-      for (const { thing } of nearest(nodeNames(nodes), names, fits).filter(isByName))
-        act(` ${thing.label}`, offer.wish(thing.of, around))
+      const fits = ({ value }: SearchItem<SwarmNode>): boolean => offer.toAction(value, context) !== null
+      for (const { item } of findMatches(nodeNames(nodes), names, fits).filter(isNameMatch))
+        act(` ${item.label}`, offer.toAction(item.value, context))
     }
   }
-  const terminal = meant(words, 'Terminal', 'shell exec console')
+  const terminal = matchVerb(words, 'Terminal', 'shell exec console')
   if (terminal !== null) {
-    offerTerminals(picture, terminal.rest, (entry) =>
-      offerAt(entry, terminal.distance + (terminal.rest.length > 0 ? 0 : 2)),
+    addTerminalEntries(state, terminal.rest, (entry) =>
+      addEntry(entry, terminal.distance + (terminal.rest.length > 0 ? 0 : 2)),
     )
   }
 }
 
 /** Actions target only objects whose name matches, not those that match by label or image. */
-const isByName = ({ distance }: { readonly distance: number }): boolean => distance < 4
+const isNameMatch = ({ distance }: { readonly distance: number }): boolean => distance < 4
 
-function offerTerminals(
-  { connection, services, nodes, tasksByService }: PalettePicture,
+function addTerminalEntries(
+  { connection, services, nodes, tasksByService }: PaletteClusterState,
   words: readonly string[],
   offer: (entry: PaletteEntry) => void,
 ): void {
-  const say = (label: string, note: string, target: TerminalTarget): void =>
+  const add = (label: string, note: string, target: TerminalTarget): void =>
     offer({
       id: `terminal ${connection.id} ${target.id}`,
-      group: terminals,
+      group: terminalsGroup,
       label,
       note,
       status: null,
-      deed: { kind: 'terminal', connectionId: connection.id, target },
+      effect: { kind: 'terminal', connectionId: connection.id, target },
       keys: ['T'],
     })
   const isRunning = ({ phase }: { readonly phase: string }): boolean => phase === 'running'
-  for (const { thing } of nearest(nodeNames(nodes), words).filter(isByName))
-    say(`Terminal on ${thing.label}`, connection.name, { kind: 'node', id: thing.of.id })
-  const ofServices = nearest(
+  for (const { item } of findMatches(nodeNames(nodes), words).filter(isNameMatch))
+    add(`Terminal on ${item.label}`, connection.name, { kind: 'node', id: item.value.id })
+  const ofServices = findMatches(
     serviceNames(services),
     words.map((word) => word.replace(/\.\d*$/, '')),
-    ({ of }) => tasksByService.get(of.id)?.some(isRunning) === true,
+    ({ value }) => tasksByService.get(value.id)?.some(isRunning) === true,
   )
   const tasks = ofServices
-    .filter(isByName)
-    .flatMap(({ thing }) => (tasksByService.get(thing.of.id) ?? []).filter(isRunning))
-  for (const { thing } of nearest(
-    tasks.map((task) => named(task, task.name)),
+    .filter(isNameMatch)
+    .flatMap(({ item }) => (tasksByService.get(item.value.id) ?? []).filter(isRunning))
+  for (const { item } of findMatches(
+    tasks.map((task) => toSearchItem(task, task.name)),
     words,
   )) {
-    const node = nodes.find(({ id }) => id === thing.of.nodeId)?.hostname ?? ''
-    say(`Terminal in ${thing.label}`, `${node} · ${connection.name}`, { kind: 'task', id: thing.of.id })
+    const node = nodes.find(({ id }) => id === item.value.nodeId)?.hostname ?? ''
+    add(`Terminal in ${item.label}`, `${node} · ${connection.name}`, { kind: 'task', id: item.value.id })
   }
 }
 
-interface Fixed extends Findable {
+interface StaticEntry extends Searchable {
   readonly entry: PaletteEntry
 }
 
-const fixedEntry = (entry: Omit<PaletteEntry, 'status'>, also = ''): Fixed => ({
+const toStaticEntry = (entry: Omit<PaletteEntry, 'status'>, keywords = ''): StaticEntry => ({
   entry: { ...entry, status: null },
   name: entry.label.toLowerCase().replace(/…$/, ''),
-  others: also,
+  keywords,
 })
 
-const clusterEntry = ({ id, name, demo, address: at }: Connection): Fixed =>
-  fixedEntry({
+const clusterEntry = ({ id, name, demo, address: at }: Connection): StaticEntry =>
+  toStaticEntry({
     id: `cluster ${id}`,
     group: 'Clusters',
     label: name,
     note: demo ? 'Demo' : at,
-    deed: { kind: 'open', to: address.overview(id) },
+    effect: { kind: 'open', to: address.overview(id) },
   })
 
-function placeEntries({ id, name: note, readOnly }: Connection): readonly Fixed[] {
-  const place = (label: string, to: string, also = ''): Fixed =>
-    fixedEntry({ id: `place ${to}`, group: 'Pages', label, note, deed: { kind: 'open', to } }, also)
-  const creation = (label: string, to: string, also: string): Fixed =>
-    fixedEntry({ id: `create ${to}`, group: doing, label, note, deed: { kind: 'open', to } }, also)
+function pageEntries({ id, name: note, readOnly }: Connection): readonly StaticEntry[] {
+  const pageEntry = (label: string, to: string, keywords = ''): StaticEntry =>
+    toStaticEntry({ id: `place ${to}`, group: 'Pages', label, note, effect: { kind: 'open', to } }, keywords)
+  const creation = (label: string, to: string, keywords: string): StaticEntry =>
+    toStaticEntry({ id: `create ${to}`, group: actionsGroup, label, note, effect: { kind: 'open', to } }, keywords)
   return [
     ...(readOnly
       ? []
       : [
-          fixedEntry(
+          toStaticEntry(
             {
               id: `machines ${id}`,
-              group: doing,
+              group: actionsGroup,
               label: 'Add a node…',
               note,
-              deed: { kind: 'setUp', connectionId: id },
+              effect: { kind: 'setUp', connectionId: id },
             },
             'machines nodes join server worker manager scale out new',
           ),
@@ -493,28 +493,28 @@ function placeEntries({ id, name: note, readOnly }: Connection): readonly Fixed[
           creation('New volume', address.newVolume(id), 'create add nfs cifs share'),
         ]),
     ...pageButtons
-      .filter(({ reads }) => reads === true || !readOnly)
-      .map(({ label, also, page, press }) => {
+      .filter(({ allowedReadOnly }) => allowedReadOnly === true || !readOnly)
+      .map(({ label, keywords, page, buttonLabel }) => {
         const to = page(id)
-        const deed: PaletteDeed =
-          press === undefined ? { kind: 'open', to } : { kind: 'press', to, button: press }
-        return fixedEntry({ id: `button ${id} ${label}`, group: doing, label, note, deed }, also)
+        const effect: PaletteEffect =
+          buttonLabel === undefined ? { kind: 'open', to } : { kind: 'press', to, button: buttonLabel }
+        return toStaticEntry({ id: `button ${id} ${label}`, group: actionsGroup, label, note, effect }, keywords)
       }),
-    place('Overview', address.overview(id)),
-    place('Topology', address.topology(id)),
-    place('Nodes', address.nodes(id)),
-    place('Network test', address.networkTest(id), 'firewall ports reach packets'),
-    place('Services', address.services(id)),
-    place('Stacks', address.stacks(id)),
-    place('Apps', address.apps(id)),
-    place('Storage', address.storage(id), 'volumes nfs cifs'),
-    place('Secrets & configs', address.secrets(id), 'passwords'),
-    place('Networks', address.networks(id)),
-    place('Images', address.images(id), 'free space prune clean disk pull'),
-    place('Activity', address.activity(id), 'events audit history'),
-    place('Alerts', address.alerts(id)),
-    place('Automation', address.automation(id)),
-    place(
+    pageEntry('Overview', address.overview(id)),
+    pageEntry('Topology', address.topology(id)),
+    pageEntry('Nodes', address.nodes(id)),
+    pageEntry('Network test', address.networkTest(id), 'firewall ports reach packets'),
+    pageEntry('Services', address.services(id)),
+    pageEntry('Stacks', address.stacks(id)),
+    pageEntry('Apps', address.apps(id)),
+    pageEntry('Storage', address.storage(id), 'volumes nfs cifs'),
+    pageEntry('Secrets & configs', address.secrets(id), 'passwords'),
+    pageEntry('Networks', address.networks(id)),
+    pageEntry('Images', address.images(id), 'free space prune clean disk pull'),
+    pageEntry('Activity', address.activity(id), 'events audit history'),
+    pageEntry('Alerts', address.alerts(id)),
+    pageEntry('Automation', address.automation(id)),
+    pageEntry(
       'Cluster',
       address.cluster(id),
       'join token unlock key autolock back up backup restore certificate swarm',
@@ -525,15 +525,15 @@ function placeEntries({ id, name: note, readOnly }: Connection): readonly Fixed[
 const command = (
   label: string,
   note: string,
-  deed: PaletteDeed,
+  effect: PaletteEffect,
   keys?: readonly string[],
-  also = '',
-): Fixed =>
-  fixedEntry(
-    { id: label, group: 'Swarmdeck', label, note, deed, ...(keys === undefined ? {} : { keys }) },
-    also,
+  keywords = '',
+): StaticEntry =>
+  toStaticEntry(
+    { id: label, group: 'Swarmdeck', label, note, effect, ...(keys === undefined ? {} : { keys }) },
+    keywords,
   )
-const commands: readonly Fixed[] = [
+const commands: readonly StaticEntry[] = [
   command('Your clusters', 'Open', { kind: 'open', to: address.welcome }),
   command('Add a cluster by address…', '', { kind: 'command', command: 'add' }, undefined, 'connect ssh'),
   command('Set up a new swarm', '', { kind: 'setUp', connectionId: null }, undefined, 'create machines'),

@@ -6,7 +6,7 @@ import { address } from '../../api/addresses.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import classes from '../frame/Frame.module.css'
 
-export function BeyondStacks({ connection: { id, stacks = [] } }: { readonly connection: Connection }) {
+export function StackAccessDenied({ connection: { id, stacks = [] } }: { readonly connection: Connection }) {
   return (
     <div className={classes.centre}>
       <EmptyState

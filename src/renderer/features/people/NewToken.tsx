@@ -14,12 +14,12 @@ import { plainText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate, atFields } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
-import { aboutRole, aboutStackOperator, formatDay, roleNames } from './roleWords.ts'
+import { roleDescriptions, stackOperatorDescription, formatDay, roleNames } from './roleWords.ts'
 import classes from './People.module.css'
 
-const dayMs = 24 * 3_600_000
-const lasting = [7, 30, 90, 365]
-const inDays = (days: number): Date => new Date(Date.now() + days * dayMs)
+const DAY_MS = 24 * 3_600_000
+const EXPIRY_OPTIONS_DAYS = [7, 30, 90, 365]
+const inDays = (days: number): Date => new Date(Date.now() + days * DAY_MS)
 
 interface TokenValues {
   readonly name: string
@@ -55,15 +55,15 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
     quietIfEmpty: ['name'],
     toFieldErrors: atFields('name'),
   })
-  const chosen = form.values.role
-  const stacks = chosen === 'admin' ? [] : form.values.stacks
-  const known = useStackNames(form.values.clusters)
+  const selectedRole = form.values.role
+  const stacks = selectedRole === 'admin' ? [] : form.values.stacks
+  const stackNames = useStackNames(form.values.clusters)
   const add = useMutation({
     mutationFn: (draft: NonNullable<typeof form.data>) => client.people.add(draft),
     onSettled: () => cache.invalidateQueries({ queryKey: keys.people }),
   })
   if (add.data !== undefined)
-    return <FreshToken name={add.data.person.name} token={add.data.token} onClose={onClose} />
+    return <CreatedToken name={add.data.person.name} token={add.data.token} onClose={onClose} />
   return (
     <Panel title="New token">
       <form className={classes.form} onSubmit={form.onSubmit((draft) => add.mutateAsync(draft))}>
@@ -83,7 +83,7 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
             data={role.options.map((value) => ({ value, label: roleNames[value] }))}
           />
           <p className={classes.about}>
-            {chosen === 'operator' && stacks.length > 0 ? aboutStackOperator : aboutRole[chosen]}
+            {selectedRole === 'operator' && stacks.length > 0 ? stackOperatorDescription : roleDescriptions[selectedRole]}
           </p>
         </div>
         <MultiSelect
@@ -96,20 +96,20 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
         <TagsInput
           label="Only these stacks"
           description={
-            chosen === 'admin'
+            selectedRole === 'admin'
               ? 'Admins have access to all stacks.'
               : 'Leave empty to allow all stacks and the nodes. You can enter stacks that are not deployed yet.'
           }
-          data={known}
+          data={stackNames}
           {...form.field('stacks')}
           value={stacks}
           splitChars={[',', ' ']}
-          disabled={chosen === 'admin'}
+          disabled={selectedRole === 'admin'}
         />
         <Select
           label="Expires"
           data={[
-            ...lasting.map((each) => ({
+            ...EXPIRY_OPTIONS_DAYS.map((each) => ({
               value: String(each),
               label: `in ${each} d, ${formatDay(inDays(each))}`,
             })),
@@ -135,12 +135,12 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
 /** Suggests stacks from the given clusters, or from all if none are given. Skips disconnected clusters. */
 function useStackNames(clusters: readonly string[]): string[] {
   const client = useClient()
-  const asked = (useConnections().list ?? []).filter(
+  const connected = (useConnections().list ?? []).filter(
     ({ connection: { id }, glance }) =>
       glance.link.state === 'connected' && (clusters.length === 0 || clusters.includes(id)),
   )
   const lists = useQueries({
-    queries: asked.map(({ connection: { id: connectionId } }) => ({
+    queries: connected.map(({ connection: { id: connectionId } }) => ({
       queryKey: [...keys.connection(connectionId), 'stackNames'],
       queryFn: ({ signal }: { signal: AbortSignal }) => client.stacks.list({ connectionId }, { signal }),
     })),
@@ -148,13 +148,13 @@ function useStackNames(clusters: readonly string[]): string[] {
   return [...new Set(lists.flatMap(({ data = [] }) => data.map(({ name }) => name)))].sort()
 }
 
-interface FreshTokenProps {
+interface CreatedTokenProps {
   readonly name: string
   readonly token: string
   readonly onClose: () => void
 }
 
-function FreshToken({ name, token, onClose }: FreshTokenProps) {
+function CreatedToken({ name, token, onClose }: CreatedTokenProps) {
   const { origin, pathname, hostname } = location
   const isLocal = /^(?:localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
   return (

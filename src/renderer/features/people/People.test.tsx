@@ -2,11 +2,11 @@ import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
 import type { Person } from '../../../shared/model/person.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { NewToken } from './NewToken.tsx'
 import { PeoplePanel } from './PeoplePanel.tsx'
 
-const person = (part: Partial<Person>): Person => ({
+const person = (overrides: Partial<Person>): Person => ({
   id: 'p1',
   name: 'mia',
   role: 'operator',
@@ -19,13 +19,13 @@ const person = (part: Partial<Person>): Person => ({
   isYou: false,
   isStart: false,
   rules: [],
-  ...part,
+  ...overrides,
 })
 
 it('offers to revoke other people’s tokens and flags unused ones', async () => {
   const start = person({ id: 'start', name: 'ada', role: 'admin', isYou: true, isStart: true })
   const old = person({ id: 'p2', name: 'old-jenkins', createdAt: '2020-01-01T00:00:00.000Z' })
-  drawCluster(<PeoplePanel onNew={vi.fn()} />, { answers: { 'people.list': () => [start, person({}), old] } })
+  renderCluster(<PeoplePanel onNew={vi.fn()} />, { answers: { 'people.list': () => [start, person({}), old] } })
   const [, own, mia, jenkins] = await screen.findAllByRole('row')
   expect(own).toHaveTextContent('adaAdminall clusters and settings')
   expect(own === undefined ? [] : within(own).queryAllByRole('button')).toEqual([])
@@ -37,7 +37,7 @@ it('offers to revoke other people’s tokens and flags unused ones', async () =>
 
 it('shows a new token in place of the form', async () => {
   const add = vi.fn(() => ({ person: person({}), token: 'secret-once' }))
-  drawCluster(<NewToken onClose={vi.fn()} />, { answers: { 'people.add': add } })
+  renderCluster(<NewToken onClose={vi.fn()} />, { answers: { 'people.add': add } })
   const user = userEvent.setup()
   expect(await accessibilityFindings()).toEqual([])
   await user.type(screen.getByLabelText('Name'), 'mia{Enter}')
@@ -51,7 +51,7 @@ it('lists the rules that revoking a token disables', async () => {
     { id: 'r1', name: 'Nightly backup', connectionId: 'c1' },
     { id: 'r2', name: 'Update images', connectionId: 'c1' },
   ]
-  drawCluster(<PeoplePanel onNew={vi.fn()} />, {
+  renderCluster(<PeoplePanel onNew={vi.fn()} />, {
     answers: { 'people.list': () => [person({ rules })], 'actions.audit': () => [] },
   })
   await userEvent.click(await screen.findByRole('button', { name: 'Revoke the token of mia…' }))

@@ -17,13 +17,13 @@ import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
 import { useNow } from '../../ui/useNow.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { formatDay, roleNames } from './roleWords.ts'
 import classes from './People.module.css'
 
 export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
   const people = useQuery(peopleQuery(useClient()))
-  const blocked = useProgramBlock()
+  const blocked = useGlobalRoleBlock()
   return (
     <Panel
       title="People and tokens"
@@ -64,11 +64,11 @@ export function PeoplePanel({ onNew }: { readonly onNew: () => void }) {
 
 function PeopleTable({ people }: { readonly people: readonly Person[] }) {
   const now = useNow()
-  const isForgotten = ({ expiresAt, lastUsedAt, createdAt }: Person) =>
-    expiresAt === null && now - Date.parse(lastUsedAt ?? createdAt ?? '') > unusedMs
+  const isUnused = ({ expiresAt, lastUsedAt, createdAt }: Person) =>
+    expiresAt === null && now - Date.parse(lastUsedAt ?? createdAt ?? '') > UNUSED_AFTER_MS
   const revoke = (person: Person) =>
     openDialog(`Revoke the token of ${person.name}?`, ({ close }) => (
-      <Revoke person={person} onClose={close} />
+      <RevokeForm person={person} onClose={close} />
     ))
   return (
     <SimpleTable
@@ -76,7 +76,7 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
       rowId={(person) => person.id}
       muted
       className={classes.table}
-      rowProps={(person) => ({ 'data-warn': isForgotten(person) || undefined })}
+      rowProps={(person) => ({ 'data-warn': isUnused(person) || undefined })}
       columns={[
         {
           label: 'Name',
@@ -84,14 +84,14 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
           render: (person) => (
             <>
               {person.name}
-              {isForgotten(person) && (
+              {isUnused(person) && (
                 <span className={classes.warning}>Not used for over 90 d, and it never expires.</span>
               )}
             </>
           ),
         },
         { label: 'Role', render: (person) => roleNames[person.role] },
-        { label: 'Access', render: (person) => <Reach {...person} /> },
+        { label: 'Access', render: (person) => <AccessSummary {...person} /> },
         {
           label: 'Last used',
           render: (person) =>
@@ -136,18 +136,18 @@ function PeopleTable({ people }: { readonly people: readonly Person[] }) {
   )
 }
 
-const unusedMs = 90 * 24 * 3_600_000
+const UNUSED_AFTER_MS = 90 * 24 * 3_600_000
 
 /** For example `prod-eu, staging` or `shop, edge on prod-eu`. */
-function Reach({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
+function AccessSummary({ clusters, stacks, role }: Pick<Person, 'clusters' | 'stacks' | 'role'>): string {
   const { list } = useConnections()
-  const on = stacks === null ? '' : `${stacks.join(', ')} on `
-  if (clusters === null) return role === 'admin' ? 'all clusters and settings' : `${on}all clusters`
+  const stackPrefix = stacks === null ? '' : `${stacks.join(', ')} on `
+  if (clusters === null) return role === 'admin' ? 'all clusters and settings' : `${stackPrefix}all clusters`
   const names = (list ?? []).flatMap(({ connection: { id, name } }) => (clusters.includes(id) ? name : []))
-  return names.length === 0 ? 'only removed clusters' : on + names.join(', ')
+  return names.length === 0 ? 'only removed clusters' : stackPrefix + names.join(', ')
 }
 
-function Revoke({ person, onClose }: { readonly person: Person; readonly onClose: () => void }) {
+function RevokeForm({ person, onClose }: { readonly person: Person; readonly onClose: () => void }) {
   const client = useClient()
   const cache = useQueryClient()
   const revoke = useMutation({

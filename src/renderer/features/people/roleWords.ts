@@ -6,7 +6,7 @@ export const roleNames: Readonly<Record<Role, string>> = {
   admin: 'Admin',
 }
 
-export const aboutRole: Readonly<Record<Role, string>> = {
+export const roleDescriptions: Readonly<Record<Role, string>> = {
   viewer:
     'Can view pages, logs, metrics and service settings, including passwords in environment variables. Cannot make changes, open terminals, or see secrets or join tokens.',
   operator:
@@ -14,10 +14,10 @@ export const aboutRole: Readonly<Record<Role, string>> = {
   admin: 'Has full access. An admin of all clusters can also manage people and settings.',
 }
 
-export const aboutStackOperator =
+export const stackOperatorDescription =
   'Can deploy and change the selected stacks, and open terminals in their tasks. Stack files can still mount a node’s disks.'
 
-const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric' })
+const dayFormat = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric' })
 
 /** For example `23 Mar 2027`. */
-export const formatDay = (at: string | Date): string => day.format(new Date(at))
+export const formatDay = (at: string | Date): string => dayFormat.format(new Date(at))

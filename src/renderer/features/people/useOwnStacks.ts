@@ -1,17 +1,17 @@
 // The stacks that the current token is limited to, and the pages that such a token can open.
 import { matchPath } from 'react-router'
 import type { Connection } from '../../../shared/model/connection.ts'
-import { beyondStacks } from '../../../shared/access/stackParts.ts'
+import { allStacksRequiredMessage } from '../../../shared/access/stackParts.ts'
 import { useConnections } from '../../api/cluster.ts'
 
 /** Null means all stacks. A token has the same stacks in each of its clusters. */
-export const useOwnStacks = (): readonly string[] | null =>
+export const useStackScope = (): readonly string[] | null =>
   useConnections().list?.[0]?.connection.stacks ?? null
 
 /** Why cluster-wide controls are disabled for this token, or null if they are not. */
-export const useStacksBlock = (): string | null => (useOwnStacks() === null ? null : beyondStacks)
+export const useStacksBlock = (): string | null => (useStackScope() === null ? null : allStacksRequiredMessage)
 
-const open = [
+const allowedRoutes = [
   '',
   'overview',
   'services/*',
@@ -24,10 +24,10 @@ const open = [
   'alerts',
   'automation',
 ]
-const closedAmongThem = /^\/c\/[^/]+\/(?:services\/new$|storage\/(?:\+|%2B))/i
+const deniedSubroutes = /^\/c\/[^/]+\/(?:services\/new$|storage\/(?:\+|%2B))/i
 
 /** Stack-scoped tokens can open only the cluster pages in `allowedRoutes`. */
-export const mayOpen = ({ stacks }: Pick<Connection, 'stacks'>, page: string): boolean =>
+export const canOpenPage = ({ stacks }: Pick<Connection, 'stacks'>, page: string): boolean =>
   stacks === undefined ||
-  (!closedAmongThem.test(page) &&
-    open.some((each) => matchPath(`/c/:id/${each}`, page.replace(/\?.*/, '')) !== null))
+  (!deniedSubroutes.test(page) &&
+    allowedRoutes.some((each) => matchPath(`/c/:id/${each}`, page.replace(/\?.*/, '')) !== null))

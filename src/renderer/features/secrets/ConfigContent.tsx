@@ -11,7 +11,7 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { formatBytes } from '../../ui/format.ts'
-import { bytesOf, saveFile } from '../../ui/saveFile.ts'
+import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
 import classes from './Secrets.module.css'
 
 export interface ConfigContentProps {
@@ -20,8 +20,8 @@ export interface ConfigContentProps {
 }
 
 export function ConfigContent({ connectionId, config }: ConfigContentProps) {
-  const read = useQuery(configQuery(useClient(), connectionId, config.id))
-  const view = useMemo(() => (read.data === undefined ? null : configView(read.data.base64)), [read.data])
+  const query = useQuery(configQuery(useClient(), connectionId, config.id))
+  const view = useMemo(() => (query.data === undefined ? null : configView(query.data.base64)), [query.data])
   return (
     <Panel
       title="Content"
@@ -46,14 +46,14 @@ export function ConfigContent({ connectionId, config }: ConfigContentProps) {
         )
       }
     >
-      {read.error !== null && (
+      {query.error !== null && (
         <ErrorNotice
-          error={errorData(read.error)}
+          error={errorData(query.error)}
           title={`The content of ${config.name} could not be read.`}
-          onRetry={() => void read.refetch()}
+          onRetry={() => void query.refetch()}
         />
       )}
-      {read.isPending && <LoadingRows label="Loading" rows={4} />}
+      {query.isPending && <LoadingRows label="Loading" rows={4} />}
       {view !== null && (
         <pre className={classes.content} tabIndex={0} role="region" aria-label={`Content of ${config.name}`}>
           {view.shown}
@@ -73,18 +73,18 @@ export interface ConfigView {
   readonly rest: number
 }
 
-const mostHex = 4096
-const mostText = 200_000
+const MAX_HEX_BYTES = 4096
+const MAX_TEXT_CHARS = 200_000
 
-export const configView = (base64: string): ConfigView => contentView(bytesOf(base64))
+export const configView = (base64: string): ConfigView => contentView(decodeBase64(base64))
 
 export function contentView(bytes: Uint8Array<ArrayBuffer>): ConfigView {
   const text = asText(bytes)
   if (text !== null) {
-    const shown = text.slice(0, mostText)
+    const shown = text.slice(0, MAX_TEXT_CHARS)
     return { bytes, isText: true, shown, rest: text.length - shown.length }
   }
-  const part = bytes.subarray(0, mostHex)
+  const part = bytes.subarray(0, MAX_HEX_BYTES)
   return { bytes, isText: false, shown: hexDump(part), rest: bytes.length - part.length }
 }
 
@@ -100,11 +100,11 @@ function asText(bytes: Uint8Array): string | null {
 
 function hexDump(bytes: Uint8Array): string {
   const lines: string[] = []
-  for (let at = 0; at < bytes.length; at += 16) {
-    const row = [...bytes.subarray(at, at + 16)]
+  for (let offset = 0; offset < bytes.length; offset += 16) {
+    const row = [...bytes.subarray(offset, offset + 16)]
     const hex = row.map((byte) => byte.toString(16).padStart(2, '0')).join(' ')
-    const letters = row.map((byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '.')).join('')
-    lines.push(`${at.toString(16).padStart(8, '0')}  ${hex.padEnd(47)}  ${letters}`)
+    const ascii = row.map((byte) => (byte >= 32 && byte < 127 ? String.fromCharCode(byte) : '.')).join('')
+    lines.push(`${offset.toString(16).padStart(8, '0')}  ${hex.padEnd(47)}  ${ascii}`)
   }
   return lines.join('\n')
 }

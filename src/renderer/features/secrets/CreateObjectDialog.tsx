@@ -9,7 +9,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { labelErrors, labelsOf } from '../nodes/labelPairs.ts'
 import { ValueField } from './ValueField.tsx'
-import { emptyValue, readValue } from './valueForm.ts'
+import { emptyValue, parseValue } from './valueForm.ts'
 import classes from './Secrets.module.css'
 
 export interface CreateObjectDialogProps {
@@ -28,28 +28,28 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
   const form = useFormState({
     initial: { ...emptyValue, name: props.name ?? '', pairs: noLabels, template: false },
     validate: ({ name, pairs, template, ...value }) => {
-      const given = readValue(kind, value)
-      const content = 'data' in given && {
-        data: given.data,
-        ...(given.driver !== undefined && { driver: given.driver }),
+      const parsed = parseValue(kind, value)
+      const content = 'data' in parsed && {
+        data: parsed.data,
+        ...(parsed.driver !== undefined && { driver: parsed.driver }),
       }
       return validateAction({ kind: `${kind}.create`, name, labels: labelsOf(pairs), template, ...content })
     },
   })
   const { name, pairs, source } = form.values
-  const given = readValue(kind, form.values)
+  const parsed = parseValue(kind, form.values)
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in given && given.keptAs }}
+      masked={{ data: 'data' in parsed && parsed.keptAs }}
       onClose={control.close}
       onAccepted={() => {
         control.close()
         onCreated?.()
       }}
       confirm={`Create ${kind}`}
-      isReady={'data' in given && Object.keys(labelErrors(pairs)).length === 0}
+      isReady={'data' in parsed && Object.keys(labelErrors(pairs)).length === 0}
     >
       {({ refusal }) => (
         <>
@@ -72,8 +72,8 @@ export function CreateObjectDialog(props: CreateObjectDialogProps) {
           <ValueField
             kind={kind}
             form={form.values}
-            read={given}
-            mayHaveDriver={kind === 'secret'}
+            parsed={parsed}
+            allowDriver={kind === 'secret'}
             onChange={form.set}
           />
           <div>

@@ -8,7 +8,7 @@ import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { CommandLine } from '../../ui/CommandLine.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailBody, DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -17,12 +17,12 @@ import { Panel } from '../../ui/Panel.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { labelErrors, labelsOf, sameLabels } from '../nodes/labelPairs.ts'
 import { useLabelEdit } from '../nodes/useLabelEdit.ts'
@@ -31,14 +31,14 @@ import classes from './Secrets.module.css'
 import { addressOf } from './objectColumns.tsx'
 import {
   isUsed,
-  rotationUnfit,
+  getRotateDisabledReason,
   servicesOf,
   type ObjectRow,
-  modeWord,
+  formatFileMode,
   objectRows,
-  removalOf,
-  removalUnfit,
-  versionWord,
+  toRemoveAction,
+  getRemoveDisabledReason,
+  formatVersion,
 } from './objectWords.ts'
 import { openRotate } from './openDialogs.tsx'
 import { useObjects } from './useObjects.ts'
@@ -54,7 +54,7 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
     () => objectRows(objects ?? []).find(({ object }) => object.kind === kind && object.name === name),
     [objects, kind, name],
   )
-  if (row !== undefined) return <Found key={row.object.id} connectionId={connection.id} row={row} />
+  if (row !== undefined) return <ObjectDetail key={row.object.id} connectionId={connection.id} row={row} />
   if (objects === null) {
     return <DetailPage loading={`Loading ${name}`} error={error} errorTitle={`${name} could not be read.`} />
   }
@@ -69,22 +69,22 @@ function ObjectPage({ kind }: { readonly kind: ObjectKind }) {
   )
 }
 
-function Found({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
+function ObjectDetail({ connectionId, row }: { readonly connectionId: string; readonly row: ObjectRow }) {
   const { object, versions } = row
   const blocked = useBlocked()
   const used = isUsed(object)
-  const which = versionWord(row)
+  const versionLabel = formatVersion(row)
   return (
     <DetailPage
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Secrets & configs', to: address.secrets(connectionId) }}
           title={object.name}
           pill={<Pill status={used ? 'ok' : 'idle'}>{used ? 'In use' : 'Unused'}</Pill>}
-          note={[object.kind, which].filter(Boolean).join(', ')}
+          note={[object.kind, versionLabel].filter(Boolean).join(', ')}
           actions={
             <>
-              <DisabledReason reason={blocked ?? rotationUnfit(object)}>
+              <DisabledReason reason={blocked ?? getRotateDisabledReason(object)}>
                 <Button
                   variant="default"
                   leftSection={<IconRotate2 size={15} stroke={1.6} aria-hidden />}
@@ -94,10 +94,10 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
                 </Button>
               </DisabledReason>
               <ActionButton
-                action={removalOf([object]) ?? []}
+                action={toRemoveAction([object]) ?? []}
                 icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
                 color="red"
-                unfit={removalUnfit([object])}
+                disabledReason={getRemoveDisabledReason([object])}
               >
                 Remove…
               </ActionButton>
@@ -128,7 +128,7 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
         ]}
       />
       <DetailBody>
-        <Users connectionId={connectionId} row={row} />
+        <UsedBy connectionId={connectionId} row={row} />
         {versions.length > 1 && <ObjectVersions connectionId={connectionId} row={row} />}
         {object.kind === 'config' && <ConfigContent connectionId={connectionId} config={object} />}
         <ObjectLabels object={object} />
@@ -138,12 +138,12 @@ function Found({ connectionId, row }: { readonly connectionId: string; readonly 
   )
 }
 
-interface PartProps {
+interface SectionProps {
   readonly connectionId: string
   readonly row: ObjectRow
 }
 
-function Users({ connectionId, row: { object } }: PartProps) {
+function UsedBy({ connectionId, row: { object } }: SectionProps) {
   return (
     <Panel title="Used by" count={object.users.length} flush>
       <SimpleTable
@@ -163,7 +163,7 @@ function Users({ connectionId, row: { object } }: PartProps) {
             mono: true,
             render: (user) => (user.mode === null ? '' : `${user.uid || 0}:${user.gid || 0}`),
           },
-          { label: 'Mode', mono: true, render: (user) => modeWord(user.mode) },
+          { label: 'Mode', mono: true, render: (user) => formatFileMode(user.mode) },
         ]}
       />
     </Panel>
@@ -173,14 +173,14 @@ function Users({ connectionId, row: { object } }: PartProps) {
 // Labels are the only editable part of a secret or config.
 
 function ObjectLabels({ object }: { readonly object: SwarmObject }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const { pairs, from, edited, change, discard } = useLabelEdit(object.labels)
   const errors = labelErrors(pairs)
   const labels = labelsOf(pairs)
   const isSame = sameLabels(labels, from)
-  const isWrong = Object.keys(errors).length > 0
-  const unfit = isWrong ? 'Fix the invalid labels first' : isSame ? 'No changes to save' : null
+  const hasErrors = Object.keys(errors).length > 0
+  const disabledReason = hasErrors ? 'Fix the invalid labels first' : isSame ? 'No changes to save' : null
   const save = () => {
     act(
       object.kind === 'secret'
@@ -198,7 +198,7 @@ function ObjectLabels({ object }: { readonly object: SwarmObject }) {
         disabled={blocked !== null}
       />
       <div className={classes.buttons}>
-        <DisabledReason reason={blocked ?? unfit}>
+        <DisabledReason reason={blocked ?? disabledReason}>
           <Button variant="default" onClick={save}>
             Save labels…
           </Button>
@@ -228,7 +228,7 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
     <Panel title="Versions" count={versions.length} flush>
       {used.length > 1 && (
         <p className={classes.split}>
-          <StatusWord status="warn">Services use {used.length} different versions.</StatusWord> A rotation was
+          <StatusLabel status="warn">Services use {used.length} different versions.</StatusLabel> A rotation was
           interrupted, or someone changed a service. Unless this is intentional, move all services to one
           version.
         </p>
@@ -254,7 +254,7 @@ export function ObjectVersions({ connectionId, row: { object, versions } }: Obje
             align: 'right',
             render: (each) =>
               used.some((other) => other !== each) && (
-                <DisabledReason reason={blocked ?? rotationUnfit(each)}>
+                <DisabledReason reason={blocked ?? getRotateDisabledReason(each)}>
                   <Button
                     size="xs"
                     variant="default"

@@ -10,7 +10,7 @@ import type { Facet } from '../../ui/table/column.ts'
 import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { addressOf, objectColumns } from './objectColumns.tsx'
-import { isUsed, objectRows, removalOf, removalUnfit, type ObjectRow } from './objectWords.ts'
+import { isUsed, objectRows, toRemoveAction, getRemoveDisabledReason, type ObjectRow } from './objectWords.ts'
 import { openCreate } from './openDialogs.tsx'
 import { useObjects } from './useObjects.ts'
 
@@ -35,13 +35,13 @@ const facets: readonly Facet<ObjectRow>[] = [
 ]
 const bulk = (rows: readonly ObjectRow[]) => {
   const objects = rows.map(({ object }) => object)
-  const removal = removalOf(objects)
+  const removal = toRemoveAction(objects)
   return (
     <ActionButton
       action={removal ?? []}
       icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
       color="red"
-      unfit={removalUnfit(objects)}
+      disabledReason={getRemoveDisabledReason(objects)}
     >
       Remove
     </ActionButton>

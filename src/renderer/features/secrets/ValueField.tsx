@@ -13,12 +13,12 @@ import {
 import { useState } from 'react'
 import type { ObjectKind, SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { formatBytes } from '../../ui/format.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import {
-  mostKib,
+  SIZE_LIMIT_KIB,
   readFileValue,
-  withoutLineEnd,
-  type ReadValue,
+  trimTrailingNewline,
+  type ParsedValue,
   type ValueForm,
   type ValueSource,
 } from './valueForm.ts'
@@ -27,15 +27,15 @@ import classes from './Secrets.module.css'
 export interface ValueFieldProps {
   readonly kind: ObjectKind
   readonly form: ValueForm
-  readonly read: ReadValue
-  readonly onChange: (part: Partial<ValueForm>) => void
+  readonly parsed: ParsedValue
+  readonly onChange: (patch: Partial<ValueForm>) => void
   /** Versions to choose from instead of a new value. */
   readonly versions?: readonly SwarmObject[]
   /** Offers a secret driver plugin as a source. Applies only to new secrets. */
-  readonly mayHaveDriver?: boolean
+  readonly allowDriver?: boolean
 }
 
-const words: Readonly<Record<ValueSource, string>> = {
+const sourceLabels: Readonly<Record<ValueSource, string>> = {
   text: 'Text',
   file: 'File',
   generated: 'Random',
@@ -51,32 +51,32 @@ const alphabets = [
 export function ValueField({
   kind,
   form,
-  read,
+  parsed,
   onChange,
   versions = [],
-  mayHaveDriver = false,
+  allowDriver = false,
 }: ValueFieldProps) {
   const [isShown, setShown] = useState(false)
-  const [unread, setUnread] = useState<string | null>(null)
+  const [fileError, setFileError] = useState<string | null>(null)
   const sources: readonly ValueSource[] = [
     'text',
     'file',
     ...(kind === 'secret' ? (['generated'] as const) : []),
-    ...(mayHaveDriver ? (['driver'] as const) : []),
+    ...(allowDriver ? (['driver'] as const) : []),
     ...(versions.length > 0 ? (['version'] as const) : []),
   ]
-  const error = 'error' in read && !read.isEmpty ? read.error : undefined
-  const limit = `Must be under ${mostKib[kind]} KiB${kind === 'config' ? ' (500 KiB before Docker Engine 23)' : ''}.`
-  const trimmed = kind === 'secret' ? withoutLineEnd(form) : null
+  const error = 'error' in parsed && !parsed.isEmpty ? parsed.error : undefined
+  const limit = `Must be under ${SIZE_LIMIT_KIB[kind]} KiB${kind === 'config' ? ' (500 KiB before Docker Engine 23)' : ''}.`
+  const trimmed = kind === 'secret' ? trimTrailingNewline(form) : null
   const choose = (file: File | null) => {
-    setUnread(null)
+    setFileError(null)
     if (file === null) return onChange({ file: null })
     // Do not read a file that is far over the limit.
-    if (file.size > mostKib[kind] * 1024 * 4)
+    if (file.size > SIZE_LIMIT_KIB[kind] * 1024 * 4)
       return onChange({ file: { name: file.name, bytes: file.size, base64: '' } })
     readFileValue(file).then(
       (chosen) => onChange({ file: chosen }),
-      () => setUnread(`${file.name} could not be read.`),
+      () => setFileError(`${file.name} could not be read.`),
     )
   }
   return (
@@ -87,7 +87,7 @@ export function ValueField({
           aria-label="Value source"
           value={form.source}
           onChange={(value) => onChange({ source: sources.find((each) => each === value) ?? 'text' })}
-          data={sources.map((value) => ({ value, label: words[value] }))}
+          data={sources.map((value) => ({ value, label: sourceLabels[value] }))}
         />
       </Input.Wrapper>
       {form.source === 'text' && (
@@ -121,14 +121,14 @@ export function ValueField({
           description={form.file === null ? limit : `${form.file.name}, ${formatBytes(form.file.bytes)}.`}
           placeholder="Choose a file…"
           onChange={choose}
-          error={unread ?? error}
+          error={fileError ?? error}
           clearable
           clearButtonProps={{ 'aria-label': 'Clear file' }}
         />
       )}
       {trimmed !== null && (
         <p className={classes.lineEnd} role="status">
-          <StatusWord status="warn">The value ends with a line break.</StatusWord>
+          <StatusLabel status="warn">The value ends with a line break.</StatusLabel>
           <span>Most programs treat it as part of the password.</span>
           <Button size="compact-xs" variant="default" onClick={() => onChange(trimmed)}>
             Remove the line break

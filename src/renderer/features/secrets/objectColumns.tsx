@@ -7,7 +7,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
-import { isUsed, servicesOf, versionWord, type ObjectRow } from './objectWords.ts'
+import { isUsed, servicesOf, formatVersion, type ObjectRow } from './objectWords.ts'
 import classes from './Secrets.module.css'
 
 export const addressOf = (connectionId: string, { kind, name }: SwarmObject): string =>
@@ -22,7 +22,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       characters: ({ object }) => object.name.length,
       hideable: false,
       sortBy: ({ object }) => `${object.base} ${String(1_000_000 - object.version)}`,
-      text: ({ object }) => `${object.id} ${labelWords(object).join(' ')}`,
+      text: ({ object }) => `${object.id} ${formatLabels(object).join(' ')}`,
       cell: ({ object }) => (
         <RowLink to={addressOf(connectionId, object)} title={object.id}>
           {object.base}
@@ -75,7 +75,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       width: 116,
       priority: 1,
       sortBy: (row) => row.versions.length,
-      cell: (row) => versionWord(row) ?? <Dash label="the only version" />,
+      cell: (row) => formatVersion(row) ?? <Dash label="the only version" />,
     },
     {
       id: 'size',
@@ -102,7 +102,7 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
       width: 180,
       priority: 5,
       hidden: true,
-      cell: ({ object }) => labelWords(object).join(', ') || <Dash label="no labels" />,
+      cell: ({ object }) => formatLabels(object).join(', ') || <Dash label="no labels" />,
     },
     {
       id: 'stack',
@@ -133,5 +133,5 @@ export function objectColumns(connectionId: string): readonly Column<ObjectRow>[
   ]
 }
 
-export const labelWords = ({ labels }: SwarmObject): readonly string[] =>
+export const formatLabels = ({ labels }: SwarmObject): readonly string[] =>
   Object.entries(labels).map(([key, value]) => (value === '' ? key : `${key}=${value}`))

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../shared/swarm/objectVersion.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { ObjectVersions } from './ObjectPage.tsx'
@@ -37,20 +37,20 @@ const versions = (...all: readonly SwarmObject[]) => {
   const [object = secret('db')] = all
   return <ObjectVersions connectionId="c1" row={{ object, versions: all }} />
 }
-const answers: Answers = {
+const responses: FakeHandlers = {
   'actions.preview': () => preview({ title: 'Move every service to db_v2?', confirm: 'Go on' }),
   'actions.run': () => operation(),
 }
 
 describe('versions', () => {
   it('warn if services use different versions, and offer to move them to one version', async () => {
-    const drawn = drawCluster(versions(secret('db_v2', 'web'), secret('db', 'api')), { answers })
+    const view = renderCluster(versions(secret('db_v2', 'web'), secret('db', 'api')), { answers: responses })
     expect(screen.getByText('Services use 2 different versions.')).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Move every service to db_v2…' }))
     await userEvent.click(await screen.findByRole('button', { name: 'Go on' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         {
           connectionId: 'c1',
           action: {
@@ -65,7 +65,7 @@ describe('versions', () => {
   })
 
   it('offer only older versions if every service uses the newest', () => {
-    drawCluster(versions(secret('db_v2', 'web'), secret('db')), { answers })
+    renderCluster(versions(secret('db_v2', 'web'), secret('db')), { answers: responses })
     expect(screen.queryByText(/different versions/)).toBeNull()
     expect(screen.getAllByRole('button').map((each) => each.getAttribute('aria-label'))).toEqual([
       'Move every service to db…',
@@ -75,20 +75,20 @@ describe('versions', () => {
 
 describe('a new secret', () => {
   const open = async () => {
-    const drawn = drawCluster(versions(secret('db')), { answers })
+    const view = renderCluster(versions(secret('db')), { answers: responses })
     openCreate('c1', 'secret')
     const dialog = within(await screen.findByRole('dialog'))
     await userEvent.type(dialog.getByRole('textbox', { name: 'Name' }), 'fresh')
-    return { drawn, dialog }
+    return { drawn: view, dialog }
   }
 
   it('can be stored by a plugin, in which case no value is sent', async () => {
-    const { drawn, dialog } = await open()
+    const { drawn: view, dialog } = await open()
     await userEvent.click(dialog.getByRole('radio', { name: 'Plugin' }))
     await userEvent.type(dialog.getByRole('textbox', { name: 'Secret driver' }), 'vault:latest')
     await userEvent.click(await dialog.findByRole('button', { name: 'Go on' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toMatchObject([
+      expect(view.inputsOf('actions.run')).toMatchObject([
         {
           action: { kind: 'secret.create', name: 'fresh', data: { from: 'hidden' }, driver: 'vault:latest' },
         },
@@ -97,10 +97,10 @@ describe('a new secret', () => {
   })
 
   it('does not leave its value in the page’s cache', async () => {
-    const { drawn, dialog } = await open()
+    const { drawn: view, dialog } = await open()
     await userEvent.type(dialog.getByRole('textbox', { name: 'Value' }), 'correct-horse')
     await userEvent.click(await dialog.findByRole('button', { name: 'Go on' }))
-    await waitFor(() => expect(drawn.inputsOf('actions.run')).toHaveLength(1))
-    expect(drawn.kept()).not.toContain('correct-horse')
+    await waitFor(() => expect(view.inputsOf('actions.run')).toHaveLength(1))
+    expect(view.dumpCache()).not.toContain('correct-horse')
   })
 })

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import type { SwarmObject } from '../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../shared/swarm/objectVersion.ts'
 import { configView } from './ConfigContent.tsx'
-import { objectRows, removalUnfit, versionWord } from './objectWords.ts'
-import { emptyValue, readValue, withoutLineEnd } from './valueForm.ts'
+import { objectRows, getRemoveDisabledReason, formatVersion } from './objectWords.ts'
+import { emptyValue, parseValue, trimTrailingNewline } from './valueForm.ts'
 
-const object = (name: string, more: Partial<SwarmObject> = {}): SwarmObject => ({
+const object = (name: string, overrides: Partial<SwarmObject> = {}): SwarmObject => ({
   kind: 'secret',
   id: name,
   name,
@@ -19,50 +19,50 @@ const object = (name: string, more: Partial<SwarmObject> = {}): SwarmObject => (
   rollbacks: [],
   createdAt: '',
   updatedAt: '',
-  ...more,
+  ...overrides,
 })
 
 describe('the value field', () => {
   it('is masked for caching unless it contains nothing secret', () => {
-    const typed = readValue('secret', { ...emptyValue, text: 'hush' })
+    const typed = parseValue('secret', { ...emptyValue, text: 'hush' })
     expect(typed).toEqual({ data: { from: 'text', text: 'hush' }, keptAs: { from: 'hidden' } })
-    const made = readValue('secret', { ...emptyValue, source: 'generated', length: 40 })
-    expect(made).toMatchObject({ keptAs: { from: 'generated', length: 40 } })
+    const generated = parseValue('secret', { ...emptyValue, source: 'generated', length: 40 })
+    expect(generated).toMatchObject({ keptAs: { from: 'generated', length: 40 } })
   })
 
   it('trims a trailing line break only from a single-line value', () => {
-    const of = (text: string) => withoutLineEnd({ ...emptyValue, text })
-    expect(['hush\n', 'hush\r\n'].map(of)).toEqual([{ text: 'hush' }, { text: 'hush' }])
-    expect(['hush', 'hush ', '-----BEGIN\nkey\n', '\n'].map(of)).toEqual([null, null, null, null])
+    const trim = (text: string) => trimTrailingNewline({ ...emptyValue, text })
+    expect(['hush\n', 'hush\r\n'].map(trim)).toEqual([{ text: 'hush' }, { text: 'hush' }])
+    expect(['hush', 'hush ', '-----BEGIN\nkey\n', '\n'].map(trim)).toEqual([null, null, null, null])
     const file = { name: 'pw.txt', bytes: 5, base64: btoa('hush\n') }
-    expect(withoutLineEnd({ ...emptyValue, source: 'file', file })?.file?.base64).toBe(btoa('hush'))
+    expect(trimTrailingNewline({ ...emptyValue, source: 'file', file })?.file?.base64).toBe(btoa('hush'))
   })
 
   it('shows no error while empty, and an error if the value is too large', () => {
-    expect(readValue('secret', emptyValue)).toMatchObject({ isEmpty: true })
-    const much = readValue('secret', { ...emptyValue, text: 'ü'.repeat(256 * 1024) })
-    expect(much).toEqual({
+    expect(parseValue('secret', emptyValue)).toMatchObject({ isEmpty: true })
+    const tooLarge = parseValue('secret', { ...emptyValue, text: 'ü'.repeat(256 * 1024) })
+    expect(tooLarge).toEqual({
       error: 'A secret must be smaller than 500 KiB. This one is 512 KiB.',
       isEmpty: false,
     })
     const file = { name: 'logo.png', bytes: 600 * 1024, base64: 'AA==' }
-    expect(readValue('config', { ...emptyValue, source: 'file', file })).toHaveProperty('data')
-    expect(readValue('secret', { ...emptyValue, source: 'file', file })).toHaveProperty('error')
+    expect(parseValue('config', { ...emptyValue, source: 'file', file })).toHaveProperty('data')
+    expect(parseValue('secret', { ...emptyValue, source: 'file', file })).toHaveProperty('error')
   })
 })
 
 describe('versions in the table', () => {
   it('are grouped by kind and base name, newest first', () => {
     const rows = objectRows([object('db'), object('db_v3'), object('db_v2', { kind: 'config' })])
-    expect(rows.map(versionWord)).toEqual(['older, 2 of 2', 'newest of 2', null])
+    expect(rows.map(formatVersion)).toEqual(['older, 2 of 2', 'newest of 2', null])
   })
 
   it('cannot be removed while in use, or if both secrets and configs are selected', () => {
     const file = { target: 'pw', uid: '', gid: '', mode: 292 }
     const user = { serviceId: '1', service: 'web', stack: null, ...file, paused: false }
-    expect(removalUnfit([object('db', { users: [user] })])).toBe('db is used by web')
-    expect(removalUnfit([object('db'), object('site', { kind: 'config' })])).toMatch(/not both/)
-    expect(removalUnfit([object('db')])).toBeNull()
+    expect(getRemoveDisabledReason([object('db', { users: [user] })])).toBe('db is used by web')
+    expect(getRemoveDisabledReason([object('db'), object('site', { kind: 'config' })])).toMatch(/not both/)
+    expect(getRemoveDisabledReason([object('db')])).toBeNull()
   })
 })
 

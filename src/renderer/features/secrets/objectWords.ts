@@ -24,10 +24,10 @@ export function objectRows(objects: readonly SwarmObject[]): readonly ObjectRow[
 }
 
 /** For example, `newest of 3` or `older, 2 of 3`. Null if there is only one version. */
-export function versionWord({ object, versions }: ObjectRow): string | null {
+export function formatVersion({ object, versions }: ObjectRow): string | null {
   if (versions.length < 2) return null
-  const at = versions.indexOf(object)
-  return at === 0 ? `newest of ${versions.length}` : `older, ${at + 1} of ${versions.length}`
+  const index = versions.indexOf(object)
+  return index === 0 ? `newest of ${versions.length}` : `older, ${index + 1} of ${versions.length}`
 }
 
 export const isUsed = ({ users }: SwarmObject): boolean => users.length > 0
@@ -37,10 +37,10 @@ export const servicesOf = ({ users }: SwarmObject): readonly string[] => [
 ]
 
 /** For example, `0444`. */
-export const modeWord = (mode: number | null): string =>
+export const formatFileMode = (mode: number | null): string =>
   mode === null ? '' : mode.toString(8).padStart(4, '0')
 
-export function removalOf(objects: readonly SwarmObject[]): ActionInput | null {
+export function toRemoveAction(objects: readonly SwarmObject[]): ActionInput | null {
   const names = objects.map(({ name }) => name)
   const kinds = new Set(objects.map(({ kind }) => kind))
   if (kinds.size !== 1) return null
@@ -49,11 +49,11 @@ export function removalOf(objects: readonly SwarmObject[]): ActionInput | null {
     : { kind: 'config.remove', configs: names }
 }
 
-export function removalUnfit(objects: readonly SwarmObject[]): string | null {
+export function getRemoveDisabledReason(objects: readonly SwarmObject[]): string | null {
   if (new Set(objects.map(({ kind }) => kind)).size > 1) return 'Select either secrets or configs, not both'
   const used = objects.find(isUsed)
   return used === undefined ? null : `${used.name} is used by ${servicesOf(used).join(', ')}`
 }
 
-export const rotationUnfit = ({ driver }: SwarmObject): string | null =>
+export const getRotateDisabledReason = ({ driver }: SwarmObject): string | null =>
   driver === null ? null : `Its value is stored by the plugin ${driver}`

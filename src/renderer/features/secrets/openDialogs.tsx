@@ -7,15 +7,15 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { CreateObjectDialog, type CreateObjectDialogProps } from './CreateObjectDialog.tsx'
 import { ValueField } from './ValueField.tsx'
-import { emptyValue, readValue, type ValueForm } from './valueForm.ts'
+import { emptyValue, parseValue, type ValueForm } from './valueForm.ts'
 
 export const openCreate = (
   connectionId: string,
   kind: ObjectKind,
-  wanted: Pick<CreateObjectDialogProps, 'name' | 'onCreated'> = {},
+  options: Pick<CreateObjectDialogProps, 'name' | 'onCreated'> = {},
 ): void =>
   openDialog(`Create ${kind}`, (control) => (
-    <CreateObjectDialog connectionId={connectionId} kind={kind} control={control} {...wanted} />
+    <CreateObjectDialog connectionId={connectionId} kind={kind} control={control} {...options} />
   ))
 
 export const openRotate = (
@@ -59,21 +59,21 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
   const form = useFormState({
     initial,
     validate: ({ keep, ...value }) => {
-      const given = readValue(kind, value)
+      const parsed = parseValue(kind, value)
       return validateAction({
         kind: `${kind}.rotate`,
         [kind]: name,
         keep: keep === '' ? null : Number(keep),
-        data: 'data' in given ? given.data : null,
+        data: 'data' in parsed ? parsed.data : null,
       })
     },
   })
-  const given = readValue(kind, form.values)
+  const parsed = parseValue(kind, form.values)
   return (
     <DraftActionForm
       connectionId={connectionId}
       action={form.data}
-      masked={{ data: 'data' in given && given.keptAs }}
+      masked={{ data: 'data' in parsed && parsed.keptAs }}
       onTitle={control.setTitle}
       onClose={control.close}
       confirm={`Rotate ${object.base}`}
@@ -82,7 +82,7 @@ function RotateDialog({ connectionId, object, versions, to, control }: RotateDia
       <ValueField
         kind={kind}
         form={form.values}
-        read={given}
+        parsed={parsed}
         versions={versions.length > 1 ? versions : []}
         onChange={form.set}
       />

@@ -28,33 +28,33 @@ export const emptyValue: ValueForm = {
 }
 
 /** Swarm's limits. A value must be strictly smaller. */
-export const mostKib: Readonly<Record<ObjectKind, number>> = { secret: 500, config: 1000 }
+export const SIZE_LIMIT_KIB: Readonly<Record<ObjectKind, number>> = { secret: 500, config: 1000 }
 
-export type ReadValue =
+export type ParsedValue =
   | { readonly data: ObjectData; readonly keptAs: ObjectData; readonly driver?: string }
   /** `isEmpty` means that nothing was entered yet, so the error should not be shown. */
   | { readonly error: string; readonly isEmpty: boolean }
 
 /** `keptAs` is `data` without the sensitive value, which makes it safe to cache with a preview request. */
-export function readValue(kind: ObjectKind, form: ValueForm): ReadValue {
-  const tooMuch = (bytes: number): ReadValue | null =>
-    bytes < mostKib[kind] * 1024
+export function parseValue(kind: ObjectKind, form: ValueForm): ParsedValue {
+  const checkSize = (bytes: number): ParsedValue | null =>
+    bytes < SIZE_LIMIT_KIB[kind] * 1024
       ? null
       : {
-          error: `A ${kind} must be smaller than ${mostKib[kind]} KiB. This one is ${Math.ceil(bytes / 1024)} KiB.`,
+          error: `A ${kind} must be smaller than ${SIZE_LIMIT_KIB[kind]} KiB. This one is ${Math.ceil(bytes / 1024)} KiB.`,
           isEmpty: false,
         }
   switch (form.source) {
     case 'text': {
       if (form.text === '') return { error: `Enter a value for the ${kind}.`, isEmpty: true }
-      const over = tooMuch(new TextEncoder().encode(form.text).length)
-      return over ?? { data: { from: 'text', text: form.text }, keptAs: { from: 'hidden' } }
+      const sizeError = checkSize(new TextEncoder().encode(form.text).length)
+      return sizeError ?? { data: { from: 'text', text: form.text }, keptAs: { from: 'hidden' } }
     }
     case 'file': {
       if (form.file === null) return { error: 'Choose a file.', isEmpty: true }
       if (form.file.bytes === 0) return { error: `${form.file.name} is empty.`, isEmpty: false }
-      const over = tooMuch(form.file.bytes)
-      return over ?? { data: { from: 'base64', text: form.file.base64 }, keptAs: { from: 'hidden' } }
+      const sizeError = checkSize(form.file.bytes)
+      return sizeError ?? { data: { from: 'base64', text: form.file.base64 }, keptAs: { from: 'hidden' } }
     }
     case 'generated': {
       const length = Number(form.length)
@@ -79,7 +79,7 @@ export function readValue(kind: ObjectKind, form: ValueForm): ReadValue {
 }
 
 /** Returns null if there is nothing to trim. Multiline values, such as keys, need their final line break. */
-export function withoutLineEnd({ source, text, file }: ValueForm): Partial<ValueForm> | null {
+export function trimTrailingNewline({ source, text, file }: ValueForm): Partial<ValueForm> | null {
   const single = /^[^\r\n]+(?=\r?\n$)/
   if (source === 'text') {
     const [line] = single.exec(text) ?? []
@@ -93,8 +93,8 @@ export function withoutLineEnd({ source, text, file }: ValueForm): Partial<Value
 export async function readFileValue(file: File): Promise<NonNullable<ValueForm['file']>> {
   const bytes = new Uint8Array(await file.arrayBuffer())
   let binary = ''
-  for (let at = 0; at < bytes.length; at += 32_768) {
-    binary += String.fromCharCode(...bytes.subarray(at, at + 32_768))
+  for (let offset = 0; offset < bytes.length; offset += 32_768) {
+    binary += String.fromCharCode(...bytes.subarray(offset, offset + 32_768))
   }
   return { name: file.name, bytes: bytes.length, base64: btoa(binary) }
 }

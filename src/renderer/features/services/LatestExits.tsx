@@ -15,9 +15,9 @@ import { formatSeconds } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import classes from './ServiceReason.module.css'
 
-const shown = 6
-const openAtFirst = 2
-const lastLines = 5
+const MAX_EXITS = 6
+const INITIALLY_OPEN_EXITS = 2
+const LOG_TAIL_LINES = 5
 
 export interface LatestExitsProps {
   readonly service: Service
@@ -29,11 +29,11 @@ export function LatestExits({ service, tasks }: LatestExitsProps) {
   const exits = tasks
     .filter(({ phase }) => phase === 'failed' || (phase === 'complete' && service.restart === 'any'))
     .toSorted((a, b) => b.since.localeCompare(a.since))
-    .slice(0, shown)
+    .slice(0, MAX_EXITS)
   return (
     <ul className={classes.exits} aria-label={`Latest exits of ${service.name}`}>
       {exits.map((task, index) => (
-        <Exit key={task.id} task={task} service={service} isOpenAtFirst={index < openAtFirst} />
+        <Exit key={task.id} task={task} service={service} defaultOpen={index < INITIALLY_OPEN_EXITS} />
       ))}
     </ul>
   )
@@ -42,15 +42,15 @@ export function LatestExits({ service, tasks }: LatestExitsProps) {
 interface ExitProps {
   readonly task: Task
   readonly service: Service
-  readonly isOpenAtFirst: boolean
+  readonly defaultOpen: boolean
 }
 
-function Exit({ task, service, isOpenAtFirst }: ExitProps) {
+function Exit({ task, service, defaultOpen }: ExitProps) {
   const { connection, nodesById } = useCluster()
-  const [isOpen, setOpen] = useState(isOpenAtFirst)
+  const [isOpen, setOpen] = useState(defaultOpen)
   // If the start was not observed, the duration also includes the restart delay and container startup.
-  const ran = Date.parse(task.since) - Date.parse(task.startedAt ?? task.createdAt)
-  const seconds = formatSeconds(Math.max(1, Math.round(ran / 1000)))
+  const runtimeMs = Date.parse(task.since) - Date.parse(task.startedAt ?? task.createdAt)
+  const seconds = formatSeconds(Math.max(1, Math.round(runtimeMs / 1000)))
   const Chevron = isOpen ? IconChevronDown : IconChevronRight
   return (
     <li>
@@ -68,7 +68,7 @@ function Exit({ task, service, isOpenAtFirst }: ExitProps) {
         <LastLines
           taskId={task.id}
           connectionId={connection.id}
-          logs={`${address.service(connection.id, service.name, 'logs')}?task=${encodeURIComponent(task.id)}`}
+          logsHref={`${address.service(connection.id, service.name, 'logs')}?task=${encodeURIComponent(task.id)}`}
         />
       )}
     </li>
@@ -78,10 +78,10 @@ function Exit({ task, service, isOpenAtFirst }: ExitProps) {
 interface LastLinesProps {
   readonly taskId: string
   readonly connectionId: string
-  readonly logs: string
+  readonly logsHref: string
 }
 
-function LastLines({ taskId, connectionId, logs }: LastLinesProps) {
+function LastLines({ taskId, connectionId, logsHref }: LastLinesProps) {
   const { client } = useApi()
   // The logs of a stopped task never change.
   const { data: lines, error } = useQuery({
@@ -89,12 +89,12 @@ function LastLines({ taskId, connectionId, logs }: LastLinesProps) {
     staleTime: Infinity,
     queryFn: async ({ signal }) => {
       const found: string[] = []
-      const query = { connectionId, target: { kind: 'task', id: taskId }, tail: lastLines } as const
+      const query = { connectionId, target: { kind: 'task', id: taskId }, tail: LOG_TAIL_LINES } as const
       for await (const item of client.logs.read(query, { signal })) {
         if (item.kind === 'lines') found.push(...item.lines.map(({ text }) => text))
         if (item.kind === 'note') found.push(item.text)
       }
-      return found.slice(-lastLines)
+      return found.slice(-LOG_TAIL_LINES)
     },
   })
   if (error !== null)
@@ -108,7 +108,7 @@ function LastLines({ taskId, connectionId, logs }: LastLinesProps) {
     )
   return (
     <p className={classes.lines}>
-      {lines.join('\n')} <Link to={logs}>Log</Link>
+      {lines.join('\n')} <Link to={logsHref}>Log</Link>
     </p>
   )
 }

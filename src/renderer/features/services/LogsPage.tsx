@@ -4,23 +4,23 @@ import { useMemo } from 'react'
 import { useSearchParams } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import classes from './LogsPage.module.css'
 
 /** The limit for one log request. */
-const most = 40
+const MAX_SERVICES = 40
 
 export function LogsPage() {
   const { connection, services } = useCluster()
   const [params, setParams] = useSearchParams()
-  const chosen = services.filter((service) => params.getAll('service').includes(service.name)).slice(0, most)
+  const selected = services.filter((service) => params.getAll('service').includes(service.name)).slice(0, MAX_SERVICES)
   return (
     <DetailPage
       head={
-        <DetailHead
+        <DetailHeader
           crumb={{ label: 'Services', to: address.services(connection.id) }}
           title="Logs"
           actions={
@@ -30,8 +30,8 @@ export function LogsPage() {
               aria-label="Services"
               placeholder="Add a service"
               data={services.map((service) => service.name)}
-              value={chosen.map((service) => service.name)}
-              maxValues={most}
+              value={selected.map((service) => service.name)}
+              maxValues={MAX_SERVICES}
               searchable
               onChange={(names) =>
                 setParams(new URLSearchParams(names.map((name) => ['service', name])), { replace: true })
@@ -41,16 +41,16 @@ export function LogsPage() {
         />
       }
     >
-      {chosen.length === 0 ? (
+      {selected.length === 0 ? (
         <EmptyState title="No services selected">Select services to view their combined logs.</EmptyState>
       ) : (
-        <Together ids={chosen.map((service) => service.id).join(' ')} />
+        <MergedLogs ids={selected.map((service) => service.id).join(' ')} />
       )}
     </DetailPage>
   )
 }
 
-function Together({ ids }: { readonly ids: string }) {
+function MergedLogs({ ids }: { readonly ids: string }) {
   const target = useMemo(() => ({ kind: 'services' as const, ids: ids.split(' ') }), [ids])
   return (
     <div className={classes.logs}>

@@ -9,17 +9,17 @@ import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
 import classes from './ServiceReason.module.css'
 
 /** The closest matches are listed first. More nodes that fail the same rules would add no information. */
-const mostRows = 12
+const MAX_ROWS = 12
 
 export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
   const { connection } = useCluster()
   const { rules, rows } = table
-  const left = rows.length - mostRows
+  const hiddenCount = rows.length - MAX_ROWS
   return (
     <div className={classes.scroll}>
       <SimpleTable
         label="Nodes and the rules they fail"
-        rows={rows.slice(0, mostRows)}
+        rows={rows.slice(0, MAX_ROWS)}
         rowId={({ node }) => node.id}
         overflow="nowrap"
         muted
@@ -52,8 +52,8 @@ export function PlacementMatrix({ table }: { readonly table: PlacementTable }) {
           },
         ]}
       />
-      {left > 0 && (
-        <p className={classes.more}>{formatPlural(left, 'more node')} with at least as many failed rules</p>
+      {hiddenCount > 0 && (
+        <p className={classes.more}>{formatPlural(hiddenCount, 'more node')} with at least as many failed rules</p>
       )}
     </div>
   )

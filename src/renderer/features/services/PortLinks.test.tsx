@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { endpoint } from '../../../shared/model/connection.ts'
 import { connection, node, service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { PortLinks } from './PortLinks.tsx'
 
 it('links to a ready node, and shows ports that a browser cannot open as text', () => {
@@ -17,16 +17,16 @@ it('links to a ready node, and shows ports that a browser cannot open as text', 
       { published: 514, target: 514, protocol: 'udp', mode: 'ingress' },
     ],
   })
-  const drawn = drawCluster(<PortLinks services={[web]} />, { picture: { nodes } })
+  const view = renderCluster(<PortLinks services={[web]} />, { snapshot: { nodes } })
   const links = screen.getAllByRole('link')
   expect(links.map((link) => [link.textContent, link.getAttribute('href')])).toEqual([
     ['node2:8080', 'http://10.0.0.2:8080'],
   ])
   expect(screen.getByRole('main')).toHaveTextContent('514 to 514/udp, ingress')
-  drawn.setPicture({ connection: connection({ demo: true }) })
+  view.setSnapshot({ connection: connection({ demo: true }) })
   expect(screen.queryByRole('link')).toBeNull()
-  drawn.setPicture({ connection: connection() })
-  drawn.show(<PortLinks services={[web]} nameOf={({ name }) => name} />)
+  view.setSnapshot({ connection: connection() })
+  view.rerender(<PortLinks services={[web]} nameOf={({ name }) => name} />)
   expect(screen.getByRole('main')).toHaveTextContent('web node2:8080 to 80/tcp, ingress')
 })
 
@@ -44,12 +44,12 @@ it('offers a port forward if the cluster is behind a jump host', async () => {
         jump: hosts.map((host) => ({ host, ...login })),
       }),
     })
-  const drawn = drawCluster(<PortLinks services={[web]} />, {
-    picture: { connection: through(), nodes: [node()], tasksByService: new Map([[web.id, [task()]]]) },
+  const view = renderCluster(<PortLinks services={[web]} />, {
+    snapshot: { connection: through(), nodes: [node()], tasksByService: new Map([[web.id, [task()]]]) },
     answers: { 'forwards.ports': () => [] },
   })
   expect(screen.queryByRole('button', { name: /through SSH/ })).toBeNull()
-  drawn.setPicture({ connection: through('bastion.invalid') })
+  view.setSnapshot({ connection: through('bastion.invalid') })
   await userEvent.click(screen.getByRole('button', { name: /through SSH: port 81/ }))
   expect(await screen.findByRole('combobox', { name: 'Port in the container' })).toHaveValue('81')
 })

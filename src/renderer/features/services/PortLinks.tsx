@@ -6,7 +6,7 @@ import { portAddress } from '../../../shared/network/portAddress.ts'
 import { useCluster } from '../../api/cluster.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
-import { portSentence } from './serviceWords.ts'
+import { describePort } from './serviceWords.ts'
 
 export interface PortLinksProps {
   readonly services: readonly Pick<Service, 'id' | 'name' | 'ports'>[]
@@ -14,7 +14,7 @@ export interface PortLinksProps {
   readonly nameOf?: (service: Pick<Service, 'name'>) => string
 }
 
-const most = 6
+const MAX_PORTS = 6
 
 export function PortLinks({ services, nameOf }: PortLinksProps) {
   const { connection, nodes, tasksByService } = useCluster()
@@ -30,12 +30,12 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
   })
   return (
     <span>
-      {ports.slice(0, most).map(({ service, running, port, at }, index) => (
+      {ports.slice(0, MAX_PORTS).map(({ service, running, port, at }, index) => (
         <Fragment key={`${service.id} ${port.published}/${port.protocol}/${port.target}`}>
           {index > 0 && ' · '}
           {nameOf !== undefined && `${nameOf(service)} `}
           {at === null ? (
-            portSentence(port)
+            describePort(port)
           ) : (
             <>
               <a href={at.url} target="_blank" rel="noreferrer" title={`Open ${at.url}`}>
@@ -67,7 +67,7 @@ export function PortLinks({ services, nameOf }: PortLinksProps) {
           )}
         </Fragment>
       ))}
-      {ports.length > most && ` and ${ports.length - most} more`}
+      {ports.length > MAX_PORTS && ` and ${ports.length - MAX_PORTS} more`}
     </span>
   )
 }

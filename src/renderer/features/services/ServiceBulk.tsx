@@ -17,28 +17,28 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import {
-  imageChangeOf,
-  noRollback,
-  removalOf,
-  restartOf,
-  rollbackOf,
-  scaleOf,
-  unscalable,
+  toImageAction,
+  getRollbackDisabledReason,
+  toRemoveAction,
+  toRestartAction,
+  toRollbackAction,
+  toScaleAction,
+  getScaleDisabledReason,
 } from './serviceWords.ts'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
-export interface ServiceBulkProps {
+export interface ServiceBulkActionsProps {
   readonly services: readonly Service[]
 }
 
-export function ServiceBulk({ services }: ServiceBulkProps) {
+export function ServiceBulkActions({ services }: ServiceBulkActionsProps) {
   const { connection } = useCluster()
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const scopeReason = useStacksBlock()
   const blocked = useBlocked()
-  const firstReason = (why: (service: Service) => string | null): string | null => {
-    const unfit = services.find((service) => why(service) !== null)
-    return unfit === undefined ? null : `${unfit.name}: ${why(unfit) ?? ''}`
+  const firstReason = (getReason: (service: Service) => string | null): string | null => {
+    const ineligible = services.find((service) => getReason(service) !== null)
+    return ineligible === undefined ? null : `${ineligible.name}: ${getReason(ineligible) ?? ''}`
   }
   return (
     <>
@@ -54,32 +54,32 @@ export function ServiceBulk({ services }: ServiceBulkProps) {
         Logs
       </Button>
       <ActionButton
-        action={services.map(scaleOf)}
+        action={services.map(toScaleAction)}
         icon={<IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />}
-        unfit={firstReason(unscalable)}
+        disabledReason={firstReason(getScaleDisabledReason)}
       >
         Scale
       </ActionButton>
       <ActionButton
-        action={services.map(imageChangeOf)}
+        action={services.map(toImageAction)}
         icon={<IconTag size={15} stroke={1.6} aria-hidden />}
       >
         Update images
       </ActionButton>
       <ActionButton
-        action={services.map(restartOf)}
+        action={services.map(toRestartAction)}
         icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
       >
         Restart
       </ActionButton>
       <ActionButton
-        action={services.map(rollbackOf)}
+        action={services.map(toRollbackAction)}
         icon={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
-        unfit={firstReason(noRollback)}
+        disabledReason={firstReason(getRollbackDisabledReason)}
       >
         Roll back
       </ActionButton>
-      <DisabledReason reason={beyond ?? blocked}>
+      <DisabledReason reason={scopeReason ?? blocked}>
         <Button
           variant="default"
           leftSection={<IconArchive size={15} stroke={1.6} aria-hidden />}
@@ -89,7 +89,7 @@ export function ServiceBulk({ services }: ServiceBulkProps) {
         </Button>
       </DisabledReason>
       <ActionButton
-        action={services.map(removalOf)}
+        action={services.map(toRemoveAction)}
         icon={<IconTrash size={15} stroke={1.6} aria-hidden />}
         color="red"
       >

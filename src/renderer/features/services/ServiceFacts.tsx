@@ -8,7 +8,7 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { PortLinks } from './PortLinks.tsx'
 import { Restarts } from './Restarts.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
-import { modeSentence } from './serviceWords.ts'
+import { describeMode } from './serviceWords.ts'
 
 export interface ServiceFactsProps {
   readonly service: Service
@@ -17,7 +17,7 @@ export interface ServiceFactsProps {
 
 export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
   const { stack, ports, constraints } = service
-  const isBack = service.update.state === 'rollback_completed'
+  const isRolledBack = service.update.state === 'rollback_completed'
   return (
     <FactStrip
       facts={[
@@ -34,7 +34,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
         ...(stack === null
           ? []
           : [{ label: 'Stack', value: <Link to={address.stack(connectionId, stack)}>{stack}</Link> }]),
-        { label: 'Mode', value: modeSentence(service.mode) },
+        { label: 'Mode', value: describeMode(service.mode) },
         ...(constraints.length === 0
           ? []
           : [
@@ -51,7 +51,7 @@ export function ServiceFacts({ service, connectionId }: ServiceFactsProps) {
             ]),
         ...(ports.length === 0 ? [] : [{ label: 'Ports', value: <PortLinks services={[service]} /> }]),
         {
-          label: isBack ? 'Rolled back' : 'Updated',
+          label: isRolledBack ? 'Rolled back' : 'Updated',
           value: <RelativeTime at={service.updatedAt} suffix="ago" />,
         },
       ]}

@@ -17,7 +17,7 @@ import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useTasksOfService } from '../../api/cluster.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { Pill } from '../../ui/Pill.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
@@ -26,34 +26,34 @@ import { openExport } from '../stacks/ExportDialog.tsx'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
 import { ServiceTerminalButton } from '../terminals/TerminalButton.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import {
-  imageChangeOf,
-  noRollback,
-  removalOf,
-  restartOf,
-  rollbackOf,
-  scaleOf,
-  unscalable,
+  toImageAction,
+  getRollbackDisabledReason,
+  toRemoveAction,
+  toRestartAction,
+  toRollbackAction,
+  toScaleAction,
+  getScaleDisabledReason,
 } from './serviceWords.ts'
 import { useServiceKeys } from './useServiceKeys.ts'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
-export interface ServiceHeadProps {
+export interface ServiceHeaderProps {
   readonly service: Service
   readonly connectionId: string
 }
 
-export function ServiceHead({ service, connectionId }: ServiceHeadProps) {
+export function ServiceHeader({ service, connectionId }: ServiceHeaderProps) {
   const press = useServiceKeys()
   usePageKeys(['l', 's', 't', 'r', 'e'], (key) => press(key, service))
   const { status, word } = serviceStatus(service)
   // When the current status began, if known.
   const since = service.crashLoop?.since ?? (status === 'busy' ? service.update.startedAt : null)
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Services', to: address.services(connectionId) }}
       title={service.name}
       pill={<Pill status={status}>{word}</Pill>}
@@ -62,22 +62,22 @@ export function ServiceHead({ service, connectionId }: ServiceHeadProps) {
         <>
           <EditButton to={address.editService(connectionId, service.name)} />
           <ActionButton
-            action={scaleOf(service)}
+            action={toScaleAction(service)}
             icon={<IconArrowsDiagonal size={15} stroke={1.6} aria-hidden />}
-            unfit={unscalable(service)}
+            disabledReason={getScaleDisabledReason(service)}
           >
             Scale
           </ActionButton>
-          <ActionButton action={imageChangeOf(service)} icon={<IconTag size={15} stroke={1.6} aria-hidden />}>
+          <ActionButton action={toImageAction(service)} icon={<IconTag size={15} stroke={1.6} aria-hidden />}>
             Change image
           </ActionButton>
-          <ActionButton action={restartOf(service)} icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}>
+          <ActionButton action={toRestartAction(service)} icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}>
             Restart
           </ActionButton>
           <ActionButton
-            action={rollbackOf(service)}
+            action={toRollbackAction(service)}
             icon={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
-            unfit={noRollback(service)}
+            disabledReason={getRollbackDisabledReason(service)}
           >
             Roll back
           </ActionButton>
@@ -106,10 +106,10 @@ function EditButton({ to }: { readonly to: string }) {
   )
 }
 
-function MoreActions({ service, connectionId }: ServiceHeadProps) {
-  const act = useAct()
+function MoreActions({ service, connectionId }: ServiceHeaderProps) {
+  const act = useActionDialog()
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const scopeReason = useStacksBlock()
   const blocked = useBlocked()
   const tasks = useTasksOfService(service.id).filter((task) => task.phase === 'running')
   return (
@@ -142,7 +142,7 @@ function MoreActions({ service, connectionId }: ServiceHeadProps) {
           Open a port…
         </Menu.Item>
         <Menu.Item
-          disabled={(blocked ?? beyond) !== null}
+          disabled={(blocked ?? scopeReason) !== null}
           leftSection={<IconArchive size={15} stroke={1.6} aria-hidden />}
           onClick={() => backUp({ kind: 'services', names: [service.name] })}
         >
@@ -152,7 +152,7 @@ function MoreActions({ service, connectionId }: ServiceHeadProps) {
           color="red"
           disabled={blocked !== null}
           leftSection={<IconTrash size={15} stroke={1.6} aria-hidden />}
-          onClick={() => act(removalOf(service))}
+          onClick={() => act(toRemoveAction(service))}
         >
           Remove…
         </Menu.Item>

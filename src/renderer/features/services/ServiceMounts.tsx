@@ -3,7 +3,7 @@ import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { MountDialog } from '../storage/MountDialog.tsx'
 import { serviceSpecRecord } from './serviceSpecRecord.ts'
@@ -18,7 +18,7 @@ export interface ServiceMountsProps {
 }
 
 export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const cannotMount = useBlocked('cluster')
   const mounts = serviceSpecRecord.parse(raw).Spec?.TaskTemplate?.ContainerSpec?.Mounts ?? []
@@ -44,7 +44,7 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
                   ) : (
                     (Source ?? '')
                   )}
-                  {` ${mountWords(Type, Source)}${ReadOnly === true ? ', read-only' : ''}`}
+                  {` ${formatMountType(Type, Source)}${ReadOnly === true ? ', read-only' : ''}`}
                 </span>
               </span>
               <DisabledReason reason={blocked}>
@@ -70,7 +70,7 @@ export function ServiceMounts({ connectionId, service, raw }: ServiceMountsProps
   )
 }
 
-function mountWords(type: string | null | undefined, source: string | null | undefined): string {
+function formatMountType(type: string | null | undefined, source: string | null | undefined): string {
   if (type === 'bind') return 'bind mount'
   if (type === 'tmpfs') return 'tmpfs (in memory)'
   return (type ?? 'volume') === 'volume' ? (source ? 'volume' : 'anonymous volume') : (type ?? '')

@@ -1,6 +1,6 @@
 import { useState } from 'react'
 import { useParams } from 'react-router'
-import { databaseIn } from '../../../shared/databases/databaseRecord.ts'
+import { readDatabaseRecord } from '../../../shared/databases/databaseRecord.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
@@ -12,30 +12,30 @@ import { FindingNotice } from '../actions/FindingNotice.tsx'
 import { ActivityList } from '../activity/ActivityList.tsx'
 import { DatabaseOfService } from '../databases/DatabasesPanel.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
-import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
+import { MetricsControls } from '../metrics/MetricsChoices.tsx'
 import { ServiceFacts } from './ServiceFacts.tsx'
-import { ServiceHead } from './ServiceHead.tsx'
+import { ServiceHeader } from './ServiceHead.tsx'
 import { ServiceLogs } from './ServiceLogs.tsx'
 import { ServiceReason } from './ServiceReason.tsx'
 import { ServiceSettings } from './ServiceSettings.tsx'
 import { ServiceSpec } from './ServiceSpec.tsx'
-import { pastTasks } from './taskOrder.ts'
+import { findReplacedTasks } from './taskOrder.ts'
 import { useServiceTasks } from './useServiceTasks.ts'
 import { TaskTable } from './TaskTable.tsx'
-import { WithEnded } from './WithEnded.tsx'
-import { NoService } from './NoService.tsx'
+import { StoppedTasksToggle } from './WithEnded.tsx'
+import { ServiceNotFound } from './NoService.tsx'
 
 const tabs = ['tasks', 'logs', 'metrics', 'settings', 'spec', 'history', 'database'] as const
 type Tab = (typeof tabs)[number]
 
 export function ServicePage() {
   const { service: reference = '' } = useParams()
-  const picture = useCluster()
-  const service = serviceOf(picture, reference)
+  const state = useCluster()
+  const service = serviceOf(state, reference)
   if (service === null) {
-    return <NoService reference={reference} />
+    return <ServiceNotFound reference={reference} />
   }
-  return <Detail key={service.id} service={service} connectionId={picture.connection.id} />
+  return <Detail key={service.id} service={service} connectionId={state.connection.id} />
 }
 
 interface DetailProps {
@@ -46,13 +46,13 @@ interface DetailProps {
 function Detail({ service, connectionId }: DetailProps) {
   const params = useParams()
   const tab: Tab = tabs.find((each) => each === params['tab']) ?? 'tasks'
-  const [withEnded, setWithEnded] = useState(false)
+  const [showStopped, setShowStopped] = useState(false)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
-  const shownTasks = tasks === null ? null : withEnded ? tasks.length : tasks.length - pastTasks(tasks).size
+  const shownTasks = tasks === null ? null : showStopped ? tasks.length : tasks.length - findReplacedTasks(tasks).size
   const tabHref = (name: string) =>
     address.service(connectionId, service.name, name === 'tasks' ? undefined : name)
   return (
-    <DetailPage head={<ServiceHead service={service} connectionId={connectionId} />}>
+    <DetailPage head={<ServiceHeader service={service} connectionId={connectionId} />}>
       <ServiceFacts service={service} connectionId={connectionId} />
       <FindingNotice kind="dataLeft" id={service.id} />
       {service.ports.some(({ mode }) => mode === 'ingress') && <FindingNotice kind="meshMissing" id={null} />}
@@ -60,7 +60,7 @@ function Detail({ service, connectionId }: DetailProps) {
         key={tab === 'tasks' ? 'whole' : 'folded'}
         service={service}
         tasks={tasks}
-        isFolded={tab !== 'tasks'}
+        isCollapsed={tab !== 'tasks'}
       />
       <DetailTabs
         current={tab}
@@ -71,14 +71,14 @@ function Detail({ service, connectionId }: DetailProps) {
             label: 'Tasks',
             count: shownTasks,
             command: shellLine(['docker', 'service', 'ps', service.name, '--no-trunc']),
-            tools: <WithEnded checked={withEnded} onChange={setWithEnded} />,
+            tools: <StoppedTasksToggle checked={showStopped} onChange={setShowStopped} />,
             content: (
               <>
                 <LoadError error={error} errorTitle={`Tasks of ${service.name} could not be read.`} />
                 <TaskTable
                   label={`Tasks of ${service.name}`}
                   tasks={tasks}
-                  withEnded={withEnded}
+                  showStopped={showStopped}
                   of="service"
                 />
               </>
@@ -93,7 +93,7 @@ function Detail({ service, connectionId }: DetailProps) {
           {
             id: 'metrics',
             label: 'Metrics',
-            tools: <MetricsChoices kind="service" />,
+            tools: <MetricsControls kind="service" />,
             content: (
               <MetricsPane subject={{ kind: 'service', id: service.id }} name={service.name} tasks={tasks} />
             ),
@@ -124,7 +124,7 @@ function Detail({ service, connectionId }: DetailProps) {
           {
             id: 'database',
             label: 'Database',
-            hidden: databaseIn(service.labels) === null,
+            hidden: readDatabaseRecord(service.labels) === null,
             content: <DatabaseOfService service={service} />,
           },
         ]}

@@ -10,7 +10,7 @@ import { PaneFrame, PaneList } from '../../ui/table/PaneFrame.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { ServiceFacts } from './ServiceFacts.tsx'
 import { ServiceReason } from './ServiceReason.tsx'
-import { pastTasks } from './taskOrder.ts'
+import { findReplacedTasks } from './taskOrder.ts'
 import { TaskTable } from './TaskTable.tsx'
 import { useServiceTasks } from './useServiceTasks.ts'
 import classes from './ServicesPage.module.css'
@@ -18,7 +18,7 @@ import classes from './ServicesPage.module.css'
 export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Service>) {
   const connectionId = useConnectionId()
   const { tasks, error } = useServiceTasks(connectionId, service.id)
-  const shown = tasks === null ? service.running : tasks.length - pastTasks(tasks).size
+  const shown = tasks === null ? service.running : tasks.length - findReplacedTasks(tasks).size
   return (
     <PaneFrame
       label={`Details of ${service.name}`}
@@ -34,7 +34,7 @@ export function ServicePane({ row: service, isBeside, onClose }: PaneProps<Servi
         <PaneList rows={shown}>
           <Panel title="Tasks" count={shown} flush grow>
             {error === null ? (
-              <TaskTable label={`Tasks of ${service.name}`} tasks={tasks} withEnded={false} of="service" />
+              <TaskTable label={`Tasks of ${service.name}`} tasks={tasks} showStopped={false} of="service" />
             ) : (
               <ErrorNotice error={error} title={`Tasks of ${service.name} could not be read.`} />
             )}

@@ -2,10 +2,10 @@ import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { service, task } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { ServiceReason } from './ServiceReason.tsx'
 
-const mib = 2 ** 20
+const MIB = 2 ** 20
 const looping = (plain: string) =>
   service({
     name: 'pdf',
@@ -17,8 +17,8 @@ const failed = (error: string) => task({ state: 'failed', phase: 'failed', exitC
 const noLines = { 'logs.read': () => [] }
 
 it('reports an out-of-memory kill and suggests a higher limit', async () => {
-  const container = { State: { OOMKilled: true }, HostConfig: { Memory: 256 * mib } }
-  drawCluster(
+  const container = { State: { OOMKilled: true }, HostConfig: { Memory: 256 * MIB } }
+  renderCluster(
     <ServiceReason
       service={looping('Crash looping: exit 137 (killed)')}
       tasks={[failed('task: non-zero exit (137)')]}
@@ -33,14 +33,14 @@ it('shows the output of the last health check', async () => {
   const log = [{ ExitCode: 7, Output: 'connection refused\n' }]
   const container = { State: { OOMKilled: false, Health: { Log: log } }, HostConfig: { Memory: 0 } }
   const unhealthy = failed('task: non-zero exit (137): dockerexec: unhealthy container')
-  drawCluster(<ServiceReason service={looping('its health check fails')} tasks={[unhealthy]} />, {
+  renderCluster(<ServiceReason service={looping('its health check fails')} tasks={[unhealthy]} />, {
     answers: { ...noLines, 'tasks.inspect': () => container },
   })
   expect(await screen.findByText('Last health check, exit 7: connection refused')).toBeVisible()
 })
 
 it('shows a single line while collapsed, and suggested fixes once expanded', async () => {
-  drawCluster(<ServiceReason service={looping('exits with code 1')} tasks={[]} isFolded />, {
+  renderCluster(<ServiceReason service={looping('exits with code 1')} tasks={[]} isCollapsed />, {
     answers: noLines,
   })
   expect(screen.getByText('exits with code 1')).toBeVisible()

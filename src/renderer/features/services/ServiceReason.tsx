@@ -14,7 +14,7 @@ import { serviceStatus } from '../../ui/status.ts'
 import { formatBytes } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { useContainerEnd } from './containerEnd.ts'
+import { useContainerExit } from './containerEnd.ts'
 import { LatestExits } from './LatestExits.tsx'
 import { PlacementMatrix } from './PlacementMatrix.tsx'
 import classes from './ServiceReason.module.css'
@@ -24,33 +24,33 @@ export interface ServiceReasonProps {
   /** Includes stopped tasks. Null while loading. */
   readonly tasks: readonly Task[] | null
   /** Shows only the summary line until the user expands it. */
-  readonly isFolded?: boolean
+  readonly isCollapsed?: boolean
 }
 
-export function ServiceReason({ service, tasks, isFolded = false }: ServiceReasonProps) {
-  const [isOpen, setOpen] = useState(!isFolded)
-  const picture = useCluster()
+export function ServiceReason({ service, tasks, isCollapsed = false }: ServiceReasonProps) {
+  const [isOpen, setOpen] = useState(!isCollapsed)
+  const state = useCluster()
   const { reason } = service
   // A global service has no pending tasks, because Swarm creates none for ineligible nodes.
   const isUnplaced =
     service.health === 'stopped' ||
-    (picture.tasksByService.get(service.id) ?? []).some(
+    (state.tasksByService.get(service.id) ?? []).some(
       ({ phase, error }) => phase === 'pending' && error !== null,
     )
   const placement = useMemo(
     () =>
       isUnplaced && reason !== null
-        ? placementTable(service, picture.nodes, allTasks(picture.tasksByService), picture.servicesById)
+        ? placementTable(service, state.nodes, allTasks(state.tasksByService), state.servicesById)
         : null,
-    [isUnplaced, reason, service, picture.nodes, picture.tasksByService, picture.servicesById],
+    [isUnplaced, reason, service, state.nodes, state.tasksByService, state.servicesById],
   )
-  const { memory, healthCheck } = useContainerEnd(service, tasks)
+  const { memory, healthCheck } = useContainerExit(service, tasks)
   if (reason === null) return null
   const { status } = serviceStatus(service)
-  const finding = picture.health?.reasons.find(({ link }) => link?.id === service.id)
+  const finding = state.health?.reasons.find(({ link }) => link?.id === service.id)
   const remedies =
     placement?.remedies ?? remediesFor(service, tasks, finding?.action?.action ?? null, memory?.remedy)
-  const plain =
+  const summary =
     memory === null
       ? reason.plain
       : reason.plain.replace('(killed)', `(out of memory, limit ${formatBytes(memory.limit)})`)
@@ -63,8 +63,8 @@ export function ServiceReason({ service, tasks, isFolded = false }: ServiceReaso
     >
       <p className={classes.plain}>
         <StatusGlyph status={status} size={16} />
-        {plain}
-        {isFolded && (
+        {summary}
+        {isCollapsed && (
           <UnstyledButton className={classes.fold} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {isOpen ? 'Hide details' : 'Show details'}
           </UnstyledButton>
@@ -111,7 +111,7 @@ function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonl
         {'open' in does ? (
           <Button
             component={Link}
-            to={placeOf(connectionId, does)}
+            to={hrefOf(connectionId, does)}
             size="xs"
             variant={isFirst ? 'filled' : 'default'}
           >
@@ -127,9 +127,9 @@ function Remedy({ remedy, isFirst }: { readonly remedy: PlacementRemedy; readonl
   )
 }
 
-type Place = Extract<PlacementRemedy['button']['does'], { readonly open: string }>
+type RemedyLink = Extract<PlacementRemedy['button']['does'], { readonly open: string }>
 
-function placeOf(connectionId: string, { open, name }: Place): string {
+function hrefOf(connectionId: string, { open, name }: RemedyLink): string {
   if (open === 'node') return address.node(connectionId, name)
   if (open === 'restore') return `${address.backups(connectionId)}?restore=${encodeURIComponent(name)}`
   if (open === 'edit') return address.editService(connectionId, name)
@@ -141,17 +141,17 @@ function remediesFor(
   service: Service,
   tasks: readonly Task[] | null,
   action: ActionInput | null,
-  cure: PlacementRemedy | undefined,
+  specificRemedy: PlacementRemedy | undefined,
 ): readonly PlacementRemedy[] {
   const { name, mode, reason, health } = service
-  const isUnwell = health === 'crashLooping' || health === 'degraded' || health === 'paused'
-  if (!isUnwell) return []
+  const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
+  if (!isUnhealthy) return []
   return [
-    ...(cure !== undefined
-      ? [cure]
+    ...(specificRemedy !== undefined
+      ? [specificRemedy]
       : reason?.remedy === undefined
         ? []
-        : [{ title: 'Fix the cause', detail: reason.remedy, button: whereItIsFixed(name, tasks) }]),
+        : [{ title: 'Fix the cause', detail: reason.remedy, button: getFixButton(name, tasks) }]),
     ...(action === null
       ? []
       : [
@@ -177,7 +177,7 @@ function remediesFor(
 }
 
 /** If the process exited, its logs should have the cause. Any other failure points to a setting. */
-function whereItIsFixed(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
+function getFixButton(name: string, tasks: readonly Task[] | null): PlacementRemedy['button'] {
   const last = (tasks ?? [])
     .filter(({ phase }) => phase === 'failed')
     .reduce<Task | null>(

@@ -5,32 +5,32 @@ import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
+import { useThrottledMetrics } from '../../api/figures.ts'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { ServiceBulk } from './ServiceBulk.tsx'
+import { ServiceBulkActions } from './ServiceBulk.tsx'
 import { serviceColumns, serviceReason } from './serviceColumns.tsx'
 import { serviceFacets } from './serviceFacets.tsx'
 import { ServicePane } from './ServicePane.tsx'
-import { scaleOf } from './serviceWords.ts'
+import { toScaleAction } from './serviceWords.ts'
 import { useServiceKeys } from './useServiceKeys.ts'
 
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
-const bulkActions = (services: readonly Service[]) => <ServiceBulk services={services} />
+const bulkActions = (services: readonly Service[]) => <ServiceBulkActions services={services} />
 
 export function ServicesPage() {
   const { connection, services, tasksByService, nodesById } = useCluster()
-  const settled = useSettledFigures()
-  const act = useAct()
-  const isFixed = useBlocked() !== null
+  const settled = useThrottledMetrics()
+  const act = useActionDialog()
+  const isReadOnly = useBlocked() !== null
   const columns = useMemo(
     () =>
-      serviceColumns(connection.id, true, settled, isFixed ? undefined : (service) => act(scaleOf(service))),
-    [connection.id, settled, isFixed, act],
+      serviceColumns(connection.id, true, settled, isReadOnly ? undefined : (service) => act(toScaleAction(service))),
+    [connection.id, settled, isReadOnly, act],
   )
   const facets = useMemo(() => serviceFacets({ tasksByService, nodesById }), [tasksByService, nodesById])
   const onLetter = useServiceKeys()

@@ -2,12 +2,12 @@
 import { Checkbox } from '@mantine/core'
 import classes from './WithEnded.module.css'
 
-export interface WithEndedProps {
+export interface StoppedTasksToggleProps {
   readonly checked: boolean
   readonly onChange: (checked: boolean) => void
 }
 
-export function WithEnded({ checked, onChange }: WithEndedProps) {
+export function StoppedTasksToggle({ checked, onChange }: StoppedTasksToggleProps) {
   return (
     <Checkbox
       className={classes.toggle}

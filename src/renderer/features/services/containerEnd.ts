@@ -8,11 +8,11 @@ import type { Task } from '../../../shared/model/task.ts'
 import type { PlacementRemedy } from '../../../shared/swarm/placementTable.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useFigures, type Figures } from '../../api/figures.ts'
+import { useMetrics, type LiveMetrics } from '../../api/figures.ts'
 import { keys, metricsQuery } from '../../api/queries.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
 
-const endedContainer = z.object({
+const exitedContainer = z.object({
   State: z.object({
     OOMKilled: z.boolean().default(false),
     Health: z
@@ -22,7 +22,7 @@ const endedContainer = z.object({
   HostConfig: z.object({ Memory: z.number().default(0) }).default({ Memory: 0 }),
 })
 
-export interface ContainerEnd {
+export interface ContainerExit {
   /** Set if the container was killed for exceeding its memory limit. */
   readonly memory: { readonly limit: number; readonly remedy: PlacementRemedy } | null
   /** The last output if the container failed its health check, such as `exit 1: connection refused`. */
@@ -30,7 +30,7 @@ export interface ContainerEnd {
 }
 
 /** The task object reports neither out-of-memory kills nor health check output, so this inspects the container. */
-export function useContainerEnd(service: Service, tasks: readonly Task[] | null): ContainerEnd {
+export function useContainerExit(service: Service, tasks: readonly Task[] | null): ContainerExit {
   const client = useClient()
   const connectionId = useConnectionId()
   const last = (tasks ?? [])
@@ -41,7 +41,7 @@ export function useContainerEnd(service: Service, tasks: readonly Task[] | null)
   const container = useQuery({
     queryKey: [...keys.connection(connectionId), 'ended', last?.id],
     queryFn: async ({ signal }) =>
-      endedContainer.parse(
+      exitedContainer.parse(
         await client.tasks.inspect({ connectionId, task: last?.id ?? '', of: 'container' }, { signal }),
       ),
     enabled: service.reason !== null && (isKilled || isUnhealthy),
@@ -51,8 +51,8 @@ export function useContainerEnd(service: Service, tasks: readonly Task[] | null)
   const limit = isKilled && container?.State.OOMKilled === true ? container.HostConfig.Memory : 0
   const subject = { kind: 'service', id: service.id } as const
   const history = useQuery({ ...metricsQuery(client, connectionId, subject, '30d'), enabled: limit > 0 })
-  const figures = useFigures()
-  const nodes = useClusterSelect((picture) => picture.nodesById)
+  const metrics = useMetrics()
+  const nodes = useClusterSelect((state) => state.nodesById)
   const check = isUnhealthy ? container?.State.Health?.Log?.at(-1) : undefined
   const names = new Map([...nodes].map(([id, node]) => [id, node.hostname]))
   return {
@@ -62,19 +62,19 @@ export function useContainerEnd(service: Service, tasks: readonly Task[] | null)
         ? null
         : {
             limit,
-            remedy: raiseLimit(service.name, limit, history.data?.memory ?? [], roomOn(figures, names)),
+            remedy: suggestMemoryLimit(service.name, limit, history.data?.memory ?? [], getFreeMemory(metrics, names)),
           },
   }
 }
 
-interface Room {
+interface NodeMemory {
   readonly name: string
   readonly free: number
 }
 
 /** Sorted by free memory, descending. */
-const roomOn = (figures: Figures, names: ReadonlyMap<string, string>): readonly Room[] =>
-  [...figures.nodes.values()]
+const getFreeMemory = (metrics: LiveMetrics, names: ReadonlyMap<string, string>): readonly NodeMemory[] =>
+  [...metrics.nodes.values()]
     .flatMap(({ nodeId, memoryTotal, memoryUsed }) =>
       memoryTotal === null || memoryUsed === null
         ? []
@@ -82,29 +82,29 @@ const roomOn = (figures: Figures, names: ReadonlyMap<string, string>): readonly 
     )
     .toSorted((a, b) => b.free - a.free)
 
-const mib = 2 ** 20
+const MIB = 2 ** 20
 
 /** @param memory the tasks' recorded usage, which can exceed `limit` if the limit used to be higher */
-export function raiseLimit(
+export function suggestMemoryLimit(
   service: string,
   limit: number,
   memory: MetricsHistory['memory'],
-  room: readonly Room[],
+  nodes: readonly NodeMemory[],
 ): PlacementRemedy {
   const peak = memory
     .filter(({ name }) => name !== '')
     .flatMap(({ values }) => values)
-    .reduce<number>((most, value) => Math.max(most, value ?? 0), 0)
+    .reduce<number>((max, value) => Math.max(max, value ?? 0), 0)
   const isKnown = peak > 1.1 * limit
   const wanted = isKnown ? peak * 1.25 : limit * 2
-  const step = (wanted < 1024 * mib ? 64 : 256) * mib
+  const step = (wanted < 1024 * MIB ? 64 : 256) * MIB
   const next = Math.ceil(wanted / step) * step
-  const fitting = room.filter(({ free }) => free > next).slice(0, 2)
+  const fitting = nodes.filter(({ free }) => free > next).slice(0, 2)
   const need = isKnown
     ? `A task used up to ${formatBytes(peak)} in the last 30 days.`
     : 'Its actual requirement is unknown, because it has not run with a higher limit.'
   const free =
-    room.length === 0
+    nodes.length === 0
       ? ''
       : fitting.length === 0
         ? ' No node has that much free memory.'

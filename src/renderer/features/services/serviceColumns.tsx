@@ -1,19 +1,19 @@
 // The columns of a table of services, used by the services page and by a stack's page.
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { ThrottledMetrics } from '../../api/figures.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { ImageName, imageLength } from '../../ui/ImageName.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column, RowReason } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/figureColumns.tsx'
 import { Restarts } from './Restarts.tsx'
 import { ServiceReplicas } from './ServiceReplicas.tsx'
-import { modeWord, portList, unscalable } from './serviceWords.ts'
+import { formatMode, formatPortList, getScaleDisabledReason } from './serviceWords.ts'
 import classes from './ServicesPage.module.css'
 
 /** The order for filters and sorting. Statuses that need attention come first. */
@@ -30,7 +30,7 @@ export const statusOrder = [
   'Stopped',
 ] as const
 
-const itself = (service: Service): readonly Service[] => [service]
+const toServiceList = (service: Service): readonly Service[] => [service]
 
 /**
  * @param withStack false on a stack's own page
@@ -40,7 +40,7 @@ const itself = (service: Service): readonly Service[] => [service]
 export function serviceColumns(
   connectionId: string,
   withStack: boolean,
-  settled: SettledFigures,
+  settled: ThrottledMetrics,
   onScale?: (service: Service) => void,
 ): readonly Column<Service>[] {
   const columns: readonly Column<Service>[] = [
@@ -53,7 +53,7 @@ export function serviceColumns(
       text: (service) => serviceStatus(service).word,
       cell: (service) => {
         const { status, word } = serviceStatus(service)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -79,7 +79,7 @@ export function serviceColumns(
       width: 130,
       sortBy: (service) => service.desired,
       cell: (service) =>
-        onScale === undefined || unscalable(service) !== null ? (
+        onScale === undefined || getScaleDisabledReason(service) !== null ? (
           <ServiceReplicas service={service} />
         ) : (
           <button
@@ -94,7 +94,7 @@ export function serviceColumns(
           </button>
         ),
     },
-    ...servicesLoadColumns(itself, settled),
+    ...servicesLoadColumns(toServiceList, settled),
     {
       id: 'restarts',
       label: 'Restarts',
@@ -118,19 +118,19 @@ export function serviceColumns(
       label: 'Mode',
       width: 70,
       priority: 4,
-      sortBy: (service) => modeWord(service.mode),
-      text: (service) => modeWord(service.mode),
-      cell: (service) => modeWord(service.mode),
+      sortBy: (service) => formatMode(service.mode),
+      text: (service) => formatMode(service.mode),
+      cell: (service) => formatMode(service.mode),
     },
     {
       id: 'ports',
       label: 'Ports',
       width: 80,
-      characters: (service) => portList(service.ports).length,
+      characters: (service) => formatPortList(service.ports).length,
       priority: 3,
       sortBy: (service) => service.ports[0]?.published ?? null,
-      text: (service) => portList(service.ports),
-      cell: (service) => portList(service.ports) || <Dash label="no ports" />,
+      text: (service) => formatPortList(service.ports),
+      cell: (service) => formatPortList(service.ports) || <Dash label="no ports" />,
     },
     {
       id: 'stack',

@@ -2,17 +2,17 @@
 import type { ReactNode } from 'react'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
 import { serviceStatus } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { statusOrder } from './serviceColumns.tsx'
-import { modeWord } from './serviceWords.ts'
+import { formatMode } from './serviceWords.ts'
 
 const noTasks: readonly Task[] = []
 
-const nodesOfTasks = remembered((tasks: readonly Task[], nodes: ClusterPicture['nodesById']) => {
+const nodesOfTasks = memoize((tasks: readonly Task[], nodes: ClusterSnapshot['nodesById']) => {
   const names = new Set<string>()
   for (const { phase, nodeId } of tasks) {
     const node = phase === 'running' || phase === 'starting' ? nodes.get(nodeId ?? '') : undefined
@@ -25,7 +25,7 @@ const nodesOfTasks = remembered((tasks: readonly Task[], nodes: ClusterPicture['
 export function serviceFacets({
   tasksByService,
   nodesById,
-}: Pick<ClusterPicture, 'tasksByService' | 'nodesById'>): readonly Facet<Service>[] {
+}: Pick<ClusterSnapshot, 'tasksByService' | 'nodesById'>): readonly Facet<Service>[] {
   const nodesOf = (service: Service): readonly string[] =>
     nodesOfTasks(tasksByService.get(service.id) ?? noTasks, nodesById)
   return [
@@ -39,7 +39,7 @@ export function serviceFacets({
     },
     { id: 'stack', label: 'Stack', kind: 'menu', of: (service) => service.stack ?? 'no stack' },
     { id: 'node', label: 'Node', kind: 'menu', of: nodesOf, isSearched: true },
-    { id: 'mode', label: 'Mode', kind: 'menu', of: (service) => modeWord(service.mode) },
+    { id: 'mode', label: 'Mode', kind: 'menu', of: (service) => formatMode(service.mode) },
   ]
 }
 

@@ -4,7 +4,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { PublishedPort, Service, ServiceMode } from '../../../shared/model/service.ts'
 
 /** The short form, for table columns. */
-export function modeWord(mode: ServiceMode): 'replicas' | 'global' | 'job' {
+export function formatMode(mode: ServiceMode): 'replicas' | 'global' | 'job' {
   switch (mode.kind) {
     case 'replicated':
       return 'replicas'
@@ -19,7 +19,7 @@ export function modeWord(mode: ServiceMode): 'replicas' | 'global' | 'job' {
 }
 
 /** The long form, for the detail page. */
-export function modeSentence(mode: ServiceMode): string {
+export function describeMode(mode: ServiceMode): string {
   switch (mode.kind) {
     case 'replicated':
       return 'Replicated'
@@ -35,39 +35,39 @@ export function modeSentence(mode: ServiceMode): string {
 }
 
 /** For example, `80, 443`. Empty if no ports are published. */
-export const portList = (ports: readonly PublishedPort[]): string =>
+export const formatPortList = (ports: readonly PublishedPort[]): string =>
   [...new Set(ports.flatMap((port) => port.published ?? []))].join(', ')
 
 /** For example, `9200 to 9200/tcp, ingress`. */
-export const portSentence = (port: PublishedPort): string =>
+export const describePort = (port: PublishedPort): string =>
   `${port.published ?? 'a free port'} to ${port.target}/${port.protocol}, ${port.mode}`
 
-export const unscalable = (service: Pick<Service, 'mode'>): string | null =>
+export const getScaleDisabledReason = (service: Pick<Service, 'mode'>): string | null =>
   service.mode.kind === 'replicated' ? null : 'Only replicated services can be scaled'
 
-export const noRollback = (service: Pick<Service, 'canRollBack'>): string | null =>
+export const getRollbackDisabledReason = (service: Pick<Service, 'canRollBack'>): string | null =>
   service.canRollBack ? null : 'There is no previous version to roll back to'
 
 /** `from` is the displayed count, so a concurrent change is detected as a conflict. */
-export const scaleOf = (service: Service): ActionInput => {
+export const toScaleAction = (service: Service): ActionInput => {
   const replicas = service.mode.kind === 'replicated' ? service.mode.replicas : 0
   return { kind: 'service.scale', service: service.name, replicas, from: replicas }
 }
-export const imageChangeOf = (service: Service): ActionInput => ({
+export const toImageAction = (service: Service): ActionInput => ({
   kind: 'service.image',
   service: service.name,
   image: service.image,
   from: service.image,
 })
-export const restartOf = (service: Service): ActionInput => ({
+export const toRestartAction = (service: Service): ActionInput => ({
   kind: 'service.restart',
   service: service.name,
 })
-export const rollbackOf = (service: Service): ActionInput => ({
+export const toRollbackAction = (service: Service): ActionInput => ({
   kind: 'service.rollback',
   service: service.name,
 })
-export const removalOf = (service: Service): ActionInput => ({
+export const toRemoveAction = (service: Service): ActionInput => ({
   kind: 'service.remove',
   service: service.name,
 })

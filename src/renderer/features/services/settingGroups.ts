@@ -1,8 +1,8 @@
 // Groups the settings that a service spec defines for display. Mounts are shown by ServiceMounts.
-import { at, textOf } from '../../../shared/util/json.ts'
+import { getPath, textOf } from '../../../shared/util/json.ts'
 import { isSameValue } from '../../../shared/services/serviceSettings.ts'
-import { kinds } from '../../../shared/services/settingKinds.ts'
-import { fieldsIn, rowOf, type SettingSection, type SingleField } from '../../../shared/services/settings.ts'
+import { settingKinds } from '../../../shared/services/settingKinds.ts'
+import { fieldsInSection, getSettingRow, type SettingSection, type SingleField } from '../../../shared/services/settings.ts'
 import { serviceSpecRecord, type ServiceSpecRecord } from './serviceSpecRecord.ts'
 
 export interface Setting {
@@ -24,19 +24,19 @@ export function settingGroups(
   nameOfNetwork: (target: string) => string,
 ): readonly SettingGroup[] {
   const record = serviceSpecRecord.parse(raw)
-  const spec = at(raw, 'Spec')
+  const spec = getPath(raw, 'Spec')
   const inSection = (...sections: readonly SettingSection[]): Setting[] =>
-    sections.flatMap(fieldsIn).flatMap((field) => settingOf(spec, field))
+    sections.flatMap(fieldsInSection).flatMap((field) => settingOf(spec, field))
   const groups: readonly SettingGroup[] = [
     {
       title: 'Container',
       settings: [
-        ...linesOf('Image', container(record)?.Image ? [container(record)?.Image ?? ''] : []),
+        ...listSetting('Image', container(record)?.Image ? [container(record)?.Image ?? ''] : []),
         ...inSection('command', 'container'),
         ...containerSettings(record),
       ],
     },
-    { title: 'Environment', settings: linesOf('Variables', container(record)?.Env) },
+    { title: 'Environment', settings: listSetting('Variables', container(record)?.Env) },
     { title: 'Secrets and configs', settings: objectSettings(record) },
     { title: 'Health check', settings: [...healthSettings(record), ...inSection('healthcheck')] },
     { title: 'Placement', settings: [...placementSettings(record), ...inSection('placement')] },
@@ -56,16 +56,16 @@ export function settingGroups(
 
 /** Returns an empty list if the spec does not set this field. */
 function settingOf(spec: unknown, field: SingleField): readonly Setting[] {
-  const row = rowOf(field)
-  const value = at(spec, ...row.at)
-  const isSaid = kinds[row.kind].schema.safeParse(value).success && !isSameValue(value, null)
-  if (!isSaid) return []
-  const shown =
-    row.kind === 'choice' ? (row.choices[textOf(value)] ?? textOf(value)) : kinds[row.kind].shown(value)
+  const row = getSettingRow(field)
+  const value = getPath(spec, ...row.at)
+  const isSet = settingKinds[row.kind].schema.safeParse(value).success && !isSameValue(value, null)
+  if (!isSet) return []
+  const formatted =
+    row.kind === 'choice' ? (row.choices[textOf(value)] ?? textOf(value)) : settingKinds[row.kind].shown(value)
   return [
     {
       label: row.label,
-      value: row.kind === 'words' ? [shown] : `${shown}${row.unit === 'cores' ? ' cores' : ''}`,
+      value: row.kind === 'words' ? [formatted] : `${formatted}${row.unit === 'cores' ? ' cores' : ''}`,
     },
   ]
 }
@@ -77,22 +77,22 @@ const container = (record: ServiceSpecRecord) => template(record)?.ContainerSpec
 function containerSettings(record: ServiceSpecRecord): readonly Setting[] {
   const spec = container(record)
   return [
-    ...wordsOf('Groups', spec?.Groups?.join(', ')),
-    ...linesOf('Hosts', spec?.Hosts),
-    ...wordsOf('Capabilities added', spec?.CapabilityAdd?.join(', ')),
-    ...wordsOf('Capabilities dropped', spec?.CapabilityDrop?.join(', ')),
-    ...linesOf('Kernel parameters', pairs(spec?.Sysctls)),
+    ...textSetting('Groups', spec?.Groups?.join(', ')),
+    ...listSetting('Hosts', spec?.Hosts),
+    ...textSetting('Capabilities added', spec?.CapabilityAdd?.join(', ')),
+    ...textSetting('Capabilities dropped', spec?.CapabilityDrop?.join(', ')),
+    ...listSetting('Kernel parameters', pairs(spec?.Sysctls)),
   ]
 }
 
 function objectSettings(record: ServiceSpecRecord): readonly Setting[] {
   const spec = container(record)
   return [
-    ...linesOf(
+    ...listSetting(
       'Secrets',
       spec?.Secrets?.map((each) => fileOf(each.SecretName, each.File?.Name)),
     ),
-    ...linesOf(
+    ...listSetting(
       'Configs',
       spec?.Configs?.map((each) => fileOf(each.ConfigName, each.File?.Name)),
     ),
@@ -102,14 +102,14 @@ function objectSettings(record: ServiceSpecRecord): readonly Setting[] {
 function healthSettings(record: ServiceSpecRecord): readonly Setting[] {
   const check = container(record)?.Healthcheck
   if (check?.Test?.[0] === 'NONE') return [{ label: 'Check', value: 'turned off' }]
-  return linesOf('Check', check?.Test?.length ? [check.Test.join(' ')] : [])
+  return listSetting('Check', check?.Test?.length ? [check.Test.join(' ')] : [])
 }
 
 function placementSettings(record: ServiceSpecRecord): readonly Setting[] {
   const placement = template(record)?.Placement
   return [
-    ...linesOf('Constraints', placement?.Constraints),
-    ...linesOf(
+    ...listSetting('Constraints', placement?.Constraints),
+    ...listSetting(
       'Spread over',
       placement?.Preferences?.flatMap((each) => each.Spread?.SpreadDescriptor ?? []),
     ),
@@ -121,21 +121,21 @@ function networkSettings(
   nameOfNetwork: (target: string) => string,
 ): readonly Setting[] {
   return [
-    ...linesOf(
+    ...listSetting(
       'Networks',
       template(record)?.Networks?.map((each) => {
         const aliases = each.Aliases?.length ? `, as ${each.Aliases.join(', ')}` : ''
         return `${nameOfNetwork(each.Target ?? '')}${aliases}`
       }),
     ),
-    ...linesOf(
+    ...listSetting(
       'Ports',
       record.Endpoint?.Ports?.map(
         (port) =>
           `${port.PublishedPort ?? 'a free port'} → ${port.TargetPort ?? '?'}/${port.Protocol ?? 'tcp'}, ${port.PublishMode ?? 'ingress'}`,
       ),
     ),
-    ...linesOf(
+    ...listSetting(
       'Virtual IPs',
       record.Endpoint?.VirtualIPs?.flatMap((each) =>
         each.Addr ? `${each.Addr} in ${nameOfNetwork(each.NetworkID ?? '')}` : [],
@@ -145,27 +145,27 @@ function networkSettings(
 }
 
 /** Swarmdeck's own labels are hidden here, but are visible on the Spec tab. */
-const ownLabels = 'swarmdeck.'
+const internalLabelPrefix = 'swarmdeck.'
 
 function labelSettings(record: ServiceSpecRecord): readonly Setting[] {
   return [
-    ...linesOf(
+    ...listSetting(
       'Service',
-      pairs(record.Spec?.Labels).filter((line) => !line.startsWith(ownLabels)),
+      pairs(record.Spec?.Labels).filter((line) => !line.startsWith(internalLabelPrefix)),
     ),
-    ...linesOf('Container', pairs(container(record)?.Labels)),
+    ...listSetting('Container', pairs(container(record)?.Labels)),
   ]
 }
 
 function loggingSettings(record: ServiceSpecRecord): readonly Setting[] {
   const driver = template(record)?.LogDriver
-  return [...wordsOf('Driver', driver?.Name), ...linesOf('Options', pairs(driver?.Options))]
+  return [...textSetting('Driver', driver?.Name), ...listSetting('Options', pairs(driver?.Options))]
 }
 
-const wordsOf = (label: string, value: string | null | undefined): readonly Setting[] =>
+const textSetting = (label: string, value: string | null | undefined): readonly Setting[] =>
   value === null || value === undefined || value === '' ? [] : [{ label, value }]
 
-const linesOf = (label: string, value: readonly string[] | null | undefined): readonly Setting[] =>
+const listSetting = (label: string, value: readonly string[] | null | undefined): readonly Setting[] =>
   value === null || value === undefined || value.length === 0 ? [] : [{ label, value }]
 
 const pairs = (record: Readonly<Record<string, string>> | null | undefined): readonly string[] =>

@@ -1,35 +1,35 @@
 import { IconFileText } from '@tabler/icons-react'
-import type { TasksOf } from '../../../shared/model/metrics.ts'
+import type { TaskScope } from '../../../shared/model/metrics.ts'
 import type { Task } from '../../../shared/model/task.ts'
 import { address } from '../../api/addresses.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import type { ThrottledMetrics } from '../../api/figures.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { imageParts, shortId } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { taskStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowButtonLink } from '../../ui/table/RowButton.tsx'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { TaskTerminalButton } from '../terminals/TerminalButton.tsx'
 import { taskLoadColumns } from '../metrics/figureColumns.tsx'
-import { placeOf } from '../tasks/taskAt.ts'
+import { slotKeyOf } from '../tasks/taskAt.ts'
 import { Restarts } from './Restarts.tsx'
 import { taskRank } from './taskOrder.ts'
 import { dataReason, taskReason } from './taskReason.ts'
 import classes from './TaskTable.module.css'
 
-export interface TaskColumnsInput extends Pick<ClusterPicture, 'nodesById' | 'servicesById'> {
+export interface TaskColumnsInput extends Pick<ClusterSnapshot, 'nodesById' | 'servicesById'> {
   readonly connectionId: string
   /** IDs of stopped tasks that have been replaced. */
   readonly past: ReadonlySet<string>
   /** The subject of the page. Its column is omitted. */
   readonly of: 'service' | 'node'
   /** The metrics snapshot that the usage columns sort by. `tasksOf` is the service or node that it covers. */
-  readonly settled: SettledFigures
-  readonly tasksOf: TasksOf | null
+  readonly settled: ThrottledMetrics
+  readonly tasksOf: TaskScope | null
 }
 
 export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
@@ -43,7 +43,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
     address.task(
       connectionId,
       servicesById.get(task.serviceId)?.name ?? task.serviceId,
-      past.has(task.id) ? task.id : placeOf(task),
+      past.has(task.id) ? task.id : slotKeyOf(task),
     )
   const node: Column<Task> = {
     id: 'node',
@@ -85,7 +85,7 @@ export function taskColumns(input: TaskColumnsInput): readonly Column<Task>[] {
       sortBy: (task) => taskRank(task, past),
       cell: (task) => {
         const { status, word } = taskStatus(task)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {

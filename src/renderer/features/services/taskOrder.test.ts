@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Task } from '../../../shared/model/task.ts'
 import { task } from '../../../testing/renderer/apiFixtures.ts'
-import { pastTasks, taskRank } from './taskOrder.ts'
+import { findReplacedTasks, taskRank } from './taskOrder.ts'
 import { taskReason } from './taskReason.ts'
 
 const at = (minute: number) => `2026-01-01T10:${String(minute).padStart(2, '0')}:00.000Z`
@@ -23,21 +23,21 @@ describe('findReplacedTasks', () => {
       attempt('new', 1, 'running', 2),
       attempt('other', 2, 'running', 0),
     ]
-    expect(pastTasks(tasks)).toEqual(new Set(['old']))
+    expect(findReplacedTasks(tasks)).toEqual(new Set(['old']))
   })
   it('treats the last attempt as current if nothing replaced it', () => {
-    expect(pastTasks([attempt('first', 1, 'failed', 1), attempt('last', 1, 'failed', 2)])).toEqual(
+    expect(findReplacedTasks([attempt('first', 1, 'failed', 1), attempt('last', 1, 'failed', 2)])).toEqual(
       new Set(['first']),
     )
   })
   it('treats a task on a down node as current, even if it was replaced', () => {
     const lost = { ...attempt('lost', 1, 'ended', 1), state: 'running' } as const
-    expect(pastTasks([lost, attempt('new', 1, 'running', 2)]).size).toBe(0)
+    expect(findReplacedTasks([lost, attempt('new', 1, 'running', 2)]).size).toBe(0)
     expect(taskReason(lost)).toBe('May still be running: its node is down')
   })
   it('groups the tasks of a global service by node', () => {
     const tasks = [attempt('a', null, 'ended', 1, 'n1'), attempt('b', null, 'running', 2, 'n2')]
-    expect(pastTasks(tasks).size).toBe(0)
+    expect(findReplacedTasks(tasks).size).toBe(0)
   })
 })
 
@@ -49,7 +49,7 @@ describe('the order of tasks', () => {
       attempt('newer', 1, 'failed', 2),
       attempt('pending', 2, 'pending', 5),
     ]
-    const past = pastTasks(tasks)
+    const past = findReplacedTasks(tasks)
     const ordered = [...tasks].sort((a, b) => taskRank(a, past) - taskRank(b, past))
     expect(ordered.map((each) => each.id)).toEqual(['pending', 'running', 'newer', 'older'])
   })

@@ -11,7 +11,7 @@ const rank: Readonly<Record<TaskPhase, number>> = {
   complete: 5,
   ended: 6,
 }
-const isEnded = (task: Task): boolean =>
+const isStopped = (task: Task): boolean =>
   task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
 
 /** Current tasks come first, ordered by urgency. Replaced tasks follow, newest first. */
@@ -23,22 +23,22 @@ export function taskRank(task: Task, past: ReadonlySet<string>): number {
  * Returns the IDs of all stopped tasks except the newest in each slot (or on each node, for a global service).
  * A failed task with no replacement still counts as current, and so does a task whose node is down.
  */
-export function pastTasks(tasks: readonly Task[]): ReadonlySet<string> {
+export function findReplacedTasks(tasks: readonly Task[]): ReadonlySet<string> {
   const newest = new Map<string, Task>()
   for (const task of tasks) {
     const key = replicaKey(task)
-    const known = newest.get(key)
-    if (known === undefined || isNewer(task, known)) newest.set(key, task)
+    const other = newest.get(key)
+    if (other === undefined || isNewer(task, other)) newest.set(key, task)
   }
   return new Set(
     tasks
-      .filter((task) => isEnded(task) && !mayStillRun(task) && newest.get(replicaKey(task))?.id !== task.id)
+      .filter((task) => isStopped(task) && !mayStillRun(task) && newest.get(replicaKey(task))?.id !== task.id)
       .map((task) => task.id),
   )
 }
 
 /** IDs of the nodes that left the swarm and are still listed. */
-export const leftNodes = (health: ClusterHealth | null): ReadonlySet<string> =>
+export const findDepartedNodes = (health: ClusterHealth | null): ReadonlySet<string> =>
   new Set(
     [...(health?.reasons ?? []), ...(health?.ongoing ?? [])].flatMap(({ kind, link }) =>
       kind === 'nodeLeft' && link !== null ? [link.id] : [],
@@ -49,11 +49,11 @@ export const leftNodes = (health: ClusterHealth | null): ReadonlySet<string> =>
  * A node's containers are removed when it leaves the swarm, but the last reported state of its tasks is still
  * `running`.
  */
-export function withLeftNodes(tasks: readonly Task[], health: ClusterHealth | null): readonly Task[] {
-  const left = leftNodes(health)
-  if (left.size === 0) return tasks
+export function markDepartedTasksStopped(tasks: readonly Task[], health: ClusterHealth | null): readonly Task[] {
+  const departed = findDepartedNodes(health)
+  if (departed.size === 0) return tasks
   return tasks.map((task) =>
-    mayStillRun(task) && left.has(task.nodeId ?? '') ? { ...task, state: 'shutdown' } : task,
+    mayStillRun(task) && departed.has(task.nodeId ?? '') ? { ...task, state: 'shutdown' } : task,
   )
 }
 
@@ -61,7 +61,7 @@ const replicaKey = (task: Task): string =>
   `${task.serviceId} ${task.slot === null ? `node ${task.nodeId ?? ''}` : `slot ${task.slot}`}`
 
 /** An active task always counts as newer than a stopped one. */
-function isNewer(task: Task, known: Task): boolean {
-  if (isEnded(task) !== isEnded(known)) return !isEnded(task)
-  return Date.parse(task.createdAt) > Date.parse(known.createdAt)
+function isNewer(task: Task, other: Task): boolean {
+  if (isStopped(task) !== isStopped(other)) return !isStopped(task)
+  return Date.parse(task.createdAt) > Date.parse(other.createdAt)
 }

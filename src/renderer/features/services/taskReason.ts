@@ -26,8 +26,8 @@ export function dataReason(
   service: Pick<Service, 'withoutData'> | undefined,
   nodes: ReadonlyMap<string, { readonly hostname: string }>,
 ): string | null {
-  const apart = service?.withoutData.find(({ task }) => task === id)
-  if (apart === undefined) return null
-  const where = nodes.get(apart.node)?.hostname ?? apart.node
-  return `Started with ${apart.empty ? 'an empty volume' : 'old data'}; the data is on ${where}`
+  const entry = service?.withoutData.find(({ task }) => task === id)
+  if (entry === undefined) return null
+  const hostname = nodes.get(entry.node)?.hostname ?? entry.node
+  return `Started with ${entry.empty ? 'an empty volume' : 'old data'}; the data is on ${hostname}`
 }

@@ -4,16 +4,16 @@ import { useNavigate } from 'react-router'
 import type { Service } from '../../../shared/model/service.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useOpenTerminal } from '../terminals/useTerminals.ts'
-import { restartOf, scaleOf, unscalable } from './serviceWords.ts'
+import { toRestartAction, toScaleAction, getScaleDisabledReason } from './serviceWords.ts'
 
 export function useServiceKeys(): (key: string, service: Service) => void {
   const connectionId = useConnectionId()
-  const tasks = useClusterSelect((picture) => picture.tasksByService)
+  const tasks = useClusterSelect((state) => state.tasksByService)
   const isBlocked = useBlocked() !== null
-  const act = useAct()
+  const act = useActionDialog()
   const navigate = useNavigate()
   const openTerminal = useOpenTerminal()
   return useCallback(
@@ -21,8 +21,8 @@ export function useServiceKeys(): (key: string, service: Service) => void {
       if (key === 'l') void navigate(address.service(connectionId, service.name, 'logs'))
       if (isBlocked) return
       const task = tasks.get(service.id)?.find(({ phase }) => phase === 'running')
-      if (key === 's' && unscalable(service) === null) act(scaleOf(service))
-      if (key === 'r') act(restartOf(service))
+      if (key === 's' && getScaleDisabledReason(service) === null) act(toScaleAction(service))
+      if (key === 'r') act(toRestartAction(service))
       if (key === 'e') void navigate(address.editService(connectionId, service.name))
       if (key === 't' && task !== undefined) openTerminal(connectionId, { kind: 'task', id: task.id })
     },

@@ -5,7 +5,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import { useApi } from '../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../api/cluster.ts'
 import { followStream } from '../../api/followStream.ts'
-import { withLeftNodes } from './taskOrder.ts'
+import { markDepartedTasksStopped } from './taskOrder.ts'
 
 export interface ServiceTasks {
   /** Null while loading. */
@@ -13,12 +13,12 @@ export interface ServiceTasks {
   readonly error: AppErrorData | null
 }
 
-const nothing: ServiceTasks = { tasks: null, error: null }
+const initialState: ServiceTasks = { tasks: null, error: null }
 
 /** Resubscribes after a lost connection. Key the calling component by service ID to reset the state. */
 export function useServiceTasks(connectionId: string, serviceId: string): ServiceTasks {
   const api = useApi()
-  const [state, setState] = useState(nothing)
+  const [state, setState] = useState(initialState)
   useEffect(() => {
     return followStream({
       wire: api.wire,
@@ -27,9 +27,9 @@ export function useServiceTasks(connectionId: string, serviceId: string): Servic
       onError: (error) => setState((before) => ({ ...before, error })),
     })
   }, [api, connectionId, serviceId])
-  const health = useClusterSelect((picture) => picture.health)
+  const health = useClusterSelect((state) => state.health)
   return useMemo(
-    () => (state.tasks === null ? state : { ...state, tasks: withLeftNodes(state.tasks, health) }),
+    () => (state.tasks === null ? state : { ...state, tasks: markDepartedTasksStopped(state.tasks, health) }),
     [state, health],
   )
 }

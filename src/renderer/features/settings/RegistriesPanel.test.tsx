@@ -1,10 +1,10 @@
 import { screen, within } from '@testing-library/react'
 import { expect, it } from 'vitest'
 import type { RegistryLogin } from '../../../shared/model/registry.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { RegistriesPanel } from './RegistriesPanel.tsx'
 
-const login = (part: Partial<RegistryLogin>): RegistryLogin => ({
+const login = (overrides: Partial<RegistryLogin>): RegistryLogin => ({
   server: 'docker.io',
   username: 'ana',
   source: 'helper',
@@ -13,13 +13,13 @@ const login = (part: Partial<RegistryLogin>): RegistryLogin => ({
   shadowed: false,
   trouble: null,
   addedAt: null,
-  ...part,
+  ...overrides,
 })
 
 it('shows why a credential helper failed and offers no actions for it', async () => {
   const trouble = 'docker-credential-pass does not answer within 10 s'
   const logins = [login({}), login({ server: '', username: '', from: 'pass', trouble })]
-  drawCluster(<RegistriesPanel />, { answers: { 'registries.list': () => logins } })
+  renderCluster(<RegistriesPanel />, { answers: { 'registries.list': () => logins } })
   const [good, bad] = await screen.findAllByRole('listitem')
   expect(good).toHaveTextContent('docker.ioana, from the credential helper desktop')
   expect(bad).toHaveTextContent(`Credential helper passCould not read credentials: ${trouble}`)

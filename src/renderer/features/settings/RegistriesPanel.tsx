@@ -17,10 +17,10 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import typography from '../../ui/typography.module.css'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretsKept.ts'
 import classes from './SettingsPage.module.css'
 
 const noCluster = 'Connect to a cluster first, so that it can verify the credentials'
@@ -28,15 +28,15 @@ const noCluster = 'Connect to a cluster first, so that it can verify the credent
 export function RegistriesPanel() {
   const client = useClient()
   const logins = useQuery(registriesQuery(client))
-  const asked = useAsked()
+  const clusters = useConnectedClusters()
   return (
     <Panel
       title="Registries"
       count={logins.data?.length}
       flush={(logins.data?.length ?? 0) > 0}
       action={
-        <DisabledReason reason={asked.length === 0 ? noCluster : null}>
-          <Button size="xs" variant="default" onClick={() => openLogin(asked)}>
+        <DisabledReason reason={clusters.length === 0 ? noCluster : null}>
+          <Button size="xs" variant="default" onClick={() => openLogin(clusters)}>
             Log in…
           </Button>
         </DisabledReason>
@@ -55,7 +55,7 @@ export function RegistriesPanel() {
       {(logins.data?.length ?? 0) > 0 && (
         <ul className={classes.registries} aria-label="Registry credentials">
           {logins.data?.map((login) => (
-            <Login key={`${login.source} ${login.server} ${login.from}`} login={login} asked={asked} />
+            <CredentialsRow key={`${login.source} ${login.server} ${login.from}`} login={login} clusters={clusters} />
           ))}
         </ul>
       )}
@@ -63,27 +63,27 @@ export function RegistriesPanel() {
   )
 }
 
-const openLogin = (asked: readonly Asked[], login?: RegistryLogin): void =>
+const openLogin = (clusters: readonly ClusterRef[], login?: RegistryLogin): void =>
   openDialog('Log in to a registry', (control) => (
     <RegistryLoginForm
       control={control}
-      asked={asked}
+      clusters={clusters}
       server={login?.server ?? ''}
       username={login?.username ?? ''}
     />
   ))
 
-function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked: readonly Asked[] }) {
+function CredentialsRow({ login, clusters }: { readonly login: RegistryLogin; readonly clusters: readonly ClusterRef[] }) {
   const client = useClient()
-  const [first] = asked
-  const [said, setSaid] = useState<string | null>(null)
+  const [first] = clusters
+  const [testResult, setTestResult] = useState<string | null>(null)
   const { server } = login
   const test = useMutation({
     mutationFn: (connectionId: string) => client.registries.test({ connectionId, server }),
-    onSuccess: ({ detail }) => setSaid(detail),
-    onError: () => setSaid(null),
+    onSuccess: ({ detail }) => setTestResult(detail),
+    onError: () => setTestResult(null),
   })
-  const ask = () =>
+  const confirmLogOut = () =>
     openDialog(`Log out of ${server}?`, (control) => <LogOutForm server={server} onClose={control.close} />)
   const { error } = test
   return (
@@ -92,11 +92,11 @@ function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked
         <div className={classes.registryText}>
           <strong>{server === '' ? `Credential helper ${login.from}` : server}</strong>
           <span>
-            {login.trouble === null ? whoAndWhere(login) : `Could not read credentials: ${login.trouble}`}
+            {login.trouble === null ? describeCredentials(login) : `Could not read credentials: ${login.trouble}`}
           </span>
         </div>
-        {login.trouble !== null && <StatusWord status="warn">Not usable</StatusWord>}
-        {said !== null && error === null && <StatusWord status="ok">{said}</StatusWord>}
+        {login.trouble !== null && <StatusLabel status="warn">Not usable</StatusLabel>}
+        {testResult !== null && error === null && <StatusLabel status="ok">{testResult}</StatusLabel>}
         {login.trouble === null && (
           <DisabledReason reason={first === undefined ? noCluster : null}>
             <Button
@@ -112,11 +112,11 @@ function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked
         {login.source === 'saved' && (
           <>
             <DisabledReason reason={first === undefined ? noCluster : null}>
-              <Button size="xs" variant="default" onClick={() => openLogin(asked, login)}>
+              <Button size="xs" variant="default" onClick={() => openLogin(clusters, login)}>
                 Log in again…
               </Button>
             </DisabledReason>
-            <Button size="xs" variant="default" color="red" onClick={ask}>
+            <Button size="xs" variant="default" color="red" onClick={confirmLogOut}>
               Log out…
             </Button>
           </>
@@ -127,9 +127,9 @@ function Login({ login, asked }: { readonly login: RegistryLogin; readonly asked
   )
 }
 
-function whoAndWhere({ username, source, from, kept, shadowed }: RegistryLogin): string {
-  const who = username === '' ? 'A token' : username
-  const where = {
+function describeCredentials({ username, source, from, kept, shadowed }: RegistryLogin): string {
+  const user = username === '' ? 'A token' : username
+  const origin = {
     saved:
       kept === 'missing'
         ? 'saved in Swarmdeck, but can no longer be decrypted; log in again'
@@ -139,7 +139,7 @@ function whoAndWhere({ username, source, from, kept, shadowed }: RegistryLogin):
     dockerConfig: `from Docker on this computer (${from})`,
     helper: `from the credential helper ${from}`,
   }[source]
-  return `${who}, ${where}${shadowed ? '; overridden by the credentials in Swarmdeck' : ''}`
+  return `${user}, ${origin}${shadowed ? '; overridden by the credentials in Swarmdeck' : ''}`
 }
 
 interface LogOutFormProps {
@@ -183,18 +183,18 @@ function LogOutForm({ server, onClose }: LogOutFormProps) {
 
 interface RegistryLoginFormProps {
   readonly control: DialogControl
-  readonly asked: readonly Asked[]
+  readonly clusters: readonly ClusterRef[]
   /** Empty when adding a registry. */
   readonly server: string
   readonly username: string
 }
 
-function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps) {
+function RegistryLoginForm({ control, clusters, ...initialValues }: RegistryLoginFormProps) {
   const client = useClient()
   const cache = useQueryClient()
-  const kept = useSecretsKept()
+  const kept = useSecretStorageNote()
   const form = useFormState({
-    initial: { ...known, password: '', connectionId: asked[0]?.id ?? '' },
+    initial: { ...initialValues, password: '', connectionId: clusters[0]?.id ?? '' },
     validate: (values) => validate(contract.registries.logIn.input, values),
     quietIfEmpty: ['server', 'username', 'password', 'connectionId'],
   })
@@ -229,7 +229,7 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
       <Select
         label="Verify with"
         description="This cluster logs in once to check that it can reach the registry, because it is the cluster that pulls the images."
-        data={asked.map(({ id, name }) => ({ value: id, label: name }))}
+        data={clusters.map(({ id, name }) => ({ value: id, label: name }))}
         {...form.select('connectionId')}
       />
     </DialogForm>
@@ -238,12 +238,12 @@ function RegistryLoginForm({ control, asked, ...known }: RegistryLoginFormProps)
 
 // Only connected clusters can verify registry credentials.
 
-interface Asked {
+interface ClusterRef {
   readonly id: string
   readonly name: string
 }
 
-function useAsked(): readonly Asked[] {
+function useConnectedClusters(): readonly ClusterRef[] {
   const { list } = useConnections()
   return useMemo(
     () =>

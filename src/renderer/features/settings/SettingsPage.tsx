@@ -5,18 +5,18 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { useDesktop } from '../../api/desktop.ts'
 import { errorData } from '../../api/followStream.ts'
 import { appInfoQuery, gitLoginsQuery, keys } from '../../api/queries.ts'
-import { Barred } from '../../ui/Barred.tsx'
+import { DisabledFieldset } from '../../ui/Barred.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { FactList } from '../../ui/FactList.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHead.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { AlwaysOnPanel } from '../alwaysOn/AlwaysOnPanel.tsx'
 import { HeartbeatPanel } from '../alwaysOn/HeartbeatPanel.tsx'
-import { useMayAttach } from '../alwaysOn/useMayAttach.ts'
-import { useProgramBlock } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { secretsKept } from '../connections/secretsKept.ts'
+import { useCanAttachHost } from '../alwaysOn/useMayAttach.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
+import { notifyError } from '../connections/tellFailure.ts'
+import { describeSecretStorage } from '../connections/secretsKept.ts'
 import { DesktopPanel, DesktopSupportButtons } from '../desktop/DesktopSettings.tsx'
 import { ShortcutList } from '../frame/ShortcutList.tsx'
 import { usePageTitle } from '../frame/usePageTitle.ts'
@@ -37,13 +37,13 @@ export function SettingsPage() {
   usePageTitle('Settings')
   const { data: app } = useQuery(appInfoQuery(useClient()))
   const desktop = useDesktop()
-  const sharedBlock = useProgramBlock('operator')
-  const isWhole = app !== undefined && app.hasAllStacks !== false
+  const sharedBlock = useGlobalRoleBlock('operator')
+  const hasAllStacks = app !== undefined && app.hasAllStacks !== false
   const [isAdding, setAdding] = useState(false)
   return (
     <div className={classes.page}>
       <div className={classes.head}>
-        <PageHead title="Settings" />
+        <PageHeader title="Settings" />
       </div>
       {isAdding && (
         <div className={classes.aside}>
@@ -53,17 +53,17 @@ export function SettingsPage() {
       <div className={classes.main}>
         <Appearance />
         {desktop !== null && <DesktopPanel client={desktop.client} />}
-        {useMayAttach() && <AlwaysOnPanel />}
+        {useCanAttachHost() && <AlwaysOnPanel />}
         {app?.role === 'admin' && <HeartbeatPanel />}
         {app?.host === 'browser' && <PeoplePanel onNew={() => setAdding(true)} />}
         {app?.host === 'desktop' && (
           <Panel title="People and tokens">The desktop app has a single user.</Panel>
         )}
-        {isWhole && (
-          <Barred reason={sharedBlock}>
+        {hasAllStacks && (
+          <DisabledFieldset reason={sharedBlock}>
             <RegistriesPanel />
-            <GitLogins />
-          </Barred>
+            <GitCredentials />
+          </DisabledFieldset>
         )}
         <About />
         <Panel title="Keyboard">
@@ -95,13 +95,13 @@ function Appearance() {
 }
 
 /** Credentials are added when a repository requires them. This panel only removes them. */
-function GitLogins() {
+function GitCredentials() {
   const client = useClient()
   const cache = useQueryClient()
   const { data: logins = [] } = useQuery(gitLoginsQuery(client))
   const forget = useMutation({
     mutationFn: (server: string) => client.apps.forgetLogin({ server }),
-    onError: tellFailure,
+    onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.gitLogins }),
   })
   if (logins.length === 0) return null
@@ -150,7 +150,7 @@ function About() {
               value: `${hosts[app.data.host]} on ${app.data.platform}, for ${app.data.user}`,
             },
             { label: 'Data folder', value: <code>{app.data.dataDir}</code> },
-            { label: 'Passwords and passphrases', value: secretsKept(app.data.secrets) },
+            { label: 'Passwords and passphrases', value: describeSecretStorage(app.data.secrets) },
           ]}
         />
       )}

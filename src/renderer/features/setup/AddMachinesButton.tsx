@@ -3,7 +3,7 @@ import { Button } from '@mantine/core'
 import { IconPlus } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
-import { useBlocked, useProgramBlock } from '../actions/useBlocked.ts'
+import { useBlocked, useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useStartSetup } from './useStartSetup.ts'
 
 export interface AddMachinesButtonProps {
@@ -22,7 +22,7 @@ export function AddMachinesButton({
   const setup = useStartSetup()
   const blocked = useBlocked()
   return (
-    <DisabledReason reason={useProgramBlock() ?? blocked}>
+    <DisabledReason reason={useGlobalRoleBlock() ?? blocked}>
       <Button
         size={size}
         variant={isPrimary ? 'filled' : 'default'}

@@ -5,20 +5,20 @@ import { useId, useState, type ReactNode } from 'react'
 import classes from './Setup.module.css'
 import typography from '../../ui/typography.module.css'
 
-export interface FoldedProps {
+export interface CollapsiblePanelProps {
   readonly title: string
   readonly summary: string
   /** Keeps the panel expanded, for example while a field has an error. */
-  readonly isHeldOpen?: boolean
+  readonly forceOpen?: boolean
   /** Shown even when the panel is collapsed. */
-  readonly always?: ReactNode
+  readonly notice?: ReactNode
   readonly children: ReactNode
 }
 
-export function Folded({ title, summary, isHeldOpen = false, always, children }: FoldedProps) {
+export function CollapsiblePanel({ title, summary, forceOpen = false, notice, children }: CollapsiblePanelProps) {
   const id = useId()
   const [wantsOpen, setOpen] = useState(false)
-  const isOpen = wantsOpen || isHeldOpen
+  const isOpen = wantsOpen || forceOpen
   const Icon = isOpen ? IconChevronDown : IconChevronRight
   return (
     <section className={classes.collapsible} aria-label={title}>
@@ -31,7 +31,7 @@ export function Folded({ title, summary, isHeldOpen = false, always, children }:
         <Icon size={15} stroke={1.8} aria-hidden />
         <b>{title}</b> <span className={typography.note}>{summary}</span>
       </UnstyledButton>
-      {always}
+      {notice}
       <Collapse expanded={isOpen} id={id}>
         <div className={classes.collapsibleBody}>{children}</div>
       </Collapse>

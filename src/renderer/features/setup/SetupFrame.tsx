@@ -7,21 +7,21 @@ import type { Setup } from '../../../shared/model/setup.ts'
 import { address } from '../../api/addresses.ts'
 import { useConnections } from '../../api/cluster.ts'
 import { hexagonPath } from '../../ui/hexagon.ts'
-import { WireBanner } from '../frame/WireBanner.tsx'
+import { BackendLostBanner } from '../frame/WireBanner.tsx'
 import type { Headline } from './headline.ts'
 import { pageOf, type SetupStepId } from './pages.ts'
-import type { SetupPicture } from './setupStore.ts'
+import type { SetupStoreState } from './setupStore.ts'
 import { useSetup } from './setupContext.ts'
 import classes from './Setup.module.css'
 
 export interface SetupFrameProps {
-  readonly picture: SetupPicture
+  readonly state: SetupStoreState
   readonly onRetry: () => void
   readonly page: SetupStepId
   readonly children: ReactNode
 }
 
-export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps) {
+export function SetupFrame({ state, onRetry, page, children }: SetupFrameProps) {
   const { setup } = useSetup()
   const { list } = useConnections()
   const navigate = useNavigate()
@@ -36,24 +36,24 @@ export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps
         </span>
         <nav aria-label="Steps">
           <ol className={classes.steps}>
-            <Step id="machines" number={1} now={page} title="Servers" />
-            <Step id="check" number={2} now={page} title="Check and set up" />
+            <Step id="machines" number={1} current={page} title="Servers" />
+            <Step id="check" number={2} current={page} title="Check and set up" />
           </ol>
         </nav>
-        {picture.error !== null ? (
+        {state.error !== null ? (
           <span className={classes.saveError} role="alert">
-            This page is out of date: {picture.error.message} {picture.error.hint}
+            This page is out of date: {state.error.message} {state.error.hint}
           </span>
-        ) : picture.saving === 'refused' && picture.refused !== null ? (
+        ) : state.saving === 'refused' && state.saveError !== null ? (
           <span className={classes.saveError} role="alert">
-            Not saved: {picture.refused.message} {picture.refused.hint}
+            Not saved: {state.saveError.message} {state.saveError.hint}
             <Button size="xs" variant="default" onClick={onRetry}>
               Save again
             </Button>
           </span>
         ) : (
           <span className={classes.saved} role="status">
-            {picture.saving === 'saving' ? 'Saving' : savedWords[setup.state]}
+            {state.saving === 'saving' ? 'Saving' : statusLabels[setup.state]}
           </span>
         )}
         <Button
@@ -71,7 +71,7 @@ export function SetupFrame({ picture, onRetry, page, children }: SetupFrameProps
   )
 }
 
-const savedWords: Readonly<Record<Setup['state'], string>> = {
+const statusLabels: Readonly<Record<Setup['state'], string>> = {
   draft: 'Draft saved. No server has been changed.',
   running: 'The setup continues if you close this page',
   stopped: 'Stopped. Completed steps are kept.',
@@ -82,17 +82,17 @@ const savedWords: Readonly<Record<Setup['state'], string>> = {
 interface StepProps {
   readonly id: SetupStepId
   readonly number: number
-  readonly now: SetupStepId
+  readonly current: SetupStepId
   readonly title: string
 }
 
 /** A hexagon that is checked for a finished step, solid for the current one and hollow for the next. */
-function Step({ id, number, now, title }: StepProps) {
+function Step({ id, number, current, title }: StepProps) {
   const { setup } = useSetup()
-  const kind = id === now ? 'now' : id === 'machines' ? 'done' : 'ahead'
+  const kind = id === current ? 'now' : id === 'machines' ? 'done' : 'ahead'
   // Only link backward. Going forward must use the button, which also saves the typed addresses.
-  const canOpen = id === 'machines' && id !== now && pageOf(setup, id) === id
-  const words = (
+  const canOpen = id === 'machines' && id !== current && pageOf(setup, id) === id
+  const content = (
     <>
       <svg width="22" height="24" viewBox="0 0 22 24" aria-hidden="true">
         <path d={hexagonPath(11, 12, 10)} />
@@ -108,8 +108,8 @@ function Step({ id, number, now, title }: StepProps) {
     </>
   )
   return (
-    <li data-kind={kind} aria-current={id === now ? 'step' : undefined}>
-      {canOpen ? <Link to={address.setup(setup.id, id)}>{words}</Link> : <span>{words}</span>}
+    <li data-kind={kind} aria-current={id === current ? 'step' : undefined}>
+      {canOpen ? <Link to={address.setup(setup.id, id)}>{content}</Link> : <span>{content}</span>}
     </li>
   )
 }
@@ -122,7 +122,7 @@ export interface PageLayoutProps extends Headline {
   readonly problem?: ReactNode
 }
 
-export function PageLayout({ title, sentence, children, footer, problem }: PageLayoutProps) {
+export function PageLayout({ title, description, children, footer, problem }: PageLayoutProps) {
   const heading = useRef<HTMLHeadingElement>(null)
   // Focus the heading unless a field already has focus.
   useEffect(() => {
@@ -131,13 +131,13 @@ export function PageLayout({ title, sentence, children, footer, problem }: PageL
   return (
     <>
       <main id="content" className={classes.content}>
-        <WireBanner />
+        <BackendLostBanner />
         <div className={classes.scroll} tabIndex={-1}>
           <div>
             <h1 ref={heading} tabIndex={-1} className={classes.title} aria-live="polite">
               {title}
             </h1>
-            <p className={classes.description}>{sentence}</p>
+            <p className={classes.description}>{description}</p>
           </div>
           {children}
         </div>

@@ -6,14 +6,14 @@ import { MantineProvider } from '@mantine/core'
 import { render } from '@testing-library/react'
 import { contract } from '../../../shared/contract/index.ts'
 import type { SetupSummary } from '../../../shared/model/setup.ts'
-import { clientOver } from '../../../shared/rpc/dispatch.ts'
+import { buildTypedClient } from '../../../shared/rpc/dispatch.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { SetupList } from './SetupList.tsx'
 
-const summary = (part: Partial<SetupSummary>): SetupSummary => ({
+const summary = (overrides: Partial<SetupSummary>): SetupSummary => ({
   id: 's1',
   kind: 'new',
   name: 'prod-eu',
@@ -22,13 +22,13 @@ const summary = (part: Partial<SetupSummary>): SetupSummary => ({
   updatedAt: '2026-01-01T10:00:00.000Z',
   state: 'draft',
   holdsKey: false,
-  ...part,
+  ...overrides,
 })
 
-function draw(first: readonly SetupSummary[]) {
+function renderList(first: readonly SetupSummary[]) {
   let setups = first
   const removed: unknown[] = []
-  const client = clientOver(contract, {
+  const client = buildTypedClient(contract, {
     async call(name, _method, input) {
       if (name === 'setup.list') return setups
       removed.push(input)
@@ -37,7 +37,7 @@ function draw(first: readonly SetupSummary[]) {
     },
     listen: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise<never>(() => {}) }) }),
   })
-  const api = createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), () => {})
+  const api = createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})
   render(
     <MantineProvider env="test">
       <ApiProvider api={api}>
@@ -51,7 +51,7 @@ function draw(first: readonly SetupSummary[]) {
 }
 
 it('links to each setup', async () => {
-  draw([
+  renderList([
     summary({}),
     summary({ id: 's2', kind: 'join', name: 'ams', machines: 2, state: 'stopped' }),
     summary({ id: 's3', name: 'lab', state: 'running' }),
@@ -63,7 +63,7 @@ it('links to each setup', async () => {
 })
 
 it('warns that changes remain on the servers when a stopped setup is deleted', async () => {
-  const page = draw([summary({ state: 'stopped' })])
+  const page = renderList([summary({ state: 'stopped' })])
   await userEvent.click(await screen.findByRole('button', { name: 'Delete prod-eu' }))
   const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
   expect(dialog.getByText('Changes already made to the servers remain.')).toBeVisible()
@@ -73,7 +73,7 @@ it('warns that changes remain on the servers when a stopped setup is deleted', a
 })
 
 it('warns that deleting a stopped setup also deletes its unlock key', async () => {
-  draw([summary({ state: 'stopped', holdsKey: true })])
+  renderList([summary({ state: 'stopped', holdsKey: true })])
   await userEvent.click(await screen.findByRole('button', { name: 'Delete prod-eu' }))
   const dialog = within(await screen.findByRole('dialog', { name: 'Delete the setup of prod-eu?' }))
   expect(dialog.getByText('The stored unlock key is deleted.')).toBeVisible()
@@ -81,7 +81,7 @@ it('warns that deleting a stopped setup also deletes its unlock key', async () =
 })
 
 it('shows that a finished setup stores the unlock key, and warns before deleting it', async () => {
-  const page = draw([summary({ state: 'done', holdsKey: true })])
+  const page = renderList([summary({ state: 'done', holdsKey: true })])
   expect(await screen.findByText('Done, unlock key stored')).toBeVisible()
   expect(screen.getByRole('link', { name: 'Show prod-eu' })).toHaveAttribute('href', '/setup/s1')
   await userEvent.click(screen.getByRole('button', { name: 'Delete prod-eu' }))

@@ -15,14 +15,14 @@ import { formatPlural } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { keepTyped } from './typed.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { saveHostInput } from './typed.ts'
 import { setupKeys, setupsQuery } from './setupQueries.ts'
-import { useDeed } from './useDeed.ts'
+import { useAsyncRequest } from './useDeed.ts'
 import table from './SetupTable.module.css'
 
-const states: Readonly<Record<SetupSummary['state'], StatusAndWord>> = {
+const states: Readonly<Record<SetupSummary['state'], LabeledStatus>> = {
   draft: { status: 'idle', word: 'Draft' },
   running: { status: 'busy', word: 'Running' },
   stopped: { status: 'hold', word: 'Stopped' },
@@ -57,7 +57,7 @@ export function SetupList() {
           { isRowHeader: true, render: (each) => nameOf(each) },
           {
             render: (each) => (
-              <StatusWord status={states[each.state].status}>{states[each.state].word}</StatusWord>
+              <StatusLabel status={states[each.state].status}>{states[each.state].word}</StatusLabel>
             ),
           },
           {
@@ -93,7 +93,7 @@ export function SetupList() {
           },
         ]}
       />
-      {removed !== null && <ForgetDialog setup={removed} onClose={() => setRemoved(null)} />}
+      {removed !== null && <DeleteDialog setup={removed} onClose={() => setRemoved(null)} />}
     </Panel>
   )
 }
@@ -123,13 +123,13 @@ function consequencesOf({ state, holdsKey }: SetupSummary): readonly Consequence
   ]
 }
 
-function ForgetDialog({ setup, onClose }: { readonly setup: SetupSummary; readonly onClose: () => void }) {
+function DeleteDialog({ setup, onClose }: { readonly setup: SetupSummary; readonly onClose: () => void }) {
   const client = useClient()
   const queryClient = useQueryClient()
-  const deed = useDeed()
+  const request = useAsyncRequest()
   const confirm = async () => {
-    if (!(await deed.run(() => client.setup.remove({ id: setup.id })))) return
-    keepTyped(setup.id, '')
+    if (!(await request.run(() => client.setup.remove({ id: setup.id })))) return
+    saveHostInput(setup.id, '')
     void queryClient.invalidateQueries({ queryKey: setupKeys.list })
     onClose()
   }
@@ -141,8 +141,8 @@ function ForgetDialog({ setup, onClose }: { readonly setup: SetupSummary; readon
       typedName={setup.holdsKey ? setup.name : null}
       confirm="Delete setup"
       destructive
-      busy={deed.busy}
-      error={deed.error}
+      busy={request.busy}
+      error={request.error}
       errorTitle="The setup could not be deleted."
       onConfirm={() => void confirm()}
       onClose={onClose}

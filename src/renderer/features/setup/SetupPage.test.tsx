@@ -2,8 +2,8 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { drawSetup } from '../../../testing/renderer/drawSetup.tsx'
-import { checked, choosing, draft } from '../../../testing/renderer/setupFixtures.ts'
+import { renderSetup } from '../../../testing/renderer/drawSetup.tsx'
+import { checkedSetup, withChoices, draft } from '../../../testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 
@@ -11,52 +11,52 @@ const heading = (name: string | RegExp) => screen.findByRole('heading', { level:
 
 it.each([
   ['', draft(), 'machines'],
-  ['', checked(3), 'check'],
+  ['', checkedSetup(3), 'check'],
   ['review', draft(), 'machines'],
   // A step name from an earlier release.
-  ['roles', checked(3), 'check'],
-  ['machines', checked(3), 'machines'],
-  ['machines', { ...checked(3), state: 'running' as const }, 'check'],
-])('/setup/s1/%s opens the right page', async (asked, setup, page) => {
-  const drawn = drawSetup(setup, asked, { 'setup.check': () => undefined })
+  ['roles', checkedSetup(3), 'check'],
+  ['machines', checkedSetup(3), 'machines'],
+  ['machines', { ...checkedSetup(3), state: 'running' as const }, 'check'],
+])('/setup/s1/%s opens the right page', async (step, setup, page) => {
+  const view = renderSetup(setup, step, { 'setup.check': () => undefined })
   await heading(/./)
-  expect(drawn.path()).toBe(`/setup/s1/${page}`)
+  expect(view.path()).toBe(`/setup/s1/${page}`)
 })
 
 it('reports a failed save, keeps the edit and allows a retry', async () => {
-  let refuse = true
-  drawSetup(checked(3), 'check', {
+  let shouldFail = true
+  renderSetup(checkedSetup(3), 'check', {
     'setup.change': ({ choices }: { readonly choices: object }) => {
-      if (refuse) throw new AppError('store.failed', 'The disk is full.')
-      const setup = choosing(checked(3), choices)
+      if (shouldFail) throw new AppError('store.failed', 'The disk is full.')
+      const setup = withChoices(checkedSetup(3), choices)
       return { ...setup, updatedAt: '2026-01-02T10:00:00.000Z' }
     },
   })
   await userEvent.type(await screen.findByRole('textbox', { name: 'Name' }), '2')
   expect(await screen.findByText(/Not saved: The disk is full/)).toBeVisible()
-  refuse = false
+  shouldFail = false
   await userEvent.click(screen.getByRole('button', { name: 'Save again' }))
   expect(await screen.findByText(/Draft saved/)).toBeVisible()
   expect(screen.getByRole('textbox', { name: 'Name' })).toHaveValue('prod-eu2')
 })
 
 it('returns to the cluster list on Close', async () => {
-  const page = drawSetup(checked(3), 'check')
+  const page = renderSetup(checkedSetup(3), 'check')
   await userEvent.click(await screen.findByRole('button', { name: 'Close' }))
   await waitFor(() => expect(page.path()).toBe('/'))
 })
 
 it('opens the new cluster when the setup finishes', async () => {
-  const page = drawSetup({ ...checked(3), state: 'running' }, 'check')
+  const page = renderSetup({ ...checkedSetup(3), state: 'running' }, 'check')
   await heading(/^Setting up/)
-  page.becomes({ state: 'done', connectionId: 'c1' })
+  page.updateSetup({ state: 'done', connectionId: 'c1' })
   await waitFor(() => expect(page.path()).toBe('/c/c1/overview'))
 })
 
 it('requires saving the unlock key before continuing if autolock is on', async () => {
-  const base = checked(3)
-  const locked = choosing(base, { options: { ...base.choices.options, autolock: true } })
-  const page = drawSetup({ ...locked, state: 'done', connectionId: 'c1' }, '', {
+  const base = checkedSetup(3)
+  const locked = withChoices(base, { options: { ...base.choices.options, autolock: true } })
+  const page = renderSetup({ ...locked, state: 'done', connectionId: 'c1' }, '', {
     'swarm.unlockKey': () => {
       throw new AppError('swarm.locked', 'It is locked.')
     },
@@ -70,8 +70,8 @@ it('requires saving the unlock key before continuing if autolock is on', async (
 })
 
 it('marks the page as out of date if the setup is deleted', async () => {
-  const page = drawSetup(checked(3), 'check')
+  const page = renderSetup(checkedSetup(3), 'check')
   await heading(/./)
-  page.breaks(new AppError('setup.notFound', 'There is no such set-up.'))
+  page.failStream(new AppError('setup.notFound', 'There is no such set-up.'))
   expect(await screen.findByText(/This page is out of date: There is no such set-up/)).toBeVisible()
 })

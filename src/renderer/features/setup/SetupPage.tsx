@@ -15,32 +15,32 @@ import { CheckPage } from './check/CheckPage.tsx'
 import { machineNames } from './machineNames.ts'
 import { MachinesPage } from './machines/MachinesPage.tsx'
 import { pageOf } from './pages.ts'
-import { SetupContext, type SetupAtHand } from './setupContext.ts'
+import { SetupContext, type SetupContextValue } from './setupContext.ts'
 import { SetupFrame } from './SetupFrame.tsx'
-import { createSetupStore, type SetupPicture, type SetupStore } from './setupStore.ts'
+import { createSetupStore, type SetupStoreState, type SetupStore } from './setupStore.ts'
 import classes from './Setup.module.css'
 
 export function SetupPage() {
   const { setupId = '' } = useParams()
-  return <OneSetup key={setupId} id={setupId} />
+  return <SetupLoader key={setupId} id={setupId} />
 }
 
-function OneSetup({ id }: { readonly id: string }) {
+function SetupLoader({ id }: { readonly id: string }) {
   const api = useApi()
   const store = useMemo(() => createSetupStore(api.client, api.wire, id), [api, id])
   useEffect(() => store.open(), [store])
-  const picture = useLiveValue(store)
-  if (picture.setup !== null) return <Known store={store} picture={picture} setup={picture.setup} />
+  const state = useLiveValue(store)
+  if (state.setup !== null) return <LoadedSetup store={store} state={state} setup={state.setup} />
   return (
     <main id="content" className={classes.standalone}>
       <div tabIndex={-1}>
-        {picture.error === null ? (
+        {state.error === null ? (
           <LoadingRows label="Loading the setup" rows={8} />
         ) : (
           <>
             <h1 className={classes.title}>Setup</h1>
             <ErrorNotice
-              error={picture.error}
+              error={state.error}
               title="The setup could not be loaded."
               action={
                 <Button size="xs" variant="default" component={Link} to={address.welcome}>
@@ -55,23 +55,23 @@ function OneSetup({ id }: { readonly id: string }) {
   )
 }
 
-interface KnownProps {
+interface LoadedSetupProps {
   readonly store: SetupStore
-  readonly picture: SetupPicture
+  readonly state: SetupStoreState
   readonly setup: Setup
 }
 
-function Known({ store, picture, setup }: KnownProps) {
-  const { step: asked } = useParams()
+function LoadedSetup({ store, state, setup }: LoadedSetupProps) {
+  const { step: requestedStep } = useParams()
   const names = useMemo(() => machineNames(setup), [setup])
   usePageTitle(setup.kind === 'new' ? 'New swarm' : 'Add servers')
-  if (setup.state === 'done') return <Done setup={setup} />
-  const page = pageOf(setup, asked)
-  if (page !== asked) return <Navigate to={address.setup(setup.id, page)} replace />
-  const atHand: SetupAtHand = { setup, names, change: store.change, saved: store.saved }
+  if (setup.state === 'done') return <FinishedSetup setup={setup} />
+  const page = pageOf(setup, requestedStep)
+  if (page !== requestedStep) return <Navigate to={address.setup(setup.id, page)} replace />
+  const contextValue: SetupContextValue = { setup, names, change: store.change, waitForSave: store.waitForSave }
   return (
-    <SetupContext value={atHand}>
-      <SetupFrame picture={picture} onRetry={store.retry} page={page}>
+    <SetupContext value={contextValue}>
+      <SetupFrame state={state} onRetry={store.retry} page={page}>
         {page === 'machines' ? <MachinesPage /> : <CheckPage />}
       </SetupFrame>
     </SetupContext>
@@ -79,7 +79,7 @@ function Known({ store, picture, setup }: KnownProps) {
 }
 
 /** With autolock, the user must save the unlock key before continuing. */
-function Done({ setup: { id, kind, connectionId, choices } }: { readonly setup: Setup }) {
+function FinishedSetup({ setup: { id, kind, connectionId, choices } }: { readonly setup: Setup }) {
   const navigate = useNavigate()
   if (connectionId === null) return <Navigate to={address.welcome} replace />
   const next = kind === 'new' ? address.overview(connectionId) : address.nodes(connectionId)

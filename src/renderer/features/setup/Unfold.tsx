@@ -6,19 +6,19 @@ import { CommandLine } from '../../ui/CommandLine.tsx'
 import typography from '../../ui/typography.module.css'
 import classes from './Setup.module.css'
 
-export interface UnfoldProps {
+export interface CommandDisclosureProps {
   readonly children: ReactNode
   readonly commands: readonly string[]
   /** Names the commands for screen readers. */
-  readonly of: string
+  readonly subject: string
   /** Explains what the commands change and how to undo it. */
   readonly note?: string
 }
 
-export function Unfold({ children, commands, of, note = '' }: UnfoldProps) {
+export function CommandDisclosure({ children, commands, subject, note = '' }: CommandDisclosureProps) {
   const [isOpen, setOpen] = useState(false)
   const Icon = isOpen ? IconChevronUp : IconChevronDown
-  const words = commands.length === 1 ? 'Command' : 'Commands'
+  const label = commands.length === 1 ? 'Command' : 'Commands'
   return (
     <>
       <div className={classes.line}>
@@ -27,17 +27,17 @@ export function Unfold({ children, commands, of, note = '' }: UnfoldProps) {
           <UnstyledButton
             className={classes.link}
             aria-expanded={isOpen}
-            aria-label={`${isOpen ? 'Hide' : 'Show'} ${words.toLowerCase()}: ${of}`}
+            aria-label={`${isOpen ? 'Hide' : 'Show'} ${label.toLowerCase()}: ${subject}`}
             onClick={() => setOpen(!isOpen)}
           >
-            {isOpen ? `Hide ${words.toLowerCase()}` : words}
+            {isOpen ? `Hide ${label.toLowerCase()}` : label}
             <Icon size={13} stroke={1.8} aria-hidden />
           </UnstyledButton>
         )}
       </div>
       {isOpen && (
         <div className={classes.details}>
-          <CommandLine wrap commands={commands} label={`Commands for ${of}`} />
+          <CommandLine wrap commands={commands} label={`Commands for ${subject}`} />
           {note !== '' && <p className={typography.note}>{note}</p>}
         </div>
       )}

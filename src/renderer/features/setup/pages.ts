@@ -9,8 +9,8 @@ export type SetupStepId = 'machines' | 'check'
  */
 export function pageOf(
   { state, choices }: Pick<Setup, 'state' | 'choices'>,
-  asked: string | undefined,
+  requestedStep: string | undefined,
 ): SetupStepId {
   if (state === 'running' || state === 'done') return 'check'
-  return choices.machines.length === 0 || asked === 'machines' ? 'machines' : 'check'
+  return choices.machines.length === 0 || requestedStep === 'machines' ? 'machines' : 'check'
 }

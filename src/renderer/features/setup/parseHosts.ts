@@ -28,20 +28,20 @@ export function parseHosts(text: string): ParsedHosts {
   let section: ReturnType<typeof sectionOf> = null
   for (const [index, raw] of text.split(/\r\n|\r|\n/).entries()) {
     const line = index + 1
-    const content = bare(raw)
+    const content = cleanLine(raw)
     if (content === '') continue
-    const begun = sectionOf(content)
-    section = begun ?? section
-    if (begun !== null || section === 'other') continue
-    const read = parseLine(content, line)
-    if (typeof read === 'string') errors.push({ line, text: raw.trim(), reason: read })
-    else hosts.push(...read)
+    const newSection = sectionOf(content)
+    section = newSection ?? section
+    if (newSection !== null || section === 'other') continue
+    const parsed = parseLine(content, line)
+    if (typeof parsed === 'string') errors.push({ line, text: raw.trim(), reason: parsed })
+    else hosts.push(...parsed)
   }
   return { hosts, errors }
 }
 
 /** Strips comments, list bullets and the shell prompt of a copied command. */
-const bare = (raw: string): string =>
+const cleanLine = (raw: string): string =>
   raw
     .replace(/(^|\s)(#|\/\/).*$/, '')
     .trim()
@@ -54,12 +54,12 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
     const host = parseAddress(content)
     return typeof host === 'string' ? host : [{ ...host, line }]
   }
-  const known = inventoryHost(content)
-  if (known !== null) {
-    const { name, settings } = known
+  const inventory = inventoryHost(content)
+  if (inventory !== null) {
+    const { name, settings } = inventory
     const port = settings.get('port')
-    const written = settings.get('host') ?? name
-    const target = parseTarget(port === undefined || written.includes(':') ? written : `${written}:${port}`)
+    const hostText = settings.get('host') ?? name
+    const target = parseTarget(port === undefined || hostText.includes(':') ? hostText : `${hostText}:${port}`)
     if (typeof target === 'string') return target
     const user = target.user ?? settings.get('user') ?? null
     return [{ ...target, user, line, keyPath: settings.get('private_key_file') ?? null, jump: [] }]
@@ -68,14 +68,14 @@ function parseLine(content: string, line: number): readonly ParsedHost[] | strin
     .split(/[,;]/)
     .map((each) => each.trim().replace(/^(["'])(.*)\1$/, '$2'))
     .filter((each) => each !== '')
-  const read: ParsedHost[] = []
+  const parsed: ParsedHost[] = []
   for (const item of items) {
     if (/\s/.test(item)) return 'Enter one server per line, or separate them with commas.'
     const target = parseTarget(item)
     if (typeof target === 'string') return target
-    read.push({ ...target, line, keyPath: null, jump: [] })
+    parsed.push({ ...target, line, keyPath: null, jump: [] })
   }
-  return read
+  return parsed
 }
 
 // Many users already have their servers in an Ansible inventory, so that format is accepted too.

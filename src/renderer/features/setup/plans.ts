@@ -16,26 +16,26 @@ export const managersOf = (setup: Setup): readonly string[] =>
   setup.choices.machines.flatMap(({ id }) => (planOf(setup, id).role === 'manager' ? [id] : []))
 
 /** Saves the role of every server, so that the others do not change along with the recommendation. */
-export function withPlan(setup: Setup, id: string, part: Partial<MachinePlan>): Pick<SetupChoices, 'plans'> {
+export function withPlan(setup: Setup, id: string, patch: Partial<MachinePlan>): Pick<SetupChoices, 'plans'> {
   const plans = Object.fromEntries(setup.choices.machines.map((each) => [each.id, planOf(setup, each.id)]))
-  return { plans: { ...plans, [id]: { ...planOf(setup, id), ...part } } }
+  return { plans: { ...plans, [id]: { ...planOf(setup, id), ...patch } } }
 }
 
 /** The server that creates the swarm. Null if it is not known yet or the swarm already exists. */
-export const founderOf = ({ steps }: Setup): string | null =>
+export const findFirstManager = ({ steps }: Setup): string | null =>
   steps.find(({ commands }) => commands.some((line) => line.includes('swarm init')))?.machineId ?? null
 
-export interface ManagersWords {
+export interface ManagerSummary {
   readonly status: Status
   readonly title: string
-  readonly sentence: string
+  readonly description: string
 }
 
 /** @param existing node counts of the existing swarm */
-export function managersWords(
+export function summarizeManagers(
   setup: Setup,
   existing: { readonly managers: number; readonly workers: number },
-): ManagersWords {
+): ManagerSummary {
   const chosen = managersOf(setup)
   const total = chosen.length + existing.managers
   const machines = setup.choices.machines.length + existing.managers + existing.workers
@@ -47,41 +47,41 @@ export function managersWords(
     return {
       status: 'bad',
       title: 'No manager',
-      sentence: 'A swarm needs at least one manager. Choose one in the server list.',
+      description: 'A swarm needs at least one manager. Choose one in the server list.',
     }
-  const said = (status: Status, title: string, sentence: string): ManagersWords => ({
+  const summary = (status: Status, title: string, sentence: string): ManagerSummary => ({
     status,
     title,
-    sentence: isRecommended && recommendation.text !== '' ? recommendation.text : sentence,
+    description: isRecommended && recommendation.text !== '' ? recommendation.text : sentence,
   })
-  const may = total - majority(total)
+  const tolerated = total - majority(total)
   const title =
-    may === 0
+    tolerated === 0
       ? 'No fault tolerance'
-      : may === 1
+      : tolerated === 1
         ? 'Tolerates 1 manager failure'
-        : `Tolerates ${may} manager failures`
+        : `Tolerates ${tolerated} manager failures`
   if (total === 1)
     return machines < 3
-      ? said('idle', 'One manager', 'If it goes down, services keep running but you cannot change anything.')
-      : said(
+      ? summary('idle', 'One manager', 'If it goes down, services keep running but you cannot change anything.')
+      : summary(
           'warn',
           title,
           'If the only manager goes down, nothing can be changed or rescheduled. Choose three managers.',
         )
   if (total % 2 === 0)
-    return said(
+    return summary(
       'warn',
       title,
       `${total} managers tolerate no more failures than ${total - 1}. Choose an odd number.`,
     )
   if (total > 7)
-    return said(
+    return summary(
       'warn',
       title,
       'More than 7 managers slow down every change. Five are enough to tolerate two failures.',
     )
-  return said(
+  return summary(
     'ok',
     title,
     machines === total

@@ -1,23 +1,23 @@
 import { createContext, useContext } from 'react'
 import { AppError } from '../../../shared/errors.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
-import type { Choose } from './setupStore.ts'
+import type { ChoicesUpdate } from './setupStore.ts'
 
-export interface SetupAtHand {
+export interface SetupContextValue {
   /** Includes unsaved changes. */
   readonly setup: Setup
   /** Display names by server ID. */
   readonly names: ReadonlyMap<string, string>
   /** Stable across renders. */
-  readonly change: (choose: Choose) => void
+  readonly change: (update: ChoicesUpdate) => void
   /** Resolves once all changes are saved, and rejects if saving fails. */
-  readonly saved: () => Promise<void>
+  readonly waitForSave: () => Promise<void>
 }
 
-export const SetupContext = createContext<SetupAtHand | null>(null)
+export const SetupContext = createContext<SetupContextValue | null>(null)
 
-export function useSetup(): SetupAtHand {
-  const atHand = useContext(SetupContext)
-  if (!atHand) throw new AppError('internal', 'useSetup must be used inside SetupPage.')
-  return atHand
+export function useSetup(): SetupContextValue {
+  const value = useContext(SetupContext)
+  if (!value) throw new AppError('internal', 'useSetup must be used inside SetupPage.')
+  return value
 }

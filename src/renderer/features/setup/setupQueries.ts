@@ -5,7 +5,7 @@ export const setupKeys = {
   list: ['setups'] as const,
 }
 
-const whileRunningMs = 3_000
+const RUNNING_POLL_INTERVAL_MS = 3_000
 
 export const setupsQuery = (client: Client) =>
   queryOptions({
@@ -13,5 +13,5 @@ export const setupsQuery = (client: Client) =>
     queryFn: ({ signal }) => client.setup.list(undefined, { signal }),
     staleTime: 0,
     refetchInterval: ({ state }) =>
-      state.data?.some((each) => each.state === 'running') === true ? whileRunningMs : false,
+      state.data?.some((each) => each.state === 'running') === true ? RUNNING_POLL_INTERVAL_MS : false,
   })

@@ -3,14 +3,14 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { AppError } from '../../../shared/errors.ts'
 import type { Setup } from '../../../shared/model/setup.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
-import { choosing, draft, machine } from '../../../testing/renderer/setupFixtures.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
+import { withChoices, draft, machine } from '../../../testing/renderer/setupFixtures.ts'
 import { createSetupStore, type ChoicesPatch } from './setupStore.ts'
 
-function program(first: Setup = draft()) {
-  let now = first
+function createFixture(first: Setup = draft()) {
+  let current = first
   let push: (setup: Setup) => void = () => {}
-  const asked: ChoicesPatch[] = []
+  const requests: ChoicesPatch[] = []
   const held: (() => void)[] = []
   const state = { hold: false, refuse: null as AppError | null }
   const tick = (setup: Setup): Setup => ({
@@ -18,26 +18,26 @@ function program(first: Setup = draft()) {
     updatedAt: new Date(Date.parse(setup.updatedAt) + 1000).toISOString(),
   })
   const change = async ({ choices }: { readonly choices: ChoicesPatch }) => {
-    asked.push(choices)
+    requests.push(choices)
     if (state.hold) await new Promise<void>((resolve) => held.push(resolve))
     if (state.refuse !== null) throw state.refuse
-    now = tick(choosing(now, choices))
-    return now
+    current = tick(withChoices(current, choices))
+    return current
   }
   async function* watch(): AsyncIterable<Setup> {
-    yield now
+    yield current
     for (;;) yield await new Promise<Setup>((resolve) => (push = resolve))
   }
   // The store calls only these methods. A full fake client would hide that.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   const client = { setup: { change, watch } } as unknown as Client
-  const wire = liveValue<WireStatus>({ state: 'open' })
-  const store = createSetupStore(client, wire, first.id)
+  const transport = liveValue<TransportStatus>({ state: 'open' })
+  const store = createSetupStore(client, transport, first.id)
   const close = store.open()
   return {
     store,
-    wire,
-    asked,
+    wire: transport,
+    asked: requests,
     state,
     close,
     release: () => held.splice(0).forEach((each) => each()),
@@ -45,25 +45,25 @@ function program(first: Setup = draft()) {
     name: () => store.get().setup?.choices.name,
   }
 }
-const read = async (page: ReturnType<typeof program>) =>
+const waitForLoad = async (page: ReturnType<typeof createFixture>) =>
   vi.waitFor(() => expect(page.store.get().setup).not.toBeNull(), 20_000)
 
 describe('a change', () => {
   it('is shown immediately and saved', async () => {
-    const page = program()
-    await read(page)
+    const page = createFixture()
+    await waitForLoad(page)
     page.store.change({ name: 'ams' })
     expect(page.name()).toBe('ams')
     expect(page.store.get().saving).toBe('saving')
-    await page.store.saved()
+    await page.store.waitForSave()
     expect(page.store.get()).toMatchObject({ saving: 'saved', refused: null })
     expect(page.asked).toEqual([{ name: 'ams' }])
     page.close()
   })
 
   it('is batched with others while a request is in flight', async () => {
-    const page = program()
-    await read(page)
+    const page = createFixture()
+    await waitForLoad(page)
     page.state.hold = true
     page.store.change({ name: 'a' })
     page.store.change({ name: 'am' })
@@ -71,17 +71,17 @@ describe('a change', () => {
     page.store.change({ name: 'ams' })
     page.state.hold = false
     page.release()
-    await page.store.saved()
+    await page.store.waitForSave()
     expect(page.asked).toEqual([{ name: 'a' }, { name: 'ams', machines: [machine('m1', 'fra-1')] }])
     expect(page.name()).toBe('ams')
     page.close()
   })
 
   it('is not overwritten by an older update from the stream', async () => {
-    const page = program()
-    await read(page)
+    const page = createFixture()
+    await waitForLoad(page)
     page.store.change({ name: 'ams' })
-    await page.store.saved()
+    await page.store.waitForSave()
     page.push(draft())
     await new Promise((resolve) => setTimeout(resolve))
     expect(page.name()).toBe('ams')
@@ -89,31 +89,31 @@ describe('a change', () => {
   })
 
   it('stays visible after a failed save and is resent with the next change', async () => {
-    const page = program()
-    await read(page)
+    const page = createFixture()
+    await waitForLoad(page)
     page.state.refuse = new AppError('setup.running', 'The run is under way.')
     page.store.change({ name: 'ams' })
-    await expect(page.store.saved()).rejects.toThrow('The run is under way.')
+    await expect(page.store.waitForSave()).rejects.toThrow('The run is under way.')
     expect(page.name()).toBe('ams')
     expect(page.store.get()).toMatchObject({ saving: 'refused', refused: { code: 'setup.running' } })
     page.state.refuse = null
     page.store.change({ accepted: ['m1/disk'] })
-    await page.store.saved()
+    await page.store.waitForSave()
     expect(page.asked.at(-1)).toEqual({ name: 'ams', accepted: ['m1/disk'] })
-    expect(page.store.get().refused).toBeNull()
+    expect(page.store.get().saveError).toBeNull()
     page.close()
   })
 
   it('is saved after reconnecting if it was made while disconnected', async () => {
-    const page = program()
-    await read(page)
+    const page = createFixture()
+    await waitForLoad(page)
     page.state.refuse = new AppError('rpc.disconnected', 'The link to the program is gone.')
     page.store.change({ name: 'ams' })
-    await expect(page.store.saved()).rejects.toThrow('gone')
+    await expect(page.store.waitForSave()).rejects.toThrow('gone')
     page.state.refuse = null
     page.wire.set({ state: 'connecting' })
     page.wire.set({ state: 'open' })
-    await page.store.saved()
+    await page.store.waitForSave()
     expect(page.store.get().saving).toBe('saved')
     page.close()
   })

@@ -6,71 +6,71 @@ import { AppError } from '../../../shared/errors.ts'
 import type { Setup, SetupChoices } from '../../../shared/model/setup.ts'
 import { errorData, followStream } from '../../api/followStream.ts'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 
 export type ChoicesPatch = Partial<SetupChoices>
-export type Choose = ChoicesPatch | ((setup: Setup) => ChoicesPatch)
+export type ChoicesUpdate = ChoicesPatch | ((setup: Setup) => ChoicesPatch)
 
-export interface SetupPicture {
+export interface SetupStoreState {
   /** Null until loaded. */
   readonly setup: Setup | null
   /** Set if loading failed. */
   readonly error: AppErrorData | null
   readonly saving: 'saved' | 'saving' | 'refused'
   /** After a failed save, the change stays visible and is sent again with the next one. */
-  readonly refused: AppErrorData | null
+  readonly saveError: AppErrorData | null
 }
 
-export interface SetupStore extends LiveValue<SetupPicture> {
+export interface SetupStore extends LiveValue<SetupStoreState> {
   /** Watches the setup until the returned function is called. */
   readonly open: () => () => void
-  readonly change: (choose: Choose) => void
+  readonly change: (update: ChoicesUpdate) => void
   /** Resolves once all changes are saved, and rejects if saving fails. */
-  readonly saved: () => Promise<void>
+  readonly waitForSave: () => Promise<void>
   /** Resends the changes that failed to save. */
   readonly retry: () => void
 }
 
-export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id: string): SetupStore {
-  const value = liveValue<SetupPicture>({ setup: null, error: null, saving: 'saved', refused: null })
-  let known: Setup | null = null
-  let waiting: ChoicesPatch | null = null
-  let sent: ChoicesPatch | null = null
+export function createSetupStore(client: Client, transport: LiveValue<TransportStatus>, id: string): SetupStore {
+  const value = liveValue<SetupStoreState>({ setup: null, error: null, saving: 'saved', saveError: null })
+  let stored: Setup | null = null
+  let pending: ChoicesPatch | null = null
+  let inFlight: ChoicesPatch | null = null
   let sending: Promise<void> | null = null
 
-  const show = (part: Partial<SetupPicture> = {}) => {
-    const setup = known === null ? null : { ...known, choices: { ...known.choices, ...sent, ...waiting } }
-    value.set({ ...value.get(), ...part, setup })
+  const publish = (patch: Partial<SetupStoreState> = {}) => {
+    const setup = stored === null ? null : { ...stored, choices: { ...stored.choices, ...inFlight, ...pending } }
+    value.set({ ...value.get(), ...patch, setup })
   }
   const accept = (setup: Setup) => {
     // Responses and stream updates can arrive out of order, so keep the newer one.
-    if (known !== null && setup.updatedAt < known.updatedAt) return
-    known = setup
-    show({ error: null })
+    if (stored !== null && setup.updatedAt < stored.updatedAt) return
+    stored = setup
+    publish({ error: null })
   }
-  const take = (): ChoicesPatch | null => {
-    sent = waiting
-    waiting = null
-    return sent
+  const takeBatch = (): ChoicesPatch | null => {
+    inFlight = pending
+    pending = null
+    return inFlight
   }
   const send = async (): Promise<void> => {
-    for (let batch = take(); batch !== null; batch = take()) {
-      show({ saving: 'saving' })
+    for (let batch = takeBatch(); batch !== null; batch = takeBatch()) {
+      publish({ saving: 'saving' })
       try {
-        const answer = await client.setup.change({ id, choices: batch })
-        sent = null
-        accept(answer)
+        const response = await client.setup.change({ id, choices: batch })
+        inFlight = null
+        accept(response)
       } catch (error) {
         // Newer changes take precedence over the failed batch.
-        waiting = { ...batch, ...take() }
-        sent = null
-        show({ saving: 'refused', refused: errorData(error) })
+        pending = { ...batch, ...takeBatch() }
+        inFlight = null
+        publish({ saving: 'refused', saveError: errorData(error) })
         return
       }
     }
-    show({ saving: 'saved', refused: null })
+    publish({ saving: 'saved', saveError: null })
   }
-  const begin = () => {
+  const startSending = () => {
     sending ??= send().finally(() => {
       sending = null
     })
@@ -78,34 +78,34 @@ export function createSetupStore(client: Client, wire: LiveValue<WireStatus>, id
   return {
     ...value,
     open() {
-      const leave = followStream({
-        wire,
+      const stopWatching = followStream({
+        wire: transport,
         open: (signal) => client.setup.watch({ id }, { signal }),
         onItem: accept,
-        onError: (error) => show({ error }),
+        onError: (error) => publish({ error }),
       })
-      const leaveWire = wire.subscribe(() => {
-        if (wire.get().state === 'open' && waiting !== null) begin()
+      const unsubscribe = transport.subscribe(() => {
+        if (transport.get().state === 'open' && pending !== null) startSending()
       })
       return () => {
-        leave()
-        leaveWire()
+        stopWatching()
+        unsubscribe()
       }
     },
-    change(choose) {
+    change(update) {
       const { setup } = value.get()
-      if (typeof choose !== 'function') waiting = { ...waiting, ...choose }
-      else if (setup !== null) waiting = { ...waiting, ...choose(setup) }
-      show()
-      begin()
+      if (typeof update !== 'function') pending = { ...pending, ...update }
+      else if (setup !== null) pending = { ...pending, ...update(setup) }
+      publish()
+      startSending()
     },
-    async saved() {
+    async waitForSave() {
       await sending
-      const { refused } = value.get()
-      if (waiting !== null && refused !== null) throw AppError.fromData(refused)
+      const { saveError } = value.get()
+      if (pending !== null && saveError !== null) throw AppError.fromData(saveError)
     },
     retry() {
-      if (waiting !== null) begin()
+      if (pending !== null) startSending()
     },
   }
 }

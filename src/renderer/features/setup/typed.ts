@@ -2,7 +2,7 @@
 
 const key = (setupId: string): string => `swarmdeck.setup.${setupId}.typed`
 
-export function typedIn(setupId: string): string {
+export function loadHostInput(setupId: string): string {
   try {
     return localStorage.getItem(key(setupId)) ?? ''
   } catch {
@@ -10,7 +10,7 @@ export function typedIn(setupId: string): string {
   }
 }
 
-export function keepTyped(setupId: string, text: string): void {
+export function saveHostInput(setupId: string, text: string): void {
   try {
     if (text === '') localStorage.removeItem(key(setupId))
     else localStorage.setItem(key(setupId), text)

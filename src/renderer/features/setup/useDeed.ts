@@ -3,7 +3,7 @@ import { useCallback, useState } from 'react'
 import type { AppErrorData } from '../../../shared/errors.ts'
 import { errorData } from '../../api/followStream.ts'
 
-export interface Deed {
+export interface AsyncRequest {
   readonly busy: boolean
   readonly error: AppErrorData | null
   /** Resolves to true on success. Never rejects. */
@@ -11,7 +11,7 @@ export interface Deed {
   readonly clear: () => void
 }
 
-export function useDeed(): Deed {
+export function useAsyncRequest(): AsyncRequest {
   const [busy, setBusy] = useState(false)
   const [error, setError] = useState<AppErrorData | null>(null)
   const run = useCallback(async (work: () => Promise<unknown>) => {

@@ -7,10 +7,10 @@ import { liveValue, type LiveValue } from '../../api/liveValue.ts'
 const none = liveValue(noObjects)
 
 /** The live nodes of the target swarm, excluding those that this setup added. Empty for a new swarm. */
-export function useNodesJoined({ kind, connectionId, inside, places }: Setup): readonly SwarmNode[] {
+export function useExistingNodes({ kind, connectionId, inside, places }: Setup): readonly SwarmNode[] {
   const store = useLiveCluster(kind === 'join' ? (connectionId ?? '') : '')
-  const picture: LiveValue<ClusterObjects> = store ?? none
-  const { nodes } = useLiveValue(picture)
-  const ours = new Set(inside.map((id) => places[id]?.name))
-  return nodes.filter(({ hostname }) => !ours.has(hostname))
+  const state: LiveValue<ClusterObjects> = store ?? none
+  const { nodes } = useLiveValue(state)
+  const addedNames = new Set(inside.map((id) => places[id]?.name))
+  return nodes.filter(({ hostname }) => !addedNames.has(hostname))
 }

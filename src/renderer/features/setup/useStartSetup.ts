@@ -3,7 +3,7 @@ import { useCallback, useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 
 export interface StartSetup {
   /** Pass a connection ID to add servers to an existing swarm. Failures are shown as a notification. */
@@ -22,7 +22,7 @@ export function useStartSetup(): StartSetup {
         const { id } = await client.setup.create(connectionId === undefined ? {} : { connectionId })
         await navigate(address.setup(id, 'machines'))
       } catch (error) {
-        tellFailure(error)
+        notifyError(error)
       } finally {
         setBusy(false)
       }

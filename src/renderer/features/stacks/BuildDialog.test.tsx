@@ -2,13 +2,13 @@ import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { BuildDialog } from './BuildDialog.tsx'
 
 const control = { setTitle: () => {}, close: () => {}, hold: () => {} }
 
 it('sends the inline Dockerfile from the Compose file along with the folder', async () => {
-  const held: unknown[] = []
+  const requests: unknown[] = []
   const build = {
     image: 'reg.lab/web:1',
     context: '.',
@@ -17,12 +17,12 @@ it('sends the inline Dockerfile from the Compose file along with the folder', as
     target: null,
     args: {},
   }
-  drawCluster(
+  renderCluster(
     <BuildDialog connectionId="c1" control={control} image={build.image} build={build} nodes={[]} />,
     {
       answers: {
         'builds.hold': (input: unknown) => {
-          held.push(input)
+          requests.push(input)
           throw new AppError('input.invalid', 'Enough.')
         },
       },
@@ -31,7 +31,7 @@ it('sends the inline Dockerfile from the Compose file along with the folder', as
   await userEvent.type(await screen.findByRole('textbox', { name: 'Folder' }), '/srv/web')
   await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
   await waitFor(() =>
-    expect(held).toMatchObject([
+    expect(requests).toMatchObject([
       {
         origin: { kind: 'folder', path: '/srv/web' },
         dockerfile: { path: 'Dockerfile.inline', text: build.inline },

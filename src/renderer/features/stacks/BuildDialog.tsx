@@ -13,7 +13,7 @@ import { plainText, monoText } from '../../ui/form/inputProps.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
-import { emptySource, isGiven, SourceFields, type SourceForm } from '../standalone/SourceFields.tsx'
+import { emptySource, hasSource, SourceFields, type SourceForm } from '../standalone/SourceFields.tsx'
 import classes from '../standalone/Standalone.module.css'
 
 export interface BuildDialogProps {
@@ -29,7 +29,7 @@ export interface BuildDialogProps {
 }
 
 export function useBuildNodes(): readonly { readonly id: string; readonly hostname: string }[] {
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const nodes = useClusterSelect((state) => state.nodes)
   return useMemo(
     () =>
       [...nodes.values()]
@@ -72,27 +72,27 @@ export function BuildDialog(props: BuildDialogProps) {
     },
   })
   const { values } = form
-  const [held, setHeld] = useState<HeldContext | null>(null)
-  const hold = async () =>
-    setHeld(
+  const [stagedContext, setStagedContext] = useState<HeldContext | null>(null)
+  const stageContext = async () =>
+    setStagedContext(
       await client.builds.hold({
-        origin: originOf(values),
+        origin: toBuildOrigin(values),
         ...(values.dockerfile.trim() === '' ? {} : { dockerfilePath: values.dockerfile }),
         ...(build?.inline === undefined ? {} : { dockerfile: { path: build.dockerfile, text: values.text } }),
       }),
     )
-  if (held !== null) return <Confirm {...props} form={values} held={held} />
+  if (stagedContext !== null) return <ConfirmBuild {...props} form={values} held={stagedContext} />
   // The main process sends a placeholder instead of the value for variables saved with the last deploy.
-  const hidden = Object.entries(argsOf(values.args)).flatMap(([key, value]) =>
+  const redactedArgs = Object.entries(parseKeyValueLines(values.args)).flatMap(([key, value]) =>
     build?.args[key] === value && /\$\{\w+\}/.test(value) ? [key] : [],
   )
   return (
     <DialogForm
       form={form}
-      onSubmit={hold}
+      onSubmit={stageContext}
       onCancel={control.close}
       submitLabel="Preview"
-      disabled={!isGiven(values) || values.image.trim() === '' || hidden.length > 0}
+      disabled={!hasSource(values) || values.image.trim() === '' || redactedArgs.length > 0}
     >
       <SourceFields
         form={values}
@@ -138,8 +138,8 @@ export function BuildDialog(props: BuildDialogProps) {
           description="KEY=value, one per line. They stay in the image’s history."
           {...form.text('args')}
           error={
-            hidden.length > 0 &&
-            `Enter a value for ${hidden.join(', ')}. Values from the last deploy are hidden.`
+            redactedArgs.length > 0 &&
+            `Enter a value for ${redactedArgs.join(', ')}. Values from the last deploy are hidden.`
           }
           rows={2}
           classNames={{ input: classes.lowArea ?? '' }}
@@ -161,7 +161,7 @@ export function BuildDialog(props: BuildDialogProps) {
     </DialogForm>
   )
 
-  function originOf({ kind, text, files, folder, url, ref, path }: SourceForm): BuildOrigin {
+  function toBuildOrigin({ kind, text, files, folder, url, ref, path }: SourceForm): BuildOrigin {
     switch (kind) {
       case 'folder':
         return { kind: 'folder', path: folder.trim() }
@@ -180,11 +180,11 @@ export function BuildDialog(props: BuildDialogProps) {
   }
 }
 
-function Confirm({
+function ConfirmBuild({
   connectionId,
   control,
   form,
-  held,
+  held: stagedContext,
   onAccepted,
 }: BuildDialogProps & { readonly form: BuildForm; readonly held: HeldContext }) {
   const actions = useMemo<readonly [ActionInput]>(() => {
@@ -192,27 +192,27 @@ function Confirm({
     return [
       {
         kind: 'image.build',
-        context: held.id,
+        context: stagedContext.id,
         image: image.trim(),
         node: node === '' ? null : node,
-        dockerfile: dockerfile.trim() || held.dockerfiles[0] || 'Dockerfile',
+        dockerfile: dockerfile.trim() || stagedContext.dockerfiles[0] || 'Dockerfile',
         ...(target.trim() === '' ? {} : { target: target.trim() }),
-        args: argsOf(args),
-        secrets: argsOf(secrets),
+        args: parseKeyValueLines(args),
+        secrets: parseKeyValueLines(secrets),
         push,
       },
     ]
-  }, [form, held])
+  }, [form, stagedContext])
   // Build arguments often contain passwords, so they are omitted from the query cache.
-  const keptAs = useMemo<readonly [ActionInput]>(
-    () => [{ kind: 'image.build', context: held.id, image: form.image.trim() }],
-    [form, held],
+  const redactedActions = useMemo<readonly [ActionInput]>(
+    () => [{ kind: 'image.build', context: stagedContext.id, image: form.image.trim() }],
+    [form, stagedContext],
   )
   return (
     <ActionForm
       connectionId={connectionId}
       actions={actions}
-      keptAs={keptAs}
+      keptAs={redactedActions}
       onTitle={control.setTitle}
       onClose={control.close}
       onAccepted={([operation]) => {
@@ -225,7 +225,7 @@ function Confirm({
   )
 }
 
-function argsOf(text: string): Record<string, string> {
+function parseKeyValueLines(text: string): Record<string, string> {
   const pairs = text
     .split('\n')
     .map((line) => line.trim())

@@ -12,16 +12,16 @@ export interface DriftNoticeProps {
   readonly connectionId: string
   readonly stack: string
 }
-const mostShown = 3
+const MAX_FIELDS_SHOWN = 3
 
 /** Renders nothing if there is no drift or Swarmdeck did not deploy the stack. */
 export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
   const client = useClient()
-  const services = useClusterSelect((picture) => picture.services)
+  const services = useClusterSelect((state) => state.services)
   // Part of the query key, so that any change to one of the stack's services triggers a refetch.
-  const state = services.flatMap((each) => (each.stack === stack ? [`${each.name} ${each.updatedAt}`] : []))
+  const serviceVersions = services.flatMap((each) => (each.stack === stack ? [`${each.name} ${each.updatedAt}`] : []))
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'stackDrift', stack, state.toSorted().join()],
+    queryKey: ['c', connectionId, 'stackDrift', stack, serviceVersions.toSorted().join()],
     queryFn: ({ signal }) => client.stacks.drift({ connectionId, stack }, { signal }),
     staleTime: Infinity,
     retry: false,
@@ -34,13 +34,13 @@ export function DriftNotice({ connectionId, stack }: DriftNoticeProps) {
     ),
   )
   if (data === undefined || fields.length === 0) return null
-  const more = fields.length - mostShown
+  const hiddenCount = fields.length - MAX_FIELDS_SHOWN
   return (
     <div className={classes.drift} role="status" aria-label="Changed manually">
       <StatusGlyph status="warn" size={14} />
       <span>
-        Changed manually since revision {data.revision}: {fields.slice(0, mostShown).join('; ')}
-        {more > 0 && `; and ${more} more`}.
+        Changed manually since revision {data.revision}: {fields.slice(0, MAX_FIELDS_SHOWN).join('; ')}
+        {hiddenCount > 0 && `; and ${hiddenCount} more`}.
       </span>
       <Link to={`${address.editStack(connectionId, stack)}?step=plan`}>See the plan</Link>
     </div>

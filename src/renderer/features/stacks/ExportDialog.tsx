@@ -8,68 +8,68 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { bytesOf, saveFile } from '../../ui/saveFile.ts'
+import { decodeBase64, saveFile } from '../../ui/saveFile.ts'
 import typography from '../../ui/typography.module.css'
 import classes from './StackPage.module.css'
 
-export interface Exported {
+export interface ExportTarget {
   readonly connectionId: string
   readonly stack?: string
   readonly service?: string
 }
 
-export function openExport(wanted: Exported): void {
-  const name = wanted.stack ?? wanted.service ?? ''
-  openDialog(`${name} as a stack file`, ({ close }) => <ExportDialog wanted={wanted} onClose={close} />, 720)
+export function openExport(target: ExportTarget): void {
+  const name = target.stack ?? target.service ?? ''
+  openDialog(`${name} as a stack file`, ({ close }) => <ExportDialog wanted={target} onClose={close} />, 720)
 }
 
-function ExportDialog({ wanted, onClose }: { readonly wanted: Exported; readonly onClose: () => void }) {
+function ExportDialog({ wanted: target, onClose }: { readonly wanted: ExportTarget; readonly onClose: () => void }) {
   const client = useClient()
-  const answer = useQuery({
-    queryKey: ['c', wanted.connectionId, 'export', wanted.stack, wanted.service],
-    queryFn: ({ signal }) => client.stacks.export(wanted, { signal }),
+  const query = useQuery({
+    queryKey: ['c', target.connectionId, 'export', target.stack, target.service],
+    queryFn: ({ signal }) => client.stacks.export(target, { signal }),
     staleTime: 0,
     gcTime: 0,
     retry: false,
   })
-  const name = wanted.stack ?? wanted.service ?? 'stack'
-  const files = answer.data?.source.files ?? []
-  const main = files.find((file) => file.path === answer.data?.source.compose[0])
+  const name = target.stack ?? target.service ?? 'stack'
+  const files = query.data?.source.files ?? []
+  const composeFile = files.find((file) => file.path === query.data?.source.compose[0])
   return (
     <div className={classes.export}>
-      {answer.isPending && <LoadingRows label={`Reading ${name} from the cluster`} />}
-      {answer.error !== null && (
-        <ErrorNotice error={errorData(answer.error)} onRetry={() => void answer.refetch()} />
+      {query.isPending && <LoadingRows label={`Reading ${name} from the cluster`} />}
+      {query.error !== null && (
+        <ErrorNotice error={errorData(query.error)} onRetry={() => void query.refetch()} />
       )}
-      {main !== undefined && (
+      {composeFile !== undefined && (
         <>
-          {answer.data !== undefined && answer.data.notes.length > 0 && (
+          {query.data !== undefined && query.data.notes.length > 0 && (
             <ul className={classes.notes}>
-              {answer.data.notes.map((note) => (
+              {query.data.notes.map((note) => (
                 <li key={note}>{note}</li>
               ))}
             </ul>
           )}
-          <pre className={classes.text} tabIndex={0} aria-label={main.path}>
-            {main.text}
+          <pre className={classes.text} tabIndex={0} aria-label={composeFile.path}>
+            {composeFile.text}
           </pre>
           {files.length > 1 && (
             <p className={typography.note}>
-              Also includes {files.flatMap((file) => (file === main ? [] : file.path)).join(', ')}.
+              Also includes {files.flatMap((file) => (file === composeFile ? [] : file.path)).join(', ')}.
             </p>
           )}
         </>
       )}
       <div className={classes.exportFoot}>
-        {main !== undefined && <CopyButton text={main.text} label="Copy" variant="text" size="sm" />}
+        {composeFile !== undefined && <CopyButton text={composeFile.text} label="Copy" variant="text" size="sm" />}
         <Button variant="default" size="md" onClick={onClose} data-autofocus>
           Close
         </Button>
         <Button
           size="md"
-          disabled={main === undefined}
+          disabled={composeFile === undefined}
           onClick={() => {
-            for (const file of files) save(file, file === main ? `${name}.yml` : baseName(file.path))
+            for (const file of files) save(file, file === composeFile ? `${name}.yml` : baseName(file.path))
           }}
         >
           {files.length > 1 ? `Save ${files.length} files` : 'Save file'}
@@ -82,4 +82,4 @@ function ExportDialog({ wanted, onClose }: { readonly wanted: Exported; readonly
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 const save = ({ encoding, text }: StackFile, name: string): void =>
-  saveFile(new Blob([encoding === 'utf8' ? text : bytesOf(text)], { type: 'application/octet-stream' }), name)
+  saveFile(new Blob([encoding === 'utf8' ? text : decodeBase64(text)], { type: 'application/octet-stream' }), name)

@@ -9,22 +9,22 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useLatest } from '../../api/useLatest.ts'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { placeIn } from '../apps/appWords.ts'
+import { formatSource } from '../apps/appWords.ts'
 import { openWebhook, useWebhookBlock } from '../apps/previews/WebhookDialog.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { revisionsQuery } from './editor/startingSource.ts'
 
-const what =
+const followDescription =
   'Automatically deploys new commits that change the stack’s files. If a commit is not safe to deploy unattended, you get an alert instead.'
 
-interface Follow {
+interface FollowBranchState {
   /** Undefined while the rules are loading; null if the stack has no rule. */
   readonly rule: AutomationState | null | undefined
   readonly busy: boolean
   readonly set: (follows: boolean) => void
 }
 
-export function useFollow(connectionId: string, stack: string): Follow {
+export function useFollowBranch(connectionId: string, stack: string): FollowBranchState {
   const client = useClient()
   const { value } = useLatest(
     useCallback((signal) => client.automation.watch({ connectionId }, { signal }), [client, connectionId]),
@@ -40,7 +40,7 @@ export function useFollow(connectionId: string, stack: string): Follow {
       const name = `Deploy ${stack} from Git`
       await client.automation.add({ connectionId, name, on, when: { kind: 'commit' }, actions })
     },
-    onError: tellFailure,
+    onError: notifyError,
   })
   return {
     rule: value === null ? undefined : (rule ?? null),
@@ -55,7 +55,7 @@ interface FollowBranchProps {
 }
 
 /** Returns null if the stack was not deployed from Git. */
-export function usePlaceInGit(connectionId: string, stack: string): GitOrigin | null {
+export function useGitOrigin(connectionId: string, stack: string): GitOrigin | null {
   const { data } = useQuery(revisionsQuery(useClient(), connectionId, stack))
   return lastReadFromGit(data ?? []) ?? null
 }
@@ -66,14 +66,14 @@ export const isBranch = ({ ref }: Pick<GitOrigin, 'ref'>): boolean => !/^[0-9a-f
 export function FollowBranch({
   connectionId,
   stack,
-  place,
-}: FollowBranchProps & { readonly place: GitOrigin }) {
-  const { rule, busy, set } = useFollow(connectionId, stack)
+  origin,
+}: FollowBranchProps & { readonly origin: GitOrigin }) {
+  const { rule, busy, set } = useFollowBranch(connectionId, stack)
   const blocked = useBlocked()
   const hasWebhook = useWebhookBlock() === null
   return (
     <>
-      {placeIn(place)}
+      {formatSource(origin)}
       {blocked === null && (
         <Button
           component={Link}
@@ -87,11 +87,11 @@ export function FollowBranch({
           Change…
         </Button>
       )}
-      {isBranch(place) && rule !== undefined && (
+      {isBranch(origin) && rule !== undefined && (
         <Switch
           size="xs"
           label="Follow this branch"
-          title={blocked ?? rule?.problem?.text ?? what}
+          title={blocked ?? rule?.problem?.text ?? followDescription}
           checked={rule?.on === true}
           disabled={busy || blocked !== null}
           onChange={(event) => set(event.currentTarget.checked)}
@@ -102,7 +102,7 @@ export function FollowBranch({
           size="compact-xs"
           px={0}
           variant="subtle"
-          onClick={() => openWebhook({ connectionId, repository: place.url })}
+          onClick={() => openWebhook({ connectionId, repository: origin.url })}
         >
           Webhook…
         </Button>
@@ -111,16 +111,16 @@ export function FollowBranch({
   )
 }
 
-interface FollowChoiceProps {
+interface FollowBranchCheckboxProps {
   readonly checked: boolean
   readonly onChange: (checked: boolean) => void
 }
 
 /** Shown next to the Deploy button when the files come from Git. */
-export const FollowChoice = ({ checked, onChange }: FollowChoiceProps) => (
+export const FollowBranchCheckbox = ({ checked, onChange }: FollowBranchCheckboxProps) => (
   <Checkbox
     label="Follow this branch"
-    title={what}
+    title={followDescription}
     checked={checked}
     onChange={(event) => onChange(event.currentTarget.checked)}
   />

@@ -1,20 +1,20 @@
 // Lists the commits pushed since a stack was deployed, and links to a plan for the latest commit.
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { mostCommits } from '../../../shared/model/app.ts'
+import { MAX_COMMITS } from '../../../shared/model/app.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useClusterSelect, useOperations } from '../../api/cluster.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { placeIn } from '../apps/appWords.ts'
-import { draftKey, isDeployed, isTouched, readDraft } from './editor/stackDraft.ts'
+import { formatSource } from '../apps/appWords.ts'
+import { draftKey, isDeployed, isDirty, readDraft } from './editor/stackDraft.ts'
 import classes from './StackPage.module.css'
 
 export interface NewCommitsNoticeProps {
   readonly connectionId: string
   readonly stack: string
 }
-const mostShown = 2
+const MAX_COMMITS_SHOWN = 2
 
 /** Renders nothing if there are no new commits or the stack was not deployed from Git. */
 export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps) {
@@ -27,11 +27,11 @@ export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps)
     ),
   )
   const operations = useOperations()
-  const deploys = operations.filter(
+  const finishedDeploys = operations.filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'newCommits', stack, changedAt, deploys],
+    queryKey: ['c', connectionId, 'newCommits', stack, changedAt, finishedDeploys],
     queryFn: ({ signal }) => client.stacks.newCommits({ connectionId, stack }, { signal }),
     staleTime: 5 * 60_000,
     refetchInterval: 10 * 60_000,
@@ -40,17 +40,17 @@ export function NewCommitsNotice({ connectionId, stack }: NewCommitsNoticeProps)
   const draft = readDraft(draftKey(connectionId, stack))
   if (!data || data.commits.length === 0) return null
   const { commits, place } = data
-  const subjects = commits.slice(0, mostShown).map(({ subject }) => `“${subject}”`)
-  const count = `${commits.length === mostCommits ? 'Over ' : ''}${commits.length}`
+  const subjects = commits.slice(0, MAX_COMMITS_SHOWN).map(({ subject }) => `“${subject}”`)
+  const count = `${commits.length === MAX_COMMITS ? 'Over ' : ''}${commits.length}`
   return (
     <div className={classes.drift} role="status" aria-label="New commits">
       <StatusGlyph status="warn" size={14} />
       <span>
-        {commits.length === 1 ? '1 new commit' : `${count} new commits`} in {placeIn(place)}:{' '}
+        {commits.length === 1 ? '1 new commit' : `${count} new commits`} in {formatSource(place)}:{' '}
         {subjects.join(', ')}
-        {commits.length > mostShown && ' and more'}.
+        {commits.length > MAX_COMMITS_SHOWN && ' and more'}.
       </span>
-      {draft !== null && isTouched(draft) && !isDeployed(draft, operations) ? (
+      {draft !== null && isDirty(draft) && !isDeployed(draft, operations) ? (
         <span>
           The stack’s files have <Link to={address.editStack(connectionId, stack)}>undeployed changes</Link>.
         </span>

@@ -15,11 +15,11 @@ export interface NewTemplateNoticeProps {
 export function NewTemplateNotice({ connectionId, stack }: NewTemplateNoticeProps) {
   const client = useClient()
   // Refetch after every deploy.
-  const deploys = useOperations().filter(
+  const finishedDeploys = useOperations().filter(
     ({ target, state }) => target.name === stack && state !== 'running',
   ).length
   const { data } = useQuery({
-    queryKey: ['c', connectionId, 'newTemplate', stack, deploys],
+    queryKey: ['c', connectionId, 'newTemplate', stack, finishedDeploys],
     queryFn: ({ signal }) => client.stacks.newTemplate({ connectionId, stack }, { signal }),
     retry: false,
   })

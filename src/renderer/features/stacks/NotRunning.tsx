@@ -10,25 +10,25 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { draftKey, readDraft } from './editor/stackDraft.ts'
 import classes from './StacksPage.module.css'
 
-export interface NotRunningProps {
+export interface InactiveStacksProps {
   readonly connectionId: string
   /** Stack names. The removed stacks are refetched when this list changes. */
-  readonly live: readonly string[]
+  readonly runningStacks: readonly string[]
 }
-const mostShown = 3
+const MAX_STACKS_SHOWN = 3
 
-export function NotRunning({ connectionId, live }: NotRunningProps) {
+export function InactiveStacks({ connectionId, runningStacks }: InactiveStacksProps) {
   const client = useClient()
   const [showsAll, setShowsAll] = useState(false)
   const { data = [] } = useQuery({
-    queryKey: ['c', connectionId, 'removedStacks', live.join()],
+    queryKey: ['c', connectionId, 'removedStacks', runningStacks.join()],
     queryFn: ({ signal }) => client.stacks.removed({ connectionId }, { signal }),
     retry: false,
   })
-  const removed = data.filter(({ stack }) => !live.includes(stack))
+  const removed = data.filter(({ stack }) => !runningStacks.includes(stack))
   const draft = readDraft(draftKey(connectionId, null))
   if (draft === null && removed.length === 0) return null
-  const shown = showsAll ? removed : removed.slice(0, mostShown)
+  const shown = showsAll ? removed : removed.slice(0, MAX_STACKS_SHOWN)
   return (
     <div className={classes.aside}>
       <Panel title="Not running" count={removed.length + (draft === null ? 0 : 1)} flush>

@@ -14,8 +14,8 @@ import type { Service } from '../../../shared/model/service.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { useCluster, useOperations } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { useThrottledMetrics } from '../../api/figures.ts'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -25,19 +25,19 @@ import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { DataTable } from '../../ui/table/DataTable.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
-import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
+import { MetricsControls } from '../metrics/MetricsChoices.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import { PortLinks } from '../services/PortLinks.tsx'
-import { ServiceBulk } from '../services/ServiceBulk.tsx'
+import { ServiceBulkActions } from '../services/ServiceBulk.tsx'
 import { serviceColumns, serviceReason } from '../services/serviceColumns.tsx'
 import { DriftNotice } from './DriftNotice.tsx'
 import { openExport } from './ExportDialog.tsx'
-import { FollowBranch, usePlaceInGit } from './FollowBranch.tsx'
+import { FollowBranch, useGitOrigin } from './FollowBranch.tsx'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { NewTemplateNotice } from './NewTemplateNotice.tsx'
 import { FirstVisitNotice } from './templates/FirstVisitNotice.tsx'
@@ -51,7 +51,7 @@ import { useStacksBlock } from '../people/useOwnStacks.ts'
 const idOf = (service: Service): string => service.id
 const nameOf = (service: Service): string => service.name
 const tabs = ['services', 'logs', 'metrics', 'history'] as const
-const bulkActions = (services: readonly Service[]) => <ServiceBulk services={services} />
+const bulkActions = (services: readonly Service[]) => <ServiceBulkActions services={services} />
 
 export function StackPage() {
   const { stack: name = '', tab } = useParams()
@@ -60,9 +60,9 @@ export function StackPage() {
     () => stackRows(services, networks).find((each) => each.name === name),
     [services, networks, name],
   )
-  const shown = tabs.find((each) => each === tab) ?? 'services'
+  const currentTab = tabs.find((each) => each === tab) ?? 'services'
   const logs = useMemo(() => ({ kind: 'stack', id: name }) as const, [name])
-  if (stack === undefined && shown !== 'history') {
+  if (stack === undefined && currentTab !== 'history') {
     return (
       <NotFound
         kind="stack"
@@ -82,8 +82,8 @@ export function StackPage() {
     return next === 'history' ? address.stackHistory(connection.id, name) : address.stack(connection.id, name)
   }
   return (
-    <DetailPage head={<Head name={name} stack={stack ?? null} connectionId={connection.id} />}>
-      <UnderWay connectionId={connection.id} stack={name} />
+    <DetailPage head={<StackHeader name={name} stack={stack ?? null} connectionId={connection.id} />}>
+      <DeployInProgressNotice connectionId={connection.id} stack={name} />
       {stack !== undefined && <DriftNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewCommitsNotice connectionId={connection.id} stack={name} />}
       {stack !== undefined && <NewTemplateNotice connectionId={connection.id} stack={name} />}
@@ -93,7 +93,7 @@ export function StackPage() {
         <StackMounts connectionId={connection.id} stack={name} services={stack.services} />
       )}
       <DetailTabs
-        current={shown}
+        current={currentTab}
         href={tabHref}
         tabs={[
           {
@@ -107,7 +107,7 @@ export function StackPage() {
           {
             id: 'metrics',
             label: 'Metrics',
-            tools: <MetricsChoices kind="stack" />,
+            tools: <MetricsControls kind="stack" />,
             content: <MetricsPane subject={{ kind: 'stack', id: name }} name={name} />,
           },
           {
@@ -121,26 +121,26 @@ export function StackPage() {
   )
 }
 
-interface PartProps {
+interface StackSectionProps {
   readonly stack: StackRow
   readonly connectionId: string
 }
 
-interface HeadProps {
+interface StackHeaderProps {
   readonly name: string
   /** Null if the stack no longer exists. */
   readonly stack: StackRow | null
   readonly connectionId: string
 }
 
-function Head({ name, stack, connectionId }: HeadProps) {
-  const act = useAct()
+function StackHeader({ name, stack, connectionId }: StackHeaderProps) {
+  const act = useActionDialog()
   const blocked = useBlocked()
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const scopeBlock = useStacksBlock()
   const status = stack === null ? null : stackStatus(stack)
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Stacks', to: address.stacks(connectionId) }}
       title={name}
       pill={<Pill status={status?.status ?? 'idle'}>{status?.word ?? 'Not running'}</Pill>}
@@ -188,7 +188,7 @@ function Head({ name, stack, connectionId }: HeadProps) {
                     Export to a stack file…
                   </Menu.Item>
                   <Menu.Item
-                    disabled={(blocked ?? beyond) !== null}
+                    disabled={(blocked ?? scopeBlock) !== null}
                     leftSection={<IconArchive size={15} stroke={1.6} aria-hidden />}
                     onClick={() => backUp({ kind: 'stack', name })}
                   >
@@ -204,7 +204,7 @@ function Head({ name, stack, connectionId }: HeadProps) {
   )
 }
 
-function UnderWay({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
+function DeployInProgressNotice({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
   const deploy = useOperations().find(
     (each) =>
       each.connectionId === connectionId &&
@@ -223,8 +223,8 @@ function UnderWay({ connectionId, stack }: { readonly connectionId: string; read
   )
 }
 
-export function StackFacts({ stack, connectionId }: PartProps) {
-  const place = usePlaceInGit(connectionId, stack.name)
+export function StackFacts({ stack, connectionId }: StackSectionProps) {
+  const gitOrigin = useGitOrigin(connectionId, stack.name)
   return (
     <FactStrip
       facts={[
@@ -258,12 +258,12 @@ export function StackFacts({ stack, connectionId }: PartProps) {
               },
             ]),
         { label: 'Updated', value: <RelativeTime at={stack.updatedAt} suffix="ago" /> },
-        ...(place === null
+        ...(gitOrigin === null
           ? []
           : [
               {
                 label: 'From Git',
-                value: <FollowBranch connectionId={connectionId} stack={stack.name} place={place} />,
+                value: <FollowBranch connectionId={connectionId} stack={stack.name} origin={gitOrigin} />,
               },
             ]),
       ]}
@@ -271,9 +271,9 @@ export function StackFacts({ stack, connectionId }: PartProps) {
   )
 }
 
-export function StackServices({ stack, connectionId }: PartProps) {
-  const settled = useSettledFigures()
-  const columns = useMemo(() => serviceColumns(connectionId, false, settled), [connectionId, settled])
+export function StackServices({ stack, connectionId }: StackSectionProps) {
+  const sortMetrics = useThrottledMetrics()
+  const columns = useMemo(() => serviceColumns(connectionId, false, sortMetrics), [connectionId, sortMetrics])
   const reason = useCallback((service: Service) => serviceReason(connectionId, service), [connectionId])
   return (
     <DataTable

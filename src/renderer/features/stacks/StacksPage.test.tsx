@@ -1,21 +1,21 @@
 // Tests the list of removed stacks and drafts, and the notice about new commits.
 import { screen } from '@testing-library/react'
 import { beforeEach, expect, it } from 'vitest'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
-import { draftKey, dropDraft, keepDraft } from './editor/stackDraft.ts'
+import { draftKey, deleteDraft, saveDraft } from './editor/stackDraft.ts'
 import { NewCommitsNotice } from './NewCommitsNotice.tsx'
 import { source } from '../../../testing/renderer/stackFixtures.ts'
 import { StacksPage } from './StacksPage.tsx'
 
 beforeEach(() => {
-  for (const stack of [null, 'shop']) dropDraft(draftKey('c1', stack))
+  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
 })
 
 it('lists drafts and removed stacks, with links to view the history and deploy again', async () => {
-  keepDraft(draftKey('c1', null), { name: 'blog', source: source('services: {}\n'), begun: '' })
+  saveDraft(draftKey('c1', null), { name: 'blog', source: source('services: {}\n'), begun: '' })
   const at = '2026-01-01T00:00:00.000Z'
-  drawCluster(<StacksPage />, {
+  renderCluster(<StacksPage />, {
     answers: { 'stacks.removed': () => [{ stack: 'old', number: 3, at, who: 'ada' }] },
   })
   expect(await screen.findByRole('link', { name: 'Deploy old again' })).toHaveAttribute(
@@ -32,15 +32,15 @@ it('lists drafts and removed stacks, with links to view the history and deploy a
 it('links to the plan for new commits once the draft is deployed', async () => {
   const files = source('services: {}\n')
   const key = draftKey('c1', 'shop')
-  keepDraft(key, { name: 'shop', source: files, begun: '', operation: 'o1' })
+  saveDraft(key, { name: 'shop', source: files, begun: '', operation: 'o1' })
   const commit = { commit: 'a'.repeat(40), by: 'ada', at: '2026-01-01T00:00:00.000Z', subject: 'three' }
-  const drawn = drawCluster(<NewCommitsNotice connectionId="c1" stack="shop" />, {
+  const view = renderCluster(<NewCommitsNotice connectionId="c1" stack="shop" />, {
     answers: {
       'stacks.newCommits': () => ({ place: { url: '/srv/shop', ref: '', path: '' }, commits: [commit] }),
     },
   })
   expect(await screen.findByRole('link', { name: 'undeployed changes' })).toBeVisible()
-  drawn.operate(operation({ id: 'o1', state: 'converged' }))
+  view.emitOperation(operation({ id: 'o1', state: 'converged' }))
   expect(await screen.findByRole('link', { name: 'See the plan' })).toHaveAttribute(
     'href',
     expect.stringContaining('files=newest'),

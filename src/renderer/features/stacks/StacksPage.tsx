@@ -5,10 +5,10 @@ import { useMemo } from 'react'
 import { Link } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useCluster } from '../../api/cluster.ts'
-import { useSettledFigures } from '../../api/figures.ts'
+import { useThrottledMetrics } from '../../api/figures.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
-import { NotRunning } from './NotRunning.tsx'
+import { InactiveStacks } from './NotRunning.tsx'
 import { StackPane } from './StackPane.tsx'
 import { stackColumns } from './stackColumns.tsx'
 import { stackRows, type StackRow } from './stackRows.ts'
@@ -19,8 +19,8 @@ export function StacksPage() {
   const { connection, services, networks } = useCluster()
   const rows = useMemo(() => stackRows(services, networks), [services, networks])
   const names = useMemo(() => rows.map(nameOf), [rows])
-  const settled = useSettledFigures()
-  const columns = useMemo(() => stackColumns(connection.id, settled), [connection.id, settled])
+  const sortMetrics = useThrottledMetrics()
+  const columns = useMemo(() => stackColumns(connection.id, sortMetrics), [connection.id, sortMetrics])
   const newStack = (
     <Button
       component={Link}
@@ -48,7 +48,7 @@ export function StacksPage() {
         </EmptyState>
       }
     >
-      <NotRunning connectionId={connection.id} live={names} />
+      <InactiveStacks connectionId={connection.id} runningStacks={names} />
     </ListPage>
   )
 }

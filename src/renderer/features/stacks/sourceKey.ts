@@ -2,13 +2,13 @@
 import type { StackSource } from '../../../shared/model/stack.ts'
 
 const keys = new WeakMap<StackSource, number>()
-let made = 0
+let lastKey = 0
 
 /** Based on object identity, so two sources with equal content get different keys. */
 export function sourceKey(source: StackSource): number {
   const known = keys.get(source)
   if (known !== undefined) return known
-  made += 1
-  keys.set(source, made)
-  return made
+  lastKey += 1
+  keys.set(source, lastKey)
+  return lastKey
 }

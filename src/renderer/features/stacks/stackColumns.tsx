@@ -1,12 +1,12 @@
 // Column definitions for the stack list.
 import { address } from '../../api/addresses.ts'
-import type { SettledFigures } from '../../api/figures.ts'
+import type { ThrottledMetrics } from '../../api/figures.ts'
 import { Dash } from '../../ui/Dash.tsx'
 import { formatCount } from '../../ui/format.ts'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import { servicesLoadColumns } from '../metrics/figureColumns.tsx'
@@ -16,7 +16,7 @@ import type { StackRow } from './stackRows.ts'
 import { stackStatus } from './stackStatus.ts'
 
 /** @param sortMetrics the values used to sort the metric columns */
-export function stackColumns(connectionId: string, settled: SettledFigures): readonly Column<StackRow>[] {
+export function stackColumns(connectionId: string, sortMetrics: ThrottledMetrics): readonly Column<StackRow>[] {
   return [
     {
       id: 'status',
@@ -27,7 +27,7 @@ export function stackColumns(connectionId: string, settled: SettledFigures): rea
       text: (stack) => stackStatus(stack).word,
       cell: (stack) => {
         const { status, word } = stackStatus(stack)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -59,7 +59,7 @@ export function stackColumns(connectionId: string, settled: SettledFigures): rea
       sortBy: (stack) => stack.desired,
       cell: (stack) => <ReplicaBar running={stack.running} desired={stack.desired} noun="tasks" />,
     },
-    ...servicesLoadColumns<StackRow>((stack) => stack.services, settled),
+    ...servicesLoadColumns<StackRow>((stack) => stack.services, sortMetrics),
     {
       id: 'restarts',
       label: 'Restarts',

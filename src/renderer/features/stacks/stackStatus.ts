@@ -1,6 +1,6 @@
 // A stack has the worst status of any of its services.
-import { healthStatus, type StatusAndWord } from '../../ui/status.ts'
+import { healthStatus, type LabeledStatus } from '../../ui/status.ts'
 import type { StackRow } from './stackRows.ts'
 
-export const stackStatus = (stack: Pick<StackRow, 'health' | 'isDown'>): StatusAndWord =>
+export const stackStatus = (stack: Pick<StackRow, 'health' | 'isDown'>): LabeledStatus =>
   stack.isDown && stack.health === 'degraded' ? { status: 'bad', word: 'Down' } : healthStatus(stack.health)

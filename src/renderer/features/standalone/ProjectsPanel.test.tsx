@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { ComposeProject } from '../../../shared/contract/standalone.ts'
 import { AppError } from '../../../shared/errors.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster, type Answers } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster, type FakeHandlers } from '../../../testing/renderer/testCluster.tsx'
 import { operation } from '../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../testing/renderer/previewFixture.ts'
 import { ProjectsPanel } from './ProjectsPanel.tsx'
@@ -42,16 +42,16 @@ const shop: ComposeProject = {
   ],
 }
 
-function show(answers: Answers = {}, readOnly = false) {
-  const given = connection({ readOnly })
-  return drawCluster(<ProjectsPanel connection={given} />, {
+function show(answers: FakeHandlers = {}, readOnly = false) {
+  const saved = connection({ readOnly })
+  return renderCluster(<ProjectsPanel connection={saved} />, {
     answers: {
       'standalone.compose': () => ({ command: 'docker compose', version: '2.40.3' }),
       'standalone.projects': () => [shop],
       ...answers,
     },
-    picture: {
-      connection: given,
+    snapshot: {
+      connection: saved,
       synced: false,
       problem: new AppError('swarm.none', 'This engine is in no swarm.').toData(),
     },
@@ -93,9 +93,9 @@ describe('projects', () => {
   })
 
   it('show live Compose output', async () => {
-    const drawn = show()
+    const view = show()
     await screen.findByRole('table', { name: 'Containers of shop' })
-    drawn.operate(
+    view.emitOperation(
       operation({
         title: 'Starting shop',
         target: { kind: 'project', id: null, name: 'shop' },
@@ -111,7 +111,7 @@ describe('projects', () => {
 
 describe('starting a project', () => {
   it('uploads the entered file, shows a preview and starts the project', async () => {
-    const drawn = show({
+    const view = show({
       'standalone.hold': () => ({ id: 'held-1', files: 1, bytes: 20 }),
       'standalone.unset': () => [],
       'actions.preview': () => preview({ title: 'Start new?', confirm: 'Start new' }),
@@ -129,11 +129,11 @@ describe('starting a project', () => {
     await userEvent.click(next)
     await userEvent.click(await screen.findByRole('button', { name: 'Start new' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('actions.run')).toEqual([
+      expect(view.inputsOf('actions.run')).toEqual([
         { connectionId: 'c1', action: { kind: 'compose.up', project: 'new', held: 'held-1' } },
       ]),
     )
-    expect(drawn.inputsOf('standalone.hold')).toEqual([
+    expect(view.inputsOf('standalone.hold')).toEqual([
       {
         source: {
           files: [{ path: 'compose.yaml', text: 'services: {}', encoding: 'utf8' }],
@@ -146,7 +146,7 @@ describe('starting a project', () => {
   })
 
   it('asks for the variables that have no value, and sends them with the files', async () => {
-    const drawn = show({
+    const view = show({
       'standalone.hold': () => ({ id: 'held-1', files: 1, bytes: 20 }),
       'standalone.unset': () => ['REDIS_PASSWORD'],
       'actions.preview': () => preview({ title: 'Update shop?', confirm: 'Update shop' }),
@@ -161,10 +161,10 @@ describe('starting a project', () => {
     await userEvent.type(field, 'hunter22')
     await userEvent.click(screen.getByRole('button', { name: 'Preview' }))
     expect(await screen.findByRole('button', { name: 'Update shop' })).toBeVisible()
-    expect(drawn.inputsOf('standalone.unset')).toEqual([
+    expect(view.inputsOf('standalone.unset')).toEqual([
       { connectionId: 'c1', project: 'shop', held: 'held-1' },
     ])
-    expect(drawn.inputsOf('standalone.hold').at(-1)).toMatchObject({
+    expect(view.inputsOf('standalone.hold').at(-1)).toMatchObject({
       source: { env: { REDIS_PASSWORD: 'hunter22' } },
     })
   })

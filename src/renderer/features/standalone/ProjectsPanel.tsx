@@ -15,18 +15,18 @@ import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import type { Status } from '../../ui/status.ts'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { useBlockedWithoutSwarm } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import classes from './Standalone.module.css'
 import { StartProjectDialog } from './StartProjectDialog.tsx'
 
 /** There is no event stream for these containers, so they are polled. */
-const everyMs = 3000
+const POLL_INTERVAL_MS = 3000
 
 export function ProjectsPanel({ connection }: { readonly connection: Connection }) {
   const client = useClient()
@@ -41,15 +41,15 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
     queryKey: [...keys.connection(connection.id), 'standalone', 'projects'],
     queryFn: ({ signal }) => client.standalone.projects({ connectionId: connection.id }, { signal }),
     retry: false,
-    refetchInterval: everyMs,
+    refetchInterval: POLL_INTERVAL_MS,
   })
   const operation = useProjectOperation(connection.id)
-  const noCompose = compose.error === null ? null : errorData(compose.error)
+  const composeError = compose.error === null ? null : errorData(compose.error)
   const reason =
     blocked ??
-    (noCompose?.code === 'standalone.noCompose'
+    (composeError?.code === 'standalone.noCompose'
       ? 'Compose is not installed on this host'
-      : (noCompose?.message ?? null))
+      : (composeError?.message ?? null))
   const start = (project?: string) =>
     openDialog(
       project === undefined ? 'Start a project' : `Update ${project}`,
@@ -80,7 +80,7 @@ export function ProjectsPanel({ connection }: { readonly connection: Connection 
       }
       flush
     >
-      {noCompose !== null && <ErrorNotice error={noCompose} onRetry={() => void compose.refetch()} />}
+      {composeError !== null && <ErrorNotice error={composeError} onRetry={() => void compose.refetch()} />}
       {projects.error !== null && projects.data === undefined && (
         <ErrorNotice error={errorData(projects.error)} onRetry={() => void projects.refetch()} />
       )}
@@ -125,7 +125,7 @@ interface ProjectProps {
 
 function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
   const { name, containers, running, folder } = project
-  const isWhole = running === containers.length
+  const isFullyRunning = running === containers.length
   const down = () =>
     openDialog(`Take ${name} down`, (control) => (
       <TakeDownDialog connectionId={connectionId} project={name} control={control} />
@@ -133,9 +133,9 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
   return (
     <>
       <div className={classes.projectHead}>
-        <StatusWord status={isWhole ? 'ok' : running === 0 ? 'idle' : 'warn'}>
+        <StatusLabel status={isFullyRunning ? 'ok' : running === 0 ? 'idle' : 'warn'}>
           {running} of {containers.length} running
-        </StatusWord>
+        </StatusLabel>
         <h3>{name}</h3>
         <span className={classes.folder} title={folder}>
           {folder}
@@ -161,7 +161,7 @@ function Project({ project, connectionId, reason, onUpdate }: ProjectProps) {
           {
             label: 'Status',
             render: (each) => (
-              <StatusWord status={statusOf(each)}>{each.status === '' ? each.state : each.status}</StatusWord>
+              <StatusLabel status={statusOf(each)}>{each.status === '' ? each.state : each.status}</StatusLabel>
             ),
           },
           { label: 'Service', render: (each) => each.service },
@@ -249,16 +249,16 @@ function ProjectOutput({ operation }: { readonly operation: Operation }) {
     setStopping(true)
     client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
       setStopping(false)
-      tellFailure(error)
+      notifyError(error)
     })
   }
   return (
     <section className={classes.output} aria-label={operation.title}>
       <div className={classes.outputHead}>
         <span>
-          <StatusWord status={status}>
+          <StatusLabel status={status}>
             {operation.title}: {isRunning ? operation.detail : word}
-          </StatusWord>
+          </StatusLabel>
         </span>
         {isRunning && (
           <Button size="xs" variant="default" disabled={stopping} onClick={stop}>

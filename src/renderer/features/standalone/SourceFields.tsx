@@ -2,15 +2,15 @@
 import { FileButton, Button, SegmentedControl, Textarea } from '@mantine/core'
 import { GitFields } from '../../ui/GitFields.tsx'
 import { PathInput } from '../../ui/PathInput.tsx'
-import { chosenOf, readFiles, type ChosenFile } from '../stacks/editor/readFiles.ts'
+import { selectionFromFiles, readFiles, type ChosenFile } from '../stacks/editor/readFiles.ts'
 import type { StackFile } from '../../../shared/model/stack.ts'
 import classes from './Standalone.module.css'
 
-export type Kind = 'text' | 'files' | 'folder' | 'git'
+export type SourceKind = 'text' | 'files' | 'folder' | 'git'
 
 /** Holds the values of all source kinds, so that switching between them loses no input. */
 export interface SourceForm {
-  readonly kind: Kind
+  readonly kind: SourceKind
   readonly text: string
   readonly files: readonly StackFile[]
   readonly folder: string
@@ -29,7 +29,7 @@ export const emptySource: SourceForm = {
   path: '',
 }
 
-export function isGiven({ kind, text, files, folder, url }: SourceForm): boolean {
+export function hasSource({ kind, text, files, folder, url }: SourceForm): boolean {
   return {
     text: text.trim() !== '',
     files: files.length > 0,
@@ -38,7 +38,7 @@ export function isGiven({ kind, text, files, folder, url }: SourceForm): boolean
   }[kind]
 }
 
-const labels: Readonly<Record<Kind, string>> = {
+const labels: Readonly<Record<SourceKind, string>> = {
   text: 'Text',
   files: 'Files',
   folder: 'Folder',
@@ -47,16 +47,16 @@ const labels: Readonly<Record<Kind, string>> = {
 
 export interface SourceFieldsProps {
   readonly form: SourceForm
-  readonly onChange: (part: Partial<SourceForm>) => void
+  readonly onChange: (patch: Partial<SourceForm>) => void
   readonly onError: (error: unknown) => void
-  readonly kinds: readonly Kind[]
+  readonly kinds: readonly SourceKind[]
   /** For example `compose.yaml`. */
   readonly textLabel: string
   readonly placeholder: string
 }
 
 export function SourceFields({ form, onChange, onError, kinds, textLabel, placeholder }: SourceFieldsProps) {
-  const take = async (chosen: readonly ChosenFile[]) => {
+  const loadFiles = async (chosen: readonly ChosenFile[]) => {
     try {
       const files = await readFiles(chosen)
       if (files.length > 0) onChange({ files })
@@ -94,7 +94,7 @@ export function SourceFields({ form, onChange, onError, kinds, textLabel, placeh
             onChange={() => {}}
             inputProps={{
               'aria-label': 'Files',
-              onChange: (event) => void take(chosenOf(event.currentTarget.files ?? []).files),
+              onChange: (event) => void loadFiles(selectionFromFiles(event.currentTarget.files ?? []).files),
             }}
           >
             {(props) => (

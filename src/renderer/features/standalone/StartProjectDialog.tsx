@@ -16,7 +16,7 @@ import type { DialogControl } from '../../ui/openDialog.tsx'
 import { ActionForm } from '../actions/ActionForm.tsx'
 import { sourceOfFiles } from '../stacks/editor/readFiles.ts'
 import { VariablesPanel } from '../stacks/editor/VariablesPanel.tsx'
-import { emptySource, isGiven, SourceFields, type SourceForm } from './SourceFields.tsx'
+import { emptySource, hasSource, SourceFields, type SourceForm } from './SourceFields.tsx'
 
 export interface StartProjectDialogProps {
   readonly connectionId: string
@@ -37,26 +37,26 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   const { values } = form
   const { name } = values
   /** Set while the user is prompted for unset variables. */
-  const [asked, setAsked] = useState<Asked | null>(null)
+  const [missing, setMissing] = useState<MissingVariables | null>(null)
   const [held, setHeld] = useState<string | null>(null)
   const hold = async () => {
-    const source = asked?.source ?? (await sourceFrom(client, values))
+    const source = missing?.source ?? (await loadSource(client, values))
     const folder = values.kind === 'folder' && values.wholeFolder ? { folder: values.folder } : {}
     const { id } = await client.standalone.hold({ source, ...folder })
     const unset =
-      asked === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
+      missing === null ? await client.standalone.unset({ connectionId, project: name.trim(), held: id }) : []
     if (unset.length === 0) setHeld(id)
-    else setAsked({ source, names: unset })
+    else setMissing({ source, names: unset })
   }
   if (held !== null) {
     return <Confirm connectionId={connectionId} control={control} project={name.trim()} held={held} />
   }
-  if (asked !== null) {
+  if (missing !== null) {
     return (
       <DialogForm
         form={form}
         onSubmit={hold}
-        onCancel={() => setAsked(null)}
+        onCancel={() => setMissing(null)}
         submitLabel="Preview"
         cancelLabel="Back"
       >
@@ -65,14 +65,14 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
           you leave blank. Values entered here are not saved, so add them to .env to avoid being asked again.
         </p>
         <VariablesPanel
-          source={asked.source}
-          variables={asked.names.map((each) => ({
+          source={missing.source}
+          variables={missing.names.map((each) => ({
             name: each,
             value: null,
-            from: each in asked.source.env ? 'given' : 'missing',
+            from: each in missing.source.env ? 'given' : 'missing',
             places: [],
           }))}
-          onChange={(source) => setAsked({ ...asked, source })}
+          onChange={(source) => setMissing({ ...missing, source })}
         />
       </DialogForm>
     )
@@ -83,7 +83,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
       onSubmit={hold}
       onCancel={control.close}
       submitLabel="Preview"
-      disabled={!form.isValid || !isGiven(values)}
+      disabled={!form.isValid || !hasSource(values)}
     >
       <TextInput
         label="Project name"
@@ -111,7 +111,7 @@ export function StartProjectDialog({ connectionId, control, project }: StartProj
   )
 }
 
-interface Asked {
+interface MissingVariables {
   readonly source: StackSource
   readonly names: readonly string[]
 }
@@ -140,7 +140,7 @@ function Confirm({ connectionId, control, project, held }: ConfirmProps) {
   )
 }
 
-async function sourceFrom(client: Client, form: SourceForm): Promise<StackSource> {
+async function loadSource(client: Client, form: SourceForm): Promise<StackSource> {
   const { kind, text, files, folder, url, ref, path } = form
   if (kind === 'folder') return client.stacks.readFolder({ path: folder })
   if (kind === 'git') return client.stacks.readGit({ url, ref, path })

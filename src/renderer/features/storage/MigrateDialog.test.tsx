@@ -6,7 +6,7 @@ import type { ActionInput } from '../../../shared/actions/index.ts'
 import { share } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { shareOptions } from '../../../shared/storage/shareOptions.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { MigrateDialog } from './MigrateDialog.tsx'
 
 const data: Volume = {
@@ -41,7 +41,7 @@ const profiles = [
 
 it('shows a name conflict on the name field', async () => {
   const taken = 'node1 has a volume data-2 already: the copy would mix with what is in it.'
-  drawCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
+  renderCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
     answers: {
       'volumes.profiles': () => [],
       'volumes.image': () => ({ image: 'busybox' }),
@@ -57,14 +57,14 @@ it('shows a name conflict on the name field', async () => {
 
 it('disables copying for the same share, and shows a nested copy error on its field', async () => {
   const refused = 'nas:/srv/data/web lies within nas:/srv/data: the copy would go into itself.'
-  const asked: ActionInput[] = []
+  const previewed: ActionInput[] = []
   const shared = { ...data, kind: 'nfs', on: [on('node1'), on('node2')] }
-  drawCluster(<MigrateDialog connectionId="c1" volume={shared} control={control} />, {
+  renderCluster(<MigrateDialog connectionId="c1" volume={shared} control={control} />, {
     answers: {
       'volumes.profiles': () => profiles,
       'volumes.image': () => ({ image: 'busybox' }),
       'actions.preview': ({ action }: { readonly action: ActionInput }) => {
-        asked.push(action)
+        previewed.push(action)
         throw new AppError('input.invalid', refused, { field: 'copy' })
       },
     },
@@ -79,7 +79,7 @@ it('disables copying for the same share, and shows a nested copy error on its fi
   expect(copy).toBeDisabled()
   expect(screen.getByText('Both volumes point to the same location, so nothing is copied.')).toBeVisible()
   expect(screen.queryByRole('textbox', { name: 'Helper image for the copy' })).toBeNull()
-  await waitFor(() => expect(asked.at(-1)).toMatchObject({ copy: false }))
+  await waitFor(() => expect(previewed.at(-1)).toMatchObject({ copy: false }))
 
   await choose('Its folder')
   expect(copy).toBeChecked()
@@ -89,13 +89,13 @@ it('disables copying for the same share, and shows a nested copy error on its fi
 })
 
 it('appends a sub-folder to the share, and offers to create it', async () => {
-  const asked: ActionInput[] = []
-  drawCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
+  const previewed: ActionInput[] = []
+  renderCluster(<MigrateDialog connectionId="c1" volume={data} control={control} />, {
     answers: {
       'volumes.profiles': () => profiles,
       'volumes.image': () => ({ image: 'busybox' }),
       'actions.preview': ({ action }: { readonly action: ActionInput }) => {
-        asked.push(action)
+        previewed.push(action)
         throw new AppError('input.invalid', 'Refused.')
       },
     },
@@ -105,7 +105,7 @@ it('appends a sub-folder to the share, and offers to create it', async () => {
   const folder = screen.getByRole('textbox', { name: 'Folder in the share' })
   await userEvent.type(folder, '/a/b/')
   await waitFor(() =>
-    expect(asked.at(-1)).toMatchObject({ options: { device: ':/srv/data/a/b' }, createFolder: true }),
+    expect(previewed.at(-1)).toMatchObject({ options: { device: ':/srv/data/a/b' }, createFolder: true }),
   )
   await userEvent.type(folder, '..')
   expect(folder).toBeInvalid()

@@ -3,7 +3,7 @@ import { Checkbox, Select, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import type { Volume } from '../../../shared/model/volume.ts'
-import { passwordPlace, shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { passwordPlaceholder, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
@@ -11,7 +11,7 @@ import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
 import { shareProfilesQuery, testImageQuery } from './shareQueries.ts'
 import classes from './Storage.module.css'
-import { dataPlaces } from './volumeWords.ts'
+import { getDataLocations } from './volumeWords.ts'
 
 export interface MigrateDialogProps {
   readonly connectionId: string
@@ -27,14 +27,14 @@ export function nextName(name: string): string {
 
 /** Drops empty segments. Returns null for `.` or `..`, which could escape the share. */
 function folderPath(typed: string): string | null {
-  const parts = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
-  return parts.some((part) => part === '.' || part === '..') ? null : parts.join('/')
+  const segments = typed.split(/[/\\]/).flatMap((part) => (part.trim() === '' ? [] : part.trim()))
+  return segments.some((part) => part === '.' || part === '..') ? null : segments.join('/')
 }
 
 export function MigrateDialog({ connectionId, volume, control }: MigrateDialogProps) {
   const client = useClient()
   const profiles = useQuery(shareProfilesQuery(client))
-  const found = useQuery(testImageQuery(client, connectionId))
+  const imageQuery = useQuery(testImageQuery(client, connectionId))
   const form = useFormState({
     initial: {
       name: nextName(volume.name),
@@ -47,7 +47,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
       stopFirst: true,
       removeOld: false,
     },
-    suggested: { image: found.data?.image ?? '' },
+    suggested: { image: imageQuery.data?.image ?? '' },
   })
   const { name, to, typedFolder, mayCreate, copy, copyFrom, image, stopFirst, removeOld } = form.values
   const profile = profiles.data?.find(({ id }) => id === to) ?? null
@@ -55,28 +55,28 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
   const hasFolder = folder !== null && folder !== ''
   const createFolder = hasFolder && mayCreate
   const share =
-    profile === null ? {} : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace)
+    profile === null ? {} : shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder)
   const options = hasFolder
     ? { ...share, device: `${(share['device'] ?? '').replace(/\/+$/, '')}/${folder}` }
     : share
-  const places = dataPlaces(volume.on)
-  const [next] = dataPlaces([{ nodeId: '', driver: 'local', options }])
-  const isInPlace = profile !== null && places.length === 1 && places[0] === next
-  const copies = copy && !isInPlace
-  const chooses = copies && profile !== null && places.length > 1
+  const locations = getDataLocations(volume.on)
+  const [next] = getDataLocations([{ nodeId: '', driver: 'local', options }])
+  const isInPlace = profile !== null && locations.length === 1 && locations[0] === next
+  const willCopy = copy && !isInPlace
+  const needsSourceNode = willCopy && profile !== null && locations.length > 1
   const action: ActionInput = {
     kind: 'volume.migrate',
     volume: volume.name,
     name: name.trim(),
     options,
     ...(profile === null ? {} : { profile: profile.id }),
-    copy: copies,
-    ...(chooses && copyFrom !== null ? { copyFrom: [copyFrom] } : {}),
-    ...(copies ? { image, stopFirst } : {}),
+    copy: willCopy,
+    ...(needsSourceNode && copyFrom !== null ? { copyFrom: [copyFrom] } : {}),
+    ...(willCopy ? { image, stopFirst } : {}),
     ...(createFolder ? { image, createFolder } : {}),
     removeOld,
   }
-  const nameFault =
+  const nameError =
     name.trim() === volume.name
       ? 'The new volume needs a different name.'
       : validateAction(action).errors?.['name']
@@ -88,7 +88,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
       onClose={control.close}
       confirm={`Migrate ${volume.name}`}
       provisional={`Migrate ${volume.name}`}
-      isReady={nameFault === undefined && folder !== null && (!copies || image !== '')}
+      isReady={nameError === undefined && folder !== null && (!willCopy || image !== '')}
     >
       {({ refusal }) => (
         <div className={classes.form}>
@@ -96,7 +96,7 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             <TextInput
               label="New name"
               {...form.text('name')}
-              error={nameFault ?? (refusal?.field === 'name' ? refusal.message : undefined)}
+              error={nameError ?? (refusal?.field === 'name' ? refusal.message : undefined)}
               spellCheck={false}
               data-autofocus
             />
@@ -131,12 +131,12 @@ export function MigrateDialog({ connectionId, volume, control }: MigrateDialogPr
             }
             error={refusal?.field === 'copy' ? refusal.message : undefined}
             {...form.checkbox('copy')}
-            checked={copies}
+            checked={willCopy}
             disabled={volume.on.length === 0 || isInPlace}
           />
-          {copies && (
+          {willCopy && (
             <>
-              {chooses && (
+              {needsSourceNode && (
                 <Select
                   label="Copy from node"
                   data={volume.on.map(({ nodeId, hostname }) => ({ value: nodeId, label: hostname }))}

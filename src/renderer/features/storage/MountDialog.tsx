@@ -5,11 +5,11 @@ import { z } from 'zod'
 import type { ActionInput } from '../../../shared/actions/index.ts'
 import { containerPath } from '../../../shared/model/serviceSpec.ts'
 import { volumeName } from '../../../shared/actions/storage.ts'
-import { passwordPlace, shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { passwordPlaceholder, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
-import { searched } from '../../ui/searched.ts'
+import { searchableSelectProps } from '../../ui/searched.ts'
 import type { DialogControl } from '../../ui/openDialog.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { shareProfilesQuery } from './shareQueries.ts'
@@ -30,16 +30,16 @@ export interface MountDialogProps {
   }
 }
 
-const asItIs = ''
+const defaultSource = ''
 const requiredFields = z.object({ service: z.string().min(1), name: volumeName, target: containerPath })
 
-export function MountDialog({ connectionId, control, services = [], ...given }: MountDialogProps) {
+export function MountDialog({ connectionId, control, services = [], ...preset }: MountDialogProps) {
   const profiles = useQuery(shareProfilesQuery(useClient()))
   const form = useFormState({
     initial: {
-      service: given.service ?? '',
-      name: given.volume?.name ?? '',
-      of: asItIs,
+      service: preset.service ?? '',
+      name: preset.volume?.name ?? '',
+      of: defaultSource,
       target: '',
       readOnly: false,
     },
@@ -55,20 +55,20 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
     name,
     target: target.trim(),
     readOnly,
-    ...(given.volume !== undefined
+    ...(preset.volume !== undefined
       ? {
-          options: given.volume.options,
-          ...(given.volume.profile === undefined ? {} : { profile: given.volume.profile }),
+          options: preset.volume.options,
+          ...(preset.volume.profile === undefined ? {} : { profile: preset.volume.profile }),
         }
       : profile === null
         ? { options: {} }
         : {
-            options: shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlace),
+            options: shareOptions(profile.share, profile.password === 'none' ? '' : passwordPlaceholder),
             profile: profile.id,
           }),
   }
   const provisional =
-    given.volume === undefined ? `Mount a volume in ${service}` : `Mount ${name} in a service`
+    preset.volume === undefined ? `Mount a volume in ${service}` : `Mount ${name} in a service`
   return (
     <DraftActionForm
       connectionId={connectionId}
@@ -80,18 +80,18 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
       isReady={form.isValid}
     >
       <div className={classes.form}>
-        {given.service === undefined && (
+        {preset.service === undefined && (
           <Select
             label="Service"
             placeholder="Choose a service"
             data={[...services]}
             {...form.select('service')}
             value={service === '' ? null : service}
-            {...searched}
+            {...searchableSelectProps}
             data-autofocus
           />
         )}
-        {given.volume === undefined && (
+        {preset.volume === undefined && (
           <div className={classes.pair}>
             <TextInput
               label="Volume"
@@ -103,7 +103,7 @@ export function MountDialog({ connectionId, control, services = [], ...given }: 
             <Select
               label="Source"
               data={[
-                { value: asItIs, label: 'Existing volume, or local' },
+                { value: defaultSource, label: 'Existing volume, or local' },
                 ...(profiles.data ?? []).map((each) => ({ value: each.id, label: each.name })),
               ]}
               {...form.select('of')}

@@ -5,12 +5,12 @@ import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, useMemo } from 'react'
 import { useSearchParams } from 'react-router'
 import type { Share, ShareProfile } from '../../../shared/model/share.ts'
-import { passwordPlace, shareAt, shareOptions } from '../../../shared/storage/shareOptions.ts'
+import { passwordPlaceholder, shareFromAddress, shareOptions } from '../../../shared/storage/shareOptions.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { address } from '../../api/addresses.ts'
 import { useConnectionId } from '../../api/cluster.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
@@ -19,14 +19,14 @@ import { validIf } from '../../ui/form/validation.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { type DialogControl, openDialog } from '../../ui/openDialog.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { useSecretsKept } from '../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../connections/secretsKept.ts'
 import { ShareFields } from './ShareFields.tsx'
 import { ShareTestTable } from './ShareTestTable.tsx'
 import classes from './Storage.module.css'
 import { UseVolume } from './UseVolume.tsx'
-import { emptyShare, formOf, readShare, type ShareForm } from './shareForm.ts'
+import { emptyShare, toShareForm, parseShareForm, type ShareForm } from './shareForm.ts'
 import { testImageQuery, shareKeys, shareProfilesQuery } from './shareQueries.ts'
-import { unproven, untried } from './trialWords.ts'
+import { getShareWarning, untestedWarning } from './trialWords.ts'
 import { type ShareTestRun, useShareTest } from './useShareTest.ts'
 
 const kinds = [
@@ -44,27 +44,27 @@ export function NewVolumePage() {
   const profile = profiles.data?.find(({ id }) => id === profileId) ?? null
   // Prefill the form from the URL, which other pages set, for example when a stack is adapted.
   const [typed, setTyped] = useState<Partial<ShareForm>>(() => {
-    const named = shareAt(search.get('share') ?? '')
-    return named === null ? {} : formOf(named)
+    const named = shareFromAddress(search.get('share') ?? '')
+    return named === null ? {} : toShareForm(named)
   })
   const form = useMemo<ShareForm>(
-    () => ({ ...(profile === null ? emptyShare : formOf(profile.share)), ...typed }),
+    () => ({ ...(profile === null ? emptyShare : toShareForm(profile.share)), ...typed }),
     [profile, typed],
   )
-  const read = useMemo(() => readShare(form), [form])
-  const share = 'share' in read ? read.share : null
-  const hasKept = profile !== null && (profile.password === 'saved' || profile.password === 'session')
-  const keptBy = form.password === '' && hasKept ? profile.id : undefined
-  const change = (part: Partial<ShareForm>) => setTyped((before) => ({ ...before, ...part }))
+  const parsed = useMemo(() => parseShareForm(form), [form])
+  const share = 'share' in parsed ? parsed.share : null
+  const hasSavedPassword = profile !== null && (profile.password === 'saved' || profile.password === 'session')
+  const passwordProfile = form.password === '' && hasSavedPassword ? profile.id : undefined
+  const change = (patch: Partial<ShareForm>) => setTyped((before) => ({ ...before, ...patch }))
   const isLocal = form.kind === 'local'
-  const password = form.password !== '' ? form.password : hasKept ? passwordPlace : ''
+  const password = form.password !== '' ? form.password : hasSavedPassword ? passwordPlaceholder : ''
   const options = isLocal ? {} : share === null ? null : shareOptions(share, password)
   const run = useShareTest(connectionId)
-  const doubt = isLocal ? null : unproven(share, run)
-  const cannotTry = useBlocked() !== null
-  const [waived, setWaived] = useState<string | null>(null)
-  const isOwed = doubt === untried && !cannotTry && waived !== JSON.stringify(share)
-  const owed = isOwed ? 'Test it on every node first' : null
+  const warning = isLocal ? null : getShareWarning(share, run)
+  const cannotTest = useBlocked() !== null
+  const [skippedFor, setSkippedFor] = useState<string | null>(null)
+  const needsTest = warning === untestedWarning && !cannotTest && skippedFor !== JSON.stringify(share)
+  const blockedReason = needsTest ? 'Test it on every node first' : null
   const save = () => {
     if (share === null) return
     openDialog('Save this share', (control) => (
@@ -72,7 +72,7 @@ export function NewVolumePage() {
         share={share}
         password={form.password}
         profile={profile}
-        doubt={doubt}
+        warning={warning}
         control={control}
         onSaved={({ id }) => {
           void queryClient.invalidateQueries({ queryKey: shareKeys.profiles })
@@ -84,7 +84,7 @@ export function NewVolumePage() {
   return (
     <DetailPage
       scrolls
-      head={<DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title="New volume" />}
+      head={<DetailHeader crumb={{ label: 'Storage', to: address.storage(connectionId) }} title="New volume" />}
     >
       <div className={classes.columns}>
         <div className={classes.column}>
@@ -121,12 +121,12 @@ export function NewVolumePage() {
                   <ShareFields
                     connectionId={connectionId}
                     form={form}
-                    errors={'errors' in read ? read.errors : {}}
+                    errors={'errors' in parsed ? parsed.errors : {}}
                     onChange={change}
-                    hasPassword={hasKept}
+                    hasPassword={hasSavedPassword}
                   />
                   <div>
-                    <DisabledReason reason={share === null ? 'Enter the share’s details first' : owed}>
+                    <DisabledReason reason={share === null ? 'Enter the share’s details first' : blockedReason}>
                       <Button
                         variant="default"
                         leftSection={<IconDeviceFloppy size={14} stroke={1.6} aria-hidden />}
@@ -143,7 +143,7 @@ export function NewVolumePage() {
         </div>
         <div className={classes.column}>
           {!isLocal && (
-            <ShareTrial
+            <ShareTestPanel
               connectionId={connectionId}
               kind={form.kind}
               share={share}
@@ -155,11 +155,11 @@ export function NewVolumePage() {
           )}
           <UseVolume
             options={options}
-            profile={keptBy}
+            profile={passwordProfile}
             password={form.password}
-            doubt={doubt}
-            owed={owed}
-            onWaive={() => setWaived(JSON.stringify(share))}
+            warning={warning}
+            blockedReason={blockedReason}
+            onSkipTest={() => setSkippedFor(JSON.stringify(share))}
           />
         </div>
       </div>
@@ -174,19 +174,19 @@ interface SaveShareDialogProps {
   /** The profile that the form was loaded from. Saving under the same name replaces it. */
   readonly profile: ShareProfile | null
   /** Set if the share is untested or failed its test. */
-  readonly doubt: string | null
+  readonly warning: string | null
   readonly control: DialogControl
   readonly onSaved: (profile: ShareProfile) => void
 }
 
 function SaveShareDialog(props: SaveShareDialogProps) {
-  const { share, password, profile, doubt, control, onSaved } = props
+  const { share, password, profile, warning, control, onSaved } = props
   const client = useClient()
   const form = useFormState({
     initial: { name: profile?.name ?? '' },
     validate: ({ name }) => validIf(name.trim() !== '', name),
   })
-  const kept = useSecretsKept()
+  const storageNote = useSecretStorageNote()
   const save = async (name: string) => {
     const isSame = profile !== null && profile.name.toLowerCase() === name.trim().toLowerCase()
     onSaved(
@@ -201,9 +201,9 @@ function SaveShareDialog(props: SaveShareDialogProps) {
   }
   return (
     <ConfirmForm
-      intro={`${doubt === null ? '' : `${doubt}. `}${
+      intro={`${warning === null ? '' : `${warning}. `}${
         share.kind === 'cifs' && share.user !== ''
-          ? `The password is saved with the share. ${kept}`
+          ? `The password is saved with the share. ${storageNote}`
           : 'You can reuse a saved share for new volumes and stacks.'
       }`}
       confirm="Save share"
@@ -219,7 +219,7 @@ function SaveShareDialog(props: SaveShareDialogProps) {
   )
 }
 
-interface ShareTrialProps {
+interface ShareTestPanelProps {
   readonly connectionId: string
   /** A test of another kind of share says nothing about this one. */
   readonly kind: ShareForm['kind']
@@ -229,20 +229,20 @@ interface ShareTrialProps {
   readonly password: string
   readonly profile: string | undefined
   readonly run: ShareTestRun
-  readonly onChange: (part: Partial<ShareForm>) => void
+  readonly onChange: (patch: Partial<ShareForm>) => void
 }
 
-function ShareTrial({ connectionId, kind, share, password, profile, run, onChange }: ShareTrialProps) {
+function ShareTestPanel({ connectionId, kind, share, password, profile, run, onChange }: ShareTestPanelProps) {
   const client = useClient()
   const blocked = useBlocked()
   const [typedImage, setImage] = useState<string | null>(null)
-  const found = useQuery(testImageQuery(client, connectionId))
-  const image = typedImage ?? found.data?.image ?? ''
-  const test = run.tried?.kind === kind ? run.test : null
+  const imageQuery = useQuery(testImageQuery(client, connectionId))
+  const image = typedImage ?? imageQuery.data?.image ?? ''
+  const test = run.testedShare?.kind === kind ? run.test : null
   const missing = share === null ? 'Enter the share’s details first' : image === '' ? 'Enter an image' : null
   // A fix applies only to the share that was tested.
   const fix =
-    test?.ended === true && JSON.stringify(run.tried) === JSON.stringify(share) ? test.fix : undefined
+    test?.ended === true && JSON.stringify(run.testedShare) === JSON.stringify(share) ? test.fix : undefined
   const applyFix = () => {
     if (share === null) return
     if (share.kind === 'nfs' && fix?.kind === 'use-nfs3') {
@@ -304,7 +304,7 @@ function ShareTrial({ connectionId, kind, share, password, profile, run, onChang
             </Button>
           </div>
         )}
-        {run.error !== null && run.tried?.kind === kind && (
+        {run.error !== null && run.testedShare?.kind === kind && (
           <ErrorNotice error={run.error} title="The test could not start." />
         )}
       </div>

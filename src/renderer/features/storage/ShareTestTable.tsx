@@ -4,8 +4,8 @@ import { Dash } from '../../ui/Dash.tsx'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { SimpleTable } from '../../ui/SimpleTable.tsx'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import classes from './Storage.module.css'
 
 export interface ShareTestTableProps {
@@ -13,7 +13,7 @@ export interface ShareTestTableProps {
   readonly stopped: boolean
 }
 
-const words: Readonly<Record<MountOutcome, StatusAndWord>> = {
+const outcomeLabels: Readonly<Record<MountOutcome, LabeledStatus>> = {
   ok: { status: 'ok', word: 'Works' },
   'read-only': { status: 'warn', word: 'Read only' },
   denied: { status: 'bad', word: 'Denied' },
@@ -77,7 +77,7 @@ export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
       {test.error !== null && <ErrorNotice error={test.error} title="The test could not be completed." />}
       {test.leftBehind.map((each) => (
         <p key={each} className={classes.description} style={{ padding: '4px 12px' }}>
-          <StatusWord status="warn">{each}.</StatusWord>
+          <StatusLabel status="warn">{each}.</StatusLabel>
         </p>
       ))}
     </>
@@ -86,13 +86,13 @@ export function ShareTestTable({ test, stopped }: ShareTestTableProps) {
 
 function Result({ line, stopped }: { readonly line: ShareTestLine; readonly stopped: boolean }) {
   if (line.outcome !== null) {
-    const { status, word } = words[line.outcome]
-    return <StatusWord status={line.rootSquash === true ? 'warn' : status}>{word}</StatusWord>
+    const { status, word } = outcomeLabels[line.outcome]
+    return <StatusLabel status={line.rootSquash === true ? 'warn' : status}>{word}</StatusLabel>
   }
-  if (stopped) return <StatusWord status="idle">Stopped</StatusWord>
+  if (stopped) return <StatusLabel status="idle">Stopped</StatusLabel>
   return (
-    <StatusWord status={line.state === 'running' ? 'busy' : 'idle'}>
+    <StatusLabel status={line.state === 'running' ? 'busy' : 'idle'}>
       {line.state === 'running' ? 'Testing' : 'Waiting'}
-    </StatusWord>
+    </StatusLabel>
   )
 }

@@ -21,9 +21,9 @@ import typography from '../../ui/typography.module.css'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { shareKeys, shareProfilesQuery } from './shareQueries.ts'
-import { kindWord } from './volumeWords.ts'
+import { formatVolumeKind } from './volumeWords.ts'
 
-const passwordWords: Readonly<Record<ShareProfile['password'], string>> = {
+const passwordLabels: Readonly<Record<ShareProfile['password'], string>> = {
   none: 'none',
   saved: 'saved, encrypted',
   session: 'saved until Swarmdeck exits',
@@ -86,14 +86,14 @@ function ShareTable({ profiles }: { readonly profiles: readonly ShareProfile[] }
       rowId={(profile) => profile.id}
       columns={[
         { label: 'Name', render: (profile) => profile.name },
-        { label: 'Kind', render: (profile) => kindWord(profile.share.kind) },
+        { label: 'Kind', render: (profile) => formatVolumeKind(profile.share.kind) },
         {
           label: 'Share',
           render: (profile) => (
             <code className={typography.mono}>{shareAddress(shareOptions(profile.share))}</code>
           ),
         },
-        { label: 'Password', render: (profile) => passwordWords[profile.password] },
+        { label: 'Password', render: (profile) => passwordLabels[profile.password] },
         {
           label: 'Actions',
           align: 'right',

@@ -12,30 +12,30 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { formatBytes } from '../../ui/format.ts'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { sourcesOf } from '../backups/backupWords.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
-import { NodesMissing } from '../nodes/NodesMissing.tsx'
-import { readingWords } from '../nodes/nodeWords.ts'
+import { UnreachableNodesNotice } from '../nodes/NodesMissing.tsx'
+import { formatReadProgress } from '../nodes/nodeWords.ts'
 import classes from './Storage.module.css'
 import { StorageTabs } from './StorageTabs.tsx'
 import { useVolumes } from './useVolumes.ts'
 import { VolumePane } from './VolumePage.tsx'
 import {
-  kindWord,
+  formatVolumeKind,
   sizeBytes,
-  sizeWords,
+  formatVolumeSize,
   sourceOf,
-  usersWords,
+  formatVolumeUsers,
   volumeStatus,
-  volumeTrouble,
+  describeVolumeProblem,
 } from './volumeWords.ts'
-import { useOwnStacks, useStacksBlock } from '../people/useOwnStacks.ts'
+import { useStackScope, useStacksBlock } from '../people/useOwnStacks.ts'
 
 const nameOf = ({ name }: Volume): string => name
 const noVolumes: readonly Volume[] = []
@@ -57,28 +57,28 @@ const facets: readonly Facet<Volume>[] = [
       'Unused',
     ],
   },
-  { id: 'kind', label: 'Kind', kind: 'menu', of: ({ kind }) => kindWord(kind) },
+  { id: 'kind', label: 'Kind', kind: 'menu', of: ({ kind }) => formatVolumeKind(kind) },
 ]
 
 export function StoragePage() {
   const connectionId = useConnectionId()
-  const isWhole = useOwnStacks() === null
+  const hasClusterAccess = useStackScope() === null
   const [sizes, setSizes] = useState(false)
   const { reading, isReading, error, again } = useVolumes(connectionId, sizes)
   const hasSpace = reading?.volumes.some(({ space }) => space !== undefined) ?? false
   const columns = useMemo(() => volumeColumns(connectionId, sizes, hasSpace), [connectionId, sizes, hasSpace])
   const reason = useCallback((volume: Volume) => {
-    const text = volumeTrouble(volume)
+    const text = describeVolumeProblem(volume)
     return text === null ? null : { status: volumeStatus(volume).status, text }
   }, [])
-  const bulk = useCallback((volumes: readonly Volume[]) => <Ticked volumes={volumes} />, [])
-  const isFirst = reading === null || (!reading.ended && reading.volumes.length === 0)
+  const bulk = useCallback((volumes: readonly Volume[]) => <BulkActions volumes={volumes} />, [])
+  const isInitialLoad = reading === null || (!reading.ended && reading.volumes.length === 0)
   return (
     <ListPage
       key={sizes ? 'sized' : 'plain'}
       label="Volumes"
       title="Storage"
-      tabs={isWhole && <StorageTabs />}
+      tabs={hasClusterAccess && <StorageTabs />}
       rows={reading?.volumes ?? noVolumes}
       columns={columns}
       facets={facets}
@@ -93,7 +93,7 @@ export function StoragePage() {
       error={error}
       errorTitle="The volumes could not be read."
       onRetry={again}
-      loading={isFirst ? readingWords(reading?.nodes ?? []) : null}
+      loading={isInitialLoad ? formatReadProgress(reading?.nodes ?? []) : null}
       create={
         <>
           <Button
@@ -104,7 +104,7 @@ export function StoragePage() {
           >
             {sizes ? 'Measure again' : 'Measure sizes'}
           </Button>
-          {isWhole && (
+          {hasClusterAccess && (
             <Button
               component={Link}
               to={address.newVolume(connectionId)}
@@ -119,7 +119,7 @@ export function StoragePage() {
         <EmptyState
           title="No volumes"
           action={
-            isWhole && (
+            hasClusterAccess && (
               <Button component={Link} to={address.newVolume(connectionId)}>
                 New volume
               </Button>
@@ -131,25 +131,25 @@ export function StoragePage() {
       }
     >
       {reading !== null && (
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
       )}
-      <span role="status" className={classes.reading} data-shown={(isReading && !isFirst) || undefined}>
-        {isReading && !isFirst && reading !== null ? readingWords(reading.nodes) : ''}
+      <span role="status" className={classes.reading} data-shown={(isReading && !isInitialLoad) || undefined}>
+        {isReading && !isInitialLoad && reading !== null ? formatReadProgress(reading.nodes) : ''}
       </span>
     </ListPage>
   )
 }
 
-function Ticked({ volumes }: { readonly volumes: readonly Volume[] }) {
-  const act = useAct()
+function BulkActions({ volumes }: { readonly volumes: readonly Volume[] }) {
+  const act = useActionDialog()
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const accessBlock = useStacksBlock()
   const blocked = useBlocked()
-  const places = volumes.flatMap(({ name, on }) => on.map(({ nodeId }) => ({ node: nodeId, name })))
-  const reason = blocked ?? (places.length === 0 ? 'None of these volumes is on a reachable node' : null)
+  const targets = volumes.flatMap(({ name, on }) => on.map(({ nodeId }) => ({ node: nodeId, name })))
+  const reason = blocked ?? (targets.length === 0 ? 'None of these volumes is on a reachable node' : null)
   return (
     <>
-      <DisabledReason reason={beyond ?? reason}>
+      <DisabledReason reason={accessBlock ?? reason}>
         <Button
           size="xs"
           variant="default"
@@ -163,7 +163,7 @@ function Ticked({ volumes }: { readonly volumes: readonly Volume[] }) {
           size="xs"
           variant="default"
           color="red"
-          onClick={() => act({ kind: 'volume.remove', volumes: places })}
+          onClick={() => act({ kind: 'volume.remove', volumes: targets })}
         >
           Remove…
         </Button>
@@ -172,7 +172,7 @@ function Ticked({ volumes }: { readonly volumes: readonly Volume[] }) {
   )
 }
 
-const nodesWords = (on: Volume['on']): string =>
+const formatNodes = (on: Volume['on']): string =>
   on.length <= 2 ? on.map(({ hostname }) => hostname).join(', ') : `${on.length} nodes`
 
 const spaceColumn: Column<Volume> = {
@@ -195,7 +195,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       sortBy: (volume) => volumeStatus(volume).word,
       cell: (volume) => {
         const { status, word } = volumeStatus(volume)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -220,8 +220,8 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       id: 'kind',
       label: 'Kind',
       width: 72,
-      sortBy: ({ kind }) => kindWord(kind),
-      cell: ({ kind }) => kindWord(kind),
+      sortBy: ({ kind }) => formatVolumeKind(kind),
+      cell: ({ kind }) => formatVolumeKind(kind),
     },
     {
       id: 'source',
@@ -244,30 +244,30 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       id: 'nodes',
       label: 'Nodes',
       width: 150,
-      characters: ({ on }) => nodesWords(on).length,
+      characters: ({ on }) => formatNodes(on).length,
       sortBy: ({ on }) => on.length,
       text: ({ on }) => on.map(({ hostname }) => hostname).join(' '),
       cell: ({ on }) =>
         on.length === 0 ? (
           <Dash label="not on any node yet" />
         ) : (
-          <span title={on.map(({ hostname }) => hostname).join('\n')}>{nodesWords(on)}</span>
+          <span title={on.map(({ hostname }) => hostname).join('\n')}>{formatNodes(on)}</span>
         ),
     },
     {
       id: 'users',
       label: 'Used by',
       width: 170,
-      characters: (volume) => usersWords(volume).length,
-      sortBy: (volume) => usersWords(volume) || null,
-      text: usersWords,
+      characters: (volume) => formatVolumeUsers(volume).length,
+      sortBy: (volume) => formatVolumeUsers(volume) || null,
+      text: formatVolumeUsers,
       cell: (volume) => {
         const services = [...new Set(volume.services.map(({ name }) => name))]
-        const words = usersWords(volume)
-        if (words === '') return <Dash label="unused" />
-        if (services.length === 0) return <span title={words}>{words}</span>
+        const users = formatVolumeUsers(volume)
+        if (users === '') return <Dash label="unused" />
+        if (services.length === 0) return <span title={users}>{users}</span>
         return (
-          <span title={words}>
+          <span title={users}>
             {services.map((name, index) => (
               <span key={name}>
                 {index > 0 && ', '}
@@ -286,7 +286,7 @@ function volumeColumns(connectionId: string, sized: boolean, hasSpace: boolean):
       priority: 3,
       hidden: !sized,
       sortBy: sizeBytes,
-      cell: (volume) => sizeWords(volume) ?? <Dash label="not measured" />,
+      cell: (volume) => formatVolumeSize(volume) ?? <Dash label="not measured" />,
     },
     ...(hasSpace ? [spaceColumn] : []),
   ]

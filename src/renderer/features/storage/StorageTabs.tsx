@@ -1,5 +1,5 @@
 import { NavLink } from 'react-router'
-import { capital } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/words.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import classes from '../../ui/PageTabs.module.css'
@@ -15,7 +15,7 @@ export function StorageTabs() {
       <NavLink to={address.storage(connectionId)} end>
         Volumes
       </NavLink>
-      <NavLink to={address.backups(connectionId)} title={missing && capital(missing)}>
+      <NavLink to={address.backups(connectionId)} title={missing && capitalize(missing)}>
         Backups
         {missing !== undefined && <StatusGlyph status="warn" size={13} />}
       </NavLink>

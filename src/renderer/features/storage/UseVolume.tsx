@@ -13,11 +13,11 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { validate } from '../../ui/form/validation.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { Panel } from '../../ui/Panel.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
-import { useAct } from '../actions/useAct.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { MountDialog } from './MountDialog.tsx'
-import { useInStack } from './useInStack.tsx'
+import { useAddToStack } from './useInStack.tsx'
 import classes from './Storage.module.css'
 
 type Options = Readonly<Record<string, string>>
@@ -30,13 +30,13 @@ export interface UseVolumeProps {
   /** The typed password, which becomes a stack variable. */
   readonly password: string
   /** Set if the share is untested or failed its test. */
-  readonly doubt?: string | null
+  readonly warning?: string | null
   /** Set if the share must be tested before it can be used. */
-  readonly owed?: string | null
-  readonly onWaive?: () => void
+  readonly blockedReason?: string | null
+  readonly onSkipTest?: () => void
 }
 
-const ways = [
+const useModes = [
   { value: 'stack', label: 'In a stack' },
   { value: 'service', label: 'In a service' },
   { value: 'nodes', label: 'On nodes' },
@@ -48,9 +48,9 @@ export function UseVolume({
   options,
   profile,
   password,
-  doubt = null,
-  owed = null,
-  onWaive,
+  warning = null,
+  blockedReason = null,
+  onSkipTest,
 }: UseVolumeProps) {
   const form = useFormState({
     initial: { way: 'stack', name: '' },
@@ -58,54 +58,54 @@ export function UseVolume({
     quietIfEmpty: ['name'],
   })
   const { way } = form.values
-  const part = {
+  const sectionProps = {
     name: form.data?.name ?? 'data',
     options: options ?? {},
     profile,
     password,
     missing:
-      options === null ? 'Enter the share’s details first' : form.isValid ? owed : 'Enter a volume name',
+      options === null ? 'Enter the share’s details first' : form.isValid ? blockedReason : 'Enter a volume name',
   }
   return (
     <Panel title="Use the volume">
       <div className={classes.form}>
         <TextInput label="Volume name" placeholder="shop_data" {...form.text('name')} spellCheck={false} />
-        <SegmentedControl aria-label="Where it is used" data={ways} {...form.field('way')} />
-        {doubt !== null && (
+        <SegmentedControl aria-label="Where it is used" data={useModes} {...form.field('way')} />
+        {warning !== null && (
           <div className={classes.warning}>
-            <StatusWord status="warn">{doubt}</StatusWord>
-            {owed !== null && (
-              <Button size="compact-xs" variant="subtle" onClick={onWaive}>
+            <StatusLabel status="warn">{warning}</StatusLabel>
+            {blockedReason !== null && (
+              <Button size="compact-xs" variant="subtle" onClick={onSkipTest}>
                 Continue without testing
               </Button>
             )}
           </div>
         )}
-        {way === 'stack' && <InStack {...part} isDescribed={options !== null} />}
-        {way === 'service' && <InService {...part} />}
-        {way === 'nodes' && <OnNodes {...part} />}
+        {way === 'stack' && <InStack {...sectionProps} isDescribed={options !== null} />}
+        {way === 'service' && <InService {...sectionProps} />}
+        {way === 'nodes' && <OnNodes {...sectionProps} />}
       </div>
     </Panel>
   )
 }
 
-interface PartProps {
+interface SectionProps {
   readonly name: string
   readonly options: Options
   readonly profile: string | undefined
   readonly password: string
-  readonly missing: string | null
+  readonly disabledReason: string | null
 }
 
 function InStack({
   name,
   options,
   password,
-  missing,
+  disabledReason,
   isDescribed,
-}: PartProps & { readonly isDescribed: boolean }) {
+}: SectionProps & { readonly isDescribed: boolean }) {
   const { connection } = useCluster()
-  const putInStack = useInStack(connection.id)
+  const putInStack = useAddToStack(connection.id)
   const yaml = volumeYaml(name, options)
   return (
     <>
@@ -121,7 +121,7 @@ function InStack({
         </div>
       )}
       <div>
-        <DisabledReason reason={missing}>
+        <DisabledReason reason={disabledReason}>
           <Button onClick={() => putInStack({ name, options, password })}>Use in a stack…</Button>
         </DisabledReason>
       </div>
@@ -129,10 +129,10 @@ function InStack({
   )
 }
 
-function InService({ name, options, profile, missing }: PartProps) {
+function InService({ name, options, profile, disabledReason }: SectionProps) {
   const { connection, services } = useCluster()
   const blocked = useBlocked('cluster')
-  const none = services.length === 0 ? 'This cluster has no services yet' : null
+  const noServicesReason = services.length === 0 ? 'This cluster has no services yet' : null
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
       <MountDialog
@@ -146,7 +146,7 @@ function InService({ name, options, profile, missing }: PartProps) {
     <>
       <p className={classes.description}>Mount the volume in an existing service. This restarts its tasks.</p>
       <div>
-        <DisabledReason reason={blocked ?? missing ?? none}>
+        <DisabledReason reason={blocked ?? disabledReason ?? noServicesReason}>
           <Button onClick={mount}>Mount in a service…</Button>
         </DisabledReason>
       </div>
@@ -154,13 +154,13 @@ function InService({ name, options, profile, missing }: PartProps) {
   )
 }
 
-function OnNodes({ name, options, profile, missing }: PartProps) {
+function OnNodes({ name, options, profile, disabledReason }: SectionProps) {
   const { nodes } = useCluster()
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked('cluster')
-  const [left, setLeft] = useState<ReadonlySet<string>>(new Set())
-  const chosen = nodes.flatMap(({ id }) => (left.has(id) ? [] : id))
-  const wish = {
+  const [excluded, setExcluded] = useState<ReadonlySet<string>>(new Set())
+  const chosen = nodes.flatMap(({ id }) => (excluded.has(id) ? [] : id))
+  const action = {
     kind: 'volume.create',
     name,
     nodes: chosen,
@@ -168,7 +168,7 @@ function OnNodes({ name, options, profile, missing }: PartProps) {
     ...(profile === undefined ? {} : { profile }),
   } as const
   const toggle = (id: string) =>
-    setLeft((before) => {
+    setExcluded((before) => {
       const next = new Set(before)
       if (!next.delete(id)) next.add(id)
       return next
@@ -181,13 +181,13 @@ function OnNodes({ name, options, profile, missing }: PartProps) {
       <fieldset className={classes.nodes}>
         <legend className={classes.description}>On these nodes</legend>
         {nodes.map(({ id, hostname }) => (
-          <Checkbox key={id} label={hostname} checked={!left.has(id)} onChange={() => toggle(id)} />
+          <Checkbox key={id} label={hostname} checked={!excluded.has(id)} onChange={() => toggle(id)} />
         ))}
       </fieldset>
-      <CommandLine commands={commandLine({ ...wish, driver: 'local', labels: {} })} />
+      <CommandLine commands={commandLine({ ...action, driver: 'local', labels: {} })} />
       <div>
-        <DisabledReason reason={blocked ?? missing ?? (chosen.length === 0 ? 'Choose a node' : null)}>
-          <Button onClick={() => act(wish)}>Create on nodes…</Button>
+        <DisabledReason reason={blocked ?? disabledReason ?? (chosen.length === 0 ? 'Choose a node' : null)}>
+          <Button onClick={() => act(action)}>Create on nodes…</Button>
         </DisabledReason>
       </div>
     </>

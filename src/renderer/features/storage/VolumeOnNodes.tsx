@@ -8,19 +8,19 @@ import { formatBytes } from '../../ui/format.ts'
 import { Panel } from '../../ui/Panel.tsx'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../ui/SimpleTable.tsx'
-import { differWords, freeSpaceLabel } from './volumeWords.ts'
+import { formatDifferences, freeSpaceLabel } from './volumeWords.ts'
 import classes from './Storage.module.css'
 
 export interface VolumeOnNodesProps {
   readonly connectionId: string
   readonly volume: Volume
   /** Every node has responded or failed. */
-  readonly isWhole: boolean
-  readonly counting: boolean
-  readonly onCount: () => void
+  readonly isComplete: boolean
+  readonly isMeasuring: boolean
+  readonly onMeasure: () => void
 }
 
-export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount }: VolumeOnNodesProps) {
+export function VolumeOnNodes({ connectionId, volume, isComplete, isMeasuring, onMeasure }: VolumeOnNodesProps) {
   const { on, differs } = volume
   const keys = [...new Set(on.flatMap(({ options }) => Object.keys(options)))].sort()
   // The masked password is part of the `o` option, so highlight that column if passwords differ.
@@ -30,11 +30,11 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
   return (
     <Panel
       title="On nodes"
-      count={differs.length === 0 ? (freeSpaceLabel(volume) ?? on.length) : differWords(differs)}
+      count={differs.length === 0 ? (freeSpaceLabel(volume) ?? on.length) : formatDifferences(differs)}
       flush
       action={
         on.length > 0 && (
-          <Button size="xs" variant="default" loading={counting} onClick={onCount}>
+          <Button size="xs" variant="default" loading={isMeasuring} onClick={onMeasure}>
             {sized ? 'Measure again' : 'Measure sizes'}
           </Button>
         )
@@ -46,7 +46,7 @@ export function VolumeOnNodes({ connectionId, volume, isWhole, counting, onCount
         rowId={(each) => each.nodeId}
         alignTop
         empty={
-          isWhole ? 'Each node creates the volume when a task first mounts it there.' : 'Reading the nodes…'
+          isComplete ? 'Each node creates the volume when a task first mounts it there.' : 'Reading the nodes…'
         }
         columns={[
           {

@@ -7,7 +7,7 @@ import type { Volume } from '../../../shared/model/volume.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../api/cluster.ts'
 import { Dash } from '../../ui/Dash.tsx'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
@@ -21,20 +21,20 @@ import { formatPlural } from '../../ui/format.ts'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { NotFound } from '../../ui/NotFound.tsx'
 import typography from '../../ui/typography.module.css'
-import { useAct } from '../actions/useAct.tsx'
+import { useActionDialog } from '../actions/useAct.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { sourcesOf } from '../backups/backupWords.ts'
 import { useBackUp } from '../backups/useBackUp.tsx'
 import { FailedMounts } from './FailedMounts.tsx'
 import { MigrateDialog } from './MigrateDialog.tsx'
 import { MountDialog } from './MountDialog.tsx'
-import { NodesMissing } from '../nodes/NodesMissing.tsx'
-import { readingWords } from '../nodes/nodeWords.ts'
+import { UnreachableNodesNotice } from '../nodes/NodesMissing.tsx'
+import { formatReadProgress } from '../nodes/nodeWords.ts'
 import classes from './Storage.module.css'
 import { VolumeOnNodes, type VolumeOnNodesProps } from './VolumeOnNodes.tsx'
-import { useInStack } from './useInStack.tsx'
+import { useAddToStack } from './useInStack.tsx'
 import { useVolumes } from './useVolumes.ts'
-import { kindWord, sourceOf, volumeStatus } from './volumeWords.ts'
+import { formatVolumeKind, sourceOf, volumeStatus } from './volumeWords.ts'
 import { useStacksBlock } from '../people/useOwnStacks.ts'
 
 export function VolumePage() {
@@ -53,7 +53,7 @@ export function VolumePage() {
         >
           No reachable node has this volume, and no service mounts it. It may have been removed.
         </NotFound>
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
       </Page>
     )
   }
@@ -61,14 +61,14 @@ export function VolumePage() {
     return (
       <DetailPage
         scrolls
-        head={<DetailHead crumb={{ label: 'Storage', to: address.storage(connectionId) }} title={name} />}
-        loading={readingWords(reading?.nodes ?? [])}
+        head={<DetailHeader crumb={{ label: 'Storage', to: address.storage(connectionId) }} title={name} />}
+        loading={formatReadProgress(reading?.nodes ?? [])}
         error={reading === null ? error : null}
         errorTitle="The volumes could not be read."
         onRetry={again}
       >
         {reading !== null && (
-          <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+          <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
         )}
       </DetailPage>
     )
@@ -76,17 +76,17 @@ export function VolumePage() {
   return (
     <DetailPage
       scrolls
-      head={<Head connectionId={connectionId} volume={volume} isWhole={reading?.ended ?? false} />}
+      head={<VolumeHeader connectionId={connectionId} volume={volume} isComplete={reading?.ended ?? false} />}
     >
       {reading !== null && (
-        <NodesMissing connectionId={connectionId} nodes={reading.nodes} what="volumes" onRetry={again} />
+        <UnreachableNodesNotice connectionId={connectionId} nodes={reading.nodes} subject="volumes" onRetry={again} />
       )}
-      <Parts
+      <VolumeDetails
         connectionId={connectionId}
         volume={volume}
-        isWhole={reading?.ended ?? false}
-        counting={sizes && isReading}
-        onCount={() => (sizes ? again() : setSizes(true))}
+        isComplete={reading?.ended ?? false}
+        isMeasuring={sizes && isReading}
+        onMeasure={() => (sizes ? again() : setSizes(true))}
       />
     </DetailPage>
   )
@@ -107,18 +107,18 @@ export function VolumePane({ row, isBeside, onClose }: PaneProps<Volume>) {
       isBeside={isBeside}
       onClose={onClose}
     >
-      <Parts
+      <VolumeDetails
         connectionId={connectionId}
         volume={volume}
-        isWhole={reading?.ended ?? false}
-        counting={sizes && isReading}
-        onCount={() => (sizes ? again() : setSizes(true))}
+        isComplete={reading?.ended ?? false}
+        isMeasuring={sizes && isReading}
+        onMeasure={() => (sizes ? again() : setSizes(true))}
       />
     </PaneFrame>
   )
 }
 
-function Parts(props: VolumeOnNodesProps) {
+function VolumeDetails(props: VolumeOnNodesProps) {
   const { connectionId, volume } = props
   return (
     <>
@@ -132,28 +132,28 @@ function Parts(props: VolumeOnNodesProps) {
   )
 }
 
-interface PartProps {
+interface VolumeHeaderProps {
   readonly connectionId: string
   readonly volume: Volume
 }
 
-function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole: boolean }) {
-  const act = useAct()
-  const blocked = useBlocked() ?? (isWhole ? null : 'The nodes are still being read')
+function VolumeHeader({ connectionId, volume, isComplete }: VolumeHeaderProps & { readonly isComplete: boolean }) {
+  const act = useActionDialog()
+  const blocked = useBlocked() ?? (isComplete ? null : 'The nodes are still being read')
   const { status, word } = volumeStatus(volume)
   const { name, on } = volume
-  const nowhere = on.length === 0 ? 'No reachable node has this volume' : null
+  const noNodeReason = on.length === 0 ? 'No reachable node has this volume' : null
   const migrate = () =>
     openDialog(
       `Migrate ${name}`,
       (control) => <MigrateDialog connectionId={connectionId} volume={volume} control={control} />,
       620,
     )
-  const putInStack = useInStack(connectionId)
+  const putInStack = useAddToStack(connectionId)
   const backUp = useBackUp()
-  const beyond = useStacksBlock()
+  const accessBlock = useStacksBlock()
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Storage', to: address.storage(connectionId) }}
       title={name}
       pill={<Pill status={status}>{word}</Pill>}
@@ -172,7 +172,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
           >
             Use in a stack…
           </Button>
-          <DisabledReason reason={beyond ?? blocked ?? nowhere}>
+          <DisabledReason reason={accessBlock ?? blocked ?? noNodeReason}>
             <Button
               variant="default"
               leftSection={<IconArchive size={14} stroke={1.6} aria-hidden />}
@@ -181,7 +181,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
               Back up…
             </Button>
           </DisabledReason>
-          <DisabledReason reason={blocked ?? beyond}>
+          <DisabledReason reason={blocked ?? accessBlock}>
             <Button
               variant="default"
               leftSection={<IconArrowsRightLeft size={14} stroke={1.6} aria-hidden />}
@@ -190,7 +190,7 @@ function Head({ connectionId, volume, isWhole }: PartProps & { readonly isWhole:
               Migrate…
             </Button>
           </DisabledReason>
-          <DisabledReason reason={blocked ?? nowhere}>
+          <DisabledReason reason={blocked ?? noNodeReason}>
             <Button
               variant="default"
               color="red"
@@ -213,7 +213,7 @@ function Facts({ volume }: { readonly volume: Volume }) {
   return (
     <FactStrip
       facts={[
-        { label: 'Kind', value: kindWord(volume.kind) },
+        { label: 'Kind', value: formatVolumeKind(volume.kind) },
         {
           label: 'Source',
           value: source === null ? 'local disk' : <code className={typography.mono}>{source}</code>,
@@ -241,10 +241,10 @@ interface VolumeServicesProps {
 }
 
 function VolumeServices({ connectionId, volume: { name, services } }: VolumeServicesProps) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlocked()
   const cannotMount = useBlocked('cluster')
-  const names = useClusterSelect((picture) => picture.services).map((service) => service.name)
+  const names = useClusterSelect((state) => state.services).map((service) => service.name)
   const mount = () =>
     openDialog(`Mount ${name} in a service`, (control) => (
       <MountDialog

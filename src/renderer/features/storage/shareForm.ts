@@ -32,7 +32,7 @@ export const emptyShare: ShareForm = {
   extra: '',
 }
 
-export const formOf = (share: Share): ShareForm =>
+export const toShareForm = (share: Share): ShareForm =>
   share.kind === 'nfs'
     ? { ...emptyShare, ...share, nfsVersion: share.version }
     : { ...emptyShare, ...share, cifsVersion: share.version }
@@ -46,11 +46,11 @@ export function fieldsFromAddress(text: string): Partial<ShareForm> | null {
   return fields.kind === 'nfs' ? { ...fields, nfsVersion: version } : { ...fields, cifsVersion: version }
 }
 
-export type ReadShare =
+export type ParsedShareForm =
   { readonly share: Share; readonly password: string } | { readonly errors: Readonly<Record<string, string>> }
 
 /** Returns the share, or errors by field. A local volume has no share, and gets empty `errors`. */
-export function readShare(form: ShareForm): ReadShare {
+export function parseShareForm(form: ShareForm): ParsedShareForm {
   const { kind, server, path, share, user, domain, readOnly, retry, extra } = form
   if (kind === 'local') return { errors: {} }
   const parsed = shareSchema.safeParse(

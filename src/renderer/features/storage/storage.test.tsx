@@ -4,15 +4,15 @@ import { Navigate, Route, Routes } from 'react-router'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../shared/errors.ts'
 import type { ShareTest, ShareTestLine } from '../../../shared/model/share.ts'
-import type { NodeVolume, Volume, VolumesReading } from '../../../shared/model/volume.ts'
+import type { NodeVolume, Volume, VolumeInventory } from '../../../shared/model/volume.ts'
 import { connection } from '../../../testing/renderer/apiFixtures.ts'
-import { shown } from '../../api/useReading.ts'
-import { accessibilityFindings, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { pickVisibleResult } from '../../api/useReading.ts'
+import { accessibilityFindings, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { nextName } from './MigrateDialog.tsx'
 import { NewVolumePage } from './NewVolumePage.tsx'
 import { SharesPage } from './SharesPage.tsx'
 import { StoragePage } from './StoragePage.tsx'
-import { volumeStatus, volumeTrouble } from './volumeWords.ts'
+import { volumeStatus, describeVolumeProblem } from './volumeWords.ts'
 
 const on = (node: string, o: string): NodeVolume => ({
   nodeId: node,
@@ -25,7 +25,7 @@ const on = (node: string, o: string): NodeVolume => ({
   sizeBytes: null,
   users: [],
 })
-const volume = (part: Partial<Volume> = {}): Volume => ({
+const volume = (overrides: Partial<Volume> = {}): Volume => ({
   name: 'site',
   anonymous: false,
   stack: null,
@@ -35,9 +35,9 @@ const volume = (part: Partial<Volume> = {}): Volume => ({
   differs: ['o'],
   drifted: [],
   failures: [],
-  ...part,
+  ...overrides,
 })
-const reading = (part: Partial<VolumesReading> = {}): VolumesReading => ({
+const reading = (overrides: Partial<VolumeInventory> = {}): VolumeInventory => ({
   nodes: [
     { nodeId: 'n1', hostname: 'node1', state: 'read', error: null },
     {
@@ -50,9 +50,9 @@ const reading = (part: Partial<VolumesReading> = {}): VolumesReading => ({
   volumes: [volume()],
   sized: false,
   ended: true,
-  ...part,
+  ...overrides,
 })
-const line = (part: Partial<ShareTestLine> = {}): ShareTestLine => ({
+const line = (overrides: Partial<ShareTestLine> = {}): ShareTestLine => ({
   nodeId: 'n1',
   hostname: 'node1',
   state: 'done',
@@ -61,12 +61,12 @@ const line = (part: Partial<ShareTestLine> = {}): ShareTestLine => ({
   engine: null,
   writeBytesPerSecond: 94_371_840,
   latencyMs: 2.4,
-  ...part,
+  ...overrides,
 })
 
 describe('the volume list', () => {
   it('lists unreachable nodes with a link to fix them', async () => {
-    drawCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading()] } })
+    renderCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading()] } })
     const note = await screen.findByText(/1 of 2 nodes could not be asked/)
     expect(note).toBeVisible()
     expect(screen.getByText('The key of 10.0.0.13 is not known.', { exact: false })).toBeVisible()
@@ -79,38 +79,38 @@ describe('the volume list', () => {
   })
 
   it('shows a read error and can retry', async () => {
-    let asked = 0
-    drawCluster(<StoragePage />, {
+    let requestCount = 0
+    renderCluster(<StoragePage />, {
       answers: {
         'volumes.read': () => {
-          asked += 1
+          requestCount += 1
           throw new AppError('swarm.noQuorum', 'Nobody leads this swarm.')
         },
       },
     })
     expect(await screen.findByText('The volumes could not be read.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Retry' }))
-    await waitFor(() => expect(asked).toBeGreaterThan(1))
+    await waitFor(() => expect(requestCount).toBeGreaterThan(1))
   })
 
   it('shows an empty state', async () => {
-    drawCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading({ nodes: [], volumes: [] })] } })
+    renderCluster(<StoragePage />, { answers: { 'volumes.read': () => [reading({ nodes: [], volumes: [] })] } })
     expect(await screen.findByRole('heading', { name: 'No volumes' })).toBeVisible()
   })
 
   it('keeps the previous rows until a refresh is complete', () => {
-    const whole = reading()
+    const complete = reading()
     const partial = reading({ volumes: [], ended: false })
-    expect(shown(whole, partial)).toBe(whole)
-    expect(shown(null, partial)).toBe(partial)
-    expect(shown(partial, whole)).toBe(whole)
+    expect(pickVisibleResult(complete, partial)).toBe(complete)
+    expect(pickVisibleResult(null, partial)).toBe(partial)
+    expect(pickVisibleResult(partial, complete)).toBe(complete)
   })
 })
 
 describe('volume labels', () => {
   it('report the most severe problem', () => {
     expect(volumeStatus(volume()).word).toBe('Differs')
-    expect(volumeTrouble(volume())).toBe('The mount options differ between its nodes')
+    expect(describeVolumeProblem(volume())).toBe('The mount options differ between its nodes')
     const failing = volume({
       failures: [
         {
@@ -123,16 +123,16 @@ describe('volume labels', () => {
       ],
     })
     expect(volumeStatus(failing)).toEqual({ status: 'bad', word: 'Mount fails' })
-    expect(volumeTrouble(failing)).toBe('web on node2: 10.0.0.5 has no export /x')
+    expect(describeVolumeProblem(failing)).toBe('web on node2: 10.0.0.5 has no export /x')
     expect(volumeStatus(volume({ differs: [] })).word).toBe('Unused')
-    expect(volumeTrouble(volume({ differs: ['password'] }))).toBe('The password differs between its nodes')
-    expect(volumeTrouble(volume({ differs: [], drifted: ['password'] }))).toBe(
+    expect(describeVolumeProblem(volume({ differs: ['password'] }))).toBe('The password differs between its nodes')
+    expect(describeVolumeProblem(volume({ differs: [], drifted: ['password'] }))).toBe(
       'A service specifies a different password than the volume was created with',
     )
   })
 
   it('flag a hung or nearly full share', () => {
-    const statusOf = (part: Partial<Volume>) => volumeStatus(volume({ differs: [], ...part })).status
+    const statusOf = (overrides: Partial<Volume>) => volumeStatus(volume({ differs: [], ...overrides })).status
     expect(statusOf({ shareProblem: 'port 2049 does not answer' })).toBe('bad')
     expect(statusOf({ space: { totalBytes: 100, freeBytes: 5 } })).toBe('warn')
     expect(statusOf({ space: { totalBytes: 100, freeBytes: 50 } })).toBe('idle')
@@ -168,18 +168,18 @@ describe('a new volume', () => {
     'volumes.image': () => ({ image: 'busybox:1.36' }),
     'volumes.test': () => [test],
   }
-  const describeShare = async () => {
+  const fillShareForm = async () => {
     await userEvent.type(screen.getByRole('textbox', { name: 'Server' }), '10.0.0.5')
     await userEvent.type(screen.getByRole('textbox', { name: 'Export' }), '/srv/site')
   }
 
   it('is tested on every node, with metrics or an explanation and Docker’s error', async () => {
-    drawCluster(<NewVolumePage />, { answers })
+    renderCluster(<NewVolumePage />, { answers })
     await screen.findByDisplayValue('busybox:1.36')
     expect(screen.getByRole('button', { name: 'Test on every node' })).toHaveAccessibleDescription(
       'Enter the share’s details first',
     )
-    await describeShare()
+    await fillShareForm()
     await userEvent.click(screen.getByRole('button', { name: 'Test on every node' }))
     const table = await screen.findByRole('table', { name: 'Test on each node' })
     expect(within(table).getByRole('row', { name: /node1/ })).toHaveTextContent('90 MiB/s')
@@ -191,7 +191,7 @@ describe('a new volume', () => {
   })
 
   it('shows the stack’s entry and the docker command, and never the password', async () => {
-    drawCluster(<NewVolumePage />, { answers })
+    renderCluster(<NewVolumePage />, { answers })
     await userEvent.click(screen.getByRole('radio', { name: 'CIFS' }))
     await userEvent.type(screen.getByRole('textbox', { name: 'Server' }), 'files')
     await userEvent.type(screen.getByRole('textbox', { name: 'Share' }), 'team')
@@ -205,19 +205,19 @@ describe('a new volume', () => {
   })
 
   it('cannot be saved or used until the test is run or skipped', async () => {
-    drawCluster(<NewVolumePage />, { answers })
-    await describeShare()
+    renderCluster(<NewVolumePage />, { answers })
+    await fillShareForm()
     await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
-    const ways = () =>
+    const buttons = () =>
       ['Save this share…', 'Use in a stack…'].map((name) => screen.getByRole('button', { name }))
-    for (const each of ways()) expect(each).toHaveAccessibleDescription('Test it on every node first')
+    for (const each of buttons()) expect(each).toHaveAccessibleDescription('Test it on every node first')
     await userEvent.click(screen.getByRole('button', { name: 'Continue without testing' }))
-    for (const each of ways()) expect(each).not.toHaveAccessibleDescription()
+    for (const each of buttons()) expect(each).not.toHaveAccessibleDescription()
     expect(screen.getByText('Not tested on the nodes yet')).toBeVisible()
   })
 
   it('is prefilled from an address in the URL', async () => {
-    drawCluster(
+    renderCluster(
       <Routes>
         <Route path="/new" element={<NewVolumePage />} />
         <Route path="*" element={<Navigate to="/new?share=%2F%2Fweb%40files%2Fteam" />} />
@@ -230,7 +230,7 @@ describe('a new volume', () => {
   })
 
   it('splits a pasted or typed address into the fields', async () => {
-    drawCluster(<NewVolumePage />, { answers })
+    renderCluster(<NewVolumePage />, { answers })
     const field = (name: string) => screen.getByRole('textbox', { name })
     await userEvent.click(field('Server'))
     await userEvent.paste('//files/team /mnt cifs username=web,uid=1000,_netdev 0 0\r\n')
@@ -252,11 +252,11 @@ describe('a new volume', () => {
     [{ kind: 'create-folder', parent: '10.0.0.5:/srv', folder: 'site' }, { createFolder: true }],
   ])('tests again with the suggested fix %j', async (fix, input) => {
     const inputs: unknown[] = []
-    const answer = (given: unknown) => {
+    const respond = (given: unknown) => {
       inputs.push(given)
       return [{ ...test, fix }]
     }
-    drawCluster(<NewVolumePage />, { answers: { ...answers, 'volumes.test': answer } })
+    renderCluster(<NewVolumePage />, { answers: { ...answers, 'volumes.test': respond } })
     await screen.findByDisplayValue('busybox:1.36')
     await userEvent.click(screen.getByRole('textbox', { name: 'Server' }))
     await userEvent.paste('10.0.0.5:/srv/site')
@@ -267,8 +267,8 @@ describe('a new volume', () => {
   })
 
   it('cannot be tested over a read-only connection', async () => {
-    drawCluster(<NewVolumePage />, { answers, picture: { connection: connection({ readOnly: true }) } })
-    await describeShare()
+    renderCluster(<NewVolumePage />, { answers, snapshot: { connection: connection({ readOnly: true }) } })
+    await fillShareForm()
     expect(screen.getByRole('button', { name: 'Test on every node' })).toHaveAccessibleDescription(
       'This connection is read-only',
     )
@@ -286,7 +286,7 @@ it('a saved share shows its password status, and can be forgotten after confirma
     readOnly: false,
     extra: '',
   }
-  const drawn = drawCluster(
+  const view = renderCluster(
     <Routes>
       <Route path="*" element={<SharesPage />} />
     </Routes>,
@@ -304,5 +304,5 @@ it('a saved share shows its password status, and can be forgotten after confirma
   await userEvent.click(
     within(await screen.findByRole('dialog')).getByRole('button', { name: 'Forget Team files' }),
   )
-  await waitFor(() => expect(drawn.inputsOf('volumes.removeProfile')).toEqual([{ id: 'p1' }]))
+  await waitFor(() => expect(view.inputsOf('volumes.removeProfile')).toEqual([{ id: 'p1' }]))
 })

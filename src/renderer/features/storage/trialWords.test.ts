@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import type { MountOutcome, Share, ShareTest } from '../../../shared/model/share.ts'
-import { unproven } from './trialWords.ts'
+import { getShareWarning } from './trialWords.ts'
 
 const share: Share = {
   kind: 'nfs',
@@ -28,17 +28,17 @@ const test = (...outcomes: MountOutcome[]): ShareTest => ({
   })),
 })
 const after = (...outcomes: MountOutcome[]): string | null =>
-  unproven(share, { tried: share, test: test(...outcomes), running: false })
+  getShareWarning(share, { testedShare: share, test: test(...outcomes), running: false })
 
 it('has no warning for a working share or during a test', () => {
   expect(after('ok', 'read-only')).toBeNull()
-  expect(unproven(share, { tried: null, test: null, running: true })).toBeNull()
+  expect(getShareWarning(share, { testedShare: null, test: null, running: true })).toBeNull()
 })
 
 it('warns if the current settings have not been tested', () => {
-  expect(unproven(share, { tried: null, test: null, running: false })).toBe('Not tested on the nodes yet')
+  expect(getShareWarning(share, { testedShare: null, test: null, running: false })).toBe('Not tested on the nodes yet')
   const changed = { ...share, path: '/other' }
-  expect(unproven(changed, { tried: share, test: test('ok'), running: false })).toBe(
+  expect(getShareWarning(changed, { testedShare: share, test: test('ok'), running: false })).toBe(
     'Not tested on the nodes yet',
   )
 })

@@ -2,9 +2,9 @@
 import type { MountOutcome, Share } from '../../../shared/model/share.ts'
 import type { ShareTestRun } from './useShareTest.ts'
 
-export const untried = 'Not tested on the nodes yet'
+export const untestedWarning = 'Not tested on the nodes yet'
 
-const fit: ReadonlySet<MountOutcome | null> = new Set([
+const acceptableOutcomes: ReadonlySet<MountOutcome | null> = new Set([
   'ok',
   'read-only',
   'not-writable',
@@ -13,14 +13,14 @@ const fit: ReadonlySet<MountOutcome | null> = new Set([
 ])
 
 /** Returns null if the form is incomplete, a test is running, or the share works on every node. */
-export function unproven(
+export function getShareWarning(
   share: Share | null,
-  { test, tried, running }: Pick<ShareTestRun, 'test' | 'tried' | 'running'>,
+  { test, testedShare, running }: Pick<ShareTestRun, 'test' | 'testedShare' | 'running'>,
 ): string | null {
   if (share === null || running) return null
-  const isThis = tried !== null && JSON.stringify(tried) === JSON.stringify(share)
-  if (!isThis || test === null || !test.ended || test.error !== null) return untried
-  const bad = test.lines.filter(({ outcome }) => !fit.has(outcome)).map(({ hostname }) => hostname)
+  const isSameShare = testedShare !== null && JSON.stringify(testedShare) === JSON.stringify(share)
+  if (!isSameShare || test === null || !test.ended || test.error !== null) return untestedWarning
+  const bad = test.lines.filter(({ outcome }) => !acceptableOutcomes.has(outcome)).map(({ hostname }) => hostname)
   if (bad.length === 0) return null
   if (bad.length === test.lines.length) return 'It does not work on any node'
   return bad.length > 2 ? `It fails on ${bad.length} nodes` : `It fails on ${bad.join(' and ')}`

@@ -10,54 +10,54 @@ import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import { openDialog, type DialogControl } from '../../ui/openDialog.tsx'
 import { draftWithVolume, newDraftWithVolume, type VolumeForFile } from '../stacks/editor/draftWithVolume.ts'
-import { draftKey, keepDraft } from '../stacks/editor/stackDraft.ts'
+import { draftKey, saveDraft } from '../stacks/editor/stackDraft.ts'
 import classes from './Storage.module.css'
 
 /** Service names, without the stack prefix, by stack. */
 type Stacks = ReadonlyMap<string, readonly string[]>
 
 /** Returns a function that opens the dialog. */
-export function useInStack(connectionId: string): (volume: VolumeForFile) => void {
-  const services = useClusterSelect((picture) => picture.services)
+export function useAddToStack(connectionId: string): (volume: VolumeForFile) => void {
+  const services = useClusterSelect((state) => state.services)
   return (volume) => {
     const stacks = new Map<string, string[]>()
     for (const { stack, name } of services) {
       if (stack !== null) stacks.set(stack, [...(stacks.get(stack) ?? []), name.slice(stack.length + 1)])
     }
     openDialog(`Use ${volume.name} in a stack`, (control) => (
-      <UseInStack connectionId={connectionId} volume={volume} stacks={stacks} control={control} />
+      <AddToStackDialog connectionId={connectionId} volume={volume} stacks={stacks} control={control} />
     ))
   }
 }
 
-interface UseInStackProps {
+interface AddToStackDialogProps {
   readonly connectionId: string
   readonly volume: VolumeForFile
   readonly stacks: Stacks
   readonly control: DialogControl
 }
 
-const aNewOne = ''
+const newStackValue = ''
 
-function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) {
+function AddToStackDialog({ connectionId, volume, stacks, control }: AddToStackDialogProps) {
   const client = useClient()
   const queries = useQueryClient()
   const navigate = useNavigate()
   const form = useFormState<{ stack: string; service: string | null; target: string }>({
-    initial: { stack: aNewOne, service: null, target: '/data' },
+    initial: { stack: newStackValue, service: null, target: '/data' },
   })
   const { stack, service, target } = form.values
-  const mounts = stack === aNewOne || service !== null
+  const addsMount = stack === newStackValue || service !== null
   const path = containerPath.safeParse(target)
   const open = async () => {
-    const mount = path.success && mounts ? { service: service ?? '', target: path.data } : null
+    const mount = path.success && addsMount ? { service: service ?? '', target: path.data } : null
     const draft =
-      stack === aNewOne
+      stack === newStackValue
         ? newDraftWithVolume(volume, target)
         : await draftWithVolume({ client, queries, connectionId, stack }, volume, mount)
-    keepDraft(draftKey(connectionId, stack === aNewOne ? null : stack), draft)
+    saveDraft(draftKey(connectionId, stack === newStackValue ? null : stack), draft)
     control.close()
-    void navigate(stack === aNewOne ? address.newStack(connectionId) : address.editStack(connectionId, stack))
+    void navigate(stack === newStackValue ? address.newStack(connectionId) : address.editStack(connectionId, stack))
   }
   return (
     <ConfirmForm
@@ -66,7 +66,7 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
       intro="The editor opens with the volume in the stack’s file. Nothing changes until you deploy it."
       confirm="Open the editor"
       busy={form.isPending}
-      waiting={mounts && !path.success}
+      waiting={addsMount && !path.success}
       error={form.failure}
       errorTitle="The stack’s files could not be read."
       hasField
@@ -75,14 +75,14 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
         <Select
           label="Stack"
           data={[
-            { value: aNewOne, label: 'A new stack' },
+            { value: newStackValue, label: 'A new stack' },
             ...[...stacks.keys()].sort().map((each) => ({ value: each, label: each })),
           ]}
           value={stack}
-          onChange={(next) => form.set({ stack: next ?? aNewOne, service: null })}
+          onChange={(next) => form.set({ stack: next ?? newStackValue, service: null })}
           data-autofocus
         />
-        {stack !== aNewOne && (
+        {stack !== newStackValue && (
           <Select
             label="Mounted by"
             placeholder="No service yet"
@@ -91,7 +91,7 @@ function UseInStack({ connectionId, volume, stacks, control }: UseInStackProps) 
             clearable
           />
         )}
-        {mounts && (
+        {addsMount && (
           <TextInput
             label="Path in the container"
             {...form.text('target')}

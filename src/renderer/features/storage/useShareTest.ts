@@ -6,13 +6,13 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 
 export interface ShareTestRun {
-  readonly tried: Share | null
+  readonly testedShare: Share | null
   readonly test: ShareTest | null
   readonly running: boolean
   /** True if the user stopped the test, in which case some nodes never get a result. */
   readonly stopped: boolean
   readonly error: AppErrorData | null
-  readonly begin: (given: {
+  readonly begin: (input: {
     readonly share: Share
     readonly password: string
     readonly profile: string | undefined
@@ -22,20 +22,20 @@ export interface ShareTestRun {
   readonly stop: () => void
 }
 
-type Held = Omit<ShareTestRun, 'begin' | 'stop'>
-const idle: Held = { tried: null, test: null, running: false, stopped: false, error: null }
+type TestState = Omit<ShareTestRun, 'begin' | 'stop'>
+const idle: TestState = { testedShare: null, test: null, running: false, stopped: false, error: null }
 
 export function useShareTest(connectionId: string): ShareTestRun {
   const client = useClient()
-  const [held, setHeld] = useState<Held>(idle)
+  const [state, setState] = useState<TestState>(idle)
   const control = useRef<AbortController | null>(null)
   useEffect(() => () => control.current?.abort(), [])
   const begin = useCallback<ShareTestRun['begin']>(
     ({ share, password, profile, image, createFolder }) => {
       control.current?.abort()
-      const mine = new AbortController()
-      control.current = mine
-      setHeld({ ...idle, tried: share, running: true })
+      const controller = new AbortController()
+      control.current = controller
+      setState({ ...idle, testedShare: share, running: true })
       const input = {
         connectionId,
         share,
@@ -44,35 +44,35 @@ export function useShareTest(connectionId: string): ShareTestRun {
         ...(profile === undefined ? {} : { profile }),
         ...(createFolder === true ? { createFolder } : {}),
       }
-      const lines = client.volumes.test(input, { signal: mine.signal })
+      const lines = client.volumes.test(input, { signal: controller.signal })
       void follow(
         lines,
-        (test) => setHeld({ tried: share, test, running: !test.ended, stopped: false, error: null }),
-        (error) => setHeld((before) => ({ ...before, running: false, error })),
-        mine.signal,
+        (test) => setState({ testedShare: share, test, running: !test.ended, stopped: false, error: null }),
+        (error) => setState((before) => ({ ...before, running: false, error })),
+        controller.signal,
       )
     },
     [client, connectionId],
   )
   const stop = useCallback(() => {
     control.current?.abort()
-    setHeld((before) => ({ ...before, running: false, stopped: true }))
+    setState((before) => ({ ...before, running: false, stopped: true }))
   }, [])
-  return { ...held, begin, stop }
+  return { ...state, begin, stop }
 }
 
 async function follow(
   lines: AsyncIterable<ShareTest>,
-  see: (test: ShareTest) => void,
-  fail: (error: AppErrorData) => void,
+  onProgress: (test: ShareTest) => void,
+  onError: (error: AppErrorData) => void,
   signal: AbortSignal,
 ): Promise<void> {
   try {
     for await (const test of lines) {
       if (signal.aborted) return
-      see(test)
+      onProgress(test)
     }
   } catch (error) {
-    if (!signal.aborted) fail(errorData(error))
+    if (!signal.aborted) onError(errorData(error))
   }
 }

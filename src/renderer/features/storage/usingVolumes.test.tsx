@@ -4,8 +4,8 @@ import userEvent from '@testing-library/user-event'
 import { parse } from 'yaml'
 import { beforeEach, expect, it } from 'vitest'
 import { service } from '../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../testing/renderer/testCluster.tsx'
-import { draftKey, dropDraft, readDraft } from '../stacks/editor/stackDraft.ts'
+import { renderCluster } from '../../../testing/renderer/testCluster.tsx'
+import { draftKey, deleteDraft, readDraft } from '../stacks/editor/stackDraft.ts'
 import { source } from '../../../testing/renderer/stackFixtures.ts'
 import { ServiceMounts } from '../services/ServiceMounts.tsx'
 import { StackMounts } from '../stacks/StackMounts.tsx'
@@ -23,15 +23,15 @@ const answers = {
   'volumes.profiles': () => [],
 }
 beforeEach(() => {
-  for (const stack of [null, 'shop']) dropDraft(draftKey('c1', stack))
+  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
 })
 const fileOf = (stack: string | null): unknown =>
   parse(readDraft(draftKey('c1', stack))?.source.files[0]?.text ?? '')
 
 it('opens the stack editor with the volume and its mount added', async () => {
-  const drawn = drawCluster(<UseVolume options={nfs} profile={undefined} password="" />, {
+  const view = renderCluster(<UseVolume options={nfs} profile={undefined} password="" />, {
     answers,
-    picture: { services: [web] },
+    snapshot: { services: [web] },
   })
   await userEvent.type(screen.getByRole('textbox', { name: 'Volume name' }), 'site')
   await userEvent.click(screen.getByRole('button', { name: 'Use in a stack…' }))
@@ -41,7 +41,7 @@ it('opens the stack editor with the volume and its mount added', async () => {
   await userEvent.click(dialog.getByRole('combobox', { name: 'Mounted by' }))
   await userEvent.click(await screen.findByRole('option', { name: 'web' }))
   await userEvent.click(dialog.getByRole('button', { name: 'Open the editor' }))
-  await waitFor(() => expect(drawn.path()).toBe('/c/c1/stacks/shop/edit'))
+  await waitFor(() => expect(view.path()).toBe('/c/c1/stacks/shop/edit'))
   expect(fileOf('shop')).toEqual({
     services: { web: { image: 'nginx', volumes: ['site:/data'] } },
     volumes: { site: { driver: 'local', driver_opts: nfs } },
@@ -51,23 +51,23 @@ it('opens the stack editor with the volume and its mount added', async () => {
 it('previews adding and removing a service’s mount', async () => {
   const Mounts = [{ Type: 'volume', Source: 'site', Target: '/www' }]
   const raw = { Spec: { TaskTemplate: { ContainerSpec: { Mounts } } } }
-  const drawn = drawCluster(<ServiceMounts connectionId="c1" service="shop_web" raw={raw} />, {
+  const view = renderCluster(<ServiceMounts connectionId="c1" service="shop_web" raw={raw} />, {
     answers,
-    picture: { services: [web] },
+    snapshot: { services: [web] },
   })
   await userEvent.click(screen.getByRole('button', { name: 'Mount a volume…' }))
   const dialog = within(await screen.findByRole('dialog'))
   await userEvent.type(dialog.getByRole('textbox', { name: 'Volume' }), 'data')
   await userEvent.type(dialog.getByRole('textbox', { name: 'Path in the container' }), '/data')
   await waitFor(() =>
-    expect(drawn.inputsOf('actions.preview').at(-1)).toMatchObject({
+    expect(view.inputsOf('actions.preview').at(-1)).toMatchObject({
       action: { kind: 'volume.mount', service: 'shop_web', name: 'data', target: '/data' },
     }),
   )
   await userEvent.click(dialog.getByRole('button', { name: 'Cancel' }))
   await userEvent.click(screen.getByRole('button', { name: 'Take /www out' }))
   await waitFor(() =>
-    expect(drawn.inputsOf('actions.preview').at(-1)).toMatchObject({
+    expect(view.inputsOf('actions.preview').at(-1)).toMatchObject({
       action: { kind: 'volume.unmount', service: 'shop_web', target: '/www' },
     }),
   )
@@ -82,13 +82,13 @@ it('shows a stack’s failed mounts, and fetches them only if a service is unhea
     plain: '10.0.0.5 has no export /srv/site',
     engine: 'failed to mount local volume: …',
   }
-  const ill = { ...web, reason: { plain: 'No task runs', engine: null } }
-  const failing = drawCluster(<StackMounts connectionId="c1" stack="shop" services={[ill]} />, {
+  const unhealthy = { ...web, reason: { plain: 'No task runs', engine: null } }
+  const failing = renderCluster(<StackMounts connectionId="c1" stack="shop" services={[unhealthy]} />, {
     answers: { 'volumes.failures': () => [failure] },
   })
   expect(await screen.findByText('10.0.0.5 has no export /srv/site.')).toBeVisible()
   expect(screen.getByRole('link', { name: 'shop_site' })).toHaveAttribute('href', '/c/c1/storage/shop_site')
-  failing.leave()
-  const well = drawCluster(<StackMounts connectionId="c1" stack="shop" services={[web]} />)
-  expect(well.inputsOf('volumes.failures')).toEqual([])
+  failing.unmount()
+  const healthy = renderCluster(<StackMounts connectionId="c1" stack="shop" services={[web]} />)
+  expect(healthy.inputsOf('volumes.failures')).toEqual([])
 })

@@ -3,10 +3,10 @@ import { isNearlyFull } from '../../../shared/model/share.ts'
 import type { NodeVolume, Volume } from '../../../shared/model/volume.ts'
 import { mountOption, shareAddress, volumeKind } from '../../../shared/storage/shareOptions.ts'
 import { formatBytes, formatList } from '../../ui/format.ts'
-import type { StatusAndWord } from '../../ui/status.ts'
-import { capital } from '../../../shared/text/words.ts'
+import type { LabeledStatus } from '../../ui/status.ts'
+import { capitalize } from '../../../shared/text/words.ts'
 
-export function volumeStatus(volume: Volume): StatusAndWord {
+export function volumeStatus(volume: Volume): LabeledStatus {
   const { failures, differs, drifted, on, services, space, shareProblem } = volume
   if (shareProblem !== undefined) return { status: 'bad', word: 'No response' }
   if (failures.length > 0) return { status: 'bad', word: 'Mount fails' }
@@ -19,7 +19,7 @@ export function volumeStatus(volume: Volume): StatusAndWord {
 }
 
 /** Shown on the second line of a volume's row. Null if the volume is healthy. */
-export function volumeTrouble(volume: Volume): string | null {
+export function describeVolumeProblem(volume: Volume): string | null {
   const { failures, differs, drifted, space, shareProblem } = volume
   if (shareProblem !== undefined) return `The share is not responding: ${shareProblem}`
   const [first] = failures
@@ -28,7 +28,7 @@ export function volumeTrouble(volume: Volume): string | null {
     return `${first.service}${on}: ${first.plain}`
   }
   if (space !== undefined && isNearlyFull(space)) return `The share has ${freeSpaceLabel(volume)}`
-  if (differs.length > 0) return capital(`${differWords(differs)} between its nodes`)
+  if (differs.length > 0) return capitalize(`${formatDifferences(differs)} between its nodes`)
   if (drifted.length > 0) {
     const other = drifted.every((key) => key === 'password') ? 'a different password' : 'different options'
     return `A service specifies ${other} than the volume was created with`
@@ -36,16 +36,16 @@ export function volumeTrouble(volume: Volume): string | null {
   return null
 }
 
-const kindWords: Readonly<Record<string, string>> = {
+const kindLabels: Readonly<Record<string, string>> = {
   nfs: 'NFS',
   cifs: 'CIFS',
   local: 'Local',
   tmpfs: 'Memory',
   bind: 'Folder',
 }
-export const kindWord = (kind: string): string => kindWords[kind] ?? kind
+export const formatVolumeKind = (kind: string): string => kindLabels[kind] ?? kind
 
-const optionWords: Readonly<Record<string, string>> = {
+const optionLabels: Readonly<Record<string, string>> = {
   o: 'the mount options',
   device: 'the device',
   type: 'the type',
@@ -53,9 +53,9 @@ const optionWords: Readonly<Record<string, string>> = {
   password: 'the password',
 }
 /** For example, `the mount options and the device differ`. */
-export const differWords = (differs: readonly string[]): string => {
+export const formatDifferences = (differs: readonly string[]): string => {
   const isOne = differs.length === 1 && differs[0] !== 'o'
-  return `${formatList(differs.map((key) => optionWords[key] ?? key))} ${isOne ? 'differs' : 'differ'}`
+  return `${formatList(differs.map((key) => optionLabels[key] ?? key))} ${isOne ? 'differs' : 'differ'}`
 }
 
 /** For example, `10.0.0.5:/srv/data`. Null for a plain local volume. */
@@ -65,7 +65,7 @@ export function sourceOf({ on, services }: Volume): string | null {
 }
 
 /** Returns the distinct data locations. A share counts once, however many nodes mount it. */
-export const dataPlaces = (
+export const getDataLocations = (
   on: ReadonlyArray<Pick<NodeVolume, 'nodeId' | 'driver' | 'options'>>,
 ): string[] => [
   ...new Set(
@@ -83,7 +83,7 @@ export const freeSpaceLabel = ({ space }: Volume): string | null =>
     : `${formatBytes(space.freeBytes ?? 0)} of ${formatBytes(space.totalBytes ?? 0)} free`
 
 /** The total across the nodes that reported a size, or null if none did. */
-export function sizeWords({ on }: Volume): string | null {
+export function formatVolumeSize({ on }: Volume): string | null {
   const known = on.flatMap(({ sizeBytes }) => sizeBytes ?? [])
   if (known.length === 0) return null
   return formatBytes(known.reduce((sum, each) => sum + each, 0))
@@ -94,7 +94,7 @@ export const sizeBytes = ({ on }: Volume): number | null => {
 }
 
 /** Lists services first, then standalone containers. */
-export const usersWords = ({ services, on }: Volume): string => {
+export const formatVolumeUsers = ({ services, on }: Volume): string => {
   const others = new Set(
     on.flatMap(({ users }) => users.flatMap(({ service, name }) => (service === null ? [name] : []))),
   )

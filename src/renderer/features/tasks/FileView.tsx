@@ -13,7 +13,7 @@ import { fetchFile } from './transfer.ts'
 import classes from './Tasks.module.css'
 
 /** Larger files can only be downloaded. */
-const mostShown = 2 * 2 ** 20
+const MAX_PREVIEW_BYTES = 2 * 2 ** 20
 
 export interface FileViewProps {
   readonly connectionId: string
@@ -31,27 +31,27 @@ export function FileView({ connectionId, taskId, path, bytes, onDownload, onClos
     queryKey: ['c', connectionId, 'file', taskId, path],
     queryFn: async ({ signal }) => {
       const asked = { connectionId, task: taskId, path }
-      const enough = new AbortController()
-      const either = AbortSignal.any([signal, enough.signal])
+      const sizeLimit = new AbortController()
+      const combined = AbortSignal.any([signal, sizeLimit.signal])
       try {
-        const { blob } = await fetchFile(client, asked, either, ({ done }) => {
-          if (done > mostShown) enough.abort()
+        const { blob } = await fetchFile(client, asked, combined, ({ done }) => {
+          if (done > MAX_PREVIEW_BYTES) sizeLimit.abort()
         })
         return contentView(new Uint8Array(await blob.arrayBuffer()))
       } catch (thrown) {
-        if (enough.signal.aborted) return null
+        if (sizeLimit.signal.aborted) return null
         throw thrown
       }
     },
-    enabled: (bytes ?? 0) <= mostShown,
+    enabled: (bytes ?? 0) <= MAX_PREVIEW_BYTES,
     staleTime: 0,
     gcTime: 0,
     retry: false,
   })
-  const isLarge = data === null || (bytes ?? 0) > mostShown
+  const isLarge = data === null || (bytes ?? 0) > MAX_PREVIEW_BYTES
   return (
     <div className={classes.view}>
-      {isLarge && <p>Files over {formatBytes(mostShown)} are not shown here.</p>}
+      {isLarge && <p>Files over {formatBytes(MAX_PREVIEW_BYTES)} are not shown here.</p>}
       {error !== null && (
         <ErrorNotice
           error={errorData(error)}

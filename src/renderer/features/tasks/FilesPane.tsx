@@ -8,11 +8,11 @@ import { useSearchParams } from 'react-router'
 import { AppError, type AppErrorData } from '../../../shared/errors.ts'
 import {
   folderOf,
-  inFolder,
-  mostFiles,
-  nameIn,
-  tidyPath,
-  topOf,
+  joinPath,
+  MAX_UPLOAD_FILES,
+  baseNameOf,
+  normalizePath,
+  firstSegmentOf,
   type ContainerFile,
 } from '../../../shared/model/containerFile.ts'
 import type { Task } from '../../../shared/model/task.ts'
@@ -32,11 +32,11 @@ import { DataTable } from '../../ui/table/DataTable.tsx'
 import { RowButton } from '../../ui/table/RowButton.tsx'
 import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { FileView } from './FileView.tsx'
-import { nameOrder, rightsOf } from './fileWords.ts'
+import { fileSortKey, formatPermissions } from './fileWords.ts'
 import { showTransfer } from './showTransfer.tsx'
-import { chosenFiles, droppedFiles, fetchFile, sendFiles, type SentFile } from './transfer.ts'
+import { toUploadFiles, readDroppedFiles, fetchFile, sendFiles, type UploadFile } from './transfer.ts'
 import classes from './Tasks.module.css'
 
 export interface FilesPaneProps {
@@ -50,8 +50,8 @@ const none: readonly ContainerFile[] = []
 export function FilesPane({ connectionId, task }: FilesPaneProps) {
   const client = useClient()
   const [search, setSearch] = useSearchParams()
-  const path = tidyPath(search.get('path') ?? '/')
-  const open = (to: string) => setSearch({ path: tidyPath(to) })
+  const path = normalizePath(search.get('path') ?? '/')
+  const open = (to: string) => setSearch({ path: normalizePath(to) })
   // The filter is stored with its path, so it does not apply to other folders.
   const [filters, setFilters] = useState({ path, text: '' })
   const filter = filters.path === path ? filters.text : ''
@@ -61,23 +61,23 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
     staleTime: 0,
     retry: false,
   })
-  const typed = filter.trim().toLowerCase()
+  const text = filter.trim().toLowerCase()
   const files = useMemo(
-    () => (data?.files ?? none).filter(({ name }) => name.toLowerCase().includes(typed)),
-    [data, typed],
+    () => (data?.files ?? none).filter(({ name }) => name.toLowerCase().includes(text)),
+    [data, text],
   )
   const download = useDownload(connectionId, task)
   const upload = useUpload(connectionId, task, path)
-  const onChange = (chosen: FileList | null) => void upload(chosenFiles(chosen))
+  const onChange = (chosen: FileList | null) => void upload(toUploadFiles(chosen))
   const chooseFiles = useFileDialog({ resetOnOpen: true, onChange })
   const chooseFolder = useFileDialog({ resetOnOpen: true, directory: true, onChange })
   const blocked = useBlocked() ?? (task.phase === 'running' ? null : 'This task is not running')
-  const [isOver, setOver] = useState(false)
-  const deeds = useMemo(
-    (): Deeds => ({
+  const [isDragOver, setDragOver] = useState(false)
+  const actions = useMemo(
+    (): FileActions => ({
       open: (file) => {
-        const at = inFolder(path, file.name)
-        if (file.opens) setSearch({ path: at })
+        const filePath = joinPath(path, file.name)
+        if (file.opens) setSearch({ path: filePath })
         else if (file.kind !== 'other')
           openDialog(
             file.name,
@@ -85,25 +85,25 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
               <FileView
                 connectionId={connectionId}
                 taskId={task.id}
-                path={at}
+                path={filePath}
                 bytes={file.kind === 'link' ? null : file.bytes}
-                onDownload={() => download(at)}
+                onDownload={() => download(filePath)}
                 onClose={control.close}
               />
             ),
             860,
           )
       },
-      download: (file) => download(inFolder(path, file.name)),
+      download: (file) => download(joinPath(path, file.name)),
     }),
     [path, setSearch, connectionId, task.id, download],
   )
-  const columns = useMemo(() => columnsWith(deeds), [deeds])
+  const columns = useMemo(() => createColumns(actions), [actions])
   const drop = (event: DragEvent) => {
     event.preventDefault()
-    setOver(false)
+    setDragOver(false)
     if (blocked !== null) return
-    void droppedFiles(event.dataTransfer.items, mostFiles).then(upload).catch(tellFailure)
+    void readDroppedFiles(event.dataTransfer.items, MAX_UPLOAD_FILES).then(upload).catch(notifyError)
   }
   const uploadButton = (
     <Button variant="default" leftSection={<IconUpload size={15} stroke={1.6} aria-hidden />}>
@@ -113,14 +113,14 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
   return (
     <div
       className={classes.files}
-      data-over={(isOver && blocked === null) || undefined}
+      data-over={(isDragOver && blocked === null) || undefined}
       onDragOver={(event) => {
         event.preventDefault()
-        setOver(true)
+        setDragOver(true)
       }}
       onDragLeave={(event) => {
         const to = event.relatedTarget
-        if (!(to instanceof Node && event.currentTarget.contains(to))) setOver(false)
+        if (!(to instanceof Node && event.currentTarget.contains(to))) setDragOver(false)
       }}
       onDrop={drop}
     >
@@ -170,10 +170,10 @@ export function FilesPane({ connectionId, task }: FilesPaneProps) {
           rowId={nameOf}
           rowName={nameOf}
 
-          onOpen={deeds.open}
+          onOpen={actions.open}
           loading={data === undefined ? `Loading ${path}` : null}
           empty={
-            typed === '' ? (
+            text === '' ? (
               <EmptyState title="Empty folder">
                 {blocked === null ? 'Drop files or folders here to upload them.' : `${path} is empty.`}
               </EmptyState>
@@ -191,18 +191,18 @@ const folderKey = (connectionId: string, taskId: string, path: string) =>
   [...keys.connection(connectionId), 'files', taskId, path] as const
 
 function PathField({ path, onOpen }: { readonly path: string; readonly onOpen: (path: string) => void }) {
-  const [typed, setTyped] = useState(path)
+  const [text, setText] = useState(path)
   const submit = (event: FormEvent) => {
     event.preventDefault()
-    onOpen(typed)
+    onOpen(text)
   }
   return (
     <form onSubmit={submit} className={classes.path}>
       <TextInput
         aria-label="Folder"
-        value={typed}
-        onChange={(event) => setTyped(event.currentTarget.value)}
-        onBlur={() => setTyped(path)}
+        value={text}
+        onChange={(event) => setText(event.currentTarget.value)}
+        onBlur={() => setText(path)}
         spellCheck={false}
         autoComplete="off"
         classNames={{ input: classes.mono ?? '' }}
@@ -230,7 +230,7 @@ function useDownload(connectionId: string, { id, name }: Task): (path: string) =
   const client = useClient()
   return useMemo(
     () => (path) => {
-      const title = `Downloading ${nameIn(path) || name}`
+      const title = `Downloading ${baseNameOf(path) || name}`
       void showTransfer(title, (signal, onProgress) =>
         fetchFile(client, { connectionId, task: id, path }, signal, onProgress),
       ).then((file) => file !== null && saveFile(file.blob, file.name))
@@ -244,17 +244,17 @@ function useUpload(
   connectionId: string,
   task: Task,
   folder: string,
-): (files: readonly SentFile[]) => Promise<void> {
+): (files: readonly UploadFile[]) => Promise<void> {
   const { client, queryClient } = useApi()
-  const send = async (files: readonly SentFile[], replace: boolean): Promise<void> => {
-    const tops = [...new Set(files.map(({ name }) => topOf(name)))]
-    const [first] = tops
+  const send = async (files: readonly UploadFile[], replace: boolean): Promise<void> => {
+    const topLevelNames = [...new Set(files.map(({ name }) => firstSegmentOf(name)))]
+    const [first] = topLevelNames
     if (first === undefined) return
-    if (files.length > mostFiles)
-      throw new AppError('input.invalid', `A single upload is limited to ${formatCount(mostFiles)} files.`, {
+    if (files.length > MAX_UPLOAD_FILES)
+      throw new AppError('input.invalid', `A single upload is limited to ${formatCount(MAX_UPLOAD_FILES)} files.`, {
         hint: 'Upload them as an archive, then extract it in a terminal.',
       })
-    const title = `Uploading ${tops.length === 1 ? first : formatPlural(files.length, 'file')}`
+    const title = `Uploading ${topLevelNames.length === 1 ? first : formatPlural(files.length, 'file')}`
     const asked = { connectionId, task: task.id, folder, replace }
     const existing = await showTransfer(title, (signal, onProgress) =>
       sendFiles(client, asked, files, signal, onProgress),
@@ -262,7 +262,7 @@ function useUpload(
     void queryClient.invalidateQueries({ queryKey: folderKey(connectionId, task.id, folder) })
     if (existing === null || existing.length === 0) return
     const names = existing.length > 4 ? `${existing.length} items` : formatList(existing)
-    const isFolder = files.some(({ name }) => name.includes('/') && existing.includes(topOf(name)))
+    const isFolder = files.some(({ name }) => name.includes('/') && existing.includes(firstSegmentOf(name)))
     openDialog(`Replace ${isFolder ? 'files in ' : ''}${names}?`, (control) => (
       <ConfirmForm
         intro={`${existing.length === 1 ? 'It already exists' : 'They already exist'} in ${folder} in ${task.name}. ${
@@ -280,21 +280,21 @@ function useUpload(
       />
     ))
   }
-  return (files) => send(files, false).catch(tellFailure)
+  return (files) => send(files, false).catch(notifyError)
 }
 
-interface Deeds {
+interface FileActions {
   readonly open: (file: ContainerFile) => void
   readonly download: (file: ContainerFile) => void
 }
 
-const columnsWith = ({ open, download }: Deeds): readonly Column<ContainerFile>[] => [
+const createColumns = ({ open, download }: FileActions): readonly Column<ContainerFile>[] => [
   {
     id: 'name',
     label: 'Name',
     width: 240,
     characters: (file) => file.name.length + (file.target?.length ?? 0) + 6,
-    sortBy: nameOrder,
+    sortBy: fileSortKey,
     cell: (file) => {
       const Icon = file.kind === 'link' ? IconLink : file.opens ? IconFolder : IconFile
       return (
@@ -332,7 +332,7 @@ const columnsWith = ({ open, download }: Deeds): readonly Column<ContainerFile>[
     label: 'Permissions',
     width: 100,
     priority: 1,
-    cell: (file) => <span className={classes.mono}>{rightsOf(file)}</span>,
+    cell: (file) => <span className={classes.mono}>{formatPermissions(file)}</span>,
   },
   {
     id: 'owner',

@@ -21,11 +21,11 @@ export interface ProcessesPaneProps {
 }
 
 export function ProcessesPane({ name, processes }: ProcessesPaneProps) {
-  const { list, loads, error, again } = processes
-  const columns = useMemo(() => columnsWith(loads), [loads])
+  const { list, loads, error, refetch } = processes
+  const columns = useMemo(() => createColumns(loads), [loads])
   return (
     <>
-      <LoadError error={error} errorTitle={`Processes of ${name} could not be read.`} onRetry={again} />
+      <LoadError error={error} errorTitle={`Processes of ${name} could not be read.`} onRetry={refetch} />
       {(error === null || list !== null) && (
         <DataTable
           label={`Processes of ${name}`}
@@ -42,7 +42,7 @@ export function ProcessesPane({ name, processes }: ProcessesPaneProps) {
   )
 }
 
-const columnsWith = (loads: Processes['loads']): readonly Column<ContainerProcess>[] => [
+const createColumns = (loads: Processes['loads']): readonly Column<ContainerProcess>[] => [
   {
     id: 'pid',
     label: 'PID on node',

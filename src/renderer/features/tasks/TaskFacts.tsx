@@ -10,7 +10,7 @@ import { CopyButton } from '../../ui/CopyButton.tsx'
 import { FactStrip } from '../../ui/FactStrip.tsx'
 import { shortId } from '../../ui/format.ts'
 import { ImageName } from '../../ui/ImageName.tsx'
-import { Spark } from '../../ui/Spark.tsx'
+import { Sparkline } from '../../ui/Spark.tsx'
 import { TaskLoad } from '../metrics/FigureCells.tsx'
 import classes from './Tasks.module.css'
 
@@ -112,9 +112,9 @@ function Trend({ connectionId, task, of }: TaskFactsProps & { readonly of: 'cpu'
   if (known.length < 2 || highest === 0) return null
   const last = Math.max(1, values.length - 1)
   return (
-    <Spark
-      colour={of === 'cpu' ? 1 : 2}
-      widestStep={2.5 / last}
+    <Sparkline
+      color={of === 'cpu' ? 1 : 2}
+      maxStep={2.5 / last}
       points={values.map((value, at) => ({
         x: at / last,
         y: value === null ? null : value / (highest * 1.15),

@@ -7,7 +7,7 @@ import type { Task } from '../../../shared/model/task.ts'
 import { shellLine } from '../../../shared/text/shellQuote.ts'
 import { address } from '../../api/addresses.ts'
 import { serviceOf, useCluster, useClusterSelect, useNode, useTasksOfService } from '../../api/cluster.ts'
-import { DetailHead } from '../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../ui/DetailHead.tsx'
 import { DetailPage, DetailTabs } from '../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../ui/EmptyState.tsx'
@@ -20,7 +20,7 @@ import { ActionButton } from '../actions/ActionButton.tsx'
 import { useBlocked, useRoleBlock } from '../actions/useBlocked.ts'
 import { openPortDialog } from '../forwards/OpenPortDialog.tsx'
 import { LogsPane } from '../logs/LogsPane.tsx'
-import { MetricsChoices } from '../metrics/MetricsChoices.tsx'
+import { MetricsControls } from '../metrics/MetricsChoices.tsx'
 import { MetricsPane } from '../metrics/MetricsPane.tsx'
 import { LatestExits } from '../services/LatestExits.tsx'
 import { dataReason, taskReason } from '../services/taskReason.ts'
@@ -28,14 +28,14 @@ import { TaskTable } from '../services/TaskTable.tsx'
 import { useServiceTasks } from '../services/useServiceTasks.ts'
 import { FilesPane } from './FilesPane.tsx'
 import { ProcessesPane } from './ProcessesPane.tsx'
-import { placeOf, presentIn, taskAt } from './taskAt.ts'
+import { slotKeyOf, findCurrentTask, resolveTask } from './taskAt.ts'
 import { changeDock, terminalOnPage } from '../terminals/dock.ts'
-import { keepKeys } from '../terminals/keptKeys.ts'
+import { startBufferingKeys } from '../terminals/keptKeys.ts'
 import { TaskFacts } from './TaskFacts.tsx'
 import { TaskInspect } from './TaskInspect.tsx'
 import { TaskTerminal, useTerminalOnPage } from './TaskTerminal.tsx'
 import { useProcesses } from './useProcesses.ts'
-import { NoService } from '../services/NoService.tsx'
+import { ServiceNotFound } from '../services/NoService.tsx'
 import classes from './Tasks.module.css'
 
 const tabs = ['logs', 'terminal', 'processes', 'files', 'metrics', 'history', 'inspect'] as const
@@ -43,32 +43,32 @@ type Tab = (typeof tabs)[number]
 
 export function TaskPage() {
   const { service: reference = '', task = '' } = useParams()
-  const picture = useCluster()
-  const service = serviceOf(picture, reference)
+  const state = useCluster()
+  const service = serviceOf(state, reference)
   if (service === null) {
-    return <NoService reference={reference} />
+    return <ServiceNotFound reference={reference} />
   }
   return (
-    <Found
+    <TaskLoader
       key={`${service.id} ${task}`}
       service={service}
       reference={task}
-      connectionId={picture.connection.id}
+      connectionId={state.connection.id}
     />
   )
 }
 
-interface FoundProps {
+interface TaskLoaderProps {
   readonly service: Service
   readonly reference: string
   readonly connectionId: string
 }
 
-function Found({ service, reference, connectionId }: FoundProps) {
+function TaskLoader({ service, reference, connectionId }: TaskLoaderProps) {
   const live = useTasksOfService(service.id)
   const { tasks, error } = useServiceTasks(connectionId, service.id)
   useTerminalOnPage()
-  const task = taskAt(tasks ?? live, reference)
+  const task = resolveTask(tasks ?? live, reference)
   if (task !== null) return <Detail service={service} task={task} tasks={tasks} connectionId={connectionId} />
   if (tasks === null && error === null) return <LoadingRows label="Loading task" rows={8} />
   return (
@@ -91,19 +91,19 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
   const params = useParams()
   const navigate = useNavigate()
   const tab: Tab = tabs.find((each) => each === params['tab']) ?? 'logs'
-  const mayNot = useRoleBlock()
+  const roleReason = useRoleBlock()
   const node = useNode(task.nodeId ?? '')
-  const place = placeOf(task)
-  const inSlot = useMemo(() => tasks?.filter((each) => placeOf(each) === place) ?? null, [tasks, place])
+  const slotKey = slotKeyOf(task)
+  const slotTasks = useMemo(() => tasks?.filter((each) => slotKeyOf(each) === slotKey) ?? null, [tasks, slotKey])
   const isRunning = task.phase === 'running' || task.phase === 'stopping'
   const processes = useProcesses(connectionId, task.id, tab === 'processes' && isRunning)
   const target = useMemo(() => ({ kind: 'task', id: task.id }) as const, [task.id])
   const tabHref = (name: string) =>
     address.task(connectionId, service.name, params['task'] ?? '', name === 'logs' ? undefined : name)
   return (
-    <DetailPage head={<Head service={service} task={task} connectionId={connectionId} />}>
+    <DetailPage head={<Header service={service} task={task} connectionId={connectionId} />}>
       <TaskFacts connectionId={connectionId} task={task} />
-      <Trouble service={service} task={task} inSlot={inSlot} connectionId={connectionId} />
+      <TaskNotice service={service} task={task} slotTasks={slotTasks} connectionId={connectionId} />
       <DetailTabs
         current={tab}
         href={tabHref}
@@ -112,7 +112,7 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
         onChange={(next) => {
           const terminal = terminalOnPage.get()
           if (next === 'terminal' && terminal !== null) changeDock({ focus: terminal })
-          else if (next === 'terminal' && tab !== next) keepKeys()
+          else if (next === 'terminal' && tab !== next) startBufferingKeys()
           void navigate(tabHref(next), { replace: true })
         }}
         tabs={[
@@ -139,8 +139,8 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
             content:
               task.containerId === null ? (
                 <EmptyState title="No files">{task.name} has no container.</EmptyState>
-              ) : mayNot !== null ? (
-                <EmptyState title="Files are not shown">{mayNot}.</EmptyState>
+              ) : roleReason !== null ? (
+                <EmptyState title="Files are not shown">{roleReason}.</EmptyState>
               ) : (
                 <FilesPane key={task.id} connectionId={connectionId} task={task} />
               ),
@@ -148,21 +148,21 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
           {
             id: 'metrics',
             label: 'Metrics',
-            tools: <MetricsChoices kind="service" isOneLine />,
+            tools: <MetricsControls kind="service" isOneLine />,
             content: (
               <MetricsPane
                 subject={{ kind: 'service', id: service.id }}
                 name={task.name}
                 line={task.name}
-                tasks={inSlot}
+                tasks={slotTasks}
               />
             ),
           },
           {
             id: 'history',
             label: 'History',
-            count: inSlot?.length,
-            content: <TaskHistory service={service} name={task.name} tasks={inSlot} />,
+            count: slotTasks?.length,
+            content: <TaskHistory service={service} name={task.name} tasks={slotTasks} />,
           },
           {
             id: 'inspect',
@@ -176,25 +176,25 @@ function Detail({ service, task, tasks, connectionId }: DetailProps) {
   )
 }
 
-interface HeadProps {
+interface HeaderProps {
   readonly service: Service
   readonly task: Task
   readonly connectionId: string
 }
 
-function Head({ service, task, connectionId }: HeadProps) {
+function Header({ service, task, connectionId }: HeaderProps) {
   const { status, word } = taskStatus(task)
   const blocked = useBlocked()
-  const isPast = task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
+  const isStopped = task.phase === 'ended' || task.phase === 'failed' || task.phase === 'complete'
   return (
-    <DetailHead
+    <DetailHeader
       crumb={{ label: 'Services', to: address.services(connectionId) }}
       parent={{ label: service.name, to: address.service(connectionId, service.name) }}
       title={task.name}
       pill={<Pill status={status}>{word}</Pill>}
       note={
         <>
-          <RelativeTime at={task.since} {...(isPast ? { suffix: 'ago' } : { prefix: 'for' })} />
+          <RelativeTime at={task.since} {...(isStopped ? { suffix: 'ago' } : { prefix: 'for' })} />
           {task.restarts > 0 &&
             `, restarted ${task.restarts === 1 ? 'once' : `${task.restarts} times`} before`}
         </>
@@ -213,7 +213,7 @@ function Head({ service, task, connectionId }: HeadProps) {
           <ActionButton
             action={{ kind: 'task.replace', service: service.name, task: task.id }}
             icon={<IconRefresh size={15} stroke={1.6} aria-hidden />}
-            unfit={unreplaceable(service, task)}
+            disabledReason={getReplaceDisabledReason(service, task)}
           >
             Replace task
           </ActionButton>
@@ -223,23 +223,23 @@ function Head({ service, task, connectionId }: HeadProps) {
   )
 }
 
-function unreplaceable(service: Service, task: Task): string | null {
+function getReplaceDisabledReason(service: Service, task: Task): string | null {
   if (task.phase !== 'running') return 'This task is not running'
   return service.restart === 'none'
     ? 'Swarm would not start a new task, because the restart condition is none'
     : null
 }
 
-interface TroubleProps extends HeadProps {
-  readonly inSlot: readonly Task[] | null
+interface TaskNoticeProps extends HeaderProps {
+  readonly slotTasks: readonly Task[] | null
 }
 
 /** Explains why the task is not running, and links to its replacement. */
-function Trouble({ service, task, inSlot, connectionId }: TroubleProps) {
+function TaskNotice({ service, task, slotTasks, connectionId }: TaskNoticeProps) {
   const nodes = useClusterSelect(({ nodesById }) => nodesById)
   const reason = taskReason(task) ?? dataReason(task, service, nodes)
-  const present = inSlot === null ? null : presentIn(inSlot, placeOf(task))
-  const isReplaced = present !== null && present.id !== task.id
+  const current = slotTasks === null ? null : findCurrentTask(slotTasks, slotKeyOf(task))
+  const isReplaced = current !== null && current.id !== task.id
   if (reason === null && !isReplaced) return null
   return (
     <p className={classes.notice} data-status={taskStatus(task).status}>
@@ -247,7 +247,7 @@ function Trouble({ service, task, inSlot, connectionId }: TroubleProps) {
       {isReplaced && (
         <span className={typography.muted}>
           This task has been replaced.{' '}
-          <Link to={address.task(connectionId, service.name, placeOf(task))}>Show the current task</Link>
+          <Link to={address.task(connectionId, service.name, slotKeyOf(task))}>Show the current task</Link>
         </span>
       )}
     </p>
@@ -276,7 +276,7 @@ function TaskHistory({ service, name, tasks }: TaskHistoryProps) {
   const hasExits = useMemo(() => tasks?.some(({ phase }) => phase === 'failed') ?? false, [tasks])
   return (
     <>
-      <TaskTable label={`History of ${name}`} tasks={tasks} withEnded of="service" />
+      <TaskTable label={`History of ${name}`} tasks={tasks} showStopped of="service" />
       {hasExits && tasks !== null && (
         <section className={classes.exits} aria-labelledby="exits">
           <h2 id="exits">Latest exits</h2>

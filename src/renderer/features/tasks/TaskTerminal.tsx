@@ -15,7 +15,7 @@ import typography from '../../ui/typography.module.css'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { changeDock, showTerminal, terminalOnPage } from '../terminals/dock.ts'
 import { useCloseTerminal } from '../terminals/TerminalDock.tsx'
-import { keepKeys, takeKeys } from '../terminals/keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from '../terminals/keptKeys.ts'
 import { TerminalPane } from '../terminals/TerminalPane.tsx'
 import { searchKeys } from '../terminals/terminalKeys.ts'
 import { TerminalSettings } from '../terminals/TerminalSettings.tsx'
@@ -40,32 +40,32 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
   const [isSearching, setSearching] = useState(false)
   const shown = terminals?.find(({ id }) => id === onPage) ?? null
   // A terminal that disappears from the list was closed. One that was never listed has only just been opened.
-  const [seen, setSeen] = useState<string | null>(null)
-  if (shown !== null && shown.id !== seen) setSeen(shown.id)
-  const isClosed = shown === null && seen !== null && seen === onPage
+  const [lastShownId, setLastShownId] = useState<string | null>(null)
+  if (shown !== null && shown.id !== lastShownId) setLastShownId(shown.id)
+  const isClosed = shown === null && lastShownId !== null && lastShownId === onPage
   useEffect(() => {
     if (isClosed) terminalOnPage.set(null)
   }, [isClosed])
   const [isOpening, setOpening] = useState(true)
   const blocked = useBlocked() ?? (task.phase === 'running' ? null : `${task.name} is not running`)
-  const isKnown = terminals !== null
-  const isUnderWay = useRef(false)
+  const isLoaded = terminals !== null
+  const isOpenPending = useRef(false)
   const open = async (): Promise<void> => {
     setError(null)
     setOpening(true)
-    isUnderWay.current = true
+    isOpenPending.current = true
     try {
-      await openTerminal(client, { connectionId, target: { kind: 'task', id: task.id } }, showHere)
+      await openTerminal(client, { connectionId, target: { kind: 'task', id: task.id } }, showOnPage)
     } catch (thrown) {
       setError(errorData(thrown))
     }
-    isUnderWay.current = false
+    isOpenPending.current = false
     setOpening(false)
   }
-  const isHere = useRef(true)
-  const showHere = (id: string): void => {
+  const isMounted = useRef(true)
+  const showOnPage = (id: string): void => {
     // If the user has already left the page, the terminal stays in the dock.
-    if (!isHere.current) return
+    if (!isMounted.current) return
     terminalOnPage.set(id)
     changeDock({ focus: id })
   }
@@ -75,31 +75,31 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
       const isAlive = state.state === 'running' || state.state === 'starting'
       return isAlive && target.id === task.id && id !== onPage
     }) ?? null
-  const bringHere = ({ id }: Terminal): void => {
+  const moveToPage = ({ id }: Terminal): void => {
     // Close the dock if it would be empty.
     if (terminals?.length === 1) changeDock({ isOpen: false })
-    showHere(id)
+    showOnPage(id)
     setOpening(false)
   }
-  const hasBegun = useRef(false)
+  const hasStarted = useRef(false)
   useEffect(() => {
-    isHere.current = true
+    isMounted.current = true
     return () => {
-      isHere.current = false
-      if (!isUnderWay.current) takeKeys()
+      isMounted.current = false
+      if (!isOpenPending.current) takeBufferedKeys()
     }
   }, [])
   useEffect(() => {
-    if (hasBegun.current) return
-    if (blocked === null) keepKeys()
-    else takeKeys()
-    if (!isKnown || blocked !== null) return
-    hasBegun.current = true
-    const isThere = shown ?? inDock
-    if (isThere === null) void open()
-    else bringHere(isThere)
+    if (hasStarted.current) return
+    if (blocked === null) startBufferingKeys()
+    else takeBufferedKeys()
+    if (!isLoaded || blocked !== null) return
+    hasStarted.current = true
+    const existing = shown ?? inDock
+    if (existing === null) void open()
+    else moveToPage(existing)
     // oxlint-disable-next-line react/exhaustive-deps -- runs once, after the terminal list has loaded
-  }, [isKnown, blocked])
+  }, [isLoaded, blocked])
 
   if (error !== null)
     return (
@@ -111,7 +111,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
     )
   if (shown === null) {
     if (blocked !== null) return <EmptyState title="No terminal">{`${blocked}.`}</EmptyState>
-    if (isOpening || (onPage !== null && onPage !== seen)) return null
+    if (isOpening || (onPage !== null && onPage !== lastShownId)) return null
     return inDock === null ? (
       <EmptyState
         title="No terminal"
@@ -127,7 +127,7 @@ export function TaskTerminal({ connectionId, task }: TaskTerminalProps) {
       <EmptyState
         title="In the dock"
         action={
-          <Button variant="default" onClick={() => bringHere(inDock)}>
+          <Button variant="default" onClick={() => moveToPage(inDock)}>
             Show it here
           </Button>
         }

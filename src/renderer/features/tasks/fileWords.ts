@@ -8,11 +8,11 @@ const kindLetters: Readonly<Record<ContainerFile['kind'], string>> = {
 }
 
 /** Uses the `ls -l` format, such as `drwxr-xr-x`. */
-export function rightsOf({ kind, mode }: Pick<ContainerFile, 'kind' | 'mode'>): string {
+export function formatPermissions({ kind, mode }: Pick<ContainerFile, 'kind' | 'mode'>): string {
   const special = [mode & 0o4000 ? 's' : '', mode & 0o2000 ? 's' : '', mode & 0o1000 ? 't' : '']
-  const triples = [6, 3, 0].map((shift, at) => {
+  const triples = [6, 3, 0].map((shift, index) => {
     const bits = (mode >> shift) & 7
-    const mark = special[at] ?? ''
+    const mark = special[index] ?? ''
     const execute = mark === '' ? (bits & 1 ? 'x' : '-') : bits & 1 ? mark : mark.toUpperCase()
     return `${bits & 4 ? 'r' : '-'}${bits & 2 ? 'w' : '-'}${execute}`
   })
@@ -20,5 +20,5 @@ export function rightsOf({ kind, mode }: Pick<ContainerFile, 'kind' | 'mode'>): 
 }
 
 /** Folders come first. */
-export const nameOrder = ({ name, kind, opens }: ContainerFile): string =>
+export const fileSortKey = ({ name, kind, opens }: ContainerFile): string =>
   `${kind === 'folder' || (kind === 'link' && opens) ? 0 : 1}${name}`

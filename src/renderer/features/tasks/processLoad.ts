@@ -9,14 +9,14 @@ export interface ProcessReading {
 }
 
 /** Whole seconds of CPU time are too coarse for shorter intervals. */
-const leastMs = 9_000
-export const windowMs = 20_000
+const MIN_INTERVAL_MS = 9_000
+export const WINDOW_MS = 20_000
 
 /** Appends a reading and drops readings that are outside the window. */
 export const withReading = (
   before: readonly ProcessReading[],
   next: ProcessReading,
-): readonly ProcessReading[] => [...before.filter(({ at }) => at >= next.at - windowMs && at < next.at), next]
+): readonly ProcessReading[] => [...before.filter(({ at }) => at >= next.at - WINDOW_MS && at < next.at), next]
 
 /** Percent of one core, by PID. Null if unknown. */
 export function processLoads(readings: readonly ProcessReading[]): ReadonlyMap<number, number | null> {
@@ -31,10 +31,10 @@ function loadOf(
 ): number | null {
   if (cpuSeconds === null) return null
   for (const { at, processes } of readings) {
-    if (now - at < leastMs) break
-    const then = processes.find((each) => each.pid === pid && each.command === command)?.cpuSeconds
-    if (then !== undefined && then !== null)
-      return (Math.max(0, cpuSeconds - then) / ((now - at) / 1000)) * 100
+    if (now - at < MIN_INTERVAL_MS) break
+    const earlier = processes.find((each) => each.pid === pid && each.command === command)?.cpuSeconds
+    if (earlier !== undefined && earlier !== null)
+      return (Math.max(0, cpuSeconds - earlier) / ((now - at) / 1000)) * 100
   }
   return elapsedSeconds === null ? null : (cpuSeconds / Math.max(1, elapsedSeconds)) * 100
 }

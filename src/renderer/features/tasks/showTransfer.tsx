@@ -8,9 +8,9 @@ import { formatBytes } from '../../ui/format.ts'
 import type { OnProgress, Progress } from './transfer.ts'
 import classes from './Tasks.module.css'
 
-let begun = 0
+let transferCount = 0
 /** Transfers that finish sooner show no notification. */
-const quickMs = 400
+const NOTIFY_AFTER_MS = 400
 
 /**
  * Shows errors in a notification instead of throwing them.
@@ -21,8 +21,8 @@ export async function showTransfer<T>(
   title: string,
   work: (signal: AbortSignal, onProgress: OnProgress) => Promise<T>,
 ): Promise<T | null> {
-  begun += 1
-  const id = `transfer-${begun}`
+  transferCount += 1
+  const id = `transfer-${transferCount}`
   const stop = new AbortController()
   const progress = liveValue<Progress>({ done: 0, total: null })
   const timer = setTimeout(
@@ -30,11 +30,11 @@ export async function showTransfer<T>(
       notifications.show({
         id,
         title,
-        message: <Running progress={progress} title={title} onCancel={() => stop.abort()} />,
+        message: <TransferProgress progress={progress} title={title} onCancel={() => stop.abort()} />,
         autoClose: false,
         withCloseButton: false,
       }),
-    quickMs,
+    NOTIFY_AFTER_MS,
   )
   try {
     return await work(stop.signal, progress.set)
@@ -55,13 +55,13 @@ export async function showTransfer<T>(
   }
 }
 
-interface RunningProps {
+interface TransferProgressProps {
   readonly title: string
   readonly progress: LiveValue<Progress>
   readonly onCancel: () => void
 }
 
-function Running({ title, progress, onCancel }: RunningProps) {
+function TransferProgress({ title, progress, onCancel }: TransferProgressProps) {
   const { done, total } = useLiveValue(progress)
   return (
     <span className={classes.transfer}>

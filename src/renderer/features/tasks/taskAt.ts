@@ -3,16 +3,16 @@
 import type { Task } from '../../../shared/model/task.ts'
 
 /** The key that a task shares with its replacement: the slot, or the node for a global service. */
-export const placeOf = (task: Pick<Task, 'id' | 'slot' | 'nodeId'>): string =>
+export const slotKeyOf = (task: Pick<Task, 'id' | 'slot' | 'nodeId'>): string =>
   task.slot === null ? (task.nodeId ?? task.id) : String(task.slot)
 
 /** Prefers a running task, and falls back to the newest. */
-export function presentIn(tasks: readonly Task[], place: string): Task | null {
-  const there = tasks
-    .filter((task) => placeOf(task) === place)
+export function findCurrentTask(tasks: readonly Task[], slotKey: string): Task | null {
+  const inSlot = tasks
+    .filter((task) => slotKeyOf(task) === slotKey)
     .toSorted((a, b) => b.createdAt.localeCompare(a.createdAt))
-  return there.find((task) => task.phase === 'running') ?? there[0] ?? null
+  return inSlot.find((task) => task.phase === 'running') ?? inSlot[0] ?? null
 }
 
-export const taskAt = (tasks: readonly Task[], reference: string): Task | null =>
-  tasks.find((task) => task.id === reference) ?? presentIn(tasks, reference)
+export const resolveTask = (tasks: readonly Task[], reference: string): Task | null =>
+  tasks.find((task) => task.id === reference) ?? findCurrentTask(tasks, reference)

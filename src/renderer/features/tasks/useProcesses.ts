@@ -7,7 +7,7 @@ import { errorData } from '../../api/followStream.ts'
 import { keys } from '../../api/queries.ts'
 import { processLoads, withReading, type ProcessReading } from './processLoad.ts'
 
-const everyMs = 3_000
+const POLL_INTERVAL_MS = 3_000
 
 export interface Processes {
   /** Null while loading. */
@@ -15,7 +15,7 @@ export interface Processes {
   /** Percent of one core by PID. */
   readonly loads: ReadonlyMap<number, number | null>
   readonly error: AppErrorData | null
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 const none: readonly ProcessReading[] = []
@@ -27,7 +27,7 @@ export function useProcesses(connectionId: string, taskId: string, isWatched: bo
     queryKey: [...keys.connection(connectionId), 'processes', taskId],
     queryFn: ({ signal }) => client.tasks.processes({ connectionId, task: taskId }, { signal }),
     enabled: isWatched,
-    refetchInterval: everyMs,
+    refetchInterval: POLL_INTERVAL_MS,
     staleTime: 0,
     retry: false,
   })
@@ -40,6 +40,6 @@ export function useProcesses(connectionId: string, taskId: string, isWatched: bo
     list: data ?? null,
     loads,
     error: error === null ? null : errorData(error),
-    again: () => void refetch(),
+    refetch: () => void refetch(),
   }
 }

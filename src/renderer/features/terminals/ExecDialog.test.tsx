@@ -8,7 +8,7 @@ import type { Client } from '../../../shared/contract/index.ts'
 import { ApiProvider } from '../../api/ApiProvider.tsx'
 import { createLiveApi } from '../../api/liveApi.ts'
 import { liveValue } from '../../api/liveValue.ts'
-import type { WireStatus } from '../../api/wireStatus.ts'
+import type { TransportStatus } from '../../api/wireStatus.ts'
 import { ActionDialog } from '../actions/useAct.tsx'
 
 afterEach(cleanup)
@@ -43,7 +43,7 @@ function open(action: ActionInput) {
   } as unknown as Client
   render(
     <MantineProvider env="test">
-      <ApiProvider api={createLiveApi(client, liveValue<WireStatus>({ state: 'open' }), () => {})}>
+      <ApiProvider api={createLiveApi(client, liveValue<TransportStatus>({ state: 'open' }), () => {})}>
         <ActionDialog connectionId="c1" actions={[action]} onClose={() => {}} onTitle={() => {}} />
       </ApiProvider>
     </MantineProvider>,

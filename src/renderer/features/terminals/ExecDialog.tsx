@@ -15,7 +15,7 @@ import { useFormState } from '../../ui/form/useFormState.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { DraftActionForm } from '../actions/DraftActionForm.tsx'
 import { validateAction } from '../actions/validateAction.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { operationStatus } from '../operations/operationStatus.ts'
 import { CommandOutput } from './CommandOutput.tsx'
 import classes from '../../ui/DialogForm.module.css'
@@ -137,7 +137,7 @@ function ExecResult({ started, onBack, onClose }: ExecResultProps) {
   if (listed !== undefined && listed !== operation) setOperation(listed)
   const stop = useMutation({
     mutationFn: () => client.actions.detach({ operationId: started.id }),
-    onError: tellFailure,
+    onError: notifyError,
   })
   const isRunning = operation.state === 'running'
   const { status, word } = operationStatus(operation)

@@ -8,12 +8,12 @@ import { DisabledReason } from '../../ui/DisabledReason.tsx'
 import { useBlocked } from '../actions/useBlocked.ts'
 import { useOpenTerminal } from './useTerminals.ts'
 
-const unfit = (task: Task): string | null => (task.phase === 'running' ? null : 'This task is not running')
+const getDisabledReason = (task: Task): string | null => (task.phase === 'running' ? null : 'This task is not running')
 
 export function TaskTerminalButton({ task }: { readonly task: Task }) {
   const connectionId = useConnectionId()
   const open = useOpenTerminal()
-  const reason = useBlocked() ?? unfit(task)
+  const reason = useBlocked() ?? getDisabledReason(task)
   const label = `Terminal in ${task.name}`
   const button = (
     <ActionIcon

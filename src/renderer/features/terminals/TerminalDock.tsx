@@ -16,19 +16,19 @@ import { useConnections, useLiveValue } from '../../api/cluster.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { openPalette } from '../palette/openPalette.ts'
 import {
   changeDock,
   dock,
-  fittingHeight,
-  highest,
-  lowest,
+  clampHeight,
+  MAX_HEIGHT_RATIO,
+  MIN_HEIGHT_PX,
   showTerminal,
   splitDock,
   terminalOnPage,
 } from './dock.ts'
-import { chosenTerminal, isLeave, isToggle, searchKeys } from './terminalKeys.ts'
+import { getTerminalNumber, isFocusSwitch, isToggle, searchKeys } from './terminalKeys.ts'
 import { TerminalPane } from './TerminalPane.tsx'
 import { TerminalSettings } from './TerminalSettings.tsx'
 import { terminalNote, terminalStatus } from './terminalWords.ts'
@@ -53,12 +53,12 @@ interface DockProps {
 }
 
 function Dock({ terminals, connectionId }: DockProps) {
-  const { isOpen, height, shown: kept } = useLiveValue(dock)
+  const { isOpen, height, shown: savedIds } = useLiveValue(dock)
   const { list } = useConnections()
   const close = useCloseTerminal(terminals.length === 1)
   const [searched, setSearched] = useState<string | null>(null)
   const [focused, setFocused] = useState<string | null>(null)
-  const shown = shownOf(terminals, kept)
+  const shown = getVisibleTerminals(terminals, savedIds)
   const current = shown.find(({ id }) => id === focused) ?? shown[0] ?? null
   const noteOf = (terminal: Terminal): string => {
     const cluster = list?.find(({ connection }) => connection.id === terminal.connectionId)?.connection.name
@@ -67,7 +67,7 @@ function Dock({ terminals, connectionId }: DockProps) {
   }
   return (
     <section className={classes.dock} aria-label="Terminals">
-      {isOpen && <Edge height={height} />}
+      {isOpen && <ResizeHandle height={height} />}
       <div className={classes.bar}>
         <span className={classes.title}>
           <IconTerminal2 size={16} stroke={1.6} aria-hidden />
@@ -146,7 +146,7 @@ function Dock({ terminals, connectionId }: DockProps) {
         </Tooltip>
       </div>
       {isOpen && (
-        <div className={classes.panes} style={{ height: fittingHeight(height) }}>
+        <div className={classes.panes} style={{ height: clampHeight(height) }}>
           {shown.length === 0 && (
             <div className={classes.empty}>
               <p>No terminal is open.</p>
@@ -160,7 +160,7 @@ function Dock({ terminals, connectionId }: DockProps) {
               key={terminal.id}
               terminal={terminal}
               isSearching={searched === terminal.id}
-              onSearching={(is) => setSearched(is ? terminal.id : null)}
+              onSearching={(isSearching) => setSearched(isSearching ? terminal.id : null)}
               onFocus={() => setFocused(terminal.id)}
             />
           ))}
@@ -171,20 +171,20 @@ function Dock({ terminals, connectionId }: DockProps) {
 }
 
 /** Returns the saved terminals that still exist, in tab order. Falls back to the newest terminal. */
-function shownOf(terminals: readonly Terminal[], kept: readonly string[]): readonly Terminal[] {
-  const shown = terminals.filter(({ id }) => kept.includes(id))
+function getVisibleTerminals(terminals: readonly Terminal[], savedIds: readonly string[]): readonly Terminal[] {
+  const shown = terminals.filter(({ id }) => savedIds.includes(id))
   return shown.length > 0 ? shown : terminals.slice(-1)
 }
 
 /** Resizes the dock by dragging or with the arrow keys. */
-function Edge({ height }: { readonly height: number }) {
+function ResizeHandle({ height }: { readonly height: number }) {
   /** The Y position of the dock's bottom edge during a drag. */
   const [from, setFrom] = useState<number | null>(null)
   const step = (event: Key) => {
     const by = { ArrowUp: 24, ArrowDown: -24 }[event.key]
     if (by === undefined) return
     event.preventDefault()
-    changeDock({ height: fittingHeight(height + by) })
+    changeDock({ height: clampHeight(height + by) })
   }
   return (
     <div
@@ -192,17 +192,17 @@ function Edge({ height }: { readonly height: number }) {
       role="separator"
       aria-orientation="horizontal"
       aria-label="Height of the terminals"
-      aria-valuemin={lowest}
-      aria-valuemax={Math.round(window.innerHeight * highest)}
-      aria-valuenow={fittingHeight(height)}
+      aria-valuemin={MIN_HEIGHT_PX}
+      aria-valuemax={Math.round(window.innerHeight * MAX_HEIGHT_RATIO)}
+      aria-valuenow={clampHeight(height)}
       tabIndex={0}
       onKeyDown={step}
       onPointerDown={(event) => {
         event.preventDefault()
         event.currentTarget.setPointerCapture(event.pointerId)
-        setFrom(event.clientY + fittingHeight(height))
+        setFrom(event.clientY + clampHeight(height))
       }}
-      onPointerMove={({ clientY }) => from !== null && changeDock({ height: fittingHeight(from - clientY) })}
+      onPointerMove={({ clientY }) => from !== null && changeDock({ height: clampHeight(from - clientY) })}
       onPointerUp={() => setFrom(null)}
     />
   )
@@ -215,7 +215,7 @@ export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void 
     const { id, name, state } = terminal
     const end = () => {
       if (isLast) changeDock({ isOpen: false })
-      return client.terminals.close({ id }).catch(tellUnlessGone)
+      return client.terminals.close({ id }).catch(reportUnlessClosed)
     }
     const program = state.state === 'running' ? (await client.terminals.program({ id })).name : null
     if (program === null) return end()
@@ -232,27 +232,27 @@ export function useCloseTerminal(isLast: boolean): (terminal: Terminal) => void 
       />
     ))
   }
-  return (terminal) => void close(terminal).catch(tellUnlessGone)
+  return (terminal) => void close(terminal).catch(reportUnlessClosed)
 }
 
-function tellUnlessGone(error: unknown): void {
-  if (!(error instanceof AppError && error.code === 'terminal.notFound')) tellFailure(error)
+function reportUnlessClosed(error: unknown): void {
+  if (!(error instanceof AppError && error.code === 'terminal.notFound')) notifyError(error)
 }
 
 /** Ctrl+` toggles the dock, Alt+1–9 (⌘1–9 on a Mac) selects a terminal, and F6 moves focus between terminal and page. */
 function useDockKeys(terminals: readonly Terminal[]): void {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const { isOpen, shown } = dock.get()
-    const [first] = shownOf(terminals, shown)
-    const chosen = terminals[(chosenTerminal(event) ?? 0) - 1]
+    const [first] = getVisibleTerminals(terminals, shown)
+    const chosen = terminals[(getTerminalNumber(event) ?? 0) - 1]
     const isInDock = Boolean(document.activeElement?.closest(`.${classes.dock}`))
     const isInTerminal = isInDock || Boolean(document.activeElement?.closest('[data-terminal]'))
     if (isToggle(event)) {
       changeDock({ isOpen: !isOpen, focus: isOpen ? null : (first?.id ?? null) })
       if (isOpen && isInDock) focusPage()
     } else if (chosen !== undefined) showTerminal(chosen.id)
-    else if (isLeave(event) && isInTerminal) focusPage()
-    else if (isLeave(event) && isOpen && first !== undefined) changeDock({ focus: first.id })
+    else if (isFocusSwitch(event) && isInTerminal) focusPage()
+    else if (isFocusSwitch(event) && isOpen && first !== undefined) changeDock({ focus: first.id })
     else return
     event.preventDefault()
   })

@@ -7,14 +7,14 @@ import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { formatClock } from '../../ui/format.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { changeDock } from './dock.ts'
-import { keepKeys, takeKeys } from './keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from './keptKeys.ts'
 import { terminalStatus } from './terminalWords.ts'
 import { useOpenTerminal } from './useTerminals.ts'
 import classes from './Terminals.module.css'
 
-export function TerminalEnd({ terminal }: { readonly terminal: Terminal }) {
+export function TerminalBanner({ terminal }: { readonly terminal: Terminal }) {
   const client = useClient()
   const open = useOpenTerminal()
   const { id, connectionId, state, node, nodeId, target } = terminal
@@ -33,15 +33,15 @@ export function TerminalEnd({ terminal }: { readonly terminal: Terminal }) {
   if (state.state === 'running' || state.state === 'starting') return null
   const isLost = state.state === 'failed' && state.error.code === 'link.lost'
   const isShellMissing = state.state === 'failed' && state.error.code === 'terminal.noShell'
-  const isUnlinked = state.state === 'failed' && /^(?:ssh|nodeLink)\./.test(state.error.code)
+  const isNodeDisconnected = state.state === 'failed' && /^(?:ssh|nodeLink)\./.test(state.error.code)
   const restart = () => {
-    keepKeys()
+    startBufferingKeys()
     client.terminals
       .restart({ id })
       .then(() => changeDock({ focus: id }))
       .catch((error: unknown) => {
-        takeKeys()
-        tellFailure(error)
+        takeBufferedKeys()
+        notifyError(error)
       })
   }
   return (
@@ -56,7 +56,7 @@ export function TerminalEnd({ terminal }: { readonly terminal: Terminal }) {
           <b>{state.code === null ? 'The shell exited.' : `The shell exited with code ${state.code}.`}</b>
         )}
       </span>
-      {isUnlinked && (
+      {isNodeDisconnected && (
         <Button size="xs" component={Link} to={address.node(connectionId, nodeId, 'machine')}>
           Connect {node}…
         </Button>

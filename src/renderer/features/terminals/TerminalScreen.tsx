@@ -14,14 +14,14 @@ import { useLiveValue } from '../../api/cluster.ts'
 import { followStream } from '../../api/followStream.ts'
 import { ConfirmForm } from '../../ui/ConfirmForm.tsx'
 import { openDialog } from '../../ui/openDialog.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { roles } from '../../theme/roles.ts'
 import { isMac } from '../frame/shortcuts.ts'
 import { changeDock, changeFontSize, dock } from './dock.ts'
-import { takeKeys } from './keptKeys.ts'
-import { terminalColours } from './terminalColours.ts'
+import { takeBufferedKeys } from './keptKeys.ts'
+import { getTerminalTheme } from './terminalColours.ts'
 import { fontStep, isCopy, isDockKey, isPaste, isSearch } from './terminalKeys.ts'
-import { typist } from './typist.ts'
+import { createInputQueue } from './typist.ts'
 import classes from './Terminals.module.css'
 
 export interface TerminalScreenProps {
@@ -35,22 +35,22 @@ export interface TerminalScreenProps {
 interface View {
   readonly search: SearchAddon
   readonly focus: () => void
-  readonly paint: (scheme: 'light' | 'dark', isSearching: boolean) => void
-  readonly resize: (fontSize: number) => void
+  readonly setTheme: (scheme: 'light' | 'dark', isSearching: boolean) => void
+  readonly setFontSize: (fontSize: number) => void
 }
 
 const font = '"JetBrains Mono Variable", monospace'
 
 export default function TerminalScreen({ id, name, isSearching, onSearching, onFocus }: TerminalScreenProps) {
   const { client, wire } = useApi()
-  const place = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const [view, setView] = useState<View | null>(null)
   const scheme = useComputedColorScheme('light')
   const { focus, fontSize } = useLiveValue(dock)
   const search = useEffectEvent(() => onSearching(true))
 
   useEffect(() => {
-    const element = place.current
+    const element = container.current
     if (element === null) return undefined
     const xterm = new Xterm({
       allowProposedApi: true, // Required for search highlights.
@@ -64,7 +64,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
       overviewRuler: { width: 8 },
       // Most Mac keyboard layouts need Option to type |, [, ], {, }, @ or ~.
       macOptionIsMeta: false,
-      theme: terminalColours('light'),
+      theme: getTerminalTheme('light'),
       linkHandler: { activate: (_event, address) => askToOpen(address) },
     })
     const fit = new FitAddon()
@@ -72,28 +72,28 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
     xterm.loadAddon(fit)
     xterm.loadAddon(finder)
     xterm.loadAddon(new WebLinksAddon((_event, address) => openLink(address)))
-    leaveAnswersToProgram(xterm)
+    suppressQueryReplies(xterm)
     xterm.attachCustomKeyEventHandler((event) => passToShell(event, xterm, () => search()))
-    const type = typist((text) => client.terminals.write({ id, text }), tellUnlessLost)
+    const type = createInputQueue((text) => client.terminals.write({ id, text }), reportUnexpectedError)
     xterm.onData(type)
     let size: TerminalSize = { cols: 0, rows: 0 }
-    const fitIn = () => {
+    const fitToContainer = () => {
       if (element.clientHeight === 0 || element.clientWidth === 0) return
       fit.fit()
       const { cols, rows } = xterm
       if (cols === size.cols && rows === size.rows) return
       size = { cols, rows }
-      client.terminals.resize({ id, size }).catch(tellUnlessLost)
+      client.terminals.resize({ id, size }).catch(reportUnexpectedError)
     }
-    const sizes = new ResizeObserver(fitIn)
-    let leave = (): void => {}
-    let isGone = false
+    const resizeObserver = new ResizeObserver(fitToContainer)
+    let unsubscribe = (): void => {}
+    let isDisposed = false
     const open = () => {
-      if (isGone) return
+      if (isDisposed) return
       xterm.open(element)
-      fitIn()
-      sizes.observe(element)
-      leave = followStream({
+      fitToContainer()
+      resizeObserver.observe(element)
+      unsubscribe = followStream({
         wire,
         open: (signal) => client.terminals.read({ id }, { signal }),
         onItem: (item) => {
@@ -104,7 +104,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
           }
           return new Promise<void>((resolve) => {
             xterm.write(item.text, () => {
-              if (item.kind === 'screen') fitIn()
+              if (item.kind === 'screen') fitToContainer()
               resolve()
             })
           })
@@ -114,32 +114,32 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
         search: finder,
         focus: () => {
           xterm.focus()
-          type(takeKeys())
+          type(takeBufferedKeys())
         },
-        paint: (...look) => (xterm.options.theme = terminalColours(...look)),
-        resize: (size) => {
+        setTheme: (...args) => (xterm.options.theme = getTerminalTheme(...args)),
+        setFontSize: (size) => {
           xterm.options.fontSize = size
-          fitIn()
+          fitToContainer()
         },
       })
     }
     // xterm measures the character width only once, so wait for the font.
     void Promise.allSettled([document.fonts?.load(`12px ${font}`)]).then(open)
     return () => {
-      isGone = true
-      leave()
-      sizes.disconnect()
+      isDisposed = true
+      unsubscribe()
+      resizeObserver.disconnect()
       xterm.dispose()
       setView(null)
     }
   }, [client, wire, id])
 
   useEffect(() => {
-    view?.paint(scheme, isSearching)
+    view?.setTheme(scheme, isSearching)
   }, [view, scheme, isSearching])
 
   useEffect(() => {
-    view?.resize(fontSize)
+    view?.setFontSize(fontSize)
   }, [view, fontSize])
 
   useEffect(() => {
@@ -150,7 +150,7 @@ export default function TerminalScreen({ id, name, isSearching, onSearching, onF
 
   return (
     <div className={classes.screen} onFocus={onFocus}>
-      <div ref={place} className={classes.xterm} role="group" aria-label={`Terminal ${name}`} />
+      <div ref={container} className={classes.xterm} role="group" aria-label={`Terminal ${name}`} />
       {isSearching && view !== null && (
         <Search
           scheme={scheme}
@@ -233,7 +233,7 @@ function Search({ scheme, view: { search }, onClose }: SearchProps) {
 function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): boolean {
   if (isDockKey(event)) return false
   const step = fontStep(event)
-  const own =
+  const shortcut =
     step !== null
       ? () => changeFontSize(step)
       : isSearch(event)
@@ -241,18 +241,18 @@ function passToShell(event: KeyboardEvent, xterm: Xterm, search: () => void): bo
         : isCopy(event, xterm.hasSelection())
           ? () => copySelection(xterm)
           : null
-  if (own === null && isMac && event.metaKey) return false
+  if (shortcut === null && isMac && event.metaKey) return false
   event.stopPropagation()
-  if (own === null) return !isPaste(event)
+  if (shortcut === null) return !isPaste(event)
   event.preventDefault()
-  if (event.type === 'keydown') own()
+  if (event.type === 'keydown') shortcut()
   return false
 }
 
 /** Also clears the selection, so that the next Ctrl+C interrupts. */
 function copySelection(xterm: Xterm): void {
   if (!xterm.hasSelection()) return
-  navigator.clipboard.writeText(xterm.getSelection()).catch(tellFailure)
+  navigator.clipboard.writeText(xterm.getSelection()).catch(notifyError)
   xterm.clearSelection()
 }
 
@@ -274,20 +274,20 @@ function askToOpen(address: string): void {
 }
 
 /** The headless terminal in the main process already answers device and cursor queries. This prevents a second reply. */
-function leaveAnswersToProgram({ parser }: Xterm): void {
-  const taken = () => true
+function suppressQueryReplies({ parser }: Xterm): void {
+  const handled = () => true
   for (const prefix of [undefined, '?'] as const)
-    parser.registerCsiHandler(prefix === undefined ? { final: 'n' } : { prefix, final: 'n' }, taken)
+    parser.registerCsiHandler(prefix === undefined ? { final: 'n' } : { prefix, final: 'n' }, handled)
   for (const prefix of [undefined, '>', '='] as const)
-    parser.registerCsiHandler(prefix === undefined ? { final: 'c' } : { prefix, final: 'c' }, taken)
-  parser.registerCsiHandler({ intermediates: '$', final: 'p' }, taken)
-  parser.registerCsiHandler({ prefix: '?', intermediates: '$', final: 'p' }, taken)
-  parser.registerDcsHandler({ intermediates: '$', final: 'q' }, taken)
+    parser.registerCsiHandler(prefix === undefined ? { final: 'c' } : { prefix, final: 'c' }, handled)
+  parser.registerCsiHandler({ intermediates: '$', final: 'p' }, handled)
+  parser.registerCsiHandler({ prefix: '?', intermediates: '$', final: 'p' }, handled)
+  parser.registerDcsHandler({ intermediates: '$', final: 'q' }, handled)
 }
 
 /** The app already shows a lost connection, and errors for a closed terminal do not matter. */
-function tellUnlessLost(error: unknown): void {
+function reportUnexpectedError(error: unknown): void {
   const isKnown =
     error instanceof AppError && (error.code === 'rpc.disconnected' || error.code === 'terminal.notFound')
-  if (!isKnown) tellFailure(error)
+  if (!isKnown) notifyError(error)
 }

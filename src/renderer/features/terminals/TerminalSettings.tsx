@@ -7,7 +7,7 @@ import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
 import { useFormState } from '../../ui/form/useFormState.ts'
 import typography from '../../ui/typography.module.css'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { useLiveValue } from '../../api/cluster.ts'
 import { changeDock, changeFontSize, dock } from './dock.ts'
 import classes from './Terminals.module.css'
@@ -54,7 +54,7 @@ function FontSize() {
 }
 
 /** Shows all options regardless of the input, and does not open on focus. */
-const choices = {
+const autocompleteProps = {
   openOnFocus: false,
   filter: ({ options }: { options: ComboboxParsedItem[] }) => options,
   comboboxProps: { withinPortal: false },
@@ -74,7 +74,7 @@ function Form({ terminal, onDone }: { readonly terminal: Terminal; readonly onDo
     } catch (thrown) {
       const { field, message } = errorData(thrown)
       if (field === 'shell' || field === 'user') form.setErrors({ [field]: message })
-      else tellFailure(thrown)
+      else notifyError(thrown)
     }
   })
   return (
@@ -84,14 +84,14 @@ function Form({ terminal, onDone }: { readonly terminal: Terminal; readonly onDo
         placeholder="/bin/sh or /busybox sh"
         data={[...shells]}
         {...form.field('shell')}
-        {...choices}
+        {...autocompleteProps}
       />
       <Autocomplete
         label="User"
         data={[...new Set(['root', ...(terminal.user === '' ? [] : [terminal.user])])]}
         placeholder="Image default"
         {...form.field('user')}
-        {...choices}
+        {...autocompleteProps}
       />
       <p className={typography.note}>
         {state.state === 'running'

@@ -2,7 +2,7 @@
 // Only its size is shared between windows: two windows that showed the same terminal would resize it in turn.
 import { z } from 'zod'
 import { liveValue, type LiveValue } from '../../api/liveValue.ts'
-import { keepKeys } from './keptKeys.ts'
+import { startBufferingKeys } from './keptKeys.ts'
 
 export interface Dock {
   readonly isOpen: boolean
@@ -19,26 +19,26 @@ export interface Dock {
 /** The ID of the terminal that is currently shown on its task's page instead of in the dock. */
 export const terminalOnPage = liveValue<string | null>(null)
 
-export const lowest = 120
+export const MIN_HEIGHT_PX = 120
 /** A fraction of the window height. */
-export const highest = 0.6
+export const MAX_HEIGHT_RATIO = 0.6
 
-const key = 'swarmdeck.terminals'
-const [smallestFont, usualFont, largestFont] = [8, 12, 28]
+const STORAGE_KEY = 'swarmdeck.terminals'
+const [MIN_FONT_PX, DEFAULT_FONT_PX, MAX_FONT_PX] = [8, 12, 28]
 const storedView = z.object({ isOpen: z.boolean(), shown: z.array(z.string()).max(2) })
 const storedSize = z.object({
   height: z.number(),
-  fontSize: z.number().min(smallestFont).max(largestFont).default(usualFont),
+  fontSize: z.number().min(MIN_FONT_PX).max(MAX_FONT_PX).default(DEFAULT_FONT_PX),
 })
 
 function read(): Dock {
-  const first: Dock = { isOpen: false, height: 280, shown: [], fontSize: usualFont, focus: null }
+  const defaults: Dock = { isOpen: false, height: 280, shown: [], fontSize: DEFAULT_FONT_PX, focus: null }
   try {
-    const size = storedSize.safeParse(JSON.parse(localStorage.getItem(key) ?? 'null'))
-    const view = storedView.safeParse(JSON.parse(sessionStorage.getItem(key) ?? 'null'))
-    return { ...first, ...size.data, ...view.data }
+    const size = storedSize.safeParse(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? 'null'))
+    const view = storedView.safeParse(JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? 'null'))
+    return { ...defaults, ...size.data, ...view.data }
   } catch {
-    return first
+    return defaults
   }
 }
 
@@ -47,12 +47,12 @@ export const dock: LiveValue<Dock> = value
 
 export function changeDock(change: Partial<Dock>): void {
   const next = { ...value.get(), ...change }
-  if (typeof change.focus === 'string') keepKeys()
+  if (typeof change.focus === 'string') startBufferingKeys()
   value.set(next)
   try {
     const { isOpen, shown, height, fontSize } = next
-    localStorage.setItem(key, JSON.stringify({ height, fontSize }))
-    sessionStorage.setItem(key, JSON.stringify({ isOpen, shown }))
+    localStorage.setItem(STORAGE_KEY, JSON.stringify({ height, fontSize }))
+    sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ isOpen, shown }))
   } catch {
     // Without storage, the dock starts closed next time.
   }
@@ -75,9 +75,9 @@ export function splitDock(ids: readonly string[]): void {
 
 /** @param by 1 to enlarge, -1 to shrink, or 0 to reset */
 export function changeFontSize(by: number): void {
-  const wanted = by === 0 ? usualFont : value.get().fontSize + by
-  changeDock({ fontSize: Math.max(smallestFont, Math.min(wanted, largestFont)) })
+  const wanted = by === 0 ? DEFAULT_FONT_PX : value.get().fontSize + by
+  changeDock({ fontSize: Math.max(MIN_FONT_PX, Math.min(wanted, MAX_FONT_PX)) })
 }
 
-export const fittingHeight = (height: number): number =>
-  Math.round(Math.max(lowest, Math.min(height, window.innerHeight * highest)))
+export const clampHeight = (height: number): number =>
+  Math.round(Math.max(MIN_HEIGHT_PX, Math.min(height, window.innerHeight * MAX_HEIGHT_RATIO)))

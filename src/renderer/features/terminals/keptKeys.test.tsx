@@ -1,7 +1,7 @@
 import { render, screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it, vi } from 'vitest'
-import { keepKeys, takeKeys } from './keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from './keptKeys.ts'
 
 it('buffers keys in order until they are taken, except keys typed into a field', async () => {
   const user = userEvent.setup()
@@ -13,16 +13,16 @@ it('buffers keys in order until they are taken, except keys typed into a field',
     </div>,
   )
   await user.click(screen.getByRole('textbox'))
-  keepKeys()
+  startBufferingKeys()
   await user.keyboard('ls')
   await user.click(screen.getByRole('button'))
   await user.keyboard(' -l{Enter}')
   expect(onPage).not.toHaveBeenCalled()
   await user.type(screen.getByRole('textbox'), 'web')
   expect(screen.getByRole('textbox')).toHaveValue('web')
-  expect(takeKeys()).toBe('ls -l\r')
+  expect(takeBufferedKeys()).toBe('ls -l\r')
   onPage.mockClear()
   await user.keyboard('x')
   expect(onPage).toHaveBeenCalledWith('x')
-  expect(takeKeys()).toBe('')
+  expect(takeBufferedKeys()).toBe('')
 })

@@ -3,7 +3,7 @@
 import { isShortcut } from './terminalKeys.ts'
 
 /** Buffering stops if the terminal does not take focus within this time. */
-const longest = 15_000
+const TIMEOUT_MS = 15_000
 
 const fields = 'input, textarea, select, [contenteditable]'
 const controls: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\x7f', Tab: '\t' }
@@ -11,7 +11,7 @@ const controls: Readonly<Record<string, string>> = { Enter: '\r', Backspace: '\x
 let typed = ''
 let timer: ReturnType<typeof setTimeout> | undefined
 
-function keep(event: KeyboardEvent): void {
+function bufferKey(event: KeyboardEvent): void {
   const { key, target } = event
   const text = key.length === 1 ? key : controls[key]
   const isInField = target instanceof Element && target.matches(fields)
@@ -22,19 +22,19 @@ function keep(event: KeyboardEvent): void {
 }
 
 /** Calling this again keeps the buffered keys and restarts the timeout. */
-export function keepKeys(): void {
+export function startBufferingKeys(): void {
   clearTimeout(timer)
-  timer = setTimeout(takeKeys, longest)
-  window.addEventListener('keydown', keep, true)
+  timer = setTimeout(takeBufferedKeys, TIMEOUT_MS)
+  window.addEventListener('keydown', bufferKey, true)
   // A closing search field or command palette would otherwise receive some of the keys.
   const { activeElement } = document
   if (activeElement instanceof HTMLElement && activeElement.matches(fields)) activeElement.blur()
 }
 
 /** Stops buffering. @returns the buffered input */
-export function takeKeys(): string {
+export function takeBufferedKeys(): string {
   clearTimeout(timer)
-  window.removeEventListener('keydown', keep, true)
+  window.removeEventListener('keydown', bufferKey, true)
   const text = typed
   typed = ''
   return text

@@ -3,38 +3,38 @@ import type { ITheme } from '@xterm/xterm'
 import { roles, type Role } from '../../theme/roles.ts'
 
 /** @param isSearching xterm selects the current match, which must stay visible while the search field has focus */
-export function terminalColours(scheme: 'light' | 'dark', isSearching = false): ITheme {
-  const of = (role: Role): string => roles[role][scheme]
+export function getTerminalTheme(scheme: 'light' | 'dark', isSearching = false): ITheme {
+  const color = (role: Role): string => roles[role][scheme]
   const isDark = scheme === 'dark'
-  const colours = {
-    red: of('bad'),
-    green: of('ok'),
-    yellow: of('warn'),
-    blue: of('busy'),
-    magenta: of('hold'),
-    cyan: of('accent-text'),
+  const colors = {
+    red: color('bad'),
+    green: color('ok'),
+    yellow: color('warn'),
+    blue: color('busy'),
+    magenta: color('hold'),
+    cyan: color('accent-text'),
   }
   return {
-    background: of('sunken'),
-    foreground: of('text'),
-    cursor: of('accent'),
-    cursorAccent: of('sunken'),
+    background: color('sunken'),
+    foreground: color('text'),
+    cursor: color('accent'),
+    cursorAccent: color('sunken'),
     selectionBackground: isDark ? '#2C6B67' : '#B4DFDB',
-    selectionInactiveBackground: of(isSearching ? 'mark-now' : 'line-strong'),
-    scrollbarSliderBackground: of('line'),
-    scrollbarSliderHoverBackground: of('line-strong'),
-    scrollbarSliderActiveBackground: of('line-strong'),
-    overviewRulerBorder: of('sunken'),
-    black: isDark ? of('line-strong') : of('text'),
-    white: isDark ? of('text') : of('text2'),
-    brightBlack: of('text3'),
-    brightWhite: of('text'),
-    ...colours,
-    brightRed: colours.red,
-    brightGreen: colours.green,
-    brightYellow: colours.yellow,
-    brightBlue: colours.blue,
-    brightMagenta: colours.magenta,
-    brightCyan: of('accent'),
+    selectionInactiveBackground: color(isSearching ? 'mark-now' : 'line-strong'),
+    scrollbarSliderBackground: color('line'),
+    scrollbarSliderHoverBackground: color('line-strong'),
+    scrollbarSliderActiveBackground: color('line-strong'),
+    overviewRulerBorder: color('sunken'),
+    black: isDark ? color('line-strong') : color('text'),
+    white: isDark ? color('text') : color('text2'),
+    brightBlack: color('text3'),
+    brightWhite: color('text'),
+    ...colors,
+    brightRed: colors.red,
+    brightGreen: colors.green,
+    brightYellow: colors.yellow,
+    brightBlue: colors.blue,
+    brightMagenta: colors.magenta,
+    brightCyan: color('accent'),
   }
 }

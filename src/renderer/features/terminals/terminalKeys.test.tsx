@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { chosenTerminal, fontStep, isCopy, isPaste, isSearch, isShortcut } from './terminalKeys.ts'
+import { getTerminalNumber, fontStep, isCopy, isPaste, isSearch, isShortcut } from './terminalKeys.ts'
 
 const press = (key: string, more: KeyboardEventInit = {}) =>
   new KeyboardEvent('keydown', { key, code: `Key${key.toUpperCase()}`, ctrlKey: true, ...more })
@@ -20,8 +20,8 @@ test('Option and AltGr type characters, and ⌘ selects a terminal on a Mac', ()
   const option7 = press('|', { code: 'Digit7', ctrlKey: false, altKey: true })
   const command7 = press('7', { code: 'Digit7', ctrlKey: false, metaKey: true })
   const altGr7 = press('{', { code: 'Digit7', altKey: true, modifierAltGraph: true })
-  expect([option7, command7].map((key) => chosenTerminal(key, true))).toEqual([null, 7])
-  expect([option7, command7, altGr7].map((key) => chosenTerminal(key, false))).toEqual([7, null, null])
+  expect([option7, command7].map((key) => getTerminalNumber(key, true))).toEqual([null, 7])
+  expect([option7, command7, altGr7].map((key) => getTerminalNumber(key, false))).toEqual([7, null, null])
   expect([option7, command7].map((key) => isShortcut(key, true))).toEqual([false, true])
   expect([option7, altGr7].map((key) => isShortcut(key, false))).toEqual([true, false])
 })

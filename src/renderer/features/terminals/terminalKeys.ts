@@ -6,17 +6,17 @@ export const isToggle = (event: KeyboardEvent): boolean =>
   event.ctrlKey && !event.altKey && !event.metaKey && event.code === 'Backquote'
 
 /** 1 to 9 with Alt, or with ⌘ on a Mac, where Option+digit types characters such as | and #. Null for any other key. */
-export function chosenTerminal(event: KeyboardEvent, onMac = isMac): number | null {
+export function getTerminalNumber(event: KeyboardEvent, onMac = isMac): number | null {
   const digit = /^Digit([1-9])$/.exec(event.code)?.[1]
-  const isAlone = event.metaKey === onMac && event.altKey !== onMac && !event.ctrlKey && !event.shiftKey
-  return digit === undefined || !isAlone ? null : Number(digit)
+  const hasExactModifiers = event.metaKey === onMac && event.altKey !== onMac && !event.ctrlKey && !event.shiftKey
+  return digit === undefined || !hasExactModifiers ? null : Number(digit)
 }
 
 /** Option on a Mac and AltGr elsewhere type characters; they do not make a shortcut. */
 export const isShortcut = (event: KeyboardEvent, onMac = isMac): boolean =>
   !event.getModifierState('AltGraph') && (event.ctrlKey || event.metaKey || (event.altKey && !onMac))
 
-export const isLeave = (event: KeyboardEvent): boolean => event.key === 'F6'
+export const isFocusSwitch = (event: KeyboardEvent): boolean => event.key === 'F6'
 
 /** Maps Ctrl (⌘ on a Mac) with plus, minus or zero to 1, -1 or 0. Null for any other key. */
 export function fontStep(event: KeyboardEvent): number | null {
@@ -45,4 +45,4 @@ export const isPaste = (event: KeyboardEvent): boolean =>
   (event.shiftKey || /windows/i.test(navigator.userAgent))
 
 export const isDockKey = (event: KeyboardEvent): boolean =>
-  isToggle(event) || isLeave(event) || chosenTerminal(event) !== null
+  isToggle(event) || isFocusSwitch(event) || getTerminalNumber(event) !== null

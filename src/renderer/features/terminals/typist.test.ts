@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest'
-import { typist } from './typist.ts'
+import { createInputQueue } from './typist.ts'
 
 test('batches input that is typed while a chunk is in flight', async () => {
   const sent: string[] = []
-  const answers: Array<() => void> = []
-  const type = typist(
+  const resolvers: Array<() => void> = []
+  const type = createInputQueue(
     (text) => {
       sent.push(text)
-      return new Promise<void>((resolve) => answers.push(resolve))
+      return new Promise<void>((resolve) => resolvers.push(resolve))
     },
     () => {},
   )
   for (const key of 'list') type(key)
   expect(sent).toEqual(['l'])
-  answers[0]?.()
+  resolvers[0]?.()
   await Promise.resolve()
   await Promise.resolve()
   expect(sent).toEqual(['l', 'ist'])
@@ -22,7 +22,7 @@ test('batches input that is typed while a chunk is in flight', async () => {
 test('discards pending input after a failure', async () => {
   const sent: string[] = []
   const failures: unknown[] = []
-  const type = typist(
+  const type = createInputQueue(
     async (text) => {
       sent.push(text)
       if (sent.length === 1) throw new Error('lost')

@@ -1,8 +1,8 @@
 // Sends terminal input one chunk at a time, waiting for each acknowledgment. This preserves key order on any transport
 // and applies backpressure to long pastes.
-import { maxTyped } from '../../../shared/contract/terminals.ts'
+import { MAX_INPUT_CHARS } from '../../../shared/contract/terminals.ts'
 
-export function typist(
+export function createInputQueue(
   send: (text: string) => Promise<unknown>,
   onFailure: (error: unknown) => void,
 ): (text: string) => void {
@@ -12,9 +12,9 @@ export function typist(
     isSending = true
     try {
       while (waiting !== '') {
-        const piece = waiting.slice(0, maxTyped)
-        waiting = waiting.slice(piece.length)
-        await send(piece)
+        const chunk = waiting.slice(0, MAX_INPUT_CHARS)
+        waiting = waiting.slice(chunk.length)
+        await send(chunk)
       }
     } catch (error) {
       // Discard pending input. Sending it later would surprise the user.

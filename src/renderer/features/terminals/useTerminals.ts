@@ -3,9 +3,9 @@ import type { Client } from '../../../shared/contract/index.ts'
 import type { Terminal, TerminalTarget } from '../../../shared/model/terminal.ts'
 import { useApi, useClient } from '../../api/ApiProvider.tsx'
 import { followStream } from '../../api/followStream.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { dock, showTerminal } from './dock.ts'
-import { keepKeys, takeKeys } from './keptKeys.ts'
+import { startBufferingKeys, takeBufferedKeys } from './keptKeys.ts'
 
 /** The terminals of all clusters. Null while loading. */
 export function useTerminals(): readonly Terminal[] | null {
@@ -29,17 +29,17 @@ export async function openTerminal(
   asked: { readonly connectionId: string; readonly target: TerminalTarget },
   show: (id: string) => void,
 ): Promise<void> {
-  keepKeys()
+  startBufferingKeys()
   try {
     // The terminal is resized once it renders.
     const { id } = await client.terminals.open({ ...asked, size: { cols: 100, rows: 24 } })
     show(id)
     if (dock.get().focus === id) return
     // The user navigated away, but the buffered input was still meant for this terminal.
-    const text = takeKeys()
+    const text = takeBufferedKeys()
     if (text !== '') await client.terminals.write({ id, text })
   } catch (error) {
-    takeKeys()
+    takeBufferedKeys()
     throw error
   }
 }
@@ -49,7 +49,7 @@ export function useOpenTerminal(): (connectionId: string, target: TerminalTarget
   const client = useClient()
   return useCallback(
     (connectionId, target) =>
-      void openTerminal(client, { connectionId, target }, showTerminal).catch(tellFailure),
+      void openTerminal(client, { connectionId, target }, showTerminal).catch(notifyError),
     [client],
   )
 }

@@ -1,30 +1,30 @@
 // Draws nodes as cards with their tasks and load, or as compact rows if there are many.
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { useFigures } from '../../api/figures.ts'
+import { useMetrics } from '../../api/figures.ts'
 import { formatBytes, formatCores, formatCount, formatPlural } from '../../ui/format.ts'
-import { shareLevel } from '../../ui/ShareBar.tsx'
+import { getUsageLevel } from '../../ui/ShareBar.tsx'
 import { nodeStatus } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
-import { withoutTasks } from '../nodes/nodeWords.ts'
+import { formatNoTasks } from '../nodes/nodeWords.ts'
 import { formatPercent, nodePercent } from '../metrics/figureWords.ts'
-import { useWarnAt } from '../metrics/useWarnAt.ts'
-import { Cells } from './Cells.tsx'
+import { useWarningThresholds } from '../metrics/useWarnAt.ts'
+import { TaskCells } from './Cells.tsx'
 import type { NodeGroup, Row } from './layout.ts'
-import { Chevron, Glyph, isQuietStatus, Item, type Drawing } from './mapItem.tsx'
+import { Chevron, Glyph, isHealthyStatus, Item, type MapContext } from './mapItem.tsx'
 import { fitText } from './textFit.ts'
-import { zoneOf, type Focus, type Topology } from './topology.ts'
+import { zoneOf, type MapHighlight, type Topology } from './topology.ts'
 import classes from './Topology.module.css'
 
-export function NodePanel({ group, ...drawing }: Drawing & { readonly group: NodeGroup }) {
+export function NodePanel({ group, ...drawing }: MapContext & { readonly group: NodeGroup }) {
   const { layout, item, topology } = drawing
   const { x, width, style } = layout.nodes
-  const { head, nodes, zone } = group
-  const known = (row: Row): SwarmNode | undefined => topology.nodes.find(({ id }) => id === row.id)
+  const { header, nodes, zone } = group
+  const findNode = (row: Row): SwarmNode | undefined => topology.nodes.find(({ id }) => id === row.id)
   if (style === 'cards') {
     return nodes.map((row) => (
-      <Item key={row.id} {...item(row)} x={x} width={width} label={nodeLabel(row, known(row), topology)}>
-        <NodeCard row={row} node={known(row)} {...drawing} />
+      <Item key={row.id} {...item(row)} x={x} width={width} label={nodeLabel(row, findNode(row), topology)}>
+        <NodeCard row={row} node={findNode(row)} {...drawing} />
       </Item>
     ))
   }
@@ -39,17 +39,17 @@ export function NodePanel({ group, ...drawing }: Drawing & { readonly group: Nod
         height={group.height}
         rx={6}
       />
-      {head !== null && (
-        <Item {...item(head)} x={x} width={width} label={zone === '' ? 'No zone' : zone}>
-          <ZoneHead head={head} isOpen={nodes.length > 0} {...drawing} />
+      {header !== null && (
+        <Item {...item(header)} x={x} width={width} label={zone === '' ? 'No zone' : zone}>
+          <ZoneHead head={header} isOpen={nodes.length > 0} {...drawing} />
         </Item>
       )}
       {nodes.map((row, index) => (
-        <Item key={row.id} {...item(row)} x={x} width={width} label={nodeLabel(row, known(row), topology)}>
+        <Item key={row.id} {...item(row)} x={x} width={width} label={nodeLabel(row, findNode(row), topology)}>
           <NodeLine
             row={row}
-            node={known(row)}
-            zone={index === 0 && head === null ? zone : ''}
+            node={findNode(row)}
+            zone={index === 0 && header === null ? zone : ''}
             {...drawing}
           />
         </Item>
@@ -58,19 +58,19 @@ export function NodePanel({ group, ...drawing }: Drawing & { readonly group: Nod
   )
 }
 
-function nodeLabel({ id, name }: Row, node: SwarmNode | undefined, { tasksOn }: Topology): string {
+function nodeLabel({ id, name }: Row, node: SwarmNode | undefined, { tasksByNode }: Topology): string {
   const word = node === undefined ? 'removed' : nodeStatus(node).word.toLowerCase()
-  return `${name}, ${word}, ${formatPlural(tasksOn.get(id)?.length ?? 0, 'task')}`
+  return `${name}, ${word}, ${formatPlural(tasksByNode.get(id)?.length ?? 0, 'task')}`
 }
 
-interface NodeProps extends Drawing {
+interface NodeProps extends MapContext {
   readonly row: Row
   readonly node: SwarmNode | undefined
 }
 
 function nodeState(
   node: SwarmNode | undefined,
-  focus: Focus | null,
+  focus: MapHighlight | null,
 ): 'gone' | 'bad' | 'plain' | 'chosen' | 'other' {
   if (node === undefined) return 'gone'
   if (nodeStatus(node).status === 'bad') return 'bad'
@@ -83,7 +83,7 @@ const roleOf = ({ manager, role }: SwarmNode): string =>
 
 function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const { x, width } = layout.nodes
-  const tasks = topology.tasksOn.get(row.id) ?? []
+  const tasks = topology.tasksByNode.get(row.id) ?? []
   const state = nodeState(node, focus)
   const isTall = row.height >= 62
   // CPU and memory must end before the cells.
@@ -92,11 +92,11 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
   const status = node === undefined ? null : nodeStatus(node)
   const top = row.y + (isTall ? row.height / 2 - 13 : row.height / 2 - 3)
   // If a service is selected, name its tasks on this node.
-  const own =
-    focus !== null && focus.only === null && focus.chosen.size === 1
+  const matching =
+    focus !== null && focus.onlyOnNodes === null && focus.chosen.size === 1
       ? tasks.filter(({ serviceId }) => focus.chosen.has(serviceId))
       : []
-  const hasNames = own.length > 0 && isTall
+  const hasNames = matching.length > 0 && isTall
   const cellsHeight = row.height - 16 - (hasNames ? 14 : 0)
   return (
     <>
@@ -131,7 +131,7 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
       {isTall && node !== undefined && (
         <NodeLoad node={node} x={x + 12} y={top + 32} isNarrow={textWidth < 146} />
       )}
-      <Cells
+      <TaskCells
         tasks={tasks}
         focus={focus}
         x={x + textWidth}
@@ -142,13 +142,13 @@ function NodeCard({ row, node, topology, layout, focus }: NodeProps) {
       />
       {tasks.length === 0 && (
         <text className={classes.note} x={x + textWidth} y={row.y + row.height / 2 + 4}>
-          {node === undefined ? 'No tasks' : withoutTasks(node)}
+          {node === undefined ? 'No tasks' : formatNoTasks(node)}
         </text>
       )}
       {hasNames && (
         <text className={classes.taskNames} x={x + textWidth + 1} y={row.y + row.height - 9}>
           {fitText(
-            own.map(({ name: full }) => withoutStack(full)).join(', '),
+            matching.map(({ name: full }) => withoutStack(full)).join(', '),
             width - textWidth - 14,
             11,
             600,
@@ -171,10 +171,10 @@ function NodeLoad({
   readonly y: number
   readonly isNarrow: boolean
 }) {
-  const own = useFigures().nodes.get(node.id)
-  const warnAt = useWarnAt(node.id)
+  const matching = useMetrics().nodes.get(node.id)
+  const warnAt = useWarningThresholds(node.id)
   const shares = (['cpu', 'memory'] as const).flatMap((of) => {
-    const percent = own === undefined ? null : nodePercent(own, of)
+    const percent = matching === undefined ? null : nodePercent(matching, of)
     return percent === null ? [] : [{ of, percent }]
   })
   return (
@@ -183,7 +183,7 @@ function NodeLoad({
       {shares.map(({ of, percent }, index) => (
         <tspan key={of} dx={index === 0 ? 0 : isNarrow ? 5 : 8}>
           {of === 'cpu' ? 'CPU ' : isNarrow ? 'Mem ' : 'Memory '}
-          <tspan className={classes.share} data-level={shareLevel(percent, warnAt[of])}>
+          <tspan className={classes.share} data-level={getUsageLevel(percent, warnAt[of])}>
             {formatPercent(percent)}
           </tspan>
         </tspan>
@@ -197,13 +197,13 @@ const withoutStack = (name: string): string => name.replace(/^[^_.]*_/, '').repl
 
 function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { readonly zone: string }) {
   const { x, width } = layout.nodes
-  const tasks = topology.tasksOn.get(row.id) ?? []
+  const tasks = topology.tasksByNode.get(row.id) ?? []
   const state = nodeState(node, focus)
   const middle = row.y + row.height / 2
   const size = row.height < 18 ? 11 : 12
   const nameWidth = width * 0.25
   const status = node === undefined ? 'idle' : nodeStatus(node).status
-  const isWell = isQuietStatus(status)
+  const isHealthy = isHealthyStatus(status)
   return (
     <>
       <rect
@@ -221,10 +221,10 @@ function NodeLine({ row, node, zone, topology, layout, focus }: NodeProps & { re
         x={x + 10}
         y={middle + size * 0.36}
       >
-        {fitText(row.name, nameWidth - (isWell ? 12 : 30), size, state === 'chosen' ? 600 : 500, 'middle')}
+        {fitText(row.name, nameWidth - (isHealthy ? 12 : 30), size, state === 'chosen' ? 600 : 500, 'middle')}
       </text>
-      {!isWell && <Glyph status={status} x={x + nameWidth - 14} y={middle} size={12} />}
-      <Cells
+      {!isHealthy && <Glyph status={status} x={x + nameWidth - 14} y={middle} size={12} />}
+      <TaskCells
         tasks={tasks}
         focus={focus}
         x={x + nameWidth + 4}
@@ -260,11 +260,11 @@ function ZoneHead({
   topology,
   layout,
   focus,
-}: Drawing & { readonly head: Row; readonly isOpen: boolean }) {
+}: MapContext & { readonly head: Row; readonly isOpen: boolean }) {
   const { x, width } = layout.nodes
   const middle = head.y + head.height / 2
   const nodes = topology.nodes.filter((node) => zoneOf(topology, node) === head.id)
-  const tasks = noTasks.concat(...nodes.map(({ id }) => topology.tasksOn.get(id) ?? []))
+  const tasks = noTasks.concat(...nodes.map(({ id }) => topology.tasksByNode.get(id) ?? []))
   const isBad = nodes.some((node) => nodeStatus(node).status === 'bad')
   const note = formatPlural(nodes.length, 'node')
   const afterNote = width * 0.29 + 6.2 * note.length + 6
@@ -280,7 +280,7 @@ function ZoneHead({
         {note}
       </text>
       {isBad && <Glyph status="bad" x={x + afterNote} y={middle} />}
-      <Cells
+      <TaskCells
         tasks={tasks}
         focus={focus}
         x={x + cellsFrom}

@@ -6,33 +6,33 @@ import { useConnectionId } from '../../api/cluster.ts'
 import { nodeStatus, serviceStatus, type Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import { ActionButton } from '../actions/ActionButton.tsx'
-import { sentenceOf, type Thing, type Topology } from './topology.ts'
+import { describeSelection, type MapItemRef, type Topology } from './topology.ts'
 import classes from './Topology.module.css'
 
 export interface SelectionBarProps {
   readonly topology: Topology
-  readonly selected: Thing | null
+  readonly selected: MapItemRef | null
   readonly onClear: () => void
 }
 
 export function SelectionBar({ topology, selected, onClear }: SelectionBarProps) {
-  const sentence = selected === null ? null : sentenceOf(topology, selected)
-  if (selected === null || sentence === null) {
+  const summary = selected === null ? null : describeSelection(topology, selected)
+  if (selected === null || summary === null) {
     return (
       <div className={classes.foot}>
         Select an item to see its connections. Use the arrow keys to move and Enter to open.
       </div>
     )
   }
-  const { name, status } = headOf(topology, selected)
+  const { name, status } = titleOf(topology, selected)
   return (
     <div className={classes.foot} data-selected role="region" aria-label="Selected">
       {status !== null && <StatusGlyph status={status} size={14} />}
       <b title={name}>{name}</b>
-      <span className={classes.sentence} title={sentence} aria-live="polite">
-        {sentence}
+      <span className={classes.sentence} title={summary} aria-live="polite">
+        {summary}
       </span>
-      <Deeds topology={topology} selected={selected} />
+      <SelectionActions topology={topology} selected={selected} />
       <Button
         variant="subtle"
         color="gray"
@@ -45,7 +45,7 @@ export function SelectionBar({ topology, selected, onClear }: SelectionBarProps)
   )
 }
 
-function headOf({ services, nodes }: Topology, { kind, id }: Thing): { name: string; status: Status | null } {
+function titleOf({ services, nodes }: Topology, { kind, id }: MapItemRef): { name: string; status: Status | null } {
   if (kind === 'node') {
     const node = nodes.find((each) => each.id === id)
     return node === undefined
@@ -57,10 +57,10 @@ function headOf({ services, nodes }: Topology, { kind, id }: Thing): { name: str
   return { name: id, status: found === undefined ? null : serviceStatus(found.service).status }
 }
 
-function Deeds({
+function SelectionActions({
   topology,
   selected: { kind, id },
-}: Omit<SelectionBarProps, 'onClear'> & { readonly selected: Thing }) {
+}: Omit<SelectionBarProps, 'onClear'> & { readonly selected: MapItemRef }) {
   const connectionId = useConnectionId()
   const link = (label: string, to: string) => (
     <Button component={Link} to={to} variant="default" size="xs">

@@ -1,22 +1,22 @@
 // Draws services in one box per stack. Stacks are collapsed if there are many services.
 import { formatCount, formatPlural } from '../../ui/format.ts'
 import { serviceStatus } from '../../ui/status.ts'
-import { Cells } from './Cells.tsx'
+import { TaskCells } from './Cells.tsx'
 import type { Row, StackBox } from './layout.ts'
-import { Chevron, Glyph, isQuietStatus, Item, tasksOf, type Drawing } from './mapItem.tsx'
+import { Chevron, Glyph, isHealthyStatus, Item, countTasks, type MapContext } from './mapItem.tsx'
 import { fitText } from './textFit.ts'
-import type { Focus, LinkedService } from './topology.ts'
+import type { MapHighlight, LinkedService } from './topology.ts'
 import classes from './Topology.module.css'
 
 /** Width of the stack name to the left of its services. */
 const labelWidthOf = (width: number): number => (width < 300 ? 78 : 92)
 
-export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox }) {
+export function Stack({ box, ...drawing }: MapContext & { readonly box: StackBox }) {
   const { layout, topology, focus, item } = drawing
   const { x, width } = layout.services
-  const { head, services, stack, isOpen } = box
+  const { header, services, stack, isOpen } = box
   const labelWidth = labelWidthOf(width)
-  const rowX = head === null ? (stack === '' ? x + 6 : x + labelWidth) : x
+  const rowX = header === null ? (stack === '' ? x + 6 : x + labelWidth) : x
   const members = topology.stacks.get(stack) ?? []
   return (
     <g role="group" aria-label={stack === '' ? 'No stack' : stack}>
@@ -29,18 +29,18 @@ export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox })
         height={box.height}
         rx={6}
       />
-      {head === null ? (
+      {header === null ? (
         <text className={classes.stack} x={x + 10} y={box.y + (services[0]?.height ?? 20) / 2 + 4.5}>
           {fitText(stack, labelWidth - 16, 12, 600)}
         </text>
       ) : (
         <Item
-          {...item(head)}
+          {...item(header)}
           x={x}
           width={width}
           label={`${stack === '' ? 'No stack' : stack}, ${formatPlural(members.length, 'service')}`}
         >
-          <StackHead head={head} members={members} isOpen={isOpen} {...drawing} />
+          <StackHead head={header} members={members} isOpen={isOpen} {...drawing} />
         </Item>
       )}
       {services.map((row, index) => (
@@ -51,10 +51,10 @@ export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox })
           width={x + width - rowX}
           label={serviceLabel(row, topology.servicesById.get(row.id))}
         >
-          {(index > 0 || head !== null) && (
+          {(index > 0 || header !== null) && (
             <line
               className={classes.rule}
-              x1={rowX + (head === null ? 0 : 10)}
+              x1={rowX + (header === null ? 0 : 10)}
               x2={x + width}
               y1={row.y}
               y2={row.y}
@@ -64,7 +64,7 @@ export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox })
             row={row}
             stack={stack}
             linked={topology.servicesById.get(row.id)}
-            x={head === null ? rowX : x + 20}
+            x={header === null ? rowX : x + 20}
             end={x + width}
             isSelected={item(row).isSelected}
             focus={focus}
@@ -78,7 +78,7 @@ export function Stack({ box, ...drawing }: Drawing & { readonly box: StackBox })
 const serviceLabel = ({ name }: Row, linked: LinkedService | undefined): string =>
   linked === undefined
     ? `${name}, removed`
-    : `${name}, ${serviceStatus(linked.service).word.toLowerCase()}, ${formatPlural(linked.tasks.length, 'task')} on ${formatPlural(linked.places.size, 'node')}`
+    : `${name}, ${serviceStatus(linked.service).word.toLowerCase()}, ${formatPlural(linked.tasks.length, 'task')} on ${formatPlural(linked.taskCounts.size, 'node')}`
 
 function StackHead({
   head,
@@ -86,29 +86,29 @@ function StackHead({
   isOpen,
   layout,
   focus,
-  mostTasks,
-}: Drawing & { readonly head: Row; readonly members: readonly LinkedService[]; readonly isOpen: boolean }) {
+  maxStackTasks,
+}: MapContext & { readonly head: Row; readonly members: readonly LinkedService[]; readonly isOpen: boolean }) {
   const { x, width } = layout.services
   const middle = head.y + head.height / 2
-  const tasks = tasksOf(members)
+  const tasks = countTasks(members)
   const barWidth = width * 0.33 - 46
   const worst = (['bad', 'warn'] as const).find((status) =>
     members.some(({ service }) => serviceStatus(service).status === status),
   )
-  const isQuiet =
-    focus !== null && !members.some(({ service: { id } }) => focus.chosen.has(id) || focus.near.has(id))
+  const isDimmed =
+    focus !== null && !members.some(({ service: { id } }) => focus.chosen.has(id) || focus.related.has(id))
   return (
     <>
       <rect className={classes.target} x={x} y={head.y} width={width} height={head.height} rx={6} />
       <Chevron x={x + 9} y={middle} isOpen={isOpen} />
-      <text className={classes.name} data-state={isQuiet ? 'other' : 'plain'} x={x + 24} y={middle + 4.5}>
+      <text className={classes.name} data-state={isDimmed ? 'other' : 'plain'} x={x + 24} y={middle + 4.5}>
         {fitText(head.name === '' ? 'No stack' : head.name, width * 0.36 - 24, 13, 600)}
       </text>
       <text className={classes.note} x={x + width * 0.38} y={middle + 4}>
         {formatPlural(members.length, 'service')}
       </text>
       {worst !== undefined && <Glyph status={worst} x={x + width * 0.61} y={middle} />}
-      <Cellbar x={x + width * 0.67} y={middle - 3} width={(barWidth * tasks) / mostTasks} isQuiet={isQuiet} />
+      <TaskBar x={x + width * 0.67} y={middle - 3} width={(barWidth * tasks) / maxStackTasks} isDimmed={isDimmed} />
       <text className={classes.count} textAnchor="end" x={x + width - 10} y={middle + 4}>
         {formatCount(tasks)}
       </text>
@@ -116,21 +116,21 @@ function StackHead({
   )
 }
 
-function Cellbar({
+function TaskBar({
   x,
   y,
   width,
-  isQuiet,
+  isDimmed,
   isChosen = false,
 }: {
   x: number
   y: number
   width: number
-  isQuiet: boolean
+  isDimmed: boolean
   isChosen?: boolean
 }) {
   if (width === 0) return null
-  const weight = isChosen ? 'chosen' : isQuiet ? 'other' : 'near'
+  const weight = isChosen ? 'chosen' : isDimmed ? 'other' : 'near'
   return (
     <rect className={classes.cell} data-weight={weight} x={x} y={y} width={Math.max(2, width)} height={6} />
   )
@@ -143,7 +143,7 @@ interface ServiceRowProps {
   readonly x: number
   readonly end: number
   readonly isSelected: boolean
-  readonly focus: Focus | null
+  readonly focus: MapHighlight | null
 }
 
 function ServiceRow({ row, stack, linked, x, end, isSelected, focus }: ServiceRowProps) {
@@ -157,16 +157,16 @@ function ServiceRow({ row, stack, linked, x, end, isSelected, focus }: ServiceRo
         ? 'plain'
         : isChosen
           ? 'chosen'
-          : focus.near.has(row.id)
+          : focus.related.has(row.id)
             ? 'plain'
             : 'other'
-  const room = end - x
+  const availableWidth = end - x
   const tasks = linked?.tasks ?? []
-  const isCounted = tasks.length > (room < 190 ? 6 : 10)
-  const cellsWidth = tasks.length === 0 ? 60 : isCounted ? room * 0.44 : tasks.length * 10.4 + 6
+  const showsCount = tasks.length > (availableWidth < 190 ? 6 : 10)
+  const cellsWidth = tasks.length === 0 ? 60 : showsCount ? availableWidth * 0.44 : tasks.length * 10.4 + 6
   const { status, word } =
     linked === undefined ? ({ status: 'idle', word: 'Removed' } as const) : serviceStatus(linked.service)
-  const glyphWidth = tasks.length === 0 || isQuietStatus(status) ? 0 : 20
+  const glyphWidth = tasks.length === 0 || isHealthyStatus(status) ? 0 : 20
   return (
     <>
       <rect
@@ -179,20 +179,20 @@ function ServiceRow({ row, stack, linked, x, end, isSelected, focus }: ServiceRo
         rx={5}
       />
       <text className={classes.service} data-state={state} x={x + 4} y={middle + 4.5}>
-        {fitText(short, room - cellsWidth - glyphWidth - 14, 13, 500)}
+        {fitText(short, availableWidth - cellsWidth - glyphWidth - 14, 13, 500)}
       </text>
       {glyphWidth > 0 && <Glyph status={status} x={end - cellsWidth - 20} y={middle} />}
       {tasks.length === 0 ? (
         <text className={classes.note} textAnchor="end" x={end - 8} y={middle + 4}>
           {word}
         </text>
-      ) : isCounted ? (
+      ) : showsCount ? (
         <>
-          <Cellbar
+          <TaskBar
             x={end - cellsWidth}
             y={middle - 3}
             width={Math.min(cellsWidth - 36, tasks.length * 1.6)}
-            isQuiet={state === 'other'}
+            isDimmed={state === 'other'}
             isChosen={isChosen}
           />
           <text className={classes.count} textAnchor="end" x={end - 10} y={middle + 4}>
@@ -200,7 +200,7 @@ function ServiceRow({ row, stack, linked, x, end, isSelected, focus }: ServiceRo
           </text>
         </>
       ) : (
-        <Cells
+        <TaskCells
           tasks={tasks}
           focus={focus}
           x={end - 8}

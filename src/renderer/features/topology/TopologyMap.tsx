@@ -2,12 +2,12 @@
 // move within a column and along the lines, Enter opens an item and Esc clears the selection.
 import { memo, useLayoutEffect, useMemo, useRef, type KeyboardEvent, type RefObject } from 'react'
 import { formatCount, formatPlural } from '../../ui/format.ts'
-import { headHeight, inSight, linesOf, neighbourOf, type Layout, type Row } from './layout.ts'
-import { Item, tasksOf, type Drawing, type ItemProps } from './mapItem.tsx'
+import { HEADER_HEIGHT_PX, cropToViewport, linesOf, findNeighbor, type Layout, type Row } from './layout.ts'
+import { Item, countTasks, type MapContext, type ItemProps } from './mapItem.tsx'
 import { NodePanel } from './NodeColumn.tsx'
 import { Stack } from './ServiceColumn.tsx'
 import { fitText } from './textFit.ts'
-import { keyOf, type Focus, type Thing, type Topology } from './topology.ts'
+import { keyOf, type MapHighlight, type MapItemRef, type Topology } from './topology.ts'
 import classes from './Topology.module.css'
 
 export interface TopologyMapProps {
@@ -16,8 +16,8 @@ export interface TopologyMapProps {
   /** The visible vertical range in pixels, including some overscan. */
   readonly from: number
   readonly to: number
-  readonly focus: Focus | null
-  readonly selected: Thing | null
+  readonly focus: MapHighlight | null
+  readonly selected: MapItemRef | null
   readonly onSelect: (key: string | null) => void
   readonly onOpen: (key: string) => void
   readonly href: (key: string) => string | null
@@ -29,13 +29,13 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const { topology, layout, focus, selected, onSelect, onOpen, href, map } = props
   const selectedKey = selected === null ? null : keyOf(selected)
   const all = layout.order.flat()
-  const entry =
+  const tabStop =
     selectedKey !== null && all.includes(selectedKey) ? selectedKey : (layout.order[1]?.[0] ?? all[0])
-  const follow = useRef(false)
+  const shouldMoveFocus = useRef(false)
   // After an arrow key changes the selection, move the focus to it.
   useLayoutEffect(() => {
-    if (!follow.current) return
-    follow.current = false
+    if (!shouldMoveFocus.current) return
+    shouldMoveFocus.current = false
     const item = map.current?.querySelector<SVGGElement>('[tabindex="0"]')
     item?.focus()
     item?.scrollIntoView({ block: 'nearest' })
@@ -53,9 +53,9 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
       case 'End': {
         event.preventDefault()
         // The first arrow key press selects the focused item.
-        const next = selectedKey === key ? neighbourOf(topology, layout, key, event.key) : key
+        const next = selectedKey === key ? findNeighbor(topology, layout, key, event.key) : key
         if (next === null || next === selectedKey) return
-        follow.current = true
+        shouldMoveFocus.current = true
         onSelect(next)
         return
       }
@@ -76,16 +76,16 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   const item = (row: Row): ItemProps => ({
     row,
     isSelected: row.key !== null && row.key === selectedKey,
-    isEntry: row.key === entry,
+    isTabStop: row.key === tabStop,
     onSelect,
     onOpen,
     href,
   })
   const { stacks } = topology
-  const mostTasks = useMemo(() => Math.max(1, ...[...stacks.values()].map(tasksOf)), [stacks])
-  const drawn = inSight(layout, props.from, props.to, entry)
-  const drawing: Drawing = { topology, layout, focus, item, mostTasks }
-  const tasks = [...topology.tasksOn.values()].reduce((sum, each) => sum + each.length, 0)
+  const maxStackTasks = useMemo(() => Math.max(1, ...[...stacks.values()].map(countTasks)), [stacks])
+  const visible = cropToViewport(layout, props.from, props.to, tabStop)
+  const drawing: MapContext = { topology, layout, focus, item, maxStackTasks }
+  const tasks = [...topology.tasksByNode.values()].reduce((sum, each) => sum + each.length, 0)
   return (
     <svg
       ref={map}
@@ -97,40 +97,40 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
       aria-label="Map of networks, services and nodes"
       onKeyDown={onKeyDown}
     >
-      <Head x={layout.networks.x} name="Networks" note={formatCount(topology.networks.length)} />
-      <Head
+      <ColumnHeader x={layout.networks.x} name="Networks" note={formatCount(topology.networks.length)} />
+      <ColumnHeader
         x={layout.services.x}
         name="Services"
         note={`${formatCount(topology.services.length)} in ${formatPlural([...stacks.keys()].filter(Boolean).length, 'stack')}`}
       />
-      <Head
+      <ColumnHeader
         x={layout.nodes.x}
         name="Nodes"
         note={`${formatCount(topology.nodes.length)} with ${formatPlural(tasks, 'task')}`}
       />
-      {layout.nodes.style === 'rows' && layout.nodes.groups.every(({ head }) => head === null) && (
+      {layout.nodes.style === 'rows' && layout.nodes.groups.every(({ header }) => header === null) && (
         <text
           className={classes.head}
           textAnchor="end"
           x={layout.nodes.x + layout.nodes.width - 56}
-          y={headHeight - 13}
+          y={HEADER_HEIGHT_PX - 13}
         >
           Tasks
         </text>
       )}
       <Lines {...drawing} selected={selected} />
       <g role="listbox" aria-label="Networks">
-        {drawn.networks.rows.map((row) => (
+        {visible.networks.rows.map((row) => (
           <NetworkBox key={row.id} row={row} {...drawing} />
         ))}
       </g>
       <g role="listbox" aria-label="Services">
-        {drawn.services.stacks.map((stack) => (
+        {visible.services.stacks.map((stack) => (
           <Stack key={`${stack.stack} ${stack.y}`} box={stack} {...drawing} />
         ))}
       </g>
       <g role="listbox" aria-label="Nodes">
-        {drawn.nodes.groups.map((group, index) => (
+        {visible.nodes.groups.map((group, index) => (
           <NodePanel key={`${group.zone} ${index}`} group={group} {...drawing} />
         ))}
       </g>
@@ -138,15 +138,15 @@ export const TopologyMap = memo(function TopologyMap(props: TopologyMapProps) {
   )
 })
 
-function Head({ x, name, note }: { readonly x: number; readonly name: string; readonly note: string }) {
+function ColumnHeader({ x, name, note }: { readonly x: number; readonly name: string; readonly note: string }) {
   return (
-    <text x={x} y={headHeight - 13} className={classes.head}>
+    <text x={x} y={HEADER_HEIGHT_PX - 13} className={classes.head}>
       <tspan className={classes.strong}>{name}</tspan> {note}
     </text>
   )
 }
 
-function Lines({ topology, layout, selected }: Drawing & { readonly selected: Thing | null }) {
+function Lines({ topology, layout, selected }: MapContext & { readonly selected: MapItemRef | null }) {
   const lines = useMemo(() => linesOf(topology, layout, selected), [topology, layout, selected])
   return (
     <g aria-hidden="true">
@@ -166,10 +166,10 @@ function Lines({ topology, layout, selected }: Drawing & { readonly selected: Th
   )
 }
 
-function NetworkBox({ row, topology, layout, focus, item }: Drawing & { readonly row: Row }) {
+function NetworkBox({ row, topology, layout, focus, item }: MapContext & { readonly row: Row }) {
   const { x, width } = layout.networks
   const network = topology.networks.find(({ id }) => id === row.id)
-  const services = topology.servicesOn.get(row.id)?.length ?? 0
+  const services = topology.servicesByNetwork.get(row.id)?.length ?? 0
   const middle = row.y + row.height / 2
   const isTall = row.height >= 42
   const state =
@@ -181,7 +181,7 @@ function NetworkBox({ row, topology, layout, focus, item }: Drawing & { readonly
           ? 'chosen'
           : 'other'
   const published = new Set(
-    (network?.ingress === true ? (topology.servicesOn.get(row.id) ?? []) : []).flatMap(({ service }) =>
+    (network?.ingress === true ? (topology.servicesByNetwork.get(row.id) ?? []) : []).flatMap(({ service }) =>
       service.ports.flatMap(({ mode, published: port, protocol }) =>
         mode === 'ingress' && port !== null ? [`${port}/${protocol}`] : [],
       ),

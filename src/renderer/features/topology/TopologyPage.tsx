@@ -7,32 +7,32 @@ import { useCallback, useMemo, useRef, useState, type ReactNode } from 'react'
 import { flushSync } from 'react-dom'
 import { useNavigate, useSearchParams } from 'react-router'
 import { byName } from '../../../shared/text/byName.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 import { address } from '../../api/addresses.ts'
 import { useClusterSelect } from '../../api/cluster.ts'
 import type { FacetOption } from '../../ui/FacetGroup.tsx'
 import { Page } from '../../ui/Page.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Facet } from '../../ui/table/column.ts'
 import { TableToolbar } from '../../ui/table/TableToolbar.tsx'
 import { useTableState } from '../../ui/table/useTableState.ts'
 import { useSize } from '../../ui/useSize.ts'
 import { saveSvg } from './exportSvg.ts'
 import { layoutOf } from './layout.ts'
-import { isOutOfOrder, keepPlaces, placesOf } from './places.ts'
+import { isOutOfOrder, extendItemOrder, createItemOrder } from './places.ts'
 import { SelectionBar } from './SelectionBar.tsx'
 import {
-  focusOf,
+  highlightOf,
   idOfGroup,
-  isUnwell,
+  isUnhealthy,
   labelsOf,
-  thingOf,
+  parseItemKey,
   topologyOf,
   zoneOf,
   type Filter,
-  type Focus,
+  type MapHighlight,
   type LinkedService,
-  type Thing,
+  type MapItemRef,
   type Topology,
 } from './topology.ts'
 import { TopologyMap } from './TopologyMap.tsx'
@@ -52,14 +52,14 @@ const facetsOf = (nodes: Topology['nodes']): readonly Facet<LinkedService>[] => 
       id: 'label',
       label: 'Node label',
       kind: 'menu',
-      of: ({ places }) => [...new Set([...places.keys()].flatMap((id) => labels.get(id) ?? []))],
+      of: ({ taskCounts }) => [...new Set([...taskCounts.keys()].flatMap((id) => labels.get(id) ?? []))],
     },
     {
       id: 'state',
       label: 'State',
       kind: 'joined',
-      of: (each) => (isUnwell(each) ? ['problems'] : []),
-      render: () => <StatusWord status="warn">Problems</StatusWord>,
+      of: (each) => (isUnhealthy(each) ? ['problems'] : []),
+      render: () => <StatusLabel status="warn">Problems</StatusLabel>,
     },
   ]
 }
@@ -83,7 +83,7 @@ export function TopologyPage() {
       else next.set('view', 'table')
       return next
     })
-  const other = (
+  const viewToggle = (
     <Tooltip label={isTable ? 'Show as map' : 'Show as table'}>
       <ActionIcon aria-label={isTable ? 'Show as map' : 'Show as table'} onClick={toggle}>
         {isTable ? (
@@ -94,10 +94,10 @@ export function TopologyPage() {
       </ActionIcon>
     </Tooltip>
   )
-  if (isTable) return <TopologyTable topology={topology} facets={facets} end={other} />
+  if (isTable) return <TopologyTable topology={topology} facets={facets} end={viewToggle} />
   return (
     <Page>
-      <MapView topology={topology} facets={facets} end={other} />
+      <MapView topology={topology} facets={facets} end={viewToggle} />
     </Page>
   )
 }
@@ -109,10 +109,10 @@ interface ViewProps {
 }
 
 function MapView({ topology, facets, end }: ViewProps) {
-  const connection = useClusterSelect((picture) => picture.connection)
+  const connection = useClusterSelect((state) => state.connection)
   const [state, set] = useTableState(facetIds, byStack, true)
   const [selectedKey] = state.selected
-  const selected = useMemo(() => thingOf(selectedKey), [selectedKey])
+  const selected = useMemo(() => parseItemKey(selectedKey), [selectedKey])
   const filter: Filter = useMemo(
     () => ({
       words: state.filter.trim(),
@@ -122,33 +122,33 @@ function MapView({ topology, facets, end }: ViewProps) {
     }),
     [state.filter, state.facets],
   )
-  const focus = useMemo(() => focusOf(topology, selected, filter), [topology, selected, filter])
+  const focus = useMemo(() => highlightOf(topology, selected, filter), [topology, selected, filter])
 
   // Keep the order while the page is open, so that added or removed items do not shift the others.
-  const [kept, setKept] = useState(() => placesOf(topology))
-  const places = useMemo(() => keepPlaces(kept, topology), [kept, topology])
-  if (places !== kept) setKept(places)
+  const [savedOrder, setSavedOrder] = useState(() => createItemOrder(topology))
+  const places = useMemo(() => extendItemOrder(savedOrder, topology), [savedOrder, topology])
+  if (places !== savedOrder) setSavedOrder(places)
 
   const [area, areaWidth, areaHeight] = useSize()
-  const [width, room] = [areaWidth ?? 0, areaHeight ?? 0]
+  const [width, availableHeight] = [areaWidth ?? 0, areaHeight ?? 0]
   // Ignore small height changes, so that the map does not jump when the tray appears or disappears.
-  const [keptHeight, setHeight] = useState(room)
-  const height = Math.abs(room - keptHeight) > trayHeight ? room : keptHeight
-  if (height !== keptHeight) setHeight(height)
-  const openStacks = useOpen(selected, stackOf(topology, selected), filteredStacks(topology, filter, focus))
-  const openZones = useOpen(selected, zoneOfThing(topology, selected), noneOpen)
+  const [stableHeight, setHeight] = useState(availableHeight)
+  const height = Math.abs(availableHeight - stableHeight) > TRAY_HEIGHT_PX ? availableHeight : stableHeight
+  if (height !== stableHeight) setHeight(height)
+  const openStacks = useExpandedGroups(selected, stackOf(topology, selected), filteredStacks(topology, filter, focus))
+  const openZones = useExpandedGroups(selected, zoneOfItem(topology, selected), noneOpen)
   const layout = useMemo(
     () => (width === 0 ? null : layoutOf(topology, places, { width, height, openStacks, openZones })),
     [topology, places, width, height, openStacks, openZones],
   )
 
   const [top, setTop] = useState(0)
-  const [isWhole, setWhole] = useState(false)
+  const [renderAll, setRenderAll] = useState(false)
   const save = () => {
     // Off-screen rows are normally not rendered, but the export needs them.
-    flushSync(() => setWhole(true))
+    flushSync(() => setRenderAll(true))
     if (map.current !== null) saveSvg(map.current, `${connection.name}-topology`)
-    setWhole(false)
+    setRenderAll(false)
   }
 
   const navigate = useNavigate()
@@ -157,7 +157,7 @@ function MapView({ topology, facets, end }: ViewProps) {
     (key: string | null) => set.setSelected(new Set(key === null ? [] : [key])),
     [set],
   )
-  const href = useCallback((key: string) => pageOf(connection.id, thingOf(key)), [connection.id])
+  const href = useCallback((key: string) => pageOf(connection.id, parseItemKey(key)), [connection.id])
   const open = useCallback(
     (key: string) => {
       const to = href(key)
@@ -189,7 +189,7 @@ function MapView({ topology, facets, end }: ViewProps) {
                   size="xs"
                   variant="default"
                   leftSection={<IconRefresh size={13} stroke={1.8} aria-hidden />}
-                  onClick={() => setKept(placesOf(topology))}
+                  onClick={() => setSavedOrder(createItemOrder(topology))}
                 >
                   Rearrange
                 </Button>
@@ -207,14 +207,14 @@ function MapView({ topology, facets, end }: ViewProps) {
       <div
         className={classes.area}
         ref={area}
-        onScroll={({ currentTarget }) => setTop(Math.floor(currentTarget.scrollTop / sightStep) * sightStep)}
+        onScroll={({ currentTarget }) => setTop(Math.floor(currentTarget.scrollTop / SCROLL_STEP_PX) * SCROLL_STEP_PX)}
       >
         {layout !== null && (
           <TopologyMap
             topology={topology}
             layout={layout}
-            from={isWhole ? 0 : top - sightStep}
-            to={isWhole ? Infinity : top + room + 2 * sightStep}
+            from={renderAll ? 0 : top - SCROLL_STEP_PX}
+            to={renderAll ? Infinity : top + availableHeight + 2 * SCROLL_STEP_PX}
             focus={focus}
             selected={selected}
             onSelect={select}
@@ -229,35 +229,35 @@ function MapView({ topology, facets, end }: ViewProps) {
   )
 }
 
-const trayHeight = 48
+const TRAY_HEIGHT_PX = 48
 /** The map rerenders each time it is scrolled this far. */
-const sightStep = 200
+const SCROLL_STEP_PX = 200
 const noneOpen: readonly string[] = []
 
 /** A group expanded by a selection stays expanded while an item in another column is selected. */
-function useOpen(
-  selected: Thing | null,
-  own: string | null,
+function useExpandedGroups(
+  selected: MapItemRef | null,
+  selectedGroup: string | null,
   filtered: readonly string[],
 ): ReadonlySet<string> {
-  const [last, setLast] = useState(own)
-  const now = selected === null ? null : (own ?? last)
-  if (now !== last) setLast(now)
-  const key = JSON.stringify([now, ...filtered])
+  const [last, setLast] = useState(selectedGroup)
+  const current = selected === null ? null : (selectedGroup ?? last)
+  if (current !== last) setLast(current)
+  const key = JSON.stringify([current, ...filtered])
   return useMemo(() => {
-    const [first, ...rest]: readonly (string | null)[] = [now, ...filtered]
+    const [first, ...rest]: readonly (string | null)[] = [current, ...filtered]
     return new Set([first, ...rest].filter((each) => each !== null && each !== undefined))
     // oxlint-disable-next-line react/exhaustive-deps -- the key says whether any of them changed
   }, [key])
 }
 
-function stackOf({ services }: Topology, selected: Thing | null): string | null {
+function stackOf({ services }: Topology, selected: MapItemRef | null): string | null {
   if (selected?.kind === 'stack') return selected.id === '-' ? '' : selected.id
   if (selected?.kind !== 'service') return null
   return services.find(({ service }) => service.name === selected.id)?.stack ?? null
 }
 
-function zoneOfThing(topology: Topology, selected: Thing | null): string | null {
+function zoneOfItem(topology: Topology, selected: MapItemRef | null): string | null {
   if (selected?.kind === 'zone') return selected.id === '-' ? '' : selected.id
   const node = selected?.kind === 'node' ? topology.nodes.find(({ id }) => id === selected.id) : undefined
   return node === undefined ? null : zoneOf(topology, node)
@@ -266,33 +266,33 @@ function zoneOfThing(topology: Topology, selected: Thing | null): string | null 
 /** A filter expands the matching stacks if there are only a few. */
 function filteredStacks(
   { services }: Topology,
-  { stacks, words, problems }: Filter,
-  focus: Focus | null,
+  { stacks, query, problems }: Filter,
+  focus: MapHighlight | null,
 ): readonly string[] {
   if (stacks.length > 0) return stacks
-  if ((words === '' && !problems) || focus === null) return noneOpen
+  if ((query === '' && !problems) || focus === null) return noneOpen
   const found = [
-    ...new Set(services.flatMap(({ service, stack }) => (focus.near.has(service.id) ? [stack] : []))),
+    ...new Set(services.flatMap(({ service, stack }) => (focus.related.has(service.id) ? [stack] : []))),
   ]
   return found.length <= 3 ? found : noneOpen
 }
 
-function pageOf(connectionId: string, thing: Thing | null): string | null {
-  switch (thing?.kind) {
+function pageOf(connectionId: string, item: MapItemRef | null): string | null {
+  switch (item?.kind) {
     case 'service':
-      return address.service(connectionId, thing.id)
+      return address.service(connectionId, item.id)
     case 'node':
-      return address.node(connectionId, thing.id)
+      return address.node(connectionId, item.id)
     case 'network':
-      return address.network(connectionId, thing.id)
+      return address.network(connectionId, item.id)
     case 'stack':
-      return thing.id === idOfGroup('') ? null : address.stack(connectionId, thing.id)
+      return item.id === idOfGroup('') ? null : address.stack(connectionId, item.id)
     default:
       return null
   }
 }
 
-const unwellOf = remembered((services: Topology['services']) => services.filter(isUnwell).length)
+const countUnhealthy = memoize((services: Topology['services']) => services.filter(isUnhealthy).length)
 
 function optionsOf({ services, nodes }: Topology, facet: string): readonly FacetOption[] {
   const counted = (values: readonly string[]) =>
@@ -301,12 +301,12 @@ function optionsOf({ services, nodes }: Topology, facet: string): readonly Facet
       .sort((a, b) => byName(a.value, b.value))
   if (facet === 'stack') return counted(services.map(({ stack }) => (stack === '' ? noStack : stack)))
   if (facet === 'label') return counted(nodes.flatMap(labelsOf))
-  const unwell = unwellOf(services)
-  const label = <StatusWord status={unwell === 0 ? 'ok' : 'warn'}>Problems</StatusWord>
-  return [{ value: 'problems', label, count: unwell }]
+  const unhealthy = countUnhealthy(services)
+  const label = <StatusLabel status={unhealthy === 0 ? 'ok' : 'warn'}>Problems</StatusLabel>
+  return [{ value: 'problems', label, count: unhealthy }]
 }
 
-function Legend({ selected, filter }: { readonly selected: Thing | null; readonly filter: Filter }) {
+function Legend({ selected, filter }: { readonly selected: MapItemRef | null; readonly filter: Filter }) {
   const [stack] = filter.stacks
   const near =
     selected?.kind === 'service'

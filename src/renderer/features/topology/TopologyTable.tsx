@@ -8,10 +8,10 @@ import { EmptyState } from '../../ui/EmptyState.tsx'
 import { ListPage } from '../../ui/ListPage.tsx'
 import { ObjectName } from '../../ui/ObjectName.tsx'
 import { serviceStatus } from '../../ui/status.ts'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column, Facet } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
-import { reachedBy, type LinkedService, type Topology } from './topology.ts'
+import { findReachableServices, type LinkedService, type Topology } from './topology.ts'
 
 export interface TopologyTableProps {
   readonly topology: Topology
@@ -47,8 +47,8 @@ export function TopologyTable({ topology, facets, end }: TopologyTableProps) {
 
 function columnsOf(topology: Topology, connectionId: string): readonly Column<LinkedService>[] {
   const nodes = new Map(topology.nodes.map((node) => [node.id, node]))
-  const placesOf = ({ places }: LinkedService) =>
-    [...places].flatMap(([id, tasks]) => {
+  const placesOf = ({ taskCounts }: LinkedService) =>
+    [...taskCounts].flatMap(([id, tasks]) => {
       const node = nodes.get(id)
       return node === undefined ? [] : [{ id, tasks, name: node.hostname }]
     })
@@ -84,7 +84,7 @@ function columnsOf(topology: Topology, connectionId: string): readonly Column<Li
       sortBy: ({ service }) => serviceStatus(service).word,
       cell: ({ service }) => {
         const { status, word } = serviceStatus(service)
-        return <StatusWord status={status}>{word}</StatusWord>
+        return <StatusLabel status={status}>{word}</StatusLabel>
       },
     },
     {
@@ -113,14 +113,14 @@ function columnsOf(topology: Topology, connectionId: string): readonly Column<Li
       width: 90,
       align: 'right',
       priority: 1,
-      sortBy: (each) => reachedBy(topology, each).length,
+      sortBy: (each) => findReachableServices(topology, each).length,
       cell: (each) => (
         <span
-          title={reachedBy(topology, each)
+          title={findReachableServices(topology, each)
             .map(({ service }) => service.name)
             .join('\n')}
         >
-          {reachedBy(topology, each).length}
+          {findReachableServices(topology, each).length}
         </span>
       ),
     },
@@ -137,13 +137,13 @@ function columnsOf(topology: Topology, connectionId: string): readonly Column<Li
       label: 'Nodes',
       width: 240,
       grow: true,
-      sortBy: ({ places }) => places.size,
+      sortBy: ({ taskCounts }) => taskCounts.size,
       text: (each) =>
         placesOf(each)
           .map(({ name }) => name)
           .join(' '),
       cell: (each) =>
-        each.places.size === 0 ? (
+        each.taskCounts.size === 0 ? (
           <Dash label="no nodes" />
         ) : (
           links(

@@ -13,13 +13,13 @@ const styles = [
   'text-anchor',
 ] as const
 
-export function svgFile(map: SVGSVGElement): string {
+export function serializeSvg(map: SVGSVGElement): string {
   const copy = map.cloneNode(true)
   if (!(copy instanceof SVGSVGElement)) return ''
-  const drawn = [map, ...map.querySelectorAll('*')]
+  const originals = [map, ...map.querySelectorAll('*')]
   const copies = [copy, ...copy.querySelectorAll('*')]
   for (const [index, each] of copies.entries()) {
-    const from = drawn[index]
+    const from = originals[index]
     if (from === undefined) continue
     const style = getComputedStyle(from)
     for (const name of styles) {
@@ -32,13 +32,13 @@ export function svgFile(map: SVGSVGElement): string {
   }
   copy.setAttribute('xmlns', 'http://www.w3.org/2000/svg')
   copy.setAttribute('font-family', 'Inter Variable, Inter, system-ui, sans-serif')
-  const ground = document.createElementNS('http://www.w3.org/2000/svg', 'rect')
-  ground.setAttribute('width', '100%')
-  ground.setAttribute('height', '100%')
-  ground.setAttribute('fill', getComputedStyle(document.body).backgroundColor)
-  copy.prepend(ground)
+  const background = document.createElementNS('http://www.w3.org/2000/svg', 'rect')
+  background.setAttribute('width', '100%')
+  background.setAttribute('height', '100%')
+  background.setAttribute('fill', getComputedStyle(document.body).backgroundColor)
+  copy.prepend(background)
   return new XMLSerializer().serializeToString(copy)
 }
 
 export const saveSvg = (map: SVGSVGElement, name: string): void =>
-  saveFile(new Blob([svgFile(map)], { type: 'image/svg+xml' }), `${name}.svg`)
+  saveFile(new Blob([serializeSvg(map)], { type: 'image/svg+xml' }), `${name}.svg`)

@@ -3,25 +3,25 @@ import type { ReactNode } from 'react'
 import type { Status } from '../../ui/status.ts'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Layout, Row } from './layout.ts'
-import type { Focus, LinkedService, Topology } from './topology.ts'
+import type { MapHighlight, LinkedService, Topology } from './topology.ts'
 import classes from './Topology.module.css'
 
-export interface Drawing {
+export interface MapContext {
   readonly topology: Topology
   readonly layout: Layout
-  readonly focus: Focus | null
+  readonly focus: MapHighlight | null
   readonly item: (row: Row) => ItemProps
   /** Task count of the largest stack, used to scale the bars. */
-  readonly mostTasks: number
+  readonly maxStackTasks: number
 }
 
-export const tasksOf = (services: readonly LinkedService[]): number =>
+export const countTasks = (services: readonly LinkedService[]): number =>
   services.reduce((sum, { tasks }) => sum + tasks.length, 0)
 
 export interface ItemProps {
   readonly row: Row
   readonly isSelected: boolean
-  readonly isEntry: boolean
+  readonly isTabStop: boolean
   readonly onSelect: (key: string | null) => void
   readonly onOpen: (key: string) => void
   readonly href: (key: string) => string | null
@@ -34,7 +34,7 @@ export interface ItemProps {
 export function Item({
   row,
   isSelected,
-  isEntry,
+  isTabStop,
   onSelect,
   onOpen,
   href,
@@ -57,7 +57,7 @@ export function Item({
         role="option"
         aria-selected={isSelected}
         aria-label={label}
-        tabIndex={isEntry ? 0 : -1}
+        tabIndex={isTabStop ? 0 : -1}
         data-key={key}
         data-href={href(key)}
         className={classes.option}
@@ -74,11 +74,11 @@ export function Item({
   )
 }
 
-export const isQuietStatus = (status: Status): boolean => status === 'ok' || status === 'done'
+export const isHealthyStatus = (status: Status): boolean => status === 'ok' || status === 'done'
 
 /** Renders nothing for a healthy status. */
 export function Glyph({ status, x, y, size = 13 }: { status: Status; x: number; y: number; size?: number }) {
-  if (isQuietStatus(status)) return null
+  if (isHealthyStatus(status)) return null
   return (
     <g transform={`translate(${x} ${y - size / 2})`}>
       <StatusGlyph status={status} size={size} />

@@ -1,23 +1,23 @@
 // The order of items in the map's columns. While the map is open, new items are appended and removed items
 // leave a placeholder, so that nothing shifts.
-import { remembered } from '../../../shared/util/remembered.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
 import type { Topology } from './topology.ts'
 
-export interface Place {
+export interface Slot {
   readonly id: string
   readonly name: string
 }
-export interface StackPlaces {
+export interface StackSlots {
   readonly stack: string
-  readonly services: readonly Place[]
+  readonly services: readonly Slot[]
 }
 
-export interface Places {
-  readonly networks: readonly Place[]
-  readonly stacks: readonly StackPlaces[]
-  readonly nodes: readonly Place[]
+export interface ItemOrder {
+  readonly networks: readonly Slot[]
+  readonly stacks: readonly StackSlots[]
+  readonly nodes: readonly Slot[]
   /** Row heights are based on these counts, so they do not change as items are added. */
-  readonly planned: {
+  readonly initialCounts: {
     readonly networks: number
     readonly services: number
     readonly stacks: number
@@ -25,19 +25,19 @@ export interface Places {
   }
 }
 
-const stacksOf = (services: Topology['services']): readonly StackPlaces[] =>
+const stacksOf = (services: Topology['services']): readonly StackSlots[] =>
   [...Map.groupBy(services, ({ stack }) => stack)].map(([stack, all]) => ({
     stack,
     services: all.map(({ service }) => ({ id: service.id, name: service.name })),
   }))
 
-export const placesOf = remembered(({ networks, services, nodes }: Topology): Places => {
+export const createItemOrder = memoize(({ networks, services, nodes }: Topology): ItemOrder => {
   const stacks = stacksOf(services)
   return {
     networks: networks.map(({ id, name }) => ({ id, name })),
     stacks,
     nodes: nodes.map(({ id, hostname }) => ({ id, name: hostname })),
-    planned: {
+    initialCounts: {
       networks: networks.length,
       services: services.length,
       stacks: stacks.length,
@@ -47,16 +47,16 @@ export const placesOf = remembered(({ networks, services, nodes }: Topology): Pl
 })
 
 /** Appends new items. Returns the same object if there are none. */
-export function keepPlaces(before: Places, topology: Topology): Places {
-  const join = (kept: readonly Place[], now: readonly Place[]): readonly Place[] => {
+export function extendItemOrder(before: ItemOrder, topology: Topology): ItemOrder {
+  const join = (kept: readonly Slot[], current: readonly Slot[]): readonly Slot[] => {
     const known = new Set(kept.map(({ id }) => id))
-    const added = now.filter(({ id }) => !known.has(id))
+    const added = current.filter(({ id }) => !known.has(id))
     return added.length === 0 ? kept : [...kept, ...added]
   }
-  const now = placesOf(topology)
-  if (now === before) return before
-  const networks = join(before.networks, now.networks)
-  const nodes = join(before.nodes, now.nodes)
+  const current = createItemOrder(topology)
+  if (current === before) return before
+  const networks = join(before.networks, current.networks)
+  const nodes = join(before.nodes, current.nodes)
   const known = new Set(before.stacks.flatMap(({ services }) => services.map(({ id }) => id)))
   const added = stacksOf(topology.services.filter(({ service }) => !known.has(service.id)))
   if (networks === before.networks && nodes === before.nodes && added.length === 0) return before
@@ -64,15 +64,15 @@ export function keepPlaces(before: Places, topology: Topology): Places {
 }
 
 /** Whether items were added or removed since the order was created. */
-export function isOutOfOrder(places: Places, { networks, services, nodes }: Topology): boolean {
-  const { planned } = places
-  const kept = places.stacks.reduce((sum, each) => sum + each.services.length, 0)
+export function isOutOfOrder(order: ItemOrder, { networks, services, nodes }: Topology): boolean {
+  const { initialCounts } = order
+  const kept = order.stacks.reduce((sum, each) => sum + each.services.length, 0)
   return (
-    places.networks.length !== planned.networks ||
-    places.nodes.length !== planned.nodes ||
-    kept !== planned.services ||
-    networks.length !== planned.networks ||
-    nodes.length !== planned.nodes ||
-    services.length !== planned.services
+    order.networks.length !== initialCounts.networks ||
+    order.nodes.length !== initialCounts.nodes ||
+    kept !== initialCounts.services ||
+    networks.length !== initialCounts.networks ||
+    nodes.length !== initialCounts.nodes ||
+    services.length !== initialCounts.services
   )
 }

@@ -3,9 +3,9 @@ import type { SwarmNode } from '../../../shared/model/node.ts'
 import { sampleNetwork, sampleNode, sampleService, sampleTask } from '../../../testing/shared/samples.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import { byName } from '../../../shared/text/byName.ts'
-import { inSight, layoutOf, linesOf, neighbourOf, type Room } from './layout.ts'
-import { isOutOfOrder, keepPlaces, placesOf } from './places.ts'
-import { focusOf, sentenceOf, thingOf, topologyOf, type Filter, type Topology } from './topology.ts'
+import { cropToViewport, layoutOf, linesOf, findNeighbor, type LayoutOptions } from './layout.ts'
+import { isOutOfOrder, extendItemOrder, createItemOrder } from './places.ts'
+import { highlightOf, describeSelection, parseItemKey, topologyOf, type Filter, type Topology } from './topology.ts'
 
 const networks = [
   sampleNetwork({ id: 'n-ingress', name: 'ingress', ingress: true }),
@@ -13,15 +13,15 @@ const networks = [
   sampleNetwork({ id: 'n-front', name: 'shop_front' }),
   sampleNetwork({ id: 'n-host', name: 'host', scope: 'local', driver: 'host' }),
 ]
-const node = (id: string, more: Partial<SwarmNode> = {}) =>
-  sampleNode({ id, hostname: `host-${id}`, ...more })
-const service = (name: string, on: readonly string[], more: Partial<Service> = {}) =>
+const node = (id: string, overrides: Partial<SwarmNode> = {}) =>
+  sampleNode({ id, hostname: `host-${id}`, ...overrides })
+const service = (name: string, networkIds: readonly string[], overrides: Partial<Service> = {}) =>
   sampleService({
     id: `id-${name}`,
     name,
     stack: name.includes('_') ? (name.split('_')[0] ?? '') : null,
-    networks: [...on],
-    ...more,
+    networks: [...networkIds],
+    ...overrides,
   })
 
 /** @param placed node ids of each service's tasks */
@@ -33,12 +33,12 @@ function swarm(
   const tasksByService = new Map(
     services.map(({ id, name }) => [
       id,
-      (placed[name] ?? []).map((nodeId, at) =>
+      (placed[name] ?? []).map((nodeId, index) =>
         sampleTask({
-          id: `${name}.${at + 1}`,
-          name: `${name}.${at + 1}`,
+          id: `${name}.${index + 1}`,
+          name: `${name}.${index + 1}`,
           serviceId: id,
-          slot: at + 1,
+          slot: index + 1,
           nodeId,
         }),
       ),
@@ -63,16 +63,16 @@ const shop = swarm(
   ],
   { shop_web: ['a', 'b'], shop_api: ['a', 'a'], shop_db: ['b'] },
 )
-const all: Filter = { words: '', stacks: [], labels: [], problems: false }
-const room: Room = { width: 1192, height: 770, openStacks: new Set(), openZones: new Set() }
+const noFilter: Filter = { query: '', stacks: [], labels: [], problems: false }
+const options: LayoutOptions = { width: 1192, height: 770, openStacks: new Set(), openZones: new Set() }
 
 test('selecting a service highlights its networks, nodes and reachable services', () => {
-  const focus = focusOf(shop, thingOf('service:shop_api'), all)
+  const focus = highlightOf(shop, parseItemKey('service:shop_api'), noFilter)
   expect([...(focus?.chosen ?? [])]).toEqual(['id-shop_api'])
-  expect([...(focus?.near ?? [])].sort()).toEqual(['id-shop_db', 'id-shop_web'])
+  expect([...(focus?.related ?? [])].sort()).toEqual(['id-shop_db', 'id-shop_web'])
   expect([...(focus?.networks ?? [])].sort()).toEqual(['n-back', 'n-front'])
   expect([...(focus?.nodes ?? [])]).toEqual(['a'])
-  expect(sentenceOf(shop, { kind: 'service', id: 'shop_api' })).toBe(
+  expect(describeSelection(shop, { kind: 'service', id: 'shop_api' })).toBe(
     '2 tasks on 1 node. It reaches 2 services through shop_back and shop_front.',
   )
 })
@@ -84,29 +84,29 @@ test('the ingress network does not connect services to each other', () => {
     ),
     {},
   )
-  expect(twice.servicesOn.get('n-ingress')).toHaveLength(2)
-  expect([...(focusOf(twice, thingOf('service:x_web'), all)?.near ?? [])]).toEqual([])
+  expect(twice.servicesByNetwork.get('n-ingress')).toHaveLength(2)
+  expect([...(highlightOf(twice, parseItemKey('service:x_web'), noFilter)?.related ?? [])]).toEqual([])
 })
 
 test('networks, nodes and filters highlight the matching items', () => {
-  expect([...(focusOf(shop, thingOf('network:shop_back'), all)?.chosen ?? [])].sort()).toEqual([
+  expect([...(highlightOf(shop, parseItemKey('network:shop_back'), noFilter)?.chosen ?? [])].sort()).toEqual([
     'id-shop_api',
     'id-shop_db',
   ])
-  const onB = focusOf(shop, thingOf('node:b'), all)
-  expect([[...(onB?.chosen ?? [])].sort(), [...(onB?.only ?? [])]]).toEqual([
+  const onB = highlightOf(shop, parseItemKey('node:b'), noFilter)
+  expect([[...(onB?.chosen ?? [])].sort(), [...(onB?.onlyOnNodes ?? [])]]).toEqual([
     ['id-shop_db', 'id-shop_web'],
     ['b'],
   ])
-  expect([...(focusOf(shop, null, { ...all, problems: true })?.near ?? [])]).toEqual(['id-alone'])
-  expect([...(focusOf(shop, null, { ...all, words: 'HOST-b' })?.nodes ?? [])]).toEqual(['b'])
-  expect(focusOf(shop, null, all)).toBeNull()
+  expect([...(highlightOf(shop, null, { ...noFilter, problems: true })?.related ?? [])]).toEqual(['id-alone'])
+  expect([...(highlightOf(shop, null, { ...noFilter, query: 'HOST-b' })?.nodes ?? [])]).toEqual(['b'])
+  expect(highlightOf(shop, null, noFilter)).toBeNull()
   // A removed item is no longer selected.
-  expect(focusOf(shop, thingOf('service:gone'), all)).toBeNull()
+  expect(highlightOf(shop, parseItemKey('service:gone'), noFilter)).toBeNull()
 })
 
 test('draws lines from a selected service to its networks and nodes, thicker for more tasks', () => {
-  const layout = layoutOf(shop, placesOf(shop), room)
+  const layout = layoutOf(shop, createItemOrder(shop), options)
   const strong = linesOf(shop, layout, { kind: 'service', id: 'shop_api' }).filter(
     ({ strength }) => strength > 0,
   )
@@ -117,9 +117,9 @@ test('draws lines from a selected service to its networks and nodes, thicker for
 })
 
 test('arrow keys move within a column, and along a line to the nearest end', () => {
-  const layout = layoutOf(shop, placesOf(shop), room)
-  const go = (from: string, arrow: Parameters<typeof neighbourOf>[3]) =>
-    neighbourOf(shop, layout, from, arrow)
+  const layout = layoutOf(shop, createItemOrder(shop), options)
+  const go = (from: string, arrow: Parameters<typeof findNeighbor>[3]) =>
+    findNeighbor(shop, layout, from, arrow)
   expect(go('service:shop_api', 'ArrowDown')).toBe('service:shop_db')
   expect(go('service:shop_api', 'ArrowUp')).toBeNull()
   expect(go('service:shop_db', 'ArrowLeft')).toBe('network:shop_back')
@@ -129,58 +129,58 @@ test('arrow keys move within a column, and along a line to the nearest end', () 
 })
 
 test('appends new items and keeps placeholders for removed ones until rearranged', () => {
-  const before = placesOf(shop)
-  const drawn = layoutOf(shop, before, room)
+  const before = createItemOrder(shop)
+  const initial = layoutOf(shop, before, options)
   const later = swarm([service('shop_api', ['n-back']), service('shop_db', ['n-back']), service('aaa', [])], {
     aaa: ['a'],
   })
-  const kept = keepPlaces(before, later)
-  const moved = layoutOf(later, kept, room)
-  expect(moved.middles.get('service:shop_db')).toBe(drawn.middles.get('service:shop_db'))
+  const kept = extendItemOrder(before, later)
+  const moved = layoutOf(later, kept, options)
+  expect(moved.centerYs.get('service:shop_db')).toBe(initial.centerYs.get('service:shop_db'))
   const rows = moved.services.stacks.flatMap(({ services }) => services)
   expect(rows.find(({ name }) => name === 'shop_web')?.key).toBeNull()
   expect(rows.at(-1)?.name).toBe('aaa')
   expect([isOutOfOrder(kept, later), isOutOfOrder(before, shop)]).toEqual([true, false])
-  expect(keepPlaces(kept, later)).toBe(kept)
+  expect(extendItemOrder(kept, later)).toBe(kept)
 })
 
 test('collapses stacks above 30 services, and collapses zones that do not fit', () => {
-  const names = Array.from({ length: 60 }, (_, at) => `s${Math.floor(at / 6)}_part${at}`)
-  const nodes = Array.from({ length: 50 }, (_, at) =>
-    node(`n${at}`, { labels: { zone: 'abc'.charAt(at % 3) } }),
+  const names = Array.from({ length: 60 }, (_, index) => `s${Math.floor(index / 6)}_part${index}`)
+  const nodes = Array.from({ length: 50 }, (_, index) =>
+    node(`n${index}`, { labels: { zone: 'abc'.charAt(index % 3) } }),
   )
   const big = swarm(
     names.map((name) => service(name, ['n-back'])),
-    Object.fromEntries(names.map((name, at) => [name, [`n${at % 50}`]])),
+    Object.fromEntries(names.map((name, index) => [name, [`n${index % 50}`]])),
     nodes,
   )
-  const places = placesOf(big)
-  const wide = layoutOf(big, places, { ...room, openStacks: new Set(['s3']) })
+  const order = createItemOrder(big)
+  const wide = layoutOf(big, order, { ...options, openStacks: new Set(['s3']) })
   expect(wide.services.stacks.filter(({ isOpen }) => isOpen).map(({ stack }) => stack)).toEqual(['s3'])
   // Lines to a hidden service end at its collapsed stack.
   const [line] = linesOf(big, wide, { kind: 'service', id: 's1_part6' })
-  expect(line?.ends.map(({ y }) => y)).toContain(wide.middles.get('stack:s1'))
+  expect(line?.ends.map(({ y }) => y)).toContain(wide.centerYs.get('stack:s1'))
   expect(wide.nodes.groups.map(({ zone, nodes: rows }) => [zone, rows.length])).toEqual([
     ['a', 17],
     ['b', 17],
     ['c', 16],
   ])
-  expect(wide.height).toBeLessThanOrEqual(room.height)
+  expect(wide.height).toBeLessThanOrEqual(options.height)
   expect(linesOf(big, wide, null)).toEqual([])
-  const low = layoutOf(big, places, { ...room, height: 500, openZones: new Set(['b']) })
+  const low = layoutOf(big, order, { ...options, height: 500, openZones: new Set(['b']) })
   expect(low.nodes.groups.map(({ nodes: rows }) => rows.length)).toEqual([0, 17, 0])
-  expect(low.middles.get('node:n0')).toBe(low.middles.get('zone:a'))
+  expect(low.centerYs.get('node:n0')).toBe(low.centerYs.get('zone:a'))
 })
 
 test('renders only the visible rows and the tab stop of a tall map', () => {
   const many = swarm(
-    Array.from({ length: 400 }, (_, at) => service(`s${at}_web`, [])),
+    Array.from({ length: 400 }, (_, index) => service(`s${index}_web`, [])),
     {},
   )
-  const layout = layoutOf(many, placesOf(many), room)
-  const stacks = inSight(layout, 0, 500, 'stack:s399').services.stacks.map(({ stack }) => stack)
+  const layout = layoutOf(many, createItemOrder(many), options)
+  const stacks = cropToViewport(layout, 0, 500, 'stack:s399').services.stacks.map(({ stack }) => stack)
   expect(stacks.length).toBeLessThan(30)
   expect([stacks[0], stacks.at(-1)]).toEqual(['s0', 's399'])
-  const small = layoutOf(shop, placesOf(shop), room)
-  expect(inSight(small, 0, 1, undefined)).toBe(small)
+  const small = layoutOf(shop, createItemOrder(shop), options)
+  expect(cropToViewport(small, 0, 1, undefined)).toBe(small)
 })

@@ -4,9 +4,9 @@ import type { Network } from '../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../shared/model/node.ts'
 import type { Service } from '../../../shared/model/service.ts'
 import type { Task } from '../../../shared/model/task.ts'
-import { remembered } from '../../../shared/util/remembered.ts'
-import type { ClusterPicture } from '../../api/cluster.ts'
-import { presentTasks } from '../../ui/phases.ts'
+import { memoize } from '../../../shared/util/remembered.ts'
+import type { ClusterSnapshot } from '../../api/cluster.ts'
+import { currentTasks } from '../../ui/phases.ts'
 import { sortedBy } from '../../ui/sortedBy.ts'
 import { nodeStatus, serviceStatus } from '../../ui/status.ts'
 
@@ -25,12 +25,12 @@ export class LinkedService {
     this.service = service
     this.stack = service.stack ?? ''
     this.networks = [...own].filter((each) => each !== undefined)
-    this.tasks = presentTasks(all)
+    this.tasks = currentTasks(all)
   }
 
   /** Keyed by node id. Computed lazily. */
-  get places(): ReadonlyMap<string, number> {
-    return placesOfTasks(this.tasks)
+  get taskCounts(): ReadonlyMap<string, number> {
+    return countTasksByNode(this.tasks)
   }
 }
 
@@ -46,24 +46,24 @@ export interface Topology {
   /** Keyed by stack name, in display order. */
   readonly stacks: ReadonlyMap<string, readonly LinkedService[]>
   /** Keyed by network id. */
-  readonly servicesOn: ReadonlyMap<string, readonly LinkedService[]>
+  readonly servicesByNetwork: ReadonlyMap<string, readonly LinkedService[]>
   /** Keyed by node id. Tasks of the same service are adjacent. */
-  readonly tasksOn: ReadonlyMap<string, readonly Task[]>
+  readonly tasksByNode: ReadonlyMap<string, readonly Task[]>
 }
 
-type Picture = Pick<ClusterPicture, 'networks' | 'services' | 'nodes' | 'tasksByService'>
+type TopologyInput = Pick<ClusterSnapshot, 'networks' | 'services' | 'nodes' | 'tasksByService'>
 
 /** Memoized per snapshot. Unchanged services are reused between snapshots. */
-export const topologyOf = ({ networks, services, nodes, tasksByService }: Picture): Topology =>
-  linkedPicture(services, networks, nodes, tasksByService)
+export const topologyOf = ({ networks, services, nodes, tasksByService }: TopologyInput): Topology =>
+  buildTopologyCached(services, networks, nodes, tasksByService)
 
-const linkedPicture = remembered(linkPicture)
+const buildTopologyCached = memoize(buildTopology)
 
-function linkPicture(
-  services: Picture['services'],
-  networks: Picture['networks'],
-  nodes: Picture['nodes'],
-  tasksByService: Picture['tasksByService'],
+function buildTopology(
+  services: TopologyInput['services'],
+  networks: TopologyInput['networks'],
+  nodes: TopologyInput['nodes'],
+  tasksByService: TopologyInput['tasksByService'],
 ): Topology {
   const known = networksByReference(networks)
   // Services are already sorted by name.
@@ -74,15 +74,15 @@ function linkPicture(
     sortedBy([...Map.groupBy(named, ({ stack }) => stack)], ([stack]) => (stack === '' ? null : stack)),
   )
   const linked = [...stacks.values()].flat()
-  const servicesOn = new Map<string, LinkedService[]>()
-  const tasksOn = new Map<string, Task[]>()
+  const servicesByNetwork = new Map<string, LinkedService[]>()
+  const tasksByNode = new Map<string, Task[]>()
   for (const each of linked) {
-    for (const { id } of each.networks) listOf(servicesOn, id).push(each)
-    for (const task of each.tasks) if (task.nodeId !== null) listOf(tasksOn, task.nodeId).push(task)
+    for (const { id } of each.networks) listOf(servicesByNetwork, id).push(each)
+    for (const task of each.tasks) if (task.nodeId !== null) listOf(tasksByNode, task.nodeId).push(task)
   }
   return {
     networks: networks
-      .filter(({ scope, id }) => scope === 'swarm' || servicesOn.has(id))
+      .filter(({ scope, id }) => scope === 'swarm' || servicesByNetwork.has(id))
       .sort((a, b) => Number(b.ingress) - Number(a.ingress) || byName(a.name, b.name)),
     services: linked,
     nodes: sortedBy(
@@ -92,32 +92,32 @@ function linkPicture(
     zoneKey: zoneKeyOf(nodes),
     servicesById: new Map(linked.map((each) => [each.service.id, each])),
     stacks,
-    servicesOn,
-    tasksOn,
+    servicesByNetwork,
+    tasksByNode,
   }
 }
 
 const noTasks: readonly Task[] = []
 
 /** A service can refer to a network by id or by name. */
-const networksByReference = remembered(
-  (networks: Picture['networks']): ReadonlyMap<string, Network> =>
+const networksByReference = memoize(
+  (networks: TopologyInput['networks']): ReadonlyMap<string, Network> =>
     new Map(networks.flatMap((each) => [[each.name, each] as const, [each.id, each] as const])),
 )
 
-const ingressOf = remembered((networks: ReadonlyMap<string, Network>) =>
+const ingressOf = memoize((networks: ReadonlyMap<string, Network>) =>
   [...networks.values()].find((each) => each.ingress),
 )
 
-const linkedService = remembered(
+const linkedService = memoize(
   (service: Service, all: readonly Task[], networks: ReadonlyMap<string, Network>) =>
     new LinkedService(service, all, networks),
 )
 
-const placesOfTasks = remembered((tasks: readonly Task[]): ReadonlyMap<string, number> => {
-  const places = new Map<string, number>()
-  for (const { nodeId } of tasks) if (nodeId !== null) places.set(nodeId, (places.get(nodeId) ?? 0) + 1)
-  return places
+const countTasksByNode = memoize((tasks: readonly Task[]): ReadonlyMap<string, number> => {
+  const taskCounts = new Map<string, number>()
+  for (const { nodeId } of tasks) if (nodeId !== null) taskCounts.set(nodeId, (taskCounts.get(nodeId) ?? 0) + 1)
+  return taskCounts
 })
 
 function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
@@ -127,15 +127,15 @@ function listOf<T>(lists: Map<string, T[]>, key: string): T[] {
 }
 
 /** Used in URL keys such as `service:shop_api` or `zone:a`. Nodes use ids, because hostnames are not unique. */
-export type ThingKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
-export interface Thing {
-  readonly kind: ThingKind
+export type MapItemKind = 'network' | 'stack' | 'service' | 'zone' | 'node'
+export interface MapItemRef {
+  readonly kind: MapItemKind
   readonly id: string
 }
-export const keyOf = ({ kind, id }: Thing): string => `${kind}:${id}`
+export const keyOf = ({ kind, id }: MapItemRef): string => `${kind}:${id}`
 
-const kinds: readonly ThingKind[] = ['network', 'stack', 'service', 'zone', 'node']
-export function thingOf(key: string | undefined): Thing | null {
+const kinds: readonly MapItemKind[] = ['network', 'stack', 'service', 'zone', 'node']
+export function parseItemKey(key: string | undefined): MapItemRef | null {
   const [, word, id = ''] = /^(\w+):(.+)$/s.exec(key ?? '') ?? []
   const kind = kinds.find((each) => each === word)
   return kind === undefined ? null : { kind, id }
@@ -147,45 +147,45 @@ export const zoneOf = ({ zoneKey }: Pick<Topology, 'zoneKey'>, { labels }: Swarm
   zoneKey === null ? '' : (labels[zoneKey] ?? '')
 
 /** The items highlighted by the selection or, without one, by the filter. All others are dimmed. */
-export interface Focus {
+export interface MapHighlight {
   /** Ids of the selected services. */
   readonly chosen: ReadonlySet<string>
   /** Ids of services that share a network with the selected service or match the filter. */
-  readonly near: ReadonlySet<string>
+  readonly related: ReadonlySet<string>
   readonly networks: ReadonlySet<string>
   readonly nodes: ReadonlySet<string>
   /** Limits the highlighted tasks to these nodes. Null means all nodes. */
-  readonly only: ReadonlySet<string> | null
+  readonly onlyOnNodes: ReadonlySet<string> | null
 }
 
 const none: ReadonlySet<string> = new Set()
 
 /** Returns null if there is no filter and no valid selection. */
-export function focusOf(topology: Topology, selected: Thing | null, filter: Filter): Focus | null {
-  const chosen = selected === null ? null : chosenOf(topology, selected)
-  if (selected === null || chosen === null) return filteredFocus(topology, filter)
+export function highlightOf(topology: Topology, selected: MapItemRef | null, filter: Filter): MapHighlight | null {
+  const chosen = selected === null ? null : selectedServicesOf(topology, selected)
+  if (selected === null || chosen === null) return filterHighlightOf(topology, filter)
   const [only] = chosen
-  const near =
+  const related =
     selected.kind === 'service' && only !== undefined
-      ? reachedBy(topology, only)
+      ? findReachableServices(topology, only)
       : filteredServices(topology, filter)
   const nodes = nodesOf(topology, selected)
   return {
     chosen: idsOf(chosen),
-    near: near === null ? none : idsOf(near),
+    related: related === null ? none : idsOf(related),
     networks:
       selected.kind === 'network'
         ? new Set(topology.networks.flatMap(({ name, id }) => (name === selected.id ? [id] : [])))
         : nodes === null
           ? new Set(chosen.flatMap(({ networks }) => networks.map(({ id }) => id)))
           : none,
-    nodes: nodes ?? new Set(chosen.flatMap(({ places }) => [...places.keys()])),
-    only: nodes,
+    nodes: nodes ?? new Set(chosen.flatMap(({ taskCounts }) => [...taskCounts.keys()])),
+    onlyOnNodes: nodes,
   }
 }
 
 /** Returns null unless a node or zone is selected. */
-function nodesOf(topology: Topology, { kind, id }: Thing): ReadonlySet<string> | null {
+function nodesOf(topology: Topology, { kind, id }: MapItemRef): ReadonlySet<string> | null {
   if (kind === 'node') return new Set([id])
   if (kind !== 'zone') return null
   return new Set(
@@ -197,7 +197,7 @@ const idsOf = (services: readonly LinkedService[]): ReadonlySet<string> =>
   new Set(services.map(({ service }) => service.id))
 
 /** Returns null if the selected item no longer exists. */
-function chosenOf(topology: Topology, { kind, id }: Thing): readonly LinkedService[] | null {
+function selectedServicesOf(topology: Topology, { kind, id }: MapItemRef): readonly LinkedService[] | null {
   switch (kind) {
     case 'service': {
       const found = topology.services.find(({ service }) => service.name === id)
@@ -209,44 +209,44 @@ function chosenOf(topology: Topology, { kind, id }: Thing): readonly LinkedServi
     }
     case 'network': {
       const found = topology.networks.find(({ name }) => name === id)
-      return found === undefined ? null : (topology.servicesOn.get(found.id) ?? [])
+      return found === undefined ? null : (topology.servicesByNetwork.get(found.id) ?? [])
     }
     default: {
       const nodes = nodesOf(topology, { kind, id }) ?? none
       return topology.nodes.some((each) => nodes.has(each.id))
-        ? topology.services.filter(({ places }) => [...places.keys()].some((each) => nodes.has(each)))
+        ? topology.services.filter(({ taskCounts }) => [...taskCounts.keys()].some((each) => nodes.has(each)))
         : null
     }
   }
 }
 
 /** Finds services on the same networks. Ingress does not count, because it only carries incoming traffic. */
-export function reachedBy(
+export function findReachableServices(
   topology: Topology,
   { service, networks }: LinkedService,
 ): readonly LinkedService[] {
   const found = new Set(
-    networks.filter(({ ingress }) => !ingress).flatMap(({ id }) => topology.servicesOn.get(id) ?? []),
+    networks.filter(({ ingress }) => !ingress).flatMap(({ id }) => topology.servicesByNetwork.get(id) ?? []),
   )
   return [...found].filter((each) => each.service.id !== service.id)
 }
 
 /** The toolbar's filters. An empty filter matches everything. */
 export interface Filter {
-  readonly words: string
+  readonly query: string
   readonly stacks: readonly string[]
   /** For example `zone=a`. */
   readonly labels: readonly string[]
   readonly problems: boolean
 }
 
-const holds = (text: string, words: string): boolean =>
-  words
+const matchesQuery = (text: string, query: string): boolean =>
+  query
     .toLowerCase()
     .split(/\s+/)
     .every((word) => text.toLowerCase().includes(word))
 
-export function isUnwell({ service }: LinkedService): boolean {
+export function isUnhealthy({ service }: LinkedService): boolean {
   const { status } = serviceStatus(service)
   return status === 'bad' || status === 'warn'
 }
@@ -256,25 +256,25 @@ export const labelsOf = ({ labels }: SwarmNode): readonly string[] =>
 
 /** Returns null if no filter applies to services. */
 function filteredServices(topology: Topology, filter: Filter): readonly LinkedService[] | null {
-  const { words, stacks, problems } = filter
-  if (words === '' && stacks.length === 0 && !problems) return null
+  const { query, stacks, problems } = filter
+  if (query === '' && stacks.length === 0 && !problems) return null
   return topology.services.filter(
     (each) =>
-      (words === '' || holds(each.service.name, words)) &&
+      (query === '' || matchesQuery(each.service.name, query)) &&
       (stacks.length === 0 || stacks.includes(each.stack)) &&
-      (!problems || isUnwell(each)),
+      (!problems || isUnhealthy(each)),
   )
 }
 
-function filteredFocus(topology: Topology, filter: Filter): Focus | null {
+function filterHighlightOf(topology: Topology, filter: Filter): MapHighlight | null {
   const services = filteredServices(topology, filter)
-  const { words, labels, problems } = filter
+  const { query, labels, problems } = filter
   const nodes =
-    words === '' && labels.length === 0 && !problems
+    query === '' && labels.length === 0 && !problems
       ? null
       : topology.nodes.filter(
           (node) =>
-            (words === '' || holds(node.hostname, words)) &&
+            (query === '' || matchesQuery(node.hostname, query)) &&
             (labels.length === 0 || labelsOf(node).some((label) => labels.includes(label))) &&
             (!problems || nodeStatus(node).status === 'bad'),
         )
@@ -282,13 +282,13 @@ function filteredFocus(topology: Topology, filter: Filter): Focus | null {
   const onNodes = new Set(nodes?.map(({ id }) => id))
   return {
     chosen: none,
-    near:
+    related:
       services === null
-        ? idsOf(topology.services.filter(({ places }) => [...places.keys()].some((id) => onNodes.has(id))))
+        ? idsOf(topology.services.filter(({ taskCounts }) => [...taskCounts.keys()].some((id) => onNodes.has(id))))
         : idsOf(services),
     networks: none,
     nodes: onNodes,
-    only: null,
+    onlyOnNodes: null,
   }
 }
 
@@ -311,13 +311,13 @@ function zoneKeyOf(nodes: readonly SwarmNode[]): string | null {
 }
 
 /** The summary for the bar below the map. */
-export function sentenceOf(topology: Topology, selected: Thing): string | null {
-  const chosen = chosenOf(topology, selected)
+export function describeSelection(topology: Topology, selected: MapItemRef): string | null {
+  const chosen = selectedServicesOf(topology, selected)
   if (chosen === null) return null
   const tasks = chosen.reduce((sum, each) => sum + each.tasks.length, 0)
-  const nodes = new Set(chosen.flatMap(({ places }) => [...places.keys()]))
-  const count = (number: number, one: string): string =>
-    `${number.toLocaleString('en-US')} ${one}${number === 1 ? '' : 's'}`
+  const nodes = new Set(chosen.flatMap(({ taskCounts }) => [...taskCounts.keys()]))
+  const count = (number: number, noun: string): string =>
+    `${number.toLocaleString('en-US')} ${noun}${number === 1 ? '' : 's'}`
   const [only] = chosen
   switch (selected.kind) {
     case 'service': {
@@ -326,7 +326,7 @@ export function sentenceOf(topology: Topology, selected: Thing): string | null {
       const through =
         inner.length === 0
           ? 'It shares no network with other services.'
-          : `It reaches ${count(reachedBy(topology, only).length, 'service')} through ${inner.length > 2 ? `${inner.length} networks` : inner.map(({ name }) => name).join(' and ')}.`
+          : `It reaches ${count(findReachableServices(topology, only).length, 'service')} through ${inner.length > 2 ? `${inner.length} networks` : inner.map(({ name }) => name).join(' and ')}.`
       return `${count(tasks, 'task')} on ${count(nodes.size, 'node')}. ${through}`
     }
     case 'stack':
@@ -337,10 +337,10 @@ export function sentenceOf(topology: Topology, selected: Thing): string | null {
         : `${count(chosen.length, 'service')} with ${count(tasks, 'task')} on ${count(nodes.size, 'node')}.`
     default: {
       const own = [...(nodesOf(topology, selected) ?? [])]
-      const here = own.reduce((sum, id) => sum + (topology.tasksOn.get(id)?.length ?? 0), 0)
-      if (here === 0) return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
+      const taskCount = own.reduce((sum, id) => sum + (topology.tasksByNode.get(id)?.length ?? 0), 0)
+      if (taskCount === 0) return selected.kind === 'node' ? 'This node has no tasks.' : 'This zone has no tasks.'
       const where = selected.kind === 'node' ? '' : ` on ${count(own.length, 'node')}`
-      return `${count(here, 'task')} of ${count(chosen.length, 'service')}${where}.`
+      return `${count(taskCount, 'task')} of ${count(chosen.length, 'service')}${where}.`
     }
   }
 }

@@ -10,7 +10,7 @@ import {
 import { useState } from 'react'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
 import { useStartSetup } from '../setup/useStartSetup.ts'
-import { FoundList } from './FoundPlaces.tsx'
+import { DiscoveredHostList } from './FoundPlaces.tsx'
 import { useOpenDemo } from './useOpenDemo.ts'
 
 const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
@@ -50,7 +50,7 @@ export function AddClusterMenu({ hasDemo }: { readonly hasDemo: boolean }) {
         </Menu.Dropdown>
       </Menu>
       <Modal opened={isSearching} onClose={() => setSearching(false)} title="Found on this computer">
-        <FoundList />
+        <DiscoveredHostList />
       </Modal>
     </>
   )

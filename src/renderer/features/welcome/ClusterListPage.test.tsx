@@ -1,14 +1,14 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
-import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import type { SavedConnection } from '../../api/cluster.ts'
 import { connection, reason } from '../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, connected, drawCluster } from '../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, connected, renderCluster } from '../../../testing/renderer/testCluster.tsx'
 import { ClusterListPage } from './ClusterListPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
-const saved = (name: string, part: Partial<ConnectionGlance> = {}): SavedConnection => ({
+const saved = (name: string, overrides: Partial<ConnectionSummary> = {}): SavedConnection => ({
   connection: connection({ id: name, name }),
   glance: {
     connectionId: name,
@@ -21,11 +21,11 @@ const saved = (name: string, part: Partial<ConnectionGlance> = {}): SavedConnect
     fullestDisk: null,
     figures: { nodes: 3, ready: 3, services: 2, running: 4, desired: 4, phases: {} },
     asOf: at,
-    ...part,
+    ...overrides,
   },
 })
-const degraded: Partial<ConnectionGlance> = { overall: 'degraded', worst: reason(), since: at }
-const lost: Partial<ConnectionGlance> = {
+const degraded: Partial<ConnectionSummary> = { overall: 'degraded', worst: reason(), since: at }
+const lost: Partial<ConnectionSummary> = {
   since: at,
   link: {
     state: 'failed',
@@ -40,7 +40,7 @@ const lost: Partial<ConnectionGlance> = {
     },
   },
 }
-const wrongPassword: Partial<ConnectionGlance> = {
+const wrongPassword: Partial<ConnectionSummary> = {
   link: {
     state: 'failed',
     since: at,
@@ -56,7 +56,7 @@ const rowOf = (name: string) => screen.getByRole('row', { name: new RegExp(name)
 beforeEach(() => localStorage.clear())
 
 it('sorts by severity, then by name', async () => {
-  drawCluster(
+  renderCluster(
     <ClusterListPage
       list={[
         saved('zeta'),
@@ -74,7 +74,7 @@ it('sorts by severity, then by name', async () => {
 })
 
 it('shows each problem with a link or button to fix it', async () => {
-  const page = drawCluster(<ClusterListPage list={[saved('shop', degraded), saved('lyon', lost)]} />)
+  const page = renderCluster(<ClusterListPage list={[saved('shop', degraded), saved('lyon', lost)]} />)
   expect(rowOf('shop')).toHaveTextContent('web runs 1 of 2 replicas.')
   expect(within(rowOf('shop')).getByRole('link', { name: 'Why?' })).toHaveAttribute(
     'href',
@@ -87,9 +87,9 @@ it('shows each problem with a link or button to fix it', async () => {
 it('does not move rows while the pointer is over the list', async () => {
   const before = [saved('alpha'), saved('beta'), saved('gamma')]
   const after = [saved('alpha'), saved('beta'), saved('gamma', degraded)]
-  const page = drawCluster(<ClusterListPage list={before} />)
+  const page = renderCluster(<ClusterListPage list={before} />)
   await userEvent.hover(rowOf('alpha'))
-  page.show(<ClusterListPage list={after} />)
+  page.rerender(<ClusterListPage list={after} />)
   expect(names()).toEqual(['alpha', 'beta', 'gamma'])
   expect(rowOf('gamma')).toHaveTextContent('Degraded')
   expect(screen.queryByText(/web runs/)).toBeNull()
@@ -101,18 +101,18 @@ it('does not move rows while the pointer is over the list', async () => {
 it('connects all clusters, then prompts for each missing password in turn', async () => {
   const idle = ['a', 'b'].map((name) => saved(name, { link: { state: 'idle' } }))
   const refused = ['a', 'b'].map((name) => saved(name, wrongPassword))
-  let tell = (): void => {}
-  const told = new Promise<void>((resolve) => (tell = resolve))
-  const page = drawCluster(<ClusterListPage list={idle} />, {
+  let release = (): void => {}
+  const released = new Promise<void>((resolve) => (release = resolve))
+  const page = renderCluster(<ClusterListPage list={idle} />, {
     answers: {
       'connections.watch': async function* () {
         yield idle
-        await told
+        await released
         yield refused
         await new Promise(() => {})
       },
       'connections.connectAll': async () => {
-        tell()
+        release()
         await new Promise((resolve) => setTimeout(resolve, 50))
       },
     },
@@ -121,16 +121,16 @@ it('connects all clusters, then prompts for each missing password in turn', asyn
   const first = await screen.findByRole('dialog', { name: 'Password for a' })
   await userEvent.click(within(first).getByRole('button', { name: 'Cancel' }))
   expect(await screen.findByRole('dialog', { name: 'Password for b' })).toBeVisible()
-  page.show(<ClusterListPage list={refused} />)
+  page.rerender(<ClusterListPage list={refused} />)
   expect(screen.getByText('Connect all').closest('button')).toBeDisabled()
 })
 
 it('remembers the sort order', async () => {
   const list = [saved('beta'), saved('alpha', degraded), saved('gamma', lost)]
-  const page = drawCluster(<ClusterListPage list={list} />)
+  const page = renderCluster(<ClusterListPage list={list} />)
   await userEvent.click(screen.getByRole('button', { name: 'Cluster' }))
   expect(names()).toEqual(['alpha', 'beta', 'gamma'])
-  page.leave()
-  drawCluster(<ClusterListPage list={list} />)
+  page.unmount()
+  renderCluster(<ClusterListPage list={list} />)
   expect(names()).toEqual(['alpha', 'beta', 'gamma'])
 })

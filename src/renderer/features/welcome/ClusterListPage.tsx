@@ -10,18 +10,18 @@ import { ListPage } from '../../ui/ListPage.tsx'
 import { Page } from '../../ui/Page.tsx'
 import { StatusGlyph } from '../../ui/StatusGlyph.tsx'
 import type { Facet, RowReason, TableSort } from '../../ui/table/column.ts'
-import { useInUse } from '../../ui/table/useInUse.ts'
-import { aboutSecret } from '../connections/LinkRemedy.tsx'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useHoverOrFocus } from '../../ui/table/useInUse.ts'
+import { missingSecretCodes } from '../connections/LinkRemedy.tsx'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 import { SetupList } from '../setup/SetupList.tsx'
 import { AddClusterMenu } from './AddClusterMenu.tsx'
 import { clusterColumns } from './clusterColumns.tsx'
-import { groupOf, groups, groupStatus, headline, needsAttention, reachedBy } from './clusterStanding.ts'
-import { ClusterTrouble } from './ClusterTrouble.tsx'
-import { steadyLines } from './steadyLines.ts'
+import { statusGroupOf, statusGroups, groupStatus, formatHeadline, needsAttention, describeRoute } from './clusterStanding.ts'
+import { ClusterProblemLine } from './ClusterTrouble.tsx'
+import { getStableDetailRows } from './steadyLines.ts'
 import classes from './ClusterList.module.css'
 
 const idOf = ({ connection }: SavedConnection): string => connection.id
@@ -33,11 +33,11 @@ const facets: readonly Facet<SavedConnection>[] = [
     id: 'status',
     label: 'Status',
     kind: 'joined',
-    of: ({ glance }) => groupOf(glance),
-    order: groups,
-    narrowRoom: 2,
+    of: ({ glance }) => statusGroupOf(glance),
+    order: statusGroups,
+    maxNarrowOptions: 2,
     render: (value) => {
-      const group = groups.find((each) => each === value)
+      const group = statusGroups.find((each) => each === value)
       return (
         <>
           {group !== undefined && <StatusGlyph status={groupStatus[group]} size={13} />}
@@ -46,32 +46,32 @@ const facets: readonly Facet<SavedConnection>[] = [
       )
     },
   },
-  { id: 'way', label: 'Connection', kind: 'menu', of: ({ connection }) => reachedBy(connection) },
+  { id: 'way', label: 'Connection', kind: 'menu', of: ({ connection }) => describeRoute(connection) },
 ]
 
 export function ClusterListPage({ list }: { readonly list: readonly SavedConnection[] }) {
   const { client } = useApi()
-  const inUse = useInUse()
-  const [acted, setActed] = useState<ReadonlySet<string>>(() => new Set())
-  const noteAct = useCallback((id: string) => setActed((before) => new Set([...before, id])), [])
-  const lines = useSteadyLines(list, inUse.isInUse, acted)
-  const columns = useMemo(() => clusterColumns(noteAct), [noteAct])
+  const inUse = useHoverOrFocus()
+  const [touchedIds, setTouchedIds] = useState<ReadonlySet<string>>(() => new Set())
+  const markTouched = useCallback((id: string) => setTouchedIds((before) => new Set([...before, id])), [])
+  const detailRows = useStableDetailRows(list, inUse.isInUse, touchedIds)
+  const columns = useMemo(() => clusterColumns(markTouched), [markTouched])
   const reason = useCallback(
     (saved: SavedConnection): RowReason | null => {
       const { id } = saved.connection
-      if (!lines.has(id)) return null
+      if (!detailRows.has(id)) return null
       const retry = () => {
-        noteAct(id)
-        client.connections.connect({ id }).catch(tellFailure)
+        markTouched(id)
+        client.connections.connect({ id }).catch(notifyError)
       }
       return {
-        status: glanceStatus(saved.glance).status,
-        text: <ClusterTrouble saved={saved} onRetry={retry} />,
+        status: getClusterStatus(saved.glance).status,
+        text: <ClusterProblemLine saved={saved} onRetry={retry} />,
       }
     },
-    [client, lines, noteAct],
+    [client, detailRows, markTouched],
   )
-  const isAdmin = useProgramBlock() === null
+  const isAdmin = useGlobalRoleBlock() === null
   return (
     <Page>
       <Headline list={list} />
@@ -84,13 +84,13 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
           facets={facets}
           rowId={idOf}
           rowName={nameOf}
-          defaultSort={useKeptSort()}
+          defaultSort={useSavedSort()}
           reason={reason}
 
           href={hrefOf}
           create={
             <>
-              <ConnectAll list={list} onConnect={noteAct} />
+              <ConnectAll list={list} onConnect={markTouched} />
               {isAdmin && <AddClusterMenu hasDemo={list.some(({ connection }) => connection.demo)} />}
             </>
           }
@@ -105,14 +105,14 @@ export function ClusterListPage({ list }: { readonly list: readonly SavedConnect
 }
 
 /** Ids of the rows that show a second line with their problem. */
-function useSteadyLines(
+function useStableDetailRows(
   list: readonly SavedConnection[],
   isInUse: boolean,
-  acted: ReadonlySet<string>,
+  touchedIds: ReadonlySet<string>,
 ): ReadonlySet<string> {
   const wanted = list.filter(({ glance }) => needsAttention(glance)).map(idOf)
   const [last, setLast] = useState<ReadonlySet<string>>(() => new Set(wanted))
-  const next = steadyLines(isInUse ? last : null, new Set(wanted), acted)
+  const next = getStableDetailRows(isInUse ? last : null, new Set(wanted), touchedIds)
   const isSame = next.size === last.size && [...next].every((id) => last.has(id))
   // Setting state during render is React's pattern for keeping a previous value. It settles on the next render.
   if (!isSame) setLast(next)
@@ -123,9 +123,9 @@ const sortKey = 'swarmdeck.sort.Clusters'
 const worstFirst: TableSort = { column: 'status', descending: false }
 
 /** The last sort order that the user chose on this computer. */
-function useKeptSort(): TableSort {
+function useSavedSort(): TableSort {
   const chosen = useSearchParams()[0].get('sort')
-  const [kept] = useState(() => {
+  const [saved] = useState(() => {
     try {
       return localStorage.getItem(sortKey)
     } catch {
@@ -140,21 +140,21 @@ function useKeptSort(): TableSort {
       // Without storage, the sort order is not saved.
     }
   }, [chosen])
-  return kept === null ? worstFirst : { column: kept.replace(/^-/, ''), descending: kept.startsWith('-') }
+  return saved === null ? worstFirst : { column: saved.replace(/^-/, ''), descending: saved.startsWith('-') }
 }
 
-const named = 3
+const MAX_HEADLINE_CLUSTERS = 3
 
 function Headline({ list }: { readonly list: readonly SavedConnection[] }) {
-  const troubled = list
+  const unhealthy = list
     .filter(({ glance }) => needsAttention(glance))
-    .toSorted((a, b) => groups.indexOf(groupOf(a.glance)) - groups.indexOf(groupOf(b.glance)))
-  const left = troubled.length - named
+    .toSorted((a, b) => statusGroups.indexOf(statusGroupOf(a.glance)) - statusGroups.indexOf(statusGroupOf(b.glance)))
+  const remaining = unhealthy.length - MAX_HEADLINE_CLUSTERS
   return (
     <p className={classes.headline}>
-      <b>{headline(list.map(({ glance }) => glance))}</b>
-      {troubled.slice(0, named).map(({ connection, glance }, index) => {
-        const { status, word } = glanceStatus(glance)
+      <b>{formatHeadline(list.map(({ glance }) => glance))}</b>
+      {unhealthy.slice(0, MAX_HEADLINE_CLUSTERS).map(({ connection, glance }, index) => {
+        const { status, word } = getClusterStatus(glance)
         return (
           <span key={connection.id} data-status={status}>
             {index === 0 ? ': ' : ', '}
@@ -165,8 +165,8 @@ function Headline({ list }: { readonly list: readonly SavedConnection[] }) {
           </span>
         )
       })}
-      {left > 0 && ` and ${left} more`}
-      {troubled.length > 0 && '.'}
+      {remaining > 0 && ` and ${remaining} more`}
+      {unhealthy.length > 0 && '.'}
     </p>
   )
 }
@@ -189,11 +189,11 @@ function ConnectAll({ list, onConnect }: ConnectAllProps) {
       await client.connections.connectAll(undefined)
       const waiting = (connections.get().list ?? []).filter(
         ({ connection, glance: { link } }) =>
-          idle.includes(connection.id) && link.state === 'failed' && aboutSecret.has(link.error.code),
+          idle.includes(connection.id) && link.state === 'failed' && missingSecretCodes.has(link.error.code),
       )
-      dialogs.askSecrets(waiting.map(idOf))
+      dialogs.promptForSecrets(waiting.map(idOf))
     } catch (error) {
-      tellFailure(error)
+      notifyError(error)
     } finally {
       setBusy(false)
     }

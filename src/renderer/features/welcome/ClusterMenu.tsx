@@ -9,12 +9,12 @@ import {
   IconTrash,
 } from '@tabler/icons-react'
 import type { Connection, LinkState } from '../../../shared/model/connection.ts'
-import { roleNeeded } from '../../../shared/access/access.ts'
-import { beyondStacks } from '../../../shared/access/stackParts.ts'
+import { formatRequiredRole } from '../../../shared/access/access.ts'
+import { allStacksRequiredMessage } from '../../../shared/access/stackParts.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 
 interface ClusterMenuProps {
   readonly connection: Connection
@@ -27,11 +27,11 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
   const client = useClient()
   const dialogs = useConnectionDialogs()
   const { id, name, readOnly } = connection
-  const blocked = useProgramBlock()
+  const blocked = useGlobalRoleBlock()
   const { role, stacks } = connection
-  const viewing = role === 'viewer' ? roleNeeded('operator') : null
-  const unless = (reason: string | null) => (reason === null ? {} : { disabled: true, title: reason })
-  const changes = unless(blocked)
+  const viewerBlock = role === 'viewer' ? formatRequiredRole('operator') : null
+  const disabledProps = (reason: string | null) => (reason === null ? {} : { disabled: true, title: reason })
+  const adminProps = disabledProps(blocked)
   const icon = { size: 15, stroke: 1.6, 'aria-hidden': true } as const
   return (
     <Menu position="bottom-end" width={220}>
@@ -42,42 +42,42 @@ export function ClusterMenu({ connection, link, onConnect }: ClusterMenuProps) {
       </Menu.Target>
       <Menu.Dropdown>
         <Menu.Item
-          {...changes}
+          {...adminProps}
           leftSection={<IconPencil {...icon} />}
           onClick={() => dialogs.edit(connection)}
         >
           Edit…
         </Menu.Item>
         <Menu.Item
-          {...changes}
+          {...adminProps}
           leftSection={readOnly ? <IconLockOpen {...icon} /> : <IconLock {...icon} />}
-          onClick={() => void client.connections.update({ id, readOnly: !readOnly }).catch(tellFailure)}
+          onClick={() => void client.connections.update({ id, readOnly: !readOnly }).catch(notifyError)}
         >
           {readOnly ? 'Allow changes' : 'Make read-only'}
         </Menu.Item>
         {link.state === 'idle' ? (
           <Menu.Item
-            {...unless(viewing)}
+            {...disabledProps(viewerBlock)}
             leftSection={<IconPlug {...icon} />}
             onClick={() => {
               onConnect?.(id)
-              client.connections.connect({ id }).catch(tellFailure)
+              client.connections.connect({ id }).catch(notifyError)
             }}
           >
             Connect
           </Menu.Item>
         ) : (
           <Menu.Item
-            {...unless(viewing ?? (stacks === undefined ? null : beyondStacks))}
+            {...disabledProps(viewerBlock ?? (stacks === undefined ? null : allStacksRequiredMessage))}
             leftSection={<IconPlugX {...icon} />}
-            onClick={() => void client.connections.disconnect({ id }).catch(tellFailure)}
+            onClick={() => void client.connections.disconnect({ id }).catch(notifyError)}
           >
             Disconnect
           </Menu.Item>
         )}
         <Menu.Divider />
         <Menu.Item
-          {...changes}
+          {...adminProps}
           color="var(--sd-bad)"
           leftSection={<IconTrash {...icon} />}
           onClick={() => dialogs.remove(connection)}

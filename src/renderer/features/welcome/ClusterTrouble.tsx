@@ -1,34 +1,34 @@
 // A one-line description of a cluster's problem, with a link or button to fix it.
 import { Link } from 'react-router'
 import type { AppErrorData } from '../../../shared/errors.ts'
-import { capital } from '../../../shared/text/words.ts'
+import { capitalize } from '../../../shared/text/words.ts'
 import type { SavedConnection } from '../../api/cluster.ts'
 import { Countdown } from '../connections/Countdown.tsx'
-import { useLinkRemedy } from '../connections/LinkRemedy.tsx'
+import { useConnectionFix } from '../connections/LinkRemedy.tsx'
 import { reasonAddress } from '../overview/healthSentence.ts'
 import classes from './ClusterList.module.css'
 
-interface ClusterTroubleProps {
+interface ClusterProblemLineProps {
   readonly saved: SavedConnection
   readonly onRetry: () => void
 }
 
 /** Renders nothing once the problem is resolved. */
-export function ClusterTrouble({ saved, onRetry }: ClusterTroubleProps) {
+export function ClusterProblemLine({ saved, onRetry }: ClusterProblemLineProps) {
   const { connection, glance } = saved
   const { link, problem, worst } = glance
   if (link.state === 'failed' || link.state === 'reconnecting')
-    return <LinkTrouble saved={saved} error={link.error} nextTryAt={link.nextTryAt} onRetry={onRetry} />
+    return <ConnectionErrorLine saved={saved} error={link.error} nextTryAt={link.nextTryAt} onRetry={onRetry} />
   if (link.state === 'asking') return <>{link.host} is waiting for your input.</>
   if (link.state !== 'connected') return null
   if (problem !== null) return <span title={problem.hint}>{problem.message}</span>
   if (worst === null) return null
   const { text, because, remedy } = worst
-  const what = worst.link !== null && text.startsWith(worst.link.name) ? text : capital(text)
+  const summary = worst.link !== null && text.startsWith(worst.link.name) ? text : capitalize(text)
   return (
     <span className={classes.problem} title={remedy ?? undefined}>
       <span>
-        {what}
+        {summary}
         {because === null ? '' : `: ${because}`}.
       </span>
       {worst.link !== null && (
@@ -44,13 +44,13 @@ export function ClusterTrouble({ saved, onRetry }: ClusterTroubleProps) {
   )
 }
 
-interface LinkTroubleProps extends ClusterTroubleProps {
+interface ConnectionErrorLineProps extends ClusterProblemLineProps {
   readonly error: AppErrorData
   readonly nextTryAt: string | null
 }
 
-function LinkTrouble({ saved, error, nextTryAt, onRetry }: LinkTroubleProps) {
-  const remedy = useLinkRemedy({ connection: saved.connection, error, onRetry })
+function ConnectionErrorLine({ saved, error, nextTryAt, onRetry }: ConnectionErrorLineProps) {
+  const remedy = useConnectionFix({ connection: saved.connection, error, onRetry })
   return (
     <span className={classes.problem} title={error.hint}>
       <span>

@@ -11,28 +11,28 @@ import {
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 import { useNavigate } from 'react-router'
-import type { FoundPlace } from '../../../shared/model/connection.ts'
+import type { DiscoveredEndpoint } from '../../../shared/model/connection.ts'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
 import { errorData } from '../../api/followStream.ts'
-import { foundPlacesQuery } from '../../api/queries.ts'
+import { discoveredEndpointsQuery } from '../../api/queries.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../ui/format.ts'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
 import { Panel } from '../../ui/Panel.tsx'
 import typography from '../../ui/typography.module.css'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { tellFailure } from '../connections/tellFailure.ts'
-import { foundGroups } from './foundGroups.ts'
+import { notifyError } from '../connections/tellFailure.ts'
+import { groupDiscoveredHosts } from './foundGroups.ts'
 import classes from './FoundPlaces.module.css'
 
-const icons: Readonly<Record<FoundPlace['source'], TablerIcon>> = {
+const icons: Readonly<Record<DiscoveredEndpoint['source'], TablerIcon>> = {
   local: IconServer2,
   context: IconBrandDocker,
   sshConfig: IconTerminal,
 }
 
-export function FoundPlaces() {
+export function DiscoveredHosts() {
   const dialogs = useConnectionDialogs()
   return (
     <Panel
@@ -49,28 +49,28 @@ export function FoundPlaces() {
         </Button>
       }
     >
-      <FoundList />
+      <DiscoveredHostList />
     </Panel>
   )
 }
 
 /** The filterable list without its panel. */
-export function FoundList() {
+export function DiscoveredHostList() {
   const client = useClient()
-  const found = useQuery(foundPlacesQuery(client))
-  const [typed, setTyped] = useState('')
-  const places = found.data ?? []
-  const groups = foundGroups(places, typed)
+  const found = useQuery(discoveredEndpointsQuery(client))
+  const [filter, setFilter] = useState('')
+  const hosts = found.data ?? []
+  const groups = groupDiscoveredHosts(hosts, filter)
   return (
     <>
-      {places.length > 0 && (
+      {hosts.length > 0 && (
         <div className={classes.filter}>
           <TextInput
             aria-label="Filter hosts"
-            placeholder={`Filter ${formatPlural(places.length, 'host')}`}
+            placeholder={`Filter ${formatPlural(hosts.length, 'host')}`}
             leftSection={<IconSearch size={14} stroke={1.6} aria-hidden />}
-            value={typed}
-            onChange={(event) => setTyped(event.currentTarget.value)}
+            value={filter}
+            onChange={(event) => setFilter(event.currentTarget.value)}
           />
         </div>
       )}
@@ -85,7 +85,7 @@ export function FoundList() {
         )}
         {found.isSuccess && groups.length === 0 && (
           <p className={classes.none}>
-            {places.length === 0
+            {hosts.length === 0
               ? 'No Docker socket, Docker context or SSH host was found on this computer. Add a cluster by its address.'
               : 'No matching hosts.'}
           </p>
@@ -94,11 +94,11 @@ export function FoundList() {
           <section key={group.source}>
             <h3 className={classes.group}>
               {group.title}
-              {group.source === 'local' ? '' : ` ${group.places.length}`}
+              {group.source === 'local' ? '' : ` ${group.hosts.length}`}
             </h3>
             <ul className={classes.hosts}>
-              {group.places.map((place) => (
-                <Place key={`${place.name} ${place.address}`} place={place} />
+              {group.hosts.map((host) => (
+                <HostRow key={`${host.name} ${host.address}`} host={host} />
               ))}
             </ul>
           </section>
@@ -108,39 +108,39 @@ export function FoundList() {
   )
 }
 
-function Place({ place }: { readonly place: FoundPlace }) {
+function HostRow({ host }: { readonly host: DiscoveredEndpoint }) {
   const client = useClient()
   const navigate = useNavigate()
   const dialogs = useConnectionDialogs()
   const [busy, setBusy] = useState(false)
-  const Icon = icons[place.source]
+  const Icon = icons[host.source]
   const add = async () => {
     setBusy(true)
     try {
-      const { id } = await client.connections.add({ name: place.name, endpoint: place.endpoint })
+      const { id } = await client.connections.add({ name: host.name, endpoint: host.endpoint })
       await navigate(address.overview(id))
     } catch (error) {
       setBusy(false)
       // Open the form, so that the user can fix a duplicate name or an incomplete address.
-      if (errorData(error).code === 'input.invalid') dialogs.add(place)
-      tellFailure(error)
+      if (errorData(error).code === 'input.invalid') dialogs.add(host)
+      notifyError(error)
     }
   }
   return (
     <li className={classes.host}>
       <Icon size={16} stroke={1.6} aria-hidden />
       <div className={classes.text}>
-        <div className={classes.name}>{place.name}</div>
-        <div className={classes.address} title={place.address}>
-          {place.address}
+        <div className={classes.name}>{host.name}</div>
+        <div className={classes.address} title={host.address}>
+          {host.address}
         </div>
       </div>
-      {place.savedAs === null ? (
+      {host.savedAs === null ? (
         <Button
           variant="default"
           size="xs"
           loading={busy}
-          aria-label={`Add ${place.name}`}
+          aria-label={`Add ${host.name}`}
           onClick={() => void add()}
         >
           Add

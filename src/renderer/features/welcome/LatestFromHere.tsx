@@ -6,11 +6,11 @@ import { Panel } from '../../ui/Panel.tsx'
 import { AuditRow } from '../activity/AuditRow.tsx'
 import classes from '../activity/Timeline.module.css'
 
-const shown = 6
+const MAX_ENTRIES = 6
 
-export function LatestFromHere() {
+export function RecentActivity() {
   const client = useClient()
-  const audit = useQuery(auditQuery(client, null, shown))
+  const audit = useQuery(auditQuery(client, null, MAX_ENTRIES))
   if (audit.data === undefined || audit.data.length === 0) return null
   return (
     <Panel title="Recent activity" flush>

@@ -7,38 +7,38 @@ import { IconArrowRight } from '@tabler/icons-react'
 import { useConnections } from '../../api/cluster.ts'
 import { ErrorNotice } from '../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../ui/LoadingRows.tsx'
-import { PageHead } from '../../ui/PageHead.tsx'
+import { PageHeader } from '../../ui/PageHead.tsx'
 import { hexagonPath } from '../../ui/hexagon.ts'
 import { EmptyState } from '../../ui/EmptyState.tsx'
-import { useProgramBlock } from '../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../actions/useBlocked.ts'
 import { useConnectionDialogs } from '../connections/connectionDialogsContext.ts'
-import { glanceSummary } from '../../../shared/model/connectionStatus.ts'
+import { formatStatusCounts } from '../../../shared/model/connectionStatus.ts'
 import { usePageTitle } from '../frame/usePageTitle.ts'
 import { SetupInvitation } from '../setup/SetupInvitation.tsx'
 import { SetupList } from '../setup/SetupList.tsx'
 import { ClusterCard } from './ClusterCard.tsx'
-import { FoundPlaces } from './FoundPlaces.tsx'
-import { LatestFromHere } from './LatestFromHere.tsx'
+import { DiscoveredHosts } from './FoundPlaces.tsx'
+import { RecentActivity } from './LatestFromHere.tsx'
 import { ClusterListPage } from './ClusterListPage.tsx'
 import { useOpenDemo } from './useOpenDemo.ts'
 import classes from './WelcomePage.module.css'
 
 /** With more clusters than this, the page shows a table instead of cards. */
-const mostCards = 6
+const MAX_CARDS = 6
 
 export function WelcomePage() {
   const { list, error } = useConnections()
   const { isPending } = useQuery(appInfoQuery(useClient()))
-  const isAdmin = useProgramBlock() === null && !isPending
+  const isAdmin = useGlobalRoleBlock() === null && !isPending
   usePageTitle('Your clusters')
-  if (list !== null && list.length > mostCards) return <ClusterListPage list={list} />
+  if (list !== null && list.length > MAX_CARDS) return <ClusterListPage list={list} />
   const isFirst = list?.length === 0
   return (
     <div className={classes.page}>
       <div className={classes.head}>
-        <PageHead
+        <PageHeader
           title={isFirst ? 'Welcome' : 'Your clusters'}
-          note={list === null ? undefined : glanceSummary(list.map((each) => each.glance))}
+          note={list === null ? undefined : formatStatusCounts(list.map((each) => each.glance))}
         />
       </div>
       <div className={classes.main}>
@@ -64,13 +64,13 @@ export function WelcomePage() {
             <SetupList />
             {isAdmin && <SetupInvitation />}
             {isAdmin && !list.some((each) => each.connection.demo) && <DemoInvitation />}
-            <LatestFromHere />
+            <RecentActivity />
           </>
         )}
       </div>
       {isAdmin && (
         <aside className={classes.aside} aria-label="Add a cluster">
-          <FoundPlaces />
+          <DiscoveredHosts />
         </aside>
       )}
     </div>

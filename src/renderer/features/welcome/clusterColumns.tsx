@@ -4,17 +4,17 @@ import { Dash, UnknownValue } from '../../ui/Dash.tsx'
 import { formatAge, formatCount, formatExact } from '../../ui/format.ts'
 import { RelativeTime } from '../../ui/RelativeTime.tsx'
 import { ReplicaBar } from '../../ui/ReplicaBar.tsx'
-import { ShareBar, shareLevel } from '../../ui/ShareBar.tsx'
-import { StatusWord } from '../../ui/StatusWord.tsx'
+import { UsageBar, getUsageLevel } from '../../ui/ShareBar.tsx'
+import { StatusLabel } from '../../ui/StatusWord.tsx'
 import type { Column } from '../../ui/table/column.ts'
 import { RowLink } from '../../ui/table/RowLink.tsx'
 import typography from '../../ui/typography.module.css'
 import { useNow } from '../../ui/useNow.ts'
-import { glanceStatus } from '../../../shared/model/connectionStatus.ts'
-import { DemoMark, ReadOnlyMark, StacksMark } from '../frame/ClusterMarks.tsx'
-import { formatPercent, usualWarnAt } from '../metrics/figureWords.ts'
+import { getClusterStatus } from '../../../shared/model/connectionStatus.ts'
+import { DemoBadge, ReadOnlyBadge, StackScopeBadge } from '../frame/ClusterMarks.tsx'
+import { formatPercent, defaultWarnAt } from '../metrics/figureWords.ts'
 import { ClusterMenu } from './ClusterMenu.tsx'
-import { groupOf, groups } from './clusterStanding.ts'
+import { statusGroupOf, statusGroups } from './clusterStanding.ts'
 import classes from './ClusterList.module.css'
 
 export const clusterColumns = (
@@ -25,11 +25,11 @@ export const clusterColumns = (
     label: 'Status',
     width: 136,
     hideable: false,
-    sortBy: ({ glance }) => groups.indexOf(groupOf(glance)),
-    text: ({ glance }) => glanceStatus(glance).word,
+    sortBy: ({ glance }) => statusGroups.indexOf(statusGroupOf(glance)),
+    text: ({ glance }) => getClusterStatus(glance).word,
     cell: ({ glance }) => {
-      const { status, word } = glanceStatus(glance)
-      return <StatusWord status={status}>{word}</StatusWord>
+      const { status, word } = getClusterStatus(glance)
+      return <StatusLabel status={status}>{word}</StatusLabel>
     },
   },
   {
@@ -43,9 +43,9 @@ export const clusterColumns = (
     cell: ({ connection }) => (
       <span className={classes.name}>
         <RowLink to={address.overview(connection.id)}>{connection.name}</RowLink>
-        {connection.demo && <DemoMark />}
-        {connection.readOnly && <ReadOnlyMark role={connection.role} />}
-        <StacksMark stacks={connection.stacks} />
+        {connection.demo && <DemoBadge />}
+        {connection.readOnly && <ReadOnlyBadge role={connection.role} />}
+        <StackScopeBadge stacks={connection.stacks} />
       </span>
     ),
   },
@@ -103,35 +103,35 @@ export const clusterColumns = (
   },
 ]
 
-type GlanceProps = Pick<SavedConnection, 'glance'>
+type SummaryProps = Pick<SavedConnection, 'glance'>
 
-function Nodes({ glance: { figures, link } }: GlanceProps) {
-  if (figures === null) return <Dash label="unknown" />
+function Nodes({ glance: { figures: totals, link } }: SummaryProps) {
+  if (totals === null) return <Dash label="unknown" />
   if (link.state !== 'connected')
-    return <span className={typography.faint}>{formatCount(figures.nodes)} when last seen</span>
-  if (figures.ready === figures.nodes) return formatCount(figures.nodes)
-  return <ReplicaBar running={figures.ready} desired={figures.nodes} noun="nodes" />
+    return <span className={typography.faint}>{formatCount(totals.nodes)} when last seen</span>
+  if (totals.ready === totals.nodes) return formatCount(totals.nodes)
+  return <ReplicaBar running={totals.ready} desired={totals.nodes} noun="nodes" />
 }
 
 /** Disks are measured once a minute, so a value is stale after three missed readings. */
-const oldMs = 3 * 60_000
+const STALE_AFTER_MS = 3 * 60_000
 
-function FullestDisk({ glance: { fullestDisk } }: GlanceProps) {
+function FullestDisk({ glance: { fullestDisk } }: SummaryProps) {
   const now = useNow()
   if (fullestDisk === null)
     return <UnknownValue reason="Disks are measured a minute after startup and while the cluster is open." />
   const { node, percent, at } = fullestDisk
-  const isOld = now - Date.parse(at) > oldMs
+  const isStale = now - Date.parse(at) > STALE_AFTER_MS
   return (
-    <span className={classes.disk} data-old={isOld || undefined} title={`Measured ${formatExact(at)}`}>
-      <ShareBar percent={percent} warnAt={usualWarnAt.disk} />
+    <span className={classes.disk} data-old={isStale || undefined} title={`Measured ${formatExact(at)}`}>
+      <UsageBar percent={percent} warnAt={defaultWarnAt.disk} />
       <span
         className={classes.percent}
-        data-level={isOld ? undefined : shareLevel(percent, usualWarnAt.disk)}
+        data-level={isStale ? undefined : getUsageLevel(percent, defaultWarnAt.disk)}
       >
         {formatPercent(percent)}
       </span>
-      <span className={classes.node}>{isOld ? `${node}, ${formatAge(at, now)} ago` : node}</span>
+      <span className={classes.node}>{isStale ? `${node}, ${formatAge(at, now)} ago` : node}</span>
     </span>
   )
 }

@@ -1,13 +1,13 @@
 // Groups clusters by status for sorting, filtering and the page headline.
 import { assertNever } from '../../../shared/errors.ts'
-import type { ConnectionGlance } from '../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../shared/model/cluster.ts'
 import type { Connection } from '../../../shared/model/connection.ts'
 import { formatPlural } from '../../ui/format.ts'
 import type { Status } from '../../ui/status.ts'
-import { glanceStatus, glanceSummary } from '../../../shared/model/connectionStatus.ts'
+import { getClusterStatus, formatStatusCounts } from '../../../shared/model/connectionStatus.ts'
 
 /** Most severe first. */
-export const groups = [
+export const statusGroups = [
   'Failing',
   'Needs input',
   'Degraded',
@@ -15,9 +15,9 @@ export const groups = [
   'Not connected',
   'Healthy',
 ] as const
-export type Group = (typeof groups)[number]
+export type StatusGroup = (typeof statusGroups)[number]
 
-export const groupStatus: Readonly<Record<Group, Status>> = {
+export const groupStatus: Readonly<Record<StatusGroup, Status>> = {
   Failing: 'bad',
   'Needs input': 'hold',
   Degraded: 'warn',
@@ -26,15 +26,15 @@ export const groupStatus: Readonly<Record<Group, Status>> = {
   Healthy: 'ok',
 }
 
-export function groupOf(glance: ConnectionGlance): Group {
-  const { status } = glanceStatus(glance)
+export function statusGroupOf(summary: ConnectionSummary): StatusGroup {
+  const { status } = getClusterStatus(summary)
   switch (status) {
     case 'bad':
       return 'Failing'
     case 'hold':
       return 'Needs input'
     case 'warn':
-      return glance.link.state === 'connected' ? 'Degraded' : 'Needs input'
+      return summary.link.state === 'connected' ? 'Degraded' : 'Needs input'
     case 'busy':
       return 'Connecting'
     case 'ok':
@@ -44,20 +44,20 @@ export function groupOf(glance: ConnectionGlance): Group {
   }
 }
 
-export const needsAttention = (glance: ConnectionGlance): boolean =>
-  groups.indexOf(groupOf(glance)) < groups.indexOf('Connecting')
+export const needsAttention = (summary: ConnectionSummary): boolean =>
+  statusGroups.indexOf(statusGroupOf(summary)) < statusGroups.indexOf('Connecting')
 
 /** For example `5 of 20 clusters need attention`. */
-export function headline(glances: readonly ConnectionGlance[]): string {
-  const troubled = glances.filter(needsAttention).length
-  const all = formatPlural(glances.length, 'cluster')
-  if (troubled > 0) return `${troubled} of ${all} ${troubled === 1 ? 'needs' : 'need'} attention`
-  if (glances.every((glance) => groupOf(glance) === 'Healthy')) return `All ${all} are healthy.`
-  return `No cluster needs attention: ${glanceSummary(glances)}.`
+export function formatHeadline(summaries: readonly ConnectionSummary[]): string {
+  const unhealthyCount = summaries.filter(needsAttention).length
+  const all = formatPlural(summaries.length, 'cluster')
+  if (unhealthyCount > 0) return `${unhealthyCount} of ${all} ${unhealthyCount === 1 ? 'needs' : 'need'} attention`
+  if (summaries.every((summary) => statusGroupOf(summary) === 'Healthy')) return `All ${all} are healthy.`
+  return `No cluster needs attention: ${formatStatusCounts(summaries)}.`
 }
 
 /** Used as a filter value. Clusters behind the same bastion share one. */
-export function reachedBy({ endpoint }: Pick<Connection, 'endpoint'>): string {
+export function describeRoute({ endpoint }: Pick<Connection, 'endpoint'>): string {
   switch (endpoint.kind) {
     case 'ssh':
       return endpoint.jump.length === 0 ? 'SSH' : `SSH through ${endpoint.jump.at(-1)?.host}`

@@ -1,27 +1,27 @@
 // Filters the hosts found on this computer and groups them by source.
-import type { FoundPlace } from '../../../shared/model/connection.ts'
+import type { DiscoveredEndpoint } from '../../../shared/model/connection.ts'
 
-export interface FoundGroup {
-  readonly source: FoundPlace['source']
+export interface HostGroup {
+  readonly source: DiscoveredEndpoint['source']
   readonly title: string
-  readonly places: readonly FoundPlace[]
+  readonly hosts: readonly DiscoveredEndpoint[]
 }
 
-const titles: readonly (readonly [FoundPlace['source'], string])[] = [
+const titles: readonly (readonly [DiscoveredEndpoint['source'], string])[] = [
   ['local', 'On this computer'],
   ['context', 'Docker contexts'],
   ['sshConfig', '~/.ssh/config'],
 ]
 
 /** Omits empty groups. Every word of the filter must appear in the name or the address. */
-export function foundGroups(places: readonly FoundPlace[], typed: string): readonly FoundGroup[] {
-  const words = typed.toLowerCase().split(/\s+/).filter(Boolean)
-  const fits = ({ name, address }: FoundPlace) => {
+export function groupDiscoveredHosts(hosts: readonly DiscoveredEndpoint[], filter: string): readonly HostGroup[] {
+  const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
+  const matches = ({ name, address }: DiscoveredEndpoint) => {
     const text = `${name} ${address}`.toLowerCase()
     return words.every((word) => text.includes(word))
   }
   return titles.flatMap(([source, title]) => {
-    const found = places.filter((place) => place.source === source && fits(place))
+    const found = hosts.filter((host) => host.source === source && matches(host))
     return found.length === 0 ? [] : [{ source, title, places: found }]
   })
 }

@@ -5,12 +5,12 @@
  * @param wanted rows that have a problem to show
  * @param touched rows that the user acted on, which get their line immediately
  */
-export function steadyLines(
+export function getStableDetailRows(
   shown: ReadonlySet<string> | null,
   wanted: ReadonlySet<string>,
-  free: ReadonlySet<string>,
+  touched: ReadonlySet<string>,
 ): ReadonlySet<string> {
   if (shown === null) return wanted
-  const next = new Set([...shown, ...[...wanted].filter((id) => free.has(id))])
+  const next = new Set([...shown, ...[...wanted].filter((id) => touched.has(id))])
   return next.size === shown.size ? shown : next
 }

@@ -3,7 +3,7 @@ import { useState } from 'react'
 import { useNavigate } from 'react-router'
 import { address } from '../../api/addresses.ts'
 import { useClient } from '../../api/ApiProvider.tsx'
-import { tellFailure } from '../connections/tellFailure.ts'
+import { notifyError } from '../connections/tellFailure.ts'
 
 /** Errors are shown as notifications. */
 export function useOpenDemo(): { readonly openDemo: () => Promise<void>; readonly busy: boolean } {
@@ -17,7 +17,7 @@ export function useOpenDemo(): { readonly openDemo: () => Promise<void>; readonl
       await navigate(address.overview(id))
     } catch (error) {
       setBusy(false)
-      tellFailure(error)
+      notifyError(error)
     }
   }
   return { openDemo, busy }

@@ -10,7 +10,7 @@ export type Values = readonly (number | null)[]
 
 export interface PlotLine {
   readonly values: Values
-  readonly colour: Role
+  readonly color: Role
   /** Distinguishes lines with similar colors. */
   readonly dashed: boolean
 }
@@ -42,8 +42,8 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
       return undefined
     // Some browsers block canvas to prevent fingerprinting. The values remain readable through the crosshair.
     if (document.createElement('canvas').getContext('2d') === null) return undefined
-    const colour = (role: Role): string => roles[role][scheme]
-    const grey = colour('text3')
+    const color = (role: Role): string => roles[role][scheme]
+    const gray = color('text3')
     const hidden = { stroke: 'transparent', width: 0, points: { show: false } }
     const plot = new uPlot(
       {
@@ -60,21 +60,21 @@ export const LinePlot = memo(function LinePlot({ times, lines, band, filled, top
             ticks: { show: false },
             values: () => [],
             splits: () => [...grid],
-            grid: { stroke: colour('line'), width: 1 },
+            grid: { stroke: color('line'), width: 1 },
           },
         ],
-        bands: band === null ? [] : [{ series: [1, 2], fill: translucent(grey, 0.18) }],
+        bands: band === null ? [] : [{ series: [1, 2], fill: translucent(gray, 0.18) }],
         series: [
           {},
           // uPlot needs at least one series to set up the scale.
           ...(lines.length === 0 ? [hidden] : []),
           ...(band === null ? [] : [hidden, hidden]),
           ...lines.map((line) => ({
-            stroke: colour(line.colour),
+            stroke: color(line.color),
             width: 1.4,
             points: { show: false },
             ...(line.dashed && { dash: [4, 3] }),
-            ...(filled && { fill: translucent(colour(line.colour), 0.13) }),
+            ...(filled && { fill: translucent(color(line.color), 0.13) }),
           })),
         ],
       },

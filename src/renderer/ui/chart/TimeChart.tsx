@@ -5,7 +5,7 @@ import { useElementSize } from '@mantine/hooks'
 import { useMemo, useRef, useState, type KeyboardEvent, type PointerEvent, type ReactNode } from 'react'
 import { Link } from 'react-router'
 import { role } from '../../theme/roles.ts'
-import { isUpperHalfFree, labelRows, mergedMarks, nearestIndex, spreadOut, type Gap } from './chartScale.ts'
+import { isUpperHalfFree, labelRows, mergeMarks, nearestIndex, spreadOut, type Gap } from './chartScale.ts'
 import { StatusGlyph } from '../StatusGlyph.tsx'
 import { LinePlot, type LinePlotProps, type PlotLine } from './LinePlot.tsx'
 import classes from './TimeChart.module.css'
@@ -70,29 +70,29 @@ export interface TimeChartProps extends Omit<LinePlotProps, 'lines' | 'grid'> {
   readonly onBack: () => void
 }
 
-const leastDrag = 5
+const MIN_DRAG_PX = 5
 
 /** Narrower gaps show their label only on hover. */
-const narrow = 15
+const MIN_LABELED_GAP_PERCENT = 15
 
 export function TimeChart(props: TimeChartProps) {
   const { label, times, lines, top, cursor, onCursor } = props
   const first = times[0] ?? 0
   const last = times.at(-1) ?? 1
   const plot = useRef<HTMLDivElement>(null)
-  const [isHere, setHere] = useState(false)
+  const [isActive, setActive] = useState(false)
   /** The start of the range being selected. */
   const [anchor, setAnchor] = useState<number | null>(null)
   const pressedAt = useRef(0)
   const grid = useMemo(() => props.scale.map((each) => each.value), [props.scale])
 
-  const across = (at: number): number => ((at - first) / (last - first)) * 100
-  const up = (value: number): number => Math.min(100, (value / top) * 100)
+  const toXPercent = (at: number): number => ((at - first) / (last - first)) * 100
+  const toYPercent = (value: number): number => Math.min(100, (value / top) * 100)
   const isInside = (at: number): boolean => at >= first && at <= last
-  const marks = mergedMarks(
+  const marks = mergeMarks(
     props.marks
       .filter((mark) => isInside(mark.at))
-      .map((mark) => ({ ...mark, place: across(mark.at), isAfter: across(mark.at) < 25 })),
+      .map((mark) => ({ ...mark, place: toXPercent(mark.at), isAfter: toXPercent(mark.at) < 25 })),
   )
   const rows = labelRows(marks)
   const index = cursor !== null && isInside(cursor.at) ? nearestIndex(times, cursor.at) : null
@@ -100,8 +100,8 @@ export function TimeChart(props: TimeChartProps) {
 
   const timeUnder = (event: PointerEvent): number => {
     const box = plot.current?.getBoundingClientRect()
-    const share = box === undefined || box.width === 0 ? 0 : (event.clientX - box.left) / box.width
-    return times[nearestIndex(times, first + share * (last - first))] ?? first
+    const fraction = box === undefined || box.width === 0 ? 0 : (event.clientX - box.left) / box.width
+    return times[nearestIndex(times, first + fraction * (last - first))] ?? first
   }
   const zoomTo = (a: number, b: number) => {
     setAnchor(null)
@@ -117,25 +117,25 @@ export function TimeChart(props: TimeChartProps) {
     setAnchor(timeUnder(event))
   }
   const onPointerMove = (event: PointerEvent) => {
-    setHere(true)
+    setActive(true)
     if (cursor?.pinned !== true || anchor !== null) onCursor({ at: timeUnder(event), pinned: false })
   }
   const onPointerUp = (event: PointerEvent) => {
     const at = timeUnder(event)
-    if (anchor !== null && Math.abs(event.clientX - pressedAt.current) >= leastDrag) return zoomTo(anchor, at)
+    if (anchor !== null && Math.abs(event.clientX - pressedAt.current) >= MIN_DRAG_PX) return zoomTo(anchor, at)
     setAnchor(null)
     return onCursor({ at, pinned: cursor?.pinned !== true })
   }
   const leave = () => {
-    setHere(false)
+    setActive(false)
     if (cursor?.pinned !== true) onCursor(null)
   }
 
   const onKeyDown = (event: KeyboardEvent) => {
-    const here = index ?? times.length - 1
-    const to = { ArrowLeft: here - 1, ArrowRight: here + 1, Home: 0, End: times.length - 1 }[event.key]
+    const currentIndex = index ?? times.length - 1
+    const to = { ArrowLeft: currentIndex - 1, ArrowRight: currentIndex + 1, Home: 0, End: times.length - 1 }[event.key]
     if (to !== undefined) {
-      setAnchor(event.shiftKey ? (anchor ?? times[here] ?? last) : null)
+      setAnchor(event.shiftKey ? (anchor ?? times[currentIndex] ?? last) : null)
       onCursor({
         at: times[Math.max(0, Math.min(times.length - 1, to))] ?? last,
         pinned: cursor?.pinned ?? false,
@@ -153,7 +153,7 @@ export function TimeChart(props: TimeChartProps) {
 
   // Hide ticks that the crosshair's time label would cover.
   const freeTicks = props.ticks.filter(
-    (tick) => shownAt === null || Math.abs(across(tick.at) - across(shownAt)) > 8,
+    (tick) => shownAt === null || Math.abs(toXPercent(tick.at) - toXPercent(shownAt)) > 8,
   )
   const hasEnds = lines.length > 1
   const hasNames = hasEnds && lines.some((line) => line.short.length > 3)
@@ -162,7 +162,7 @@ export function TimeChart(props: TimeChartProps) {
     <div className={classes.chart} data-names={hasNames || undefined}>
       <div className={classes.scale} aria-hidden="true">
         {props.scale.map(({ value, text }) => (
-          <span key={value} style={{ bottom: `${up(value)}%` }}>
+          <span key={value} style={{ bottom: `${toYPercent(value)}%` }}>
             {text}
           </span>
         ))}
@@ -178,7 +178,7 @@ export function TimeChart(props: TimeChartProps) {
         aria-valuemax={Math.max(0, times.length - 1)}
         aria-valuenow={index ?? Math.max(0, times.length - 1)}
         aria-valuetext={`${props.timeText(shownAt ?? last)}: ${props.valuesText(index ?? times.length - 1)}`}
-        onFocus={(event) => setHere(event.currentTarget.matches(':focus-visible'))}
+        onFocus={(event) => setActive(event.currentTarget.matches(':focus-visible'))}
         onBlur={leave}
         onKeyDown={onKeyDown}
         onPointerDown={onPointerDown}
@@ -193,9 +193,9 @@ export function TimeChart(props: TimeChartProps) {
             key={gap.from}
             className={classes.gap}
             title={gap.text}
-            style={{ left: `${across(gap.from)}%`, width: `${across(gap.to) - across(gap.from)}%` }}
+            style={{ left: `${toXPercent(gap.from)}%`, width: `${toXPercent(gap.to) - toXPercent(gap.from)}%` }}
           >
-            {across(gap.to) - across(gap.from) >= narrow && <span>{gap.text}</span>}
+            {toXPercent(gap.to) - toXPercent(gap.from) >= MIN_LABELED_GAP_PERCENT && <span>{gap.text}</span>}
           </div>
         ))}
         {props.bounds.map((bound) => (
@@ -203,7 +203,7 @@ export function TimeChart(props: TimeChartProps) {
             key={bound.kind}
             className={classes.bound}
             data-kind={bound.kind}
-            style={{ bottom: `${up(bound.value)}%` }}
+            style={{ bottom: `${toYPercent(bound.value)}%` }}
           >
             <span>{bound.text}</span>
           </div>
@@ -215,7 +215,7 @@ export function TimeChart(props: TimeChartProps) {
               key={`${dot.at} ${dot.text}`}
               className={classes.dot}
               title={dot.text}
-              style={{ left: `${across(dot.at)}%`, bottom: `${up(dot.value)}%` }}
+              style={{ left: `${toXPercent(dot.at)}%`, bottom: `${toYPercent(dot.value)}%` }}
             >
               {dot.isBad ? <StatusGlyph status="bad" size={13} /> : <i />}
             </span>
@@ -224,14 +224,14 @@ export function TimeChart(props: TimeChartProps) {
           <div
             className={classes.chosen}
             style={{
-              left: `${across(Math.min(anchor, shownAt))}%`,
-              width: `${Math.abs(across(shownAt) - across(anchor))}%`,
+              left: `${toXPercent(Math.min(anchor, shownAt))}%`,
+              width: `${Math.abs(toXPercent(shownAt) - toXPercent(anchor))}%`,
             }}
           />
         )}
         {index !== null && shownAt !== null && (
           <>
-            <div className={classes.hair} style={{ left: `${across(shownAt)}%` }} />
+            <div className={classes.hair} style={{ left: `${toXPercent(shownAt)}%` }} />
             {lines.map((line) => {
               const value = line.values[index] ?? null
               return value === null ? null : (
@@ -239,26 +239,26 @@ export function TimeChart(props: TimeChartProps) {
                   key={line.name}
                   className={classes.point}
                   style={{
-                    left: `${across(shownAt)}%`,
-                    bottom: `${up(value)}%`,
-                    background: role(line.colour),
+                    left: `${toXPercent(shownAt)}%`,
+                    bottom: `${toYPercent(value)}%`,
+                    background: role(line.color),
                   }}
                 />
               )
             })}
             <span
               className={classes.time}
-              data-edge={edgeOf(across(shownAt))}
-              style={{ left: `${across(shownAt)}%` }}
+              data-edge={edgeOf(toXPercent(shownAt))}
+              style={{ left: `${toXPercent(shownAt)}%` }}
             >
               {props.timeText(shownAt)}
             </span>
-            {isHere && anchor === null && (
+            {isActive && anchor === null && (
               <div
                 className={classes.box}
-                data-side={across(shownAt) < 50 ? 'right' : 'left'}
+                data-side={toXPercent(shownAt) < 50 ? 'right' : 'left'}
                 data-half={isUpperHalfFree(lines, index, top) ? 'upper' : 'lower'}
-                style={{ left: `${across(shownAt)}%` }}
+                style={{ left: `${toXPercent(shownAt)}%` }}
               >
                 {props.box}
               </div>
@@ -288,10 +288,10 @@ export function TimeChart(props: TimeChartProps) {
           </div>
         ))}
       </div>
-      {hasEnds && <LineEnds lines={lines} up={up} />}
+      {hasEnds && <LineEnds lines={lines} toYPercent={toYPercent} />}
       <div className={classes.ticks} aria-hidden="true">
         {freeTicks.map(({ at, label: text }) => (
-          <span key={at} data-edge={edgeOf(across(at))} style={{ left: `${across(at)}%` }}>
+          <span key={at} data-edge={edgeOf(toXPercent(at))} style={{ left: `${toXPercent(at)}%` }}>
             {text}
           </span>
         ))}
@@ -300,29 +300,29 @@ export function TimeChart(props: TimeChartProps) {
   )
 }
 
-const lineHeight = 11
+const LABEL_HEIGHT_PX = 11
 
 interface LineEndsProps {
   readonly lines: readonly ChartLine[]
-  readonly up: (value: number) => number
+  readonly toYPercent: (value: number) => number
 }
 
 /** Labels at the right end of the lines, spaced so that they do not overlap. */
-function LineEnds({ lines, up }: LineEndsProps) {
+function LineEnds({ lines, toYPercent }: LineEndsProps) {
   const { ref, height } = useElementSize()
   const ends = lines.flatMap((line) => {
     const value = line.values.findLast((each) => each !== null) ?? null
-    return value === null ? [] : [{ line, at: (up(value) / 100) * height }]
+    return value === null ? [] : [{ line, at: (toYPercent(value) / 100) * height }]
   })
-  const places = spreadOut(
+  const positions = spreadOut(
     ends.map((end) => end.at),
-    lineHeight,
+    LABEL_HEIGHT_PX,
     height,
   )
   return (
     <div ref={ref} className={classes.ends} aria-hidden="true">
       {ends.map(({ line }, index) => (
-        <span key={line.name} style={{ bottom: places[index] }}>
+        <span key={line.name} style={{ bottom: positions[index] }}>
           {line.short}
         </span>
       ))}

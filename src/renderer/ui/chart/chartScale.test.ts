@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import {
-  gapsIn,
+  findGaps,
   isUpperHalfFree,
   labelRows,
-  mergedMarks,
+  mergeMarks,
   nearestIndex,
-  roundBytesTop,
-  roundTop,
-  spreadOf,
+  roundBytesAxisMax,
+  roundAxisMax,
+  getSeriesStats,
   spreadOut,
 } from './chartScale.ts'
 
@@ -15,10 +15,10 @@ const mib = 2 ** 20
 
 describe('the axis maximum', () => {
   it('is the next round number with a round half', () => {
-    expect([0, 0.55, 2, 5.3, 63, 1234].map(roundTop)).toEqual([1, 0.6, 2, 6, 80, 1600])
+    expect([0, 0.55, 2, 5.3, 63, 1234].map(roundAxisMax)).toEqual([1, 0.6, 2, 6, 80, 1600])
   })
   it('is round in binary units for bytes', () => {
-    expect([10, 700 * mib, 1100 * mib, 5.3 * mib].map(roundBytesTop)).toEqual([
+    expect([10, 700 * mib, 1100 * mib, 5.3 * mib].map(roundBytesAxisMax)).toEqual([
       1024,
       768 * mib,
       1536 * mib,
@@ -34,13 +34,13 @@ describe('findGaps', () => {
       [null, null, 1, null, null, 1],
       [null, null, null, null, null, 2],
     ]
-    expect(gapsIn(times, lines)).toEqual([
+    expect(findGaps(times, lines)).toEqual([
       { from: 0, to: 20 },
       { from: 20, to: 50 },
     ])
   })
   it('finds a trailing gap and ignores a single missing sample', () => {
-    expect(gapsIn(times, [[1, null, 1, 1, null, null]])).toEqual([{ from: 30, to: 50 }])
+    expect(findGaps(times, [[1, null, 1, 1, null, null]])).toEqual([{ from: 30, to: 50 }])
   })
 })
 
@@ -49,8 +49,8 @@ it('finds the nearest sample and clamps times outside the range', () => {
 })
 
 it('summarizes a series, or returns null if it has no values', () => {
-  expect(spreadOf([1, null, 3, 5])).toEqual({ last: 5, lowest: 1, mean: 3, highest: 5 })
-  expect(spreadOf([null, null])).toBeNull()
+  expect(getSeriesStats([1, null, 3, 5])).toEqual({ last: 5, lowest: 1, mean: 3, highest: 5 })
+  expect(getSeriesStats([null, null])).toBeNull()
 })
 
 it('separates labels and keeps them within the chart', () => {
@@ -73,7 +73,7 @@ it('puts overlapping marker labels in separate rows', () => {
 
 it('merges markers for nearly simultaneous changes', () => {
   const mark = (place: number, label: string) => ({ place, label, text: `web ${label}` })
-  expect(mergedMarks([mark(50, '2.0'), mark(51, '2.0'), mark(80, '3.0'), mark(81, 'Scale to 2')])).toEqual([
+  expect(mergeMarks([mark(50, '2.0'), mark(51, '2.0'), mark(80, '3.0'), mark(81, 'Scale to 2')])).toEqual([
     { place: 50, label: '2.0', text: 'web 2.0; web 2.0' },
     { place: 80, label: '2 changes', text: 'web 3.0; web Scale to 2' },
   ])

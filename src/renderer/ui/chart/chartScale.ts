@@ -4,7 +4,7 @@ import type { Values } from './LinePlot.tsx'
 const roundSteps = [1, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10]
 
 /** An axis maximum of at least `highest`, chosen so that both it and its half are round numbers. */
-export function roundTop(highest: number): number {
+export function roundAxisMax(highest: number): number {
   if (highest <= 0) return 1
   const power = 10 ** Math.floor(Math.log10(highest / 2))
   const step = roundSteps.find((each) => each * power >= highest / 2 - power / 1e9) ?? 10
@@ -13,7 +13,7 @@ export function roundTop(highest: number): number {
 }
 
 /** An axis maximum that is round in binary units, such as 768 MiB or 1.5 GiB. At least 1 KiB. */
-export function roundBytesTop(highest: number): number {
+export function roundBytesAxisMax(highest: number): number {
   if (highest <= 1024) return 1024
   const power = 2 ** Math.floor(Math.log2(highest))
   return highest <= power ? power : highest <= power * 1.5 ? power * 1.5 : power * 2
@@ -21,7 +21,7 @@ export function roundBytesTop(highest: number): number {
 
 /** Returns 0 if there are no values. */
 export const highestOf = (lines: readonly Values[]): number =>
-  lines.reduce((most, values) => values.reduce<number>((max, value) => Math.max(max, value ?? 0), most), 0)
+  lines.reduce((overall, values) => values.reduce<number>((max, value) => Math.max(max, value ?? 0), overall), 0)
 
 /** The index of the time that is nearest to `at`. */
 export function nearestIndex(times: readonly number[], at: number): number {
@@ -36,7 +36,7 @@ export interface Gap {
 }
 
 /** Finds the ranges in which no line has data. A single missing sample does not count. */
-export function gapsIn(times: readonly number[], lines: readonly Values[]): readonly Gap[] {
+export function findGaps(times: readonly number[], lines: readonly Values[]): readonly Gap[] {
   const gaps: Gap[] = []
   let start: number | null = null
   for (const [index, time] of times.entries()) {
@@ -52,7 +52,7 @@ export function gapsIn(times: readonly number[], lines: readonly Values[]): read
   return gaps
 }
 
-export interface Spread {
+export interface SeriesStats {
   readonly last: number | null
   readonly lowest: number
   readonly mean: number
@@ -60,7 +60,7 @@ export interface Spread {
 }
 
 /** Returns null if the series has no values. */
-export function spreadOf(values: Values): Spread | null {
+export function getSeriesStats(values: Values): SeriesStats | null {
   const known = values.filter((value) => value !== null)
   if (known.length === 0) return null
   return {
@@ -72,18 +72,18 @@ export function spreadOf(values: Values): Spread | null {
 }
 
 /** Moves positions, measured from the bottom, so that they are at least `minGap` apart and within `height`. */
-export function spreadOut(places: readonly number[], least: number, height: number): readonly number[] {
-  const order = places.map((_, index) => index).sort((a, b) => (places[a] ?? 0) - (places[b] ?? 0))
-  const spread = [...places]
+export function spreadOut(positions: readonly number[], minGap: number, height: number): readonly number[] {
+  const order = positions.map((_, index) => index).sort((a, b) => (positions[a] ?? 0) - (positions[b] ?? 0))
+  const spread = [...positions]
   let lowest = 0
   for (const index of order) {
-    spread[index] = Math.max(lowest, places[index] ?? 0)
-    lowest = (spread[index] ?? 0) + least
+    spread[index] = Math.max(lowest, positions[index] ?? 0)
+    lowest = (spread[index] ?? 0) + minGap
   }
   let highest = height
   for (const index of order.toReversed()) {
     spread[index] = Math.min(highest, spread[index] ?? 0)
-    highest = (spread[index] ?? 0) - least
+    highest = (spread[index] ?? 0) - minGap
   }
   return spread
 }
@@ -101,7 +101,7 @@ export function isUpperHalfFree(
   return near.filter((value) => value > top / 2).length <= near.length / 2
 }
 
-const together = 2.5
+const MERGE_DISTANCE_PERCENT = 2.5
 
 interface Placed {
   readonly place: number
@@ -110,11 +110,11 @@ interface Placed {
 }
 
 /** Merges markers for nearly simultaneous events, such as a deploy of several services. */
-export function mergedMarks<Mark extends Placed>(marks: readonly Mark[]): readonly Mark[] {
+export function mergeMarks<Mark extends Placed>(marks: readonly Mark[]): readonly Mark[] {
   const groups: [Mark, ...Mark[]][] = []
   for (const mark of marks.toSorted((a, b) => a.place - b.place)) {
     const last = groups.at(-1)
-    if (last !== undefined && mark.place - last[0].place < together) last.push(mark)
+    if (last !== undefined && mark.place - last[0].place < MERGE_DISTANCE_PERCENT) last.push(mark)
     else groups.push([mark])
   }
   return groups.map((group) => {
@@ -130,8 +130,8 @@ export function mergedMarks<Mark extends Placed>(marks: readonly Mark[]): readon
 }
 
 /** Estimates for a small chart, as percentages of its width. */
-const letter = 1.6
-const longestLabel = 26
+const CHAR_WIDTH_PERCENT = 1.6
+const MAX_LABEL_WIDTH_PERCENT = 26
 
 /**
  * Assigns each label to a row so that no labels overlap.
@@ -142,7 +142,7 @@ export function labelRows(
 ): readonly number[] {
   const taken: { readonly from: number; readonly until: number }[][] = []
   return marks.map(({ place, label, isAfter }) => {
-    const width = Math.min(longestLabel, (label.length + 2) * letter)
+    const width = Math.min(MAX_LABEL_WIDTH_PERCENT, (label.length + 2) * CHAR_WIDTH_PERCENT)
     const from = isAfter ? place : place - width
     const until = from + width
     const free = taken.findIndex((row) => row.every((each) => each.until <= from || each.from >= until))

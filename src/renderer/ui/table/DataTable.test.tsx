@@ -53,7 +53,7 @@ const idOf = (row: Fruit) => row.id
 const reason = ({ bad }: Fruit) => (bad === undefined ? null : ({ status: 'warn', text: bad } as const))
 const nameOf = (row: Fruit) => row.name
 
-function Where() {
+function CurrentUrl() {
   const { pathname, search } = useLocation()
   return <output aria-label="address">{pathname + search}</output>
 }
@@ -64,7 +64,7 @@ interface PageProps {
   readonly paneBelow?: boolean
   readonly columns?: readonly Column<Fruit>[]
 }
-const Page = ({ rows, ...more }: PageProps) => (
+const Page = ({ rows, ...props }: PageProps) => (
   <>
     <DataTable
       label="Fruit"
@@ -79,10 +79,10 @@ const Page = ({ rows, ...more }: PageProps) => (
       href={(row) => `/fruit/${row.name}`}
       bulk={bulk}
       empty={<p>No fruit</p>}
-      {...more}
+      {...props}
     />
     <Link to="/?kind=stone">stones</Link>
-    <Where />
+    <CurrentUrl />
   </>
 )
 const names = () =>
@@ -173,9 +173,9 @@ describe('DataTable', () => {
     await userEvent.click(screen.getByRole('checkbox', { name: 'Select cherry' }))
     await userEvent.keyboard('/')
     expect(screen.getByRole('textbox', { name: 'Filter' })).toHaveFocus()
-    const [tick, name] = within(screen.getByRole('row', { name: /pear/ })).getAllByRole('cell')
-    if (tick === undefined || name === undefined) throw new Error('The row has no cells.')
-    await userEvent.click(tick)
+    const [checkboxCell, name] = within(screen.getByRole('row', { name: /pear/ })).getAllByRole('cell')
+    if (checkboxCell === undefined || name === undefined) throw new Error('The row has no cells.')
+    await userEvent.click(checkboxCell)
     expect(address()).toBe('/?sel=id-cherry')
     await userEvent.click(name)
     expect(address()).toBe('/fruit/pear')
@@ -237,7 +237,7 @@ describe('DataTable', () => {
     const view = renderPage(<Page rows={basket} />, '/?sort=grams')
     expect(names()).toEqual(['cherry', 'apple', 'pear'])
     await user.hover(screen.getByRole('grid'))
-    view.show(
+    view.rerender(
       <Page
         rows={[
           fruit('pear', 'pome', 1),
@@ -265,14 +265,14 @@ describe('DataTable', () => {
   })
 
   it('re-renders only changed rows', () => {
-    const drawn = vi.fn((row: Fruit) => row.name)
-    const counted = [{ ...columns[0], id: 'name', label: 'Name', width: 200, cell: drawn }]
+    const renderCell = vi.fn((row: Fruit) => row.name)
+    const counted = [{ ...columns[0], id: 'name', label: 'Name', width: 200, cell: renderCell }]
     const view = renderPage(<Page rows={basket} columns={counted} />)
-    drawn.mockClear()
-    view.show(
+    renderCell.mockClear()
+    view.rerender(
       <Page rows={[...basket.slice(0, 2), fruit('cherry', 'stone', 9, 'has a worm')]} columns={counted} />,
     )
-    expect(drawn.mock.calls.map(([row]) => row.name)).toEqual(['cherry'])
+    expect(renderCell.mock.calls.map(([row]) => row.name)).toEqual(['cherry'])
   })
 
   it('renders only a subset of a thousand rows', () => {
@@ -303,7 +303,7 @@ describe('DataTable', () => {
     await userEvent.click(screen.getByRole('button', { name: 'Choose columns' }))
     await userEvent.click(await screen.findByRole('menuitemcheckbox', { name: 'Grams' }))
     expect(screen.queryByRole('columnheader', { name: 'Grams' })).toBeNull()
-    first.leave()
+    first.unmount()
     renderPage(<Page rows={basket} />)
     expect(screen.queryByRole('columnheader', { name: 'Grams' })).toBeNull()
   })

@@ -8,17 +8,17 @@ import { BulkBar } from './BulkBar.tsx'
 import type { Column, Facet, RowReason, TableSort } from './column.ts'
 import { ColumnMenu } from './ColumnMenu.tsx'
 import { copyRows } from './copyRows.ts'
-import { gridTracks, outer, tableLayout, wantedWidths } from './columnWidths.ts'
+import { gridTracks, OUTER_PADDING_PX, tableLayout, getPreferredWidths } from './columnWidths.ts'
 import { facetOptions } from './facetOptions.tsx'
 import { PaneToggle } from './PaneToggle.tsx'
 import { useRowLinks } from './RowLink.tsx'
 import { useRowMenu, type RowMenu } from './RowMenu.tsx'
-import { useSteadyOrder } from './steadyOrder.ts'
+import { useStableOrder } from './steadyOrder.ts'
 import { TableBody } from './TableBody.tsx'
 import { TableHead } from './TableHead.tsx'
 import { TableToolbar } from './TableToolbar.tsx'
 import { useHiddenColumns } from './useHiddenColumns.ts'
-import { useInUse } from './useInUse.ts'
+import { useHoverOrFocus } from './useInUse.ts'
 import { useRowSelection } from './useRowSelection.ts'
 import { useTableModel } from './useTableModel.ts'
 import { useTablePane, type PaneControl } from './useTablePane.ts'
@@ -50,7 +50,7 @@ export interface DataTableProps<Row extends object> {
   /** Used for search, checkbox labels and the bulk action bar. */
   readonly rowName: (row: Row) => string
   /** The name of the row's parent. A child row always follows its parent, regardless of sorting. */
-  readonly under?: (row: Row) => string | undefined
+  readonly parentName?: (row: Row) => string | undefined
   /** Defaults to the `name` column, ascending. */
   readonly defaultSort?: TableSort
   readonly facets?: readonly Facet<Row>[]
@@ -92,9 +92,9 @@ export interface DataTableProps<Row extends object> {
 }
 
 const BY_NAME: TableSort = { column: 'name', descending: false }
-const tickWidth = 38
+const CHECKBOX_WIDTH_PX = 38
 /** The table's share of the width while the side pane is open. */
-const listShare = 0.58
+const LIST_WIDTH_RATIO = 0.58
 const noFacets: readonly never[] = []
 
 /** Fills the available height and scrolls internally. */
@@ -107,13 +107,13 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
   const [columns, openMenu] = useRowMenu(props.columns, props.menu)
   const facetIds = useMemo(() => facets.map((facet) => facet.id), [facets])
   const [state, set] = useTableState(facetIds, props.defaultSort ?? BY_NAME, isPage)
-  const model = useTableModel({ rows, columns, facets, rowName, under: props.under, state })
+  const model = useTableModel({ rows, columns, facets, rowName, parentName: props.parentName, state })
 
-  const inUse = useInUse()
+  const inUse = useHoverOrFocus()
   const byId = useMemo(() => new Map(rows.map((row) => [rowId(row), row])), [rows, rowId])
-  const wanted = useMemo(() => model.ordered.map(rowId), [model.ordered, rowId])
-  const question = JSON.stringify([state.filter, state.sort, state.facets])
-  const ids = useSteadyOrder(wanted, byId, inUse.isInUse, question)
+  const sortedIds = useMemo(() => model.ordered.map(rowId), [model.ordered, rowId])
+  const queryKey = JSON.stringify([state.filter, state.sort, state.facets])
+  const ids = useStableOrder(sortedIds, byId, inUse.isInUse, queryKey)
 
   const Pane = props.pane
   const [ref, width, height] = useSize()
@@ -123,14 +123,14 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
 
   const [hidden, toggleColumn] = useHiddenColumns(label, columns)
   const chosen = useMemo(() => columns.filter((column) => !hidden.has(column.id)), [columns, hidden])
-  const listWidth = isBeside ? (width ?? 0) * listShare : (width ?? 0)
-  const tick = isSelectable ? tickWidth : null
-  const ends = outer + (tick ?? outer)
+  const listWidth = isBeside ? (width ?? 0) * LIST_WIDTH_RATIO : (width ?? 0)
+  const checkboxWidth = isSelectable ? CHECKBOX_WIDTH_PX : null
+  const ends = OUTER_PADDING_PX + (checkboxWidth ?? OUTER_PADDING_PX)
   // A string keeps the layout memoized while live updates change the rows. A new layout would re-render every row.
-  const wantedNow = useMemo(() => wantedWidths(chosen, rows).join(' '), [chosen, rows])
+  const preferredWidthsKey = useMemo(() => getPreferredWidths(chosen, rows).join(' '), [chosen, rows])
   const layout = useMemo(
-    () => tableLayout(chosen, wantedNow.split(' ').map(Number), Math.max(0, listWidth - ends)),
-    [chosen, wantedNow, listWidth, ends],
+    () => tableLayout(chosen, preferredWidthsKey.split(' ').map(Number), Math.max(0, listWidth - ends)),
+    [chosen, preferredWidthsKey, listWidth, ends],
   )
   const { shown, dropped, widths } = layout
 
@@ -234,7 +234,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
               data-wraps={shown.some(({ wrap }) => wrap) || undefined}
               data-menu={props.menu !== undefined || undefined}
               style={{
-                '--tracks': gridTracks(layout, tick, props.menu !== undefined),
+                '--tracks': gridTracks(layout, checkboxWidth, props.menu !== undefined),
                 '--reason': `${reasonWidth}px`,
               }}
               onClick={follow}
@@ -262,7 +262,7 @@ export function DataTable<Row extends object>(props: DataTableProps<Row>) {
                   selected={isSelectable ? state.selected : null}
                   scroller={scroller}
                   height={height ?? 0}
-                  question={question}
+                  queryKey={queryKey}
                   enter={enter}
                   onToggle={selection.toggle}
                   onToggleAll={selection.toggleAll}

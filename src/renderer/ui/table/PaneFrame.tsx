@@ -3,14 +3,14 @@ import { ActionIcon, Button } from '@mantine/core'
 import { IconX } from '@tabler/icons-react'
 import type { ReactNode } from 'react'
 import { Link } from 'react-router'
-import type { StatusAndWord } from '../status.ts'
+import type { LabeledStatus } from '../status.ts'
 import { StatusGlyph } from '../StatusGlyph.tsx'
 import type { PaneProps } from './DataTable.tsx'
 import classes from './PaneFrame.module.css'
 
 export interface PaneFrameProps extends Omit<PaneProps<never>, 'row'> {
   readonly label: string
-  readonly status: StatusAndWord
+  readonly status: LabeledStatus
   readonly name: string
   readonly facts?: ReactNode
   readonly actions?: ReactNode
@@ -52,12 +52,12 @@ export function PaneFrame(props: PaneFrameProps) {
 /** Sizes a list to its rows, up to half of the pane's height. */
 export function PaneList({ rows, children }: { readonly rows: number; readonly children: ReactNode }) {
   return (
-    <div className={classes.list} style={{ flexBasis: headsHeight + Math.max(1, rows) * rowHeight }}>
+    <div className={classes.list} style={{ flexBasis: HEADERS_HEIGHT_PX + Math.max(1, rows) * ROW_HEIGHT_PX }}>
       {children}
     </div>
   )
 }
 
 /** The panel header and table header, plus one spare line. */
-const headsHeight = 110
-const rowHeight = 28
+const HEADERS_HEIGHT_PX = 110
+const ROW_HEIGHT_PX = 28

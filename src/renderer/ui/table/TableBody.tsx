@@ -4,7 +4,7 @@ import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, type RefObjec
 import type { Column, RowReason } from './column.ts'
 import { TableRow } from './TableRow.tsx'
 import { useRowKeys } from './useRowKeys.ts'
-import { useRush } from './useRush.ts'
+import { useFastScroll } from './useRush.ts'
 import classes from './DataTable.module.css'
 
 export interface TableBodyProps<Row> {
@@ -27,7 +27,7 @@ export interface TableBodyProps<Row> {
   /** The table's height in pixels. */
   readonly height: number
   /** Identifies the filter, sort and facets. A change scrolls back to the top. */
-  readonly question: string
+  readonly queryKey: string
   /** Receives a function that moves the focus into the rows. */
   readonly enter: RefObject<() => void>
   readonly onToggle: (id: string, extend: boolean) => void
@@ -43,16 +43,16 @@ export interface TableBodyProps<Row> {
   readonly onEscape: () => void
 }
 
-const lineHeight = 28
-const tallHeight = 52
-const reasonHeight = 24
-const headHeight = 30
+const ROW_HEIGHT_PX = 28
+const TALL_ROW_HEIGHT_PX = 52
+const REASON_HEIGHT_PX = 24
+const HEADER_HEIGHT_PX = 30
 /** Extra rows to render above and below the viewport. */
-const overscan = 4
+const OVERSCAN_ROWS = 4
 
 export function TableBody<Row>(props: TableBodyProps<Row>) {
   const { ids, byId, columns, reason, quiet, selected, scroller, enter, height } = props
-  const rowHeight = props.isTall ? tallHeight : lineHeight
+  const rowHeight = props.isTall ? TALL_ROW_HEIGHT_PX : ROW_HEIGHT_PX
   const body = useRef<HTMLTableSectionElement>(null)
   const withReason = useMemo(
     () =>
@@ -62,19 +62,19 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     [byId, reason],
   )
   const wraps = columns.some((column) => column.wrap === true)
-  const rush = useRush(scroller)
-  const brief = useMemo(() => briefColumns(columns, props.sortedBy), [columns, props.sortedBy])
+  const fastScrollStart = useFastScroll(scroller)
+  const reducedColumns = useMemo(() => getReducedColumns(columns, props.sortedBy), [columns, props.sortedBy])
   // oxlint-disable-next-line react/incompatible-library -- it measures the DOM itself; this component is not compiled
   const virtualizer = useVirtualizer({
     count: ids.length,
     getScrollElement: () => scroller.current,
-    estimateSize: (index) => rowHeight + (withReason.has(ids[index] ?? '') ? reasonHeight : 0),
+    estimateSize: (index) => rowHeight + (withReason.has(ids[index] ?? '') ? REASON_HEIGHT_PX : 0),
     // A new function makes the virtualizer recalculate all row positions.
     getItemKey: useCallback((index: number) => ids[index] ?? index, [ids]),
     // A constant row count adds and removes rows in the same frame, which leaves the following frames idle.
     rangeExtractor: useCallback(
       ({ startIndex, endIndex, count }: Range) => {
-        const beyond = rush === null ? overscan : 2 * overscan
+        const beyond = fastScrollStart === null ? OVERSCAN_ROWS : 2 * OVERSCAN_ROWS
         const from = Math.max(0, startIndex - beyond)
         const to = Math.min(
           count,
@@ -82,10 +82,10 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
         )
         return Array.from({ length: to - from }, (_, index) => from + index)
       },
-      [rush, height, rowHeight],
+      [fastScrollStart, height, rowHeight],
     ),
     initialRect: { width: 1200, height: 800 },
-    scrollPaddingEnd: headHeight,
+    scrollPaddingEnd: HEADER_HEIGHT_PX,
     // New rows are still off screen, so they can render between frames.
     useFlushSync: false,
   })
@@ -98,7 +98,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
   // Reading `scrollTop` would force a layout.
   useLayoutEffect(() => {
     if (virtualizer.scrollOffset !== 0) scroller.current?.scrollTo({ top: 0 })
-  }, [virtualizer, scroller, props.question])
+  }, [virtualizer, scroller, props.queryKey])
 
   const keys = useRowKeys({
     ids,
@@ -119,7 +119,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
 
   const { setActive } = keys
   const { onActive } = props
-  const mark = useCallback(
+  const activate = useCallback(
     (id: string) => {
       setActive(id)
       onActive(id)
@@ -127,10 +127,10 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
     [setActive, onActive],
   )
 
-  const spare = (overscan + 1) * rowHeight
+  const spare = (OVERSCAN_ROWS + 1) * rowHeight
   // Keep full content for rows rendered before the fast scroll, and for wrapping rows, whose height would change.
-  const isWhole = ({ start }: { readonly start: number }): boolean =>
-    rush === null || wraps || (start > rush - spare && start < rush + height + spare)
+  const rendersFully = ({ start }: { readonly start: number }): boolean =>
+    fastScrollStart === null || wraps || (start > fastScrollStart - spare && start < fastScrollStart + height + spare)
   const items = virtualizer.getVirtualItems()
   return (
     <tbody
@@ -152,7 +152,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
             href={props.href?.(row)}
             index={item.index}
             rowIndex={item.index + 2}
-            columns={isWhole(item) || keys.activeId === id ? columns : brief}
+            columns={rendersFully(item) || keys.activeId === id ? columns : reducedColumns}
             reason={reason}
             reasonColumn={props.reasonColumn}
             quiet={quiet?.(row) ?? false}
@@ -162,7 +162,7 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
             measure={wraps ? virtualizer.measureElement : undefined}
             onToggle={props.onToggle}
             inPane={props.paneId === id}
-            onActive={mark}
+            onActive={activate}
             onOpen={props.onOpen}
             opensOnClick={props.opensOnClick}
           />
@@ -173,12 +173,12 @@ export function TableBody<Row>(props: TableBodyProps<Row>) {
 }
 
 /** While scrolling fast, only the name, status and sort columns are rendered. */
-function briefColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
-  const isKept = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
+function getReducedColumns<Row>(columns: readonly Column<Row>[], sortedBy: string): readonly Column<Row>[] {
+  const isEssential = ({ id, hideable, unlabelled }: Column<Row>, index: number): boolean =>
     index === 0 || id === sortedBy || (hideable === false && unlabelled !== true)
-  const last = columns.findLastIndex(isKept)
+  const last = columns.findLastIndex(isEssential)
   // The last cell has extra right padding, which would shift a right-aligned value. Keep an empty cell after it.
   return columns
     .slice(0, last + (columns[last]?.align === 'right' ? 2 : 1))
-    .map((column, index) => (isKept(column, index) ? column : { ...column, cell: () => null }))
+    .map((column, index) => (isEssential(column, index) ? column : { ...column, cell: () => null }))
 }

@@ -33,7 +33,7 @@ export interface TableRowProps<Row> {
 }
 
 /** Memoized so that large tables stay smooth during live updates. */
-export const TableRow = keepGeneric(PlainTableRow)
+export const TableRow = genericMemo(PlainTableRow)
 
 function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
   const { id, name, active, selectable, selected } = props
@@ -41,8 +41,8 @@ function PlainTableRow<Row>({ measure, ...props }: TableRowProps<Row>) {
   const reason = props.reason?.(props.row) ?? null
   const onOpen = (event: MouseEvent) => {
     // A click that ends a text selection must not open the row. A double click always selects a word, so it is exempt.
-    const isMarking = event.type === 'click' && getSelection()?.isCollapsed === false
-    if (isOnRowItself(event) && !isMarking) props.onOpen(id)
+    const isSelectingText = event.type === 'click' && getSelection()?.isCollapsed === false
+    if (isOnRowItself(event) && !isSelectingText) props.onOpen(id)
   }
   useLayoutEffect(() => {
     measure?.(element.current)
@@ -122,7 +122,7 @@ function isSame({ row: oldRow, ...before }: HasRow, { row, ...after }: HasRow): 
 }
 
 /** `memo` loses a component's type parameters. This signature preserves them. */
-function keepGeneric<Props extends HasRow>(
+function genericMemo<Props extends HasRow>(
   component: (props: Props) => ReactNode,
 ): (props: Props) => ReactNode {
   return memo(component, isSame)

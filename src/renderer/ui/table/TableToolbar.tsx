@@ -27,12 +27,12 @@ export interface TableToolbarProps<Row> {
 }
 
 /** The number of buttons that a joined facet shows in a narrow toolbar. */
-const usualRoom = 3
+const DEFAULT_NARROW_OPTIONS = 3
 
 /** `/` focuses the filter from anywhere on the page. Esc clears it, and a second Esc blurs it. */
 export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
   const input = useRef<HTMLInputElement>(null)
-  useSlash(input)
+  useFilterShortcut(input)
   const choiceOf = (facet: Facet<Row>): FacetChoice => ({
     label: facet.label,
     options: () => props.optionsOf(facet),
@@ -40,14 +40,14 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
     onChange: (values: readonly string[]) => props.onFacet(facet.id, values),
   })
   // Selected values are always visible.
-  const hasRoom = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
+  const fits = (facet: Facet<Row>, option: FacetOption, index: number): boolean =>
     !props.narrow ||
-    index < (facet.narrowRoom ?? usualRoom) ||
+    index < (facet.maxNarrowOptions ?? DEFAULT_NARROW_OPTIONS) ||
     (props.selected[facet.id] ?? []).includes(option.value)
-  const withoutRoom = (facet: Facet<Row>): readonly FacetChoice[] => {
+  const getOverflow = (facet: Facet<Row>): readonly FacetChoice[] => {
     const choice = choiceOf(facet)
     if (facet.kind === 'menu') return choice.selected.length === 0 ? [choice] : []
-    const options = props.optionsOf(facet).filter((option, index) => !hasRoom(facet, option, index))
+    const options = props.optionsOf(facet).filter((option, index) => !fits(facet, option, index))
     return options.length === 0 ? [] : [{ ...choice, options: () => options }]
   }
   const scope = useContext(TableScope)
@@ -88,18 +88,18 @@ export function TableToolbar<Row>(props: TableToolbarProps<Row>) {
       {props.facets.map((facet) => {
         const choice = choiceOf(facet)
         if (facet.kind === 'joined') {
-          const options = props.optionsOf(facet).filter((option, index) => hasRoom(facet, option, index))
+          const options = props.optionsOf(facet).filter((option, index) => fits(facet, option, index))
           return <FacetGroup key={facet.id} {...choice} options={options} total={props.totalOf(facet)} />
         }
         return props.narrow && choice.selected.length === 0 ? null : <FacetMenu key={facet.id} {...choice} />
       })}
-      <MoreFacets facets={props.narrow ? props.facets.flatMap(withoutRoom) : []} />
+      <MoreFacets facets={props.narrow ? props.facets.flatMap(getOverflow) : []} />
       <div className={classes.toolbarEnd}>{props.end}</div>
     </div>
   )
 }
 
-function useSlash(input: RefObject<HTMLInputElement | null>): void {
+function useFilterShortcut(input: RefObject<HTMLInputElement | null>): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (event.key !== '/' || event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented)

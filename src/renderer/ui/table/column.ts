@@ -55,7 +55,7 @@ export interface Facet<Row> {
   /** Unlisted values follow in alphabetical order. */
   readonly order?: readonly string[]
   /** The number of buttons that a joined facet shows in a narrow toolbar. Default: 3. */
-  readonly narrowRoom?: number
+  readonly maxNarrowOptions?: number
 }
 
 /** A second line that explains an unhealthy row. */

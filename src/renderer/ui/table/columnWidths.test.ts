@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
-import { columnWidths, gridTracks, wantedWidths } from './columnWidths.ts'
+import { columnWidths, gridTracks, getPreferredWidths } from './columnWidths.ts'
 
 const name = { width: 100, characters: (text: string) => text.length }
 const mode = { width: 50 }
 const reason = { width: 80, grow: true }
 
 it('prefers the width of the longest text, up to a limit', () => {
-  expect(wantedWidths([name, mode], ['web', 'a-service-with-a-name'])).toEqual([170, 50])
-  expect(wantedWidths([name], ['x'.repeat(500)])).toEqual([480])
+  expect(getPreferredWidths([name, mode], ['web', 'a-service-with-a-name'])).toEqual([170, 50])
+  expect(getPreferredWidths([name], ['x'.repeat(500)])).toEqual([480])
 })
 
 it('grows columns toward their preferred width as space allows', () => {

@@ -5,24 +5,24 @@ import { fittingColumns, widestColumns } from './fittingColumns.ts'
 type Sized<Row> = Pick<Column<Row>, 'width' | 'grow' | 'characters'>
 
 /** Slightly more than the average character width of the UI font. */
-const characterWidth = 7.2
-const padding = 18
+const CHAR_WIDTH_PX = 7.2
+const CELL_PADDING_PX = 18
 /** Keeps one very long value from crowding out the other columns. */
 const MAX_WIDTH_PX = 480
 /** Extra padding on the outer side of the first and last column. */
-export const outer = 8
+export const OUTER_PADDING_PX = 8
 /** A name column grows to this width even if other columns must be dropped. */
-const mostNamed = 240
+const NAME_PRIORITY_WIDTH_PX = 240
 /** The most spare width that a column receives beyond its preferred width. */
-const mostAir = 24
+const MAX_EXTRA_WIDTH_PX = 24
 
 /** The width in pixels that fits each column's longest text. */
-export function wantedWidths<Row>(columns: readonly Sized<Row>[], rows: readonly Row[]): readonly number[] {
+export function getPreferredWidths<Row>(columns: readonly Sized<Row>[], rows: readonly Row[]): readonly number[] {
   return columns.map(({ width, characters }) => {
     if (characters === undefined) return width
     let longest = 0
     for (const row of rows) longest = Math.max(longest, characters(row))
-    return Math.max(width, Math.min(MAX_WIDTH_PX, Math.ceil(padding + longest * characterWidth)))
+    return Math.max(width, Math.min(MAX_WIDTH_PX, Math.ceil(CELL_PADDING_PX + longest * CHAR_WIDTH_PX)))
   })
 }
 
@@ -38,22 +38,22 @@ export interface ColumnWidths {
  */
 export function columnWidths<Row>(
   columns: readonly Sized<Row>[],
-  wanted: readonly number[],
-  room: number,
+  preferred: readonly number[],
+  available: number,
 ): ColumnWidths {
   const sum = (all: readonly number[]): number => all.reduce((total, each) => total + each, 0)
-  const spare = Math.max(0, room - sum(columns.map(({ width }) => width)))
-  const wishes = columns.map(({ width }, index) => (wanted[index] ?? width) - width)
-  const share = Math.min(1, spare / Math.max(1, sum(wishes)))
-  const left = spare - share * sum(wishes)
-  const isEndless = ({ grow, characters }: Sized<Row>): boolean => grow === true && characters === undefined
-  const endless = columns.filter(isEndless).length
-  const air = endless > 0 ? 0 : Math.min(mostAir, left / Math.max(1, columns.length))
+  const spare = Math.max(0, available - sum(columns.map(({ width }) => width)))
+  const requested = columns.map(({ width }, index) => (preferred[index] ?? width) - width)
+  const share = Math.min(1, spare / Math.max(1, sum(requested)))
+  const left = spare - share * sum(requested)
+  const isFlexible = ({ grow, characters }: Sized<Row>): boolean => grow === true && characters === undefined
+  const flexibleCount = columns.filter(isFlexible).length
+  const extra = flexibleCount > 0 ? 0 : Math.min(MAX_EXTRA_WIDTH_PX, left / Math.max(1, columns.length))
   const widths = columns.map(
     (column, index) =>
-      column.width + share * (wishes[index] ?? 0) + (isEndless(column) ? left / endless : air),
+      column.width + share * (requested[index] ?? 0) + (isFlexible(column) ? left / flexibleCount : extra),
   )
-  return { widths, left: endless > 0 ? 0 : left - air * columns.length }
+  return { widths, left: flexibleCount > 0 ? 0 : left - extra * columns.length }
 }
 
 export interface TableLayout<Row> {
@@ -71,23 +71,23 @@ export interface TableLayout<Row> {
  */
 export function tableLayout<Row>(
   columns: readonly Column<Row>[],
-  wanted: readonly number[],
-  room: number,
+  preferred: readonly number[],
+  available: number,
 ): TableLayout<Row> {
-  const wishes = new Map(columns.map(({ id }, index) => [id, wanted[index] ?? 0]))
+  const requested = new Map(columns.map(({ id }, index) => [id, preferred[index] ?? 0]))
   // Showing full names takes priority over sparklines.
   const named = columns.map((column) =>
     column.hideable === false && column.characters !== undefined
-      ? { ...column, width: Math.max(column.width, Math.min(mostNamed, wishes.get(column.id) ?? 0)) }
+      ? { ...column, width: Math.max(column.width, Math.min(NAME_PRIORITY_WIDTH_PX, requested.get(column.id) ?? 0)) }
       : column,
   )
-  const fitting = fittingColumns(named, room)
-  const shown = widestColumns(named, room).filter(({ id }) => fitting.has(id))
-  const wide = shown.map(({ id, width }) => Math.max(width, wishes.get(id) ?? 0))
+  const fitting = fittingColumns(named, available)
+  const shown = widestColumns(named, available).filter(({ id }) => fitting.has(id))
+  const wide = shown.map(({ id, width }) => Math.max(width, requested.get(id) ?? 0))
   return {
     shown,
     dropped: new Set(columns.flatMap(({ id }) => (fitting.has(id) ? [] : [id]))),
-    ...columnWidths(shown, wide, room),
+    ...columnWidths(shown, wide, available),
   }
 }
 
@@ -97,15 +97,15 @@ export function tableLayout<Row>(
  */
 export function gridTracks(
   { shown, widths, left }: Pick<TableLayout<never>, 'shown' | 'widths' | 'left'>,
-  tick: number | null,
+  checkboxWidth: number | null,
   hasMenu: boolean,
 ): string {
   const widest = widths.indexOf(Math.max(...widths))
   const tracks = widths.map((width, index) => {
-    const edges = (index === 0 && tick === null ? outer : 0) + (index === widths.length - 1 ? outer : 0)
+    const edges = (index === 0 && checkboxWidth === null ? OUTER_PADDING_PX : 0) + (index === widths.length - 1 ? OUTER_PADDING_PX : 0)
     // The widest column shrinks to make room for a scrollbar.
     return index === widest ? `minmax(${(shown[index]?.width ?? 0) + edges}px, 1fr)` : `${width + edges}px`
   })
   tracks.splice(hasMenu ? -1 : tracks.length, 0, `${left}px`)
-  return [...(tick === null ? [] : [`${tick}px`]), ...tracks].join(' ')
+  return [...(checkboxWidth === null ? [] : [`${checkboxWidth}px`]), ...tracks].join(' ')
 }

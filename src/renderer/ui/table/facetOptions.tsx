@@ -10,24 +10,24 @@ export function facetOptions<Row>(
   model: Pick<TableModel<Row>, 'countsOf'>,
   selected: TableState['facets'],
 ): (facet: Facet<Row>) => readonly FacetOption[] {
-  const known = new Map<Facet<Row>, readonly FacetOption[]>()
+  const cache = new Map<Facet<Row>, readonly FacetOption[]>()
   return (facet) => {
-    const options = known.get(facet) ?? optionsWith(facet, model.countsOf(facet), selected[facet.id] ?? [])
-    known.set(facet, options)
+    const options = cache.get(facet) ?? buildOptions(facet, model.countsOf(facet), selected[facet.id] ?? [])
+    cache.set(facet, options)
     return options
   }
 }
 
-function optionsWith<Row>(
+function buildOptions<Row>(
   { order, render }: Facet<Row>,
   counts: ReadonlyMap<string, number>,
   selected: readonly string[],
 ): readonly FacetOption[] {
-  const place = (value: string): number => {
+  const rank = (value: string): number => {
     const at = order?.indexOf(value) ?? -1
     return at < 0 ? Number.MAX_SAFE_INTEGER : at
   }
   return [...new Set([...counts.keys(), ...selected])]
-    .sort((a, b) => place(a) - place(b) || byName(a, b))
+    .sort((a, b) => rank(a) - rank(b) || byName(a, b))
     .map((value) => ({ value, label: render?.(value) ?? value, count: counts.get(value) ?? 0 }))
 }

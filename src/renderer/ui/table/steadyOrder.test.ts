@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { steadyOrder } from './steadyOrder.ts'
+import { stableOrder } from './steadyOrder.ts'
 
 const order = (
   shown: readonly string[] | null,
   wanted: readonly string[],
   existing = [...(shown ?? []), ...wanted],
-) => steadyOrder(shown, wanted, new Set(existing))
+) => stableOrder(shown, wanted, new Set(existing))
 
 describe('stableOrder', () => {
   it('uses the sorted order if it is not frozen', () => expect(order(null, ['b', 'a'])).toEqual(['b', 'a']))

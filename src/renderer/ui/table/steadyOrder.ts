@@ -12,35 +12,35 @@ interface Ids {
  * @param sorted the order after filtering and sorting
  * @param existing all IDs that still exist
  */
-export function steadyOrder(
+export function stableOrder(
   shown: readonly string[] | null,
-  wanted: readonly string[],
+  sorted: readonly string[],
   existing: Ids,
 ): readonly string[] {
-  if (shown === null || isSame(shown, wanted)) return wanted
-  const kept = shown.filter((id) => existing.has(id))
-  const known = new Set(kept)
-  const joined = [...kept, ...wanted.filter((id) => !known.has(id))]
-  return isSame(joined, wanted) ? wanted : joined
+  if (shown === null || isSame(shown, sorted)) return sorted
+  const retained = shown.filter((id) => existing.has(id))
+  const known = new Set(retained)
+  const joined = [...retained, ...sorted.filter((id) => !known.has(id))]
+  return isSame(joined, sorted) ? sorted : joined
 }
 
 const isSame = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((id, index) => id === b[index])
 
 /** A new `queryKey` (sort, filter or facets) always applies the sorted order. */
-export function useSteadyOrder(
-  wanted: readonly string[],
+export function useStableOrder(
+  sorted: readonly string[],
   existing: Ids,
   isInUse: boolean,
-  question: string,
+  queryKey: string,
 ): readonly string[] {
-  const [last, setLast] = useState<{ readonly question: string; readonly order: readonly string[] } | null>(
+  const [last, setLast] = useState<{ readonly queryKey: string; readonly order: readonly string[] } | null>(
     null,
   )
-  const kept = isInUse && last?.question === question ? last.order : null
-  const order = steadyOrder(kept, wanted, existing)
-  const isSettled = last?.question === question && isSame(last.order, order)
+  const retained = isInUse && last?.queryKey === queryKey ? last.order : null
+  const order = stableOrder(retained, sorted, existing)
+  const isSettled = last?.queryKey === queryKey && isSame(last.order, order)
   // Setting state during render is React's pattern for remembering a previous value. It settles on the next render.
-  if (!isSettled) setLast({ question, order })
+  if (!isSettled) setLast({ queryKey, order })
   return isSettled ? last.order : order
 }

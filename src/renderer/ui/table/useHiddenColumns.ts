@@ -4,7 +4,7 @@ import { z } from 'zod'
 import type { Column } from './column.ts'
 
 /** Maps a column ID to true if hidden. */
-type Chosen = Readonly<Record<string, boolean>>
+type ColumnOverrides = Readonly<Record<string, boolean>>
 
 /** Returns the hidden IDs and a toggle function. Without storage, the choice lasts until the table unmounts. */
 export function useHiddenColumns<Row>(
@@ -12,40 +12,40 @@ export function useHiddenColumns<Row>(
   columns: readonly Column<Row>[],
 ): readonly [ReadonlySet<string>, (id: string) => void] {
   const key = `swarmdeck.columns.${table}`
-  const [chosen, setChosen] = useState<Chosen>(() => read(key, columns))
+  const [overrides, setOverrides] = useState<ColumnOverrides>(() => read(key, columns))
   const hidden = useMemo(
-    () => new Set(columns.filter(({ id, hidden: usual }) => chosen[id] ?? usual).map(({ id }) => id)),
-    [chosen, columns],
+    () => new Set(columns.filter(({ id, hidden: byDefault }) => overrides[id] ?? byDefault).map(({ id }) => id)),
+    [overrides, columns],
   )
   const toggle = useCallback(
     (id: string) => {
-      const next = { ...chosen, [id]: !hidden.has(id) }
-      setChosen(next)
+      const next = { ...overrides, [id]: !hidden.has(id) }
+      setOverrides(next)
       write(key, next)
     },
-    [chosen, hidden, key],
+    [overrides, hidden, key],
   )
   return [hidden, toggle]
 }
 
 /** Earlier releases stored only an array of the hidden IDs. */
-const kept = z.union([z.record(z.string(), z.boolean()), z.array(z.string())])
+const storedSchema = z.union([z.record(z.string(), z.boolean()), z.array(z.string())])
 
-function read(key: string, columns: ReadonlyArray<{ readonly id: string }>): Chosen {
+function read(key: string, columns: ReadonlyArray<{ readonly id: string }>): ColumnOverrides {
   try {
-    const value = kept.safeParse(JSON.parse(localStorage.getItem(key) ?? '{}')).data ?? {}
+    const value = storedSchema.safeParse(JSON.parse(localStorage.getItem(key) ?? '{}')).data ?? {}
     if (!Array.isArray(value)) return value
-    const chosen = Object.fromEntries(columns.map(({ id }) => [id, value.includes(id)]))
-    write(key, chosen)
-    return chosen
+    const overrides = Object.fromEntries(columns.map(({ id }) => [id, value.includes(id)]))
+    write(key, overrides)
+    return overrides
   } catch {
     return {}
   }
 }
 
-function write(key: string, chosen: Chosen): void {
+function write(key: string, overrides: ColumnOverrides): void {
   try {
-    localStorage.setItem(key, JSON.stringify(chosen))
+    localStorage.setItem(key, JSON.stringify(overrides))
   } catch {
     // A browser without storage: the choice is simply not remembered.
   }

@@ -1,7 +1,7 @@
 // Tracks whether an element is hovered or contains the focus.
 import { useState, type FocusEvent } from 'react'
 
-export interface InUse {
+export interface HoverOrFocus {
   readonly isInUse: boolean
   readonly handlers: {
     readonly onPointerEnter: () => void
@@ -12,14 +12,14 @@ export interface InUse {
 }
 
 /** Handlers to spread on the element. */
-export function useInUse(): InUse {
-  const [isPointed, setPointed] = useState(false)
+export function useHoverOrFocus(): HoverOrFocus {
+  const [isHovered, setHovered] = useState(false)
   const [isFocused, setFocused] = useState(false)
   return {
-    isInUse: isPointed || isFocused,
+    isInUse: isHovered || isFocused,
     handlers: {
-      onPointerEnter: () => setPointed(true),
-      onPointerLeave: () => setPointed(false),
+      onPointerEnter: () => setHovered(true),
+      onPointerLeave: () => setHovered(false),
       onFocus: () => setFocused(true),
       onBlur: (event) => setFocused(event.currentTarget.contains(event.relatedTarget)),
     },

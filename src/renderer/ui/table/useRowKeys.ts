@@ -68,7 +68,7 @@ export function useRowKeys(input: RowKeysInput): RowKeys {
       event.preventDefault()
       run()
     }
-    const tick = () =>
+    const toggleSelection = () =>
       isOnRow && input.selectable ? act(() => input.onToggle(activeId, event.shiftKey)) : undefined
     const step = (to: number) =>
       act(() => {
@@ -93,10 +93,10 @@ export function useRowKeys(input: RowKeysInput): RowKeys {
         return act(input.onEscape)
       case ' ': {
         const { onPane } = input
-        return onPane === null ? tick() : isOnRow ? act(() => onPane(activeId)) : undefined
+        return onPane === null ? toggleSelection() : isOnRow ? act(() => onPane(activeId)) : undefined
       }
       case 'x':
-        return tick()
+        return toggleSelection()
       case 'Enter':
         return isOnRow ? act(() => input.onOpen(activeId)) : undefined
       case 'a':

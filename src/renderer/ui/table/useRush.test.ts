@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { isRushing } from './useRush.ts'
+import { isScrollingFast } from './useRush.ts'
 
 const steps = (pixels: number, ms: number) =>
   [0, 1, 2, 3].map((step) => ({ top: 10_000 + step * pixels, at: step * ms }))
@@ -12,4 +12,4 @@ it.each([
   ['ignores a single jump', steps(800, 33).slice(0, 2), false, false],
   ['stays on while reduced rows keep the frame rate up', steps(67, 17), true, true],
   ['turns off at a readable speed', steps(10, 17), true, false],
-])('%s', (_, latest, was, is) => expect(isRushing(latest, was)).toBe(is))
+])('%s', (_, latest, was, is) => expect(isScrollingFast(latest, was)).toBe(is))

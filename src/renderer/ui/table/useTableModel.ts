@@ -9,7 +9,7 @@ export interface TableModelInput<Row> {
   readonly columns: readonly Column<Row>[]
   readonly facets: readonly Facet<Row>[]
   readonly rowName: (row: Row) => string
-  readonly under?: ((row: Row) => string | undefined) | undefined
+  readonly parentName?: ((row: Row) => string | undefined) | undefined
   readonly state: TableState
 }
 
@@ -22,51 +22,51 @@ export interface TableModel<Row> {
   readonly totalOf: (facet: Facet<Row>) => number
 }
 
-const unchanging: SortSource = { get: () => null, subscribe: () => () => {} }
+const STATIC_SOURCE: SortSource = { get: () => null, subscribe: () => () => {} }
 
 export function useTableModel<Row extends object>(input: TableModelInput<Row>): TableModel<Row> {
-  const { rows, columns, facets, rowName, under, state } = input
-  const textOf = useMemo(() => searchedText(columns, rowName), [columns, rowName])
+  const { rows, columns, facets, rowName, parentName, state } = input
+  const textOf = useMemo(() => createSearchTextGetter(columns, rowName), [columns, rowName])
   const named = useMemo(() => sortedBy(rows, rowName), [rows, rowName])
-  useSearchedAhead(rows, textOf, facets)
-  const asked = JSON.stringify([state.filter, state.facets])
+  usePrecomputedSearchText(rows, textOf, facets)
+  const filterKey = JSON.stringify([state.filter, state.facets])
   const found = useMemo(
     () => filterRows(named, textOf, facets, state),
     // oxlint-disable-next-line react/exhaustive-deps -- sorting and selection do not affect filtering
-    [named, textOf, facets, asked],
+    [named, textOf, facets, filterKey],
   )
   const sorted = columns.find(({ id }) => id === state.sort.column)
-  const { get, subscribe } = sorted?.sortSource ?? unchanging
-  const renewal = useSyncExternalStore(subscribe, get)
+  const { get, subscribe } = sorted?.sortSource ?? STATIC_SOURCE
+  const sortSourceValue = useSyncExternalStore(subscribe, get)
   const { descending } = state.sort
   const inOrder = useMemo(
     () => (sorted?.sortBy === undefined ? found.rows : sortedBy(found.rows, sorted.sortBy, descending)),
     // oxlint-disable-next-line react/exhaustive-deps -- `sortBy` reads the external sort source
-    [found, sorted, descending, renewal],
+    [found, sorted, descending, sortSourceValue],
   )
   const ordered = useMemo(
-    () => (under === undefined ? inOrder : nested(inOrder, rowName, under)),
-    [inOrder, rowName, under],
+    () => (parentName === undefined ? inOrder : nested(inOrder, rowName, parentName)),
+    [inOrder, rowName, parentName],
   )
-  const counts = useMemo(() => countsIn(found), [found])
+  const counts = useMemo(() => createFacetCounter(found), [found])
   return useMemo(() => ({ ordered, ...counts }), [ordered, counts])
 }
 
 /** One batch takes a few milliseconds. */
-const portion = 500
+const BATCH_ROWS = 500
 
 /** Precomputes the search text in the background, so that the first keystroke is not slow in a long list. */
-function useSearchedAhead<Row>(
+function usePrecomputedSearchText<Row>(
   rows: readonly Row[],
   textOf: (row: Row) => string,
   facets: readonly Facet<Row>[],
 ): void {
   useEffect(() => {
-    if (rows.length <= portion) return undefined
+    if (rows.length <= BATCH_ROWS) return undefined
     const searched = [textOf, ...facets.filter(({ isSearched }) => isSearched).map(({ of }) => of)]
     const next = (from: number): void => {
-      for (const row of rows.slice(from, from + portion)) for (const of of searched) of(row)
-      if (from + portion < rows.length) timer = setTimeout(next, 20, from + portion)
+      for (const row of rows.slice(from, from + BATCH_ROWS)) for (const of of searched) of(row)
+      if (from + BATCH_ROWS < rows.length) timer = setTimeout(next, 20, from + BATCH_ROWS)
     }
     let timer = setTimeout(next, 200, 0)
     return () => clearTimeout(timer)
@@ -77,14 +77,14 @@ function useSearchedAhead<Row>(
 function nested<Row>(
   rows: readonly Row[],
   rowName: (row: Row) => string,
-  under: (row: Row) => string | undefined,
+  parentName: (row: Row) => string | undefined,
 ): Row[] {
-  const tops = new Set(rows.filter((row) => under(row) === undefined).map(rowName))
-  const groups = Map.groupBy(rows, (row) => (tops.has(under(row) ?? '') ? under(row) : undefined))
+  const tops = new Set(rows.filter((row) => parentName(row) === undefined).map(rowName))
+  const groups = Map.groupBy(rows, (row) => (tops.has(parentName(row) ?? '') ? parentName(row) : undefined))
   return (groups.get(undefined) ?? []).flatMap((row) => [row, ...(groups.get(rowName(row)) ?? [])])
 }
 
-interface Found<Row> {
+interface FilterResult<Row> {
   readonly rows: readonly Row[]
   /** For each facet, the rows that only that facet excludes. */
   readonly withoutFacet: ReadonlyMap<string, readonly Row[]>
@@ -95,11 +95,11 @@ export function filterRows<Row extends object>(
   textOf: (row: Row) => string,
   facets: readonly Facet<Row>[],
   state: Pick<TableState, 'filter' | 'facets'>,
-): Found<Row> {
+): FilterResult<Row> {
   const words = state.filter.toLowerCase().split(/\s+/).filter(Boolean)
   const tests = words.map((word) => {
-    const searched = facets.filter(({ isSearched }) => isSearched).map((facet) => holding(facet, word))
-    return (row: Row) => textOf(row).includes(word) || searched.some((holds) => holds(row))
+    const searched = facets.filter(({ isSearched }) => isSearched).map((facet) => createFacetMatcher(facet, word))
+    return (row: Row) => textOf(row).includes(word) || searched.some((matches) => matches(row))
   })
   const chosen = facets.flatMap((facet) => {
     const wanted = state.facets[facet.id]
@@ -115,52 +115,52 @@ export function filterRows<Row extends object>(
   return { rows: shown, withoutFacet }
 }
 
-const listed = (values: string | readonly string[]): readonly string[] =>
+const toArray = (values: string | readonly string[]): readonly string[] =>
   typeof values === 'string' ? [values] : values
 
 const withOneOf =
   <Row>({ of }: Facet<Row>, wanted: readonly string[]) =>
   (row: Row): boolean =>
-    listed(of(row)).some((value) => wanted.includes(value))
+    toArray(of(row)).some((value) => wanted.includes(value))
 
 /** Many rows share a few values, so matches are cached per value. */
-function holding<Row>({ of }: Facet<Row>, word: string): (row: Row) => boolean {
-  const known = new Map<string, boolean>()
-  const holds = (value: string): boolean => {
-    const before = known.get(value)
-    if (before !== undefined) return before
-    const now = value.toLowerCase().includes(word)
-    known.set(value, now)
-    return now
+function createFacetMatcher<Row>({ of }: Facet<Row>, word: string): (row: Row) => boolean {
+  const cache = new Map<string, boolean>()
+  const matches = (value: string): boolean => {
+    const cached = cache.get(value)
+    if (cached !== undefined) return cached
+    const result = value.toLowerCase().includes(word)
+    cache.set(value, result)
+    return result
   }
-  return (row) => listed(of(row)).some(holds)
+  return (row) => toArray(of(row)).some(matches)
 }
 
 /** Returns each row's lowercase search text, cached per row. */
-function searchedText<Row extends object>(
+function createSearchTextGetter<Row extends object>(
   columns: readonly Column<Row>[],
   rowName: (row: Row) => string,
 ): (row: Row) => string {
-  const known = new WeakMap<Row, string>()
+  const cache = new WeakMap<Row, string>()
   const texts = columns.flatMap(({ text }) => text ?? [])
   return (row) => {
-    const before = known.get(row)
-    if (before !== undefined) return before
-    const now = [rowName(row), ...texts.map((text) => text(row))].join('\n').toLowerCase()
-    known.set(row, now)
-    return now
+    const cached = cache.get(row)
+    if (cached !== undefined) return cached
+    const result = [rowName(row), ...texts.map((text) => text(row))].join('\n').toLowerCase()
+    cache.set(row, result)
+    return result
   }
 }
 
 /** Counts lazily, because most facet menus are never opened. */
-function countsIn<Row>({ rows, withoutFacet }: Found<Row>): Pick<TableModel<Row>, 'countsOf' | 'totalOf'> {
-  const known = new Map<Facet<Row>, ReadonlyMap<string, number>>()
+function createFacetCounter<Row>({ rows, withoutFacet }: FilterResult<Row>): Pick<TableModel<Row>, 'countsOf' | 'totalOf'> {
+  const cache = new Map<Facet<Row>, ReadonlyMap<string, number>>()
   const others = ({ id }: Facet<Row>): readonly Row[] => withoutFacet.get(id) ?? []
   return {
     totalOf: (facet) => rows.length + others(facet).length,
     countsOf: (facet) => {
-      const before = known.get(facet)
-      if (before !== undefined) return before
+      const cached = cache.get(facet)
+      if (cached !== undefined) return cached
       const counts = new Map<string, number>()
       for (const some of [rows, others(facet)])
         for (const row of some) {
@@ -168,7 +168,7 @@ function countsIn<Row>({ rows, withoutFacet }: Found<Row>): Pick<TableModel<Row>
           for (const value of typeof values === 'string' ? [values] : new Set(values))
             counts.set(value, (counts.get(value) ?? 0) + 1)
         }
-      known.set(facet, counts)
+      cache.set(facet, counts)
       return counts
     },
   }

@@ -18,41 +18,41 @@ export interface PaneControl {
 }
 
 /** At this width, half of the window would otherwise be empty. */
-const wideFrom = 1900
+const SIDE_PANE_MIN_WIDTH_PX = 1900
 /** Avoids rendering the pane for every row while an arrow key is held. */
-const restMs = 120
+const DEBOUNCE_MS = 120
 
 export function useTablePane({ ids, hasPane, width, control }: TablePaneInput) {
-  const [isWanted, want] = useLocalStorage({
+  const [isEnabled, setEnabled] = useLocalStorage({
     key: 'swarmdeck.pane',
     defaultValue: true,
     getInitialValueInEffect: false,
   })
-  const [markedId, setMarked] = useState<string | null>(null)
+  const [activeId, setActiveId] = useState<string | null>(null)
   const [localId, setLocalId] = useState<string | null>(null)
   const belowId = control === undefined ? localId : control.id
   const setBelow = control?.onChange ?? setLocalId
   const controlledId = control?.id ?? null
-  const [restingId] = useDebouncedValue(markedId, restMs, { leading: true })
-  const canBeBeside = hasPane && (width ?? 0) >= wideFrom && ids.length > 0
-  const isBeside = canBeBeside && (isWanted || controlledId !== null)
+  const [debouncedId] = useDebouncedValue(activeId, DEBOUNCE_MS, { leading: true })
+  const canBeBeside = hasPane && (width ?? 0) >= SIDE_PANE_MIN_WIDTH_PX && ids.length > 0
+  const isBeside = canBeBeside && (isEnabled || controlledId !== null)
   const first = ids[0] ?? null
-  const besideId = controlledId ?? (restingId !== null && ids.includes(restingId) ? restingId : first)
+  const besideId = controlledId ?? (debouncedId !== null && ids.includes(debouncedId) ? debouncedId : first)
   const isOpened = belowId !== null
   const mark = useCallback(
     (id: string) => {
-      setMarked(id)
+      setActiveId(id)
       if (isOpened) setBelow(id)
     },
     [isOpened, setBelow],
   )
   const close = useCallback(() => {
-    if (isBeside) want(false)
+    if (isBeside) setEnabled(false)
     setBelow(null)
-  }, [isBeside, want, setBelow])
+  }, [isBeside, setEnabled, setBelow])
   const toggle = () => {
     if (isBeside) close()
-    else if (canBeBeside) want(true)
+    else if (canBeBeside) setEnabled(true)
     else setBelow(belowId === null ? first : null)
   }
   return {

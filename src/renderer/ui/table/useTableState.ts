@@ -44,25 +44,25 @@ export function readTableState(
 export function useTableState(
   facetIds: readonly string[],
   defaultSort: TableSort,
-  inAddress: boolean,
+  inUrl: boolean,
 ): readonly [TableState, TableStateSetters] {
-  const [addressParams, setAddressParams] = useSearchParams()
-  const [params, setParams] = useState(() => (inAddress ? addressParams : new URLSearchParams()))
+  const [urlParams, setUrlParams] = useSearchParams()
+  const [params, setParams] = useState(() => (inUrl ? urlParams : new URLSearchParams()))
   // The router updates asynchronously, so rapid changes build on this ref instead.
   const latest = useRef(params)
   const sent = useRef(new Set<string>())
 
   useEffect(() => {
-    if (!inAddress) return
-    const here = addressParams.toString()
-    if (here === latest.current.toString()) sent.current.clear()
-    else if (!sent.current.has(here)) {
+    if (!inUrl) return
+    const current = urlParams.toString()
+    if (current === latest.current.toString()) sent.current.clear()
+    else if (!sent.current.has(current)) {
       // The URL changed externally, through history navigation or a link.
-      latest.current = addressParams
+      latest.current = urlParams
       // oxlint-disable-next-line react/set-state-in-effect -- synchronizes with the URL
-      setParams(addressParams)
+      setParams(urlParams)
     }
-  }, [inAddress, addressParams])
+  }, [inUrl, urlParams])
 
   const change = useCallback(
     (edit: (next: URLSearchParams) => void) => {
@@ -70,11 +70,11 @@ export function useTableState(
       edit(next)
       latest.current = next
       setParams(next)
-      if (!inAddress) return
+      if (!inUrl) return
       sent.current.add(next.toString())
-      setAddressParams(next, { replace: true, preventScrollReset: true })
+      setUrlParams(next, { replace: true, preventScrollReset: true })
     },
-    [inAddress, setAddressParams],
+    [inUrl, setUrlParams],
   )
 
   const facetKey = facetIds.join(' ')

@@ -6,17 +6,17 @@ import { loadStack } from '../../../main/core/compose/loadStack.ts'
 import { type Json, stackRequests } from '../../../main/core/compose/stackRequests.ts'
 import { errorMessage } from '../../../shared/util/errorMessage.ts'
 import { corpusPath } from './goldens.ts'
-import { corpusEnv, corpusFolder, inOrder, settled } from './recording.ts'
-import type { Recorded } from './recordingEngine.ts'
+import { corpusEnv, corpusFolder, sortRequests, sortUnstableLists } from './recording.ts'
+import type { RecordedRequest } from './recordingEngine.ts'
 
 /** @param name without `.yml` */
 export function corpusSource(folder: string, name: string): StackSource {
-  const beside = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
+  const paths = readdirSync(corpusPath(folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => `${entry.parentPath}/${entry.name}`.slice(corpusPath(folder).length).replace(/^\/+/, ''))
     .filter((path) => path === `${name}.yml` || path.includes('/') || !path.endsWith('.yml'))
   return textSource(
-    Object.fromEntries([...beside].map((path) => [path, readFileSync(corpusPath(folder, path), 'utf8')])),
+    Object.fromEntries([...paths].map((path) => [path, readFileSync(corpusPath(folder, path), 'utf8')])),
     `${name}.yml`,
   )
 }
@@ -31,7 +31,7 @@ export const textSource = (files: Readonly<Record<string, string>>, compose: str
 export interface Outcome {
   /** The first error message, or null if the stack can be deployed. */
   readonly refused: string | null
-  readonly requests: readonly Recorded[]
+  readonly requests: readonly RecordedRequest[]
 }
 
 /** Loads and converts the source, as a deploy does before it contacts Docker. */
@@ -49,12 +49,12 @@ export function outcomeOf(source: StackSource, apiVersion: string): Outcome {
 }
 
 /** Uses the same format and IDs as the recording engine. */
-function requestsOf(wanted: ReturnType<typeof stackRequests>): readonly Recorded[] {
-  const post = (kind: string, body: Json): Recorded => ({
+function requestsOf(desired: ReturnType<typeof stackRequests>): readonly RecordedRequest[] {
+  const post = (kind: string, body: Json): RecordedRequest => ({
     method: 'POST',
     path: `/${kind}/create`,
     query: {},
-    body: settled(JSON.parse(JSON.stringify(body))),
+    body: sortUnstableLists(JSON.parse(JSON.stringify(body))),
   })
   const ids = (
     kind: 'secret' | 'config',
@@ -64,14 +64,14 @@ function requestsOf(wanted: ReturnType<typeof stackRequests>): readonly Recorded
     Object.fromEntries(
       [...own.map(({ name }) => name), ...external].map((name) => [name, `${kind}-id-of-${name}`]),
     )
-  const known = {
-    secrets: ids('secret', wanted.secrets, wanted.externalSecrets),
-    configs: ids('config', wanted.configs, wanted.externalConfigs),
+  const objectIds = {
+    secrets: ids('secret', desired.secrets, desired.externalSecrets),
+    configs: ids('config', desired.configs, desired.externalConfigs),
   }
-  return inOrder([
-    ...wanted.networks.map(({ body }) => post('networks', body)),
-    ...wanted.secrets.map(({ body }) => post('secrets', body)),
-    ...wanted.configs.map(({ body }) => post('configs', body)),
-    ...wanted.services.map(({ spec }) => post('services', withObjectIds(spec, known))),
+  return sortRequests([
+    ...desired.networks.map(({ body }) => post('networks', body)),
+    ...desired.secrets.map(({ body }) => post('secrets', body)),
+    ...desired.configs.map(({ body }) => post('configs', body)),
+    ...desired.services.map(({ spec }) => post('services', withObjectIds(spec, objectIds))),
   ])
 }

@@ -9,7 +9,7 @@ export interface DockerCli {
   readonly version: string
 }
 
-export interface CliAnswer {
+export interface CliResult {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
@@ -21,7 +21,7 @@ export function runCli(
   args: readonly string[],
   folder: string = tmpdir(),
   env: Readonly<Record<string, string>> = {},
-): Promise<CliAnswer> {
+): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(path, args, {
       cwd: folder,
@@ -35,14 +35,14 @@ export function runCli(
     })
     let stdout = ''
     let stderr = ''
-    child.stdout.on('data', (piece) => (stdout += String(piece)))
-    child.stderr.on('data', (piece) => (stderr += String(piece)))
+    child.stdout.on('data', (chunk) => (stdout += String(chunk)))
+    child.stderr.on('data', (chunk) => (stderr += String(chunk)))
     child.on('error', reject)
     child.on('close', (code) => resolve({ code, stdout, stderr }))
   })
 }
 
-export async function cliAt(path: string): Promise<DockerCli | null> {
+export async function findCli(path: string): Promise<DockerCli | null> {
   if (!existsSync(path)) return null
   try {
     const { code, stdout } = await runCli(path, ['--version'])

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { cliAt, type DockerCli } from './dockerCli.ts'
+import { findCli, type DockerCli } from './dockerCli.ts'
 import { record, type Recording, type Recordings } from './recording.ts'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
@@ -32,32 +32,32 @@ export const releases = [
 ] as const
 
 /** Writes one request per line to keep diffs readable. */
-function written(recordings: Recordings): string {
-  const parts = Object.entries(recordings).map(([version, { requests, ...rest }]) => {
+function serialize(recordings: Recordings): string {
+  const entries = Object.entries(recordings).map(([version, { requests, ...rest }]) => {
     const lines = requests.map((request) => JSON.stringify(request)).join(',\n')
     return `"${version}":{${JSON.stringify(rest).slice(1, -1)},"requests":[\n${lines}]}`
   })
-  return `{${parts.join(',\n')}}\n`
+  return `{${entries.join(',\n')}}\n`
 }
 
-async function recordAll(only: string): Promise<void> {
+async function recordAll(nameFilter: string): Promise<void> {
   const clis: DockerCli[] = []
   for (const { path } of releases) {
-    const cli = await cliAt(path)
+    const cli = await findCli(path)
     if (cli === null) throw new Error(`No Docker CLI found at ${path}. Install it with e2e/lab/lab.sh.`)
     clis.push(cli)
   }
   for (const folder of folders) {
     mkdirSync(join(here, 'goldens', folder), { recursive: true })
     for (const name of corpusFiles(folder)) {
-      if (!name.includes(only)) continue
+      if (!name.includes(nameFilter)) continue
       const recordings: Record<string, Recording> = {}
       for (const [index, { apiVersion }] of releases.entries()) {
         // If this release's CLI does not support the file's version, record with a later CLI.
         for (const cli of clis.slice(index)) {
-          const one = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
-          recordings[apiVersion] = one
-          if (one.refused === null) break
+          const recording = await record(cli, { folder: corpusPath(folder), file: `${name}.yml`, apiVersion })
+          recordings[apiVersion] = recording
+          if (recording.refused === null) break
         }
       }
       for (const [version, { cli, refused }] of Object.entries(recordings)) {
@@ -65,7 +65,7 @@ async function recordAll(only: string): Promise<void> {
           `${folder}/${name} ${version} by ${cli}${refused === null ? '' : `: ${refused}`}\n`,
         )
       }
-      writeFileSync(goldenPath(folder, name), written(recordings))
+      writeFileSync(goldenPath(folder, name), serialize(recordings))
     }
   }
 }

@@ -3,14 +3,14 @@
 import { resolve } from 'node:path'
 import { z } from 'zod'
 import { type DockerCli, runCli } from './dockerCli.ts'
-import { type Recorded, recordingEngine, type RecordingOptions } from './recordingEngine.ts'
+import { type RecordedRequest, recordingEngine, type RecordingOptions } from './recordingEngine.ts'
 
 export interface Recording {
   /** The CLI version, such as `20.10.24`. */
   readonly cli: string
   /** The CLI's error output, or null if the deploy succeeded. */
   readonly refused: string | null
-  readonly requests: readonly Recorded[]
+  readonly requests: readonly RecordedRequest[]
 }
 
 /** All recordings of one file, by the engine's API version. */
@@ -43,33 +43,33 @@ export async function record(cli: DockerCli, options: DeployOptions): Promise<Re
     existing: { ...corpusExisting, secrets: [...corpusExisting.secrets, ...(options.secrets ?? [])] },
   })
   try {
-    const answer = await runCli(
+    const result = await runCli(
       cli.path,
       ['-H', engine.host, 'stack', 'deploy', ...(options.args ?? []), '-c', options.file, 's'],
       options.folder,
       corpusEnv,
     )
-    const refused = answer.code === 0 ? null : refusalOf(answer.stderr)
+    const refused = result.code === 0 ? null : extractError(result.stderr)
     return {
       cli: cli.version,
       refused,
       // Discard the requests of a failed deploy, because Swarmdeck sends nothing in that case.
-      requests: refused === null ? inOrder(movedTo(engine.requests, options.folder)) : [],
+      requests: refused === null ? sortRequests(replaceLocalPaths(engine.requests, options.folder)) : [],
     }
   } finally {
     await engine.close()
   }
 }
 
-const refusalOf = (stderr: string): string =>
+const extractError = (stderr: string): string =>
   stderr
     .split('\n')
     .filter((line) => line.trim() !== '' && !/detach=false|level=warning|^Ignoring /.test(line))
     .join(' ')
 
-function movedTo(requests: readonly Recorded[], folder: string): readonly Recorded[] {
+function replaceLocalPaths(requests: readonly RecordedRequest[], folder: string): readonly RecordedRequest[] {
   const text = JSON.stringify(requests).replaceAll(resolve(folder), corpusFolder)
-  return z.custom<Recorded[]>().parse(JSON.parse(text))
+  return z.custom<RecordedRequest[]>().parse(JSON.parse(text))
 }
 
 const kindOrder = ['networks', 'secrets', 'configs', 'services']
@@ -78,13 +78,13 @@ const kindOrder = ['networks', 'secrets', 'configs', 'services']
  * Sorts by kind and name. Also sorts the entries that the CLI orders unpredictably: ports with the same
  * published number, and references to the same secret or config.
  */
-export const inOrder = (requests: readonly Recorded[]): Recorded[] =>
+export const sortRequests = (requests: readonly RecordedRequest[]): RecordedRequest[] =>
   requests
-    .map((each) => ({ ...each, body: settled(each.body) }))
+    .map((each) => ({ ...each, body: sortUnstableLists(each.body) }))
     .toSorted((a, b) => rank(a) - rank(b) || compare(keyOf(a), keyOf(b)))
 
-const rank = ({ path }: Recorded): number => kindOrder.indexOf(path.split('/')[1] ?? '')
-const keyOf = (request: Recorded): string =>
+const rank = ({ path }: RecordedRequest): number => kindOrder.indexOf(path.split('/')[1] ?? '')
+const keyOf = (request: RecordedRequest): string =>
   `${isObject(request.body) ? String(request.body['Name']) : ''} ${request.path}`
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
@@ -93,8 +93,8 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 
 const unstable = ['Ports', 'Secrets', 'Configs']
 
-export function settled(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(settled)
+export function sortUnstableLists(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortUnstableLists)
   if (!isObject(value)) return value
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => [
@@ -104,7 +104,7 @@ export function settled(value: unknown): unknown {
             .map((each: unknown) => JSON.stringify(sortedKeys(each)))
             .toSorted()
             .map((each): unknown => JSON.parse(each))
-        : settled(inner),
+        : sortUnstableLists(inner),
     ]),
   )
 }

@@ -2,7 +2,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 
 /** `path` does not include the API version prefix. */
-export interface Recorded {
+export interface RecordedRequest {
   readonly method: string
   readonly path: string
   readonly query: Readonly<Record<string, string>>
@@ -14,19 +14,19 @@ export interface Recorded {
 export interface RecordingEngine {
   /** The value for `docker -H`. */
   readonly host: string
-  readonly requests: readonly Recorded[]
+  readonly requests: readonly RecordedRequest[]
   /** Every image that was looked up in its registry. */
   readonly lookups: readonly string[]
   list(kind: Kind): readonly unknown[]
   /** Changes the service's ForceUpdate, as a manual restart does. */
   restart(service: string): void
   /** Clears the recorded requests and lookups but keeps the objects. */
-  forget(): void
+  clearRecording(): void
   close(): Promise<void>
 }
 
 type Json = Record<string, unknown>
-interface Kept {
+interface StoredObject {
   readonly ID: string
   readonly kind: Kind
   version: number
@@ -47,18 +47,18 @@ export interface RecordingOptions {
 
 /** Listens on a free port of 127.0.0.1 until closed. */
 export async function recordingEngine(options: RecordingOptions): Promise<RecordingEngine> {
-  const kept: Kept[] = []
-  let requests: Recorded[] = []
+  const objects: StoredObject[] = []
+  let requests: RecordedRequest[] = []
   let lookups: string[] = []
-  const keep = (kind: Kind, spec: Json): Kept => {
+  const store = (kind: Kind, spec: Json): StoredObject => {
     // IDs are derived from names, so that recordings do not depend on creation order.
-    const one: Kept = { ID: `${kind.slice(0, -1)}-id-of-${nameOf(spec)}`, kind, version: 10, spec }
-    kept.push(one)
-    return one
+    const object: StoredObject = { ID: `${kind.slice(0, -1)}-id-of-${nameOf(spec)}`, kind, version: 10, spec }
+    objects.push(object)
+    return object
   }
   for (const kind of kinds) {
     for (const name of options.existing?.[kind] ?? []) {
-      keep(kind, {
+      store(kind, {
         Name: name,
         Labels: {},
         ...(kind === 'networks' ? { Scope: 'swarm', Driver: 'overlay' } : {}),
@@ -67,7 +67,7 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
   }
 
   const server = createServer((request, response) => {
-    void answer(request, response)
+    void handleRequest(request, response)
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const address = server.address()
@@ -80,15 +80,15 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
     get lookups() {
       return lookups
     },
-    list: (kind) => structuredClone(kept.filter((each) => each.kind === kind).map(asAnswer)),
+    list: (kind) => structuredClone(objects.filter((each) => each.kind === kind).map(toApiObject)),
     restart: (service) => {
-      const one = kept.find((each) => each.kind === 'services' && nameOf(each.spec) === service)
-      const template = one?.spec['TaskTemplate']
-      if (one === undefined || !isJson(template)) return
-      one.spec = { ...one.spec, TaskTemplate: { ...template, ForceUpdate: 3 } }
-      one.version += 1
+      const object = objects.find((each) => each.kind === 'services' && nameOf(each.spec) === service)
+      const template = object?.spec['TaskTemplate']
+      if (object === undefined || !isJson(template)) return
+      object.spec = { ...object.spec, TaskTemplate: { ...template, ForceUpdate: 3 } }
+      object.version += 1
     },
-    forget: () => {
+    clearRecording: () => {
       requests = []
       lookups = []
     },
@@ -99,11 +99,11 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
       }),
   }
 
-  async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async function handleRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? '/', 'http://engine')
     const path = url.pathname.replace(/^\/v\d+\.\d+/, '')
     const body = await bodyOf(request)
-    const say = (status: number, value: unknown): void => {
+    const respond = (status: number, value: unknown): void => {
       response.writeHead(status, {
         'content-type': 'application/json',
         'api-version': options.apiVersion,
@@ -122,15 +122,15 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
         body,
         ...(typeof auth === 'string' ? { auth } : {}),
       })
-      return change(path, body, say)
+      return change(path, body, respond)
     }
-    return read(path, url, say)
+    return read(path, url, respond)
   }
 
-  function read(path: string, url: URL, say: (status: number, value: unknown) => void): void {
-    if (path === '/_ping') return say(200, 'OK')
+  function read(path: string, url: URL, respond: (status: number, value: unknown) => void): void {
+    if (path === '/_ping') return respond(200, 'OK')
     if (path === '/version') {
-      return say(200, {
+      return respond(200, {
         Version: 'recording',
         ApiVersion: options.apiVersion,
         MinAPIVersion: '1.24',
@@ -138,7 +138,7 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
       })
     }
     if (path === '/info') {
-      return say(200, {
+      return respond(200, {
         ID: 'recording',
         Swarm: { LocalNodeState: 'active', ControlAvailable: true, NodeID: 'n1' },
       })
@@ -147,8 +147,8 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
       const image = decodeURIComponent(path.slice('/distribution/'.length).replace(/\/json$/, ''))
       lookups.push(image)
       const digest = options.digests?.[image]
-      if (digest === undefined) return say(404, { message: `no such image: ${image}` })
-      return say(200, {
+      if (digest === undefined) return respond(404, { message: `no such image: ${image}` })
+      return respond(200, {
         Descriptor: { mediaType: 'application/vnd.oci.image.index.v1+json', digest, size: 1 },
         Platforms: [
           { architecture: 'amd64', os: 'linux' },
@@ -158,38 +158,38 @@ export async function recordingEngine(options: RecordingOptions): Promise<Record
     }
     const [, first = '', reference] = path.split('/')
     const kind = kinds.find((each) => each === first)
-    if (kind === undefined) return say(404, { message: 'page not found' })
-    const all = kept.filter((each) => each.kind === kind)
-    if (reference === undefined) return say(200, all.filter(matching(url)).map(asAnswer))
-    const one = all.find(
+    if (kind === undefined) return respond(404, { message: 'page not found' })
+    const all = objects.filter((each) => each.kind === kind)
+    if (reference === undefined) return respond(200, all.filter(matching(url)).map(toApiObject))
+    const object = all.find(
       (each) => each.ID === reference || nameOf(each.spec) === decodeURIComponent(reference),
     )
-    return one === undefined
-      ? say(404, { message: `${kind.slice(0, -1)} ${reference} not found` })
-      : say(200, asAnswer(one))
+    return object === undefined
+      ? respond(404, { message: `${kind.slice(0, -1)} ${reference} not found` })
+      : respond(200, toApiObject(object))
   }
 
-  function change(path: string, body: unknown, say: (status: number, value: unknown) => void): void {
+  function change(path: string, body: unknown, respond: (status: number, value: unknown) => void): void {
     const [, first = '', reference = '', verb] = path.split('/')
     const kind = kinds.find((each) => each === first)
-    if (kind === undefined) return say(404, { message: 'page not found' })
+    if (kind === undefined) return respond(404, { message: 'page not found' })
     const spec = isJson(body) ? body : {}
     if (reference === 'create') {
-      const one = keep(kind, spec)
-      return say(201, kind === 'networks' ? { Id: one.ID } : { ID: one.ID })
+      const object = store(kind, spec)
+      return respond(201, kind === 'networks' ? { Id: object.ID } : { ID: object.ID })
     }
-    const one = kept.find(
+    const object = objects.find(
       (each) => each.ID === reference || nameOf(each.spec) === decodeURIComponent(reference),
     )
-    if (one === undefined) return say(404, { message: `${reference} not found` })
+    if (object === undefined) return respond(404, { message: `${reference} not found` })
     if (verb === 'update') {
-      one.previous = one.spec
-      one.spec = spec
-      one.version += 1
-      return say(200, {})
+      object.previous = object.spec
+      object.spec = spec
+      object.version += 1
+      return respond(200, {})
     }
-    kept.splice(kept.indexOf(one), 1)
-    return say(200, {})
+    objects.splice(objects.indexOf(object), 1)
+    return respond(200, {})
   }
 }
 
@@ -197,35 +197,35 @@ const nameOf = (spec: Json): string => (typeof spec['Name'] === 'string' ? spec[
 const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const asAnswer = (one: Kept): Json =>
-  one.kind === 'networks'
-    ? { ...one.spec, Id: one.ID, Scope: 'swarm' }
+const toApiObject = (object: StoredObject): Json =>
+  object.kind === 'networks'
+    ? { ...object.spec, Id: object.ID, Scope: 'swarm' }
     : {
-        ID: one.ID,
-        Version: { Index: one.version },
+        ID: object.ID,
+        Version: { Index: object.version },
         CreatedAt: '2026-01-01T00:00:00Z',
         UpdatedAt: '2026-01-01T00:00:00Z',
-        Spec: one.spec,
-        ...(one.previous === undefined ? {} : { PreviousSpec: one.previous }),
+        Spec: object.spec,
+        ...(object.previous === undefined ? {} : { PreviousSpec: object.previous }),
       }
 
 /** Implements Docker's `name` (as a prefix match) and `label` filters. */
-function matching(url: URL): (one: Kept) => boolean {
+function matching(url: URL): (object: StoredObject) => boolean {
   const filters: unknown = JSON.parse(url.searchParams.get('filters') ?? '{}')
-  const wanted = (key: string): string[] => {
+  const filterValues = (key: string): string[] => {
     const value = isJson(filters) ? filters[key] : undefined
     if (Array.isArray(value)) return value.filter((each) => typeof each === 'string')
     return isJson(value) ? Object.keys(value) : []
   }
-  const names = wanted('name')
-  const labels = wanted('label')
-  return (one) => {
-    const carried = isJson(one.spec['Labels']) ? one.spec['Labels'] : {}
+  const names = filterValues('name')
+  const labels = filterValues('label')
+  return (object) => {
+    const objectLabels = isJson(object.spec['Labels']) ? object.spec['Labels'] : {}
     return (
-      (names.length === 0 || names.some((name) => nameOf(one.spec).startsWith(name))) &&
+      (names.length === 0 || names.some((name) => nameOf(object.spec).startsWith(name))) &&
       labels.every((label) => {
         const [key = '', value] = label.split('=')
-        return value === undefined ? key in carried : carried[key] === value
+        return value === undefined ? key in objectLabels : objectLabels[key] === value
       })
     )
   }
@@ -234,7 +234,7 @@ function matching(url: URL): (one: Kept) => boolean {
 async function bodyOf(request: IncomingMessage): Promise<unknown> {
   let text = ''
   request.setEncoding('utf8')
-  for await (const piece of request) text += String(piece)
+  for await (const chunk of request) text += String(chunk)
   if (text === '') return null
   const value: unknown = JSON.parse(text)
   return value

@@ -1,6 +1,6 @@
 // Stack files that `docker stack deploy` rejects, keyed by error. Most errors are found only during conversion.
 
-export const refusedFiles: Readonly<Record<string, string>> = {
+export const rejectedFiles: Readonly<Record<string, string>> = {
   badImage: `version: "3.8"
 services:
   web:

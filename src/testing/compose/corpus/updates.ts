@@ -3,17 +3,17 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { z } from 'zod'
-import { cliAt, runCli } from './dockerCli.ts'
+import { findCli, runCli } from './dockerCli.ts'
 import { corpusPath, releases } from './goldens.ts'
-import { inOrder } from './recording.ts'
-import { type Recorded, recordingEngine } from './recordingEngine.ts'
+import { sortRequests } from './recording.ts'
+import { type RecordedRequest, recordingEngine } from './recordingEngine.ts'
 import type { LiveObject, ResolveImage } from '../../../main/core/compose/convert/updateSpec.ts'
 
-const digit = (letter: string): string => `sha256:${letter.repeat(64)}`
+const fakeDigest = (letter: string): string => `sha256:${letter.repeat(64)}`
 export const digests: Readonly<Record<string, string>> = {
-  'nginx:1.25': digit('a'),
-  'postgres:16': digit('b'),
-  'postgres:17': digit('c'),
+  'nginx:1.25': fakeDigest('a'),
+  'postgres:16': fakeDigest('b'),
+  'postgres:17': fakeDigest('c'),
 }
 
 export interface Scenario {
@@ -38,21 +38,21 @@ export const scenarios: readonly Scenario[] = [
 export interface SecondDeploy {
   readonly live: Readonly<Record<'services' | 'secrets' | 'configs', readonly LiveObject[]>>
   /** Sorted by `sortRequests`. */
-  readonly requests: readonly Recorded[]
+  readonly requests: readonly RecordedRequest[]
   /** The request types in the order they were sent, such as `DELETE services`. */
   readonly order: readonly string[]
   readonly lookups: readonly string[]
 }
 export type SecondDeploys = Readonly<Record<string, SecondDeploy>>
 
-const listed = z.custom<readonly LiveObject[]>()
+const liveObjects = z.custom<readonly LiveObject[]>()
 
 const goldenPath = corpusPath('goldens', 'updates.json')
 export const secondDeploys = (): SecondDeploys =>
   z.custom<SecondDeploys>().parse(JSON.parse(readFileSync(goldenPath, 'utf8')))
 
 /** Deploys first.yml and then second.yml from corpus/updates. */
-export async function recordSecond(
+export async function recordSecondDeploy(
   cliPath: string,
   apiVersion: string,
   scenario: Scenario,
@@ -66,11 +66,11 @@ export async function recordSecond(
     for (const image of scenario.gone ?? []) delete registry[image]
     if (scenario.restarted !== undefined) engine.restart(scenario.restarted)
     const live = {
-      services: listed.parse(engine.list('services')),
-      secrets: listed.parse(engine.list('secrets')),
-      configs: listed.parse(engine.list('configs')),
+      services: liveObjects.parse(engine.list('services')),
+      secrets: liveObjects.parse(engine.list('secrets')),
+      configs: liveObjects.parse(engine.list('configs')),
     }
-    engine.forget()
+    engine.clearRecording()
     await deploy(
       ...(scenario.prune === true ? ['--prune'] : []),
       '--resolve-image',
@@ -80,7 +80,7 @@ export async function recordSecond(
     )
     return {
       live,
-      requests: inOrder(engine.requests),
+      requests: sortRequests(engine.requests),
       order: engine.requests
         .map(({ method, path }) => `${method} ${path.split('/')[1] ?? ''}`)
         .filter((each, index, all) => each !== all[index - 1]),
@@ -93,11 +93,11 @@ export async function recordSecond(
 
 async function recordAll(): Promise<void> {
   const { path, apiVersion } = releases[2]
-  if ((await cliAt(path)) === null) throw new Error(`There is no docker CLI at ${path}.`)
+  if ((await findCli(path)) === null) throw new Error(`There is no docker CLI at ${path}.`)
   const lines: string[] = []
   for (const scenario of scenarios) {
-    const one = await recordSecond(path, apiVersion, scenario)
-    lines.push(`${JSON.stringify(scenario.name)}:${JSON.stringify(one)}`)
+    const recording = await recordSecondDeploy(path, apiVersion, scenario)
+    lines.push(`${JSON.stringify(scenario.name)}:${JSON.stringify(recording)}`)
   }
   writeFileSync(goldenPath, `{${lines.join(',\n')}}\n`)
 }

@@ -1,11 +1,11 @@
 // CLI releases differ in a few request fields that have no effect. Conversion matches the CLI for each API
 // version. If a later CLI had to be recorded instead, these fields are removed before comparing.
-import type { Recorded } from './recordingEngine.ts'
+import type { RecordedRequest } from './recordingEngine.ts'
 
-export const cliOfRelease = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const
+export const cliByApiVersion = { '1.41': '20.10', '1.45': '26.1', '1.51': '28.5' } as const
 
 /** @param native whether the CLI matches the daemon's release, in which case all fields are compared */
-export const asSentBy = (native: boolean, requests: readonly Recorded[]): unknown =>
+export const normalizeForCli = (native: boolean, requests: readonly RecordedRequest[]): unknown =>
   native ? requests : requests.map((each) => ({ ...each, body: withoutNoise(each.body) }))
 
 function withoutNoise(value: unknown): unknown {
@@ -13,9 +13,9 @@ function withoutNoise(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
     Object.entries(value)
-      .filter(([key, inner]) => key !== 'CheckDuplicate' && !(inner === false && quiet.includes(key)))
+      .filter(([key, inner]) => key !== 'CheckDuplicate' && !(inner === false && ignoredIfFalse.includes(key)))
       .map(([key, inner]) => [key, withoutNoise(inner)]),
   )
 }
 
-const quiet = ['EnableIPv6', 'NoNewPrivileges']
+const ignoredIfFalse = ['EnableIPv6', 'NoNewPrivileges']

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import {
   adapt,
-  besideCorpus,
+  withSupportFiles,
   corpus,
   dataOf,
   textOf,
@@ -48,7 +48,7 @@ describe('preserving the original text', () => {
       'version: "3.7" # old\nx-a: &a {k: v}\nservices:\n  web:   {image: nginx, labels: *a}\n  api:\n    image: "api"\n    deploy: {replicas: 2}\n'
     const { adaptations, source } = adapt(text)
     expect(adaptations).toEqual([])
-    expect(source).toEqual(besideCorpus(text))
+    expect(source).toEqual(withSupportFiles(text))
   })
 
   it('keeps comments, order, quotes, leading zeros and unaffected services', () => {
@@ -56,13 +56,13 @@ describe('preserving the original text', () => {
     expect(adapted).toContain('x-base: &base\n  restart: unless-stopped')
     expect(adapted).toContain("command: ['a'] # the first")
     expect(adapted).toContain('  c:\n    image: nginx:1.27\n    logging: *logging')
-    const odd = textOf(
+    const withLeadingZeros = textOf(
       adapt(
         'services:\n  a:\n    image: x\n    restart: always\n    user: "010"\n    stop_grace_period: 1m\n    configs: [{source: c, target: /c, mode: 0440}]\nconfigs:\n  c: {external: true}\n',
       ),
     )
-    expect(odd).toContain('user: "010"')
-    expect(odd).toContain('mode: 0440')
+    expect(withLeadingZeros).toContain('user: "010"')
+    expect(withLeadingZeros).toContain('mode: 0440')
   })
 
   it('writes empty values in flow mappings as null so that the CLI accepts them', () => {
@@ -99,9 +99,9 @@ describe('preserving the original text', () => {
           `${key}: &${key} [${Array.from({ length: 10 }, () => `*${'abcdefg'[index] ?? 'a'}`).join(',')}]`,
       )
       .join('\n')}\nservices:\n  w:\n    image: x\n    restart: always\n    labels: *h\n`
-    const hurt = adapt(bomb)
-    expect(hurt.problems).toMatchObject([{ code: 'adapt.tooMuch' }])
-    expect(textOf(hurt)).toBe(bomb)
+    const result = adapt(bomb)
+    expect(result.problems).toMatchObject([{ code: 'adapt.tooMuch' }])
+    expect(textOf(result)).toBe(bomb)
   })
 })
 
@@ -124,7 +124,7 @@ describe('disabling an adaptation', () => {
 describe('profiles and depends_on', () => {
   it('removes the services of disabled profiles', () => {
     expect(Object.keys(dataOf(adapt(corpus('profiles'))).services)).toEqual(['web', 'db', 'one-shot', 'late'])
-    const source = { ...besideCorpus(corpus('profiles')), profiles: ['tools'] }
+    const source = { ...withSupportFiles(corpus('profiles')), profiles: ['tools'] }
     expect(Object.keys(dataOf(adapt(source)).services)).toEqual(['web', 'db', 'tools', 'one-shot', 'late'])
     const chosen = adapt(corpus('profiles'), { 'services.debug.profiles.debug': { way: 'in' } })
     expect(Object.keys(dataOf(chosen).services)).toEqual(['web', 'db', 'debug', 'tools', 'one-shot', 'late'])

@@ -3,31 +3,31 @@ import { isAlias, isMap, isNode, isScalar, visit, YAMLMap, type Pair } from 'yam
 import type { ShareProfile } from '../../../../shared/model/share.ts'
 import type { AdaptChoices, Adaptation, ComposeProblem, StackSource } from '../../../../shared/model/stack.ts'
 import { variablesOf } from '../load/loadFiles.ts'
-import { writeOutExtends } from './extendsService.ts'
-import { serviceKeys, topKeys } from './keyFates.ts'
-import { leadIncluded } from './relativePaths.ts'
-import { placeTag, adaptResets, resetServices } from './resetTags.ts'
-import { sceneOf, type Scene, type StackScene } from './scene.ts'
-import { noteContext } from './service/build.ts'
+import { inlineExtends } from './extendsService.ts'
+import { serviceKeySupport, topLevelKeySupport } from './keyFates.ts'
+import { rebaseIncluded } from './relativePaths.ts'
+import { getMergeTag, adaptResets, findResetServices } from './resetTags.ts'
+import { createRuleContext, type RuleContext, type AdaptContext } from './scene.ts'
+import { recordBuildContext } from './service/build.ts'
 import { pinToData } from './service/dataPlace.ts'
-import { dropGone } from './service/gone.ts'
+import { dropUnsupportedKeys } from './service/gone.ts'
 import { adaptMounts } from './service/mounts.ts'
-import { adaptReach, noteSharer } from './service/reach.ts'
-import { dropCovered } from './service/relativeBind.ts'
+import { adaptNetworking, recordSharedNetwork } from './service/reach.ts'
+import { dropOverriddenMounts } from './service/relativeBind.ts'
 import { adaptResources } from './service/resources.ts'
 import { adaptSettings } from './service/settings.ts'
-import { adaptStartAndEnd, askForRestart, noteRunOnce } from './service/startAndEnd.ts'
+import { adaptLifecycle, proposeRestartPolicy, recordOneOffServices } from './service/startAndEnd.ts'
 import { adaptVolumesFrom } from './service/volumesFrom.ts'
 import { adaptFileObject } from './top/fileObjects.ts'
 import { adaptName, wrapServices } from './top/head.ts'
-import { adaptInclude, fillIncluded } from './top/include.ts'
+import { adaptInclude, inlineIncludedVariables } from './top/include.ts'
 import { adaptNetwork } from './top/networks.ts'
 import { adaptVersions } from './top/version.ts'
 import { adaptVolume } from './top/volumes.ts'
 import { yamlReader } from './yamlFile.ts'
 import { keyOf, mapIn, dropKey, hasKey, textsOf, valueOf } from './yamlNodes.ts'
 
-export interface Adapted {
+export interface AdaptResult {
   readonly adaptations: Adaptation[]
   /** The files with all enabled adaptations applied. Unaffected files keep their exact text. */
   readonly source: StackSource
@@ -52,7 +52,7 @@ export function adaptStack(
   shares: readonly ShareProfile[] = [],
   nodes: readonly string[] = [],
   managers: readonly string[] = [],
-): Adapted {
+): AdaptResult {
   const files = new Map(source.files.map((file) => [file.path, file]))
   const yaml = yamlReader(files)
   const main = source.compose.map(yaml).find((file) => file !== null)?.root ?? null
@@ -78,8 +78,8 @@ export function adaptStack(
       included: new Map(),
       services: new Map(),
       runOnce: new Set(),
-      sharers: new Map(),
-      contexts: new Map(),
+      networkSharers: new Map(),
+      buildContexts: new Map(),
       mounted: new Map(),
       nodes,
       managers,
@@ -101,65 +101,65 @@ export function adaptStack(
   return { adaptations, problems, source: { ...source, files: [...files.values()], compose } }
 }
 
-function adaptFiles(stack: StackScene): void {
-  const files = mergedFiles(stack)
-  const parts = files.flatMap(servicePartsOf)
-  for (const part of parts) {
-    writeOutExtends(part)
-    leadIncluded(part)
+function adaptFiles(stack: AdaptContext): void {
+  const files = prepareFiles(stack)
+  const definitions = files.flatMap(collectServiceDefinitions)
+  for (const definition of definitions) {
+    inlineExtends(definition)
+    rebaseIncluded(definition)
   }
-  for (const part of parts) adaptResets(part)
-  for (const part of parts) {
-    noteRunOnce(part)
-    noteContext(part)
-    noteSharer(part)
+  for (const definition of definitions) adaptResets(definition)
+  for (const definition of definitions) {
+    recordOneOffServices(definition)
+    recordBuildContext(definition)
+    recordSharedNetwork(definition)
   }
-  const left = new Set([...resetServices(parts), ...adaptProfiles(parts)])
-  const staying = parts.filter(({ service }) => !left.has(service))
-  for (const rule of [adaptVolumesFrom, dropCovered, adaptService]) for (const part of staying) rule(part)
-  for (const file of files) adaptTop(file)
-  adaptVersions(files, staying, stack.isChanged)
+  const removed = new Set([...findResetServices(definitions), ...adaptProfiles(definitions)])
+  const remaining = definitions.filter(({ service }) => !removed.has(service))
+  for (const rule of [adaptVolumesFrom, dropOverriddenMounts, adaptService]) for (const definition of remaining) rule(definition)
+  for (const file of files) adaptTopLevel(file)
+  adaptVersions(files, remaining, stack.isChanged)
   // Skip the optional suggestions if the files are already Swarm-compatible: their author knows the defaults.
   if (!stack.isChanged) return
-  pinToData(staying)
-  for (const part of staying) askForRestart(part)
-  putBack(parts, left)
+  pinToData(remaining)
+  for (const definition of remaining) proposeRestartPolicy(definition)
+  writeBackServices(definitions, removed)
   for (const { file } of files)
     stack.files.set(file.path, { path: file.path, text: file.text(), encoding: 'utf8' })
 }
 
-function adaptService(scene: Scene): void {
-  adaptSettings(scene)
-  adaptStartAndEnd(scene)
-  adaptResources(scene)
-  adaptReach(scene)
-  adaptMounts(scene)
-  dropGone(scene, serviceKeys)
+function adaptService(context: RuleContext): void {
+  adaptSettings(context)
+  adaptLifecycle(context)
+  adaptResources(context)
+  adaptNetworking(context)
+  adaptMounts(context)
+  dropUnsupportedKeys(context, serviceKeySupport)
 }
 
-const topRules: readonly (readonly [string, (scene: Scene, name: string) => void])[] = [
+const topLevelRules: readonly (readonly [string, (context: RuleContext, name: string) => void])[] = [
   ['networks', adaptNetwork],
   ['volumes', adaptVolume],
-  ['secrets', (scene, name) => adaptFileObject(scene, 'secrets', name)],
-  ['configs', (scene, name) => adaptFileObject(scene, 'configs', name)],
+  ['secrets', (context, name) => adaptFileObject(context, 'secrets', name)],
+  ['configs', (context, name) => adaptFileObject(context, 'configs', name)],
 ]
 
-function adaptTop(top: Scene): void {
-  dropGone(top, topKeys)
-  for (const [kind, rule] of topRules) {
+function adaptTopLevel(top: RuleContext): void {
+  dropUnsupportedKeys(top, topLevelKeySupport)
+  for (const [kind, rule] of topLevelRules) {
     for (const pair of mapIn(top.node, kind)?.items ?? []) {
       const name = keyOf(pair.key)
       if (name.startsWith('x-')) continue
-      const given = isNode(pair.value) ? top.file.spelledOut(pair.value) : null
-      const node = isMap(given) ? given : new YAMLMap()
-      const scene = sceneOf(top.stack, top.file, {
+      const expanded = isNode(pair.value) ? top.file.expand(pair.value) : null
+      const node = isMap(expanded) ? expanded : new YAMLMap()
+      const context = createRuleContext(top.stack, top.file, {
         path: `${kind}.${name}`,
         service: null,
         node,
         key: pair.key,
       })
-      rule(scene, name)
-      if (scene.isChanged()) pair.value = node
+      rule(context, name)
+      if (context.isChanged()) pair.value = node
     }
   }
 }
@@ -167,41 +167,41 @@ function adaptTop(top: Scene): void {
 // Stacks do not support profiles, so services with no enabled profile are removed from the files.
 
 /** Returns the names of the removed services. Takes all files at once, because profiles add up across files. */
-function adaptProfiles(parts: readonly Scene[]): ReadonlySet<string> {
+function adaptProfiles(definitions: readonly RuleContext[]): ReadonlySet<string> {
   const byService = new Map<string, Set<string>>()
-  for (const part of parts) {
-    const name = part.service ?? ''
-    byService.set(name, new Set([...(byService.get(name) ?? []), ...profilesOf(part)]))
+  for (const definition of definitions) {
+    const name = definition.service ?? ''
+    byService.set(name, new Set([...(byService.get(name) ?? []), ...profilesOf(definition)]))
   }
   const decided = new Map<string, boolean>()
-  for (const part of parts) {
-    for (const profile of profilesOf(part)) {
+  for (const definition of definitions) {
+    for (const profile of profilesOf(definition)) {
       if (decided.has(profile)) continue
-      const members = [...byService].flatMap(([name, own]) => (own.has(profile) ? [name] : []))
-      decided.set(profile, goesIn(part, profile, members.join(', ')))
+      const members = [...byService].flatMap(([name, serviceProfiles]) => (serviceProfiles.has(profile) ? [name] : []))
+      decided.set(profile, isProfileEnabled(definition, profile, members.join(', ')))
     }
   }
-  const left = new Set(
-    [...byService].flatMap(([name, own]) =>
-      own.size > 0 && ![...own].some((profile) => decided.get(profile) === true) ? [name] : [],
+  const removed = new Set(
+    [...byService].flatMap(([name, serviceProfiles]) =>
+      serviceProfiles.size > 0 && ![...serviceProfiles].some((profile) => decided.get(profile) === true) ? [name] : [],
     ),
   )
-  for (const { service, node, touch } of parts) {
-    if (left.has(service ?? '') || !hasKey(node, 'profiles')) continue
+  for (const { service, node, markChanged } of definitions) {
+    if (removed.has(service ?? '') || !hasKey(node, 'profiles')) continue
     dropKey(node, 'profiles')
     // The profile may have been reported for another service, so this one may not be marked as changed yet.
-    touch()
+    markChanged()
   }
-  return left
+  return removed
 }
 
-const profilesOf = ({ node }: Scene): readonly string[] => textsOf(valueOf(node, 'profiles'))
+const profilesOf = ({ node }: RuleContext): readonly string[] => textsOf(valueOf(node, 'profiles'))
 
-function goesIn(scene: Scene, profile: string, services: string): boolean {
-  const { profiles } = scene.stack.source
-  const { way } = scene.tell({
+function isProfileEnabled(context: RuleContext, profile: string, services: string): boolean {
+  const { profiles } = context.stack.source
+  const { way } = context.propose({
     key: 'profiles',
-    as: `profiles.${profile}`,
+    idSuffix: `profiles.${profile}`,
     effect: 'asked',
     title: (choice) =>
       choice.way === 'in'
@@ -221,23 +221,23 @@ function goesIn(scene: Scene, profile: string, services: string): boolean {
 // Service definitions are copied out of each file, adapted, and written back only if they changed.
 
 /** Applies the file-level rules and returns one context per file, in merge order. */
-function mergedFiles(stack: StackScene): readonly Scene[] {
-  const tops = new Map<string, Scene>()
+function prepareFiles(stack: AdaptContext): readonly RuleContext[] {
+  const fileContexts = new Map<string, RuleContext>()
   // Included files are inserted after the current file, so the loop visits them next.
   for (const path of stack.compose) {
     const file = stack.yaml(path)
-    if (file === null || file.root === null || tops.has(path)) continue
-    const top = sceneOf(stack, file, { path: '', service: null, node: file.root })
-    tops.set(path, top)
-    fillIncluded(top)
+    if (file === null || file.root === null || fileContexts.has(path)) continue
+    const top = createRuleContext(stack, file, { path: '', service: null, node: file.root })
+    fileContexts.set(path, top)
+    inlineIncludedVariables(top)
     wrapServices(top)
     adaptName(top)
     adaptInclude(top)
   }
-  return [...tops.values()]
+  return [...fileContexts.values()]
 }
 
-interface ServicePart extends Scene {
+interface ServiceDefinition extends RuleContext {
   readonly service: string
   /** The `services` mapping that contains this definition. */
   readonly services: YAMLMap
@@ -245,34 +245,34 @@ interface ServicePart extends Scene {
 }
 
 /** Also registers each definition in `stack.services`, so that rules can find it. */
-function servicePartsOf({ stack, file, node: root }: Scene): readonly ServicePart[] {
+function collectServiceDefinitions({ stack, file, node: root }: RuleContext): readonly ServiceDefinition[] {
   const services = mapIn(root, 'services')
   if (services === null) return []
   return services.items.flatMap((pair) => {
     const service = keyOf(pair.key)
     if (!isNode(pair.value) || service.startsWith('x-')) return []
-    const said = file.spelledOut(pair.value)
+    const expanded = file.expand(pair.value)
     // `web: !reset null` counts as a definition, because it removes the service from earlier files.
-    const node = !isMap(said) && placeTag(said) === '!reset' ? emptied() : said
+    const node = !isMap(expanded) && getMergeTag(expanded) === '!reset' ? createResetNode() : expanded
     if (!isMap(node)) return []
     const at = { path: `services.${service}`, service, node, key: pair.key }
-    const part = { ...sceneOf(stack, file, at), service, services, pair }
-    stack.services.set(service, [...(stack.services.get(service) ?? []), part])
-    return [part]
+    const definition = { ...createRuleContext(stack, file, at), service, services, pair }
+    stack.services.set(service, [...(stack.services.get(service) ?? []), definition])
+    return [definition]
   })
 }
 
-function emptied(): YAMLMap {
+function createResetNode(): YAMLMap {
   const node = new YAMLMap()
   node.tag = '!reset'
   return node
 }
 
 /** Unchanged services keep their original text, including aliases. */
-function putBack(parts: readonly ServicePart[], left: ReadonlySet<string>): void {
-  touchOrphans(parts, left)
-  for (const { service, services, pair, node, isChanged } of parts) {
-    if (left.has(service)) services.items = services.items.filter((each) => each !== pair)
+function writeBackServices(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
+  markOrphanedAliases(definitions, removed)
+  for (const { service, services, pair, node, isChanged } of definitions) {
+    if (removed.has(service)) services.items = services.items.filter((each) => each !== pair)
     else if (isChanged()) {
       pair.value = node
       if (isScalar(pair.key)) delete pair.key.anchor
@@ -281,20 +281,20 @@ function putBack(parts: readonly ServicePart[], left: ReadonlySet<string>): void
 }
 
 /** Changing or removing a service drops its anchors, so services that refer to them must be expanded too. */
-function touchOrphans(parts: readonly ServicePart[], left: ReadonlySet<string>): void {
-  const lost = new Set<string>()
-  for (const { file, service, pair, touch, isChanged } of parts) {
+function markOrphanedAliases(definitions: readonly ServiceDefinition[], removed: ReadonlySet<string>): void {
+  const removedAnchors = new Set<string>()
+  for (const { file, service, pair, markChanged, isChanged } of definitions) {
     const anchors = new Set<string>()
-    let needsLost = false
+    let usesRemovedAnchor = false
     const idOf = (name: string): string => `${file.path}#${name}`
     if (isNode(pair.value))
       visit(pair.value, {
         Node: (_, node) => {
-          if (isAlias(node)) needsLost ||= lost.has(idOf(node.source))
+          if (isAlias(node)) usesRemovedAnchor ||= removedAnchors.has(idOf(node.source))
           else if (node.anchor !== undefined) anchors.add(idOf(node.anchor))
         },
       })
-    if (needsLost) touch()
-    if (left.has(service) || isChanged()) for (const anchor of anchors) lost.add(anchor)
+    if (usesRemovedAnchor) markChanged()
+    if (removed.has(service) || isChanged()) for (const anchor of anchors) removedAnchors.add(anchor)
   }
 }

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { cliAt, runCli } from '../../../../testing/compose/corpus/dockerCli.ts'
+import { findCli, runCli } from '../../../../testing/compose/corpus/dockerCli.ts'
 import { releases } from '../../../../testing/compose/corpus/goldens.ts'
 import { loadStack } from '../loadStack.ts'
 import { adapt, corpus, corpusNames, idsOf, titles } from '../../../../testing/compose/adaptedFixture.ts'
@@ -36,7 +36,7 @@ describe.each(corpusNames)('%s', (name) => {
   })
 })
 
-const clis = await Promise.all(releases.map(async ({ path }) => ({ path, cli: await cliAt(path) })))
+const clis = await Promise.all(releases.map(async ({ path }) => ({ path, cli: await findCli(path) })))
 
 describe.each(clis)('the docker CLI at $path', ({ path, cli }) => {
   // `docker stack config` was added in Docker 23.
@@ -44,20 +44,20 @@ describe.each(clis)('the docker CLI at $path', ({ path, cli }) => {
     'accepts %s after adapting',
     async (name) => {
       const { source } = adapt(corpus(name))
-      const place = mkdtempSync(join(tmpdir(), 'adapted-'))
+      const folder = mkdtempSync(join(tmpdir(), 'adapted-'))
       try {
         for (const file of source.files) {
-          mkdirSync(dirname(join(place, file.path)), { recursive: true })
-          writeFileSync(join(place, file.path), Buffer.from(file.text, file.encoding))
+          mkdirSync(dirname(join(folder, file.path)), { recursive: true })
+          writeFileSync(join(folder, file.path), Buffer.from(file.text, file.encoding))
         }
         const args = ['stack', 'config', ...source.compose.flatMap((file) => ['-c', file])]
-        const { code, stderr } = await runCli(path, args, place)
+        const { code, stderr } = await runCli(path, args, folder)
         expect({ code, stderr: stderr.replace(/^.*(Ignoring|Since).*$/gm, '').trim() }).toEqual({
           code: 0,
           stderr: '',
         })
       } finally {
-        rmSync(place, { recursive: true, force: true })
+        rmSync(folder, { recursive: true, force: true })
       }
     },
   )

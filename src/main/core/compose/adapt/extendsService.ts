@@ -1,8 +1,8 @@
 // Replaces `extends` with the settings inherited from a service in the same or another file.
 import { isMap, isNode, isSeq, Pair, Scalar, type YAMLMap } from 'yaml'
-import { folderOf, foldersOf, joined, rebase } from './relativePaths.ts'
-import { placeTag, settleTags } from './resetTags.ts'
-import type { Scene, StackScene } from './scene.ts'
+import { folderOf, foldersOf, joinPath, rebaseService } from './relativePaths.ts'
+import { getMergeTag, resolveMergeTags } from './resetTags.ts'
+import type { RuleContext, AdaptContext } from './scene.ts'
 import { targetOf } from './service/mount.ts'
 import {
   dropKey,
@@ -17,11 +17,11 @@ import {
   textIn,
   textOf,
   valueOf,
-  within,
+  ensureMap,
 } from './yamlNodes.ts'
 
 /** These lists are concatenated. All other lists are replaced. */
-const growing = new Set([
+const concatenatedKeys = new Set([
   'ports',
   'expose',
   'external_links',
@@ -39,118 +39,118 @@ const growing = new Set([
   'profiles',
 ])
 /** Mappings that can also be written as lists, usually of `KEY=value`. */
-const pairs = new Set(['environment', 'labels', 'networks', 'sysctls'])
-const mostDeep = 20
+const mappingKeys = new Set(['environment', 'labels', 'networks', 'sysctls'])
+const MAX_EXTENDS_DEPTH = 20
 
-interface Named {
+interface ServiceReference {
   readonly file: string
   readonly service: string
 }
 
-export function writeOutExtends(scene: Scene): void {
-  const { node, file, service, stack } = scene
+export function inlineExtends(context: RuleContext): void {
+  const { node, file, service, stack } = context
   if (!hasKey(node, 'extends')) return
-  const [folder] = foldersOf(scene)
-  const wanted = namedBy(node, file.path, folder)
-  const base = wanted === null ? null : resolved(stack, wanted, [`${file.path}#${service ?? ''}`])
-  scene.tell({
+  const [folder] = foldersOf(context)
+  const reference = parseExtends(node, file.path, folder)
+  const base = reference === null ? null : resolveService(stack, reference, [`${file.path}#${service ?? ''}`])
+  context.propose({
     key: 'extends',
     effect: base === null ? 'refused' : 'changed',
     title:
       base === null
-        ? `extends is removed: ${wanted?.service ?? 'the base service'} was not found`
-        : `The settings inherited from ${wanted?.service ?? ''} are copied into the service`,
+        ? `extends is removed: ${reference?.service ?? 'the base service'} was not found`
+        : `The settings inherited from ${reference?.service ?? ''} are copied into the service`,
     reason: 'Stack files do not support extends.',
-    hint: base === null ? `Add the file ${wanted?.file ?? ''} to the stack’s files.` : '',
+    hint: base === null ? `Add the file ${reference?.file ?? ''} to the stack’s files.` : '',
     switchable: false,
   })
   dropKey(node, 'extends')
-  if (base === null || wanted === null) return
-  if (wanted.file !== file.path) rebase(base, folderOf(wanted.file), folder)
+  if (base === null || reference === null) return
+  if (reference.file !== file.path) rebaseService(base, folderOf(reference.file), folder)
   inherit(node, base)
 }
 
 /** @param chain the services visited so far, as `file#service`, to detect cycles */
-function resolved(stack: StackScene, { file, service }: Named, chain: readonly string[]): YAMLMap | null {
-  const link = `${file}#${service}`
-  if (chain.includes(link) || chain.length > mostDeep) return null
-  const node = serviceAt(stack, file, service)
+function resolveService(stack: AdaptContext, { file, service }: ServiceReference, chain: readonly string[]): YAMLMap | null {
+  const id = `${file}#${service}`
+  if (chain.includes(id) || chain.length > MAX_EXTENDS_DEPTH) return null
+  const node = copyService(stack, file, service)
   if (node === null) return null
-  const next = namedBy(node, file)
+  const next = parseExtends(node, file)
   dropKey(node, 'extends')
-  const base = next === null ? null : resolved(stack, next, [...chain, link])
+  const base = next === null ? null : resolveService(stack, next, [...chain, id])
   if (next !== null && base !== null) {
-    rebase(base, folderOf(next.file), folderOf(file))
+    rebaseService(base, folderOf(next.file), folderOf(file))
     inherit(node, base)
   }
-  settleTags(node)
+  resolveMergeTags(node)
   return node
 }
 
 /** `path` can be any of the stack's files, even one that is not merged. */
-function serviceAt(stack: StackScene, path: string, service: string): YAMLMap | null {
+function copyService(stack: AdaptContext, path: string, service: string): YAMLMap | null {
   const file = stack.yaml(path)
   if (file === null) return null
   const value = valueOf(mapIn(file.root, 'services') ?? file.root, service)
-  const node = isNode(value) ? file.spelledOut(value) : null
+  const node = isNode(value) ? file.expand(value) : null
   return isMap(node) ? node : null
 }
 
-function namedBy(node: YAMLMap, here: string, folder = folderOf(here)): Named | null {
+function parseExtends(node: YAMLMap, currentFile: string, folder = folderOf(currentFile)): ServiceReference | null {
   const value = valueOf(node, 'extends')
   const short = textOf(value)
-  if (short !== null) return { file: here, service: short }
+  if (short !== null) return { file: currentFile, service: short }
   if (!isMap(value)) return null
   const service = textIn(value, 'service')
   const file = textIn(value, 'file')
-  return service === null ? null : { service, file: file === null ? here : joined(folder, file) }
+  return service === null ? null : { service, file: file === null ? currentFile : joinPath(folder, file) }
 }
 
 /** The child's values take precedence. Mappings and some lists are merged. */
-function inherit(own: YAMLMap, base: YAMLMap): void {
+function inherit(child: YAMLMap, base: YAMLMap): void {
   for (const pair of base.items) {
     const key = keyOf(pair.key)
-    const mine = pairOf(own, key)
-    if (mine === undefined) {
-      own.items.push(new Pair(pair.key, pair.value))
+    const childEntry = pairOf(child, key)
+    if (childEntry === undefined) {
+      child.items.push(new Pair(pair.key, pair.value))
       continue
     }
-    if (placeTag(mine.value) !== null) continue
-    if (pairs.has(key)) putTogether(own, base, key)
-    else if (isMap(mine.value) && isMap(pair.value)) inherit(mine.value, pair.value)
-    else if (key === 'volumes' && isSeq(mine.value) && isSeq(pair.value)) {
-      const taken = new Set(mine.value.items.map(targetOf))
-      mine.value.items.unshift(...pair.value.items.filter((item) => !taken.has(targetOf(item))))
-    } else if (growing.has(key) && isSeq(mine.value) && isSeq(pair.value)) {
-      const taken = new Set(mine.value.items.map((item) => JSON.stringify(plainOf(item))))
-      mine.value.items.unshift(
+    if (getMergeTag(childEntry.value) !== null) continue
+    if (mappingKeys.has(key)) mergeMappings(child, base, key)
+    else if (isMap(childEntry.value) && isMap(pair.value)) inherit(childEntry.value, pair.value)
+    else if (key === 'volumes' && isSeq(childEntry.value) && isSeq(pair.value)) {
+      const taken = new Set(childEntry.value.items.map(targetOf))
+      childEntry.value.items.unshift(...pair.value.items.filter((item) => !taken.has(targetOf(item))))
+    } else if (concatenatedKeys.has(key) && isSeq(childEntry.value) && isSeq(pair.value)) {
+      const taken = new Set(childEntry.value.items.map((item) => JSON.stringify(plainOf(item))))
+      childEntry.value.items.unshift(
         ...pair.value.items.filter((item) => !taken.has(JSON.stringify(plainOf(item)))),
       )
     }
   }
 }
 
-function putTogether(own: YAMLMap, base: YAMLMap, key: string): void {
-  const mine = seqIn(own, key)
-  const theirs = seqIn(base, key)
-  if (mine !== null && theirs !== null) {
-    const names = new Set(mine.items.map((item) => (textOf(item) ?? '').split('=', 1)[0]))
-    mine.items.unshift(...theirs.items.filter((item) => !names.has((textOf(item) ?? '').split('=', 1)[0])))
+function mergeMappings(child: YAMLMap, base: YAMLMap, key: string): void {
+  const childEntry = seqIn(child, key)
+  const baseList = seqIn(base, key)
+  if (childEntry !== null && baseList !== null) {
+    const names = new Set(childEntry.items.map((item) => (textOf(item) ?? '').split('=', 1)[0]))
+    childEntry.items.unshift(...baseList.items.filter((item) => !names.has((textOf(item) ?? '').split('=', 1)[0])))
     return
   }
-  asMapping(own, key)
-  asMapping(base, key)
-  const into = mapIn(own, key)
+  convertToMapping(child, key)
+  convertToMapping(base, key)
+  const into = mapIn(child, key)
   const from = mapIn(base, key)
   if (into !== null && from !== null) inherit(into, from)
 }
 
-function asMapping(node: YAMLMap, key: string): void {
+function convertToMapping(node: YAMLMap, key: string): void {
   const items = seqIn(node, key)?.items
   if (items === undefined) return
   dropKey(node, key)
   for (const item of items) {
     const [name = '', value] = (textOf(item) ?? '').split(/=(.*)/s)
-    if (name !== '') setKey(within(node, key), name, value === undefined ? new Scalar(null) : quoted(value))
+    if (name !== '') setKey(ensureMap(node, key), name, value === undefined ? new Scalar(null) : quoted(value))
   }
 }

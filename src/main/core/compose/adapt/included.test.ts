@@ -26,7 +26,7 @@ describe('paths of a service from another folder', () => {
       - /srv/all:/all
       - cache:/cache
 `
-  const beside = {
+  const otherFiles = {
     'x.conf': 'of the main project',
     'apps/x.conf': 'of the app',
     'apps/a.env': 'A=1\n',
@@ -39,16 +39,16 @@ describe('paths of a service from another folder', () => {
     ['included', `include: [apps/app.yml]\nservices: { ${web} }\n${cache}`],
     ['extended', `services: { ${web}, app: { extends: { file: apps/app.yml, service: app } } }\n${cache}`],
   ])('are rebased in every syntax: %s', (_, text) => {
-    const file = stackOf(adapt(sourceOf({ 'compose.yml': text, 'apps/app.yml': app, ...beside })))
-    const [own, main] = ['app', 'web'].map((name) => file.services.find((each) => each.name === name))
-    expect(own?.environment).toEqual({ A: '1', B: '2' })
+    const file = stackOf(adapt(sourceOf({ 'compose.yml': text, 'apps/app.yml': app, ...otherFiles })))
+    const [appService, main] = ['app', 'web'].map((name) => file.services.find((each) => each.name === name))
+    expect(appService?.environment).toEqual({ A: '1', B: '2' })
     const configs = new Map(Object.entries(file.configs))
-    const fileOf = (service: typeof own) => configs.get(service?.configs?.[0]?.source ?? '')?.file
-    expect([fileOf(own), fileOf(main)]).toEqual(['./apps/x.conf', './x.conf'])
-    const volumes = (service: typeof own) =>
+    const fileOf = (service: typeof appService) => configs.get(service?.configs?.[0]?.source ?? '')?.file
+    expect([fileOf(appService), fileOf(main)]).toEqual(['./apps/x.conf', './x.conf'])
+    const volumes = (service: typeof appService) =>
       service?.volumes?.map(({ source, target }) => `${source ?? ''}:${target ?? ''}`)
     expect(volumes(main)).toEqual(['data:/data'])
-    expect(volumes(own)).toEqual(
+    expect(volumes(appService)).toEqual(
       expect.arrayContaining(['apps_data:/data', 'apps:/src', '/srv/all:/all', 'cache:/cache']),
     )
   })
@@ -173,8 +173,8 @@ describe('variables and options of included files', () => {
         'mon/.env': 'TAG=3\n',
       },
     ],
-  ])('applies the variables to the included file only: %s', (_, include, more) => {
-    const files = { 'compose.yml': main(include), '.env': 'ZONE=outer\n', 'mon/probe.yml': probe, ...more }
+  ])('applies the variables to the included file only: %s', (_, include, otherFiles) => {
+    const files = { 'compose.yml': main(include), '.env': 'ZONE=outer\n', 'mon/probe.yml': probe, ...otherFiles }
     const adapted = adapt(sourceOf(files))
     const { services } = stackOf(adapted)
     expect(services.map(({ image }) => image)).toEqual(['probe:2', 'web:1'])
@@ -249,8 +249,8 @@ it('detects a one-off dependency in an included file', () => {
 })
 
 it('a file that is included twice is merged once', () => {
-  const more = { 'm.yml': 'services: { m: { image: m } }\n' }
-  const adapted = adapt(sourceOf({ 'compose.yml': 'include: [m.yml, ./m.yml]\n', ...more }))
+  const otherFiles = { 'm.yml': 'services: { m: { image: m } }\n' }
+  const adapted = adapt(sourceOf({ 'compose.yml': 'include: [m.yml, ./m.yml]\n', ...otherFiles }))
   expect(adapted.source.compose).toEqual(['compose.yml', 'm.yml'])
   expect(titles(adapted)).toContain('include becomes a file that is merged: m.yml')
 })

@@ -4,55 +4,55 @@
  * `kept`: `docker stack deploy` accepts the key as is. `rule`: a dedicated rule handles it.
  * Otherwise the key is removed, with a reason and a hint.
  */
-export type Fate = 'kept' | 'rule' | Gone
+export type KeySupport = 'kept' | 'rule' | UnsupportedKey
 
-export interface Gone {
+export interface UnsupportedKey {
   readonly effect: 'dropped' | 'refused'
   readonly reason: string
   readonly hint: string
   /** True if `docker stack deploy` rejects a file with this key, false if it only warns. */
-  readonly refusesFile: boolean
+  readonly failsDeploy: boolean
 }
 
-const ignored = (reason: string, hint = ''): Gone => ({ effect: 'dropped', reason, hint, refusesFile: false })
-const dropped = (reason: string, hint = ''): Gone => ({ effect: 'dropped', reason, hint, refusesFile: true })
-const warned = (reason: string, hint: string): Gone => ({
+const ignored = (reason: string, hint = ''): UnsupportedKey => ({ effect: 'dropped', reason, hint, failsDeploy: false })
+const dropped = (reason: string, hint = ''): UnsupportedKey => ({ effect: 'dropped', reason, hint, failsDeploy: true })
+const warned = (reason: string, hint: string): UnsupportedKey => ({
   effect: 'refused',
   reason,
   hint,
-  refusesFile: false,
+  failsDeploy: false,
 })
-const refused = (reason: string, hint: string): Gone => ({
+const refused = (reason: string, hint: string): UnsupportedKey => ({
   effect: 'refused',
   reason,
   hint,
-  refusesFile: true,
+  failsDeploy: true,
 })
 
-const noTuning = 'Swarm supports only basic CPU, memory and process limits.'
-const nodesOwn =
+const basicLimitsReason = 'Swarm supports only basic CPU, memory and process limits.'
+const daemonSettingHint =
   'Set it in the Docker daemon on the nodes that need it, and place the service on those nodes.'
 
-export const serviceKeys: Readonly<Record<string, Fate>> = {
+export const serviceKeySupport: Readonly<Record<string, KeySupport>> = {
   annotations: dropped('Swarm does not support annotations.', 'Use container or service labels instead.'),
   attach: dropped('Swarm does not attach to containers. Output is available in the service logs.'),
-  blkio_config: dropped(noTuning),
+  blkio_config: dropped(basicLimitsReason),
   build: 'rule',
   cap_add: 'kept',
   cap_drop: 'kept',
   cgroup: dropped('Swarm tasks use their node’s cgroup settings.'),
-  cgroup_parent: ignored('Swarm tasks use their node’s cgroup settings.', nodesOwn),
-  cgroupns_mode: ignored('Swarm tasks use their node’s cgroup settings.', nodesOwn),
+  cgroup_parent: ignored('Swarm tasks use their node’s cgroup settings.', daemonSettingHint),
+  cgroupns_mode: ignored('Swarm tasks use their node’s cgroup settings.', daemonSettingHint),
   command: 'kept',
   configs: 'kept',
   container_name: 'rule',
-  cpu_count: dropped(noTuning, 'Use deploy.resources.limits.cpus.'),
-  cpu_percent: dropped(noTuning, 'Use deploy.resources.limits.cpus.'),
+  cpu_count: dropped(basicLimitsReason, 'Use deploy.resources.limits.cpus.'),
+  cpu_percent: dropped(basicLimitsReason, 'Use deploy.resources.limits.cpus.'),
   cpu_period: 'rule',
   cpu_quota: 'rule',
-  cpu_rt_period: dropped(noTuning),
-  cpu_rt_runtime: dropped(noTuning),
-  cpu_shares: dropped(noTuning, 'Reserve cores with deploy.resources.reservations.cpus.'),
+  cpu_rt_period: dropped(basicLimitsReason),
+  cpu_rt_runtime: dropped(basicLimitsReason),
+  cpu_shares: dropped(basicLimitsReason, 'Reserve cores with deploy.resources.reservations.cpus.'),
   cpus: 'rule',
   cpuset: dropped(
     'Swarm cannot pin a task to specific CPU cores.',
@@ -113,9 +113,9 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   mac_address: ignored('Swarm assigns task addresses automatically.'),
   mem_limit: 'rule',
   mem_reservation: 'rule',
-  mem_swappiness: dropped(noTuning),
+  mem_swappiness: dropped(basicLimitsReason),
   memswap_limit: dropped(
-    noTuning,
+    basicLimitsReason,
     'A task that exceeds its memory limit is killed. Swap has no separate limit.',
   ),
   models: refused(
@@ -124,8 +124,8 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   ),
   network_mode: 'rule',
   networks: 'rule',
-  oom_kill_disable: dropped(noTuning),
-  oom_score_adj: dropped(noTuning),
+  oom_kill_disable: dropped(basicLimitsReason),
+  oom_score_adj: dropped(basicLimitsReason),
   pid: warned(
     'Each Swarm task has its own process namespace.',
     'For a monitoring agent, bind-mount /proc and /sys. Otherwise, run the service with Compose on each host.',
@@ -175,7 +175,7 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   ulimits: 'kept',
   use_api_socket: 'rule',
   user: 'kept',
-  userns_mode: warned('Tasks use the Docker daemon’s user namespace setting.', nodesOwn),
+  userns_mode: warned('Tasks use the Docker daemon’s user namespace setting.', daemonSettingHint),
   uts: refused(
     'Each Swarm task has its own hostname.',
     'Set hostname instead, for example hostname: "{{.Node.Hostname}}".',
@@ -186,7 +186,7 @@ export const serviceKeys: Readonly<Record<string, Fate>> = {
   working_dir: 'kept',
 }
 
-export const topKeys: Readonly<Record<string, Fate>> = {
+export const topLevelKeySupport: Readonly<Record<string, KeySupport>> = {
   version: 'rule',
   name: 'rule',
   include: 'rule',
@@ -201,7 +201,7 @@ export const topKeys: Readonly<Record<string, Fate>> = {
   ),
 }
 
-export const networkKeys: Readonly<Record<string, Fate>> = {
+export const networkKeySupport: Readonly<Record<string, KeySupport>> = {
   attachable: 'kept',
   driver: 'rule',
   driver_opts: 'rule',
@@ -218,7 +218,7 @@ export const networkKeys: Readonly<Record<string, Fate>> = {
 }
 
 /** Keys under `services.<name>.networks.<network>`. */
-export const networkUseKeys: Readonly<Record<string, Fate>> = {
+export const serviceNetworkKeySupport: Readonly<Record<string, KeySupport>> = {
   aliases: 'kept',
   driver_opts: 'kept',
   gw_priority: dropped('Swarm chooses the default gateway.'),

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import {
   adapt,
-  besideCorpus,
+  withSupportFiles,
   corpus,
   dataOf,
   idsOf,
@@ -15,9 +15,9 @@ describe('builds', () => {
     const adapted = adapt(corpus('anchors'), { 'services.a.build': { text: 'registry.lab:5000/a:1' } })
     expect(dataOf(adapted).services.a.image).toBe('registry.lab:5000/a:1')
     expect(dataOf(adapted).services.b.image).toBe('shop_b:latest')
-    const told = adapted.adaptations.find(({ id }) => id === 'services.a.build')
-    expect(told?.title).toBe('build becomes the image registry.lab:5000/a:1')
-    expect(told?.build).toEqual({
+    const adaptation = adapted.adaptations.find(({ id }) => id === 'services.a.build')
+    expect(adaptation?.title).toBe('build becomes the image registry.lab:5000/a:1')
+    expect(adaptation?.build).toEqual({
       image: 'registry.lab:5000/a:1',
       context: '.',
       dockerfile: 'Dockerfile',
@@ -35,7 +35,7 @@ describe('builds', () => {
     image: reg.lab/x:\${TAG:-1}
     build: { context: "./\${DIR}", args: ${args} }
 `
-    const source = { ...besideCorpus(text), env: { DIR: 'web' } }
+    const source = { ...withSupportFiles(text), env: { DIR: 'web' } }
     const adapted = adapt(source)
     const { build, text: image } = adapted.adaptations.find(({ key }) => key === 'build') ?? {}
     expect(build).toMatchObject({ image: 'reg.lab/x:1', context: './web' })
@@ -70,33 +70,33 @@ describe('builds', () => {
 })
 
 describe('inline config content', () => {
-  const written = (content: string, env = {}) => {
+  const adaptContent = (content: string, env = {}) => {
     const text = `services: { web: { image: nginx, configs: [c] } }
 configs:
   c:
     content: |
       ${content}
 `
-    const adapted = adapt({ ...besideCorpus(text), env })
+    const adapted = adapt({ ...withSupportFiles(text), env })
     const { hint } = adapted.adaptations.find(({ key }) => key === 'content') ?? {}
     return { text: textOf(adapted, 'configs/c'), hint }
   }
 
   it('becomes a file, with variables interpolated as in Compose', () => {
-    expect(written('$$host ${DOMAIN} ${PORT:-80} ${TLS:+on} $TOKEN $5', { DOMAIN: 'a.lab' })).toEqual({
+    expect(adaptContent('$$host ${DOMAIN} ${PORT:-80} ${TLS:+on} $TOKEN $5', { DOMAIN: 'a.lab' })).toEqual({
       text: '$host a.lab 80  s3cret $5\n',
       hint: 'The file contains the current values of DOMAIN, PORT, TLS, TOKEN. Update it if they change.',
     })
   })
 
   it('leaves unset variables unchanged and reports them', () => {
-    const { text, hint } = written('$$a $uri ${B:?no} ${C:-${D}}')
+    const { text, hint } = adaptContent('$$a $uri ${B:?no} ${C:-${D}}')
     expect(text).toBe('$a $uri ${B:?no} ${C:-${D}}\n')
     expect(hint).toMatch(/^Not replaced: \$uri, \$\{B:\?no\}, \$\{C:-\$\{D\}\}\. The value is not set/)
   })
 
   it('does not include secrets from stack variables', () => {
-    const { text, hint } = written('${DB_PASSWORD:-none}', { DB_PASSWORD: 'hunter2' })
+    const { text, hint } = adaptContent('${DB_PASSWORD:-none}', { DB_PASSWORD: 'hunter2' })
     expect(text).toBe('${DB_PASSWORD:-none}\n')
     expect(hint).toContain('may be a secret from the stack’s variables')
   })
@@ -231,10 +231,10 @@ describe('files, secrets and configs', () => {
       driver: 'local',
       driver_opts: { type: 'nfs', o: 'addr=nas.lab,nfsvers=4,rw,hard', device: ':/web' },
     })
-    const put = dataOf(
+    const bound = dataOf(
       adapt(corpus('mounts'), { 'services.proxy.volumes.0': { way: 'bind', text: '/opt/nginx.conf' } }),
     )
-    expect(put.services.proxy.volumes[0]).toBe('/opt/nginx.conf:/etc/nginx/nginx.conf:ro')
+    expect(bound.services.proxy.volumes[0]).toBe('/opt/nginx.conf:/etc/nginx/nginx.conf:ro')
   })
 
   it('makes a named volume local or puts it on the given share', () => {
@@ -246,15 +246,15 @@ describe('files, secrets and configs', () => {
         driver_opts: { type: 'cifs', o: 'addr=nas,username=guest,rw', device: '//nas/db' },
       },
     })
-    const own = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' } })
-    expect(dataOf(own).volumes.db.driver_opts).toEqual({
+    const withUser = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'cifs', text: '//ann@nas/db' } })
+    expect(dataOf(withUser).volumes.db.driver_opts).toEqual({
       type: 'cifs',
       o: 'addr=nas,username=ann,password=${SHARE_PASSWORD},rw',
       device: '//nas/db',
     })
-    const without = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'nfs' } })
-    expect(without.problems).toMatchObject([{ code: 'adapt.shareMissing', severity: 'error' }])
-    expect(without.adaptations.find(({ id }) => id === 'volumes.photos.driver')?.text).toBeNull()
+    const withoutAddress = adapt(corpus('namedVolumes'), { 'volumes.db.driver': { way: 'nfs' } })
+    expect(withoutAddress.problems).toMatchObject([{ code: 'adapt.shareMissing', severity: 'error' }])
+    expect(withoutAddress.adaptations.find(({ id }) => id === 'volumes.photos.driver')?.text).toBeNull()
   })
 })
 

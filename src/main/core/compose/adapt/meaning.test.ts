@@ -4,15 +4,15 @@ import { describe, expect, it } from 'vitest'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
 import { loadStack } from '../loadStack.ts'
 import { dataOf, sourceOf, textOf } from '../../../../testing/compose/adaptedFixture.ts'
-import { adaptStack, type Adapted } from './adaptStack.ts'
+import { adaptStack, type AdaptResult } from './adaptStack.ts'
 
 type Files = Readonly<Record<string, string>>
-const adapt = (text: string, beside: Files = {}, choices: AdaptChoices = {}, env: Files = {}): Adapted =>
-  adaptStack(sourceOf({ 'compose.yml': text, ...beside }, undefined, env), 'shop', choices)
+const adapt = (text: string, otherFiles: Files = {}, choices: AdaptChoices = {}, env: Files = {}): AdaptResult =>
+  adaptStack(sourceOf({ 'compose.yml': text, ...otherFiles }, undefined, env), 'shop', choices)
 // oxlint-disable-next-line typescript/no-unsafe-return -- parsed YAML is untyped
-const webOf = (adapted: Adapted) => dataOf(adapted).services.web
+const webOf = (adapted: AdaptResult) => dataOf(adapted).services.web
 /** The environment that the service would be deployed with. */
-const loadedOf = ({ source }: Adapted) =>
+const loadEnvironment = ({ source }: AdaptResult) =>
   loadStack(source).file?.services.find(({ name }) => name === 'web')?.environment
 const web = (keys: string): string => `version: "3.8"\nservices:\n  web:\n    image: a\n    ${keys}\n`
 
@@ -30,7 +30,7 @@ LATE: yes
     const adapted = adapt(web('env_file: web.env'), { 'web.env': env })
     expect(webOf(adapted).env_file).toBe('web.swarm.env')
     expect(textOf(adapted, 'web.env')).toBe(env)
-    expect(loadedOf(adapted)).toEqual({
+    expect(loadEnvironment(adapted)).toEqual({
       DB_PASSWORD: 'post gres',
       HOST: 'db',
       URL: 'http://db:80/#top',
@@ -46,7 +46,7 @@ LATE: yes
   it('keeps dollar signs that do not start a known variable, as in password hashes', () => {
     const hashes = 'HASH=$2y$10$EixZaYVK\nUSERS=admin:$apr1$H6usk$Igx/\nPASS="a b"\nTAG=${TAG:-1}\n'
     const adapted = adapt(web('env_file: web.env'), { 'web.env': hashes })
-    expect(loadedOf(adapted)).toEqual({
+    expect(loadEnvironment(adapted)).toEqual({
       HASH: '$2y$10$EixZaYVK',
       USERS: 'admin:$apr1$H6usk$Igx/',
       PASS: 'a b',
@@ -77,7 +77,7 @@ LATE: yes
       environment: { URL: 'pg://u:${DB_PASS}@db/$$x' },
     })
     expect(JSON.stringify(adapted.source.files)).not.toContain('hunter2')
-    expect(loadedOf(adapted)).toEqual({ HOST: 'db', URL: 'pg://u:hunter2@db/$x', NEW: 'b' })
+    expect(loadEnvironment(adapted)).toEqual({ HOST: 'db', URL: 'pg://u:hunter2@db/$x', NEW: 'b' })
   })
 
   it('warns about multiline values and leaves them unchanged', () => {
@@ -121,8 +121,8 @@ describe('rules use the interpolated value of a variable with a default', () => 
 })
 
 it('makes a mounted script executable', () => {
-  const beside = { 'start.sh': '#!/bin/sh\n', 'a.conf': 'a\n' }
-  const adapted = adapt(web('volumes: ["./start.sh:/start.sh", "./a.conf:/a.conf"]'), beside)
+  const otherFiles = { 'start.sh': '#!/bin/sh\n', 'a.conf': 'a\n' }
+  const adapted = adapt(web('volumes: ["./start.sh:/start.sh", "./a.conf:/a.conf"]'), otherFiles)
   expect(textOf(adapted)).toMatch(/target: \/start.sh\n +mode: 0555\n/)
   expect(textOf(adapted).match(/mode:/g)).toHaveLength(1)
 })

@@ -3,7 +3,7 @@ import type { YAMLMap } from 'yaml'
 import { hasKey, mapIn } from './yamlNodes.ts'
 
 /** Derives a valid config or volume name: `./conf/nginx.conf` → `conf_nginx_conf`. */
-export const namesFile = (path: string): string =>
+export const nameFromPath = (path: string): string =>
   path
     .replace(/^[./~]+/, '')
     .replaceAll(/[^A-Za-z0-9]+/g, '_')
@@ -16,14 +16,14 @@ export function uniqueName(
   kind: 'volumes' | 'configs' | 'secrets' | 'networks',
   name: string,
 ): string {
-  const known = mapIn(root, kind)
-  if (known === null || !hasKey(known, name)) return name
-  for (let count = 2; ; count++) if (!hasKey(known, `${name}_${count}`)) return `${name}_${count}`
+  const existing = mapIn(root, kind)
+  if (existing === null || !hasKey(existing, name)) return name
+  for (let count = 2; ; count++) if (!hasKey(existing, `${name}_${count}`)) return `${name}_${count}`
 }
 
 /** The node path for a relative bind mount: the absolute path that the user entered, or a default in /srv. */
-export const pathOnNodes = (stack: string, path: string, given: string): string =>
-  given.startsWith('/') ? given : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
+export const pathOnNodes = (stack: string, path: string, enteredPath: string): string =>
+  enteredPath.startsWith('/') ? enteredPath : `/srv/${stack}/${path.replace(/^[./~]+/, '')}`
 
 /** Marks a volume that replaces a project folder. The value is the folder to copy into it at deploy time. */
 export const folderLabel = 'swarmdeck.folder'

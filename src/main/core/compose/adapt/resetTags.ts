@@ -1,12 +1,12 @@
 // Applies `!reset` and `!override`, which let a later file replace values from earlier files.
 // `docker stack deploy` ignores both tags and merges the values anyway.
 import { isMap, isNode, type YAMLMap } from 'yaml'
-import { partsOf, type Scene } from './scene.ts'
-import { inWords } from './service/startAndEnd.ts'
+import { definitionsOf, type RuleContext } from './scene.ts'
+import { joinNames } from './service/startAndEnd.ts'
 import { dropKey, hasKey, keyOf, mapIn } from './yamlNodes.ts'
 
 /** Returns null if the value is merged normally. */
-export function placeTag(value: unknown): '!reset' | '!override' | null {
+export function getMergeTag(value: unknown): '!reset' | '!override' | null {
   const tag = isNode(value) ? value.tag : undefined
   return tag === '!reset' || tag === '!override' ? tag : null
 }
@@ -17,77 +17,77 @@ const reasons = {
 }
 
 /** Must run before any rule reads the merged service. */
-export function adaptResets(scene: Scene): void {
-  const parts = partsOf(scene)
-  const before = parts.slice(0, parts.indexOf(scene))
-  const tag = placeTag(scene.node)
-  if (tag === null) return resetInside(scene, before, scene.node, [])
-  scene.tell({
+export function adaptResets(context: RuleContext): void {
+  const definitions = definitionsOf(context)
+  const earlier = definitions.slice(0, definitions.indexOf(context))
+  const tag = getMergeTag(context.node)
+  if (tag === null) return resetInside(context, earlier, context.node, [])
+  context.propose({
     key: 'services',
-    as: 'reset',
+    idSuffix: 'reset',
     effect: 'changed',
     title:
       tag === '!reset'
-        ? `The service is removed because ${scene.file.path} resets it`
-        : `The service is taken only from ${scene.file.path}${without(before)}`,
+        ? `The service is removed because ${context.file.path} resets it`
+        : `The service is taken only from ${context.file.path}${describeOverridden(earlier)}`,
     reason: reasons[tag],
     switchable: false,
   })
-  delete scene.node.tag
-  for (const part of tag === '!reset' ? [...before, scene] : before) {
-    part.node.items = []
-    part.touch()
+  delete context.node.tag
+  for (const definition of tag === '!reset' ? [...earlier, context] : earlier) {
+    definition.node.items = []
+    definition.markChanged()
   }
 }
 
 /** Returns the names of services that `!reset` removed entirely. */
-export const resetServices = (parts: readonly Scene[]): readonly string[] =>
-  parts.flatMap((part) => {
-    const isGone = partsOf(part).every(({ node, isChanged }) => node.items.length === 0 && isChanged())
-    return isGone ? [part.service ?? ''] : []
+export const findResetServices = (definitions: readonly RuleContext[]): readonly string[] =>
+  definitions.flatMap((definition) => {
+    const isRemoved = definitionsOf(definition).every(({ node, isChanged }) => node.items.length === 0 && isChanged())
+    return isRemoved ? [definition.service ?? ''] : []
   })
 
 /** @param keys the key path from the service to `map` */
-function resetInside(scene: Scene, before: readonly Scene[], map: YAMLMap, keys: readonly string[]): void {
+function resetInside(context: RuleContext, earlier: readonly RuleContext[], map: YAMLMap, keys: readonly string[]): void {
   for (const { key, value } of map.items) {
     const name = keyOf(key)
     const path = [...keys, name]
-    const tag = placeTag(value)
+    const tag = getMergeTag(value)
     if (tag === null) {
-      if (isMap(value)) resetInside(scene, before, value, path)
+      if (isMap(value)) resetInside(context, earlier, value, path)
       continue
     }
-    const having = before.filter(({ node }) => hasKey(mapIn(node, ...keys), name))
+    const overridden = earlier.filter(({ node }) => hasKey(mapIn(node, ...keys), name))
     // The tag has no effect if no earlier file sets the key.
-    if (tag === '!override' && having.length === 0) continue
-    const { on } = scene.tell({
+    if (tag === '!override' && overridden.length === 0) continue
+    const { on } = context.propose({
       key: path[0] ?? '',
-      as: `${path.join('.')}.reset`,
+      idSuffix: `${path.join('.')}.reset`,
       effect: 'changed',
-      title: `${path.join('.')} ${tag === '!reset' ? 'is removed' : `is taken only from ${scene.file.path}`}${without(having)}`,
+      title: `${path.join('.')} ${tag === '!reset' ? 'is removed' : `is taken only from ${context.file.path}`}${describeOverridden(overridden)}`,
       reason: reasons[tag],
       at: key,
     })
     if (!on) continue
-    for (const { node, touch } of having) {
+    for (const { node, markChanged } of overridden) {
       const at = mapIn(node, ...keys)
       if (at !== null) dropKey(at, name)
-      touch()
+      markChanged()
     }
     if (tag === '!reset') dropKey(map, name)
     else if (isNode(value)) delete value.tag
   }
 }
 
-const without = (parts: readonly Scene[]): string =>
-  parts.length === 0 ? '' : `, overriding ${inWords(parts.map(({ file }) => file.path))}`
+const describeOverridden = (definitions: readonly RuleContext[]): string =>
+  definitions.length === 0 ? '' : `, overriding ${joinNames(definitions.map(({ file }) => file.path))}`
 
 /** Resolves the tags in a base service, so that services that extend it do not inherit them. */
-export function settleTags(map: YAMLMap): void {
+export function resolveMergeTags(map: YAMLMap): void {
   for (const { key, value } of map.items) {
-    const tag = placeTag(value)
+    const tag = getMergeTag(value)
     if (tag === '!reset') dropKey(map, keyOf(key))
     else if (tag !== null && isNode(value)) delete value.tag
-    if (isMap(value)) settleTags(value)
+    if (isMap(value)) resolveMergeTags(value)
   }
 }

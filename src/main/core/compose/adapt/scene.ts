@@ -14,10 +14,10 @@ import type { YamlFile } from './yamlFile.ts'
 import { pairOf } from './yamlNodes.ts'
 
 /** A change that a rule proposes for one key. */
-export interface Notice {
+export interface Proposal {
   readonly key: string
   /** Distinguishes proposals for the same key, such as `ports.0`. Defaults to the key. */
-  readonly as?: string
+  readonly idSuffix?: string
   readonly effect: Adaptation['effect']
   readonly title: string | ((choice: Choice) => string)
   readonly reason: string | ((choice: Choice) => string)
@@ -29,7 +29,7 @@ export interface Notice {
   readonly way?: string
   readonly text?: string
   /** The option that leaves the file unchanged. */
-  readonly idleWay?: string
+  readonly noOpOption?: string
   /** The options that need text input. Defaults to all. */
   readonly textFor?: readonly string[]
   readonly build?: (choice: Choice) => Adaptation['build']
@@ -44,7 +44,7 @@ export interface Choice {
 }
 
 /** State shared by all rules, which add files and problems to it. */
-export interface StackScene {
+export interface AdaptContext {
   readonly source: StackSource
   readonly stack: string
   readonly choices: AdaptChoices
@@ -64,15 +64,15 @@ export interface StackScene {
   /** The Compose files to merge after adapting. */
   readonly compose: string[]
   /** Keyed by path. */
-  readonly included: Map<string, Included>
+  readonly included: Map<string, IncludedFile>
   /** Each service's definitions, one per file. Later definitions take precedence. */
-  readonly services: Map<string, readonly Scene[]>
+  readonly services: Map<string, readonly RuleContext[]>
   /** Services that others depend on with `service_completed_successfully`. */
   readonly runOnce: Set<string>
   /** Maps a service to the services that share its network namespace. */
-  readonly sharers: Map<string, ReadonlySet<string>>
+  readonly networkSharers: Map<string, ReadonlySet<string>>
   /** Maps a service to its build context, relative to the project root. */
-  readonly contexts: Map<string, string>
+  readonly buildContexts: Map<string, string>
   /** How each relative bind source was converted, so that all services that mount it get the same result. */
   readonly mounted: Map<string, { readonly way: string | null; readonly volume: string | null }>
   /** Candidate node names for placement, best first. Empty if unknown. */
@@ -84,7 +84,7 @@ export interface StackScene {
   isChanged: boolean
 }
 
-export interface Included {
+export interface IncludedFile {
   /** The base folder for the file's relative paths. */
   readonly folder: string
   /** Env files that apply to this file only. */
@@ -92,8 +92,8 @@ export interface Included {
   readonly variables: ReadonlyMap<string, string>
 }
 
-export interface Scene {
-  readonly stack: StackScene
+export interface RuleContext {
+  readonly stack: AdaptContext
   readonly file: YamlFile
   /** For example `services.web` or `volumes.data`. Empty for the file root. */
   readonly path: string
@@ -101,26 +101,26 @@ export interface Scene {
   /** Aliases and merge keys are expanded, except for the file root. */
   readonly node: YAMLMap
   /** Records the proposal. The rule should apply it if the returned choice is `on`. */
-  tell(notice: Notice): Choice
+  propose(proposal: Proposal): Choice
   /** Marks a change made without a proposal, for example by a rule for another service. */
-  readonly touch: () => void
+  readonly markChanged: () => void
   readonly isChanged: () => boolean
 }
 
 /** The definitions of this service in all merged files. Later definitions take precedence. */
-export const partsOf = ({ stack, service }: Scene): readonly Scene[] =>
+export const definitionsOf = ({ stack, service }: RuleContext): readonly RuleContext[] =>
   stack.services.get(service ?? '') ?? []
 
 /** Rules decide based on the interpolated value, but leave the variables in the file. */
-export const filledIn = ({ stack }: Pick<Scene, 'stack'>, text: string): string =>
+export const expandVariables = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
   substitute(text, stack.lookup).text
 
 /** Like `expandVariables`, but resolves PWD to the project folder. */
-export const filledPath = ({ stack }: Pick<Scene, 'stack'>, text: string): string =>
+export const expandPath = ({ stack }: Pick<RuleContext, 'stack'>, text: string): string =>
   substitute(text, (name) => (name === 'PWD' ? '.' : stack.lookup(name))).text
 
-export function sceneOf(
-  stack: StackScene,
+export function createRuleContext(
+  stack: AdaptContext,
   file: YamlFile,
   at: {
     readonly path: string
@@ -128,9 +128,9 @@ export function sceneOf(
     readonly node: YAMLMap
     readonly key?: unknown
   },
-): Scene {
+): RuleContext {
   let isChanged = false
-  const touch = (): void => {
+  const markChanged = (): void => {
     isChanged = true
     stack.isChanged = true
   }
@@ -138,49 +138,49 @@ export function sceneOf(
     stack,
     file,
     ...at,
-    touch,
+    markChanged,
     isChanged: () => isChanged,
-    tell: (notice) => {
-      const key = notice.as ?? notice.key
-      const id = freeId(stack, `${at.path === '' ? '' : `${at.path}.`}${key}`, file)
-      const given = stack.choices[id] ?? {}
-      const switchable = notice.switchable ?? true
-      const ways = notice.ways ?? []
-      const way = ways.some(({ id }) => id === given.way)
-        ? (given.way ?? null)
-        : (notice.way ?? ways[0]?.id ?? null)
-      const isIdle = way !== null && way === notice.idleWay
+    propose: (proposal) => {
+      const key = proposal.idSuffix ?? proposal.key
+      const id = uniqueId(stack, `${at.path === '' ? '' : `${at.path}.`}${key}`, file)
+      const userChoice = stack.choices[id] ?? {}
+      const switchable = proposal.switchable ?? true
+      const ways = proposal.ways ?? []
+      const way = ways.some(({ id }) => id === userChoice.way)
+        ? (userChoice.way ?? null)
+        : (proposal.way ?? ways[0]?.id ?? null)
+      const isNoOp = way !== null && way === proposal.noOpOption
       const choice: Choice = {
-        on: !isIdle && (switchable ? (given.on ?? notice.on ?? true) : true),
+        on: !isNoOp && (switchable ? (userChoice.on ?? proposal.on ?? true) : true),
         way,
-        text: given.text ?? notice.text ?? null,
+        text: userChoice.text ?? proposal.text ?? null,
       }
-      const inWords = (words: Notice['title'] | undefined): string =>
-        typeof words === 'function' ? words(choice) : (words ?? '')
+      const resolveText = (template: Proposal['title'] | undefined): string =>
+        typeof template === 'function' ? template(choice) : (template ?? '')
       stack.ids.add(id)
       stack.adaptations.push({
         id,
         service: at.service,
-        key: notice.key,
-        effect: notice.effect,
-        title: inWords(notice.title),
-        reason: inWords(notice.reason),
-        hint: inWords(notice.hint),
+        key: proposal.key,
+        effect: proposal.effect,
+        title: resolveText(proposal.title),
+        reason: resolveText(proposal.reason),
+        hint: resolveText(proposal.hint),
         ...choice,
-        text: notice.textFor === undefined || notice.textFor.includes(choice.way ?? '') ? choice.text : null,
+        text: proposal.textFor === undefined || proposal.textFor.includes(choice.way ?? '') ? choice.text : null,
         switchable,
         ways,
-        ...(notice.build === undefined ? {} : { build: notice.build(choice) }),
-        place: firstPlace(file, [notice.at, pairOf(at.node, notice.key)?.key, at.node, at.key]),
+        ...(proposal.build === undefined ? {} : { build: proposal.build(choice) }),
+        place: findPosition(file, [proposal.at, pairOf(at.node, proposal.key)?.key, at.node, at.key]),
       })
-      if (choice.on) touch()
+      if (choice.on) markChanged()
       return choice
     },
   }
 }
 
 /** Generated nodes have no source position, so this returns the position of the first node that has one. */
-function firstPlace(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
+function findPosition(file: YamlFile, nodes: readonly unknown[]): Adaptation['place'] {
   for (const node of nodes) {
     const place = file.place(node)
     if (place !== null) return place
@@ -189,7 +189,7 @@ function firstPlace(file: YamlFile, nodes: readonly unknown[]): Adaptation['plac
 }
 
 /** The same key can appear in several files. */
-function freeId({ ids }: StackScene, id: string, file: YamlFile): string {
+function uniqueId({ ids }: AdaptContext, id: string, file: YamlFile): string {
   const isTaken = (each: string): boolean => ids.has(each)
   if (!isTaken(id)) return id
   let other = `${id}@${file.path}`

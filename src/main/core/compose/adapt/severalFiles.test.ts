@@ -11,8 +11,8 @@ import {
   titles,
 } from '../../../../testing/compose/adaptedFixture.ts'
 
-const merged = (base: string, over: string, more: Readonly<Record<string, string>> = {}): StackSource =>
-  sourceOf({ 'compose.yml': base, 'over.yml': over, ...more }, ['compose.yml', 'over.yml'])
+const merged = (base: string, override: string, otherFiles: Readonly<Record<string, string>> = {}): StackSource =>
+  sourceOf({ 'compose.yml': base, 'over.yml': override, ...otherFiles }, ['compose.yml', 'over.yml'])
 
 describe('profiles of merged files', () => {
   const plain = 'services: { web: { image: web }, dbg: { image: adminer, ports: ["1:1"] } }\n'
@@ -23,8 +23,8 @@ describe('profiles of merged files', () => {
   it.each([
     ['the first', whole, ports],
     ['the second', plain, profile],
-  ])('remove the service from every file: profiles in %s', (_, base, over) => {
-    const adapted = adapt(merged(base, over))
+  ])('remove the service from every file: profiles in %s', (_, base, override) => {
+    const adapted = adapt(merged(base, override))
     expect(titles(adapted)).toContain('dbg: The profile debug is excluded: dbg')
     expect(stackOf(adapted).services.map(({ name }) => name)).toEqual(['web'])
   })
@@ -51,9 +51,9 @@ describe('container_name', () => {
       { front: ['my-db'], back: ['x', 'my-db'] },
     ],
     ['none', 'image: db', named, { default: ['my-db'] }],
-  ])('becomes an alias on all networks of the merged service: %s', (_, base, over, expected) => {
+  ])('becomes an alias on all networks of the merged service: %s', (_, base, override, expected) => {
     const adapted = adapt(
-      merged(`services: { db: { ${base} } }\n${networks}`, `services: { db: { ${over} } }\n`),
+      merged(`services: { db: { ${base} } }\n${networks}`, `services: { db: { ${override} } }\n`),
     )
     const uses = Object.entries(stackOf(adapted).services[0]?.networks ?? {})
     expect(Object.fromEntries(uses.map(([name, use]) => [name, use?.aliases]))).toEqual(expected)
@@ -80,7 +80,7 @@ describe('container_name', () => {
 
 describe('a mount in a later file', () => {
   const files = { 'dev.conf': 'dev', 'prod.conf': 'prod' }
-  const mounting = (...mounts: readonly string[]) =>
+  const withMounts = (...mounts: readonly string[]) =>
     `services: { web: { image: nginx:1, volumes: ${JSON.stringify(mounts)} } }\n`
 
   it.each([
@@ -89,7 +89,7 @@ describe('a mount in a later file', () => {
     '${D:-./dev.conf}:/etc/nginx.conf',
   ])('replaces %s', (before) => {
     const adapted = adapt(
-      merged(mounting(before, '/srv/a:/a'), mounting('./prod.conf:/etc/nginx.conf'), files),
+      merged(withMounts(before, '/srv/a:/a'), withMounts('./prod.conf:/etc/nginx.conf'), files),
     )
     const [web] = stackOf(adapted).services
     expect(web?.configs).toMatchObject([{ source: 'prod_conf', target: '/etc/nginx.conf' }])
@@ -98,7 +98,7 @@ describe('a mount in a later file', () => {
   })
 
   it('is unchanged if the normal merge already replaces the earlier mount', () => {
-    const source = merged(mounting('/srv/a:/a'), mounting('/srv/b:/a'))
+    const source = merged(withMounts('/srv/a:/a'), withMounts('/srv/b:/a'))
     expect(adapt(source).source).toEqual(source)
   })
 })
@@ -110,11 +110,11 @@ describe('a build in one of several files', () => {
   it.each([
     ['first', build, image],
     ['second', image, build],
-  ])('keeps the image from the other file unless a name is entered: %s', (_, base, over) => {
-    const kept = adapt(merged(base, over))
+  ])('keeps the image from the other file unless a name is entered: %s', (_, base, override) => {
+    const kept = adapt(merged(base, override))
     expect(titles(kept)).toContain('web: build becomes the image nginx:1')
     expect(stackOf(kept).services[0]?.image).toBe('nginx:1')
-    const named = adapt(merged(base, over), { 'services.web.build': { text: 'reg.lab/web:2' } })
+    const named = adapt(merged(base, override), { 'services.web.build': { text: 'reg.lab/web:2' } })
     expect(stackOf(named).services[0]?.image).toBe('reg.lab/web:2')
   })
 
@@ -140,8 +140,8 @@ describe('a build in one of several files', () => {
 
 it('adapts a file only once if it follows a file with include', () => {
   const restart = 'services: { web: { image: web, restart: always } }\n'
-  const more = { 'more.yml': 'services: { more: { image: more } }\n' }
-  const adapted = adapt(merged(`include: [more.yml]\n${restart}`, restart, more))
+  const otherFiles = { 'more.yml': 'services: { more: { image: more } }\n' }
+  const adapted = adapt(merged(`include: [more.yml]\n${restart}`, restart, otherFiles))
   expect(adapted.adaptations.filter(({ key }) => key === 'restart')).toHaveLength(2)
   expect(adapted.source.compose).toEqual(['compose.yml', 'more.yml', 'over.yml'])
 })
@@ -193,12 +193,12 @@ it('adapts each file separately, with unique IDs', () => {
 it.each([
   ['the policy from the other file', 'restart: "no"', 'none'],
   ['a single policy if no file sets one', 'hostname: job', 'on-failure'],
-])('a service that runs once gets %s', (_, over, condition) => {
+])('a service that runs once gets %s', (_, override, condition) => {
   const waits = 'depends_on: { job: { condition: service_completed_successfully } }'
   const base = `services: { job: { image: job }, web: { image: web, ${waits} } }\n`
   for (const source of [
-    merged(base, `services: { job: { ${over} } }\n`),
-    merged(`services: { job: { image: job, ${over} } }\n`, base),
+    merged(base, `services: { job: { ${override} } }\n`),
+    merged(`services: { job: { image: job, ${override} } }\n`, base),
   ]) {
     const adapted = adapt(source)
     expect(stackOf(adapted).services[0]?.deploy?.restart_policy).toEqual({ condition })

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { share as shareSchema, type ShareInput, type ShareProfile } from '../../../../shared/model/share.ts'
 import type { AdaptChoices } from '../../../../shared/model/stack.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
-import { besideCorpus, corpus, dataOf, idsOf, stackOf } from '../../../../testing/compose/adaptedFixture.ts'
+import { withSupportFiles, corpus, dataOf, idsOf, stackOf } from '../../../../testing/compose/adaptedFixture.ts'
 import { adaptStack } from './adaptStack.ts'
 
 const saved = (
@@ -19,7 +19,7 @@ const saved = (
 const site = saved('Site', { kind: 'nfs', server: 'nas', path: '/srv/$x', version: '4.2', extra: 'noatime' })
 const team = saved('Team files', { kind: 'cifs', server: 'files', share: 'team', user: 'web' }, 'saved')
 const adapt = (name: string, choices: AdaptChoices) =>
-  adaptStack(besideCorpus(corpus(name)), 'shop', choices, {}, [site, team])
+  adaptStack(withSupportFiles(corpus(name)), 'shop', choices, {}, [site, team])
 
 it('offers saved shares by name and needs no address for them', () => {
   const adapted = adapt('namedVolumes', { 'volumes.db.driver': { way: 'share:id of Site' } })

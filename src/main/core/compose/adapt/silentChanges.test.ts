@@ -5,8 +5,8 @@ import { adapt, dataOf, sourceOf, stackOf, titles } from '../../../../testing/co
 
 describe('local volumes', () => {
   const constraints = (text: string, choices = {}): unknown => {
-    const places = [['node2', 'node3', 'node1'], ['node1']] as const
-    const adapted = adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], ...places)
+    const nodeLists = [['node2', 'node3', 'node1'], ['node1']] as const
+    const adapted = adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], ...nodeLists)
     return stackOf(adapted).services.map(({ deploy }) => deploy?.placement?.constraints)
   }
 
@@ -41,30 +41,30 @@ volumes: {certs: }
 
   const file = (db: string, more = ''): string =>
     `services:\n  db:\n    image: postgres:17\n    volumes: ["${db}:/var/lib/postgresql/data"]\n${more}volumes: {data: }\n`
-  const on = (text: string, nodes = ['node2', 'node1'], choices = {}) =>
+  const adaptForNodes = (text: string, nodes = ['node2', 'node1'], choices = {}) =>
     adaptStack(sourceOf({ 'compose.yml': text }), 'shop', choices, {}, [], nodes)
-  const placed = (adapted: ReturnType<typeof on>, service = 'db'): unknown =>
+  const constraintsOf = (adapted: ReturnType<typeof adaptForNodes>, service = 'db'): unknown =>
     dataOf(adapted).services[service].deploy?.placement?.constraints
 
   it.each(['data', './pg'])('pin a database (%s) to a node that the user can choose', (source) => {
-    const pinned = on(file(source))
-    expect(placed(pinned)).toEqual(['node.hostname == node2'])
-    expect(titles(on(pinned.source.files[0]?.text ?? ''))).toEqual([])
+    const pinned = adaptForNodes(file(source))
+    expect(constraintsOf(pinned)).toEqual(['node.hostname == node2'])
+    expect(titles(adaptForNodes(pinned.source.files[0]?.text ?? ''))).toEqual([])
     const choices = { 'services.db.deploy.placement.data': { way: 'node1' } }
-    expect(placed(on(file(source), undefined, choices))).toEqual(['node.hostname == node1'])
+    expect(constraintsOf(adaptForNodes(file(source), undefined, choices))).toEqual(['node.hostname == node1'])
   })
 
   it('need a node name if no nodes are known, and no pinning if moved to a share', () => {
-    expect(titles(on(file('data'), []))).toContain('db: The service needs a fixed node for its data')
-    expect(placed(on(file('data'), []))).toBeUndefined()
+    expect(titles(adaptForNodes(file('data'), []))).toContain('db: The service needs a fixed node for its data')
+    expect(constraintsOf(adaptForNodes(file('data'), []))).toBeUndefined()
     const share = { 'volumes.data.driver': { way: 'nfs', text: 'nas:/data' } }
-    expect(placed(on(file('data'), undefined, share))).toBeUndefined()
+    expect(constraintsOf(adaptForNodes(file('data'), undefined, share))).toBeUndefined()
   })
 
   it('pin two services that share them to the same node and explain why', () => {
     const more = '  web: {image: web, volumes: ["data:/d"]}\n  log: {image: log, volumes: ["data:/d:ro"]}\n'
-    const shared = on(file('other', more))
-    expect(placed(shared, 'web')).toEqual(placed(shared, 'log'))
+    const shared = adaptForNodes(file('other', more))
+    expect(constraintsOf(shared, 'web')).toEqual(constraintsOf(shared, 'log'))
     const { reason } = shared.adaptations.find(({ id }) => id === 'services.web.deploy.placement.data') ?? {}
     expect(reason).toBe(
       'The service shares the volume data with log. On different nodes they would not see the same files.',

@@ -3,12 +3,12 @@ import { expect, it } from 'vitest'
 import { adapt, sourceOf, stackOf, textOf } from '../../../../testing/compose/adaptedFixture.ts'
 
 /** @param otherFiles keyed by path from the project root */
-const adaptThere = (text: string, beside: Readonly<Record<string, string>> = {}) =>
-  adapt(sourceOf({ 'deploy/compose.yml': text, ...beside }, ['deploy/compose.yml']))
+const adaptInSubfolder = (text: string, otherFiles: Readonly<Record<string, string>> = {}) =>
+  adapt(sourceOf({ 'deploy/compose.yml': text, ...otherFiles }, ['deploy/compose.yml']))
 
 it.each(['web.labels', './web.labels', '../deploy/${WHO:-web}.labels'])('finds the labels in %s', (path) => {
   const text = `services: { web: { image: web, label_file: "${path}" } }\n`
-  const adapted = adaptThere(text, { 'deploy/web.labels': 'team=ops\n', 'web.labels': 'team=none\n' })
+  const adapted = adaptInSubfolder(text, { 'deploy/web.labels': 'team=ops\n', 'web.labels': 'team=none\n' })
   expect(adapted.problems).toEqual([])
   expect(stackOf(adapted).services[0]?.labels).toEqual({ team: 'ops' })
 })
@@ -17,7 +17,7 @@ it('finds mounted files in the same and parent folders', () => {
   const mounts = '["./a.conf:/a.conf", "./conf.d:/conf.d:ro", "../all/b.conf:/b.conf"]'
   const files = { 'deploy/a.conf': 'a', 'deploy/conf.d/c.conf': 'c', 'all/b.conf': 'b' }
   const { services, configs } = stackOf(
-    adaptThere(`services: { web: { image: web, volumes: ${mounts} } }\n`, files),
+    adaptInSubfolder(`services: { web: { image: web, volumes: ${mounts} } }\n`, files),
   )
   expect(services[0]?.configs).toMatchObject([
     { source: 'a_conf', target: '/a.conf' },
@@ -33,8 +33,8 @@ it('finds mounted files in the same and parent folders', () => {
 
 it.each(['.', './', '../deploy'])('does not offer configs when %s mounts the whole project', (path) => {
   const text = `services: { web: { image: web, volumes: ["${path}:/src:ro"] } }\n`
-  const [told] = adaptThere(text, { 'deploy/.env': 'PASSWORD=x\n' }).adaptations
-  expect(told?.ways.map(({ id }) => id)).not.toContain('configs')
+  const [adaptation] = adaptInSubfolder(text, { 'deploy/.env': 'PASSWORD=x\n' }).adaptations
+  expect(adaptation?.ways.map(({ id }) => id)).not.toContain('configs')
 })
 
 it('puts generated config and secret files next to the Compose file', () => {

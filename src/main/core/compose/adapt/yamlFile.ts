@@ -16,43 +16,43 @@ import {
   type LineCounter,
   type Node,
 } from 'yaml'
-import type { ComposePlace, StackFile } from '../../../../shared/model/stack.ts'
-import { yamlDocument } from '../load/yamlDocument.ts'
-import { keyOf, word } from './yamlNodes.ts'
+import type { ComposeLocation, StackFile } from '../../../../shared/model/stack.ts'
+import { parseYamlDocument } from '../load/yamlDocument.ts'
+import { keyOf, plainScalar } from './yamlNodes.ts'
 
 /** Limits the expansion of aliases and merge keys, to guard against alias bombs. */
-const mostNodes = 100_000
+const MAX_EXPANDED_NODES = 100_000
 
 export class YamlFile {
   readonly path: string
   readonly document: Document
   readonly #lines: LineCounter
-  readonly #flatLists: boolean
+  readonly #unindentedLists: boolean
   readonly #byteOrderMark: string
   readonly #crlf: boolean
   /** Docker ignores documents after the first, so they are kept verbatim. */
-  readonly #rest: string
+  readonly #trailingDocuments: string
   #nodes = 0
   /** Cached because `Alias.resolve` walks the whole document on every call. */
-  readonly #meant = new Map<Alias, Node>()
+  readonly #aliasTargets = new Map<Alias, Node>()
 
-  constructor(path: string, given: string) {
+  constructor(path: string, source: string) {
     this.path = path
     // A lone carriage return is also a line break, but the parser does not treat it as one.
-    const text = given.replace(/\r(?!\n)/g, '\n')
+    const text = source.replace(/\r(?!\n)/g, '\n')
     this.#byteOrderMark = text.startsWith('\uFEFF') ? '\uFEFF' : ''
     this.#crlf = /\r\n/.test(text)
-    this.#flatLists = /^( *)[^\s#-][^\n]*:[ \t]*\r?\n\1- /m.test(text)
+    this.#unindentedLists = /^( *)[^\s#-][^\n]*:[ \t]*\r?\n\1- /m.test(text)
     // Keep scalars as strings, so that values such as 0644, yes and 1_000 are written back unchanged.
-    const { document, lines, endsAt, nextAt } = yamlDocument(text, { nulls: true })
+    const { document, lines, endsAt, nextAt } = parseYamlDocument(text, { nulls: true })
     this.document = document
     this.#lines = lines
-    this.#rest = nextAt === null ? '' : text.slice(endsAt)
+    this.#trailingDocuments = nextAt === null ? '' : text.slice(endsAt)
     const anchors = new Map<string, Node>()
     visit(document, {
       Alias: (_, alias) => {
-        const meant = anchors.get(alias.source)
-        if (meant !== undefined) this.#meant.set(alias, meant)
+        const target = anchors.get(alias.source)
+        if (target !== undefined) this.#aliasTargets.set(alias, target)
       },
       Value: (_, node) => {
         if (node.anchor !== undefined) anchors.set(node.anchor, node)
@@ -69,29 +69,29 @@ export class YamlFile {
   text(): string {
     const { contents } = this.document
     const flow = isMap(contents) && contents.flow
-    const inBrackets = (path: readonly unknown[]): boolean =>
+    const isInFlow = (path: readonly unknown[]): boolean =>
       path.some((each) => isCollection(each) && each.flow === true)
     // In flow collections, the CLI reads `a:,` as a string and rejects an unquoted `?`. Write explicit nulls
     // and add quotes to avoid both.
     visit(this.document, {
       Pair: (_, { value }, path) => {
-        const isNothing = isScalar(value) && value.value === null && !value.source
-        if (isNothing && inBrackets(path)) value.source = 'null'
+        const isEmpty = isScalar(value) && value.value === null && !value.source
+        if (isEmpty && isInFlow(path)) value.source = 'null'
       },
       Scalar: (_, node, path) => {
-        if (/^:|\?/.test(String(node.value)) && inBrackets(path)) node.type = Scalar.QUOTE_DOUBLE
+        if (/^:|\?/.test(String(node.value)) && isInFlow(path)) node.type = Scalar.QUOTE_DOUBLE
       },
     })
     const text = this.document.toString({
       lineWidth: 0,
-      indentSeq: !this.#flatLists,
+      indentSeq: !this.#unindentedLists,
       flowCollectionPadding: flow === true,
       nullStr: '',
     })
-    return this.#byteOrderMark + (this.#crlf ? text.replaceAll('\n', '\r\n') : text) + this.#rest
+    return this.#byteOrderMark + (this.#crlf ? text.replaceAll('\n', '\r\n') : text) + this.#trailingDocuments
   }
 
-  place(node: unknown): ComposePlace | null {
+  place(node: unknown): ComposeLocation | null {
     if (typeof node !== 'object' || node === null || !('range' in node) || !Array.isArray(node.range))
       return null
     const range: readonly unknown[] = node.range
@@ -103,12 +103,12 @@ export class YamlFile {
   }
 
   /** Returns a copy with aliases and merge keys expanded. Throws a RangeError if the result is too large. */
-  spelledOut(node: Node, isMeant = false): Node {
-    if (isMeant && ++this.#nodes > mostNodes)
+  expand(node: Node, isInAlias = false): Node {
+    if (isInAlias && ++this.#nodes > MAX_EXPANDED_NODES)
       throw new RangeError('The YAML aliases expand to too much data.')
     if (isAlias(node)) {
-      const meant = this.#meant.get(node)
-      return meant === undefined ? word('') : this.spelledOut(meant, true)
+      const target = this.#aliasTargets.get(node)
+      return target === undefined ? plainScalar('') : this.expand(target, true)
     }
     if (isScalar(node)) {
       const copy = new Scalar(node.value)
@@ -117,28 +117,28 @@ export class YamlFile {
       return copy
     }
     if (isSeq(node)) {
-      const copy = likeness(new YAMLSeq(), node)
-      copy.items = node.items.map((item) => (isNode(item) ? this.spelledOut(item, isMeant) : item))
+      const copy = copyFormatting(new YAMLSeq(), node)
+      copy.items = node.items.map((item) => (isNode(item) ? this.expand(item, isInAlias) : item))
       return copy
     }
     if (!isMap(node)) return node
-    const copy = likeness(new YAMLMap(), node)
-    const own = new Set(node.items.map(({ key }) => keyOf(key)))
+    const copy = copyFormatting(new YAMLMap(), node)
+    const ownKeys = new Set(node.items.map(({ key }) => keyOf(key)))
     const merged = new Map<string, Pair>()
     for (const pair of node.items) {
       if (keyOf(pair.key) !== '<<') {
         copy.items.push(
-          new Pair(pair.key, isNode(pair.value) ? this.spelledOut(pair.value, isMeant) : pair.value),
+          new Pair(pair.key, isNode(pair.value) ? this.expand(pair.value, isInAlias) : pair.value),
         )
         continue
       }
-      const value = isNode(pair.value) ? this.spelledOut(pair.value, isMeant) : null
+      const value = isNode(pair.value) ? this.expand(pair.value, isInAlias) : null
       // If several mappings are merged, the first one wins.
       for (const each of isSeq(value) ? value.items : [value]) {
         if (!isMap(each)) continue
         for (const inherited of each.items) {
           const key = keyOf(inherited.key)
-          if (own.has(key) || merged.has(key)) continue
+          if (ownKeys.has(key) || merged.has(key)) continue
           merged.set(key, inherited)
           copy.items.push(inherited)
         }
@@ -150,18 +150,18 @@ export class YamlFile {
 
 /** Returns a caching parser. It yields null if a file is missing or not a YAML mapping. */
 export function yamlReader(files: ReadonlyMap<string, StackFile>): (path: string) => YamlFile | null {
-  const known = new Map<string, YamlFile>()
+  const cache = new Map<string, YamlFile>()
   return (path) => {
     const file = files.get(path)
     if (file === undefined || file.encoding !== 'utf8') return null
-    const yaml = known.get(path) ?? new YamlFile(path, file.text)
-    known.set(path, yaml)
+    const yaml = cache.get(path) ?? new YamlFile(path, file.text)
+    cache.set(path, yaml)
     return yaml.root === null ? null : yaml
   }
 }
 
 /** Copies comments, position and style, but not the anchor. */
-function likeness<T extends YAMLMap | YAMLSeq>(copy: T, node: YAMLMap | YAMLSeq): T {
+function copyFormatting<T extends YAMLMap | YAMLSeq>(copy: T, node: YAMLMap | YAMLSeq): T {
   const { comment, commentBefore, spaceBefore, flow, range, tag } = node
   Object.assign(copy, { comment, commentBefore, spaceBefore, flow, range, tag })
   return copy

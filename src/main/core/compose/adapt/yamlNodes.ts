@@ -2,13 +2,13 @@
 import { isMap, isScalar, isSeq, Pair, Scalar, YAMLMap, YAMLSeq, type Node } from 'yaml'
 
 /** Every scalar is its source text or null. */
-export type Plain = string | null | readonly Plain[] | { readonly [key: string]: Plain }
+export type PlainValue = string | null | readonly PlainValue[] | { readonly [key: string]: PlainValue }
 
 export const keyOf = (key: unknown): string =>
   isScalar(key) && typeof key.value === 'string' ? key.value : typeof key === 'string' ? key : ''
 
 /** Aliases must already be expanded. */
-export function plainOf(node: unknown): Plain {
+export function plainOf(node: unknown): PlainValue {
   if (isMap(node)) return Object.fromEntries(node.items.map((pair) => [keyOf(pair.key), plainOf(pair.value)]))
   if (isSeq(node)) return node.items.map(plainOf)
   if (isScalar(node)) return typeof node.value === 'string' ? node.value : null
@@ -20,8 +20,8 @@ export const textOf = (node: unknown): string | null =>
 
 /** Accepts a single string or a list of strings. */
 export function textsOf(node: unknown): readonly string[] {
-  const given = plainOf(node)
-  return (Array.isArray(given) ? given : [given]).flatMap((each) => (typeof each === 'string' ? [each] : []))
+  const value = plainOf(node)
+  return (Array.isArray(value) ? value : [value]).flatMap((each) => (typeof each === 'string' ? [each] : []))
 }
 
 export const pairOf = (map: YAMLMap | null, key: string): Pair | undefined =>
@@ -35,12 +35,12 @@ export function seqIn(map: YAMLMap | null, key: string): YAMLSeq | null {
 }
 /** Returns the nested mapping at the key path. */
 export function mapIn(map: YAMLMap | null, ...keys: readonly string[]): YAMLMap | null {
-  let at = map
+  let current = map
   for (const key of keys) {
-    const value = valueOf(at, key)
-    at = isMap(value) ? value : null
+    const value = valueOf(current, key)
+    current = isMap(value) ? value : null
   }
-  return at
+  return current
 }
 
 export function dropKey(map: YAMLMap, key: string): void {
@@ -51,26 +51,26 @@ export function dropKey(map: YAMLMap, key: string): void {
 export function setKey(map: YAMLMap, key: string, value: Node): void {
   const pair = pairOf(map, key)
   if (pair) pair.value = value
-  else map.items.push(new Pair(word(key), value))
+  else map.items.push(new Pair(plainScalar(key), value))
   if (!isScalar(value) && map.flow !== true && 'flow' in value && value.items.length > 0) value.flow = false
 }
 
 /** Returns the nested mapping at the key path, creating it if needed. */
-export function within(map: YAMLMap, ...keys: readonly string[]): YAMLMap {
-  let at = map
+export function ensureMap(map: YAMLMap, ...keys: readonly string[]): YAMLMap {
+  let current = map
   for (const key of keys) {
-    let next = mapIn(at, key)
+    let next = mapIn(current, key)
     if (next === null) {
       next = new YAMLMap()
-      setKey(at, key, next)
+      setKey(current, key, next)
     }
-    at = next
+    current = next
   }
-  return at
+  return current
 }
 
 /** An unquoted scalar, so numeric text is read as a number. */
-export function word(text: string): Scalar {
+export function plainScalar(text: string): Scalar {
   return new Scalar(text)
 }
 /** A quoted scalar, which is always read as a string. */
@@ -81,7 +81,7 @@ export function quoted(text: string): Scalar {
 }
 export function mapping(entries: Readonly<Record<string, Node>>): YAMLMap {
   const map = new YAMLMap()
-  map.items = Object.entries(entries).map(([key, value]) => new Pair(word(key), value))
+  map.items = Object.entries(entries).map(([key, value]) => new Pair(plainScalar(key), value))
   return map
 }
 export function list(items: readonly Node[]): YAMLSeq {

@@ -15,27 +15,27 @@ export interface ConvertProblem {
   readonly hint: string
 }
 
-export interface Converting {
+export interface ConvertContext {
   readonly file: ComposeFile
   readonly stack: string
   readonly apiVersion: string
-  complain(at: Path, message: string, hint: string): void
+  report(at: Path, message: string, hint: string): void
 }
 
 export const namespaceLabel = 'com.docker.stack.namespace'
 export const imageLabel = 'com.docker.stack.image'
 
-export const scoped = (stack: string, key: string): string => `${stack}_${key}`
+export const scopedName = (stack: string, key: string): string => `${stack}_${key}`
 
 /** The object's name in Docker: its explicit `name`, the bare key if external, or the key with a stack prefix. */
 export const engineName = (
   stack: string,
   key: string,
   declared: { readonly name?: string; readonly external?: boolean },
-): string => nonEmpty(declared.name) ?? (declared.external === true ? key : scoped(stack, key))
+): string => nonEmpty(declared.name) ?? (declared.external === true ? key : scopedName(stack, key))
 
 /** The namespace label overrides a label of the same name in the file. */
-export const ownedLabels = (
+export const withStackLabel = (
   labels: Readonly<Record<string, string>> | undefined,
   stack: string,
 ): Record<string, string> => ({ ...labels, [namespaceLabel]: stack })
@@ -52,17 +52,17 @@ export function unlessEmpty(key: string, value: unknown): Record<string, unknown
   return empty ? {} : { [key]: value }
 }
 
-export const ifGiven = (key: string, value: unknown): Record<string, unknown> =>
+export const ifDefined = (key: string, value: unknown): Record<string, unknown> =>
   value === undefined ? {} : { [key]: value }
 
 /** Stable sort in byte order, matching Go's string comparison. */
 export const sortedBy = <T>(items: readonly T[], key: (item: T) => string): T[] =>
   items.toSorted((a, b) => Buffer.compare(Buffer.from(key(a)), Buffer.from(key(b))))
 
-export function atLeast(apiVersion: string, wanted: string): boolean {
+export function isApiAtLeast(apiVersion: string, minimum: string): boolean {
   const [major = 0, minor = 0] = apiVersion.split('.').map(Number)
-  const [wantedMajor = 0, wantedMinor = 0] = wanted.split('.').map(Number)
-  return major === wantedMajor ? minor >= wantedMinor : major > wantedMajor
+  const [minMajor = 0, minMinor = 0] = minimum.split('.').map(Number)
+  return major === minMajor ? minor >= minMinor : major > minMajor
 }
 
 export const nonEmpty = (value: string | undefined): string | undefined => (value === '' ? undefined : value)

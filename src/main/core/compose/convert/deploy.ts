@@ -1,14 +1,14 @@
 // Converts `deploy` and `restart`: mode, placement, resources, and update and restart policies.
 import type { ComposeResources, ComposeService, ComposeUpdateConfig } from '../composeFile.ts'
-import { type Converting, ifGiven, type Json, type Path, unlessEmpty } from './converting.ts'
+import { type ConvertContext, ifDefined, type Json, type Path, unlessEmpty } from './converting.ts'
 
 /** Spec.Mode. */
-export function modeOf(converting: Converting, service: ComposeService): Json {
+export function modeOf(context: ConvertContext, service: ComposeService): Json {
   const { mode = '', replicas } = service.deploy ?? {}
   const path = ['services', service.name, 'deploy']
-  const counted = (): void => {
+  const rejectReplicas = (): void => {
     if (replicas === undefined) return
-    converting.complain(
+    context.report(
       [...path, 'replicas'],
       `The service ${service.name} sets ${replicas} replicas, but ${mode} mode runs one task on each node.`,
       'Remove replicas, or set mode to replicated or replicated-job.',
@@ -17,19 +17,19 @@ export function modeOf(converting: Converting, service: ComposeService): Json {
   switch (mode) {
     case '':
     case 'replicated':
-      return { Replicated: ifGiven('Replicas', replicas) }
+      return { Replicated: ifDefined('Replicas', replicas) }
     case 'replicated-job':
       return {
-        ReplicatedJob: { ...ifGiven('MaxConcurrent', replicas), ...ifGiven('TotalCompletions', replicas) },
+        ReplicatedJob: { ...ifDefined('MaxConcurrent', replicas), ...ifDefined('TotalCompletions', replicas) },
       }
     case 'global':
-      counted()
+      rejectReplicas()
       return { Global: {} }
     case 'global-job':
-      counted()
+      rejectReplicas()
       return { GlobalJob: {} }
     default:
-      converting.complain(
+      context.report(
         [...path, 'mode'],
         `The service ${service.name} has an unknown mode: ${mode}.`,
         'Use replicated, global, replicated-job or global-job.',
@@ -53,45 +53,45 @@ export const updateConfigOf = (config: ComposeUpdateConfig | undefined): Json | 
 
 /** Rounds to the shortest equivalent float32, as the CLI does: 0.333333333 becomes 0.33333334. */
 export function asFloat32(value: number): number {
-  const kept = Math.fround(value)
+  const rounded = Math.fround(value)
   for (let digits = 1; digits < 9; digits++) {
-    const short = Number(kept.toPrecision(digits))
-    if (Math.fround(short) === kept) return short
+    const short = Number(rounded.toPrecision(digits))
+    if (Math.fround(short) === rounded) return short
   }
-  return Number(kept.toPrecision(9))
+  return Number(rounded.toPrecision(9))
 }
 
 /** TaskTemplate.Resources. */
-export function resourcesOf(converting: Converting, service: ComposeService): Json {
+export function resourcesOf(context: ConvertContext, service: ComposeService): Json {
   const { limits, reservations } = service.deploy?.resources ?? {}
   const path = ['services', service.name, 'deploy', 'resources']
   return {
-    ...ifGiven(
+    ...ifDefined(
       'Limits',
       limits && {
-        ...amounts(converting, service, limits, [...path, 'limits']),
+        ...convertCpuAndMemory(context, service, limits, [...path, 'limits']),
         ...unlessEmpty('Pids', limits.pids),
       },
     ),
-    ...ifGiven(
+    ...ifDefined(
       'Reservations',
       reservations && {
-        ...amounts(converting, service, reservations, [...path, 'reservations']),
+        ...convertCpuAndMemory(context, service, reservations, [...path, 'reservations']),
         ...unlessEmpty('GenericResources', (reservations.generic_resources ?? []).map(genericOf)),
       },
     ),
   }
 }
 
-function amounts(
-  converting: Converting,
+function convertCpuAndMemory(
+  context: ConvertContext,
   service: ComposeService,
   resources: ComposeResources,
   path: Path,
 ): Json {
   const nano = nanoCpus(resources.cpus ?? '')
   if (typeof nano === 'string') {
-    converting.complain(
+    context.report(
       [...path, 'cpus'],
       `The cpus value of ${service.name} (${resources.cpus ?? ''}) ${nano}`,
       'Use a number such as 0.5 or 2.',
@@ -118,60 +118,60 @@ export function nanoCpus(text: string): number | string {
 }
 
 /** Builds TaskTemplate.RestartPolicy from `deploy`, falling back to the Compose key `restart`. */
-export function restartPolicyOf(converting: Converting, service: ComposeService): Json | undefined {
+export function restartPolicyOf(context: ConvertContext, service: ComposeService): Json | undefined {
   const policy = service.deploy?.restart_policy
   if (policy !== undefined) {
     return {
       ...unlessEmpty('Condition', policy.condition),
-      ...ifGiven('Delay', policy.delay),
-      ...ifGiven('MaxAttempts', policy.max_attempts),
-      ...ifGiven('Window', policy.window),
+      ...ifDefined('Delay', policy.delay),
+      ...ifDefined('MaxAttempts', policy.max_attempts),
+      ...ifDefined('Window', policy.window),
     }
   }
-  return restartOf(converting, service)
+  return restartOf(context, service)
 }
 
-function restartOf(converting: Converting, service: ComposeService): Json | undefined {
+function restartOf(context: ConvertContext, service: ComposeService): Json | undefined {
   const [kind = '', times, ...more] = (service.restart ?? '').split(':')
-  const complain = (what: string): undefined => {
-    converting.complain(
+  const report = (problem: string): undefined => {
+    context.report(
       ['services', service.name, 'restart'],
-      `The restart policy ${service.restart ?? ''} of ${service.name} ${what}`,
+      `The restart policy ${service.restart ?? ''} of ${service.name} ${problem}`,
       'Use deploy.restart_policy, with the condition any, on-failure or none.',
     )
     return undefined
   }
-  if (more.length > 0) return complain('has more than one number.')
+  if (more.length > 0) return report('has more than one number.')
   if (times !== undefined && !/^(?:[+-]?\d+)?$/.test(times))
-    return complain('has a retry count that is not a number.')
+    return report('has a retry count that is not a number.')
   switch (kind) {
     case '':
-      return times === undefined ? undefined : complain('has no name before the colon.')
+      return times === undefined ? undefined : report('has no name before the colon.')
     case 'no':
       return undefined
     case 'always':
     case 'unless-stopped':
       return { Condition: 'any' }
     case 'on-failure':
-      return { Condition: 'on-failure', MaxAttempts: unsigned(Number(times ?? 0)) }
+      return { Condition: 'on-failure', MaxAttempts: toUint64(Number(times ?? 0)) }
     default:
-      return complain('is not valid.')
+      return report('is not valid.')
   }
 }
 
 /** The CLI wraps -1 to a uint64, and Docker rejects negative counts. Uses the nearest double that fits. */
-const unsigned = (count: number): number => (count < 0 ? Math.min(2 ** 64 + count, 2 ** 64 - 2048) : count)
+const toUint64 = (count: number): number => (count < 0 ? Math.min(2 ** 64 + count, 2 ** 64 - 2048) : count)
 
 /** TaskTemplate.Placement. */
 export function placementOf(service: ComposeService): Json {
-  const { constraints, preferences, max_replicas_per_node: most } = service.deploy?.placement ?? {}
+  const { constraints, preferences, max_replicas_per_node: maxReplicas } = service.deploy?.placement ?? {}
   return {
     ...unlessEmpty('Constraints', constraints),
     ...unlessEmpty(
       'Preferences',
       (preferences ?? []).map(({ spread }) => ({ Spread: { SpreadDescriptor: spread ?? '' } })),
     ),
-    ...unlessEmpty('MaxReplicas', most),
+    ...unlessEmpty('MaxReplicas', maxReplicas),
   }
 }
 

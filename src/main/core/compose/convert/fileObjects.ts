@@ -1,25 +1,25 @@
 // Converts secrets and configs, and the references to them in services.
 import type { ComposeFileObject, ComposeObjectUse, ComposeService } from '../composeFile.ts'
 import {
-  type Converting,
+  type ConvertContext,
   engineName,
-  ifGiven,
+  ifDefined,
   type Json,
   nonEmpty,
-  ownedLabels,
+  withStackLabel,
   type Path,
-  scoped,
+  scopedName,
   sortedBy,
   unlessEmpty,
 } from './converting.ts'
 
 export type ObjectKind = 'secret' | 'config'
-const declared = ({ file }: Converting, kind: ObjectKind): Readonly<Record<string, ComposeFileObject>> =>
+const getDeclared = ({ file }: ConvertContext, kind: ObjectKind): Readonly<Record<string, ComposeFileObject>> =>
   kind === 'secret' ? file.secrets : file.configs
 
 /** Includes every declared object, even if no service uses it. */
-export function fileObjects(
-  converting: Converting,
+export function convertFileObjects(
+  context: ConvertContext,
   kind: ObjectKind,
 ): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
@@ -27,10 +27,10 @@ export function fileObjects(
 } {
   const own: { name: string; body: Json }[] = []
   const external: string[] = []
-  for (const [key, object] of Object.entries(declared(converting, kind))) {
-    const name = engineName(converting.stack, key, object)
+  for (const [key, object] of Object.entries(getDeclared(context, kind))) {
+    const name = engineName(context.stack, key, object)
     if (object.external === true) external.push(name)
-    else own.push({ name, body: objectBody(converting.stack, name, object) })
+    else own.push({ name, body: objectBody(context.stack, name, object) })
   }
   return { own, external }
 }
@@ -39,7 +39,7 @@ function objectBody(stack: string, name: string, object: ComposeFileObject): Jso
   const driver = nonEmpty(object.driver)
   return {
     Name: name,
-    Labels: ownedLabels(object.labels, stack),
+    Labels: withStackLabel(object.labels, stack),
     ...(driver === undefined
       ? unlessEmpty('Data', base64(object.data))
       : { Driver: { Name: driver, ...unlessEmpty('Options', object.driver_opts) } }),
@@ -53,14 +53,14 @@ const base64 = (data: Uint8Array | undefined): string =>
   data === undefined ? '' : Buffer.from(data).toString('base64')
 
 /** Builds ContainerSpec.Secrets or .Configs, sorted by Docker name. `withObjectIds` adds the IDs later. */
-export function objectUses(converting: Converting, service: ComposeService, kind: ObjectKind): Json[] {
+export function convertObjectReferences(context: ConvertContext, service: ComposeService, kind: ObjectKind): Json[] {
   const uses = (kind === 'secret' ? service.secrets : service.configs) ?? []
   const found: { readonly name: string; readonly entry: Json }[] = uses.flatMap((use) => {
-    const name = nameOf(converting, service, kind, use.source, [`${kind}s`])
+    const name = nameOf(context, service, kind, use.source, [`${kind}s`])
     return name === null ? [] : [{ name, entry: { File: target(use), ...reference(kind, name) } }]
   })
-  refuseSharedTargets(converting, service, kind, uses)
-  const credential = kind === 'config' ? credentialConfig(converting, service) : null
+  rejectDuplicateTargets(context, service, kind, uses)
+  const credential = kind === 'config' ? credentialConfig(context, service) : null
   if (credential !== null) {
     found.push({ name: credential, entry: { Runtime: {}, ...reference('config', credential) } })
   }
@@ -69,8 +69,8 @@ export function objectUses(converting: Converting, service: ComposeService, kind
 
 const targetName = (use: ComposeObjectUse): string => nonEmpty(use.target) ?? use.source
 
-function refuseSharedTargets(
-  converting: Converting,
+function rejectDuplicateTargets(
+  context: ConvertContext,
   service: ComposeService,
   kind: ObjectKind,
   uses: readonly ComposeObjectUse[],
@@ -78,7 +78,7 @@ function refuseSharedTargets(
   for (const [index, use] of uses.entries()) {
     const first = uses.findIndex((each) => targetName(each) === targetName(use))
     if (first === index) continue
-    converting.complain(
+    context.report(
       ['services', service.name, `${kind}s`, index],
       `The service ${service.name} has two ${kind}s at ${targetName(use)}: ${uses[first]?.source ?? ''} and ${use.source}.`,
       'Change the target of one of them, or remove it.',
@@ -97,13 +97,13 @@ const reference = (kind: ObjectKind, name: string): Json =>
   kind === 'secret' ? { SecretID: '', SecretName: name } : { ConfigID: '', ConfigName: name }
 
 /** The Docker name of the credential spec's config. Null if it uses no config or the config is undeclared. */
-function credentialConfig(converting: Converting, service: ComposeService): string | null {
+function credentialConfig(context: ConvertContext, service: ComposeService): string | null {
   const key = nonEmpty(service.credential_spec?.config)
   if (key === undefined) return null
-  const name = nameOf(converting, service, 'config', key, ['credential_spec', 'config'])
+  const name = nameOf(context, service, 'config', key, ['credential_spec', 'config'])
   // The Docker CLI looks up the config by its key in the file and ignores its `name`.
-  if (name !== null && name !== key && name !== scoped(converting.stack, key)) {
-    converting.complain(
+  if (name !== null && name !== key && name !== scopedName(context.stack, key)) {
+    context.report(
       ['services', service.name, 'credential_spec', 'config'],
       `The credential spec of ${service.name} uses the config ${key}, which has a different name: ${name}.`,
       `Use ${name} as the key in both credential_spec and configs.`,
@@ -113,34 +113,34 @@ function credentialConfig(converting: Converting, service: ComposeService): stri
 }
 
 /** Builds Privileges.CredentialSpec. `Config` holds the Docker name until the ID is known. */
-export function credentialSpec(converting: Converting, service: ComposeService): Json | null {
-  const given = service.credential_spec ?? {}
-  const ways = (['config', 'file', 'registry'] as const).filter((way) => nonEmpty(given[way]) !== undefined)
-  if (ways.length === 0) return null
-  if (ways.length > 1) {
-    converting.complain(
+export function credentialSpec(context: ConvertContext, service: ComposeService): Json | null {
+  const spec = service.credential_spec ?? {}
+  const sources = (['config', 'file', 'registry'] as const).filter((source) => nonEmpty(spec[source]) !== undefined)
+  if (sources.length === 0) return null
+  if (sources.length > 1) {
+    context.report(
       ['services', service.name, 'credential_spec'],
-      `The credential spec of ${service.name} sets ${ways.join(' and ')}, but only one source is allowed.`,
+      `The credential spec of ${service.name} sets ${sources.join(' and ')}, but only one source is allowed.`,
       `Keep one of them.`,
     )
   }
   return {
-    Config: credentialConfig(converting, service) ?? '',
-    File: given.file ?? '',
-    Registry: given.registry ?? '',
+    Config: credentialConfig(context, service) ?? '',
+    File: spec.file ?? '',
+    Registry: spec.registry ?? '',
   }
 }
 
 function nameOf(
-  converting: Converting,
+  context: ConvertContext,
   service: ComposeService,
   kind: ObjectKind,
   key: string,
   path: Path,
 ): string | null {
-  const object = declared(converting, kind)[key]
-  if (object !== undefined) return engineName(converting.stack, key, object)
-  converting.complain(
+  const object = getDeclared(context, kind)[key]
+  if (object !== undefined) return engineName(context.stack, key, object)
+  context.report(
     ['services', service.name, ...path],
     `The service ${service.name} uses the ${kind} ${key}, which the file does not declare.`,
     `Declare ${key} under ${kind}s, with a file or with external: true.`,
@@ -154,8 +154,8 @@ export interface ObjectIds {
   readonly configs: Readonly<Record<string, string>>
 }
 
-type Loose = Record<string, unknown>
-const isLoose = (value: unknown): value is Loose =>
+type JsonObject = Record<string, unknown>
+const isJsonObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /**
@@ -164,25 +164,25 @@ const isLoose = (value: unknown): value is Loose =>
  */
 export function withObjectIds(spec: Json, ids: ObjectIds): Json {
   const template = spec['TaskTemplate']
-  const container = isLoose(template) ? template['ContainerSpec'] : undefined
-  if (!isLoose(template) || !isLoose(container)) return spec
-  const filled = (list: unknown, idKey: string, nameKey: string, known: Readonly<Record<string, string>>) =>
+  const container = isJsonObject(template) ? template['ContainerSpec'] : undefined
+  if (!isJsonObject(template) || !isJsonObject(container)) return spec
+  const fillIds = (list: unknown, idKey: string, nameKey: string, idsByName: Readonly<Record<string, string>>) =>
     Array.isArray(list)
       ? list.map((each: unknown) =>
-          isLoose(each) ? { ...each, [idKey]: known[String(each[nameKey])] ?? '' } : each,
+          isJsonObject(each) ? { ...each, [idKey]: idsByName[String(each[nameKey])] ?? '' } : each,
         )
       : undefined
   const privileges = container['Privileges']
-  const credential = isLoose(privileges) ? privileges['CredentialSpec'] : undefined
+  const credential = isJsonObject(privileges) ? privileges['CredentialSpec'] : undefined
   return {
     ...spec,
     TaskTemplate: {
       ...template,
       ContainerSpec: {
         ...container,
-        ...ifGiven('Secrets', filled(container['Secrets'], 'SecretID', 'SecretName', ids.secrets)),
-        ...ifGiven('Configs', filled(container['Configs'], 'ConfigID', 'ConfigName', ids.configs)),
-        ...(isLoose(privileges) && isLoose(credential) && credential['Config'] !== ''
+        ...ifDefined('Secrets', fillIds(container['Secrets'], 'SecretID', 'SecretName', ids.secrets)),
+        ...ifDefined('Configs', fillIds(container['Configs'], 'ConfigID', 'ConfigName', ids.configs)),
+        ...(isJsonObject(privileges) && isJsonObject(credential) && credential['Config'] !== ''
           ? {
               Privileges: {
                 ...privileges,
@@ -201,10 +201,10 @@ export function usedObjects(spec: Json): {
   readonly configs: readonly string[]
 } {
   const template = spec['TaskTemplate']
-  const container = isLoose(template) ? template['ContainerSpec'] : undefined
+  const container = isJsonObject(template) ? template['ContainerSpec'] : undefined
   const names = (list: unknown, key: string): string[] =>
-    Array.isArray(list) ? list.flatMap((each: unknown) => (isLoose(each) ? [String(each[key])] : [])) : []
-  if (!isLoose(container)) return { secrets: [], configs: [] }
+    Array.isArray(list) ? list.flatMap((each: unknown) => (isJsonObject(each) ? [String(each[key])] : [])) : []
+  if (!isJsonObject(container)) return { secrets: [], configs: [] }
   return {
     secrets: [...new Set(names(container['Secrets'], 'SecretName'))],
     configs: [...new Set(names(container['Configs'], 'ConfigName'))],

@@ -1,20 +1,20 @@
 // Converts the stack's networks and each service's network attachments.
 import type { ComposeNetwork, ComposeService } from '../composeFile.ts'
 import {
-  atLeast,
-  type Converting,
+  isApiAtLeast,
+  type ConvertContext,
   engineName,
   type Json,
   nonEmpty,
-  ownedLabels,
+  withStackLabel,
   sortedBy,
   unlessEmpty,
 } from './converting.ts'
 
-const implied: ComposeNetwork = {}
+const implicitDefault: ComposeNetwork = {}
 
-const declaredNetwork = ({ file }: Converting, key: string): ComposeNetwork | undefined =>
-  file.networks[key] ?? (key === 'default' ? implied : undefined)
+const declaredNetwork = ({ file }: ConvertContext, key: string): ComposeNetwork | undefined =>
+  file.networks[key] ?? (key === 'default' ? implicitDefault : undefined)
 
 /** Falls back to `default` if the service lists no networks. Swarm ignores `network_mode`. */
 const networksOf = (service: ComposeService): readonly string[] => {
@@ -23,30 +23,30 @@ const networksOf = (service: ComposeService): readonly string[] => {
 }
 
 /** A network that is declared but unused is neither created nor required to exist. */
-export function usedNetworks(converting: Converting): {
+export function usedNetworks(context: ConvertContext): {
   readonly own: readonly { readonly name: string; readonly body: Json }[]
   readonly external: readonly string[]
 } {
-  const used = new Set(converting.file.services.flatMap(networksOf))
-  const inOrder = [...Object.keys(converting.file.networks), 'default'].filter(
+  const used = new Set(context.file.services.flatMap(networksOf))
+  const inOrder = [...Object.keys(context.file.networks), 'default'].filter(
     (key, index, all) => used.has(key) && all.indexOf(key) === index,
   )
   const own: { name: string; body: Json }[] = []
   const external: string[] = []
   for (const key of inOrder) {
-    const network = declaredNetwork(converting, key) ?? implied
-    const name = engineName(converting.stack, key, network)
+    const network = declaredNetwork(context, key) ?? implicitDefault
+    const name = engineName(context.stack, key, network)
     if (network.external === true) external.push(name)
-    else own.push({ name, body: networkBody(converting, name, network) })
+    else own.push({ name, body: networkBody(context, name, network) })
   }
   return { own, external }
 }
 
-function networkBody({ stack, apiVersion }: Converting, name: string, network: ComposeNetwork): Json {
+function networkBody({ stack, apiVersion }: ConvertContext, name: string, network: ComposeNetwork): Json {
   return {
     // Older CLIs always sent these two fields, although they have no effect.
-    ...(atLeast(apiVersion, '1.44') ? {} : { CheckDuplicate: false }),
-    ...(atLeast(apiVersion, '1.48') ? {} : { EnableIPv6: false }),
+    ...(isApiAtLeast(apiVersion, '1.44') ? {} : { CheckDuplicate: false }),
+    ...(isApiAtLeast(apiVersion, '1.48') ? {} : { EnableIPv6: false }),
     Driver: nonEmpty(network.driver) ?? 'overlay',
     Scope: '',
     IPAM: ipamOf(network),
@@ -56,7 +56,7 @@ function networkBody({ stack, apiVersion }: Converting, name: string, network: C
     ConfigOnly: false,
     ConfigFrom: null,
     Options: network.driver_opts ?? null,
-    Labels: ownedLabels(network.labels, stack),
+    Labels: withStackLabel(network.labels, stack),
     Name: name,
   }
 }
@@ -73,12 +73,12 @@ function ipamOf({ ipam }: ComposeNetwork): Json | null {
 }
 
 /** Builds TaskTemplate.Networks, sorted by name. Docker resolves the names to IDs. */
-export function attachments(converting: Converting, service: ComposeService): readonly Json[] {
+export function convertAttachments(context: ConvertContext, service: ComposeService): readonly Json[] {
   const attached: { Target: string; Aliases?: readonly string[]; DriverOpts?: unknown }[] = []
   for (const key of networksOf(service)) {
-    const network = declaredNetwork(converting, key)
+    const network = declaredNetwork(context, key)
     if (network === undefined) {
-      converting.complain(
+      context.report(
         ['services', service.name, 'networks', key],
         `The service ${service.name} is on the network ${key}, which the file does not declare.`,
         `Declare ${key} under networks, with external: true if it exists already.`,
@@ -86,7 +86,7 @@ export function attachments(converting: Converting, service: ComposeService): re
       continue
     }
     const use = service.networks?.[key]
-    const target = engineName(converting.stack, key, network)
+    const target = engineName(context.stack, key, network)
     const aliases = [...(use?.aliases ?? []), ...(isPredefined(target) ? [] : [service.name])]
     attached.push({
       Target: target,

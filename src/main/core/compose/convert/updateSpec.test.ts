@@ -1,8 +1,8 @@
 // Compares the requests for a redeploy with those recorded from the Docker CLI.
 import { describe, expect, it } from 'vitest'
 import { corpusSource } from '../../../../testing/compose/corpus/corpusSource.ts'
-import { inOrder } from '../../../../testing/compose/corpus/recording.ts'
-import type { Recorded } from '../../../../testing/compose/corpus/recordingEngine.ts'
+import { sortRequests } from '../../../../testing/compose/corpus/recording.ts'
+import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
 import { digests, scenarios, secondDeploys } from '../../../../testing/compose/corpus/updates.ts'
 import { loadStack } from '../loadStack.ts'
 import { type Json, stackRequests } from '../stackRequests.ts'
@@ -10,8 +10,8 @@ import { withObjectIds } from './fileObjects.ts'
 import {
   imageOf,
   type LiveObject,
-  looksUpImage,
-  type LookedUp,
+  shouldResolveImage,
+  type ImageLookup,
   objectChange,
   objectRequest,
   sameValue,
@@ -20,16 +20,16 @@ import {
 } from './updateSpec.ts'
 
 const apiVersion = '1.51'
-const wanted = () => {
+const desiredRequests = () => {
   const { file } = loadStack(corpusSource('updates', 'second'))
   if (file === null) throw new Error('second.yml cannot be loaded')
   return stackRequests(file, 's', apiVersion)
 }
 
-const named = (list: readonly LiveObject[], name: string): LiveObject | null =>
+const findByName = (list: readonly LiveObject[], name: string): LiveObject | null =>
   list.find(({ Spec }) => Spec['Name'] === name) ?? null
 
-const sent = (kind: string, request: SpecRequest): Recorded => ({
+const toRecorded = (kind: string, request: SpecRequest): RecordedRequest => ({
   method: 'POST',
   path: request.kind === 'create' ? `/${kind}/create` : `/${kind}/${request.id}/update`,
   query: request.kind === 'create' ? {} : { version: String(request.version) },
@@ -37,7 +37,7 @@ const sent = (kind: string, request: SpecRequest): Recorded => ({
 })
 
 /** Fakes a registry lookup, in the format that the service actions return. */
-function lookUp(image: string, gone: readonly string[]): LookedUp {
+function lookUp(image: string, gone: readonly string[]): ImageLookup {
   const digest = gone.includes(image) ? undefined : digests[image]
   return digest === undefined
     ? { image, platforms: null }
@@ -51,34 +51,34 @@ function lookUp(image: string, gone: readonly string[]): LookedUp {
 }
 
 /** The CLI omits an empty architecture. */
-const spoken = (value: unknown): unknown =>
+const omitEmptyArchitecture = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value).replaceAll('"Architecture":"",', ''))
 
 describe('a second deploy', () => {
   it.each(scenarios)('$name, as the docker CLI does', ({ name, resolveImage, gone }) => {
     const recorded = secondDeploys()[name]!
     const { services, secrets, configs } = recorded.live
-    const file = wanted()
+    const file = desiredRequests()
     const ids = {
       secrets: Object.fromEntries(file.secrets.map((each) => [each.name, `secret-id-of-${each.name}`])),
       configs: Object.fromEntries(file.configs.map((each) => [each.name, `config-id-of-${each.name}`])),
     }
     const lookups: string[] = []
     const requests = [
-      ...file.secrets.map(({ name: key, body }) => sent('secrets', objectRequest(named(secrets, key), body))),
-      ...file.configs.map(({ name: key, body }) => sent('configs', objectRequest(named(configs, key), body))),
+      ...file.secrets.map(({ name: key, body }) => toRecorded('secrets', objectRequest(findByName(secrets, key), body))),
+      ...file.configs.map(({ name: key, body }) => toRecorded('configs', objectRequest(findByName(configs, key), body))),
       ...file.services.map(({ name: key, spec }) => {
-        const present = named(services, key)
+        const current = findByName(services, key)
         const image = imageOf(spec)
-        const asks = looksUpImage(present, spec, resolveImage)
-        if (asks) lookups.push(image)
-        const answer = asks ? lookUp(image, gone ?? []) : null
-        return sent('services', serviceRequest(present, withObjectIds(spec, ids), resolveImage, answer))
+        const needsLookup = shouldResolveImage(current, spec, resolveImage)
+        if (needsLookup) lookups.push(image)
+        const lookup = needsLookup ? lookUp(image, gone ?? []) : null
+        return toRecorded('services', serviceRequest(current, withObjectIds(spec, ids), resolveImage, lookup))
       }),
     ]
     expect(lookups.toSorted()).toEqual(recorded.lookups)
     const posted = recorded.requests.filter(({ method }) => method === 'POST')
-    expect(spoken(inOrder(requests))).toEqual(posted)
+    expect(omitEmptyArchitecture(sortRequests(requests))).toEqual(posted)
   })
 
   it('prunes only services, before sending anything else', () => {
@@ -91,11 +91,11 @@ describe('a second deploy', () => {
 })
 
 describe('objectChange', () => {
-  const of = (Spec: Json): LiveObject => ({ ID: 'id', Version: { Index: 1 }, Spec })
+  const liveObject = (Spec: Json): LiveObject => ({ ID: 'id', Version: { Index: 1 }, Spec })
 
   it('detects changed labels', () => {
-    const present = of({ Name: 's_key', Labels: { a: '1' } })
-    expect(objectChange('secret', present, { Name: 's_key', Labels: { a: '2' }, Data: 'eA==' })).toEqual({
+    const current = liveObject({ Name: 's_key', Labels: { a: '1' } })
+    expect(objectChange('secret', current, { Name: 's_key', Labels: { a: '2' }, Data: 'eA==' })).toEqual({
       labels: true,
       data: null,
       driver: false,
@@ -103,9 +103,9 @@ describe('objectChange', () => {
   })
 
   it('detects changed config data', () => {
-    const present = of({ Name: 's_conf', Labels: {}, Data: 'YQ==' })
-    expect(objectChange('config', present, { Name: 's_conf', Data: 'Yg==' }).data).toBe(true)
-    expect(objectChange('config', present, { Name: 's_conf', Data: 'YQ==' })).toEqual({
+    const current = liveObject({ Name: 's_conf', Labels: {}, Data: 'YQ==' })
+    expect(objectChange('config', current, { Name: 's_conf', Data: 'Yg==' }).data).toBe(true)
+    expect(objectChange('config', current, { Name: 's_conf', Data: 'YQ==' })).toEqual({
       labels: false,
       data: false,
       driver: false,

@@ -19,7 +19,7 @@ export interface LiveObject {
 }
 
 /** The result of a registry lookup. See `resolveImage` in the service actions. */
-export interface LookedUp {
+export interface ImageLookup {
   /** Includes the digest unless the lookup failed. */
   readonly image: string
   readonly platforms: ReadonlyArray<{ readonly Architecture: string; readonly OS: string }> | null
@@ -31,12 +31,12 @@ export type SpecRequest =
   | { readonly kind: 'update'; readonly id: string; readonly version: number; readonly body: Json }
 
 /** Whether the CLI would look up the image digest in the registry before sending the service. */
-export function looksUpImage(live: LiveObject | null, wanted: Json, resolveImage: ResolveImage): boolean {
+export function shouldResolveImage(live: LiveObject | null, desired: Json, resolveImage: ResolveImage): boolean {
   switch (resolveImage) {
     case 'always':
       return true
     case 'changed':
-      return live === null || !sameImage(live.Spec, wanted)
+      return live === null || !sameImage(live.Spec, desired)
     case 'never':
       return false
     default:
@@ -60,28 +60,28 @@ export function looksUpImage(live: LiveObject | null, wanted: Json, resolveImage
  */
 export function serviceRequest(
   live: LiveObject | null,
-  wanted: Json,
+  desired: Json,
   resolveImage: ResolveImage,
-  lookedUp: LookedUp | null,
+  lookup: ImageLookup | null,
 ): SpecRequest {
-  if (live === null) return { kind: 'create', body: withImage(wanted, lookedUp) }
-  const kept =
-    lookedUp === null && resolveImage !== 'always' && sameImage(live.Spec, wanted)
+  if (live === null) return { kind: 'create', body: withImage(desired, lookup) }
+  const effectiveImage =
+    lookup === null && resolveImage !== 'always' && sameImage(live.Spec, desired)
       ? { image: imageOf(live.Spec), platforms: null }
-      : lookedUp
+      : lookup
   return {
     kind: 'update',
     id: live.ID,
     version: live.Version.Index,
-    body: withForceUpdate(withImage(wanted, kept), forceUpdateOf(live.Spec)),
+    body: withForceUpdate(withImage(desired, effectiveImage), forceUpdateOf(live.Spec)),
   }
 }
 
 /** Builds the request for a secret or config. An update that changes no labels can be skipped. */
-export const objectRequest = (live: LiveObject | null, wanted: Json): SpecRequest =>
+export const objectRequest = (live: LiveObject | null, desired: Json): SpecRequest =>
   live === null
-    ? { kind: 'create', body: wanted }
-    : { kind: 'update', id: live.ID, version: live.Version.Index, body: wanted }
+    ? { kind: 'create', body: desired }
+    : { kind: 'update', id: live.ID, version: live.Version.Index, body: desired }
 
 export interface ObjectChange {
   /** Whether any label differs. Updates are meant only for labels. */
@@ -93,11 +93,11 @@ export interface ObjectChange {
 }
 
 /** What `objectRequest` would change. */
-export function objectChange(kind: 'secret' | 'config', live: LiveObject, wanted: Json): ObjectChange {
+export function objectChange(kind: 'secret' | 'config', live: LiveObject, desired: Json): ObjectChange {
   return {
-    labels: !sameValue(live.Spec['Labels'] ?? {}, wanted['Labels'] ?? {}),
-    data: kind === 'secret' ? null : (live.Spec['Data'] ?? '') !== (wanted['Data'] ?? ''),
-    driver: ['Driver', 'Templating'].some((key) => !sameValue(live.Spec[key] ?? null, wanted[key] ?? null)),
+    labels: !sameValue(live.Spec['Labels'] ?? {}, desired['Labels'] ?? {}),
+    data: kind === 'secret' ? null : (live.Spec['Data'] ?? '') !== (desired['Data'] ?? ''),
+    driver: ['Driver', 'Templating'].some((key) => !sameValue(live.Spec[key] ?? null, desired[key] ?? null)),
   }
 }
 
@@ -112,41 +112,41 @@ export function sameValue(a: unknown, b: unknown): boolean {
   return (a ?? null) === (b ?? null)
 }
 
-const sameImage = (live: Json, wanted: Json): boolean => labelOf(live) === labelOf(wanted)
+const sameImage = (live: Json, desired: Json): boolean => labelOf(live) === labelOf(desired)
 
 const isJson = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
-const part = (value: Json, key: string): Json => {
+const objectAt = (value: Json, key: string): Json => {
   const inner = value[key]
   return isJson(inner) ? inner : {}
 }
 
 /** The image as written in the last deployed file. Empty if the service is not part of a stack. */
-const labelOf = (spec: Json): string => text(part(spec, 'Labels')[imageLabel])
+const labelOf = (spec: Json): string => asString(objectAt(spec, 'Labels')[imageLabel])
 export const imageOf = (spec: Json): string =>
-  text(part(part(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
+  asString(objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec')['Image'])
 function forceUpdateOf(spec: Json): number {
-  const count = part(spec, 'TaskTemplate')['ForceUpdate']
+  const count = objectAt(spec, 'TaskTemplate')['ForceUpdate']
   return typeof count === 'number' ? count : 0
 }
-const text = (value: unknown): string => (typeof value === 'string' ? value : '')
+const asString = (value: unknown): string => (typeof value === 'string' ? value : '')
 
-function withImage(spec: Json, lookedUp: LookedUp | null): Json {
-  if (lookedUp === null) return spec
-  const template = part(spec, 'TaskTemplate')
+function withImage(spec: Json, lookup: ImageLookup | null): Json {
+  if (lookup === null) return spec
+  const template = objectAt(spec, 'TaskTemplate')
   return {
     ...spec,
     TaskTemplate: {
       ...template,
-      ContainerSpec: { ...part(template, 'ContainerSpec'), Image: lookedUp.image },
-      ...(lookedUp.platforms === null
+      ContainerSpec: { ...objectAt(template, 'ContainerSpec'), Image: lookup.image },
+      ...(lookup.platforms === null
         ? {}
-        : { Placement: { ...part(template, 'Placement'), Platforms: lookedUp.platforms } }),
+        : { Placement: { ...objectAt(template, 'Placement'), Platforms: lookup.platforms } }),
     },
   }
 }
 
 const withForceUpdate = (spec: Json, count: number): Json => ({
   ...spec,
-  TaskTemplate: { ...part(spec, 'TaskTemplate'), ForceUpdate: count },
+  TaskTemplate: { ...objectAt(spec, 'TaskTemplate'), ForceUpdate: count },
 })

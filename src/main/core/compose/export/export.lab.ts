@@ -10,8 +10,8 @@ import { exportLive } from './readLive.ts'
 import { hasLab } from '../../../../testing/lab/labMachines.ts'
 
 const { signal } = new AbortController()
-const stacks = 'lab-export'
-const stackOf = (name: string): string => `${stacks}-${name}`
+const prefix = 'lab-export'
+const stackOf = (name: string): string => `${prefix}-${name}`
 /** Corpus files that every Docker version deploys unchanged. */
 const names = [
   'anchors',
@@ -53,13 +53,13 @@ configs:
 `
 
 describe.skipIf(!hasLab)('a stack on a real swarm', () => {
-  let link: ReturnType<typeof labConnection>
+  let connection: ReturnType<typeof labConnection>
   let engine: Engine
   const deployed = new Set<string>()
 
   beforeAll(async () => {
-    link = labConnection()
-    engine = await link.ready(AbortSignal.timeout(120_000))
+    connection = labConnection()
+    engine = await connection.ready(AbortSignal.timeout(120_000))
     await dockerCli('volume', 'create', 'outside')
   })
   // Tasks in a restart loop would keep the nodes busy during the next test.
@@ -68,8 +68,8 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
     deployed.clear()
   })
   afterAll(async () => {
-    await labShell(`rm -rf /tmp/${stacks}; docker volume rm outside; true`)
-    await link.close()
+    await labShell(`rm -rf /tmp/${prefix}; docker volume rm outside; true`)
+    await connection.close()
   })
 
   /** Writes the files to the node and deploys `compose` there. */
@@ -79,14 +79,14 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
     compose: string,
   ): Promise<void> {
     deployed.add(stack)
-    const lines = [`rm -rf /tmp/${stacks}`]
+    const lines = [`rm -rf /tmp/${prefix}`]
     for (const [path, data] of Object.entries(files)) {
-      const at = `/tmp/${stacks}/${path}`
+      const at = `/tmp/${prefix}/${path}`
       const text = Buffer.from(data).toString('base64')
       lines.push(`mkdir -p "$(dirname '${at}')" && echo '${text}' | base64 -d > '${at}'`)
     }
     lines.push(
-      `cd /tmp/${stacks} && GIVEN=x HOME=/home docker stack deploy --resolve-image never -c ${compose} ${stack}`,
+      `cd /tmp/${prefix} && GIVEN=x HOME=/home docker stack deploy --resolve-image never -c ${compose} ${stack}`,
     )
     await labShell(lines.join(' && '))
   }
@@ -94,7 +94,7 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
     Object.fromEntries(source.files.map(({ path, text, encoding }) => [path, Buffer.from(text, encoding)]))
 
   /** The stored spec of each service in the stack, sorted by name. */
-  async function kept(stack: string): Promise<unknown> {
+  async function inspectSpecs(stack: string): Promise<unknown> {
     const ids = (await dockerCli('stack', 'services', '-q', stack)).split('\n').filter((id) => id !== '')
     const services: unknown = JSON.parse(await dockerCli('service', 'inspect', ...ids))
     const specs = Array.isArray(services) ? services.map((each: { Spec: { Name: string } }) => each.Spec) : []
@@ -103,20 +103,20 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
 
   it.each(names)('exports %s to a file that redeploys without changes', async (name) => {
     const stack = stackOf(name)
-    const beside = readdirSync(corpusPath('good', 'files'))
+    const otherFiles = readdirSync(corpusPath('good', 'files'))
     await deploy(
       stack,
       Object.fromEntries([
         [`${name}.yml`, readFileSync(corpusPath('good', `${name}.yml`))],
-        ...beside.map((file) => [`files/${file}`, readFileSync(corpusPath('good', `files/${file}`))]),
+        ...otherFiles.map((file) => [`files/${file}`, readFileSync(corpusPath('good', `files/${file}`))]),
       ]),
       `${name}.yml`,
     )
-    const before = await kept(stack)
+    const before = await inspectSpecs(stack)
     const { source } = await exportLive(engine, { stack }, signal)
     // The CLI fails if Docker is still updating a newly created service, so retry.
     await eventually(() => deploy(stack, exported(source), 'docker-compose.yml'))
-    expect(await kept(stack)).toEqual(before)
+    expect(await inspectSpecs(stack)).toEqual(before)
   })
 
   it('keeps running tasks, networks, secrets and configs when the export is redeployed', async () => {
@@ -131,18 +131,18 @@ describe.skipIf(!hasLab)('a stack on a real swarm', () => {
       const seen = await dockerCli('service', 'ps', '--no-trunc', '--format', format, `${stack}_web`)
       expect(seen).toMatch(/^Running/m)
     })
-    const before = await kept(stack)
+    const before = await inspectSpecs(stack)
     const tasks = await dockerCli('service', 'ps', '-q', `${stack}_web`)
     const { source, notes } = await exportLive(engine, { stack }, signal)
     expect(source.files.find(({ path }) => path === 'configs/site')?.text).toBe('s')
     expect(source.files[0]?.text).toContain('- subnet: 172.30.9.0/24')
     expect(notes.join('\n')).toContain(`${stack}_key`)
     await deploy(stack, exported(source), 'docker-compose.yml')
-    expect(await kept(stack)).toEqual(before)
+    expect(await inspectSpecs(stack)).toEqual(before)
     expect(await dockerCli('service', 'ps', '-q', `${stack}_web`)).toBe(tasks)
 
-    const alone = await exportLive(engine, { service: `${stack}_web` }, signal)
-    expect(alone.source.files[0]?.text).toBe(source.files[0]?.text)
+    const singleService = await exportLive(engine, { service: `${stack}_web` }, signal)
+    expect(singleService.source.files[0]?.text).toBe(source.files[0]?.text)
   })
 
   it('rejects an unknown stack or service', async () => {

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { exportStack } from './exportStack.ts'
 import { liveFileObject, liveNetwork, liveService, type LiveStack } from './liveRecords.ts'
 import { isFromPool } from './serviceOut.ts'
-import { writtenBytes, writtenCpus } from './written.ts'
+import { formatComposeBytes, formatNanoCpus } from './written.ts'
 
 const namespace = { 'com.docker.stack.namespace': 'shop' }
 const digest = `sha256:${'a'.repeat(64)}`
@@ -85,13 +85,13 @@ describe('a live stack', () => {
   })
 
   it('keeps explicit default values, because removing them would restart the tasks', () => {
-    const said = service(
+    const explicit = service(
       'shop_web',
       { StopGracePeriod: 10_000_000_000 },
       { RestartPolicy: { Condition: 'any', Delay: 5_000_000_000, MaxAttempts: 0 } },
       { UpdateConfig: update },
     )
-    expect(textOf(live({ services: [said] }))).toContain(`    stop_grace_period: 10s
+    expect(textOf(live({ services: [explicit] }))).toContain(`    stop_grace_period: 10s
     deploy:
       restart_policy:
         condition: any
@@ -284,7 +284,7 @@ configs:
   })
 
   it('lists settings that a stack file cannot express', () => {
-    const odd = service('shop_web', {
+    const unsupported = service('shop_web', {
       Privileges: { NoNewPrivileges: true, Seccomp: { Mode: 'unconfined' } },
       OomScoreAdj: 5,
       Mounts: [{ Type: 'bind', Source: '/a', Target: '/b', BindOptions: { NonRecursive: true } }],
@@ -295,7 +295,7 @@ configs:
       {},
       { Mode: { ReplicatedJob: { MaxConcurrent: 2, TotalCompletions: 9 } } },
     )
-    expect(exportStack(live({ services: [odd, job], pools: { ranges: [], size: 24 } })).notes).toEqual([
+    expect(exportStack(live({ services: [unsupported, job], pools: { ranges: [], size: 24 } })).notes).toEqual([
       'The job shop_job runs 2 of its 9 tasks at a time. When deployed from a file, it runs all of them at once.',
       'shop_web has a seccomp profile, no-new-privileges, an OOM score, which a stack file cannot express.',
       'The mount on /b of shop_web has NonRecursive, which a stack file cannot express.',
@@ -304,7 +304,7 @@ configs:
 })
 
 describe('a standalone service', () => {
-  const lone = liveService.parse({
+  const standalone = liveService.parse({
     ID: 'id',
     Spec: {
       Name: 'lone',
@@ -319,7 +319,7 @@ describe('a standalone service', () => {
   })
 
   it('declares its networks and volumes as external', () => {
-    const { source, notes } = exportStack(live({ stack: null, services: [lone] }))
+    const { source, notes } = exportStack(live({ stack: null, services: [standalone] }))
     expect(source.files[0]?.text).toBe(`version: "3.8"
 
 services:
@@ -344,13 +344,13 @@ volumes:
 
 describe('sizes and CPU values', () => {
   it('are formatted without losing precision', () => {
-    expect([1024 ** 3, 1536 * 1024 ** 2, 1000, 2048].map(writtenBytes)).toEqual([
+    expect([1024 ** 3, 1536 * 1024 ** 2, 1000, 2048].map(formatComposeBytes)).toEqual([
       '1G',
       '1536M',
       '1000b',
       '2K',
     ])
-    expect([500_000_000, 2e9, 1, 1_250_000_000].map(writtenCpus)).toEqual(['0.5', '2', '0.000000001', '1.25'])
+    expect([500_000_000, 2e9, 1, 1_250_000_000].map(formatNanoCpus)).toEqual(['0.5', '2', '0.000000001', '1.25'])
   })
 })
 

@@ -1,6 +1,6 @@
 // Schemas for the Docker API fields that a stack file can express. Other fields pass through unvalidated.
 import { z } from 'zod'
-import { labelMap, list, text, whole } from '../../docker/fields.ts'
+import { labelMap, list, text, numberOrZero } from '../../docker/fields.ts'
 
 const options = z.record(z.string(), z.string()).nullish()
 const json = z.record(z.string(), z.unknown())
@@ -42,14 +42,14 @@ export const liveFileObject = z.looseObject({
 })
 export type LiveFileObject = z.output<typeof liveFileObject>
 
-const amounts = z
+const resources = z
   .looseObject({
-    NanoCPUs: whole,
-    MemoryBytes: whole,
-    Pids: whole,
+    NanoCPUs: numberOrZero,
+    MemoryBytes: numberOrZero,
+    Pids: numberOrZero,
     GenericResources: list(
       z.looseObject({
-        DiscreteResourceSpec: z.looseObject({ Kind: text, Value: whole }).nullish(),
+        DiscreteResourceSpec: z.looseObject({ Kind: text, Value: numberOrZero }).nullish(),
         NamedResourceSpec: json.nullish(),
       }),
     ),
@@ -58,10 +58,10 @@ const amounts = z
 
 export const updateConfig = z.looseObject({
   Parallelism: z.number().nullish(),
-  Delay: whole,
+  Delay: numberOrZero,
   FailureAction: text,
   Monitor: z.number().nullish(),
-  MaxFailureRatio: whole,
+  MaxFailureRatio: numberOrZero,
   Order: text,
 })
 export type LiveUpdateConfig = z.output<typeof updateConfig>
@@ -77,7 +77,7 @@ export const liveMount = z.looseObject({
   VolumeOptions: z
     .looseObject({ NoCopy: z.boolean().nullish(), Labels: labelMap, DriverConfig: driver, Subpath: text })
     .nullish(),
-  TmpfsOptions: z.looseObject({ SizeBytes: whole, Mode: z.number().nullish() }).nullish(),
+  TmpfsOptions: z.looseObject({ SizeBytes: numberOrZero, Mode: z.number().nullish() }).nullish(),
 })
 export type LiveMount = z.output<typeof liveMount>
 
@@ -110,11 +110,11 @@ const containerSpec = z.looseObject({
   Healthcheck: z
     .looseObject({
       Test: list(z.string()),
-      Interval: whole,
-      Timeout: whole,
-      StartPeriod: whole,
-      StartInterval: whole,
-      Retries: whole,
+      Interval: numberOrZero,
+      Timeout: numberOrZero,
+      StartPeriod: numberOrZero,
+      StartInterval: numberOrZero,
+      Retries: numberOrZero,
     })
     .nullish(),
   Hosts: list(z.string()),
@@ -127,8 +127,8 @@ const containerSpec = z.looseObject({
   Sysctls: options,
   CapabilityAdd: list(z.string()),
   CapabilityDrop: list(z.string()),
-  Ulimits: list(z.looseObject({ Name: text, Hard: whole, Soft: whole })),
-  OomScoreAdj: whole,
+  Ulimits: list(z.looseObject({ Name: text, Hard: numberOrZero, Soft: numberOrZero })),
+  OomScoreAdj: numberOrZero,
 })
 
 export const liveService = z.looseObject({
@@ -138,7 +138,7 @@ export const liveService = z.looseObject({
     Labels: labelMap,
     TaskTemplate: z.looseObject({
       ContainerSpec: containerSpec.nullish(),
-      Resources: z.looseObject({ Limits: amounts, Reservations: amounts }).nullish(),
+      Resources: z.looseObject({ Limits: resources, Reservations: resources }).nullish(),
       RestartPolicy: z
         .looseObject({
           Condition: text,
@@ -151,7 +151,7 @@ export const liveService = z.looseObject({
         .looseObject({
           Constraints: list(z.string()),
           Preferences: list(z.looseObject({ Spread: z.looseObject({ SpreadDescriptor: text }).nullish() })),
-          MaxReplicas: whole,
+          MaxReplicas: numberOrZero,
         })
         .nullish(),
       Networks: list(z.looseObject({ Target: text, Aliases: list(z.string()), DriverOpts: options })),
@@ -173,7 +173,7 @@ export const liveService = z.looseObject({
       .looseObject({
         Mode: text,
         Ports: list(
-          z.looseObject({ Protocol: text, TargetPort: whole, PublishedPort: whole, PublishMode: text }),
+          z.looseObject({ Protocol: text, TargetPort: numberOrZero, PublishedPort: numberOrZero, PublishMode: text }),
         ),
       })
       .nullish(),
@@ -181,7 +181,7 @@ export const liveService = z.looseObject({
 })
 export type LiveService = z.output<typeof liveService>
 export type LiveContainer = z.output<typeof containerSpec>
-export type LiveAmounts = z.output<typeof amounts>
+export type LiveResources = z.output<typeof resources>
 
 /** All deployed objects that the exported file may refer to. */
 export interface LiveStack {

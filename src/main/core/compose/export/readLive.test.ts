@@ -23,13 +23,13 @@ const service = {
 
 it('exports an unlisted network by name, as external', async () => {
   fake = await fakeEngine(({ path }) => {
-    const answers: Readonly<Record<string, unknown>> = {
+    const responses: Readonly<Record<string, unknown>> = {
       '/services': [service],
       '/networks': [{ Id: 'local-host', Name: 'host', Scope: 'local', Driver: 'host' }],
       '/networks/swarm-host': { Id: 'swarm-host', Name: 'host', Scope: 'swarm' },
       '/swarm': {},
     }
-    return { body: answers[path] ?? [] }
+    return { body: responses[path] ?? [] }
   })
   const { source } = await exportLive(fake.engine, { stack: 'mon' }, signal)
   expect(source.files[0]?.text).toContain('    networks:\n      - host\n')
@@ -49,12 +49,12 @@ it('omits a subnet that the swarm assigned from its default pool', async () => {
   const { TaskTemplate } = service.Spec
   const Spec = { ...service.Spec, TaskTemplate: { ...TaskTemplate, Networks: [{ Target: 'n1' }] } }
   fake = await fakeEngine(({ path }) => {
-    const answers: Readonly<Record<string, unknown>> = {
+    const responses: Readonly<Record<string, unknown>> = {
       '/services': [{ ...service, Spec }],
       '/networks': [network],
       '/swarm': { DefaultAddrPool: null, SubnetSize: 24 },
     }
-    return { body: answers[path] ?? [] }
+    return { body: responses[path] ?? [] }
   })
   const { source } = await exportLive(fake.engine, { stack: 'mon' }, signal)
   expect(source.files[0]?.text).not.toContain('subnet')

@@ -3,10 +3,10 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
-import { listOf, parseRecord, stackLabel, stackOf } from '../../docker/fields.ts'
+import { requestJson } from '../../docker/ask.ts'
+import { parseList, parseRecord, stackLabel, stackOf } from '../../docker/fields.ts'
 import { inspectService } from '../../state/read/services.ts'
-import { unlistedNetworks } from '../../state/read/unlistedNetworks.ts'
+import { readUnlistedNetworks } from '../../state/read/unlistedNetworks.ts'
 import { exportStack } from './exportStack.ts'
 import {
   liveFileObject,
@@ -17,7 +17,7 @@ import {
   type LiveStack,
 } from './liveRecords.ts'
 
-export interface ExportWish {
+export interface ExportOptions {
   /** Exports the whole stack. */
   readonly stack?: string | undefined
   /** Exports one service, by ID or name. It does not have to belong to a stack. */
@@ -36,15 +36,15 @@ const swarmPools = z.looseObject({
  */
 export async function exportLive(
   engine: Engine,
-  wish: ExportWish,
+  options: ExportOptions,
   signal: AbortSignal,
 ): Promise<{ source: StackSource; notes: string[] }> {
-  const live = await readLiveStack(engine, wish, signal)
+  const live = await readLiveStack(engine, options, signal)
   const { source, notes } = exportStack(live)
   return {
     source,
     notes: [
-      ...(wish.service !== undefined && live.stack !== null
+      ...(options.service !== undefined && live.stack !== null
         ? [
             `This service belongs to the stack ${live.stack}. Deploying the file under that name changes only this service.`,
           ]
@@ -57,54 +57,54 @@ export async function exportLive(
 /** Reads the requested services and the objects they may refer to. Throws the same errors as `exportLive`. */
 export async function readLiveStack(
   engine: Engine,
-  wish: ExportWish,
+  options: ExportOptions,
   signal: AbortSignal,
 ): Promise<LiveStack> {
-  const { stack, services } = await chosen(engine, wish, signal)
+  const { stack, services } = await readServices(engine, options, signal)
   const [networks, secrets, configs, pools] = await Promise.all([
-    all(engine, '/networks', liveNetwork, signal),
-    all(engine, '/secrets', liveFileObject, signal),
-    all(engine, '/configs', liveFileObject, signal),
-    poolsOf(engine, signal),
+    listObjects(engine, '/networks', liveNetwork, signal),
+    listObjects(engine, '/secrets', liveFileObject, signal),
+    listObjects(engine, '/configs', liveFileObject, signal),
+    readAddressPools(engine, signal),
   ])
-  const others = services
+  const unlistedIds = services
     .flatMap(({ Spec }) => Spec.TaskTemplate.Networks.map(({ Target }) => Target))
     .filter((id) => !networks.some(({ Id }) => Id === id))
   const read = (raw: unknown): LiveNetwork => parseRecord(liveNetwork, raw, 'a network')
-  const whole = wish.service === undefined
+  const isWholeStack = options.service === undefined
   return {
     stack,
     services,
-    networks: [...networks, ...(await unlistedNetworks(engine, others, read, signal))],
+    networks: [...networks, ...(await readUnlistedNetworks(engine, unlistedIds, read, signal))],
     // For a single service, include only the secrets and configs that it uses.
-    secrets: whole ? secrets : secrets.filter(({ ID }) => usesOf(services).has(ID)),
-    configs: whole ? configs : configs.filter(({ ID }) => usesOf(services).has(ID)),
+    secrets: isWholeStack ? secrets : secrets.filter(({ ID }) => usedObjectIds(services).has(ID)),
+    configs: isWholeStack ? configs : configs.filter(({ ID }) => usedObjectIds(services).has(ID)),
     pools,
   }
 }
 
-async function chosen(
+async function readServices(
   engine: Engine,
-  wish: ExportWish,
+  options: ExportOptions,
   signal: AbortSignal,
 ): Promise<{ readonly stack: string | null; readonly services: readonly LiveService[] }> {
-  if (wish.service !== undefined) {
-    const raw = await inspectService(engine, wish.service, signal)
-    const service = parseRecord(liveService, raw, `service ${wish.service}`)
+  if (options.service !== undefined) {
+    const raw = await inspectService(engine, options.service, signal)
+    const service = parseRecord(liveService, raw, `service ${options.service}`)
     return { stack: stackOf(service.Spec.Labels), services: [service] }
   }
-  const { stack } = wish
+  const { stack } = options
   if (stack === undefined) {
     throw new AppError('input.invalid', 'Specify a stack or a service.', { field: 'stack' })
   }
-  const every = await all(engine, '/services', liveService, signal, { label: [`${stackLabel}=${stack}`] })
-  const services = every.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
+  const listed = await listObjects(engine, '/services', liveService, signal, { label: [`${stackLabel}=${stack}`] })
+  const services = listed.filter(({ Spec }) => stackOf(Spec.Labels) === stack)
   if (services.length === 0)
     throw new AppError('engine.notFound', `The stack ${stack} does not exist or has no services.`)
   return { stack, services }
 }
 
-async function all<S extends z.ZodType>(
+async function listObjects<S extends z.ZodType>(
   engine: Engine,
   path: string,
   record: S,
@@ -112,23 +112,23 @@ async function all<S extends z.ZodType>(
   filters?: Readonly<Record<string, readonly string[]>>,
 ): Promise<z.output<S>[]> {
   const about = `the ${path.slice(1)}`
-  const raw = await askJson(
+  const raw = await requestJson(
     engine,
     { path, about, ...(filters === undefined ? {} : { query: { filters } }) },
     signal,
   )
-  return listOf(raw, about).map((each) => parseRecord(record, each, about))
+  return parseList(raw, about).map((each) => parseRecord(record, each, about))
 }
 
-async function poolsOf(engine: Engine, signal: AbortSignal): Promise<LiveStack['pools']> {
-  const raw = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
+async function readAddressPools(engine: Engine, signal: AbortSignal): Promise<LiveStack['pools']> {
+  const raw = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal)
   const { DefaultAddrPool, SubnetSize } = parseRecord(swarmPools, raw, 'the swarm')
   // Docker reports no pool if the swarm was created without one, and then uses this default.
   const ranges = DefaultAddrPool?.length ? DefaultAddrPool : ['10.0.0.0/8']
   return { ranges, size: SubnetSize ?? 24 }
 }
 
-const usesOf = (services: readonly LiveService[]): ReadonlySet<string> =>
+const usedObjectIds = (services: readonly LiveService[]): ReadonlySet<string> =>
   new Set(
     services.flatMap(({ Spec }) => [
       ...(Spec.TaskTemplate.ContainerSpec?.Secrets ?? []).map(({ SecretID }) => SecretID),

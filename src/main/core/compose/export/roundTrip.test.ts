@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest'
 import { corpusFiles, folders, golden } from '../../../../testing/compose/corpus/goldens.ts'
 import { outcomeOf } from '../../../../testing/compose/corpus/corpusSource.ts'
-import { settled } from '../../../../testing/compose/corpus/recording.ts'
-import type { Recorded } from '../../../../testing/compose/corpus/recordingEngine.ts'
-import { asKept, meaningful } from '../../../../testing/compose/asKept.ts'
+import { sortUnstableLists } from '../../../../testing/compose/corpus/recording.ts'
+import type { RecordedRequest } from '../../../../testing/compose/corpus/recordingEngine.ts'
+import { normalizeSpec, omitEmptyValues } from '../../../../testing/compose/asKept.ts'
 import { exportStack } from './exportStack.ts'
 import { liveFromRequests } from '../../../../testing/compose/liveFixture.ts'
 
@@ -14,18 +14,18 @@ describe.each(folders)('the corpus %s', (folder) => {
     const { source } = exportStack(liveFromRequests(requests, 's'))
     const again = outcomeOf(source, '1.51')
     expect(again.refused).toBeNull()
-    expect(kept(again.requests)).toEqual(kept(requests))
+    expect(normalize(again.requests)).toEqual(normalize(requests))
   })
 })
 
 /** Keys the stored specs by name. Skips secret creation, because secret values cannot be exported. */
-const kept = (requests: readonly Recorded[]): unknown =>
+const normalize = (requests: readonly RecordedRequest[]): unknown =>
   Object.fromEntries(
     requests
       .filter(({ path }) => path !== '/secrets/create')
       .map(({ path, body }) => [
         `${path} ${nameOf(body)}`,
-        path === '/services/create' ? settled(asKept(body)) : withoutDefaultDriver(meaningful(body)),
+        path === '/services/create' ? sortUnstableLists(normalizeSpec(body)) : withoutDefaultDriver(omitEmptyValues(body)),
       ]),
   )
 

@@ -2,7 +2,7 @@
 import { Document, isMap, isScalar, isSeq, type Pair, visit } from 'yaml'
 
 /** Bytes in the largest binary unit that divides them: `67108864` → `64M`. */
-export function writtenBytes(bytes: number): string {
+export function formatComposeBytes(bytes: number): string {
   for (const [unit, size] of [
     ['G', 1024 ** 3],
     ['M', 1024 ** 2],
@@ -14,7 +14,7 @@ export function writtenBytes(bytes: number): string {
 }
 
 /** Billionths of a CPU as a decimal number: `500000000` → `0.5`. */
-export function writtenCpus(nano: number): string {
+export function formatNanoCpus(nano: number): string {
   const whole = Math.floor(nano / 1e9)
   const rest = String(nano % 1e9)
     .padStart(9, '0')
@@ -23,17 +23,17 @@ export function writtenCpus(nano: number): string {
 }
 
 /** Every `$` is escaped, so variables use a placeholder that `formatStackFile` replaces at the end. */
-export const variablePlace = (name: string): string => `…{${name}}`
+export const variablePlaceholder = (name: string): string => `…{${name}}`
 
 /** Removes undefined values and escapes `$` in strings to prevent interpolation. */
-export function literal(value: unknown): unknown {
+export function escapeValues(value: unknown): unknown {
   if (typeof value === 'string') return value.replaceAll('$', '$$$$')
-  if (Array.isArray(value)) return value.map(literal)
+  if (Array.isArray(value)) return value.map(escapeValues)
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, inner]) => inner !== undefined)
-      .map(([key, inner]) => [key, literal(inner)]),
+      .map(([key, inner]) => [key, escapeValues(inner)]),
   )
 }
 
@@ -41,8 +41,8 @@ export function literal(value: unknown): unknown {
  * Uses YAML 1.1 so that `yes`, `08:00` and `0123` are quoted, because the CLI may not read them as strings.
  * Ports are quoted, modes are octal, short commands are inline, and blank lines separate sections and services.
  */
-export function writtenFile(tree: unknown): string {
-  const document = new Document(literal(tree), {
+export function formatStackFile(tree: unknown): string {
+  const document = new Document(escapeValues(tree), {
     version: '1.1',
     schema: 'yaml-1.1',
     aliasDuplicateObjects: false,
@@ -54,7 +54,7 @@ export function writtenFile(tree: unknown): string {
         for (const item of value.items) if (isScalar(item)) item.type = 'QUOTE_DOUBLE'
       }
       if (name === 'mode' && isScalar(value) && typeof value.value === 'number') value.format = 'OCT'
-      if (isSeq(value) && onOneLine.has(String(name)) && JSON.stringify(value.toJSON()).length <= 80) {
+      if (isSeq(value) && inlineListKeys.has(String(name)) && JSON.stringify(value.toJSON()).length <= 80) {
         value.flow = true
         for (const item of value.items) if (isScalar(item)) item.type = 'QUOTE_DOUBLE'
       }
@@ -73,7 +73,7 @@ export function writtenFile(tree: unknown): string {
     .replace(/…\{(\w+)\}/g, '${$1}')
 }
 
-const onOneLine = new Set([
+const inlineListKeys = new Set([
   'test',
   'command',
   'entrypoint',

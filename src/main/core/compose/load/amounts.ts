@@ -12,7 +12,7 @@ const units: Readonly<Record<string, bigint>> = {
 }
 
 /** Parses `1h2m3.5s`, `-1s` or `0` to nanoseconds. Returns null if invalid. */
-export function goDuration(text: string): number | null {
+export function parseGoDuration(text: string): number | null {
   if (/^[-+]?0$/.test(text)) return 0
   if (!/^[-+]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(text)) return null
   let total = 0n
@@ -40,13 +40,13 @@ const sizes: Readonly<Record<string, number>> = {
 
 /** Parses `512m`, `1.5GiB`, `64 MB` or `512Mi` (which Docker CLI 28+ rejects). Returns null if invalid. */
 export function ramInBytes(text: string): number | null {
-  const [, written = '', suffix = ''] = /^(.*[\d.]) ?(b|[kmgtp]i?b?)?$/i.exec(text) ?? []
-  const amount = plainNumber(written)
+  const [, numberText = '', suffix = ''] = /^(.*[\d.]) ?(b|[kmgtp]i?b?)?$/i.exec(text) ?? []
+  const amount = parseDecimal(numberText)
   if (amount === null || amount < 0) return null
   const bytes = amount * (sizes[suffix.charAt(0).toLowerCase()] ?? 1)
   return Number.isFinite(bytes) ? Math.trunc(bytes) : null
 }
 
 /** Accepts forms such as `2`, `-0.5` and `1e3`. Returns null otherwise. */
-export const plainNumber = (text: string): number | null =>
+export const parseDecimal = (text: string): number | null =>
   /^[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d{1,2})?$/i.test(text) ? Number(text) : null

@@ -9,38 +9,38 @@ import type { Variables } from './variables.ts'
  * Like `docker compose --profile`, keeps services that have no profile or a chosen profile (`*` matches all).
  * @param trees not yet interpolated, so that the variables of excluded services are not required
  */
-export function chosenByProfile(
+export function filterByProfile(
   trees: readonly MapTree[],
   chosen: readonly string[],
   variables: Variables,
   problems: Problems,
 ): readonly MapTree[] {
   // A service's profiles add up across merged files.
-  const known = new Map<string, string[]>()
+  const profilesByService = new Map<string, string[]>()
   for (const tree of trees) {
     for (const { key, value } of entriesOf(at(interpolate(tree, variables, new Problems()), 'services')))
-      known.set(key, [...(known.get(key) ?? []), ...(textOrTextsOf(at(value, 'profiles')) ?? [])])
+      profilesByService.set(key, [...(profilesByService.get(key) ?? []), ...(textOrTextsOf(at(value, 'profiles')) ?? [])])
   }
-  const goesIn = ({ key }: Entry): boolean => {
-    const own = known.get(key) ?? []
-    return own.length === 0 || chosen.includes('*') || own.some((each) => chosen.includes(each))
+  const isEnabled = ({ key }: Entry): boolean => {
+    const profiles = profilesByService.get(key) ?? []
+    return profiles.length === 0 || chosen.includes('*') || profiles.some((each) => chosen.includes(each))
   }
   const services = trees.flatMap((tree) => entriesOf(at(tree, 'services')))
   // With `prune`, deploying no services would empty the stack.
-  if (services[0] !== undefined && !services.some(goesIn)) {
+  if (services[0] !== undefined && !services.some(isEnabled)) {
     problems.error(
       'profiles',
       ['services'],
       services[0].keySpan,
       'No service matches the selected profiles.',
-      `Select a profile from the file: ${[...new Set([...known.values()].flat())].join(', ')}.`,
+      `Select a profile from the file: ${[...new Set([...profilesByService.values()].flat())].join(', ')}.`,
     )
   }
   return trees.map((tree) => {
     const section = tree.entries.get('services')
     if (section?.value.kind !== 'map') return tree
-    const staying = entriesOf(section.value).filter(goesIn).map(withoutProfiles)
-    const value = { ...section.value, entries: new Map(staying.map((entry) => [entry.key, entry])) }
+    const enabled = entriesOf(section.value).filter(isEnabled).map(withoutProfiles)
+    const value = { ...section.value, entries: new Map(enabled.map((entry) => [entry.key, entry])) }
     return { ...tree, entries: new Map(tree.entries).set('services', { ...section, value }) }
   })
 }

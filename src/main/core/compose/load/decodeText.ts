@@ -1,20 +1,20 @@
 // Decodes a file as UTF-8 and strips the byte order mark. Stack files may also be UTF-16.
 import type { StackFile } from '../../../../shared/model/stack.ts'
-import { utf16Text } from '../../../../shared/text/utf16.ts'
+import { decodeUtf16 } from '../../../../shared/text/utf16.ts'
 import type { Problems } from './problems.ts'
 import { SourceText } from './tree.ts'
 
 /** Real stack files are smaller than this, and parsing a larger file would block the process. */
-const mostCharacters = 1_000_000
+const MAX_FILE_CHARS = 1_000_000
 
 export const bytesOf = (file: StackFile): Uint8Array =>
   file.encoding === 'base64' ? Buffer.from(file.text, 'base64') : Buffer.from(file.text, 'utf8')
 
 /** Reports a problem and returns null if the file is not text. Env files must not set `allowUtf16`. */
-export function decodeText(file: StackFile, problems: Problems, mayBeUtf16 = false): SourceText | null {
-  if (file.text.length > mostCharacters * (file.encoding === 'base64' ? 4 / 3 : 1)) {
+export function decodeText(file: StackFile, problems: Problems, allowUtf16 = false): SourceText | null {
+  if (file.text.length > MAX_FILE_CHARS * (file.encoding === 'base64' ? 4 / 3 : 1)) {
     const size = (file.text.length / 1e6).toFixed(1)
-    return refuse(
+    return reportError(
       file,
       problems,
       'tooLarge',
@@ -22,18 +22,18 @@ export function decodeText(file: StackFile, problems: Problems, mayBeUtf16 = fal
       'Move the data into configs, images or volumes.',
     )
   }
-  const found = file.encoding === 'base64' ? decoded(file, problems, mayBeUtf16) : file.text
+  const found = file.encoding === 'base64' ? decodeBytes(file, problems, allowUtf16) : file.text
   if (found === null) return null
   // Classic Mac OS used a lone carriage return as the line ending.
   const text = (found.startsWith('\uFEFF') ? found.slice(1) : found).replace(/\r(?!\n)/g, '\n')
   const source = new SourceText(file.path, text)
   // U+FFFD means that the file was decoded from invalid UTF-8, so the original character is lost.
-  const lost = file.encoding === 'utf8' ? text.indexOf('\uFFFD') : -1
-  if (lost !== -1) {
+  const replacementIndex = file.encoding === 'utf8' ? text.indexOf('\uFFFD') : -1
+  if (replacementIndex !== -1) {
     problems.error(
       'notText',
       [],
-      source.place(lost, lost + 1),
+      source.place(replacementIndex, replacementIndex + 1),
       `${file.path} is not valid UTF-8. The character at this position could not be read.`,
       'Save the file as UTF-8, then add it again.',
     )
@@ -53,20 +53,20 @@ export function decodeText(file: StackFile, problems: Problems, mayBeUtf16 = fal
   return source
 }
 
-function decoded(file: StackFile, problems: Problems, mayBeUtf16: boolean): string | null {
+function decodeBytes(file: StackFile, problems: Problems, allowUtf16: boolean): string | null {
   const bytes = bytesOf(file)
-  const utf16 = utf16Text(bytes)
-  if (utf16 !== null && mayBeUtf16) return utf16
+  const utf16 = decodeUtf16(bytes)
+  if (utf16 !== null && allowUtf16) return utf16
   if (utf16 !== null)
-    return refuse(file, problems, 'notText', `${file.path} is UTF-16 text.`, 'Save it as UTF-8.')
+    return reportError(file, problems, 'notText', `${file.path} is UTF-16 text.`, 'Save it as UTF-8.')
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
   } catch {
-    return refuse(file, problems, 'notText', `${file.path} is not UTF-8 text.`, 'Save it as UTF-8.')
+    return reportError(file, problems, 'notText', `${file.path} is not UTF-8 text.`, 'Save it as UTF-8.')
   }
 }
 
-function refuse(file: StackFile, problems: Problems, code: string, message: string, hint: string): null {
+function reportError(file: StackFile, problems: Problems, code: string, message: string, hint: string): null {
   problems.error(code, [], { file: file.path, line: 1, column: 1, endLine: 1, endColumn: 1 }, message, hint)
   return null
 }

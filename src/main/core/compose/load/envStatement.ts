@@ -4,9 +4,9 @@
  * Returns a variable's value in stack file syntax: `$$` is a literal dollar sign, and `${NAME}` is interpolated
  * at deploy time. Returns undefined if the variable is unset.
  */
-export type Find = (name: string) => string | undefined
+export type EscapedLookup = (name: string) => string | undefined
 
-export interface Statement {
+export interface EnvStatement {
   /** Null for comments and for lines that Compose would reject. */
   readonly name: string | null
   /** In stack file syntax. Null for a bare name, whose value comes from the environment. */
@@ -14,45 +14,45 @@ export interface Statement {
   /** The offset of the end of the statement's last line. */
   readonly end: number
   /** True if a quote is unclosed or unescaped inside the value. */
-  readonly isOpen: boolean
+  readonly hasBadQuotes: boolean
 }
 
 /** Called with null for a dollar sign that starts no variable, or with the name of an unset variable. */
-type OnSign = (unknown: string | null) => void
+type OnStrayDollar = (unknown: string | null) => void
 
-const start =
+const assignmentPattern =
   /[^\S\n]*(?:export[^\S\n]+)?(?<name>[\p{L}\p{N}_.\-[\]]+)[^\S\n]*(?:(?<sign>[=:])[^\S\n]*|(?=\n|$))/uy
 /** These do not match if another quote follows the closing quote. */
-const inQuotes = {
+const quotedPatterns = {
   '"': /"([^"\\]*(?:\\[^][^"\\]*)*)"(?![^#\n]*["'])/y,
   "'": /'([^'\\]*(?:\\[^][^'\\]*)*)'(?![^#\n]*["'])/y,
 }
 
 /** @param at the offset of the start of a line */
-export function statementAt(text: string, at: number, find: Find, onSign: OnSign): Statement {
-  start.lastIndex = at
-  const { name = null, sign } = start.exec(text)?.groups ?? {}
+export function parseEnvStatement(text: string, at: number, lookup: EscapedLookup, onStrayDollar: OnStrayDollar): EnvStatement {
+  assignmentPattern.lastIndex = at
+  const { name = null, sign } = assignmentPattern.exec(text)?.groups ?? {}
   if (name === null || sign === undefined) {
-    return { name, value: null, end: lineEnd(text, at), isOpen: false }
+    return { name, value: null, end: lineEnd(text, at), hasBadQuotes: false }
   }
-  const from = start.lastIndex
+  const from = assignmentPattern.lastIndex
   const quote = text[from]
   if (quote !== '"' && quote !== "'") {
     const end = lineEnd(text, from)
     const [value = ''] = text.slice(from, end).split(' #', 1)
-    return { name, value: filled(value.trimEnd(), find, onSign), end, isOpen: false }
+    return { name, value: expand(value.trimEnd(), lookup, onStrayDollar), end, hasBadQuotes: false }
   }
-  const pattern = inQuotes[quote]
+  const pattern = quotedPatterns[quote]
   pattern.lastIndex = from
   const inside = pattern.exec(text)?.[1]
-  if (inside === undefined) return { name: null, value: null, end: lineEnd(text, at), isOpen: true }
+  if (inside === undefined) return { name: null, value: null, end: lineEnd(text, at), hasBadQuotes: true }
   const end = lineEnd(text, pattern.lastIndex)
   const value = inside.replace(/\\([^])/g, (both, each: string) => (each === quote ? each : both))
   return {
     name,
-    value: quote === '"' ? filled(unescaped(value), find, onSign) : doubled(value),
+    value: quote === '"' ? expand(decodeEscapes(value), lookup, onStrayDollar) : escapeDollars(value),
     end,
-    isOpen: false,
+    hasBadQuotes: false,
   }
 }
 
@@ -61,7 +61,7 @@ function lineEnd(text: string, from: number): number {
   return found === -1 ? text.length : found
 }
 
-const signs: Readonly<Record<string, string>> = {
+const escapes: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
   f: '\f',
@@ -71,13 +71,13 @@ const signs: Readonly<Record<string, string>> = {
   v: '\v',
   $: '$$',
 }
-const unescaped = (text: string): string =>
-  text.replace(/\\([abfnrtv$"\\])/g, (_, sign: string) => signs[sign] ?? sign)
+const decodeEscapes = (text: string): string =>
+  text.replace(/\\([abfnrtv$"\\])/g, (_, sign: string) => escapes[sign] ?? sign)
 
-export const doubled = (text: string): string => text.replaceAll('$', () => '$$')
+export const escapeDollars = (text: string): string => text.replaceAll('$', () => '$$')
 
 /** Expands `$A`, `${A}`, `${A:-b}` and similar forms, including nested variables. */
-function filled(text: string, find: Find, onSign: OnSign): string {
+function expand(text: string, lookup: EscapedLookup, onStrayDollar: OnStrayDollar): string {
   const pattern = /\$(?:\$|(?<bare>[_a-z]\w*)|\{(?<braced>[_a-z]\w*)(?<form>:?[-?+])?)/gi
   let out = ''
   let at = 0
@@ -86,17 +86,17 @@ function filled(text: string, find: Find, onSign: OnSign): string {
     const { bare, braced, form = '' } = found.groups ?? {}
     const name = bare ?? braced
     at = pattern.lastIndex
-    const end = braced === undefined ? at : closing(text, at)
+    const end = braced === undefined ? at : findClosingBrace(text, at)
     if (end === null) {
       // Compose rejects an unclosed brace. It is probably meant literally, so keep it.
       out += plain(found.index, at)
       continue
     }
-    const value = name === undefined ? '$$' : find(name)
-    if (name !== undefined && value === undefined && form === '') onSign(name)
+    const value = name === undefined ? '$$' : lookup(name)
+    if (name !== undefined && value === undefined && form === '') onStrayDollar(name)
     if (braced === undefined) out += value ?? ''
     else {
-      out += chosen(value, form, () => filled(text.slice(at, end), find, onSign))
+      out += applyOperator(value, form, () => expand(text.slice(at, end), lookup, onStrayDollar))
       at = end + 1
     }
     pattern.lastIndex = at
@@ -105,19 +105,19 @@ function filled(text: string, find: Find, onSign: OnSign): string {
 
   function plain(from: number, to: number): string {
     const between = text.slice(from, to)
-    if (between.includes('$')) onSign(null)
-    return doubled(between)
+    if (between.includes('$')) onStrayDollar(null)
+    return escapeDollars(between)
   }
 }
 
-function chosen(value: string | undefined, form: string, other: () => string): string {
-  const isThere = value !== undefined && (value !== '' || !form.startsWith(':'))
-  if (form.endsWith('+')) return isThere ? other() : ''
-  return isThere || !form.endsWith('-') ? (value ?? '') : other()
+function applyOperator(value: string | undefined, form: string, operand: () => string): string {
+  const isSet = value !== undefined && (value !== '' || !form.startsWith(':'))
+  if (form.endsWith('+')) return isSet ? operand() : ''
+  return isSet || !form.endsWith('-') ? (value ?? '') : operand()
 }
 
 /** Finds the match for the brace that was opened before `from`. */
-function closing(text: string, from: number): number | null {
+function findClosingBrace(text: string, from: number): number | null {
   let depth = 1
   for (let at = from; at < text.length; at++) {
     if (text[at] === '{') depth++

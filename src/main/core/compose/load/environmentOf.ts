@@ -1,10 +1,10 @@
 // Builds a service's environment from env_file, then `environment`. Stack variables supply missing values.
-import type { ComposePlace } from '../../../../shared/model/stack.ts'
-import type { OpenMapping } from '../composeFile.ts'
+import type { ComposeLocation } from '../../../../shared/model/stack.ts'
+import type { NullableMapping } from '../composeFile.ts'
 import { decodeText } from './decodeText.ts'
 import type { Files } from './files.ts'
 import type { Path, Problems } from './problems.ts'
-import { openMappingOf, set, textOf, textOrTextsOf } from './reading.ts'
+import { nullableMappingOf, setOwn, textOf, textOrTextsOf } from './reading.ts'
 import { at, entriesOf, itemsOf, placeOf, type SourceText, type Span, type Tree } from './tree.ts'
 import type { Lookup } from './variables.ts'
 
@@ -14,7 +14,7 @@ export interface EnvironmentContext {
   /** Like `lookup`, but ignores `.env`. */
   readonly lookupGiven: Lookup
   /** Called for each name without a value, which is passed through from the stack's variables. */
-  readonly passedOn: (name: string, place: ComposePlace) => void
+  readonly onPassThrough: (name: string, place: ComposeLocation) => void
   readonly problems: Problems
 }
 
@@ -23,36 +23,36 @@ export function environmentOf(
   context: EnvironmentContext,
   service: Tree,
   path: Path,
-): OpenMapping | undefined {
-  const found: Record<string, string | null> = {}
+): NullableMapping | undefined {
+  const result: Record<string, string | null> = {}
   const envFile = at(service, 'env_file')
-  const own = openMappingOf(at(service, 'environment'))
+  const inline = nullableMappingOf(at(service, 'environment'))
   const fromFiles: Record<string, string | null> = {}
   for (const file of textOrTextsOf(envFile) ?? []) {
-    const given = context.files.named(file, path.join('.'))
-    if (given === undefined) {
+    const stackFile = context.files.resolve(file, path.join('.'))
+    if (stackFile === undefined) {
       context.problems.error(
         'fileMissing',
         [...path, 'env_file'],
         envFile?.span ?? null,
         `The file ${file} was not found.`,
-        `${context.files.toAdd(file)}, or remove it from env_file.`,
+        `${context.files.missingFileHint(file)}, or remove it from env_file.`,
       )
       continue
     }
-    const text = decodeText(given, context.problems)
+    const text = decodeText(stackFile, context.problems)
     if (text !== null) readLines(context, text, fromFiles)
   }
-  for (const { name, span } of namesAlone(at(service, 'environment'))) context.passedOn(name, placeOf(span))
+  for (const { name, span } of findBareNames(at(service, 'environment'))) context.onPassThrough(name, placeOf(span))
   for (const item of itemsOf(at(service, 'environment'))) {
-    warnOfQuotes(context.problems, [...path, 'environment'], item.span, textOf(item) ?? '')
+    warnAboutQuotes(context.problems, [...path, 'environment'], item.span, textOf(item) ?? '')
   }
-  take(found, fromFiles, context)
-  take(found, own ?? {}, context)
-  return envFile === undefined && own === undefined ? undefined : found
+  mergeVariables(result, fromFiles, context)
+  mergeVariables(result, inline ?? {}, context)
+  return envFile === undefined && inline === undefined ? undefined : result
 }
 
-function namesAlone(
+function findBareNames(
   environment: Tree | undefined,
 ): readonly { readonly name: string; readonly span: Span }[] {
   return [
@@ -67,7 +67,7 @@ function namesAlone(
 }
 
 /** A shell would strip the quotes, but Docker passes them to the application. */
-function warnOfQuotes(problems: Problems, path: Path, where: Span | ComposePlace, line: string): void {
+function warnAboutQuotes(problems: Problems, path: Path, where: Span | ComposeLocation, line: string): void {
   const name = /^([^=]+)=(["']).*\2$/s.exec(line)?.[1]
   if (name === undefined) return
   problems.warning(
@@ -83,22 +83,22 @@ function warnOfQuotes(problems: Problems, path: Path, where: Span | ComposePlace
  * A bare name takes its value from the stack's variables. As in the CLI, so does an empty string, but only from
  * an explicitly set variable and not from `.env`.
  */
-function take(
-  found: Record<string, string | null>,
-  more: OpenMapping,
+function mergeVariables(
+  result: Record<string, string | null>,
+  variables: NullableMapping,
   { lookup, lookupGiven }: EnvironmentContext,
 ): void {
-  for (const [key, value] of Object.entries(more)) {
-    const outside = value === null ? lookup(key) : value === '' ? lookupGiven(key) : undefined
-    set(found, key, outside ?? value)
+  for (const [key, value] of Object.entries(variables)) {
+    const external = value === null ? lookup(key) : value === '' ? lookupGiven(key) : undefined
+    setOwn(result, key, external ?? value)
   }
 }
 
 /** `KEY=value` is literal, including quotes. A bare `KEY` uses the stack's variable, or is omitted if unset. */
 function readLines(
-  { lookup, passedOn, problems }: EnvironmentContext,
+  { lookup, onPassThrough, problems }: EnvironmentContext,
   source: SourceText,
-  found: Record<string, string | null>,
+  result: Record<string, string | null>,
 ): void {
   let offset = 0
   for (const raw of source.text.split('\n')) {
@@ -106,8 +106,8 @@ function readLines(
     offset += raw.length + 1
     const line = raw.replace(/\r$/, '').trimStart()
     if (line === '' || line.startsWith('#')) continue
-    const sign = line.indexOf('=')
-    const name = sign === -1 ? line : line.slice(0, sign)
+    const equalsIndex = line.indexOf('=')
+    const name = equalsIndex === -1 ? line : line.slice(0, equalsIndex)
     const place = source.place(from, from + raw.length)
     if (name === '') {
       problems.error(
@@ -125,9 +125,9 @@ function readLines(
         `The name ${name.trim()} contains or ends with whitespace.`,
         'Use NAME=value without spaces around the =.',
       )
-    } else if (sign !== -1) {
-      set(found, name, line.slice(sign + 1))
-      warnOfQuotes(problems, [], place, line)
+    } else if (equalsIndex !== -1) {
+      setOwn(result, name, line.slice(equalsIndex + 1))
+      warnAboutQuotes(problems, [], place, line)
       if (/=.*\s#/.test(line)) {
         problems.warning(
           'commentInValue',
@@ -138,9 +138,9 @@ function readLines(
         )
       }
     } else {
-      passedOn(name, place)
-      const outside = lookup(name)
-      if (outside !== undefined) set(found, name, outside)
+      onPassThrough(name, place)
+      const external = lookup(name)
+      if (external !== undefined) setOwn(result, name, external)
     }
   }
 }

@@ -1,6 +1,6 @@
 // Looks up a stack's files as the CLI does, relative to the first Compose file's folder.
 import type { StackCheck, StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { cleanPath, folderOf, inFolder } from './paths.ts'
+import { cleanPath, folderOf, resolveInFolder } from './paths.ts'
 
 export class Files {
   /** The folder of the first Compose file, which is the base for relative paths. */
@@ -29,11 +29,11 @@ export class Files {
   /** Looks next to the first Compose file, then in the project root. */
   get dotEnv(): StackFile | undefined {
     if (!this.#readsDotEnv) return undefined
-    return this.get(inFolder(this.folder, '.env')) ?? this.get('.env')
+    return this.get(resolveInFolder(this.folder, '.env')) ?? this.get('.env')
   }
 
   /** Looks up a referenced file and records it if it is missing. */
-  named(path: string, neededBy: string): StackFile | undefined {
+  resolve(path: string, neededBy: string): StackFile | undefined {
     const clean = this.#pathOf(path)
     this.#read.byOthers.add(clean)
     const found = this.#byPath.get(clean)
@@ -41,7 +41,7 @@ export class Files {
     return found
   }
 
-  toAdd(path: string): string {
+  missingFileHint(path: string): string {
     const isOutside = /^(\.\.)?\//.test(this.#pathOf(path))
     return isOutside
       ? 'The file is outside the stack’s folder. Add it next to the stack file and update this path'
@@ -49,7 +49,7 @@ export class Files {
   }
 
   /** Like `resolve`, but returns `kept` if the file was omitted because the deployed secret is kept. */
-  ofSecret(path: string, neededBy: string): StackFile | 'kept' | undefined {
+  resolveSecret(path: string, neededBy: string): StackFile | 'kept' | undefined {
     const clean = this.#pathOf(path)
     this.#read.bySecrets.add(clean)
     const found = this.#byPath.get(clean) ?? (this.#kept.has(clean) ? 'kept' : undefined)
@@ -64,14 +64,14 @@ export class Files {
 
   /** The path on the computer where the CLI would run. */
   absolute(path: string): string {
-    return this.root === null ? inFolder(this.folder, path) : inFolder(inFolder(this.root, this.folder), path)
+    return this.root === null ? resolveInFolder(this.folder, path) : resolveInFolder(resolveInFolder(this.root, this.folder), path)
   }
 
   /** Converts a relative or absolute path to a path from the project root. */
   #pathOf(path: string): string {
-    const clean = inFolder(this.folder, path)
-    const below = this.root === null ? null : `${cleanPath(this.root).replace(/\/$/, '')}/`
-    return below !== null && clean.startsWith(below) ? clean.slice(below.length) : clean
+    const clean = resolveInFolder(this.folder, path)
+    const rootPrefix = this.root === null ? null : `${cleanPath(this.root).replace(/\/$/, '')}/`
+    return rootPrefix !== null && clean.startsWith(rootPrefix) ? clean.slice(rootPrefix.length) : clean
   }
 
   get missing(): StackCheck['missingFiles'] {

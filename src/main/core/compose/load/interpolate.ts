@@ -1,8 +1,8 @@
 // Substitutes variables in a tree's values (never its keys) and converts each result to the expected type.
 import { assertNever } from '../../../../shared/errors.ts'
 import { shapesAt } from '../../../../shared/compose/composeKeys.ts'
-import { orWords, typeWords } from '../../../../shared/compose/shape.ts'
-import { plainNumber } from './amounts.ts'
+import { joinWithOr, typeLabels } from '../../../../shared/compose/shape.ts'
+import { parseDecimal } from './amounts.ts'
 import type { Path, Problems } from './problems.ts'
 import { substitute } from './template.ts'
 import type { Entry, Leaf, MapTree, Span, Tree } from './tree.ts'
@@ -12,26 +12,26 @@ import type { Variables } from './variables.ts'
 export function interpolate(tree: MapTree, variables: Variables, problems: Problems): MapTree {
   const entries = new Map<string, Entry>()
   for (const [key, entry] of tree.entries) {
-    entries.set(key, { ...entry, value: filled(entry.value, [key], variables, problems) })
+    entries.set(key, { ...entry, value: interpolateTree(entry.value, [key], variables, problems) })
   }
   return { ...tree, entries }
 }
 
-function filled(tree: Tree, path: Path, variables: Variables, problems: Problems): Tree {
+function interpolateTree(tree: Tree, path: Path, variables: Variables, problems: Problems): Tree {
   switch (tree.kind) {
     case 'leaf':
       return tree.type === 'text' && typeof tree.value === 'string' && tree.value.includes('$')
-        ? filledLeaf(tree, tree.value, path, variables, problems)
+        ? interpolateLeaf(tree, tree.value, path, variables, problems)
         : tree
     case 'list': {
-      const items = tree.items.map((each, index) => filled(each, [...path, index], variables, problems))
+      const items = tree.items.map((each, index) => interpolateTree(each, [...path, index], variables, problems))
       return items.every((each, index) => each === tree.items[index]) ? tree : { ...tree, items }
     }
     case 'map': {
       let changed = false
       const entries = new Map<string, Entry>()
       for (const [key, entry] of tree.entries) {
-        const value = filled(entry.value, [...path, key], variables, problems)
+        const value = interpolateTree(entry.value, [...path, key], variables, problems)
         changed ||= value !== entry.value
         entries.set(key, value === entry.value ? entry : { ...entry, value })
       }
@@ -42,11 +42,11 @@ function filled(tree: Tree, path: Path, variables: Variables, problems: Problems
   }
 }
 
-function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, problems: Problems): Leaf {
-  const { text: after, uses, faults, settledAt } = substitute(text, variables.lookup)
+function interpolateLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, problems: Problems): Leaf {
+  const { text: after, uses, issues, lastValidAt } = substitute(text, variables.lookup)
   for (const { name, fallback, required } of uses) {
     const span = spanOf(leaf, name)
-    variables.used(name, fallback, placeOf(span))
+    variables.recordUse(name, fallback, placeOf(span))
     if (fallback === null && !required && variables.lookup(name) === undefined) {
       problems.warning(
         'variableUnset',
@@ -57,17 +57,17 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
       )
     }
   }
-  for (const fault of faults) {
+  for (const issue of issues) {
     // The CLI ignores errors that come before the last valid variable in a string.
-    const forgotten = fault.at < settledAt
-    switch (fault.kind) {
+    const isIgnoredByCli = issue.at < lastValidAt
+    switch (issue.kind) {
       case 'invalid':
-        if (forgotten) {
+        if (isIgnoredByCli) {
           problems.warning(
             'variable',
             path,
-            spanOf(leaf, fault.near),
-            `${fault.near} is not a valid variable reference, so its dollar sign is dropped.`,
+            spanOf(leaf, issue.near),
+            `${issue.near} is not a valid variable reference, so its dollar sign is dropped.`,
             'Use $$ for a dollar sign, or ${NAME} for a variable.',
           )
           break
@@ -75,36 +75,36 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
         problems.error(
           'variable',
           path,
-          spanOf(leaf, fault.near),
-          `${fault.near} is not a valid variable reference.`,
+          spanOf(leaf, issue.near),
+          `${issue.near} is not a valid variable reference.`,
           'Use $$ for a dollar sign, or ${NAME} for a variable.',
         )
         break
       case 'missing':
-        if (forgotten) {
+        if (isIgnoredByCli) {
           problems.warning(
             'variableMissing',
             path,
-            spanOf(leaf, fault.name),
-            `The required variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'}. Docker ignores this because another variable follows it, and uses an empty string.`,
-            `Give ${fault.name} a value.`,
+            spanOf(leaf, issue.name),
+            `The required variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}. Docker ignores this because another variable follows it, and uses an empty string.`,
+            `Give ${issue.name} a value.`,
           )
           break
         }
         problems.error(
           'variableMissing',
           path,
-          spanOf(leaf, fault.name),
-          `The variable ${fault.name} ${fault.empty ? 'is empty' : 'has no value'}${fault.reason === '' ? ' but is required.' : `: ${fault.reason}`}`,
-          `Give ${fault.name} a value.`,
+          spanOf(leaf, issue.name),
+          `The variable ${issue.name} ${issue.empty ? 'is empty' : 'has no value'}${issue.reason === '' ? ' but is required.' : `: ${issue.reason}`}`,
+          `Give ${issue.name} a value.`,
         )
         break
       case 'foreign':
         problems.warning(
           'variableForeign',
           path,
-          spanOf(leaf, fault.written),
-          `${fault.written} works in Swarmdeck, but docker stack deploy rejects it.`,
+          spanOf(leaf, issue.written),
+          `${issue.written} works in Swarmdeck, but docker stack deploy rejects it.`,
           'Use ${NAME:-default} if you also deploy this file with the Docker CLI.',
         )
         break
@@ -112,21 +112,21 @@ function filledLeaf(leaf: Leaf, text: string, path: Path, variables: Variables, 
         problems.warning(
           'variableNested',
           path,
-          spanOf(leaf, fault.written),
+          spanOf(leaf, issue.written),
           'A variable inside another variable’s default is not substituted. It is used literally.',
           'Set the outer variable, or use a default without $.',
         )
         break
     }
   }
-  return after === text ? leaf : casted(leaf, after, path, problems)
+  return after === text ? leaf : castLeaf(leaf, after, path, problems)
 }
 
-function casted(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf {
+function castLeaf(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf {
   const shapes = shapesAt(path.map((part) => (typeof part === 'number' ? '[]' : part)))
   const types = shapes.flatMap((shape) => (shape.kind === 'scalar' ? shape.types : []))
   if (types.length === 0 || types.includes('text')) return { ...leaf, value: text, shown: text }
-  const number = types.includes('flag') ? null : plainNumber(text)
+  const number = types.includes('flag') ? null : parseDecimal(text)
   if (number !== null && Number.isSafeInteger(number))
     return { ...leaf, value: number, shown: String(number), type: 'whole' }
   if (number !== null && types.includes('number'))
@@ -139,18 +139,18 @@ function casted(leaf: Leaf, text: string, path: Path, problems: Problems): Leaf 
     'variableType',
     path,
     leaf.span,
-    `${pathEnd(path)} becomes “${short(text)}”, which is not ${orWords(types.map((type) => typeWords[type]))}.`,
+    `${pathEnd(path)} becomes “${truncate(text)}”, which is not ${joinWithOr(types.map((type) => typeLabels[type]))}.`,
     'Change the variable’s value.',
   )
   return { ...leaf, value: null, shown: '', type: 'unknown' }
 }
 
 const pathEnd = (path: Path): string => path.findLast((part) => typeof part === 'string') ?? 'The value'
-const short = (text: string): string => (text.length > 40 ? `${text.slice(0, 40)}…` : text)
+const truncate = (text: string): string => (text.length > 40 ? `${text.slice(0, 40)}…` : text)
 
 /** Locates `fragment` in the leaf's source text. Falls back to the whole leaf. */
-function spanOf(leaf: Leaf, piece: string): Span {
+function spanOf(leaf: Leaf, fragment: string): Span {
   const { source, from, to } = leaf.span
-  const found = source.text.slice(from, to).indexOf(piece)
-  return found === -1 ? leaf.span : { source, from: from + found, to: from + found + piece.length }
+  const found = source.text.slice(from, to).indexOf(fragment)
+  return found === -1 ? leaf.span : { source, from: from + found, to: from + found + fragment.length }
 }

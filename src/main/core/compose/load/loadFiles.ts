@@ -1,7 +1,7 @@
 // The first stage of loading: parses and interpolates Compose files of any version. Adapting uses it too.
 // `rawTrees` are as written, and `trees` are interpolated.
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { chosenByProfile } from './chosenByProfile.ts'
+import { filterByProfile } from './chosenByProfile.ts'
 import { decodeText } from './decodeText.ts'
 import { Files } from './files.ts'
 import { interpolate } from './interpolate.ts'
@@ -21,7 +21,7 @@ export interface LoadedFiles {
 
 export function loadFiles(source: StackSource): LoadedFiles {
   const problems = new Problems()
-  const { files, variables } = surroundings(source, problems)
+  const { files, variables } = createLoadContext(source, problems)
   const read: MapTree[] = []
   for (const path of source.compose) {
     const file = files.get(path)
@@ -41,18 +41,18 @@ export function loadFiles(source: StackSource): LoadedFiles {
   }
   const rawTrees =
     source.choosesProfiles === true
-      ? chosenByProfile(read, source.profiles, surroundings(source, new Problems()).variables, problems)
+      ? filterByProfile(read, source.profiles, createLoadContext(source, new Problems()).variables, problems)
       : read
   const trees = rawTrees.map((tree) => interpolate(tree, variables, problems))
-  if (source.readsDotEnv === false) warnOfUnread(source, variables, problems)
+  if (source.readsDotEnv === false) warnAboutIgnoredDotEnv(source, variables, problems)
   return { rawTrees, trees, files, variables, problems }
 }
 
 /** Compose users expect `.env` to be used for interpolation. */
-function warnOfUnread(source: StackSource, variables: Variables, problems: Problems): void {
-  const unread = dotEnvOf({ ...source, readsDotEnv: true })
+function warnAboutIgnoredDotEnv(source: StackSource, variables: Variables, problems: Problems): void {
+  const ignored = dotEnvOf({ ...source, readsDotEnv: true })
   for (const { name, from, places } of variables.list) {
-    if (from === 'given' || !unread.has(name)) continue
+    if (from === 'given' || !ignored.has(name)) continue
     problems.warning(
       'dotEnvUnread',
       [],
@@ -64,9 +64,9 @@ function warnOfUnread(source: StackSource, variables: Variables, problems: Probl
 }
 
 /** The explicitly set variables plus those from .env. */
-export const variablesOf = (source: StackSource): Variables => surroundings(source, new Problems()).variables
+export const variablesOf = (source: StackSource): Variables => createLoadContext(source, new Problems()).variables
 
-function surroundings(source: StackSource, problems: Problems): Pick<LoadedFiles, 'files' | 'variables'> {
+function createLoadContext(source: StackSource, problems: Problems): Pick<LoadedFiles, 'files' | 'variables'> {
   const { origin } = source
   const given = origin === undefined ? source.env : { PWD: origin.folder, HOME: origin.home, ...source.env }
   // The CLI resolves paths from the files' folder, regardless of the shell's working directory.

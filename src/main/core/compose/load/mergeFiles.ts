@@ -6,13 +6,13 @@ import { mergeService } from './service.ts'
 export function mergeFiles(files: readonly [ComposeFile, ...(readonly ComposeFile[])]): ComposeFile {
   const [first, ...rest] = files
   return rest.reduce(
-    (base, over) => ({
+    (base, override) => ({
       version: base.version,
-      services: mergeServices(base.services, over.services),
-      networks: { ...base.networks, ...over.networks },
-      volumes: { ...base.volumes, ...over.volumes },
-      secrets: { ...base.secrets, ...over.secrets },
-      configs: { ...base.configs, ...over.configs },
+      services: mergeServices(base.services, override.services),
+      networks: { ...base.networks, ...override.networks },
+      volumes: { ...base.volumes, ...override.volumes },
+      secrets: { ...base.secrets, ...override.secrets },
+      configs: { ...base.configs, ...override.configs },
       read: base.read,
     }),
     first,
@@ -21,10 +21,10 @@ export function mergeFiles(files: readonly [ComposeFile, ...(readonly ComposeFil
 
 function mergeServices(
   base: readonly ComposeService[],
-  over: readonly ComposeService[],
+  override: readonly ComposeService[],
 ): readonly ComposeService[] {
   const byName = new Map(base.map((service) => [service.name, service]))
-  for (const service of over) {
+  for (const service of override) {
     const before = byName.get(service.name)
     byName.set(service.name, before === undefined ? service : mergeService(before, service))
   }

@@ -7,11 +7,11 @@ const propagations = ['rprivate', 'private', 'rshared', 'shared', 'rslave', 'sla
 export function parseMount(spec: string): ComposeMount | { readonly fault: string } {
   if (spec === '') return { fault: 'it is empty' }
   if (new TextEncoder().encode(spec).length <= 2) return { type: 'volume', target: spec }
-  const parts = partsOf(spec)
-  if (parts.some((part) => part === '')) return { fault: 'there is nothing between two colons' }
-  if (parts.length > 3) return { fault: 'it has too many colons' }
-  if (parts.length === 1) return { type: 'volume', target: parts[0] ?? '' }
-  const [source = '', target = '', options = ''] = parts
+  const segments = splitSpec(spec)
+  if (segments.some((segment) => segment === '')) return { fault: 'there is nothing between two colons' }
+  if (segments.length > 3) return { fault: 'it has too many colons' }
+  if (segments.length === 1) return { type: 'volume', target: segments[0] ?? '' }
+  const [source = '', target = '', options = ''] = segments
   const mount = { type: isPath(source) ? 'bind' : 'volume', source, target }
   return { ...mount, ...optionsOf(options) }
 }
@@ -28,16 +28,16 @@ function optionsOf(text: string): Pick<ComposeMount, 'read_only' | 'volume' | 'b
 }
 
 /** Splits on colons, except after a Windows drive letter. */
-function partsOf(spec: string): readonly string[] {
-  const parts: string[] = []
-  let part = ''
-  for (const sign of spec) {
-    if (sign === ':' && !isLetter(part)) {
-      parts.push(part)
-      part = ''
-    } else part += sign
+function splitSpec(spec: string): readonly string[] {
+  const segments: string[] = []
+  let segment = ''
+  for (const character of spec) {
+    if (character === ':' && !isLetter(segment)) {
+      segments.push(segment)
+      segment = ''
+    } else segment += character
   }
-  return [...parts, part]
+  return [...segments, segment]
 }
 
 const isLetter = (text: string): boolean => /^\p{L}$/u.test(text)

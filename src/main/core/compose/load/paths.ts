@@ -3,13 +3,13 @@
 /** `a/./b/../c` → `a/c`. An empty result becomes `.`. A relative path keeps its leading `..` segments. */
 export function cleanPath(path: string): string {
   const rooted = path.startsWith('/')
-  const parts: string[] = []
-  for (const part of path.split('/')) {
-    if (part === '' || part === '.') continue
-    if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
-    else if (part !== '..' || !rooted) parts.push(part)
+  const segments: string[] = []
+  for (const segment of path.split('/')) {
+    if (segment === '' || segment === '.') continue
+    if (segment === '..' && segments.length > 0 && segments.at(-1) !== '..') segments.pop()
+    else if (segment !== '..' || !rooted) segments.push(segment)
   }
-  const joined = parts.join('/')
+  const joined = segments.join('/')
   return rooted ? `/${joined}` : joined === '' ? '.' : joined
 }
 
@@ -19,5 +19,5 @@ export const folderOf = (path: string): string => {
   return slash === -1 ? '.' : slash === 0 ? '/' : clean.slice(0, slash)
 }
 
-export const inFolder = (folder: string, path: string): string =>
+export const resolveInFolder = (folder: string, path: string): string =>
   cleanPath(path.startsWith('/') ? path : `${folder}/${path}`)

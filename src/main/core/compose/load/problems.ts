@@ -1,11 +1,11 @@
 // Collects errors, warnings and notes about stack files.
-import type { ComposePlace, ComposeProblem } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { placeOf, type Span } from './tree.ts'
 
 export type Path = readonly (string | number)[]
 
 /** For example `services.web.ports[0]`. */
-export function pathInWords(path: Path): string {
+export function formatKeyPath(path: Path): string {
   let text = ''
   for (const part of path) {
     if (typeof part === 'number') text += `[${part}]`
@@ -15,21 +15,21 @@ export function pathInWords(path: Path): string {
 }
 
 /** This many problems almost always have a single cause, so the rest are dropped. */
-const most = 500
+const MAX_PROBLEMS = 500
 
 export class Problems {
   readonly #all: ComposeProblem[] = []
-  readonly #said = new Set<string>()
+  readonly #seen = new Set<string>()
 
-  error(code: string, path: Path, where: Span | ComposePlace | null, message: string, hint = ''): void {
+  error(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('error', code, path, where, message, hint)
   }
 
-  warning(code: string, path: Path, where: Span | ComposePlace | null, message: string, hint = ''): void {
+  warning(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('warning', code, path, where, message, hint)
   }
 
-  note(code: string, path: Path, where: Span | ComposePlace | null, message: string, hint = ''): void {
+  note(code: string, path: Path, where: Span | ComposeLocation | null, message: string, hint = ''): void {
     this.#add('note', code, path, where, message, hint)
   }
 
@@ -45,16 +45,16 @@ export class Problems {
     severity: ComposeProblem['severity'],
     code: string,
     path: Path,
-    where: Span | ComposePlace | null,
+    where: Span | ComposeLocation | null,
     message: string,
     hint: string,
   ): void {
-    if (this.#all.length >= most) return
+    if (this.#all.length >= MAX_PROBLEMS) return
     const place = where === null ? null : 'source' in where ? placeOf(where) : where
     // An anchor's content is validated once per alias, but each problem is reported only once.
-    const once = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
-    if (this.#said.has(once)) return
-    this.#said.add(once)
-    this.#all.push({ severity, code: `compose.${code}`, message, hint, path: pathInWords(path), place })
+    const dedupeKey = `${code} ${place?.file} ${place?.line}:${place?.column} ${message}`
+    if (this.#seen.has(dedupeKey)) return
+    this.#seen.add(dedupeKey)
+    this.#all.push({ severity, code: `compose.${code}`, message, hint, path: formatKeyPath(path), place })
   }
 }

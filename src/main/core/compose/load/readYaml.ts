@@ -3,11 +3,11 @@ import { type Document, isNode, visit, type Node, Scalar } from 'yaml'
 import type { Problems } from './problems.ts'
 import type { MapTree, SourceText } from './tree.ts'
 import { TreeReader } from './treeReader.ts'
-import { type YamlDocument, yamlDocument } from './yamlDocument.ts'
-import { yamlSentence } from './yamlSentences.ts'
+import { type YamlDocument, parseYamlDocument } from './yamlDocument.ts'
+import { describeYamlError } from './yamlSentences.ts'
 
 /** Deeper nesting would only exhaust memory. */
-const deepest = 200
+const MAX_NESTING_DEPTH = 200
 
 /**
  * Characters that YAML forbids, although env files allow them. Codes from 128 up are usually left over from a
@@ -18,24 +18,24 @@ const forbidden = /[\u0001-\u0008\u000B\u000C\u000E-\u001F\u007F-\u0084\u0086-\u
 
 /** Reports a problem and returns null if the text is not a valid YAML mapping. */
 export function readYaml(source: SourceText, problems: Problems): MapTree | null {
-  const deep = tooDeep(source.text)
-  if (deep !== -1) {
-    const [message, hint] = yamlSentence('RESOURCE_EXHAUSTION', '')
-    problems.error('yaml', [], source.place(deep, deep + 1), message, hint)
+  const tooDeepIndex = findExcessiveNesting(source.text)
+  if (tooDeepIndex !== -1) {
+    const [message, hint] = describeYamlError('RESOURCE_EXHAUSTION', '')
+    problems.error('yaml', [], source.place(tooDeepIndex, tooDeepIndex + 1), message, hint)
     return null
   }
-  const odd = source.text.search(forbidden)
-  if (odd !== -1) {
+  const controlIndex = source.text.search(forbidden)
+  if (controlIndex !== -1) {
     problems.error(
       'notText',
       [],
-      source.place(odd, odd + 1),
-      `There is a control character here (code ${source.text.charCodeAt(odd)}).`,
+      source.place(controlIndex, controlIndex + 1),
+      `There is a control character here (code ${source.text.charCodeAt(controlIndex)}).`,
       'Remove it, or save the file as UTF-8.',
     )
     return null
   }
-  const document = parsed(source, problems)
+  const document = parseOrReport(source, problems)
   if (document === null) return null
   const reader = new TreeReader(source, problems)
   const before = problems.errors
@@ -55,10 +55,10 @@ export function readYaml(source: SourceText, problems: Problems): MapTree | null
   return null
 }
 
-function parsed(source: SourceText, problems: Problems): Document | null {
+function parseOrReport(source: SourceText, problems: Problems): Document | null {
   let read: YamlDocument
   try {
-    read = yamlDocument(source.text)
+    read = parseYamlDocument(source.text)
   } catch {
     problems.error(
       'yaml',
@@ -73,7 +73,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
   const bad = document.warnings.some(({ code }) => code === 'BAD_DIRECTIVE')
   for (const { code, message, pos } of document.warnings) {
     if (code !== 'BAD_DIRECTIVE') continue
-    const [sentence, hint] = yamlSentence(code, message)
+    const [sentence, hint] = describeYamlError(code, message)
     problems.error('yaml', [], source.place(...pos), sentence, hint)
   }
   if (bad) return null
@@ -90,19 +90,19 @@ function parsed(source: SourceText, problems: Problems): Document | null {
     return null
   }
   const [error] = document.errors
-  const foreign = error === undefined ? null : foreignMark(source.text, error.pos[0])
-  if (foreign !== null) {
-    const { at, message, hint } = foreign
+  const artifact = error === undefined ? null : findPasteArtifact(source.text, error.pos[0])
+  if (artifact !== null) {
+    const { at, message, hint } = artifact
     problems.error('yaml', [], source.place(at, at + 1), message, hint)
     return null
   }
   // An unclosed bracket or a tab causes follow-up errors, so report only the cause.
-  const open = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
+  const unclosed = document.errors.find(({ message }) => /end with a [\]}]/.test(message))
   const tabs = document.errors.filter(({ code }) => code === 'TAB_AS_INDENT')
-  const causes = open !== undefined ? [open] : tabs.length > 0 ? tabs : document.errors
+  const causes = unclosed !== undefined ? [unclosed] : tabs.length > 0 ? tabs : document.errors
   for (const { code, message, pos } of causes) {
-    const [sentence, hint] = yamlSentence(code, message)
-    const [from, to] = opening(source.text, document, message, pos)
+    const [sentence, hint] = describeYamlError(code, message)
+    const [from, to] = findOpeningDelimiter(source.text, document, message, pos)
     problems.error('yaml', [], source.place(from, Math.max(from + 1, to)), sentence, hint)
   }
   if (nextAt !== null) {
@@ -115,7 +115,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
     )
   }
   if (document.errors.length > 0) return null
-  const at = keyOverTwoLines(source.text, document)
+  const at = findMultilineKey(source.text, document)
   if (at === -1) return document
   problems.error(
     'yaml',
@@ -128,7 +128,7 @@ function parsed(source: SourceText, problems: Problems): Document | null {
 }
 
 /** A multiline key in a flow mapping usually means a missing comma. Returns its offset, or -1. */
-function keyOverTwoLines(text: string, document: Document): number {
+function findMultilineKey(text: string, document: Document): number {
   let found = -1
   visit(document, {
     Map: (_, { flow, items }) => {
@@ -144,7 +144,7 @@ function keyOverTwoLines(text: string, document: Document): number {
 }
 
 /** The parser notices an unclosed quote or bracket much later, so point to where it was opened. */
-function opening(
+function findOpeningDelimiter(
   text: string,
   document: Document,
   message: string,
@@ -153,32 +153,32 @@ function opening(
   const quote = /closing ['"]quote/.test(message)
   if (!quote && !/end with a [\]}]/.test(message)) return [from, to]
   let found = -1
-  const look = (node: Node): void => {
+  const consider = (node: Node): void => {
     const start = node.range?.[0] ?? Infinity
     const end = node.range?.[2] ?? 0
     if (start <= from && end >= from && start > found) found = start
   }
   visit(document, {
     Scalar: (_, node) => {
-      if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) look(node)
+      if (quote && (node.type === Scalar.QUOTE_DOUBLE || node.type === Scalar.QUOTE_SINGLE)) consider(node)
     },
     Collection: (_, node) => {
       // A single pair in a list, as in [a: b], has no opening bracket.
-      if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) look(node)
+      if (!quote && node.flow === true && /[[{]/.test(text.charAt(node.range?.[0] ?? 0))) consider(node)
     },
   })
   return found === -1 ? [from, to] : [found, found + 1]
 }
 
 /** Returns the offset where nesting exceeds the limit, or -1. Approximate, because quoted brackets count too. */
-function tooDeep(text: string): number {
+function findExcessiveNesting(text: string): number {
   let depth = 0
   let dashes = 0
   for (let at = 0; at < text.length; at++) {
     switch (text.charCodeAt(at)) {
       case 0x5b: // [
       case 0x7b: // {
-        if (++depth > deepest) return at
+        if (++depth > MAX_NESTING_DEPTH) return at
         break
       case 0x5d: // ]
       case 0x7d: // }
@@ -186,7 +186,7 @@ function tooDeep(text: string): number {
         break
       case 0x2d: // -
       case 0x3f: // ?
-        if (++dashes > deepest && (text[at + 1] === ' ' || text[at + 1] === '\t')) return at
+        if (++dashes > MAX_NESTING_DEPTH && (text[at + 1] === ' ' || text[at + 1] === '\t')) return at
         break
       case 0x20: // space
       case 0x09:
@@ -200,14 +200,14 @@ function tooDeep(text: string): number {
 
 // Detects leftovers from pasting from a web page or chat, for which the parser gives misleading errors.
 
-interface Fault {
+interface PasteArtifact {
   readonly at: number
   readonly message: string
   readonly hint: string
 }
 
 /** @param until the offset of the first parser error */
-function foreignMark(text: string, until: number): Fault | null {
+function findPasteArtifact(text: string, until: number): PasteArtifact | null {
   const fence = /^\s*(```|~~~)/.exec(text)
   if (fence !== null) {
     return {

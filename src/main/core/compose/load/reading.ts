@@ -1,14 +1,14 @@
 // Reads values from a validated tree. Invalid values have already been reported and are skipped.
-import type { Mapping, OpenMapping } from '../composeFile.ts'
-import { goDuration, ramInBytes } from './amounts.ts'
+import type { Mapping, NullableMapping } from '../composeFile.ts'
+import { parseGoDuration, ramInBytes } from './amounts.ts'
 import type { Path, Problems } from './problems.ts'
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
 
 /** Returns `{ key: value }`, or `{}` if the value is undefined. */
-export const given = <K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } => {
-  const one: { [P in K]?: V } = {}
-  if (value !== undefined) one[key] = value
-  return one
+export const optionalField = <K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } => {
+  const result: { [P in K]?: V } = {}
+  if (value !== undefined) result[key] = value
+  return result
 }
 
 const leaf = (tree: Tree | undefined) =>
@@ -21,7 +21,7 @@ export const textOf = (tree: Tree | undefined): string | undefined => {
 
 export const flagOf = (tree: Tree | undefined): boolean | undefined => {
   const found = leaf(tree)
-  return typeof found?.value === 'boolean' ? found.value : found?.onceFlag
+  return typeof found?.value === 'boolean' ? found.value : found?.legacyBoolean
 }
 
 export const numberOf = (tree: Tree | undefined): number | undefined => {
@@ -33,39 +33,39 @@ export const textsOf = (tree: Tree | undefined): readonly string[] | undefined =
   tree?.kind === 'list' ? tree.items.map((each) => textOf(each) ?? '') : undefined
 
 export const textOrTextsOf = (tree: Tree | undefined): readonly string[] | undefined => {
-  const one = textOf(tree)
-  return one === undefined ? textsOf(tree) : [one]
+  const result = textOf(tree)
+  return result === undefined ? textsOf(tree) : [result]
 }
 
 /** Accepts a mapping or a list of `KEY=value`. A bare `KEY` is null. */
-export function openMappingOf(tree: Tree | undefined): OpenMapping | undefined {
+export function nullableMappingOf(tree: Tree | undefined): NullableMapping | undefined {
   if (tree === undefined || tree.kind === 'leaf') return undefined
   const found: Record<string, string | null> = {}
-  for (const { key, value } of entriesOf(tree)) set(found, key, textOf(value) ?? null)
+  for (const { key, value } of entriesOf(tree)) setOwn(found, key, textOf(value) ?? null)
   for (const item of itemsOf(tree)) {
     const text = textOf(item) ?? ''
-    const sign = text.indexOf('=')
-    set(found, sign === -1 ? text : text.slice(0, sign), sign === -1 ? null : text.slice(sign + 1))
+    const equalsIndex = text.indexOf('=')
+    setOwn(found, equalsIndex === -1 ? text : text.slice(0, equalsIndex), equalsIndex === -1 ? null : text.slice(equalsIndex + 1))
   }
   return found
 }
 
 /** Like `nullableMappingOf`, but converts null to an empty string. */
 export function mappingOf(tree: Tree | undefined): Mapping | undefined {
-  const open = openMappingOf(tree)
-  if (open === undefined) return undefined
+  const nullable = nullableMappingOf(tree)
+  if (nullable === undefined) return undefined
   const found: Record<string, string> = {}
-  for (const [key, value] of Object.entries(open)) set(found, key, value ?? '')
+  for (const [key, value] of Object.entries(nullable)) setOwn(found, key, value ?? '')
   return found
 }
 
 /** Uses defineProperty so that `__proto__` is treated as an ordinary key. */
-export function set<V>(record: Record<string, V>, key: string, value: V): void {
+export function setOwn<V>(record: Record<string, V>, key: string, value: V): void {
   Object.defineProperty(record, key, { value, enumerable: true, writable: true, configurable: true })
 }
 
 /** Reads values that need further validation and reports errors at their position. */
-export class Reading {
+export class ValueReader {
   readonly problems: Problems
   constructor(problems: Problems) {
     this.problems = problems
@@ -75,7 +75,7 @@ export class Reading {
   duration(tree: Tree | undefined, path: Path): number | undefined {
     const text = textOf(tree)
     if (text === undefined || tree === undefined) return undefined
-    const found = goDuration(text)
+    const found = parseGoDuration(text)
     if (found !== null) return found
     this.problems.error(
       'duration',
@@ -113,10 +113,10 @@ export class Reading {
   }
 
   /** A non-negative integer. Fractions are truncated, as in the CLI. */
-  count(tree: Tree | undefined, path: Path, most = Number.MAX_VALUE): number | undefined {
+  count(tree: Tree | undefined, path: Path, max = Number.MAX_VALUE): number | undefined {
     const value = numberOf(tree)
     if (value === undefined || tree === undefined) return undefined
-    if (value >= 0 && value <= most) return Math.trunc(value)
+    if (value >= 0 && value <= max) return Math.trunc(value)
     this.problems.error(
       'range',
       path,
@@ -126,7 +126,7 @@ export class Reading {
     return undefined
   }
 
-  whole(tree: Tree | undefined): number | undefined {
+  integer(tree: Tree | undefined): number | undefined {
     const value = numberOf(tree)
     return value === undefined ? undefined : Math.trunc(value)
   }

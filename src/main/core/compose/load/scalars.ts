@@ -1,17 +1,17 @@
 // Resolves plain scalars like the CLI's yaml.v3: `yes` is a string, `0440` is octal and `1_000` is a number.
 import type { Leaf, Span } from './tree.ts'
 
-type Meaning = Pick<Leaf, 'value' | 'shown' | 'type' | 'onceFlag'>
+type ResolvedScalar = Pick<Leaf, 'value' | 'shown' | 'type' | 'legacyBoolean'>
 
-const nothings = new Set(['', '~', 'null', 'Null', 'NULL'])
-const trues = new Set(['true', 'True', 'TRUE'])
-const falses = new Set(['false', 'False', 'FALSE'])
-const onceTrue = /^(?:[yY]|yes|Yes|YES|on|On|ON)$/
-const onceFalse = /^(?:[nN]|no|No|NO|off|Off|OFF)$/
+const nullLiterals = new Set(['', '~', 'null', 'Null', 'NULL'])
+const trueLiterals = new Set(['true', 'True', 'TRUE'])
+const falseLiterals = new Set(['false', 'False', 'FALSE'])
+const legacyTrue = /^(?:[yY]|yes|Yes|YES|on|On|ON)$/
+const legacyFalse = /^(?:[nN]|no|No|NO|off|Off|OFF)$/
 const infinite = /^[-+]?\.(?:inf|Inf|INF)$/
-const noNumber = /^\.(?:nan|NaN|NAN)$/
+const notANumber = /^\.(?:nan|NaN|NAN)$/
 const float = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/
-const wholeForms = [
+const integerPatterns = [
   /^([-+]?)(0[xX][0-9a-fA-F]+)$/,
   /^([-+]?)(0[bB][01]+)$/,
   /^([-+]?)(0[oO]?[0-7]+)$/,
@@ -21,7 +21,7 @@ const date = /^(\d{4})-(\d{1,2})-(\d{1,2})(?:[Tt ]+(\d{1,2}):(\d{1,2}):(\d{1,2})
 
 /** @param tag the tag without its `tag:yaml.org,2002:` prefix, or null if the scalar is untagged */
 export function plainLeaf(text: string, tag: string | null, span: Span): Leaf {
-  return { kind: 'leaf', span, ...meaning(text, tag) }
+  return { kind: 'leaf', span, ...resolveTagged(text, tag) }
 }
 
 /** The types that each standard tag allows. A value with any other tag is a string. */
@@ -35,49 +35,49 @@ const typesOfTag: Readonly<Record<string, readonly Leaf['type'][]>> = {
   merge: ['text'],
 }
 
-export const isTagOfText = (tag: string): boolean => !Object.hasOwn(typesOfTag, tag)
+export const isStringTag = (tag: string): boolean => !Object.hasOwn(typesOfTag, tag)
 
 /** False for `!!int many`, for example. */
-export const fitsTag = ({ type }: Leaf, tag: string): boolean => typesOfTag[tag]?.includes(type) !== false
+export const matchesTag = ({ type }: Leaf, tag: string): boolean => typesOfTag[tag]?.includes(type) !== false
 
-function meaning(text: string, tag: string | null): Meaning {
+function resolveTagged(text: string, tag: string | null): ResolvedScalar {
   switch (tag) {
     case 'binary':
       return asText(Buffer.from(text, 'base64').toString('utf8'))
     case 'float': {
-      const found = resolved(text)
+      const found = resolvePlain(text)
       return found.type === 'whole' ? { ...found, type: 'float' } : found
     }
     default:
-      return resolved(text)
+      return resolvePlain(text)
   }
 }
 
-const asText = (value: string): Meaning => ({ value, shown: value, type: 'text' })
+const asText = (value: string): ResolvedScalar => ({ value, shown: value, type: 'text' })
 
-function resolved(text: string): Meaning {
-  if (nothings.has(text)) return { value: null, shown: '', type: 'nothing' }
-  if (trues.has(text)) return { value: true, shown: 'true', type: 'flag' }
-  if (falses.has(text)) return { value: false, shown: 'false', type: 'flag' }
-  if (onceTrue.test(text) || onceFalse.test(text)) return { ...asText(text), onceFlag: onceTrue.test(text) }
+function resolvePlain(text: string): ResolvedScalar {
+  if (nullLiterals.has(text)) return { value: null, shown: '', type: 'nothing' }
+  if (trueLiterals.has(text)) return { value: true, shown: 'true', type: 'flag' }
+  if (falseLiterals.has(text)) return { value: false, shown: 'false', type: 'flag' }
+  if (legacyTrue.test(text) || legacyFalse.test(text)) return { ...asText(text), legacyBoolean: legacyTrue.test(text) }
   if (!/^[-+.\d]/.test(text)) return asText(text)
   if (infinite.test(text)) return asFloat(text.startsWith('-') ? -Infinity : Infinity)
-  if (noNumber.test(text)) return asFloat(NaN)
+  if (notANumber.test(text)) return asFloat(NaN)
   const day = date.exec(text)
-  const shown = day === null ? null : dayShown(day)
+  const shown = day === null ? null : formatGoTime(day)
   if (shown !== null) return { value: shown, shown, type: 'time' }
   const plain = text.replaceAll('_', '')
-  const whole = wholeOf(plain)
-  if (whole !== null) {
-    return whole >= -(2n ** 63n) && whole < 2n ** 64n
-      ? { value: Number(whole), shown: whole.toString(), type: 'whole' }
-      : asFloat(Number(whole))
+  const integer = parseInteger(plain)
+  if (integer !== null) {
+    return integer >= -(2n ** 63n) && integer < 2n ** 64n
+      ? { value: Number(integer), shown: integer.toString(), type: 'whole' }
+      : asFloat(Number(integer))
   }
   return float.test(plain) ? asFloat(Number(plain.replace(/^\+/, ''))) : asText(text)
 }
 
-function wholeOf(text: string): bigint | null {
-  for (const [index, form] of wholeForms.entries()) {
+function parseInteger(text: string): bigint | null {
+  for (const [index, form] of integerPatterns.entries()) {
     const found = form.exec(text)
     if (found === null) continue
     const [, sign, digits = ''] = found
@@ -89,10 +89,10 @@ function wholeOf(text: string): bigint | null {
   return null
 }
 
-const asFloat = (value: number): Meaning => ({ value, shown: floatShown(value), type: 'float' })
+const asFloat = (value: number): ResolvedScalar => ({ value, shown: formatGoFloat(value), type: 'float' })
 
 /** Formats a float64 like Go's fmt: the shortest form, with an exponent from 1e6 up. */
-export function floatShown(value: number): string {
+export function formatGoFloat(value: number): string {
   if (Number.isNaN(value)) return 'NaN'
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf'
   if (value === 0) return Object.is(value, -0) ? '-0' : '0'
@@ -102,14 +102,14 @@ export function floatShown(value: number): string {
   return `${digits}e${power < 0 ? '-' : '+'}${String(Math.abs(power)).padStart(2, '0')}`
 }
 
-function dayShown(parts: RegExpExecArray): string | null {
-  const [, year = '', month = '', day = '', hour = '0', minute = '0', second = '0'] = parts
+function formatGoTime(match: RegExpExecArray): string | null {
+  const [, year = '', month = '', day = '', hour = '0', minute = '0', second = '0'] = match
   const date = new Date(Date.UTC(Number(year), Number(month) - 1, Number(day)))
   if (date.getUTCMonth() !== Number(month) - 1 || date.getUTCDate() !== Number(day)) return null
-  const two = (number: string): string => number.padStart(2, '0')
+  const pad = (number: string): string => number.padStart(2, '0')
   const zone =
-    parts[8] === undefined || parts[8] === 'Z'
+    match[8] === undefined || match[8] === 'Z'
       ? '+0000 UTC'
-      : `${parts[8].replace(':', '')} ${parts[8].replace(':', '')}`
-  return `${year}-${two(month)}-${two(day)} ${two(hour)}:${two(minute)}:${two(second)}${parts[7] ?? ''} ${zone}`
+      : `${match[8].replace(':', '')} ${match[8].replace(':', '')}`
+  return `${year}-${pad(month)}-${pad(day)} ${pad(hour)}:${pad(minute)}:${pad(second)}${match[7] ?? ''} ${zone}`
 }

@@ -11,47 +11,47 @@ import type {
   ComposeService,
   ComposeUpdateConfig,
   Mapping,
-  OpenMapping,
+  NullableMapping,
 } from '../composeFile.ts'
-import { ifGiven, type Json, unlessEmpty } from '../convert/converting.ts'
+import { ifDefined, type Json, unlessEmpty } from '../convert/converting.ts'
 import { environmentOf, type EnvironmentContext } from './environmentOf.ts'
 import type { Path } from './problems.ts'
 import {
   flagOf,
-  given,
+  optionalField,
   mappingOf,
   numberOf,
-  type Reading,
-  set,
+  type ValueReader,
+  setOwn,
   textOf,
   textOrTextsOf,
   textsOf,
 } from './reading.ts'
 import { at, entriesOf, itemsOf, type Tree } from './tree.ts'
-import { mountsOf, networkUsesOf, objectUsesOf, portsOf } from './usesOf.ts'
+import { mountsOf, serviceNetworksOf, objectReferencesOf, portsOf } from './usesOf.ts'
 
-interface Place {
+interface ReadContext {
   readonly tree: Tree | undefined
   readonly path: Path
-  readonly above: Tree
-  readonly reading: Reading
+  readonly parent: Tree
+  readonly reader: ValueReader
   readonly context: EnvironmentContext
 }
 
-type Merge<T> = (base: T | undefined, over: T | undefined) => T | undefined
-interface Row<T> {
-  readonly read: (place: Place) => T | undefined
+type Merge<T> = (base: T | undefined, override: T | undefined) => T | undefined
+interface FieldRule<T> {
+  readonly read: (input: ReadContext) => T | undefined
   readonly merge: Merge<T>
   /** The matching Docker API field. Omitted if the conversion needs more than a rename. */
   readonly field?: string
-  readonly isExact?: boolean
+  readonly sendIfEmpty?: boolean
   /** Converts the API value to stack file syntax. */
-  readonly written?: (held: unknown) => unknown
+  readonly format?: (apiValue: unknown) => unknown
 }
-type Rows<T> = { readonly [K in keyof T]-?: Row<NonNullable<T[K]>> }
+type FieldRules<T> = { readonly [K in keyof T]-?: FieldRule<NonNullable<T[K]>> }
 
 export function serviceOf(
-  reading: Reading,
+  reader: ValueReader,
   context: EnvironmentContext,
   name: string,
   tree: Tree,
@@ -60,125 +60,125 @@ export function serviceOf(
   return {
     name,
     image: '',
-    ...readRows(rows, { tree, path: ['services', name], above: tree, reading, context }),
+    ...readFields(serviceRules, { tree, path: ['services', name], parent: tree, reader, context }),
     ignored: ignored.map((key) => key.name),
   }
 }
 
-export const mergeService = (base: ComposeService, over: ComposeService): ComposeService => ({
+export const mergeService = (base: ComposeService, override: ComposeService): ComposeService => ({
   name: base.name,
   image: '',
-  ...mergeRows(rows, base, over),
-  ignored: [...new Set([...base.ignored, ...over.ignored])],
+  ...mergeFields(serviceRules, base, override),
+  ignored: [...new Set([...base.ignored, ...override.ignored])],
 })
 
-function readRows<T extends object>(of: Rows<T>, { tree, path, ...rest }: Place): Partial<T> {
-  const found: Partial<T> = {}
-  if (tree === undefined) return found
-  for (const key in of) {
-    const value = of[key].read({ ...rest, tree: at(tree, key), path: [...path, key], above: tree })
-    if (value !== undefined) found[key] = value
+function readFields<T extends object>(rules: FieldRules<T>, { tree, path, ...rest }: ReadContext): Partial<T> {
+  const result: Partial<T> = {}
+  if (tree === undefined) return result
+  for (const key in rules) {
+    const value = rules[key].read({ ...rest, tree: at(tree, key), path: [...path, key], parent: tree })
+    if (value !== undefined) result[key] = value
   }
-  return found
+  return result
 }
 
-function mergeRows<T extends object>(of: Rows<T>, base: Partial<T>, over: Partial<T>): Partial<T> {
-  const found: Partial<T> = {}
-  for (const key in of) {
-    const value = of[key].merge(base[key] ?? undefined, over[key] ?? undefined)
-    if (value !== undefined) found[key] = value
+function mergeFields<T extends object>(rules: FieldRules<T>, base: Partial<T>, override: Partial<T>): Partial<T> {
+  const result: Partial<T> = {}
+  for (const key in rules) {
+    const value = rules[key].merge(base[key] ?? undefined, override[key] ?? undefined)
+    if (value !== undefined) result[key] = value
   }
-  return found
+  return result
 }
 
-const called = <T>(field: string, row: Row<T>): Row<T> => ({ ...row, field })
-const exactly = <T>(field: string, row: Row<T>): Row<T> => ({ ...row, field, isExact: true })
+const apiField = <T>(field: string, rule: FieldRule<T>): FieldRule<T> => ({ ...rule, field })
+const apiFieldEvenIfEmpty = <T>(field: string, rule: FieldRule<T>): FieldRule<T> => ({ ...rule, field, sendIfEmpty: true })
 
 /** Converts the keys that map directly to a Docker API field. */
-function toEngine<T extends object>(of: Rows<T>, value: Partial<T>): Json {
-  const found: Record<string, unknown> = {}
-  for (const key in of) {
-    const { field, isExact } = of[key]
-    if (field !== undefined) Object.assign(found, (isExact ? ifGiven : unlessEmpty)(field, value[key]))
+function toEngine<T extends object>(rules: FieldRules<T>, value: Partial<T>): Json {
+  const result: Record<string, unknown> = {}
+  for (const key in rules) {
+    const { field, sendIfEmpty } = rules[key]
+    if (field !== undefined) Object.assign(result, (sendIfEmpty ? ifDefined : unlessEmpty)(field, value[key]))
   }
-  return found
+  return result
 }
 
 /** The reverse of `toEngine`. Omits empty values. */
-function fromEngine<T extends object>(of: Rows<T>, held: Json): Record<string, unknown> {
-  const found: Record<string, unknown> = {}
-  for (const key in of) {
-    const { field, isExact, written = (same: unknown) => same } = of[key]
+function fromEngine<T extends object>(rules: FieldRules<T>, apiValue: Json): Record<string, unknown> {
+  const result: Record<string, unknown> = {}
+  for (const key in rules) {
+    const { field, sendIfEmpty, format = (same: unknown) => same } = rules[key]
     if (field === undefined) continue
-    const value = held[field] ?? undefined
-    const isSaid = isExact ? value !== undefined : Object.keys(unlessEmpty(field, value)).length > 0
-    if (isSaid) found[key] = written(value)
+    const value = apiValue[field] ?? undefined
+    const isSet = sendIfEmpty ? value !== undefined : Object.keys(unlessEmpty(field, value)).length > 0
+    if (isSet) result[key] = format(value)
   }
-  return found
+  return result
 }
 
 // Merge strategies
 
 /** The later value wins unless it is empty, 0 or false. */
-const filled = <T extends string | number | boolean>(base: T | undefined, over: T | undefined) =>
-  over === undefined || (base !== undefined && (over === '' || over === 0 || over === false)) ? base : over
+const lastNonEmpty = <T extends string | number | boolean>(base: T | undefined, override: T | undefined) =>
+  override === undefined || (base !== undefined && (override === '' || override === 0 || override === false)) ? base : override
 
-const later = <T>(base: T | undefined, over: T | undefined): T | undefined => over ?? base
+const lastDefined = <T>(base: T | undefined, override: T | undefined): T | undefined => override ?? base
 
-const both =
-  <T>(merge: (base: T, over: T) => T): Merge<T> =>
-  (base, over) =>
-    base === undefined ? over : over === undefined ? base : merge(base, over)
+const mergeIfBoth =
+  <T>(merge: (base: T, override: T) => T): Merge<T> =>
+  (base, override) =>
+    base === undefined ? override : override === undefined ? base : merge(base, override)
 
-const nonEmpty: Merge<readonly string[]> = (base, over) =>
-  over === undefined || (base !== undefined && over.length === 0) ? base : over
+const nonEmpty: Merge<readonly string[]> = (base, override) =>
+  override === undefined || (base !== undefined && override.length === 0) ? base : override
 
-const append = <T>(base: readonly T[] | undefined, over: readonly T[] | undefined) =>
-  over === undefined || over.length === 0 ? base : [...(base ?? []), ...over]
+const append = <T>(base: readonly T[] | undefined, override: readonly T[] | undefined) =>
+  override === undefined || override.length === 0 ? base : [...(base ?? []), ...override]
 
 /** The last entry for each key wins, even within the first file. The result is sorted. */
-const byKey =
-  <T>(keyOf: (one: T) => string, orderOf: (one: T) => string | number = keyOf): Merge<readonly T[]> =>
-  (base, over) => {
-    if (base === undefined) return over
-    const found = new Map<string, T>()
-    for (const one of [...base, ...(over ?? [])]) found.set(keyOf(one), one)
-    return [...found.values()].sort((a, b) =>
+const mergeByKey =
+  <T>(keyOf: (item: T) => string, orderOf: (item: T) => string | number = keyOf): Merge<readonly T[]> =>
+  (base, override) => {
+    if (base === undefined) return override
+    const result = new Map<string, T>()
+    for (const item of [...base, ...(override ?? [])]) result.set(keyOf(item), item)
+    return [...result.values()].sort((a, b) =>
       orderOf(a) < orderOf(b) ? -1 : orderOf(a) > orderOf(b) ? 1 : 0,
     )
   }
 
 /** Unlike the other strategies, this lets an empty string override a value. */
-const allOf = both(<T extends object>(base: T, over: T): T => ({ ...base, ...over }))
+const mergeShallow = mergeIfBoth(<T extends object>(base: T, override: T): T => ({ ...base, ...override }))
 
-function mergeOpen(base: OpenMapping, over: OpenMapping): OpenMapping {
-  const found: Record<string, string | null> = { ...base }
-  for (const [key, value] of Object.entries(over)) {
+function mergeEnvironment(base: NullableMapping, override: NullableMapping): NullableMapping {
+  const result: Record<string, string | null> = { ...base }
+  for (const [key, value] of Object.entries(override)) {
     // Anything overrides an empty value, but an empty value never overrides a non-empty one.
-    if ((found[key] ?? '') === '' || (value ?? '') !== '') set(found, key, value)
+    if ((result[key] ?? '') === '' || (value ?? '') !== '') setOwn(result, key, value)
   }
-  return found
+  return result
 }
 
 // Rules by value type
 
-const text: Row<string> = { read: ({ tree }) => textOf(tree), merge: filled }
-const flag: Row<boolean> = { read: ({ tree }) => flagOf(tree), merge: filled }
-const number: Row<number> = { read: ({ tree }) => numberOf(tree), merge: filled }
-const duration: Row<number> = {
-  read: ({ reading, tree, path }) => reading.duration(tree, path),
-  merge: filled,
-  written: (held) => (typeof held === 'number' ? formatDuration(held) : undefined),
+const text: FieldRule<string> = { read: ({ tree }) => textOf(tree), merge: lastNonEmpty }
+const flag: FieldRule<boolean> = { read: ({ tree }) => flagOf(tree), merge: lastNonEmpty }
+const number: FieldRule<number> = { read: ({ tree }) => numberOf(tree), merge: lastNonEmpty }
+const duration: FieldRule<number> = {
+  read: ({ reader, tree, path }) => reader.duration(tree, path),
+  merge: lastNonEmpty,
+  format: (apiValue) => (typeof apiValue === 'number' ? formatDuration(apiValue) : undefined),
 }
-const count: Row<number> = { read: ({ reading, tree, path }) => reading.count(tree, path), merge: later }
-const texts: Row<readonly string[]> = { read: ({ tree }) => textsOf(tree), merge: append }
-const textOrTexts: Row<readonly string[]> = { read: ({ tree }) => textOrTextsOf(tree), merge: append }
-const mapping: Row<Mapping> = { read: ({ tree }) => mappingOf(tree), merge: allOf }
-const command: Row<readonly string[]> = { read: commandOf, merge: nonEmpty }
+const count: FieldRule<number> = { read: ({ reader, tree, path }) => reader.count(tree, path), merge: lastDefined }
+const texts: FieldRule<readonly string[]> = { read: ({ tree }) => textsOf(tree), merge: append }
+const textOrTexts: FieldRule<readonly string[]> = { read: ({ tree }) => textOrTextsOf(tree), merge: append }
+const mapping: FieldRule<Mapping> = { read: ({ tree }) => mappingOf(tree), merge: mergeShallow }
+const command: FieldRule<readonly string[]> = { read: commandOf, merge: nonEmpty }
 
-const map = <T extends object>(of: Rows<T>): Row<Partial<T>> => ({
-  read: (place) => (place.tree?.kind === 'map' ? readRows(of, place) : undefined),
-  merge: both((base, over) => mergeRows(of, base, over)),
+const map = <T extends object>(rules: FieldRules<T>): FieldRule<Partial<T>> => ({
+  read: (input) => (input.tree?.kind === 'map' ? readFields(rules, input) : undefined),
+  merge: mergeIfBoth((base, override) => mergeFields(rules, base, override)),
 })
 
 const updateConfig = map<ComposeUpdateConfig>({
@@ -192,11 +192,11 @@ const updateConfig = map<ComposeUpdateConfig>({
 
 const resources = map<ComposeResources>({
   cpus: text,
-  memory: { read: ({ reading, tree, path }) => reading.size(tree, path), merge: filled },
-  pids: { read: ({ reading, tree }) => reading.whole(tree), merge: filled },
+  memory: { read: ({ reader, tree, path }) => reader.size(tree, path), merge: lastNonEmpty },
+  pids: { read: ({ reader, tree }) => reader.integer(tree), merge: lastNonEmpty },
   generic_resources: {
-    read: ({ reading, tree }) =>
-      tree?.kind === 'list' ? itemsOf(tree).map((each) => genericOf(reading, each)) : undefined,
+    read: ({ reader, tree }) =>
+      tree?.kind === 'list' ? itemsOf(tree).map((each) => genericOf(reader, each)) : undefined,
     merge: append,
   },
 })
@@ -218,12 +218,12 @@ const deploy = map<ComposeDeploy>({
           : undefined,
       merge: append,
     },
-    max_replicas_per_node: { ...count, merge: filled },
+    max_replicas_per_node: { ...count, merge: lastNonEmpty },
   }),
   endpoint_mode: text,
 })
 
-const healthcheckRows: Rows<ComposeHealthcheck> = {
+const healthcheckRules: FieldRules<ComposeHealthcheck> = {
   test: {
     field: 'Test',
     read: ({ tree }) => {
@@ -233,39 +233,39 @@ const healthcheckRows: Rows<ComposeHealthcheck> = {
     // Surprisingly, the CLI concatenates the commands.
     merge: append,
   },
-  interval: called('Interval', duration),
-  timeout: called('Timeout', duration),
-  retries: called('Retries', count),
-  start_period: called('StartPeriod', duration),
-  start_interval: called('StartInterval', duration),
+  interval: apiField('Interval', duration),
+  timeout: apiField('Timeout', duration),
+  retries: apiField('Retries', count),
+  start_period: apiField('StartPeriod', duration),
+  start_interval: apiField('StartInterval', duration),
   disable: flag,
 }
 
-const rows: Rows<Omit<ComposeService, 'name' | 'ignored'>> = {
+const serviceRules: FieldRules<Omit<ComposeService, 'name' | 'ignored'>> = {
   image: text,
-  entrypoint: called('Command', command),
-  command: called('Args', command),
-  working_dir: called('Dir', text),
-  user: called('User', text),
-  hostname: called('Hostname', text),
-  init: exactly('Init', flag),
-  tty: called('TTY', flag),
-  stdin_open: called('OpenStdin', flag),
-  read_only: called('ReadOnly', flag),
-  stop_signal: called('StopSignal', text),
-  stop_grace_period: exactly('StopGracePeriod', duration),
-  sysctls: called('Sysctls', mapping),
+  entrypoint: apiField('Command', command),
+  command: apiField('Args', command),
+  working_dir: apiField('Dir', text),
+  user: apiField('User', text),
+  hostname: apiField('Hostname', text),
+  init: apiFieldEvenIfEmpty('Init', flag),
+  tty: apiField('TTY', flag),
+  stdin_open: apiField('OpenStdin', flag),
+  read_only: apiField('ReadOnly', flag),
+  stop_signal: apiField('StopSignal', text),
+  stop_grace_period: apiFieldEvenIfEmpty('StopGracePeriod', duration),
+  sysctls: apiField('Sysctls', mapping),
   // `default` is implied, so it is not exported.
-  isolation: { ...called('Isolation', text), written: (held) => (held === 'default' ? undefined : held) },
+  isolation: { ...apiField('Isolation', text), format: (apiValue) => (apiValue === 'default' ? undefined : apiValue) },
   cap_add: texts,
   cap_drop: texts,
   configs: {
-    read: ({ reading, tree, path }) => objectUsesOf(reading, tree, path),
-    merge: byKey((one) => one.source),
+    read: ({ reader, tree, path }) => objectReferencesOf(reader, tree, path),
+    merge: mergeByKey((item) => item.source),
   },
   secrets: {
-    read: ({ reading, tree, path }) => objectUsesOf(reading, tree, path),
-    merge: byKey((one) => one.source),
+    read: ({ reader, tree, path }) => objectReferencesOf(reader, tree, path),
+    merge: mergeByKey((item) => item.source),
   },
   credential_spec: map({ config: text, file: text, registry: text }),
   deploy,
@@ -273,81 +273,81 @@ const rows: Rows<Omit<ComposeService, 'name' | 'ignored'>> = {
   dns_search: textOrTexts,
   domainname: text,
   environment: {
-    read: ({ context, above, path }) => environmentOf(context, above, path.slice(0, -1)),
-    merge: both(mergeOpen),
+    read: ({ context, parent, path }) => environmentOf(context, parent, path.slice(0, -1)),
+    merge: mergeIfBoth(mergeEnvironment),
   },
   extra_hosts: { read: ({ tree }) => hostsOf(tree), merge: append },
-  healthcheck: map(healthcheckRows),
+  healthcheck: map(healthcheckRules),
   labels: mapping,
-  logging: { read: map({ driver: text, options: mapping }).read, merge: both(mergeLogging) },
+  logging: { read: map({ driver: text, options: mapping }).read, merge: mergeIfBoth(mergeLogging) },
   network_mode: text,
-  networks: { read: ({ tree }) => networkUsesOf(tree), merge: both(mergeNetworks) },
+  networks: { read: ({ tree }) => serviceNetworksOf(tree), merge: mergeIfBoth(mergeNetworks) },
   ports: {
-    read: ({ reading, tree, path }) => portsOf(reading, tree, path),
+    read: ({ reader, tree, path }) => portsOf(reader, tree, path),
     // Keeps one entry per published port, regardless of protocol. An unset port counts as 0.
-    merge: byKey(
-      (one) => String(one.published),
-      (one) => one.published,
+    merge: mergeByKey(
+      (item) => String(item.published),
+      (item) => item.published,
     ),
   },
   restart: text,
   tmpfs: textOrTexts,
-  ulimits: { read: ulimitsOf, merge: allOf },
+  ulimits: { read: ulimitsOf, merge: mergeShallow },
   volumes: {
-    read: ({ reading, context, tree, path }) => mountsOf(reading, context, tree, path),
-    merge: byKey((one) => one.target ?? ''),
+    read: ({ reader, context, tree, path }) => mountsOf(reader, context, tree, path),
+    merge: mergeByKey((item) => item.target ?? ''),
   },
 }
 
 export const containerFields = {
-  toEngine: (service: ComposeService): Json => toEngine(rows, service),
-  fromEngine: (held: Json) => fromEngine(rows, held),
+  toEngine: (service: ComposeService): Json => toEngine(serviceRules, service),
+  fromEngine: (apiValue: Json) => fromEngine(serviceRules, apiValue),
 }
 export const healthcheckFields = {
-  toEngine: (check: ComposeHealthcheck): Json => toEngine(healthcheckRows, check),
-  fromEngine: (held: Json) => fromEngine(healthcheckRows, held),
+  toEngine: (check: ComposeHealthcheck): Json => toEngine(healthcheckRules, check),
+  fromEngine: (apiValue: Json) => fromEngine(healthcheckRules, apiValue),
 }
 
 function mergeLogging(
   base: NonNullable<ComposeService['logging']>,
-  over: NonNullable<ComposeService['logging']>,
+  override: NonNullable<ComposeService['logging']>,
 ) {
-  const [before = '', after = ''] = [base.driver, over.driver]
-  if (before !== after && before !== '' && after !== '') return over
+  const [before = '', after = ''] = [base.driver, override.driver]
+  if (before !== after && before !== '' && after !== '') return override
   return {
-    ...given('driver', filled(base.driver, over.driver)),
+    ...optionalField('driver', lastNonEmpty(base.driver, override.driver)),
     // As in the CLI, the later file's options are lost if the first file has none.
-    ...given('options', base.options && { ...base.options, ...over.options }),
+    ...optionalField('options', base.options && { ...base.options, ...override.options }),
   }
 }
 
 function mergeNetworks(
   base: NonNullable<ComposeService['networks']>,
-  over: NonNullable<ComposeService['networks']>,
+  override: NonNullable<ComposeService['networks']>,
 ) {
-  const found: Record<string, ComposeNetworkUse | null> = { ...base }
-  for (const [name, use] of Object.entries(over)) {
-    const before = found[name]
-    if (before === undefined || before === null || use === null) set(found, name, use ?? before ?? null)
+  const result: Record<string, ComposeNetworkUse | null> = { ...base }
+  for (const [name, use] of Object.entries(override)) {
+    const before = result[name]
+    if (before === undefined || before === null || use === null) setOwn(result, name, use ?? before ?? null)
     else {
       // Aliases come from the later file, even if it has none. Driver options come from the first file.
-      set(found, name, {
-        ...given('aliases', use.aliases),
-        ...given('driver_opts', before.driver_opts),
-        ...given('ipv4_address', filled(before.ipv4_address, use.ipv4_address)),
-        ...given('ipv6_address', filled(before.ipv6_address, use.ipv6_address)),
+      setOwn(result, name, {
+        ...optionalField('aliases', use.aliases),
+        ...optionalField('driver_opts', before.driver_opts),
+        ...optionalField('ipv4_address', lastNonEmpty(before.ipv4_address, use.ipv4_address)),
+        ...optionalField('ipv6_address', lastNonEmpty(before.ipv6_address, use.ipv6_address)),
       })
     }
   }
-  return found
+  return result
 }
 
-function commandOf({ reading, tree, path }: Place): readonly string[] | undefined {
+function commandOf({ reader, tree, path }: ReadContext): readonly string[] | undefined {
   const line = textOf(tree)
   if (line === undefined || tree === undefined) return textsOf(tree)
   const read = shellWords(line, { asDocker: true })
   if ('words' in read) return read.words
-  reading.problems.error(
+  reader.problems.error(
     'command',
     path,
     tree.span,
@@ -368,32 +368,32 @@ function hostsOf(tree: Tree | undefined): readonly string[] | undefined {
     .sort((a, b) => (a < b ? -1 : a > b ? 1 : 0))
 }
 
-function ulimitsOf({ reading, tree, path }: Place): ComposeService['ulimits'] {
+function ulimitsOf({ reader, tree, path }: ReadContext): ComposeService['ulimits'] {
   if (tree?.kind !== 'map') return undefined
-  const found: Record<string, { readonly soft: number; readonly hard: number }> = {}
+  const result: Record<string, { readonly soft: number; readonly hard: number }> = {}
   for (const { key, value } of tree.entries.values()) {
     // Unlike other integer keys, ulimits do not accept 1e3 or 1.0.
     const whole = (part: Tree | undefined) =>
-      part?.kind === 'leaf' && part.type === 'whole' ? reading.whole(part) : undefined
+      part?.kind === 'leaf' && part.type === 'whole' ? reader.integer(part) : undefined
     const single = whole(value)
     const soft = single ?? whole(at(value, 'soft'))
     const hard = single ?? whole(at(value, 'hard'))
     if (soft === undefined || hard === undefined) {
-      reading.problems.error(
+      reader.problems.error(
         'type',
         [...path, key],
         value.span,
         `The limit ${key} must be a whole number or have soft and hard values.`,
         'Use a number, or both soft and hard.',
       )
-    } else set(found, key, { soft, hard })
+    } else setOwn(result, key, { soft, hard })
   }
-  return found
+  return result
 }
 
-function genericOf(reading: Reading, tree: Tree): NonNullable<ComposeResources['generic_resources']>[number] {
+function genericOf(reader: ValueReader, tree: Tree): NonNullable<ComposeResources['generic_resources']>[number] {
   const spec = at(tree, 'discrete_resource_spec')
   if (spec?.kind !== 'map') return {}
   const kind = textOf(at(spec, 'kind')) ?? ''
-  return { discrete_resource_spec: { kind, value: reading.whole(at(spec, 'value')) ?? 0 } }
+  return { discrete_resource_spec: { kind, value: reader.integer(at(spec, 'value')) ?? 0 } }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { goDuration, ramInBytes } from './amounts.ts'
+import { parseGoDuration, ramInBytes } from './amounts.ts'
 import { isAbsolute, parseMount } from './mountSpec.ts'
-import { cleanPath, inFolder } from './paths.ts'
+import { cleanPath, resolveInFolder } from './paths.ts'
 import { parsePorts } from './usesOf.ts'
 import { shellWords } from '../../../../shared/text/shellWords.ts'
 
@@ -124,7 +124,7 @@ describe('durations and sizes', () => {
     ['', null],
     ['9999999h', null],
   ])('%s is a duration of %s ns', (text, expected) => {
-    expect(goDuration(text)).toBe(expected)
+    expect(parseGoDuration(text)).toBe(expected)
   })
 
   it.each([
@@ -147,10 +147,10 @@ describe('durations and sizes', () => {
 
 describe('paths', () => {
   it('are resolved against a folder and normalized', () => {
-    expect(inFolder('deploy', './a/../b.env')).toBe('deploy/b.env')
-    expect(inFolder('deploy', '../b.env')).toBe('b.env')
-    expect(inFolder('.', '../b.env')).toBe('../b.env')
-    expect(inFolder('deploy', '/etc/b.env')).toBe('/etc/b.env')
+    expect(resolveInFolder('deploy', './a/../b.env')).toBe('deploy/b.env')
+    expect(resolveInFolder('deploy', '../b.env')).toBe('b.env')
+    expect(resolveInFolder('.', '../b.env')).toBe('../b.env')
+    expect(resolveInFolder('deploy', '/etc/b.env')).toBe('/etc/b.env')
     expect(cleanPath('./')).toBe('.')
   })
 })

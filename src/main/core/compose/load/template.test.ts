@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { substitute } from './template.ts'
 
 const values: Readonly<Record<string, string>> = { A: '1', E: '' }
-const filled = (text: string): string => substitute(text, (name) => values[name]).text
-const faults = (text: string) => substitute(text, (name) => values[name]).faults.map((each) => each.kind)
+const expand = (text: string): string => substitute(text, (name) => values[name]).text
+const issueKinds = (text: string) => substitute(text, (name) => values[name]).issues.map((each) => each.kind)
 
 describe('substitute', () => {
   it.each([
@@ -30,11 +30,11 @@ describe('substitute', () => {
     ['${E+c}', 'c'],
     ['${U+c}', ''],
   ])('%s becomes %s', (text, expected) => {
-    expect(filled(text)).toBe(expected)
+    expect(expand(text)).toBe(expected)
   })
 
   it.each(['$1', '${}', '${A:b}', '${A', '$', '$(date)', '${1A}'])('%s is invalid', (text) => {
-    expect(faults(text)).toEqual(['invalid'])
+    expect(issueKinds(text)).toEqual(['invalid'])
   })
 
   it.each([
@@ -44,14 +44,14 @@ describe('substitute', () => {
     ['${a\nb', '${a'],
     ['5 $ or more', '$'],
   ])('quotes only the invalid reference: %j', (text, near) => {
-    expect(substitute(text, () => undefined).faults).toMatchObject([{ kind: 'invalid', near }])
+    expect(substitute(text, () => undefined).issues).toMatchObject([{ kind: 'invalid', near }])
   })
 
   it('reports a missing required variable with its message', () => {
-    expect(substitute('a ${E:?tell it}', (name) => values[name]).faults).toEqual([
+    expect(substitute('a ${E:?tell it}', (name) => values[name]).issues).toEqual([
       { kind: 'missing', at: 2, name: 'E', reason: 'tell it', empty: true },
     ])
-    expect(faults('${U?} ${A}')).toEqual(['missing'])
+    expect(issueKinds('${U?} ${A}')).toEqual(['missing'])
   })
 
   it.each([
@@ -61,11 +61,11 @@ describe('substitute', () => {
     ['$? $$x', -1],
     ['$? ${A:+x}', -1],
   ])('finds the last valid variable in %s at offset %i', (text, at) => {
-    expect(substitute(text, (name) => values[name]).settledAt).toBe(at)
+    expect(substitute(text, (name) => values[name]).lastValidAt).toBe(at)
   })
 
   it('reports Compose-only syntax and nested variables', () => {
-    expect(faults('${A+c}')).toEqual(['foreign'])
-    expect(faults('${U:-$A}')).toEqual(['nested'])
+    expect(issueKinds('${A+c}')).toEqual(['foreign'])
+    expect(issueKinds('${U:-$A}')).toEqual(['nested'])
   })
 })

@@ -10,17 +10,17 @@ export interface VariableUse {
   readonly required: boolean
 }
 
-export interface Substituted {
+export interface Substitution {
   readonly text: string
   readonly uses: readonly VariableUse[]
   /** In order of appearance. */
-  readonly faults: readonly TemplateFault[]
+  readonly issues: readonly TemplateIssue[]
   /** The offset of the last valid variable, or -1. The CLI ignores errors before it. */
-  readonly settledAt: number
+  readonly lastValidAt: number
 }
 
 /** `foreign`: Compose accepts the syntax but the CLI does not. `nested`: the CLI does not expand defaults. */
-export type TemplateFault =
+export type TemplateIssue =
   | { readonly kind: 'invalid'; readonly at: number; readonly near: string }
   | {
       readonly kind: 'missing'
@@ -38,38 +38,38 @@ const pattern = new RegExp(
   'gs',
 )
 
-export function substitute(text: string, lookup: Lookup): Substituted {
-  if (!text.includes('$')) return { text, uses: [], faults: [], settledAt: -1 }
+export function substitute(text: string, lookup: Lookup): Substitution {
+  if (!text.includes('$')) return { text, uses: [], issues: [], lastValidAt: -1 }
   const uses: VariableUse[] = []
-  const faults: TemplateFault[] = []
-  let settledAt = -1
+  const issues: TemplateIssue[] = []
+  let lastValidAt = -1
   const out = text.replace(pattern, (written: string, ...rest: readonly unknown[]) => {
     const groups = groupsOf(rest.at(-1))
     const offset = rest.at(-3)
     const at = typeof offset === 'number' ? offset : 0
     if (groups['escaped'] !== undefined) return '$'
-    const inside = groups['named'] ?? groups['braced']
-    if (inside === undefined) {
-      faults.push({ kind: 'invalid', at, near: wordAt(text, at) })
+    const expression = groups['named'] ?? groups['braced']
+    if (expression === undefined) {
+      issues.push({ kind: 'invalid', at, near: excerptAt(text, at) })
       return ''
     }
-    if (inside.includes('$')) faults.push({ kind: 'nested', at, written: `${written}}` })
-    const filled = fill(inside, lookup)
-    uses.push(filled.use)
-    if (filled.foreign) faults.push({ kind: 'foreign', at, written })
-    if (filled.reason !== null) {
-      faults.push({ kind: 'missing', at, name: filled.use.name, reason: filled.reason, empty: filled.empty })
-    } else if (!filled.foreign) settledAt = at
-    return filled.text
+    if (expression.includes('$')) issues.push({ kind: 'nested', at, written: `${written}}` })
+    const expansion = expand(expression, lookup)
+    uses.push(expansion.use)
+    if (expansion.foreign) issues.push({ kind: 'foreign', at, written })
+    if (expansion.reason !== null) {
+      issues.push({ kind: 'missing', at, name: expansion.use.name, reason: expansion.reason, empty: expansion.empty })
+    } else if (!expansion.foreign) lastValidAt = at
+    return expansion.text
   })
-  return { text: out, uses, faults, settledAt }
+  return { text: out, uses, issues, lastValidAt }
 }
 
 /** The text to quote in an error message. */
-const wordAt = (text: string, at: number): string =>
+const excerptAt = (text: string, at: number): string =>
   /^\$(?:\{[^}\n]*\}?|\S*)/.exec(text.slice(at, at + 24))?.[0] ?? '$'
 
-interface Filled {
+interface Expansion {
   readonly text: string
   readonly use: VariableUse
   /** The error message for a missing required variable, otherwise null. */
@@ -79,19 +79,19 @@ interface Filled {
 }
 
 /** Matched in this order, regardless of position. Like the CLI, this reads `${A?x:-y}` as a default for `A?x`. */
-const forms = [':-', '-', ':?', '?', ':+', '+'] as const
+const operators = [':-', '-', ':?', '?', ':+', '+'] as const
 
-function fill(inside: string, lookup: Lookup): Filled {
+function expand(expression: string, lookup: Lookup): Expansion {
   // The text after + may contain - and ?, which are not operators there.
-  const alternative = /^[_a-zA-Z0-9]+:?\+/.test(inside)
-  const form = forms.find((each) => each.endsWith('+') === alternative && inside.includes(each))
-  const cut = form === undefined ? inside.length : inside.indexOf(form)
-  const name = inside.slice(0, cut)
-  const rest = inside.slice(cut + (form?.length ?? 0))
+  const alternative = /^[_a-zA-Z0-9]+:?\+/.test(expression)
+  const operator = operators.find((each) => each.endsWith('+') === alternative && expression.includes(each))
+  const cut = operator === undefined ? expression.length : expression.indexOf(operator)
+  const name = expression.slice(0, cut)
+  const rest = expression.slice(cut + (operator?.length ?? 0))
   const value = lookup(name)
-  const unset = value === undefined || (form?.startsWith(':') === true && value === '')
+  const unset = value === undefined || (operator?.startsWith(':') === true && value === '')
   const plain = { reason: null, empty: value === '', foreign: false }
-  switch (form) {
+  switch (operator) {
     case undefined:
       return { ...plain, text: value ?? '', use: { name, fallback: null, required: false } }
     case ':-':
@@ -114,7 +114,7 @@ function fill(inside: string, lookup: Lookup): Filled {
         foreign: true,
       }
     default:
-      return assertNever(form)
+      return assertNever(operator)
   }
 }
 

@@ -1,7 +1,7 @@
 // A YAML file as plain data with source positions. Anchors and merge keys are resolved, so nodes can be shared
 // and a tree must never be mutated.
 import { LineCounter } from 'yaml'
-import type { ComposePlace } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation } from '../../../../shared/model/stack.ts'
 
 /** Converts offsets in a file's text to lines and columns. */
 export class SourceText {
@@ -19,7 +19,7 @@ export class SourceText {
     } while (at !== -1)
   }
 
-  place(from: number, to: number): ComposePlace {
+  place(from: number, to: number): ComposeLocation {
     const start = this.lines.linePos(Math.min(from, this.text.length))
     const end = this.lines.linePos(Math.max(from, Math.min(to, this.text.length)))
     return { file: this.file, line: start.line, column: start.col, endLine: end.line, endColumn: end.col }
@@ -32,7 +32,7 @@ export interface Span {
   readonly to: number
 }
 
-export const placeOf = ({ source, from, to }: Span): ComposePlace => source.place(from, to)
+export const placeOf = ({ source, from, to }: Span): ComposeLocation => source.place(from, to)
 
 export type Value = string | number | boolean | null
 
@@ -45,7 +45,7 @@ export interface Leaf {
   /** `time`: an unquoted date, which the CLI does not treat as a string. `unknown`: invalid and already reported. */
   readonly type: 'text' | 'whole' | 'float' | 'flag' | 'nothing' | 'time' | 'unknown'
   /** Set for unquoted `yes`, `off` and similar strings, which Docker CLIs before 28 read as booleans. */
-  readonly onceFlag?: boolean
+  readonly legacyBoolean?: boolean
   readonly span: Span
 }
 
@@ -70,9 +70,9 @@ export interface MapTree {
 export type Tree = Leaf | ListTree | MapTree
 
 export const at = (tree: Tree | undefined, ...path: readonly string[]): Tree | undefined => {
-  let here = tree
-  for (const part of path) here = here?.kind === 'map' ? here.entries.get(part)?.value : undefined
-  return here
+  let current = tree
+  for (const part of path) current = current?.kind === 'map' ? current.entries.get(part)?.value : undefined
+  return current
 }
 
 export const entriesOf = (tree: Tree | undefined): readonly Entry[] =>
@@ -80,7 +80,7 @@ export const entriesOf = (tree: Tree | undefined): readonly Entry[] =>
 
 export const itemsOf = (tree: Tree | undefined): readonly Tree[] => (tree?.kind === 'list' ? tree.items : [])
 
-export const isNothing = (tree: Tree | undefined): boolean =>
+export const isNullOrMissing = (tree: Tree | undefined): boolean =>
   tree === undefined || (tree.kind === 'leaf' && tree.type === 'nothing')
 
 export const textLeaf = (value: string, span: Span): Leaf => ({

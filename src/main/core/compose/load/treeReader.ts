@@ -1,7 +1,7 @@
 // Converts a parsed YAML document to a tree and resolves anchors, aliases and merge keys.
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from 'yaml'
 import type { Problems } from './problems.ts'
-import { fitsTag, isTagOfText, plainLeaf } from './scalars.ts'
+import { matchesTag, isStringTag, plainLeaf } from './scalars.ts'
 import {
   type Entry,
   type Leaf,
@@ -13,7 +13,7 @@ import {
 } from './tree.ts'
 
 /** Guards against alias bombs. A node counts once for every use. */
-const mostParts = 200_000
+const MAX_EXPANDED_NODES = 200_000
 
 /** Use one reader per document, because it tracks the anchors seen so far. */
 export class TreeReader {
@@ -21,10 +21,10 @@ export class TreeReader {
   /** A later anchor replaces an earlier one with the same name. */
   readonly #anchors = new Map<string, Node>()
   readonly #problems: Problems
-  readonly #done = new Map<Node, { readonly tree: Tree; readonly parts: number }>()
-  readonly #open = new Set<Node>()
-  #parts = 0
-  #tooMuch = false
+  readonly #done = new Map<Node, { readonly tree: Tree; readonly nodeCount: number }>()
+  readonly #inProgress = new Set<Node>()
+  #nodeCount = 0
+  #limitExceeded = false
 
   constructor(source: SourceText, problems: Problems) {
     this.#source = source
@@ -32,14 +32,14 @@ export class TreeReader {
   }
 
   read(node: Node): Tree {
-    this.#parts += 1
+    this.#nodeCount += 1
     if (isAlias(node)) return this.#alias(node)
-    const before = this.#parts
+    const before = this.#nodeCount
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, node)
-    this.#open.add(node)
-    const tree = this.#own(node)
-    this.#open.delete(node)
-    if (node.anchor !== undefined) this.#done.set(node, { tree, parts: this.#parts - before + 1 })
+    this.#inProgress.add(node)
+    const tree = this.#readValue(node)
+    this.#inProgress.delete(node)
+    if (node.anchor !== undefined) this.#done.set(node, { tree, nodeCount: this.#nodeCount - before + 1 })
     return tree
   }
 
@@ -54,9 +54,9 @@ export class TreeReader {
         `There is no anchor &${node.source} above this alias.`,
         'Define the anchor before you use it. Anchors do not work across files, so copy the content if it is in another file.',
       )
-      return unknown(span)
+      return invalidLeaf(span)
     }
-    if (this.#open.has(target)) {
+    if (this.#inProgress.has(target)) {
       this.#problems.error(
         'cycle',
         [],
@@ -64,13 +64,13 @@ export class TreeReader {
         `The anchor &${node.source} contains itself.`,
         'An alias cannot be used inside its own anchor.',
       )
-      return unknown(span)
+      return invalidLeaf(span)
     }
     const done = this.#done.get(target)
     if (done === undefined) return this.read(target)
-    this.#parts += done.parts
-    if (this.#parts > mostParts) {
-      if (!this.#tooMuch) {
+    this.#nodeCount += done.nodeCount
+    if (this.#nodeCount > MAX_EXPANDED_NODES) {
+      if (!this.#limitExceeded) {
         this.#problems.error(
           'tooManyAliases',
           [],
@@ -79,34 +79,34 @@ export class TreeReader {
           'Nested aliases grow exponentially. Use fewer of them.',
         )
       }
-      this.#tooMuch = true
-      return unknown(span)
+      this.#limitExceeded = true
+      return invalidLeaf(span)
     }
     return done.tree
   }
 
-  #own(node: Node): Tree {
+  #readValue(node: Node): Tree {
     const span = this.#span(node)
     if (isScalar(node)) return this.#scalar(node, span)
     if (isSeq(node)) return { kind: 'list', items: node.items.map((each) => this.#child(each, span)), span }
     if (isMap(node)) return this.#map(node, span)
-    return nothing(span)
+    return nullLeaf(span)
   }
 
   #child(value: unknown, span: Span): Tree {
-    return isNode(value) ? this.read(value) : nothing(span)
+    return isNode(value) ? this.read(value) : nullLeaf(span)
   }
 
   #scalar(node: Scalar, span: Span): Leaf {
     const text = typeof node.value === 'string' ? node.value : (node.source ?? '')
     const tag = node.tag === '!' ? null : (node.tag?.replace('tag:yaml.org,2002:', '') ?? null)
-    if (tag === null ? node.type !== Scalar.PLAIN : isTagOfText(tag)) {
-      return textLeaf(this.#endsUnbroken(node) ? text.replace(/\n$/, '') : text, span)
+    if (tag === null ? node.type !== Scalar.PLAIN : isStringTag(tag)) {
+      return textLeaf(this.#lacksFinalNewline(node) ? text.replace(/\n$/, '') : text, span)
     }
     const leaf = plainLeaf(tag === null ? text : (node.source ?? text), tag, span)
-    if (tag !== null && !fitsTag(leaf, tag)) {
+    if (tag !== null && !matchesTag(leaf, tag)) {
       this.#problems.error('tag', [], span, `“${text}” is not a valid !!${tag}.`, 'Remove the tag.')
-      return unknown(span)
+      return invalidLeaf(span)
     }
     if (typeof leaf.value === 'number' && !Number.isFinite(leaf.value)) {
       this.#problems.error(
@@ -121,7 +121,7 @@ export class TreeReader {
   }
 
   /** Whether a | or > block ends the file without a newline. The parser adds one, but the CLI does not. */
-  #endsUnbroken({ type, range }: Scalar): boolean {
+  #lacksFinalNewline({ type, range }: Scalar): boolean {
     const { text } = this.#source
     const block = type === Scalar.BLOCK_LITERAL || type === Scalar.BLOCK_FOLDED
     return block && range?.[1] === text.length && text.slice(text.lastIndexOf('\n') + 1).trim() !== ''
@@ -147,9 +147,9 @@ export class TreeReader {
       }
       entries.set(name, { key: name, keySpan, value: this.#child(value, keySpan) })
     }
-    for (const { entries: more } of merged) {
-      for (const [name, entry] of more) if (!entries.has(name)) entries.set(name, entry)
-      this.#parts += more.size
+    for (const { entries: inherited } of merged) {
+      for (const [name, entry] of inherited) if (!entries.has(name)) entries.set(name, entry)
+      this.#nodeCount += inherited.size
     }
     return { kind: 'map', entries, span }
   }
@@ -193,10 +193,10 @@ export class TreeReader {
   }
 }
 
-const nothing = (span: Span): Leaf => ({ kind: 'leaf', value: null, shown: '', type: 'nothing', span })
+const nullLeaf = (span: Span): Leaf => ({ kind: 'leaf', value: null, shown: '', type: 'nothing', span })
 
 /** A placeholder for a value whose error has already been reported. */
-const unknown = (span: Span): Leaf => ({ ...nothing(span), type: 'unknown' })
+const invalidLeaf = (span: Span): Leaf => ({ ...nullLeaf(span), type: 'unknown' })
 
 const isNode = (value: unknown): value is Node =>
   isAlias(value) || isScalar(value) || isMap(value) || isSeq(value)

@@ -35,8 +35,8 @@ describe('a value in .env', () => {
     ['"x\r\ny"\r', 'x\r\ny'],
     // Compose rejects this. Swarmdeck keeps it unchanged.
     ['pa${ss', 'pa${ss'],
-  ])('%j is %j', (written, value) => {
-    const { values, reported } = read(`A=${written}\nexport LAST : 1`, { GIVEN: 'given' })
+  ])('%j is %j', (raw, value) => {
+    const { values, reported } = read(`A=${raw}\nexport LAST : 1`, { GIVEN: 'given' })
     expect(values).toEqual({ A: value, LAST: '1' })
     expect(reported).toEqual([])
   })

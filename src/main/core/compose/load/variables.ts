@@ -1,20 +1,20 @@
 // The variables used for interpolation. Explicitly set variables override those in `.env`.
 import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
-import type { ComposePlace, StackCheck } from '../../../../shared/model/stack.ts'
-import { doubled, statementAt, type Find } from './envStatement.ts'
+import type { ComposeLocation, StackCheck } from '../../../../shared/model/stack.ts'
+import { escapeDollars, parseEnvStatement, type EscapedLookup } from './envStatement.ts'
 import type { Problems } from './problems.ts'
 import type { SourceText } from './tree.ts'
 
 export type Lookup = (name: string) => string | undefined
 
-type Listed = StackCheck['variables'][number]
+type VariableInfo = StackCheck['variables'][number]
 
 /** Looks up variables and records where they are used. */
 export class Variables {
   readonly #given: Readonly<Record<string, string>>
   readonly #fromFile: ReadonlyMap<string, string>
-  readonly #uses = new Map<string, { fallback: string | null; places: ComposePlace[] }>()
-  readonly #asked = new Set<string>()
+  readonly #uses = new Map<string, { fallback: string | null; places: ComposeLocation[] }>()
+  readonly #referenced = new Set<string>()
 
   constructor(given: Readonly<Record<string, string>>, fromFile: ReadonlyMap<string, string>) {
     this.#given = given
@@ -22,30 +22,30 @@ export class Variables {
   }
 
   readonly lookup: Lookup = (name) => {
-    this.#asked.add(name)
+    this.#referenced.add(name)
     return Object.hasOwn(this.#given, name) ? this.#given[name] : this.#fromFile.get(name)
   }
 
   /** Ignores `.env`. A name that only `.env` defines is not recorded as referenced. */
   readonly lookupGiven: Lookup = (name) => {
     const isGiven = Object.hasOwn(this.#given, name)
-    if (isGiven || !this.#fromFile.has(name)) this.#asked.add(name)
+    if (isGiven || !this.#fromFile.has(name)) this.#referenced.add(name)
     return isGiven ? this.#given[name] : undefined
   }
 
   /** All names that were looked up, whether or not they are set. */
-  get asked(): ReadonlySet<string> {
-    return this.#asked
+  get referenced(): ReadonlySet<string> {
+    return this.#referenced
   }
 
-  used(name: string, fallback: string | null, place: ComposePlace): void {
+  recordUse(name: string, fallback: string | null, place: ComposeLocation): void {
     const use = this.#uses.get(name) ?? { fallback, places: [] }
     this.#uses.set(name, use)
     use.fallback ??= fallback
     if (use.places.length < 200) use.places.push(place)
   }
 
-  get list(): readonly Listed[] {
+  get list(): readonly VariableInfo[] {
     return [...this.#uses].map(([name, { fallback, places }]) => {
       const found = this.lookup(name)
       const from = this.#from(name, fallback)
@@ -54,7 +54,7 @@ export class Variables {
     })
   }
 
-  #from(name: string, fallback: string | null): Listed['from'] {
+  #from(name: string, fallback: string | null): VariableInfo['from'] {
     if (Object.hasOwn(this.#given, name)) return 'given'
     if (this.#fromFile.has(name)) return 'envFile'
     return fallback === null ? 'missing' : 'default'
@@ -69,19 +69,19 @@ export function readEnvFile(
 ): ReadonlyMap<string, string> {
   const { text } = source
   const values = new Map<string, string>()
-  const find: Find = (name) => {
+  const find: EscapedLookup = (name) => {
     const value = Object.hasOwn(given, name) ? given[name] : values.get(name)
-    return value === undefined ? undefined : doubled(value)
+    return value === undefined ? undefined : escapeDollars(value)
   }
   for (let at = 0; at < text.length;) {
     const from = at
     let hasUnknown = false
-    const { name, value, end, isOpen } = statementAt(text, from, find, (unknown) => {
+    const { name, value, end, hasBadQuotes } = parseEnvStatement(text, from, find, (unknown) => {
       hasUnknown ||= unknown !== null
     })
     at = end + 1
-    const written = text.slice(from, end)
-    const place = source.place(from, from + written.trimEnd().length)
+    const raw = text.slice(from, end)
+    const place = source.place(from, from + raw.trimEnd().length)
     if (name !== null && value !== null) {
       values.set(
         name,
@@ -97,7 +97,7 @@ export function readEnvFile(
           'Use $$ for a dollar sign, or put the value in single quotes.',
         )
       }
-    } else if (isOpen) {
+    } else if (hasBadQuotes) {
       problems.error(
         'envLine',
         [],
@@ -105,7 +105,7 @@ export function readEnvFile(
         'This value has an unclosed or unescaped quote.',
         'Close the quotes, and escape any quote inside the value with a backslash.',
       )
-    } else if (name === null && !/^\s*(?:#|$)/.test(written)) {
+    } else if (name === null && !/^\s*(?:#|$)/.test(raw)) {
       problems.error(
         'envLine',
         [],

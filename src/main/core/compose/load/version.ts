@@ -1,6 +1,6 @@
 // Reads and validates a file's format version.
-import type { ComposePlace } from '../../../../shared/model/stack.ts'
-import { newestMinor } from '../../../../shared/compose/composeKeys.ts'
+import type { ComposeLocation } from '../../../../shared/model/stack.ts'
+import { LATEST_MINOR_VERSION } from '../../../../shared/compose/composeKeys.ts'
 import type { Problems } from './problems.ts'
 import { at, type MapTree, placeOf } from './tree.ts'
 
@@ -9,7 +9,7 @@ export interface FormatVersion {
   readonly written: string
   /** The x in 3.x, or null if Swarm does not support the version. */
   readonly minor: number | null
-  readonly place: ComposePlace | null
+  readonly place: ComposeLocation | null
 }
 
 /** Reports an unsupported version. A version that is not a string is reported later, by `validateTree`. */
@@ -17,24 +17,24 @@ export function versionOf(tree: MapTree, problems: Problems): FormatVersion {
   const found = at(tree, 'version')
   const written = found?.kind === 'leaf' ? found.shown : ''
   const place = found === undefined ? null : placeOf(found.span)
-  if (written === '' || written === '3') return { written, minor: newestMinor, place }
+  if (written === '' || written === '3') return { written, minor: LATEST_MINOR_VERSION, place }
   const minor = /^3\.(\d|1[0-3])$/.exec(written)?.[1]
   if (minor !== undefined) return { written, minor: Number(minor), place }
-  const old = /^[12](?:\.\d+)?$/.test(written)
+  const isLegacy = /^[12](?:\.\d+)?$/.test(written)
   problems.error(
     'version',
     ['version'],
     found?.span ?? null,
-    old
-      ? `Version ${written} is only for Docker Compose. Swarm supports 3.0 to 3.${newestMinor}.`
+    isLegacy
+      ? `Version ${written} is only for Docker Compose. Swarm supports 3.0 to 3.${LATEST_MINOR_VERSION}.`
       : `Swarm does not support file format version ${written}.`,
-    old
+    isLegacy
       ? 'Adapt the file to Swarm, or set version: "3.8".'
-      : `Use version: "3.8", or anything from 3.0 to 3.${newestMinor}.`,
+      : `Use version: "3.8", or anything from 3.0 to 3.${LATEST_MINOR_VERSION}.`,
   )
   return { written, minor: null, place }
 }
 
 /** The version as the CLI compares and prints it. */
-export const normalVersion = (written: string): string =>
-  written === '' || written === '3' ? `3.${newestMinor}` : written
+export const normalizeVersion = (written: string): string =>
+  written === '' || written === '3' ? `3.${LATEST_MINOR_VERSION}` : written

@@ -11,7 +11,7 @@ export interface YamlDocument {
 }
 
 /** With `nulls`, null literals are parsed as null instead of strings. Throws if nesting is too deep. */
-export function yamlDocument(text: string, { nulls = false } = {}): YamlDocument {
+export function parseYamlDocument(text: string, { nulls = false } = {}): YamlDocument {
   // The failsafe schema keeps scalars as strings, so that they can be resolved with Go's rules later.
   const composer = new Composer({
     schema: 'failsafe',
@@ -26,7 +26,7 @@ export function yamlDocument(text: string, { nulls = false } = {}): YamlDocument
   if (first.done === true) throw new Error('The YAML parser gave no document.')
   const second = documents.next()
   const document = first.value
-  document.errors = document.errors.filter((error) => !isGluedComment(error))
+  document.errors = document.errors.filter((error) => !isUnspacedComment(error))
   if (text.includes("\\'")) {
     visit(document, {
       Scalar: (_, node) => {
@@ -43,7 +43,7 @@ export function yamlDocument(text: string, { nulls = false } = {}): YamlDocument
 }
 
 /** The CLI accepts a comment directly after a quote or bracket, as in "x"#y. */
-const isGluedComment = ({ code, message }: YAMLParseError): boolean =>
+const isUnspacedComment = ({ code, message }: YAMLParseError): boolean =>
   code === 'MISSING_CHAR' && message.startsWith('Comments must be separated')
 
 function* tokens(text: string, lines: LineCounter): Generator<CST.Token> {
@@ -92,4 +92,4 @@ const escapedQuote = "\u0001'"
 
 /** In double quotes, the CLI accepts \' and rejects \/. The `yaml` parser does the opposite. */
 const withGoEscapes = (quoted: string): string =>
-  quoted.replace(/\\(.)/gs, (pair, sign) => (sign === "'" ? escapedQuote : sign === '/' ? "\\'" : pair))
+  quoted.replace(/\\(.)/gs, (pair, character) => (character === "'" ? escapedQuote : character === '/' ? "\\'" : pair))

@@ -1,9 +1,9 @@
 // Maps YAML parser error codes to messages and hints.
 import type { ErrorCode } from 'yaml'
 
-type Sentence = readonly [message: string, hint: string]
+type ErrorText = readonly [message: string, hint: string]
 
-const sentences: Readonly<Partial<Record<ErrorCode, Sentence>>> = {
+const errorTexts: Readonly<Partial<Record<ErrorCode, ErrorText>>> = {
   ALIAS_PROPS: ['An alias (*name) cannot have an anchor or a tag.', 'Remove the anchor or tag.'],
   BAD_ALIAS: ['This alias has an invalid name.', 'Use * followed by the anchor’s name, without spaces.'],
   BAD_DIRECTIVE: ['This line starts with % but is not a valid YAML directive.', 'Put the text in quotes.'],
@@ -45,22 +45,22 @@ const sentences: Readonly<Partial<Record<ErrorCode, Sentence>>> = {
 }
 
 /** The parser also reports a delimiter as unclosed if a continuation line is not indented enough. */
-const orIndent = 'or use spaces to indent the continuation lines more than the key'
+const indentHint = 'or use spaces to indent the continuation lines more than the key'
 
-export function yamlSentence(code: ErrorCode, message: string): Sentence {
+export function describeYamlError(code: ErrorCode, message: string): ErrorText {
   if (/call stack/i.test(message)) {
     return [
       'Lists and mappings are nested too deeply here.',
       'Reduce the nesting. Stack files need only a few levels.',
     ]
   }
-  const found = sentences[code]
+  const found = errorTexts[code]
   if (code === 'MISSING_CHAR' && message.startsWith('Missing closing'))
-    return ['A quote is not closed.', `Close it on the same line, ${orIndent}.`]
+    return ['A quote is not closed.', `Close it on the same line, ${indentHint}.`]
   // Keep the parser's detail about which bracket is missing.
   const bracket = /end with a ([\]}])/.exec(message)?.[1]
   if (bracket !== undefined)
-    return [`A bracket is not closed: ${bracket} is missing.`, `Add ${bracket}, ${orIndent}.`]
+    return [`A bracket is not closed: ${bracket} is missing.`, `Add ${bracket}, ${indentHint}.`]
   return (
     found ?? [
       'This is not valid YAML.',

@@ -1,6 +1,6 @@
 // Hints for Compose keys that are not allowed in a stack file.
 
-const top: Readonly<Record<string, string>> = {
+const topLevelHints: Readonly<Record<string, string>> = {
   name: 'Remove it. The stack’s name is set when you deploy.',
   include: 'List all files to merge instead.',
   models: 'Remove it. Swarm does not support models.',
@@ -9,7 +9,7 @@ const top: Readonly<Record<string, string>> = {
 const limits = 'Use deploy.resources instead.'
 const notInSwarm = 'Remove it. Swarm has no equivalent.'
 
-const service: Readonly<Record<string, string>> = {
+const serviceHints: Readonly<Record<string, string>> = {
   annotations: notInSwarm,
   attach: notInSwarm,
   blkio_config: notInSwarm,
@@ -55,7 +55,7 @@ const service: Readonly<Record<string, string>> = {
   volumes_from: 'Declare the volume under volumes and mount it in each service.',
 }
 
-const others: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const nestedHints: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   deploy: { pids: 'Move it under deploy.resources.limits.' },
   reservations: { devices: 'Use generic_resources instead. Swarm cannot pass devices to tasks.' },
   ipam: { options: notInSwarm },
@@ -81,12 +81,12 @@ const others: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 }
 
 /** Returns null if the key is not valid at `path` in Compose either. */
-export function composeOnly(path: readonly (string | number)[], key: string): string | null {
-  return of(placeName(path), key)
+export function composeOnlyKeyHint(path: readonly (string | number)[], key: string): string | null {
+  return findHint(sectionOf(path), key)
 }
 
 /** A hint for a value type that only Compose accepts at `path`. Returns null for other types. */
-export function composeOnlyForm(
+export function composeOnlySyntaxHint(
   path: readonly (string | number)[],
   kind: 'leaf' | 'list' | 'map',
 ): string | null {
@@ -98,12 +98,12 @@ export function composeOnlyForm(
   return null
 }
 
-function of(place: string, key: string): string | null {
-  const table = place === '' ? top : place === 'service' ? service : others[place]
+function findHint(section: string, key: string): string | null {
+  const table = section === '' ? topLevelHints : section === 'service' ? serviceHints : nestedHints[section]
   return table !== undefined && Object.hasOwn(table, key) ? (table[key] ?? null) : null
 }
 
-function placeName(path: readonly (string | number)[]): string {
+function sectionOf(path: readonly (string | number)[]): string {
   const [section, , key, , last] = path
   if (path.length === 0) return ''
   if (section === 'services') {

@@ -4,8 +4,8 @@ import { outcomeOf, textSource } from '../../../../testing/compose/corpus/corpus
 import { loadStack } from '../loadStack.ts'
 
 /** Returns the problems for a service with these keys, which start on line 5. */
-function told(keys: string, more = '', name = 'web'): readonly string[] {
-  const text = `version: "3.13"\nservices:\n  ${name}:\n    image: app:1\n    ${keys}\n${more}`
+function warningsFor(keys: string, extra = '', name = 'web'): readonly string[] {
+  const text = `version: "3.13"\nservices:\n  ${name}:\n    image: app:1\n    ${keys}\n${extra}`
   const { file, problems } = loadStack({
     files: [{ path: 'stack.yml', text, encoding: 'utf8' }],
     compose: ['stack.yml'],
@@ -35,7 +35,7 @@ describe('a service that the daemon rejects', () => {
       'with dnsrr, ports can be published only in host mode.',
     ],
   ])('gets a warning at the right position: %s', (keys, clause) => {
-    expect(told(keys)).toEqual([`warning 5: Swarm will reject web: ${clause}`])
+    expect(warningsFor(keys)).toEqual([`warning 5: Swarm will reject web: ${clause}`])
   })
 
   it('gets a warning if its image is an ID, which is sent unchanged', () => {
@@ -50,53 +50,53 @@ describe('a service that the daemon rejects', () => {
   })
 
   it.each(['front.web', 'web-'])('gets a warning for an invalid name: %s', (name) => {
-    expect(told('tty: true', '', name)).toEqual([
+    expect(warningsFor('tty: true', '', name)).toEqual([
       `warning 4: Swarm will reject the name ${name} because it is not a valid DNS name.`,
     ])
   })
 })
 
 describe('a constraint', () => {
-  const of = (text: string): readonly string[] =>
-    told(`deploy: {placement: {constraints: ["${text}"]}}`.replaceAll('\n', ' '))
+  const constraintWarnings = (text: string): readonly string[] =>
+    warningsFor(`deploy: {placement: {constraints: ["${text}"]}}`.replaceAll('\n', ' '))
 
   it.each(['node=foo', 'node.hostname ==', "node.labels.disk == 'ssd'", 'node.role == manager, worker'])(
     'gets a warning if it is invalid: %s',
     (text) => {
-      expect(of(text)).toEqual([`warning 5: “${text}” is not a valid placement constraint.`])
+      expect(constraintWarnings(text)).toEqual([`warning 5: “${text}” is not a valid placement constraint.`])
     },
   )
 
   it.each(['node.role!=manager', 'NODE.ROLE == Manager', 'node.ip == 10.0.0.0/8', 'engine.labels.a.b==c d'])(
     'gets no warning if it is valid: %s',
     (text) => {
-      expect(of(text)).toEqual([])
+      expect(constraintWarnings(text)).toEqual([])
     },
   )
 })
 
 describe('a single-host network', () => {
   it('gets a warning if a service uses it, including as the default network', () => {
-    expect(told('networks: [front]', 'networks:\n  front: {driver: bridge}\n')).toEqual([
+    expect(warningsFor('networks: [front]', 'networks:\n  front: {driver: bridge}\n')).toEqual([
       'warning 7: The network front uses the single-host bridge driver, so Swarm will reject services that use it.',
     ])
-    expect(told('tty: true', 'networks:\n  default: {driver: bridge}\n')).toHaveLength(1)
+    expect(warningsFor('tty: true', 'networks:\n  default: {driver: bridge}\n')).toHaveLength(1)
   })
 
   it('gets no warning if it is unused', () => {
-    expect(told('networks: [back]', 'networks:\n  front: {driver: bridge}\n  back:\n')).toEqual([])
+    expect(warningsFor('networks: [back]', 'networks:\n  front: {driver: bridge}\n  back:\n')).toEqual([])
   })
 })
 
 it('warns about a relative mount target, which prevents tasks from starting', () => {
-  expect(told('volumes: ["/run/docker.sock:run/docker.sock"]')).toEqual([
+  expect(warningsFor('volumes: ["/run/docker.sock:run/docker.sock"]')).toEqual([
     'warning 5: No task of web can start: the mount target “run/docker.sock” is not an absolute path.',
   ])
 })
 
 it('does not warn about valid settings', () => {
   expect(
-    told(
+    warningsFor(
       'hostname: "{{.Node.Hostname}}-{{.Task.Slot}}"\n    environment: {A: "{{ .Service.Labels.x }}"}\n    ports: [{target: 80, published: 80, mode: host}]\n    deploy: {endpoint_mode: dnsrr, rollback_config: {failure_action: rollback}, restart_policy: {condition: any}}',
     ),
   ).toEqual([])

@@ -1,6 +1,6 @@
 // Finds settings that the CLI accepts but the daemon rejects halfway through a deploy (verified on Engine 20.10
 // and 28.5). These are only warnings, because the file is valid and `docker stack deploy` does not check them.
-import { orWords } from '../../../../shared/compose/shape.ts'
+import { joinWithOr } from '../../../../shared/compose/shape.ts'
 import { constraint } from '../../../../shared/model/serviceSpec.ts'
 import { isImageId } from '../../docker/imageReference.ts'
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
@@ -10,36 +10,36 @@ import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 
 /** The path is relative to the service or network. */
-type Refused = readonly [path: Path, message: string, hint: string]
+type Rejection = readonly [path: Path, message: string, hint: string]
 
 /** @param spanAt returns the position of a path or its closest ancestor */
-export function warnOfRefused(
+export function warnAboutDaemonRejections(
   file: ComposeFile,
   spanAt: (path: Path) => Span | null,
   problems: Problems,
 ): void {
-  const say = (top: Path, all: readonly Refused[]): void => {
-    for (const [path, message, hint] of all) {
-      const whole = [...top, ...path]
-      problems.warning('engineRefuses', whole, spanAt(whole), message, hint)
+  const report = (basePath: Path, rejections: readonly Rejection[]): void => {
+    for (const [path, message, hint] of rejections) {
+      const fullPath = [...basePath, ...path]
+      problems.warning('engineRefuses', fullPath, spanAt(fullPath), message, hint)
     }
   }
   for (const service of file.services) {
-    const parts = [
-      ofName(service),
-      ofImage(service),
-      ofDeploy(service),
-      ofMounts(service),
-      ofTemplates(service),
+    const checks = [
+      checkName(service),
+      checkImage(service),
+      checkDeploy(service),
+      checkMounts(service),
+      checkTemplates(service),
     ]
-    say(
+    report(
       ['services', service.name],
-      parts.flatMap((part) => [...part]),
+      checks.flatMap((check) => [...check]),
     )
   }
   for (const [name, { driver = '', external }] of Object.entries(file.networks)) {
-    if (external === true || !localDrivers.includes(driver) || !file.services.some(isOn(name))) continue
-    say(
+    if (external === true || !localDrivers.includes(driver) || !file.services.some(usesNetwork(name))) continue
+    report(
       ['networks', name],
       [
         [
@@ -55,12 +55,12 @@ export function warnOfRefused(
 const localDrivers = ['bridge', 'macvlan', 'ipvlan']
 
 /** A service that lists no networks uses the default network. */
-const isOn =
+const usesNetwork =
   (network: string) =>
   ({ networks = {} }: ComposeService): boolean =>
     Object.hasOwn(networks, network) || (network === 'default' && Object.keys(networks).length === 0)
 
-function* ofName({ name }: ComposeService): Generator<Refused> {
+function* checkName({ name }: ComposeService): Generator<Rejection> {
   if (/^[\w-]*[a-z\d]$/i.test(name)) return
   yield [
     [],
@@ -70,7 +70,7 @@ function* ofName({ name }: ComposeService): Generator<Refused> {
 }
 
 /** Based on validateImage in the SwarmKit source. Not verified against a daemon. */
-function* ofImage({ name, image }: ComposeService): Generator<Refused> {
+function* checkImage({ name, image }: ComposeService): Generator<Rejection> {
   if (!isImageId(image)) return
   yield [
     ['image'],
@@ -79,21 +79,21 @@ function* ofImage({ name, image }: ComposeService): Generator<Refused> {
   ]
 }
 
-function* ofDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator<Refused> {
+function* checkDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator<Rejection> {
   const { update_config: update, rollback_config: rollback, restart_policy: restart, resources } = deploy
   const actions = ['pause', 'continue', 'rollback']
-  const words = [
+  const enumSettings = [
     [['endpoint_mode'], deploy.endpoint_mode, ['vip', 'dnsrr']],
     [['restart_policy', 'condition'], restart?.condition, ['any', 'on-failure', 'none']],
     [['update_config', 'failure_action'], update?.failure_action, actions],
     [['rollback_config', 'failure_action'], rollback?.failure_action, actions],
   ] as const
-  for (const [path, word = '', known] of words) {
-    if (word === '' || known.some((each) => each === word)) continue
+  for (const [path, value = '', allowed] of enumSettings) {
+    if (value === '' || allowed.some((each) => each === value)) continue
     yield [
       ['deploy', ...path],
-      `Swarm will reject ${name}: ${path.at(-1) ?? ''} cannot be ${word}.`,
-      `Use ${orWords(known)}.`,
+      `Swarm will reject ${name}: ${path.at(-1) ?? ''} cannot be ${value}.`,
+      `Use ${joinWithOr(allowed)}.`,
     ]
   }
   if (deploy.endpoint_mode === 'dnsrr' && ports.some(({ mode }) => mode !== 'host')) {
@@ -147,7 +147,7 @@ function* ofDeploy({ name, deploy = {}, ports = [] }: ComposeService): Generator
   }
 }
 
-function* ofMounts({ name, volumes = [] }: ComposeService): Generator<Refused> {
+function* checkMounts({ name, volumes = [] }: ComposeService): Generator<Rejection> {
   const targets = new Set<string>()
   for (const [index, { type, target = '' }] of volumes.entries()) {
     if (targets.has(target)) {
@@ -164,17 +164,17 @@ function* ofMounts({ name, volumes = [] }: ComposeService): Generator<Refused> {
 }
 
 /** Checks placeholders such as `{{.Node.Hostname}}`, which Docker expands for each task. */
-function* ofTemplates({ name, hostname = '', environment = {} }: ComposeService): Generator<Refused> {
+function* checkTemplates({ name, hostname = '', environment = {} }: ComposeService): Generator<Rejection> {
   const texts = [
     [['hostname'], hostname],
     ...Object.entries(environment).map(([key, value]) => [['environment', key], value ?? ''] as const),
   ] as const
   for (const [path, text] of texts) {
-    for (const [written, field = ''] of text.matchAll(/\{\{ ?\.([\w.]+) ?\}\}/g)) {
+    for (const [placeholder, field = ''] of text.matchAll(/\{\{ ?\.([\w.]+) ?\}\}/g)) {
       if (templateFields.test(field)) continue
       yield [
         path,
-        `Swarm will reject ${name}: ${written} is not a valid placeholder.`,
+        `Swarm will reject ${name}: ${placeholder} is not a valid placeholder.`,
         'Valid placeholders include .Service.Name, .Node.Hostname, .Node.ID, .Task.Name and .Task.Slot.',
       ]
     }

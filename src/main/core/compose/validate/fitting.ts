@@ -1,31 +1,31 @@
 // Checks a node's type against the schema and builds the messages for mismatches.
-import { orWords, type ScalarShape, type Shape, typeWords } from '../../../../shared/compose/shape.ts'
+import { joinWithOr, type ScalarShape, type Shape, typeLabels } from '../../../../shared/compose/shape.ts'
 import { assertNever } from '../../../../shared/errors.ts'
-import { type Path, pathInWords } from '../load/problems.ts'
+import { type Path, formatKeyPath } from '../load/problems.ts'
 import type { Leaf, Tree } from '../load/tree.ts'
 
 /** A shallow check. Children are validated separately. */
-export function fits(tree: Tree, shape: Shape): boolean {
+export function matchesShape(tree: Tree, shape: Shape): boolean {
   switch (shape.kind) {
     case 'list':
       return tree.kind === 'list'
     case 'map':
       return tree.kind === 'map'
     case 'either':
-      return shape.of.some((each) => fits(tree, each))
+      return shape.of.some((each) => matchesShape(tree, each))
     case 'scalar':
-      return tree.kind === 'leaf' && shape.types.some((type) => leafFits(tree, type, shape))
+      return tree.kind === 'leaf' && shape.types.some((type) => leafMatches(tree, type, shape))
     default:
       return assertNever(shape)
   }
 }
 
-function leafFits(
-  { type, value, onceFlag }: Leaf,
-  wanted: ScalarShape['types'][number],
+function leafMatches(
+  { type, value, legacyBoolean }: Leaf,
+  expected: ScalarShape['types'][number],
   { types }: ScalarShape,
 ): boolean {
-  switch (wanted) {
+  switch (expected) {
     case 'text':
       // An unquoted date is converted to a string only for keys that also accept numbers.
       return type === 'text' || (type === 'time' && types.includes('number'))
@@ -34,19 +34,19 @@ function leafFits(
     case 'whole':
       return type === 'whole' || (type === 'float' && Number.isInteger(value))
     case 'flag':
-      return type === 'flag' || onceFlag !== undefined
+      return type === 'flag' || legacyBoolean !== undefined
     default:
-      return type === wanted
+      return type === expected
   }
 }
 
-export const leafInWords = ({ type, shown }: Leaf): string =>
+export const describeLeaf = ({ type, shown }: Leaf): string =>
   type === 'nothing'
     ? 'empty'
     : type === 'flag'
       ? shown
       : type === 'text'
-        ? `the string “${short(shown)}”`
+        ? `the string “${truncate(shown)}”`
         : type === 'time'
           ? 'a date'
           : `the number ${shown}`
@@ -54,10 +54,10 @@ export const leafInWords = ({ type, shown }: Leaf): string =>
 /** `services.web.ports[0]` → `ports[0]` */
 export function nameOf(path: Path): string {
   const at = path.findLastIndex((part) => typeof part === 'string')
-  return at === -1 ? 'The file' : pathInWords(path.slice(at))
+  return at === -1 ? 'The file' : formatKeyPath(path.slice(at))
 }
 
-export const short = (text: string): string => (text.length > 60 ? `${text.slice(0, 60)}…` : text)
+export const truncate = (text: string): string => (text.length > 60 ? `${text.slice(0, 60)}…` : text)
 
 export function hintFor(tree: Tree, shape: Shape, path: Path): string {
   const types =
@@ -81,20 +81,20 @@ export function hintFor(tree: Tree, shape: Shape, path: Path): string {
       return path.length === 1 || path.length === 2
         ? 'Indent its content by two spaces, or remove the key.'
         : 'Give it a value, or remove the key.'
-    if (fits({ kind: 'list', items: [], span: tree.span }, shape))
+    if (matchesShape({ kind: 'list', items: [], span: tree.span }, shape))
       return 'Put each entry on its own line, starting with a dash.'
   }
-  if (tree.kind === 'list' && fits({ kind: 'map', entries: new Map(), span: tree.span }, shape))
+  if (tree.kind === 'list' && matchesShape({ kind: 'map', entries: new Map(), span: tree.span }, shape))
     return 'Use key: value lines without dashes.'
-  if (tree.kind === 'map' && fits({ kind: 'list', items: [], span: tree.span }, shape))
+  if (tree.kind === 'map' && matchesShape({ kind: 'list', items: [], span: tree.span }, shape))
     return 'Begin each entry with a dash.'
-  if (types.length > 0) return `Use ${orWords(types.map((type) => typeWords[type]))}.`
+  if (types.length > 0) return `Use ${joinWithOr(types.map((type) => typeLabels[type]))}.`
   return 'Add key: value lines below it, indented by two spaces.'
 }
 
 const isDuration = (shape: Shape): boolean => shape.kind === 'scalar' && shape.format === 'duration'
 
-export function elsewhere(key: string): string | null {
+export function misplacedKeyHint(key: string): string | null {
   const top = ['services', 'networks', 'volumes', 'secrets', 'configs', 'version']
   const inService = ['image', 'ports', 'environment', 'deploy', 'command', 'healthcheck', 'labels']
   const inDeploy = ['replicas', 'placement', 'resources', 'update_config', 'restart_policy', 'mode']

@@ -4,17 +4,17 @@ import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
 
 /** @param files the files before merging */
-export function warnOfLostPorts(
+export function warnAboutDroppedPorts(
   files: readonly ComposeFile[],
   merged: ComposeFile,
   spanAt: (path: Path) => Span | null,
   problems: Problems,
 ): void {
   for (const { name, ports = [] } of merged.services) {
-    const kept = new Set(ports.map(inWords))
-    const given = files.flatMap(({ services }) => services.find((each) => each.name === name)?.ports ?? [])
+    const kept = new Set(ports.map(formatPort))
+    const declared = files.flatMap(({ services }) => services.find((each) => each.name === name)?.ports ?? [])
     const path = ['services', name, 'ports']
-    for (const lost of new Set(given.map(inWords))) {
+    for (const lost of new Set(declared.map(formatPort))) {
       if (kept.has(lost)) continue
       problems.warning(
         'portLost',
@@ -27,5 +27,5 @@ export function warnOfLostPorts(
   }
 }
 
-const inWords = ({ published, target, protocol, mode }: ComposePort): string =>
+const formatPort = ({ published, target, protocol, mode }: ComposePort): string =>
   `${published === 0 ? '' : `${published}:`}${target}/${protocol === '' ? 'tcp' : protocol}${mode === 'host' ? ' (host)' : ''}`

@@ -2,7 +2,7 @@
 import type { ComposeFile, ComposeService } from '../composeFile.ts'
 import type { Path, Problems } from '../load/problems.ts'
 import type { Span } from '../load/tree.ts'
-import { nearest } from './suggest.ts'
+import { findClosest } from './suggest.ts'
 
 /** @param spanAt returns the position of a path, or null if it is unknown */
 export function checkReferences(
@@ -10,12 +10,12 @@ export function checkReferences(
   spanAt: (path: Path) => Span | null,
   problems: Problems,
 ): void {
-  const say = (path: Path, kind: string, name: string, known: readonly string[]): void => {
-    const near = nearest(name, known)
+  const reportUndefined = (path: Path, kind: string, name: string, known: readonly string[]): void => {
+    const suggestion = findClosest(name, known)
     const hint =
-      near === null
+      suggestion === null
         ? `Declare ${name} under ${kind}s, with external: true if it exists already.`
-        : `Did you mean ${near}?`
+        : `Did you mean ${suggestion}?`
     problems.error('undefined', path, spanAt(path), `There is no ${kind} ${name} in this file.`, hint)
   }
   for (const service of file.services) {
@@ -34,7 +34,7 @@ export function checkReferences(
     const networks = Object.keys(file.networks)
     for (const [index, name] of Object.keys(service.networks ?? {}).entries()) {
       if (name === 'default' || networks.includes(name)) continue
-      say(
+      reportUndefined(
         spanAt([...path, 'networks', name]) === null
           ? [...path, 'networks', index]
           : [...path, 'networks', name],
@@ -46,12 +46,12 @@ export function checkReferences(
     for (const [index, mount] of (service.volumes ?? []).entries()) {
       if (mount.type !== 'volume' || (mount.source ?? '') === '') continue
       if (!Object.hasOwn(file.volumes, mount.source ?? ''))
-        say([...path, 'volumes', index], 'volume', mount.source ?? '', Object.keys(file.volumes))
+        reportUndefined([...path, 'volumes', index], 'volume', mount.source ?? '', Object.keys(file.volumes))
     }
     for (const kind of ['secret', 'config'] as const) {
       for (const [index, use] of (service[`${kind}s`] ?? []).entries()) {
         if (!Object.hasOwn(file[`${kind}s`], use.source))
-          say([...path, `${kind}s`, index], kind, use.source, Object.keys(file[`${kind}s`]))
+          reportUndefined([...path, `${kind}s`, index], kind, use.source, Object.keys(file[`${kind}s`]))
       }
     }
   }
@@ -72,7 +72,7 @@ function checkPorts(
       const other = taken.get(key)
       const path = ['services', service.name, 'ports']
       if (other !== undefined) {
-        const who =
+        const message =
           other === service.name
             ? `${service.name} publishes port ${key} twice, which Swarm will reject.`
             : `${service.name} and ${other} both publish port ${key}, which Swarm will reject.`
@@ -80,7 +80,7 @@ function checkPorts(
           'duplicatePort',
           path,
           spanAt(path),
-          who,
+          message,
           'A published port can route to only one service. Choose a different port.',
         )
       }

@@ -1,14 +1,14 @@
 // Finds "Did you mean" suggestions for typos.
 
 /** Returns null if no known word is close enough. */
-export function nearest(word: string, known: readonly string[]): string | null {
-  const flat = (text: string): string => text.toLowerCase().replaceAll(/[-_\s]/g, '')
+export function findClosest(word: string, known: readonly string[]): string | null {
+  const normalize = (text: string): string => text.toLowerCase().replaceAll(/[-_\s]/g, '')
   if (word.length > 60) return null
-  const same = known.find((each) => flat(each) === flat(word))
+  const same = known.find((each) => normalize(each) === normalize(word))
   if (same !== undefined) return same
-  const most = Math.max(1, Math.floor(word.length / 3))
+  const maxDistance = Math.max(1, Math.floor(word.length / 3))
   let best: string | null = null
-  let distance = most + 1
+  let distance = maxDistance + 1
   for (const each of known) {
     if (Math.abs(each.length - word.length) >= distance) continue
     const found = editDistance(word.toLowerCase(), each.toLowerCase())
@@ -25,15 +25,15 @@ function editDistance(a: string, b: string): number {
     const line = [row]
     for (let column = 1; column < width; column++) {
       const cost = a[row - 1] === b[column - 1] ? 0 : 1
-      let least = Math.min(
+      let minCost = Math.min(
         (line[column - 1] ?? 0) + 1,
         (rows[row - 1]?.[column] ?? 0) + 1,
         (rows[row - 1]?.[column - 1] ?? 0) + cost,
       )
       if (row > 1 && column > 1 && a[row - 1] === b[column - 2] && a[row - 2] === b[column - 1]) {
-        least = Math.min(least, (rows[row - 2]?.[column - 2] ?? 0) + 1)
+        minCost = Math.min(minCost, (rows[row - 2]?.[column - 2] ?? 0) + 1)
       }
-      line.push(least)
+      line.push(minCost)
     }
     rows.push(line)
   }

@@ -3,35 +3,35 @@ import { composeShape } from '../../../../shared/compose/composeKeys.ts'
 import {
   type ListShape,
   type MapShape,
-  orWords,
+  joinWithOr,
   type ScalarShape,
   type Shape,
-  shapeInWords,
+  describeShape,
 } from '../../../../shared/compose/shape.ts'
 import { assertNever } from '../../../../shared/errors.ts'
-import { goDuration } from '../load/amounts.ts'
-import { type Path, pathInWords, type Problems } from '../load/problems.ts'
+import { parseGoDuration } from '../load/amounts.ts'
+import { type Path, formatKeyPath, type Problems } from '../load/problems.ts'
 import type { Entry, ListTree, MapTree, Tree } from '../load/tree.ts'
-import { elsewhere, fits, hintFor, leafInWords, nameOf, short } from './fitting.ts'
-import { composeOnly, composeOnlyForm } from './composeOnly.ts'
-import { nearest } from './suggest.ts'
+import { misplacedKeyHint, matchesShape, hintFor, describeLeaf, nameOf, truncate } from './fitting.ts'
+import { composeOnlyKeyHint, composeOnlySyntaxHint } from './composeOnly.ts'
+import { findClosest } from './suggest.ts'
 
-export interface Validated {
+export interface ValidationResult {
   /** The number of keys that Compose accepts but Swarm rejects. */
-  readonly foreign: number
+  readonly composeOnlyCount: number
 }
 
 /** @param minor the x in version 3.x */
-export function validateTree(tree: MapTree, minor: number, problems: Problems): Validated {
+export function validateTree(tree: MapTree, minor: number, problems: Problems): ValidationResult {
   const checker = new Checker(minor, problems)
   checker.check(tree, composeShape, [])
-  return { foreign: checker.foreign }
+  return { composeOnlyCount: checker.composeOnlyCount }
 }
 
 class Checker {
   readonly #minor: number
   readonly #problems: Problems
-  foreign = 0
+  composeOnlyCount = 0
 
   constructor(minor: number, problems: Problems) {
     this.#minor = minor
@@ -44,16 +44,16 @@ class Checker {
       case 'scalar':
         return this.#scalar(tree, shape, path)
       case 'list':
-        return tree.kind === 'list' ? this.#list(tree, shape, path) : this.#wrong(tree, shape, path)
+        return tree.kind === 'list' ? this.#list(tree, shape, path) : this.#reportWrongType(tree, shape, path)
       case 'map':
-        return tree.kind === 'map' ? this.#map(tree, shape, path) : this.#wrong(tree, shape, path)
+        return tree.kind === 'map' ? this.#map(tree, shape, path) : this.#reportWrongType(tree, shape, path)
       case 'either': {
-        const options = shape.of.filter((each) => this.#known(each))
-        const option = options.find((each) => fits(tree, each))
+        const options = shape.of.filter((each) => this.#isSupported(each))
+        const option = options.find((each) => matchesShape(tree, each))
         if (option !== undefined) return this.check(tree, option, path)
-        const later = shape.of.find((each) => !this.#known(each) && fits(tree, each))
-        if (later === undefined) return this.#wrong(tree, shape, path)
-        this.#tooNew(tree, `The long form of ${nameOf(path)}`, later.since ?? 0, path)
+        const later = shape.of.find((each) => !this.#isSupported(each) && matchesShape(tree, each))
+        if (later === undefined) return this.#reportWrongType(tree, shape, path)
+        this.#reportTooNew(tree, `The long form of ${nameOf(path)}`, later.since ?? 0, path)
         return
       }
       default:
@@ -61,14 +61,14 @@ class Checker {
     }
   }
 
-  #known(shape: Shape): boolean {
+  #isSupported(shape: Shape): boolean {
     return (shape.since ?? 0) <= this.#minor
   }
 
-  #wrong(tree: Tree, shape: Shape, path: Path): void {
-    const form = composeOnlyForm(path, tree.kind)
+  #reportWrongType(tree: Tree, shape: Shape, path: Path): void {
+    const form = composeOnlySyntaxHint(path, tree.kind)
     if (form !== null) {
-      this.foreign += 1
+      this.composeOnlyCount += 1
       this.#problems.error(
         'notForSwarm',
         path,
@@ -78,26 +78,26 @@ class Checker {
       )
       return
     }
-    const found = tree.kind === 'leaf' ? leafInWords(tree) : tree.kind === 'list' ? 'a list' : 'a mapping'
+    const found = tree.kind === 'leaf' ? describeLeaf(tree) : tree.kind === 'list' ? 'a list' : 'a mapping'
     this.#problems.error(
       'type',
       path,
       tree.span,
-      `${nameOf(path)} must be ${shapeInWords(shape)}, but is ${found}.`,
+      `${nameOf(path)} must be ${describeShape(shape)}, but is ${found}.`,
       hintFor(tree, shape, path),
     )
   }
 
   #scalar(tree: Tree, shape: ScalarShape, path: Path): void {
-    if (!fits(tree, shape) || tree.kind !== 'leaf') return this.#wrong(tree, shape, path)
+    if (!matchesShape(tree, shape) || tree.kind !== 'leaf') return this.#reportWrongType(tree, shape, path)
     const { value } = tree
-    if (tree.onceFlag !== undefined && !shape.types.includes('text')) {
+    if (tree.legacyBoolean !== undefined && !shape.types.includes('text')) {
       this.#problems.warning(
         'onceFlag',
         path,
         tree.span,
-        `${nameOf(path)} is read as ${tree.onceFlag}, but Docker CLI 28 and later reject ${tree.shown}.`,
-        `Use ${tree.onceFlag}.`,
+        `${nameOf(path)} is read as ${tree.legacyBoolean}, but Docker CLI 28 and later reject ${tree.shown}.`,
+        `Use ${tree.legacyBoolean}.`,
       )
     }
     if (tree.type === 'time') {
@@ -109,23 +109,23 @@ class Checker {
         'Put it in quotes.',
       )
     }
-    if (shape.format === 'duration' && typeof value === 'string' && goDuration(value) === null) {
+    if (shape.format === 'duration' && typeof value === 'string' && parseGoDuration(value) === null) {
       this.#problems.error(
         'duration',
         path,
         tree.span,
-        `${nameOf(path)} is not a valid duration: “${short(value)}”.`,
+        `${nameOf(path)} is not a valid duration: “${truncate(value)}”.`,
         'Use numbers with units, such as 30s, 1m30s or 500ms.',
       )
     }
     if (shape.values !== undefined && typeof value === 'string' && !shape.values.includes(value)) {
-      const near = nearest(value, shape.values)
+      const suggestion = findClosest(value, shape.values)
       this.#problems.error(
         'value',
         path,
         tree.span,
-        `${nameOf(path)} must be ${orWords(shape.values)}, not “${short(value)}”.`,
-        near === null ? '' : `Did you mean ${near}?`,
+        `${nameOf(path)} must be ${joinWithOr(shape.values)}, not “${truncate(value)}”.`,
+        suggestion === null ? '' : `Did you mean ${suggestion}?`,
       )
     }
     if (shape.min !== undefined && typeof value === 'number' && value < shape.min) {
@@ -144,7 +144,7 @@ class Checker {
           'duplicate',
           [...path, index],
           item.span,
-          `${nameOf(path)} has ${item.kind === 'leaf' ? short(item.shown) : 'this entry'} twice.`,
+          `${nameOf(path)} has ${item.kind === 'leaf' ? truncate(item.shown) : 'this entry'} twice.`,
           'Keep one of them.',
         )
       }
@@ -169,21 +169,21 @@ class Checker {
 
   #entry(entry: Entry, shape: MapShape, path: Path): void {
     const { key, value } = entry
-    const here = [...path, key]
+    const keyPath = [...path, key]
     const known = shape.keys.find((each) => each.name === key)
     const extension = key.startsWith('x-') && shape.extensions !== undefined
-    if (known !== undefined && this.#known(known.shape)) return this.check(value, known.shape, here)
+    if (known !== undefined && this.#isSupported(known.shape)) return this.check(value, known.shape, keyPath)
     if (extension) {
-      if (this.#minor < (shape.extensions ?? 0)) this.#tooNewKey(entry, shape.extensions ?? 0, here)
+      if (this.#minor < (shape.extensions ?? 0)) this.#reportTooNewKey(entry, shape.extensions ?? 0, keyPath)
       return
     }
-    if (shape.names?.pattern.test(key) === true) return this.check(value, shape.names.shape, here)
-    if (shape.names?.strict === false || (shape.open !== undefined && shape.open <= this.#minor)) return
-    if (known !== undefined) return this.#tooNewKey(entry, known.shape.since ?? 0, here)
-    this.#unknown(entry, shape, path)
+    if (shape.names?.pattern.test(key) === true) return this.check(value, shape.names.shape, keyPath)
+    if (shape.names?.strict === false || (shape.allowsUnknownSince !== undefined && shape.allowsUnknownSince <= this.#minor)) return
+    if (known !== undefined) return this.#reportTooNewKey(entry, known.shape.since ?? 0, keyPath)
+    this.#reportUnknownKey(entry, shape, path)
   }
 
-  #tooNewKey({ key, keySpan }: Entry, since: number, path: Path): void {
+  #reportTooNewKey({ key, keySpan }: Entry, since: number, path: Path): void {
     this.#problems.error(
       'versionTooOld',
       path,
@@ -193,49 +193,49 @@ class Checker {
     )
   }
 
-  #tooNew(tree: Tree, what: string, since: number, path: Path): void {
+  #reportTooNew(tree: Tree, subject: string, since: number, path: Path): void {
     this.#problems.error(
       'versionTooOld',
       path,
       tree.span,
-      `${what} requires version 3.${since} or later, but the file uses 3.${this.#minor}.`,
+      `${subject} requires version 3.${since} or later, but the file uses 3.${this.#minor}.`,
       `Set version to "3.${since}" or later at the top of the file.`,
     )
   }
 
-  #unknown({ key, keySpan }: Entry, shape: MapShape, path: Path): void {
-    const place = path.length === 0 ? 'a stack file' : pathInWords(path)
-    const here = [...path, key]
-    const instead = composeOnly(path, key)
-    if (instead !== null) {
-      this.foreign += 1
+  #reportUnknownKey({ key, keySpan }: Entry, shape: MapShape, path: Path): void {
+    const location = path.length === 0 ? 'a stack file' : formatKeyPath(path)
+    const keyPath = [...path, key]
+    const composeHint = composeOnlyKeyHint(path, key)
+    if (composeHint !== null) {
+      this.composeOnlyCount += 1
       this.#problems.error(
         'notForSwarm',
-        here,
+        keyPath,
         keySpan,
-        `${key} is only for Docker Compose. Swarm does not support it in ${place}.`,
-        instead,
+        `${key} is only for Docker Compose. Swarm does not support it in ${location}.`,
+        composeHint,
       )
       return
     }
     if (shape.names !== undefined && shape.keys.length === 0) {
       this.#problems.error(
         'name',
-        here,
+        keyPath,
         keySpan,
-        key === '' ? `A name in ${place} is empty.` : `${short(key)} is not a valid name in ${place}.`,
+        key === '' ? `A name in ${location} is empty.` : `${truncate(key)} is not a valid name in ${location}.`,
         'Names can contain only letters, digits, periods, underscores and hyphens.',
       )
       return
     }
-    const near = nearest(
+    const suggestion = findClosest(
       key,
-      shape.keys.filter((each) => this.#known(each.shape)).map((each) => each.name),
+      shape.keys.filter((each) => this.#isSupported(each.shape)).map((each) => each.name),
     )
     const hint =
-      elsewhere(key) ??
-      (near === null ? 'Remove it, or prefix it with x- if it is a custom key.' : `Did you mean ${near}?`)
-    this.#problems.error('unknownKey', here, keySpan, `Unknown key ${short(key)} in ${place}.`, hint)
+      misplacedKeyHint(key) ??
+      (suggestion === null ? 'Remove it, or prefix it with x- if it is a custom key.' : `Did you mean ${suggestion}?`)
+    this.#problems.error('unknownKey', keyPath, keySpan, `Unknown key ${truncate(key)} in ${location}.`, hint)
   }
 }
 

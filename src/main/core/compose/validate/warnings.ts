@@ -7,7 +7,7 @@ import { at, entriesOf, type MapTree } from '../load/tree.ts'
 const noBreakSpace = /[\u00A0\u2007\u202F]/
 
 /** They are often pasted from web pages. Only commands are checked, since they may be intentional elsewhere. */
-export function warnOfNoBreakSpaces(tree: MapTree, problems: Problems): void {
+export function warnAboutNoBreakSpaces(tree: MapTree, problems: Problems): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const path of [['command'], ['entrypoint'], ['healthcheck', 'test']]) {
       const found = at(value, ...path)
@@ -25,7 +25,7 @@ export function warnOfNoBreakSpaces(tree: MapTree, problems: Problems): void {
   }
 }
 
-export function warnOfIgnored(tree: MapTree, problems: Problems): void {
+export function warnAboutIgnoredKeys(tree: MapTree, problems: Problems): void {
   for (const { key: name, value } of entriesOf(at(tree, 'services'))) {
     for (const entry of entriesOf(value)) {
       const known = serviceKeys.find((each) => each.name === entry.key)

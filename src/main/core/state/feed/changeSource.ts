@@ -2,7 +2,7 @@
 import type { CoalescedSource } from '../../../../shared/contract/index.ts'
 import type { ClusterChange } from '../../../../shared/model/cluster.ts'
 import { mergeChanges, splitChange } from './clusterChanges.ts'
-import { Pulse } from '../../jobs/pulse.ts'
+import { WakeableTimer } from '../../jobs/pulse.ts'
 
 /** Returns an unsubscribe function. */
 export type Subscribe = (listener: (change: ClusterChange) => void) => () => void
@@ -28,11 +28,11 @@ async function* iterate(
   subscribe: Subscribe,
   signal: AbortSignal,
 ): AsyncGenerator<ClusterChange, void, undefined> {
-  const pulse = new Pulse()
+  const pulse = new WakeableTimer()
   let waiting: ClusterChange | null = first()
   const unsubscribe = subscribe((change) => {
     waiting = waiting === null ? change : mergeChanges(waiting, change)
-    pulse.beat()
+    pulse.wake()
   })
   try {
     while (!signal.aborted) {

@@ -1,14 +1,14 @@
 // Diffs two cluster states into a ClusterChange, and merges and splits changes.
 import { isDeepStrictEqual } from 'node:util'
 import type { ClusterChange, ClusterHealth } from '../../../../shared/model/cluster.ts'
-import { isWhole, type ClusterState } from '../clusterState.ts'
+import { isFullySynced, type ClusterState } from '../clusterState.ts'
 import { clusterHealth } from '../health/health.ts'
 
 /** The full state. A watcher receives it first, and again after each resync. */
-export function wholePicture(state: ClusterState): ClusterChange {
+export function toResetChange(state: ClusterState): ClusterChange {
   return {
     reset: true,
-    synced: isWhole(state),
+    synced: isFullySynced(state),
     asOf: state.asOf,
     link: state.link,
     problem: state.problem,
@@ -22,18 +22,18 @@ export function wholePicture(state: ClusterState): ClusterChange {
 }
 
 /** Null if only `asOf` differs. Compares by identity, so unchanged objects must be reused. */
-export function differences(before: ClusterState, after: ClusterState): ClusterChange | null {
-  const nodes = mapDifference(before.nodes, after.nodes)
-  const services = mapDifference(before.services, after.services)
-  const tasks = mapDifference(before.tasks, after.tasks)
-  const networks = mapDifference(before.networks, after.networks)
+export function diffStates(before: ClusterState, after: ClusterState): ClusterChange | null {
+  const nodes = diffMaps(before.nodes, after.nodes)
+  const services = diffMaps(before.services, after.services)
+  const tasks = diffMaps(before.tasks, after.tasks)
+  const networks = diffMaps(before.networks, after.networks)
   const removed = {
     ...(nodes.gone.length === 0 ? {} : { nodes: nodes.gone }),
     ...(services.gone.length === 0 ? {} : { services: services.gone }),
     ...(tasks.gone.length === 0 ? {} : { tasks: tasks.gone }),
     ...(networks.gone.length === 0 ? {} : { networks: networks.gone }),
   }
-  const parts: Partial<ClusterChange> = {
+  const fields: Partial<ClusterChange> = {
     ...(before.link === after.link ? {} : { link: after.link }),
     ...(before.problem === after.problem ? {} : { problem: after.problem }),
     ...(before.info === after.info || after.info === null ? {} : { info: after.info }),
@@ -43,7 +43,7 @@ export function differences(before: ClusterState, after: ClusterState): ClusterC
     ...(networks.fresh.length === 0 ? {} : { networks: networks.fresh }),
     ...(Object.keys(removed).length === 0 ? {} : { removed }),
   }
-  const judged = [
+  const healthInputs = [
     'nodes',
     'services',
     'tasks',
@@ -55,15 +55,15 @@ export function differences(before: ClusterState, after: ClusterState): ClusterC
     'shares',
     'backups',
   ] as const
-  if (Object.keys(parts).length === 0 && judged.every((key) => before[key] === after[key])) return null
+  if (Object.keys(fields).length === 0 && healthInputs.every((key) => before[key] === after[key])) return null
   const health =
-    after.synced && judged.some((key) => before[key] !== after[key]) ? clusterHealth(after) : null
+    after.synced && healthInputs.some((key) => before[key] !== after[key]) ? clusterHealth(after) : null
   const sameHealth = health === null || (before.synced && isSameHealth(clusterHealth(before), health))
   return {
     reset: false,
-    synced: isWhole(after),
+    synced: isFullySynced(after),
     asOf: after.asOf,
-    ...parts,
+    ...fields,
     ...(sameHealth || health === null ? {} : { health }),
   }
 }
@@ -90,16 +90,16 @@ export function mergeChanges(older: ClusterChange, newer: ClusterChange): Cluste
 }
 
 /** Limits a stream item to about 20 ms of work. */
-const atOnce = 2_000
+const MAX_OBJECTS_PER_CHANGE = 2_000
 
 /** Splits a large change into its first chunk and the rest. Only the last chunk is marked as synced. */
 export function splitChange(change: ClusterChange): readonly [ClusterChange, ClusterChange | null] {
   const { nodes = [], services = [], networks = [], tasks = [], ...rest } = change
-  if (nodes.length + services.length + networks.length + tasks.length <= atOnce) return [change, null]
-  let room = atOnce
+  if (nodes.length + services.length + networks.length + tasks.length <= MAX_OBJECTS_PER_CHANGE) return [change, null]
+  let capacity = MAX_OBJECTS_PER_CHANGE
   const cut = <T>(list: readonly T[]): readonly [T[], T[]] => {
-    const count = Math.min(room, list.length)
-    room -= count
+    const count = Math.min(capacity, list.length)
+    capacity -= count
     return [list.slice(0, count), list.slice(count)]
   }
   const [nodesNow, nodesLater] = cut(nodes)
@@ -142,14 +142,14 @@ function mergeObjects<T extends { readonly id: string }>(
 function mergeRemoved(
   older: readonly string[] | undefined,
   newer: readonly string[] | undefined,
-  back: readonly { readonly id: string }[] | undefined,
+  restored: readonly { readonly id: string }[] | undefined,
 ): string[] {
   const ids = new Set([...(older ?? []), ...(newer ?? [])])
-  for (const { id } of back ?? []) ids.delete(id)
+  for (const { id } of restored ?? []) ids.delete(id)
   return [...ids]
 }
 
-function mapDifference<T>(
+function diffMaps<T>(
   before: ReadonlyMap<string, T>,
   after: ReadonlyMap<string, T>,
 ): { fresh: T[]; gone: string[] } {

@@ -5,35 +5,35 @@ import { normalizeClusterInfo } from '../records/clusterRecord.ts'
 import manager from '../../../../testing/data/engine/info.json' with { type: 'json' }
 import swarm from '../../../../testing/data/engine/swarm.json' with { type: 'json' }
 import { sampleNode, sampleService, sampleState, sampleTask } from '../../../../testing/state/samples.ts'
-import { mostInBatches } from '../read/tasksOf.ts'
-import { differences, mergeChanges, splitChange, wholePicture } from './clusterChanges.ts'
-import { delayAfterTurn } from './followCluster.ts'
-import { keepSameById, keepSameList } from './keepSame.ts'
-import { withServices, withTasks, type Picture } from './picture.ts'
-import { Pulse } from '../../jobs/pulse.ts'
-import { TaskAgenda } from './taskAgenda.ts'
+import { MAX_BATCHED_SERVICES } from '../read/tasksOf.ts'
+import { diffStates, mergeChanges, splitChange, toResetChange } from './clusterChanges.ts'
+import { delayAfterPoll } from './followCluster.ts'
+import { reuseMapById, reuseList } from './keepSame.ts'
+import { withServices, withTasks, type FeedSnapshot } from './picture.ts'
+import { WakeableTimer } from '../../jobs/pulse.ts'
+import { TaskPollScheduler } from './taskAgenda.ts'
 
 const before = sampleState({ nodes: [sampleNode()], services: [sampleService()], tasks: [sampleTask()] })
 
 describe('the delay after a slow poll', () => {
   it('stays short in a small swarm, so one stalled request does not leave its state stale', () => {
-    expect(delayAfterTurn(15_000, 1_500, 100)).toEqual({ waitMs: 3_000, pauseMs: 3_000 })
+    expect(delayAfterPoll(15_000, 1_500, 100)).toEqual({ waitMs: 3_000, pauseMs: 3_000 })
   })
 
   it('grows in a large swarm', () => {
-    expect(delayAfterTurn(4_000, 5_000, 10_000)).toEqual({ waitMs: 12_000, pauseMs: 4_000 })
+    expect(delayAfterPoll(4_000, 5_000, 10_000)).toEqual({ waitMs: 12_000, pauseMs: 4_000 })
   })
 })
 
 describe('the diff of two states', () => {
   it('is null if only the timestamp differs', () => {
-    expect(differences(before, { ...before, asOf: '2026-01-31T11:00:00.000Z' })).toBeNull()
+    expect(diffStates(before, { ...before, asOf: '2026-01-31T11:00:00.000Z' })).toBeNull()
   })
 
   it('contains only changed and removed objects', () => {
     const node = sampleNode({ id: 'node2' })
     const after = { ...before, nodes: new Map([...before.nodes, [node.id, node]]), tasks: new Map() }
-    const change = differences(before, after)
+    const change = diffStates(before, after)
     expect(change).toMatchObject({ reset: false, nodes: [node], removed: { tasks: ['task1'] } })
     expect(change).not.toHaveProperty('services')
     expect(change).not.toHaveProperty('health')
@@ -42,7 +42,7 @@ describe('the diff of two states', () => {
   it('contains the health if it changed', () => {
     const service = sampleService({ running: 0, desired: 1, health: 'degraded' })
     const after = { ...before, services: new Map([[service.id, service]]) }
-    expect(differences(before, after)?.health?.overall).toBe('critical')
+    expect(diffStates(before, after)?.health?.overall).toBe('critical')
   })
 })
 
@@ -61,7 +61,7 @@ describe('merging two changes', () => {
   })
 
   it('keeps an unconsumed reset, and fields that only the older change has', () => {
-    const merged = mergeChanges(wholePicture(before), {
+    const merged = mergeChanges(toResetChange(before), {
       ...change,
       services: [sampleService({ version: 2 })],
     })
@@ -72,7 +72,7 @@ describe('merging two changes', () => {
   })
 
   it('returns the newer change if it is a reset', () => {
-    const fresh = wholePicture(before)
+    const fresh = toResetChange(before)
     expect(mergeChanges({ ...change, removed: { tasks: ['x'] } }, fresh)).toBe(fresh)
   })
 
@@ -85,36 +85,36 @@ describe('merging two changes', () => {
 describe('a large change', () => {
   it('is split into chunks, and only the last is marked as synced', () => {
     const tasks = Array.from({ length: 4_500 }, (_, i) => sampleTask({ id: `t${i}` }))
-    const whole = wholePicture({ ...before, tasks: new Map(tasks.map((each) => [each.id, each])) })
-    const parts: ClusterChange[] = []
+    const whole = toResetChange({ ...before, tasks: new Map(tasks.map((each) => [each.id, each])) })
+    const chunks: ClusterChange[] = []
     for (let rest: ClusterChange | null = whole; rest !== null;) {
       const [first, later] = splitChange(rest)
-      parts.push(first)
+      chunks.push(first)
       rest = later
     }
-    expect(parts.map(({ reset, synced }) => [reset, synced])).toEqual([
+    expect(chunks.map(({ reset, synced }) => [reset, synced])).toEqual([
       [true, false],
       [false, false],
       [false, true],
     ])
-    expect(parts.reduce(mergeChanges)).toMatchObject({ ...whole, tasks })
+    expect(chunks.reduce(mergeChanges)).toMatchObject({ ...whole, tasks })
   })
 })
 
 describe('a poll without changes', () => {
   it('returns the same map and list instances', () => {
     const known = new Map([['node1', sampleNode()]])
-    expect(keepSameById(known, [sampleNode()])).toBe(known)
-    expect(keepSameById(known, [sampleNode({ state: 'down' })])).not.toBe(known)
-    expect(keepSameById(known, [])).not.toBe(known)
+    expect(reuseMapById(known, [sampleNode()])).toBe(known)
+    expect(reuseMapById(known, [sampleNode({ state: 'down' })])).not.toBe(known)
+    expect(reuseMapById(known, [])).not.toBe(known)
     const list = [sampleTask()]
-    expect(keepSameList(list, [sampleTask()])).toBe(list)
-    expect(keepSameList(list, [sampleTask(), sampleTask({ id: 'b' })])[0]).toBe(list[0])
+    expect(reuseList(list, [sampleTask()])).toBe(list)
+    expect(reuseList(list, [sampleTask(), sampleTask({ id: 'b' })])[0]).toBe(list[0])
   })
 })
 
 describe('the feed snapshot', () => {
-  const empty: Picture = {
+  const empty: FeedSnapshot = {
     state: { ...before, services: new Map(), tasks: new Map() },
     tasksOf: new Map(),
     exitsOf: new Map(),
@@ -127,11 +127,11 @@ describe('the feed snapshot', () => {
       error: 'No such image: web:1.0',
     })
     const shown = withServices(empty, [service], new Set(['web']), 0)
-    const { picture, changed } = withTasks(shown, new Map([['web', [failure]]]), 0)
+    const { picture: state, changed } = withTasks(shown, new Map([['web', [failure]]]), 0)
     expect([...changed]).toEqual(['web'])
-    expect(picture.state.services.get('web')?.reason?.plain).toBe('The image cannot be pulled: web:1.0')
-    expect([...picture.state.tasks.keys()]).toEqual(['task1'])
-    const gone = withServices(picture, [], new Set(), 0)
+    expect(state.state.services.get('web')?.reason?.plain).toBe('The image cannot be pulled: web:1.0')
+    expect([...state.state.tasks.keys()]).toEqual(['task1'])
+    const gone = withServices(state, [], new Set(), 0)
     expect([gone.state.services.size, gone.state.tasks.size, gone.tasksOf.size]).toEqual([0, 0, 0])
   })
 
@@ -147,9 +147,9 @@ describe('the feed snapshot', () => {
     )
     const shown = withServices(empty, [sampleService({ running: 1, desired: 2 })], null, 0)
     const tasks = [sampleTask({ id: 'runs', slot: 1 }), ...history]
-    const { picture } = withTasks(shown, new Map([['web', tasks]]), 0)
-    expect([...picture.state.tasks.keys()].sort()).toEqual(['runs', 't49'])
-    expect(picture.tasksOf.get('web')).toHaveLength(51)
+    const { picture: state } = withTasks(shown, new Map([['web', tasks]]), 0)
+    expect([...state.state.tasks.keys()].sort()).toEqual(['runs', 't49'])
+    expect(state.tasksOf.get('web')).toHaveLength(51)
   })
 
   it('keeps the start time of a task, which Docker drops when the task exits', () => {
@@ -182,9 +182,9 @@ describe('the feed snapshot', () => {
         since: at(second),
       }),
     )
-    const { picture } = withTasks(shown, new Map([['web', crashes]]), start + 640_000)
-    expect(picture.state.services.get('web')?.health).toBe('crashLooping')
-    expect(clusterHealth(picture.state).ongoing.map(({ text }) => text)).toEqual([
+    const { picture: state } = withTasks(shown, new Map([['web', crashes]]), start + 640_000)
+    expect(state.state.services.get('web')?.health).toBe('crashLooping')
+    expect(clusterHealth(state.state).ongoing.map(({ text }) => text)).toEqual([
       'the clock of this computer is 10 min ahead of the cluster’s',
     ])
   })
@@ -206,13 +206,13 @@ describe('the task poll scheduler', () => {
   const settled = (id: string) => [sampleTask({ serviceId: id })]
 
   it('picks one stable service per poll, in rotation', () => {
-    const agenda = new TaskAgenda()
+    const scheduler = new TaskPollScheduler()
     const services = many(3)
     const read: string[] = []
     for (let turn = 1; turn <= 3; turn += 1) {
-      for (const id of agenda.next(services, settled, turn * 1000)) {
+      for (const id of scheduler.next(services, settled, turn * 1000)) {
         read.push(id)
-        agenda.done(id, turn * 1000, false)
+        scheduler.done(id, turn * 1000, false)
       }
     }
     expect(read.sort()).toEqual(['s0', 's1', 's2'])
@@ -223,67 +223,67 @@ describe('the task poll scheduler', () => {
       [...many(1000)].map(([id, service]) => [id, { ...service, running: 0, health: 'degraded' as const }]),
     )
     services.set('calm', sampleService({ id: 'calm', running: 0, desired: 0 }))
-    expect(new TaskAgenda().next(services, () => [], 10_000).length).toBeLessThanOrEqual(mostInBatches)
+    expect(new TaskPollScheduler().next(services, () => [], 10_000).length).toBeLessThanOrEqual(MAX_BATCHED_SERVICES)
   })
 
   it('picks changed and watched services on every poll', () => {
-    const agenda = new TaskAgenda()
+    const scheduler = new TaskPollScheduler()
     const services = many(10)
-    for (const id of services.keys()) agenda.done(id, 10_000, false)
-    agenda.touch('s7', 10_000)
-    agenda.hold('s8')
+    for (const id of services.keys()) scheduler.done(id, 10_000, false)
+    scheduler.touch('s7', 10_000)
+    scheduler.hold('s8')
     for (const now of [10_100, 11_100]) {
-      const next = agenda.next(services, settled, now)
+      const next = scheduler.next(services, settled, now)
       expect(next).toEqual(expect.arrayContaining(['s7', 's8']))
       expect(next).toHaveLength(3)
     }
-    agenda.release('s8')
-    expect(agenda.isBusy(11_000)).toBe(true)
-    expect(agenda.isBusy(20_000)).toBe(false)
+    scheduler.release('s8')
+    expect(scheduler.isBusy(11_000)).toBe(true)
+    expect(scheduler.isBusy(20_000)).toBe(false)
   })
 
   it('picks every changed service, even after its fast-polling period has passed', () => {
-    const agenda = new TaskAgenda()
+    const scheduler = new TaskPollScheduler()
     const services = many(1000)
-    for (const id of services.keys()) agenda.touch(id, 0)
+    for (const id of services.keys()) scheduler.touch(id, 0)
     const left = new Set(services.keys())
     for (let now = 0; now < 30_000; now += 3_000)
-      for (const id of agenda.next(services, settled, now)) {
+      for (const id of scheduler.next(services, settled, now)) {
         left.delete(id)
-        agenda.done(id, now, false)
+        scheduler.done(id, now, false)
       }
     expect(left.size).toBe(0)
   })
 
   it('picks an unstable service less often while nothing changes', () => {
-    const agenda = new TaskAgenda()
+    const scheduler = new TaskPollScheduler()
     const service = sampleService({ running: 0, desired: 1 })
     const services = new Map([[service.id, service]])
-    let readings = 0
+    let polls = 0
     for (let now = 1_000; now <= 60_000; now += 1_000) {
-      if (!agenda.next(services, () => [], now).includes('web')) continue
-      readings += 1
-      agenda.done('web', now, false)
+      if (!scheduler.next(services, () => [], now).includes('web')) continue
+      polls += 1
+      scheduler.done('web', now, false)
     }
-    expect(readings).toBeGreaterThan(10)
-    expect(readings).toBeLessThan(25)
+    expect(polls).toBeGreaterThan(10)
+    expect(polls).toBeLessThan(25)
   })
 })
 
 describe('Pulse.wait', () => {
   it('resolves on a beat, even if the beat came first', async () => {
-    const pulse = new Pulse()
+    const pulse = new WakeableTimer()
     const { signal } = new AbortController()
-    pulse.beat()
+    pulse.wake()
     await pulse.wait(60_000, signal)
     const waiting = pulse.wait(60_000, signal)
-    pulse.beat()
+    pulse.wake()
     await waiting
   })
 
   it('resolves when the signal aborts', async () => {
     const controller = new AbortController()
-    const waiting = new Pulse().wait(60_000, controller.signal)
+    const waiting = new WakeableTimer().wait(60_000, controller.signal)
     controller.abort()
     await waiting
   })

@@ -1,169 +1,169 @@
 // Runs the feed for one connection: subscribes to events, syncs once, then polls until an error occurs.
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { changesOf, withoutScope, type ScopedEvent } from '../read/events.ts'
-import { LiveReading } from './liveReading.ts'
-import type { Picture } from './picture.ts'
-import { type Pulse } from '../../jobs/pulse.ts'
+import { streamEvents, withoutScope, type ScopedEvent } from '../read/events.ts'
+import { ClusterPoller } from './liveReading.ts'
+import type { FeedSnapshot } from './picture.ts'
+import { type WakeableTimer } from '../../jobs/pulse.ts'
 import { readCluster } from './readCluster.ts'
-import type { TaskAgenda } from './taskAgenda.ts'
+import type { TaskPollScheduler } from './taskAgenda.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 /** A burst of events triggers only one poll. */
-const gather = 60
-const quickTurn = 1_000
-const calmTurn = 1_500
-const unwatchedTurn = 8_000
+const EVENT_DEBOUNCE_MS = 60
+const BUSY_POLL_MS = 1_000
+const IDLE_POLL_MS = 1_500
+const UNWATCHED_POLL_MS = 8_000
 /** Each poll fetches all services, even unchanged ones, so the interval grows with their number. */
-const perService = 0.5
-const slowestTurn = 15_000
+const POLL_MS_PER_SERVICE = 0.5
+const MAX_POLL_MS = 15_000
 /** The backoff protects a manager from large reads, so its limit grows with the number of objects. */
 const MIN_BACKOFF_LIMIT_MS = 3_000
 const BACKOFF_PER_OBJECT_MS = 5
 /** An event stream that stays open this long resets the backoff. Each shorter one doubles it. */
-const steady = 10_000
-const soon = 150
-const longestGap = 15_000
+const STABLE_STREAM_MS = 10_000
+const BASE_BACKOFF_MS = 150
+const MAX_BACKOFF_MS = 15_000
 
-export interface FollowParts {
-  readonly agenda: TaskAgenda
+export interface FollowClusterDeps {
+  readonly scheduler: TaskPollScheduler
   /** A beat starts the next poll immediately. */
-  readonly pulse: Pulse
-  current(): Picture
+  readonly pulse: WakeableTimer
+  current(): FeedSnapshot
   /** Whether the cluster has a watcher or had a recent request. */
   isWatched(): boolean
   /** Whether a large swarm must also load the tasks of its stable services. */
   readonly needsAll: () => boolean
-  show(picture: Picture): void
+  publish(snapshot: FeedSnapshot): void
   /** The recorded task exits of a swarm. */
-  readonly exitsOf: (swarmId: string) => Picture['exitsOf']
+  readonly exitsOf: (swarmId: string) => FeedSnapshot['exitsOf']
   /** Receives an early snapshot while the tasks of a large swarm are still loading. */
-  readonly preview: (picture: Picture) => void
-  begin(picture: Picture, live: LiveReading): void
-  turned(): void
-  heard(event: SwarmEvent): void
+  readonly preview: (snapshot: FeedSnapshot) => void
+  onSynced(snapshot: FeedSnapshot, poller: ClusterPoller): void
+  onPolled(): void
+  onEvent(event: SwarmEvent): void
   /** Called if events may have been missed and the stream will not replay them. */
-  missed(): void
+  onEventsMissed(): void
 }
 
 /**
  * Returns when the signal aborts, or when a partial snapshot is no longer enough.
  * @throws AppError such as `link.lost`, `swarm.*` or `timeout`
  */
-export async function followCluster(engine: Engine, parts: FollowParts, outer: AbortSignal): Promise<void> {
+export async function followCluster(engine: Engine, deps: FollowClusterDeps, outer: AbortSignal): Promise<void> {
   const inner = new AbortController()
   const signal = AbortSignal.any([outer, inner.signal])
   try {
     // Subscribe before the sync, so that no change is missed in between.
-    const ears: Ears = { live: null, early: false }
-    const listening = failing(listen(engine, ears, parts, signal))
-    const { link } = parts.current().state
-    const reading = readCluster(engine, { ...parts, link }, signal)
-    const { picture, marks } = await Promise.race([reading, listening])
+    const sink: EventSink = { poller: null, hasEarlyEvents: false }
+    const listening = rejectionOf(listen(engine, sink, deps, signal))
+    const { link } = deps.current().state
+    const reading = readCluster(engine, { ...deps, link }, signal)
+    const { snapshot, marks } = await Promise.race([reading, listening])
     if (outer.aborted) return
-    const live = new LiveReading(engine, parts.agenda, marks, Date.now())
-    ears.live = live
-    parts.begin(picture, live)
-    if (ears.early) live.want({ services: true, nodes: true, rest: true })
-    await Promise.race([turns(live, parts, signal), listening])
+    const poller = new ClusterPoller(engine, deps.scheduler, marks, Date.now())
+    sink.poller = poller
+    deps.onSynced(snapshot, poller)
+    if (sink.hasEarlyEvents) poller.request({ services: true, nodes: true, rest: true })
+    await Promise.race([pollLoop(poller, deps, signal), listening])
   } finally {
     inner.abort()
   }
 }
 
-async function turns(live: LiveReading, parts: FollowParts, signal: AbortSignal): Promise<void> {
-  const willDo = (): boolean => parts.current().state.partial !== true || !parts.needsAll()
-  while (!signal.aborted && willDo()) {
-    const began = Date.now()
-    const show = (next: Picture): void => {
+async function pollLoop(poller: ClusterPoller, deps: FollowClusterDeps, signal: AbortSignal): Promise<void> {
+  const isSufficient = (): boolean => deps.current().state.partial !== true || !deps.needsAll()
+  while (!signal.aborted && isSufficient()) {
+    const startedAt = Date.now()
+    const publish = (next: FeedSnapshot): void => {
       if (signal.aborted) return
-      parts.show({ ...next, state: { ...next.state, asOf: new Date().toISOString() } })
+      deps.publish({ ...next, state: { ...next.state, asOf: new Date().toISOString() } })
     }
-    await live.turn(() => parts.current(), show, signal)
-    parts.turned()
-    const took = Date.now() - began
-    const leisure = parts.isWatched() ? calmTurn : unwatchedTurn
-    const calm = Math.max(leisure, parts.current().state.services.size * perService)
-    const turn = parts.agenda.isBusy(Date.now()) ? quickTurn : calm
-    const { services, nodes, tasks } = parts.current().state
-    const { waitMs, pauseMs } = delayAfterTurn(took, turn, services.size + nodes.size + tasks.size)
-    await parts.pulse.wait(waitMs, signal)
-    if (!willDo()) return
+    await poller.poll(() => deps.current(), publish, signal)
+    deps.onPolled()
+    const took = Date.now() - startedAt
+    const baseIntervalMs = deps.isWatched() ? IDLE_POLL_MS : UNWATCHED_POLL_MS
+    const idleIntervalMs = Math.max(baseIntervalMs, deps.current().state.services.size * POLL_MS_PER_SERVICE)
+    const intervalMs = deps.scheduler.isBusy(Date.now()) ? BUSY_POLL_MS : idleIntervalMs
+    const { services, nodes, tasks } = deps.current().state
+    const { waitMs, pauseMs } = delayAfterPoll(took, intervalMs, services.size + nodes.size + tasks.size)
+    await deps.pulse.wait(waitMs, signal)
+    if (!isSufficient()) return
     // Debounces events, and keeps an expensive poll from repeating immediately.
     await pause(pauseMs, signal)
   }
 }
 
 /** An event ends `waitMs` early, but not the `pauseMs` that follows. */
-export function delayAfterTurn(tookMs: number, intervalMs: number, objectCount: number) {
-  const limitMs = Math.min(slowestTurn, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
+export function delayAfterPoll(tookMs: number, intervalMs: number, objectCount: number) {
+  const limitMs = Math.min(MAX_POLL_MS, Math.max(MIN_BACKOFF_LIMIT_MS, objectCount * BACKOFF_PER_OBJECT_MS))
   return {
-    waitMs: Math.min(slowestTurn, Math.max(intervalMs - tookMs, Math.min(tookMs * 3, limitMs))),
-    pauseMs: Math.max(gather, Math.min(tookMs, limitMs)),
+    waitMs: Math.min(MAX_POLL_MS, Math.max(intervalMs - tookMs, Math.min(tookMs * 3, limitMs))),
+    pauseMs: Math.max(EVENT_DEBOUNCE_MS, Math.min(tookMs, limitMs)),
   }
 }
 
-interface Ears {
-  live: LiveReading | null
+interface EventSink {
+  poller: ClusterPoller | null
   /** An event arrived before the first sync finished. */
-  early: boolean
+  hasEarlyEvents: boolean
 }
 
 /**
  * Listens for events. If the stream closes, as when a proxy drops idle connections, it resumes from the last
  * event. An extra poll covers anything missed, without a full resync.
  */
-async function listen(engine: Engine, ears: Ears, parts: FollowParts, signal: AbortSignal): Promise<void> {
+async function listen(engine: Engine, sink: EventSink, deps: FollowClusterDeps, signal: AbortSignal): Promise<void> {
   let last: string | undefined
-  for (let short = 0, again = false; !signal.aborted; again = true) {
+  for (let shortStreams = 0, isRetry = false; !signal.aborted; isRetry = true) {
     let opened: number | null = null
     const onOpen = (): void => {
       opened = performance.now()
-      if (again) catchUp(ears, parts, last)
+      if (isRetry) catchUp(sink, deps, last)
     }
     try {
-      for await (const event of changesOf(engine, signal, { since: last, onOpen })) {
+      for await (const event of streamEvents(engine, signal, { since: last, onOpen })) {
         last = event.at
-        hear(event, ears, parts)
+        handleEvent(event, sink, deps)
       }
     } catch (error) {
       // If the stream cannot be opened at all, Docker has a problem, so fail the whole round.
       if (signal.aborted || opened === null) throw error
     }
-    const held = performance.now() - (opened ?? 0)
-    short = held >= steady ? 0 : short + 1
-    await pause(Math.min(soon * 2 ** short, longestGap), signal)
+    const openMs = performance.now() - (opened ?? 0)
+    shortStreams = openMs >= STABLE_STREAM_MS ? 0 : shortStreams + 1
+    await pause(Math.min(BASE_BACKOFF_MS * 2 ** shortStreams, MAX_BACKOFF_MS), signal)
   }
 }
 
-function catchUp(ears: Ears, parts: FollowParts, last: string | undefined): void {
-  if (last === undefined) parts.missed()
-  if (ears.live === null) ears.early = true
-  ears.live?.want({ services: true, nodes: true, rest: true })
-  parts.pulse.beat()
+function catchUp(sink: EventSink, deps: FollowClusterDeps, last: string | undefined): void {
+  if (last === undefined) deps.onEventsMissed()
+  if (sink.poller === null) sink.hasEarlyEvents = true
+  sink.poller?.request({ services: true, nodes: true, rest: true })
+  deps.pulse.wake()
 }
 
-function hear(event: ScopedEvent, ears: Ears, parts: FollowParts): void {
-  if (event.scope === 'swarm') parts.heard(withoutScope(event))
+function handleEvent(event: ScopedEvent, sink: EventSink, deps: FollowClusterDeps): void {
+  if (event.scope === 'swarm') deps.onEvent(withoutScope(event))
   // Containers connect and disconnect constantly, and that does not change the network.
   if (event.type === 'network' && (event.action === 'connect' || event.action === 'disconnect')) return
-  if (ears.live === null) ears.early = true
-  else heed(event, ears.live, parts)
+  if (sink.poller === null) sink.hasEarlyEvents = true
+  else schedulePoll(event, sink.poller, deps)
 }
 
-function heed(event: SwarmEvent, live: LiveReading, parts: FollowParts): void {
+function schedulePoll(event: SwarmEvent, poller: ClusterPoller, deps: FollowClusterDeps): void {
   const now = Date.now()
   switch (event.type) {
     case 'service':
-      parts.agenda.touch(event.actorId, now)
-      live.want({ services: true })
+      deps.scheduler.touch(event.actorId, now)
+      poller.request({ services: true })
       break
     case 'node':
-      live.touchNodes(parts.current(), new Set([event.actorId]), now)
-      live.want({ nodes: true, services: true, rest: true })
+      poller.touchNodes(deps.current(), new Set([event.actorId]), now)
+      poller.request({ nodes: true, services: true, rest: true })
       break
     case 'network':
-      live.want({ rest: true })
+      poller.request({ rest: true })
       break
     case 'secret':
     case 'config':
@@ -172,8 +172,8 @@ function heed(event: SwarmEvent, live: LiveReading, parts: FollowParts): void {
     case 'other':
       return
   }
-  parts.pulse.beat()
+  deps.pulse.wake()
 }
 
 /** Rejects when the promise does, and never resolves otherwise. */
-const failing = (promise: Promise<void>): Promise<never> => promise.then(() => new Promise<never>(() => {}))
+const rejectionOf = (promise: Promise<void>): Promise<never> => promise.then(() => new Promise<never>(() => {}))

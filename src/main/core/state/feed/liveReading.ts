@@ -4,26 +4,26 @@ import type { Network } from '../../../../shared/model/network.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { RepeatedAnswer } from '../../docker/repeatedAnswer.ts'
-import { clusterInfo } from '../read/info.ts'
+import { ResponseComparer } from '../../docker/repeatedAnswer.ts'
+import { readClusterInfo } from '../read/info.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
-import { eachRawService } from '../read/rawServices.ts'
-import { normalizeService, serviceHead } from '../records/serviceRecord.ts'
-import { listTasksOf, servicesOn } from '../read/tasksOf.ts'
-import { keepSame } from './keepSame.ts'
-import { withNetworks, withNodes, withServices, withTasks, type Picture } from './picture.ts'
-import { isUnsettled, type TaskAgenda } from './taskAgenda.ts'
+import { streamRawServices } from '../read/rawServices.ts'
+import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
+import { listTasksOf, findServicesOnNodes } from '../read/tasksOf.ts'
+import { reuseIfEqual } from './keepSame.ts'
+import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './picture.ts'
+import { isUnstable, type TaskPollScheduler } from './taskAgenda.ts'
 
 /** Services carry the task counts, so they are polled most often. */
-const servicesEvery = 1_500
-const nodesEvery = 4_000
-const restEvery = 30_000
+const SERVICES_INTERVAL_MS = 1_500
+const NODES_INTERVAL_MS = 4_000
+const NETWORKS_AND_INFO_INTERVAL_MS = 30_000
 /** A poll's services count as current for this many times the duration of that poll. */
-const worthWhile = 10
+const MAX_AGE_FACTOR = 10
 
 /** What the next poll must read, even if it is not due. */
-export interface Wanted {
+export interface PollRequest {
   services: boolean
   nodes: boolean
   rest: boolean
@@ -35,28 +35,28 @@ interface ServicesRead {
   readonly changed: readonly Service[]
 }
 
-export class LiveReading {
+export class ClusterPoller {
   readonly #engine: Engine
-  readonly #agenda: TaskAgenda
-  #marks: ReadonlyMap<string, string>
+  readonly #scheduler: TaskPollScheduler
+  #fingerprints: ReadonlyMap<string, string>
   /** The most recent raw responses. */
-  #servicesAnswer: Buffer = Buffer.alloc(0)
-  #nodesAnswer: Buffer = Buffer.alloc(0)
+  #servicesResponse: Buffer = Buffer.alloc(0)
+  #nodesResponse: Buffer = Buffer.alloc(0)
   #servicesAt = 0
   #nodesAt = 0
   #restAt = 0
-  #wanted: Wanted = { services: false, nodes: false, rest: false }
+  #requested: PollRequest = { services: false, nodes: false, rest: false }
   /** The last completed poll of the services, in `performance.now()` milliseconds. */
-  #read: { readonly began: number; readonly took: number }
+  #lastPoll: { readonly began: number; readonly took: number }
   /** When an event or a caller last requested a poll. */
-  #heard = 0
+  #requestedAt = 0
 
-  constructor(engine: Engine, agenda: TaskAgenda, marks: ReadonlyMap<string, string>, now: number) {
+  constructor(engine: Engine, scheduler: TaskPollScheduler, marks: ReadonlyMap<string, string>, now: number) {
     this.#engine = engine
-    this.#agenda = agenda
-    this.#marks = marks
+    this.#scheduler = scheduler
+    this.#fingerprints = marks
     this.#servicesAt = this.#nodesAt = this.#restAt = now
-    this.#read = { began: performance.now(), took: 0 }
+    this.#lastPoll = { began: performance.now(), took: 0 }
   }
 
   /**
@@ -65,16 +65,16 @@ export class LiveReading {
    * @param moment from `performance.now()`
    */
   isCurrent(moment: number): boolean {
-    const { began, took } = this.#read
-    return began >= moment || (this.#heard < began && performance.now() - began <= worthWhile * took)
+    const { began, took } = this.#lastPoll
+    return began >= moment || (this.#requestedAt < began && performance.now() - began <= MAX_AGE_FACTOR * took)
   }
 
-  want(wanted: Partial<Wanted>): void {
-    this.#heard = performance.now()
-    this.#wanted = {
-      services: this.#wanted.services || wanted.services === true,
-      nodes: this.#wanted.nodes || wanted.nodes === true,
-      rest: this.#wanted.rest || wanted.rest === true,
+  request(requested: Partial<PollRequest>): void {
+    this.#requestedAt = performance.now()
+    this.#requested = {
+      services: this.#requested.services || requested.services === true,
+      nodes: this.#requested.nodes || requested.nodes === true,
+      rest: this.#requested.rest || requested.rest === true,
     }
   }
 
@@ -82,60 +82,60 @@ export class LiveReading {
    * Reads everything that is requested or due, and passes the next snapshot to `apply`.
    * @param current returns the latest snapshot, which may be replaced while a request is in progress
    */
-  async turn(current: () => Picture, apply: (next: Picture) => void, signal: AbortSignal): Promise<void> {
+  async poll(current: () => FeedSnapshot, apply: (next: FeedSnapshot) => void, signal: AbortSignal): Promise<void> {
     const now = Date.now()
     const began = performance.now()
-    const wanted = this.#wanted
-    this.#wanted = { services: false, nodes: false, rest: false }
-    const readNodes = wanted.nodes || now - this.#nodesAt >= nodesEvery
-    const readServices = wanted.services || now - this.#servicesAt >= servicesEvery
-    const readRest = wanted.rest || now - this.#restAt >= restEvery
+    const requested = this.#requested
+    this.#requested = { services: false, nodes: false, rest: false }
+    const readNodes = requested.nodes || now - this.#nodesAt >= NODES_INTERVAL_MS
+    const readServices = requested.services || now - this.#servicesAt >= SERVICES_INTERVAL_MS
+    const readRest = requested.rest || now - this.#restAt >= NETWORKS_AND_INFO_INTERVAL_MS
     const [raw, nodes, networks, info] = await Promise.all([
-      readServices ? this.#askServices(signal) : null,
-      readNodes ? this.#askNodes(signal) : null,
+      readServices ? this.#fetchServices(signal) : null,
+      readNodes ? this.#fetchNodes(signal) : null,
       readRest ? listNetworks(this.#engine, signal) : null,
-      readRest ? clusterInfo(this.#engine, signal) : null,
+      readRest ? readClusterInfo(this.#engine, signal) : null,
     ])
     if (nodes !== null && current().state.partial === true) await this.#touchLost(current(), nodes, signal)
     if (raw !== null) this.#servicesAt = now
     if (readNodes) this.#nodesAt = now
     if (networks !== null) this.#restAt = now
-    let picture = current()
-    if (nodes !== null) picture = this.#nodesRead(picture, nodes)
-    if (raw !== null) picture = this.#servicesRead(picture, raw, now)
-    if (networks !== null) picture = networksRead(picture, networks)
+    let snapshot = current()
+    if (nodes !== null) snapshot = this.#applyNodes(snapshot, nodes)
+    if (raw !== null) snapshot = this.#applyServices(snapshot, raw, now)
+    if (networks !== null) snapshot = applyNetworks(snapshot, networks)
     if (info !== null) {
-      picture = {
-        ...picture,
-        state: { ...picture.state, info: keepSame(picture.state.info ?? undefined, info) },
+      snapshot = {
+        ...snapshot,
+        state: { ...snapshot.state, info: reuseIfEqual(snapshot.state.info ?? undefined, info) },
       }
     }
-    apply(picture)
+    apply(snapshot)
     await this.#readTasks(current, apply, signal)
-    if (raw !== null) this.#read = { began, took: performance.now() - began }
+    if (raw !== null) this.#lastPoll = { began, took: performance.now() - began }
   }
 
   /** Null if the nodes are unchanged. */
-  async #askNodes(signal: AbortSignal): Promise<readonly SwarmNode[] | null> {
-    const repeated = new RepeatedAnswer(this.#nodesAnswer)
+  async #fetchNodes(signal: AbortSignal): Promise<readonly SwarmNode[] | null> {
+    const repeated = new ResponseComparer(this.#nodesResponse)
     const nodes = await listNodes(this.#engine, signal, repeated)
     if (repeated.isSame) return null
-    this.#nodesAnswer = repeated.whole
+    this.#nodesResponse = repeated.body
     return nodes
   }
 
   /** Docker keeps counting tasks on a down node, and a partial snapshot does not know which services ran there. */
-  async #touchLost({ state }: Picture, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
+  async #touchLost({ state }: FeedSnapshot, nodes: readonly SwarmNode[], signal: AbortSignal): Promise<void> {
     const lost = nodes.filter((node) => node.state === 'down' && state.nodes.get(node.id)?.state !== 'down')
-    for (const id of await servicesOn(this.#engine, lost, signal)) this.#agenda.touch(id, Date.now())
+    for (const id of await findServicesOnNodes(this.#engine, lost, signal)) this.#scheduler.touch(id, Date.now())
   }
 
-  #nodesRead(picture: Picture, nodes: readonly SwarmNode[]): Picture {
-    const next = withNodes(picture, nodes)
+  #applyNodes(snapshot: FeedSnapshot, nodes: readonly SwarmNode[]): FeedSnapshot {
+    const next = withNodes(snapshot, nodes)
     const now = Date.now()
     const moved = new Set<string>()
     for (const [id, node] of next.state.nodes) {
-      const before = picture.state.nodes.get(id)
+      const before = snapshot.state.nodes.get(id)
       if (before === undefined || before.state !== node.state || before.availability !== node.availability) {
         moved.add(id)
       }
@@ -145,55 +145,55 @@ export class LiveReading {
   }
 
   /** When a node changes state, its tasks may move and pending tasks may be scheduled. */
-  touchNodes(picture: Picture, nodes: ReadonlySet<string>, now: number): void {
-    for (const task of picture.state.tasks.values()) {
-      if (task.nodeId !== null && nodes.has(task.nodeId)) this.#agenda.touch(task.serviceId, now)
+  touchNodes(snapshot: FeedSnapshot, nodes: ReadonlySet<string>, now: number): void {
+    for (const task of snapshot.state.tasks.values()) {
+      if (task.nodeId !== null && nodes.has(task.nodeId)) this.#scheduler.touch(task.serviceId, now)
     }
-    for (const service of picture.state.services.values()) {
-      const misses = service.withoutData.some(({ node }) => nodes.has(node))
-      if (misses || isUnsettled(service, picture.tasksOf.get(service.id))) this.#agenda.touch(service.id, now)
+    for (const service of snapshot.state.services.values()) {
+      const hasDataThere = service.withoutData.some(({ node }) => nodes.has(node))
+      if (hasDataThere || isUnstable(service, snapshot.tasksOf.get(service.id))) this.#scheduler.touch(service.id, now)
     }
   }
 
   /** Skips parsing if the response is unchanged. Otherwise normalizes only the services that changed. */
-  async #askServices(signal: AbortSignal): Promise<ServicesRead> {
+  async #fetchServices(signal: AbortSignal): Promise<ServicesRead> {
     const marks = new Map<string, string>()
     const changed: Service[] = []
-    const repeated = new RepeatedAnswer(this.#servicesAnswer)
-    for await (const items of await eachRawService(this.#engine, signal, repeated))
+    const repeated = new ResponseComparer(this.#servicesResponse)
+    for await (const items of await streamRawServices(this.#engine, signal, repeated))
       for (const item of items) {
-        const { id, mark } = serviceHead(item)
+        const { id, mark } = getServiceFingerprint(item)
         marks.set(id, mark)
-        if (this.#marks.get(id) !== mark) changed.push(normalizeService(item))
+        if (this.#fingerprints.get(id) !== mark) changed.push(normalizeService(item))
       }
-    if (repeated.isSame) return { marks: this.#marks, changed }
-    this.#servicesAnswer = repeated.whole
+    if (repeated.isSame) return { marks: this.#fingerprints, changed }
+    this.#servicesResponse = repeated.body
     return { marks, changed }
   }
 
-  #servicesRead(picture: Picture, { marks, changed }: ServicesRead, now: number): Picture {
-    for (const { id } of changed) this.#agenda.touch(id, now)
-    for (const id of this.#marks.keys()) if (!marks.has(id)) this.#agenda.forget(id)
-    this.#marks = marks
-    return withServices(picture, changed, marks, now)
+  #applyServices(snapshot: FeedSnapshot, { marks, changed }: ServicesRead, now: number): FeedSnapshot {
+    for (const { id } of changed) this.#scheduler.touch(id, now)
+    for (const id of this.#fingerprints.keys()) if (!marks.has(id)) this.#scheduler.forget(id)
+    this.#fingerprints = marks
+    return withServices(snapshot, changed, marks, now)
   }
 
   async #readTasks(
-    current: () => Picture,
-    apply: (next: Picture) => void,
+    current: () => FeedSnapshot,
+    apply: (next: FeedSnapshot) => void,
     signal: AbortSignal,
   ): Promise<void> {
     const before = current()
-    const ids = this.#agenda.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
+    const ids = this.#scheduler.next(before.state.services, (id) => before.tasksOf.get(id), Date.now())
     const services = ids.map((id) => before.state.services.get(id)).filter((each) => each !== undefined)
     if (services.length === 0) return
     const read = await listTasksOf(this.#engine, services, before.state.nodes, signal)
     const now = Date.now()
-    const { picture, changed } = withTasks(current(), read, now)
-    for (const id of read.keys()) this.#agenda.done(id, now, changed.has(id))
-    apply(picture)
+    const { picture: snapshot, changed } = withTasks(current(), read, now)
+    for (const id of read.keys()) this.#scheduler.done(id, now, changed.has(id))
+    apply(snapshot)
   }
 }
 
-const networksRead = (picture: Picture, networks: readonly Network[]): Picture =>
-  withNetworks(picture, networks)
+const applyNetworks = (snapshot: FeedSnapshot, networks: readonly Network[]): FeedSnapshot =>
+  withNetworks(snapshot, networks)

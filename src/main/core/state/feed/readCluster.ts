@@ -3,43 +3,43 @@
 import type { Service } from '../../../../shared/model/service.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { inPortions, type Work } from '../../jobs/inPortions.ts'
+import { runInSlices, type SliceableWork } from '../../jobs/inPortions.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { emptyClusterState } from '../clusterState.ts'
-import { clusterInfo } from '../read/info.ts'
-import { askedAnew } from '../leaderless.ts'
+import { readClusterInfo } from '../read/info.ts'
+import { retryIfStalled } from '../leaderless.ts'
 import { listNetworks } from '../read/networks.ts'
 import { listNodes } from '../read/nodes.ts'
-import { eachRawService } from '../read/rawServices.ts'
-import { normalizeService, serviceHead } from '../records/serviceRecord.ts'
-import { askAllTasks, listTasksOf, mostInBatches, servicesOn, tasksByService } from '../read/tasksOf.ts'
-import { withNetworks, withNodes, withServices, withTasks, type Picture } from './picture.ts'
+import { streamRawServices } from '../read/rawServices.ts'
+import { normalizeService, getServiceFingerprint } from '../records/serviceRecord.ts'
+import { requestAllTasks, listTasksOf, MAX_BATCHED_SERVICES, findServicesOnNodes, tasksByService } from '../read/tasksOf.ts'
+import { withNetworks, withNodes, withServices, withTasks, type FeedSnapshot } from './picture.ts'
 
-export interface FullReading {
-  readonly picture: Picture
+export interface SyncResult {
+  readonly snapshot: FeedSnapshot
   /** Fingerprints for change detection, by service id. */
   readonly marks: ReadonlyMap<string, string>
 }
 
-export interface ReadingParts {
+export interface SyncDeps {
   readonly link: ClusterState['link']
   /** The recorded task exits of a swarm. */
-  readonly exitsOf: (swarmId: string) => Picture['exitsOf']
+  readonly exitsOf: (swarmId: string) => FeedSnapshot['exitsOf']
   /** Receives an early snapshot, not marked `synced`, if the tasks are slow to load. */
-  readonly preview: (picture: Picture) => void
+  readonly preview: (snapshot: FeedSnapshot) => void
   readonly needsAll: () => boolean
 }
 
 /** A preview is published if the tasks take longer than this. */
-const tasksLate = 500
+const PREVIEW_DELAY_MS = 500
 /** Small swarms request tasks up front to save a round trip. In larger ones, that would delay the services. */
-const fewNodes = 50
+const EAGER_TASKS_MAX_NODES = 50
 /** Loading this many tasks is always slow. */
-const manyTasks = 20_000
+const LARGE_SWARM_TASKS = 20_000
 /** If a larger share of the services needs its tasks loaded, a partial snapshot saves too little. */
-const mostUnsettled = 1 / 4
+const MAX_UNSTABLE_RATIO = 1 / 4
 /** Tasks are processed in chunks to avoid blocking the event loop. */
-const portion = 500
+const SERVICES_PER_CHUNK = 500
 
 /**
  * GET /info, /swarm, /nodes, /services?status=true, /networks, /tasks.
@@ -47,11 +47,11 @@ const portion = 500
  */
 export async function readCluster(
   engine: Engine,
-  { link, exitsOf, preview, needsAll }: ReadingParts,
+  { link, exitsOf, preview, needsAll }: SyncDeps,
   signal: AbortSignal,
-): Promise<FullReading> {
-  const info = await askedAnew((each) => clusterInfo(engine, each), signal)
-  const early = info.nodes <= fewNodes ? askAllTasks(engine, signal) : null
+): Promise<SyncResult> {
+  const info = await retryIfStalled((each) => readClusterInfo(engine, each), signal)
+  const early = info.nodes <= EAGER_TASKS_MAX_NODES ? requestAllTasks(engine, signal) : null
   // Prevents an unhandled rejection until the promise is awaited below.
   early?.catch(() => {})
   const [nodes, { services, marks }, networks] = await Promise.all([
@@ -60,77 +60,77 @@ export async function readCluster(
     listNetworks(engine, signal),
   ])
   const now = Date.now()
-  const empty: Picture = {
+  const empty: FeedSnapshot = {
     state: { ...emptyClusterState(link), info, asOf: new Date(now).toISOString() },
     tasksOf: new Map(),
     exitsOf: exitsOf(info.swarmId),
   }
   const base = withServices(withNetworks(withNodes(empty, nodes), networks), services, null, now)
-  const giveBefore = async (): Promise<void> => {
-    const unsettled = services.filter(({ health }) => health !== 'running').slice(0, mostInBatches)
+  const publishPreview = async (): Promise<void> => {
+    const unsettled = services.filter(({ health }) => health !== 'running').slice(0, MAX_BATCHED_SERVICES)
     const read = await listTasksOf(engine, unsettled, base.state.nodes, signal)
     preview(withTasks(base, read, now).picture)
   }
-  const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > manyTasks
-  const some = isSlow && early === null && !needsAll() ? await readDoubtful(engine, base, signal) : null
-  if (some !== null) {
-    const picture = await inPortions(withAll(base, some, now))
-    return { picture: { ...picture, state: { ...picture.state, partial: true } }, marks }
+  const isSlow = services.reduce((sum, { desired }) => sum + desired, 0) > LARGE_SWARM_TASKS
+  const suspectTasks = isSlow && early === null && !needsAll() ? await readSuspectTasks(engine, base, signal) : null
+  if (suspectTasks !== null) {
+    const snapshot = await runInSlices(withAllTasks(base, suspectTasks, now))
+    return { snapshot: { ...snapshot, state: { ...snapshot.state, partial: true } }, marks }
   }
-  if (isSlow) await giveBefore()
-  const asked = early ?? askAllTasks(engine, signal)
+  if (isSlow) await publishPreview()
+  const asked = early ?? requestAllTasks(engine, signal)
   const reading = asked.then((items) => tasksByService(items, base.state.services, base.state.nodes))
   reading.catch(() => {})
-  const isLate = await Promise.race([reading.then(() => false), pause(tasksLate, signal).then(() => true)])
-  if (isLate && !isSlow && !signal.aborted) await giveBefore()
-  return { picture: await inPortions(withAll(base, await reading, now)), marks }
+  const isLate = await Promise.race([reading.then(() => false), pause(PREVIEW_DELAY_MS, signal).then(() => true)])
+  if (isLate && !isSlow && !signal.aborted) await publishPreview()
+  return { snapshot: await runInSlices(withAllTasks(base, await reading, now)), marks }
 }
 
 /** Loads the tasks of services for which Docker's counts are not enough. Null if there are too many. */
-async function readDoubtful(
+async function readSuspectTasks(
   engine: Engine,
-  { state: { services, nodes }, exitsOf }: Picture,
+  { state: { services, nodes }, exitsOf }: FeedSnapshot,
   signal: AbortSignal,
-): Promise<Picture['tasksOf'] | null> {
+): Promise<FeedSnapshot['tasksOf'] | null> {
   const down = [...nodes.values()].filter(({ state }) => state === 'down')
-  if (down.length > nodes.size * mostUnsettled) return null
-  const onLost = await servicesOn(engine, down, signal)
-  const doubtful = [...services.values()].filter(
+  if (down.length > nodes.size * MAX_UNSTABLE_RATIO) return null
+  const onLost = await findServicesOnNodes(engine, down, signal)
+  const suspect = [...services.values()].filter(
     ({ id, health }) => health !== 'running' || exitsOf.has(id) || onLost.has(id),
   )
-  if (doubtful.length > services.size * mostUnsettled) return null
-  return listTasksOf(engine, doubtful, nodes, signal, Infinity)
+  if (suspect.length > services.size * MAX_UNSTABLE_RATIO) return null
+  return listTasksOf(engine, suspect, nodes, signal, Infinity)
 }
 
-function* withAll(base: Picture, tasksOf: Picture['tasksOf'], now: number): Work<Picture> {
+function* withAllTasks(base: FeedSnapshot, tasksOf: FeedSnapshot['tasksOf'], now: number): SliceableWork<FeedSnapshot> {
   const read = [...tasksOf]
-  const parts: Picture[] = []
-  for (let from = 0; from < read.length; from += portion) {
-    parts.push(withTasks(base, new Map(read.slice(from, from + portion)), now, tasksOf).picture)
+  const chunks: FeedSnapshot[] = []
+  for (let from = 0; from < read.length; from += SERVICES_PER_CHUNK) {
+    chunks.push(withTasks(base, new Map(read.slice(from, from + SERVICES_PER_CHUNK)), now, tasksOf).picture)
     yield
   }
-  const picture = joined(base, parts)
-  return { ...picture, state: { ...picture.state, synced: true } }
+  const snapshot = mergeChunks(base, chunks)
+  return { ...snapshot, state: { ...snapshot.state, synced: true } }
 }
 
 /** Each chunk contributes only its own services. */
-function joined(base: Picture, parts: readonly Picture[]): Picture {
+function mergeChunks(base: FeedSnapshot, chunks: readonly FeedSnapshot[]): FeedSnapshot {
   const services = new Map(base.state.services)
   const taskStates = new Map(base.state.taskStates)
   const tasks = new Map(base.state.tasks)
   const tasksOf = new Map(base.tasksOf)
   const exitsOf = new Map(base.exitsOf)
-  const take = <T>(into: Map<string, T>, from: ReadonlyMap<string, T>, id: string): void => {
+  const copy = <T>(into: Map<string, T>, from: ReadonlyMap<string, T>, id: string): void => {
     const value = from.get(id)
     if (value !== undefined) into.set(id, value)
   }
-  for (const part of parts) {
-    for (const [id, task] of part.state.tasks) tasks.set(id, task)
-    for (const id of part.tasksOf.keys()) {
-      take(services, part.state.services, id)
-      take(taskStates, part.state.taskStates, id)
-      take(tasksOf, part.tasksOf, id)
-      take(exitsOf, part.exitsOf, id)
+  for (const chunk of chunks) {
+    for (const [id, task] of chunk.state.tasks) tasks.set(id, task)
+    for (const id of chunk.tasksOf.keys()) {
+      copy(services, chunk.state.services, id)
+      copy(taskStates, chunk.state.taskStates, id)
+      copy(tasksOf, chunk.tasksOf, id)
+      copy(exitsOf, chunk.exitsOf, id)
     }
   }
   return { state: { ...base.state, services, tasks, taskStates }, tasksOf, exitsOf }
@@ -142,9 +142,9 @@ async function readServices(
 ): Promise<{ readonly services: readonly Service[]; readonly marks: ReadonlyMap<string, string> }> {
   const services: Service[] = []
   const marks = new Map<string, string>()
-  for await (const items of await eachRawService(engine, signal))
+  for await (const items of await streamRawServices(engine, signal))
     for (const item of items) {
-      const { id, mark } = serviceHead(item)
+      const { id, mark } = getServiceFingerprint(item)
       marks.set(id, mark)
       services.push(normalizeService(item))
     }

@@ -3,36 +3,36 @@
 // service in rotation.
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { remembered } from '../../../../shared/util/remembered.ts'
-import { mostInBatches } from '../read/tasksOf.ts'
+import { memoize } from '../../../../shared/util/remembered.ts'
+import { MAX_BATCHED_SERVICES } from '../read/tasksOf.ts'
 
 /** After a change, a service is included in every poll for this long. */
-const closely = 5_000
+const FAST_POLL_PERIOD_MS = 5_000
 /** The longest poll interval for an unstable service whose tasks are not changing. */
-const patient = 4_000
+const MAX_UNSTABLE_INTERVAL_MS = 4_000
 /** Excludes the one stable service. Keeps an unhealthy cluster from being read all at once. */
-const atMost = mostInBatches - 1
+const MAX_SERVICES_PER_POLL = MAX_BATCHED_SERVICES - 1
 
 interface Entry {
   readAt: number
   /** Consecutive polls without a change. */
-  quiet: number
-  closelyUntil: number
+  unchangedPolls: number
+  fastPollUntil: number
   /** Changed and not polled since. With many changes, this can outlast the fast-polling period. */
-  isOwed: boolean
+  isDirty: boolean
 }
 
-export class TaskAgenda {
+export class TaskPollScheduler {
   readonly #entries = new Map<string, Entry>()
   readonly #held = new Map<string, number>()
 
   /** Marks a service as changed: it is polled now, and frequently for a while. Times are in milliseconds. */
   touch(id: string, now: number): void {
     const entry = this.#entry(id)
-    entry.quiet = 0
-    entry.isOwed = true
-    entry.closelyUntil = now + closely
-    entry.readAt = Math.min(entry.readAt, now - closely)
+    entry.unchangedPolls = 0
+    entry.isDirty = true
+    entry.fastPollUntil = now + FAST_POLL_PERIOD_MS
+    entry.readAt = Math.min(entry.readAt, now - FAST_POLL_PERIOD_MS)
   }
 
   /** Includes a watched service in every poll. Each call needs a matching `release`. */
@@ -50,8 +50,8 @@ export class TaskAgenda {
   done(id: string, now: number, changed: boolean): void {
     const entry = this.#entry(id)
     entry.readAt = now
-    entry.isOwed = false
-    entry.quiet = changed ? 0 : entry.quiet + 1
+    entry.isDirty = false
+    entry.unchangedPolls = changed ? 0 : entry.unchangedPolls + 1
   }
 
   forget(id: string): void {
@@ -65,25 +65,25 @@ export class TaskAgenda {
     now: number,
   ): string[] {
     const due: { id: string; readAt: number }[] = []
-    let settled: { id: string; readAt: number } | null = null
+    let stable: { id: string; readAt: number } | null = null
     for (const service of services.values()) {
       const { id } = service
       const entry = this.#entry(id)
       const { readAt } = entry
-      if (this.#held.has(id) || entry.isOwed || entry.closelyUntil > now) due.push({ id, readAt })
-      else if (isUnsettled(service, tasksOf(id))) {
-        if (now - readAt >= waitOf(entry.quiet)) due.push({ id, readAt })
-      } else if (settled === null || readAt < settled.readAt) settled = { id, readAt }
+      if (this.#held.has(id) || entry.isDirty || entry.fastPollUntil > now) due.push({ id, readAt })
+      else if (isUnstable(service, tasksOf(id))) {
+        if (now - readAt >= getBackoffMs(entry.unchangedPolls)) due.push({ id, readAt })
+      } else if (stable === null || readAt < stable.readAt) stable = { id, readAt }
     }
     due.sort((a, b) => a.readAt - b.readAt)
-    const ids = due.slice(0, atMost).map((each) => each.id)
-    return settled === null ? ids : [...ids, settled.id]
+    const ids = due.slice(0, MAX_SERVICES_PER_POLL).map((each) => each.id)
+    return stable === null ? ids : [...ids, stable.id]
   }
 
   /** Whether any service needs fast polling. */
   isBusy(now: number): boolean {
     if (this.#held.size > 0) return true
-    for (const entry of this.#entries.values()) if (entry.closelyUntil > now) return true
+    for (const entry of this.#entries.values()) if (entry.fastPollUntil > now) return true
     return false
   }
 
@@ -97,7 +97,7 @@ export class TaskAgenda {
 }
 
 /** Whether the service's tasks may change without a Docker event. @param tasks undefined if not loaded */
-export const isUnsettled = remembered((service: Service, tasks: readonly Task[] | undefined): boolean => {
+export const isUnstable = memoize((service: Service, tasks: readonly Task[] | undefined): boolean => {
   if (['updating', 'rollingBack', 'degraded', 'starting', 'crashLooping'].includes(service.health))
     return true
   if (tasks === undefined) return false
@@ -105,4 +105,4 @@ export const isUnsettled = remembered((service: Service, tasks: readonly Task[] 
   return tasks.filter((task) => task.phase === 'running').length !== service.running
 })
 
-const waitOf = (quiet: number): number => (quiet < 3 ? 0 : Math.min(patient, 1000 * (quiet - 2)))
+const getBackoffMs = (unchangedPolls: number): number => (unchangedPolls < 3 ? 0 : Math.min(MAX_UNSTABLE_INTERVAL_MS, 1000 * (unchangedPolls - 2)))

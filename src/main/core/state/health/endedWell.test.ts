@@ -13,7 +13,7 @@ const done = sampleTask({ id: 'second', state: 'complete', desiredState: 'shutdo
 const now = Date.parse('2026-01-31T10:01:00Z')
 
 /** The state after the tasks have been polled twice. */
-function shown(service: typeof migrate, tasks: readonly (typeof done)[]) {
+function evaluate(service: typeof migrate, tasks: readonly (typeof done)[]) {
   const empty = {
     state: sampleState({ nodes: [sampleManager('m1', true, true)] }),
     tasksOf: new Map(),
@@ -31,14 +31,14 @@ function shown(service: typeof migrate, tasks: readonly (typeof done)[]) {
 
 describe('a service that runs once', () => {
   it('is complete and healthy once its task has completed, even after an earlier failure', () => {
-    const { service, tasks, health } = shown(migrate, [done, failed])
+    const { service, tasks, health } = evaluate(migrate, [done, failed])
     expect(service).toMatchObject({ health: 'complete', desired: 0, completed: 1, reason: null })
     expect(tasks).toEqual([])
     expect(health).toMatchObject({ overall: 'healthy', reasons: [], ongoing: [] })
   })
 
   it('is down if its last task failed', () => {
-    const { service, health } = shown(migrate, [{ ...failed, ...at(3) }, done])
+    const { service, health } = evaluate(migrate, [{ ...failed, ...at(3) }, done])
     expect(service).toMatchObject({ health: 'degraded', desired: 1 })
     expect(health.overall).toBe('critical')
   })
@@ -46,11 +46,11 @@ describe('a service that runs once', () => {
   it('is complete even if the early exit paused its update, unless the task predates the update', () => {
     const update = { state: 'paused', message: '', completedAt: null } as const
     const paused = (startedAt: string) => ({ ...migrate, update: { ...update, startedAt } })
-    expect(shown(paused(at(1).createdAt), [done]).service?.health).toBe('complete')
-    expect(shown(paused(at(3).createdAt), [done]).service?.health).toBe('paused')
+    expect(evaluate(paused(at(1).createdAt), [done]).service?.health).toBe('complete')
+    expect(evaluate(paused(at(3).createdAt), [done]).service?.health).toBe('paused')
   })
 
   it('is down between two tasks if its restart condition is `any`', () => {
-    expect(shown({ ...migrate, restart: 'any' }, [done]).health.overall).toBe('critical')
+    expect(evaluate({ ...migrate, restart: 'any' }, [done]).health.overall).toBe('critical')
   })
 })

@@ -1,20 +1,20 @@
 // Translates the many different Docker errors for failed or rejected tasks into plain language.
 import type { PublishedPort } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { mountFailure, mountRemedy } from './mountInWords.ts'
+import { parseMountFailure, mountRemedy } from './mountInWords.ts'
 import { withoutDigest } from '../../../../shared/text/words.ts'
 
-export interface FailureFacts {
+export interface FailureContext {
   /** The hostname of the task's node, if known. */
   readonly node: string | null
   readonly ports: readonly PublishedPort[]
 }
 
 /** A task that exits this soon after its creation counts as failing at startup. */
-const rightAfterStart = 15_000
+const EARLY_EXIT_MS = 15_000
 
 /** Returns one capitalized clause without a period. @param task a task that exited unexpectedly */
-export function failureInWords(task: Task, { node, ports }: FailureFacts): string {
+export function describeTaskFailure(task: Task, { node, ports }: FailureContext): string {
   const error = task.error ?? ''
   const on = node === null ? '' : ` on ${node}`
   if (/unhealthy container/i.test(error)) return 'Its health check fails, so Docker stops it'
@@ -22,7 +22,7 @@ export function failureInWords(task: Task, { node, ports }: FailureFacts): strin
 
   const path = /bind source path does not exist: (\S+)/.exec(error)?.[1]
   if (path !== undefined) return `A mount fails: ${path} does not exist${on}`
-  const mount = mountFailure(error)
+  const mount = parseMountFailure(error)
   if (mount !== null) {
     const which = mount.volume === null ? 'A volume' : `The volume ${mount.volume}`
     return `${which} cannot be mounted${on}: ${mount.cause}`
@@ -48,15 +48,15 @@ export function failureInWords(task: Task, { node, ports }: FailureFacts): strin
     return 'A secret or config it uses is missing'
   }
   if (/no space left on device/i.test(error)) return `The disk is full${on}`
-  const refused = startRefused(error)
-  if (refused !== null) return refused
+  const startFailure = describeStartFailure(error)
+  if (startFailure !== null) return startFailure
   // Rely on the message from Docker or the kernel, because exit code 137 also has other causes.
   if (/cannot allocate memory|out of memory|\bOOM(?:Killed)?\b/i.test(error)) return `Out of memory${on}`
-  return exitInWords(task, error, on)
+  return describeExit(task, error, on)
 }
 
 /** Extracts the cause from a container start error. Null for any other error. */
-function startRefused(error: string): string | null {
+function describeStartFailure(error: string): string | null {
   const user = /unable to find (user|group) ([^\s:]+)/i.exec(error)
   if (user !== null) return `The image has no ${user[1]?.toLowerCase()} ${user[2]}`
   const log = /(?:initialize|create) logging driver: (.+)$/is.exec(error)?.[1]
@@ -92,7 +92,7 @@ const exitCauses: Readonly<Record<string, string>> = {
 }
 
 /** As in `exit 137 (killed)`. Null if the task has no exit code. */
-export function exitOf(task: Pick<Task, 'error' | 'exitCode'>): string | null {
+export function formatExitCode(task: Pick<Task, 'error' | 'exitCode'>): string | null {
   const code =
     /non-zero exit \((\d+)\)/.exec(task.error ?? '')?.[1] ??
     (task.exitCode === null ? null : String(task.exitCode))
@@ -101,12 +101,12 @@ export function exitOf(task: Pick<Task, 'error' | 'exitCode'>): string | null {
   return `exit ${code}${cause === undefined ? '' : ` (${cause})`}`
 }
 
-function exitInWords(task: Task, error: string, on: string): string {
-  const soon = Date.parse(task.since) - Date.parse(task.createdAt) < rightAfterStart
-  const exit = exitOf(task)
+function describeExit(task: Task, error: string, on: string): string {
+  const isEarly = Date.parse(task.since) - Date.parse(task.createdAt) < EARLY_EXIT_MS
+  const exit = formatExitCode(task)
   if (task.state === 'complete') return 'Its command exits on its own (exit code 0)'
   if (exit !== null && exit !== 'exit 0' && task.state === 'failed') {
-    return `Exits with code ${exit.slice('exit '.length)}${soon ? ' right after start' : ''}`
+    return `Exits with code ${exit.slice('exit '.length)}${isEarly ? ' right after start' : ''}`
   }
   if (error !== '') return `It cannot run${on}: ${error}`
   return task.state === 'rejected' ? `The task is rejected${on}` : `It fails${on}`

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { LinkState } from '../../../../shared/model/connection.ts'
-import { steadyLink } from './glance.ts'
+import { stabilizeConnectionState } from './glance.ts'
 
 const error = { code: 'ssh.unreachable', message: '', hint: '', retryable: true } as const
 const failed = (since: string, nextTryAt: string | null = since): LinkState => ({
@@ -13,11 +13,11 @@ const failed = (since: string, nextTryAt: string | null = since): LinkState => (
 const connecting: LinkState = { state: 'connecting', since: '2', step: 'Asks' }
 
 test('failed retries are shown as one outage', () => {
-  expect(steadyLink(connecting, failed('1'))).toEqual(failed('1'))
-  expect(steadyLink(failed('3'), failed('1'))).toEqual({ ...failed('1'), nextTryAt: '3' })
+  expect(stabilizeConnectionState(connecting, failed('1'))).toEqual(failed('1'))
+  expect(stabilizeConnectionState(failed('3'), failed('1'))).toEqual({ ...failed('1'), nextTryAt: '3' })
 })
 
 test('a manual retry after a permanent failure is shown', () => {
-  expect(steadyLink(connecting, failed('1', null))).toEqual(connecting)
-  expect(steadyLink({ state: 'idle' }, failed('1'))).toEqual({ state: 'idle' })
+  expect(stabilizeConnectionState(connecting, failed('1', null))).toEqual(connecting)
+  expect(stabilizeConnectionState({ state: 'idle' }, failed('1'))).toEqual({ state: 'idle' })
 })

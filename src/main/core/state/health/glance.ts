@@ -1,28 +1,28 @@
 // Summarizes a cluster for cards and badges: overall health, one line of text and a few counts.
-import type { ConnectionGlance } from '../../../../shared/model/cluster.ts'
+import type { ConnectionSummary } from '../../../../shared/model/cluster.ts'
 import type { LinkState } from '../../../../shared/model/connection.ts'
 import type { TaskPhase } from '../../../../shared/model/task.ts'
 import type { ClusterState } from '../clusterState.ts'
 import { clusterHealth } from './health.ts'
-import { remembered } from '../../../../shared/util/remembered.ts'
+import { memoize } from '../../../../shared/util/remembered.ts'
 import { clusterStatistics } from '../statistics.ts'
 
 /** Further findings are only counted, to keep the summary on one line. */
-const shown = 2
+const MAX_SHOWN_FINDINGS = 2
 
 /** The fields that come from the cluster state. The alert store and the metrics supply the rest. */
-export type LiveGlance = Omit<ConnectionGlance, 'since' | 'fullestDisk'>
+export type LiveSummary = Omit<ConnectionSummary, 'since' | 'fullestDisk'>
 
-export function glance(connectionId: string, state: ClusterState): LiveGlance {
+export function summarizeCluster(connectionId: string, state: ClusterState): LiveSummary {
   const base = { connectionId, link: state.link, problem: state.problem, asOf: state.asOf }
   if (!state.synced) return { ...base, overall: null, summary: null, worst: null, figures: null }
   const health = clusterHealth(state)
   const { nodes, services, replicas } = clusterStatistics(state)
-  const phases = phasesOf(state.tasks)
+  const phases = countPhases(state.tasks)
   return {
     ...base,
     overall: health.overall,
-    summary: oneLine(
+    summary: joinFindings(
       [...health.reasons, ...health.ongoing].flatMap(({ kind, text }) =>
         kind === 'notBackedUp' ? [] : text,
       ),
@@ -43,21 +43,21 @@ export function glance(connectionId: string, state: ClusterState): LiveGlance {
  * Shows repeated connection failures as one outage: retries are hidden and do not reset its start time.
  * @param before the state that was shown last
  */
-export function steadyLink(link: LinkState, before: LinkState | null): LinkState {
+export function stabilizeConnectionState(link: LinkState, before: LinkState | null): LinkState {
   if (before?.state !== 'failed' || before.nextTryAt === null) return link
   if (link.state === 'connecting') return before
   return link.state === 'failed' ? { ...link, since: before.since } : link
 }
 
-const phasesOf = remembered((tasks: ClusterState['tasks']) => {
+const countPhases = memoize((tasks: ClusterState['tasks']) => {
   const phases: Partial<Record<TaskPhase, number>> = {}
   for (const { phase } of tasks.values()) phases[phase] = (phases[phase] ?? 0) + 1
   return phases
 })
 
-function oneLine(findings: readonly string[]): string {
+function joinFindings(findings: readonly string[]): string {
   if (findings.length === 0) return 'No problems'
-  const rest = findings.length - shown
-  const line = findings.slice(0, shown).join('; ')
+  const rest = findings.length - MAX_SHOWN_FINDINGS
+  const line = findings.slice(0, MAX_SHOWN_FINDINGS).join('; ')
   return rest > 0 ? `${line}; and ${rest} more` : line
 }

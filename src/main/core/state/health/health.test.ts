@@ -85,10 +85,10 @@ describe('the health of a cluster', () => {
   it('offers to remove the old entry of a rejoined node, and stays healthy', () => {
     const machine = { hostname: 'node3', address: '10.0.0.3' }
     const old = sampleNode({ ...machine, id: 'old', state: 'down', createdAt: '2026-01-01T00:00:00Z' })
-    const again = sampleNode({ ...machine, id: 'new', createdAt: '2026-01-02T00:00:00Z' })
+    const rejoined = sampleNode({ ...machine, id: 'new', createdAt: '2026-01-02T00:00:00Z' })
     const health = (nodes: readonly SwarmNode[]) =>
       clusterHealth(sampleState({ nodes: [sampleManager('m1'), ...nodes] }))
-    expect(health([old, again])).toMatchObject({
+    expect(health([old, rejoined])).toMatchObject({
       overall: 'healthy',
       reasons: [],
       ongoing: [
@@ -99,7 +99,7 @@ describe('the health of a cluster', () => {
         },
       ],
     })
-    const namesake = { ...again, address: '10.0.0.4' }
+    const namesake = { ...rejoined, address: '10.0.0.4' }
     expect(kinds(health([old, namesake]).reasons)).toEqual(['nodeDown'])
   })
 
@@ -185,8 +185,8 @@ describe('the health of a cluster', () => {
   })
 
   it('treats an update as in progress, or as critical if no replica is running', () => {
-    const going = sampleService({ running: 2, desired: 3, overdue: 0, update: updating })
-    const health = clusterHealth(sampleState({ services: [going] }))
+    const inProgress = sampleService({ running: 2, desired: 3, overdue: 0, update: updating })
+    const health = clusterHealth(sampleState({ services: [inProgress] }))
     expect(health).toMatchObject({ overall: 'healthy', ongoing: [{ kind: 'serviceUpdating' }] })
     const failing = sampleService({ running: 0, desired: 1, update: updating })
     expect(clusterHealth(sampleState({ services: [failing] })).overall).toBe('critical')
@@ -244,8 +244,8 @@ it.each([
 })
 
 describe('the text of a finding', () => {
-  const findingOf = (part: Parameters<typeof sampleService>[0]) =>
-    clusterHealth(sampleState({ nodes: [sampleManager('m1', true, true)], services: [sampleService(part)] }))
+  const findingOf = (overrides: Parameters<typeof sampleService>[0]) =>
+    clusterHealth(sampleState({ nodes: [sampleManager('m1', true, true)], services: [sampleService(overrides)] }))
       .reasons[0]
 
   it('says only once that an update is paused', () => {

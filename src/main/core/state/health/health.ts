@@ -6,80 +6,80 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type Service } from '../../../../shared/model/service.ts'
 import { serviceSeverity } from '../../../../shared/services/serviceSeverity.ts'
 import { sharedNames } from '../../../../shared/network/sharedNames.ts'
-import { brokenWaysInWords } from './brokenWays.ts'
+import { networkFindings } from './brokenWays.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { remembered } from '../../../../shared/util/remembered.ts'
-import { meshCause, meshRemedy, withoutMesh } from './routingMesh.ts'
+import { memoize } from '../../../../shared/util/remembered.ts'
+import { meshCause, meshRemedy, findNodesWithoutMesh } from './routingMesh.ts'
 import { shareFindings } from './shareFindings.ts'
-import { daysLeft, strainInWords, type Strain } from './strain.ts'
+import { describeExpiry, describePressure, type ResourcePressure } from './strain.ts'
 
 /** `ongoing`: intentional or still within its grace period. It does not affect the overall health. */
 interface Finding extends Omit<HealthReason, 'severity'> {
   readonly severity: HealthReason['severity'] | 'ongoing'
 }
 
-type Said = Pick<Finding, 'severity' | 'kind' | 'text'> & Partial<Finding>
-const finding = (said: Said): Finding => ({
+type FindingInput = Pick<Finding, 'severity' | 'kind' | 'text'> & Partial<Finding>
+const finding = (input: FindingInput): Finding => ({
   because: null,
   evidence: null,
   remedy: null,
   action: null,
   link: null,
-  ...said,
+  ...input,
 })
 
 /** Snapshots are immutable, so health is computed once per snapshot. */
-const judged = new WeakMap<ClusterState, ClusterHealth>()
+const healthCache = new WeakMap<ClusterState, ClusterHealth>()
 
 /** Critical reasons come first. */
 export function clusterHealth(state: ClusterState): ClusterHealth {
-  const known = judged.get(state)
+  const known = healthCache.get(state)
   if (known !== undefined) return known
-  const health = judge(state)
-  judged.set(state, health)
+  const health = computeHealth(state)
+  healthCache.set(state, health)
   return health
 }
 
-function judge(state: ClusterState): ClusterHealth {
+function computeHealth(state: ClusterState): ClusterHealth {
   const quorum = quorumOf(state)
-  const reach = new Map(
-    (state.strains ?? []).flatMap((each) => (each.kind === 'lost' ? [[each.id, each]] : [])),
+  const probe = new Map(
+    (state.pressures ?? []).flatMap((each) => (each.kind === 'lost' ? [[each.id, each]] : [])),
   )
   const nodes = [...state.nodes.values()]
-  const newer = newerEntries(nodes)
+  const replaced = findReplacedNodes(nodes)
   const findings = [
-    ...judgeQuorum(quorum, state.problem?.code === 'swarm.noQuorum'),
-    ...judgeAddress(state),
-    ...judgeStrains(state),
-    ...brokenWaysInWords(state).map((told) => finding({ ...told, severity: 'critical' })),
+    ...checkQuorum(quorum, state.problem?.code === 'swarm.noQuorum'),
+    ...checkAdvertisedAddress(state),
+    ...checkPressures(state),
+    ...networkFindings(state).map((description) => finding({ ...description, severity: 'critical' })),
     ...shareFindings(state).map(finding),
-    ...judgeCertificate(state),
-    ...judgeOwnClock(state),
-    ...nodes.flatMap((node) => judgeNode(node, newer.has(node.id), reach.get(node.id))),
-    ...judgeVersions(nodes),
-    ...judgeNames(state.services, state.networks),
-    ...judgeMesh(state),
-    ...judgeBackups(state),
-    ...judgeServices(state.services, state.nodes),
+    ...checkCertificate(state),
+    ...checkLocalClock(state),
+    ...nodes.flatMap((node) => checkNode(node, replaced.has(node.id), probe.get(node.id))),
+    ...checkVersions(nodes),
+    ...checkNameConflicts(state.services, state.networks),
+    ...checkRoutingMesh(state),
+    ...checkBackups(state),
+    ...checkServices(state.services, state.nodes),
   ]
-  const of = (wanted: Finding['severity']): HealthReason[] =>
+  const bySeverity = (wanted: Finding['severity']): HealthReason[] =>
     findings.flatMap(({ severity, ...rest }) =>
       severity === wanted ? [{ ...rest, severity: severity === 'ongoing' ? 'degraded' : severity }] : [],
     )
-  const reasons = [...of('critical'), ...of('degraded')]
+  const reasons = [...bySeverity('critical'), ...bySeverity('degraded')]
   return {
     overall: reasons[0]?.severity ?? 'healthy',
     reasons,
-    ongoing: of('ongoing'),
+    ongoing: bySeverity('ongoing'),
     quorum,
     asOf: state.asOf ?? new Date(0).toISOString(),
   }
 }
 
-const judgeServices = remembered((services: ClusterState['services'], nodes: ClusterState['nodes']) =>
+const checkServices = memoize((services: ClusterState['services'], nodes: ClusterState['nodes']) =>
   [...services.values()].flatMap((service) => [
-    ...judgeOne(service),
-    ...judgeData(service, nodes),
+    ...checkServiceOrJob(service),
+    ...checkDataLocation(service, nodes),
     ...checkDatabaseMount(service),
   ]),
 )
@@ -90,7 +90,7 @@ function quorumOf(state: ClusterState): ClusterHealth['quorum'] {
   return { managers: managers.length, reachable, needed: majority(managers.length) }
 }
 
-function judgeQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], lost: boolean): Finding[] {
+function checkQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], lost: boolean): Finding[] {
   const count = `${reachable} of ${managers} managers ${reachable === 1 ? 'is' : 'are'} reachable and ${needed} are needed`
   if (lost || reachable < needed) {
     return [
@@ -115,7 +115,7 @@ function judgeQuorum({ managers, reachable, needed }: ClusterHealth['quorum'], l
   ]
 }
 
-function judgeAddress({ goneAddress, info }: ClusterState): Finding[] {
+function checkAdvertisedAddress({ goneAddress, info }: ClusterState): Finding[] {
   if (!goneAddress) return []
   const { name, old, now, commands } = goneAddress
   const renew = commands.filter((line) => !line.startsWith('#')).join('; ')
@@ -130,21 +130,21 @@ function judgeAddress({ goneAddress, info }: ClusterState): Finding[] {
   ]
 }
 
-function judgeStrains(state: ClusterState): Finding[] {
-  return (state.strains ?? []).flatMap((strain) => {
-    const told = strainInWords(strain, state)
-    return told === null ? [] : [finding({ ...told, severity: 'degraded' })]
+function checkPressures(state: ClusterState): Finding[] {
+  return (state.pressures ?? []).flatMap((pressure) => {
+    const description = describePressure(pressure, state)
+    return description === null ? [] : [finding({ ...description, severity: 'degraded' })]
   })
 }
 
 /** Informational, because nothing is broken yet. */
-function judgeBackups({ backups, services }: ClusterState): Finding[] {
+function checkBackups({ backups, services }: ClusterState): Finding[] {
   const names = [...(backups ?? [])].flatMap(([id, at]) =>
     at === null ? (services.get(id)?.name ?? []) : [],
   )
   if (names.length === 0) return []
   const [first = '', second = ''] = names.sort()
-  const who =
+  const subject =
     names.length === 1
       ? first
       : names.length === 2
@@ -154,26 +154,26 @@ function judgeBackups({ backups, services }: ClusterState): Finding[] {
     finding({
       severity: 'ongoing',
       kind: 'notBackedUp',
-      text: `the data of ${who} has no backup`,
+      text: `the data of ${subject} has no backup`,
       remedy:
         'Back it up under Storage ▸ Backups. To exclude it, give the service the label swarmdeck.backup=false.',
     }),
   ]
 }
 
-const dayMs = 86_400_000
-const certificateDays = 14
+const DAY_MS = 86_400_000
+const CERTIFICATE_WARNING_DAYS = 14
 
 /** The certificates of a TLS connection are not renewed automatically. */
-function judgeCertificate({ link, asOf }: ClusterState): Finding[] {
+function checkCertificate({ link, asOf }: ClusterState): Finding[] {
   if (link.state !== 'connected' || link.certificateUntil === undefined || asOf === null) return []
-  const days = Math.floor((Date.parse(link.certificateUntil) - Date.parse(asOf)) / dayMs)
-  if (days >= certificateDays) return []
+  const days = Math.floor((Date.parse(link.certificateUntil) - Date.parse(asOf)) / DAY_MS)
+  if (days >= CERTIFICATE_WARNING_DAYS) return []
   return [
     finding({
       severity: 'degraded',
       kind: 'certificateEnds',
-      text: `the TLS certificate of this connection ${daysLeft(days)}`,
+      text: `the TLS certificate of this connection ${describeExpiry(days)}`,
       remedy:
         'Issue new certificates for Docker and for this connection. Without them, Swarmdeck cannot connect.',
     }),
@@ -181,11 +181,11 @@ function judgeCertificate({ link, asOf }: ClusterState): Finding[] {
 }
 
 /** Skew affects only displayed times. Health is evaluated with the cluster's clock. */
-const clockMatters = 60
+const MAX_CLOCK_SKEW_SECONDS = 60
 
-function judgeOwnClock({ info }: ClusterState): Finding[] {
+function checkLocalClock({ info }: ClusterState): Finding[] {
   const ahead = info?.clockAhead ?? 0
-  if (Math.abs(ahead) < clockMatters) return []
+  if (Math.abs(ahead) < MAX_CLOCK_SKEW_SECONDS) return []
   return [
     finding({
       severity: 'ongoing',
@@ -198,7 +198,7 @@ function judgeOwnClock({ info }: ClusterState): Finding[] {
 }
 
 /** Ignores differences in the patch version. */
-function judgeVersions(nodes: readonly SwarmNode[]): Finding[] {
+function checkVersions(nodes: readonly SwarmNode[]): Finding[] {
   const byVersion = Map.groupBy(
     nodes.filter(({ engineVersion }) => engineVersion !== ''),
     ({ engineVersion }) => engineVersion.split('.').slice(0, 2).join('.'),
@@ -206,10 +206,10 @@ function judgeVersions(nodes: readonly SwarmNode[]): Finding[] {
   if (byVersion.size < 2) return []
   const named = [...byVersion]
     .toSorted(([, one], [, other]) => other.length - one.length)
-    .map(([version, own]) =>
-      own.length > 3
-        ? `${version} on ${own.length} nodes`
-        : `${version} on ${own.map(({ hostname }) => hostname).join(', ')}`,
+    .map(([version, group]) =>
+      group.length > 3
+        ? `${version} on ${group.length} nodes`
+        : `${version} on ${group.map(({ hostname }) => hostname).join(', ')}`,
     )
   return [
     finding({
@@ -223,8 +223,8 @@ function judgeVersions(nodes: readonly SwarmNode[]): Finding[] {
 }
 
 /** Reported only if a service publishes a port through the routing mesh. */
-function judgeMesh(state: ClusterState): Finding[] {
-  const nodes = withoutMesh(state)
+function checkRoutingMesh(state: ClusterState): Finding[] {
+  const nodes = findNodesWithoutMesh(state)
   const uses = [...state.services.values()].filter(({ ports }) =>
     ports.some(({ mode }) => mode === 'ingress'),
   )
@@ -242,7 +242,7 @@ function judgeMesh(state: ClusterState): Finding[] {
 }
 
 /** One finding per network. Clients that use other names are unaffected, so the cluster stays healthy. */
-const judgeNames = remembered((services: ClusterState['services'], networks: ClusterState['networks']) => {
+const checkNameConflicts = memoize((services: ClusterState['services'], networks: ClusterState['networks']) => {
   const ids = new Map([...networks.values()].map(({ id, name }) => [name, id]))
   const shared = sharedNames(services.values(), (network) => ids.get(network) ?? network)
   return [...Map.groupBy(shared, ({ network }) => network)].map(([id, names]) => {
@@ -261,22 +261,22 @@ const judgeNames = remembered((services: ClusterState['services'], networks: Clu
 })
 
 /** Ids of down nodes whose host (same name and address) has rejoined as a new node. */
-function newerEntries(nodes: readonly SwarmNode[]): ReadonlySet<string> {
+function findReplacedNodes(nodes: readonly SwarmNode[]): ReadonlySet<string> {
   const down = nodes.filter(
     ({ state, address }) => state === 'down' && address !== '' && address !== '0.0.0.0',
   )
   if (down.length === 0) return new Set()
   const machineOf = ({ hostname, address }: SwarmNode): string => `${hostname} ${address}`
   const ready = new Map(nodes.filter(({ state }) => state === 'ready').map((node) => [machineOf(node), node]))
-  const isOld = (node: SwarmNode): boolean => (ready.get(machineOf(node))?.createdAt ?? '') > node.createdAt
-  return new Set(down.filter(isOld).map(({ id }) => id))
+  const isReplaced = (node: SwarmNode): boolean => (ready.get(machineOf(node))?.createdAt ?? '') > node.createdAt
+  return new Set(down.filter(isReplaced).map(({ id }) => id))
 }
 
 /**
  * @param isReplaced whether the host has rejoined as a new node
  * @param probe the result of probing a lost node, such as that SSH responds but Docker is not running
  */
-function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): Finding[] {
+function checkNode(node: SwarmNode, isReplaced: boolean, probe: ResourcePressure | undefined): Finding[] {
   const name = node.hostname === '' ? node.id.slice(0, 12) : node.hostname
   const link = { kind: 'node' as const, id: node.id, name }
   const because = node.message === '' ? null : node.message
@@ -294,20 +294,20 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
         link,
       }),
     )
-  } else if (isOld || (node.state === 'down' && reach?.hasLeft === true)) {
+  } else if (isReplaced || (node.state === 'down' && probe?.hasLeft === true)) {
     const counts = node.manager === null ? '' : ' Until then it counts as a manager that is down.'
     found.push(
       finding({
-        severity: isOld ? 'ongoing' : 'degraded',
+        severity: isReplaced ? 'ongoing' : 'degraded',
         kind: 'nodeLeft',
-        text: isOld
+        text: isReplaced
           ? `${name} rejoined; remove its old entry`
           : `${name} left the swarm; its old entry can be removed`,
-        remedy: isOld
+        remedy: isReplaced
           ? `Nothing runs on the old entry.${counts}`
           : `To bring it back, add the server to the swarm again.${counts}`,
         action: {
-          label: isOld ? 'Remove old entry' : `Remove ${name}`,
+          label: isReplaced ? 'Remove old entry' : `Remove ${name}`,
           action: { kind: 'node.remove', node: node.id, force: false },
         },
         link,
@@ -320,8 +320,8 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
         severity: 'critical',
         kind: 'nodeDown',
         text: node.manager === null ? `${name} ${what}` : `${name}, a manager, ${what}`,
-        because: reach?.answers ?? because,
-        evidence: reach === undefined ? null : because,
+        because: probe?.probeResult ?? because,
+        evidence: probe === undefined ? null : because,
         remedy: `Start the node or its Docker Engine, and check that it can reach the managers. If it is gone permanently, remove ${name} from the swarm.`,
         link,
       }),
@@ -363,7 +363,7 @@ function judgeNode(node: SwarmNode, isOld: boolean, reach: Strain | undefined): 
 }
 
 /** Reports a service that moved away from the node that holds its local volume. */
-function judgeData({ id, name, data, withoutData }: Service, nodes: ClusterState['nodes']): Finding[] {
+function checkDataLocation({ id, name, data, withoutData }: Service, nodes: ClusterState['nodes']): Finding[] {
   if (withoutData.length === 0) return []
   const on = [...new Set(withoutData.map(({ node }) => nodes.get(node)?.hostname ?? node.slice(0, 12)))]
   const volumes = data.localVolumes.join(', ')
@@ -397,23 +397,23 @@ function checkDatabaseMount({ id, name, database }: Service): Finding[] {
 }
 
 /** Can be memoized, because the result depends only on the service. */
-const judgeOne = remembered((service: Service) =>
-  isJob(service) || service.reason?.final === true ? judgeJob(service) : judgeService(service),
+const checkServiceOrJob = memoize((service: Service) =>
+  isJob(service) || service.reason?.final === true ? checkJob(service) : checkService(service),
 )
 
-const about = ({ id, name, reason }: Service) => ({
+const serviceFields = ({ id, name, reason }: Service) => ({
   because: reason?.plain ?? null,
   evidence: reason?.engine ?? null,
   remedy: reason?.remedy ?? null,
   link: { kind: 'service' as const, id, name },
 })
 
-function judgeService(service: Service): Finding[] {
+function checkService(service: Service): Finding[] {
   const { name, running, desired, health, update } = service
-  const common = { ...about(service), action: wayBack(service) }
+  const common = { ...serviceFields(service), action: suggestRollback(service) }
   const replicas = `${desired} ${desired === 1 ? 'replica' : 'replicas'}`
   const found: Finding[] = []
-  const say = (severity: Finding['severity'], kind: Finding['kind'], text: string): void => {
+  const report = (severity: Finding['severity'], kind: Finding['kind'], text: string): void => {
     found.push(finding({ ...common, severity, kind, text }))
   }
   const severity = serviceSeverity(service) ?? 'ongoing'
@@ -427,10 +427,10 @@ function judgeService(service: Service): Finding[] {
       ]
     }
     case 'updating':
-      say('ongoing', 'serviceUpdating', `${name} is updating`)
+      report('ongoing', 'serviceUpdating', `${name} is updating`)
       break
     case 'rollingBack':
-      say('ongoing', 'rolledBack', `${name} is rolling back`)
+      report('ongoing', 'rolledBack', `${name} is rolling back`)
       break
     case 'paused': {
       const what = update.state === 'rollback_paused' ? 'rollback' : 'update'
@@ -441,35 +441,35 @@ function judgeService(service: Service): Finding[] {
       break
     }
     case 'starting':
-      say('ongoing', 'serviceUpdating', `${name} is starting ${desired - running} of ${replicas}`)
+      report('ongoing', 'serviceUpdating', `${name} is starting ${desired - running} of ${replicas}`)
       break
     case 'degraded':
-      if (!isDown) say('degraded', 'serviceDegraded', `${name} runs ${running} of ${replicas}`)
+      if (!isDown) report('degraded', 'serviceDegraded', `${name} runs ${running} of ${replicas}`)
       break
     case 'running':
     case 'complete':
     case 'stopped':
   }
-  if (isDown) say('critical', 'serviceDown', `${name} runs 0 of ${replicas}`)
+  if (isDown) report('critical', 'serviceDown', `${name} runs 0 of ${replicas}`)
   return found
 }
 
 /** If the problem started with the last update, a rollback is the quickest fix. */
-function wayBack({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
-  const isUnwell = health === 'crashLooping' || health === 'degraded' || health === 'paused'
+function suggestRollback({ name, canRollBack, update, health, reason }: Service): Finding['action'] {
+  const isUnhealthy = health === 'crashLooping' || health === 'degraded' || health === 'paused'
   const isUpdated = update.state === 'paused' || update.state === 'completed'
-  if (!canRollBack || !isUnwell || !isUpdated || reason === null) return null
+  if (!canRollBack || !isUnhealthy || !isUpdated || reason === null) return null
   return { label: `Roll back ${name}`, action: { kind: 'service.rollback', service: name } }
 }
 
-function judgeJob(service: Service): Finding[] {
+function checkJob(service: Service): Finding[] {
   const { name, health } = service
   const hasFailed = service.reason?.final === true
   if (!hasFailed && health !== 'degraded' && health !== 'starting') return []
   const isStalled = hasFailed || health === 'degraded'
   return [
     finding({
-      ...about(service),
+      ...serviceFields(service),
       severity: isStalled ? 'degraded' : 'ongoing',
       kind: isStalled ? 'serviceDegraded' : 'serviceUpdating',
       text: `job ${name} ${hasFailed ? 'failed' : isStalled ? 'is stalled' : 'is starting'}`,

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { judgeService } from './judgeService.ts'
-import { exitsWith, noExits, type Exits } from './restarts.ts'
+import { evaluateService } from './judgeService.ts'
+import { updateExits, noExits, type Exits } from './restarts.ts'
 import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
 
 const start = Date.parse('2026-01-31T10:00:00Z')
@@ -20,7 +20,7 @@ function task(
   state: Task['state'],
   created: number,
   since = created,
-  more: Partial<Task> = {},
+  overrides: Partial<Task> = {},
 ): Task {
   const isOver = ['failed', 'rejected', 'complete', 'shutdown'].includes(state)
   return {
@@ -31,19 +31,19 @@ function task(
       desiredState: isOver ? 'shutdown' : 'running',
       createdAt: time(created),
       since: time(since),
-      ...more,
+      ...overrides,
     }),
     // Matches what `normalizeTask` does for a down node.
-    ...(more.nodeId === 'dead' ? { phase: 'ended' } : {}),
+    ...(overrides.nodeId === 'dead' ? { phase: 'ended' } : {}),
   }
 }
 const crash = { error: 'task: non-zero exit (3)', exitCode: 3 }
 
 /** @param at seconds after the start @param history the task history limit */
-function judged(service: Partial<Service>, tasks: readonly Task[], at: number, history = 5): Service {
+function evaluate(service: Partial<Service>, tasks: readonly Task[], at: number, history = 5): Service {
   const sample = sampleService({ createdAt: time(0), updatedAt: time(0), ...service })
-  const exits = exitsWith(noExits, sample, tasks, { before: undefined, history, nodes })
-  return judgeService(sample, tasks, { nodes, exits, now: start + at * 1000 })
+  const exits = updateExits(noExits, sample, tasks, { before: undefined, history, nodes })
+  return evaluateService(sample, tasks, { nodes, exits, now: start + at * 1000 })
 }
 
 describe('replicas on a node that is down', () => {
@@ -52,7 +52,7 @@ describe('replicas on a node that is down', () => {
     const error =
       'no suitable node (scheduling constraints not satisfied on 2 nodes; 1 node not available for new tasks)'
     const next = task(1, 'pending', 100, 100, { nodeId: null, error })
-    expect(judged({ running: 1 }, [lost, next], 110)).toMatchObject({
+    expect(evaluate({ running: 1 }, [lost, next], 110)).toMatchObject({
       running: 0,
       desired: 1,
       health: 'degraded',
@@ -63,8 +63,8 @@ describe('replicas on a node that is down', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const next = task(1, 'running', 100, 101, { nodeId: 'node1' })
     const data = { written: ['db'], localVolumes: ['db'], hostPaths: [] }
-    const of = (tasks: readonly Task[], more: Partial<Service> = { data }) =>
-      judged(more, tasks, 200).withoutData
+    const of = (tasks: readonly Task[], overrides: Partial<Service> = { data }) =>
+      evaluate(overrides, tasks, 200).withoutData
     expect(of([lost, next])).toEqual([{ task: next.id, node: 'dead', empty: true }])
     const earlier = task(1, 'shutdown', -100, -50, { nodeId: 'node1' })
     expect(of([earlier, lost, next])).toMatchObject([{ empty: false }])
@@ -76,19 +76,19 @@ describe('replicas on a node that is down', () => {
     const lost = task(1, 'running', 0, 1, { nodeId: 'dead', desiredState: 'shutdown' })
     const filled = [lost, task(1, 'running', 50), task(2, 'running', 0)]
     const replicated = { mode: { kind: 'replicated', replicas: 2 }, running: 3, desired: 2 } as const
-    expect(judged(replicated, filled, 100)).toMatchObject({ running: 2, desired: 2, health: 'running' })
+    expect(evaluate(replicated, filled, 100)).toMatchObject({ running: 2, desired: 2, health: 'running' })
     const onEach = ['node1', 'node2', 'dead'].map((nodeId, i) => ({
       ...task(0, 'running', i, i, { nodeId }),
       slot: null,
     }))
     const global = { mode: { kind: 'global' }, running: 3, desired: 2 } as const
-    expect(judged(global, onEach, 100)).toMatchObject({ running: 2, desired: 2, health: 'running' })
+    expect(evaluate(global, onEach, 100)).toMatchObject({ running: 2, desired: 2, health: 'running' })
   })
 
   it('a surplus task in one slot does not hide a missing one in another', () => {
     const tasks = [task(1, 'running', 0), task(1, 'running', 50), task(2, 'rejected', 0)]
     const service = { mode: { kind: 'replicated', replicas: 2 }, running: 2, desired: 2 } as const
-    expect(judged(service, tasks, 100)).toMatchObject({ running: 1, overdue: 1, health: 'degraded' })
+    expect(evaluate(service, tasks, 100)).toMatchObject({ running: 1, overdue: 1, health: 'degraded' })
   })
 })
 
@@ -99,7 +99,7 @@ it('a global service without an eligible node reports the reason', () => {
     desired: 0,
     constraints: ['node.labels.gpu==1'],
   }
-  expect(judged(nowhere, [], 100)).toMatchObject({
+  expect(evaluate(nowhere, [], 100)).toMatchObject({
     health: 'stopped',
     reason: { plain: 'No node meets its constraints (node.labels.gpu==1)' },
   })
@@ -110,7 +110,7 @@ describe('a crash loop', () => {
   const now = task(1, 'running', 400)
 
   it('is reported with its count and cause, even while a task runs between two crashes', () => {
-    expect(judged({}, [...crashes, now], 600, -1)).toMatchObject({
+    expect(evaluate({}, [...crashes, now], 600, -1)).toMatchObject({
       health: 'crashLooping',
       running: 1,
       restarts: 4,
@@ -121,7 +121,7 @@ describe('a crash loop', () => {
   })
 
   it('says "at least" if the task history is full', () => {
-    const { reason, restartsAtLeast } = judged({}, [...crashes, now], 600, 5)
+    const { reason, restartsAtLeast } = evaluate({}, [...crashes, now], 600, 5)
     expect([reason?.plain, restartsAtLeast]).toEqual([
       'Crash looping: at least 4 restarts in 9 min, exit 3',
       true,
@@ -131,7 +131,7 @@ describe('a crash loop', () => {
   it('remembers exits that Swarm has pruned', () => {
     const service = sampleService()
     const read = (known: Exits, from: number, to: number, before?: readonly Task[]): Exits =>
-      exitsWith(known, service, crashes.slice(from, to), { before, history: 2, nodes })
+      updateExits(known, service, crashes.slice(from, to), { before, history: 2, nodes })
     const first = read(noExits, 0, 2)
     const second = read(read(noExits, 0, 1), 0, 2, crashes.slice(0, 1))
     const third = read(second, 1, 3, crashes.slice(0, 2))
@@ -140,16 +140,16 @@ describe('a crash loop', () => {
   })
 
   it('ends ten minutes after the last crash, or immediately after an update', () => {
-    expect(judged({}, [...crashes, now], 1000)).toMatchObject({
+    expect(evaluate({}, [...crashes, now], 1000)).toMatchObject({
       health: 'running',
       reason: null,
       restarts: 4,
     })
     const update = { state: 'completed', message: '', startedAt: time(395), completedAt: time(410) } as const
-    expect(judged({ update }, [...crashes, now], 420)).toMatchObject({ health: 'running', restarts: 0 })
+    expect(evaluate({ update }, [...crashes, now], 420)).toMatchObject({ health: 'running', restarts: 0 })
     const back = { ...update, state: 'rollback_completed', startedAt: time(-60) } as const
     expect(
-      judged({ update: back }, [...crashes, now], 420),
+      evaluate({ update: back }, [...crashes, now], 420),
       'a failed update does not count either',
     ).toMatchObject({
       restarts: 0,
@@ -158,13 +158,13 @@ describe('a crash loop', () => {
 
   it('ends sooner if the tasks were crashing within seconds', () => {
     const quick = [0, 10, 20].map((at) => task(1, 'failed', at, at + 2, crash))
-    expect(judged({}, [...quick, task(1, 'running', 30)], 60).health).toBe('crashLooping')
-    expect(judged({}, [...quick, task(1, 'running', 30)], 90).health).toBe('running')
+    expect(evaluate({}, [...quick, task(1, 'running', 30)], 60).health).toBe('crashLooping')
+    expect(evaluate({}, [...quick, task(1, 'running', 30)], 90).health).toBe('running')
   })
 
   it('includes a command that keeps exiting with code 0', () => {
     const ends = [0, 10, 20, 30].map((at) => task(1, 'complete', at, at + 1, { exitCode: 0 }))
-    expect(judged({}, ends, 36, -1)).toMatchObject({
+    expect(evaluate({}, ends, 36, -1)).toMatchObject({
       health: 'crashLooping',
       reason: {
         plain: 'Its command exits on its own (exit code 0), and Swarm restarts it: 4 restarts in 1 min',
@@ -182,12 +182,12 @@ describe('a crash loop', () => {
       const back = new Map([['node2', sampleNode({ id: 'node2', updatedAt: time(at) })]])
       const tasks = ends.slice(0, index + 1)
       // The node is read a moment after its tasks.
-      exits = exitsWith(exits, service, tasks, { before: tasks, history: 5, nodes })
-      exits = exitsWith(exits, service, tasks, { before: tasks, history: 5, nodes: back })
+      exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes })
+      exits = updateExits(exits, service, tasks, { before: tasks, history: 5, nodes: back })
     }
     const now = start + 100_000
     const present = task(0, 'running', 91, 92, { slot: null, nodeId: 'node2' })
-    expect(judgeService(service, [...ends, present], { nodes, exits, now })).toMatchObject({
+    expect(evaluateService(service, [...ends, present], { nodes, exits, now })).toMatchObject({
       health: 'running',
       restarts: 0,
       crashLoop: null,
@@ -200,7 +200,7 @@ describe('a crash loop', () => {
     const read = (known: Exits, count: number, present?: () => Iterable<Task>): Exits => {
       const changed = new Map([['node1', sampleNode({ id: 'node1', updatedAt: time(count * 100 - 9) })]])
       const tasks = crashes.slice(0, count)
-      return exitsWith(known, service, tasks, { before: tasks, history: 5, nodes: changed, present })
+      return updateExits(known, service, tasks, { before: tasks, history: 5, nodes: changed, present })
     }
     const exits = [1, 2, 3].reduce((known, count) => read(known, count, () => [other]), noExits)
     expect(exits.list).toHaveLength(3)
@@ -211,28 +211,28 @@ describe('a crash loop', () => {
   it('excludes containers that never started', () => {
     const error = 'starting container failed: unable to find user nobody2: no matching entries in passwd file'
     const tries = [0, 10, 20, 30].map((at) => task(1, 'failed', at, at + 1, { error, exitCode: 128 }))
-    expect(judged({}, tries, 36)).toMatchObject({ health: 'degraded', crashLoop: null, running: 0 })
+    expect(evaluate({}, tries, 36)).toMatchObject({ health: 'degraded', crashLoop: null, running: 0 })
   })
 })
 
 describe('a starting service', () => {
   it('is still starting after one failure, and degraded only after the grace period', () => {
     const tries = [task(1, 'failed', 0, 2, crash), task(1, 'starting', 7)]
-    expect(judged({}, tries, 10)).toMatchObject({ health: 'starting', overdue: 0 })
-    expect(judged({}, tries, 40)).toMatchObject({ health: 'degraded', overdue: 1 })
+    expect(evaluate({}, tries, 10)).toMatchObject({ health: 'starting', overdue: 0 })
+    expect(evaluate({}, tries, 40)).toMatchObject({ health: 'degraded', overdue: 1 })
   })
 
   it('gets extra time for its health check and for an image pull', () => {
     const starting = [task(1, 'starting', 0)]
-    expect(judged({ healthCheckMs: 120_000 }, starting, 100).health).toBe('starting')
-    expect(judged({}, [task(1, 'preparing', 0)], 300).health).toBe('starting')
+    expect(evaluate({ healthCheckMs: 120_000 }, starting, 100).health).toBe('starting')
+    expect(evaluate({}, [task(1, 'preparing', 0)], 300).health).toBe('starting')
   })
 
   it('is starting right after a scale-up', () => {
     const service = { mode: { kind: 'replicated', replicas: 2 }, updatedAt: time(500) } as const
     const tasks = [task(1, 'running', 0), task(2, 'preparing', 500)]
-    expect(judged(service, tasks, 505)).toMatchObject({ running: 1, desired: 2, health: 'starting' })
-    expect(judged(service, tasks.slice(0, 1), 505)).toMatchObject({
+    expect(evaluate(service, tasks, 505)).toMatchObject({ running: 1, desired: 2, health: 'starting' })
+    expect(evaluate(service, tasks.slice(0, 1), 505)).toMatchObject({
       running: 1,
       desired: 2,
       health: 'starting',
@@ -243,11 +243,11 @@ describe('a starting service', () => {
     const mode = { kind: 'replicated-job', total: 3, concurrent: 1 } as const
     const job = { mode, running: 0, desired: 1, completed: 1 }
     const done = task(0, 'complete', 100, 130)
-    expect(judged(job, [done], 140)).toMatchObject({ health: 'starting', overdue: 0 })
-    expect(judged(job, [done], 170)).toMatchObject({ health: 'degraded', overdue: 1 })
-    expect(judged(job, [done, task(1, 'preparing', 131)], 300).health).toBe('starting')
+    expect(evaluate(job, [done], 140)).toMatchObject({ health: 'starting', overdue: 0 })
+    expect(evaluate(job, [done], 170)).toMatchObject({ health: 'degraded', overdue: 1 })
+    expect(evaluate(job, [done, task(1, 'preparing', 131)], 300).health).toBe('starting')
     const failing = [done, task(1, 'failed', 131, 135, crash), task(1, 'starting', 171)]
-    expect(judged(job, failing, 175).health).toBe('degraded')
+    expect(evaluate(job, failing, 175).health).toBe('degraded')
   })
 })
 
@@ -257,17 +257,17 @@ describe('a job', () => {
 
   it.each([job, runOnce])('has failed once Docker starts no other task', (service) => {
     const failed = task(1, 'failed', 1, 5, crash)
-    expect(judged(service, [failed], 60).reason?.final).toBe(true)
-    expect(judged(service, [failed, task(1, 'ready', 5)], 60).reason?.final).toBeUndefined()
+    expect(evaluate(service, [failed], 60).reason?.final).toBe(true)
+    expect(evaluate(service, [failed, task(1, 'ready', 5)], 60).reason?.final).toBeUndefined()
   })
 
   it('does not run on a node that is down', () => {
     const lost = task(1, 'running', 1, 1, { nodeId: 'dead', desiredState: 'complete' })
-    expect(judged({ ...job, running: 1 }, [lost], 60)).toMatchObject({ running: 0, overdue: 1 })
+    expect(evaluate({ ...job, running: 1 }, [lost], 60)).toMatchObject({ running: 0, overdue: 1 })
   })
 
   it('is complete after a rollback, although Docker never finishes the rollback', () => {
     const update = { state: 'rollback_started', message: '', startedAt: time(0), completedAt: null } as const
-    expect(judged({ ...job, completed: 1, update }, [task(1, 'complete', 1)], 60).health).toBe('complete')
+    expect(evaluate({ ...job, completed: 1, update }, [task(1, 'complete', 1)], 60).health).toBe('complete')
   })
 })

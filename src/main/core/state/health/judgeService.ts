@@ -1,17 +1,17 @@
 // Evaluates a service's replica counts and health from its tasks, their nodes and the time. Docker's counts
 // are not enough: they include tasks on down nodes, and surplus tasks can hide missing replicas.
-import { fittingNodes } from '../../../../shared/swarm/constraintMatch.ts'
+import { eligibleNodes } from '../../../../shared/swarm/constraintMatch.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, runsToCompletion, type Service, type WithoutData } from '../../../../shared/model/service.ts'
 import { mayStillRun, type Task } from '../../../../shared/model/task.ts'
-import { endedWell } from './endedWell.ts'
+import { findCompletedTasks } from './endedWell.ts'
 import { serviceReason } from './reason.ts'
-import { crashLoopOf, presentExits, restartsOf, type Exits } from './restarts.ts'
+import { detectCrashLoop, getCurrentExits, countRestarts, type Exits } from './restarts.ts'
 import { serviceHealthOf } from './serviceHealth.ts'
-import { placeOf } from '../taskOrder.ts'
+import { getSlotKey } from '../taskOrder.ts'
 import { hasEnded } from '../taskPhase.ts'
 
-export interface Circumstances {
+export interface EvaluationContext {
   readonly nodes: ReadonlyMap<string, SwarmNode>
   readonly exits: Exits
   /** Milliseconds. */
@@ -19,32 +19,32 @@ export interface Circumstances {
 }
 
 /** Fills in the counts, health and reason. @param tasks the service's full task history */
-export function judgeService(
+export function evaluateService(
   service: Service,
   tasks: readonly Task[],
-  circumstances: Circumstances,
+  context: EvaluationContext,
 ): Service {
-  const { now, exits, nodes } = circumstances
+  const { now, exits, nodes } = context
   const counted = isJob(service)
     ? countJob(service, tasks, now)
-    : countReplicas(service, tasks, circumstances)
-  const places = presentExits(exits, service)
-  const { restarts, atLeast } = restartsOf(places)
-  const judged = {
+    : countReplicas(service, tasks, context)
+  const slots = getCurrentExits(exits, service)
+  const { restarts, atLeast } = countRestarts(slots)
+  const evaluated = {
     ...counted,
     restarts,
     restartsAtLeast: atLeast,
-    crashLoop: counted.desired === 0 ? null : crashLoopOf(places, now),
+    crashLoop: counted.desired === 0 ? null : detectCrashLoop(slots, now),
   }
   const health = serviceHealthOf(
     // Docker never updates the rollback status of a job.
-    isJob(service) || isUpdateOver(judged, tasks) ? { ...judged, update: { state: 'completed' } } : judged,
+    isJob(service) || isUpdateOver(evaluated, tasks) ? { ...evaluated, update: { state: 'completed' } } : evaluated,
   )
-  const named = { ...judged, health, withoutData: begunWithoutData(service, tasks) }
-  const reason = serviceReason(named, tasks, nodes, now) ?? fitsNowhere(named, nodes)
+  const withHealth = { ...evaluated, health, withoutData: findTasksWithoutData(service, tasks) }
+  const reason = serviceReason(withHealth, tasks, nodes, now) ?? checkNoEligibleNode(withHealth, nodes)
   return {
-    ...named,
-    reason: reason !== null && hasJobFailed(named, tasks) ? { ...reason, final: true } : reason,
+    ...withHealth,
+    reason: reason !== null && hasJobFailed(withHealth, tasks) ? { ...reason, final: true } : reason,
   }
 }
 
@@ -58,11 +58,11 @@ function countJob(service: Service, tasks: readonly Task[], now: number): Servic
   const running = tasks.some(mayStillRun)
     ? Math.min(service.running, tasks.filter(({ phase }) => phase === 'running').length)
     : service.running
-  return { ...service, running, overdue: overdueOfJob({ ...service, running }, tasks, now) }
+  return { ...service, running, overdue: countOverdueJobTasks({ ...service, running }, tasks, now) }
 }
 
 /** Each slot keeps its data in its own volume, on the node that it ran on. */
-function begunWithoutData({ mode, data }: Service, tasks: readonly Task[]): WithoutData[] {
+function findTasksWithoutData({ mode, data }: Service, tasks: readonly Task[]): WithoutData[] {
   if (mode.kind !== 'replicated' || data.localVolumes.length === 0) return []
   const lost = tasks.filter(mayStillRun)
   if (lost.length === 0) return []
@@ -78,33 +78,33 @@ function begunWithoutData({ mode, data }: Service, tasks: readonly Task[]): With
 }
 
 /** A global service gets tasks only on eligible nodes. With no eligible node, it looks as if it were stopped. */
-function fitsNowhere(
+function checkNoEligibleNode(
   { mode, health, constraints }: Service,
   nodes: ReadonlyMap<string, SwarmNode>,
 ): Service['reason'] {
   if (mode.kind !== 'global' || health !== 'stopped' || constraints.length === 0) return null
-  if (fittingNodes(nodes.values(), constraints).length > 0) return null
+  if (eligibleNodes(nodes.values(), constraints).length > 0) return null
   return { plain: `No node meets its constraints (${constraints.join(', ')})`, engine: null }
 }
 
-function countReplicas(service: Service, tasks: readonly Task[], circumstances: Circumstances): Service {
+function countReplicas(service: Service, tasks: readonly Task[], context: EvaluationContext): Service {
   const { mode } = service
-  const places = new Map([...Map.groupBy(tasks, placeOf)].map(([place, own]) => [place, newestFirst(own)]))
-  const done = new Set(endedWell(service, tasks).map(placeOf))
-  const isWanted = (own: readonly Task[]): boolean => isNodeWanted(own, circumstances)
+  const slots = new Map([...Map.groupBy(tasks, getSlotKey)].map(([slot, slotTasks]) => [slot, newestFirst(slotTasks)]))
+  const done = new Set(findCompletedTasks(service, tasks).map(getSlotKey))
+  const isWanted = (slotTasks: readonly Task[]): boolean => isNodeWanted(slotTasks, context)
   const completed = mode.kind === 'replicated' ? Math.min(done.size, mode.replicas) : done.size
-  const open = [...places].filter(
-    ([place, own]) => !done.has(place) && (mode.kind === 'global' ? isWanted(own) : !isGivenUp(own)),
+  const open = [...slots].filter(
+    ([slot, slotTasks]) => !done.has(slot) && (mode.kind === 'global' ? isWanted(slotTasks) : !isScaledAway(slotTasks)),
   )
   const desired = mode.kind === 'replicated' ? mode.replicas - completed : open.length
-  const runs = ([, own]: readonly [string, readonly Task[]]): boolean =>
-    own.some((task) => task.phase === 'running')
+  const runs = ([, slotTasks]: readonly [string, readonly Task[]]): boolean =>
+    slotTasks.some((task) => task.phase === 'running')
   const running = Math.min(desired, open.filter(runs).length)
   const missing = desired - running
-  const late = open.filter((place) => !runs(place) && isOverdue(place[1], service, circumstances)).length
+  const late = open.filter((slot) => !runs(slot) && isOverdue(slot[1], service, context)).length
   // A slot without a task has been waiting since the last service update.
-  const unseen = Math.max(0, missing - open.filter((place) => !runs(place)).length)
-  const isUnseenLate = circumstances.now - Date.parse(service.updatedAt) > startMs
+  const unseen = Math.max(0, missing - open.filter((slot) => !runs(slot)).length)
+  const isUnseenLate = context.now - Date.parse(service.updatedAt) > START_GRACE_MS
   return {
     ...service,
     running,
@@ -118,10 +118,10 @@ const newestFirst = (tasks: readonly Task[]): readonly Task[] =>
   [...tasks].sort((a, b) => b.createdAt.localeCompare(a.createdAt))
 
 /** False for a slot on a down node, because Docker refills it. */
-const isGivenUp = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
+const isScaledAway = (tasks: readonly Task[]): boolean => tasks.every(({ state }) => state === 'shutdown')
 
 /** Whether a global service should run on the node of these tasks. */
-function isNodeWanted(tasks: readonly Task[], { nodes }: Circumstances): boolean {
+function isNodeWanted(tasks: readonly Task[], { nodes }: EvaluationContext): boolean {
   if (tasks.some(({ phase }) => phase === 'running' || phase === 'starting' || phase === 'pending'))
     return true
   const [newest] = tasks
@@ -131,39 +131,39 @@ function isNodeWanted(tasks: readonly Task[], { nodes }: Circumstances): boolean
 }
 
 /** How long a replica may take to start or restart before it counts as missing. */
-const startMs = 30_000
+const START_GRACE_MS = 30_000
 /** "No suitable node" may be temporary while other tasks are moving. */
-const placementMs = 5_000
-const pullMs = 10 * 60_000
+const PLACEMENT_GRACE_MS = 5_000
+const PULL_GRACE_MS = 10 * 60_000
 /** This many consecutive failures end the grace period early. */
-const mostFailures = 4
+const MAX_START_FAILURES = 4
 
 /** @param slotTasks the tasks of a slot that has no running task, newest first */
-function isOverdue(own: readonly Task[], service: Service, { now }: Circumstances): boolean {
-  const [newest] = own
+function isOverdue(slotTasks: readonly Task[], service: Service, { now }: EvaluationContext): boolean {
+  const [newest] = slotTasks
   if (newest === undefined) return true
   // The task was shut down or lost with its node. Docker replaces it immediately unless restarts are off.
   if (newest.phase === 'ended') return service.restart === 'none'
-  const lastGood = own.findIndex(
-    (task) => task.phase === 'ended' || (task.phase !== 'pending' && ranWell(task)),
+  const lastGood = slotTasks.findIndex(
+    (task) => task.phase === 'ended' || (task.phase !== 'pending' && ranPastStartup(task)),
   )
-  const attempts = lastGood < 0 ? own : own.slice(0, lastGood)
-  const begun = Date.parse((attempts.at(-1) ?? newest).createdAt)
+  const attempts = lastGood < 0 ? slotTasks : slotTasks.slice(0, lastGood)
+  const startedAt = Date.parse((attempts.at(-1) ?? newest).createdAt)
   // If the last task ran for a while, the wait started when it exited.
-  const waited = now - (attempts.length === 0 ? Date.parse(newest.since) : begun)
-  if (newest.phase === 'pending' && newest.error !== null) return waited > placementMs
-  if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= mostFailures)
+  const waited = now - (attempts.length === 0 ? Date.parse(newest.since) : startedAt)
+  if (newest.phase === 'pending' && newest.error !== null) return waited > PLACEMENT_GRACE_MS
+  if (attempts.filter(({ phase }) => phase === 'failed' || phase === 'complete').length >= MAX_START_FAILURES)
     return true
-  if (newest.state === 'preparing') return waited > pullMs
-  return waited > startMs + service.healthCheckMs
+  if (newest.state === 'preparing') return waited > PULL_GRACE_MS
+  return waited > START_GRACE_MS + service.healthCheckMs
 }
 
 /** It is normal for a job to have nothing running between two tasks or during an image pull. */
-function overdueOfJob({ desired, running, updatedAt }: Service, tasks: readonly Task[], now: number): number {
+function countOverdueJobTasks({ desired, running, updatedAt }: Service, tasks: readonly Task[], now: number): number {
   const missing = Math.max(0, desired - running)
   const done = tasks.filter(({ phase }) => phase === 'complete').map(({ since }) => Date.parse(since))
   const lastStep = Math.max(Date.parse(updatedAt), ...done)
-  if (now - lastStep < startMs) return 0
+  if (now - lastStep < START_GRACE_MS) return 0
   const coming = tasks.filter(({ phase }) => phase === 'starting' || phase === 'pending')
   const isStuck = tasks.some(
     ({ phase, error, createdAt }) =>
@@ -172,9 +172,9 @@ function overdueOfJob({ desired, running, updatedAt }: Service, tasks: readonly 
   return isStuck || coming.length < missing ? missing : 0
 }
 
-const ranWell = (task: Task): boolean =>
+const ranPastStartup = (task: Task): boolean =>
   (task.phase === 'failed' || task.phase === 'complete') &&
-  Date.parse(task.since) - Date.parse(task.createdAt) > startMs
+  Date.parse(task.since) - Date.parse(task.createdAt) > START_GRACE_MS
 
 /**
  * Docker pauses an update when a task exits early, even successfully. If all new tasks have completed, the
@@ -183,6 +183,6 @@ const ranWell = (task: Task): boolean =>
 function isUpdateOver(service: Service, tasks: readonly Task[]): boolean {
   const { update, desired, completed } = service
   if (update.state !== 'paused' || desired > 0 || completed === 0) return false
-  const begun = Date.parse(update.startedAt ?? '')
-  return endedWell(service, tasks).every(({ createdAt }) => Date.parse(createdAt) >= begun)
+  const startedAt = Date.parse(update.startedAt ?? '')
+  return findCompletedTasks(service, tasks).every(({ createdAt }) => Date.parse(createdAt) >= startedAt)
 }

@@ -1,6 +1,6 @@
 // Explains why a mount failed. Docker passes on the kernel's error as an errno message at the end of its own.
 import type { MountOutcome } from '../../../../shared/model/share.ts'
-import { maskedMessage } from '../../../../shared/storage/volumeOptions.ts'
+import { maskMountError } from '../../../../shared/storage/volumeOptions.ts'
 
 export interface MountFailure {
   readonly outcome: MountOutcome
@@ -16,7 +16,7 @@ interface Cause {
   /** Restricts the rule to one share type. */
   readonly only?: 'cifs'
   /** `source` is the export or share. */
-  readonly words: (what: string, server: string, kind: 'nfs' | 'cifs' | 'other') => string
+  readonly describe: (source: string, server: string, kind: 'nfs' | 'cifs' | 'other') => string
 }
 
 /** The first match wins. */
@@ -24,39 +24,39 @@ const causes: readonly Cause[] = [
   {
     test: /no such host|could not resolve|error resolving|name or service not known|server misbehaving|lookup .* on /i,
     outcome: 'no-such-server',
-    words: (_, server) => `this node cannot resolve the server name ${server}`,
+    describe: (_, server) => `this node cannot resolve the server name ${server}`,
   },
   {
     test: /permission denied|access denied/i,
     outcome: 'denied',
-    words: (what, server, kind) =>
+    describe: (source, server, kind) =>
       kind === 'cifs'
-        ? `${server} rejected the credentials or denied access to ${what}`
-        : `${server} does not let this node mount ${what}`,
+        ? `${server} rejected the credentials or denied access to ${source}`
+        : `${server} does not let this node mount ${source}`,
   },
   {
     test: /operation not permitted/i,
     outcome: 'denied',
-    words: (what, server) =>
-      `${server} does not permit this node to mount ${what}; some servers require a source port below 1024`,
+    describe: (source, server) =>
+      `${server} does not permit this node to mount ${source}; some servers require a source port below 1024`,
   },
   {
     test: /no such file or directory|no such device or address/i,
     outcome: 'no-such-export',
-    words: (what, server, kind) =>
+    describe: (source, server, kind) =>
       kind === 'other'
-        ? `${what} does not exist`
-        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} or folder ${what}`,
+        ? `${source} does not exist`
+        : `${server} has no ${kind === 'cifs' ? 'share' : 'export'} or folder ${source}`,
   },
   {
     test: /not a directory/i,
     outcome: 'no-such-export',
-    words: (what, server) => `${what} on ${server} is not a directory`,
+    describe: (source, server) => `${source} on ${server} is not a directory`,
   },
   {
     test: /connection refused/i,
     outcome: 'refused',
-    words: (_, server, kind) =>
+    describe: (_, server, kind) =>
       `${server} refuses the connection: no ${kind === 'cifs' ? 'SMB' : 'NFS'} server is listening there`,
   },
   {
@@ -64,28 +64,28 @@ const causes: readonly Cause[] = [
     test: /host is down/i,
     only: 'cifs',
     outcome: 'wrong-version',
-    words: (_, server) =>
+    describe: (_, server) =>
       `${server} supports none of the offered SMB versions, probably only SMB 1: try vers=1.0 in the mount options`,
   },
   {
     test: /no route to host|network is unreachable|host is (?:down|unreachable)/i,
     outcome: 'unreachable',
-    words: (_, server) => `this node has no route to ${server}, or no host has that address`,
+    describe: (_, server) => `this node has no route to ${server}, or no host has that address`,
   },
   {
     test: /timed? ?out|deadline exceeded/i,
     outcome: 'silent',
-    words: (_, server) => `${server} is not responding: it is off or blocked by a firewall`,
+    describe: (_, server) => `${server} is not responding: it is off or blocked by a firewall`,
   },
   {
     test: /protocol not supported|protocol version not supported|operation not supported|requested nfs version/i,
     outcome: 'wrong-version',
-    words: (_, server) => `${server} does not support this protocol version`,
+    describe: (_, server) => `${server} does not support this protocol version`,
   },
   {
     test: /no such device|unknown filesystem type|wrong fs type/i,
     outcome: 'no-client',
-    words: (_, __, kind) =>
+    describe: (_, __, kind) =>
       kind === 'other'
         ? 'this node does not support that file system type'
         : `this node has no ${kind === 'cifs' ? 'CIFS' : 'NFS'} client (its kernel lacks the module)`,
@@ -93,22 +93,22 @@ const causes: readonly Cause[] = [
   {
     test: /invalid argument|missing device|unrecognized|bad option/i,
     outcome: 'wrong-options',
-    words: () => 'an option is not valid for this kind of share',
+    describe: () => 'an option is not valid for this kind of share',
   },
-  { test: /no space left/i, outcome: 'no-space', words: (what) => `${what} is full` },
+  { test: /no space left/i, outcome: 'no-space', describe: (source) => `${source} is full` },
   {
     test: /stale (?:nfs )?file handle/i,
     outcome: 'no-such-export',
-    words: (what, server) => `${what} on ${server} was replaced: the file handle is stale`,
+    describe: (source, server) => `${source} on ${server} was replaced: the file handle is stale`,
   },
   {
     test: /input\/output error/i,
     outcome: 'failed',
-    words: (what, server) => `reading ${what} from ${server} fails`,
+    describe: (source, server) => `reading ${source} from ${server} fails`,
   },
 ]
 
-const mountText =
+const MOUNT_ERROR =
   /failed to mount local volume|error while mounting volume|VolumeDriver\.Mount|volume driver|populate volume|local volume: mount/i
 
 /** Docker copies the image's files into an empty volume, with their owners and modes. */
@@ -116,7 +116,7 @@ const OWNER_CHANGE_REFUSED = /\bl?ch(?:own|mod)\b.*(?:operation not permitted|pe
 
 /** Null if there is no advice beyond the cause. */
 export function mountRemedy(error: string): string | null {
-  const outcome = mountFailure(error)?.outcome
+  const outcome = parseMountFailure(error)?.outcome
   if (outcome === 'not-writable')
     return 'Mount the volume with nocopy (volume: { nocopy: true } in a stack file), or export the share with no_root_squash.'
   if (outcome === 'no-such-export')
@@ -125,13 +125,13 @@ export function mountRemedy(error: string): string | null {
 }
 
 /** Null if the task error is not about a volume. */
-export function mountFailure(error: string): MountFailure | null {
+export function parseMountFailure(error: string): MountFailure | null {
   const volume = /\/volumes\/([^/'"\s]+)\/_data/.exec(error)?.[1] ?? null
   if (volume !== null && OWNER_CHANGE_REFUSED.test(error)) {
     const cause = 'the server does not let Docker set the owner of the image’s files in it (root_squash)'
     return { outcome: 'not-writable', cause, volume }
   }
-  if (!mountText.test(error)) return null
+  if (!MOUNT_ERROR.test(error)) return null
   const [, device = '', data = ''] =
     /(?:^|: )mount ((?:\/\/|:)?[^\n]*?):\/[^:]*\/volumes\/[^/]+\/_data(?:, (?:flags|data): (.*))?/s.exec(
       error,
@@ -140,7 +140,7 @@ export function mountFailure(error: string): MountFailure | null {
   const address = /\baddr=([^,]+?)(?=,|: |$)/.exec(data)?.[1]
   const unknown = /lookup ([^\s:]+)/.exec(error)?.[1]
   const server = unknown ?? address ?? (kind === 'cifs' ? (device.split('/')[2] ?? '') : '')
-  const what =
+  const source =
     kind === 'nfs' ? device.slice(1) : kind === 'cifs' ? device.split('/').slice(3).join('/') : device
   // Match the end first: the error also lists the mount options, and `timeo` or `soft` could look like a cause.
   const tail = data === '' ? error : (/: ([^:]*(?:: [^:]*)?)$/s.exec(data)?.[1] ?? error)
@@ -150,9 +150,9 @@ export function mountFailure(error: string): MountFailure | null {
   const cause =
     found === null
       ? 'Docker could not mount it'
-      : found.words(what || 'the mount source', server || 'the server', kind)
+      : found.describe(source || 'the mount source', server || 'the server', kind)
   return { outcome: found?.outcome ?? 'failed', cause, volume }
 }
 
 /** Docker repeats the mount options, including the password, in its errors. */
-export const withoutMountPasswords = maskedMessage
+export const withoutMountPasswords = maskMountError

@@ -3,14 +3,14 @@ import { describe, expect, it } from 'vitest'
 import { remedyFor } from './failureInWords.ts'
 import { serviceReason } from './reason.ts'
 import { sampleNode, sampleService, sampleTask } from '../../../../testing/state/samples.ts'
-import { schedulingInWords } from './schedulingInWords.ts'
+import { describeSchedulingError } from './schedulingInWords.ts'
 
 const nodes = new Map([['node1', sampleNode({ id: 'node1', hostname: 'alpha' })]])
 const now = Date.parse('2026-01-31T10:00:30Z')
-const failed = (error: string, part: object = {}) =>
-  sampleTask({ state: 'failed', desiredState: 'shutdown', error, ...part })
-const plain = (error: string, part: object = {}): string | undefined =>
-  serviceReason(sampleService({ running: 0 }), [failed(error, part)], nodes, now)?.plain
+const failed = (error: string, overrides: object = {}) =>
+  sampleTask({ state: 'failed', desiredState: 'shutdown', error, ...overrides })
+const plain = (error: string, overrides: object = {}): string | undefined =>
+  serviceReason(sampleService({ running: 0 }), [failed(error, overrides)], nodes, now)?.plain
 
 describe('scheduler errors', () => {
   const service = sampleService({
@@ -42,7 +42,7 @@ describe('scheduler errors', () => {
     ],
     ['no suitable node (something new on 1 node)', 'No node can take the task'],
     ['no suitable node', 'No node can take the task'],
-  ])('%s', (engine, words) => expect(schedulingInWords(engine, service)).toBe(words))
+  ])('%s', (engine, expected) => expect(describeSchedulingError(engine, service)).toBe(expected))
 })
 
 describe('why a service is unhealthy', () => {
@@ -75,9 +75,9 @@ describe('why a service is unhealthy', () => {
       'starting container failed: unable to find user nobody2: no matching entries in passwd file',
       'The image has no user nobody2',
     ],
-  ])('explains "%s"', (engine, words) => {
+  ])('explains "%s"', (engine, expected) => {
     const reason = serviceReason(sampleService({ running: 0 }), [failed(engine)], nodes, now)
-    expect(reason).toMatchObject({ plain: words, engine })
+    expect(reason).toMatchObject({ plain: expected, engine })
   })
 
   it('omits "right after start" for a task that ran for a while', () => {

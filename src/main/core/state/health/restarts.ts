@@ -3,8 +3,8 @@
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { isJob, type CrashLoop, type Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
-import { failureInWords } from './failureInWords.ts'
-import { placeOf } from '../taskOrder.ts'
+import { describeTaskFailure } from './failureInWords.ts'
+import { getSlotKey } from '../taskOrder.ts'
 
 /** An unexpected task exit. Times are in milliseconds. */
 export interface Exit {
@@ -46,9 +46,9 @@ export interface Exits {
 export const noExits: Exits = { list: [], cut: new Map(), byEngine: new Set(), alone: new Set() }
 
 /** Per service. The last exit of each slot is kept in addition. */
-export const mostExits = 500
+export const MAX_EXITS = 500
 
-export interface ReadWith {
+export interface ExitContext {
   /** The tasks from the previous poll. Undefined on the first poll. */
   readonly before: readonly Task[] | undefined
   /** The task history limit, or -1 for unlimited. */
@@ -59,47 +59,47 @@ export interface ReadWith {
 }
 
 /** Adds the exits among `tasks` to the known exits. */
-export function exitsWith(
+export function updateExits(
   known: Exits,
   service: Pick<Service, 'mode' | 'restart' | 'update'>,
   tasks: readonly Task[],
-  { before, history, nodes, present }: ReadWith,
+  { before, history, nodes, present: currentTasks }: ExitContext,
 ): Exits {
   const seen = new Set([...known.list.map((exit) => exit.taskId), ...known.byEngine])
-  const fresh = tasks.filter((task) => isUnplannedEnd(service, task) && !seen.has(task.id)).map(exitOf)
+  const fresh = tasks.filter((task) => isUnexpectedExit(service, task) && !seen.has(task.id)).map(toExit)
   const seenBefore = new Set([...seen, ...(before ?? []).map((task) => task.id)])
   const cut = new Map(known.cut)
-  let isCut = false
-  for (const [place, own] of Map.groupBy(tasks, placeOf)) {
-    const isFull = history >= 0 && own.length >= Math.max(1, history)
-    if (!isFull || own.some((task) => seenBefore.has(task.id))) continue
-    cut.set(place, Math.min(...own.map((task) => Date.parse(task.createdAt))))
-    isCut = true
+  let isTruncated = false
+  for (const [place, group] of Map.groupBy(tasks, getSlotKey)) {
+    const isFull = history >= 0 && group.length >= Math.max(1, history)
+    if (!isFull || group.some((task) => seenBefore.has(task.id))) continue
+    cut.set(place, Math.min(...group.map((task) => Date.parse(task.createdAt))))
+    isTruncated = true
   }
   // A node may be polled after its tasks, so known exits are checked again.
   const all = [...known.list, ...fresh]
   const [alone, stopped] = [new Set<string>(), new Set<string>()]
-  for (const exit of all.filter((each) => endedAsNodeChanged(each, nodes))) {
-    const isAlone = present === undefined ? known.alone.has(exit.taskId) : othersRanOn(exit, present())
+  for (const exit of all.filter((each) => coincidesWithNodeUpdate(each, nodes))) {
+    const isAlone = currentTasks === undefined ? known.alone.has(exit.taskId) : otherTasksSurvived(exit, currentTasks())
     ;(isAlone ? alone : stopped).add(exit.taskId)
   }
   const isSame =
     stopped.size === 0 && alone.size === known.alone.size && [...alone].every((id) => known.alone.has(id))
-  if (fresh.length === 0 && isSame && !isCut) return known
+  if (fresh.length === 0 && isSame && !isTruncated) return known
   const list = all.filter((exit) => !stopped.has(exit.taskId)).sort((a, b) => a.at - b.at)
-  const byEngine = new Set([...known.byEngine, ...stopped].slice(-mostExits))
-  return { list: latestOf(counted(list, cut, changedAt(service))), cut, byEngine, alone }
+  const byEngine = new Set([...known.byEngine, ...stopped].slice(-MAX_EXITS))
+  return { list: pruneExits(withCounts(list, cut, changedAt(service))), cut, byEngine, alone }
 }
 
 /** Numbers the exits within each slot. The oldest known exit of a slot keeps its existing count. */
-function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
+function withCounts(list: readonly Exit[], cut: Exits['cut'], changed: number): Exit[] {
   const latest = new Map<string, Exit>()
   const latestSeries = new Map<string, NonNullable<Exit['series']> & { readonly at: number }>()
   return list.map((exit) => {
     const { place, at, createdAt, ran } = exit
     const last = latest.get(place)
     const before = last !== undefined && last.createdAt >= changed === createdAt >= changed ? last : null
-    const isCut = (cut.get(place) ?? -1) >= (createdAt >= changed ? changed : 0)
+    const isTruncated = (cut.get(place) ?? -1) >= (createdAt >= changed ? changed : 0)
     const isKnown = last === undefined && exit.count.restarts > 0
     const running = before === null ? undefined : latestSeries.get(place)
     const next: Exit = isKnown
@@ -108,14 +108,14 @@ function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exi
           ...exit,
           count: {
             restarts: (before?.count.restarts ?? 0) + 1,
-            atLeast: isCut || before?.count.atLeast === true,
+            atLeast: isTruncated || before?.count.atLeast === true,
           },
           series: !ran
             ? null
-            : running !== undefined && at - running.at <= loopWindow
+            : running !== undefined && at - running.at <= LOOP_WINDOW_MS
               ? { since: running.since, restarts: running.restarts + 1, atLeast: running.atLeast }
               : // If an earlier exit is known, the streak cannot have started before this one.
-                { since: at, restarts: 1, atLeast: isCut && last === undefined },
+                { since: at, restarts: 1, atLeast: isTruncated && last === undefined },
         }
     latest.set(place, next)
     if (next.series !== null) latestSeries.set(place, { ...next.series, at })
@@ -123,46 +123,46 @@ function counted(list: readonly Exit[], cut: Exits['cut'], changed: number): Exi
   })
 }
 
-function latestOf(list: readonly Exit[]): readonly Exit[] {
-  if (list.length <= mostExits) return list
+function pruneExits(list: readonly Exit[]): readonly Exit[] {
+  if (list.length <= MAX_EXITS) return list
   const latest = new Map(list.map((exit) => [exit.place, exit]))
-  return list.filter((exit, index) => index >= list.length - mostExits || latest.get(exit.place) === exit)
+  return list.filter((exit, index) => index >= list.length - MAX_EXITS || latest.get(exit.place) === exit)
 }
 
 /** Tolerance for clock differences between two nodes. */
-const clocksApart = 5_000
+const MAX_CLOCK_SKEW_MS = 5_000
 
 /**
  * After a restart, Docker immediately reports its old tasks as exited, and the manager updates the node record.
  * Other changes, such as a new label, also update it, and a quick restart may not change the node's state.
  */
-function endedAsNodeChanged({ nodeId, createdAt, at }: Exit, nodes: ReadWith['nodes']): boolean {
-  const back = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
-  return createdAt < back && Math.abs(at - back) < clocksApart
+function coincidesWithNodeUpdate({ nodeId, createdAt, at }: Exit, nodes: ExitContext['nodes']): boolean {
+  const nodeUpdatedAt = Date.parse(nodes.get(nodeId ?? '')?.updatedAt ?? '')
+  return createdAt < nodeUpdatedAt && Math.abs(at - nodeUpdatedAt) < MAX_CLOCK_SKEW_MS
 }
 
 /** A Docker restart stops all tasks on the node, so a surviving task rules out a restart. */
-function othersRanOn({ nodeId, at }: Exit, present: Iterable<Task>): boolean {
-  for (const task of present)
-    if (task.nodeId === nodeId && task.phase === 'running' && Date.parse(task.since) < at - clocksApart)
+function otherTasksSurvived({ nodeId, at }: Exit, currentTasks: Iterable<Task>): boolean {
+  for (const task of currentTasks)
+    if (task.nodeId === nodeId && task.phase === 'running' && Date.parse(task.since) < at - MAX_CLOCK_SKEW_MS)
       return true
   return false
 }
 
 /** A task that failed, or that completed although the service should keep running. */
-function isUnplannedEnd(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
+function isUnexpectedExit(service: Pick<Service, 'mode' | 'restart'>, { phase }: Task): boolean {
   return phase === 'failed' || (phase === 'complete' && service.restart === 'any' && !isJob(service))
 }
 
-export const exitOf = (task: Task): Exit => ({
+export const toExit = (task: Task): Exit => ({
   taskId: task.id,
   name: task.name,
-  place: placeOf(task),
+  place: getSlotKey(task),
   nodeId: task.nodeId,
   createdAt: Date.parse(task.createdAt),
   startedAt: task.startedAt === null ? null : Date.parse(task.startedAt),
   at: Date.parse(task.since),
-  why: failureInWords(task, { node: null, ports: [] }),
+  why: describeTaskFailure(task, { node: null, ports: [] }),
   ran: task.state !== 'rejected' && !neverStarted(task),
   count: { restarts: 0, atLeast: false },
   series: null,
@@ -177,11 +177,11 @@ export function withRestarts(tasks: readonly Task[], exits: Exits = noExits): re
   if (exits.list.length === 0) return tasks
   const byPlace = Map.groupBy(exits.list, (exit) => exit.place)
   return tasks.map((task) => {
-    const own = byPlace.get(placeOf(task)) ?? []
+    const group = byPlace.get(getSlotKey(task)) ?? []
     const created = Date.parse(task.createdAt)
-    const before = own.findLast((exit) => exit.taskId !== task.id && exit.createdAt <= created)
+    const before = group.findLast((exit) => exit.taskId !== task.id && exit.createdAt <= created)
     const restarts = before?.count.restarts ?? 0
-    const seen = own.find((exit) => exit.taskId === task.id)?.startedAt ?? null
+    const seen = group.find((exit) => exit.taskId === task.id)?.startedAt ?? null
     const startedAt = task.startedAt ?? (seen === null ? null : new Date(seen).toISOString())
     return restarts === task.restarts && startedAt === task.startedAt
       ? task
@@ -196,43 +196,43 @@ function changedAt({ update }: Pick<Service, 'update'>): number {
 }
 
 /** The exits of the current version, grouped by slot, newest first. Empty for jobs, which may retry. */
-export function presentExits(
+export function getCurrentExits(
   { list }: Exits,
   service: Pick<Service, 'mode' | 'update'>,
 ): (readonly [Exit, ...Exit[]])[] {
   if (isJob(service)) return []
   const changed = changedAt(service)
-  const own = Map.groupBy(
+  const group = Map.groupBy(
     list.filter((exit) => exit.createdAt >= changed),
     (exit) => exit.place,
   )
-  return [...own.values()].flatMap((exits) => {
+  return [...group.values()].flatMap((exits) => {
     const [last, ...before] = exits.toReversed()
     return last === undefined ? [] : [[last, ...before] as const]
   })
 }
 
 /** The number of unexpected exits since the last service update. */
-export const restartsOf = (places: ReturnType<typeof presentExits>): Count => ({
-  restarts: places.reduce((sum, [{ count }]) => sum + count.restarts, 0),
-  atLeast: places.some(([{ count }]) => count.atLeast),
+export const countRestarts = (slots: ReturnType<typeof getCurrentExits>): Count => ({
+  restarts: slots.reduce((sum, [{ count }]) => sum + count.restarts, 0),
+  atLeast: slots.some(([{ count }]) => count.atLeast),
 })
 
-const minute = 60_000
+const MINUTE_MS = 60_000
 /** Three exits within this window start a crash loop. A full window without an exit ends it. */
-const loopWindow = 10 * minute
-const loopExits = 3
+const LOOP_WINDOW_MS = 10 * MINUTE_MS
+const MIN_LOOP_EXITS = 3
 /** A few exits while a service's dependencies are starting are not a crash loop yet. */
-const settling = 20_000
+const LOOP_GRACE_MS = 20_000
 
 /** @param slots the result of `getCurrentExits` @param now milliseconds */
-export function crashLoopOf(places: ReturnType<typeof presentExits>, now: number): CrashLoop | null {
-  const loops = places.flatMap((exits) => {
+export function detectCrashLoop(slots: ReturnType<typeof getCurrentExits>, now: number): CrashLoop | null {
+  const loops = slots.flatMap((exits) => {
     const ran = exits.filter((exit) => exit.series !== null)
     const series = ran[0]?.series ?? null
     if (series === null) return []
-    const own = ran.filter((exit) => exit.series?.since === series.since)
-    return isLoop(own, series.since, now) ? [series] : []
+    const group = ran.filter((exit) => exit.series?.since === series.since)
+    return isLoop(group, series.since, now) ? [series] : []
   })
   if (loops.length === 0) return null
   return {
@@ -246,12 +246,12 @@ export function crashLoopOf(places: ReturnType<typeof presentExits>, now: number
 /** @param exits newest first @param since the time of the first exit */
 function isLoop(exits: readonly Exit[], since: number, now: number): boolean {
   const last = exits[0]
-  if (last === undefined || now - since < settling) return false
+  if (last === undefined || now - since < LOOP_GRACE_MS) return false
   const isDense = exits.some(
-    (exit, index) => exit.at - (exits[index + loopExits - 1]?.at ?? -Infinity) <= loopWindow,
+    (exit, index) => exit.at - (exits[index + MIN_LOOP_EXITS - 1]?.at ?? -Infinity) <= LOOP_WINDOW_MS,
   )
   // A service that was crashing within seconds has recovered once it runs for a minute or more.
   const longest = Math.max(...exits.map((exit) => exit.at - exit.createdAt))
-  const quiet = Math.min(loopWindow, Math.max(minute, 4 * longest))
+  const quiet = Math.min(LOOP_WINDOW_MS, Math.max(MINUTE_MS, 4 * longest))
   return isDense && now - last.at < quiet
 }

@@ -1,11 +1,11 @@
 // On a node whose kernel does not support the routing mesh, published ports are dead although the service runs.
 import type { ClusterState } from '../clusterState.ts'
 
-type Known = Pick<ClusterState, 'nodes' | 'strains'>
+type MeshState = Pick<ClusterState, 'nodes' | 'pressures'>
 
 /** Hostnames of the ready nodes that are known to lack ip_vs. Does not contact any node. */
-export const withoutMesh = ({ nodes, strains = [] }: Known): string[] =>
-  strains.flatMap(({ kind, id }) => {
+export const findNodesWithoutMesh = ({ nodes, pressures = [] }: MeshState): string[] =>
+  pressures.flatMap(({ kind, id }) => {
     const node = kind === 'noMesh' ? nodes.get(id) : undefined
     return node?.state === 'ready' ? [node.hostname] : []
   })

@@ -12,31 +12,31 @@ interface Obstacle {
 }
 
 /** @param error as in `no suitable node (scheduling constraints not satisfied on 3 nodes; 1 node not available for new tasks)` */
-export function schedulingInWords(error: string, service: Pick<Service, 'constraints' | 'ports'>): string {
+export function describeSchedulingError(error: string, service: Pick<Service, 'constraints' | 'ports'>): string {
   const inside = /no suitable node \((.*)\)/s.exec(error)?.[1]
   if (inside === undefined) return 'No node can take the task'
-  const obstacles = inside.split(/;\s*/).map((part) => obstacleOf(part.trim(), service))
+  const obstacles = inside.split(/;\s*/).map((part) => parseObstacle(part.trim(), service))
   const known = obstacles.filter((obstacle) => obstacle !== null)
   if (known.length !== obstacles.length || known.length === 0) return 'No node can take the task'
   const [only] = known
   if (only !== undefined && known.length === 1) return only.alone
-  const parts = known.map((obstacle) => {
+  const clauses = known.map((obstacle) => {
     if (obstacle.nodes === null) return `some ${obstacle.many}`
     return `${obstacle.nodes} ${obstacle.nodes === 1 ? obstacle.one : obstacle.many}`
   })
-  return `No node fits: ${parts.join(', ')}`
+  return `No node fits: ${clauses.join(', ')}`
 }
 
-function obstacleOf(part: string, service: Pick<Service, 'constraints' | 'ports'>): Obstacle | null {
+function parseObstacle(part: string, service: Pick<Service, 'constraints' | 'ports'>): Obstacle | null {
   const count = /(\d+) nodes?\b/.exec(part)?.[1]
   const nodes = count === undefined ? null : Number(count)
   const obstacle = (alone: string, one: string, many: string): Obstacle => ({ nodes, alone, one, many })
   if (part.includes('constraints not satisfied')) {
-    const asked = service.constraints.length === 0 ? '' : ` (${service.constraints.join(', ')})`
+    const constraints = service.constraints.length === 0 ? '' : ` (${service.constraints.join(', ')})`
     return obstacle(
-      `No node meets its constraints${asked}`,
-      `does not meet its constraints${asked}`,
-      `do not meet its constraints${asked}`,
+      `No node meets its constraints${constraints}`,
+      `does not meet its constraints${constraints}`,
+      `do not meet its constraints${constraints}`,
     )
   }
   if (part.includes('insufficient resources')) {

@@ -1,12 +1,12 @@
 // Derives a service's health from its update state and its desired and running replicas.
 import type { Service, ServiceHealth } from '../../../../shared/model/service.ts'
 
-type Counted = Pick<Service, 'mode' | 'running' | 'desired' | 'completed' | 'overdue' | 'crashLoop'> & {
+type ServiceCounts = Pick<Service, 'mode' | 'running' | 'desired' | 'completed' | 'overdue' | 'crashLoop'> & {
   readonly update: Pick<Service['update'], 'state'>
 }
 
 /** A running or paused update takes precedence over the replica counts. */
-export function serviceHealthOf(service: Counted): ServiceHealth {
+export function serviceHealthOf(service: ServiceCounts): ServiceHealth {
   switch (service.update.state) {
     case 'updating':
       return 'updating'

@@ -1,7 +1,7 @@
 // Health findings about mounted shares. There is one for each server, because all of its shares usually fail together.
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import { isNearlyFull, usedPercent, type MountedShare } from '../../../../shared/model/share.ts'
-import { preciseBytes } from '../../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { ClusterState } from '../clusterState.ts'
 
 type ShareFinding = Pick<HealthReason, 'severity' | 'kind' | 'subject' | 'text' | 'because' | 'remedy'>
@@ -50,8 +50,8 @@ export function shareFindings({
         severity: isFull ? 'critical' : 'degraded',
         kind: 'shareFull',
         subject: server,
-        text: `the share ${address} ${isFull ? 'is full' : `has ${preciseBytes(freeBytes ?? 0)} left`}`,
-        because: `${usedPercent(full[0])}% of ${preciseBytes(totalBytes ?? 0)} is used; this affects ${volumesOf(full)}`,
+        text: `the share ${address} ${isFull ? 'is full' : `has ${formatPreciseBytes(freeBytes ?? 0)} left`}`,
+        because: `${usedPercent(full[0])}% of ${formatPreciseBytes(totalBytes ?? 0)} is used; this affects ${volumesOf(full)}`,
         remedy: `Free up space on ${server}, or raise the share's quota.`,
       })
     }

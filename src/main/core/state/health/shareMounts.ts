@@ -32,7 +32,7 @@ export async function checkShareMounts(
   timeoutSeconds = STAT_TIMEOUT_SECONDS,
 ): Promise<NodeShare[]> {
   const shell = await host.shell(signal)
-  const mounts = parseMounts(await shell.must('mount -t nfs,nfs4,cifs,smb3', { signal }))
+  const mounts = parseMounts(await shell.runOrThrow('mount -t nfs,nfs4,cifs,smb3', { signal }))
   if (mounts.length === 0) return []
   let output = ''
   try {

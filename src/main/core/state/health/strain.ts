@@ -1,11 +1,11 @@
 // Sustained resource pressure and other problems that metrics reveal on a node or service.
-import { preciseBytes } from '../../../../shared/text/units.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
 import type { HealthReason } from '../../../../shared/model/cluster.ts'
 import type { NodeDisk } from '../../../../shared/model/nodeLink.ts'
-import { usualSpaceWish } from '../../../../shared/storage/freeSpace.ts'
+import { defaultPruneOptions } from '../../../../shared/storage/freeSpace.ts'
 import type { ClusterState } from '../clusterState.ts'
 
-export interface Strain {
+export interface ResourcePressure {
   readonly kind:
     | 'diskFull'
     | 'memoryFull'
@@ -25,53 +25,53 @@ export interface Strain {
   /** Free bytes, or 0 if not applicable. */
   readonly left: number
   /** For a lost node: what still responds, such as SSH but not Docker. */
-  readonly answers?: string
+  readonly probeResult?: string
   /** For a lost node: Docker is running there, but is not in a swarm. */
   readonly hasLeft?: boolean
   /** The disk usage by category, once known. `fullInMs` is set if the disk will be full within a day. */
   readonly disk?: { readonly parts: NodeDisk['parts']; readonly fullInMs: number | null }
 }
 
-type Words = Pick<HealthReason, 'text' | 'because' | 'remedy'> & Partial<Pick<HealthReason, 'action'>>
+type Description = Pick<HealthReason, 'text' | 'because' | 'remedy'> & Partial<Pick<HealthReason, 'action'>>
 
-const hourMs = 3_600_000
+const HOUR_MS = 3_600_000
 /** As in `2 h` or `40 min`. */
-const about = (ms: number): string =>
-  ms >= hourMs ? `${Math.round(ms / hourMs)} h` : `${Math.max(1, Math.round(ms / 60_000))} min`
+const formatDuration = (ms: number): string =>
+  ms >= HOUR_MS ? `${Math.round(ms / HOUR_MS)} h` : `${Math.max(1, Math.round(ms / 60_000))} min`
 
-const partWords: Record<NodeDisk['parts'][number]['kind'], string> = {
+const diskUsageLabels: Record<NodeDisk['parts'][number]['kind'], string> = {
   images: 'images',
   containers: 'container files',
   volumes: 'volumes',
   buildCache: 'build cache',
   logs: 'container logs',
 }
-const mostParts = 3
+const MAX_DISK_CATEGORIES = 3
 
 /** As in `: images 31 GiB, volumes 22 GiB (billing_db 14 GiB)`. */
-function fillersOf(parts: NodeDisk['parts']): string {
-  const told = parts
+function describeDiskUsage(categories: NodeDisk['parts']): string {
+  const labels = categories
     .filter(({ bytes }) => bytes > 0)
-    .slice(0, mostParts)
+    .slice(0, MAX_DISK_CATEGORIES)
     .map(({ kind, bytes, largest }) => {
-      const most = largest === null ? '' : ` (${largest.name} ${preciseBytes(largest.bytes)})`
-      return `${partWords[kind]} ${preciseBytes(bytes)}${most}`
+      const largestLabel = largest === null ? '' : ` (${largest.name} ${formatPreciseBytes(largest.bytes)})`
+      return `${diskUsageLabels[kind]} ${formatPreciseBytes(bytes)}${largestLabel}`
     })
-  return told.length === 0 ? '' : `: ${told.join(', ')}`
+  return labels.length === 0 ? '' : `: ${labels.join(', ')}`
 }
 
-const words: Record<Exclude<Strain['kind'], 'lost' | 'noMesh'>, (name: string, strain: Strain) => Words> = {
+const descriptions: Record<Exclude<ResourcePressure['kind'], 'lost' | 'noMesh'>, (name: string, pressure: ResourcePressure) => Description> = {
   diskFull: (name, { id, amount, left, disk }) => ({
-    text: `${name} has ${preciseBytes(left)} of disk left${disk?.fullInMs ? `, full in about ${about(disk.fullInMs)}` : ''}`,
-    because: `${amount}% of the disk with Docker’s data is used${disk === undefined ? '' : fillersOf(disk.parts)}`,
+    text: `${name} has ${formatPreciseBytes(left)} of disk left${disk?.fullInMs ? `, full in about ${formatDuration(disk.fullInMs)}` : ''}`,
+    because: `${amount}% of the disk with Docker’s data is used${disk === undefined ? '' : describeDiskUsage(disk.parts)}`,
     remedy: 'Free up space by removing Docker data that no service needs.',
     action: {
       label: `Free space on ${name}`,
-      action: { kind: 'image.prune', nodes: [id], ...usualSpaceWish, typedName: '' },
+      action: { kind: 'image.prune', nodes: [id], ...defaultPruneOptions, typedName: '' },
     },
   }),
   memoryFull: (name, { amount, left }) => ({
-    text: `${name} has ${preciseBytes(left)} of memory left`,
+    text: `${name} has ${formatPreciseBytes(left)} of memory left`,
     because: `${amount}% of its memory is used`,
     remedy:
       'Sort the node’s tasks by memory to find the largest. Limit that service’s memory, or move it to another node.',
@@ -93,7 +93,7 @@ const words: Record<Exclude<Strain['kind'], 'lost' | 'noMesh'>, (name: string, s
     remedy: `Start a time service on ${name}, such as chrony or systemd-timesyncd. Certificates and the order of logs depend on it.`,
   }),
   certificateEnds: (name, { amount }) => ({
-    text: `the certificate of ${name} ${daysLeft(amount)}`,
+    text: `the certificate of ${name} ${describeExpiry(amount)}`,
     because: 'the node has not renewed it on time',
     remedy: `Check that ${name} can reach the managers on TCP port 2377. Without a valid certificate it drops out of the swarm.`,
   }),
@@ -104,7 +104,7 @@ const words: Record<Exclude<Strain['kind'], 'lost' | 'noMesh'>, (name: string, s
   }),
 }
 
-export const daysLeft = (days: number): string =>
+export const describeExpiry = (days: number): string =>
   days < 0
     ? 'has expired'
     : days === 0
@@ -112,16 +112,16 @@ export const daysLeft = (days: number): string =>
       : `expires in ${days} ${days === 1 ? 'day' : 'days'}`
 
 /** Null if the node or service no longer exists, or if the kind is reported elsewhere. */
-export function strainInWords(
-  strain: Strain,
+export function describePressure(
+  pressure: ResourcePressure,
   { nodes, services }: Pick<ClusterState, 'nodes' | 'services'>,
-): (Words & Pick<HealthReason, 'kind' | 'link'>) | null {
-  const { kind, id } = strain
+): (Description & Pick<HealthReason, 'kind' | 'link'>) | null {
+  const { kind, id } = pressure
   const node = nodes.get(id)
   const name = node?.hostname ?? services.get(id)?.name
   if (name === undefined || kind === 'lost' || kind === 'noMesh') return null
   return {
-    ...words[kind](name, strain),
+    ...descriptions[kind](name, pressure),
     kind,
     link: { kind: node === undefined ? 'service' : 'node', id, name },
   }

@@ -2,15 +2,15 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askStream } from '../../docker/ask.ts'
+import { requestStream } from '../../docker/ask.ts'
 import { jsonLines } from './jsonLines.ts'
-import { managerTime } from './managerTime.ts'
+import { readManagerTime } from './managerTime.ts'
 import { normalizeEvent } from '../records/eventRecord.ts'
 
 export type ScopedEvent = SwarmEvent & { readonly scope: string }
 const types = ['service', 'node', 'secret', 'config', 'network'] as const
 /** Docker keeps only a few hundred events, so it is safe to request all of them. */
-const beginning = '1'
+const EPOCH_START = '1'
 
 export interface PastEvents {
   /** Swarm-scoped events, oldest first. */
@@ -20,14 +20,14 @@ export interface PastEvents {
 }
 
 /** Reads Docker's event buffer: the last few hundred events, most of which are container events. */
-export async function pastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
+export async function readPastEvents(engine: Engine, signal: AbortSignal): Promise<PastEvents> {
   const query = {
-    since: beginning,
+    since: EPOCH_START,
     // With a skewed local clock, the newest events would be missing, or Docker would block until that time.
-    until: seconds(await managerTime(engine, signal)),
+    until: toSeconds(await readManagerTime(engine, signal)),
   }
   const found: ScopedEvent[] = []
-  const stream = await askStream(engine, { path: '/events', query, about: 'the events' }, signal)
+  const stream = await requestStream(engine, { path: '/events', query, about: 'the events' }, signal)
   for await (const raw of jsonLines(stream, signal)) found.push(normalizeEvent(raw))
   const ordered = found.sort((a, b) => a.at.localeCompare(b.at))
   return {
@@ -41,22 +41,22 @@ export async function pastEvents(engine: Engine, signal: AbortSignal): Promise<P
  * `onOpen` is called once Docker starts to respond.
  * @throws AppError `link.lost` if Docker closes the stream
  */
-export async function* changesOf(
+export async function* streamEvents(
   engine: Engine,
   signal: AbortSignal,
   { since, onOpen }: { readonly since?: string | undefined; readonly onOpen?: () => void } = {},
 ): AsyncGenerator<ScopedEvent, void, undefined> {
   const query = {
     filters: { type: types },
-    ...(since === undefined ? {} : { since: seconds(Date.parse(since)) }),
+    ...(since === undefined ? {} : { since: toSeconds(Date.parse(since)) }),
   }
-  const stream = await askStream(engine, { path: '/events', query, about: 'the events' }, signal)
+  const stream = await requestStream(engine, { path: '/events', query, about: 'the events' }, signal)
   onOpen?.()
   for await (const raw of jsonLines(stream, signal)) yield normalizeEvent(raw)
   if (!signal.aborted) throw new AppError('link.lost', 'Docker closed the event stream.')
 }
 
-const seconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(3)
+const toSeconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(3)
 
 /** Drops the field that is not in the contract. */
 export function withoutScope(event: ScopedEvent): SwarmEvent {

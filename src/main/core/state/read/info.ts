@@ -2,23 +2,23 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
-import { gaveUp } from '../leaderless.ts'
+import { requestJson } from '../../docker/ask.ts'
+import { isManagerTimeout } from '../leaderless.ts'
 import { checkManager, normalizeClusterInfo } from '../records/clusterRecord.ts'
 
 /**
  * GET /info and GET /swarm.
  * @throws AppError `swarm.none`, `swarm.notManager`, `swarm.locked`, `swarm.noQuorum`
  */
-export async function clusterInfo(engine: Engine, signal: AbortSignal): Promise<ClusterInfo> {
-  const asked = Date.now()
-  const info = await askJson(engine, { path: '/info', about: 'the system information' }, signal)
-  const readAt = (asked + Date.now()) / 2
+export async function readClusterInfo(engine: Engine, signal: AbortSignal): Promise<ClusterInfo> {
+  const requestedAt = Date.now()
+  const info = await requestJson(engine, { path: '/info', about: 'the system information' }, signal)
+  const readAt = (requestedAt + Date.now()) / 2
   checkManager(info)
-  const swarm = await askJson(engine, { path: '/swarm', about: 'the swarm' }, signal).catch(
+  const swarm = await requestJson(engine, { path: '/swarm', about: 'the swarm' }, signal).catch(
     (error: unknown) => {
       // If /info reports an active manager but /swarm times out, there is no leader.
-      if (gaveUp(error)) {
+      if (isManagerTimeout(error)) {
         throw new AppError(
           'swarm.noQuorum',
           'The swarm has no leader: too few of its managers are responding.',

@@ -1,7 +1,7 @@
 // Parses newline-delimited JSON, as sent by /events.
 import type { Readable } from 'node:stream'
 import { AppError } from '../../../../shared/errors.ts'
-import { swarmError } from '../../docker/swarmError.ts'
+import { toSwarmError } from '../../docker/swarmError.ts'
 
 /**
  * Yields each object as it arrives. Aborting destroys the stream without throwing.
@@ -23,7 +23,7 @@ export async function* jsonLines(
     if (rest.trim() !== '') yield parse(rest)
   } catch (error) {
     if (signal.aborted) return
-    throw swarmError(error, 'the events')
+    throw toSwarmError(error, 'the events')
   } finally {
     stream.destroy()
   }

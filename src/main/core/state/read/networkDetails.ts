@@ -5,16 +5,16 @@ import type { NetworkDetails } from '../../../../shared/model/network.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../docker/engine.ts'
 import type { Host } from '../../hosts/host.ts'
-import { askJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/ask.ts'
 import { isIdPrefix, listNodes } from './nodes.ts'
-import { fromServices } from './rawServices.ts'
+import { collectFromServices } from './rawServices.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
-import { attachedService, networkFacts } from '../records/networkDetailsRecord.ts'
+import { attachedService, parseNetworkDetails } from '../records/networkDetailsRecord.ts'
 
 export type NodeHost = (nodeId: string, signal: AbortSignal) => Promise<Host>
 
 /** A node that takes longer is listed under `unread`. */
-const patience = 8_000
+const NODE_TIMEOUT_MS = 8_000
 
 /** The raw Docker object, by id or name. GET /networks/{id}?verbose=true. Errors: `engine.notFound`. */
 export async function inspectNetwork(
@@ -24,7 +24,7 @@ export async function inspectNetwork(
 ): Promise<unknown> {
   const about = `network ${reference}`
   const path = `/networks/${encodeURIComponent(reference)}`
-  const raw = await askJson(engine, { path, query: { verbose: true }, about }, signal)
+  const raw = await requestJson(engine, { path, query: { verbose: true }, about }, signal)
   const { id, name } = normalizeNetwork(raw)
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw
   throw new AppError('engine.notFound', `There is no ${about}.`)
@@ -35,10 +35,10 @@ export const attachedServices = (
   engine: Engine,
   network: { readonly id: string; readonly name: string },
   signal: AbortSignal,
-): Promise<NetworkDetails['services']> => fromServices(engine, (raw) => attachedService(network, raw), signal)
+): Promise<NetworkDetails['services']> => collectFromServices(engine, (raw) => attachedService(network, raw), signal)
 
 /** GET /networks/{id}, GET /services, and GET /networks/{id} on each node. Errors: `engine.notFound`. */
-export async function networkDetails(
+export async function readNetworkDetails(
   engine: Engine,
   reference: string,
   nodeHost: NodeHost,
@@ -46,31 +46,31 @@ export async function networkDetails(
 ): Promise<NetworkDetails> {
   const raw = await inspectNetwork(engine, reference, signal)
   const network = normalizeNetwork(raw)
-  const { attached: _, ...facts } = networkFacts(raw)
+  const { attached: _, ...facts } = parseNetworkDetails(raw)
   const [services, nodes] = await Promise.all([
     attachedServices(engine, network, signal),
     listNodes(engine, signal),
   ])
-  const seen = await Promise.all(
+  const results = await Promise.all(
     nodes
       .filter(({ state }) => state === 'ready')
       .map(async ({ id: nodeId, hostname }) => {
-        const limit = AbortSignal.any([signal, AbortSignal.timeout(patience)])
+        const limit = AbortSignal.any([signal, AbortSignal.timeout(NODE_TIMEOUT_MS)])
         try {
-          const host = await raced(nodeHost(nodeId, limit), limit)
-          const own = await askJson(
-            await raced(host.engine(limit), limit),
+          const host = await withAbort(nodeHost(nodeId, limit), limit)
+          const onNode = await requestJson(
+            await withAbort(host.engine(limit), limit),
             { path: `/networks/${encodeURIComponent(network.id)}`, about: `network ${network.name}` },
             limit,
           )
-          const found = networkFacts(own).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
+          const found = parseNetworkDetails(onNode).attached.filter(({ id }) => /^[0-9a-f]{64}$/.test(id))
           return { containers: found.map((each) => ({ ...each, nodeId, hostname })), unread: null }
         } catch (error) {
           // A node knows an overlay network only while it runs a container on it.
           if (error instanceof AppError && error.code === 'engine.notFound')
             return { containers: [], unread: null }
           const why = limit.aborted
-            ? `The node did not respond within ${patience / 1000} s.`
+            ? `The node did not respond within ${NODE_TIMEOUT_MS / 1000} s.`
             : errorMessage(error)
           return { containers: [], unread: { nodeId, hostname, why } }
         }
@@ -81,15 +81,15 @@ export async function networkDetails(
     ...network,
     ...facts,
     services: services.sort((a, b) => byName(a.name, b.name)),
-    containers: seen
+    containers: results
       .flatMap(({ containers }) => containers)
       .sort((a, b) => byName(a.hostname, b.hostname) || byName(a.name, b.name)),
-    unread: seen.flatMap(({ unread }) => unread ?? []),
+    unread: results.flatMap(({ unread }) => unread ?? []),
   }
 }
 
 /** For work that does not honor the signal itself. */
-function raced<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+function withAbort<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const stop = (): void => reject(new AppError('timeout', 'The node did not respond in time.'))
     if (signal.aborted) stop()

@@ -1,14 +1,14 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
-import { listOf } from '../../docker/fields.ts'
+import { requestJson } from '../../docker/ask.ts'
+import { parseList } from '../../docker/fields.ts'
 import { normalizeNetwork } from '../records/networkRecord.ts'
 
 /** All networks the connected manager knows, swarm-scoped first, then by name. GET /networks. */
 export async function listNetworks(engine: Engine, signal: AbortSignal): Promise<Network[]> {
-  const raw = await askJson(engine, { path: '/networks', about: 'the networks' }, signal)
-  return listOf(raw, 'the networks')
+  const raw = await requestJson(engine, { path: '/networks', about: 'the networks' }, signal)
+  return parseList(raw, 'the networks')
     .map(normalizeNetwork)
     .sort((a, b) => Number(b.scope === 'swarm') - Number(a.scope === 'swarm') || byName(a.name, b.name))
 }

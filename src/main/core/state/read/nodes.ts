@@ -2,18 +2,18 @@ import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askItems, askJson } from '../../docker/ask.ts'
-import type { RepeatedAnswer } from '../../docker/repeatedAnswer.ts'
+import { requestItems, requestJson } from '../../docker/ask.ts'
+import type { ResponseComparer } from '../../docker/repeatedAnswer.ts'
 import { normalizeNode } from '../records/nodeRecord.ts'
 
 /** All nodes, managers first, then by name. GET /nodes. @param repeated detects an unchanged response */
 export async function listNodes(
   engine: Engine,
   signal: AbortSignal,
-  repeated?: RepeatedAnswer,
+  repeated?: ResponseComparer,
 ): Promise<SwarmNode[]> {
   const nodes: SwarmNode[] = []
-  for await (const items of await askItems(engine, { path: '/nodes', about: 'the nodes' }, signal, repeated))
+  for await (const items of await requestItems(engine, { path: '/nodes', about: 'the nodes' }, signal, repeated))
     nodes.push(...items.map(normalizeNode))
   return nodes.sort((a, b) => a.role.localeCompare(b.role) || byName(a.hostname, b.hostname))
 }
@@ -29,11 +29,11 @@ export async function getNode(engine: Engine, reference: string, signal: AbortSi
 /** The raw Docker object. GET /nodes/ID. @throws as getNode */
 export async function inspectNode(engine: Engine, reference: string, signal: AbortSignal): Promise<unknown> {
   const about = `node ${reference}`
-  const raw = await askJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)
+  const raw = await requestJson(engine, { path: `/nodes/${encodeURIComponent(reference)}`, about }, signal)
   const node = normalizeNode(raw)
   // Docker accepts any id prefix, so a mistyped name could otherwise match another node.
-  const meant = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)
-  if (!meant) throw new AppError('engine.notFound', `There is no ${about}.`)
+  const isMatch = node.id === reference || node.hostname === reference || isIdPrefix(node.id, reference)
+  if (!isMatch) throw new AppError('engine.notFound', `There is no ${about}.`)
   return raw
 }
 

@@ -58,8 +58,8 @@ export async function readService(
   reference: string,
   signal: AbortSignal,
 ): Promise<RawService> {
-  const answer = await inspectService(engine, reference, signal)
-  const parsed = rawService.safeParse(answer)
+  const response = await inspectService(engine, reference, signal)
+  const parsed = rawService.safeParse(response)
   if (!parsed.success) {
     throw new AppError(
       'docker.notAnEngine',

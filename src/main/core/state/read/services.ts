@@ -2,32 +2,32 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { remembered } from '../../../../shared/util/remembered.ts'
+import { memoize } from '../../../../shared/util/remembered.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/ask.ts'
 import type { ClusterState } from '../clusterState.ts'
-import { judgeService } from '../health/judgeService.ts'
+import { evaluateService } from '../health/judgeService.ts'
 import { isIdPrefix, listNodes } from './nodes.ts'
-import { rawServices } from './rawServices.ts'
+import { listRawServices } from './rawServices.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
-import { exitsWith, noExits, type Exits } from '../health/restarts.ts'
+import { updateExits, noExits, type Exits } from '../health/restarts.ts'
 import { listTasksOf } from './tasksOf.ts'
 
 /** Information that the feed has and Docker's response lacks. */
-export interface Remembered {
+export interface FeedHistory {
   /** Includes tasks that Docker has pruned. */
   exits(serviceId: string): Exits
   /** The time on the manager's clock, in milliseconds. */
   now(): number
 }
-export const nothing: Remembered = { exits: () => noExits, now: Date.now }
+export const noHistory: FeedHistory = { exits: () => noExits, now: Date.now }
 /** The task history limit that `docker swarm init` sets. */
-const usualHistory = 5
+const DEFAULT_TASK_HISTORY = 5
 
 /** All services, sorted by name. Frozen, so that response validation checks each of them only once. */
 export const servicesByName = ({ services }: Pick<ClusterState, 'services'>): Service[] => sorted(services)
 
-const sorted = remembered((services: ClusterState['services']) => {
+const sorted = memoize((services: ClusterState['services']) => {
   const all = [...services.values()].sort((a, b) => byName(a.name, b.name))
   Object.freeze(all)
   return all
@@ -41,18 +41,18 @@ export async function getService(
   engine: Engine,
   reference: string,
   signal: AbortSignal,
-  remembered: Remembered = nothing,
+  remembered: FeedHistory = noHistory,
 ): Promise<Service> {
   const raw = await inspectService(engine, reference, signal)
   const { id } = normalizeService(raw)
-  const counted = await rawServices(engine, [id], signal)
+  const counted = await listRawServices(engine, [id], signal)
   const service = counted.map(normalizeService).find((each) => each.id === id)
   if (service === undefined) throw notFound(reference)
   const nodes = new Map((await listNodes(engine, signal)).map((node) => [node.id, node]))
   const tasks = (await listTasksOf(engine, [service], nodes, signal)).get(id) ?? []
-  const read = { before: undefined, history: usualHistory, nodes }
-  const exits = exitsWith(remembered.exits(id), service, tasks, read)
-  return judgeService(service, tasks, { nodes, exits, now: remembered.now() })
+  const context = { before: undefined, history: DEFAULT_TASK_HISTORY, nodes }
+  const exits = updateExits(remembered.exits(id), service, tasks, context)
+  return evaluateService(service, tasks, { nodes, exits, now: remembered.now() })
 }
 
 /** The raw Docker object. GET /services/ID. @throws as getService */
@@ -62,11 +62,11 @@ export async function inspectService(
   signal: AbortSignal,
 ): Promise<unknown> {
   const path = `/services/${encodeURIComponent(reference)}`
-  const raw = await askJson(engine, { path, about: `service ${reference}` }, signal)
+  const raw = await requestJson(engine, { path, about: `service ${reference}` }, signal)
   const service = normalizeService(raw)
   // Docker accepts any id prefix, so a mistyped name could otherwise match another service.
-  const meant = service.id === reference || service.name === reference || isIdPrefix(service.id, reference)
-  if (!meant) throw notFound(reference)
+  const isMatch = service.id === reference || service.name === reference || isIdPrefix(service.id, reference)
+  if (!isMatch) throw notFound(reference)
   return raw
 }
 

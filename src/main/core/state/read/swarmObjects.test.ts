@@ -1,12 +1,12 @@
 // A rollback needs the secrets that the service used before its last update.
 import { afterEach, expect, it } from 'vitest'
 import { fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
-import { goneObjects } from '../../../features/services/rollBack.ts'
+import { findMissingObjects } from '../../../features/services/rollBack.ts'
 import { listObjects } from './swarmObjects.ts'
 
 const { signal } = new AbortController()
-let stand: FakeEngine | undefined
-afterEach(() => stand?.close())
+let fake: FakeEngine | undefined
+afterEach(() => fake?.close())
 
 const using = (secret: string) => ({
   Name: 'web',
@@ -16,9 +16,9 @@ const using = (secret: string) => ({
 })
 const web = { ID: 'w', Spec: using('db_v2'), PreviousSpec: using('db') }
 const swarm = async (...secrets: readonly string[]) => {
-  const there = secrets.map((Name) => ({ ID: `id-${Name}`, Spec: { Name } }))
-  stand = await fakeEngine(({ path }) => ({ body: path === '/services' ? [web] : there }))
-  return stand.engine
+  const existing = secrets.map((Name) => ({ ID: `id-${Name}`, Spec: { Name } }))
+  fake = await fakeEngine(({ path }) => ({ body: path === '/services' ? [web] : existing }))
+  return fake.engine
 }
 
 it('lists the services that would need a secret after a rollback', async () => {
@@ -31,7 +31,7 @@ it('lists the services that would need a secret after a rollback', async () => {
 
 it('finds the removed secrets that a rollback would need', async () => {
   const engine = await swarm('db_v2')
-  expect(await goneObjects(engine, web.PreviousSpec, signal)).toEqual(['secret db'])
-  expect(await goneObjects(engine, web.Spec, signal)).toEqual([])
-  expect(await goneObjects(engine, null, signal)).toEqual([])
+  expect(await findMissingObjects(engine, web.PreviousSpec, signal)).toEqual(['secret db'])
+  expect(await findMissingObjects(engine, web.Spec, signal)).toEqual([])
+  expect(await findMissingObjects(engine, null, signal)).toEqual([])
 })

@@ -3,10 +3,10 @@ import { byName } from '../../../../shared/text/byName.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { ObjectKind, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/ask.ts'
 import { isIdPrefix } from './nodes.ts'
-import { fromServices } from './rawServices.ts'
-import { listOf } from '../../docker/fields.ts'
+import { collectFromServices } from './rawServices.ts'
+import { parseList } from '../../docker/fields.ts'
 import { configData, normalizeObject, objectUses } from '../records/objectRecord.ts'
 
 /** Returns a lookup by object id: the services that use the object now, and those that would after a rollback. */
@@ -15,11 +15,11 @@ async function readUses(
   kind: ObjectKind,
   signal: AbortSignal,
 ): Promise<(id: string) => Pick<SwarmObject, 'users' | 'rollbacks'>> {
-  const uses = Map.groupBy(await fromServices(engine, (raw) => objectUses(kind, raw), signal), ({ id }) => id)
+  const uses = Map.groupBy(await collectFromServices(engine, (raw) => objectUses(kind, raw), signal), ({ id }) => id)
   return (id) => {
     const all = uses.get(id) ?? []
     const users = all
-      .flatMap(({ user, isPast }) => (isPast ? [] : user))
+      .flatMap(({ user, isPreviousSpec }) => (isPreviousSpec ? [] : user))
       .sort((a, b) => byName(a.service, b.service))
     const using = new Set(users.map(({ service }) => service))
     const once = new Set(all.map(({ user }) => user.service))
@@ -35,10 +35,10 @@ export async function listObjects(
 ): Promise<SwarmObject[]> {
   const about = `the ${kind}s`
   const [raw, usesOf] = await Promise.all([
-    askJson(engine, { path: `/${kind}s`, about }, signal),
+    requestJson(engine, { path: `/${kind}s`, about }, signal),
     readUses(engine, kind, signal),
   ])
-  return listOf(raw, about)
+  return parseList(raw, about)
     .map((each) => normalizeObject(kind, each))
     .map((each) => ({ ...each, ...usesOf(each.id) }))
     .sort((a, b) => byName(a.name, b.name))
@@ -64,7 +64,7 @@ export async function inspectObject(
   signal: AbortSignal,
 ): Promise<unknown> {
   const about = `${kind} ${reference}`
-  const raw = await askJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
+  const raw = await requestJson(engine, { path: `/${kind}s/${encodeURIComponent(reference)}`, about }, signal)
   const { id, name } = normalizeObject(kind, raw)
   // Docker accepts any id prefix, so a mistyped name could otherwise match another object.
   if (id === reference || name === reference || isIdPrefix(id, reference)) return raw

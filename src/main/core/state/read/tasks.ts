@@ -1,14 +1,14 @@
 // Reads the tasks of one service or one node, never the full task list.
 import type { Task } from '../../../../shared/model/task.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/ask.ts'
 import { getNode, listNodes } from './nodes.ts'
-import { listOf } from '../../docker/fields.ts'
+import { parseList } from '../../docker/fields.ts'
 import { normalizeService } from '../records/serviceRecord.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
-import { fromServices } from './rawServices.ts'
-import { exitsWith, withRestarts } from '../health/restarts.ts'
-import { inspectService, nothing, type Remembered } from './services.ts'
+import { collectFromServices } from './rawServices.ts'
+import { updateExits, withRestarts } from '../health/restarts.ts'
+import { inspectService, noHistory, type FeedHistory } from './services.ts'
 import { listTasksOf } from './tasksOf.ts'
 
 /** The service's task history, by slot and then newest first. @throws AppError `engine.notFound` */
@@ -16,7 +16,7 @@ export async function listServiceTasks(
   engine: Engine,
   reference: string,
   signal: AbortSignal,
-  remembered: Remembered = nothing,
+  history: FeedHistory = noHistory,
 ): Promise<Task[]> {
   const [raw, nodes] = await Promise.all([
     inspectService(engine, reference, signal),
@@ -25,16 +25,16 @@ export async function listServiceTasks(
   const service = normalizeService(raw)
   const nodesById = new Map(nodes.map((node) => [node.id, node]))
   const tasks = (await listTasksOf(engine, [service], nodesById, signal)).get(service.id) ?? []
-  const read = { before: undefined, history: -1, nodes: nodesById }
-  return [...withRestarts(tasks, exitsWith(remembered.exits(service.id), service, tasks, read))]
+  const context = { before: undefined, history: -1, nodes: nodesById }
+  return [...withRestarts(tasks, updateExits(history.exits(service.id), service, tasks, context))]
 }
 
 /** The node's task history, newest first. GET /tasks. @throws AppError `engine.notFound` */
 export async function listNodeTasks(engine: Engine, reference: string, signal: AbortSignal): Promise<Task[]> {
   const node = await getNode(engine, reference, signal)
   const [rawTasks, all] = await Promise.all([
-    askJson(engine, { path: '/tasks', query: { filters: { node: [node.id] } }, about: 'the tasks' }, signal),
-    fromServices(engine, normalizeService, signal),
+    requestJson(engine, { path: '/tasks', query: { filters: { node: [node.id] } }, about: 'the tasks' }, signal),
+    collectFromServices(engine, normalizeService, signal),
   ])
   const services = new Map(all.map((service) => [service.id, service]))
   const names = {
@@ -42,7 +42,7 @@ export async function listNodeTasks(engine: Engine, reference: string, signal: A
     nodeName: (id: string) => (id === node.id ? node.hostname : undefined),
     isNodeDown: () => node.state === 'down',
   }
-  return listOf(rawTasks, 'the tasks')
+  return parseList(rawTasks, 'the tasks')
     .map((task) => normalizeTask(task, names))
     .filter((task) => task !== null)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt))

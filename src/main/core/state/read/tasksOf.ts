@@ -5,22 +5,22 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Task } from '../../../../shared/model/task.ts'
 import type { Engine } from '../../docker/engine.ts'
-import { askItems } from '../../docker/ask.ts'
+import { requestItems } from '../../docker/ask.ts'
 import { normalizeTask } from '../records/taskRecord.ts'
 import { newestFirst } from '../taskOrder.ts'
 
-type Named = Pick<Service, 'id' | 'name' | 'mode'>
+type ServiceRef = Pick<Service, 'id' | 'name' | 'mode'>
 type Nodes = ReadonlyMap<string, Pick<SwarmNode, 'hostname' | 'state'>>
 type Items = AsyncIterable<readonly unknown[]>
 
 /** The filter is part of the URL, and Docker limits its length. */
-const batch = 40
+const IDS_PER_REQUEST = 40
 /** With more services, one request for all tasks is cheaper than batches. */
-export const mostInBatches = 3 * batch
+export const MAX_BATCHED_SERVICES = 3 * IDS_PER_REQUEST
 const request = { path: '/tasks', about: 'the tasks' }
 
-export const askAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items> =>
-  askItems(engine, request, signal)
+export const requestAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items> =>
+  requestItems(engine, request, signal)
 
 /**
  * The tasks of several services, each list by slot and newest first in it. GET /tasks with filter `service`.
@@ -29,21 +29,21 @@ export const askAllTasks = (engine: Engine, signal: AbortSignal): Promise<Items>
  */
 export async function listTasksOf(
   engine: Engine,
-  services: readonly Named[],
+  services: readonly ServiceRef[],
   nodes: Nodes,
   signal: AbortSignal,
-  most = mostInBatches,
+  maxBatched = MAX_BATCHED_SERVICES,
 ): Promise<Map<string, Task[]>> {
   const byId = new Map(services.map((service) => [service.id, service]))
   const items =
-    byId.size > most
-      ? await askAllTasks(engine, signal)
+    byId.size > maxBatched
+      ? await requestAllTasks(engine, signal)
       : inBatches(engine, 'service', [...byId.keys()], signal)
   return await tasksByService(items, byId, nodes)
 }
 
 /** Ids of the services that have, or had, a task on these nodes. GET /tasks with filter `node`. */
-export async function servicesOn(
+export async function findServicesOnNodes(
   engine: Engine,
   nodes: readonly Pick<SwarmNode, 'id'>[],
   signal: AbortSignal,
@@ -58,8 +58,8 @@ export async function servicesOn(
 
 /** Groups a streamed task list by service. */
 export async function tasksByService(
-  answer: Items,
-  services: ReadonlyMap<string, Named>,
+  response: Items,
+  services: ReadonlyMap<string, ServiceRef>,
   nodes: Nodes,
 ): Promise<Map<string, Task[]>> {
   const found = new Map<string, Task[]>([...services.keys()].map((id) => [id, []]))
@@ -70,7 +70,7 @@ export async function tasksByService(
     isNodeDown: (id: string) => nodes.get(id)?.state === 'down',
     shared: (text: string) => texts.get(text) ?? (texts.set(text, text), text),
   }
-  for await (const items of answer)
+  for await (const items of response)
     for (const item of items) {
       const task = normalizeTask(item, names)
       if (task !== null) found.get(task.serviceId)?.push(task)
@@ -85,15 +85,15 @@ async function* inBatches(
   by: 'service' | 'node',
   ids: readonly string[],
   signal: AbortSignal,
-  size = batch,
+  size = IDS_PER_REQUEST,
 ): Items {
   for (let from = 0; from < ids.length; from += size) {
-    const some = ids.slice(from, from + size)
+    const chunk = ids.slice(from, from + size)
     try {
-      yield* await askItems(engine, { ...request, query: { filters: { [by]: some } } }, signal)
+      yield* await requestItems(engine, { ...request, query: { filters: { [by]: chunk } } }, signal)
     } catch (error) {
       if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
-      if (some.length > 1) yield* inBatches(engine, by, some, signal, Math.ceil(some.length / 2))
+      if (chunk.length > 1) yield* inBatches(engine, by, chunk, signal, Math.ceil(chunk.length / 2))
     }
   }
 }

@@ -1,14 +1,14 @@
 // Resolves networks that services use but GET /networks omits. `host` and `bridge` have swarm-level ids that
 // differ from their ids on each node.
 import type { Engine } from '../../docker/engine.ts'
-import { askJson } from '../../docker/ask.ts'
+import { requestJson } from '../../docker/ask.ts'
 
 /**
  * One GET /networks/{id} per network. Unreadable networks are omitted, because callers can fall back to the id.
  * @param ids may contain duplicates
  * @throws AppError `cancelled`
  */
-export async function unlistedNetworks<T>(
+export async function readUnlistedNetworks<T>(
   engine: Engine,
   ids: readonly string[],
   read: (raw: unknown) => T,
@@ -19,7 +19,7 @@ export async function unlistedNetworks<T>(
       const path = `/networks/${encodeURIComponent(id)}`
       try {
         return [
-          read(await askJson(engine, { path, query: { scope: 'swarm' }, about: `network ${id}` }, signal)),
+          read(await requestJson(engine, { path, query: { scope: 'swarm' }, about: `network ${id}` }, signal)),
         ]
       } catch (error) {
         if (signal.aborted) throw error

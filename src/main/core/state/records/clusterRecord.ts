@@ -1,10 +1,10 @@
 // Parses GET /info and GET /swarm into a ClusterInfo, or into an error if the swarm cannot be read.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { noQuorum } from '../../docker/swarmError.ts'
+import { createNoQuorumError } from '../../docker/swarmError.ts'
 import type { ClusterInfo } from '../../../../shared/model/cluster.ts'
-import { expiredInWords } from '../expiredCertificate.ts'
-import { flag, list, oneOf, parseRecord, text, whole } from '../../docker/fields.ts'
+import { describeExpiredCertificate } from '../expiredCertificate.ts'
+import { flag, list, oneOf, parseRecord, text, numberOrZero } from '../../docker/fields.ts'
 
 const infoRecord = z.object({
   Name: text,
@@ -19,8 +19,8 @@ const infoRecord = z.object({
       ControlAvailable: flag,
       Error: text,
       RemoteManagers: list(z.object({ Addr: text })),
-      Nodes: whole,
-      Managers: whole,
+      Nodes: numberOrZero,
+      Managers: numberOrZero,
     })
     .nullish(),
 })
@@ -29,17 +29,17 @@ const swarmRecord = z.object({
   CreatedAt: text,
   Spec: z
     .object({
-      Orchestration: z.object({ TaskHistoryRetentionLimit: whole }).nullish(),
+      Orchestration: z.object({ TaskHistoryRetentionLimit: numberOrZero }).nullish(),
       EncryptionConfig: z.object({ AutoLockManagers: flag }).nullish(),
     })
     .nullish(),
   DefaultAddrPool: list(z.string()),
-  SubnetSize: whole,
-  DataPathPort: whole,
+  SubnetSize: numberOrZero,
+  DataPathPort: numberOrZero,
 })
 
-export const saysNoQuorum = (words: string): boolean =>
-  /does not have a leader|too few managers|no elected primary|quorum/i.test(words)
+export const isNoQuorumMessage = (message: string): boolean =>
+  /does not have a leader|too few managers|no elected primary|quorum/i.test(message)
 
 /**
  * Checks that GET /info describes a manager of a working swarm.
@@ -49,8 +49,8 @@ export function checkManager(rawInfo: unknown): void {
   const info = parseRecord(infoRecord, rawInfo, 'the system information')
   const swarm = info.Swarm
   const name = info.Name === '' ? 'This host' : info.Name
-  const words = swarm?.Error ?? ''
-  const expired = expiredInWords(words)
+  const message = swarm?.Error ?? ''
+  const expired = describeExpiredCertificate(message)
   switch (swarm?.LocalNodeState) {
     case undefined:
     case 'inactive':
@@ -59,7 +59,7 @@ export function checkManager(rawInfo: unknown): void {
       throw new AppError('swarm.locked', `The swarm on ${name} has been locked since Docker started.`)
     case 'error':
     case 'pending':
-      if (saysNoQuorum(words) || /deadline exceeded/i.test(words)) throw noQuorum(words)
+      if (isNoQuorumMessage(message) || /deadline exceeded/i.test(message)) throw createNoQuorumError(message)
       if (expired !== null) {
         throw new AppError('engine.failed', `${name} cannot participate in its swarm. ${expired}.`, {
           hint: 'If the clock is wrong, correct it and restart Docker. Otherwise, force the node to leave the swarm and join it again. If the swarm has no leader, force a new cluster on one of the managers.',
@@ -68,8 +68,8 @@ export function checkManager(rawInfo: unknown): void {
       throw new AppError(
         'engine.failed',
         swarm.LocalNodeState === 'pending'
-          ? `${name} is still ${swarm.ControlAvailable ? 'starting as a manager of' : 'joining'} its swarm${words === '' ? '' : `: ${words}`}.`
-          : `The swarm on ${name} is not running: ${words === '' ? 'Docker gave no reason' : words}.`,
+          ? `${name} is still ${swarm.ControlAvailable ? 'starting as a manager of' : 'joining'} its swarm${message === '' ? '' : `: ${message}`}.`
+          : `The swarm on ${name} is not running: ${message === '' ? 'Docker gave no reason' : message}.`,
       )
     case 'active':
       if (!swarm.ControlAvailable) {
@@ -82,20 +82,20 @@ export function checkManager(rawInfo: unknown): void {
           { details: { managers } },
         )
       }
-      if (saysNoQuorum(words)) throw noQuorum(words)
+      if (isNoQuorumMessage(message)) throw createNoQuorumError(message)
   }
 }
 
 /** Smaller differences are ignored, because request latency can cause them. */
-const clocksAgree = 5
+const CLOCK_TOLERANCE_SECONDS = 5
 
 /** @param readAt the local time at which Docker reported `systemTime`, in milliseconds */
 function secondsAhead(systemTime: string, readAt: number): number {
   const ahead = (Date.parse(systemTime) - readAt) / 1000
   // Round to steps, so that the value is stable between polls.
-  return Number.isNaN(ahead) || Math.abs(ahead) < clocksAgree
+  return Number.isNaN(ahead) || Math.abs(ahead) < CLOCK_TOLERANCE_SECONDS
     ? 0
-    : Math.round(ahead / clocksAgree) * clocksAgree
+    : Math.round(ahead / CLOCK_TOLERANCE_SECONDS) * CLOCK_TOLERANCE_SECONDS
 }
 
 /**

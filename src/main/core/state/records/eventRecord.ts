@@ -1,22 +1,22 @@
 // Parses an event from GET /events into a SwarmEvent.
 import { z } from 'zod'
 import type { SwarmEvent } from '../../../../shared/model/cluster.ts'
-import { eventInWords } from '../eventInWords.ts'
-import { labelMap, oneOf, parseRecord, text, whole } from '../../docker/fields.ts'
+import { describeEvent } from '../eventInWords.ts'
+import { labelMap, oneOf, parseRecord, text, numberOrZero } from '../../docker/fields.ts'
 
 const eventRecord = z.object({
   Type: text,
   Action: text,
   scope: text,
-  time: whole,
-  timeNano: whole,
+  time: numberOrZero,
+  timeNano: numberOrZero,
   Actor: z.object({ ID: text, Attributes: labelMap }).nullish(),
 })
 
 const eventType = oneOf(['service', 'node', 'secret', 'config', 'network', 'other'], 'other')
 
-const idOf = (...parts: readonly [timeNano: number, type: string, action: string, actorId: string]): string =>
-  parts.join('-')
+const idOf = (...fields: readonly [timeNano: number, type: string, action: string, actorId: string]): string =>
+  fields.join('-')
 
 /** The id that the event for an object change would have. @param time the object's nanosecond timestamp */
 export function eventId(time: string, type: string, action: string, actorId: string): string {
@@ -40,7 +40,7 @@ export function normalizeEvent(raw: unknown): SwarmEvent & { readonly scope: str
     action: record.Action,
     actorId,
     actorName: attributes['name'] ?? actorId.slice(0, 12),
-    ...eventInWords(type, record.Action, attributes),
+    ...describeEvent(type, record.Action, attributes),
     attributes,
     scope: record.scope,
   }

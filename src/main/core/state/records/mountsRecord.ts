@@ -32,7 +32,7 @@ export const mountsRecord = z
   .transform((mounts) => (mounts ?? []).filter((mount) => mount.Source !== ''))
 export type Mounts = z.output<typeof mountsRecord>
 
-export function dataIn(mounts: Mounts): ServiceData {
+export function getServiceData(mounts: Mounts): ServiceData {
   const written = mounts.filter(
     (mount) =>
       !mount.ReadOnly &&
@@ -48,11 +48,11 @@ export function dataIn(mounts: Mounts): ServiceData {
     written: written.map((mount) => mount.Source),
     localVolumes: mounts
       .filter(({ Type: type, VolumeOptions: options }) => {
-        const { Name: driver, Options: given } = options?.DriverConfig ?? {}
+        const { Name: driver, Options: driverOptions } = options?.DriverConfig ?? {}
         return (
           type === 'volume' &&
           (driver === undefined || driver === '' || driver === 'local') &&
-          !['nfs', 'cifs'].includes(volumeKind('local', given ?? {}))
+          !['nfs', 'cifs'].includes(volumeKind('local', driverOptions ?? {}))
         )
       })
       .map((mount) => mount.Source),

@@ -1,12 +1,12 @@
 // Parses a task's placement requirements, and generic resources, which nodes and task templates both list.
 import { z } from 'zod'
 import type { TaskNeeds } from '../../../../shared/model/service.ts'
-import { list, text, whole } from '../../docker/fields.ts'
+import { list, text, numberOrZero } from '../../docker/fields.ts'
 
 /** Counts by kind. A named resource, such as a GPU with a UUID, counts as one. */
 export const genericResources = list(
   z.object({
-    DiscreteResourceSpec: z.object({ Kind: text, Value: whole }).nullish(),
+    DiscreteResourceSpec: z.object({ Kind: text, Value: numberOrZero }).nullish(),
     NamedResourceSpec: z.object({ Kind: text }).nullish(),
   }),
 ).transform((resources) => {
@@ -19,7 +19,7 @@ export const genericResources = list(
 })
 
 /** Parses a TaskTemplate. A missing template has no requirements. */
-export const needsRecord = z
+export const requirementsRecord = z
   .object({
     ContainerSpec: z
       .object({
@@ -34,12 +34,12 @@ export const needsRecord = z
     Resources: z
       .object({
         Reservations: z
-          .object({ NanoCPUs: whole, MemoryBytes: whole, GenericResources: genericResources })
+          .object({ NanoCPUs: numberOrZero, MemoryBytes: numberOrZero, GenericResources: genericResources })
           .nullish(),
       })
       .nullish(),
     Placement: z
-      .object({ MaxReplicas: whole, Platforms: list(z.object({ Architecture: text, OS: text })) })
+      .object({ MaxReplicas: numberOrZero, Platforms: list(z.object({ Architecture: text, OS: text })) })
       .nullish(),
     LogDriver: z.object({ Name: text }).nullish(),
   })

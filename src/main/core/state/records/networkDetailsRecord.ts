@@ -17,11 +17,11 @@ const detailsRecord = z.object({
   Containers: z.record(z.string(), z.object({ Name: text, IPv4Address: text, IPv6Address: text })).nullish(),
 })
 
-export type NetworkFacts = Pick<NetworkDetails, 'ipam' | 'options' | 'ipv6' | 'peers'> & {
+export type InspectedNetwork = Pick<NetworkDetails, 'ipam' | 'options' | 'ipv6' | 'peers'> & {
   readonly attached: ReadonlyArray<{ readonly id: string; readonly name: string; readonly address: string }>
 }
 
-export function networkFacts(raw: unknown): NetworkFacts {
+export function parseNetworkDetails(raw: unknown): InspectedNetwork {
   const { IPAM, Options, EnableIPv6, Peers, Containers } = parseRecord(detailsRecord, raw, 'a network')
   return {
     ipam: {
@@ -49,7 +49,7 @@ const settingsRecord = z.object({
 })
 
 /** `network.create` does not support `--config-from`, auxiliary addresses or IPAM plugins. */
-export function hasOtherSettings(raw: unknown): boolean {
+export function hasUnsupportedSettings(raw: unknown): boolean {
   const { ConfigFrom, IPAM } = parseRecord(settingsRecord, raw, 'a network')
   const reserved = (IPAM?.Config ?? []).some((pool) => Object.keys(pool.AuxiliaryAddresses).length > 0)
   return Boolean(ConfigFrom?.Network) || reserved || !['', 'default'].includes(IPAM?.Driver ?? '')

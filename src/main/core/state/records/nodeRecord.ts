@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import { labelMap, list, oneOf, parseRecord, text, version, whole } from '../../docker/fields.ts'
+import { labelMap, list, oneOf, parseRecord, text, version, numberOrZero } from '../../docker/fields.ts'
 import { genericResources } from './needsRecord.ts'
 
 const nodeRecord = z.object({
@@ -19,7 +19,7 @@ const nodeRecord = z.object({
       Hostname: text,
       Platform: z.object({ Architecture: text, OS: text }).nullish(),
       Resources: z
-        .object({ NanoCPUs: whole, MemoryBytes: whole, GenericResources: genericResources })
+        .object({ NanoCPUs: numberOrZero, MemoryBytes: numberOrZero, GenericResources: genericResources })
         .nullish(),
       Engine: z
         .object({

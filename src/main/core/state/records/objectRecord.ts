@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { ObjectKind, ObjectUser, SwarmObject } from '../../../../shared/model/swarmObject.ts'
 import { versionOf } from '../../../../shared/swarm/objectVersion.ts'
-import { labelMap, list, parseRecord, stackOf, text, whole } from '../../docker/fields.ts'
+import { labelMap, list, parseRecord, stackOf, text, numberOrZero } from '../../docker/fields.ts'
 
 const driver = z.object({ Name: text }).nullish()
 const objectRecord = z.object({
@@ -33,8 +33,8 @@ export function normalizeObject(kind: ObjectKind, raw: unknown): Omit<SwarmObjec
 /** The config's content, still base64-encoded. */
 export const configData = (raw: unknown): string => parseRecord(objectRecord, raw, 'a config').Spec.Data
 
-const file = z.object({ Name: text, UID: text, GID: text, Mode: whole }).nullish()
-const usingSpec = z.object({
+const file = z.object({ Name: text, UID: text, GID: text, Mode: numberOrZero }).nullish()
+const consumerSpec = z.object({
   Name: text,
   Labels: labelMap,
   TaskTemplate: z
@@ -49,11 +49,11 @@ const usingSpec = z.object({
     })
     .nullish(),
 })
-const usingRecord = z.object({
+const consumerRecord = z.object({
   ID: z.string().min(1),
   UpdateStatus: z.object({ State: text }).nullish(),
-  Spec: usingSpec,
-  PreviousSpec: usingSpec.nullish(),
+  Spec: consumerSpec,
+  PreviousSpec: consumerSpec.nullish(),
 })
 
 export interface ObjectUse {
@@ -61,12 +61,12 @@ export interface ObjectUse {
   readonly id: string
   readonly user: ObjectUser
   /** The reference is in the spec that a rollback would restore. */
-  readonly isPast: boolean
+  readonly isPreviousSpec: boolean
 }
 
 /** The references in a service's current and previous spec. @param raw an entry of GET /services */
 export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[] {
-  const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(usingRecord, raw, 'a service')
+  const { ID, Spec, PreviousSpec, UpdateStatus } = parseRecord(consumerRecord, raw, 'a service')
   const paused = UpdateStatus?.State === 'paused'
   return [Spec, ...(PreviousSpec ? [PreviousSpec] : [])].flatMap((spec) => {
     const container = spec.TaskTemplate?.ContainerSpec
@@ -78,7 +78,7 @@ export function objectUses(kind: ObjectKind, raw: unknown): readonly ObjectUse[]
     const use = (id: string, as: Pick<ObjectUser, 'target' | 'uid' | 'gid' | 'mode'>): ObjectUse => ({
       id,
       user: { serviceId: ID, service: spec.Name, stack: stackOf(spec.Labels), ...as, paused },
-      isPast: spec !== Spec,
+      isPreviousSpec: spec !== Spec,
     })
     return [
       // A config without a file is the one that the credential spec names.

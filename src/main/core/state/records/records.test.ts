@@ -17,7 +17,7 @@ import swarm from '../../../../testing/data/engine/swarm.json' with { type: 'jso
 import tasks from '../../../../testing/data/engine/tasks.json' with { type: 'json' }
 import { normalizeNetwork } from './networkRecord.ts'
 import { normalizeNode } from './nodeRecord.ts'
-import { normalizeService, serviceHead } from './serviceRecord.ts'
+import { normalizeService, getServiceFingerprint } from './serviceRecord.ts'
 import { normalizeTask } from './taskRecord.ts'
 
 const byName = (name: string) => {
@@ -123,8 +123,8 @@ describe('a service', () => {
 
   it('has a fingerprint of its version and task counts', () => {
     const raw = { ID: 's1', Version: { Index: 7 }, ServiceStatus: { RunningTasks: 1, DesiredTasks: 2 } }
-    expect(serviceHead(raw)).toEqual({ id: 's1', mark: '7/1/2/0' })
-    expect(serviceHead({ ID: 's1' }).mark).toBe('0/0/0/0')
+    expect(getServiceFingerprint(raw)).toEqual({ id: 's1', mark: '7/1/2/0' })
+    expect(getServiceFingerprint({ ID: 's1' }).mark).toBe('0/0/0/0')
   })
 
   it('is rejected if it is invalid', () => {
@@ -224,7 +224,7 @@ describe('a network', () => {
 })
 
 describe('an event', () => {
-  const words = events.map(normalizeEvent).map(({ type, text, tone }) => `${type} ${text} (${tone})`)
+  const descriptions = events.map(normalizeEvent).map(({ type, text, tone }) => `${type} ${text} (${tone})`)
   it.each([
     'service image set to registry.lab:5000/web:2.0 (busy)',
     'service update started (busy)',
@@ -238,7 +238,7 @@ describe('an event', () => {
     'secret created (ok)',
     'config removed (idle)',
     'network created (ok)',
-  ])('%s', (expected) => expect(words).toContain(expected))
+  ])('%s', (expected) => expect(descriptions).toContain(expected))
 
   it('describes a down node and an unreachable manager', () => {
     const event = (attributes: object) =>
@@ -263,7 +263,7 @@ describe('an event', () => {
 })
 
 describe('the cluster', () => {
-  const swarmState = (part: object) => ({ ...info, Swarm: { ...info.Swarm, ...part } })
+  const swarmState = (overrides: object) => ({ ...info, Swarm: { ...info.Swarm, ...overrides } })
   it('is read from a manager', () => {
     expect(() => checkManager(info)).not.toThrow()
     expect(normalizeClusterInfo(info, swarm, '1.41', Date.now())).toMatchObject({
@@ -294,7 +294,7 @@ describe('the cluster', () => {
     ['swarm.noQuorum', { Error: 'rpc error: code = Unknown desc = The swarm does not have a leader.' }],
     ['swarm.noQuorum', { LocalNodeState: 'pending', Error: 'context deadline exceeded' }],
     ['engine.failed', { LocalNodeState: 'error', Error: 'x509: certificate has expired' }],
-  ])('is %s', (code, part) => expect(codeOf(() => checkManager(swarmState(part)))).toBe(code))
+  ])('is %s', (code, overrides) => expect(codeOf(() => checkManager(swarmState(overrides)))).toBe(code))
 
   it('names the managers to connect to if the node is a worker', () => {
     const worker = swarmState({ ControlAvailable: false, RemoteManagers: [{ Addr: '10.77.0.11:2377' }] })

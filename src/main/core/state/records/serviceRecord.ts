@@ -14,27 +14,27 @@ import {
   text,
   time,
   version,
-  whole,
+  numberOrZero,
 } from '../../docker/fields.ts'
-import { dataIn, mountsRecord } from './mountsRecord.ts'
-import { needsRecord } from './needsRecord.ts'
+import { getServiceData, mountsRecord } from './mountsRecord.ts'
+import { requirementsRecord } from './needsRecord.ts'
 
 const portRecord = z.object({
   Protocol: oneOf(['tcp', 'udp', 'sctp'], 'tcp'),
-  TargetPort: whole,
-  PublishedPort: whole,
+  TargetPort: numberOrZero,
+  PublishedPort: numberOrZero,
   PublishMode: oneOf(['ingress', 'host'], 'ingress'),
 })
 const attachments = list(z.object({ Target: text, Aliases: list(z.string()) }))
-const replicatedJob = z.object({ MaxConcurrent: whole.nullish(), TotalCompletions: whole.nullish() })
+const replicatedJob = z.object({ MaxConcurrent: numberOrZero.nullish(), TotalCompletions: numberOrZero.nullish() })
 
 /** Durations are in nanoseconds. 0 means the image's value, or else Docker's default. */
 const healthCheck = z.object({
   Test: list(z.string()),
-  Interval: whole,
-  Timeout: whole,
-  Retries: whole,
-  StartPeriod: whole,
+  Interval: numberOrZero,
+  Timeout: numberOrZero,
+  Retries: numberOrZero,
+  StartPeriod: numberOrZero,
 })
 
 const serviceRecord = z.object({
@@ -62,7 +62,7 @@ const serviceRecord = z.object({
             Preferences: list(z.object({ Spread: z.object({ SpreadDescriptor: text }).nullish() })),
           })
           .nullish(),
-        Resources: z.object({ Limits: z.object({ NanoCPUs: whole }).nullish() }).nullish(),
+        Resources: z.object({ Limits: z.object({ NanoCPUs: numberOrZero }).nullish() }).nullish(),
         RestartPolicy: z.object({ Condition: oneOf(['any', 'on-failure', 'none'], 'any') }).nullish(),
         Networks: attachments,
       })
@@ -83,21 +83,21 @@ const serviceRecord = z.object({
   PreviousSpec: z.object({}).nullish(),
   Endpoint: z.object({ Ports: list(portRecord) }).nullish(),
   UpdateStatus: z.object({ State: text, Message: text, StartedAt: time, CompletedAt: time }).nullish(),
-  ServiceStatus: z.object({ RunningTasks: whole, DesiredTasks: whole, CompletedTasks: whole }).nullish(),
+  ServiceStatus: z.object({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero, CompletedTasks: numberOrZero }).nullish(),
   JobStatus: z.object({ LastExecution: time }).nullish(),
 })
 type ServiceRecord = z.output<typeof serviceRecord>
-const needyRecord = z.object({ Spec: z.object({ TaskTemplate: needsRecord }) })
+const serviceRequirementsRecord = z.object({ Spec: z.object({ TaskTemplate: requirementsRecord }) })
 
-const headRecord = z.object({
+const fingerprintRecord = z.object({
   ID: z.string().min(1),
   Version: version,
-  ServiceStatus: z.object({ RunningTasks: whole, DesiredTasks: whole, CompletedTasks: whole }).nullish(),
+  ServiceStatus: z.object({ RunningTasks: numberOrZero, DesiredTasks: numberOrZero, CompletedTasks: numberOrZero }).nullish(),
 })
 
 /** Detects changes from the version and task counts, without parsing the whole service. */
-export function serviceHead(raw: unknown): { readonly id: string; readonly mark: string } {
-  const record = parseRecord(headRecord, raw, 'a service')
+export function getServiceFingerprint(raw: unknown): { readonly id: string; readonly mark: string } {
+  const record = parseRecord(fingerprintRecord, raw, 'a service')
   const counts = record.ServiceStatus
   return {
     id: record.ID,
@@ -146,9 +146,9 @@ export function normalizeService(raw: unknown): Service {
       attached.flatMap(({ Target, Aliases }) => (Aliases.length === 0 ? [] : [[Target, Aliases]])),
     ),
     constraints: template?.Placement?.Constraints ?? [],
-    needs: parseRecord(needyRecord, raw, 'a service').Spec.TaskTemplate,
+    needs: parseRecord(serviceRequirementsRecord, raw, 'a service').Spec.TaskTemplate,
     cpuLimit: template?.Resources?.Limits?.NanoCPUs ?? 0,
-    data: dataIn(template?.ContainerSpec?.Mounts ?? []),
+    data: getServiceData(template?.ContainerSpec?.Mounts ?? []),
     ...databaseIn(record, raw),
     withoutData: [],
     healthCheckMs: healthCheckMs(template?.ContainerSpec?.Healthcheck),

@@ -53,32 +53,32 @@ export function normalizeTask(raw: unknown, names: TaskNames): Task | null {
   // Docker omits slot 0, which only jobs use.
   const slot = service?.mode.kind === 'replicated-job' ? (record.Slot ?? 0) : (record.Slot ?? null)
   const status = record.Status
-  const present = status?.State ?? 'new'
+  const currentState = status?.State ?? 'new'
   const container = status?.ContainerStatus
   const containerId =
     container?.ContainerID === undefined || container.ContainerID === '' ? null : container.ContainerID
-  const ended = present === 'complete' || present === 'failed' || present === 'shutdown'
+  const ended = currentState === 'complete' || currentState === 'failed' || currentState === 'shutdown'
   const serviceName = service?.name ?? record.ServiceID.slice(0, 12)
-  const place = slot ?? (nodeId === null ? null : (names.nodeName(nodeId) ?? nodeId.slice(0, 12)))
+  const suffix = slot ?? (nodeId === null ? null : (names.nodeName(nodeId) ?? nodeId.slice(0, 12)))
   const error = status?.Err ?? ''
   return {
     id: record.ID,
     version: record.Version,
     // Saves memory: V8 stores the result of `join` as one string, but a template literal as three.
-    name: place === null ? serviceName : [serviceName, place].join('.'),
+    name: suffix === null ? serviceName : [serviceName, suffix].join('.'),
     serviceId: shared(record.ServiceID),
     slot,
     nodeId,
-    state: present,
+    state: currentState,
     desiredState: record.DesiredState,
-    phase: taskPhaseOf(present, record.DesiredState, nodeId !== null && names.isNodeDown?.(nodeId) === true),
+    phase: taskPhaseOf(currentState, record.DesiredState, nodeId !== null && names.isNodeDown?.(nodeId) === true),
     message: status?.Message ?? '',
     error: error === '' ? null : withoutMountPasswords(error),
     exitCode: ended && containerId !== null ? (container?.ExitCode ?? 0) : null,
     containerId,
     image: shared(record.Spec?.ContainerSpec?.Image ?? record.Spec?.PluginSpec?.Remote ?? ''),
     restarts: 0,
-    startedAt: present === 'running' ? (status?.Timestamp ?? null) : null,
+    startedAt: currentState === 'running' ? (status?.Timestamp ?? null) : null,
     since: status?.Timestamp === undefined || status.Timestamp === '' ? record.CreatedAt : status.Timestamp,
     createdAt: record.CreatedAt,
   }

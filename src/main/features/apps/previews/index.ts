@@ -1,55 +1,55 @@
 // Wires up preview environments: action tools, handlers and repository polling.
 import { demoCommit, demoRepositories } from '../../../../demo/previews.ts'
-import { markIn } from '../../../../shared/apps/appPreviews.ts'
+import { readPreviewMark } from '../../../../shared/apps/appPreviews.ts'
 import type { Action } from '../../../../shared/actions/index.ts'
 import type { Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { isLive } from '../../../../shared/model/connection.ts'
-import { contextOfFiles, type BuildContext, type Held } from '../../images/index.ts'
+import { contextFromFiles, type BuildContext, type ExpiringStore } from '../../images/index.ts'
 import type { Core } from '../../../core/core.ts'
 import { readService } from '../../../core/state/read/rawService.ts'
 import type { GitDeps } from '../../../core/git/cloneGit.ts'
-import type { AppBook } from '../../../core/store/appBook.ts'
+import type { AppStore } from '../../../core/store/appBook.ts'
 import { labelsOf } from '../appSpec.ts'
-import { planOf } from '../lookAtSource.ts'
-import { environmentOf, sharesOf } from './inherit.ts'
-import { previewedApp } from './makePreview.ts'
-import { repositories, type Repositories } from './repositories.ts'
-import { PreviewTending } from './tendPreviews.ts'
+import { detectAppInContext } from '../lookAtSource.ts'
+import { environmentOf, getSharedResources } from './inherit.ts'
+import { readParentApp } from './makePreview.ts'
+import { createRepositories, type Repositories } from './repositories.ts'
+import { PreviewReconciler } from './tendPreviews.ts'
 
-interface Parts {
+interface PreviewsDeps {
   readonly git: GitDeps
-  readonly contexts: Held<BuildContext>
-  readonly book: AppBook
-  readonly run: (connectionId: string, wish: Action) => Promise<unknown>
+  readonly contexts: ExpiringStore<BuildContext>
+  readonly store: AppStore
+  readonly run: (connectionId: string, action: Action) => Promise<unknown>
   readonly isChanging: (connectionId: string, name: string) => boolean
 }
 
-const madeUp: Repositories = {
+const fakeRepositories: Repositories = {
   ...demoRepositories,
-  look: async ({ ref }, wishes) => {
+  inspect: async ({ ref }, overrides) => {
     const { files, ...commit } = demoCommit(ref)
-    const context = contextOfFiles(files)
-    return { ...commit, context, plan: await planOf(context, wishes) }
+    const context = contextFromFiles(files)
+    return { ...commit, context, plan: await detectAppInContext(context, overrides) }
   },
 }
 
-export function openPreviews({ clusters }: Core, { git, contexts, book, run, isChanging }: Parts) {
-  const real = repositories(git)
-  const tending = new PreviewTending(book)
+export function createPreviews({ clusters }: Core, { git, contexts, store, run, isChanging }: PreviewsDeps) {
+  const real = createRepositories(git)
+  const reconciler = new PreviewReconciler(store)
   const tools = (id: string) => ({
-    repositories: clusters.connection(id).demo ? madeUp : real,
-    keepContext: (context: BuildContext) => contexts.keep(context),
+    repositories: clusters.connection(id).demo ? fakeRepositories : real,
+    keepContext: (context: BuildContext) => contexts.add(context),
     isChanging: (name: string) => isChanging(id, name),
   })
   const handlers: Handlers['previews'] = {
     offers: async ({ connectionId, app }, { signal }) => {
-      const { record } = await previewedApp(await clusters.engine(connectionId, signal), app, signal)
+      const { record } = await readParentApp(await clusters.engine(connectionId, signal), app, signal)
       const { url, ref } = record.source
-      const asked = tools(connectionId).repositories
+      const client = tools(connectionId).repositories
       const [{ head, commits }, requests] = await Promise.all([
-        asked.branches(url, signal),
-        asked.pullRequests(url, 0, signal).then(
+        client.branches(url, signal),
+        client.pullRequests(url, 0, signal).then(
           (open) => ({ pullRequests: [...open], problem: null }),
           (error: unknown) => {
             if (!(error instanceof AppError)) throw error
@@ -59,16 +59,16 @@ export function openPreviews({ clusters }: Core, { git, contexts, book, run, isC
       ])
       return { branches: [...commits.keys()].filter((branch) => branch !== (ref || head)), ...requests }
     },
-    report: async ({ connectionId, app }) => tending.report(connectionId, app),
+    report: async ({ connectionId, app }) => reconciler.report(connectionId, app),
     shares: async ({ connectionId, app }, { signal }) => {
       const engine = await clusters.engine(connectionId, signal)
-      const { Spec: own } = await readService(engine, app, signal)
-      const mark = markIn(labelsOf(own))
+      const { Spec: previewSpec } = await readService(engine, app, signal)
+      const mark = readPreviewMark(labelsOf(previewSpec))
       if (mark === null) throw new AppError('engine.notFound', `${app} is not a preview.`)
-      const { spec, record } = await previewedApp(engine, mark.of, signal)
+      const { spec, record } = await readParentApp(engine, mark.of, signal)
       const state = await clusters.get(connectionId).feed.synced(signal)
       const buildSecrets = mark.isFork ? [] : record.buildSecrets
-      return sharesOf(environmentOf(spec, state), environmentOf(own, state), buildSecrets)
+      return getSharedResources(environmentOf(spec, state), environmentOf(previewSpec, state), buildSecrets)
     },
   }
   return {
@@ -76,13 +76,13 @@ export function openPreviews({ clusters }: Core, { git, contexts, book, run, isC
     handlers,
     followed: () =>
       clusters.all().flatMap(({ id, readOnly }) => {
-        if (readOnly || !isLive(clusters.picture(id))) return []
+        if (readOnly || !isLive(clusters.snapshot(id))) return []
         const services = () => {
-          const state = clusters.picture(id)
+          const state = clusters.snapshot(id)
           // Without a live snapshot, every app would appear to have been removed.
           return isLive(state) ? [...state.services.values()] : []
         }
-        return tending.followed({ id, services, ...tools(id), run: (wish) => run(id, wish) })
+        return reconciler.followed({ id, services, ...tools(id), run: (action) => run(id, action) })
       }),
   }
 }

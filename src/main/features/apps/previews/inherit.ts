@@ -1,17 +1,17 @@
 // Computes what a preview inherits from its parent app and what the two share.
 import { z } from 'zod'
-import { loginKey, networkOfProxy, routerOf } from '../../../../shared/apps/appAddress.ts'
+import { basicAuthKey, getProxyNetwork, routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
 import {
   dataVariables,
-  markLabel,
+  toPreviewMarkLabel,
   sharedVariables,
   type PreviewNames,
 } from '../../../../shared/apps/appPreviews.ts'
-import { recordIn } from '../../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
 import type { PreviewMark, PreviewSettings, PreviewShares } from '../../../../shared/model/appPreview.ts'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
-import { consequence, listed } from '../../../core/actions/consequence.ts'
+import { consequence, formatList } from '../../../core/actions/consequence.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
 import type { RawSpec } from '../../../core/state/read/rawService.ts'
 import { labelsOf, variablesOf } from '../appSpec.ts'
@@ -50,18 +50,18 @@ export function environmentOf(
 ): Environment {
   const { ContainerSpec: container, Networks, Resources } = template.parse(spec.TaskTemplate)
   const labels = labelsOf(spec)
-  const record = recordIn(labels)
+  const record = readAppRecord(labels)
   const names = new Map([...networks.values()].map(({ id, name }) => [id, name]))
   // The generated PORT is not inherited, because every app gets its own.
-  const isGiven = ([name, value]: [string, string]): boolean =>
+  const isUserDefined = ([name, value]: [string, string]): boolean =>
     name !== 'PORT' || value !== String(record?.port)
-  const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isGiven))
+  const env = Object.fromEntries(Object.entries(variablesOf(spec)).filter(isUserDefined))
   return {
     env,
     data: dataVariables(spec.Name, env, services.values()),
     secrets: container.Secrets.map(({ SecretName }) => SecretName),
     networks: Networks.map(({ Target }) => names.get(Target) ?? Target).filter(
-      (name) => name !== networkOfProxy(labels),
+      (name) => name !== getProxyNetwork(labels),
     ),
     volumes: container.Mounts.flatMap(({ Type, Source: name, Target: path }) =>
       Type === 'volume' && name !== '' ? [{ name, path }] : [],
@@ -71,19 +71,19 @@ export function environmentOf(
   }
 }
 
-export function inherited(
+export function inheritEnvironment(
   app: Environment,
   settings: PreviewSettings,
   { name, domain, branch, isFork }: PreviewNames & Pick<PreviewMark, 'branch' | 'isFork'>,
 ): Environment {
   const shared = new Set(isFork ? [] : sharedVariables(settings))
-  const own: Readonly<Record<string, string>> = { name, domain, branch }
-  const filled = (value: string): string =>
-    value.replaceAll(/\{(name|domain|branch)\}/g, (_, word: string) => own[word] ?? '')
+  const placeholders: Readonly<Record<string, string>> = { name, domain, branch }
+  const fillPlaceholders = (value: string): string =>
+    value.replaceAll(/\{(name|domain|branch)\}/g, (_, word: string) => placeholders[word] ?? '')
   return {
     env: Object.fromEntries([
       ...Object.entries(app.env).filter(([variable]) => shared.has(variable)),
-      ...Object.entries(settings.env).map(([variable, value]): [string, string] => [variable, filled(value)]),
+      ...Object.entries(settings.env).map(([variable, value]): [string, string] => [variable, fillPlaceholders(value)]),
     ]),
     data: [],
     secrets: isFork ? [] : settings.secrets,
@@ -106,56 +106,56 @@ export function inheritedLabels(
   mark: PreviewMark,
   labels: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const login = labels[loginKey(mark.of)]
+  const login = labels[basicAuthKey(mark.of)]
   const { others } = withoutRoute(mark.of, labels)
   return {
-    ...markLabel(mark),
-    ...(login === undefined ? {} : { [loginKey(name)]: login }),
-    ...(others.length === 0 ? {} : { [`${routerOf(name)}.middlewares`]: others.join(',') }),
+    ...toPreviewMarkLabel(mark),
+    ...(login === undefined ? {} : { [basicAuthKey(name)]: login }),
+    ...(others.length === 0 ? {} : { [`${routerLabelPrefix(name)}.middlewares`]: others.join(',') }),
   }
 }
 
 /** @param buildSecrets names of the parent app's build secrets that the preview uses */
-export function sharesOf(app: Environment, preview: Environment, buildSecrets: string[]): PreviewShares {
-  const both = (ours: readonly string[], theirs: readonly string[]) =>
+export function getSharedResources(app: Environment, preview: Environment, buildSecrets: string[]): PreviewShares {
+  const intersection = (ours: readonly string[], theirs: readonly string[]) =>
     ours.filter((each) => theirs.includes(each))
-  const only = (ours: readonly string[], theirs: readonly string[]) =>
+  const difference = (ours: readonly string[], theirs: readonly string[]) =>
     ours.filter((each) => !theirs.includes(each))
   const volumesOf = ({ volumes }: Environment): string[] => volumes.map(({ name }) => name)
   const names = Object.keys(preview.env)
   const variables = names.filter((name) => preview.env[name] === app.env[name])
   return {
     variables,
-    dataVariables: both(variables, app.data),
-    ownVariables: only(names, variables),
-    secrets: both(preview.secrets, app.secrets),
+    dataVariables: intersection(variables, app.data),
+    ownVariables: difference(names, variables),
+    secrets: intersection(preview.secrets, app.secrets),
     buildSecrets,
-    networks: both(preview.networks, app.networks),
-    volumes: both(volumesOf(preview), volumesOf(app)),
+    networks: intersection(preview.networks, app.networks),
+    volumes: intersection(volumesOf(preview), volumesOf(app)),
     before: preview.before === app.before ? app.before : '',
     lacks: {
-      variables: only(Object.keys(app.env), names),
-      secrets: only(app.secrets, preview.secrets),
-      networks: only(app.networks, preview.networks),
+      variables: difference(Object.keys(app.env), names),
+      secrets: difference(app.secrets, preview.secrets),
+      networks: difference(app.networks, preview.networks),
       before: preview.before === app.before ? '' : app.before,
     },
   }
 }
 
 /** Lists are never truncated, so that nothing is shared without the user seeing it. */
-export function sharesInWords(app: string, shares: PreviewShares, preview: Environment): Consequence[] {
-  const all = (names: readonly string[]): string => listed(names, Infinity)
+export function describeSharedResources(app: string, shares: PreviewShares, preview: Environment): Consequence[] {
+  const listAll = (names: readonly string[]): string => formatList(names, Infinity)
   const named = (kind: string, names: readonly string[]): string[] =>
-    names.length === 0 ? [] : [`the ${kind}${names.length === 1 ? '' : 's'} ${all(names)}`]
-  const say = (tone: Consequence['tone'], begin: string, parts: readonly string[], detail = '') =>
-    parts.length === 0 ? [] : [consequence(tone, `${begin} ${parts.join('; ')}.`, detail)]
+    names.length === 0 ? [] : [`the ${kind}${names.length === 1 ? '' : 's'} ${listAll(names)}`]
+  const toConsequences = (tone: Consequence['tone'], prefix: string, phrases: readonly string[], detail = '') =>
+    phrases.length === 0 ? [] : [consequence(tone, `${prefix} ${phrases.join('; ')}.`, detail)]
   const { lacks, dataVariables: data } = shares
   const plain = shares.variables.filter((name) => !data.includes(name))
-  const reaching = [...named('secret', shares.secrets), ...named('network', shares.networks)]
+  const accessGrants = [...named('secret', shares.secrets), ...named('network', shares.networks)]
   const shared = [
-    ...say('warn', 'Shares', named('variable', data), `A preview can change the data of ${app}.`),
-    ...say('warn', 'Shares', reaching, `With these, a preview has the same access as ${app}.`),
-    ...say('ok', 'Shares', [...named('variable', plain), ...named('build secret', shares.buildSecrets)]),
+    ...toConsequences('warn', 'Shares', named('variable', data), `A preview can change the data of ${app}.`),
+    ...toConsequences('warn', 'Shares', accessGrants, `With these, a preview has the same access as ${app}.`),
+    ...toConsequences('ok', 'Shares', [...named('variable', plain), ...named('build secret', shares.buildSecrets)]),
   ]
   return [
     ...(shared.length === 0
@@ -167,8 +167,8 @@ export function sharesInWords(app: string, shares: PreviewShares, preview: Envir
           ),
         ]
       : shared),
-    ...say('ok', 'Has its own value for', shares.ownVariables.length === 0 ? [] : [all(shares.ownVariables)]),
-    ...say(
+    ...toConsequences('ok', 'Has its own value for', shares.ownVariables.length === 0 ? [] : [listAll(shares.ownVariables)]),
+    ...toConsequences(
       'idle',
       'Does not get',
       [
@@ -183,15 +183,15 @@ export function sharesInWords(app: string, shares: PreviewShares, preview: Envir
       ? []
       : [
           consequence(
-            data.length + reaching.length > 0 ? 'warn' : 'busy',
+            data.length + accessGrants.length > 0 ? 'warn' : 'busy',
             `“${preview.before}” runs before each version.`,
             shares.before === '' ? '' : `This command comes from ${app} and runs with the branch’s code.`,
           ),
         ]),
-    ...say(
+    ...toConsequences(
       'ok',
       'Gets its own empty volume at',
-      preview.volumes.length === 0 ? [] : [all(preview.volumes.map(({ path }) => path))],
+      preview.volumes.length === 0 ? [] : [listAll(preview.volumes.map(({ path }) => path))],
     ),
   ]
 }

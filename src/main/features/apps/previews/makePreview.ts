@@ -1,21 +1,21 @@
 // Creates a preview: resolves its branch and environment, then deploys it like any other app.
-import { buildOf } from '../deployNewest.ts'
+import { toBuildFields } from '../deployNewest.ts'
 import { deployApp as deployWish } from '../../../../shared/actions/apps.ts'
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { addressIn } from '../../../../shared/apps/appAddress.ts'
+import { readAppAddress } from '../../../../shared/apps/appAddress.ts'
 import {
   isSameOrigin,
-  markIn,
+  readPreviewMark,
   originOf,
   previewNames,
-  previewSettingsIn,
+  readPreviewSettings,
   previewsOf,
 } from '../../../../shared/apps/appPreviews.ts'
-import { recordIn } from '../../../../shared/apps/appRecord.ts'
-import { fromDatabases } from '../../../../shared/databases/databaseRecord.ts'
+import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
+import { getDatabaseResources } from '../../../../shared/databases/databaseRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PreviewMark } from '../../../../shared/model/appPreview.ts'
-import type { Accepted } from '../../../core/actions/accepted.ts'
+import type { AcceptedAction } from '../../../core/actions/accepted.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
 import type { PreviewBody } from '../../../core/actions/define.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
@@ -23,19 +23,19 @@ import { readService } from '../../../core/state/read/rawService.ts'
 import { labelsOf } from '../appSpec.ts'
 import { noAddress } from '../../../core/proxy/proxy.ts'
 import { deployApp } from '../deployApp.ts'
-import { lookAround } from '../lookAround.ts'
+import { resolveAppResources } from '../lookAround.ts'
 import type { AppTools } from '../tools.ts'
-import { environmentOf, inherited, sharesInWords, sharesOf, type Environment } from './inherit.ts'
+import { environmentOf, inheritEnvironment, describeSharedResources, getSharedResources, type Environment } from './inherit.ts'
 
-type MakePreview = ActionOf<'app.preview'>
+type CreatePreviewAction = ActionOf<'app.preview'>
 
 /** Throws `engine.notFound`, or `input.invalid` if the app is itself a preview. */
-export async function previewedApp(engine: Engine, app: string, signal: AbortSignal) {
+export async function readParentApp(engine: Engine, app: string, signal: AbortSignal) {
   const { Spec: spec } = await readService(engine, app, signal)
   const labels = labelsOf(spec)
-  const record = recordIn(labels)
+  const record = readAppRecord(labels)
   if (record === null) throw new AppError('engine.notFound', `There is no app ${app}.`)
-  const mark = markIn(labels)
+  const mark = readPreviewMark(labels)
   if (mark !== null)
     throw new AppError('input.invalid', `${app} is already a preview.`, {
       field: 'app',
@@ -45,8 +45,8 @@ export async function previewedApp(engine: Engine, app: string, signal: AbortSig
 }
 
 /** Resolves the requested branch or pull request to a Git ref. Throws `input.invalid` or `git.*`. */
-async function originAsked(
-  { app: of, branch, pullRequest: number, automatic }: MakePreview,
+async function resolveOrigin(
+  { app: of, branch, pullRequest: number, automatic }: CreatePreviewAction,
   url: string,
   { repositories }: AppTools,
   maxAgeMs: number,
@@ -75,59 +75,59 @@ async function originAsked(
 
 /** A rebuilt preview keeps the databases that were attached to it. */
 const withDatabases = (
-  given: Environment,
-  present: Environment,
-  own: ReturnType<typeof fromDatabases>,
+  base: Environment,
+  current: Environment,
+  own: ReturnType<typeof getDatabaseResources>,
 ): Environment => ({
-  ...given,
+  ...base,
   env: {
-    ...given.env,
-    ...Object.fromEntries(Object.entries(present.env).filter(([name]) => own.variables.includes(name))),
+    ...base.env,
+    ...Object.fromEntries(Object.entries(current.env).filter(([name]) => own.variables.includes(name))),
   },
-  secrets: [...given.secrets, ...present.secrets.filter((name) => own.secrets.includes(name))],
-  networks: [...given.networks, ...present.networks.filter((name) => own.networks.includes(name))],
+  secrets: [...base.secrets, ...current.secrets.filter((name) => own.secrets.includes(name))],
+  networks: [...base.networks, ...current.networks.filter((name) => own.networks.includes(name))],
 })
 
 async function planPreview(
   engine: Engine,
-  wish: MakePreview,
+  action: CreatePreviewAction,
   tools: AppTools,
   maxAgeMs: number,
   signal: AbortSignal,
 ) {
-  const { app } = wish
-  const { spec, labels, record } = await previewedApp(engine, app, signal)
-  const asked = await originAsked(wish, record.source.url, tools, maxAgeMs, signal)
-  const state = await tools.picture(signal)
+  const { app } = action
+  const { spec, labels, record } = await readParentApp(engine, app, signal)
+  const origin = await resolveOrigin(action, record.source.url, tools, maxAgeMs, signal)
+  const state = await tools.clusterState(signal)
   const services = [...state.services.values()]
   const existing = previewsOf(app, services).find((each) =>
-    isSameOrigin(markIn(each.labels) ?? asked.mark, asked.mark),
+    isSameOrigin(readPreviewMark(each.labels) ?? origin.mark, origin.mark),
   )
   const mark = {
-    ...asked.mark,
-    pullRequest: asked.mark.pullRequest ?? markIn(existing?.labels ?? {})?.pullRequest ?? null,
+    ...origin.mark,
+    pullRequest: origin.mark.pullRequest ?? readPreviewMark(existing?.labels ?? {})?.pullRequest ?? null,
   }
-  const address = addressIn(app, labels) ?? noAddress
+  const address = readAppAddress(app, labels) ?? noAddress
   const names =
     existing === undefined
       ? previewNames(mark, address.domains[0] ?? '', services)
-      : { name: existing.name, domain: addressIn(existing.name, existing.labels)?.domains[0] ?? '' }
+      : { name: existing.name, domain: readAppAddress(existing.name, existing.labels)?.domains[0] ?? '' }
   if (tools.isChanging(names.name))
     throw new AppError('engine.conflict', `${names.name} is currently being deployed or removed.`, {
       hint: 'Wait for that operation to finish.',
     })
   const own = environmentOf(spec, state)
-  const given = inherited(own, previewSettingsIn(labels), { ...mark, ...names })
+  const base = inheritEnvironment(own, readPreviewSettings(labels), { ...mark, ...names })
   const environment =
     existing === undefined
-      ? given
+      ? base
       : withDatabases(
-          given,
+          base,
           environmentOf((await readService(engine, existing.id, signal)).Spec, state),
-          fromDatabases(existing.name, services),
+          getDatabaseResources(existing.name, services),
         )
-  const shares = sharesOf(own, environment, mark.isFork ? [] : record.buildSecrets)
-  const source = { ...record.source, ref: asked.ref }
+  const shares = getSharedResources(own, environment, mark.isFork ? [] : record.buildSecrets)
+  const source = { ...record.source, ref: origin.ref }
   return {
     ...names,
     mark,
@@ -142,23 +142,23 @@ async function planPreview(
 }
 
 /** The dialog refreshes every few seconds, so it uses cached responses. */
-const dialogAgeMs = 60_000
+const DIALOG_CACHE_MS = 60_000
 
 /** Throws the `createPreview` errors that can be detected without cloning. */
-export async function previewMaking(
+export async function previewCreatePreview(
   engine: Engine,
-  wish: MakePreview,
+  action: CreatePreviewAction,
   tools: AppTools,
   signal: AbortSignal,
 ): Promise<PreviewBody> {
-  const plan = await planPreview(engine, wish, tools, dialogAgeMs, signal)
-  const { name, domain, mark, environment, isThere, address } = plan
+  const plan = await planPreview(engine, action, tools, DIALOG_CACHE_MS, signal)
+  const { name, domain, mark, environment, isThere: exists, address } = plan
   const { secrets, networks } = environment
-  await lookAround(engine, plan.state, { app: name, domain, secrets, networks }, tools, '', signal)
-  const end = mark.pullRequest === null ? 'the branch is deleted' : 'the pull request closes'
+  await resolveAppResources(engine, plan.state, { app: name, domain, secrets, networks }, tools, '', signal)
+  const removalTrigger = mark.pullRequest === null ? 'the branch is deleted' : 'the pull request closes'
   return {
-    title: `Preview ${originOf(mark)} of ${wish.app}?`,
-    intro: mark.isFork ? '' : `Change what it shares under Previews ▸ Settings on the page of ${wish.app}.`,
+    title: `Preview ${originOf(mark)} of ${action.app}?`,
+    intro: mark.isFork ? '' : `Change what it shares under Previews ▸ Settings on the page of ${action.app}.`,
     consequences: [
       ...(mark.isFork
         ? [
@@ -171,46 +171,46 @@ export async function previewMaking(
         : []),
       consequence(
         'busy',
-        isThere
+        exists
           ? `${name} is rebuilt with the current preview settings.`
           : `${name} starts 1 task, ${domain === '' ? 'on a free port of every node' : `at ${domain}`}.`,
-        isThere
+        exists
           ? 'Its volumes keep their data. Changes to its own settings are replaced.'
           : domain === ''
             ? ''
             : `The domain must point to Traefik, for example with a DNS record for *.${address.domains[0]}.${address.user === '' ? '' : ` It asks for the password of ${address.user}.`}`,
       ),
-      ...sharesInWords(wish.app, plan.shares, isThere ? { ...environment, volumes: [] } : environment),
+      ...describeSharedResources(action.app, plan.shares, exists ? { ...environment, volumes: [] } : environment),
       consequence(
         'ok',
-        `${mark.isFork ? 'It' : 'It deploys new commits and'} is removed when ${end}.`,
+        `${mark.isFork ? 'It' : 'It deploys new commits and'} is removed when ${removalTrigger}.`,
         'Its images and volumes are removed with it.',
       ),
     ],
-    confirm: isThere ? 'Rebuild preview' : 'Create preview',
+    confirm: exists ? 'Rebuild preview' : 'Create preview',
     destructive: false,
     typedName: null,
-    note: isThere ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
+    note: exists ? 'Can be undone by switching back.' : 'Can be undone with Remove.',
   }
 }
 
 /** Throws `input.invalid`, `engine.conflict` if the requested commit is not the latest, or a `deployApp` error. */
-export async function makePreview(
+export async function createPreview(
   engine: Engine,
-  wish: MakePreview,
+  action: CreatePreviewAction,
   tools: AppTools,
   signal: AbortSignal,
-): Promise<Accepted> {
+): Promise<AcceptedAction> {
   const { name, domain, mark, source, record, address, environment } = await planPreview(
     engine,
-    wish,
+    action,
     tools,
     0,
     signal,
   )
   const { type, port, dockerfile } = record
-  const found = await tools.repositories.look(source, { type, port }, signal)
-  if (wish.commit !== undefined && !found.commit.startsWith(wish.commit))
+  const found = await tools.repositories.inspect(source, { type, port }, signal)
+  if (action.commit !== undefined && !found.commit.startsWith(action.commit))
     throw new AppError(
       'engine.conflict',
       `${originOf(mark)} has a newer commit: ${found.commit.slice(0, 7)}.`,
@@ -224,8 +224,8 @@ export async function makePreview(
     app: name,
     preview: mark,
     source,
-    context: tools.keepContext(found.context),
-    ...buildOf(found, dockerfile),
+    context: tools.cacheContext(found.context),
+    ...toBuildFields(found, dockerfile),
     port,
     replicas: 1,
     ...environment,

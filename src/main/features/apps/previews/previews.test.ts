@@ -26,13 +26,13 @@ afterAll(async () => {
 })
 
 const run = (action: ActionInput) => client.actions.run({ connectionId, action })
-const told = async (action: ActionInput): Promise<string[]> =>
+const previewTexts = async (action: ActionInput): Promise<string[]> =>
   (await client.actions.preview({ connectionId, action })).consequences.map(
     ({ tone, text }) => `${tone} ${text}`,
   )
 
 describe('a preview', () => {
-  const ofBranch = { kind: 'app.preview', app: 'shop_web', branch: 'feature/search' } as const
+  const branchPreview = { kind: 'app.preview', app: 'shop_web', branch: 'feature/search' } as const
   beforeAll(async () => {
     const env = {
       THEME: 'dark',
@@ -45,7 +45,7 @@ describe('a preview', () => {
   })
 
   it('inherits no variables or command unless configured to', async () => {
-    const before = await told(ofBranch)
+    const before = await previewTexts(branchPreview)
     expect(before).toEqual(
       expect.arrayContaining([
         'ok Shares no variable, secret or network with shop_web.',
@@ -61,7 +61,7 @@ describe('a preview', () => {
       before: 'migrate',
     }
     await run({ kind: 'app.previews', app: 'shop_web', ...settings })
-    expect(await told(ofBranch)).toEqual(
+    expect(await previewTexts(branchPreview)).toEqual(
       expect.arrayContaining([
         'warn Shares the variable DATABASE_URL.',
         'ok Has its own value for URL.',
@@ -73,14 +73,14 @@ describe('a preview', () => {
   })
 
   it('of a fork shares nothing and is only built manually, at the reviewed commit', async () => {
-    const ofFork = { kind: 'app.preview', app: 'shop_web', pullRequest: 218 } as const
-    expect(await told(ofFork)).toContain('ok Shares no variable, secret or network with shop_web.')
-    await expect(run({ ...ofFork, automatic: true })).rejects.toThrow('only be built manually')
-    await expect(run({ ...ofFork, commit: '0000000' })).rejects.toThrow('has a newer commit')
+    const forkPreview = { kind: 'app.preview', app: 'shop_web', pullRequest: 218 } as const
+    expect(await previewTexts(forkPreview)).toContain('ok Shares no variable, secret or network with shop_web.')
+    await expect(run({ ...forkPreview, automatic: true })).rejects.toThrow('only be built manually')
+    await expect(run({ ...forkPreview, commit: '0000000' })).rejects.toThrow('has a newer commit')
   })
 
   it('of an unknown branch is rejected with a field error', async () => {
-    await expect(run({ ...ofBranch, branch: 'refs/pull/218/head' })).rejects.toMatchObject({
+    await expect(run({ ...branchPreview, branch: 'refs/pull/218/head' })).rejects.toMatchObject({
       field: 'branch',
     })
   })
@@ -95,7 +95,7 @@ describe('the webhook', () => {
   const send = (headers: Record<string, string>, text = body, path = `/hooks/${connectionId}`) =>
     new Promise<number | undefined>((done, fail) => {
       const options = { method: 'POST', headers: { host: 'deploy.example.com', ...headers } }
-      request(new URL(path, host.address), options, (answer) => done(answer.resume().statusCode))
+      request(new URL(path, host.address), options, (response) => done(response.resume().statusCode))
         .on('error', fail)
         .end(text)
     })
@@ -109,14 +109,14 @@ describe('the webhook', () => {
   it('accepts GitHub, GitLab and Gitea signatures', async () => {
     ;({ secret } = await client.webhooks.renew({ connectionId }))
     const form = new URLSearchParams({ payload: body }).toString()
-    const ofGitLab = JSON.stringify({ project: { path_with_namespace: 'Team/Other' } })
+    const gitLabBody = JSON.stringify({ project: { path_with_namespace: 'Team/Other' } })
     const signed = createHmac('sha256', Buffer.from(secret.replace('whsec_', ''), 'base64'))
-      .update(`id.1.${ofGitLab}`)
+      .update(`id.1.${gitLabBody}`)
       .digest('base64')
     const gitLab = { 'x-gitlab-event': 'Push Hook' }
     for (const [server, headers, text] of [
       ['GitHub', gitHub(), body],
-      ['GitLab', { ...gitLab, 'x-gitlab-token': secret }, ofGitLab],
+      ['GitLab', { ...gitLab, 'x-gitlab-token': secret }, gitLabBody],
       ['GitHub', gitHub(form), form],
       [
         'GitLab',
@@ -126,7 +126,7 @@ describe('the webhook', () => {
           'webhook-timestamp': '1',
           'webhook-signature': `v1,old v1,${signed}`,
         },
-        ofGitLab,
+        gitLabBody,
       ],
       ['Gitea', { 'x-gitea-event': 'push', 'x-gitea-signature': hex(body) }, body],
       // Gitea signs the JSON inside a form, not the form.

@@ -2,25 +2,25 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { repositoryAt } from '../../../core/git/gitAddress.ts'
-import { openPullRequests } from './pullRequests.ts'
+import { parseRepositoryUrl } from '../../../core/git/gitAddress.ts'
+import { listOpenPullRequests } from './pullRequests.ts'
 
-async function read(path: string, answer: unknown, login: string | null = 'ada:token') {
+async function read(path: string, body: unknown, login: string | null = 'ada:token') {
   const server = createServer(({ url, headers }, response) => {
     const isKnown = url?.startsWith(`${path}?`) === true && headers.authorization === 'Bearer token'
-    response.writeHead(isKnown ? 200 : 404).end(isKnown ? JSON.stringify(answer) : '')
+    response.writeHead(isKnown ? 200 : 404).end(isKnown ? JSON.stringify(body) : '')
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   onTestFinished(() => void server.close())
   const bound = server.address()
   const url = `http://127.0.0.1:${typeof bound === 'object' ? bound?.port : 0}/shop/web.git`
-  return openPullRequests(url, { env: {}, gitLogin: () => login }, new AbortController().signal)
+  return listOpenPullRequests(url, { env: {}, gitLogin: () => login }, new AbortController().signal)
 }
 
 it('uses the fetch of the host, which knows the system proxy and certificates', async () => {
   const git = { env: {}, fetch: async () => Response.json([]) }
   expect(
-    await openPullRequests('http://127.0.0.1:1/shop/web.git', git, new AbortController().signal),
+    await listOpenPullRequests('http://127.0.0.1:1/shop/web.git', git, new AbortController().signal),
   ).toEqual([])
 })
 
@@ -32,11 +32,11 @@ it('reads GitLab merge requests', async () => {
     sha: 'abc',
     target_project_id: 1,
   }
-  const answer = [
+  const body = [
     { ...common, iid: 8, web_url: 'data:text/html,', source_project_id: 2 },
     { ...common, iid: 7, web_url: 'https://git.example/7', source_project_id: 1 },
   ]
-  expect(await read('/api/v4/projects/shop%2Fweb/merge_requests', answer)).toMatchObject([
+  expect(await read('/api/v4/projects/shop%2Fweb/merge_requests', body)).toMatchObject([
     { number: 8, isFork: true, url: '', ref: 'refs/merge-requests/8/head' },
     { number: 7, isFork: false, isOpen: true, branch: 'search', url: 'https://git.example/7' },
   ])
@@ -44,7 +44,7 @@ it('reads GitLab merge requests', async () => {
 
 it('reads GitHub pull requests, including one from a deleted fork', async () => {
   const base = { ref: 'main', sha: 'abc', repo: { id: 1 } }
-  const answer = [base.repo, { id: 2 }, null].map((repo) => ({
+  const body = [base.repo, { id: 2 }, null].map((repo) => ({
     number: 1,
     title: '',
     html_url: '',
@@ -52,7 +52,7 @@ it('reads GitHub pull requests, including one from a deleted fork', async () => 
     base,
     head: { ...base, repo },
   }))
-  const found = await read('/api/v3/repos/shop/web/pulls', answer)
+  const found = await read('/api/v3/repos/shop/web/pulls', body)
   expect(found.map(({ isFork }) => isFork)).toEqual([false, true, true])
 })
 
@@ -71,7 +71,7 @@ it('sends no request for any repository until the rate limit resets, unless a to
     .fn(async () => Response.json([]))
     .mockResolvedValueOnce(Response.json({}, { status: 403, headers }))
   const list = (repository: string, login: string | null = null) =>
-    openPullRequests(
+    listOpenPullRequests(
       `http://127.0.0.1:2/shop/${repository}`,
       { env: {}, fetch, gitLogin: () => login },
       new AbortController().signal,
@@ -93,7 +93,7 @@ it('reads a public GitLab project without its deploy token, and names the right 
       if (new Headers(init?.headers).has('authorization')) return Response.json({}, { status: 401 })
       return Response.json([], { status: isPublic ? 200 : 404 })
     }
-    return openPullRequests(
+    return listOpenPullRequests(
       'http://127.0.0.1:1/shop/web',
       { env: {}, fetch, gitLogin: () => 'deploy:token' },
       new AbortController().signal,
@@ -109,5 +109,5 @@ it('finds the server of a repository by any of its addresses', () => {
     'ssh://git@git.example:2222/shop/web',
     'https://git.example/shop/web.git/',
   ])
-    expect(repositoryAt(url)).toEqual({ origin: 'https://git.example', path: 'shop/web', login: null })
+    expect(parseRepositoryUrl(url)).toEqual({ origin: 'https://git.example', path: 'shop/web', login: null })
 })

@@ -2,9 +2,9 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { PullRequest } from '../../../../shared/model/appPreview.ts'
-import { jsonOf } from '../../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../../core/platform/jsonOf.ts'
 import type { GitDeps } from '../../../core/git/cloneGit.ts'
-import { repositoryAt, shown } from '../../../core/git/gitAddress.ts'
+import { parseRepositoryUrl, redactUrl } from '../../../core/git/gitAddress.ts'
 
 /** Rendered as a link, so only HTTP and HTTPS URLs are allowed. */
 const link = z
@@ -14,7 +14,7 @@ const link = z
 const side = z.object({ ref: z.string(), sha: z.string(), repo: z.object({ id: z.number() }).nullish() })
 
 /** Gitea uses the same response format. */
-const ofGitHub = z
+const gitHubPullRequest = z
   .object({
     number: z.number().int(),
     title: z.string(),
@@ -43,7 +43,7 @@ const ofGitHub = z
     }
   })
 
-const ofGitLab = z
+const gitLabMergeRequest = z
   .object({
     iid: z.number().int(),
     title: z.string(),
@@ -77,60 +77,60 @@ interface Api {
 }
 
 /** The APIs to try for a repository. Credentials are sent only to the repository's own server. */
-function apisOf(url: string, { gitLogin }: GitDeps): Api[] {
-  const { origin, path, login: inAddress } = repositoryAt(url)
+function getCandidateApis(url: string, { gitLogin }: GitDeps): Api[] {
+  const { origin, path, login: urlCredentials } = parseRepositoryUrl(url)
   if (origin === null) return []
-  const login = inAddress ?? gitLogin?.(origin) ?? null
+  const login = urlCredentials ?? gitLogin?.(origin) ?? null
   const bearer = login && `Bearer ${login.slice(login.indexOf(':') + 1)}`
   const gitHub = (base: string): Api => ({
     url: `${base}/repos/${path}/pulls`,
     open: 'state=open&per_page=100',
-    item: ofGitHub,
+    item: gitHubPullRequest,
     authorization: bearer,
   })
   const gitLab = {
     url: `${origin}/api/v4/projects/${encodeURIComponent(path)}/merge_requests`,
     open: 'state=opened&per_page=100',
-    item: ofGitLab,
+    item: gitLabMergeRequest,
     authorization: bearer,
   }
   if (origin === 'https://github.com') return [gitHub('https://api.github.com')]
   if (origin === 'https://gitlab.com') return [gitLab]
   // Gitea may be hosted under a subpath.
-  const parts = path.split('/')
+  const segments = path.split('/')
   const gitea = {
-    url: [origin, ...parts.slice(0, -2), 'api/v1/repos', ...parts.slice(-2), 'pulls'].join('/'),
+    url: [origin, ...segments.slice(0, -2), 'api/v1/repos', ...segments.slice(-2), 'pulls'].join('/'),
     open: 'state=open&limit=50',
-    item: ofGitHub,
+    item: gitHubPullRequest,
     authorization: login && `Basic ${Buffer.from(login).toString('base64')}`,
   }
   return [gitea, gitLab, gitHub(`${origin}/api/v3`)]
 }
 
-const patienceMs = 20_000
+const TIMEOUT_MS = 20_000
 const MIN_RATE_LIMIT_WAIT_MS = 60_000
 const MAX_RATE_LIMIT_WAIT_MS = 3_600_000
 /** By server and token, because a limit covers all repositories. GitHub may ban clients that ignore it. */
 const rateLimitedUntil = new Map<string, number>()
 
 /** Throws `git.failed`. */
-async function ask<T>(
+async function requestApi<T>(
   url: string,
   git: GitDeps,
-  question: (api: Api) => readonly [address: string, answer: z.ZodType<T>],
+  buildRequest: (api: Api) => readonly [address: string, answer: z.ZodType<T>],
   signal: AbortSignal,
 ): Promise<T> {
-  const failed = (why: string, hint: string): AppError =>
-    new AppError('git.failed', `Pull requests of ${shown(url)} could not be read: ${why}.`, { hint })
-  const apis = apisOf(url, git)
+  const failed = (reason: string, hint: string): AppError =>
+    new AppError('git.failed', `Pull requests of ${redactUrl(url)} could not be read: ${reason}.`, { hint })
+  const apis = getCandidateApis(url, git)
   if (apis.length === 0) throw failed('it is not hosted on a Git server', 'Preview its branches instead.')
   const statuses: number[] = []
   for (const api of apis) {
-    const [address, schema] = question(api)
+    const [address, schema] = buildRequest(api)
     const { origin } = new URL(address)
     const request = async (authorization: string | null) => {
       const key = `${origin} ${authorization}`
-      const refuseIfLimited = (): void => {
+      const throwIfLimited = (): void => {
         const until = rateLimitedUntil.get(key) ?? 0
         if (until <= Date.now()) return void rateLimitedUntil.delete(key)
         const time = new Date(until).toISOString().slice(11, 16)
@@ -141,19 +141,19 @@ async function ask<T>(
             : 'Swarmdeck will retry after that.',
         )
       }
-      refuseIfLimited()
+      throwIfLimited()
       const response = await get(address, authorization, git, signal).catch(() => {
         signal.throwIfAborted()
         throw failed(`${origin} is not responding`, 'Check the network connection to the server.')
       })
       rateLimitedUntil.set(key, rateLimitEnd(response))
-      refuseIfLimited()
+      throwIfLimited()
       return response
     }
     const first = await request(api.authorization)
     // A GitLab deploy token can clone, but the API refuses it, even for a public project.
     const { status, text } = first.status === 401 && api.authorization !== null ? await request(null) : first
-    const found = status === 200 ? schema.safeParse(jsonOf(text)) : null
+    const found = status === 200 ? schema.safeParse(tryParseJson(text)) : null
     if (found?.success === true) return found.data
     statuses.push(first.status)
   }
@@ -179,25 +179,25 @@ function rateLimitEnd({ status, headers, text }: Awaited<ReturnType<typeof get>>
 async function get(address: string, authorization: string | null, git: GitDeps, signal: AbortSignal) {
   const response = await (git.fetch ?? fetch)(address, {
     headers: { accept: 'application/json', ...(authorization ? { authorization } : {}) },
-    signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]),
+    signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
   })
   return { status: response.status, headers: response.headers, text: await response.text() }
 }
 
 /** Newest first. Returns an empty list for a local folder. Throws `git.failed`. */
-export const openPullRequests = async (
+export const listOpenPullRequests = async (
   url: string,
   git: GitDeps,
   signal: AbortSignal,
 ): Promise<PullRequest[]> =>
-  repositoryAt(url).origin === null
+  parseRepositoryUrl(url).origin === null
     ? []
-    : ask(url, git, (api) => [`${api.url}?${api.open}`, z.array(api.item)], signal)
+    : requestApi(url, git, (api) => [`${api.url}?${api.open}`, z.array(api.item)], signal)
 
 /** Throws `git.failed`, including when the pull request does not exist. */
-export const onePullRequest = (
+export const getPullRequest = (
   url: string,
   number: number,
   git: GitDeps,
   signal: AbortSignal,
-): Promise<PullRequest> => ask(url, git, (api) => [`${api.url}/${number}`, api.item], signal)
+): Promise<PullRequest> => requestApi(url, git, (api) => [`${api.url}/${number}`, api.item], signal)

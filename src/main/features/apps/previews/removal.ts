@@ -1,12 +1,12 @@
 // Extra steps for removing a preview: delete its volumes, and do not recreate it until the next commit.
 import {
   dismissedLabel,
-  fitsAny,
-  isOwnVolume,
-  markIn,
-  previewSettingsIn,
+  matchesAnyPattern,
+  isPreviewVolume,
+  readPreviewMark,
+  readPreviewSettings,
 } from '../../../../shared/apps/appPreviews.ts'
-import { claimIn, recordIn } from '../../../../shared/apps/appRecord.ts'
+import { readDeployClaim, readAppRecord } from '../../../../shared/apps/appRecord.ts'
 import type { Service } from '../../../../shared/model/service.ts'
 import type { Step } from '../../../core/actions/steps.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
@@ -15,38 +15,38 @@ import { changeService } from '../../services/index.ts'
 import { labelsOf } from '../appSpec.ts'
 
 /** The volumes created for a preview, on every node where it ran. Empty for a regular app. */
-export function ownVolumes(
+export function findPreviewVolumes(
   { id, name: preview, labels, data }: Service,
   { nodes, tasks }: Pick<ClusterState, 'nodes' | 'tasks'>,
 ): Array<{ readonly node: string; readonly name: string }> {
-  if (markIn(labels) === null) return []
-  const pinnedTo = recordIn(labels)?.pinnedTo
+  if (readPreviewMark(labels) === null) return []
+  const pinnedTo = readAppRecord(labels)?.pinnedTo
   const ranOn = new Set(
     [...tasks.values()].flatMap(({ serviceId, nodeId }) => (serviceId === id ? [nodeId] : [])),
   )
-  const places = [...nodes.values()].filter((node) => node.hostname === pinnedTo || ranOn.has(node.id))
+  const hosts = [...nodes.values()].filter((node) => node.hostname === pinnedTo || ranOn.has(node.id))
   return data.localVolumes
-    .filter((name) => isOwnVolume(preview, name))
-    .flatMap((name) => places.map((node) => ({ node: node.id, name })))
+    .filter((name) => isPreviewVolume(preview, name))
+    .flatMap((name) => hosts.map((node) => ({ node: node.id, name })))
 }
 
 /** Records the removal on the parent app. Returns null if the preview would not be recreated automatically. */
-export function dismissing({ labels }: Service, { services }: Pick<ClusterState, 'services'>): Step | null {
-  const mark = markIn(labels)
+export function createDismissStep({ labels }: Service, { services }: Pick<ClusterState, 'services'>): Step | null {
+  const mark = readPreviewMark(labels)
   const app = [...services.values()].find(({ name }) => name === mark?.of)
-  const commit = claimIn(labels)?.commit ?? recordIn(labels)?.versions[0]?.commit
+  const commit = readDeployClaim(labels)?.commit ?? readAppRecord(labels)?.versions[0]?.commit
   if (mark === null || mark.isFork || app === undefined || commit === undefined) return null
-  const { branches, pullRequests } = previewSettingsIn(app.labels)
-  if (!pullRequests && !fitsAny(branches, mark.branch)) return null
+  const { branches, pullRequests } = readPreviewSettings(app.labels)
+  if (!pullRequests && !matchesAnyPattern(branches, mark.branch)) return null
   const apply = ({ Spec: spec }: RawService): RawSpec => ({
     ...spec,
     Labels: { ...labelsOf(spec), ...dismissedLabel(labelsOf(spec), mark.branch, commit) },
   })
   return {
     title: `Skip commit ${commit.slice(0, 7)} of ${mark.branch}`,
-    async *take(around, ending) {
+    async *run(stepTools, stopSignal) {
       yield { detail: '' }
-      await changeService(await around.engine(ending), app.id, { apply }, ending)
+      await changeService(await stepTools.engine(stopSignal), app.id, { apply }, stopSignal)
       return { state: 'done', detail: 'The next commit recreates the preview' }
     },
   }

@@ -5,16 +5,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Action } from '../../../../shared/actions/index.ts'
-import { dismissedLabel, markLabel, previewSettingsLabel } from '../../../../shared/apps/appPreviews.ts'
-import { recordLabel } from '../../../../shared/apps/appRecord.ts'
+import { dismissedLabel, toPreviewMarkLabel, previewSettingsLabel } from '../../../../shared/apps/appPreviews.ts'
+import { toAppRecordLabel } from '../../../../shared/apps/appRecord.ts'
 import type { AppBuild } from '../../../../shared/model/app.ts'
 import {
   previewSettings,
   type PreviewSettings,
   type PullRequest,
 } from '../../../../shared/model/appPreview.ts'
-import { repositories } from './repositories.ts'
-import { PreviewTending } from './tendPreviews.ts'
+import { createRepositories } from './repositories.ts'
+import { PreviewReconciler } from './tendPreviews.ts'
 
 let folder = ''
 let url = ''
@@ -22,14 +22,14 @@ let services: Array<{ name: string; labels: Record<string, string> }>
 let requests: PullRequest[] | Error
 let builds: AppBuild[]
 let changing: string[]
-let tending: PreviewTending
+let reconciler: PreviewReconciler
 
-const git = (...words: string[]): string =>
-  execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', '-C', url, ...words], {
+const git = (...args: string[]): string =>
+  execFileSync('git', ['-c', 'user.name=t', '-c', 'user.email=t@example.com', '-C', url, ...args], {
     encoding: 'utf8',
   }).trim()
 const record = () =>
-  recordLabel({ source: { url, ref: '', path: '' }, type: 'static', port: 80, versions: [] })
+  toAppRecordLabel({ source: { url, ref: '', path: '' }, type: 'static', port: 80, versions: [] })
 const shop = (settings: Partial<PreviewSettings> = {}, labels = {}) => ({
   name: 'shop',
   labels: { ...record(), ...previewSettingsLabel(previewSettings.parse(settings)), ...labels },
@@ -38,7 +38,7 @@ const preview = (branch: string, number?: number) => ({
   name: `shop-preview-${branch}`,
   labels: {
     ...record(),
-    ...markLabel({
+    ...toPreviewMarkLabel({
       of: 'shop',
       branch,
       pullRequest: number ? { number, title: '', url: '' } : null,
@@ -69,7 +69,7 @@ beforeEach(() => {
   requests = []
   builds = []
   changing = []
-  tending = new PreviewTending({
+  reconciler = new PreviewReconciler({
     builds: (_, app) => builds.filter((each) => each.app === app),
     forget: () => {},
   })
@@ -77,38 +77,38 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 /** @returns the actions run by one poll */
-async function tend(): Promise<Action[]> {
+async function reconcile(): Promise<Action[]> {
   const ran: Action[] = []
-  const known = async (): Promise<PullRequest[]> =>
+  const listRequests = async (): Promise<PullRequest[]> =>
     requests instanceof Error ? Promise.reject(requests) : requests
-  const followed = tending.followed({
+  const followed = reconciler.followed({
     id: 'lab',
     services: () => services,
     repositories: {
-      ...repositories({ env: process.env }),
-      pullRequests: async () => (await known()).filter(({ isOpen }) => isOpen),
+      ...createRepositories({ env: process.env }),
+      pullRequests: async () => (await listRequests()).filter(({ isOpen }) => isOpen),
       pullRequest: async (_, number) =>
-        (await known()).find((each) => each.number === number) ?? Promise.reject(new Error('404')),
+        (await listRequests()).find((each) => each.number === number) ?? Promise.reject(new Error('404')),
     },
     isChanging: (name) => changing.includes(name),
-    run: async (wish) => void ran.push(wish),
+    run: async (action) => void ran.push(action),
   })
-  for (const { look } of followed) await look(new AbortController().signal, false)
+  for (const { check: poll } of followed) await poll(new AbortController().signal, false)
   return ran
 }
 const missing = (): string[] =>
-  tending.report('lab', 'shop').missing.map(({ branch, state }) => `${branch} ${state}`)
+  reconciler.report('lab', 'shop').missing.map(({ branch, state }) => `${branch} ${state}`)
 
 it('creates previews for matching branches one at a time, up to the limit, skipping the app’s branch', async () => {
   services = [shop({ branches: ['*'], most: 2 })]
-  expect(await tend()).toEqual([{ kind: 'app.preview', app: 'shop', branch: 'a', automatic: true }])
+  expect(await reconcile()).toEqual([{ kind: 'app.preview', app: 'shop', branch: 'a', automatic: true }])
   changing = ['shop-preview-a']
-  expect(await tend()).toEqual([])
+  expect(await reconcile()).toEqual([])
   changing = []
   services.push(preview('a'))
-  expect(await tend()).toMatchObject([{ branch: 'b' }])
+  expect(await reconcile()).toMatchObject([{ branch: 'b' }])
   services.push(preview('b'))
-  expect(await tend()).toEqual([])
+  expect(await reconcile()).toEqual([])
   expect(missing()).toEqual(['c waiting'])
 })
 
@@ -117,24 +117,24 @@ it('does not retry a commit that failed or whose preview was removed', async () 
   services = [shop({ branches: ['a', 'b'] }, dismissedLabel({}, 'b', commit))]
   const about = { id: 1, subject: '', by: '', at: '', seconds: 1, node: '', listensOn: null }
   builds = [{ ...about, app: 'shop-preview-a', commit, state: 'failed', detail: 'npm ci failed' }]
-  expect(await tend()).toEqual([])
+  expect(await reconcile()).toEqual([])
   expect(missing()).toEqual(['a failed', 'b removed'])
   git('commit', '-q', '--allow-empty', '-m', 'second')
   git('branch', '-f', 'b')
-  expect(await tend()).toMatchObject([{ branch: 'b' }])
+  expect(await reconcile()).toMatchObject([{ branch: 'b' }])
 })
 
 it('removes the preview of a deleted branch, but not while the repository is unreachable or empty', async () => {
   services = [shop(), preview('a'), preview('b')]
   git('branch', '-D', 'a')
   renameSync(url, `${url}.away`)
-  expect(await tend()).toEqual([])
-  expect(tending.report('lab', 'shop').problems).toEqual([expect.stringContaining('could not be read')])
+  expect(await reconcile()).toEqual([])
+  expect(reconciler.report('lab', 'shop').problems).toEqual([expect.stringContaining('could not be read')])
   execFileSync('git', ['init', '-q', url])
-  expect(await tend()).toEqual([])
+  expect(await reconcile()).toEqual([])
   rmSync(url, { recursive: true })
   renameSync(`${url}.away`, url)
-  expect(await tend()).toMatchObject([
+  expect(await reconcile()).toMatchObject([
     { kind: 'app.remove', app: 'shop-preview-a', because: 'the branch a was deleted' },
   ])
 })
@@ -148,21 +148,21 @@ it('keeps a preview whose branch is missing from a truncated list', async () => 
   execFileSync('sh', ['-c', 'cat > .git/packed-refs'], { cwd: url, input: names.join('') })
   git('branch', 'z')
   services = [shop(), preview('z')]
-  expect(await tend()).toEqual([])
+  expect(await reconcile()).toEqual([])
 })
 
 it('previews open pull requests except forks, and removes a preview only once the server reports it closed', async () => {
   services = [shop({ pullRequests: true })]
   requests = [request(2, 'b', { isFork: true }), request(1, 'a')]
-  expect(await tend()).toMatchObject([{ kind: 'app.preview', pullRequest: 1 }])
+  expect(await reconcile()).toMatchObject([{ kind: 'app.preview', pullRequest: 1 }])
   services.push(preview('a', 1))
-  expect(await tend()).toEqual([])
-  for (requests of [new Error('The server does not answer.'), []]) expect(await tend()).toEqual([])
+  expect(await reconcile()).toEqual([])
+  for (requests of [new Error('The server does not answer.'), []]) expect(await reconcile()).toEqual([])
   requests = [request(1, 'a', { isOpen: false })]
-  expect(await tend()).toMatchObject([{ kind: 'app.remove', because: 'pull request #1 is closed' }])
+  expect(await reconcile()).toMatchObject([{ kind: 'app.remove', because: 'pull request #1 is closed' }])
 })
 
 it('removes previews whose app was removed by other means', async () => {
   services = [preview('a')]
-  expect(await tend()).toMatchObject([{ kind: 'app.remove', app: 'shop-preview-a' }])
+  expect(await reconcile()).toMatchObject([{ kind: 'app.remove', app: 'shop-preview-a' }])
 })

@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import {
-  registryPort,
+  REGISTRY_PORT,
   registryStack,
   storeService,
   swarmRegistry,
@@ -16,12 +16,12 @@ import {
   labScript,
   tryOn,
 } from '../../../../testing/lab/labMachines.ts'
-import { dockerOn, labApp, told, type LabApp } from '../../../../testing/lab/labApp.ts'
+import { dockerOn, labApp, formatOperation, type LabApp } from '../../../../testing/lab/labApp.ts'
 import { labRepository } from '../../../../testing/lab/labRepository.ts'
 import { passwordFile, relayImage, storeFolder, storeImage } from './registryFiles.ts'
 
 /** Arguments: $1 is the program, $2 its name in the image, $3 the image name and $4 the image's command. */
-const makeImage = `set -e
+const makeImageScript = `set -e
 root=$(mktemp -d); cd "$root"; mkdir -p bin etc tmp run var/log/nginx var/lib/nginx
 cp "$(command -v "$1")" "bin/$2"; cp /bin/busybox bin/
 for library in $(ldd "bin/$2" | grep -o '/[^ ]*'); do cp --parents -L "$library" .; done
@@ -30,8 +30,8 @@ grep -E '^(root|nobody):' /etc/passwd >etc/passwd; grep -E '^(root|nogroup):' /e
 tar -c . | docker import -c "CMD $4" - "$3"; rm -r "$root"`
 
 /** Builds the images locally, because the lab cannot pull from Docker Hub. */
-function giveImages(node: number): void {
-  const make = (...words: string[]) => labScript('exec', `node${node}`, 'sh', '-c', makeImage, 'sh', ...words)
+function installImages(node: number): void {
+  const make = (...args: string[]) => labScript('exec', `node${node}`, 'sh', '-c', makeImageScript, 'sh', ...args)
   make('docker-registry', 'registry', storeImage, '["/etc/distribution/config.yml"]')
   make('nginx', 'nginx', relayImage, '["nginx"]')
 }
@@ -45,12 +45,12 @@ function removeNode4(): void {
   tryOn(1, 'docker', 'node', 'rm', '-f', 'node4')
 }
 
-const soon = (check: () => void) => vi.waitFor(check, { timeout: 180_000, interval: 1000 })
+const waitFor = (check: () => void) => vi.waitFor(check, { timeout: 180_000, interval: 1000 })
 const containerOf = (node: number, service: string): string =>
   dockerOn(node, 'ps', '-ql', '-f', 'status=running', '-f', `label=com.docker.swarm.service.name=${service}`)
 const inStore = (script: string): string =>
   dockerOn(2, 'exec', containerOf(2, storeService), 'sh', '-c', script)
-const keptMiB = (): number => Math.round(parseInt(inStore(`du -sk ${storeFolder}`), 10) / 1024)
+const storedMiB = (): number => Math.round(parseInt(inStore(`du -sk ${storeFolder}`), 10) / 1024)
 const versions = (): number =>
   Number(inStore(`find ${storeFolder} -path '*/_manifests/revisions/*' -name link | wc -l`))
 const imageOfShop = (): string =>
@@ -61,15 +61,15 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
   const shop = labRepository('shop', () => lab)
   /** Each version has 4 MiB of unique data. */
   const deploy = (page: string) => {
-    const own = `RUN echo ${page} >/www/page.txt && head -c 4194304 /dev/urandom >/www/big`
+    const uniqueLayer = `RUN echo ${page} >/www/page.txt && head -c 4194304 /dev/urandom >/www/big`
     shop.commit(page, {
-      Dockerfile: `FROM registry.lab:5000/web:1.0\n${own}\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`,
+      Dockerfile: `FROM registry.lab:5000/web:1.0\n${uniqueLayer}\nEXPOSE 80\nSTOPSIGNAL SIGKILL\n`,
     })
     return shop.deploy({ replicas: 1 })
   }
   beforeAll(async () => {
     tryOn(1, 'docker', 'service', 'rm', 'shop')
-    for (const node of [1, 2, 3]) giveImages(node)
+    for (const node of [1, 2, 3]) installImages(node)
     lab = await labApp()
   })
   afterAll(async () => {
@@ -82,18 +82,18 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
 
   it('starts with one action, and accepts only authenticated requests from the node itself', async () => {
     await deploy('copied')
-    const wish = { kind: 'app.registry', node: 'node2' } as const
-    const preview = JSON.stringify(await lab.preview(wish))
+    const action = { kind: 'app.registry', node: 'node2' } as const
+    const preview = JSON.stringify(await lab.preview(action))
     expect(preview).toContain('1 app')
-    expect(preview).toMatch(new RegExp(`IPv6.*${registryPort}`))
-    const done = await lab.ended(wish, 400_000)
-    expect(done.state, told(done)).toBe('converged')
+    expect(preview).toMatch(new RegExp(`IPv6.*${REGISTRY_PORT}`))
+    const done = await lab.runToEnd(action, 400_000)
+    expect(done.state, formatOperation(done)).toBe('converged')
     expect(done.undo).toMatchObject({ kind: 'stack.remove', stack: registryStack })
-    const ask = `busybox wget -O - http://${swarmRegistry}/v2/ 2>&1 || true`
-    await soon(() => expect(labScript('exec', 'node3', 'sh', '-c', ask)).toContain('401'))
-    expect(await fetch(`http://${addressOfNode(3)}:${registryPort}/v2/`)).toMatchObject({ status: 403 })
-    expect(lab.wroteDown(inStore(`cat ${passwordFile}`))).toBe(false)
-    await expect(lab.preview(wish)).rejects.toMatchObject({ code: 'engine.conflict' })
+    const command = `busybox wget -O - http://${swarmRegistry}/v2/ 2>&1 || true`
+    await waitFor(() => expect(labScript('exec', 'node3', 'sh', '-c', command)).toContain('401'))
+    expect(await fetch(`http://${addressOfNode(3)}:${REGISTRY_PORT}/v2/`)).toMatchObject({ status: 403 })
+    expect(lab.hasRecorded(inStore(`cat ${passwordFile}`))).toBe(false)
+    await expect(lab.preview(action)).rejects.toMatchObject({ code: 'engine.conflict' })
   })
 
   it('accepts a push from another Swarmdeck, and serves a new node while Swarmdeck is closed', async () => {
@@ -105,16 +105,16 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
 
     labScript('add', 'node4')
     // The lab disables docker-proxy. Use Docker's defaults on this node.
-    const usual = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
+    const restoreDefaults = `sed -i 's/"userland-proxy": false, //' /etc/docker/daemon.json; service docker restart
       until docker info; do sleep 1; done`
-    labInput(usual, 'exec', 'node4', 'timeout', '120', 'sh')
-    giveImages(4)
+    labInput(restoreDefaults, 'exec', 'node4', 'timeout', '120', 'sh')
+    installImages(4)
     const token = dockerOn(1, 'swarm', 'join-token', '-q', 'worker')
     dockerOn(4, 'swarm', 'join', '--token', token, `${addressOfNode(1)}:2377`)
     // A node gets no tasks until it is ready, and Swarm does not rebalance later.
-    await soon(() => expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'))
+    await waitFor(() => expect(dockerOn(1, 'node', 'inspect', '-f', '{{.Status.State}}', 'node4')).toBe('ready'))
     dockerOn(1, 'service', 'scale', '-d', 'shop=4')
-    await soon(() =>
+    await waitFor(() =>
       expect(dockerOn(4, 'exec', containerOf(4, 'shop'), 'cat', '/www/page.txt')).toBe('pushed'),
     )
     removeNode4()
@@ -125,31 +125,31 @@ describe.skipIf(!hasLab)('the built-in registry, on the lab', { timeout: 900_000
     const images: string[] = []
     const sizes: number[] = []
     for (const page of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) {
-      expect(told(await deploy(page))).not.toContain('Could not clean up')
+      expect(formatOperation(await deploy(page))).not.toContain('Could not clean up')
       images.push(imageOfShop())
-      sizes.push(keptMiB())
+      sizes.push(storedMiB())
     }
     // Five versions are retained, plus one that a service rollback would bring back.
     expect(versions()).toBeLessThanOrEqual(6)
     expect((sizes.at(-1) ?? 0) - (sizes.at(-3) ?? 0)).toBeLessThan(2)
     const image = images.at(-5) ?? ''
     for (const node of [1, 2, 3]) tryOn(node, 'docker', 'rmi', '-f', image, image.split('@')[0] ?? '')
-    const back = await lab.ended({ kind: 'app.switch', app: 'shop', image })
-    expect(back.state, told(back)).toBe('converged')
+    const back = await lab.runToEnd({ kind: 'app.switch', app: 'shop', image })
+    expect(back.state, formatOperation(back)).toBe('converged')
   })
 
   it('deletes the images of a removed app', async () => {
-    const done = await lab.ended({ kind: 'app.remove', app: 'shop' })
-    expect(done.state, told(done)).toBe('converged')
-    expect([versions(), keptMiB()]).toEqual([0, 0])
+    const done = await lab.runToEnd({ kind: 'app.remove', app: 'shop' })
+    expect(done.state, formatOperation(done)).toBe('converged')
+    expect([versions(), storedMiB()]).toEqual([0, 0])
   })
 
   it('warns before it is removed, and apps are then copied to the nodes again', async () => {
     await deploy('last')
     const undo = { kind: 'stack.remove', stack: registryStack } as const
     expect(JSON.stringify(await lab.preview(undo))).toContain('shop')
-    const done = await lab.ended(undo)
-    expect(done.state, told(done)).toBe('converged')
-    expect(told(await deploy('copied again'))).toContain('3 of 3 nodes')
+    const done = await lab.runToEnd(undo)
+    expect(done.state, formatOperation(done)).toBe('converged')
+    expect(formatOperation(await deploy('copied again'))).toContain('3 of 3 nodes')
   })
 })

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { hash } from 'bcryptjs'
 import { pinnedImage } from '../../../../shared/imageTags.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { registryPort } from '../../../../shared/apps/swarmRegistry.ts'
+import { REGISTRY_PORT } from '../../../../shared/apps/swarmRegistry.ts'
 
 export const storeImage = pinnedImage('registry')
 export const relayImage = pinnedImage('nginx')
@@ -47,7 +47,7 @@ const compose = (node: string): string => `services:
     secrets: [password]
     ports:
       - target: 5000
-        published: ${registryPort}
+        published: ${REGISTRY_PORT}
         mode: host
     deploy:
       mode: global

@@ -1,17 +1,17 @@
 // Deploys the built-in registry as a regular stack.
 import type { ActionOf } from '../../../../shared/actions/index.ts'
-import { recordIn } from '../../../../shared/apps/appRecord.ts'
+import { readAppRecord } from '../../../../shared/apps/appRecord.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { registryPort, registryStack, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
-import { consequence, counted } from '../../../core/actions/consequence.ts'
+import { REGISTRY_PORT, registryStack, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import { consequence, pluralize } from '../../../core/actions/consequence.ts'
 import { defineAction } from '../../../core/actions/define.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { deployHeld, planSource } from '../../stacks/index.ts'
+import { deployPlan, planSource } from '../../stacks/index.ts'
 import type { AppTools } from '../tools.ts'
 import { registryFiles, relayImage, storeImage } from './registryFiles.ts'
 
 /** Throws `input.invalid` at `node`, or `engine.conflict` if the stack name or port is taken. */
-function refuseObstacles({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {
+function assertCanSetUp({ node: hostname }: ActionOf<'app.registry'>, state: ClusterState): void {
   const services = [...state.services.values()]
   if (services.some(({ stack }) => stack === registryStack))
     throw new AppError('engine.conflict', 'This swarm already has a registry.', {
@@ -25,25 +25,25 @@ function refuseObstacles({ node: hostname }: ActionOf<'app.registry'>, state: Cl
       field: 'node',
       hint: 'Choose another node, or activate it.',
     })
-  const holder = services.find(({ ports }) => ports.some(({ published }) => published === registryPort))
-  if (holder !== undefined)
-    throw new AppError('engine.conflict', `Service ${holder.name} uses port ${registryPort}.`, {
+  const portOwner = services.find(({ ports }) => ports.some(({ published }) => published === REGISTRY_PORT))
+  if (portOwner !== undefined)
+    throw new AppError('engine.conflict', `Service ${portOwner.name} uses port ${REGISTRY_PORT}.`, {
       hint: 'The registry needs that port on every node. Free it first.',
     })
 }
 
 export const setUpRegistry = defineAction<'app.registry', AppTools>({
-  async preview(wish, { tools, signal }) {
-    const state = await tools.picture(signal)
-    refuseObstacles(wish, state)
-    const apps = [...state.services.values()].filter(({ labels }) => recordIn(labels)?.registry === '').length
+  async preview(action, { tools, signal }) {
+    const state = await tools.clusterState(signal)
+    assertCanSetUp(action, state)
+    const apps = [...state.services.values()].filter(({ labels }) => readAppRecord(labels)?.registry === '').length
     return {
       title: 'Set up a registry in this swarm?',
       intro: '',
       consequences: [
         consequence(
           'busy',
-          `The registry starts on ${wish.node}, and a small relay on every node.`,
+          `The registry starts on ${action.node}, and a small relay on every node.`,
           `Nodes pull ${storeImage} and ${relayImage} from Docker Hub. Their Docker settings are not changed.`,
         ),
         consequence(
@@ -51,7 +51,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
           'Nodes that join later pull app images without Swarmdeck.',
           apps === 0
             ? 'New apps push their images to this registry.'
-            : `${counted(apps, 'app')} ${apps === 1 ? 'moves' : 'move'} there with the next deploy. Nothing restarts now.`,
+            : `${pluralize(apps, 'app')} ${apps === 1 ? 'moves' : 'move'} there with the next deploy. Nothing restarts now.`,
         ),
         consequence(
           'ok',
@@ -60,7 +60,7 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
         ),
         consequence(
           'warn',
-          `Other hosts can try to log in over IPv6, using plain HTTP. Block port ${registryPort}/tcp in your firewall.`,
+          `Other hosts can try to log in over IPv6, using plain HTTP. Block port ${REGISTRY_PORT}/tcp in your firewall.`,
           'IPv4 requests from other hosts are refused.',
         ),
         consequence('idle', 'Each deploy deletes images that are no longer in the app’s version history.'),
@@ -71,20 +71,20 @@ export const setUpRegistry = defineAction<'app.registry', AppTools>({
       note: 'Can be undone with Remove.',
     }
   },
-  async run(wish, { engine, tools, signal }) {
-    const state = await tools.picture(signal)
-    refuseObstacles(wish, state)
-    const held = await planSource(
+  async run(action, { engine, tools, signal }) {
+    const state = await tools.clusterState(signal)
+    assertCanSetUp(action, state)
+    const plan = await planSource(
       { engine, state, logins: tools.logins, stacks: tools.stacks },
       {
         connectionId: tools.connection.id,
         stack: registryStack,
-        source: await registryFiles(wish.node),
+        source: await registryFiles(action.node),
         prune: false,
         resolveImage: 'always',
       },
       signal,
     )
-    return deployHeld(engine, held, wish, tools, signal)
+    return deployPlan(engine, plan, action, tools, signal)
   },
 })

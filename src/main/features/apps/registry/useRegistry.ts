@@ -3,18 +3,18 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { relayService, storeIn, storeService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
+import { relayService, findRegistryStore, storeService, swarmRegistry } from '../../../../shared/apps/swarmRegistry.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { execIn } from '../../../core/docker/execIn.ts'
+import { execInContainer } from '../../../core/docker/execIn.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { encodedLogin } from '../../registries/index.ts'
+import { encodeRegistryAuth } from '../../registries/index.ts'
 import { passwordFile, registryUser, storeConfig, storeFolder } from './registryFiles.ts'
 
-type Tools = Pick<ActionTools, 'picture' | 'nodeHost'>
+type Tools = Pick<ActionTools, 'clusterState' | 'nodeHost'>
 
 /** Explains why the image cannot be pushed to the built-in registry, or returns null if it can. */
-export function whyNotPushed(
+export function findPushBlocker(
   store: Pick<Service, 'running'>,
   builder: Pick<SwarmNode, 'hostname' | 'availability'>,
 ): string | null {
@@ -25,28 +25,28 @@ export function whyNotPushed(
 }
 
 /** The registry for an app that specifies none. Empty means that the image is copied to the nodes. */
-export function usualRegistry(services: Iterable<Service>, builder: SwarmNode): string {
-  const store = storeIn(services)
-  return store === undefined || whyNotPushed(store, builder) !== null ? '' : swarmRegistry
+export function getDefaultRegistry(services: Iterable<Service>, builder: SwarmNode): string {
+  const store = findRegistryStore(services)
+  return store === undefined || findPushBlocker(store, builder) !== null ? '' : swarmRegistry
 }
 
 /** Per node. */
-const readingMs = 15_000
-const mostAsked = 5
+const READ_TIMEOUT_MS = 15_000
+const MAX_CONTAINERS_TRIED = 5
 
 /**
  * Builds the X-Registry-Auth header. Docker never returns a secret's value, so the password is read from a
  * container that mounts it. Returns null if no container responds.
  */
-export async function registryLogin(tools: Tools, signal: AbortSignal): Promise<string | null> {
-  const state = await tools.picture(signal)
-  const isConnected = ({ node }: Place): number => Number(node === state.info?.nodeId)
-  const places = [...placesOf(storeService, state), ...placesOf(relayService, state)]
-  for (const place of places.toSorted((a, b) => isConnected(b) - isConnected(a)).slice(0, mostAsked)) {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(readingMs)])
-    const password = await runIn(place, ['cat', passwordFile], tools, limit).catch(() => null)
+export async function readRegistryAuth(tools: Tools, signal: AbortSignal): Promise<string | null> {
+  const state = await tools.clusterState(signal)
+  const isConnected = ({ node }: TaskLocation): number => Number(node === state.info?.nodeId)
+  const locations = [...findTaskLocations(storeService, state), ...findTaskLocations(relayService, state)]
+  for (const location of locations.toSorted((a, b) => isConnected(b) - isConnected(a)).slice(0, MAX_CONTAINERS_TRIED)) {
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(READ_TIMEOUT_MS)])
+    const password = await execInTask(location, ['cat', passwordFile], tools, deadline).catch(() => null)
     if (password !== null)
-      return encodedLogin({ username: registryUser, password, serveraddress: swarmRegistry })
+      return encodeRegistryAuth({ username: registryUser, password, serveraddress: swarmRegistry })
   }
   return null
 }
@@ -57,7 +57,7 @@ export async function registryLogin(tools: Tools, signal: AbortSignal): Promise<
  * version, which may belong to a deploy in progress. The registry is paused during garbage collection so that no
  * push lands between marking and deleting layers.
  */
-const tidy = `set -e
+const PRUNE_SCRIPT = `set -e
 root=${storeFolder}/docker/registry/v2
 repository=$root/repositories/$1; shift
 [ -d "$repository" ] || exit 0
@@ -93,31 +93,31 @@ registry garbage-collect ${storeConfig} >/dev/null
  * @param images the images to keep, referenced by digest
  * @returns the hostname of the registry's node if pruning failed, otherwise an empty list
  */
-export async function tidyRegistry(
+export async function pruneRegistry(
   tools: Tools,
   { app, images }: { readonly app: string; readonly images: Iterable<string> },
   signal: AbortSignal,
 ): Promise<string[]> {
-  const state = await tools.picture(signal)
-  const [place] = placesOf(storeService, state)
-  if (place === undefined) return []
+  const state = await tools.clusterState(signal)
+  const [location] = findTaskLocations(storeService, state)
+  if (location === undefined) return []
   const digests = [...images].flatMap((image) => image.split('@sha256:')[1] ?? [])
   try {
-    await runIn(place, ['sh', '-c', tidy, 'tidy', app, ...digests], tools, signal)
+    await execInTask(location, ['sh', '-c', PRUNE_SCRIPT, 'tidy', app, ...digests], tools, signal)
     return []
   } catch {
     signal.throwIfAborted()
-    return [state.nodes.get(place.node)?.hostname ?? place.node]
+    return [state.nodes.get(location.node)?.hostname ?? location.node]
   }
 }
 
-interface Place {
+interface TaskLocation {
   readonly service: string
   /** The node ID. */
   readonly node: string
 }
 
-function placesOf(service: string, { services, tasks }: ClusterState): Place[] {
+function findTaskLocations(service: string, { services, tasks }: ClusterState): TaskLocation[] {
   const id = [...services.values()].find(({ name }) => name === service)?.id
   if (id === undefined) return []
   return [...tasks.values()].flatMap(({ serviceId, phase, nodeId }) =>
@@ -128,8 +128,8 @@ function placesOf(service: string, { services, tasks }: ClusterState): Place[] {
 const containers = z.array(z.looseObject({ Id: z.string() }))
 
 /** @returns the command's stdout */
-async function runIn(
-  { service, node }: Place,
+async function execInTask(
+  { service, node }: TaskLocation,
   command: readonly string[],
   tools: Tools,
   signal: AbortSignal,
@@ -140,7 +140,7 @@ async function runIn(
   const [container] = containers.parse(await engineRequest(engine, request, signal))
   if (container === undefined)
     throw new AppError('engine.notFound', `${service} has no container on this node.`)
-  const { code, stdout, stderr } = await execIn(engine, container.Id, command, { signal })
+  const { code, stdout, stderr } = await execInContainer(engine, container.Id, command, { signal })
   if (code !== 0) throw new AppError('engine.failed', `${service}: ${stderr.trim()}`)
   return stdout.toString()
 }

@@ -1,19 +1,19 @@
 // Detects Deno servers and static sites.
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { jsoncOf } from '../../../core/platform/jsonOf.ts'
+import { tryParseJsonc } from '../../../core/platform/jsonOf.ts'
 import {
   lines,
-  pinnedIn,
-  portIn,
+  readPinnedVersion,
+  findListenPort,
   run,
-  startWith,
-  unreadable,
+  cmdInstruction,
+  parseError,
   type AppFolder,
   type Detect,
   type Detected,
 } from './detect.ts'
-import { served } from './staticSite.ts'
+import { nginxStage } from './staticSite.ts'
 
 /** Deno images have no major or minor version tags. */
 const latest = '2.8.0'
@@ -47,18 +47,18 @@ const frameworks = [
   [/\bhono\b/, 'Hono'],
 ] as const
 
-const forDevelopers = /--watch|\bdev\b|\bvite\b|\blume\b|\btask build\b/
+const devServerCommands = /--watch|\bdev\b|\bvite\b|\blume\b|\btask build\b/
 const entries = /^(?:(?:src|api|server)\/)?(?:main|server|app|index|mod)\.[jt]sx?$/
-const serves = /\bDeno\.(?:serve|listen)\b|\.listen\(|\bserve\(|\bstart\(manifest/
+const startsServer = /\bDeno\.(?:serve|listen)\b|\.listen\(|\bserve\(|\bstart\(manifest/
 
-export const deno: Detect = async (folder, wishes) => {
+export const deno: Detect = async (folder, overrides) => {
   const { paths, read } = folder
   const file = ['deno.json', 'deno.jsonc'].find((name) => paths.has(name))
   const text = file === undefined ? '{}' : ((await read(file)) ?? '')
-  const own = config.safeParse(jsoncOf(text.trim() || '{}')).data
+  const denoConfig = config.safeParse(tryParseJsonc(text.trim() || '{}')).data
   const packageText = (await read('package.json')) ?? ''
-  const tasks = { ...config.safeParse(jsoncOf(packageText)).data?.scripts, ...own?.tasks }
-  const entry = await entryOf(folder)
+  const tasks = { ...config.safeParse(tryParseJsonc(packageText)).data?.scripts, ...denoConfig?.tasks }
+  const entry = await findEntry(folder)
   // Node.js projects can contain Deno files too, for publishing to JSR or for edge functions.
   const isDeno = [...paths].some((path) =>
     /^(?:package-lock\.json|pnpm-lock\.yaml|yarn\.lock|bun\.lockb?)$/.test(path),
@@ -67,70 +67,70 @@ export const deno: Detect = async (folder, wishes) => {
     : file !== undefined ||
       paths.has('deno.lock') ||
       (packageText === '' && /\bDeno\./.test(entry?.text ?? ''))
-  if (!isDeno && wishes.type === undefined) return null
-  if (own === undefined) throw unreadable(file ?? 'deno.json')
+  if (!isDeno && overrides.type === undefined) return null
+  if (denoConfig === undefined) throw parseError(file ?? 'deno.json')
 
-  const importMap = own.importMap?.replace(/^\.\//, '') ?? ''
-  const named = [text, packageText, await read(importMap), entry?.text].join('\n')
-  const title = frameworks.find(([test]) => test.test(named))?.[1] ?? 'Deno'
+  const importMap = denoConfig.importMap?.replace(/^\.\//, '') ?? ''
+  const dependencyText = [text, packageText, await read(importMap), entry?.text].join('\n')
+  const title = frameworks.find(([test]) => test.test(dependencyText))?.[1] ?? 'Deno'
   const version = fullVersion(
-    wishes.version ?? (await pinnedIn(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
+    overrides.version ?? (await readPinnedVersion(folder, 'deno', '.dvmrc', '.deno-version')) ?? latest,
   )
-  const build = wishes.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
+  const build = overrides.build ?? (tasks['build'] === undefined ? '' : 'deno task build')
   // Installing in a workspace needs all of its members. Deno 1 installs only what the program imports.
-  const needsAll = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
-  const first = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
+  const needsAllFiles = /"(?:workspaces?|links|patch)"\s*:|"vendor"\s*:\s*true/.test(`${text}${packageText}`)
+  const manifestFiles = [file ?? '', 'deno.lock', 'package.json', '.npmrc', importMap].filter((name) =>
     paths.has(name),
   )
-  const installs = first.length > 0 && !version.startsWith('1.')
-  const isEarly = installs && !needsAll && first.every((name) => /^[\w.-]+$/.test(name))
-  const built = [
+  const installs = manifestFiles.length > 0 && !version.startsWith('1.')
+  const installsBeforeCopy = installs && !needsAllFiles && manifestFiles.every((name) => /^[\w.-]+$/.test(name))
+  const buildSteps = [
     'WORKDIR /app',
-    isEarly ? `COPY ${first.join(' ')} ./` : 'COPY . .',
+    installsBeforeCopy ? `COPY ${manifestFiles.join(' ')} ./` : 'COPY . .',
     installs && `RUN deno install${packageText === '' ? '' : ' --allow-scripts'}`,
-    isEarly && 'COPY . .',
+    installsBeforeCopy && 'COPY . .',
     build !== '' && run(build),
   ]
   const source = file ?? (paths.has('deno.lock') ? 'deno.lock' : '')
-  const server = title === 'Lume' ? null : await serverOf(folder, tasks, entry)
+  const server = title === 'Lume' ? null : await findStartCommand(folder, tasks, entry)
   const pages = title === 'Lume' ? '_site' : /\bvite build\b/.test(tasks['build'] ?? '') ? 'dist' : null
   const takes: Detected['takes'] = ['version', 'build', 'start']
   const common = { title, version, build, takes }
-  if (server === null && !wishes.start) {
+  if (server === null && !overrides.start) {
     if (pages === null) return null
-    const port = wishes.port ?? 80
+    const port = overrides.port ?? 80
     return {
       ...common,
       port,
       start: '',
       dockerfile: lines(
         `FROM denoland/deno:${version} AS build`,
-        ...built,
-        ...served(`--from=build /app/${pages}`, port, title === 'Lume' ? 'pages' : 'app'),
+        ...buildSteps,
+        ...nginxStage(`--from=build /app/${pages}`, port, title === 'Lume' ? 'pages' : 'app'),
       ),
       because: `${source || 'package.json'} that builds static pages into ${pages}`,
     }
   }
-  const start = wishes.start || (server?.start ?? '')
+  const start = overrides.start || (server?.start ?? '')
   const command = tasks[/^deno task (\S+)$/.exec(start)?.[1] ?? ''] ?? start
   const main = command
     .split(' ')
     .map((word) => word.replace(/^\.\//, ''))
     .find((word) => /^\w[\w./-]*\.[jt]sx?$/.test(word) && paths.has(word))
   const port =
-    wishes.port ?? portIn(command.replace(/--port[ =]/, 'port=')) ?? portIn(await read(main ?? '')) ?? 8000
+    overrides.port ?? findListenPort(command.replace(/--port[ =]/, 'port=')) ?? findListenPort(await read(main ?? '')) ?? 8000
   return {
     ...common,
     port,
     start,
     dockerfile: lines(
       `FROM denoland/deno:${version}`,
-      ...built,
+      ...buildSteps,
       // Otherwise URL imports would be downloaded on every start.
       main !== undefined && `RUN deno cache ${main}`,
       `ENV HOST=0.0.0.0 PORT=${port}`,
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
     because: [source, server?.because].filter(Boolean).join(' with '),
   }
@@ -141,31 +141,31 @@ interface Entry {
   readonly text: string
 }
 
-const isForServe = (text: string): boolean => /^export default\b/m.test(text) && !serves.test(text)
+const needsDenoServe = (text: string): boolean => /^export default\b/m.test(text) && !startsServer.test(text)
 
 /** Finds the file that starts a server, preferring top-level files. */
-async function entryOf({ paths, read }: AppFolder): Promise<Entry | undefined> {
+async function findEntry({ paths, read }: AppFolder): Promise<Entry | undefined> {
   const files = [...paths]
     .filter((path) => entries.test(path))
     .toSorted((a, b) => Number(a.includes('/')) - Number(b.includes('/')) || (a < b ? -1 : 1))
   const all = await Promise.all(files.map(async (path) => ({ path, text: (await read(path)) ?? '' })))
   return (
-    all.find(({ text }) => serves.test(text)) ??
+    all.find(({ text }) => startsServer.test(text)) ??
     all.find(
       ({ text }) =>
-        isForServe(text) && /\bfetch\s*[(:]|\bHono\b/.test(text) && !/from ['"]p?react/.test(text),
+        needsDenoServe(text) && /\bfetch\s*[(:]|\bHono\b/.test(text) && !/from ['"]p?react/.test(text),
     )
   )
 }
 
 /** Returns null if the app does not appear to have a server. */
-async function serverOf(
+async function findStartCommand(
   folder: AppFolder,
   tasks: Readonly<Record<string, string>>,
   entry: Entry | undefined,
 ): Promise<{ readonly start: string; readonly because: string } | null> {
   const name = ['start:prod', 'prod', 'start', 'serve', 'preview'].find(
-    (each) => tasks[each] && !forDevelopers.test(tasks[each]),
+    (each) => tasks[each] && !devServerCommands.test(tasks[each]),
   )
   if (name !== undefined) {
     const command = tasks[name] ?? ''
@@ -174,9 +174,9 @@ async function serverOf(
     return { start: isDirect ? command : `deno task ${name}`, because: `the task "${name}"` }
   }
   if (entry === undefined) return null
-  const flags = /\bDeno\.openKv\b/.test(await denoSources(folder)) ? '-A --unstable-kv' : '-A'
+  const flags = /\bDeno\.openKv\b/.test(await readDenoSources(folder)) ? '-A --unstable-kv' : '-A'
   return {
-    start: isForServe(entry.text)
+    start: needsDenoServe(entry.text)
       ? `exec deno serve ${flags} --port $PORT ${entry.path}`
       : `deno run ${flags} ${entry.path}`,
     because: entry.path,
@@ -184,7 +184,7 @@ async function serverOf(
 }
 
 /** Concatenates the source files in the top three folder levels. */
-export async function denoSources({ paths, read }: AppFolder): Promise<string> {
+export async function readDenoSources({ paths, read }: AppFolder): Promise<string> {
   const files = [...paths].filter(
     (path) =>
       /^(?:[\w-]+\/){0,2}[\w.-]+\.[jt]sx?$/.test(path) && !/test|^(?:static|public|vendor)\//.test(path),

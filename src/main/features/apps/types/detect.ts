@@ -1,6 +1,6 @@
 // Types and Dockerfile helpers shared by the language detectors.
 import { AppError } from '../../../../shared/errors.ts'
-import type { AppPlan, AppWishes } from '../../../../shared/model/app.ts'
+import type { AppPlan, AppOverrides } from '../../../../shared/model/app.ts'
 
 export interface AppFolder {
   /** Relative paths of all files, separated by `/`. */
@@ -18,12 +18,12 @@ export interface Workspace extends AppFolder {
 }
 
 /** @param prefix the subfolder, with a trailing `/` */
-export const within = ({ paths, read }: AppFolder, place: string): AppFolder => ({
-  paths: new Set([...paths].filter((path) => path.startsWith(place)).map((path) => path.slice(place.length))),
-  read: (path) => read(`${place}${path}`),
+export const subfolderOf = ({ paths, read }: AppFolder, prefix: string): AppFolder => ({
+  paths: new Set([...paths].filter((path) => path.startsWith(prefix)).map((path) => path.slice(prefix.length))),
+  read: (path) => read(`${prefix}${path}`),
 })
 
-export const exampleNames = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example']
+export const envExampleFiles = ['.env.example', '.env.sample', '.env.template', '.env.dist', 'env.example']
 
 export interface Detected extends Omit<AppPlan, 'type' | 'variables' | 'data'> {
   /** Variables that the app needs in order to start. */
@@ -31,9 +31,9 @@ export interface Detected extends Omit<AppPlan, 'type' | 'variables' | 'data'> {
 }
 
 /** Returns null if the folder contains no app of this type. */
-export type Detect = (folder: AppFolder, wishes: AppWishes) => Promise<Detected | null>
+export type Detect = (folder: AppFolder, overrides: AppOverrides) => Promise<Detected | null>
 
-export const unreadable = (path: string, line?: number): AppError =>
+export const parseError = (path: string, line?: number): AppError =>
   new AppError(
     'input.invalid',
     `${path} cannot be read${line === undefined ? '' : `: line ${line} has a syntax error`}.`,
@@ -43,14 +43,14 @@ export const unreadable = (path: string, line?: number): AppError =>
     },
   )
 
-export const needsRoot = (path: string): AppError =>
+export const outsideFolderError = (path: string): AppError =>
   new AppError('input.invalid', `${path} needs files outside this folder.`, {
     field: 'type',
     hint: 'Enter the root folder of the workspace or solution, and select the app in the build command.',
   })
 
 /** Reads the pinned version from the language's version file, falling back to asdf and mise. */
-export async function pinnedIn(
+export async function readPinnedVersion(
   { read }: AppFolder,
   tool: string,
   ...files: readonly string[]
@@ -65,11 +65,11 @@ export async function pinnedIn(
 }
 
 /** Folders that compiled programs often read at runtime. Copying them is harmless if they are embedded. */
-const atRunTime =
+const runtimeFolders =
   /^(templates?|views|static|public|assets|web|www|migrations|locales?|conf|configs?|configuration)\//
 
-export const besideProgram = ({ paths }: AppFolder): string[] =>
-  [...new Set([...paths].flatMap((path) => atRunTime.exec(path)?.[1] ?? []))].map(
+export const copyRuntimeFolders = ({ paths }: AppFolder): string[] =>
+  [...new Set([...paths].flatMap((path) => runtimeFolders.exec(path)?.[1] ?? []))].map(
     (name) => `COPY ${name} ./${name}`,
   )
 
@@ -89,13 +89,13 @@ export function run(command: string, ...caches: readonly string[]): string {
 }
 
 /** Uses the exec form so that the app receives the stop signal directly. */
-export const startWith = (command: string): string =>
+export const cmdInstruction = (command: string): string =>
   `CMD ${execForm(/^[\w@%+:,./-]+(?: +[\w@%+:,./=-]+)*$/.test(command) ? command.split(/ +/) : ['sh', '-c', command])}`
 
-const execForm = (words: readonly string[]): string =>
-  `[${words.map((word) => JSON.stringify(word)).join(', ')}]`
+const execForm = (args: readonly string[]): string =>
+  `[${args.map((word) => JSON.stringify(word)).join(', ')}]`
 
-export const install = (packages: readonly string[]): string =>
+export const aptInstall = (packages: readonly string[]): string =>
   (packages.length > 0 &&
     `RUN apt-get update && apt-get install -y --no-install-recommends ${[...new Set(packages)].join(' ')} && rm -rf /var/lib/apt/lists/*`) ||
   ''
@@ -105,11 +105,11 @@ export const install = (packages: readonly string[]): string =>
  * If no known version matches, returns the version written in the range.
  * @param known newest first; the first one is the default for an empty range
  */
-export function newestIn(range: string | null | undefined, known: readonly [string, ...string[]]): string {
+export function findNewestVersion(range: string | null | undefined, known: readonly [string, ...string[]]): string {
   const depth = known[0].split('.').length
   const alternatives = (range ?? '').split('|').filter((part) => /\d/.test(part))
   if (alternatives.length === 0) return known[0]
-  const fits = (version: string): boolean =>
+  const satisfiesRange = (version: string): boolean =>
     alternatives.some((part) =>
       [...part.matchAll(/([<>=^~!]*)\s*v?(\d+(?:\.\d+)*)/g)].every(([, sign = '', bound = '']) => {
         const order = compare(version, bound, depth)
@@ -124,7 +124,7 @@ export function newestIn(range: string | null | undefined, known: readonly [stri
       }),
     )
   return (
-    known.find(fits) ??
+    known.find(satisfiesRange) ??
     /\d+(?:\.\d+)*/
       .exec(alternatives.at(-1) ?? '')?.[0]
       .split('.')
@@ -142,7 +142,7 @@ function compare(one: string, other: string, depth: number): number {
 }
 
 /** Finds a hard-coded listen port in source code. */
-export function portIn(text: string | null): number | undefined {
+export function findListenPort(text: string | null): number | undefined {
   const found =
     /(?:\blisten\(\s*|\bListenAndServe\(\s*"[^":]*:|\.(?:Run|Listen|Start)\(\s*"[^":]*:|\bport\s*=\s*|\b(?:serve|listen)\(\s*\{[^}]*?\bport:\s*)(\d{2,5})\b/.exec(
       text ?? '',

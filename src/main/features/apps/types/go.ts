@@ -1,39 +1,39 @@
 // Detects Go apps and builds a single binary into a small image.
 import {
-  besideProgram,
+  copyRuntimeFolders,
   lines,
-  newestIn,
-  portIn,
+  findNewestVersion,
+  findListenPort,
   run,
-  startWith,
+  cmdInstruction,
   type AppFolder,
   type Detect,
 } from './detect.ts'
 
 const latest = '1.25'
 
-const needsC = /\b(?:mattn\/go-sqlite3|confluent-kafka-go|h2non\/bimg|gorm\.io\/driver\/sqlite)\b/
+const cgoPackages = /\b(?:mattn\/go-sqlite3|confluent-kafka-go|h2non\/bimg|gorm\.io\/driver\/sqlite)\b/
 
-export const go: Detect = async (folder, wishes) => {
+export const go: Detect = async (folder, overrides) => {
   const { paths, read } = folder
   const module = await read('go.mod')
   const workspace = await read('go.work')
   if (module === null && workspace === null) return null
-  const named = /^go (\d+\.\d+)/m.exec(module ?? workspace ?? '')?.[1]
+  const declaredVersion = /^go (\d+\.\d+)/m.exec(module ?? workspace ?? '')?.[1]
   // Since Go 1.21, newer toolchains preserve the behavior of the version declared in go.mod.
   const version =
-    wishes.version ?? (named === undefined || newestIn(`>=${named}`, ['1.20']) === '1.20' ? latest : named)
-  const from = await mainOf(folder)
-  if (from === null) return null
-  const isC = needsC.test(module ?? '')
+    overrides.version ?? (declaredVersion === undefined || findNewestVersion(`>=${declaredVersion}`, ['1.20']) === '1.20' ? latest : declaredVersion)
+  const mainPackage = await findMainPackage(folder)
+  if (mainPackage === null) return null
+  const needsCgo = cgoPackages.test(module ?? '')
   const build =
-    wishes.build ||
-    (isC
-      ? `CGO_ENABLED=1 go build -tags timetzdata,netgo,osusergo -ldflags '-s -w -extldflags "-static"' -o /out/app ${from.path}`
-      : `CGO_ENABLED=0 go build -tags timetzdata -ldflags '-s -w' -o /out/app ${from.path}`)
-  const port = wishes.port ?? portIn(from.text) ?? 8080
-  const start = wishes.start || '/app/app'
-  const needsAll = module === null || workspace !== null || /=>\s*\.\.?\//.test(module)
+    overrides.build ||
+    (needsCgo
+      ? `CGO_ENABLED=1 go build -tags timetzdata,netgo,osusergo -ldflags '-s -w -extldflags "-static"' -o /out/app ${mainPackage.path}`
+      : `CGO_ENABLED=0 go build -tags timetzdata -ldflags '-s -w' -o /out/app ${mainPackage.path}`)
+  const port = overrides.port ?? findListenPort(mainPackage.text) ?? 8080
+  const start = overrides.start || '/app/app'
+  const needsAllFiles = module === null || workspace !== null || /=>\s*\.\.?\//.test(module)
   const isVendored = [...paths].some((path) => path.startsWith('vendor/'))
   return {
     title: 'Go',
@@ -45,19 +45,19 @@ export const go: Detect = async (folder, wishes) => {
     dockerfile: lines(
       `FROM golang:${version} AS build`,
       'WORKDIR /src',
-      !needsAll && !isVendored && `COPY go.mod ${paths.has('go.sum') ? 'go.sum ' : ''}./`,
-      !needsAll && !isVendored && run('go mod download', '/go/pkg/mod'),
+      !needsAllFiles && !isVendored && `COPY go.mod ${paths.has('go.sum') ? 'go.sum ' : ''}./`,
+      !needsAllFiles && !isVendored && run('go mod download', '/go/pkg/mod'),
       'COPY . .',
       run(build, '/go/pkg/mod', '/root/.cache/go-build'),
       'FROM alpine:3',
       'WORKDIR /app',
-      ...besideProgram(folder),
+      ...copyRuntimeFolders(folder),
       'COPY --from=build /out/ ./',
       `ENV HOST=0.0.0.0 PORT=${port}`,
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
-    because: from.path === '.' ? 'go.mod' : `go.mod with ${from.path.slice(2)}`,
+    because: mainPackage.path === '.' ? 'go.mod' : `go.mod with ${mainPackage.path.slice(2)}`,
   }
 }
 
@@ -65,7 +65,7 @@ export const go: Detect = async (folder, wishes) => {
  * Finds the shallowest `package main`, preferring server-like folder names. Returns null if there is none, since
  * a go.mod may exist only for tooling.
  */
-async function mainOf({
+async function findMainPackage({
   paths,
   read,
 }: AppFolder): Promise<{ readonly path: string; readonly text: string } | null> {

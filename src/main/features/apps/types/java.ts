@@ -1,42 +1,42 @@
 // Detects Java apps that Maven or Gradle builds into a single jar.
-import { lines, run, startWith, type AppFolder, type Detect } from './detect.ts'
+import { lines, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
 
 /** LTS releases. Each one can also build code for older releases. */
 const releases = ['25', '21', '17', '11', '8'] as const
 
-export const java: Detect = async (folder, wishes) => {
-  const made = (await withMaven(folder)) ?? (await withGradle(folder))
-  if (made === null) return null
-  const version = wishes.version ?? releases.findLast((each) => Number(each) >= made.release) ?? releases[0]
-  const build = wishes.build || made.build
-  const port = wishes.port ?? 8080
-  const start = wishes.start || 'java -jar app.jar'
+export const java: Detect = async (folder, overrides) => {
+  const tool = (await detectMaven(folder)) ?? (await detectGradle(folder))
+  if (tool === null) return null
+  const version = overrides.version ?? releases.findLast((each) => Number(each) >= tool.release) ?? releases[0]
+  const build = overrides.build || tool.build
+  const port = overrides.port ?? 8080
+  const start = overrides.start || 'java -jar app.jar'
   return {
-    title: made.title,
+    title: tool.title,
     version,
     port,
     build,
     start,
     takes: ['version', 'build', 'start'],
     dockerfile: lines(
-      `FROM ${made.image(version)} AS build`,
+      `FROM ${tool.image(version)} AS build`,
       'WORKDIR /src',
       'COPY . .',
-      run(build, made.cache),
+      run(build, tool.cache),
       // The largest jar is the one that bundles the dependencies.
-      `RUN mv "$(ls -S ${made.jars} | head -n 1)" /app.jar`,
+      `RUN mv "$(ls -S ${tool.jars} | head -n 1)" /app.jar`,
       `FROM eclipse-temurin:${version}-jre`,
       'WORKDIR /app',
       'COPY --from=build /app.jar ./',
       `ENV PORT=${port} SERVER_PORT=${port}`,
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
-    because: made.because,
+    because: tool.because,
   }
 }
 
-interface Made {
+interface BuildTool {
   readonly title: string
   /** The Java release that the project targets. */
   readonly release: number
@@ -48,7 +48,7 @@ interface Made {
   readonly because: string
 }
 
-const titleIn = (text: string): string =>
+const detectFramework = (text: string): string =>
   /spring-?boot/i.test(text)
     ? 'Spring Boot'
     : /quarkus/i.test(text)
@@ -58,9 +58,9 @@ const titleIn = (text: string): string =>
         : 'Java'
 
 /** The patterns treat `1.8` as Java 8. */
-const releaseIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 17)
+const findRelease = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1] ?? 17)
 
-async function withMaven({ paths, read }: AppFolder): Promise<Made | null> {
+async function detectMaven({ paths, read }: AppFolder): Promise<BuildTool | null> {
   const root = await read('pom.xml')
   if (root === null) return null
   const modules = await Promise.all(
@@ -74,24 +74,24 @@ async function withMaven({ paths, read }: AppFolder): Promise<Made | null> {
       text,
     ) && !/<packaging>pom</.test(text)
   const module = /<modules>/.test(root) ? modules.find(([, text]) => isApp(text))?.[0] : undefined
-  const title = titleIn(all)
-  const only = module === undefined ? '' : ` -pl ${module} -am`
-  const whole = title === 'Quarkus' ? ' -Dquarkus.package.jar.type=uber-jar' : ''
+  const title = detectFramework(all)
+  const moduleFlags = module === undefined ? '' : ` -pl ${module} -am`
+  const uberJarFlag = title === 'Quarkus' ? ' -Dquarkus.package.jar.type=uber-jar' : ''
   return {
     title,
-    release: releaseIn(
+    release: findRelease(
       all,
       /<(?:java\.version|maven\.compiler\.release|maven\.compiler\.source|release|source)>(?:1\.)?(\d+)/,
     ),
     image: (version) => `maven:3-eclipse-temurin-${version}`,
-    build: `mvn -B -DskipTests${whole}${only} package`,
+    build: `mvn -B -DskipTests${uberJarFlag}${moduleFlags} package`,
     cache: '/root/.m2',
     jars: `${module === undefined ? '' : `${module}/`}target/*.?ar`,
     because: module === undefined ? 'pom.xml' : `pom.xml with ${module}`,
   }
 }
 
-async function withGradle({ paths, read }: AppFolder): Promise<Made | null> {
+async function detectGradle({ paths, read }: AppFolder): Promise<BuildTool | null> {
   const files = [...paths].filter((path) => /^(?:[\w.-]+\/){0,2}build\.gradle(?:\.kts)?$/.test(path))
   const hasWrapper = paths.has('gradlew')
   if (files.length === 0 && !hasWrapper) return null
@@ -110,8 +110,8 @@ async function withGradle({ paths, read }: AppFolder): Promise<Made | null> {
   const name = task?.[1] ?? 'assemble'
   const target = module === undefined ? name : `:${module.replaceAll('/', ':')}:${name}`
   return {
-    title: titleIn(all),
-    release: releaseIn(
+    title: detectFramework(all),
+    release: findRelease(
       all,
       /(?:JavaLanguageVersion\.of\(|JavaVersion\.VERSION_(?:1_)?|jvmToolchain\(|sourceCompatibility\s*=\s*['"]?(?:1\.)?)(\d+)/,
     ),

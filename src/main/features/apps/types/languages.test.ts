@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { AppWishes } from '../../../../shared/model/app.ts'
+import type { AppOverrides } from '../../../../shared/model/app.ts'
 import { detectApp } from '../detectApp.ts'
 
 type Files = Readonly<Record<string, string>>
@@ -7,11 +7,11 @@ type Case = readonly [
   name: string,
   files: Files,
   wanted: Readonly<Record<string, unknown>>,
-  wishes?: AppWishes,
+  wishes?: AppOverrides,
 ]
 
-const detect = (files: Files, wishes?: AppWishes) =>
-  detectApp({ paths: new Set(Object.keys(files)), read: async (path) => files[path] ?? null }, wishes)
+const detect = (files: Files, overrides?: AppOverrides) =>
+  detectApp({ paths: new Set(Object.keys(files)), read: async (path) => files[path] ?? null }, overrides)
 const like = (pattern: RegExp): unknown => expect.stringMatching(pattern)
 const json = JSON.stringify
 
@@ -267,8 +267,8 @@ const deno: readonly Case[] = [
 ]
 
 describe('a repository', () => {
-  for (const [name, files, wanted, wishes] of [...ruby, ...rust, ...dotnet, ...deno])
-    it(`is recognized: ${name}`, async () => expect(await detect(files, wishes)).toMatchObject(wanted))
+  for (const [name, files, expected, overrides] of [...ruby, ...rust, ...dotnet, ...deno])
+    it(`is recognized: ${name}`, async () => expect(await detect(files, overrides)).toMatchObject(expected))
 
   it.each<readonly [Files, RegExp]>([
     [

@@ -1,18 +1,18 @@
 // Detects Node.js servers and static sites.
-import { jsonOf } from '../../../core/platform/jsonOf.ts'
+import { tryParseJson } from '../../../core/platform/jsonOf.ts'
 import {
-  install,
+  aptInstall,
   lines,
-  newestIn,
-  portIn,
+  findNewestVersion,
+  findListenPort,
   run,
-  startWith,
-  within,
+  cmdInstruction,
+  subfolderOf,
   type AppFolder,
   type Detect,
   type Workspace,
 } from './detect.ts'
-import { served } from './staticSite.ts'
+import { nginxStage } from './staticSite.ts'
 
 interface Manifest {
   readonly name?: string
@@ -29,8 +29,8 @@ interface Manifest {
 const isManifest = (value: unknown): value is Manifest =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const manifestIn = (text: string | null): Manifest => {
-  const parsed = jsonOf(text ?? '')
+const parseManifest = (text: string | null): Manifest => {
+  const parsed = tryParseJson(text ?? '')
   return isManifest(parsed) ? parsed : {}
 }
 
@@ -78,7 +78,7 @@ const frameworks: readonly Framework[] = [
 ]
 
 /** These are not suitable for production. */
-const forDevelopers =
+const devServerCommands =
   /\b(?:next dev|nuxt dev|nuxi dev|react-scripts start|ng serve|vue-cli-service serve|gatsby develop|astro dev|docusaurus start|webpack(?:-dev-server| serve)|eleventy --serve|vitepress dev)\b|\bvite(?! (?:build|preview))\b|\bparcel(?! build)\b/
 
 const runsFile = /\b(?:node|nodemon|tsx|ts-node|bun|pm2(?:-runtime)?(?: start)?) (?!-)\S/
@@ -90,70 +90,70 @@ const systemPackages: Readonly<Record<string, readonly string[]>> = {
   puppeteer: ['chromium'],
 }
 
-export const nodejs: Detect = async (folder, wishes) => {
+export const nodejs: Detect = async (folder, overrides) => {
   const { workspace } = folder
   const text = await folder.read('package.json')
   if (text === null) return null
-  const asked = manifestIn(text)
-  const { scripts = {} } = asked
+  const folderManifest = parseManifest(text)
+  const { scripts = {} } = folderManifest
   const buildScript = ['build', 'docs:build'].find((name) => scripts[name] !== undefined)
-  const top = workspace ?? folder
-  const place = workspace?.place ?? (await memberOf(folder, scripts[buildScript ?? 'start']))
-  const member = place === '' ? top : within(top, place)
-  const manifest = workspace === undefined ? asked : manifestIn(await top.read('package.json'))
-  const own = place === '' ? manifest : manifestIn(await member.read('package.json'))
+  const root = workspace ?? folder
+  const memberPath = workspace?.place ?? (await findScriptTarget(folder, scripts[buildScript ?? 'start']))
+  const member = memberPath === '' ? root : subfolderOf(root, memberPath)
+  const manifest = workspace === undefined ? folderManifest : parseManifest(await root.read('package.json'))
+  const own = memberPath === '' ? manifest : parseManifest(await member.read('package.json'))
   const packages = {
     ...(workspace === undefined ? { ...manifest.devDependencies, ...manifest.dependencies } : {}),
     ...own.devDependencies,
     ...own.dependencies,
   }
   const framework = frameworks.find(({ name }) => name in packages)
-  const { version, from } = wishes.version
-    ? { version: wishes.version, from: '' }
-    : await releaseOf([member, top], own.engines?.node ?? manifest.engines?.node)
-  const manager = await managerOf(top, manifest, Number.parseInt(version, 10) < 26)
+  const { version, from } = overrides.version
+    ? { version: overrides.version, from: '' }
+    : await detectVersion([member, root], own.engines?.node ?? manifest.engines?.node)
+  const manager = await detectPackageManager(root, manifest, Number.parseInt(version, 10) < 26)
   const scriptOf = (name: string): string => `${manager.name} run ${name}`
-  const build = wishes.build ?? (buildScript === undefined ? '' : scriptOf(buildScript))
+  const build = overrides.build ?? (buildScript === undefined ? '' : scriptOf(buildScript))
 
   // Install scripts and workspaces need the rest of the source files.
-  const needsAll =
+  const needsAllFiles =
     manifest.workspaces !== undefined ||
-    top.paths.has('pnpm-workspace.yaml') ||
+    root.paths.has('pnpm-workspace.yaml') ||
     'prisma' in packages ||
     Object.values(packages).some((from) => /^(?:file|link|portal|patch):/.test(from)) ||
     ['preinstall', 'install', 'postinstall', 'prepare'].some((name) => scripts[name] !== undefined)
-  const settings = ['.npmrc', '.yarnrc', '.yarnrc.yml'].filter((file) => top.paths.has(file))
-  const lacking = [
+  const settings = ['.npmrc', '.yarnrc', '.yarnrc.yml'].filter((file) => root.paths.has(file))
+  const aptPackages = [
     ...Object.keys(systemPackages).flatMap((name) => (name in packages ? (systemPackages[name] ?? []) : [])),
     ...(Object.values(packages).some((from) => /^(?:git|github:)/.test(from))
       ? ['git', 'ca-certificates']
       : []),
   ]
-  const hasReleases = [...top.paths].some((path) => path.startsWith('.yarn/'))
-  const isPart = workspace !== undefined && own.name !== undefined && /^[\w@./-]+$/.test(own.name)
-  const builtBefore = workspace === undefined ? [] : await membersBefore(workspace)
-  const installed = [
+  const hasReleases = [...root.paths].some((path) => path.startsWith('.yarn/'))
+  const isWorkspaceMember = workspace !== undefined && own.name !== undefined && /^[\w@./-]+$/.test(own.name)
+  const dependencyFolders = workspace === undefined ? [] : await findWorkspaceDependencies(workspace)
+  const buildSteps = [
     'WORKDIR /app',
-    install(lacking),
-    manager.get !== '' && `RUN ${manager.get}`,
-    needsAll
+    aptInstall(aptPackages),
+    manager.setup !== '' && `RUN ${manager.setup}`,
+    needsAllFiles
       ? 'COPY . .'
       : `COPY ${['package.json', ...(manager.lock === '' ? [] : [manager.lock]), ...settings].join(' ')} ./`,
-    !needsAll && hasReleases && 'COPY .yarn ./.yarn',
-    run(isPart ? manager.installOne(own.name, place) : manager.install, ...manager.caches),
-    !needsAll && 'COPY . .',
-    ...builtBefore.map((each) => run(`cd ${each} && ${scriptOf('build')}`)),
-    workspace !== undefined && `WORKDIR /app/${place.slice(0, -1)}`,
+    !needsAllFiles && hasReleases && 'COPY .yarn ./.yarn',
+    run(isWorkspaceMember ? manager.installOne(own.name, memberPath) : manager.install, ...manager.caches),
+    !needsAllFiles && 'COPY . .',
+    ...dependencyFolders.map((each) => run(`cd ${each} && ${scriptOf('build')}`)),
+    workspace !== undefined && `WORKDIR /app/${memberPath.slice(0, -1)}`,
     // This makes SvelteKit's adapter-auto choose the Node.js adapter.
     '@sveltejs/adapter-auto' in packages && 'ENV GCP_BUILDPACKS=1',
-    build !== '' && run(build, ...(framework?.name === 'next' ? [`/app/${place}.next/cache`] : [])),
+    build !== '' && run(build, ...(framework?.name === 'next' ? [`/app/${memberPath}.next/cache`] : [])),
   ]
 
-  const server = await serverOf(member, own, framework, manager.name)
+  const server = await findStartCommand(member, own, framework, manager.name)
   const pages =
-    wishes.start || server !== null || build === ''
+    overrides.start || server !== null || build === ''
       ? null
-      : await pagesOf(member, own.scripts ?? {}, framework)
+      : await findOutputFolder(member, own.scripts ?? {}, framework)
   const title = framework?.title ?? 'Node.js'
   const where = [
     workspace === undefined ? '' : ` in a workspace (${manager.name})`,
@@ -161,7 +161,7 @@ export const nodejs: Detect = async (folder, wishes) => {
   ].join('')
   const common = { title, version, build, takes: ['version', 'build', 'start'] as const }
   if (pages !== null) {
-    const port = wishes.port ?? 80
+    const port = overrides.port ?? 80
     return {
       ...common,
       takes: [...common.takes],
@@ -169,16 +169,16 @@ export const nodejs: Detect = async (folder, wishes) => {
       start: '',
       dockerfile: lines(
         `FROM node:${version}-slim AS build`,
-        ...installed,
-        ...served(`--from=build /app/${place}${pages}`, port, 'app'),
+        ...buildSteps,
+        ...nginxStage(`--from=build /app/${memberPath}${pages}`, port, 'app'),
       ),
-      because: `package.json that builds static pages into ${place}${pages}${where}`,
+      because: `package.json that builds static pages into ${memberPath}${pages}${where}`,
     }
   }
   const fallback = server ?? { start: `${manager.name} start`, because: 'package.json' }
-  const start = wishes.start || fallback.start
+  const start = overrides.start || fallback.start
   const entry = /^node ([\w./-]+)$/.exec(start)?.[1]
-  const port = wishes.port ?? (entry === undefined ? undefined : portIn(await member.read(entry))) ?? 3000
+  const port = overrides.port ?? (entry === undefined ? undefined : findListenPort(await member.read(entry))) ?? 3000
   return {
     ...common,
     takes: [...common.takes],
@@ -186,59 +186,59 @@ export const nodejs: Detect = async (folder, wishes) => {
     start,
     dockerfile: lines(
       `FROM node:${version}-slim`,
-      ...installed,
-      workspace === undefined && place !== '' && `WORKDIR /app/${place.slice(0, -1)}`,
+      ...buildSteps,
+      workspace === undefined && memberPath !== '' && `WORKDIR /app/${memberPath.slice(0, -1)}`,
       `ENV NODE_ENV=production HOST=0.0.0.0 HOSTNAME=0.0.0.0 PORT=${port}`,
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
     because: `${fallback.because}${where}`,
   }
 }
 
 /** Adds Node.js and its package manager to another language's image, for building assets. */
-export async function nodeBeside(folder: AppFolder): Promise<string[]> {
-  const manifest = manifestIn(await folder.read('package.json'))
-  const { version } = await releaseOf([folder], manifest.engines?.node)
-  const { get } = await managerOf(folder, manifest, false)
+export async function addNodeRuntime(folder: AppFolder): Promise<string[]> {
+  const manifest = parseManifest(await folder.read('package.json'))
+  const { version } = await detectVersion([folder], manifest.engines?.node)
+  const { setup } = await detectPackageManager(folder, manifest, false)
   return [
     `COPY --from=node:${version}-slim /usr/local/ /usr/local/`,
     // The copied yarn is a symlink to a folder that was not copied.
-    get === '' ? '' : `RUN rm -f /usr/local/bin/yarn* && ${get}`,
+    setup === '' ? '' : `RUN rm -f /usr/local/bin/yarn* && ${setup}`,
   ]
 }
 
 /** Installs the package.json dependencies in an image prepared by `addNodeRuntime`. */
-export async function packagesBeside(folder: AppFolder): Promise<string[]> {
+export async function installNodePackages(folder: AppFolder): Promise<string[]> {
   const text = await folder.read('package.json')
-  const manager = await managerOf(folder, manifestIn(text), false)
+  const manager = await detectPackageManager(folder, parseManifest(text), false)
   return text === null ? [] : [run(manager.install, ...manager.caches)]
 }
 
 /** Prefers the version in .nvmrc or .node-version, as long as `engines` allows it. */
-async function releaseOf(
+async function detectVersion(
   folders: readonly AppFolder[],
   engines: string | undefined,
 ): Promise<{ readonly version: string; readonly from: string }> {
   for (const { read } of folders)
     for (const from of ['.nvmrc', '.node-version']) {
       const version = /^\s*v?(\d+)/.exec((await read(from)) ?? '')?.[1]
-      if (version !== undefined && (engines === undefined || newestIn(engines, [version]) === version))
+      if (version !== undefined && (engines === undefined || findNewestVersion(engines, [version]) === version))
         return { version, from }
     }
-  return { version: newestIn(engines, releases), from: '' }
+  return { version: findNewestVersion(engines, releases), from: '' }
 }
 
 /** Returns the folders of the app's workspace dependencies that have a build script, in dependency order. */
-async function membersBefore({ paths, read, place }: Workspace): Promise<string[]> {
+async function findWorkspaceDependencies({ paths, read, place: memberPath }: Workspace): Promise<string[]> {
   const files = [...paths].filter((path) => /^[\w@./-]+\/package\.json$/.test(path))
   const members = await Promise.all(
     files.map(async (path) => ({
       folder: path.slice(0, -'/package.json'.length),
-      manifest: manifestIn(await read(path)),
+      manifest: parseManifest(await read(path)),
     })),
   )
-  const seen = new Set([place.slice(0, -1)])
+  const seen = new Set([memberPath.slice(0, -1)])
   const needed = ({ manifest }: (typeof members)[number]): string[] =>
     Object.keys({ ...manifest.devDependencies, ...manifest.dependencies }).flatMap((name) => {
       const found = members.find((each) => each.manifest.name === name)
@@ -246,43 +246,43 @@ async function membersBefore({ paths, read, place }: Workspace): Promise<string[
       seen.add(found.folder)
       return [...needed(found), ...(found.manifest.scripts?.['build'] === undefined ? [] : [found.folder])]
     })
-  return members.filter(({ folder }) => `${folder}/` === place).flatMap(needed)
+  return members.filter(({ folder }) => `${folder}/` === memberPath).flatMap(needed)
 }
 
 /**
  * Finds the workspace folder that a script such as `yarn --cwd apps/web build` targets. Returns it with a
  * trailing `/`, or an empty string.
  */
-async function memberOf({ paths, read }: AppFolder, script = ''): Promise<string> {
-  const place = /(?:--cwd|--prefix|--dir|-C)[ =](?:\.\/)?([\w./-]+)/.exec(script)?.[1]
-  if (place !== undefined) return paths.has(`${place}/package.json`) ? `${place}/` : ''
+async function findScriptTarget({ paths, read }: AppFolder, script = ''): Promise<string> {
+  const memberPath = /(?:--cwd|--prefix|--dir|-C)[ =](?:\.\/)?([\w./-]+)/.exec(script)?.[1]
+  if (memberPath !== undefined) return paths.has(`${memberPath}/package.json`) ? `${memberPath}/` : ''
   const name = /(?:-w|--workspace|--filter|-F|yarn workspace)[ =](?:\.\/)?([\w@./-]+)/.exec(script)?.[1]
   if (name === undefined) return ''
   for (const path of [...paths].filter((each) => /^[\w./-]+\/package\.json$/.test(each))) {
     const folder = path.slice(0, -'package.json'.length)
-    if (folder === `${name}/` || manifestIn(await read(path)).name === name) return folder
+    if (folder === `${name}/` || parseManifest(await read(path)).name === name) return folder
   }
   return ''
 }
 
-interface Manager {
+interface PackageManager {
   readonly name: 'npm' | 'pnpm' | 'yarn' | 'bun'
   /** The lock file's name, or empty if there is none. */
   readonly lock: string
   /** The command that installs the package manager. Empty if the image includes it. */
-  readonly get: string
+  readonly setup: string
   readonly install: string
   /** Installs the dependencies of one workspace member and of the root, which holds shared tools. */
-  readonly installOne: (name: string, place: string) => string
+  readonly installOne: (name: string, memberPath: string) => string
   readonly caches: readonly string[]
 }
 
 /** Detected from the lock file. Avoids Corepack: Node 25 dropped it, and old versions reject current signatures. */
-async function managerOf(
+async function detectPackageManager(
   { paths, read }: AppFolder,
   { packageManager = '', pnpm, name = '' }: Manifest,
   hasYarn: boolean,
-): Promise<Manager> {
+): Promise<PackageManager> {
   const wanted = /^(\w+)@([\w.-]+)/.exec(packageManager)
   const versionOf = (manager: string): string | undefined => (wanted?.[1] === manager ? wanted[2] : undefined)
   const pnpmLock = await read('pnpm-lock.yaml')
@@ -291,18 +291,18 @@ async function managerOf(
     const version = versionOf('pnpm') ?? (format === '5' ? '7' : format === '6' ? '8' : '10')
     // pnpm 10 runs install scripts only for approved packages. Older versions write the same lock file format, so
     // the project may have no approval list.
-    const isChosen = /BuiltDependencies|allowBuilds/i.test(
+    const hasApprovalList = /BuiltDependencies|allowBuilds/i.test(
       `${JSON.stringify(pnpm)}${await read('pnpm-workspace.yaml')}`,
     )
     const builds =
-      versionOf('pnpm') === undefined && version === '10' && !isChosen
+      versionOf('pnpm') === undefined && version === '10' && !hasApprovalList
         ? ' --config.dangerouslyAllowAllBuilds=true'
         : ''
     const install = `pnpm install${pnpmLock === null ? '' : ' --frozen-lockfile'}${builds}`
     return {
       name: 'pnpm',
       lock: pnpmLock === null ? '' : 'pnpm-lock.yaml',
-      get: `npm install -g pnpm@${version}`,
+      setup: `npm install -g pnpm@${version}`,
       install,
       installOne: (member) => `${install} --filter ${member}... --filter .`,
       caches: ['/root/.local/share/pnpm/store'],
@@ -311,7 +311,7 @@ async function managerOf(
   const yarnLock = await read('yarn.lock')
   if (yarnLock !== null || wanted?.[1] === 'yarn') {
     const isClassic = versionOf('yarn')?.startsWith('1.') ?? !/^__metadata:/m.test(yarnLock ?? '')
-    const hasOwn = [...paths].some((path) => path.startsWith('.yarn/releases/'))
+    const hasBundledYarn = [...paths].some((path) => path.startsWith('.yarn/releases/'))
     const install =
       yarnLock === null
         ? 'yarn install'
@@ -319,14 +319,14 @@ async function managerOf(
           ? 'yarn install --frozen-lockfile'
           : 'yarn install --immutable'
     // Before Yarn 4, `workspaces focus` needs a plugin.
-    const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasOwn ? '' : '4'), 10) >= 4
+    const canFocus = !isClassic && Number.parseInt(versionOf('yarn') ?? (hasBundledYarn ? '' : '4'), 10) >= 4
     // Images up to Node.js 25 include Yarn 1, which also launches a release checked into the repository.
     const classic = hasYarn ? '' : 'npm install -g yarn@1'
     return {
       name: 'yarn',
       lock: yarnLock === null ? '' : 'yarn.lock',
-      get:
-        isClassic || hasOwn
+      setup:
+        isClassic || hasBundledYarn
           ? classic
           : `npm install -g --force @yarnpkg/cli-dist@${versionOf('yarn') ?? '4'}`,
       install,
@@ -341,7 +341,7 @@ async function managerOf(
     return {
       name: 'bun',
       lock: bunLock,
-      get: `npm install -g bun@${versionOf('bun') ?? '1'}`,
+      setup: `npm install -g bun@${versionOf('bun') ?? '1'}`,
       install,
       installOne: () => install,
       caches: ['/root/.bun/install/cache'],
@@ -352,15 +352,15 @@ async function managerOf(
   return {
     name: 'npm',
     lock,
-    get: '',
+    setup: '',
     install,
-    installOne: (_, place) => `${install} -w ${place.slice(0, -1)} --include-workspace-root`,
+    installOne: (_, memberPath) => `${install} -w ${memberPath.slice(0, -1)} --include-workspace-root`,
     caches: ['/root/.npm'],
   }
 }
 
 /** Returns null if the app does not appear to have a server. */
-async function serverOf(
+async function findStartCommand(
   { paths, read }: AppFolder,
   { scripts = {}, main }: Manifest,
   framework: Framework | undefined,
@@ -369,7 +369,7 @@ async function serverOf(
   const script = ['start:prod', 'start:production', 'start'].find(
     (name) =>
       scripts[name] !== undefined &&
-      !forDevelopers.test(scripts[name]) &&
+      !devServerCommands.test(scripts[name]) &&
       // For a static site, a start script is only a preview server unless it runs a file.
       (framework?.pages === undefined || runsFile.test(scripts[name])),
   )
@@ -408,14 +408,14 @@ const configOf = async (name: string, { paths, read }: AppFolder): Promise<strin
 }
 
 /** Returns the output folder of a static build, or null if it is unknown. */
-async function pagesOf(
+async function findOutputFolder(
   folder: AppFolder,
   scripts: Readonly<Record<string, string>>,
   framework: Framework | undefined,
 ): Promise<string | null> {
   if (framework?.name === 'next') return 'out'
   if (framework?.name === 'nuxt') return '.output/public'
-  if (framework?.name === '@angular/core') return angularPages(await folder.read('angular.json'))
+  if (framework?.name === '@angular/core') return findAngularOutputFolder(await folder.read('angular.json'))
   const own = /outDir:\s*['"]\.?\/?([\w./-]+)['"]/.exec(
     (await configOf(framework?.name === 'astro' ? 'astro' : 'vite', folder)) ?? '',
   )?.[1]
@@ -424,13 +424,13 @@ async function pagesOf(
   return framework?.pages === 'dist' ? (own ?? 'dist') : (framework?.pages ?? null)
 }
 
-function angularPages(text: string | null): string {
+function findAngularOutputFolder(text: string | null): string {
   const name = /"projects"\s*:\s*\{\s*"([\w@/.-]+)"/.exec(text ?? '')?.[1] ?? 'app'
-  const [, plain, parts = ''] = /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
-  const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(parts)?.[1] ?? `dist/${name}`
-  const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(parts)?.[1] ?? 'browser'
+  const [, plain, outputOptions = ''] = /"outputPath"\s*:\s*(?:"([\w./-]+)"|\{([^}]*)\})/.exec(text ?? '') ?? []
+  const path = plain ?? /"base"\s*:\s*"([\w./-]+)"/.exec(outputOptions)?.[1] ?? `dist/${name}`
+  const browser = /"browser"\s*:\s*"([\w./-]*)"/.exec(outputOptions)?.[1] ?? 'browser'
   // The application builder writes browser and server output to separate subfolders. Match the "builder" key,
   // because other settings also end in ":application".
-  const hasBoth = /"builder"\s*:\s*"[^"]*:application"/.test(text ?? '')
-  return hasBoth && browser !== '' ? `${path}/${browser}` : path
+  const isApplicationBuilder = /"builder"\s*:\s*"[^"]*:application"/.test(text ?? '')
+  return isApplicationBuilder && browser !== '' ? `${path}/${browser}` : path
 }

@@ -1,6 +1,6 @@
 // Detects PHP apps and serves them with Apache, installing Composer packages and required extensions.
-import { jsonOf } from '../../../core/platform/jsonOf.ts'
-import { install, lines, newestIn, run, startWith, type Detect } from './detect.ts'
+import { tryParseJson } from '../../../core/platform/jsonOf.ts'
+import { aptInstall, lines, findNewestVersion, run, cmdInstruction, type Detect } from './detect.ts'
 
 const releases = ['8.4', '8.3', '8.2', '8.1', '8.0', '7.4'] as const
 
@@ -25,14 +25,14 @@ const extensions: Readonly<Record<string, readonly string[]>> = {
   xsl: ['libxslt1-dev'],
   zip: ['libzip-dev'],
 }
-const fromPecl = ['apcu', 'igbinary', 'mongodb', 'redis']
+const peclExtensions = ['apcu', 'igbinary', 'mongodb', 'redis']
 
-export const php: Detect = async ({ paths, read }, wishes) => {
+export const php: Detect = async ({ paths, read }, overrides) => {
   const text = await read('composer.json')
   const root = ['public', 'web', 'webroot', 'htdocs'].find((each) => paths.has(`${each}/index.php`)) ?? ''
   if (root === '' && !paths.has('index.php')) return null
-  const required = requiredIn(text)
-  const version = wishes.version ?? newestIn(required['php'], releases)
+  const required = parseRequirements(text)
+  const version = overrides.version ?? findNewestVersion(required['php'], releases)
   const isLaravel = paths.has('artisan')
   const title = isLaravel
     ? 'Laravel'
@@ -46,27 +46,27 @@ export const php: Detect = async ({ paths, read }, wishes) => {
 
   const wanted = Object.keys(required).flatMap((name) => (name.startsWith('ext-') ? [name.slice(4)] : []))
   const built = ['pdo_mysql', 'mysqli', ...wanted].filter((name) => name in extensions)
-  const pecl = wanted.filter((name) => fromPecl.includes(name))
-  const build = wishes.build ?? ''
-  const port = wishes.port ?? 80
-  const isPathed = /"type"\s*:\s*"(?:path|artifact)"/.test(text ?? '')
-  const composer = (words: string): string => run(`composer ${words}`, '/root/.composer/cache')
-  const once = [...new Set(built)]
+  const pecl = wanted.filter((name) => peclExtensions.includes(name))
+  const build = overrides.build ?? ''
+  const port = overrides.port ?? 80
+  const hasLocalPackages = /"type"\s*:\s*"(?:path|artifact)"/.test(text ?? '')
+  const composer = (args: string): string => run(`composer ${args}`, '/root/.composer/cache')
+  const uniqueExtensions = [...new Set(built)]
   return {
     title,
     version,
     port,
     build,
-    start: wishes.start ?? '',
+    start: overrides.start ?? '',
     takes: ['version', 'build', 'start'],
     dockerfile: lines(
       `FROM php:${version}-apache`,
-      install([
+      aptInstall([
         ...(text === null ? [] : ['git', 'unzip']),
-        ...once.flatMap((name) => extensions[name] ?? []),
+        ...uniqueExtensions.flatMap((name) => extensions[name] ?? []),
       ]),
-      once.includes('gd') && 'RUN docker-php-ext-configure gd --with-freetype --with-jpeg --with-webp',
-      `RUN docker-php-ext-install ${once.join(' ')}`,
+      uniqueExtensions.includes('gd') && 'RUN docker-php-ext-configure gd --with-freetype --with-jpeg --with-webp',
+      `RUN docker-php-ext-install ${uniqueExtensions.join(' ')}`,
       pecl.length > 0 && `RUN pecl install ${pecl.join(' ')} && docker-php-ext-enable ${pecl.join(' ')}`,
       'RUN a2enmod rewrite',
       root !== '' &&
@@ -79,21 +79,21 @@ export const php: Detect = async ({ paths, read }, wishes) => {
             'COPY --from=composer:2 /usr/bin/composer /usr/local/bin/composer',
             'ENV COMPOSER_ALLOW_SUPERUSER=1 COMPOSER_CACHE_DIR=/root/.composer/cache',
             title === 'Symfony' && 'ENV APP_ENV=prod',
-            !isPathed && `COPY composer.json ${paths.has('composer.lock') ? 'composer.lock ' : ''}./`,
-            !isPathed && composer('install --no-dev --no-interaction --no-scripts --no-autoloader'),
+            !hasLocalPackages && `COPY composer.json ${paths.has('composer.lock') ? 'composer.lock ' : ''}./`,
+            !hasLocalPackages && composer('install --no-dev --no-interaction --no-scripts --no-autoloader'),
             'COPY --chown=www-data:www-data . .',
             composer('install --no-dev --no-interaction --optimize-autoloader'),
           ]),
       build !== '' && run(build),
       `EXPOSE ${port}`,
-      wishes.start ? startWith(wishes.start) : '',
+      overrides.start ? cmdInstruction(overrides.start) : '',
     ),
     because: root === '' ? 'index.php' : `${root}/index.php`,
   }
 }
 
-function requiredIn(text: string | null): Readonly<Record<string, string>> {
-  const parsed = jsonOf(text ?? '{}')
+function parseRequirements(text: string | null): Readonly<Record<string, string>> {
+  const parsed = tryParseJson(text ?? '{}')
   if (typeof parsed !== 'object' || parsed === null || !('require' in parsed)) return {}
   const { require } = parsed
   return typeof require === 'object' && require !== null

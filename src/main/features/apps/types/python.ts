@@ -1,5 +1,5 @@
 // Detects Python apps, their package manager and their server.
-import { install, lines, newestIn, portIn, run, startWith, type AppFolder, type Detect } from './detect.ts'
+import { aptInstall, lines, findNewestVersion, findListenPort, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
 
 const releases = ['3.13', '3.12', '3.11', '3.10', '3.9'] as const
 
@@ -14,7 +14,7 @@ const systemPackages: ReadonlyArray<readonly [RegExp, readonly string[]]> = [
   [/\bgit\+/, ['git']],
 ]
 
-export const python: Detect = async (folder, wishes) => {
+export const python: Detect = async (folder, overrides) => {
   const { paths, read } = folder
   const requirements = await read('requirements.txt')
   const project = await read('pyproject.toml')
@@ -30,30 +30,30 @@ export const python: Detect = async (folder, wishes) => {
     return null
   // uv accepts only the exact pinned version.
   const release = paths.has('uv.lock') ? /\d+(?:\.\d+)+/ : /\d+\.\d+/
-  const named = release.exec((await read('.python-version')) ?? (await read('runtime.txt')) ?? '')?.[0]
+  const pinnedVersion = release.exec((await read('.python-version')) ?? (await read('runtime.txt')) ?? '')?.[0]
   const range = /^(?:requires-python|python|python_version)\s*=\s*"([^"]+)"/m.exec(
     `${project ?? ''}\n${pipfile ?? ''}`,
   )?.[1]
   const exact = paths.has('uv.lock') ? /^\s*==\s*(\d+(?:\.\d+){2})$/.exec(range ?? '')?.[1] : undefined
-  const version = wishes.version ?? named ?? exact ?? newestIn(range, releases)
+  const version = overrides.version ?? pinnedVersion ?? exact ?? findNewestVersion(range, releases)
 
   // Strip comments, which may mention packages that are not installed.
-  const needs = `${requirements ?? ''}\n${project ?? ''}\n${pipfile ?? ''}`
+  const dependencies = `${requirements ?? ''}\n${project ?? ''}\n${pipfile ?? ''}`
     .replaceAll(/#.*$/gm, '')
     .toLowerCase()
-  const lacking = systemPackages.flatMap(([test, packages]) => (test.test(needs) ? packages : []))
+  const aptPackages = systemPackages.flatMap(([test, packages]) => (test.test(dependencies) ? packages : []))
   // Many apps run git at startup to get their version. They tolerate a missing repository but crash without git.
-  const texts = await textsOf(folder, isOfApp)
+  const texts = await readSources(folder, isAppSource)
   if (texts.some(([, text]) => /['"]git(?: (?:describe|log|rev-parse|show)\b|['"], ?['"])/.test(text)))
-    lacking.push('git')
-  const app = await serverOf(folder, needs, main)
-  const build = wishes.build ?? app.build
-  const start = wishes.start || app.start
+    aptPackages.push('git')
+  const app = await detectServer(folder, dependencies, main)
+  const build = overrides.build ?? app.build
+  const start = overrides.start || app.start
   const port =
-    wishes.port ?? (start.startsWith('python ') ? portIn(await read(start.slice(7))) : undefined) ?? 8000
+    overrides.port ?? (start.startsWith('python ') ? findListenPort(await read(start.slice(7))) : undefined) ?? 8000
   const isStale =
-    requirements !== null && pipfile !== null && !locks(pipfile, (await read('Pipfile.lock')) ?? '')
-  const isMissing = app.server !== '' && !new RegExp(String.raw`\b${app.server}\b`).test(needs)
+    requirements !== null && pipfile !== null && !isLockCurrent(pipfile, (await read('Pipfile.lock')) ?? '')
+  const isMissing = app.server !== '' && !new RegExp(String.raw`\b${app.server}\b`).test(dependencies)
   return {
     title: app.title,
     version,
@@ -65,19 +65,19 @@ export const python: Detect = async (folder, wishes) => {
       `FROM python:${version}-slim`,
       'WORKDIR /app',
       'ENV PYTHONUNBUFFERED=1',
-      install(lacking),
-      ...installed(folder, requirements, project, isStale ? null : pipfile, isMissing ? app.server : ''),
+      aptInstall(aptPackages),
+      ...installSteps(folder, requirements, project, isStale ? null : pipfile, isMissing ? app.server : ''),
       `ENV HOST=0.0.0.0 PORT=${port}${[...paths].some((path) => path.startsWith('src/')) ? ' PYTHONPATH=/app:/app/src' : ''}`,
       build !== '' && run(build),
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
     because: app.because,
   }
 }
 
 /** Whether Pipfile.lock matches the Pipfile's packages and pinned versions. pipenv rejects a stale lock file. */
-function locks(pipfile: string, lock: string): boolean {
+function isLockCurrent(pipfile: string, lock: string): boolean {
   const packages = /^\[packages\]\s*$([\s\S]*?)(?=^\[|$(?![\s\S]))/m.exec(pipfile)?.[1] ?? ''
   const locked = lock.toLowerCase().replaceAll('_', '-')
   return [...packages.matchAll(/^\s*"?([\w.-]+)"?\s*=(.*)$/gm)].every(([, name = '', range = '']) => {
@@ -92,23 +92,23 @@ function locks(pipfile: string, lock: string): boolean {
  * Installs dependencies before copying the source, so that their layer stays cached.
  * @param server an additional package to install, or empty
  */
-function installed(
+function installSteps(
   { paths }: AppFolder,
   requirements: string | null,
   project: string | null,
   pipfile: string | null,
   server: string,
 ): string[] {
-  const pip = (what: string): string => run(`pip install ${what}`, '/root/.cache/pip')
-  const more = server === '' ? [] : [pip(server)]
+  const pip = (args: string): string => run(`pip install ${args}`, '/root/.cache/pip')
+  const serverSteps = server === '' ? [] : [pip(server)]
   if (paths.has('uv.lock')) {
     // Installing in a workspace needs all of its members.
-    const isWhole = /^\[tool\.uv\.(?:workspace|sources)/m.test(project ?? '')
+    const needsAllFiles = /^\[tool\.uv\.(?:workspace|sources)/m.test(project ?? '')
     const sync = (flags: string): string => run(`uv sync --frozen --no-dev${flags}`, '/root/.cache/uv')
     return [
       pip('uv'),
       'ENV UV_LINK_MODE=copy UV_PYTHON_DOWNLOADS=never PATH=/app/.venv/bin:$PATH',
-      ...(isWhole
+      ...(needsAllFiles
         ? ['COPY . .']
         : ['COPY pyproject.toml uv.lock ./', sync(' --no-install-project'), 'COPY . .']),
       sync(''),
@@ -121,7 +121,7 @@ function installed(
       'ENV POETRY_VIRTUALENVS_CREATE=false',
       'COPY pyproject.toml poetry.lock ./',
       run('poetry install --only main --no-root', '/root/.cache/pypoetry'),
-      ...more,
+      ...serverSteps,
       'COPY . .',
     ]
   if (pipfile !== null && (paths.has('Pipfile.lock') || requirements === null))
@@ -132,16 +132,16 @@ function installed(
         `pipenv install --system ${paths.has('Pipfile.lock') ? '--deploy' : '--skip-lock'}`,
         '/root/.cache/pip',
       ),
-      ...more,
+      ...serverSteps,
       'COPY . .',
     ]
   if (requirements !== null) {
     // `-r base.txt`, `-e .` and `./library` refer to other files in the repository.
-    const isWhole = /^\s*(?:-[rce]\b|--requirement|--constraint|--editable|\.)/m.test(requirements)
+    const needsAllFiles = /^\s*(?:-[rce]\b|--requirement|--constraint|--editable|\.)/m.test(requirements)
     const packages = pip('-r requirements.txt')
-    return isWhole
-      ? ['COPY . .', packages, ...more]
-      : ['COPY requirements.txt ./', packages, ...more, 'COPY . .']
+    return needsAllFiles
+      ? ['COPY . .', packages, ...serverSteps]
+      : ['COPY requirements.txt ./', packages, ...serverSteps, 'COPY . .']
   }
   if (project !== null && /^dependencies\s*=|^\[tool\.poetry\.dependencies\]/m.test(project))
     return /^dependencies\s*=/m.test(project)
@@ -149,11 +149,11 @@ function installed(
           pip('uv'),
           'COPY pyproject.toml ./',
           run('uv pip install --system -r pyproject.toml', '/root/.cache/uv'),
-          ...more,
+          ...serverSteps,
           'COPY . .',
         ]
-      : ['COPY . .', pip('.'), ...more]
-  return [...more, 'COPY . .']
+      : ['COPY . .', pip('.'), ...serverSteps]
+  return [...serverSteps, 'COPY . .']
 }
 
 interface Server {
@@ -165,9 +165,9 @@ interface Server {
   readonly because: string
 }
 
-async function serverOf(folder: AppFolder, needs: string, main: string | undefined): Promise<Server> {
+async function detectServer(folder: AppFolder, dependencies: string, main: string | undefined): Promise<Server> {
   const { paths, read } = folder
-  const has = (name: string): boolean => new RegExp(String.raw`(?:^|[^\w-])${name}(?![\w-])`, 'm').test(needs)
+  const has = (name: string): boolean => new RegExp(String.raw`(?:^|[^\w-])${name}(?![\w-])`, 'm').test(dependencies)
   const gunicorn = (app: string): string => `gunicorn --bind 0.0.0.0:$PORT ${app}`
   if (paths.has('manage.py')) {
     const manage = (await read('manage.py')) ?? ''
@@ -175,7 +175,7 @@ async function serverOf(folder: AppFolder, needs: string, main: string | undefin
       .filter((path) => path.endsWith('/wsgi.py'))
       .toSorted((a, b) => a.length - b.length)[0]
     const settings = /DJANGO_SETTINGS_MODULE['"],\s*['"]([\w.]+)['"]/.exec(manage)?.[1] ?? ''
-    const texts = await textsOf(
+    const texts = await readSources(
       folder,
       (path) => path.startsWith(settings.split('.').slice(0, -1).join('/')) && /settings/.test(path),
     )
@@ -194,7 +194,7 @@ async function serverOf(folder: AppFolder, needs: string, main: string | undefin
   const isFlask = has('flask')
   if (isAsync || isFlask) {
     const title = has('fastapi') ? 'FastAPI' : isAsync ? 'Starlette' : 'Flask'
-    const found = await appIn(folder, title)
+    const found = await findAppObject(folder, title)
     const app = found ?? `${(main ?? 'main.py').replace(/\.py$/, '')}:app`
     return {
       title,
@@ -224,11 +224,11 @@ async function serverOf(folder: AppFolder, needs: string, main: string | undefin
 }
 
 /** Finds the application object, such as `shop.main:app`, searching the shallowest files first. */
-async function appIn(folder: AppFolder, framework: string): Promise<string | undefined> {
-  const texts = await textsOf(folder, isOfApp)
-  const made = new RegExp(String.raw`^(\w+)(?:\s*:\s*\w+)?\s*=\s*(?:\w+\.)?${framework}\(`, 'm')
+async function findAppObject(folder: AppFolder, framework: string): Promise<string | undefined> {
+  const texts = await readSources(folder, isAppSource)
+  const appAssignment = new RegExp(String.raw`^(\w+)(?:\s*:\s*\w+)?\s*=\s*(?:\w+\.)?${framework}\(`, 'm')
   for (const [path, text] of texts) {
-    const name = made.exec(text)?.[1] ?? /^(\w+)\s*=\s*(?:create|make)_app\(/m.exec(text)?.[1]
+    const name = appAssignment.exec(text)?.[1] ?? /^(\w+)\s*=\s*(?:create|make)_app\(/m.exec(text)?.[1]
     if (name !== undefined) return `${moduleOf(path)}:${name}`
   }
   for (const [path, text] of texts) {
@@ -238,7 +238,7 @@ async function appIn(folder: AppFolder, framework: string): Promise<string | und
   return undefined
 }
 
-const isOfApp = (path: string): boolean => !/(?:^|\/)(?:tests?|docs?|examples?)\/|(?:^|\/)test_/.test(path)
+const isAppSource = (path: string): boolean => !/(?:^|\/)(?:tests?|docs?|examples?)\/|(?:^|\/)test_/.test(path)
 
 const moduleOf = (path: string): string =>
   path
@@ -247,7 +247,7 @@ const moduleOf = (path: string): string =>
     .replaceAll('/', '.')
 
 /** Reads Python files up to four levels deep, shallowest first. */
-async function textsOf(
+async function readSources(
   { paths, read }: AppFolder,
   isWanted: (path: string) => boolean,
 ): Promise<Array<readonly [string, string]>> {

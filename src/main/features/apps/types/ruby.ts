@@ -1,6 +1,6 @@
 // Detects Ruby apps with a Gemfile: Rails, Sinatra and other Rack apps.
-import { install, lines, newestIn, pinnedIn, run, startWith, type AppFolder, type Detect } from './detect.ts'
-import { nodeBeside, packagesBeside } from './nodejs.ts'
+import { aptInstall, lines, findNewestVersion, readPinnedVersion, run, cmdInstruction, type AppFolder, type Detect } from './detect.ts'
+import { addNodeRuntime, installNodePackages } from './nodejs.ts'
 
 const releases = ['3.4', '3.3', '3.2', '3.1'] as const
 
@@ -16,10 +16,10 @@ const systemPackages: Readonly<Record<string, readonly string[]>> = {
 }
 
 /** Gems that build assets with Node.js. */
-const withNode = /^(?:(?:js|css)bundling-rails|webpacker|shakapacker|vite_rails|execjs|terser|uglifier)$/
-const withAssets = /^(?:propshaft|sprockets(?:-rails)?|sassc?-rails|webpacker|shakapacker|vite_rails)$/
+const nodeGems = /^(?:(?:js|css)bundling-rails|webpacker|shakapacker|vite_rails|execjs|terser|uglifier)$/
+const assetGems = /^(?:propshaft|sprockets(?:-rails)?|sassc?-rails|webpacker|shakapacker|vite_rails)$/
 
-export const ruby: Detect = async (folder, wishes) => {
+export const ruby: Detect = async (folder, overrides) => {
   const { paths, read } = folder
   const gemfile = (await read('Gemfile'))?.replaceAll(/^[ \t]*#.*$/gm, '')
   if (gemfile === undefined) return null
@@ -28,19 +28,19 @@ export const ruby: Detect = async (folder, wishes) => {
     ...gemfile.matchAll(/^\s*gem[\s(]+['"]([\w.-]+)/gm),
     ...lock.matchAll(/^ {4}([\w.-]+) \(/gm),
   ].map(([, name = '']) => name)
-  const app = await serverOf(folder, gems)
+  const app = await detectServer(folder, gems)
   if (app === null) return null
   const isRails = app.title === 'Rails'
-  const version = wishes.version ?? (await releaseOf(folder, gemfile, lock))
-  const build = wishes.build ?? app.build
-  const start = wishes.start || app.start
-  const port = wishes.port ?? 3000
-  const hasNode = isRails && gems.some((name) => withNode.test(name))
+  const version = overrides.version ?? (await detectVersion(folder, gemfile, lock))
+  const build = overrides.build ?? app.build
+  const start = overrides.start || app.start
+  const port = overrides.port ?? 3000
+  const hasNode = isRails && gems.some((name) => nodeGems.test(name))
   // The Gemfile may load other files or refer to gems inside the repository.
-  const needsAll =
+  const needsAllFiles =
     /\b(?:gemspec|eval_gemfile|require_relative|instance_eval)\b|\bpath(?::| *=>| +['"])/.test(gemfile) ||
     [...paths].some((path) => path.startsWith('vendor/cache/'))
-  const first = ['Gemfile', 'Gemfile.lock', '.ruby-version', '.tool-versions'].filter((file) =>
+  const manifestFiles = ['Gemfile', 'Gemfile.lock', '.ruby-version', '.tool-versions'].filter((file) =>
     paths.has(file),
   )
   const hasServer = gems.some((name) => /^(?:puma|thin|falcon|unicorn|webrick)$/.test(name))
@@ -54,22 +54,22 @@ export const ruby: Detect = async (folder, wishes) => {
     dockerfile: lines(
       `FROM ruby:${version}-slim`,
       'WORKDIR /app',
-      install(['build-essential', 'git', 'libyaml-dev', 'pkg-config', ...gems.flatMap(packagesOf)]),
-      ...(hasNode ? await nodeBeside(folder) : []),
+      aptInstall(['build-essential', 'git', 'libyaml-dev', 'pkg-config', ...gems.flatMap(packagesOf)]),
+      ...(hasNode ? await addNodeRuntime(folder) : []),
       `ENV BUNDLE_WITHOUT=development:test RACK_ENV=production ${isRails ? 'RAILS_ENV=production RAILS_LOG_TO_STDOUT=1 RAILS_SERVE_STATIC_FILES=1' : 'APP_ENV=production'}`,
-      needsAll ? 'COPY . .' : `COPY ${first.join(' ')} ./`,
+      needsAllFiles ? 'COPY . .' : `COPY ${manifestFiles.join(' ')} ./`,
       'RUN bundle install',
-      !needsAll && 'COPY . .',
+      !needsAllFiles && 'COPY . .',
       // Ruby has not bundled a web server since 3.0. This must follow the COPY, which would overwrite the Gemfile.
       !hasServer && 'RUN bundle add puma',
-      ...(hasNode ? await packagesBeside(folder) : []),
+      ...(hasNode ? await installNodePackages(folder) : []),
       build !== '' && run(build),
       `ENV PORT=${port}`,
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
     because: app.because,
-    needs: isRails ? [keyOf(folder)] : [],
+    needs: isRails ? [railsKeyVariable(folder)] : [],
   }
 }
 
@@ -77,19 +77,19 @@ const packagesOf = (gem: string): readonly string[] =>
   Object.hasOwn(systemPackages, gem) ? (systemPackages[gem] ?? []) : []
 
 /** Rails does not start in production without one of these variables. */
-const keyOf = ({ paths }: AppFolder): string =>
+const railsKeyVariable = ({ paths }: AppFolder): string =>
   paths.has('config/credentials.yml.enc') || paths.has('config/credentials/production.yml.enc')
     ? 'RAILS_MASTER_KEY'
     : 'SECRET_KEY_BASE'
 
 /** The Gemfile's version takes precedence, because Bundler rejects any other. */
-async function releaseOf(folder: AppFolder, gemfile: string, lock: string): Promise<string> {
+async function detectVersion(folder: AppFolder, gemfile: string, lock: string): Promise<string> {
   const range = /^\s*ruby[\s(]+((?:['"][^'"]+['"][, ]*)+)/m.exec(gemfile)?.[1]
   return (
     /^['"](\d+\.\d+\.\d+)['"]/.exec(range ?? '')?.[1] ??
-    (await pinnedIn(folder, 'ruby', '.ruby-version')) ??
+    (await readPinnedVersion(folder, 'ruby', '.ruby-version')) ??
     /^RUBY VERSION\s+ruby (\d+\.\d+\.\d+)/m.exec(lock)?.[1] ??
-    newestIn(range, releases)
+    findNewestVersion(range, releases)
   )
 }
 
@@ -101,18 +101,18 @@ interface Server {
 }
 
 /** Returns null if the Gemfile only lists tools such as Jekyll or fastlane. */
-async function serverOf({ paths, read }: AppFolder, gems: readonly string[]): Promise<Server | null> {
+async function detectServer({ paths, read }: AppFolder, gems: readonly string[]): Promise<Server | null> {
   const application = await read('config/application.rb')
   if (application !== null && /Rails::Application/.test(application)) {
     const server = 'bundle exec rails server -b 0.0.0.0'
     // SQLite is local to the task, so it is migrated at startup. The pre-deploy command migrates a database server.
-    const isOwn = gems.includes('sqlite3') && !gems.some((name) => /^(?:pg|mysql2|trilogy)$/.test(name))
+    const usesSqlite = gems.includes('sqlite3') && !gems.some((name) => /^(?:pg|mysql2|trilogy)$/.test(name))
     const hasAssets =
-      gems.some((name) => withAssets.test(name)) && !/^\s*config\.api_only\s*=\s*true/m.test(application)
+      gems.some((name) => assetGems.test(name)) && !/^\s*config\.api_only\s*=\s*true/m.test(application)
     return {
       title: 'Rails',
       build: hasAssets ? 'SECRET_KEY_BASE=unused bundle exec rails assets:precompile' : '',
-      start: isOwn ? `bundle exec rails db:prepare && exec ${server}` : server,
+      start: usesSqlite ? `bundle exec rails db:prepare && exec ${server}` : server,
       because: 'Gemfile with config/application.rb',
     }
   }

@@ -3,14 +3,14 @@ import { posix } from 'node:path'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { z } from 'zod'
 import {
-  besideProgram,
-  install,
+  copyRuntimeFolders,
+  aptInstall,
   lines,
-  needsRoot,
-  pinnedIn,
+  outsideFolderError,
+  readPinnedVersion,
   run,
-  startWith,
-  unreadable,
+  cmdInstruction,
+  parseError,
   type AppFolder,
   type Detect,
 } from './detect.ts'
@@ -39,17 +39,17 @@ const systemPackages: ReadonlyArray<readonly [RegExp, build: readonly string[], 
   [/\b(?:libsqlite3-sys|rusqlite)\b/, [], ['libsqlite3-0']],
 ]
 
-export const rust: Detect = async (folder, wishes) => {
+export const rust: Detect = async (folder, overrides) => {
   const { paths, read } = folder
   if (!paths.has('Cargo.toml')) return null
-  const programs = await programsIn(folder)
-  const program = programs.find(({ name }) => wishes.build?.split(/[\s=]+/).includes(name)) ?? programs[0]
+  const programs = await findPrograms(folder)
+  const program = programs.find(({ name }) => overrides.build?.split(/[\s=]+/).includes(name)) ?? programs[0]
   if (program === undefined) return null
   // Projects in other languages may include tools written in Rust.
   const isTool =
     program.framework === undefined &&
     ['package.json', 'pyproject.toml', 'requirements.txt'].some((file) => paths.has(file))
-  if (isTool && wishes.type === undefined) return null
+  if (isTool && overrides.type === undefined) return null
 
   const toolchain = (await read('rust-toolchain.toml')) ?? (await read('rust-toolchain'))
   const channel = /^\s*(?:channel\s*=\s*["'])?(\d+\.\d+(?:\.\d+)?|nightly|beta)/m.exec(toolchain ?? '')?.[1]
@@ -57,21 +57,21 @@ export const rust: Detect = async (folder, wishes) => {
   const isUnstable = channel === 'nightly' || channel === 'beta'
   // `rust-version` is ignored because it is only the minimum supported version.
   const version =
-    wishes.version ?? (isUnstable ? undefined : channel) ?? (await pinnedIn(folder, 'rust')) ?? '1'
+    overrides.version ?? (isUnstable ? undefined : channel) ?? (await readPinnedVersion(folder, 'rust')) ?? '1'
   const locked = paths.has('Cargo.lock') ? ' --locked' : ''
   const build =
-    wishes.build || `cargo install${locked} --path ${program.folder} --bin ${program.name} --root /out`
-  const start = wishes.start || `/app/${program.name}`
+    overrides.build || `cargo install${locked} --path ${program.folder} --bin ${program.name} --root /out`
+  const start = overrides.start || `/app/${program.name}`
   const isRocket = program.framework === 'Rocket'
-  const port = wishes.port ?? (isRocket ? 8000 : await portOf(folder, program))
+  const port = overrides.port ?? (isRocket ? 8000 : await portOf(folder, program))
   const files = [
     'Cargo.lock',
     posix.join(program.folder, 'Cargo.toml'),
     '.cargo/config.toml',
     '.cargo/config',
   ]
-  const named = (await Promise.all(files.map(read))).join('\n').replaceAll(/^\s*#.*$/gm, '')
-  const lacking = systemPackages.filter(([test]) => test.test(named))
+  const cargoText = (await Promise.all(files.map(read))).join('\n').replaceAll(/^\s*#.*$/gm, '')
+  const aptPackages = systemPackages.filter(([test]) => test.test(cargoText))
   const settings = [
     'CARGO_TARGET_DIR=/target',
     ...(toolchain === null || isUnstable ? [] : ['RUSTUP_TOOLCHAIN=$RUST_VERSION']),
@@ -90,7 +90,7 @@ export const rust: Detect = async (folder, wishes) => {
     dockerfile: lines(
       `FROM rust:${version}-${debian} AS build`,
       'WORKDIR /src',
-      install(lacking.flatMap(([, packages]) => packages)),
+      aptInstall(aptPackages.flatMap(([, packages]) => packages)),
       `ENV ${settings.join(' ')}`,
       'COPY . .',
       '# Compiled dependencies stay in /target. Cargo goes by dates, so the sources are marked as new.',
@@ -101,13 +101,13 @@ export const rust: Detect = async (folder, wishes) => {
       ),
       `FROM debian:${debian}-slim`,
       'WORKDIR /app',
-      install(['ca-certificates', ...lacking.flatMap(([, , packages]) => packages)]),
-      ...besideProgram(folder),
+      aptInstall(['ca-certificates', ...aptPackages.flatMap(([, , packages]) => packages)]),
+      ...copyRuntimeFolders(folder),
       paths.has('Rocket.toml') && 'COPY Rocket.toml ./',
       'COPY --from=build /out/bin/ ./',
       `ENV HOST=0.0.0.0 PORT=${port}${isRocket ? ` ROCKET_ADDRESS=0.0.0.0 ROCKET_PORT=${port}` : ''}`,
       `EXPOSE ${port}`,
-      startWith(start),
+      cmdInstruction(start),
     ),
     because:
       programs.length === 1
@@ -135,12 +135,12 @@ const manifest = z.object({
 })
 
 /** Throws `input.invalid` if the manifest is invalid. */
-async function manifestAt({ read }: AppFolder, folder: string): Promise<z.infer<typeof manifest>> {
+async function readManifest({ read }: AppFolder, folder: string): Promise<z.infer<typeof manifest>> {
   const path = posix.join(folder, 'Cargo.toml')
   try {
     return manifest.parse(parseToml((await read(path)) ?? ''))
   } catch (error) {
-    throw unreadable(path, error instanceof TomlError ? error.line : undefined)
+    throw parseError(path, error instanceof TomlError ? error.line : undefined)
   }
 }
 
@@ -153,31 +153,31 @@ interface Program {
 }
 
 /** Lists the binaries of the package and its workspace members, with the most likely server first. */
-async function programsIn(top: AppFolder): Promise<Program[]> {
-  const { workspace } = await manifestAt(top, '.')
+async function findPrograms(root: AppFolder): Promise<Program[]> {
+  const { workspace } = await readManifest(root, '.')
   if (
     workspace === undefined &&
-    /^[^#\n]*\bworkspace\s*=\s*true|^[^#\n]*\bpath\s*=\s*"\.\.\//m.test((await top.read('Cargo.toml')) ?? '')
+    /^[^#\n]*\bworkspace\s*=\s*true|^[^#\n]*\bpath\s*=\s*"\.\.\//m.test((await root.read('Cargo.toml')) ?? '')
   )
-    throw needsRoot('Cargo.toml')
-  const isAmong = (patterns: readonly string[] | undefined, folder: string): boolean =>
+    throw outsideFolderError('Cargo.toml')
+  const matchesAny = (patterns: readonly string[] | undefined, folder: string): boolean =>
     patterns?.some((pattern) => posix.matchesGlob(folder, posix.join(pattern, '.').replace(/\/$/, ''))) ??
     false
-  const members = [...top.paths]
+  const members = [...root.paths]
     .filter((path) => /^[\w./-]+\/Cargo\.toml$/.test(path))
     .map((path) => posix.dirname(path))
-    .filter((folder) => isAmong(workspace?.members, folder))
+    .filter((folder) => matchesAny(workspace?.members, folder))
   const found: Array<Program & { readonly rank: number }> = []
   for (const folder of ['.', ...members.toSorted()]) {
-    const { package: own, bin, dependencies } = await manifestAt(top, folder)
+    const { package: crate, bin, dependencies } = await readManifest(root, folder)
     // Skip Tauri, which builds desktop apps.
-    if (own === undefined || 'tauri' in dependencies) continue
+    if (crate === undefined || 'tauri' in dependencies) continue
     const framework = frameworks.find(([name]) => name in dependencies)?.[1]
     const sources = `${posix.join(folder, 'src')}/`
-    const inSources = [...top.paths].flatMap((path) =>
+    const inSources = [...root.paths].flatMap((path) =>
       path.startsWith(sources) ? [path.slice(sources.length)] : [],
     )
-    const main = bin.find(({ path = '' }) => posix.normalize(path) === 'src/main.rs')?.name ?? own.name
+    const main = bin.find(({ path = '' }) => posix.normalize(path) === 'src/main.rs')?.name ?? crate.name
     const names = new Set([
       ...(inSources.includes('main.rs') ? [main] : []),
       ...bin.map(({ name }) => name),
@@ -186,14 +186,14 @@ async function programsIn(top: AppFolder): Promise<Program[]> {
         .flatMap((path) => /^bin\/([\w-]+)(?:\/main)?\.rs$/.exec(path)?.[1] ?? []),
     ])
     for (const name of names) {
-      const signs = [
+      const criteria = [
         !/(?:^|\/)(?:examples?|xtask|tools?|tests?|benches)(?:\/|$)/.test(folder),
         framework !== undefined,
-        name === own['default-run'],
-        isAmong(workspace?.['default-members'], folder),
+        name === crate['default-run'],
+        matchesAny(workspace?.['default-members'], folder),
         /server|web|api|http/.test(name),
       ]
-      found.push({ name, folder, framework, rank: signs.reduce((sum, sign) => sum * 2 + Number(sign), 0) })
+      found.push({ name, folder, framework, rank: criteria.reduce((sum, sign) => sum * 2 + Number(sign), 0) })
     }
   }
   return found.toSorted((a, b) => b.rank - a.rank)

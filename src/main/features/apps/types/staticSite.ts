@@ -6,7 +6,7 @@ import { lines, type Detect } from './detect.ts'
  * @param from the COPY source of the site's files
  * @param kind `app` is a single-page app: unknown paths serve index.html, unless the build produced a 404 page
  */
-export function served(from: string, port: number, kind: 'app' | 'pages'): string[] {
+export function nginxStage(from: string, port: number, kind: 'app' | 'pages'): string[] {
   const config = [
     'server {',
     `  listen ${port};`,
@@ -40,12 +40,12 @@ export function served(from: string, port: number, kind: 'app' | 'pages'): strin
   ]
 }
 
-export const staticSite: Detect = async ({ paths }, wishes) => {
+export const staticSite: Detect = async ({ paths }, overrides) => {
   const folder = ['', 'public/', 'dist/', 'docs/', 'www/', 'site/'].find((each) =>
     paths.has(`${each}index.html`),
   )
   if (folder === undefined) return null
-  const port = wishes.port ?? 80
+  const port = overrides.port ?? 80
   return {
     title: 'Static pages',
     version: '',
@@ -53,7 +53,7 @@ export const staticSite: Detect = async ({ paths }, wishes) => {
     build: '',
     start: '',
     takes: [],
-    dockerfile: lines(...served(folder === '' ? '.' : folder, port, 'pages')),
+    dockerfile: lines(...nginxStage(folder === '' ? '.' : folder, port, 'pages')),
     because: `${folder}index.html`,
   }
 }

@@ -4,13 +4,13 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller, Handlers } from '../../../../shared/contract/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { WebhookDelivery } from '../../../../shared/model/webhook.ts'
-import { listed } from '../../../core/actions/consequence.ts'
+import { formatList } from '../../../core/actions/consequence.ts'
 import type { Core } from '../../../core/core.ts'
-import { repositoryAt } from '../../../core/git/gitAddress.ts'
+import { parseRepositoryUrl } from '../../../core/git/gitAddress.ts'
 import { owners } from '../../../core/store/secrets.ts'
-import { webhookBook } from '../../../core/store/webhookBook.ts'
+import { createWebhookStore } from '../../../core/store/webhookBook.ts'
 import type { FollowedRepository } from '../watchCommits.ts'
-import { freshSecret, repositoryIn, senderOf, signatureOf } from './signature.ts'
+import { generateSecret, parseRepositoryName, senderOf, verifySignature } from './signature.ts'
 
 /**
  * Handles a delivery and returns a result message. Throws `rpc.forbidden` or `input.invalid`.
@@ -19,29 +19,29 @@ import { freshSecret, repositoryIn, senderOf, signatureOf } from './signature.ts
 export type ReceiveWebhook = (
   connectionId: string,
   headers: IncomingHttpHeaders,
-  body: (mostBytes: number) => Promise<Buffer | null>,
+  body: (maxBytes: number) => Promise<Buffer | null>,
 ) => Promise<string>
 
-interface Parts {
+interface WebhooksDeps {
   readonly followed: () => readonly FollowedRepository[]
   readonly onPush: () => void
 }
 
-const mostMiB = 5
+const MAX_BODY_MIB = 5
 /** Anyone can send an invalid delivery, so recording them is rate-limited. */
-const refusalEveryMs = 1000
+const REJECTION_LOG_INTERVAL_MS = 1000
 
 /**
  * Compares only the path, because a server can have different hostnames over SSH or on its internal network.
  * @param name such as `shop/web`
  */
-const isNamed = (url: string, name: string): boolean =>
-  `/${repositoryAt(url).path}`.toLowerCase().endsWith(`/${name.toLowerCase()}`)
+const matchesRepository = (url: string, name: string): boolean =>
+  `/${parseRepositoryUrl(url).path}`.toLowerCase().endsWith(`/${name.toLowerCase()}`)
 
-export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush }: Parts) {
-  const book = webhookBook(store.database)
+export function createWebhooks({ deps, store, clusters }: Core, { followed, onPush }: WebhooksDeps) {
+  const webhooks = createWebhookStore(store.database)
   const { secrets } = store
-  const secretOf = (id: string): string | null => secrets.one(owners.webhook(id))
+  const secretOf = (id: string): string | null => secrets.get(owners.webhook(id))
   const record = (connectionId: string, { user: who, via }: Caller, text: string): void => {
     const { name } = clusters.connection(connectionId)
     const entry = { connectionId, connectionName: name, who, via, what: 'webhook.change', target: name, text }
@@ -50,14 +50,14 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
   const handlers: Handlers['webhooks'] = {
     get: async ({ connectionId, repository: url }) => {
       const { id } = clusters.connection(connectionId)
-      const last = book
+      const last = webhooks
         .deliveries(id)
-        .find(({ repository }) => url === undefined || repository === '' || isNamed(url, repository))
+        .find(({ repository }) => url === undefined || repository === '' || matchesRepository(url, repository))
       return {
         isServed: deps.host === 'browser',
         isOn: secretOf(id) !== null,
         isSaved: secrets.persistent,
-        address: book.address(id),
+        address: webhooks.address(id),
         path: `/hooks/${encodeURIComponent(id)}`,
         last: last?.delivery ?? null,
       }
@@ -66,19 +66,19 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
     renew: async ({ connectionId }, { caller }) => {
       const { id } = clusters.connection(connectionId)
       const what = secretOf(id) === null ? 'turn on the webhook' : 'renew the webhook secret'
-      const secret = freshSecret()
-      await secrets.keep(owners.webhook(id), 0, secret)
+      const secret = generateSecret()
+      await secrets.save(owners.webhook(id), 0, secret)
       record(id, caller, what)
       return { secret }
     },
     turnOff: async ({ connectionId }, { caller }) => {
       record(connectionId, caller, 'turn off the webhook')
       secrets.forgetAll(owners.webhook(connectionId))
-      book.forgetDeliveries(connectionId)
+      webhooks.forgetDeliveries(connectionId)
     },
     setAddress: async ({ connectionId, address }, { caller }) => {
       record(connectionId, caller, `set the webhook address to ${address || 'the default'}`)
-      book.setAddress(connectionId, address)
+      webhooks.setAddress(connectionId, address)
     },
   }
 
@@ -95,9 +95,9 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
       },
     )
     if (sender === null || secret === null) throw forbidden
-    const note = (repository: string, state: WebhookDelivery['state'], result: string): string => {
+    const recordDelivery = (repository: string, state: WebhookDelivery['state'], result: string): string => {
       const event = state === 'refused' ? '' : sender.event
-      book.addDelivery(connectionId, repository, {
+      webhooks.addDelivery(connectionId, repository, {
         ...sender,
         event,
         at: new Date().toISOString(),
@@ -106,40 +106,40 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
       })
       return result
     }
-    const refused = (error: AppError, why: string): AppError => {
-      if (Date.now() - refusedAt < refusalEveryMs) return error
+    const recordRejection = (error: AppError, reason: string): AppError => {
+      if (Date.now() - refusedAt < REJECTION_LOG_INTERVAL_MS) return error
       refusedAt = Date.now()
-      note('', 'refused', why)
+      recordDelivery('', 'refused', reason)
       return error
     }
-    const body = await read(mostMiB * 1024 * 1024)
+    const body = await read(MAX_BODY_MIB * 1024 * 1024)
     if (body === null) {
-      const why = `The delivery is larger than ${mostMiB} MiB.`
-      throw refused(
-        new AppError('input.invalid', why, { hint: 'Polling will still find the commits within a minute.' }),
-        why,
+      const reason = `The delivery is larger than ${MAX_BODY_MIB} MiB.`
+      throw recordRejection(
+        new AppError('input.invalid', reason, { hint: 'Polling will still find the commits within a minute.' }),
+        reason,
       )
     }
-    const signature = signatureOf(headers, body, secret)
-    if (signature === 'missing') throw refused(forbidden, `Not signed. Enter the secret in ${sender.server}.`)
+    const signature = verifySignature(headers, body, secret)
+    if (signature === 'missing') throw recordRejection(forbidden, `Not signed. Enter the secret in ${sender.server}.`)
     if (signature === 'wrong')
-      throw refused(forbidden, `Wrong signature. Enter the secret in ${sender.server} again.`)
-    const repository = repositoryIn(body)
+      throw recordRejection(forbidden, `Wrong signature. Enter the secret in ${sender.server} again.`)
+    const repository = parseRepositoryName(body)
     if (repository === null)
-      return note('', 'ignored', 'The signature is valid, but the delivery names no repository.')
+      return recordDelivery('', 'ignored', 'The signature is valid, but the delivery names no repository.')
     const followers = followed().filter(
-      (each) => each.connectionId === connectionId && isNamed(each.url, repository),
+      (each) => each.connectionId === connectionId && matchesRepository(each.url, repository),
     )
     if (followers.length === 0)
-      return note(
+      return recordDelivery(
         '',
         'ignored',
-        clusters.picture(connectionId)?.link.state === 'connected'
+        clusters.snapshot(connectionId)?.link.state === 'connected'
           ? `No app or stack follows ${repository}.`
           : 'The cluster is not connected.',
       )
-    const names = listed(followers.map(({ follower }) => follower))
-    const result = note(repository, 'accepted', `Started checking ${repository} for ${names}.`)
+    const names = formatList(followers.map(({ follower }) => follower))
+    const result = recordDelivery(repository, 'accepted', `Started checking ${repository} for ${names}.`)
     onPush()
     return result
   }
@@ -150,7 +150,7 @@ export function openWebhooks({ deps, store, clusters }: Core, { followed, onPush
     /** Time of the last delivery for the repository, or 0 if there was none. */
     pushedAt: (connectionId: string, url: string): number =>
       Date.parse(
-        book.deliveries(connectionId).find(({ repository }) => repository !== '' && isNamed(url, repository))
+        webhooks.deliveries(connectionId).find(({ repository }) => repository !== '' && matchesRepository(url, repository))
           ?.delivery.at ?? '',
       ) || 0,
   }

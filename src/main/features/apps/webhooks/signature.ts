@@ -3,14 +3,14 @@ import { createHmac, randomBytes } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
 import type { WebhookDelivery } from '../../../../shared/model/webhook.ts'
-import { jsonOf } from '../../../core/platform/jsonOf.ts'
-import { sameToken } from '../../people/index.ts'
+import { tryParseJson } from '../../../core/platform/jsonOf.ts'
+import { tokensMatch } from '../../people/index.ts'
 
 const prefix = 'whsec_'
 /** Uses the format that GitLab requires for a signing token. The other secret fields accept any text. */
-export const freshSecret = (): string => `${prefix}${randomBytes(32).toString('base64')}`
+export const generateSecret = (): string => `${prefix}${randomBytes(32).toString('base64')}`
 
-const headerIn = (headers: IncomingHttpHeaders, name: string): string => String(headers[name] ?? '')
+const getHeader = (headers: IncomingHttpHeaders, name: string): string => String(headers[name] ?? '')
 
 /** Order matters: Gitea and Forgejo also send GitHub's headers. */
 const eventHeaders = [
@@ -22,16 +22,16 @@ const eventHeaders = [
 /** Identifies the sender from unverified headers. Returns null if it is not a supported Git server. */
 export function senderOf(headers: IncomingHttpHeaders): Pick<WebhookDelivery, 'server' | 'event'> | null {
   const found = eventHeaders.find(([, name]) => headers[name] !== undefined)
-  return found === undefined ? null : { server: found[0], event: headerIn(headers, found[1]).slice(0, 50) }
+  return found === undefined ? null : { server: found[0], event: getHeader(headers, found[1]).slice(0, 50) }
 }
 
 /** Compares in constant time. `body` must be the raw request body. */
-export function signatureOf(
+export function verifySignature(
   headers: IncomingHttpHeaders,
   body: Buffer,
   secret: string,
 ): 'right' | 'wrong' | 'missing' {
-  const header = (name: string): string => headerIn(headers, name)
+  const header = (name: string): string => getHeader(headers, name)
   const hexOf = (signed: Buffer | string): string => createHmac('sha256', secret).update(signed).digest('hex')
   const hex = hexOf(body)
   const standard = createHmac('sha256', Buffer.from(secret.slice(prefix.length), 'base64'))
@@ -42,7 +42,7 @@ export function signatureOf(
     [header('x-hub-signature-256').replace(/^sha256=/, ''), hex],
     [header('x-gitea-signature'), hex],
     // Gitea signs the JSON inside a form, not the form.
-    [header('x-gitea-signature'), hexOf(payloadIn(body))],
+    [header('x-gitea-signature'), hexOf(extractPayload(body))],
     [header('x-gitlab-token'), secret],
     ...header('webhook-signature')
       .split(' ')
@@ -50,11 +50,11 @@ export function signatureOf(
   ]
   const signed = pairs.filter(([given]) => given !== '')
   if (signed.length === 0) return 'missing'
-  return signed.some(([given, expected]) => sameToken(given, expected)) ? 'right' : 'wrong'
+  return signed.some(([given, expected]) => tokensMatch(given, expected)) ? 'right' : 'wrong'
 }
 
 const name = z.string().min(1).max(300)
-const about = z.union([
+const repositoryName = z.union([
   z
     .object({ project: z.object({ path_with_namespace: name }) })
     .transform(({ project }) => project.path_with_namespace),
@@ -62,11 +62,11 @@ const about = z.union([
 ])
 
 /** The body is JSON, or a form that contains it. */
-function payloadIn(body: Buffer): string {
+function extractPayload(body: Buffer): string {
   const text = body.toString('utf8')
   return text.startsWith('payload=') ? (new URLSearchParams(text).get('payload') ?? '') : text
 }
 
 /** Returns a name such as `shop/web`, or null if the delivery has no repository. */
-export const repositoryIn = (body: Buffer): string | null =>
-  about.safeParse(jsonOf(payloadIn(body))).data ?? null
+export const parseRepositoryName = (body: Buffer): string | null =>
+  repositoryName.safeParse(tryParseJson(extractPayload(body))).data ?? null

@@ -3,13 +3,13 @@ import { mkdir, open, readdir, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
-import { partSuffix, type Place, type PlacedFile } from './place.ts'
+import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './place.ts'
 
-const readBytes = 1024 * 1024
+const READ_CHUNK_BYTES = 1024 * 1024
 
-export function folderPlace(root: string): Place {
+export function createFolderStorage(root: string): BackupStorage {
   const at = (path: string): string => join(root, ...path.split('/'))
-  const list = async (folder: string): Promise<PlacedFile[]> => {
+  const list = async (folder: string): Promise<StoredFile[]> => {
     const entries = await readdir(at(folder), { recursive: true, withFileTypes: true }).catch(
       (error: unknown) => {
         if (codeOf(error) === 'ENOENT' && folder !== '') return []
@@ -18,7 +18,7 @@ export function folderPlace(root: string): Place {
     )
     const files = entries.filter((entry) => entry.isFile())
     const found = await Promise.all(
-      files.map(async ({ parentPath, name }): Promise<PlacedFile[]> => {
+      files.map(async ({ parentPath, name }): Promise<StoredFile[]> => {
         const path = join(parentPath, name)
         try {
           const { size, mtime } = await stat(path)
@@ -34,32 +34,32 @@ export function folderPlace(root: string): Place {
   }
   return {
     write: (path, data, signal) =>
-      told(root, async () => {
+      withStorageErrors(root, async () => {
         // Fail if the disk is not mounted, rather than create its folder.
         await stat(root)
         const target = at(path)
-        const part = target + partSuffix
+        const partialPath = target + PARTIAL_FILE_SUFFIX
         await makeFolders(root, path.split('/').slice(0, -1))
-        const file = await open(part, 'w', 0o600)
+        const file = await open(partialPath, 'w', 0o600)
         try {
           try {
-            for await (const piece of data) {
+            for await (const chunk of data) {
               signal.throwIfAborted()
-              await file.writeFile(piece)
+              await file.writeFile(chunk)
             }
             signal.throwIfAborted()
             await file.sync()
           } finally {
             await file.close()
           }
-          await rename(part, target)
+          await rename(partialPath, target)
         } catch (error) {
-          await rm(part, { force: true })
+          await rm(partialPath, { force: true })
           throw error
         }
       }),
     read: async function* (path, signal) {
-      const file = await told(root, async () => {
+      const file = await withStorageErrors(root, async () => {
         await stat(root)
         return open(at(path)).catch((error: unknown) => {
           if (codeOf(error) !== 'ENOENT') throw error
@@ -69,19 +69,19 @@ export function folderPlace(root: string): Place {
       try {
         for (;;) {
           signal.throwIfAborted()
-          const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(readBytes))
+          const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(READ_CHUNK_BYTES))
           if (bytesRead === 0) return
           yield buffer.subarray(0, bytesRead)
         }
       } catch (error) {
-        throw inWords(root, error)
+        throw toStorageError(root, error)
       } finally {
         await file.close()
       }
     },
-    list: (folder) => told(root, () => list(folder)),
+    list: (folder) => withStorageErrors(root, () => list(folder)),
     remove: (paths) =>
-      told(root, async () => {
+      withStorageErrors(root, async () => {
         for (const path of paths) await rm(at(path), { force: true })
         // Remove folders that no longer contain backups.
         for (const folder of new Set(paths.map((path) => dirname(at(path)))))
@@ -98,11 +98,11 @@ async function makeFolders(root: string, names: readonly string[]): Promise<void
     })
 }
 
-async function told<T>(root: string, work: () => Promise<T>): Promise<T> {
+async function withStorageErrors<T>(root: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work()
   } catch (error) {
-    throw inWords(root, error)
+    throw toStorageError(root, error)
   }
 }
 
@@ -110,7 +110,7 @@ const codeOf = (error: unknown): string | null =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : null
 
 /** Converts known file system errors to an `AppError`, and returns other errors unchanged. */
-function inWords(root: string, error: unknown): unknown {
+function toStorageError(root: string, error: unknown): unknown {
   const refused = (message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
       cause: error,

@@ -1,12 +1,12 @@
 // Storage for backup files: a folder, an SSH host or a bucket. Paths are relative to its root and use `/`.
 
-export interface PlacedFile {
+export interface StoredFile {
   readonly path: string
   readonly bytes: number
   readonly changedAt: Date
 }
 
-export interface Place {
+export interface BackupStorage {
   /**
    * Writes a file atomically, replacing any file of the same name. Errors: see `ScopedBackups.add`.
    * @param expectedBytes a rough estimate, such as the size of the previous backup
@@ -19,11 +19,11 @@ export interface Place {
   ): Promise<void>
   read(path: string, signal: AbortSignal): AsyncIterable<Uint8Array>
   /** Lists `folder` (`''` for the root) recursively, including `.part` files. A missing folder counts as empty. */
-  list(folder: string, signal: AbortSignal): Promise<PlacedFile[]>
+  list(folder: string, signal: AbortSignal): Promise<StoredFile[]>
   /** Ignores files that do not exist. */
   remove(paths: readonly string[], signal: AbortSignal): Promise<void>
   /** Discards abandoned uploads in `folder` that `list` does not show. Never throws. */
   cleanUp?(folder: string, signal: AbortSignal): Promise<void>
 }
 
-export const partSuffix = '.part'
+export const PARTIAL_FILE_SUFFIX = '.part'

@@ -10,59 +10,59 @@ import { localDeps } from '../../../../testing/docker/hostFixture.ts'
 import { openHost } from '../../../core/hosts/openHost.ts'
 import { isWindows } from '../../../../testing/platform/platformFixture.ts'
 import { startFakeBucket, type FakeBucket } from '../../../../testing/backups/bucketFixture.ts'
-import { folderPlace } from './folderPlace.ts'
-import type { Place } from './place.ts'
-import { s3Place } from './s3Place.ts'
-import { sshPlace } from './sshPlace.ts'
+import { createFolderStorage } from './folderPlace.ts'
+import type { BackupStorage } from './place.ts'
+import { createS3Storage } from './s3Place.ts'
+import { createSshStorage } from './sshPlace.ts'
 
 const { signal } = new AbortController()
 const folder = mkdtempSync(join(tmpdir(), 'places-'))
-const ends: (() => unknown)[] = []
+const cleanups: (() => unknown)[] = []
 afterAll(async () => {
-  for (const end of ends) await end()
+  for (const cleanup of cleanups) await cleanup()
   rmSync(folder, { recursive: true, force: true })
 })
 
-const places: Readonly<Record<string, () => Promise<Place>>> = {
+const storages: Readonly<Record<string, () => Promise<BackupStorage>>> = {
   folder: async () => {
     mkdirSync(join(folder, 'one'))
-    return folderPlace(join(folder, 'one'))
+    return createFolderStorage(join(folder, 'one'))
   },
   ssh: async () => {
     mkdirSync(join(folder, "it's two"))
     const host = openHost(localDeps(folder))({ kind: 'local', socket: '/none' }, { hops: [] })
-    ends.push(() => host.close())
-    return sshPlace(host, join(folder, "it's two"))
+    cleanups.push(() => host.close())
+    return createSshStorage(host, join(folder, "it's two"))
   },
-  s3: async () => s3Place(await bucket(), 'secret', { send: fetch, tries: 2 }),
+  s3: async () => createS3Storage(await bucket(), 'secret', { send: fetch, maxAttempts: 2 }),
 }
 
 async function bucket(): Promise<FakeBucket['place']> {
   const { place, close } = await startFakeBucket()
-  ends.push(close)
+  cleanups.push(close)
   return place
 }
 
 // The SSH destination runs its scripts in the local shell here.
-const runnable = Object.entries(places).filter(([kind]) => kind !== 'ssh' || !isWindows)
+const runnable = Object.entries(storages).filter(([kind]) => kind !== 'ssh' || !isWindows)
 
 test.each(runnable)('%s writes files atomically', async (_, open) => {
   const place = await open()
   const data = randomBytes(20_000_000)
-  async function* pieces(breaks: boolean): AsyncIterable<Uint8Array> {
+  async function* chunks(shouldFail: boolean): AsyncIterable<Uint8Array> {
     for (let at = 0; at < data.length; at += 700_000) yield data.subarray(at, at + 700_000)
-    if (breaks) throw new Error('the source broke')
+    if (shouldFail) throw new Error('the source broke')
   }
   const paths = async (): Promise<string[]> => (await place.list('', signal)).map(({ path }) => path)
 
   expect(await place.list('prod eu', signal)).toEqual([])
-  await place.write('prod eu/web/a.zst', pieces(false), signal)
+  await place.write('prod eu/web/a.zst', chunks(false), signal)
   expect(await place.list('prod eu', signal)).toMatchObject([
     { path: 'prod eu/web/a.zst', bytes: data.length },
   ])
   expect((await buffer(place.read('prod eu/web/a.zst', signal))).equals(data)).toBe(true)
 
-  await expect(place.write('prod eu/web/b.zst', pieces(true), signal)).rejects.toThrow('the source broke')
+  await expect(place.write('prod eu/web/b.zst', chunks(true), signal)).rejects.toThrow('the source broke')
   expect(await paths()).toEqual(['prod eu/web/a.zst'])
   await place.remove(['prod eu/web/a.zst', 'prod eu/web/gone.zst'], signal)
   expect(await paths()).toEqual([])
@@ -75,7 +75,7 @@ test.each(['ECONNREFUSED', 'ECONNRESET'])('S3 names the address and the reason f
   const place = await bucket()
   const send = () =>
     Promise.reject(new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) }))
-  await expect(s3Place(place, 'secret', { send, tries: 1 }).list('', signal)).rejects.toMatchObject({
+  await expect(createS3Storage(place, 'secret', { send, maxAttempts: 1 }).list('', signal)).rejects.toMatchObject({
     code: 'backup.destinationRefused',
     field: 'place.url',
     message: `${place.url} is not responding (${code}).`,

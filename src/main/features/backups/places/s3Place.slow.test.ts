@@ -3,19 +3,19 @@ import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { Place } from './place.ts'
+import type { BackupStorage } from './place.ts'
 import { hasS3Server, startS3Server, type S3Server } from '../../../../testing/backups/s3Fixture.ts'
-import { s3Place } from './s3Place.ts'
+import { createS3Storage } from './s3Place.ts'
 
 const { signal } = new AbortController()
 
 describe.skipIf(!hasS3Server)('a versioned bucket on SeaweedFS', () => {
   let server: S3Server
-  let place: Place
+  let place: BackupStorage
   beforeAll(async () => {
     server = await startS3Server()
     await server.client.setBucketVersioning('Enabled')
-    place = s3Place(server.place, server.secretKey, { send: fetch, tries: 4 })
+    place = createS3Storage(server.place, server.secretKey, { send: fetch, maxAttempts: 4 })
   }, 300_000)
   afterAll(() => server.stop())
 

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { expect, onTestFinished, test } from 'vitest'
 import { s3Error, startFakeBucket } from '../../../../testing/backups/bucketFixture.ts'
-import { choosePartBytes, s3Place } from './s3Place.ts'
+import { choosePartBytes, createS3Storage } from './s3Place.ts'
 
 const { signal } = new AbortController()
 const MIB = 2 ** 20
@@ -12,7 +12,7 @@ const small = () => Readable.from([Buffer.from('data')])
 async function open(options: Parameters<typeof startFakeBucket>[0] = {}) {
   const bucket = await startFakeBucket(options)
   onTestFinished(bucket.close)
-  return { bucket, place: s3Place(bucket.place, 'secret', { send: fetch, tries: 2, retryDelayMs: 0 }) }
+  return { bucket, place: createS3Storage(bucket.place, 'secret', { send: fetch, maxAttempts: 2, retryDelayMs: 0 }) }
 }
 
 test.each([0, 8 * GIB, 300 * GIB, 2000 * GIB])('10,000 parts hold twice the expected %i bytes', (bytes) => {

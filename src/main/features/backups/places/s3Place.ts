@@ -4,10 +4,10 @@ import { S3mini, S3NetworkError, S3ServiceError } from 's3mini'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { pause } from '../../../../shared/util/pause.ts'
-import type { BackupPlace } from '../../../../shared/model/backupDestination.ts'
-import type { Place } from './place.ts'
+import type { BackupLocation } from '../../../../shared/model/backupDestination.ts'
+import type { BackupStorage } from './place.ts'
 
-type Bucket = Extract<BackupPlace, { kind: 's3' }>
+type Bucket = Extract<BackupLocation, { kind: 's3' }>
 
 const MIB = 2 ** 20
 const MAX_PARTS = 10_000
@@ -30,21 +30,21 @@ export const choosePartBytes = (expectedBytes: number): number =>
 const oversizedFolders = new Set<string>()
 
 /** Objects are deleted individually, because not every server supports batch deletes. */
-const removedAtOnce = 8
+const PARALLEL_DELETES = 8
 
 interface S3Options {
   readonly send: typeof fetch
   /** Attempts for a request that fails in transit, or that the server is too busy for. */
-  readonly tries: number
+  readonly maxAttempts: number
   /** The delay before the first retry. Each further delay is four times as long. */
   readonly retryDelayMs?: number
 }
 
-export function s3Place(
+export function createS3Storage(
   bucket: Bucket,
   secretKey: string,
-  { send, tries, retryDelayMs = 1000 }: S3Options,
-): Place {
+  { send, maxAttempts, retryDelayMs = 1000 }: S3Options,
+): BackupStorage {
   const keyOf = (path: string): string => (bucket.folder === '' ? path : `${bucket.folder}/${path}`)
   const client = (signal: AbortSignal): S3mini =>
     new S3mini({
@@ -54,30 +54,30 @@ export function s3Place(
       region: bucket.region,
       fetch: (input, init) => send(input, { ...init, signal }),
     })
-  const ask = async <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> => {
-    for (let tried = 1; ; tried += 1) {
+  const withRetries = async <T>(signal: AbortSignal, work: (s3: S3mini) => Promise<T>): Promise<T> => {
+    for (let attempt = 1; ; attempt += 1) {
       try {
         return await work(client(signal))
       } catch (error) {
         signal.throwIfAborted()
-        if (tried >= tries || !isPassing(error)) throw inWords(error, bucket)
-        await pause(retryDelayMs * 4 ** (tried - 1), signal)
+        if (attempt >= maxAttempts || !isTransient(error)) throw toStorageError(error, bucket)
+        await pause(retryDelayMs * 4 ** (attempt - 1), signal)
       }
     }
   }
   /** In a versioned bucket, as on Backblaze B2, a plain delete only hides the object and frees no space. */
   const removeObject = async (key: string, signal: AbortSignal): Promise<void> => {
-    const { deleteMarker } = await ask(signal, (s3) => s3.deleteObject(key, { versionInfo: true }))
+    const { deleteMarker } = await withRetries(signal, (s3) => s3.deleteObject(key, { versionInfo: true }))
     if (deleteMarker !== true) return
     try {
-      const versions = (await ask(signal, (s3) => s3.listObjectVersions(key))) ?? []
+      const versions = (await withRetries(signal, (s3) => s3.listObjectVersions(key))) ?? []
       // Markers go last: without its marker, a version that cannot be deleted would become current again.
       const ordered = versions.toSorted(
         (a, b) => Number(a.IsDeleteMarker === true) - Number(b.IsDeleteMarker === true),
       )
       for (const { VersionId: versionId } of ordered) {
         if (versionId === undefined) return
-        await ask(signal, (s3) => s3.deleteObject({ key, versionId }))
+        await withRetries(signal, (s3) => s3.deleteObject({ key, versionId }))
       }
     } catch {
       // Object Lock or the bucket's policy protects old versions on purpose. The object stays hidden.
@@ -90,35 +90,35 @@ export function s3Place(
       const folderUrl = `${bucket.url}/${bucket.bucket}/${key.slice(0, key.lastIndexOf('/') + 1)}`
       const partBytes = oversizedFolders.has(folderUrl) ? MAX_PART_BYTES : choosePartBytes(expectedBytes)
       let upload: string | null = null
-      const parts: Array<{ readonly partNumber: number; readonly etag: string }> = []
+      const uploadedParts: Array<{ readonly partNumber: number; readonly etag: string }> = []
       try {
-        for await (const { piece, isLast } of pieces(data, partBytes)) {
+        for await (const { piece, isLast } of splitIntoParts(data, partBytes)) {
           // Object Lock requires the checksum. It also protects the body, which is not signed.
           const headers: Record<string, string> = {
             'content-md5': createHash('md5').update(piece).digest('base64'),
           }
           if (isLast && upload === null) {
-            await ask(signal, (s3) => s3.putObject(key, piece, undefined, undefined, headers))
+            await withRetries(signal, (s3) => s3.putObject(key, piece, undefined, undefined, headers))
             return
           }
-          if (parts.length === MAX_PARTS) {
+          if (uploadedParts.length === MAX_PARTS) {
             oversizedFolders.add(folderUrl)
-            throw tooLarge(partBytes)
+            throw tooLargeError(partBytes)
           }
-          upload ??= await ask(signal, (s3) => s3.getMultipartUploadId(key))
+          upload ??= await withRetries(signal, (s3) => s3.getMultipartUploadId(key))
           const id = upload
-          parts.push(
-            await ask(signal, (s3) =>
-              s3.uploadPart(key, id, piece, parts.length + 1, {}, undefined, headers),
+          uploadedParts.push(
+            await withRetries(signal, (s3) =>
+              s3.uploadPart(key, id, piece, uploadedParts.length + 1, {}, undefined, headers),
             ),
           )
         }
         if (upload === null) return
         const id = upload
-        const made = await ask(signal, (s3) => s3.completeMultipartUpload(key, id, parts))
+        const completed = await withRetries(signal, (s3) => s3.completeMultipartUpload(key, id, uploadedParts))
         // Some servers send a success status before they know the result.
-        if (typeof made.etag !== 'string')
-          throw refused(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
+        if (typeof completed.etag !== 'string')
+          throw destinationError(`${bucket.bucket} did not complete the multipart upload of ${path}.`)
       } catch (error) {
         if (upload !== null)
           await client(AbortSignal.timeout(15_000))
@@ -128,23 +128,23 @@ export function s3Place(
       }
     },
     read: async function* (path, signal) {
-      const answer = await ask(signal, (s3) => s3.getObjectResponse(keyOf(path)))
-      if (answer?.ok !== true || answer.body === null) {
-        await answer?.body?.cancel()
+      const response = await withRetries(signal, (s3) => s3.getObjectResponse(keyOf(path)))
+      if (response?.ok !== true || response.body === null) {
+        await response?.body?.cancel()
         throw new AppError('backup.notFound', `${path} is no longer in ${bucket.bucket}.`)
       }
       try {
-        yield* answer.body
+        yield* response.body
       } catch (error) {
         signal.throwIfAborted()
-        throw inWords(error, bucket)
+        throw toStorageError(error, bucket)
       }
     },
     list: async (folder, signal) => {
       const start = folder === '' ? '' : `${folder}/`
       const prefix = keyOf('')
-      const found = await ask(signal, (s3) => s3.listObjects('/', keyOf(start)))
-      if (found === null) throw noBucket(bucket)
+      const found = await withRetries(signal, (s3) => s3.listObjects('/', keyOf(start)))
+      if (found === null) throw bucketNotFoundError(bucket)
       return found.map(({ Key, Size, LastModified }) => ({
         path: Key.slice(prefix.length),
         bytes: Size,
@@ -152,9 +152,9 @@ export function s3Place(
       }))
     },
     remove: async (paths, signal) => {
-      for (let at = 0; at < paths.length; at += removedAtOnce)
+      for (let at = 0; at < paths.length; at += PARALLEL_DELETES)
         await Promise.all(
-          paths.slice(at, at + removedAtOnce).map((path) => removeObject(keyOf(path), signal)),
+          paths.slice(at, at + PARALLEL_DELETES).map((path) => removeObject(keyOf(path), signal)),
         )
     },
     cleanUp: async (folder, signal) => {
@@ -180,38 +180,38 @@ const uploadList = z.object({
 })
 
 /** Splits the data into parts. They share one buffer, so a part is valid only until the next one is requested. */
-async function* pieces(
+async function* splitIntoParts(
   data: AsyncIterable<Uint8Array>,
   partBytes: number,
 ): AsyncIterable<{ readonly piece: Uint8Array<ArrayBuffer>; readonly isLast: boolean }> {
-  const held = new Uint8Array(partBytes)
+  const partBuffer = new Uint8Array(partBytes)
   let filled = 0
-  for await (const given of data) {
-    let rest = given
+  for await (const chunk of data) {
+    let rest = chunk
     while (rest.length > 0) {
       // Yield a full part only when more data follows, since it could otherwise be the last part.
-      if (filled === held.length) {
-        yield { piece: held, isLast: false }
+      if (filled === partBuffer.length) {
+        yield { piece: partBuffer, isLast: false }
         filled = 0
       }
-      const some = rest.subarray(0, held.length - filled)
-      held.set(some, filled)
-      filled += some.length
-      rest = rest.subarray(some.length)
+      const slice = rest.subarray(0, partBuffer.length - filled)
+      partBuffer.set(slice, filled)
+      filled += slice.length
+      rest = rest.subarray(slice.length)
     }
   }
-  yield { piece: held.subarray(0, filled), isLast: true }
+  yield { piece: partBuffer.subarray(0, filled), isLast: true }
 }
 
-const refused = (message: string, hint?: string, cause?: unknown): AppError =>
+const destinationError = (message: string, hint?: string, cause?: unknown): AppError =>
   new AppError('backup.destinationRefused', message, { cause, ...(hint === undefined ? {} : { hint }) })
-const noBucket = ({ bucket, url }: Bucket): AppError =>
+const bucketNotFoundError = ({ bucket, url }: Bucket): AppError =>
   new AppError('backup.destinationRefused', `There is no bucket ${bucket} at ${url}.`, {
     field: 'place.bucket',
   })
 
-const tooLarge = (partBytes: number): AppError =>
-  refused(
+const tooLargeError = (partBytes: number): AppError =>
+  destinationError(
     `This backup does not fit into ${MAX_PARTS} parts of ${partBytes / MIB} MiB, and S3 allows no more parts.`,
     partBytes < MAX_PART_BYTES
       ? 'Run the backup again without restarting Swarmdeck. It then uses larger parts.'
@@ -222,7 +222,7 @@ const readXmlField = (error: S3ServiceError, name: string): string | undefined =
   new RegExp(`<${name}>([^<]+)</${name}>`).exec(error.body ?? '')?.[1]
 
 /** Amazon S3 reports a stalled or corrupted upload with status 400. */
-const isPassing = (error: unknown): boolean =>
+const isTransient = (error: unknown): boolean =>
   error instanceof S3ServiceError
     ? (error.status >= 500 && error.status !== 507) ||
       [408, 429].includes(error.status) ||
@@ -230,7 +230,7 @@ const isPassing = (error: unknown): boolean =>
     : error instanceof S3NetworkError || error instanceof TypeError
 
 /** Converts S3 errors to an `AppError` that names the field to correct, and returns other errors unchanged. */
-function inWords(error: unknown, bucket: Bucket): unknown {
+function toStorageError(error: unknown, bucket: Bucket): unknown {
   const at = (field: string, message: string, hint?: string): AppError =>
     new AppError('backup.destinationRefused', message, {
       field,
@@ -250,7 +250,7 @@ function inWords(error: unknown, bucket: Bucket): unknown {
   const reason = message === undefined ? '' : ` The server reports: ${message.replace(/\.$/, '')}.`
   switch (code) {
     case 'NoSuchBucket':
-      return noBucket(bucket)
+      return bucketNotFoundError(bucket)
     case 'InvalidAccessKeyId':
       return at('place.accessKey', `${bucket.url} does not recognize this access key.`)
     case 'SignatureDoesNotMatch':
@@ -284,7 +284,7 @@ function inWords(error: unknown, bucket: Bucket): unknown {
         ? new AppError('backup.destinationFull', `There is no space left in ${bucket.bucket}.`, {
             cause: error,
           })
-        : refused(
+        : destinationError(
             `${bucket.url} rejected the request: ${code === '' ? '' : `${code}, `}status ${error.status}.${reason}`,
             undefined,
             error,

@@ -2,91 +2,91 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Host, Shell } from '../../../core/hosts/host.ts'
-import { Passage } from '../packing.ts'
-import { partSuffix, type Place, type PlacedFile } from './place.ts'
+import { StreamMonitor } from '../packing.ts'
+import { PARTIAL_FILE_SUFFIX, type BackupStorage, type StoredFile } from './place.ts'
 
-const noFolder = 44
-const noEntry = 45
-const noFile = 46
-const mostAtOnce = 500
+const EXIT_NO_FOLDER = 44
+const EXIT_NO_ACCESS = 45
+const EXIT_NO_FILE = 46
+const MAX_FILES_PER_REMOVE = 500
 
-export function sshPlace(host: Host, folder: string): Place {
+export function createSshStorage(host: Host, folder: string): BackupStorage {
   const root = /^~(?=\/|$)/.test(folder) ? `"$HOME"${shellQuote(folder.slice(1))}` : shellQuote(folder)
-  const enter = `cd ${root} 2>/dev/null || { [ -d ${root} ] && exit ${noEntry}; exit ${noFolder}; }`
+  const enter = `cd ${root} 2>/dev/null || { [ -d ${root} ] && exit ${EXIT_NO_ACCESS}; exit ${EXIT_NO_FOLDER}; }`
   const run = async <T>(signal: AbortSignal, work: (shell: Shell) => Promise<T>): Promise<T> => {
     try {
       return await work(await host.shell(signal))
     } catch (error) {
       signal.throwIfAborted()
-      throw inWords(error, host.address, folder)
+      throw toStorageError(error, host.address, folder)
     }
   }
   return {
     write: async (path, data, signal) => {
       const target = shellQuote(`./${path}`)
-      const part = shellQuote(`./${path}${partSuffix}`)
+      const part = shellQuote(`./${path}${PARTIAL_FILE_SUFFIX}`)
       const parent = shellQuote(`./${path.slice(0, Math.max(0, path.lastIndexOf('/')))}`)
-      const passage = new Passage()
+      const monitor = new StreamMonitor()
       try {
         await run(signal, (shell) =>
-          shell.must(`${enter}\numask 077; mkdir -p ${parent} && cat >${part}`, {
+          shell.runOrThrow(`${enter}\numask 077; mkdir -p ${parent} && cat >${part}`, {
             signal,
-            input: passage.over(data),
+            input: monitor.tap(data),
           }),
         )
         // Check the size, because `cat` treats a dropped connection as the end of its input.
         await run(signal, (shell) =>
-          shell.must(
-            `${enter}\n[ "$(wc -c <${part})" -eq ${passage.bytes} ] || { echo the file is incomplete >&2; exit 1; }\nsync ${part} 2>/dev/null; mv -f ${part} ${target}`,
+          shell.runOrThrow(
+            `${enter}\n[ "$(wc -c <${part})" -eq ${monitor.bytes} ] || { echo the file is incomplete >&2; exit 1; }\nsync ${part} 2>/dev/null; mv -f ${part} ${target}`,
             { signal },
           ),
         )
       } catch (error) {
-        await removePart(host, `${enter}\nrm -f ${part}`)
-        throw passage.thrown === null ? error : passage.thrown.error
+        await removePartialFile(host, `${enter}\nrm -f ${part}`)
+        throw monitor.thrown === null ? error : monitor.thrown.error
       }
     },
     read: async function* (path, signal) {
       const file = shellQuote(`./${path}`)
       const shell = await run(signal, async (each) => each)
       try {
-        yield* shell.bytes(`${enter}\n[ -e ${file} ] || exit ${noFile}\nexec cat ${file}`, { signal })
+        yield* shell.bytes(`${enter}\n[ -e ${file} ] || exit ${EXIT_NO_FILE}\nexec cat ${file}`, { signal })
       } catch (error) {
         signal.throwIfAborted()
-        throw inWords(error, host.address, folder, path)
+        throw toStorageError(error, host.address, folder, path)
       }
     },
-    list: (below, signal) =>
+    list: (subfolder, signal) =>
       run(signal, async (shell) => {
-        const start = shellQuote(`./${below}`)
-        const pieces: Uint8Array[] = []
+        const start = shellQuote(`./${subfolder}`)
+        const chunks: Uint8Array[] = []
         // Try the GNU and BusyBox syntax of `stat` first, then the BSD syntax.
         const script = `${enter}
 [ -e ${start} ] || exit 0
 if stat -c %s . >/dev/null 2>&1; then set -- -c '%s %Y %n'; else set -- -f '%z %m %N'; fi
 find ${start} -type f -exec stat "$@" {} +`
-        for await (const piece of shell.bytes(script, { signal })) pieces.push(piece)
-        return Buffer.concat(pieces).toString().split('\n').flatMap(fileOf)
+        for await (const chunk of shell.bytes(script, { signal })) chunks.push(chunk)
+        return Buffer.concat(chunks).toString().split('\n').flatMap(parseFileLine)
       }),
     remove: async (paths, signal) => {
-      for (let at = 0; at < paths.length; at += mostAtOnce) {
-        const some = paths.slice(at, at + mostAtOnce)
-        const folders = new Set(some.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('/')))))
-        const files = some.map((path) => shellQuote(`./${path}`)).join(' ')
+      for (let offset = 0; offset < paths.length; offset += MAX_FILES_PER_REMOVE) {
+        const batch = paths.slice(offset, offset + MAX_FILES_PER_REMOVE)
+        const folders = new Set(batch.map((path) => path.slice(0, Math.max(0, path.lastIndexOf('/')))))
+        const files = batch.map((path) => shellQuote(`./${path}`)).join(' ')
         const parents = [...folders]
           .filter((each) => each !== '')
           .map((each) => shellQuote(`./${each}`))
           .join(' ')
         // Remove folders that no longer contain backups.
-        const tidy = parents === '' ? '' : `\nrmdir ${parents} 2>/dev/null; exit 0`
-        await run(signal, (shell) => shell.must(`${enter}\nrm -f ${files} || exit 1${tidy}`, { signal }))
+        const removeFolders = parents === '' ? '' : `\nrmdir ${parents} 2>/dev/null; exit 0`
+        await run(signal, (shell) => shell.runOrThrow(`${enter}\nrm -f ${files} || exit 1${removeFolders}`, { signal }))
       }
     },
   }
 }
 
 /** Parses a line such as `12 1766458800 ./prod/web/….json`. */
-function fileOf(line: string): PlacedFile[] {
+function parseFileLine(line: string): StoredFile[] {
   const [, bytes, seconds, path] = /^(\d+) (\d+) \.\/+(.+)$/.exec(line) ?? []
   return path === undefined
     ? []
@@ -94,7 +94,7 @@ function fileOf(line: string): PlacedFile[] {
 }
 
 /** Best effort after a cancel or a lost connection. A later backup removes anything that is left. */
-async function removePart(host: Host, script: string): Promise<void> {
+async function removePartialFile(host: Host, script: string): Promise<void> {
   const signal = AbortSignal.timeout(15_000)
   try {
     await (await host.shell(signal)).run(script, { signal })
@@ -104,24 +104,24 @@ async function removePart(host: Host, script: string): Promise<void> {
 }
 
 /** Converts script failures to an `AppError` about the destination, and returns other errors unchanged. */
-function inWords(error: unknown, address: string, folder: string, path?: string): unknown {
+function toStorageError(error: unknown, address: string, folder: string, path?: string): unknown {
   if (!(error instanceof AppError) || error.code !== 'host.commandFailed') return error
   const { code, said } = error.details ?? {}
   const text = typeof said === 'string' ? said : ''
-  const where = `${folder} on ${address}`
-  if (code === noFolder)
-    return new AppError('backup.destinationRefused', `${where} does not exist.`, {
+  const location = `${folder} on ${address}`
+  if (code === EXIT_NO_FOLDER)
+    return new AppError('backup.destinationRefused', `${location} does not exist.`, {
       cause: error,
       hint: 'Create the folder there, or mount its disk.',
     })
-  if (code === noFile)
-    return new AppError('backup.notFound', `${path ?? 'The file'} is no longer in ${where}.`)
+  if (code === EXIT_NO_FILE)
+    return new AppError('backup.notFound', `${path ?? 'The file'} is no longer in ${location}.`)
   if (/no space left|quota exceeded/i.test(text))
-    return new AppError('backup.destinationFull', `There is no space left in ${where}.`, { cause: error })
-  if (code === noEntry || /permission denied|read-only file system/i.test(text))
+    return new AppError('backup.destinationFull', `There is no space left in ${location}.`, { cause: error })
+  if (code === EXIT_NO_ACCESS || /permission denied|read-only file system/i.test(text))
     return new AppError(
       'backup.destinationRefused',
-      `The SSH user does not have permission to write in ${where}.`,
+      `The SSH user does not have permission to write in ${location}.`,
       {
         cause: error,
       },

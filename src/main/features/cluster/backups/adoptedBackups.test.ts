@@ -7,7 +7,7 @@ import { nodeLinkTable } from '../../../core/nodeLinks/nodeLinkTable.ts'
 import { sessionSecrets } from '../../../core/store/keychain.ts'
 import { openStore } from '../../../core/store/store.ts'
 import type { Backups } from './backups.ts'
-import { fileBackups } from './fileBackups.ts'
+import { createFileBackups } from './fileBackups.ts'
 
 const fixture = (name: string): string => join(import.meta.dirname, '../../../../testing/data/raft', name)
 const { signal } = new AbortController()
@@ -21,7 +21,7 @@ describe('an archive without a manifest', () => {
   const unnamed = (): null => null
 
   /** Uses the same layout as a real backup. */
-  async function packed(
+  async function createArchive(
     name: string,
     addresses: object = { AdvertiseAddr: '10.0.0.11:2377' },
   ): Promise<string> {
@@ -46,14 +46,14 @@ describe('an archive without a manifest', () => {
   beforeEach(async () => {
     parent = await mkdtemp(join(tmpdir(), 'swarmdeck-adopted-'))
     folder = join(parent, 'backups')
-    backups = fileBackups(folder, unnamed)
+    backups = createFileBackups(folder, unnamed)
     // Listing creates the folder.
     expect(await backups.list()).toEqual([])
   })
   afterEach(() => rm(parent, { recursive: true, force: true }))
 
   it('is listed with metadata from its contents and can be read', async () => {
-    const path = await packed('prod-eu-node3-2026-01-31-1004.tar.gz')
+    const path = await createArchive('prod-eu-node3-2026-01-31-1004.tar.gz')
     const [found] = await backups.list()
     expect(found).toMatchObject({
       id: 'prod-eu-node3-2026-01-31-1004',
@@ -67,14 +67,14 @@ describe('an archive without a manifest', () => {
       path,
     })
     expect((await stat(path)).mode & 0o777).toBe(0o600)
-    const pieces: Uint8Array[] = []
-    for await (const piece of backups.read(found?.id ?? '', signal)) pieces.push(piece)
-    expect(Buffer.concat(pieces).equals(await readFile(path))).toBe(true)
-    expect(await fileBackups(folder, unnamed).list()).toEqual([found])
+    const chunks: Uint8Array[] = []
+    for await (const chunk of backups.read(found?.id ?? '', signal)) chunks.push(chunk)
+    expect(Buffer.concat(chunks).equals(await readFile(path))).toBe(true)
+    expect(await createFileBackups(folder, unnamed).list()).toEqual([found])
   })
 
   it('can have any file name and is deleted with its manifest', async () => {
-    await packed('größe.eu node1-2026-01-31-1004 (1).tar.gz')
+    await createArchive('größe.eu node1-2026-01-31-1004 (1).tar.gz')
     const [[found], again] = await Promise.all([backups.list(), backups.list()])
     expect(found?.id).toMatch(/^20260131T100000Z-gr--e-eu-node1-[0-9a-f]{6}$/)
     expect(again).toEqual([found])
@@ -83,10 +83,10 @@ describe('an archive without a manifest', () => {
   })
 
   it('shows the hostname once any connection has seen the node', async () => {
-    await packed('one.tar.gz')
+    await createArchive('one.tar.gz')
     const store = await openStore({ dataDir: parent, secrets: sessionSecrets('a test'), log: () => {} })
     const links = nodeLinkTable(store.database)
-    backups = fileBackups(folder, links.nameOf)
+    backups = createFileBackups(folder, links.nameOf)
     expect(await backups.list()).toMatchObject([{ node }])
     const endpoint = { kind: 'local', socket: '/run/docker.sock' } as const
     store.connections.insert({
@@ -104,12 +104,12 @@ describe('an archive without a manifest', () => {
   })
 
   it('takes its address from the manager list if it has no advertise address', async () => {
-    await packed('one.tar.gz', { ListenAddr: '0.0.0.0:2377' })
+    await createArchive('one.tar.gz', { ListenAddr: '0.0.0.0:2377' })
     expect(await backups.list()).toMatchObject([{ nodeAddress: '10.0.0.12' }])
   })
 
   it('is not listed until it is complete', async () => {
-    const path = await packed('one.tar.gz')
+    const path = await createArchive('one.tar.gz')
     const whole = await readFile(path)
     await writeFile(path, whole.subarray(0, whole.length - 20))
     expect(await backups.list()).toEqual([])

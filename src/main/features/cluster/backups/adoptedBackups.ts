@@ -5,77 +5,77 @@ import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
 import type { Backup } from '../../../../shared/model/swarm.ts'
-import { jsonOf } from '../../../core/platform/jsonOf.ts'
-import { hostOf, savedAddresses } from '../../../core/state/savedAddresses.ts'
+import { tryParseJson } from '../../../core/platform/jsonOf.ts'
+import { hostOf, parseSavedAddresses } from '../../../core/state/savedAddresses.ts'
 import { isLocked } from '../raftState/unlockedKey.ts'
 import {
-  archiveEnd,
-  archiveIn,
-  idForm,
+  archiveSuffix,
+  getArchivePath,
+  idPattern,
   manifestBytes,
-  manifestEnd,
-  manifestIn,
-  namesIn,
+  manifestSuffix,
+  getManifestPath,
+  listFiles,
   newId,
-  partEnd,
+  partialSuffix,
   type Manifest,
 } from './backupFolder.ts'
-import { pieces, sumOf, write } from './fileBytes.ts'
+import { readChunks, computeChecksum, writePrivateFile } from './fileBytes.ts'
 import { tarEntries } from './tarEntries.ts'
 
-const unstopped = new AbortController().signal
+const neverAborted = new AbortController().signal
 
 /** Concurrent calls to the returned function share one import. It throws `store.failed`. */
-export function adoption(folder: string): () => Promise<void> {
+export function createImporter(folder: string): () => Promise<void> {
   /** The size and ctime of each invalid archive, so that one that was still being copied is retried. */
-  const unfit = new Map<string, string>()
-  let adopting: Promise<void> | null = null
+  const invalidArchives = new Map<string, string>()
+  let importing: Promise<void> | null = null
 
-  async function adoptAll(): Promise<void> {
-    const names = new Set(await namesIn(folder))
+  async function importAll(): Promise<void> {
+    const names = new Set(await listFiles(folder))
     for (const name of names) {
-      const stem = name.slice(0, -archiveEnd.length)
-      if (name.endsWith(archiveEnd) && !names.has(`${stem}${manifestEnd}`)) await adopt(stem)
+      const stem = name.slice(0, -archiveSuffix.length)
+      if (name.endsWith(archiveSuffix) && !names.has(`${stem}${manifestSuffix}`)) await importArchive(stem)
     }
   }
 
-  async function adopt(stem: string): Promise<void> {
+  async function importArchive(stem: string): Promise<void> {
     // A backup that was being written while the folder was listed has its manifest by now.
-    if ((await stat(manifestIn(folder, stem)).catch(() => null)) !== null) return
-    const path = archiveIn(folder, stem)
+    if ((await stat(getManifestPath(folder, stem)).catch(() => null)) !== null) return
+    const path = getArchivePath(folder, stem)
     // Unlike mtime, ctime also changes when the owner does.
     const { size, ctimeMs } = await stat(path).catch(() => ({ size: 0, ctimeMs: 0 }))
     const state = `${size} ${ctimeMs}`
-    if (unfit.get(stem) === state) return
+    if (invalidArchives.get(stem) === state) return
     try {
-      const known = await factsOf(path, stem)
-      const about = manifestIn(folder, known.id)
-      const part = `${about}.${randomBytes(3).toString('hex')}${partEnd}`
+      const parsed = await buildManifest(path, stem)
+      const manifestPath = getManifestPath(folder, parsed.id)
+      const partialPath = `${manifestPath}.${randomBytes(3).toString('hex')}${partialSuffix}`
       // This fails if another account owns the file.
       await chmod(path, 0o600).catch(() => {})
-      await write(part, [manifestBytes(known)], unstopped)
-      await rename(part, about)
-      if (known.id !== stem) await rename(path, archiveIn(folder, known.id))
+      await writePrivateFile(partialPath, [manifestBytes(parsed)], neverAborted)
+      await rename(partialPath, manifestPath)
+      if (parsed.id !== stem) await rename(path, getArchivePath(folder, parsed.id))
     } catch {
-      unfit.set(stem, state)
+      invalidArchives.set(stem, state)
     }
   }
 
   return () =>
-    (adopting ??= adoptAll().finally(() => {
-      adopting = null
+    (importing ??= importAll().finally(() => {
+      importing = null
     }))
 }
 
 /** Throws unless the file is a complete manager backup. `stem` is the file name without its extension. */
-async function factsOf(path: string, stem: string): Promise<Manifest> {
+async function buildManifest(path: string, stem: string): Promise<Manifest> {
   const file = await open(path, 'r')
   try {
-    const facts = await archiveFacts(pieces(file, unstopped))
-    const sum = await sumOf(pieces(file, unstopped))
+    const facts = await readArchiveMetadata(readChunks(file, neverAborted))
+    const sum = await computeChecksum(readChunks(file, neverAborted))
     // Downloaded backups are named CONNECTION-NODE-TIME.
     const connectionName = stem.replace(/-\d{4}-\d\d-\d\d-\d{4}.*$/, '')
-    const id = idForm.test(stem) ? stem : newId({ at: facts.at, node: connectionName })
+    const id = idPattern.test(stem) ? stem : newId({ at: facts.at, node: connectionName })
     return { ...facts, ...sum, id, connectionName, engineVersion: '' }
   } finally {
     await file.close()
@@ -84,7 +84,7 @@ async function factsOf(path: string, stem: string): Promise<Manifest> {
 
 /** `node` is the node ID, because the hostname is stored only in the Raft log. */
 
-type ArchiveFacts = Pick<Backup, 'swarmId' | 'node' | 'nodeAddress' | 'autolock' | 'at'>
+type ArchiveMetadata = Pick<Backup, 'swarmId' | 'node' | 'nodeAddress' | 'autolock' | 'at'>
 
 const files = {
   certificate: 'swarm/certificates/swarm-node.crt',
@@ -92,20 +92,20 @@ const files = {
   addresses: 'swarm/docker-state.json',
   managers: 'swarm/state.json',
 } as const
-const wanted: ReadonlySet<string> = new Set(Object.values(files))
+const wantedPaths: ReadonlySet<string> = new Set(Object.values(files))
 const peers = z.array(z.object({ node_id: z.string(), addr: z.string() }))
 
 /** Reads the whole archive, so that a partly copied file is rejected. Throws unless it holds a manager's state. */
-async function archiveFacts(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveFacts> {
+async function readArchiveMetadata(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveMetadata> {
   const found = new Map<string, string>()
   let hasRaft = false
   let newest = 0
   await pipeline(bytes, createGunzip(), async (source: AsyncIterable<Uint8Array>) => {
-    for await (const { path, changed, text } of tarEntries(source, wanted)) {
+    for await (const { path, modifiedAt, text } of tarEntries(source, wantedPaths)) {
       if (path !== 'swarm' && !path.startsWith('swarm/'))
         throw new Error(`The archive contains an unexpected entry: ${path}.`)
       hasRaft ||= path.startsWith('swarm/raft/')
-      newest = Math.max(newest, changed)
+      newest = Math.max(newest, modifiedAt)
       if (text !== null) found.set(path, text)
     }
   })
@@ -129,17 +129,17 @@ async function archiveFacts(bytes: AsyncIterable<Uint8Array>): Promise<ArchiveFa
 /** In a swarm certificate, CN is the node ID, O the swarm ID and OU the role. */
 function managerOf(pem: string): { readonly node: string; readonly swarmId: string } {
   const { subject } = new X509Certificate(pem)
-  const of = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1]
-  const [node, swarmId] = [of('CN'), of('O')]
-  if (node === undefined || swarmId === undefined || of('OU') !== 'swarm-manager')
+  const field = (key: string): string | undefined => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1]
+  const [node, swarmId] = [field('CN'), field('O')]
+  if (node === undefined || swarmId === undefined || field('OU') !== 'swarm-manager')
     throw new Error('The certificate does not belong to a manager.')
   return { node, swarmId }
 }
 
 /** Falls back to the list of known managers if the node joined without an advertise address. May be empty. */
 function addressOf(addresses: string, managers: string, node: string): string {
-  const own = savedAddresses(addresses)?.advertise ?? ''
+  const own = parseSavedAddresses(addresses)?.advertise ?? ''
   if (own !== '') return hostOf(own)
-  const known = peers.safeParse(jsonOf(managers))
-  return hostOf(known.data?.find(({ node_id: id }) => id === node)?.addr ?? '')
+  const parsed = peers.safeParse(tryParseJson(managers))
+  return hostOf(parsed.data?.find(({ node_id: id }) => id === node)?.addr ?? '')
 }

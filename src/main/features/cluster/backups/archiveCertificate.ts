@@ -6,7 +6,7 @@ import { tarEntries } from './tarEntries.ts'
 const path = 'swarm/certificates/swarm-node.crt'
 
 /** Returns PEM, or an empty string if there is no certificate. Throws if the archive is invalid. */
-export async function archiveCertificate(bytes: AsyncIterable<Uint8Array>): Promise<string> {
+export async function readArchiveCertificate(bytes: AsyncIterable<Uint8Array>): Promise<string> {
   let found = ''
   await pipeline(bytes, createGunzip(), async (source: AsyncIterable<Uint8Array>) => {
     for await (const { text } of tarEntries(source, new Set([path]))) found = text ?? found

@@ -10,17 +10,17 @@ import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 export const manifest = backup.omit({ path: true })
 export type Manifest = Omit<Backup, 'path'>
 
-export const idForm = /^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$/
-export const archiveEnd = '.tar.gz'
-export const manifestEnd = '.json'
-export const partEnd = '.part'
+export const idPattern = /^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$/
+export const archiveSuffix = '.tar.gz'
+export const manifestSuffix = '.json'
+export const partialSuffix = '.part'
 /** A `.part` file that has not been modified for this long was left by a killed process. */
-const abandonedMs = 24 * 3600_000
+const ABANDONED_AFTER_MS = 24 * 3600_000
 
-export const archiveIn = (folder: string, id: string): string => join(folder, `${id}${archiveEnd}`)
-export const manifestIn = (folder: string, id: string): string => join(folder, `${id}${manifestEnd}`)
-export const manifestBytes = (known: Manifest): Uint8Array =>
-  Buffer.from(`${JSON.stringify(known, null, 2)}\n`)
+export const getArchivePath = (folder: string, id: string): string => join(folder, `${id}${archiveSuffix}`)
+export const getManifestPath = (folder: string, id: string): string => join(folder, `${id}${manifestSuffix}`)
+export const manifestBytes = (data: Manifest): Uint8Array =>
+  Buffer.from(`${JSON.stringify(data, null, 2)}\n`)
 
 /** The random suffix distinguishes backups made in the same second. */
 export function newId({ at, node }: Pick<Backup, 'at' | 'node'>): string {
@@ -30,30 +30,30 @@ export function newId({ at, node }: Pick<Backup, 'at' | 'node'>): string {
 }
 
 /** Returns an empty list if the folder does not exist. Throws `store.failed`. */
-export async function namesIn(folder: string): Promise<string[]> {
+export async function listFiles(folder: string): Promise<string[]> {
   try {
     return await readdir(folder)
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return []
-    throw asStored(error, 'The backups folder could not be read')
+    throw toStoreError(error, 'The backups folder could not be read')
   }
 }
 
 /** Partial files may contain keys, so they must not be left behind. */
-export async function sweep(folder: string): Promise<void> {
-  for (const name of (await namesIn(folder)).filter((each) => each.endsWith(partEnd))) {
+export async function removeAbandonedFiles(folder: string): Promise<void> {
+  for (const name of (await listFiles(folder)).filter((each) => each.endsWith(partialSuffix))) {
     const path = join(folder, name)
     const { mtimeMs } = await stat(path).catch(() => ({ mtimeMs: Date.now() }))
-    if (Date.now() - mtimeMs > abandonedMs) await rm(path, { force: true }).catch(() => {})
+    if (Date.now() - mtimeMs > ABANDONED_AFTER_MS) await rm(path, { force: true }).catch(() => {})
   }
 }
 
 /** Wraps file system errors as `store.failed` and returns all others unchanged. */
-export function asStored(error: unknown, what: string): unknown {
+export function toStoreError(error: unknown, summary: string): unknown {
   const code = codeOf(error)
   if (error instanceof AppError || code === '') return error
   const message = errorMessage(error)
-  return new AppError('store.failed', `${what}: ${message}.`, { cause: error })
+  return new AppError('store.failed', `${summary}: ${message}.`, { cause: error })
 }
 
 /** Returns a system error code such as `ENOSPC`, or an empty string. */

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { expectMode } from '../../../../testing/platform/platformFixture.ts'
 import type { Backups } from './backups.ts'
-import { fileBackups } from './fileBackups.ts'
+import { createFileBackups } from './fileBackups.ts'
 
 const facts = {
   swarmId: 'swarm1',
@@ -20,44 +20,44 @@ const facts = {
 const content = Buffer.alloc(700_000, 'raft')
 const { signal } = new AbortController()
 
-async function* inPieces(bytes: Buffer, pieceBytes = 100_000): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes)
+async function* inChunks(bytes: Buffer, chunkBytes = 100_000): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes)
 }
 
-async function allOf(bytes: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  const pieces: Uint8Array[] = []
-  for await (const piece of bytes) pieces.push(piece)
-  return Buffer.concat(pieces)
+async function collect(bytes: AsyncIterable<Uint8Array>): Promise<Buffer> {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of bytes) chunks.push(chunk)
+  return Buffer.concat(chunks)
 }
 
 describe('backups in a folder', () => {
   let parent = ''
   let folder = ''
   let backups: Backups
-  const kept = (more: Partial<typeof facts> = {}): Promise<Backup> =>
-    backups.add({ ...facts, ...more }, inPieces(content), signal)
+  const addBackup = (overrides: Partial<typeof facts> = {}): Promise<Backup> =>
+    backups.add({ ...facts, ...overrides }, inChunks(content), signal)
 
   beforeEach(async () => {
     parent = await mkdtemp(join(tmpdir(), 'swarmdeck-backups-'))
     folder = join(parent, 'backups')
-    backups = fileBackups(folder, () => null)
+    backups = createFileBackups(folder, () => null)
   })
   afterEach(() => rm(parent, { recursive: true, force: true }))
 
   it('returns the stored archive with its size and checksum', async () => {
-    const added = await kept()
+    const added = await addBackup()
     expect(added).toMatchObject({
       ...facts,
       bytes: content.length,
       sha256: createHash('sha256').update(content).digest('hex'),
       path: join(folder, `${added.id}.tar.gz`),
     })
-    expect(await allOf(backups.read(added.id, signal))).toEqual(content)
+    expect(await collect(backups.read(added.id, signal))).toEqual(content)
     expect(await backups.get(added.id)).toEqual(added)
   })
 
   it('makes the files readable only by their owner', async () => {
-    const { id, path } = await kept()
+    const { id, path } = await addBackup()
     expectMode(folder, 0o700)
     expectMode(path, 0o600)
     expectMode(join(folder, `${id}.json`), 0o600)
@@ -65,19 +65,19 @@ describe('backups in a folder', () => {
 
   it('starts empty and lists the newest backup first', async () => {
     expect(await backups.list()).toEqual([])
-    const [old, young] = [await kept(), await kept({ at: '2026-02-01T10:00:00.000Z' })]
-    expect((await backups.list()).map(({ id }) => id)).toEqual([young.id, old.id])
+    const [old, recent] = [await addBackup(), await addBackup({ at: '2026-02-01T10:00:00.000Z' })]
+    expect((await backups.list()).map(({ id }) => id)).toEqual([recent.id, old.id])
   })
 
   it('gives distinct IDs to backups of the same node in the same second', async () => {
-    const [one, other] = [await kept(), await kept()]
+    const [one, other] = [await addBackup(), await addBackup()]
     expect(one.id).not.toBe(other.id)
   })
 
   it('derives a safe file name from any hostname', async () => {
-    const { id } = await kept({ node: '../../etc/passwd üü' })
+    const { id } = await addBackup({ node: '../../etc/passwd üü' })
     expect(id).toMatch(/^[A-Za-z0-9_-]+$/)
-    expect(await allOf(backups.read(id, signal))).toEqual(content)
+    expect(await collect(backups.read(id, signal))).toEqual(content)
   })
 
   it('leaves no files and rethrows if the source fails', async () => {
@@ -102,33 +102,33 @@ describe('backups in a folder', () => {
 
   it('reports a write failure', async () => {
     await writeFile(folder, 'a file where the folder should be')
-    await expect(kept()).rejects.toMatchObject({ code: 'store.failed' })
+    await expect(addBackup()).rejects.toMatchObject({ code: 'store.failed' })
   })
 
   it('yields no data from a modified archive', async () => {
-    const { id, path } = await kept()
+    const { id, path } = await addBackup()
     await writeFile(path, Buffer.alloc(content.length, 'tfar'))
     const got: Uint8Array[] = []
     const reading = (async () => {
-      for await (const piece of backups.read(id, signal)) got.push(piece)
+      for await (const chunk of backups.read(id, signal)) got.push(chunk)
     })()
     await expect(reading).rejects.toMatchObject({ code: 'backup.damaged' })
     expect(got).toEqual([])
   })
 
   it('rejects an archive that was extended or truncated', async () => {
-    const { id, path } = await kept()
+    const { id, path } = await addBackup()
     await appendFile(path, 'x')
-    await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({
+    await expect(collect(backups.read(id, signal))).rejects.toMatchObject({
       code: 'backup.damaged',
       message: expect.stringContaining('700001 bytes instead of 700000'),
     })
     await writeFile(path, '')
-    await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
+    await expect(collect(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.damaged' })
   })
 
   it('omits a backup with a damaged manifest but can still delete it', async () => {
-    const [good, bad] = [await kept(), await kept()]
+    const [good, bad] = [await addBackup(), await addBackup()]
     await writeFile(join(folder, `${bad.id}.json`), '{"id":')
     expect((await backups.list()).map(({ id }) => id)).toEqual([good.id])
     await expect(backups.get(bad.id)).rejects.toMatchObject({ code: 'backup.damaged' })
@@ -137,15 +137,15 @@ describe('backups in a folder', () => {
   })
 
   it('ignores a manifest whose archive is missing', async () => {
-    const { id, path } = await kept()
+    const { id, path } = await addBackup()
     await rm(path)
     expect(await backups.list()).toEqual([])
     await expect(backups.get(id)).rejects.toMatchObject({ code: 'backup.notFound' })
-    await expect(allOf(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.notFound' })
+    await expect(collect(backups.read(id, signal))).rejects.toMatchObject({ code: 'backup.notFound' })
   })
 
   it('deletes both files', async () => {
-    const { id } = await kept()
+    const { id } = await addBackup()
     await backups.remove(id)
     expect(await readdir(folder)).toEqual([])
     await expect(backups.remove(id)).rejects.toMatchObject({ code: 'backup.notFound' })

@@ -9,9 +9,9 @@ import type { SecretStore } from '../../../core/deps.ts'
 import { sessionSecrets } from '../../../core/store/keychain.ts'
 import { openStore, type Store } from '../../../core/store/store.ts'
 import { toolsWith } from '../../../../testing/actions/toolsFixture.ts'
-import { keyOf } from '../restoreSwarm.ts'
-import { keptAgain } from '../restoreSteps.ts'
-import { keptUnlockKeys } from './keptUnlockKeys.ts'
+import { resolveBackupKey } from '../restoreSwarm.ts'
+import { saveRestoredKey } from '../restoreSteps.ts'
+import { createUnlockKeyStore } from './keptUnlockKeys.ts'
 
 const keychain: SecretStore = {
   persistent: true,
@@ -22,9 +22,9 @@ const keychain: SecretStore = {
 let folder = ''
 let store: Store
 let list: Backup[] = []
-let keys: ReturnType<typeof keptUnlockKeys>
+let keys: ReturnType<typeof createUnlockKeyStore>
 
-const backup = (id: string, more: Partial<Backup> = {}): Backup => ({
+const backup = (id: string, overrides: Partial<Backup> = {}): Backup => ({
   id,
   swarmId: 's1',
   connectionName: 'prod',
@@ -36,14 +36,14 @@ const backup = (id: string, more: Partial<Backup> = {}): Backup => ({
   bytes: 1,
   sha256: '',
   path: '',
-  ...more,
+  ...overrides,
 })
-const opens = (id: string): string | null => keys.backupKeys.of(backup(id))
+const keyFor = (id: string): string | null => keys.backupKeys.get(backup(id))
 
 /** Simulates starting Swarmdeck on the data folder. */
 async function start(secrets: SecretStore): Promise<void> {
   store = await openStore({ dataDir: folder, secrets, log: () => {} })
-  keys = keptUnlockKeys({
+  keys = createUnlockKeyStore({
     secrets: store.secrets,
     backups: { list: async () => list },
     lastSwarm: () => 's1',
@@ -61,12 +61,12 @@ afterEach(() => {
 })
 
 it('keeps the original key of a backup when the swarm key is rotated', async () => {
-  await keys.unlockKeys.keep('s1', 'first')
-  expect(opens('b1')).toBe('first')
-  await keys.unlockKeys.keep('s1', 'second')
+  await keys.unlockKeys.save('s1', 'first')
+  expect(keyFor('b1')).toBe('first')
+  await keys.unlockKeys.save('s1', 'second')
   list.push(backup('b2'))
-  await keys.unlockKeys.keep('s1', 'third')
-  expect([opens('b1'), opens('b2'), keys.unlockKeys.kept('s1')]).toEqual(['first', 'second', 'third'])
+  await keys.unlockKeys.save('s1', 'third')
+  expect([keyFor('b1'), keyFor('b2'), keys.unlockKeys.current('s1')]).toEqual(['first', 'second', 'third'])
 })
 
 it('preserves a key saved by the desktop app after it is also saved in browser mode', async () => {
@@ -75,33 +75,33 @@ it('preserves a key saved by the desktop app after it is also saved in browser m
     await start(secrets)
   }
   await restart(keychain)
-  expect(await keys.unlockKeys.keep('s1', 'present')).toEqual({ persistent: true })
+  expect(await keys.unlockKeys.save('s1', 'present')).toEqual({ persistent: true })
   await restart(sessionSecrets('the browser'))
-  expect(keys.unlockKeys.kept('s1')).toBeNull()
-  expect(await keys.unlockKeys.keep('s1', 'present')).toEqual({ persistent: false })
+  expect(keys.unlockKeys.current('s1')).toBeNull()
+  expect(await keys.unlockKeys.save('s1', 'present')).toEqual({ persistent: false })
   await restart(keychain)
-  expect(keys.unlockKeys.kept('s1')).toBe('present')
+  expect(keys.unlockKeys.current('s1')).toBe('present')
 })
 
 it('keeps the key of a backup when the swarm key is retired', async () => {
   list.push(backup('open', { autolock: false }), backup('other', { swarmId: 's2' }))
-  await keys.unlockKeys.keep('s1', 'first')
+  await keys.unlockKeys.save('s1', 'first')
   await keys.unlockKeys.retire('s1')
-  expect(keys.unlockKeys.kept('s1')).toBeNull()
-  expect([opens('b1'), opens('open'), opens('other')]).toEqual(['first', null, null])
+  expect(keys.unlockKeys.current('s1')).toBeNull()
+  expect([keyFor('b1'), keyFor('open'), keyFor('other')]).toEqual(['first', null, null])
 })
 
 it('saves the key that a backup was made with, even if the saved swarm key differs', async () => {
-  await keys.backupKeys.keep(backup('b1'), 'unasked')
-  expect(opens('b1')).toBeNull()
-  await keys.unlockKeys.keep('s1', 'rotated elsewhere since')
-  await keys.backupKeys.keep(backup('b1'), 'present')
+  await keys.backupKeys.save(backup('b1'), 'unasked')
+  expect(keyFor('b1')).toBeNull()
+  await keys.unlockKeys.save('s1', 'rotated elsewhere since')
+  await keys.backupKeys.save(backup('b1'), 'present')
   await keys.unlockKeys.retire('s1')
-  expect(opens('b1')).toBe('present')
+  expect(keyFor('b1')).toBe('present')
 })
 
 it('deletes the key when its backup is removed', async () => {
-  await keys.unlockKeys.keep('s1', 'first')
+  await keys.unlockKeys.save('s1', 'first')
   await keys.unlockKeys.retire('s1')
   const { removeBackup } = backupHandlers({
     ...keys,
@@ -113,61 +113,61 @@ it('deletes the key when its backup is removed', async () => {
     },
     audit: { add: () => 1 },
   })
-  expect(opens('b1')).toBe('first')
+  expect(keyFor('b1')).toBe('first')
   await removeBackup({ id: 'b1' }, { signal: new AbortController().signal, caller: toolsWith({}).caller })
-  expect(opens('b1')).toBeNull()
+  expect(keyFor('b1')).toBeNull()
 })
 
 it('removes a forgotten key from backups too, but keeps older keys', async () => {
-  await keys.unlockKeys.keep('s1', 'first')
-  await keys.unlockKeys.keep('s1', 'second')
-  await keys.backupKeys.keep(backup('b2'), 'second')
+  await keys.unlockKeys.save('s1', 'first')
+  await keys.unlockKeys.save('s1', 'second')
+  await keys.backupKeys.save(backup('b2'), 'second')
   list.push(backup('b2'))
   await keys.unlockKeys.forget('s1')
-  expect([opens('b1'), opens('b2'), keys.unlockKeys.kept('s1')]).toEqual(['first', null, null])
+  expect([keyFor('b1'), keyFor('b2'), keys.unlockKeys.current('s1')]).toEqual(['first', null, null])
 })
 
 it('restores with the saved key of the backup if none is entered', async () => {
-  expect(() => keyOf(backup('b1'), undefined, keys)).toThrow('requires the unlock key')
-  await keys.unlockKeys.keep('s1', 'first')
-  await keys.unlockKeys.keep('s1', 'second')
-  expect(keyOf(backup('b1'), undefined, keys)).toBe('first')
-  expect(keyOf(backup('b1'), 'typed', keys)).toBe('typed')
+  expect(() => resolveBackupKey(backup('b1'), undefined, keys)).toThrow('requires the unlock key')
+  await keys.unlockKeys.save('s1', 'first')
+  await keys.unlockKeys.save('s1', 'second')
+  expect(resolveBackupKey(backup('b1'), undefined, keys)).toBe('first')
+  expect(resolveBackupKey(backup('b1'), 'typed', keys)).toBe('typed')
 })
 
 async function restoredWith(key: string, other?: string): Promise<void> {
   const elsewhere = () => (other === undefined ? [] : [{ name: other, engine: null }])
-  for await (const { detail } of keptAgain(backup('b1'), key, { ...keys, elsewhere })) throw new Error(detail)
+  for await (const { detail } of saveRestoredKey(backup('b1'), key, { ...keys, otherConnections: elsewhere })) throw new Error(detail)
 }
 
 it('keeps previous keys across restarts until all managers have the current one', async () => {
   store.close()
   await start(keychain)
-  for (const key of ['first', 'second', 'third', 'third']) await keys.unlockKeys.keep('s1', key)
+  for (const key of ['first', 'second', 'third', 'third']) await keys.unlockKeys.save('s1', key)
   store.close()
   await start(keychain)
   expect(keys.unlockKeys.all('s1')).toEqual(['third', 'first', 'second'])
-  keys.unlockKeys.settle('s1')
+  keys.unlockKeys.clearFallbacks('s1')
   expect(keys.unlockKeys.all('s1')).toEqual(['third'])
-  await keys.unlockKeys.keep('s1', 'fourth')
+  await keys.unlockKeys.save('s1', 'fourth')
   await keys.unlockKeys.forget('s1')
   expect(keys.unlockKeys.all('s1')).toEqual([])
 })
 
 it('saves the key of a test restore as a fallback, leaving the key of the live swarm', async () => {
-  await keys.unlockKeys.keep('s1', 'present')
+  await keys.unlockKeys.save('s1', 'present')
   await restoredWith('of the backup', 'prod')
-  expect(keys.unlockKeys.kept('s1')).toBe('present')
+  expect(keys.unlockKeys.current('s1')).toBe('present')
   expect(keys.unlockKeys.all('s1')).toEqual(['present', 'of the backup'])
-  expect(opens('b1')).toBe('of the backup')
+  expect(keyFor('b1')).toBe('of the backup')
 })
 
 it('saves the key of a restored swarm only if a key was saved before', async () => {
   await restoredWith('typed')
-  expect(keys.unlockKeys.kept('s1')).toBeNull()
+  expect(keys.unlockKeys.current('s1')).toBeNull()
   list = [backup('b1'), backup('b2')]
-  await keys.unlockKeys.keep('s1', 'present')
+  await keys.unlockKeys.save('s1', 'present')
   await restoredWith('typed')
-  expect(keys.unlockKeys.kept('s1')).toBe('typed')
-  expect([opens('b1'), opens('b2')]).toEqual(['typed', 'present'])
+  expect(keys.unlockKeys.current('s1')).toBe('typed')
+  expect([keyFor('b1'), keyFor('b2')]).toEqual(['typed', 'present'])
 })

@@ -8,14 +8,14 @@ import type { Backups } from './backups.ts'
 /** Keys that the user chose to save. They are encrypted like passwords. */
 export interface UnlockKeys {
   /** The previous key becomes a fallback and stays with its backups. `persistent` means it survives a restart. */
-  keep(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
+  save(swarmId: string, key: string): Promise<{ readonly persistent: boolean }>
   /** Saves an extra key, for a manager that missed a rotation or for a restored copy of the swarm. */
-  keepBeside(swarmId: string, key: string): Promise<void>
-  kept(swarmId: string): string | null
+  saveFallback(swarmId: string, key: string): Promise<void>
+  current(swarmId: string): string | null
   /** The current key, followed by the fallbacks. */
   all(swarmId: string): readonly string[]
   /** Call once every manager has the current key. Never throws. */
-  settle(swarmId: string): void
+  clearFallbacks(swarmId: string): void
   /** Deletes the swarm's keys, but leaves a copy with the backups that need it. Never throws. */
   retire(swarmId: string): Promise<void>
   /** Deletes the swarm's keys, including the backups' copies of the current key. */
@@ -26,57 +26,57 @@ export interface UnlockKeys {
 
 /** The unlock keys of backups made with autolock. Each is stored for as long as its backup exists. */
 export interface BackupKeys {
-  of(backup: Pick<Backup, 'id' | 'swarmId'>): string | null
+  get(backup: Pick<Backup, 'id' | 'swarmId'>): string | null
   /** Does nothing unless the user has already saved a key for this swarm or backup. Never throws. */
-  keep(backup: Pick<Backup, 'id' | 'swarmId'>, key: string): Promise<void>
+  save(backup: Pick<Backup, 'id' | 'swarmId'>, key: string): Promise<void>
   forget(backupId: string): void
 }
 
-export interface KeyParts {
-  readonly secrets: Pick<Secrets, 'one' | 'keep' | 'copy' | 'forgetAll' | 'persistent'>
+export interface UnlockKeyStoreDeps {
+  readonly secrets: Pick<Secrets, 'get' | 'save' | 'copy' | 'forgetAll' | 'persistent'>
   readonly backups: Pick<Backups, 'list'>
   readonly lastSwarm: UnlockKeys['lastSwarm']
   readonly log: Log
 }
 
-export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): {
+export function createUnlockKeyStore({ secrets, backups, lastSwarm, log }: UnlockKeyStoreDeps): {
   readonly unlockKeys: UnlockKeys
   readonly backupKeys: BackupKeys
 } {
-  const kept = (swarmId: string): string | null => secrets.one(owners.swarm(swarmId))
+  const current = (swarmId: string): string | null => secrets.get(owners.swarm(swarmId))
   const lockedBackups = async (swarmId: string): Promise<string[]> =>
     (await backups.list()).filter((each) => each.autolock && each.swarmId === swarmId).map(({ id }) => id)
   /** Does not overwrite a backup's existing key, since that backup was made with a different one. */
-  async function leaveWithBackups(swarmId: string): Promise<void> {
+  async function copyKeyToBackups(swarmId: string): Promise<void> {
     for (const id of await lockedBackups(swarmId)) secrets.copy(owners.swarm(swarmId), owners.backup(id))
   }
-  function beside(swarmId: string): string[] {
+  function fallbackKeys(swarmId: string): string[] {
     const keys: string[] = []
     for (;;) {
-      const key = secrets.one(owners.swarmBeside(swarmId), keys.length)
+      const key = secrets.get(owners.swarmBeside(swarmId), keys.length)
       if (key === null) return keys
       keys.push(key)
     }
   }
-  async function keepBeside(swarmId: string, key: string): Promise<void> {
-    const keys = beside(swarmId)
-    if (!keys.includes(key)) await secrets.keep(owners.swarmBeside(swarmId), keys.length, key)
+  async function saveFallback(swarmId: string, key: string): Promise<void> {
+    const keys = fallbackKeys(swarmId)
+    if (!keys.includes(key)) await secrets.save(owners.swarmBeside(swarmId), keys.length, key)
   }
-  const keyOf: BackupKeys['of'] = ({ id, swarmId }) => secrets.one(owners.backup(id)) ?? kept(swarmId)
+  const keyOf: BackupKeys['get'] = ({ id, swarmId }) => secrets.get(owners.backup(id)) ?? current(swarmId)
   return {
     unlockKeys: {
-      keep: async (swarmId, key) => {
-        const before = kept(swarmId)
-        if (before !== key) await leaveWithBackups(swarmId)
-        if (before !== null && before !== key) await keepBeside(swarmId, before)
+      save: async (swarmId, key) => {
+        const before = current(swarmId)
+        if (before !== key) await copyKeyToBackups(swarmId)
+        if (before !== null && before !== key) await saveFallback(swarmId, before)
         // Without a keychain, this leaves a key saved by the desktop app intact. It may be the only persistent copy.
-        await secrets.keep(owners.swarm(swarmId), 0, key)
+        await secrets.save(owners.swarm(swarmId), 0, key)
         return { persistent: secrets.persistent }
       },
-      keepBeside,
-      kept,
-      all: (swarmId) => [...new Set([kept(swarmId) ?? [], beside(swarmId)].flat())],
-      settle: (swarmId) => {
+      saveFallback,
+      current,
+      all: (swarmId) => [...new Set([current(swarmId) ?? [], fallbackKeys(swarmId)].flat())],
+      clearFallbacks: (swarmId) => {
         try {
           secrets.forgetAll(owners.swarmBeside(swarmId))
         } catch (error) {
@@ -85,7 +85,7 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
       },
       retire: async (swarmId) => {
         try {
-          await leaveWithBackups(swarmId)
+          await copyKeyToBackups(swarmId)
           secrets.forgetAll(owners.swarm(swarmId))
           secrets.forgetAll(owners.swarmBeside(swarmId))
         } catch (error) {
@@ -94,22 +94,22 @@ export function keptUnlockKeys({ secrets, backups, lastSwarm, log }: KeyParts): 
         }
       },
       forget: async (swarmId) => {
-        const key = kept(swarmId)
+        const key = current(swarmId)
         secrets.forgetAll(owners.swarm(swarmId))
         secrets.forgetAll(owners.swarmBeside(swarmId))
         if (key === null) return
         for (const owner of (await lockedBackups(swarmId)).map(owners.backup)) {
-          if (secrets.one(owner) === key) secrets.forgetAll(owner)
+          if (secrets.get(owner) === key) secrets.forgetAll(owner)
         }
       },
       lastSwarm,
     },
     backupKeys: {
-      of: keyOf,
-      keep: async (backup, key) => {
+      get: keyOf,
+      save: async (backup, key) => {
         if (keyOf(backup) === null) return
         try {
-          await secrets.keep(owners.backup(backup.id), 0, key)
+          await secrets.save(owners.backup(backup.id), 0, key)
         } catch (error) {
           // The backup is still valid, and gets a copy of the key when the swarm rotates or retires it.
           log('warn', 'Could not save the unlock key for a backup', {

@@ -3,29 +3,29 @@ import { Readable } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
 import { extract } from 'tar-stream'
 
-export interface TarFound {
+export interface TarEntry {
   readonly path: string
   /** Seconds since the epoch. */
-  readonly changed: number
+  readonly modifiedAt: number
   /** Null unless the file was requested. */
   readonly text: string | null
 }
 
-const mostText = 256 * 1024
+const MAX_TEXT_BYTES = 256 * 1024
 
 /** Throws if the archive is invalid or truncated. */
 export async function* tarEntries(
   source: AsyncIterable<Uint8Array>,
   wanted: ReadonlySet<string>,
-): AsyncGenerator<TarFound> {
+): AsyncGenerator<TarEntry> {
   const archive = extract()
   const bytes = Readable.from(source, { objectMode: false })
   bytes.once('error', (error) => archive.destroy(error))
   bytes.pipe(archive)
   for await (const entry of archive) {
     const { name: path, mtime, size } = entry.header
-    const text = wanted.has(path) && size <= mostText ? await textOf(entry) : null
+    const text = wanted.has(path) && size <= MAX_TEXT_BYTES ? await textOf(entry) : null
     entry.resume()
-    yield { path, changed: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
+    yield { path, modifiedAt: Math.floor((mtime?.getTime() ?? 0) / 1000), text }
   }
 }

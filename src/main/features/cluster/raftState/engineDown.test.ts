@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import type { Glimpse } from '../../../core/actions/steps.ts'
-import { EngineDown, type Reached } from './engineDown.ts'
+import type { StepProgress } from '../../../core/actions/steps.ts'
+import { OfflineJob, type JobResult } from './engineDown.ts'
 import { changes } from './stateChanges.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
@@ -16,25 +16,25 @@ const job = {
 
 /** A fake node whose job reports these status lines in order, then repeats the last one. */
 function machine(...lines: readonly string[]) {
-  const left = [...lines]
-  let asked = 0
+  const remaining = [...lines]
+  let stopRequests = 0
   let onStop: readonly string[] = []
   const host = fakeHost({
     run: (script) => {
       if (script.includes('mktemp'))
         return { code: 0, stdout: '/var/lib/docker/swarmdeck-abcdef\n', stderr: '' }
       if (script.endsWith(': >"$dir/stop"')) {
-        asked += 1
-        left.splice(0, left.length, ...onStop)
+        stopRequests += 1
+        remaining.splice(0, remaining.length, ...onStop)
       }
       if (!script.includes('echo waiting')) return { code: 0, stdout: '', stderr: '' }
-      const [line = ''] = left.length > 1 ? left.splice(0, 1) : left
+      const [line = ''] = remaining.length > 1 ? remaining.splice(0, 1) : remaining
       return { code: 0, stdout: `${line}\n`, stderr: '' }
     },
   })
   return {
-    down: new EngineDown('node2', (signal) => host.shell(signal)),
-    asked: () => asked,
+    down: new OfflineJob('node2', (signal) => host.shell(signal)),
+    asked: () => stopRequests,
     /** Sets the status lines reported after a stop request. */
     afterStop: (...next: readonly string[]) => {
       onStop = next
@@ -42,113 +42,113 @@ function machine(...lines: readonly string[]) {
   }
 }
 
-async function end<T>(steps: AsyncGenerator<Glimpse, T, undefined>): Promise<T> {
+async function runToEnd<T>(steps: AsyncGenerator<StepProgress, T, undefined>): Promise<T> {
   for (;;) {
-    const next: IteratorResult<Glimpse, T> = await steps.next()
+    const next: IteratorResult<StepProgress, T> = await steps.next()
     if (next.done === true) return next.value
   }
 }
-const begun = async (of: EngineDown): Promise<void> => end<void>(of.begin(job, never))
+const startJob = async (offlineJob: OfflineJob): Promise<void> => runToEnd<void>(offlineJob.start(job, never))
 /** Aborts after the first progress update. */
-async function stoppedAmid(of: EngineDown, until: 'changing' | 'started' | 'packed'): Promise<unknown> {
+async function abortMidway(offlineJob: OfflineJob, until: 'changing' | 'started' | 'packed'): Promise<unknown> {
   const stop = new AbortController()
-  const following = of.follow(until, stop.signal)
+  const following = offlineJob.waitForPhase(until, stop.signal)
   await following.next()
   stop.abort(new Error('stopped by the user'))
-  return end(following).catch((error: unknown) => error)
+  return runToEnd(following).catch((error: unknown) => error)
 }
-const kindOf = ({ kind }: Reached): string => kind
+const kindOf = ({ kind }: JobResult): string => kind
 
 describe('a job that stops Docker', () => {
   it('is pending from its start through the changing and starting phases', async () => {
     const { down } = machine('stopping', 'changing', 'starting')
-    expect(down.unsettled).toBe(false)
-    await begun(down)
-    expect(down.unsettled).toBe(true)
-    await end(down.follow('changing', never))
-    expect(down.unsettled).toBe(true)
-    await end(down.follow('starting', never))
-    expect(down.unsettledInWords).toBe('Docker on node2 may still be down, but should restart automatically')
+    expect(down.isPending).toBe(false)
+    await startJob(down)
+    expect(down.isPending).toBe(true)
+    await runToEnd(down.waitForPhase('changing', never))
+    expect(down.isPending).toBe(true)
+    await runToEnd(down.waitForPhase('starting', never))
+    expect(down.pendingMessage).toBe('Docker on node2 may still be down, but should restart automatically')
   })
 
   it.each(['started', 'packing', `packed ${'0'.repeat(64)} 12`])(
     'can be cleaned up once the node reports %s',
     async (line) => {
       const { down } = machine('changing', line)
-      await begun(down)
-      expect(kindOf(await end(down.follow('started', never)))).toBe('reached')
-      expect(down.unsettledInWords).toBeNull()
-      expect(await end(down.close(never))).toBe(true)
+      await startJob(down)
+      expect(kindOf(await runToEnd(down.waitForPhase('started', never)))).toBe('reached')
+      expect(down.pendingMessage).toBeNull()
+      expect(await runToEnd(down.close(never))).toBe(true)
     },
   )
 
   it('is asked to stop if a phase lasts an hour, and stays pending until Docker is running', async () => {
-    const { down, asked, afterStop } = machine('changing')
+    const { down, asked: stopRequests, afterStop } = machine('changing')
     afterStop('failed stopped')
-    await begun(down)
-    const following = down.follow('started', never)
+    await startJob(down)
+    const following = down.waitForPhase('started', never)
     await following.next()
     vi.setSystemTime(Date.now() + 60 * 60_000)
-    await expect(end(following)).rejects.toMatchObject({
+    await expect(runToEnd(following)).rejects.toMatchObject({
       code: 'timeout',
       message: expect.stringContaining('node2'),
     })
-    expect([asked(), down.unsettled]).toEqual([1, true])
-    await end(down.settle(never))
-    expect(down.unsettled).toBe(false)
+    expect([stopRequests(), down.isPending]).toEqual([1, true])
+    await runToEnd(down.waitForDocker(never))
+    expect(down.isPending).toBe(false)
   })
 
   it('stays pending after a user stop until Docker is running', async () => {
-    const { down, asked, afterStop } = machine('changing')
+    const { down, asked: stopRequests, afterStop } = machine('changing')
     afterStop('changing', 'failed stopped')
-    await begun(down)
-    expect(await stoppedAmid(down, 'started')).toEqual(new Error('stopped by the user'))
-    expect(asked()).toBe(1)
-    expect(down.unsettled).toBe(true)
-    expect(await end(down.close(never))).toBe(false)
-    expect(await end(down.settle(never))).toEqual({ kind: 'running', error: null })
-    expect(down.unsettled).toBe(false)
+    await startJob(down)
+    expect(await abortMidway(down, 'started')).toEqual(new Error('stopped by the user'))
+    expect(stopRequests()).toBe(1)
+    expect(down.isPending).toBe(true)
+    expect(await runToEnd(down.close(never))).toBe(false)
+    expect(await runToEnd(down.waitForDocker(never))).toEqual({ kind: 'running', error: null })
+    expect(down.isPending).toBe(false)
   })
 
   it('runs until Docker has started if it is too late to stop', async () => {
     const { down, afterStop } = machine('changing')
     afterStop('starting', 'started')
-    await begun(down)
-    await stoppedAmid(down, 'started')
-    expect(kindOf(await end(down.settle(never)))).toBe('reached')
-    expect(down.unsettled).toBe(false)
+    await startJob(down)
+    await abortMidway(down, 'started')
+    expect(kindOf(await runToEnd(down.waitForDocker(never)))).toBe('reached')
+    expect(down.isPending).toBe(false)
   })
 
   it('stays pending if waiting for Docker is also aborted', async () => {
     const { down, afterStop } = machine('changing')
     afterStop('changing')
-    await begun(down)
-    await stoppedAmid(down, 'started')
+    await startJob(down)
+    await abortMidway(down, 'started')
     const late = new AbortController()
-    const settling = down.settle(late.signal)
+    const settling = down.waitForDocker(late.signal)
     await settling.next()
     late.abort(new Error('too late'))
-    await expect(end(settling)).rejects.toThrow('too late')
-    expect(down.unsettled).toBe(true)
+    await expect(runToEnd(settling)).rejects.toThrow('too late')
+    expect(down.isPending).toBe(true)
   })
 
   it('stays pending until its change is committed', async () => {
     const { down } = machine('starting', 'trying')
-    await begun(down)
-    expect(kindOf(await end(down.follow('trying', never)))).toBe('reached')
-    expect(down.unsettledInWords).toBe('node2 will roll back automatically within a few minutes')
-    expect(await end(down.close(never))).toBe(false)
-    const kept = machine('trying', 'started')
-    await begun(kept.down)
-    expect(kindOf(await end(kept.down.keep(never)))).toBe('reached')
-    expect(kept.down.unsettled).toBe(false)
+    await startJob(down)
+    expect(kindOf(await runToEnd(down.waitForPhase('trying', never)))).toBe('reached')
+    expect(down.pendingMessage).toBe('node2 will roll back automatically within a few minutes')
+    expect(await runToEnd(down.close(never))).toBe(false)
+    const committed = machine('trying', 'started')
+    await startJob(committed.down)
+    expect(kindOf(await runToEnd(committed.down.commit(never)))).toBe('reached')
+    expect(committed.down.isPending).toBe(false)
   })
 
   it('reports that Docker must be started manually if it fails to start', async () => {
     const { down } = machine('changing', 'down the engine did not start')
-    await begun(down)
-    await expect(end(down.follow('started', never))).rejects.toMatchObject({ code: 'docker.notRunning' })
-    expect(down.unsettledInWords).toBe('Docker on node2 is down and must be started manually')
-    expect(await end(down.close(never))).toBe(false)
+    await startJob(down)
+    await expect(runToEnd(down.waitForPhase('started', never))).rejects.toMatchObject({ code: 'docker.notRunning' })
+    expect(down.pendingMessage).toBe('Docker on node2 is down and must be started manually')
+    expect(await runToEnd(down.close(never))).toBe(false)
   })
 })

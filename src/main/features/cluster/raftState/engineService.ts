@@ -9,7 +9,7 @@ export type EngineService =
   | { readonly kind: 'sysv' }
   | { readonly kind: 'initd' }
 
-export const usualService: EngineService = { kind: 'systemd', units: ['docker.service', 'docker.socket'] }
+export const defaultService: EngineService = { kind: 'systemd', units: ['docker.service', 'docker.socket'] }
 
 /** The command must run as root. */
 export function serviceCommand(service: EngineService, verb: 'stop' | 'start'): string {

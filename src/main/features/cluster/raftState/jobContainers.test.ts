@@ -3,15 +3,15 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { ended, playedMachine, slow, type PlayedMachine } from '../../../../testing/cluster/jobFixture.ts'
+import { waitForExit, createFakeJobNode, blockingChange, type FakeJobNode } from '../../../../testing/cluster/jobFixture.ts'
 import { changes } from './stateChanges.ts'
 
 describe('standalone containers', () => {
-  let machine: PlayedMachine
-  const areBack = (): Promise<number> =>
+  let machine: FakeJobNode
+  const waitForContainers = (): Promise<number> =>
     eventually(() => expect(machine.containers()).toEqual(['aa11', 'bb22']))
   beforeEach(() => {
-    machine = playedMachine()
+    machine = createFakeJobNode()
     for (const name of ['aa11', 'bb22']) machine.contain(name)
     machine.contain('cc33', 'task1')
   })
@@ -20,30 +20,30 @@ describe('standalone containers', () => {
   it('are restarted after the job, while task containers are left to Swarm', async () => {
     await machine.run(changes.copy)
     expect(machine.status().phase).toBe('packed')
-    await areBack()
+    await waitForContainers()
     expect(machine.started()).toEqual(['aa11', 'bb22'])
   })
 
   it('are restarted if the change fails', async () => {
     await machine.run({ ...changes.copy, change: 'return 7' })
-    await areBack()
+    await waitForContainers()
   })
 
   it('are restarted if the job is killed', async () => {
-    const guard = machine.start({ ...changes.copy, change: slow(':') })
+    const guard = machine.start({ ...changes.copy, change: blockingChange(':') })
     await machine.reached()
     expect(machine.containers()).toEqual([])
     process.kill(Number(machine.workerId()), 'SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     writeFileSync(join(machine.fake, 'go'), '')
-    await areBack()
+    await waitForContainers()
   })
 
   it('are restarted after a rollback that stops Docker a second time', async () => {
     mkdirSync(join(machine.dir, 'new', 'swarm'), { recursive: true })
     await machine.run({ ...changes.replace('swarm.before'), trial: 1 })
     expect(machine.calls()).toHaveLength(4)
-    await areBack()
+    await waitForContainers()
   })
 
   it('are retried in the background, even after the working directory is deleted', async () => {
@@ -53,7 +53,7 @@ describe('standalone containers', () => {
     await eventually(() => expect(machine.started().length).toBeGreaterThan(2))
     rmSync(machine.dir, { recursive: true })
     rmSync(join(machine.fake, 'no-network'))
-    await areBack()
+    await waitForContainers()
     expect(existsSync(machine.dir)).toBe(false)
   })
 
@@ -64,6 +64,6 @@ describe('standalone containers', () => {
     await eventually(() => expect(machine.started().length).toBeGreaterThan(4))
     expect(machine.started().filter((name) => name === 'removed1')).toHaveLength(1)
     rmSync(join(machine.fake, 'no-network'))
-    await areBack()
+    await waitForContainers()
   })
 })

@@ -5,24 +5,24 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
-  ended,
-  playedMachine,
+  waitForExit,
+  createFakeJobNode,
   shells,
-  slow,
-  type PlayedMachine,
+  blockingChange,
+  type FakeJobNode,
 } from '../../../../testing/cluster/jobFixture.ts'
-import { keeperScript } from './jobScript.ts'
+import { cleanupScript } from './jobScript.ts'
 import { changes } from './stateChanges.ts'
-import { lives } from './lookScript.ts'
+import { processFunctions } from './lookScript.ts'
 
-const ownName = execFileSync('sh', ['-c', `${lives}\nwho ${process.pid}`], { encoding: 'utf8' })
+const ownIdentity = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`], { encoding: 'utf8' })
 
-let machine: PlayedMachine
+let machine: FakeJobNode
 afterEach(() => machine.close())
 
 describe.each(shells)('a job run by $shell', ({ words }) => {
   beforeEach(() => {
-    machine = playedMachine(words)
+    machine = createFakeJobNode(words)
   })
 
   it('copies the state while Docker is stopped and archives it after the restart', async () => {
@@ -30,10 +30,10 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
       ...changes.copy,
       after: `cp "$FAKE/calls" "$FAKE/calls-before-packing"\n${changes.copy.after}`,
     })
-    const now = machine.status()
-    expect(now).toMatchObject({ phase: 'packed', bytes: statSync(join(machine.dir, 'archive')).size })
+    const status = machine.status()
+    expect(status).toMatchObject({ phase: 'packed', bytes: statSync(join(machine.dir, 'archive')).size })
     const sum = execFileSync('sha256sum', [join(machine.dir, 'archive')], { encoding: 'utf8' }).slice(0, 64)
-    expect(now).toMatchObject({ sha256: sum })
+    expect(status).toMatchObject({ sha256: sum })
     const names = execFileSync('tar', ['-tzf', join(machine.dir, 'archive')], { encoding: 'utf8' })
     expect(names).toContain('swarm/raft/wal')
     expect(readFileSync(join(machine.fake, 'calls-before-packing'), 'utf8').trim().split('\n')).toEqual([
@@ -49,14 +49,14 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
     'leaves Docker running and the state consistent after %s',
     async (signal) => {
       const guard = machine.start({
-        change: slow('echo changed >"$root/swarm/raft/wal"'),
+        change: blockingChange('echo changed >"$root/swarm/raft/wal"'),
         undo: ': >"$FAKE/undone"',
         after: ':',
       })
       await machine.reached()
       process.kill(Number(machine.workerId()), signal)
       if (signal === 'SIGHUP') writeFileSync(join(machine.fake, 'go'), '')
-      await ended(guard)
+      await waitForExit(guard)
       writeFileSync(join(machine.fake, 'go'), '')
       expect(machine.runs()).toBe(true)
       // SIGHUP only means that the SSH session ended, so the job continues.
@@ -70,14 +70,14 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
     ['started at boot', true],
   ])('is cleaned up after a power loss if Docker %s', async (_, isUp) => {
     const guard = machine.start({
-      change: slow('return 0'),
+      change: blockingChange('return 0'),
       undo: 'echo "$(wc -l <"$FAKE/calls")" >"$FAKE/undone"',
       after: ':',
     })
     await machine.reached()
     guard.kill('SIGKILL')
     process.kill(Number(machine.workerId()), 'SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     if (isUp) writeFileSync(join(machine.fake, 'engine'), '')
     // A killed process may take a moment to disappear.
     const end = { phase: 'failed', reason: 'the job was killed' }
@@ -93,7 +93,7 @@ describe.each(shells)('a job run by $shell', ({ words }) => {
 
 describe('a job', () => {
   beforeEach(() => {
-    machine = playedMachine()
+    machine = createFakeJobNode()
   })
 
   it('starts Docker and deletes the copy if the change fails', async () => {
@@ -104,11 +104,11 @@ describe('a job', () => {
   })
 
   it('starts Docker if it is stopped midway', async () => {
-    const guard = machine.start({ ...changes.copy, change: slow(':') })
+    const guard = machine.start({ ...changes.copy, change: blockingChange(':') })
     await machine.reached()
     expect(machine.runs()).toBe(false)
     writeFileSync(join(machine.dir, 'stop'), '')
-    await ended(guard)
+    await waitForExit(guard)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'stopped' })
     expect(machine.runs()).toBe(true)
     writeFileSync(join(machine.fake, 'go'), '')
@@ -122,10 +122,10 @@ describe('a job', () => {
   })
 
   it('finishes even if its guard is killed', async () => {
-    const guard = machine.start({ ...changes.copy, change: slow(changes.copy.change) })
+    const guard = machine.start({ ...changes.copy, change: blockingChange(changes.copy.change) })
     await machine.reached()
     guard.kill('SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     writeFileSync(join(machine.fake, 'go'), '')
     await eventually(() => expect(machine.status().phase).toBe('packed'))
     expect(machine.runs()).toBe(true)
@@ -150,7 +150,7 @@ describe('a job', () => {
 
   it('respects the lock of a running job and takes over a stale lock', async () => {
     mkdirSync(machine.at('swarmdeck.lock'))
-    writeFileSync(machine.at('swarmdeck.lock', 'who'), ownName)
+    writeFileSync(machine.at('swarmdeck.lock', 'who'), ownIdentity)
     await machine.run(changes.copy)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'another backup or restore is in progress' })
     expect(machine.calls()).toEqual([])
@@ -170,26 +170,26 @@ describe('a job', () => {
     const rounds = join(machine.fake, 'rounds')
     writeFileSync(
       join(machine.dir, 'keeper'),
-      keeperScript.replace('sleep 5', `echo >>'${rounds}'; sleep 0.01`).replace('-lt 180', '-lt 3'),
+      cleanupScript.replace('sleep 5', `echo >>'${rounds}'; sleep 0.01`).replace('-lt 180', '-lt 3'),
     )
-    writeFileSync(join(machine.dir, 'busy'), ownName)
+    writeFileSync(join(machine.dir, 'busy'), ownIdentity)
     const keeper = spawn('sh', [join(machine.dir, 'keeper'), machine.dir], { stdio: 'ignore' })
     await eventually(() => expect(readFileSync(rounds, 'utf8').length).toBeGreaterThan(6))
     expect(existsSync(machine.dir)).toBe(true)
     rmSync(join(machine.dir, 'busy'))
-    await ended(keeper)
+    await waitForExit(keeper)
     expect(existsSync(machine.dir)).toBe(false)
   })
 
   describe('that replaces the state', () => {
     const { change, undo, after } = changes.replace('swarm.before')
-    const arrived = (): void => {
+    const stageRestore = (): void => {
       mkdirSync(join(machine.dir, 'new', 'swarm', 'raft'), { recursive: true })
       writeFileSync(join(machine.dir, 'new', 'swarm', 'raft', 'wal'), 'restored')
     }
 
     it('moves the current state aside and can restore it', async () => {
-      arrived()
+      stageRestore()
       await machine.run({ change, undo, after })
       expect(machine.status()).toEqual({ phase: 'started' })
       expect(machine.text('swarm', 'raft', 'wal')).toBe('restored')
@@ -204,7 +204,7 @@ describe('a job', () => {
     it.each(['nothing', 'an empty folder'])('treats %s as no state and can roll back to it', async (what) => {
       rmSync(machine.at('swarm'), { recursive: true })
       if (what !== 'nothing') mkdirSync(machine.at('swarm'))
-      arrived()
+      stageRestore()
       await machine.run({ change, undo, after })
       expect(machine.text('swarm', 'raft', 'wal')).toBe('restored')
       expect(existsSync(machine.at('swarm.before'))).toBe(false)
@@ -217,7 +217,7 @@ describe('a job', () => {
       ['between the two moves', 'mv "$root/swarm" "$root/swarm.before"; return 1', 'present'],
       ['after both', `${change}\nreturn 1`, 'present'],
     ])('rolls back if it fails %s', async (_, breaking, wal) => {
-      arrived()
+      stageRestore()
       await machine.run({ change: breaking, undo, after })
       expect(machine.status().phase).toBe('failed')
       expect(machine.text('swarm', 'raft', 'wal')).toBe(wal)
@@ -226,18 +226,18 @@ describe('a job', () => {
     })
 
     it('rolls back if it is killed at the end of the change', async () => {
-      arrived()
-      const guard = machine.start({ change: `${change}\n${slow(':')}`, undo, after })
+      stageRestore()
+      const guard = machine.start({ change: `${change}\n${blockingChange(':')}`, undo, after })
       await machine.reached()
       process.kill(Number(machine.workerId()), 'SIGKILL')
-      await ended(guard)
+      await waitForExit(guard)
       writeFileSync(join(machine.fake, 'go'), '')
       expect(machine.text('swarm', 'raft', 'wal')).toBe('present')
       expect(machine.runs()).toBe(true)
     })
 
     it('does not overwrite a previously saved state', async () => {
-      arrived()
+      stageRestore()
       mkdirSync(machine.at('swarm.before'))
       writeFileSync(machine.at('swarm.before', 'mine'), '')
       await machine.run({ change, undo: ':', after })

@@ -3,7 +3,7 @@
 // Docker. It reports progress as one line in the `status` file of its working directory.
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { serviceCommand, type EngineService } from './engineService.ts'
-import { findEngine, lives } from './lookScript.ts'
+import { findEngine, processFunctions } from './lookScript.ts'
 
 export interface Job {
   readonly rootDir: string
@@ -25,7 +25,7 @@ export interface Job {
  * Longer than Swarmdeck waits for Docker to start before committing. If no commit arrives in this time,
  * Swarmdeck has exited or cannot reach the node.
  */
-export const trialSeconds = 300
+export const TRIAL_SECONDS = 300
 
 /** Defines a shell function that prints a file's SHA-256 in hex. */
 export const checksum = String.raw`
@@ -41,7 +41,7 @@ checksum() {
  * container on an overlay network cannot start until the node is unlocked and has rejoined. Records are never
  * removed, because a container can start between the listing and a second stop.
  */
-const plainContainers = String.raw`
+const standaloneContainerFunctions = String.raw`
 own_docker() {
   limit=; ! command -v timeout >/dev/null 2>&1 || limit='timeout 60'
   $limit docker --context default "$@" </dev/null
@@ -73,7 +73,7 @@ wake_now() {
 `
 
 /** These files in the working directory contain keys, and are deleted if the job fails. */
-const secrets = 'swarm new archive new.key old.key tried'
+const sensitiveFiles = 'swarm new archive new.key old.key tried'
 
 /**
  * Run as `sh work run DIR`. `rescue` cleans up after a killed job, and `wake` is used internally.
@@ -94,9 +94,9 @@ say() { printf '%s\n' "$*" >"$dir/status.new" && mv -f "$dir/status.new" "$dir/s
 nap() { sleep 0.2 2>/dev/null || sleep 1; }
 asked() { [ -e "$dir/stop" ]; }
 ${checksum}
-${lives}
+${processFunctions}
 ${findEngine}
-${plainContainers}
+${standaloneContainerFunctions}
 change() {
 ${change}
 }
@@ -145,7 +145,7 @@ give_up() {
     if start_engine; then rm -f "$dir/down"; fi
   fi
   unlock
-  rm -rf ${secrets}
+  rm -rf ${sensitiveFiles}
   # Report the status last, because the reader may then delete the directory.
   if [ -e "$dir/down" ]; then say "down $reason"; else say "failed $reason"; fi
   rm -f "$dir/busy"
@@ -186,7 +186,7 @@ asked && fail stopped
 say starting
 ${trial === undefined ? '' : ': >"$dir/trial"'}
 start_engine || fail 'Docker did not start'
-${trial === undefined ? '' : onTrial(trial)}
+${trial === undefined ? '' : trialScript(trial)}
 stays
 after || fail 'the final step failed'
 : >"$dir/finished"
@@ -194,7 +194,7 @@ rm -f "$dir/busy"
 `
 
 /** The lock is held during the trial, because a rollback would also undo another job's changes. */
-const onTrial = (seconds: number): string => String.raw`
+const trialScript = (seconds: number): string => String.raw`
 say trying
 waited=0
 while sleep 1; [ ! -e "$dir/kept" ]; do # sleep first, because Docker cannot be stopped while it is starting
@@ -205,7 +205,7 @@ done`
 
 /** Supervises the job and cleans up if it is killed. Run as `sh guard DIR`. */
 export const guardScript = String.raw`
-${lives}
+${processFunctions}
 dir=$1
 trap '' HUP
 sh "$dir/work" run "$dir" </dev/null >>"$dir/log" 2>&1 &
@@ -218,8 +218,8 @@ while kill -0 $work 2>/dev/null; do wait $work; done
 `
 
 /** Deletes the working directory after 15 idle minutes, because it may contain keys. Run as `sh keeper DIR`. */
-export const keeperScript = String.raw`
-${lives}
+export const cleanupScript = String.raw`
+${processFunctions}
 dir=$1; idle=0
 trap '' HUP
 while [ -d "$dir" ] && [ $idle -lt 180 ]; do

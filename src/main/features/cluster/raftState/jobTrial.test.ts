@@ -3,16 +3,16 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { ended, playedMachine, type PlayedMachine } from '../../../../testing/cluster/jobFixture.ts'
+import { waitForExit, createFakeJobNode, type FakeJobNode } from '../../../../testing/cluster/jobFixture.ts'
 import { changes } from './stateChanges.ts'
-import { keepScript } from './workplace.ts'
+import { commitScript } from './workplace.ts'
 
 describe('a restored state during its trial period', () => {
-  let machine: PlayedMachine
+  let machine: FakeJobNode
   const replace = changes.replace('swarm.before')
   const wal = (): string => machine.text('swarm', 'raft', 'wal')
-  const onTrial = (): Promise<number> => eventually(() => expect(machine.status().phase).toBe('trying'))
-  const isBack = (): void => {
+  const waitForTrial = (): Promise<number> => eventually(() => expect(machine.status().phase).toBe('trying'))
+  const expectRolledBack = (): void => {
     expect(wal()).toBe('present')
     expect(existsSync(machine.at('swarm.before'))).toBe(false)
     expect(existsSync(join(machine.dir, 'tried'))).toBe(false)
@@ -20,7 +20,7 @@ describe('a restored state during its trial period', () => {
   }
 
   beforeEach(() => {
-    machine = playedMachine()
+    machine = createFakeJobNode()
     mkdirSync(join(machine.dir, 'new', 'swarm', 'raft'), { recursive: true })
     writeFileSync(join(machine.dir, 'new', 'swarm', 'raft', 'wal'), 'restored')
   })
@@ -28,17 +28,17 @@ describe('a restored state during its trial period', () => {
 
   it('is kept when committed and can still be rolled back', async () => {
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     expect(machine.runs()).toBe(true)
     expect(wal()).toBe('restored')
-    machine.shell(keepScript)
-    await ended(guard)
+    machine.shell(commitScript)
+    await waitForExit(guard)
     expect(machine.status()).toEqual({ phase: 'started' })
     expect(wal()).toBe('restored')
     expect(machine.text('swarm.before', 'raft', 'wal')).toBe('present')
     expect(readdirSync(machine.root).sort()).toEqual(['swarm', 'swarm.before', 'swarmdeck-abcdef'])
     await machine.run(changes.putBack('swarm.before'))
-    isBack()
+    expectRolledBack()
   })
 
   it('is rolled back with Docker stopped if it is not committed in time', async () => {
@@ -47,12 +47,12 @@ describe('a restored state during its trial period', () => {
       phase: 'failed',
       reason: expect.stringContaining('did not confirm'),
     })
-    isBack()
+    expectRolledBack()
     expect(machine.calls().map((call) => call.split(' ')[0])).toEqual(['stop', 'start', 'stop', 'start'])
     // A late commit has no effect.
-    machine.shell(keepScript)
+    machine.shell(commitScript)
     expect(machine.ask().phase).toBe('failed')
-    isBack()
+    expectRolledBack()
   })
 
   it('is kept without a commit if the node has become the leader', async () => {
@@ -67,36 +67,36 @@ describe('a restored state during its trial period', () => {
   it('is rolled back immediately on request, even if the node is the leader', async () => {
     writeFileSync(join(machine.fake, 'leads'), '')
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     writeFileSync(join(machine.dir, 'stop'), '')
-    await ended(guard)
+    await waitForExit(guard)
     expect(machine.status()).toEqual({ phase: 'failed', reason: 'stopped' })
-    isBack()
+    expectRolledBack()
   })
 
   it('holds the lock, so that no other job can run', async () => {
     machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     expect(existsSync(machine.at('swarmdeck.lock', 'who'))).toBe(true)
   })
 
   it('is rolled back if the job is killed', async () => {
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     process.kill(Number(machine.workerId()), 'SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     expect(machine.status().phase).toBe('failed')
-    isBack()
+    expectRolledBack()
   })
 
   it('is kept if the node loses power right after the commit', async () => {
     const guard = machine.start(replace)
-    await onTrial()
+    await waitForTrial()
     const worker = Number(machine.workerId())
     guard.kill('SIGKILL')
-    await ended(guard)
+    await waitForExit(guard)
     process.kill(worker, 'SIGSTOP')
-    machine.shell(keepScript)
+    machine.shell(commitScript)
     process.kill(worker, 'SIGKILL')
     await eventually(() => expect(machine.ask()).toEqual({ phase: 'started' }))
     expect(wal()).toBe('restored')
@@ -105,10 +105,10 @@ describe('a restored state during its trial period', () => {
 })
 
 describe('a decrypted key during its trial period', () => {
-  let machine: PlayedMachine
+  let machine: FakeJobNode
   const key = (): string => machine.text('swarm', 'certificates', 'swarm-node.key')
   beforeEach(() => {
-    machine = playedMachine()
+    machine = createFakeJobNode()
     writeFileSync(join(machine.dir, 'new.key'), 'open')
   })
   afterEach(() => machine.close())
@@ -126,7 +126,7 @@ describe('a decrypted key during its trial period', () => {
     await eventually(() => expect(machine.status().phase).toBe('trying'))
     writeFileSync(file, newer)
     writeFileSync(join(machine.dir, 'stop'), '')
-    await ended(guard)
+    await waitForExit(guard)
     expect(key()).toBe(newer)
   })
 })

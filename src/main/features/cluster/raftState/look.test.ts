@@ -13,15 +13,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { serviceCommand } from './engineService.ts'
-import { guardScript, jobScript, keeperScript } from './jobScript.ts'
+import { guardScript, jobScript, cleanupScript } from './jobScript.ts'
 import { changes } from './stateChanges.ts'
-import { lookAt, readLook, roomFor, stoppable } from './look.ts'
-import { lives, lookScript } from './lookScript.ts'
-import { breakingShell } from '../../../../testing/cluster/shellFixture.ts'
+import { inspectRaftNode, parseInspection, assertFreeSpace, requireDockerService } from './look.ts'
+import { processFunctions, inspectScript } from './lookScript.ts'
+import { createFlakyShell } from '../../../../testing/cluster/shellFixture.ts'
 
 const { signal } = new AbortController()
 const shells = ['sh', 'bash --posix', 'busybox sh'].filter((shell) =>
-  ['/bin', '/usr/bin'].some((place) => existsSync(join(place, shell.split(' ')[0] ?? ''))),
+  ['/bin', '/usr/bin'].some((dir) => existsSync(join(dir, shell.split(' ')[0] ?? ''))),
 )
 const certificate = join(import.meta.dirname, '../../../../testing/data/raft', 'locked-node.crt')
 const saved =
@@ -29,7 +29,7 @@ const saved =
 
 describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) => {
   let root = ''
-  const look = async () => lookAt(await breakingShell(shell).shell(signal), root, signal)
+  const inspect = async () => inspectRaftNode(await createFlakyShell(shell).shell(signal), root, signal)
   beforeEach(() => {
     root = join(mkdtempSync(join(tmpdir(), 'swarmdeck-look-')), 'a docker root')
     mkdirSync(root)
@@ -45,7 +45,7 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
       '-----BEGIN ENCRYPTED PRIVATE KEY-----',
     )
     writeFileSync(join(root, 'swarm', 'docker-state.json'), `${saved}\n`)
-    const machine = await look()
+    const machine = await inspect()
     expect(machine).toMatchObject({
       rootDir: root,
       member: true,
@@ -60,7 +60,7 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
 
   it('does not mistake an empty swarm folder for swarm state', async () => {
     mkdirSync(join(root, 'swarm'))
-    expect(await look()).toMatchObject({ member: false, locked: false, stateBytes: null, saved: null })
+    expect(await inspect()).toMatchObject({ member: false, locked: false, stateBytes: null, saved: null })
   })
 
   it('deletes only stale working directories', async () => {
@@ -69,21 +69,21 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
       mkdirSync(join(root, name))
       writeFileSync(join(root, name, 'swarm'), 'keys')
     }
-    const name = execFileSync('sh', ['-c', `${lives}\nwho ${process.pid}`])
+    const name = execFileSync('sh', ['-c', `${processFunctions}\nwho ${process.pid}`])
     writeFileSync(join(root, 'swarmdeck-bbbbbb', 'busy'), name)
     for (const name of ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'volumes'])
       utimesSync(join(root, name), old, old)
-    await look()
-    const left = ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes'].filter((name) =>
+    await inspect()
+    const remaining = ['swarmdeck-aaaaaa', 'swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes'].filter((name) =>
       existsSync(join(root, name)),
     )
-    expect(left).toEqual(['swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes'])
+    expect(remaining).toEqual(['swarmdeck-bbbbbb', 'swarmdeck-cccccc', 'volumes'])
   })
 
   it.each([
-    ['the inspection', lookScript('/var/lib/docker')],
+    ['the inspection', inspectScript('/var/lib/docker')],
     ['the guard', guardScript],
-    ['the keeper', keeperScript],
+    ['the keeper', cleanupScript],
     ...(['nothing', 'copy', 'unready'] as const).map((name) => [
       name,
       jobScript({ rootDir: "/a'b", service: { kind: 'sysv' }, ...changes[name] }),
@@ -108,41 +108,41 @@ describe.each(shells)('inspecting a node with %s', { timeout: 30_000 }, (shell) 
 })
 
 describe('inspection results', () => {
-  const found = (said: string) => readLook('/var/lib/docker', said)
+  const parse = (output: string) => parseInspection('/var/lib/docker', output)
 
   it('checks certificate expiry against the clock of the node', () => {
     const pem = readFileSync(certificate, 'utf8').replaceAll('\n', '|')
     const at = (date: string): boolean =>
-      found(`member yes\ncertificate ${pem}\nclock ${Date.parse(date) / 1000}\n`).expired
+      parse(`member yes\ncertificate ${pem}\nclock ${Date.parse(date) / 1000}\n`).expired
     expect([at('2027-02-18T17:25:00Z'), at('2027-02-18T17:27:00Z')]).toEqual([false, true])
-    expect(found('member yes\ncertificate x|\nclock 1\n').expired).toBe(false)
+    expect(parse('member yes\ncertificate x|\nclock 1\n').expired).toBe(false)
   })
 
   it('builds service commands with sockets first', () => {
-    const machine = found('service systemd\nunit snap.docker.dockerd.service\nunit docker.socket\n')
-    const service = stoppable(machine, 'node1')
+    const machine = parse('service systemd\nunit snap.docker.dockerd.service\nunit docker.socket\n')
+    const service = requireDockerService(machine, 'node1')
     expect(serviceCommand(service, 'stop')).toBe('systemctl stop docker.socket snap.docker.dockerd.service')
-    expect(serviceCommand(stoppable(found('service openrc'), 'node1'), 'start')).toBe(
+    expect(serviceCommand(requireDockerService(parse('service openrc'), 'node1'), 'start')).toBe(
       'rc-service docker start',
     )
-    expect(serviceCommand(stoppable(found('service sysv'), 'node1'), 'stop')).toBe('service docker stop')
+    expect(serviceCommand(requireDockerService(parse('service sysv'), 'node1'), 'stop')).toBe('service docker stop')
   })
 
   it('rejects a node with an unknown init system or missing tools', () => {
-    expect(() => stoppable(found(''), 'node1')).toThrow(
+    expect(() => requireDockerService(parse(''), 'node1')).toThrow(
       'cannot determine how to stop and start Docker on node1',
     )
-    expect(() => stoppable(found('service sysv\nmissing tar\nmissing gzip'), 'node1')).toThrow('tar, gzip')
+    expect(() => requireDockerService(parse('service sysv\nmissing tar\nmissing gzip'), 'node1')).toThrow('tar, gzip')
   })
 
   it('rejects a node without enough disk space', () => {
-    expect(() => roomFor(found('free 1024'), 2_000_000, 'node1')).toThrow('1 MiB free, but 2 MiB is needed')
-    expect(() => roomFor(found('free 2048'), 2_000_000, 'node1')).not.toThrow()
-    expect(() => roomFor(found(''), 2_000_000, 'node1')).not.toThrow()
+    expect(() => assertFreeSpace(parse('free 1024'), 2_000_000, 'node1')).toThrow('1 MiB free, but 2 MiB is needed')
+    expect(() => assertFreeSpace(parse('free 2048'), 2_000_000, 'node1')).not.toThrow()
+    expect(() => assertFreeSpace(parse(''), 2_000_000, 'node1')).not.toThrow()
   })
 
   it('lists the default route address first and removes duplicates', () => {
-    expect(found('address 10.0.0.11\naddress 192.168.1.2\naddress 10.0.0.11').addresses).toEqual([
+    expect(parse('address 10.0.0.11\naddress 192.168.1.2\naddress 10.0.0.11').addresses).toEqual([
       '10.0.0.11',
       '192.168.1.2',
     ])

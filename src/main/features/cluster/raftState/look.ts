@@ -3,15 +3,15 @@ import { X509Certificate } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
 import type { EngineService } from './engineService.ts'
-import { lookScript } from './lookScript.ts'
-import { savedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
+import { inspectScript } from './lookScript.ts'
+import { parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
 
 export interface RaftMachine {
   /** Docker's data directory (DockerRootDir). */
   readonly rootDir: string
   /** Null if the init system is not recognized. */
   readonly service: EngineService | null
-  readonly missing: readonly string[]
+  readonly missingTools: readonly string[]
   /** Free space on the file system of `rootDir`. Null if `df` fails. */
   readonly freeBytes: number | null
   /** The size of the Raft state and certificates. Null unless the node is a manager. */
@@ -28,12 +28,12 @@ export interface RaftMachine {
 }
 
 /** Runs as root. Throws `host.rootNeeded`, `host.commandFailed` or `link.lost`. */
-export async function lookAt(shell: Shell, rootDir: string, signal: AbortSignal): Promise<RaftMachine> {
-  return readLook(rootDir, await shell.must(lookScript(rootDir), { signal, asRoot: true }))
+export async function inspectRaftNode(shell: Shell, rootDir: string, signal: AbortSignal): Promise<RaftMachine> {
+  return parseInspection(rootDir, await shell.runOrThrow(inspectScript(rootDir), { signal, asRoot: true }))
 }
 
-export function readLook(rootDir: string, said: string): RaftMachine {
-  const lines = said.split('\n').map((line) => {
+export function parseInspection(rootDir: string, output: string): RaftMachine {
+  const lines = output.split('\n').map((line) => {
     const at = line.indexOf(' ')
     return at < 0 ? { key: line, value: '' } : { key: line.slice(0, at), value: line.slice(at + 1) }
   })
@@ -47,13 +47,13 @@ export function readLook(rootDir: string, said: string): RaftMachine {
   return {
     rootDir,
     service: serviceOf(all('service')[0], all('unit')),
-    missing: all('missing'),
+    missingTools: all('missing'),
     freeBytes: kilobytes('free'),
     stateBytes: kilobytes('state'),
     member: all('member').length > 0,
     locked: all('locked').length > 0,
     expired: isExpired(certificate.replaceAll('|', '\n'), Number(all('clock')[0])),
-    saved: saved === undefined ? null : savedAddresses(saved),
+    saved: saved === undefined ? null : parseSavedAddresses(saved),
     addresses: [...new Set(all('address'))],
   }
 }
@@ -82,7 +82,7 @@ function serviceOf(kind: string | undefined, units: readonly string[]): EngineSe
 }
 
 /** Throws `engine.failed` if the init system is unknown or a required tool is missing. */
-export function stoppable(machine: RaftMachine, name: string): EngineService {
+export function requireDockerService(machine: RaftMachine, name: string): EngineService {
   if (machine.service === null) {
     throw new AppError(
       'engine.failed',
@@ -92,10 +92,10 @@ export function stoppable(machine: RaftMachine, name: string): EngineService {
       },
     )
   }
-  if (machine.missing.length > 0) {
+  if (machine.missingTools.length > 0) {
     throw new AppError(
       'engine.failed',
-      `Required tools are missing on ${name}: ${machine.missing.join(', ')}.`,
+      `Required tools are missing on ${name}: ${machine.missingTools.join(', ')}.`,
       {
         hint: 'Install them on the node, then try again.',
       },
@@ -105,9 +105,9 @@ export function stoppable(machine: RaftMachine, name: string): EngineService {
 }
 
 /** Throws `engine.failed`. */
-export function roomFor({ freeBytes, rootDir }: RaftMachine, bytes: number, name: string): void {
+export function assertFreeSpace({ freeBytes, rootDir }: RaftMachine, bytes: number, name: string): void {
   if (freeBytes === null || freeBytes >= bytes) return
-  const mebibytes = (of: number): string => `${Math.ceil(of / 1024 / 1024)} MiB`
+  const mebibytes = (size: number): string => `${Math.ceil(size / 1024 / 1024)} MiB`
   throw new AppError(
     'engine.failed',
     `${rootDir} on ${name} has ${mebibytes(freeBytes)} free, but ${mebibytes(bytes)} is needed temporarily.`,

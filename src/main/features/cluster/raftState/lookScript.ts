@@ -3,13 +3,13 @@
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 
 /** @param rootDir Docker's data directory, such as `/var/lib/docker` */
-export const lookScript = (rootDir: string): string => `root=${shellQuote(rootDir)}\n${body}`
+export const inspectScript = (rootDir: string): string => `root=${shellQuote(rootDir)}\n${body}`
 
 /**
  * `who PID` prints the PID and start time, which identify a process even if its PID is later reused.
  * `lives IDENTITY` checks whether that process is still running.
  */
-export const lives = String.raw`
+export const processFunctions = String.raw`
 who() {
   facts=$(sed 's/^.*) //' "/proc/$1/stat" 2>/dev/null)
   case $facts in ''|Z*) return 1 ;; esac # exited or zombie
@@ -37,7 +37,7 @@ find_engine() {
 
 const body = String.raw`
 say() { printf '%s %s\n' "$1" "$2"; }
-${lives}
+${processFunctions}
 ${findEngine}
 pid=$(find_engine)
 if [ -d /run/systemd/system ] && command -v systemctl >/dev/null 2>&1; then

@@ -4,40 +4,40 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
 import type { Backup } from '../../../../shared/model/swarm.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { told } from '../../../../testing/lab/labApp.ts'
+import { formatOperation } from '../../../../testing/lab/labApp.ts'
 import {
-  at,
+  atStep,
   freshFolder,
-  openLabProgram,
+  startLabInstance,
   removeFolder,
-  type LabProgram,
+  type LabInstance,
 } from '../../../../testing/lab/raftApp.ts'
 
 describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram
+  let swarmdeck: LabInstance
   let fresh = ''
-  let open: Backup
+  let unlocked: Backup
   let locked: Backup
   let key = ''
   let swarmId = ''
-  const docker = async (node: string, ...words: string[]): Promise<string> =>
-    (await lab.exec(node, 'docker', ...words)).trim()
+  const docker = async (node: string, ...args: string[]): Promise<string> =>
+    (await lab.exec(node, 'docker', ...args)).trim()
   const managers = (node: string): Promise<string> =>
     docker(node, 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')
   const state = (node: string): Promise<string> =>
     docker(node, 'info', '--format', '{{.Swarm.LocalNodeState}}')
-  const inRoot = async (node: string): Promise<string[]> =>
+  const swarmFolders = async (node: string): Promise<string[]> =>
     (await lab.exec(node, 'sh', '-c', 'ls /var/lib/docker'))
       .split('\n')
       .filter((name) => name.startsWith('swarm'))
   const nodeKey = (node: string): Promise<string> =>
     lab.exec(node, 'head', '-n', '1', '/var/lib/docker/swarm/certificates/swarm-node.key')
-  async function backedUp(connection: string): Promise<Backup> {
-    const ended = await program.ended(connection, { kind: 'swarm.backup', node: 'node2' })
-    expect(ended.state, told(ended)).toBe('converged')
-    const [newest] = await program.app.handlers.swarm.backups({}, program.context)
+  async function createBackup(connection: string): Promise<Backup> {
+    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.backup', node: 'node2' })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    const [newest] = await swarmdeck.app.handlers.swarm.backups({}, swarmdeck.context)
     if (newest === undefined) throw new Error('no backup was kept')
     return newest
   }
@@ -46,8 +46,8 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3, managers: 3 })
-    program = await openLabProgram(lab, folder)
-    const connection = await program.connect('node1')
+    swarmdeck = await startLabInstance(lab, folder)
+    const connection = await swarmdeck.connect('node1')
     await docker(
       'node1',
       'service',
@@ -61,52 +61,52 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
       'registry.lab:5000/web:1.0',
     )
     swarmId = await docker('node1', 'info', '--format', '{{.Swarm.Cluster.ID}}')
-    open = await backedUp(connection)
+    unlocked = await createBackup(connection)
     await docker('node1', 'swarm', 'update', '--autolock=true')
     key = await docker('node1', 'swarm', 'unlock-key', '-q')
     await eventually(async () => {
       const format = '{{.Status.State}} {{.ManagerStatus.Reachability}}'
       expect(await docker('node1', 'node', 'inspect', '--format', format, 'node2')).toBe('ready reachable')
     })
-    locked = await backedUp(connection)
+    locked = await createBackup(connection)
     for (const node of ['node1', 'node2', 'node3']) await lab.lab('kill', node)
     await lab.lab('add', 'node4')
-    fresh = await program.connect('node4')
+    fresh = await swarmdeck.connect('node4')
   })
   afterAll(async () => {
-    await program.close()
+    await swarmdeck.close()
     await lab.down()
     removeFolder(folder)
   })
 
   it('previews the effect on the server and on the other nodes', async () => {
-    const preview = await program.preview(fresh, { kind: 'swarm.restore', backup: open.id })
+    const preview = await swarmdeck.preview(fresh, { kind: 'swarm.restore', backup: unlocked.id })
     expect(preview).toMatchObject({ typedName: 'node4', destructive: true })
-    const said = preview.consequences.map(({ text }) => text)
-    expect(said).toContainEqual(expect.stringContaining('node4'))
-    expect(said).toContainEqual(expect.stringContaining('join'))
+    const texts = preview.consequences.map(({ text }) => text)
+    expect(texts).toContainEqual(expect.stringContaining('node4'))
+    expect(texts).toContainEqual(expect.stringContaining('join'))
   })
 
   it('restores the swarm and its services on a fresh server with a different address', async () => {
-    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: open.id })
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: unlocked.id })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
     expect(await docker('node4', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node4', 'info', '--format', '{{.Swarm.NodeAddr}} {{.Swarm.Cluster.ID}}')).toBe(
       `${lab.address('node4')} ${swarmId}`,
     )
-    const here = `${lab.address('node4')}:2377`
+    const newAddress = `${lab.address('node4')}:2377`
     // Docker still reports the address of the node that was backed up.
     const old = `${lab.address('node2')}:2377`
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(old)
     for (const role of ['manager', 'worker'] as const) {
-      const line = await program.app.handlers.swarm.joinToken({ connectionId: fresh, role }, program.context)
-      expect(line.command).toContain(` ${here}`)
+      const line = await swarmdeck.app.handlers.swarm.joinToken({ connectionId: fresh, role }, swarmdeck.context)
+      expect(line.command).toContain(` ${newAddress}`)
     }
-    expect(told(ended)).toContain(`sudo ip addr add ${lab.address('node2')}/32 dev`)
-    expect(told(ended)).toContain(` ${here}`)
-    expect(await inRoot('node4')).toEqual(['swarm'])
-    expect(told(ended)).toContain('docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ')
+    expect(formatOperation(ended)).toContain(`sudo ip addr add ${lab.address('node2')}/32 dev`)
+    expect(formatOperation(ended)).toContain(` ${newAddress}`)
+    expect(await swarmFolders('node4')).toEqual(['swarm'])
+    expect(formatOperation(ended)).toContain('docker swarm leave --force, then docker swarm join --token SWMTKN-1-… ')
   })
 
   it('gives working instructions for rejoining the old nodes', async () => {
@@ -127,7 +127,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     await eventually(async () => expect(await managers('node3')).toMatch(/^node4 *$/m))
     // Retry, because the demotion may still be in progress.
     await eventually(async () => void (await docker('node3', 'node', 'promote', 'node4')))
-    const its = async (): Promise<string> =>
+    const node4Status = async (): Promise<string> =>
       docker(
         'node3',
         'node',
@@ -136,7 +136,7 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
         '{{with .ManagerStatus}}{{.Addr}} {{.Reachability}}{{end}}',
         'node4',
       )
-    await eventually(async () => expect(await its()).toBe(`${lab.address('node4')}:2377 reachable`))
+    await eventually(async () => expect(await node4Status()).toBe(`${lab.address('node4')}:2377 reachable`))
     await oldAddress('del')
     await eventually(async () => expect(await managers('node4')).toContain('node3'))
     // Use the ID, because the node's old entry has the same name.
@@ -151,16 +151,16 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
     await leave('node4')
     await docker('node4', 'swarm', 'init', '--advertise-addr', lab.address('node4'))
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
-    const preview = await program.preview(fresh, { kind: 'swarm.restore', backup: open.id })
+    const preview = await swarmdeck.preview(fresh, { kind: 'swarm.restore', backup: unlocked.id })
     expect(preview.consequences).toContainEqual(
       expect.objectContaining({ tone: 'bad', text: expect.stringContaining('node4') }),
     )
-    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: open.id })
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: unlocked.id })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(swarmId)
-    const [, kept = ''] = await inRoot('node4')
+    const [, kept = ''] = await swarmFolders('node4')
     expect(kept).toMatch(/^swarm\.before-restore-\d{8}T\d{6}Z$/)
-    expect(told(ended)).toContain(`/var/lib/docker/${kept}`)
+    expect(formatOperation(ended)).toContain(`/var/lib/docker/${kept}`)
     // Revert manually, following the instructions in the log.
     await lab.exec(
       'node4',
@@ -175,106 +175,106 @@ describe.skipIf(!canStartLab)('a Raft restore, on the lab', () => {
 
   it('reverts to the previous state if the server does not become the leader', async () => {
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
-    const ended = await program.ended(fresh, {
+    const ended = await swarmdeck.runToEnd(fresh, {
       kind: 'swarm.restore',
-      backup: open.id,
+      backup: unlocked.id,
       advertiseAddr: 'nosuch0',
     })
-    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.state, formatOperation(ended)).toBe('failed')
     await eventually(async () =>
       expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
     )
-    expect(await inRoot('node4')).toEqual(['swarm'])
+    expect(await swarmFolders('node4')).toEqual(['swarm'])
   })
 
   it('reverts to the previous state if the user stops it', async () => {
     const before = await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')
-    const operation = await program.run(fresh, { kind: 'swarm.restore', backup: open.id })
-    await program.until(operation, at(/^(?:Stop Docker .* replace the swarm state|Wait for Docker)/))
-    const stopped = await program.stop(operation)
-    expect(stopped.state, told(stopped)).toBe('stopped')
+    const operation = await swarmdeck.run(fresh, { kind: 'swarm.restore', backup: unlocked.id })
+    await swarmdeck.until(operation, atStep(/^(?:Stop Docker .* replace the swarm state|Wait for Docker)/))
+    const stopped = await swarmdeck.stop(operation)
+    expect(stopped.state, formatOperation(stopped)).toBe('stopped')
     await eventually(async () =>
       expect(await docker('node4', 'info', '--format', '{{.Swarm.Cluster.ID}}')).toBe(before),
     )
-    expect(await inRoot('node4')).toEqual(['swarm'])
+    expect(await swarmFolders('node4')).toEqual(['swarm'])
   })
 
   it('continues after a lost connection', async () => {
-    const operation = await program.run(fresh, { kind: 'swarm.restore', backup: open.id })
-    await program.until(operation, at(/^Stop Docker .* replace the swarm state/))
+    const operation = await swarmdeck.run(fresh, { kind: 'swarm.restore', backup: unlocked.id })
+    await swarmdeck.until(operation, atStep(/^Stop Docker .* replace the swarm state/))
     await lab.lab('cut', 'node4')
     await new Promise((resolve) => setTimeout(resolve, 15_000))
     await lab.lab('heal', 'node4')
-    const ended = await program.until(operation, ({ state: now }) => now !== 'running', 240_000)
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await swarmdeck.until(operation, ({ state: now }) => now !== 'running', 240_000)
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
   })
 
   it('refuses new managers until the old address is renewed through a worker', async () => {
-    const details = async () => program.app.handlers.swarm.details({ connectionId: fresh }, program.context)
+    const details = async () => swarmdeck.app.handlers.swarm.details({ connectionId: fresh }, swarmdeck.context)
     const old = `${lab.address('node2')}:2377`
-    const here = `${lab.address('node4')}:2377`
-    expect((await details()).oldAddress).toMatchObject({ name: 'node4', told: old, now: here })
-    await expect(program.run(fresh, { kind: 'swarm.renewAddress', node: 'node4' })).rejects.toMatchObject({
+    const newAddress = `${lab.address('node4')}:2377`
+    expect((await details()).oldAddress).toMatchObject({ name: 'node4', told: old, now: newAddress })
+    await expect(swarmdeck.run(fresh, { kind: 'swarm.renewAddress', node: 'node4' })).rejects.toMatchObject({
       code: 'swarm.oldAddress',
     })
     await lab.lab('start', 'node3')
     await leave('node3')
     const token = await docker('node4', 'swarm', 'join-token', '-q', 'worker')
-    await docker('node3', 'swarm', 'join', '--token', token, here)
+    await docker('node3', 'swarm', 'join', '--token', token, newAddress)
     const node3 = await docker('node3', 'info', '--format', '{{.Swarm.NodeID}}')
     const promotion = { kind: 'node.role', node: node3, role: 'manager' } as const
-    await expect(program.preview(fresh, promotion)).rejects.toMatchObject({ code: 'swarm.oldAddress' })
-    await expect(program.run(fresh, promotion)).rejects.toMatchObject({ code: 'swarm.oldAddress' })
+    await expect(swarmdeck.preview(fresh, promotion)).rejects.toMatchObject({ code: 'swarm.oldAddress' })
+    await expect(swarmdeck.run(fresh, promotion)).rejects.toMatchObject({ code: 'swarm.oldAddress' })
 
-    const preview = await program.preview(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
+    const preview = await swarmdeck.preview(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(
       expect.stringMatching(/node3.*manager/),
     )
-    const ended = await program.ended(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
-    expect(ended.state, told(ended)).toBe('converged')
-    expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(here)
+    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.renewAddress', node: 'node4' })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    expect(await docker('node4', 'node', 'inspect', '--format', '{{.ManagerStatus.Addr}}', 'self')).toBe(newAddress)
     expect(await docker('node4', 'node', 'inspect', '--format', '{{.Spec.Role}}', node3)).toBe('worker')
     expect(await lab.exec('node3', 'iptables', '-t', 'nat', '-S', 'OUTPUT')).not.toContain('swarmdeck')
     expect((await details()).oldAddress).toBeNull()
 
-    const promoted = await program.ended(fresh, promotion)
-    expect(promoted.state, told(promoted)).toBe('converged')
-    const demoted = await program.ended(fresh, { kind: 'node.role', node: node3, role: 'worker' })
-    expect(demoted.state, told(demoted)).toBe('converged')
+    const promoted = await swarmdeck.runToEnd(fresh, promotion)
+    expect(promoted.state, formatOperation(promoted)).toBe('converged')
+    const demoted = await swarmdeck.runToEnd(fresh, { kind: 'node.role', node: node3, role: 'worker' })
+    expect(demoted.state, formatOperation(demoted)).toBe('converged')
     await leave('node3')
     await lab.lab('kill', 'node3')
   })
 
   it('with autolock requires the key', async () => {
     await leave('node4')
-    await expect(program.run(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
+    await expect(swarmdeck.run(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
       code: 'input.invalid',
       field: 'key',
     })
-    await expect(program.preview(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
+    await expect(swarmdeck.preview(fresh, { kind: 'swarm.restore', backup: locked.id })).rejects.toMatchObject({
       code: 'input.invalid',
     })
   })
 
   it('with autolock and a wrong key fails before changing anything', async () => {
     const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
-    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
-    expect(ended.state, told(ended)).toBe('failed')
+    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key: other })
+    expect(ended.state, formatOperation(ended)).toBe('failed')
     expect(ended.error?.code).toBe('swarm.unlockKeyWrong')
     expect(await state('node4')).toBe('inactive')
-    expect(await inRoot('node4')).toContain('swarm')
-    expect((await inRoot('node4')).filter((name) => name.startsWith('swarmdeck'))).toEqual([])
+    expect(await swarmFolders('node4')).toContain('swarm')
+    expect((await swarmFolders('node4')).filter((name) => name.startsWith('swarmdeck'))).toEqual([])
   })
 
   it('with autolock and the right key restores the leader and keeps autolock on', async () => {
-    const ended = await program.ended(fresh, { kind: 'swarm.restore', backup: locked.id, key })
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await swarmdeck.runToEnd(fresh, { kind: 'swarm.restore', backup: locked.id, key })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     expect(await managers('node4')).toContain('node4 Leader')
     expect(await docker('node4', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node4', 'swarm', 'unlock-key', '-q')).toBe(key)
     expect(await nodeKey('node4')).toContain('ENCRYPTED')
-    expect(JSON.stringify(ended) + program.logged.join('')).not.toContain(key)
+    expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)
     await lab.exec('node4', 'sh', '-c', 'service docker restart')
     await eventually(async () => expect(await state('node4')).toBe('locked'))
   })

@@ -1,7 +1,7 @@
 // Script fragments for jobScript.ts that change a manager's state and roll it back.
-import { trialSeconds } from './jobScript.ts'
+import { TRIAL_SECONDS } from './jobScript.ts'
 
-const openKey = String.raw`
+const installDecryptedKey = String.raw`
   key="$root/swarm/certificates/swarm-node.key"
   cp -p "$key" "$dir/old.key" && cp -p "$key" "$dir/new.file" && cat "$dir/new.key" >"$dir/new.file" || return 1
   mv -f "$dir/new.file" "$key" || return 1
@@ -9,7 +9,7 @@ const openKey = String.raw`
   ! command -v restorecon >/dev/null 2>&1 || restorecon "$key" || :`
 
 /** Docker rejoins its swarm at startup only if this file exists. */
-const stepOutside = String.raw`
+const detachFromSwarm = String.raw`
   mv -f "$root/swarm/docker-state.json" "$dir/docker-state.json" || return 1`
 
 /** All paths stay within `$root` and `$dir`. */
@@ -30,39 +30,39 @@ export const changes = {
   say "packed $sum $(wc -c <"$dir/archive" | tr -d ' ')"`,
   },
   /** Replaces the state with `new/swarm` and renames the old one. An empty folder counts as no state. */
-  replace: (keptAs: string) => ({
+  replace: (savedAs: string) => ({
     change: String.raw`
-  [ ! -e "$root/${keptAs}" ] || return 1
+  [ ! -e "$root/${savedAs}" ] || return 1
   rmdir "$root/swarm" 2>/dev/null
-  if [ -d "$root/swarm" ]; then mv "$root/swarm" "$root/${keptAs}" || return 1; else : >"$dir/fresh"; fi
+  if [ -d "$root/swarm" ]; then mv "$root/swarm" "$root/${savedAs}" || return 1; else : >"$dir/fresh"; fi
   mv "$dir/new/swarm" "$root/swarm" || return 1
   ! command -v restorecon >/dev/null 2>&1 || restorecon -R "$root/swarm" || :`,
-    undo: backAgain(keptAs),
+    undo: undoReplace(savedAs),
     after: ':',
-    trial: trialSeconds,
+    trial: TRIAL_SECONDS,
   }),
   /** Reverts `replace`. Must run in the same working directory. */
-  putBack: (keptAs: string) => ({ change: backAgain(keptAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
+  putBack: (savedAs: string) => ({ change: undoReplace(savedAs), undo: ':', after: 'rm -rf "$dir/tried"' }),
   /**
    * Prepares a manager for a forced new cluster. `locked` replaces its node key with `new.key`. `outside` starts
    * Docker outside the swarm, with the Raft state still on disk.
    */
   ready: ({ locked, outside }: { readonly locked: boolean; readonly outside: boolean }) => ({
-    change: `${outside ? stepOutside : ''}${locked ? openKey : ''}`,
-    undo: asBefore(),
+    change: `${outside ? detachFromSwarm : ''}${locked ? installDecryptedKey : ''}`,
+    undo: undoReady(),
     after: ':',
-    trial: trialSeconds,
+    trial: TRIAL_SECONDS,
   }),
   /** Reverts `ready`. Must run in the same working directory. */
-  unready: { change: asBefore(), undo: ':', after: ':' },
+  unready: { change: undoReady(), undo: ':', after: ':' },
 } as const
 
 /** Idempotent, and safe after a partial `replace`. */
-function backAgain(keptAs: string): string {
+function undoReplace(savedAs: string): string {
   return String.raw`
-  if [ -d "$root/${keptAs}" ]; then
+  if [ -d "$root/${savedAs}" ]; then
     if [ -d "$root/swarm" ]; then rm -rf "$dir/tried"; mv "$root/swarm" "$dir/tried" || return 1; fi
-    mv "$root/${keptAs}" "$root/swarm" || return 1
+    mv "$root/${savedAs}" "$root/swarm" || return 1
   elif [ -e "$dir/fresh" ] && [ -d "$root/swarm" ]; then
     rm -rf "$dir/tried"; mv "$root/swarm" "$dir/tried" || return 1
   fi
@@ -70,7 +70,7 @@ function backAgain(keptAs: string): string {
 }
 
 /** Safe after a partial `ready`. */
-function asBefore(): string {
+function undoReady(): string {
   return String.raw`
   [ ! -e "$dir/docker-state.json" ] || mv -f "$dir/docker-state.json" "$root/swarm/docker-state.json" || return 1
   key="$root/swarm/certificates/swarm-node.key"

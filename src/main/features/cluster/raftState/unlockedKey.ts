@@ -12,9 +12,9 @@ interface Pem {
   readonly body: string
 }
 
-const wordsOfKey = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
+const unlockKeyPattern = /^SWMKEY-1-([A-Za-z0-9+/]{43})=*$/
 /** PEM headers that contain a Raft key, encrypted with the same unlock key. */
-const raftKeys = ['raft-dek', 'raft-dek-pending']
+const raftKeyHeaders = ['raft-dek', 'raft-dek-pending']
 
 /** Whether `certificates/swarm-node.key` is encrypted. */
 export function isLocked(text: string): boolean {
@@ -27,49 +27,49 @@ export function isLocked(text: string): boolean {
  * Throws `swarm.unlockKeyWrong`, or `engine.failed` for an unknown format.
  * @param text the contents of `certificates/swarm-node.key`
  */
-export function unlockedKey(text: string, unlockKey: string): string {
+export function decryptNodeKey(text: string, unlockKey: string): string {
   if (!isLocked(text)) return text
   const secret = secretOf(unlockKey)
   const { headers, type, body } = readPem(text)
   const der = nodeKey({ headers, type, body }, secret).export({ type: 'pkcs8', format: 'der' })
   // Version 0 is older than any real version, so Swarm encrypts the key again.
-  const open = [['kek-version', '0']]
+  const plainHeaders = [['kek-version', '0']]
   for (const [name, value] of headers) {
-    if (raftKeys.includes(name)) open.push([name, openRecord(value, secret)])
-    else if (name === 'raft-dek-needs-rotation') open.push([name, value])
+    if (raftKeyHeaders.includes(name)) plainHeaders.push([name, decryptRecord(value, secret)])
+    else if (name === 'raft-dek-needs-rotation') plainHeaders.push([name, value])
   }
-  return writePem({ type: 'PRIVATE KEY', headers: new Map(sorted(open)), body: der.toString('base64') })
+  return writePem({ type: 'PRIVATE KEY', headers: new Map(sorted(plainHeaders)), body: der.toString('base64') })
 }
 
-const wrong = (): AppError =>
+const wrongKeyError = (): AppError =>
   new AppError('swarm.unlockKeyWrong', 'This unlock key does not match the manager’s node key.', {
     hint: 'Use the unlock key that was current when the backup was made. It may have been rotated since.',
     field: 'key',
   })
-const notUnderstood = (): AppError =>
+const unknownFormatError = (): AppError =>
   new AppError('engine.failed', 'The manager’s key file has an unrecognized format.')
 
 function secretOf(unlockKey: string): Buffer {
-  const found = wordsOfKey.exec(unlockKey.trim())?.[1]
-  if (found === undefined) throw wrong()
+  const found = unlockKeyPattern.exec(unlockKey.trim())?.[1]
+  if (found === undefined) throw wrongKeyError()
   return Buffer.from(found, 'base64')
 }
 
 function nodeKey({ type, headers, body }: Pem, passphrase: Buffer): KeyObject {
   // Older Docker versions use legacy OpenSSL PEM encryption, which needs these two headers.
-  const own = [...headers].filter(([name]) => name === 'Proc-Type' || name === 'DEK-Info')
+  const opensslHeaders = [...headers].filter(([name]) => name === 'Proc-Type' || name === 'DEK-Info')
   try {
-    return createPrivateKey({ key: writePem({ type, headers: new Map(own), body }), passphrase })
+    return createPrivateKey({ key: writePem({ type, headers: new Map(opensslHeaders), body }), passphrase })
   } catch {
     // Drop the OpenSSL error, because it may quote the key file.
-    throw wrong()
+    throw wrongKeyError()
   }
 }
 
 /** Algorithm IDs in SwarmKit's encrypted records, which consist of an algorithm, data and a nonce. */
 const algorithm = { none: 0, secretbox: 1 } as const
 
-function openRecord(value: string, secret: Buffer): string {
+function decryptRecord(value: string, secret: Buffer): string {
   const record = readRecord(Buffer.from(value, 'base64'))
   if (record.algorithm === algorithm.none) return value
   if (record.algorithm !== algorithm.secretbox) {
@@ -78,10 +78,10 @@ function openRecord(value: string, secret: Buffer): string {
       'This manager encrypts its keys in FIPS mode, which Swarmdeck does not support.',
     )
   }
-  const isWhole = record.nonce.length === nacl.secretbox.nonceLength
-  const opened = isWhole ? nacl.secretbox.open(record.data, record.nonce, secret) : null
-  if (opened === null) throw wrong()
-  return Buffer.from([0x12, opened.length, ...opened]).toString('base64')
+  const hasValidNonce = record.nonce.length === nacl.secretbox.nonceLength
+  const plaintext = hasValidNonce ? nacl.secretbox.open(record.data, record.nonce, secret) : null
+  if (plaintext === null) throw wrongKeyError()
+  return Buffer.from([0x12, plaintext.length, ...plaintext]).toString('base64')
 }
 
 /** A minimal protobuf parser. Field 1 is a number, fields 2 and 3 are bytes, and every varint fits in one byte. */
@@ -90,12 +90,12 @@ function readRecord(bytes: Buffer): { algorithm: number; data: Uint8Array; nonce
   for (let at = 0; at < bytes.length;) {
     const tag = bytes[at]
     const value = bytes[at + 1] ?? 0
-    if (value > 127) throw notUnderstood()
+    if (value > 127) throw unknownFormatError()
     at += 2
     if (tag === 0x08) record.algorithm = value
     else if (tag === 0x12) record.data = bytes.subarray(at, (at += value))
     else if (tag === 0x1a) record.nonce = bytes.subarray(at, (at += value))
-    else throw notUnderstood()
+    else throw unknownFormatError()
   }
   return record
 }
@@ -103,7 +103,7 @@ function readRecord(bytes: Buffer): { algorithm: number; data: Uint8Array; nonce
 function readPem(text: string): Pem {
   const found = /-----BEGIN ([A-Z ]+)-----\r?\n([\s\S]*?)-----END \1-----/.exec(text)
   const [type, inner] = [found?.[1], found?.[2]]
-  if (type === undefined || inner === undefined) throw notUnderstood()
+  if (type === undefined || inner === undefined) throw unknownFormatError()
   const lines = inner.split(/\r?\n/)
   const headers = lines.map((line) => /^([A-Za-z0-9-]+): (.*)$/.exec(line)).filter((each) => each !== null)
   return {

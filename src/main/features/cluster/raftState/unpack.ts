@@ -3,9 +3,9 @@ import { createGunzip } from 'node:zlib'
 import { pipeline } from 'node:stream/promises'
 import { AppError } from '../../../../shared/errors.ts'
 import { isExpired } from './look.ts'
-import { fitting, savedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
-import { isLocked, unlockedKey } from './unlockedKey.ts'
-import type { Workplace } from './workplace.ts'
+import { adaptAddresses, parseSavedAddresses, type SavedAddresses } from '../../../core/state/savedAddresses.ts'
+import { isLocked, decryptNodeKey } from './unlockedKey.ts'
+import type { WorkDir } from './workplace.ts'
 
 /** Throws `backup.damaged` if the data is not gzip. */
 export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<number> {
@@ -15,7 +15,7 @@ export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: Ab
       bytes,
       createGunzip(),
       async (source: AsyncIterable<Uint8Array>) => {
-        for await (const piece of source) total += piece.length
+        for await (const chunk of source) total += chunk.length
       },
       { signal },
     )
@@ -28,8 +28,8 @@ export async function unpackedBytes(bytes: AsyncIterable<Uint8Array>, signal: Ab
 }
 
 /** Unpacks `archive` into `new` in the working directory. Throws `backup.damaged` unless it is a manager's state. */
-export async function unpack(place: Workplace, signal: AbortSignal): Promise<void> {
-  const said = await place.run(
+export async function unpack(workDir: WorkDir, signal: AbortSignal): Promise<void> {
+  const output = await workDir.run(
     String.raw`
 cd "$dir" || exit 1
 tar -tzf archive >names || { echo broken; exit 0; }
@@ -45,20 +45,20 @@ rm -f archive names
 echo whole`,
     signal,
   )
-  if (said.trim() === 'whole') return
+  if (output.trim() === 'whole') return
   throw new AppError('backup.damaged', 'The archive does not contain the Raft state of a manager.', {
-    details: { said: said.trim() },
+    details: { said: output.trim() },
   })
 }
 
-export interface Fit {
-  readonly own: readonly string[]
+export interface AdaptOptions {
+  readonly nodeAddresses: readonly string[]
   readonly advertise: string
   /** The unlock key, or null if it is unknown. */
   readonly key: string | null
 }
 
-export interface Fitted extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
+export interface AdaptedState extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
   /** True if the node key was encrypted. It has now been decrypted. */
   readonly locked: boolean
   /** True if the certificate has expired, in which case those of the other nodes may have too. */
@@ -70,29 +70,29 @@ export interface Fitted extends Pick<SavedAddresses, 'listen' | 'dataPath'> {
  * new cluster. Otherwise, it would contact the current managers or reject an expired certificate.
  * Throws `input.invalid` if the key is missing, or `swarm.unlockKeyWrong`.
  */
-export async function fit(
-  place: Workplace,
-  { own, advertise, key }: Fit,
+export async function adaptState(
+  workDir: WorkDir,
+  { nodeAddresses, advertise, key }: AdaptOptions,
   signal: AbortSignal,
-): Promise<Fitted> {
-  const text = await place.run('cat "$dir/new/swarm/docker-state.json"', signal)
-  const kept = savedAddresses(text)
-  if (kept === null)
+): Promise<AdaptedState> {
+  const text = await workDir.run('cat "$dir/new/swarm/docker-state.json"', signal)
+  const saved = parseSavedAddresses(text)
+  if (saved === null)
     throw new AppError('backup.damaged', 'The node addresses in the backup could not be read.')
-  const { listen, dataPath } = fitting(kept, own, advertise)
-  const nodeKey = await place.run('cat "$dir/new/swarm/certificates/swarm-node.key"', signal)
+  const { listen, dataPath } = adaptAddresses(saved, nodeAddresses, advertise)
+  const nodeKey = await workDir.run('cat "$dir/new/swarm/certificates/swarm-node.key"', signal)
   const locked = isLocked(nodeKey)
   if (locked) {
-    if (key === null) throw keyNeeded()
-    await overwrite(place, 'certificates/swarm-node.key', unlockedKey(nodeKey, key), signal)
+    if (key === null) throw keyRequiredError()
+    await overwrite(workDir, 'certificates/swarm-node.key', decryptNodeKey(nodeKey, key), signal)
   }
-  const said = await place.run('date +%s; cat "$dir/new/swarm/certificates/swarm-node.crt"', signal)
-  const expired = isExpired(said.slice(said.indexOf('\n') + 1), Number.parseInt(said, 10))
-  await place.run('rm "$dir/new/swarm/docker-state.json"', signal)
+  const output = await workDir.run('date +%s; cat "$dir/new/swarm/certificates/swarm-node.crt"', signal)
+  const expired = isExpired(output.slice(output.indexOf('\n') + 1), Number.parseInt(output, 10))
+  await workDir.run('rm "$dir/new/swarm/docker-state.json"', signal)
   return { listen, dataPath, locked, expired }
 }
 
-export const keyNeeded = (): AppError =>
+export const keyRequiredError = (): AppError =>
   new AppError(
     'input.invalid',
     'This backup was made with autolock on, and requires the unlock key from that time.',
@@ -103,7 +103,7 @@ export const keyNeeded = (): AppError =>
   )
 
 /** Keeps the existing file's owner and permissions. */
-async function overwrite(place: Workplace, file: string, text: string, signal: AbortSignal): Promise<void> {
-  await place.write('over', text, signal)
-  await place.run(`cat "$dir/over" >"$dir/new/swarm/${file}" && rm -f "$dir/over"`, signal)
+async function overwrite(workDir: WorkDir, file: string, text: string, signal: AbortSignal): Promise<void> {
+  await workDir.write('over', text, signal)
+  await workDir.run(`cat "$dir/over" >"$dir/new/swarm/${file}" && rm -f "$dir/over"`, signal)
 }

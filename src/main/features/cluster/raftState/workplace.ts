@@ -3,8 +3,8 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import type { Shell } from '../../../core/hosts/host.ts'
-import { checksum, detach, guardScript, jobScript, keeperScript, type Job } from './jobScript.ts'
-import { lives } from './lookScript.ts'
+import { checksum, detach, guardScript, jobScript, cleanupScript, type Job } from './jobScript.ts'
+import { processFunctions } from './lookScript.ts'
 
 export type JobStatus =
   | { readonly phase: 'stopping' | 'changing' | 'starting' | 'trying' | 'started' | 'packing' }
@@ -12,13 +12,13 @@ export type JobStatus =
   /** Docker is running again, and nothing was changed. */
   | { readonly phase: 'failed'; readonly reason: string }
   /** The job failed, and Docker does not start. */
-  | { readonly phase: 'down'; readonly reason: string; readonly said: string }
+  | { readonly phase: 'down'; readonly reason: string; readonly output: string }
   /** The working directory does not exist. */
   | { readonly phase: 'gone' }
   /** The job has not reported a status yet. */
   | { readonly phase: 'waiting' }
 
-export interface Workplace {
+export interface WorkDir {
   readonly dir: string
   /** Like all methods here, this throws shell errors such as `link.lost`. */
   write(name: string, text: string, signal: AbortSignal): Promise<void>
@@ -28,7 +28,7 @@ export interface Workplace {
   /** Asks the job to stop at its next step, roll back any uncommitted change and start Docker. */
   stop(signal: AbortSignal): Promise<void>
   /** Makes the change permanent, unless the node has already started to roll it back. */
-  keep(signal: AbortSignal): Promise<void>
+  commit(signal: AbortSignal): Promise<void>
   /** Throws `host.commandFailed` while the `down` marker file exists. */
   remove(signal: AbortSignal): Promise<void>
   /** Runs a script as root, with `$dir` and `checksum` defined. Returns its stdout. */
@@ -43,7 +43,7 @@ export interface Workplace {
 export const statusScript = String.raw`
 [ -d "$dir" ] || { echo gone; exit 0; }
 : >"$dir/hold"
-${lives}
+${processFunctions}
 if [ -e "$dir/busy" ] && ! lives "$(cat "$dir/busy")" && ! lives "$(cat "$dir/worker" 2>/dev/null)"; then
   if [ -e "$dir/down" ]; then sh "$dir/work" rescue "$dir" </dev/null >>"$dir/log" 2>&1
   elif [ ! -e "$dir/finished" ]; then rm -f "$dir/busy"; echo 'failed the job was terminated' >"$dir/status"
@@ -54,36 +54,36 @@ tail -n 5 "$dir/log" 2>/dev/null
 :`
 
 /** This races with the node's rollback. The first to rename the file wins. */
-export const keepScript = 'mv "$dir/trial" "$dir/kept" 2>/dev/null || :'
+export const commitScript = 'mv "$dir/trial" "$dir/kept" 2>/dev/null || :'
 
-const dirForm = /^\/[^\n]*\/swarmdeck-[A-Za-z0-9]{6}$/
+const dirPattern = /^\/[^\n]*\/swarmdeck-[A-Za-z0-9]{6}$/
 
 /** Creates the directory inside `rootDir`. `shell` is called for every request, so that it can reconnect. */
-export async function makeWorkplace(
+export async function createWorkDir(
   shell: (signal: AbortSignal) => Promise<Shell>,
   rootDir: string,
   signal: AbortSignal,
-): Promise<Workplace> {
+): Promise<WorkDir> {
   const root = shellQuote(rootDir)
-  const said = await (
+  const output = await (
     await shell(signal)
-  ).must(
+  ).runOrThrow(
     `umask 077; dir=$(mktemp -d ${root}/swarmdeck-XXXXXX) || exit 1; cat >"$dir/keeper"; ${detach}\ndetach keeper; echo "$dir"`,
-    { signal, asRoot: true, input: keeperScript },
+    { signal, asRoot: true, input: cleanupScript },
   )
-  const dir = said.trim()
-  if (!dirForm.test(dir))
+  const dir = output.trim()
+  if (!dirPattern.test(dir))
     throw new AppError(
       'engine.failed',
       'A working directory could not be created in Docker’s data directory.',
     )
-  return workplaceIn(shell, dir)
+  return openWorkDir(shell, dir)
 }
 
-export function workplaceIn(shell: (signal: AbortSignal) => Promise<Shell>, dir: string): Workplace {
+export function openWorkDir(shell: (signal: AbortSignal) => Promise<Shell>, dir: string): WorkDir {
   const preface = `umask 077; dir=${shellQuote(dir)}; : >"$dir/hold" || exit 1; ${checksum}\n`
   const must = async (script: string, signal: AbortSignal, input?: string): Promise<string> =>
-    (await shell(signal)).must(`${preface}${script}`, {
+    (await shell(signal)).runOrThrow(`${preface}${script}`, {
       signal,
       asRoot: true,
       ...(input === undefined ? {} : { input }),
@@ -100,7 +100,7 @@ export function workplaceIn(shell: (signal: AbortSignal) => Promise<Shell>, dir:
       await write('guard', guardScript, signal)
       await must(
         String.raw`${detach}
-${lives}
+${processFunctions}
 [ ! -e "$dir/begun-${token}" ] || exit 0
 rm -f "$dir/status" "$dir/stop" "$dir/changing" "$dir/changed" "$dir/finished" "$dir/worker"
 rm -f "$dir/trial" "$dir/kept" "$dir/undone"
@@ -116,17 +116,17 @@ done`,
       )
     },
     async status(signal) {
-      const asked = await (
+      const output = await (
         await shell(signal)
-      ).must(`dir=${shellQuote(dir)}\n${statusScript}`, { signal, asRoot: true })
-      return statusOf(asked)
+      ).runOrThrow(`dir=${shellQuote(dir)}\n${statusScript}`, { signal, asRoot: true })
+      return parseJobStatus(output)
     },
     stop: async (signal) => void (await must(': >"$dir/stop"', signal)),
-    keep: async (signal) => void (await must(keepScript, signal)),
+    commit: async (signal) => void (await must(commitScript, signal)),
     async remove(signal) {
       await (
         await shell(signal)
-      ).must(`[ ! -e ${shellQuote(dir)}/down ] && rm -rf ${shellQuote(dir)}`, { signal, asRoot: true })
+      ).runOrThrow(`[ ! -e ${shellQuote(dir)}/down ] && rm -rf ${shellQuote(dir)}`, { signal, asRoot: true })
     },
     run: (script, signal) => must(script, signal),
     async *bytes(script, signal) {
@@ -135,23 +135,23 @@ done`,
     async receive(name, bytes, signal) {
       const file = `"$dir/"${shellQuote(name)}`
       // Touch `hold` regularly, so that the directory is not deleted during a long upload.
-      const said = await (
+      const output = await (
         await shell(signal)
-      ).must(
+      ).runOrThrow(
         `${preface}: >${file}.part || exit 1
 (while [ -e ${file}.part ]; do : >"$dir/hold"; sleep 30; done) </dev/null >/dev/null 2>&1 &
 cat >${file}.part && mv -f ${file}.part ${file} && checksum ${file}`,
         { signal, asRoot: true, input: bytes },
       )
-      return said.trim()
+      return output.trim()
     },
   }
 }
 
 /** @param output the status line, followed by the end of the job's log */
-export function statusOf(said: string): JobStatus {
-  const [line = '', ...log] = said.split('\n')
-  const [phase = '', ...words] = line.trim().split(' ')
+export function parseJobStatus(output: string): JobStatus {
+  const [line = '', ...log] = output.split('\n')
+  const [phase = '', ...fields] = line.trim().split(' ')
   switch (phase) {
     case 'stopping':
     case 'changing':
@@ -162,14 +162,14 @@ export function statusOf(said: string): JobStatus {
     case 'gone':
       return { phase }
     case 'packed': {
-      const [sha256 = '', bytes = ''] = words
+      const [sha256 = '', bytes = ''] = fields
       if (/^[0-9a-f]{64}$/.test(sha256) && /^\d+$/.test(bytes)) return { phase, sha256, bytes: Number(bytes) }
       return { phase: 'failed', reason: 'the checksum could not be computed' }
     }
     case 'failed':
-      return { phase, reason: words.join(' ') }
+      return { phase, reason: fields.join(' ') }
     case 'down':
-      return { phase, reason: words.join(' '), said: log.join('\n').trim() }
+      return { phase, reason: fields.join(' '), output: log.join('\n').trim() }
     default:
       return { phase: 'waiting' }
   }

@@ -4,14 +4,14 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
-import { told } from '../../../../testing/lab/labApp.ts'
+import { formatOperation } from '../../../../testing/lab/labApp.ts'
 import {
   freshFolder,
-  openLabProgram,
+  startLabInstance,
   removeFolder,
-  type LabProgram,
+  type LabInstance,
 } from '../../../../testing/lab/raftApp.ts'
-import { unlockedKey } from '../raftState/unlockedKey.ts'
+import { decryptNodeKey } from '../raftState/unlockedKey.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
 const certificates = '/var/lib/docker/swarm/certificates'
@@ -60,24 +60,24 @@ describe.skipIf(!canStartLab)(
   () => {
     const folder = freshFolder()
     let lab: FreshLab
-    let program: LabProgram
+    let swarmdeck: LabInstance
     let connection = ''
     let key = ''
     const run = (node: string, script: string): Promise<string> => lab.exec(node, 'sh', '-c', script)
-    const docker = async (node: string, ...words: string[]): Promise<string> =>
-      (await lab.exec(node, 'docker', ...words)).trim()
+    const docker = async (node: string, ...args: string[]): Promise<string> =>
+      (await lab.exec(node, 'docker', ...args)).trim()
     const states = async (): Promise<string[]> =>
-      (await program.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
+      (await swarmdeck.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
     const kinds = async (): Promise<string[]> =>
-      (await program.recovery(connection)).steps.map(({ kind }) => kind)
+      (await swarmdeck.recovery(connection)).steps.map(({ kind }) => kind)
     /** @param unlockKey required if autolock is on */
-    const expire = async (unlocks?: string): Promise<void> => {
+    const expire = async (unlockKey?: string): Promise<void> => {
       // Stop Docker first, because it may renew the key at any moment.
-      const found = await run('node1', `service docker stop >&2; cat ${certificates}/swarm-node.key`)
-      const open = unlocks === undefined ? found : unlockedKey(found, unlocks)
-      await run('node1', `cat >/root/ca/node.pem <<EOF\n${open}\nEOF\n${sign}\nservice docker start`)
+      const storedKey = await run('node1', `service docker stop >&2; cat ${certificates}/swarm-node.key`)
+      const plainKey = unlockKey === undefined ? storedKey : decryptNodeKey(storedKey, unlockKey)
+      await run('node1', `cat >/root/ca/node.pem <<EOF\n${plainKey}\nEOF\n${sign}\nservice docker start`)
     }
-    const leadsAsBefore = async (): Promise<void> => {
+    const expectRecovered = async (): Promise<void> => {
       expect(await docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}')).toContain(
         'node1 Leader',
       )
@@ -92,8 +92,8 @@ describe.skipIf(!canStartLab)(
 
     beforeAll(async () => {
       lab = await freshLab({ hosts: 2, managers: 2 })
-      program = await openLabProgram(lab, folder)
-      connection = await program.connect('node1')
+      swarmdeck = await startLabInstance(lab, folder)
+      connection = await swarmdeck.connect('node1')
       await docker(
         'node1',
         'service',
@@ -105,14 +105,14 @@ describe.skipIf(!canStartLab)(
         'registry.lab:5000/web:1.0',
       )
       // The preview waits for the full cluster state, so the nodes are known afterward.
-      await program.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
+      await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2', consent: true })
       await eventually(async () => {
-        const links = await program.app.handlers.nodes.testLink({ connectionId: connection }, program.context)
+        const links = await swarmdeck.app.handlers.nodes.testLink({ connectionId: connection }, swarmdeck.context)
         expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready'])
       })
     })
     afterAll(async () => {
-      await program.close()
+      await swarmdeck.close()
       await lab.down()
       removeFolder(folder)
     })
@@ -124,16 +124,16 @@ describe.skipIf(!canStartLab)(
         `service docker stop; cp -p ${file} /root/kept; echo x >${file}; service docker start`,
       )
       await eventually(async () => expect(await states()).toEqual(['node1 connected', 'node2 partDown']))
-      const { managers, steps } = await program.recovery(connection)
+      const { managers, steps } = await swarmdeck.recovery(connection)
       expect(steps[0]?.title).toMatch(/Restart.*node2/)
       await run('node2', `cat /root/kept >${file}`)
       const node = managers[1]?.nodeId ?? ''
       const action = { kind: 'swarm.startEngine', node, name: 'node2', restart: true } as const
-      expect((await program.preview(connection, action)).title).toMatch(/Restart.*node2/)
-      const ended = await program.ended(connection, action)
-      expect(ended.state, told(ended)).toBe('converged')
+      expect((await swarmdeck.preview(connection, action)).title).toMatch(/Restart.*node2/)
+      const ended = await swarmdeck.runToEnd(connection, action)
+      expect(ended.state, formatOperation(ended)).toBe('converged')
       await eventually(async () => expect(await kinds()).toEqual(['done']))
-      await expect(program.run(connection, action)).rejects.toMatchObject({ code: 'engine.conflict' })
+      await expect(swarmdeck.run(connection, action)).rejects.toMatchObject({ code: 'engine.conflict' })
     })
 
     it('forces a new cluster with its state intact after its certificate has expired', async () => {
@@ -142,12 +142,12 @@ describe.skipIf(!canStartLab)(
       await expire()
       await eventually(async () => expect(await states()).toEqual(['node1 expired', 'node2 unreachable']))
       expect(await kinds()).toEqual(['reach', 'force', 'rejoin'])
-      const preview = await program.preview(connection, { kind: 'swarm.forceNew' })
+      const preview = await swarmdeck.preview(connection, { kind: 'swarm.forceNew' })
       expect(preview.commands).toHaveLength(4)
-      const ended = await program.ended(connection, { kind: 'swarm.forceNew' })
-      expect(ended.state, told(ended)).toBe('converged')
-      await leadsAsBefore()
-      expect(told(ended)).toContain('docker swarm leave --force')
+      const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew' })
+      expect(ended.state, formatOperation(ended)).toBe('converged')
+      await expectRecovered()
+      expect(formatOperation(ended)).toContain('docker swarm leave --force')
     })
 
     it('also forces a new cluster with autolock on', async () => {
@@ -161,20 +161,20 @@ describe.skipIf(!canStartLab)(
       const archive = await run('node1', 'tar -C /var/lib/docker -cz swarm | base64')
       mkdirSync(join(folder, 'backups'), { recursive: true })
       writeFileSync(join(folder, 'backups', 'old.tar.gz'), Buffer.from(archive, 'base64'))
-      const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
-      expect(ended.state, told(ended)).toBe('converged')
-      await leadsAsBefore()
+      const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
+      expect(ended.state, formatOperation(ended)).toBe('converged')
+      await expectRecovered()
       await run('node1', `grep -q ENCRYPTED ${certificates}/swarm-node.key`)
     })
 
     it('is restored from a backup whose certificate has expired', async () => {
-      const [backup] = await program.app.handlers.swarm.backups({}, program.context)
+      const [backup] = await swarmdeck.app.handlers.swarm.backups({}, swarmdeck.context)
       const action = { kind: 'swarm.restore', backup: backup?.id ?? '', key } as const
-      const preview = await program.preview(connection, action)
+      const preview = await swarmdeck.preview(connection, action)
       expect(preview.consequences.map(({ text }) => text)).toContainEqual(expect.stringContaining('expired'))
-      const ended = await program.ended(connection, action)
-      expect(ended.state, told(ended)).toBe('converged')
-      await leadsAsBefore()
+      const ended = await swarmdeck.runToEnd(connection, action)
+      expect(ended.state, formatOperation(ended)).toBe('converged')
+      await expectRecovered()
     })
   },
 )

@@ -2,16 +2,16 @@
 // reach it. Docker does not notice, so this compares the address with the host's interfaces.
 import { isIP } from 'node:net'
 import { AppError } from '../../../../shared/errors.ts'
-import type { GoneAddress } from '../../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../../shared/model/swarm.ts'
 import { forceNewCommand } from '../../../../shared/actions/cluster.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { hostOf, portOf, withHost } from '../../../core/state/savedAddresses.ts'
-import { machineAddresses } from '../../../core/hosts/machineAddresses.ts'
-import { readStanding } from '../../../core/docker/membership.ts'
+import { hostOf, portOf, joinHostPort } from '../../../core/state/savedAddresses.ts'
+import { readServerAddresses } from '../../../core/hosts/machineAddresses.ts'
+import { readMembership } from '../../../core/docker/membership.ts'
 
 /** Exits with 0 if the port is open, or if neither bash nor nc is available to check. */
-const knock = (host: string, port: string): string =>
+const portCheckScript = (host: string, port: string): string =>
   `if command -v bash >/dev/null; then timeout 3 bash -c 'exec 3<>/dev/tcp/${host}/${port}' 2>/dev/null
   elif command -v nc >/dev/null; then nc -z -w 3 ${host} ${port} 2>/dev/null; fi`
 
@@ -19,26 +19,26 @@ const knock = (host: string, port: string): string =>
  * Returns null if the host has the advertised address, if that address responds anyway (a public address with
  * NAT), or if the host cannot be inspected.
  */
-export async function goneAddress(
+export async function findStaleAddress(
   engine: Engine,
   host: Pick<Host, 'shell'>,
   signal: AbortSignal,
-): Promise<GoneAddress | null> {
-  const { name, nodeId, nodeAddress, manager, managers } = await readStanding(engine, signal)
-  const told = managers.find((each) => each.nodeId === nodeId)?.address ?? withHost(nodeAddress, '2377')
+): Promise<LostAddress | null> {
+  const { name, nodeId, nodeAddress, manager, managers } = await readMembership(engine, signal)
+  const advertised = managers.find((each) => each.nodeId === nodeId)?.address ?? joinHostPort(nodeAddress, '2377')
   if (!manager || isIP(nodeAddress) === 0) return null
-  const own = await machineAddresses(host, signal)
-  const [now] = own
-  if (now === undefined || own.includes(nodeAddress)) return null
+  const hostAddresses = await readServerAddresses(host, signal)
+  const [now] = hostAddresses
+  if (now === undefined || hostAddresses.includes(nodeAddress)) return null
   const shell = await host.shell(signal)
-  const { code } = await shell.run(knock(nodeAddress, portOf(told)), { signal })
+  const { code } = await shell.run(portCheckScript(nodeAddress, portOf(advertised)), { signal })
   return code === 0
     ? null
-    : { name, old: hostOf(told), now, commands: renewal(name, now, managers.length > 1) }
+    : { name, old: hostOf(advertised), now, commands: fixCommands(name, now, managers.length > 1) }
 }
 
-const renewal = (name: string, now: string, others: boolean): string[] =>
-  others
+const fixCommands = (name: string, now: string, hasOtherManagers: boolean): string[] =>
+  hasOtherManagers
     ? [
         '# on another manager',
         `docker node demote ${name}`,
@@ -48,9 +48,9 @@ const renewal = (name: string, now: string, others: boolean): string[] =>
     : [`# on ${name}`, forceNewCommand(now)]
 
 /** Throws `swarm.oldAddress`, because a join command with that address could not work. */
-export function refuseGoneAddress(gone: GoneAddress | null): void {
-  if (gone === null) return
-  const { name, old, now, commands } = gone
+export function assertAddressCurrent(stale: LostAddress | null): void {
+  if (stale === null) return
+  const { name, old, now, commands } = stale
   throw new AppError(
     'swarm.oldAddress',
     `${name} still advertises the old address ${old}, which it no longer has, so no node can join.`,

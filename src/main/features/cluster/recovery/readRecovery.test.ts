@@ -6,25 +6,25 @@ import { fakeNodeLinks } from '../../../../testing/docker/fakeNodeLinks.ts'
 import type { KnownNode } from '../../../core/nodeLinks/nodeLinks.ts'
 import { bodiesByPath, fakeEngine, type FakeEngine } from '../../../../testing/engine/fakeEngine.ts'
 import { failure } from './readRecovery.ts'
-import { readRecovery, seesLeader } from './readRecovery.ts'
+import { readRecovery, findManagerWithLeader } from './readRecovery.ts'
 
 const noLeader = 'rpc error: code = Unknown desc = The swarm does not have a leader.'
-const swarmOf = (number: number, more: object = {}): object => ({
+const swarmOf = (number: number, overrides: object = {}): object => ({
   NodeID: `n${number}`,
   NodeAddr: `10.0.0.1${number}`,
   LocalNodeState: 'active',
   ControlAvailable: true,
   Error: noLeader,
   RemoteManagers: [1, 2, 3].map((each) => ({ NodeID: `n${each}`, Addr: `10.0.0.1${each}:2377` })),
-  ...more,
+  ...overrides,
 })
 const engines: FakeEngine[] = []
 afterEach(async () => {
   await Promise.all(engines.splice(0).map((engine) => engine.close()))
 })
-async function engineOf(number: number, more: object = {}): Promise<Engine> {
+async function engineOf(number: number, overrides: object = {}): Promise<Engine> {
   const fake = await fakeEngine(
-    bodiesByPath({ '/info': { Name: `node${number}`, Swarm: swarmOf(number, more) } }),
+    bodiesByPath({ '/info': { Name: `node${number}`, Swarm: swarmOf(number, overrides) } }),
   )
   engines.push(fake)
   return fake.engine
@@ -38,7 +38,7 @@ const known: KnownNode[] = [1, 2, 3, 4].map((number) => ({
 const { signal } = new AbortController()
 const hostWith = (engine: Engine | AppError) => fakeHost({ engine, run: () => ({}) })
 /** Fails if the code calls `host`, which would retry a rejected login on every poll. */
-const unaskedOnly = (links: ReturnType<typeof fakeNodeLinks>) => ({
+const withoutLoginRetry = (links: ReturnType<typeof fakeNodeLinks>) => ({
   ...links,
   host: () => Promise.reject(new Error('a rejected login must not be retried')),
 })
@@ -51,7 +51,7 @@ const read = (
     {
       connection: { id: 'c1', name: 'lab' },
       engine,
-      nodeLinks: unaskedOnly(fakeNodeLinks(nodes, { known: seen })),
+      nodeLinks: withoutLoginRetry(fakeNodeLinks(nodes, { known: seen })),
       unlockKeys: { lastSwarm: () => 'swarm1' },
       backups: { list: async () => [] },
     },
@@ -119,8 +119,8 @@ describe('a swarm without quorum', () => {
       }),
     )
     engines.push(leader)
-    const away = new AppError('ssh.unreachable', 'No route.')
-    const recovery = await read(leader.engine, { n2: away, n3: away })
+    const unreachable = new AppError('ssh.unreachable', 'No route.')
+    const recovery = await read(leader.engine, { n2: unreachable, n3: unreachable })
     expect(recovery).toMatchObject({ quorum: false, needed: 2, up: 1 })
     expect(recovery.steps.map(({ kind }) => kind)).toContain('force')
   })
@@ -136,17 +136,17 @@ describe('a swarm without quorum', () => {
 
   it('finds another manager with a leader, even from a locked node', async () => {
     const locked = await engineOf(1, { LocalNodeState: 'locked', NodeID: '', ControlAvailable: false })
-    const asked = async (error: string): Promise<string | null> => {
+    const findWitness = async (error: string): Promise<string | null> => {
       const other = await engineOf(2, { Error: error, Cluster: { ID: 'swarm1' } })
       const nodeLinks = fakeNodeLinks({ n2: hostWith(other) }, { known })
       const connection = { id: 'c1', name: 'lab' }
-      return seesLeader(
+      return findManagerWithLeader(
         { connection, engine: locked, nodeLinks, unlockKeys: { lastSwarm: () => 'swarm1' } },
         signal,
       )
     }
-    expect(await asked('')).toBe('node2')
-    expect(await asked(noLeader)).toBeNull()
+    expect(await findWitness('')).toBe('node2')
+    expect(await findWitness(noLeader)).toBeNull()
   })
 
   it('lists previously seen managers if the connected node is locked', async () => {
@@ -163,9 +163,9 @@ describe('a swarm without quorum', () => {
 
   it('identifies nodes that dropped out of the swarm and expired certificates', async () => {
     const off = { LocalNodeState: 'error', NodeID: '', ControlAvailable: false, RemoteManagers: null }
-    const ended =
+    const expiryError =
       'certificate (1 - n1) not valid after Wed, 01 Apr 2026 00:00:00 UTC, and it is currently Mon, 21 Dec 2026 08:08:12 UTC: x509: certificate has expired'
-    const engine = await engineOf(1, { ...off, Error: ended })
+    const engine = await engineOf(1, { ...off, Error: expiryError })
     const others = {
       n2: hostWith(await engineOf(2, { ...off, Error: 'listen tcp :2377: address already in use' })),
       n3: new AppError('ssh.unreachable', 'No route.'),
@@ -225,8 +225,8 @@ describe('inferring manager state from a connection error', () => {
     ['locked', 'locked'],
     ['error', 'partDown'],
     ['inactive', 'otherSwarm'],
-  ])('maps an unidentified node in state %s to %s', (state, outlook) => {
+  ])('maps an unidentified node in state %s to %s', (state, expected) => {
     const error = new AppError('nodeLink.otherMachine', 'Not in this swarm.', { details: { state } })
-    expect(failure(error).state).toBe(outlook)
+    expect(failure(error).state).toBe(expected)
   })
 })

@@ -3,19 +3,19 @@ import { byName } from '../../../../shared/text/byName.ts'
 import { AppError, assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Backup, ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
-import { isUndecided } from '../../../core/docker/backoff.ts'
+import type { Backup, ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
+import { isInconclusiveAuthFailure } from '../../../core/docker/backoff.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { NodeLinks } from '../../../core/nodeLinks/nodeLinks.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { expiredInWords } from '../../../core/state/expiredCertificate.ts'
-import { readStanding, type Standing } from '../../../core/docker/membership.ts'
+import { describeExpiredCertificate } from '../../../core/state/expiredCertificate.ts'
+import { readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { ClusterTools } from '../tools.ts'
-import { type SeenManager, isUp, type Connected } from './recoveryScene.ts'
+import { type ProbedManager, isUp, type ConnectedNodeState } from './recoveryScene.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
-export interface RecoveryParts {
+export interface RecoveryDeps {
   readonly connection: { readonly id: string; readonly name: string }
   readonly engine: Engine
   readonly nodeLinks: Pick<NodeLinks, 'hostUnlessRefused' | 'known'>
@@ -24,43 +24,43 @@ export interface RecoveryParts {
 }
 
 /** A swarm with a leader responds immediately. */
-const quorumMs = 8000
+const QUORUM_TIMEOUT_MS = 8000
 
 /**
  * Queries the connected node, then all other managers in parallel. Throws `link.lost` or `docker.*` only for the
  * connected node. Errors from other managers are part of the result.
  */
-export async function readRecovery(parts: RecoveryParts, signal: AbortSignal): Promise<Recovery> {
-  const { connection, engine, nodeLinks, unlockKeys } = parts
-  const standing = await readStanding(engine, signal)
-  const swarmId = standing.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
-  const nodes = await nodesOf(engine, standing, signal)
+export async function readRecovery(deps: RecoveryDeps, signal: AbortSignal): Promise<Recovery> {
+  const { connection, engine, nodeLinks, unlockKeys } = deps
+  const membership = await readMembership(engine, signal)
+  const swarmId = membership.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
+  const nodes = await nodesOf(engine, membership, signal)
   const others =
-    nodes === null ? lastKnown(standing, nodeLinks.known(connection.id)) : managersAmong(nodes, standing)
-  const asked = await Promise.all(
-    others.map((each) => askManager(nodeLinks, connection.id, each, swarmId, signal)),
+    nodes === null ? lastKnownManagers(membership, nodeLinks.known(connection.id)) : managersAmong(nodes, membership)
+  const probed = await Promise.all(
+    others.map((each) => probeManager(nodeLinks, connection.id, each, swarmId, signal)),
   )
-  const seen = nodeLinks.known(connection.id).find((each) => isSelf(each, standing))
-  const here = connectedAs(standing, seen)
+  const seen = nodeLinks.known(connection.id).find((each) => isSelf(each, membership))
+  const connectedState = connectedAs(membership, seen)
   const managers = [
-    ...(here === 'outside' ? [] : [self(standing, seen?.nodeId ?? '', here, nodes !== null)]),
-    ...asked,
+    ...(connectedState === 'outside' ? [] : [describeConnectedManager(membership, seen?.nodeId ?? '', connectedState, nodes !== null)]),
+    ...probed,
   ]
-  const backup = await newestBackup(parts, swarmId)
-  const address = addressOf(standing)
+  const backup = await newestBackup(deps, swarmId)
+  const address = addressOf(membership)
   return {
     swarmId,
     quorum: nodes !== null,
-    managers: managers.map(outlookOnly),
+    managers: managers.map(toPublicStatus),
     needed: majority(managers.length),
     up: managers.filter(isUp).length,
     steps: recoverySteps({
       quorum: nodes !== null,
-      connected: here,
-      name: standing.name,
+      connected: connectedState,
+      name: membership.name,
       address,
       managers,
-      away: (nodes ?? []).filter(({ state, manager }) => state !== 'ready' && manager === null),
+      downNodes: (nodes ?? []).filter(({ state, manager }) => state !== 'ready' && manager === null),
       backup,
     }),
     asOf: new Date().toISOString(),
@@ -71,21 +71,21 @@ export async function readRecovery(parts: RecoveryParts, signal: AbortSignal): P
  * Returns the name of another manager that reports a leader, or null. A locked or partitioned node cannot know
  * this itself, and forcing a new cluster on it would split the swarm in two.
  */
-export async function seesLeader(
-  { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryParts, 'backups'>,
+export async function findManagerWithLeader(
+  { connection, engine, nodeLinks, unlockKeys }: Omit<RecoveryDeps, 'backups'>,
   signal: AbortSignal,
 ): Promise<string | null> {
-  const standing = await readStanding(engine, signal)
-  const swarmId = standing.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
-  const asked = await Promise.all(
-    lastKnown(standing, nodeLinks.known(connection.id)).map((each) =>
-      askManager(nodeLinks, connection.id, each, swarmId, signal),
+  const membership = await readMembership(engine, signal)
+  const swarmId = membership.swarmId ?? unlockKeys.lastSwarm(connection.id) ?? ''
+  const probed = await Promise.all(
+    lastKnownManagers(membership, nodeLinks.known(connection.id)).map((each) =>
+      probeManager(nodeLinks, connection.id, each, swarmId, signal),
     ),
   )
-  return asked.find(({ leads }) => leads)?.name ?? null
+  return probed.find(({ leads }) => leads)?.name ?? null
 }
 
-const outlookOnly = ({ nodeId, name, address, state, detail, error }: SeenManager): ManagerOutlook => ({
+const toPublicStatus = ({ nodeId, name, address, state, detail, error }: ProbedManager): ManagerDiagnosis => ({
   nodeId,
   name,
   address,
@@ -97,16 +97,16 @@ const outlookOnly = ({ nodeId, name, address, state, detail, error }: SeenManage
 /** Returns null if there is no leader or the node is not a manager. */
 async function nodesOf(
   engine: Engine,
-  { manager, state, error }: Standing,
+  { manager, state, error }: SwarmMembership,
   signal: AbortSignal,
 ): Promise<SwarmNode[] | null> {
   if (!manager || state !== 'active' || error !== '') return null
-  const limit = AbortSignal.timeout(quorumMs)
+  const deadline = AbortSignal.timeout(QUORUM_TIMEOUT_MS)
   try {
-    const nodes = await listNodes(engine, AbortSignal.any([signal, limit]))
+    const nodes = await listNodes(engine, AbortSignal.any([signal, deadline]))
     return hasMajority(nodes) ? nodes : null
   } catch (failure) {
-    if (limit.aborted || (failure instanceof AppError && failure.code.startsWith('swarm.'))) return null
+    if (deadline.aborted || (failure instanceof AppError && failure.code.startsWith('swarm.'))) return null
     throw failure
   }
 }
@@ -114,22 +114,22 @@ async function nodesOf(
 /** A leader that has just lost quorum keeps responding for a few seconds, but already lists who is unreachable. */
 function hasMajority(nodes: readonly SwarmNode[]): boolean {
   const managers = nodes.filter(({ manager }) => manager !== null)
-  const silent = managers.filter(({ manager }) => manager?.reachability === 'unreachable').length
-  return managers.length - silent >= majority(managers.length)
+  const unreachable = managers.filter(({ manager }) => manager?.reachability === 'unreachable').length
+  return managers.length - unreachable >= majority(managers.length)
 }
 
-type Known = ReturnType<NodeLinks['known']>[number]
+type KnownNodeEntry = ReturnType<NodeLinks['known']>[number]
 const withPort = (address: string): string =>
   address === '' || /:\d+$/.test(address) ? address : `${address}:2377`
 const hostOf = (address: string): string => address.replace(/:\d+$/, '')
-const addressOf = ({ nodeId, nodeAddress, managers }: Standing): string =>
+const addressOf = ({ nodeId, nodeAddress, managers }: SwarmMembership): string =>
   managers.find((each) => each.nodeId === nodeId && nodeId !== null)?.address ?? withPort(nodeAddress)
 
 /** A locked or failed node reports its address but not its node ID. */
-const isSelf = (each: Known, { nodeId, nodeAddress }: Standing): boolean =>
+const isSelf = (each: KnownNodeEntry, { nodeId, nodeAddress }: SwarmMembership): boolean =>
   nodeId === null ? nodeAddress !== '' && each.address === nodeAddress : each.nodeId === nodeId
 
-const managersAmong = (nodes: readonly SwarmNode[], { nodeId }: Standing): ManagerToAsk[] =>
+const managersAmong = (nodes: readonly SwarmNode[], { nodeId }: SwarmMembership): ManagerRef[] =>
   nodes.flatMap(({ id, hostname, manager, address }) =>
     manager === null || id === nodeId
       ? []
@@ -137,15 +137,15 @@ const managersAmong = (nodes: readonly SwarmNode[], { nodeId }: Standing): Manag
   )
 
 /** Combines the managers that Docker reports with those previously seen on this connection. */
-function lastKnown(standing: Standing, known: readonly Known[]): ManagerToAsk[] {
+function lastKnownManagers(membership: SwarmMembership, known: readonly KnownNodeEntry[]): ManagerRef[] {
   const names = new Map(known.map(({ nodeId, hostname }) => [nodeId, hostname]))
-  const found = new Map<string, ManagerToAsk>()
+  const found = new Map<string, ManagerRef>()
   for (const each of known) {
-    if (!each.manager || isSelf(each, standing)) continue
+    if (!each.manager || isSelf(each, membership)) continue
     found.set(each.nodeId, { nodeId: each.nodeId, name: each.hostname, address: withPort(each.address) })
   }
-  for (const { nodeId, address } of standing.managers) {
-    const own = nodeId === standing.nodeId || hostOf(address) === standing.nodeAddress
+  for (const { nodeId, address } of membership.managers) {
+    const own = nodeId === membership.nodeId || hostOf(address) === membership.nodeAddress
     if (own || nodeId === '') continue
     found.set(nodeId, { nodeId, name: names.get(nodeId) ?? hostOf(address), address })
   }
@@ -153,32 +153,32 @@ function lastKnown(standing: Standing, known: readonly Known[]): ManagerToAsk[] 
 }
 
 /** @param seen the last recorded state of this node */
-function connectedAs({ state, manager, error }: Standing, seen: Known | undefined): Connected {
+function connectedAs({ state, manager, error }: SwarmMembership, seen: KnownNodeEntry | undefined): ConnectedNodeState {
   if (state === 'locked') return 'locked'
   if (manager) return 'manager'
   // The node may never have been seen while its swarm was running. Its role is verified on disk before any change.
-  const wasManager = seen?.manager ?? expiredInWords(error) !== null
+  const wasManager = seen?.manager ?? describeExpiredCertificate(error) !== null
   return (state === 'error' || state === 'pending') && wasManager ? 'broken' : 'outside'
 }
 
-function self(
-  standing: Standing,
-  seenAs: string,
-  here: Exclude<Connected, 'outside'>,
+function describeConnectedManager(
+  membership: SwarmMembership,
+  lastKnownId: string,
+  connectedState: Exclude<ConnectedNodeState, 'outside'>,
   quorum: boolean,
-): SeenManager {
+): ProbedManager {
   const facts = {
-    nodeId: standing.nodeId ?? seenAs,
-    name: standing.name,
-    address: addressOf(standing),
+    nodeId: membership.nodeId ?? lastKnownId,
+    name: membership.name,
+    address: addressOf(membership),
     error: null,
     leads: false,
   }
-  switch (here) {
+  switch (connectedState) {
     case 'locked':
       return { ...facts, state: 'locked', detail: 'Connected; waiting for the unlock key' }
     case 'broken':
-      return { ...facts, ...partOutlook(standing.error) }
+      return { ...facts, ...describeInactiveManager(membership.error) }
     case 'manager':
       return {
         ...facts,
@@ -186,12 +186,12 @@ function self(
         detail: quorum ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
       }
     default:
-      return assertNever(here)
+      return assertNever(connectedState)
   }
 }
 
 /** Matches by connection name if the swarm ID is unknown. An unreadable backups folder must not block recovery. */
-async function newestBackup({ backups, connection }: RecoveryParts, swarmId: string): Promise<Backup | null> {
+async function newestBackup({ backups, connection }: RecoveryDeps, swarmId: string): Promise<Backup | null> {
   const all = await backups.list().catch(() => [])
   return (
     all.find((each) =>
@@ -200,7 +200,7 @@ async function newestBackup({ backups, connection }: RecoveryParts, swarmId: str
   )
 }
 
-export interface ManagerToAsk {
+export interface ManagerRef {
   readonly nodeId: string
   readonly name: string
   /** `host:2377`, or empty if unknown. */
@@ -208,76 +208,76 @@ export interface ManagerToAsk {
 }
 
 /** Allows time to try several routes in sequence. */
-const reachMs = 15_000
+const CONNECT_TIMEOUT_MS = 15_000
 /** Docker takes up to 20 s to respond while it looks for a leader, so a timeout here counts as running. */
-const answerMs = 5000
+const RESPONSE_TIMEOUT_MS = 5000
 
 /** Checks a manager's host, Docker daemon and swarm state. Throws only if the signal aborts. */
-export async function askManager(
+export async function probeManager(
   links: Pick<NodeLinks, 'hostUnlessRefused'>,
   connectionId: string,
-  manager: ManagerToAsk,
+  manager: ManagerRef,
   swarmId: string,
   signal: AbortSignal,
-): Promise<SeenManager> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(reachMs)])
+): Promise<ProbedManager> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
   try {
     // This is polled every few seconds, so do not retry a login that was rejected.
-    const host = await links.hostUnlessRefused(connectionId, manager.nodeId, limit)
-    const engine = await host.engine(limit)
-    return { ...manager, ...(await standingIn(engine, swarmId, limit)) }
+    const host = await links.hostUnlessRefused(connectionId, manager.nodeId, deadline)
+    const engine = await host.engine(deadline)
+    return { ...manager, ...(await readManagerStatus(engine, swarmId, deadline)) }
   } catch (error) {
     if (signal.aborted) throw error
-    const told = limit.aborted
-      ? new AppError('timeout', `${manager.name} did not respond within ${reachMs / 1000} s.`, {
+    const appError = deadline.aborted
+      ? new AppError('timeout', `${manager.name} did not respond within ${CONNECT_TIMEOUT_MS / 1000} s.`, {
           cause: error,
         })
       : toAppError(error, `Connecting to ${manager.name}`)
-    return { ...manager, ...failure(told), error: told.toData(), leads: false }
+    return { ...manager, ...failure(appError), error: appError.toData(), leads: false }
   }
 }
 
-type Outlook = Pick<SeenManager, 'state' | 'detail' | 'error' | 'leads'>
+type ProbeResult = Pick<ProbedManager, 'state' | 'detail' | 'error' | 'leads'>
 
-async function standingIn(
-  engine: Parameters<typeof readStanding>[0],
+async function readManagerStatus(
+  engine: Parameters<typeof readMembership>[0],
   swarmId: string,
   signal: AbortSignal,
-): Promise<Outlook> {
-  const limit = AbortSignal.timeout(answerMs)
+): Promise<ProbeResult> {
+  const deadline = AbortSignal.timeout(RESPONSE_TIMEOUT_MS)
   try {
-    return outlookOf(await readStanding(engine, AbortSignal.any([signal, limit])), swarmId)
+    return toProbeResult(await readMembership(engine, AbortSignal.any([signal, deadline])), swarmId)
   } catch (error) {
-    if (signal.aborted || !limit.aborted) throw error
+    if (signal.aborted || !deadline.aborted) throw error
     return { state: 'running', detail: 'Running and looking for a leader', error: null, leads: false }
   }
 }
 
 /** @param swarmId the expected swarm ID, or empty if unknown */
-export function outlookOf(standing: Standing, swarmId: string): Outlook {
-  const { state, manager, error } = standing
-  const fine = { error: null, leads: false }
-  if (standing.swarmId !== null && swarmId !== '' && standing.swarmId !== swarmId) {
-    return { ...fine, state: 'otherSwarm', detail: 'In a different swarm' }
+export function toProbeResult(membership: SwarmMembership, swarmId: string): ProbeResult {
+  const { state, manager, error } = membership
+  const defaults = { error: null, leads: false }
+  if (membership.swarmId !== null && swarmId !== '' && membership.swarmId !== swarmId) {
+    return { ...defaults, state: 'otherSwarm', detail: 'In a different swarm' }
   }
-  if (state === 'locked') return { ...fine, state: 'locked', detail: 'Docker is waiting for the unlock key' }
-  if (state === 'inactive') return { ...fine, state: 'otherSwarm', detail: 'No longer in a swarm' }
+  if (state === 'locked') return { ...defaults, state: 'locked', detail: 'Docker is waiting for the unlock key' }
+  if (state === 'inactive') return { ...defaults, state: 'otherSwarm', detail: 'No longer in a swarm' }
   if (manager) {
     const leads = state === 'active' && error === ''
     return {
-      ...fine,
+      ...defaults,
       leads,
       state: 'running',
       detail: leads ? 'Running and in contact with the leader' : 'Running and waiting for quorum',
     }
   }
-  if (state === 'active') return { ...fine, state: 'otherSwarm', detail: 'Now a worker, not a manager' }
-  return { ...fine, ...partOutlook(error) }
+  if (state === 'active') return { ...defaults, state: 'otherSwarm', detail: 'Now a worker, not a manager' }
+  return { ...defaults, ...describeInactiveManager(error) }
 }
 
 /** For a node that responds but is not participating in its swarm. `error` is Docker's message and may be empty. */
-export function partOutlook(error: string): Pick<SeenManager, 'state' | 'detail'> {
-  const expired = expiredInWords(error)
+export function describeInactiveManager(error: string): Pick<ProbedManager, 'state' | 'detail'> {
+  const expired = describeExpiredCertificate(error)
   if (expired !== null) return { state: 'expired', detail: expired }
   return {
     state: 'partDown',
@@ -285,7 +285,7 @@ export function partOutlook(error: string): Pick<SeenManager, 'state' | 'detail'
   }
 }
 
-const away: ReadonlySet<string> = new Set([
+const unreachableCodes: ReadonlySet<string> = new Set([
   'ssh.unreachable',
   'ssh.jumpFailed',
   'docker.unreachable',
@@ -294,13 +294,13 @@ const away: ReadonlySet<string> = new Set([
 ])
 
 /** Infers a manager's state from a connection error. */
-export function failure(error: AppError): Pick<SeenManager, 'state' | 'detail'> {
+export function failure(error: AppError): Pick<ProbedManager, 'state' | 'detail'> {
   const { code, message, details } = error
-  if (away.has(code)) return { state: 'unreachable', detail: 'The node is not responding' }
-  if (code === 'ssh.authFailed' && !isUndecided(error)) {
+  if (unreachableCodes.has(code)) return { state: 'unreachable', detail: 'The node is not responding' }
+  if (code === 'ssh.authFailed' && !isInconclusiveAuthFailure(error)) {
     return {
       state: 'loginRefused',
-      detail: `The node rejected the login: ${clause(message)}`,
+      detail: `The node rejected the login: ${stripPeriod(message)}`,
     }
   }
   if (code === 'docker.notRunning' || code === 'docker.notFound') {
@@ -317,12 +317,12 @@ export function failure(error: AppError): Pick<SeenManager, 'state' | 'detail'> 
         detail: 'Docker is running at this address, but has dropped out of its swarm',
       }
     }
-    return { state: 'otherSwarm', detail: clause(message) }
+    return { state: 'otherSwarm', detail: stripPeriod(message) }
   }
   if (code === 'nodeLink.none' || code === 'engine.notFound') {
     return { state: 'unknown', detail: 'Swarmdeck has no connection to this node' }
   }
-  return { state: 'unknown', detail: `The node could not be checked: ${clause(message)}` }
+  return { state: 'unknown', detail: `The node could not be checked: ${stripPeriod(message)}` }
 }
 
-const clause = (message: string): string => message.replace(/\.$/, '')
+const stripPeriod = (message: string): string => message.replace(/\.$/, '')

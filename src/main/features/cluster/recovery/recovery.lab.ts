@@ -1,40 +1,40 @@
 // Quorum loss on real managers: the diagnosis of each manager, and forcing a new cluster with and without autolock.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { canStartLab, freshLab, type FreshLab } from '../../../../../e2e/lab/freshLab.ts'
-import { told } from '../../../../testing/lab/labApp.ts'
+import { formatOperation } from '../../../../testing/lab/labApp.ts'
 import {
   freshFolder,
-  openLabProgram,
+  startLabInstance,
   removeFolder,
-  type LabProgram,
+  type LabInstance,
 } from '../../../../testing/lab/raftApp.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 
 describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 }, () => {
   const folder = freshFolder()
   let lab: FreshLab
-  let program: LabProgram
+  let swarmdeck: LabInstance
   let connection = ''
-  const docker = async (node: string, ...words: string[]): Promise<string> =>
-    (await lab.exec(node, 'docker', ...words)).trim()
+  const docker = async (node: string, ...args: string[]): Promise<string> =>
+    (await lab.exec(node, 'docker', ...args)).trim()
   const states = async (): Promise<string[]> =>
-    (await program.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
+    (await swarmdeck.recovery(connection)).managers.map(({ name, state }) => `${name} ${state}`)
   const kinds = async (): Promise<string[]> =>
-    (await program.recovery(connection)).steps.map(({ kind }) => kind)
-  const noLeader = (): Promise<number> =>
+    (await swarmdeck.recovery(connection)).steps.map(({ kind }) => kind)
+  const waitForNoLeader = (): Promise<number> =>
     eventually(async () => {
       expect(await lab.exec('node1', 'sh', '-c', 'docker node ls 2>&1 || :')).toContain(
         'does not have a leader',
       )
     })
-  const listed = (): Promise<string> =>
+  const listNodes = (): Promise<string> =>
     docker('node1', 'node', 'ls', '--format', '{{.Hostname}} {{.Status}} {{.ManagerStatus}}')
-  const linked = async (): Promise<void> => {
-    const links = await program.app.handlers.nodes.testLink({ connectionId: connection }, program.context)
+  const expectNodesConnected = async (): Promise<void> => {
+    const links = await swarmdeck.app.handlers.nodes.testLink({ connectionId: connection }, swarmdeck.context)
     expect(links.map(({ state }) => state.state)).toEqual(['ready', 'ready', 'ready'])
   }
   /** After a long separation, managers took up to two minutes to reconnect (Engine 20.10). */
-  const allThere = (): Promise<number> =>
+  const waitForAllManagers = (): Promise<number> =>
     eventually(async () => {
       const now = await docker('node1', 'node', 'ls', '--format', '{{.Status}} {{.ManagerStatus}}')
       expect(now.split('\n').filter((line) => /^Ready (?:Leader|Reachable)$/.test(line))).toHaveLength(3)
@@ -45,8 +45,8 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
 
   beforeAll(async () => {
     lab = await freshLab({ hosts: 3, managers: 3 })
-    program = await openLabProgram(lab, folder)
-    connection = await program.connect('node1')
+    swarmdeck = await startLabInstance(lab, folder)
+    connection = await swarmdeck.connect('node1')
     await docker(
       'node1',
       'service',
@@ -60,19 +60,19 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       'registry.lab:5000/web:1.0',
     )
     // The preview waits for the full cluster state, so the nodes are known afterward.
-    await program.preview(connection, { kind: 'swarm.backup', node: 'node2' })
-    await eventually(linked)
+    await swarmdeck.preview(connection, { kind: 'swarm.backup', node: 'node2' })
+    await eventually(expectNodesConnected)
   })
   afterAll(async () => {
-    await program.close()
+    await swarmdeck.close()
     await lab.down()
     removeFolder(folder)
   })
 
   it('has nothing to do, and refuses to force a new cluster, while there is a quorum', async () => {
-    expect(await program.recovery(connection)).toMatchObject({ quorum: true, needed: 2, up: 3 })
+    expect(await swarmdeck.recovery(connection)).toMatchObject({ quorum: true, needed: 2, up: 3 })
     expect(await kinds()).toEqual(['done'])
-    await expect(program.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
+    await expect(swarmdeck.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
       code: 'engine.conflict',
     })
   })
@@ -80,14 +80,14 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
   it('reports each manager’s problem and the steps to fix it', async () => {
     await lab.exec('node2', 'service', 'docker', 'stop')
     await lab.lab('kill', 'node3')
-    await noLeader()
+    await waitForNoLeader()
     expect(await states()).toEqual(['node1 connected', 'node2 engineDown', 'node3 unreachable'])
-    expect(await program.recovery(connection)).toMatchObject({ quorum: false, needed: 2, up: 1 })
+    expect(await swarmdeck.recovery(connection)).toMatchObject({ quorum: false, needed: 2, up: 1 })
     expect(await kinds()).toEqual(['reach', 'start', 'force', 'rejoin'])
   })
 
   it('shows the end of Docker’s log if Docker does not start', async () => {
-    const { managers } = await program.recovery(connection)
+    const { managers } = await swarmdeck.recovery(connection)
     const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
     await lab.exec(
       'node2',
@@ -95,59 +95,59 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       '-c',
       'cd /etc/docker && cp -p daemon.json kept && echo nonsense >daemon.json',
     )
-    const ended = await program.ended(connection, { kind: 'swarm.startEngine', node, name: 'node2' })
+    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.startEngine', node, name: 'node2' })
     await lab.exec('node2', 'sh', '-c', 'cd /etc/docker && mv kept daemon.json')
-    expect(ended.state, told(ended)).toBe('failed')
+    expect(ended.state, formatOperation(ended)).toBe('failed')
     expect(ended.error?.code).toBe('docker.notRunning')
     expect(ended.error?.message).toContain('node2')
-    expect(told(ended)).toContain('daemon.json')
+    expect(formatOperation(ended)).toContain('daemon.json')
     expect(await states()).toContain('node2 engineDown')
   })
 
   it('regains the quorum by starting Docker over SSH', async () => {
-    const { managers } = await program.recovery(connection)
+    const { managers } = await swarmdeck.recovery(connection)
     const node = managers.find(({ name }) => name === 'node2')?.nodeId ?? ''
     const action = { kind: 'swarm.startEngine', node, name: 'node2' } as const
-    const preview = await program.preview(connection, action)
+    const preview = await swarmdeck.preview(connection, action)
     expect(preview.consequences.map(({ text }) => text)).toContainEqual(
       expect.stringContaining('service docker start'),
     )
-    const ended = await program.ended(connection, action)
-    expect(ended.state, told(ended)).toBe('converged')
+    const ended = await swarmdeck.runToEnd(connection, action)
+    expect(ended.state, formatOperation(ended)).toBe('converged')
     // Docker is running, but the managers may not have reconnected yet.
     await eventually(async () => {
       expect(await docker('node2', 'info', '--format', '{{.Swarm.LocalNodeState}}')).toBe('active')
     })
-    const [audited] = await program.app.handlers.actions.audit({ limit: 1 }, program.context)
+    const [audited] = await swarmdeck.app.handlers.actions.audit({ limit: 1 }, swarmdeck.context)
     expect(audited).toMatchObject({ what: 'swarm.startEngine' })
-    await eventually(async () => expect((await program.recovery(connection)).quorum).toBe(true))
+    await eventually(async () => expect((await swarmdeck.recovery(connection)).quorum).toBe(true))
     await lab.lab('start', 'node3')
-    await allThere()
+    await waitForAllManagers()
   })
 
   it('remembers the managers after Swarmdeck restarts', async () => {
     await lab.lab('kill', 'node2')
     await lab.lab('kill', 'node3')
-    await noLeader()
-    await program.close()
-    program = await openLabProgram(lab, folder)
-    connection = await program.connect('node1')
+    await waitForNoLeader()
+    await swarmdeck.close()
+    swarmdeck = await startLabInstance(lab, folder)
+    connection = await swarmdeck.connect('node1')
     expect(await states()).toEqual(['node1 connected', 'node2 unreachable', 'node3 unreachable'])
   })
 
   it('lists the lost managers in the preview of a forced new cluster', async () => {
-    const preview = await program.preview(connection, { kind: 'swarm.forceNew' })
+    const preview = await swarmdeck.preview(connection, { kind: 'swarm.forceNew' })
     expect(preview).toMatchObject({ typedName: 'node1', destructive: true })
     expect(preview.consequences[0]?.text).toContain(`${lab.address('node2')}:2377`)
   })
 
   it('keeps nodes and services when forcing a new cluster', async () => {
-    const ended = await program.ended(connection, { kind: 'swarm.forceNew' })
-    expect(ended.state, told(ended)).toBe('converged')
-    expect(await listed()).toContain('node1 Ready Leader')
+    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew' })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    expect(await listNodes()).toContain('node1 Ready Leader')
     expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node1', 'info', '--format', '{{.Swarm.Managers}}')).toBe('1')
-    expect(told(ended)).toContain('managers regain their role within two minutes')
+    expect(formatOperation(ended)).toContain('managers regain their role within two minutes')
     await eventually(async () => expect(await kinds()).toEqual(['rejoin']))
   })
 
@@ -155,11 +155,11 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     await lab.lab('start', 'node2')
     await lab.lab('start', 'node3')
     await eventually(async () => {
-      const now = await listed()
+      const now = await listNodes()
       expect(now).toContain('node2 Ready')
       expect(now).toContain('node3 Ready')
     })
-    await allThere()
+    await waitForAllManagers()
     expect(await kinds()).toEqual(['done'])
   })
 
@@ -177,11 +177,11 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
           .join('; '),
       )
     await drop('-I')
-    await noLeader()
-    const recovery = await program.recovery(connection)
+    await waitForNoLeader()
+    const recovery = await swarmdeck.recovery(connection)
     expect(recovery.steps.map(({ kind, manager }) => [kind, manager])).toEqual([['reach', 1]])
     await drop('-D')
-    await allThere()
+    await waitForAllManagers()
   })
 
   it('requires the key to force a new cluster with autolock, and keeps autolock on', async () => {
@@ -199,17 +199,17 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
     })
     await lab.lab('kill', 'node2')
     await lab.lab('kill', 'node3')
-    await noLeader()
-    await expect(program.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
+    await waitForNoLeader()
+    await expect(swarmdeck.run(connection, { kind: 'swarm.forceNew' })).rejects.toMatchObject({
       code: 'input.invalid',
       field: 'key',
     })
     const other = `SWMKEY-1-${Buffer.alloc(32, 1).toString('base64').replace('=', '')}`
-    const refused = await program.ended(connection, { kind: 'swarm.forceNew', key: other })
-    expect(refused.error?.code, told(refused)).toBe('swarm.unlockKeyWrong')
-    const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
-    expect(ended.state, told(ended)).toBe('converged')
-    expect(await listed()).toContain('node1 Ready Leader')
+    const refused = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key: other })
+    expect(refused.error?.code, formatOperation(refused)).toBe('swarm.unlockKeyWrong')
+    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    expect(await listNodes()).toContain('node1 Ready Leader')
     expect(await docker('node1', 'service', 'ls', '--format', '{{.Name}}')).toBe('web')
     expect(await docker('node1', 'swarm', 'unlock-key', '-q')).toBe(key)
     const head = await lab.exec(
@@ -220,7 +220,7 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       '/var/lib/docker/swarm/certificates/swarm-node.key',
     )
     expect(head).toContain('ENCRYPTED')
-    expect(JSON.stringify(ended) + program.logged.join('')).not.toContain(key)
+    expect(JSON.stringify(ended) + swarmdeck.logged.join('')).not.toContain(key)
   })
 
   it('reports a restarted survivor as locked, and recovers it with the key', async () => {
@@ -232,9 +232,9 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
         async () => void (await lab.exec(node, 'sh', '-c', `echo '${key}' | docker swarm unlock`)),
       )
     }
-    await eventually(async () => expect(await listed()).toMatch(/node2 Ready[^]*node3 Ready/))
+    await eventually(async () => expect(await listNodes()).toMatch(/node2 Ready[^]*node3 Ready/))
     await promoteBoth()
-    await allThere()
+    await waitForAllManagers()
     await lab.lab('kill', 'node2')
     await lab.lab('kill', 'node3')
     await lab.exec('node1', 'sh', '-c', 'service docker restart')
@@ -242,8 +242,8 @@ describe.skipIf(!canStartLab)('quorum recovery, on the lab', { timeout: 420_000 
       expect(await states()).toEqual(['node1 locked', 'node2 unreachable', 'node3 unreachable']),
     )
     expect(await kinds()).toEqual(['reach', 'reach', 'unlock', 'force', 'rejoin'])
-    const ended = await program.ended(connection, { kind: 'swarm.forceNew', key })
-    expect(ended.state, told(ended)).toBe('converged')
-    expect(await listed()).toContain('node1 Ready Leader')
+    const ended = await swarmdeck.runToEnd(connection, { kind: 'swarm.forceNew', key })
+    expect(ended.state, formatOperation(ended)).toBe('converged')
+    expect(await listNodes()).toContain('node1 Ready Leader')
   })
 })

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import type { ManagerOutlook } from '../../../../shared/model/swarm.ts'
-import type { RecoveryScene, RecoveryStep, SeenManager } from './recoveryScene.ts'
+import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
+import type { RecoveryContext, RecoveryStep, ProbedManager } from './recoveryScene.ts'
 import { recoverySteps } from './recoverySteps.ts'
 
 const manager = (
   number: number,
-  state: ManagerOutlook['state'],
-  more: Partial<SeenManager> = {},
-): SeenManager => ({
+  state: ManagerDiagnosis['state'],
+  overrides: Partial<ProbedManager> = {},
+): ProbedManager => ({
   nodeId: `n${number}`,
   name: `node${number}`,
   address: `10.0.0.1${number}:2377`,
@@ -15,30 +15,30 @@ const manager = (
   detail: `It is ${state}`,
   error: null,
   leads: false,
-  ...more,
+  ...overrides,
 })
-const scene = (managers: readonly SeenManager[], more: Partial<RecoveryScene> = {}): RecoveryScene => ({
+const context = (managers: readonly ProbedManager[], overrides: Partial<RecoveryContext> = {}): RecoveryContext => ({
   quorum: false,
   connected: 'manager',
   name: 'node1',
   address: '10.0.0.11:2377',
   managers,
-  away: [],
+  downNodes: [],
   backup: null,
-  ...more,
+  ...overrides,
 })
 const kinds = (steps: readonly RecoveryStep[]): string[] =>
   steps.map(({ kind, manager: index }) => (index === null ? kind : `${kind} ${index}`))
-const kindsOf = (managers: readonly SeenManager[], more: Partial<RecoveryScene> = {}): string[] =>
-  kinds(recoverySteps(scene(managers, more)))
+const kindsOf = (managers: readonly ProbedManager[], overrides: Partial<RecoveryContext> = {}): string[] =>
+  kinds(recoverySteps(context(managers, overrides)))
 const backup = { id: 'b1', at: '2026-01-31T10:00:00.000Z', node: 'node2' }
-const here = manager(1, 'connected')
+const connectedManager = manager(1, 'connected')
 
 describe('recovery steps', () => {
   it('lists safe steps first and forcing last', () => {
     expect(
       kindsOf([
-        here,
+        connectedManager,
         manager(2, 'locked'),
         manager(3, 'engineDown'),
         manager(4, 'unreachable'),
@@ -47,32 +47,32 @@ describe('recovery steps', () => {
     ).toEqual(['reach 3', 'reach 4', 'start 2', 'unlock 1', 'force 0', 'rejoin'])
   })
 
-  it.each<[string, SeenManager[], string[]]>([
+  it.each<[string, ProbedManager[], string[]]>([
     [
       'both others are off',
-      [here, manager(2, 'unreachable'), manager(3, 'unreachable')],
+      [connectedManager, manager(2, 'unreachable'), manager(3, 'unreachable')],
       ['reach 1', 'reach 2', 'force 0', 'rejoin'],
     ],
     [
       'Docker is down on one manager',
-      [here, manager(2, 'engineDown'), manager(3, 'running')],
+      [connectedManager, manager(2, 'engineDown'), manager(3, 'running')],
       ['start 1', 'force 0', 'rejoin'],
     ],
     [
       'two are locked after a power loss',
-      [here, manager(2, 'locked'), manager(3, 'locked')],
+      [connectedManager, manager(2, 'locked'), manager(3, 'locked')],
       ['unlock 1', 'unlock 2', 'force 0', 'rejoin'],
     ],
-    ['one of two is off', [here, manager(2, 'unreachable')], ['reach 1', 'force 0', 'rejoin']],
-    ['the others left', [here, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')], ['force 0', 'rejoin']],
-    ['it is the only one', [here], ['force 0']],
+    ['one of two is off', [connectedManager, manager(2, 'unreachable')], ['reach 1', 'force 0', 'rejoin']],
+    ['the others left', [connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')], ['force 0', 'rejoin']],
+    ['it is the only one', [connectedManager], ['force 0']],
   ])('plans the steps when %s', (_, managers, expected) => {
     expect(kindsOf(managers)).toEqual(expected)
   })
 
   it('offers to unlock the connected manager, and notes that forcing needs the key', () => {
     const managers = [manager(1, 'locked'), manager(2, 'locked'), manager(3, 'unreachable')]
-    const steps = recoverySteps(scene(managers, { connected: 'locked' }))
+    const steps = recoverySteps(context(managers, { connected: 'locked' }))
     expect(kinds(steps)).toEqual(['reach 2', 'unlock 0', 'unlock 1', 'force 0', 'rejoin'])
     expect(steps[1]?.commands).toEqual(['docker swarm unlock'])
     expect(steps[2]?.commands).toEqual(['ssh -t 10.0.0.12 docker swarm unlock'])
@@ -81,7 +81,7 @@ describe('recovery steps', () => {
 
   it('offers a restore only if a new cluster cannot be forced', () => {
     const others = [manager(2, 'unreachable'), manager(3, 'unreachable')]
-    expect(kindsOf([here, ...others], { backup })).not.toContain('restore')
+    expect(kindsOf([connectedManager, ...others], { backup })).not.toContain('restore')
     expect(kindsOf([manager(1, 'partDown'), ...others], { connected: 'broken', backup })).toEqual([
       'reach 1',
       'reach 2',
@@ -98,7 +98,7 @@ describe('recovery steps', () => {
   })
 
   it('restores with Docker stopped and keeps the previous state', () => {
-    const steps = recoverySteps(scene([manager(1, 'partDown')], { connected: 'broken', backup }))
+    const steps = recoverySteps(context([manager(1, 'partDown')], { connected: 'broken', backup }))
     expect(steps[0]).toMatchObject({ title: 'Restart Docker on node1' })
     expect(steps[0]?.commands[0]).toBe('sudo systemctl restart docker')
     expect(steps.find(({ kind }) => kind === 'restore')?.commands).toEqual([
@@ -117,19 +117,19 @@ describe('recovery steps', () => {
   })
 
   it('mentions the backup as a fallback for forcing', () => {
-    const steps = recoverySteps(scene([here, manager(2, 'unreachable')], { backup }))
+    const steps = recoverySteps(context([connectedManager, manager(2, 'unreachable')], { backup }))
     expect(steps.find(({ kind }) => kind === 'force')?.detail).toContain('2026-01-31 10:00 UTC')
   })
 
   it('does not offer to force if other managers still have a leader', () => {
-    const cut = [here, manager(2, 'running', { leads: true }), manager(3, 'running', { leads: true })]
-    const steps = recoverySteps(scene(cut, { backup }))
+    const partitioned = [connectedManager, manager(2, 'running', { leads: true }), manager(3, 'running', { leads: true })]
+    const steps = recoverySteps(context(partitioned, { backup }))
     expect(kinds(steps)).toEqual(['reach 1'])
     expect(steps[0]?.detail).toContain('do not force a new cluster')
-    expect(kindsOf([manager(1, 'locked'), ...cut.slice(1)], { connected: 'locked' })).toEqual(['unlock 0'])
-    expect(kindsOf(cut.slice(1), { connected: 'outside', backup })).toEqual(['reach 0'])
+    expect(kindsOf([manager(1, 'locked'), ...partitioned.slice(1)], { connected: 'locked' })).toEqual(['unlock 0'])
+    expect(kindsOf(partitioned.slice(1), { connected: 'outside', backup })).toEqual(['reach 0'])
     const broken = recoverySteps(
-      scene([manager(1, 'partDown'), ...cut.slice(1)], { connected: 'broken', backup }),
+      context([manager(1, 'partDown'), ...partitioned.slice(1)], { connected: 'broken', backup }),
     )
     expect(kinds(broken)).toEqual(['reach 1', 'start 0'])
     expect(broken[0]?.detail).toContain('force it to leave and join it again')
@@ -137,33 +137,33 @@ describe('recovery steps', () => {
 
   it('shows how each recovered manager affects quorum', () => {
     const five = [
-      here,
+      connectedManager,
       manager(2, 'engineDown'),
       manager(3, 'engineDown'),
       manager(4, 'unreachable'),
       manager(5, 'otherSwarm'),
     ]
-    const [first] = recoverySteps(scene(five))
+    const [first] = recoverySteps(context(five))
     expect(first?.detail).toBe(
       'It is unreachable. Power it on or fix its network connection. With this node, 2 of 5 managers are up; quorum requires 3.',
     )
-    const three = [here, manager(2, 'engineDown'), manager(3, 'unreachable')]
-    expect(recoverySteps(scene(three))[1]?.detail).toBe(
+    const three = [connectedManager, manager(2, 'engineDown'), manager(3, 'unreachable')]
+    expect(recoverySteps(context(three))[1]?.detail).toBe(
       'It is engineDown. With this node, 2 of 3 managers are up, which restores quorum without data loss.',
     )
   })
 
   it('states whether enough managers can be recovered', () => {
-    const force = (managers: readonly SeenManager[]): string =>
-      recoverySteps(scene(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
-    expect(force([here, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain('Do this only if')
-    expect(force([here, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
+    const force = (managers: readonly ProbedManager[]): string =>
+      recoverySteps(context(managers)).find(({ kind }) => kind === 'force')?.detail ?? ''
+    expect(force([connectedManager, manager(2, 'unreachable'), manager(3, 'otherSwarm')])).toContain('Do this only if')
+    expect(force([connectedManager, manager(2, 'otherSwarm'), manager(3, 'otherSwarm')])).toContain(
       'Too few managers can be recovered',
     )
   })
 
   it('provides ready-to-run commands for each node', () => {
-    const steps = recoverySteps(scene([here, manager(2, 'unreachable'), manager(3, 'engineDown')]))
+    const steps = recoverySteps(context([connectedManager, manager(2, 'unreachable'), manager(3, 'engineDown')]))
     expect(steps.map(({ commands }) => commands)).toEqual([
       ['ping -c 3 10.0.0.12', 'ssh 10.0.0.12'],
       ['ssh 10.0.0.13 sudo systemctl start docker', 'ssh 10.0.0.13 sudo journalctl -u docker -n 50'],
@@ -180,7 +180,7 @@ describe('recovery steps', () => {
   })
 
   it('restarts Docker if it responds, and starts it if it does not', () => {
-    const steps = recoverySteps(scene([here, manager(2, 'partDown'), manager(3, 'engineDown')]))
+    const steps = recoverySteps(context([connectedManager, manager(2, 'partDown'), manager(3, 'engineDown')]))
     expect(steps.slice(0, 2).map(({ title, commands }) => [title, commands[0]])).toEqual([
       ['Start Docker on node3', 'ssh 10.0.0.13 sudo systemctl start docker'],
       ['Restart Docker on node2', 'ssh 10.0.0.12 sudo systemctl restart docker'],
@@ -189,23 +189,23 @@ describe('recovery steps', () => {
 
   it('does not rejoin the node that starts the new cluster', () => {
     const steps = recoverySteps(
-      scene([manager(1, 'locked'), manager(2, 'unreachable')], { connected: 'locked' }),
+      context([manager(1, 'locked'), manager(2, 'unreachable')], { connected: 'locked' }),
     )
     expect(steps.at(-1)?.commands.filter((line) => line.startsWith('#'))).toEqual(['# on node2'])
   })
 
   it('has nothing to do if the swarm has a leader and all managers are up', () => {
-    const steps = recoverySteps(scene([here, manager(2, 'running'), manager(3, 'running')], { quorum: true }))
+    const steps = recoverySteps(context([connectedManager, manager(2, 'running'), manager(3, 'running')], { quorum: true }))
     expect(kinds(steps)).toEqual(['done'])
   })
 
   it('recovers missing managers without forcing or restoring if there is a leader', () => {
-    const managers = [here, manager(2, 'running'), manager(3, 'locked')]
+    const managers = [connectedManager, manager(2, 'running'), manager(3, 'locked')]
     expect(kindsOf(managers, { quorum: true, backup })).toEqual(['unlock 2'])
   })
 
   it('warns against forcing if a manager rejects the login, since it may be running', () => {
-    const steps = recoverySteps(scene([here, manager(2, 'loginRefused'), manager(3, 'unreachable')]))
+    const steps = recoverySteps(context([connectedManager, manager(2, 'loginRefused'), manager(3, 'unreachable')]))
     expect(kinds(steps)).toEqual(['reach 2', 'reach 1', 'force 0', 'rejoin'])
     expect(steps[1]?.detail).not.toContain('Power it on')
     expect(steps[1]?.detail).toContain('Fix the login and check again')
@@ -214,25 +214,25 @@ describe('recovery steps', () => {
 
   it('rejoins former managers after a forced new cluster', () => {
     const away = [{ id: 'n2', hostname: 'node2' }]
-    const steps = recoverySteps(scene([here], { quorum: true, away }))
+    const steps = recoverySteps(context([connectedManager], { quorum: true, downNodes: away }))
     expect(kinds(steps)).toEqual(['rejoin'])
     expect(steps[0]).toMatchObject({ title: 'Rejoin node2' })
     expect(steps[0]?.commands.at(-1)).toBe('docker node rm --force n2')
   })
 
   it('gives every step a unique title', () => {
-    const managers = [here, manager(2, 'unreachable'), manager(3, 'unknown'), manager(4, 'engineDown')]
-    const titles = recoverySteps(scene(managers)).map(({ kind, title }) => kind + title)
+    const managers = [connectedManager, manager(2, 'unreachable'), manager(3, 'unknown'), manager(4, 'engineDown')]
+    const titles = recoverySteps(context(managers)).map(({ kind, title }) => kind + title)
     expect(new Set(titles).size).toBe(titles.length)
   })
 })
 
 describe('managers whose certificates have expired', () => {
-  const expired = (number: number): SeenManager =>
+  const expired = (number: number): ProbedManager =>
     manager(number, 'expired', { detail: 'Its certificate expired in April' })
 
   it('are recovered by forcing a new cluster from outside the swarm, not by a restart', () => {
-    const steps = recoverySteps(scene([expired(1), expired(2), expired(3)], { connected: 'broken', backup }))
+    const steps = recoverySteps(context([expired(1), expired(2), expired(3)], { connected: 'broken', backup }))
     expect(kinds(steps)).toEqual(['force 0', 'rejoin'])
     expect(steps[0]?.detail).toMatch(
       /^Its certificate expired in April\. If the node’s clock is wrong, correct it /,
@@ -247,8 +247,8 @@ describe('managers whose certificates have expired', () => {
   })
 
   it('are not assumed to be the last managers if the swarm is unknown', () => {
-    const stranger = { ...expired(1), nodeId: '' }
-    const [step] = recoverySteps(scene([stranger], { connected: 'broken' }))
+    const unknownManager = { ...expired(1), nodeId: '' }
+    const [step] = recoverySteps(context([unknownManager], { connected: 'broken' }))
     expect(step?.detail).toContain(
       'only if none of them is the leader. Otherwise, force node1 to leave and join it again',
     )
@@ -256,13 +256,13 @@ describe('managers whose certificates have expired', () => {
   })
 
   it('rejoin without forcing if the others have a leader', () => {
-    const steps = recoverySteps(scene([here, manager(2, 'running'), expired(3)], { quorum: true }))
+    const steps = recoverySteps(context([connectedManager, manager(2, 'running'), expired(3)], { quorum: true }))
     expect(kinds(steps)).toEqual(['rejoin 2'])
     expect(steps[0]?.title).toBe('Rejoin node3')
     expect(steps[0]?.commands).toContain('docker swarm leave --force')
     const leading = manager(2, 'running', { leads: true })
-    const cut = recoverySteps(scene([expired(1), leading, manager(3, 'running')], { connected: 'broken' }))
-    expect(kinds(cut)).toEqual(['reach 1'])
-    expect(cut[0]?.detail).toContain('Its certificate expired in April')
+    const partitioned = recoverySteps(context([expired(1), leading, manager(3, 'running')], { connected: 'broken' }))
+    expect(kinds(partitioned)).toEqual(['reach 1'])
+    expect(partitioned[0]?.detail).toContain('Its certificate expired in April')
   })
 })

@@ -10,38 +10,38 @@ import { assertNever } from '../../../../shared/errors.ts'
 import { majority } from '../../../../shared/swarm/majority.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
 import {
-  othersOf,
-  sentences,
-  wrongClock,
-  type RecoveryScene,
+  otherManagers,
+  joinSentences,
+  wrongClockHint,
+  type RecoveryContext,
   type RecoveryStep,
-  type SeenManager,
-  dayOf,
+  type ProbedManager,
+  formatUtcTime,
   hostOf,
   isUp,
 } from './recoveryScene.ts'
 
-export function recoverySteps(scene: RecoveryScene): RecoveryStep[] {
-  const { managers, quorum, away } = scene
-  const returning = inOrder(scene)
+export function recoverySteps(context: RecoveryContext): RecoveryStep[] {
+  const { managers, quorum, downNodes } = context
+  const recoverable = managerSteps(context)
   if (quorum) {
     const expired = managers.flatMap((each, index) =>
-      each.state === 'expired' ? [expiredStep(each, index, scene)] : [],
+      each.state === 'expired' ? [expiredStep(each, index, context)] : [],
     )
-    const others = [...expired, ...(away.length === 0 ? [] : [awayStep(scene)])]
-    return [...returning, ...others, ...(returning.length + others.length === 0 ? [done] : [])]
+    const others = [...expired, ...(downNodes.length === 0 ? [] : [downNodesStep(context)])]
+    return [...recoverable, ...others, ...(recoverable.length + others.length === 0 ? [done] : [])]
   }
   const leading = managers.findIndex(({ leads }) => leads)
   if (leading >= 0) {
-    const isOff = scene.connected !== 'locked'
+    const isPartitioned = context.connected !== 'locked'
     return [
-      ...(isOff ? [cutOff(scene, leading)] : []),
-      ...inOrder(scene, ['engineDown', 'partDown', 'locked']),
+      ...(isPartitioned ? [partitionStep(context, leading)] : []),
+      ...managerSteps(context, ['engineDown', 'partDown', 'locked']),
     ]
   }
-  const last = lastResort(scene)
-  const hasOthers = othersOf(scene).length > 0
-  return [...returning, ...last, ...(last.length > 0 && hasOthers ? [rejoin(scene)] : [])]
+  const last = lastResort(context)
+  const hasOthers = otherManagers(context).length > 0
+  return [...recoverable, ...last, ...(last.length > 0 && hasOthers ? [rejoin(context)] : [])]
 }
 
 const done: RecoveryStep = {
@@ -52,36 +52,36 @@ const done: RecoveryStep = {
   commands: [],
 }
 
-const allReturning = ['unreachable', 'loginRefused', 'unknown', 'engineDown', 'partDown', 'locked'] as const
+const recoverableStates = ['unreachable', 'loginRefused', 'unknown', 'engineDown', 'partDown', 'locked'] as const
 /** States from which a manager can return without rejoining. */
-type Returning = (typeof allReturning)[number]
+type RecoverableState = (typeof recoverableStates)[number]
 
 /** Returns one step per recoverable manager, ordered by state. */
-function inOrder(scene: RecoveryScene, which: readonly Returning[] = allReturning): RecoveryStep[] {
-  return which.flatMap((state) =>
-    scene.managers.flatMap((manager, index) =>
-      manager.state === state ? [returnStep(state, manager, index, scene)] : [],
+function managerSteps(context: RecoveryContext, states: readonly RecoverableState[] = recoverableStates): RecoveryStep[] {
+  return states.flatMap((state) =>
+    context.managers.flatMap((manager, index) =>
+      manager.state === state ? [managerStep(state, manager, index, context)] : [],
     ),
   )
 }
 
-function returnStep(
-  state: Returning,
-  manager: SeenManager,
+function managerStep(
+  state: RecoverableState,
+  manager: ProbedManager,
   index: number,
-  scene: RecoveryScene,
+  context: RecoveryContext,
 ): RecoveryStep {
   const { name, detail } = manager
   const host = hostOf(manager.address)
-  const isHere = scene.connected !== 'outside' && index === 0
-  const far = (...words: string[]): string => shellLine(isHere ? words : ['ssh', host, ...words])
-  const gain = gainOf(scene)
+  const isConnectedNode = context.connected !== 'outside' && index === 0
+  const remoteCommand = (...args: string[]): string => shellLine(isConnectedNode ? args : ['ssh', host, ...args])
+  const quorumNote = describeQuorumGain(context)
   switch (state) {
     case 'unreachable':
       return {
         kind: 'reach',
         title: `Bring ${name} back online`,
-        detail: sentences(detail, 'Power it on or fix its network connection.', gain),
+        detail: joinSentences(detail, 'Power it on or fix its network connection.', quorumNote),
         manager: index,
         commands: [shellLine(['ping', '-c', '3', host]), shellLine(['ssh', host])],
       }
@@ -89,10 +89,10 @@ function returnStep(
       return {
         kind: 'reach',
         title: `Restore access to ${name}`,
-        detail: sentences(
+        detail: joinSentences(
           detail,
           'It may still be running. Fix the login and check again, or connect with different credentials',
-          gain,
+          quorumNote,
         ),
         manager: index,
         commands: [shellLine(['ssh', host])],
@@ -101,7 +101,7 @@ function returnStep(
       return {
         kind: 'reach',
         title: `Check ${name}`,
-        detail: sentences(detail, 'Log in to the node and check whether it is running.', gain),
+        detail: joinSentences(detail, 'Log in to the node and check whether it is running.', quorumNote),
         manager: index,
         commands: [shellLine(['ssh', host])],
       }
@@ -110,21 +110,21 @@ function returnStep(
       return {
         kind: 'start',
         title: `${state === 'partDown' ? 'Restart' : 'Start'} Docker on ${name}`,
-        detail: sentences(detail, gain),
+        detail: joinSentences(detail, quorumNote),
         manager: index,
         commands: [
-          far('sudo', 'systemctl', state === 'partDown' ? 'restart' : 'start', 'docker'),
-          far('sudo', 'journalctl', '-u', 'docker', '-n', '50'),
+          remoteCommand('sudo', 'systemctl', state === 'partDown' ? 'restart' : 'start', 'docker'),
+          remoteCommand('sudo', 'journalctl', '-u', 'docker', '-n', '50'),
         ],
       }
     case 'locked':
       return {
         kind: 'unlock',
         title: `Unlock ${name}`,
-        detail: sentences(detail, gain),
+        detail: joinSentences(detail, quorumNote),
         manager: index,
         commands: [
-          isHere ? 'docker swarm unlock' : shellLine(['ssh', '-t', host, 'docker', 'swarm', 'unlock']),
+          isConnectedNode ? 'docker swarm unlock' : shellLine(['ssh', '-t', host, 'docker', 'swarm', 'unlock']),
         ],
       }
     default:
@@ -132,7 +132,7 @@ function returnStep(
   }
 }
 
-function gainOf({ managers, quorum }: RecoveryScene): string {
+function describeQuorumGain({ managers, quorum }: RecoveryContext): string {
   if (quorum) return ''
   const up = managers.filter(isUp).length + 1
   const needed = majority(managers.length)
@@ -142,8 +142,8 @@ function gainOf({ managers, quorum }: RecoveryScene): string {
 }
 
 /** The other managers have quorum without this node, so forcing a new cluster here would override them. */
-function cutOff({ managers, name, connected }: RecoveryScene, leading: number): RecoveryStep {
-  const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClock} ` : ''
+function partitionStep({ managers, name, connected }: RecoveryContext, leading: number): RecoveryStep {
+  const expired = managers[0]?.state === 'expired' ? `${managers[0].detail}. ${wrongClockHint} ` : ''
   const { name: other, address } = managers[leading] ?? { name: 'another manager', address: '' }
   const host = hostOf(address)
   return connected === 'outside' || connected === 'broken'
@@ -167,37 +167,37 @@ function cutOff({ managers, name, connected }: RecoveryScene, leading: number): 
 }
 
 /** These steps lose either the other managers or the changes made since the backup. */
-function lastResort(scene: RecoveryScene): RecoveryStep[] {
-  const { managers, connected, name, backup, address } = scene
-  const returning = managers.filter(({ state }) => allReturning.some((each) => each === state)).length
-  const possible = managers.filter(isUp).length + returning >= majority(managers.length)
-  const [here] = managers
-  const expired = connected === 'broken' && here?.state === 'expired'
+function lastResort(context: RecoveryContext): RecoveryStep[] {
+  const { managers, connected, name, backup, address } = context
+  const recoverable = managers.filter(({ state }) => recoverableStates.some((each) => each === state)).length
+  const possible = managers.filter(isUp).length + recoverable >= majority(managers.length)
+  const [connectedManager] = managers
+  const expired = connected === 'broken' && connectedManager?.state === 'expired'
   const refusing = managers.find(({ state }) => state === 'loginRefused')
-  const usual =
+  const defaultCondition =
     refusing !== undefined
       ? `Check ${refusing.name} first. If it is still running, this splits the swarm in two.`
       : possible
         ? 'Do this only if you cannot recover enough managers.'
         : 'Too few managers can be recovered to restore quorum.'
   // Swarmdeck has never seen this swarm, and an expired node lists no managers, so the others may still be working.
-  const when =
-    expired && here.nodeId === ''
+  const condition =
+    expired && connectedManager.nodeId === ''
       ? `The other managers are unknown. Do this only if none of them is the leader. Otherwise, force ${name} to leave and join it again.`
-      : usual
+      : defaultCondition
   if (connected === 'manager' || connected === 'locked' || expired) {
     const lock =
       connected === 'locked'
         ? ' This requires the unlock key.'
         : ' If autolock is on, use the button. The command alone cannot read the encrypted state and may destroy it.'
     const advertise = address === '' ? undefined : hostOf(address)
-    const second =
-      backup === null ? '' : ` If this fails, you can restore the backup from ${dayOf(backup.at)}.`
+    const backupNote =
+      backup === null ? '' : ` If this fails, you can restore the backup from ${formatUtcTime(backup.at)}.`
     return [
       {
         kind: 'force',
         title: `Force a new cluster on ${name}`,
-        detail: `${expired ? `${sentences(here.detail, wrongClock)} ` : ''}${when} This node becomes the only manager and keeps its swarm state. Changes that reached only the other managers are lost.${lock}${second}`,
+        detail: `${expired ? `${joinSentences(connectedManager.detail, wrongClockHint)} ` : ''}${condition} This node becomes the only manager and keeps its swarm state. Changes that reached only the other managers are lost.${lock}${backupNote}`,
         manager: 0,
         commands: expired ? forceExpiredCommands(advertise) : [forceNewCommand(advertise)],
       },
@@ -207,8 +207,8 @@ function lastResort(scene: RecoveryScene): RecoveryStep[] {
   return [
     {
       kind: 'restore',
-      title: `Restore the backup from ${dayOf(backup.at)}`,
-      detail: `${when} ${name} becomes the only manager, with the state backed up from ${backup.node}. All later changes are lost.`,
+      title: `Restore the backup from ${formatUtcTime(backup.at)}`,
+      detail: `${condition} ${name} becomes the only manager, with the state backed up from ${backup.node}. All later changes are lost.`,
       manager: null,
       commands: commandLine({ kind: 'swarm.restore', backup: backup.id }),
     },
@@ -218,44 +218,44 @@ function lastResort(scene: RecoveryScene): RecoveryStep[] {
 /** The swarm has a leader, so the expired manager's state can be discarded. */
 
 function expiredStep(
-  { name, nodeId, detail }: SeenManager,
+  { name, nodeId, detail }: ProbedManager,
   index: number,
-  scene: RecoveryScene,
+  context: RecoveryContext,
 ): RecoveryStep {
   return {
     kind: 'rejoin',
     title: `Rejoin ${name}`,
-    detail: sentences(detail, wrongClock, 'Otherwise, remove the node, force it to leave and join it again'),
+    detail: joinSentences(detail, wrongClockHint, 'Otherwise, remove the node, force it to leave and join it again'),
     manager: index,
     commands: [
-      `# on ${scene.name}`,
+      `# on ${context.name}`,
       shellLine(['docker', 'node', 'demote', nodeId]),
       shellLine(['docker', 'node', 'rm', '--force', nodeId]),
-      ...joinAgain(name, scene.address),
+      ...rejoinCommands(name, context.address),
     ],
   }
 }
 
-function rejoin(scene: RecoveryScene): RecoveryStep {
+function rejoin(context: RecoveryContext): RecoveryStep {
   return {
     kind: 'rejoin',
     title: 'Rejoin the other managers',
     detail:
       'Managers that can reach the new cluster reconnect automatically within two minutes. Force the rest to leave, then join them with a token from the new cluster.',
     manager: null,
-    commands: othersOf(scene).flatMap(({ name }) => joinAgain(name, scene.address)),
+    commands: otherManagers(context).flatMap(({ name }) => rejoinCommands(name, context.address)),
   }
 }
 
-function awayStep({ away, address, name }: RecoveryScene): RecoveryStep {
+function downNodesStep({ downNodes, address, name }: RecoveryContext): RecoveryStep {
   return {
     kind: 'rejoin',
-    title: away.length === 1 ? `Rejoin ${away[0]?.hostname ?? 'the node'}` : `Rejoin ${away.length} nodes`,
+    title: downNodes.length === 1 ? `Rejoin ${downNodes[0]?.hostname ?? 'the node'}` : `Rejoin ${downNodes.length} nodes`,
     detail:
       'Nodes that can reach this manager reconnect automatically within two minutes, in their previous roles. If a node stays down, force it to leave, join it again and remove its old entry.',
     manager: null,
-    commands: away.flatMap(({ id, hostname }) => [
-      ...joinAgain(hostname, address),
+    commands: downNodes.flatMap(({ id, hostname }) => [
+      ...rejoinCommands(hostname, address),
       `# on ${name}`,
       // Use the ID, because two nodes have this hostname after the rejoin.
       shellLine(['docker', 'node', 'rm', '--force', id]),
@@ -263,7 +263,7 @@ function awayStep({ away, address, name }: RecoveryScene): RecoveryStep {
   }
 }
 
-const joinAgain = (name: string, address: string): string[] => [
+const rejoinCommands = (name: string, address: string): string[] => [
   `# on ${name}`,
   'docker swarm leave --force',
   joinCommand(maskedToken, address === '' ? 'MANAGER:2377' : withPort(address)),

@@ -2,13 +2,13 @@
 // data is deleted first.
 import { chmodSync, closeSync, openSync, renameSync, rmSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
-import { blockMs, grains } from './grains.ts'
-import { merged, type BlockFile, type KeptBlock } from './historyBook.ts'
-import type { LineKey, Subject } from './lines.ts'
+import { blockMs, resolutions } from './grains.ts'
+import { mergeValues, type BlockFile, type StoredBlock } from './historyBook.ts'
+import type { SeriesKey, Subject } from './lines.ts'
 
-const format = 1
-const pageBytes = 4096
-const fullShare = 0.9
+const SCHEMA_VERSION = 1
+const PAGE_BYTES = 4096
+const PRUNE_ABOVE_RATIO = 0.9
 
 export interface OpenBlockFile extends BlockFile {
   forget(connectionId: string): void
@@ -19,14 +19,14 @@ export interface OpenBlockFile extends BlockFile {
  * A corrupt file is renamed to `….damaged` and replaced with an empty one, since it holds only metrics.
  * @throws if the folder is not writable, or if a newer release wrote the file
  */
-export function openBlockFile(path: string, longestBytes: number): OpenBlockFile {
+export function openBlockFile(path: string, maxBytes: number): OpenBlockFile {
   try {
-    return open(path, longestBytes)
+    return open(path, maxBytes)
   } catch (error) {
     if (!isDamaged(error)) throw error
     renameSync(path, `${path}.damaged`)
     for (const part of ['-wal', '-shm']) rmSync(path + part, { force: true })
-    return open(path, longestBytes)
+    return open(path, maxBytes)
   }
 }
 
@@ -34,7 +34,7 @@ export function openBlockFile(path: string, longestBytes: number): OpenBlockFile
 const isDamaged = (error: unknown): boolean =>
   error instanceof Error && 'errcode' in error && (error.errcode === 11 || error.errcode === 26)
 
-function open(path: string, longestBytes: number): OpenBlockFile {
+function open(path: string, maxBytes: number): OpenBlockFile {
   closeSync(openSync(path, 'a', 0o600))
   chmodSync(path, 0o600)
   // The desktop and the browser host may have it open at once: one writes, both read.
@@ -42,7 +42,7 @@ function open(path: string, longestBytes: number): OpenBlockFile {
   try {
     database.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;`)
     const written = Number(database.prepare('PRAGMA user_version').get()?.['user_version'])
-    if (written > format) throw new Error(`${path} was written by a newer Swarmdeck`)
+    if (written > SCHEMA_VERSION) throw new Error(`${path} was written by a newer Swarmdeck`)
     database.exec(`
       CREATE TABLE IF NOT EXISTS lines (
         id INTEGER PRIMARY KEY,
@@ -61,36 +61,36 @@ function open(path: string, longestBytes: number): OpenBlockFile {
         UNIQUE (line_id, grain, start)
       ) STRICT;
       CREATE INDEX IF NOT EXISTS blocks_by_age ON blocks (grain, start);
-      PRAGMA user_version = ${format};
+      PRAGMA user_version = ${SCHEMA_VERSION};
       PRAGMA foreign_keys = ON;
-      PRAGMA max_page_count = ${Math.floor(longestBytes / pageBytes)};
+      PRAGMA max_page_count = ${Math.floor(maxBytes / PAGE_BYTES)};
     `)
-    return new Blocks(database, longestBytes)
+    return new SqliteBlockFile(database, maxBytes)
   } catch (error) {
     database.close()
     throw error
   }
 }
 
-class Blocks implements OpenBlockFile {
+class SqliteBlockFile implements OpenBlockFile {
   readonly #database: DatabaseSync
-  readonly #longestBytes: number
+  readonly #maxBytes: number
 
-  constructor(database: DatabaseSync, longestBytes: number) {
+  constructor(database: DatabaseSync, maxBytes: number) {
     this.#database = database
-    this.#longestBytes = longestBytes
+    this.#maxBytes = maxBytes
   }
 
-  read(connectionId: string, subject: Subject, grain: number, from: number): KeptBlock[] {
-    const about = grains[grain]
-    if (about === undefined) return []
+  read(connectionId: string, subject: Subject, grain: number, from: number): StoredBlock[] {
+    const resolution = resolutions[grain]
+    if (resolution === undefined) return []
     const [condition, value] = conditionOf(subject)
     return this.#database
       .prepare(
         `SELECT kind, name, owner, node_id, start, data FROM lines JOIN blocks ON line_id = id
          WHERE connection_id = ? AND (${condition}) AND grain = ? AND start > ?`,
       )
-      .all(connectionId, value, value, grain, from - blockMs(about))
+      .all(connectionId, value, value, grain, from - blockMs(resolution))
       .flatMap(({ kind, name, owner, node_id: nodeId, start, data }) => {
         const key = { kind, name, owner, nodeId }
         if (!isKey(key) || typeof start !== 'number' || !(data instanceof Uint8Array)) return []
@@ -98,8 +98,8 @@ class Blocks implements OpenBlockFile {
       })
   }
 
-  write(connectionId: string, blocks: readonly KeptBlock[]): void {
-    this.#makeRoom()
+  write(connectionId: string, blocks: readonly StoredBlock[]): void {
+    this.#prune()
     const line = this.#database.prepare(
       `INSERT INTO lines (connection_id, kind, name, owner, node_id) VALUES (?, ?, ?, ?, ?)
        ON CONFLICT DO UPDATE SET kind = kind RETURNING id`,
@@ -108,12 +108,12 @@ class Blocks implements OpenBlockFile {
       'SELECT data FROM blocks WHERE line_id = ? AND grain = ? AND start = ?',
     )
     const put = this.#database.prepare('INSERT OR REPLACE INTO blocks VALUES (?, ?, ?, ?)')
-    this.#together(() => {
+    this.#transaction(() => {
       for (const { key, grain, start, values } of blocks) {
         const id = Number(line.get(connectionId, key.kind, key.name, key.owner, key.nodeId)?.['id'])
         const data = known.get(id, grain, start)?.['data']
         const older = data instanceof Uint8Array ? new Float32Array(data.slice().buffer) : undefined
-        const { buffer, byteOffset, byteLength } = merged(values, older)
+        const { buffer, byteOffset, byteLength } = mergeValues(values, older)
         put.run(id, grain, start, new Uint8Array(buffer, byteOffset, byteLength))
       }
     })
@@ -127,14 +127,14 @@ class Blocks implements OpenBlockFile {
     this.#database.close()
   }
 
-  #makeRoom(): void {
-    this.#together(() => {
-      for (const [grain, about] of grains.entries())
+  #prune(): void {
+    this.#transaction(() => {
+      for (const [grain, resolution] of resolutions.entries())
         this.#database
           .prepare('DELETE FROM blocks WHERE grain = ? AND start < ?')
-          .run(grain, Date.now() - about.keptMs - blockMs(about))
+          .run(grain, Date.now() - resolution.keptMs - blockMs(resolution))
       // The coarser resolution covers the same period, so delete the finer one first, 10% of the blocks at a time.
-      while (this.#used() > fullShare * this.#longestBytes) {
+      while (this.#usedBytes() > PRUNE_ABOVE_RATIO * this.#maxBytes) {
         const removed = this.#database
           .prepare(
             `DELETE FROM blocks WHERE rowid IN (
@@ -148,12 +148,12 @@ class Blocks implements OpenBlockFile {
     })
   }
 
-  #used(): number {
+  #usedBytes(): number {
     const pragma = (name: string): number => Number(this.#database.prepare(`PRAGMA ${name}`).get()?.[name])
-    return (pragma('page_count') - pragma('freelist_count')) * pageBytes
+    return (pragma('page_count') - pragma('freelist_count')) * PAGE_BYTES
   }
 
-  #together(work: () => void): void {
+  #transaction(work: () => void): void {
     this.#database.exec('BEGIN IMMEDIATE')
     try {
       work()
@@ -174,7 +174,7 @@ function conditionOf(subject: Subject): readonly [condition: string, value: stri
   return [`kind = 'service' AND name = ? OR kind = 'task' AND owner = ?`, subject.name]
 }
 
-const isKey = (key: Readonly<Record<keyof LineKey, unknown>>): key is LineKey =>
+const isKey = (key: Readonly<Record<keyof SeriesKey, unknown>>): key is SeriesKey =>
   (key.kind === 'node' || key.kind === 'service' || key.kind === 'task') &&
   typeof key.name === 'string' &&
   typeof key.owner === 'string' &&

@@ -1,12 +1,12 @@
 // History resolutions: 10 seconds for an hour, 1 minute for two days, and 15 minutes for a month.
 import type { MetricsRange } from '../../../../shared/model/metrics.ts'
 
-const second = 1000
-const minute = 60 * second
-const hour = 60 * minute
-const day = 24 * hour
+const SECOND_MS = 1000
+const MINUTE_MS = 60 * SECOND_MS
+const HOUR_MS = 60 * MINUTE_MS
+const DAY_MS = 24 * HOUR_MS
 
-export interface Grain {
+export interface Resolution {
   /** Each value is the mean over this interval. */
   readonly slotMs: number
   /** The number of values per measure in one block. */
@@ -16,26 +16,26 @@ export interface Grain {
   readonly lasting: boolean
 }
 
-export const grains = [
-  { slotMs: 10 * second, slots: 60, keptMs: hour, lasting: false },
-  { slotMs: minute, slots: 60, keptMs: 2 * day, lasting: true },
-  { slotMs: 15 * minute, slots: 96, keptMs: 31 * day, lasting: true },
-] as const satisfies readonly Grain[]
+export const resolutions = [
+  { slotMs: 10 * SECOND_MS, slots: 60, keptMs: HOUR_MS, lasting: false },
+  { slotMs: MINUTE_MS, slots: 60, keptMs: 2 * DAY_MS, lasting: true },
+  { slotMs: 15 * MINUTE_MS, slots: 96, keptMs: 31 * DAY_MS, lasting: true },
+] as const satisfies readonly Resolution[]
 
-export const blockMs = ({ slotMs, slots }: Grain): number => slotMs * slots
+export const blockMs = ({ slotMs, slots }: Resolution): number => slotMs * slots
 
 /** `lately` and `week` are for testing alert rules. They use the full resolution to catch short peaks. */
-export type PastRange = MetricsRange | 'lately' | 'week'
+export type HistoryRange = MetricsRange | 'lately' | 'week'
 
 /** For each range: its length, the step between points, and its resolutions. A coarser resolution fills gaps. */
 export const ranges: Readonly<
-  Record<PastRange, { readonly ms: number; readonly stepMs: number; readonly grains: readonly number[] }>
+  Record<HistoryRange, { readonly ms: number; readonly stepMs: number; readonly resolutions: readonly number[] }>
 > = {
-  '15m': { ms: 15 * minute, stepMs: 10 * second, grains: [0, 1] },
-  '1h': { ms: hour, stepMs: 10 * second, grains: [0, 1] },
-  '24h': { ms: day, stepMs: 5 * minute, grains: [1] },
-  '7d': { ms: 7 * day, stepMs: 30 * minute, grains: [2] },
-  '30d': { ms: 30 * day, stepMs: 2 * hour, grains: [2] },
-  lately: { ms: 2 * day, stepMs: minute, grains: [1, 2] },
-  week: { ms: 7 * day, stepMs: 15 * minute, grains: [2] },
+  '15m': { ms: 15 * MINUTE_MS, stepMs: 10 * SECOND_MS, resolutions: [0, 1] },
+  '1h': { ms: HOUR_MS, stepMs: 10 * SECOND_MS, resolutions: [0, 1] },
+  '24h': { ms: DAY_MS, stepMs: 5 * MINUTE_MS, resolutions: [1] },
+  '7d': { ms: 7 * DAY_MS, stepMs: 30 * MINUTE_MS, resolutions: [2] },
+  '30d': { ms: 30 * DAY_MS, stepMs: 2 * HOUR_MS, resolutions: [2] },
+  lately: { ms: 2 * DAY_MS, stepMs: MINUTE_MS, resolutions: [1, 2] },
+  week: { ms: 7 * DAY_MS, stepMs: 15 * MINUTE_MS, resolutions: [2] },
 }

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { expectMode } from '../../../../testing/platform/platformFixture.ts'
 import { openBlockFile } from './blockFile.ts'
 import { openHistory, type History } from './history.ts'
-import type { KeptBlock } from './historyBook.ts'
+import type { StoredBlock } from './historyBook.ts'
 import type { Sample } from './lines.ts'
 
 let folder = ''
@@ -54,9 +54,9 @@ it('survives a restart and is deleted with its connection', async () => {
   await first.close()
   expectMode(join(folder, 'swarmdeck.metrics.db'), 0o600)
   const second = open()
-  const kept = await cpuIn(second)
-  expect(kept.length).toBeGreaterThan(6)
-  expect(new Set(kept)).toEqual(new Set([40]))
+  const stored = await cpuIn(second)
+  expect(stored.length).toBeGreaterThan(6)
+  expect(new Set(stored)).toEqual(new Set([40]))
   second.forget(connectionId)
   expect(await cpuIn(second)).toEqual([])
 })
@@ -102,11 +102,11 @@ it('keeps the last hour in memory if the worker cannot start', async () => {
 
 it('stays within its size limit by deleting the oldest data', () => {
   const path = join(folder, 'small.db')
-  const longest = 2 * 1024 * 1024
-  const file = openBlockFile(path, longest)
+  const maxBytes = 2 * 1024 * 1024
+  const file = openBlockFile(path, maxBytes)
   const hour = 3_600_000
   const now = Math.floor(Date.now() / hour) * hour
-  const block = (name: string, start: number): KeptBlock => ({
+  const block = (name: string, start: number): StoredBlock => ({
     key: { kind: 'service', name, owner: '', nodeId: '' },
     grain: 1,
     start,
@@ -118,10 +118,10 @@ it('stays within its size limit by deleting the oldest data', () => {
       connectionId,
       names.map((name) => block(name, now - ago * hour)),
     )
-  const kept = file.read(connectionId, { kind: 'service', name: 's7' }, 1, 0)
+  const stored = file.read(connectionId, { kind: 'service', name: 's7' }, 1, 0)
   file.close()
-  expect(statSync(path).size).toBeLessThanOrEqual(longest)
-  expect(kept.length).toBeGreaterThan(5)
-  expect(kept.length).toBeLessThan(41)
-  expect(kept.some(({ start }) => start === now)).toBe(true)
+  expect(statSync(path).size).toBeLessThanOrEqual(maxBytes)
+  expect(stored.length).toBeGreaterThan(5)
+  expect(stored.length).toBeLessThan(41)
+  expect(stored.some(({ start }) => start === now)).toBe(true)
 })

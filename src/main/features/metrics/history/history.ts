@@ -4,17 +4,17 @@ import { join } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Log } from '../../../core/deps.ts'
-import { threadFile } from '../../../core/platform/threadFile.ts'
-import type { PastRange } from './grains.ts'
-import { HistoryBook, type Past } from './historyBook.ts'
+import { resolveWorkerFile } from '../../../core/platform/threadFile.ts'
+import type { HistoryRange } from './grains.ts'
+import { HistoryStore, type HistoryData } from './historyBook.ts'
 import type { Batch, Subject } from './lines.ts'
-import type { FromHistory, HistoryFile, ToHistory } from './messages.ts'
+import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
 export interface History {
   add(batch: Batch): void
   /** @throws AppError `store.failed` if the history cannot be read. Live metrics do not depend on it. */
-  read(connectionId: string, subject: Subject, range: PastRange): Promise<Past>
+  read(connectionId: string, subject: Subject, range: HistoryRange): Promise<HistoryData>
   /** Only one process may write, though several can read. */
   setWrites(writes: boolean): void
   forget(connectionId: string): void
@@ -24,10 +24,10 @@ export interface History {
 
 const fileName = 'swarmdeck.metrics.db'
 /** A month of 100 services takes a few MB. For 10,000 tasks, this holds one day of per-minute data. */
-const longestBytes = 256 * 1024 * 1024
+const MAX_FILE_BYTES = 256 * 1024 * 1024
 /** A crashed worker is restarted at most this often. */
-const restMs = 60_000
-const closingMs = 1500
+const RESTART_DELAY_MS = 60_000
+const CLOSE_TIMEOUT_MS = 1500
 
 /**
  * The worker starts on first use.
@@ -37,13 +37,13 @@ const closingMs = 1500
 export function openHistory(
   dataDir: string,
   log: Log,
-  thread = threadFile('historyWorker', join(import.meta.dirname, 'worker.ts')),
+  thread = resolveWorkerFile('historyWorker', join(import.meta.dirname, 'worker.ts')),
 ): History {
   return new HistoryThread(join(dataDir, fileName), thread, log)
 }
 
-interface Waiting {
-  resolve(past: Past): void
+interface PendingRead {
+  resolve(data: HistoryData): void
   reject(error: Error): void
 }
 
@@ -51,14 +51,14 @@ class HistoryThread implements History {
   readonly #path: string
   readonly #file: string
   readonly #log: Log
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingRead>()
   #worker: Worker | null = null
   /** If the worker cannot start at all, this keeps the last hour in memory. */
-  #book: HistoryBook | null = null
+  #fallbackStore: HistoryStore | null = null
   #startedAt = -Infinity
   #next = 0
   #writes = false
-  #trouble = ''
+  #lastError = ''
   #isClosed = false
 
   constructor(path: string, file: string, log: Log) {
@@ -68,21 +68,21 @@ class HistoryThread implements History {
   }
 
   add(batch: Batch): void {
-    if (this.#book !== null) {
-      this.#book.add(batch)
-      this.#book.settle(Date.now(), false)
+    if (this.#fallbackStore !== null) {
+      this.#fallbackStore.add(batch)
+      this.#fallbackStore.flush(Date.now(), false)
     } else this.#send({ kind: 'add', batch })
   }
 
-  read(connectionId: string, subject: Subject, range: PastRange): Promise<Past> {
-    if (this.#book !== null) return Promise.resolve(this.#book.read(connectionId, subject, range, Date.now()))
+  read(connectionId: string, subject: Subject, range: HistoryRange): Promise<HistoryData> {
+    if (this.#fallbackStore !== null) return Promise.resolve(this.#fallbackStore.read(connectionId, subject, range, Date.now()))
     return new Promise((resolve, reject) => {
       this.#next += 1
       const id = this.#next
       this.#waiting.set(id, { resolve, reject })
       if (this.#send({ kind: 'read', id, connectionId, subject, range })) return
       this.#waiting.delete(id)
-      reject(unreadable('its worker thread has exited'))
+      reject(readError('its worker thread has exited'))
     })
   }
 
@@ -93,7 +93,7 @@ class HistoryThread implements History {
   }
 
   forget(connectionId: string): void {
-    this.#book?.forget(connectionId)
+    this.#fallbackStore?.forget(connectionId)
     if (this.#worker !== null || existsSync(this.#path)) this.#send({ kind: 'forget', connectionId })
   }
 
@@ -102,73 +102,73 @@ class HistoryThread implements History {
     this.#isClosed = true
     if (worker === null) return
     const ended = new Promise<void>((resolve) => worker.once('exit', () => resolve()))
-    say(worker, { kind: 'close' })
+    post(worker, { kind: 'close' })
     const late = new AbortController()
-    await Promise.race([ended, pause(closingMs, late.signal)])
+    await Promise.race([ended, pause(CLOSE_TIMEOUT_MS, late.signal)])
     late.abort()
     await worker.terminate()
   }
 
   #send(message: ToHistory): boolean {
     const worker = this.#worker ?? this.#start()
-    if (worker !== null) say(worker, message)
+    if (worker !== null) post(worker, message)
     return worker !== null
   }
 
   #start(): Worker | null {
-    if (this.#isClosed || this.#book !== null || performance.now() - this.#startedAt < restMs) return null
+    if (this.#isClosed || this.#fallbackStore !== null || performance.now() - this.#startedAt < RESTART_DELAY_MS) return null
     this.#startedAt = performance.now()
-    const worker = this.#thread()
+    const worker = this.#createWorker()
     if (worker === null) return null
     worker.unref()
-    worker.on('message', (message: FromHistory) => this.#hear(message))
-    worker.on('error', (error) => this.#note(String(error)))
+    worker.on('message', (message: FromHistory) => this.#onMessage(message))
+    worker.on('error', (error) => this.#logError(String(error)))
     let isReady = false
     worker.once('message', () => {
       isReady = true
     })
     worker.on('exit', () => {
       this.#worker = null
-      if (!isReady && !this.#isClosed) this.#book = new HistoryBook(null)
-      for (const waiting of this.#waiting.values()) waiting.reject(unreadable('its worker thread has exited'))
+      if (!isReady && !this.#isClosed) this.#fallbackStore = new HistoryStore(null)
+      for (const waiting of this.#waiting.values()) waiting.reject(readError('its worker thread has exited'))
       this.#waiting.clear()
     })
     this.#worker = worker
-    say(worker, { kind: 'writes', writes: this.#writes })
+    post(worker, { kind: 'writes', writes: this.#writes })
     return worker
   }
 
-  #thread(): Worker | null {
+  #createWorker(): Worker | null {
     try {
       return new Worker(this.#file, {
-        workerData: { path: this.#path, longestBytes } satisfies HistoryFile,
+        workerData: { path: this.#path, maxBytes: MAX_FILE_BYTES } satisfies HistoryWorkerData,
         // Messages are short-lived. Without this limit, V8 lets 50 MB of them accumulate before collecting.
         resourceLimits: { maxYoungGenerationSizeMb: 4 },
       })
     } catch (error) {
-      this.#note(String(error))
-      this.#book = new HistoryBook(null)
+      this.#logError(String(error))
+      this.#fallbackStore = new HistoryStore(null)
       return null
     }
   }
 
-  #hear(message: FromHistory): void {
+  #onMessage(message: FromHistory): void {
     if (message.kind === 'ready') return
-    if (message.kind === 'trouble') return this.#note(message.text)
+    if (message.kind === 'trouble') return this.#logError(message.text)
     const waiting = this.#waiting.get(message.id)
     this.#waiting.delete(message.id)
     if (message.kind === 'past') waiting?.resolve(message.past)
-    else waiting?.reject(unreadable(message.text))
+    else waiting?.reject(readError(message.text))
   }
 
-  #note(trouble: string): void {
-    if (trouble === this.#trouble) return
-    this.#trouble = trouble
-    this.#log('warn', 'The metrics history cannot be written', { reason: trouble })
+  #logError(reason: string): void {
+    if (reason === this.#lastError) return
+    this.#lastError = reason
+    this.#log('warn', 'The metrics history cannot be written', { reason })
   }
 }
 
-const say = (worker: Worker, message: ToHistory): void => worker.postMessage(message, [])
+const post = (worker: Worker, message: ToHistory): void => worker.postMessage(message, [])
 
-const unreadable = (why: string): AppError =>
+const readError = (why: string): AppError =>
   new AppError('store.failed', `The metrics history cannot be read: ${why}.`)

@@ -5,13 +5,13 @@ export const measures = ['cpu', 'memory', 'networkIn', 'networkOut', 'disk'] as 
 export type Measure = (typeof measures)[number]
 
 /** How many measures each kind stores. Tasks are numerous, so they store only what their charts show. */
-export const measuresOf: Readonly<Record<LineKey['kind'], number>> = { node: 5, service: 4, task: 2 }
+export const measureCounts: Readonly<Record<SeriesKey['kind'], number>> = { node: 5, service: 4, task: 2 }
 
 /**
  * Services are keyed by name and tasks by slot (`shop_web.3`), so that a series continues when a stack is
  * redeployed or a task is replaced.
  */
-export interface LineKey {
+export interface SeriesKey {
   readonly kind: 'node' | 'service' | 'task'
   /** A node's id, or a name. */
   readonly name: string
@@ -21,7 +21,7 @@ export interface LineKey {
   readonly nodeId: string
 }
 
-export interface Sample extends LineKey {
+export interface Sample extends SeriesKey {
   /** In the order of `measures`. NaN if unknown. */
   readonly values: readonly number[]
 }
@@ -42,12 +42,12 @@ export type Subject =
   | { readonly kind: 'stack'; readonly name: string }
 
 /** A node's chart includes its tasks, a service's chart its tasks, and a stack's chart its services. */
-export function belongsTo({ kind, name, owner, nodeId }: LineKey, subject: Subject): boolean {
+export function belongsTo({ kind, name, owner, nodeId }: SeriesKey, subject: Subject): boolean {
   if (subject.kind === 'node')
     return (kind === 'node' && name === subject.nodeId) || (kind === 'task' && nodeId === subject.nodeId)
   if (subject.kind === 'stack') return kind === 'service' && owner === subject.name
   return (kind === 'service' && name === subject.name) || (kind === 'task' && owner === subject.name)
 }
 
-export const idOf = ({ kind, name, owner, nodeId }: LineKey): string =>
+export const idOf = ({ kind, name, owner, nodeId }: SeriesKey): string =>
   `${kind}\n${name}\n${owner}\n${nodeId}`

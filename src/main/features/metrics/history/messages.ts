@@ -1,11 +1,11 @@
 // Messages between the main thread and the history worker.
-import type { PastRange } from './grains.ts'
-import type { Past } from './historyBook.ts'
+import type { HistoryRange } from './grains.ts'
+import type { HistoryData } from './historyBook.ts'
 import type { Batch, Subject } from './lines.ts'
 
-export interface HistoryFile {
+export interface HistoryWorkerData {
   readonly path: string
-  readonly longestBytes: number
+  readonly maxBytes: number
 }
 
 export type ToHistory =
@@ -15,7 +15,7 @@ export type ToHistory =
       readonly id: number
       readonly connectionId: string
       readonly subject: Subject
-      readonly range: PastRange
+      readonly range: HistoryRange
     }
   | { readonly kind: 'writes'; readonly writes: boolean }
   | { readonly kind: 'forget'; readonly connectionId: string }
@@ -23,7 +23,7 @@ export type ToHistory =
 
 export type FromHistory =
   | { readonly kind: 'ready' }
-  | { readonly kind: 'past'; readonly id: number; readonly past: Past }
+  | { readonly kind: 'past'; readonly id: number; readonly past: HistoryData }
   | { readonly kind: 'failed'; readonly id: number; readonly text: string }
   /** The file is unusable. The in-memory history still works. */
   | { readonly kind: 'trouble'; readonly text: string }

@@ -2,69 +2,69 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import { openBlockFile, type OpenBlockFile } from './blockFile.ts'
-import { HistoryBook } from './historyBook.ts'
-import type { FromHistory, HistoryFile, ToHistory } from './messages.ts'
+import { HistoryStore } from './historyBook.ts'
+import type { FromHistory, HistoryWorkerData, ToHistory } from './messages.ts'
 
 /** If the process is killed, at most this much history is lost. */
-const writtenMs = 10 * 60_000
-const tidiedMs = 60_000
+const FLUSH_INTERVAL_MS = 10 * 60_000
+const EVICT_INTERVAL_MS = 60_000
 
 const port = parentPort
 // oxlint-disable-next-line typescript/no-unsafe-assignment -- a schema would load its library into this thread, too
-const { path, longestBytes }: HistoryFile = workerData
+const { path, maxBytes }: HistoryWorkerData = workerData
 if (port === null) throw new Error('The history runs in a worker.')
 
-const tell = (message: FromHistory): void => port.postMessage(message)
+const post = (message: FromHistory): void => port.postMessage(message)
 
-tell({ kind: 'ready' })
+post({ kind: 'ready' })
 let file: OpenBlockFile | null = null
 try {
-  file = openBlockFile(path, longestBytes)
+  file = openBlockFile(path, maxBytes)
 } catch (error) {
-  tell({ kind: 'trouble', text: errorMessage(error) })
+  post({ kind: 'trouble', text: errorMessage(error) })
 }
-const book = new HistoryBook(file)
+const store = new HistoryStore(file)
 /** Whether this process is the writer. */
 let writes = false
 let writtenAt = performance.now()
 
-const settle = (): void => {
+const flush = (): void => {
   try {
-    book.settle(Date.now(), writes)
+    store.flush(Date.now(), writes)
     if (writes) writtenAt = performance.now()
   } catch (error) {
-    tell({ kind: 'trouble', text: errorMessage(error) })
+    post({ kind: 'trouble', text: errorMessage(error) })
   }
 }
 setInterval(() => {
-  if (!writes || performance.now() - writtenAt >= writtenMs) settle()
-}, tidiedMs)
+  if (!writes || performance.now() - writtenAt >= FLUSH_INTERVAL_MS) flush()
+}, EVICT_INTERVAL_MS)
 
 port.on('message', (message: ToHistory) => {
   switch (message.kind) {
     case 'add':
-      return book.add(message.batch)
+      return store.add(message.batch)
     case 'read': {
       const { id, connectionId, subject, range } = message
       try {
-        return tell({ kind: 'past', id, past: book.read(connectionId, subject, range, Date.now()) })
+        return post({ kind: 'past', id, past: store.read(connectionId, subject, range, Date.now()) })
       } catch (error) {
-        return tell({ kind: 'failed', id, text: errorMessage(error) })
+        return post({ kind: 'failed', id, text: errorMessage(error) })
       }
     }
     case 'writes':
       writes = message.writes
       return
     case 'forget':
-      book.forget(message.connectionId)
+      store.forget(message.connectionId)
       try {
         file?.forget(message.connectionId)
       } catch (error) {
-        tell({ kind: 'trouble', text: errorMessage(error) })
+        post({ kind: 'trouble', text: errorMessage(error) })
       }
       return
     case 'close':
-      settle()
+      flush()
       file?.close()
       process.exit()
   }

@@ -1,28 +1,28 @@
 // Simulates the network test for the demo. No packets are sent; the demo engine lists the blocked routes.
 import { z } from 'zod'
-import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { explainLosses } from './explainLoss.ts'
 import { parseRules } from './firewall/readRules.ts'
-import { swarmPorts, type TestWish } from './testNetwork.ts'
+import { swarmPorts, type NetworkTestOptions } from './testNetwork.ts'
 
-const shutWays = z.array(z.object({ from: z.string(), to: z.string() }))
+const blockedRoutesSchema = z.array(z.object({ from: z.string(), to: z.string() }))
 
-export async function demoTest(
-  { nodes, dataPathPort }: Pick<TestWish, 'nodes' | 'dataPathPort'>,
+export async function runDemoNetworkTest(
+  { nodes, dataPathPort }: Pick<NetworkTestOptions, 'nodes' | 'dataPathPort'>,
   { simulated }: Pick<Host, 'simulated'>,
   signal: AbortSignal,
 ): Promise<NetworkTest> {
-  const shut = shutWays.parse(await simulated?.('network', signal))
-  const isShut = (from: string, to: string): boolean => shut.some((way) => way.from === from && way.to === to)
+  const blocked = blockedRoutesSchema.parse(await simulated?.('network', signal))
+  const isBlocked = (from: string, to: string): boolean => blocked.some((route) => route.from === from && route.to === to)
   const pairs = nodes.flatMap((from, row) =>
     nodes.map((to, column) => ({ from, to, isSame: row === column })),
   )
-  const letters = (of: (pair: (typeof pairs)[number]) => string): string =>
-    pairs.map((pair) => (pair.isSame ? '-' : of(pair))).join('')
+  const encodeMatrix = (encode: (pair: (typeof pairs)[number]) => string): string =>
+    pairs.map((pair) => (pair.isSame ? '-' : encode(pair))).join('')
   const now = Date.now()
-  const broken = shut.flatMap((way): BrokenWay[] => {
-    const [from, to] = [way.from, way.to].map((id) => nodes.find((node) => node.id === id))
+  const broken = blocked.flatMap((route): BrokenRoute[] => {
+    const [from, to] = [route.from, route.to].map((id) => nodes.find((node) => node.id === id))
     if (from === undefined || to === undefined) return []
     const rule = `-A INPUT -s ${from.address}/32 -p udp -m udp --dport ${dataPathPort} -j DROP`
     const [before, after] = [0, 50].map((packets) =>
@@ -39,7 +39,7 @@ export async function demoTest(
       worksBack: true,
     } as const
     return explainLosses([lost], new Map([[to.id, { before, after }]])).map((cause) => ({
-      ...way,
+      ...route,
       port: 'data',
       label: `${dataPathPort}/udp`,
       state: 'blocked',
@@ -59,13 +59,13 @@ export async function demoTest(
     probes: swarmPorts(dataPathPort).length * pairs.filter(({ isSame }) => !isSame).length,
     nodes: nodes.map(({ id, name, address, manager }) => ({ id, name, address, manager, untested: '' })),
     ways: {
-      manage: letters(({ to }) => (to.manager ? 'o' : '-')),
-      gossipTcp: letters(() => 'o'),
-      gossipUdp: letters(() => 'o'),
-      data: letters(({ from, to }) => (isShut(from.id, to.id) ? 'x' : 'o')),
+      manage: encodeMatrix(({ to }) => (to.manager ? 'o' : '-')),
+      gossipTcp: encodeMatrix(() => 'o'),
+      gossipUdp: encodeMatrix(() => 'o'),
+      data: encodeMatrix(({ from, to }) => (isBlocked(from.id, to.id) ? 'x' : 'o')),
     },
     // Deterministic, so that a pair always shows the same latency.
-    latencies: pairs.map(({ isSame }, at) => (isSame ? null : 0.4 + ((at * 7) % 9) / 10)),
+    latencies: pairs.map(({ isSame }, index) => (isSame ? null : 0.4 + ((index * 7) % 9) / 10)),
     broken,
   }
 }

@@ -1,72 +1,72 @@
 // Probes routes between nodes, then retries the failed ones while watching which firewall rule drops packets.
-import { explainLosses, type Cause, type End, type LostWay } from './explainLoss.ts'
+import { explainLosses, type PacketLossCause, type RouteEndpoint, type FailedRoute } from './explainLoss.ts'
 import { readRules } from './firewall/readRules.ts'
-import type { Opened } from './openStations.ts'
-import { tryWays, type Tried, type Way } from './tryWays.ts'
+import type { StartedProbers } from './openStations.ts'
+import { probeRoutes, type ProbeResult, type NetworkRoute } from './tryWays.ts'
 
 /** Receivers are read first, because a node that receives nothing is most likely blocking the traffic itself. */
-const mostRead = 12
+const MAX_FIREWALLS_READ = 12
 
-export interface Explained<Each> {
-  readonly tried: ReadonlyMap<Each, Tried>
+export interface RouteDiagnosis<R> {
+  readonly results: ReadonlyMap<R, ProbeResult>
   /** Contains only broken routes. */
-  readonly causes: ReadonlyMap<Each, Cause>
+  readonly causes: ReadonlyMap<R, PacketLossCause>
 }
 
 /** Throws only the signal's reason. */
-export async function explainWays<Each extends Way>(
-  { stations, hosts }: Opened,
-  ways: readonly Each[],
-  wish: {
-    readonly ends: readonly End[]
-    readonly times: (way: Each) => number
-    readonly isBroken: (tried: Tried) => boolean
+export async function diagnoseRoutes<R extends NetworkRoute>(
+  { probers, hosts }: StartedProbers,
+  routes: readonly R[],
+  options: {
+    readonly endpoints: readonly RouteEndpoint[]
+    readonly packetCount: (route: R) => number
+    readonly isBroken: (results: ProbeResult) => boolean
   },
   signal: AbortSignal,
-): Promise<Explained<Each>> {
-  const tried = await tryWays(stations, ways, wish.times, signal)
-  const isBroken = (way: Each): boolean => {
-    const found = tried.get(way)
-    return found !== undefined && wish.isBroken(found)
+): Promise<RouteDiagnosis<R>> {
+  const results = await probeRoutes(probers, routes, options.packetCount, signal)
+  const isBroken = (route: R): boolean => {
+    const result = results.get(route)
+    return result !== undefined && options.isBroken(result)
   }
-  const lost = ways.filter(isBroken)
-  if (lost.length === 0) return { tried, causes: new Map() }
-  const ends = new Map(wish.ends.map((end) => [end.id, end]))
+  const lost = routes.filter(isBroken)
+  if (lost.length === 0) return { results, causes: new Map() }
+  const endpoints = new Map(options.endpoints.map((endpoint) => [endpoint.id, endpoint]))
   const suspects = [...new Set([...lost.map(({ to }) => to), ...lost.map(({ from }) => from)])].slice(
     0,
-    mostRead,
+    MAX_FIREWALLS_READ,
   )
-  const read = () =>
+  const readAllRules = () =>
     Promise.all(
       suspects.map(async (id) => {
         const host = hosts.get(id)
-        return host === undefined ? null : readRules(host, ends.get(id)?.address ?? '', signal)
+        return host === undefined ? null : readRules(host, endpoints.get(id)?.address ?? '', signal)
       }),
     )
-  const before = await read()
-  for (const [way, found] of await tryWays(stations, lost, wish.times, signal, true)) tried.set(way, found)
-  const after = await read()
+  const before = await readAllRules()
+  for (const [route, result] of await probeRoutes(probers, lost, options.packetCount, signal, true)) results.set(route, result)
+  const after = await readAllRules()
   const rules = new Map(
     suspects.map((id, index) => {
-      const [was, is] = [before[index] ?? null, after[index] ?? null]
-      return [id, was === null || is === null ? null : { before: was, after: is }]
+      const [oldRules, newRules] = [before[index] ?? null, after[index] ?? null]
+      return [id, oldRules === null || newRules === null ? null : { before: oldRules, after: newRules }]
     }),
   )
-  const keyOf = (from: string, to: string, { port, proto }: Way): string => `${from} ${to} ${port}/${proto}`
+  const keyOf = (from: string, to: string, { port, proto }: NetworkRoute): string => `${from} ${to} ${port}/${proto}`
   const open = new Set(
-    [...tried].flatMap(([way, { state }]) => (state === 'open' ? [keyOf(way.from, way.to, way)] : [])),
+    [...results].flatMap(([route, { state }]) => (state === 'open' ? [keyOf(route.from, route.to, route)] : [])),
   )
-  const still = lost.filter(isBroken).flatMap((way): (LostWay & { readonly way: Each })[] => {
-    const [from, to] = [ends.get(way.from), ends.get(way.to)]
-    const found = tried.get(way)
-    if (from === undefined || to === undefined || found === undefined) return []
-    const { proto, port } = way
-    const worksBack = open.has(keyOf(way.to, way.from, way))
-    return [{ way, from, to, proto, port, sent: found.sent, isRefused: found.state !== 'lost', worksBack }]
+  const stillBroken = lost.filter(isBroken).flatMap((route): (FailedRoute & { readonly way: R })[] => {
+    const [from, to] = [endpoints.get(route.from), endpoints.get(route.to)]
+    const result = results.get(route)
+    if (from === undefined || to === undefined || result === undefined) return []
+    const { proto, port } = route
+    const worksBack = open.has(keyOf(route.to, route.from, route))
+    return [{ way: route, from, to, proto, port, sent: result.sent, isRefused: result.state !== 'lost', reverseWorks: worksBack }]
   })
-  const causes = explainLosses(still, rules)
+  const causes = explainLosses(stillBroken, rules)
   return {
-    tried,
-    causes: new Map(still.flatMap(({ way }, index) => (causes[index] ? [[way, causes[index]]] : []))),
+    results,
+    causes: new Map(stillBroken.flatMap(({ way: route }, index) => (causes[index] ? [[route, causes[index]]] : []))),
   }
 }

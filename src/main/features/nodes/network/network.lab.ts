@@ -1,13 +1,13 @@
 // Drops overlay packets on one of three nodes. Swarmdeck must report the direction and the firewall rule
 // within minutes, and clear the finding once the rule is removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askHost, startTestHost } from '../../../../testing/server/webHostFixture.ts'
+import { sendRequest, startTestHost } from '../../../../testing/server/webHostFixture.ts'
 import type { WebHost } from '../../../server/webHost.ts'
 import { addressOfNode, hasLab, labScript, tryOn } from '../../../../testing/lab/labMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import { dockerOn, labApp, type LabApp } from '../../../../testing/lab/labApp.ts'
 
-const minutes = 5 * 60_000
+const TIMEOUT_MS = 5 * 60_000
 
 describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', () => {
   let lab: LabApp
@@ -25,8 +25,8 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
     await host.close()
     await lab.close()
   })
-  const textOf = async (path: string): Promise<string> => (await askHost(host, 'GET', path)).text
-  const lasting = async (): Promise<string[]> => {
+  const textOf = async (path: string): Promise<string> => (await sendRequest(host, 'GET', path)).text
+  const openAlerts = async (): Promise<string[]> => {
     const { connectionId, context, app } = lab
     for await (const all of app.handlers.alerts.watch({ connectionId }, context))
       return all.filter(({ endedAt }) => endedAt === null).map(({ text }) => text)
@@ -35,15 +35,15 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
 
   it('can be opened from Swarmdeck, after which the overlay network works', async () => {
     labScript('exec', 'node3', 'iptables', '-I', ...rule)
-    const before = await askHost(host, 'POST', '/api/swarm/network-test')
+    const before = await sendRequest(host, 'POST', '/api/swarm/network-test')
     expect(before.text).toContain('"port":"4789/udp"')
-    const opened = await lab.ended({ kind: 'node.openPort', node: 'node3', port: '4789/udp' })
+    const opened = await lab.runToEnd({ kind: 'node.openPort', node: 'node3', port: '4789/udp' })
     expect(opened.state, opened.detail).toBe('converged')
     expect(opened.commands).toEqual([
       `iptables -I INPUT 1 -p udp --dport 4789 -s ${addressOfNode(2)} -j ACCEPT`,
     ])
-    const tried = await lab.ended({ kind: 'cluster.testOverlay', image: 'registry.lab:5000/web:1.0' })
-    expect([tried.state, tried.detail]).toEqual(['converged', expect.stringMatching(/\b6\b/)])
+    const overlayTest = await lab.runToEnd({ kind: 'cluster.testOverlay', image: 'registry.lab:5000/web:1.0' })
+    expect([overlayTest.state, overlayTest.detail]).toEqual(['converged', expect.stringMatching(/\b6\b/)])
     await eventually(() =>
       expect(dockerOn(1, 'network', 'ls', '-q', '-f', 'name=swarmdeck-network-test')).toBe(''),
     )
@@ -53,20 +53,20 @@ describe.skipIf(!hasLab)('a firewall that drops the data path port on node3', ()
   it('is detected automatically and reported in health, metrics and alerts until it is fixed', async () => {
     await eventually(
       async () => expect(await textOf('/api/swarm/network-test')).toContain('"tested":6,"broken":[]'),
-      minutes,
+      TIMEOUT_MS,
     )
     labScript('exec', 'node3', 'iptables', '-I', ...rule)
     const finding = /node3[^"]*node2[^"]*4789/
-    await eventually(async () => expect(await textOf('/api/swarm/health')).toMatch(finding), minutes)
+    await eventually(async () => expect(await textOf('/api/swarm/health')).toMatch(finding), TIMEOUT_MS)
     const health = await textOf('/api/swarm/health')
     expect(health).toContain(`-A INPUT -s ${addressOfNode(2)}/32 -p udp -m udp --dport 4789 -j DROP`)
     const metric = 'swarmdeck_network_broken{connection="lab",from="node2",to="node3",port="4789/udp"} 1'
     expect(await textOf('/metrics')).toContain(metric)
-    await eventually(async () => expect(await lasting()).toContainEqual(expect.stringMatching(finding)))
+    await eventually(async () => expect(await openAlerts()).toContainEqual(expect.stringMatching(finding)))
 
     labScript('exec', 'node3', 'iptables', '-D', ...rule)
-    await eventually(async () => expect(await textOf('/api/swarm/health')).not.toMatch(finding), minutes)
+    await eventually(async () => expect(await textOf('/api/swarm/health')).not.toMatch(finding), TIMEOUT_MS)
     expect(await textOf('/metrics')).not.toContain('swarmdeck_network_broken{')
-    await eventually(async () => expect(await lasting()).toEqual([]))
+    await eventually(async () => expect(await openAlerts()).toEqual([]))
   })
 })

@@ -4,7 +4,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
 import {
-  directionsOf,
+  countDirections,
   networkRun,
   networkTest,
   overlayTest,
@@ -13,13 +13,13 @@ import {
   type NetworkTest,
   type OverlayTest,
 } from '../../../../shared/model/networkTest.ts'
-import { inStore } from '../../../core/store/database.ts'
+import { withStoreErrors } from '../../../core/store/database.ts'
 
-export type KeptNetwork = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }
+export type StoredNetworkState = Omit<NetworkState, 'running' | 'earlier'> & { readonly changedAt: string }
 
 /** All methods can throw `store.failed`. */
-export interface NetworkBook {
-  of(connectionId: string): KeptNetwork
+export interface NetworkTestStore {
+  get(connectionId: string): StoredNetworkState
   /** Time of the last write for this connection. Empty if there was none. */
   changedAt(connectionId: string): string
   earlier(connectionId: string): NetworkRun[]
@@ -28,9 +28,9 @@ export interface NetworkBook {
   addOverlay(connectionId: string, test: OverlayTest): void
 }
 
-export const usualMinutes = 10
-const mostEarlier = 50
-const keptFor = 30
+export const DEFAULT_INTERVAL_MINUTES = 10
+const MAX_HISTORY_ROWS = 50
+const RETENTION_DAYS = 30
 
 const row = z.object({
   every_minutes: z.number(),
@@ -41,60 +41,60 @@ const row = z.object({
 const runRow = z.object({ id: z.number(), document: z.string() })
 
 /** Returns null for a document that does not match the schema, such as one written by a newer release. */
-const read = <T>(schema: z.ZodType<T>, text: string | null): T | null =>
+const parseDocument = <T>(schema: z.ZodType<T>, text: string | null): T | null =>
   text === null ? null : (schema.safeParse(JSON.parse(text)).data ?? null)
 
-export function networkBook(database: DatabaseSync): NetworkBook {
+export function createNetworkTestStore(database: DatabaseSync): NetworkTestStore {
   const set = (
     connectionId: string,
     column: 'every_minutes' | 'latest' | 'overlay',
     value: string | number,
   ) =>
-    inStore('save the network test', () => {
+    withStoreErrors('save the network test', () => {
       database
         .prepare(
           "INSERT OR IGNORE INTO network_tests (connection_id, every_minutes, changed_at) VALUES (?, ?, '')",
         )
-        .run(connectionId, usualMinutes)
+        .run(connectionId, DEFAULT_INTERVAL_MINUTES)
       database
         .prepare(`UPDATE network_tests SET ${column} = ?, changed_at = ? WHERE connection_id = ?`)
         .run(value, new Date().toISOString(), connectionId)
     })
-  const runs = (connectionId: string, most: number) =>
-    inStore('read earlier network tests', () =>
+  const listRuns = (connectionId: string, limit: number) =>
+    withStoreErrors('read earlier network tests', () =>
       database
         .prepare('SELECT id, document FROM network_runs WHERE connection_id = ? ORDER BY id DESC LIMIT ?')
-        .all(connectionId, most)
+        .all(connectionId, limit)
         .flatMap((each) => {
           const { id, document } = runRow.parse(each)
-          const run = read(networkRun, document)
+          const run = parseDocument(networkRun, document)
           return run === null ? [] : [{ id, run }]
         }),
     )
   return {
-    of: (connectionId) =>
-      inStore('read the network test', () => {
+    get: (connectionId) =>
+      withStoreErrors('read the network test', () => {
         const found = database
           .prepare('SELECT * FROM network_tests WHERE connection_id = ?')
           .get(connectionId)
         if (found === undefined)
-          return { everyMinutes: usualMinutes, latest: null, overlay: null, changedAt: '' }
+          return { everyMinutes: DEFAULT_INTERVAL_MINUTES, latest: null, overlay: null, changedAt: '' }
         const { every_minutes: everyMinutes, changed_at: changedAt, latest, overlay } = row.parse(found)
         return {
           everyMinutes,
           changedAt,
-          latest: read(networkTest, latest),
-          overlay: read(overlayTest, overlay),
+          latest: parseDocument(networkTest, latest),
+          overlay: parseDocument(overlayTest, overlay),
         }
       }),
     changedAt: (connectionId) =>
-      inStore('read the network test', () => {
+      withStoreErrors('read the network test', () => {
         const found = database
           .prepare('SELECT changed_at FROM network_tests WHERE connection_id = ?')
           .get(connectionId)
         return found === undefined ? '' : row.pick({ changed_at: true }).parse(found).changed_at
       }),
-    earlier: (connectionId) => runs(connectionId, mostEarlier).map(({ run }) => run),
+    earlier: (connectionId) => listRuns(connectionId, MAX_HISTORY_ROWS).map(({ run }) => run),
     setInterval: (connectionId, minutes) => set(connectionId, 'every_minutes', minutes),
     addOverlay: (connectionId, test) => set(connectionId, 'overlay', JSON.stringify(test)),
     addTest: (connectionId, test) => {
@@ -105,8 +105,8 @@ export function networkBook(database: DatabaseSync): NetworkBook {
         to: names.get(to) ?? to,
         label,
       }))
-      const { tried: directions } = directionsOf(test)
-      const [last] = runs(connectionId, 1)
+      const { tried: directions } = countDirections(test)
+      const [last] = listRuns(connectionId, 1)
       const isSame = last !== undefined && isDeepStrictEqual(last.run.broken, broken)
       const run: NetworkRun = {
         since: isSame ? last.run.since : test.at,
@@ -115,7 +115,7 @@ export function networkBook(database: DatabaseSync): NetworkBook {
         broken,
         directions,
       }
-      inStore('save the network test', () => {
+      withStoreErrors('save the network test', () => {
         database
           .prepare(
             'INSERT OR REPLACE INTO network_runs (id, connection_id, until, document) VALUES (?, ?, ?, ?)',
@@ -123,7 +123,7 @@ export function networkBook(database: DatabaseSync): NetworkBook {
           .run(isSame ? last.id : null, connectionId, test.at, JSON.stringify(run))
         database
           .prepare('DELETE FROM network_runs WHERE until < ?')
-          .run(new Date(Date.parse(test.at) - keptFor * 24 * 3_600_000).toISOString())
+          .run(new Date(Date.parse(test.at) - RETENTION_DAYS * 24 * 3_600_000).toISOString())
       })
     },
   }

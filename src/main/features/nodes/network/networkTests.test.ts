@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import { emptyClusterState, type ClusterState } from '../../../core/state/clusterState.ts'
 import { clusterHealth } from '../../../core/state/health/health.ts'
 import {
@@ -8,11 +8,11 @@ import {
   sampleService,
   sampleTask,
 } from '../../../../testing/state/samples.ts'
-import { passingDatabase } from '../../../core/store/database.ts'
-import { networkBook, type NetworkBook } from './networkBook.ts'
-import { NetworkTests } from './networkTests.ts'
+import { openMemoryDatabase } from '../../../core/store/database.ts'
+import { createNetworkTestStore, type NetworkTestStore } from './networkBook.ts'
+import { NetworkMonitor } from './networkTests.ts'
 
-const minute = 60_000
+const MINUTE_MS = 60_000
 const nodesOf = (engineVersion = '28.5.2') =>
   new Map(
     ['n1', 'n2', 'n3'].map((id) => [
@@ -25,7 +25,7 @@ const connected: ClusterState = {
   synced: true,
   nodes: nodesOf(),
 }
-const broken = (from: string, to: string, tests = 2): BrokenWay => ({
+const broken = (from: string, to: string, tests = 2): BrokenRoute => ({
   from,
   to,
   port: 'data',
@@ -42,97 +42,97 @@ const broken = (from: string, to: string, tests = 2): BrokenWay => ({
   tests,
   since: new Date(0).toISOString(),
 })
-const testOf = (ways: BrokenWay[]): NetworkTest => ({
+const testOf = (routes: BrokenRoute[]): NetworkTest => ({
   at: new Date().toISOString(),
   tookMs: 1,
   probes: 1,
   nodes: [],
   ways: {},
   latencies: [],
-  broken: ways,
+  broken: routes,
 })
 
 describe('scheduled network tests', () => {
-  let book: NetworkBook
+  let store: NetworkTestStore
   let state: ClusterState
-  let isOurs: boolean
-  let judged: readonly BrokenWay[]
-  let asked: number
+  let isScheduled: boolean
+  let reported: readonly BrokenRoute[]
+  let testCount: number
   let stop: () => void
   beforeEach(() => {
     vi.useFakeTimers()
-    const database = passingDatabase()
+    const database = openMemoryDatabase()
     database.exec("INSERT INTO connections VALUES ('c1', 'prod', 0, '{}', '', 0)")
-    book = networkBook(database)
+    store = createNetworkTestStore(database)
     state = connected
-    isOurs = true
-    judged = []
-    asked = 0
-    const tests = new NetworkTests({
-      book,
-      picture: () => state,
+    isScheduled = true
+    reported = []
+    testCount = 0
+    const tests = new NetworkMonitor({
+      store,
+      getState: () => state,
       nodeLinks: {
         hostUnlessRefused: async (_, nodeId) => {
-          if (nodeId === 'n1') asked += 1
+          if (nodeId === 'n1') testCount += 1
           throw new Error('no link')
         },
       },
-      judge: (_, ways) => (judged = ways),
+      reportBrokenRoutes: (_, routes) => (reported = routes),
       log: () => {},
     })
     stop = tests.start(
       () => ['c1'],
-      () => (isOurs ? ['c1'] : []),
+      () => (isScheduled ? ['c1'] : []),
     )
   })
   afterEach(() => {
     stop()
     vi.useRealTimers()
   })
-  const testsWithin = async (ms: number): Promise<number> => {
-    const before = asked
+  const countTestsWithin = async (ms: number): Promise<number> => {
+    const before = testCount
     await vi.advanceTimersByTimeAsync(ms)
-    return asked - before
+    return testCount - before
   }
 
   it('run soon after startup, then every 10 min or at the configured interval, unless disabled', async () => {
-    expect(await testsWithin(minute)).toBe(1)
-    expect(await testsWithin(30 * minute)).toBe(3)
-    book.setInterval('c1', 1)
-    expect(await testsWithin(10 * minute)).toBeGreaterThanOrEqual(9)
-    book.setInterval('c1', 0)
-    expect(await testsWithin(60 * minute)).toBe(0)
+    expect(await countTestsWithin(MINUTE_MS)).toBe(1)
+    expect(await countTestsWithin(30 * MINUTE_MS)).toBe(3)
+    store.setInterval('c1', 1)
+    expect(await countTestsWithin(10 * MINUTE_MS)).toBeGreaterThanOrEqual(9)
+    store.setInterval('c1', 0)
+    expect(await countTestsWithin(60 * MINUTE_MS)).toBe(0)
   })
 
   it('run in only one process, and soon after Docker is upgraded on a node', async () => {
-    await testsWithin(minute)
+    await countTestsWithin(MINUTE_MS)
     state = { ...connected, nodes: nodesOf('29.0.0') }
-    expect(await testsWithin(minute)).toBe(1)
-    isOurs = false
-    expect(await testsWithin(60 * minute)).toBe(0)
+    expect(await countTestsWithin(MINUTE_MS)).toBe(1)
+    isScheduled = false
+    expect(await countTestsWithin(60 * MINUTE_MS)).toBe(0)
   })
 
   it('are repeated soon after a failure, which is reported the second time', async () => {
-    await testsWithin(minute)
-    book.addTest('c1', testOf([broken('n1', 'n2', 1)]))
-    expect(await testsWithin(10_000)).toBe(0)
-    expect(judged).toEqual([])
-    expect(await testsWithin(30_000)).toBe(1)
+    await countTestsWithin(MINUTE_MS)
+    store.addTest('c1', testOf([broken('n1', 'n2', 1)]))
+    expect(await countTestsWithin(10_000)).toBe(0)
+    expect(reported).toEqual([])
+    expect(await countTestsWithin(30_000)).toBe(1)
     // Simulate a result stored by another process.
-    isOurs = false
-    book.addTest('c1', testOf([broken('n1', 'n2')]))
-    await testsWithin(10_000)
-    expect(judged).toMatchObject([{ from: 'n1', to: 'n2' }])
-    book.addTest('c1', testOf([]))
-    await testsWithin(10_000)
-    expect(judged).toEqual([])
+    isScheduled = false
+    store.addTest('c1', testOf([broken('n1', 'n2')]))
+    await countTestsWithin(10_000)
+    expect(reported).toMatchObject([{ from: 'n1', to: 'n2' }])
+    store.addTest('c1', testOf([]))
+    await countTestsWithin(10_000)
+    expect(reported).toEqual([])
   })
 
   it('are merged in the history if consecutive results are equal', () => {
-    book.addTest('c1', testOf([]))
-    book.addTest('c1', testOf([broken('n1', 'n2', 1)]))
-    book.addTest('c1', testOf([broken('n1', 'n2', 2)]))
-    expect(book.earlier('c1')).toMatchObject([
+    store.addTest('c1', testOf([]))
+    store.addTest('c1', testOf([broken('n1', 'n2', 1)]))
+    store.addTest('c1', testOf([broken('n1', 'n2', 2)]))
+    expect(store.earlier('c1')).toMatchObject([
       { tests: 2, broken: [{ from: 'n1' }] },
       { tests: 1, broken: [] },
     ])
@@ -140,8 +140,8 @@ describe('scheduled network tests', () => {
 })
 
 describe('lost packets', () => {
-  const textsOf = (ways: BrokenWay[], more: Partial<ClusterState> = {}): (string | null)[] =>
-    clusterHealth({ ...connected, ...more, brokenWays: ways }).reasons.flatMap(({ kind, text, because }) =>
+  const textsOf = (routes: BrokenRoute[], overrides: Partial<ClusterState> = {}): (string | null)[] =>
+    clusterHealth({ ...connected, ...overrides, brokenRoutes: routes }).reasons.flatMap(({ kind, text, because }) =>
       kind === 'networkBroken' ? [text, because] : [],
     )
 
@@ -159,11 +159,11 @@ describe('lost packets', () => {
       [id, sampleService({ id, name: id, networks: [network] })] as const
     const task = (serviceId: string, nodeId: string) =>
       [serviceId, sampleTask({ id: serviceId, serviceId, nodeId, phase: 'running' })] as const
-    const more = {
+    const overrides = {
       services: new Map([service('web', 'shop'), service('api', 'shop'), service('mail', 'other')]),
       tasks: new Map([task('web', 'n1'), task('api', 'n3'), task('mail', 'n3')]),
     }
-    expect(textsOf([broken('n1', 'n3')], more)[1]).toBe(
+    expect(textsOf([broken('n1', 'n3')], overrides)[1]).toBe(
       'A rule of iptables on n3 drops UDP 4789; this breaks web, api',
     )
     const down = new Map(

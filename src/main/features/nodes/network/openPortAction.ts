@@ -2,12 +2,12 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { consequence } from '../../../core/actions/consequence.ts'
-import { defineAction, type Asked } from '../../../core/actions/define.ts'
-import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../core/actions/steps.ts'
+import { defineAction, type ActionContext } from '../../../core/actions/define.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '../../../core/actions/steps.ts'
 import { getNode } from '../../../core/state/read/nodes.ts'
 import type { NodeTools } from '../tools.ts'
 
-interface Offered {
+interface ResolvedFix {
   readonly id: string
   readonly name: string
   readonly remedy: Remedy
@@ -15,10 +15,10 @@ interface Offered {
   readonly commands: readonly string[]
 }
 
-async function offered(
+async function resolveFix(
   { node, port, lasting }: { readonly node: string; readonly port: string; readonly lasting: boolean },
-  { engine, tools, signal }: Asked<NodeTools>,
-): Promise<Offered> {
+  { engine, tools, signal }: ActionContext<NodeTools>,
+): Promise<ResolvedFix> {
   const { id, hostname: name } = await getNode(engine, node, signal)
   const remedy = tools.network.remedy(id, port)
   if (remedy === null) {
@@ -41,8 +41,8 @@ async function offered(
 }
 
 export const openPort = defineAction<'node.openPort', NodeTools>({
-  preview: async (wish, asked) => {
-    const { name, remedy, commands } = await offered(wish, asked)
+  preview: async (action, context) => {
+    const { name, remedy, commands } = await resolveFix(action, context)
     return {
       title: `${remedy.label}?`,
       intro: `This runs as root on ${name}.`,
@@ -54,50 +54,50 @@ export const openPort = defineAction<'node.openPort', NodeTools>({
       note: 'Swarmdeck then tests the network again.',
     }
   },
-  run: async (wish, asked) => {
-    const { id, name, remedy, commands } = await offered(wish, asked)
-    const { tools } = asked
+  run: async (action, context) => {
+    const { id, name, remedy, commands } = await resolveFix(action, context)
+    const { tools } = context
     const steps: Step[] = [
       {
         title: remedy.label,
-        async *take(_, signal): AsyncGenerator<Glimpse, Outcome> {
+        async *run(_, signal): AsyncGenerator<StepProgress, Outcome> {
           yield { detail: `Running the commands on ${name}` }
           const host = await tools.nodeHost(id, signal)
           if (host.simulated !== undefined) await host.simulated('openPort', signal)
           else
             await (
               await host.shell(signal)
-            ).must(['set -e', ...commands].join('\n'), { signal, asRoot: true })
+            ).runOrThrow(['set -e', ...commands].join('\n'), { signal, asRoot: true })
           return { state: 'done', detail: remedy.note }
         },
       },
       {
         title: 'Test the network again',
-        async *take(): AsyncGenerator<Glimpse, Outcome> {
+        async *run(): AsyncGenerator<StepProgress, Outcome> {
           yield { detail: 'Sending packets between all nodes' }
           await tools.network.test()
-          return tools.network.remedy(id, wish.port) === null
-            ? { state: 'done', detail: `${wish.port} on ${name} is open` }
+          return tools.network.remedy(id, action.port) === null
+            ? { state: 'done', detail: `${action.port} on ${name} is open` }
             : {
                 state: 'failed',
                 detail: 'Packets are still dropped',
-                error: new AppError('engine.failed', `${wish.port} on ${name} is still blocked.`, {
+                error: new AppError('engine.failed', `${action.port} on ${name} is still blocked.`, {
                   hint: 'Another rule may be dropping the packets. See Nodes ▸ Network test.',
                 }),
               }
         },
       },
     ]
-    const closing = {
-      done: () => `${wish.port} on ${name} is open`,
-      standing: () => `Tried to open ${wish.port} on ${name}`,
+    const summaries = {
+      done: () => `${action.port} on ${name} is open`,
+      standing: () => `Tried to open ${action.port} on ${name}`,
     }
     return {
       target: { kind: 'node', id, name },
-      follow: { kind: 'steps', run: (around, signal) => takeSteps(steps, closing, around, signal) },
+      follow: { kind: 'steps', run: (stepTools, signal) => runSteps(steps, summaries, stepTools, signal) },
       warnings: [],
       undo: null,
-      action: { ...wish, node: name },
+      action: { ...action, node: name },
       commands,
     }
   },

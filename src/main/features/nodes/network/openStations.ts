@@ -1,36 +1,36 @@
 // Connects to each node in a network test and starts its probe script.
 import type { Host } from '../../../core/hosts/host.ts'
-import { Slots } from '../../../core/jobs/slots.ts'
+import { Semaphore } from '../../../core/jobs/slots.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { openStation, type Station } from './station.ts'
+import { startProber, type Prober } from './station.ts'
 
-export interface Opened {
-  readonly stations: ReadonlyMap<string, Station>
+export interface StartedProbers {
+  readonly probers: ReadonlyMap<string, Prober>
   readonly hosts: ReadonlyMap<string, Host>
   /** Error messages for the nodes that cannot take part, by id. */
   readonly failed: ReadonlyMap<string, string>
 }
 
-const together = 16
-const patienceMs = 20_000
+const MAX_CONCURRENT_CONNECTS = 16
+const CONNECT_TIMEOUT_MS = 20_000
 
 /** @param signal stops all probe scripts. Only its abort reason is thrown. */
-export async function openStations(
+export async function startProbers(
   ids: readonly string[],
   hostOf: (id: string, signal: AbortSignal) => Promise<Host>,
   signal: AbortSignal,
-): Promise<Opened> {
+): Promise<StartedProbers> {
   const hosts = new Map<string, Host>()
   const failed = new Map<string, string>()
-  const stations = new Map<string, Station>()
-  const slots = new Slots(together)
+  const probers = new Map<string, Prober>()
+  const slots = new Semaphore(MAX_CONCURRENT_CONNECTS)
   await Promise.all(
     ids.map(async (id) => {
-      const release = await slots.take(signal)
-      const opening = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+      const release = await slots.acquire(signal)
+      const connectSignal = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_TIMEOUT_MS)])
       try {
-        const host = await hostOf(id, opening)
-        stations.set(id, await openStation(host, opening, signal))
+        const host = await hostOf(id, connectSignal)
+        probers.set(id, await startProber(host, connectSignal, signal))
         hosts.set(id, host)
       } catch (error) {
         signal.throwIfAborted()
@@ -40,5 +40,5 @@ export async function openStations(
       }
     }),
   )
-  return { stations, hosts, failed }
+  return { probers, hosts, failed }
 }

@@ -5,14 +5,14 @@ const script = `LC_ALL=C; export LC_ALL
 { ss -Hlntup || netstat -lntup; } 2>/dev/null`
 
 /** Returns process names by port, such as `7946/udp`. Empty on failure. @throws only the signal's reason */
-export async function portHolders(
+export async function readPortOwners(
   host: Host,
   asRoot: boolean,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   try {
     const shell = await host.shell(signal)
-    return parseHolders((await shell.run(script, { signal, asRoot })).stdout)
+    return parsePortOwners((await shell.run(script, { signal, asRoot })).stdout)
   } catch {
     signal.throwIfAborted()
     return new Map()
@@ -20,14 +20,14 @@ export async function portHolders(
 }
 
 /** Parses `ss -lntup` or `netstat -lntup`. Without root, they name only the user's own processes. */
-export function parseHolders(said: string): ReadonlyMap<string, string> {
+export function parsePortOwners(output: string): ReadonlyMap<string, string> {
   return new Map(
-    said.split('\n').flatMap((line): [string, string][] => {
+    output.split('\n').flatMap((line): [string, string][] => {
       const proto = /^(tcp|udp)/.exec(line)?.[1]
       const local = line
         .trim()
         .split(/\s+/)
-        .find((word, at) => at > 0 && /:\d+$/.test(word))
+        .find((word, index) => index > 0 && /:\d+$/.test(word))
       const port = local?.split(':').at(-1)
       const name = /users:\(\("([^"]+)"/.exec(line)?.[1] ?? /\s\d+\/([^\s:]+)/.exec(line)?.[1]
       // dockerd on these ports is not a conflict. It means that the server has started to join a swarm.

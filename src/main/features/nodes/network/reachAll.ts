@@ -3,14 +3,14 @@
 import type { ReachPort, ReachProbe } from '../../../../shared/model/machineCheck.ts'
 import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import type { Cause } from './explainLoss.ts'
-import { explainWays } from './explainWays.ts'
-import { openStations } from './openStations.ts'
-import { portHolders } from './portHolders.ts'
+import type { PacketLossCause } from './explainLoss.ts'
+import { diagnoseRoutes } from './explainWays.ts'
+import { startProbers } from './openStations.ts'
+import { readPortOwners } from './portHolders.ts'
 import { swarmPorts } from './testNetwork.ts'
-import type { Tried, Way } from './tryWays.ts'
+import type { ProbeResult, NetworkRoute } from './tryWays.ts'
 
-export interface ReachMachine {
+export interface ProbeServer {
   readonly id: string
   readonly name: string
   readonly host: Host
@@ -22,79 +22,79 @@ export interface ReachMachine {
   readonly member: boolean
 }
 
-interface Wanted extends Way {
+interface ServerRoute extends NetworkRoute {
   readonly name: ReachPort
-  readonly source: ReachMachine
-  readonly target: ReachMachine
+  readonly source: ProbeServer
+  readonly target: ProbeServer
 }
 
 /** Sends fewer packets to a member's gossip port, because Docker logs every invalid one. */
-const packets = (way: Wanted): number => (way.target.member && way.name === 'gossipUdp' ? 6 : 20)
+const packetCountOf = (route: ServerRoute): number => (route.target.member && route.name === 'gossipUdp' ? 6 : 20)
 
 /** Errors: only the signal's reason. */
-export async function reachAll(
-  machines: readonly ReachMachine[],
+export async function probeServers(
+  servers: readonly ProbeServer[],
   options: { readonly dataPathPort: number },
   onProbe: (probe: ReachProbe) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const wanted = wantedWays(machines, options.dataPathPort)
-  for (const way of wanted) onProbe({ ...probeOf(way), state: 'probing' })
-  const ending = new AbortController()
-  const until = AbortSignal.any([signal, ending.signal])
+  const allRoutes = planRoutes(servers, options.dataPathPort)
+  for (const route of allRoutes) onProbe({ ...emptyProbe(route), state: 'probing' })
+  const controller = new AbortController()
+  const stopSignal = AbortSignal.any([signal, controller.signal])
   try {
-    const byId = new Map(machines.map((machine) => [machine.id, machine]))
-    const opened = await openStations(
+    const byId = new Map(servers.map((server) => [server.id, server]))
+    const started = await startProbers(
       [...byId.keys()],
       async (id) => {
-        const machine = byId.get(id)
-        if (machine === undefined) throw new Error(`there is no machine ${id}`)
-        return machine.host
+        const server = byId.get(id)
+        if (server === undefined) throw new Error(`there is no machine ${id}`)
+        return server.host
       },
-      until,
+      stopSignal,
     )
     const holders = new Map(
       await Promise.all(
-        machines
-          .filter(({ id, member }) => !member && opened.stations.has(id))
+        servers
+          .filter(({ id, member }) => !member && started.probers.has(id))
           .map(
             async ({ id, host, facts }) =>
-              [id, await portHolders(host, facts.root !== 'none', until)] as const,
+              [id, await readPortOwners(host, facts.root !== 'none', stopSignal)] as const,
           ),
       ),
     )
-    const holderOf = ({ to, port, proto }: Wanted): string => holders.get(to)?.get(`${port}/${proto}`) ?? ''
-    const ways = wanted.filter((way) => {
-      const reason = [way.source, way.target].flatMap(({ id, name }) => {
-        const failure = opened.failed.get(id)
+    const holderOf = ({ to, port, proto }: ServerRoute): string => holders.get(to)?.get(`${port}/${proto}`) ?? ''
+    const routes = allRoutes.filter((route) => {
+      const reason = [route.source, route.target].flatMap(({ id, name }) => {
+        const failure = started.failed.get(id)
         return failure === undefined ? [] : [`${name} could not be tested: ${failure}`]
       })[0]
-      const holder = holderOf(way)
-      if (reason !== undefined) onProbe({ ...probeOf(way), reason })
-      else if (holder !== '') onProbe({ ...probeOf(way), ...heldBy(way, holder) })
+      const holder = holderOf(route)
+      if (reason !== undefined) onProbe({ ...emptyProbe(route), reason })
+      else if (holder !== '') onProbe({ ...emptyProbe(route), ...toPortConflict(route, holder) })
       return reason === undefined && holder === ''
     })
-    const { tried, causes } = await explainWays(
-      opened,
-      ways,
-      { ends: machines, times: packets, isBroken: ({ state }) => state === 'lost' || state === 'refused' },
-      until,
+    const { results, causes } = await diagnoseRoutes(
+      started,
+      routes,
+      { endpoints: servers, packetCount: packetCountOf, isBroken: ({ state }) => state === 'lost' || state === 'refused' },
+      stopSignal,
     )
-    for (const way of ways) onProbe({ ...probeOf(way), ...found(way, tried.get(way), causes.get(way)) })
+    for (const route of routes) onProbe({ ...emptyProbe(route), ...toProbeOutcome(route, results.get(route), causes.get(route)) })
   } finally {
-    ending.abort(new Error('The test has ended.'))
+    controller.abort(new Error('The test has ended.'))
   }
 }
 
 /** Covers every ordered pair and port (the control plane only toward managers), ordered to keep all servers busy. */
-function wantedWays(machines: readonly ReachMachine[], dataPathPort: number): Wanted[] {
-  return machines.slice(1).flatMap((_, index) =>
-    machines.flatMap((source, at) => {
-      const target = machines[(at + index + 1) % machines.length]
+function planRoutes(servers: readonly ProbeServer[], dataPathPort: number): ServerRoute[] {
+  return servers.slice(1).flatMap((_, index) =>
+    servers.flatMap((source, position) => {
+      const target = servers[(position + index + 1) % servers.length]
       if (target === undefined) return []
       return swarmPorts(dataPathPort)
         .filter(({ name }) => name !== 'manage' || target.manager)
-        .map((port): Wanted => ({
+        .map((port): ServerRoute => ({
           ...port,
           source,
           target,
@@ -106,7 +106,7 @@ function wantedWays(machines: readonly ReachMachine[], dataPathPort: number): Wa
   )
 }
 
-const probeOf = ({ from, to, name, port, proto }: Wanted): ReachProbe => ({
+const emptyProbe = ({ from, to, name, port, proto }: ServerRoute): ReachProbe => ({
   from,
   to,
   port: name,
@@ -121,16 +121,16 @@ const probeOf = ({ from, to, name, port, proto }: Wanted): ReachProbe => ({
   remedies: [],
 })
 
-const heldBy = ({ target, port, proto }: Wanted, holder: string): Partial<ReachProbe> => ({
+const toPortConflict = ({ target, port, proto }: ServerRoute, holder: string): Partial<ReachProbe> => ({
   state: 'blocked',
   holder,
   reason: `${holder} on ${target.name} is already using ${port}/${proto}, which Swarm needs. Stop it or move it to another port.`,
 })
 
-function found(
-  { source, target }: Wanted,
-  tried: Tried | undefined,
-  cause: Cause | undefined,
+function toProbeOutcome(
+  { source, target }: ServerRoute,
+  tried: ProbeResult | undefined,
+  cause: PacketLossCause | undefined,
 ): Partial<ReachProbe> {
   const { state = 'unable', sent = 0, arrived = 0, latencyMs = null } = tried ?? {}
   if (state === 'open' || state === 'closed')

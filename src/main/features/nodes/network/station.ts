@@ -4,10 +4,10 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 
 /** Marks the end of each response. */
-const done = 'done'
+const END_MARKER = 'done'
 
 /** Reads one command per line: `count`, `send ADDRESS PORT TIMES` or `connect PORT ADDRESS…`. */
-const program = String.raw`
+const script = String.raw`
 if command -v bash >/dev/null; then with=bash
 elif command -v python3 >/dev/null; then with=python3
 else with=; fi
@@ -49,54 +49,54 @@ for i in range(int(times)): s.sendto(b"\n", to[4])' "$@" 2>/dev/null </dev/null;
         wait
       fi;;
   esac
-  echo ${done}
+  echo ${END_MARKER}
 done
 `.trimStart()
 
-export interface Counts {
+export interface KernelCounters {
   /** Received UDP packets, whether or not a process was listening. */
   readonly packets: number
   /** Connections that the kernel refused because nothing was listening. Excludes firewall rejections. */
   readonly refusals: number
 }
 
-export interface Answered {
+export interface ConnectResult {
   /** `refused` can come from the target's kernel or from a firewall. */
   readonly state: 'open' | 'refused'
   readonly latencyMs: number
 }
 
-export interface Station {
+export interface Prober {
   /** Totals since boot. */
-  count(): Promise<Counts>
+  count(): Promise<KernelCounters>
   /** Returns false if the node has neither bash nor Python 3. */
   send(address: string, port: number, times: number): Promise<boolean>
   /** Returns results by address, omitting those that did not respond. Null without bash or Python 3. */
-  connect(port: number, addresses: readonly string[]): Promise<ReadonlyMap<string, Answered> | null>
+  connect(port: number, addresses: readonly string[]): Promise<ReadonlyMap<string, ConnectResult> | null>
 }
 
-const patienceMs = 10_000
+const COMMAND_TIMEOUT_MS = 10_000
 
 /** `connectSignal` aborts only the connection attempt; `signal` stops the script. Host errors are passed on. */
-export async function openStation(host: Host, opening: AbortSignal, signal: AbortSignal): Promise<Station> {
-  const shell = await host.shell(opening)
-  const orders = new Orders()
-  let heard: string[] = []
-  let rest = ''
-  let answer: ((lines: string[]) => void) | null = null
-  const ended = shell
-    .run(program, {
+export async function startProber(host: Host, connectSignal: AbortSignal, signal: AbortSignal): Promise<Prober> {
+  const shell = await host.shell(connectSignal)
+  const commands = new CommandQueue()
+  let received: string[] = []
+  let partialLine = ''
+  let resolveResponse: ((lines: string[]) => void) | null = null
+  const exited = shell
+    .run(script, {
       signal,
-      input: orders,
+      input: commands,
       onOutput: (text, from) => {
         if (from !== 'stdout') return
-        const lines = (rest + text).split('\n')
-        rest = lines.pop() ?? ''
+        const lines = (partialLine + text).split('\n')
+        partialLine = lines.pop() ?? ''
         for (const line of lines) {
-          if (line !== done) heard.push(line)
+          if (line !== END_MARKER) received.push(line)
           else {
-            answer?.(heard)
-            heard = []
+            resolveResponse?.(received)
+            received = []
           }
         }
       },
@@ -104,34 +104,34 @@ export async function openStation(host: Host, opening: AbortSignal, signal: Abor
     .then((): never => {
       throw new AppError('host.commandFailed', `The network test on ${host.address} exited unexpectedly.`)
     })
-  ended.catch(() => {})
+  exited.catch(() => {})
   let last: Promise<unknown> = Promise.resolve()
-  const ask = (order: string): Promise<string[]> => {
+  const sendCommand = (command: string): Promise<string[]> => {
     // After a timeout, responses can no longer be matched to commands, so all later commands fail too.
     const next = last.then(async () => {
-      const told = new Promise<string[]>((resolve, reject) => {
-        answer = resolve
+      const response = new Promise<string[]>((resolve, reject) => {
+        resolveResponse = resolve
         setTimeout(
           () => reject(new AppError('timeout', `${host.address} is not responding.`)),
-          patienceMs,
+          COMMAND_TIMEOUT_MS,
         ).unref()
       })
-      orders.give(order)
-      return Promise.race([told, ended])
+      commands.push(command)
+      return Promise.race([response, exited])
     })
     last = next
     return next
   }
   // Fail early if the script cannot run on this node.
-  await Promise.race([ask('count'), ended])
+  await Promise.race([sendCommand('count'), exited])
   return {
-    count: async () => countIn(await ask('count')),
-    send: async (address, port, times) => (await ask(`send ${address} ${port} ${times}`))[0] === 'sent',
+    count: async () => parseCounters(await sendCommand('count')),
+    send: async (address, port, times) => (await sendCommand(`send ${address} ${port} ${times}`))[0] === 'sent',
     connect: async (port, addresses) => {
-      const lines = await ask(`connect ${port} ${addresses.join(' ')}`)
+      const lines = await sendCommand(`connect ${port} ${addresses.join(' ')}`)
       if (lines[0] === 'unable') return null
       return new Map(
-        lines.flatMap((line): [string, Answered][] => {
+        lines.flatMap((line): [string, ConnectResult][] => {
           const [state, address = '', micros] = line.split(' ')
           if (state !== 'open' && state !== 'refused') return []
           return [[address, { state, latencyMs: Math.round(Number(micros) / 10) / 100 }]]
@@ -142,16 +142,16 @@ export async function openStation(host: Host, opening: AbortSignal, signal: Abor
 }
 
 /** Parses /proc/net/snmp, in which each line of values follows a line of names, and /proc/net/snmp6. */
-export function countIn(lines: readonly string[]): Counts {
-  const figures = new Map<string, number>()
+export function parseCounters(lines: readonly string[]): KernelCounters {
+  const counters = new Map<string, number>()
   for (const [index, line] of lines.entries()) {
-    const [kind = '', ...words] = line.trim().split(/\s+/)
+    const [kind = '', ...fields] = line.trim().split(/\s+/)
     const names = lines[index - 1]?.split(/\s+/) ?? []
-    if (/^Udp6\w+$/.test(kind)) figures.set(kind, Number(words[0]))
-    else if (names[0] === kind && /^-?\d/.test(words[0] ?? ''))
-      for (const [at, value] of words.entries()) figures.set(`${kind}${names[at + 1]}`, Number(value))
+    if (/^Udp6\w+$/.test(kind)) counters.set(kind, Number(fields[0]))
+    else if (names[0] === kind && /^-?\d/.test(fields[0] ?? ''))
+      for (const [column, value] of fields.entries()) counters.set(`${kind}${names[column + 1]}`, Number(value))
   }
-  const sum = (...names: string[]): number => names.reduce((all, name) => all + (figures.get(name) ?? 0), 0)
+  const sum = (...names: string[]): number => names.reduce((all, name) => all + (counters.get(name) ?? 0), 0)
   return {
     packets: sum('Udp:InDatagrams', 'Udp:NoPorts', 'Udp6InDatagrams', 'Udp6NoPorts'),
     refusals: sum('Tcp:OutRsts'),
@@ -159,20 +159,20 @@ export function countIn(lines: readonly string[]): Counts {
 }
 
 /** Feeds lines to the script's stdin. */
-class Orders implements AsyncIterable<Uint8Array> {
+class CommandQueue implements AsyncIterable<Uint8Array> {
   readonly #waiting: string[] = []
   #wake: () => void = () => {}
 
-  give(order: string): void {
-    this.#waiting.push(`${order}\n`)
+  push(command: string): void {
+    this.#waiting.push(`${command}\n`)
     this.#wake()
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     for (;;) {
-      const order = this.#waiting.shift()
-      if (order === undefined) await new Promise<void>((resolve) => (this.#wake = resolve))
-      else yield Buffer.from(order)
+      const command = this.#waiting.shift()
+      if (command === undefined) await new Promise<void>((resolve) => (this.#wake = resolve))
+      else yield Buffer.from(command)
     }
   }
 }

@@ -1,28 +1,28 @@
 // Runs one network test: chooses the routes, probes them and explains the failures.
 import { reachPort, type ReachPort } from '../../../../shared/model/machineCheck.ts'
-import type { BrokenWay, NetworkNode, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkNode, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import type { Cause } from './explainLoss.ts'
-import { explainWays } from './explainWays.ts'
-import { openStations } from './openStations.ts'
-import type { Station } from './station.ts'
-import type { Tried, Way } from './tryWays.ts'
+import type { PacketLossCause } from './explainLoss.ts'
+import { diagnoseRoutes } from './explainWays.ts'
+import { startProbers } from './openStations.ts'
+import type { Prober } from './station.ts'
+import type { ProbeResult, NetworkRoute } from './tryWays.ts'
 
-export interface TestWish {
+export interface NetworkTestOptions {
   readonly nodes: readonly Pick<NetworkNode, 'id' | 'name' | 'address' | 'manager'>[]
   readonly host: (nodeId: string, signal: AbortSignal) => Promise<Host>
   readonly dataPathPort: number
   /** Tests all ports and pairs. Otherwise tests only the data path, on a sample of pairs in large swarms. */
-  readonly isWhole: boolean
+  readonly isFull: boolean
   /** Routes that were broken in this test are always retested. */
-  readonly before: NetworkTest | null
+  readonly previous: NetworkTest | null
   /** Counts the tests so far, so that each one samples different pairs. */
   readonly round: number
 }
 
-const mostPartners = 8
+const MAX_PEERS_PER_NODE = 8
 /** Kept low because Docker logs every invalid gossip packet. */
-const gossipPackets = 6
+const GOSSIP_PACKET_COUNT = 6
 
 export const swarmPorts = (dataPathPort: number) =>
   [
@@ -32,37 +32,37 @@ export const swarmPorts = (dataPathPort: number) =>
     { name: 'data', port: dataPathPort, proto: 'udp' },
   ] as const satisfies readonly { name: ReachPort; port: number; proto: 'tcp' | 'udp' }[]
 
-type NamedWay = Way & { readonly name: ReachPort }
+type NamedRoute = NetworkRoute & { readonly name: ReachPort }
 
 /** Throws only the signal's reason. Nodes that cannot take part are reported in the result. */
-export async function testNetwork(wish: TestWish, signal: AbortSignal): Promise<NetworkTest> {
-  const began = performance.now()
-  const { nodes, before } = wish
-  const ending = new AbortController()
-  const until = AbortSignal.any([signal, ending.signal])
+export async function testNetwork(options: NetworkTestOptions, signal: AbortSignal): Promise<NetworkTest> {
+  const startedAt = performance.now()
+  const { nodes, previous } = options
+  const controller = new AbortController()
+  const stopSignal = AbortSignal.any([signal, controller.signal])
   try {
-    const opened = await openStations(
+    const started = await startProbers(
       nodes.map(({ id }) => id),
-      wish.host,
-      until,
+      options.host,
+      stopSignal,
     )
-    const { stations, failed: untested } = opened
-    const many = stations.size > mostPartners + 1
-    const { tried, causes } = await explainWays(
-      opened,
-      waysOf(wish, stations),
+    const { probers, failed: untested } = started
+    const isLarge = probers.size > MAX_PEERS_PER_NODE + 1
+    const { results, causes } = await diagnoseRoutes(
+      started,
+      planRoutes(options, probers),
       {
-        ends: nodes,
-        times: ({ name }) => (name === 'gossipUdp' ? gossipPackets : many ? 20 : 50),
+        endpoints: nodes,
+        packetCount: ({ name }) => (name === 'gossipUdp' ? GOSSIP_PACKET_COUNT : isLarge ? 20 : 50),
         // A node is also isolated if Docker is not listening on the port.
         isBroken: ({ state }) => state === 'lost' || state === 'refused' || state === 'closed',
       },
-      until,
+      stopSignal,
     )
     return {
       at: new Date().toISOString(),
-      tookMs: Math.round(performance.now() - began),
-      probes: [...tried.values()].reduce((sum, { sent }) => sum + sent, 0),
+      tookMs: Math.round(performance.now() - startedAt),
+      probes: [...results.values()].reduce((sum, { sent }) => sum + sent, 0),
       nodes: nodes.map(({ id, name, address, manager }) => ({
         id,
         name,
@@ -70,35 +70,35 @@ export async function testNetwork(wish: TestWish, signal: AbortSignal): Promise<
         manager,
         untested: untested.get(id) ?? '',
       })),
-      ...lettersOf(wish, tried, before),
-      broken: brokenOf(wish, causes, tried, untested),
+      ...buildMatrices(options, results, previous),
+      broken: listBrokenRoutes(options, causes, results, untested),
     }
   } finally {
-    ending.abort(new Error('The network test has ended.'))
+    controller.abort(new Error('The network test has ended.'))
   }
 }
 
 /** Ordered by distance in the node list, so that all nodes send and receive at the same time. */
-function waysOf(
-  { nodes, dataPathPort, isWhole, before, round }: TestWish,
-  stations: ReadonlyMap<string, Station>,
+function planRoutes(
+  { nodes, dataPathPort, isFull, previous, round }: NetworkTestOptions,
+  probers: ReadonlyMap<string, Prober>,
 ) {
-  const all = nodes.filter(({ id }) => stations.has(id))
+  const all = nodes.filter(({ id }) => probers.has(id))
   const ports = swarmPorts(dataPathPort)
   const distances = Array.from({ length: Math.max(0, all.length - 1) }, (_, index) => index + 1)
-  const start = round * mostPartners
+  const start = round * MAX_PEERS_PER_NODE
   const chosen =
-    isWhole || distances.length <= mostPartners
+    isFull || distances.length <= MAX_PEERS_PER_NODE
       ? distances
-      : Array.from({ length: mostPartners }, (_, index) => ((start + index) % distances.length) + 1)
-  const ways = new Map<string, NamedWay>()
+      : Array.from({ length: MAX_PEERS_PER_NODE }, (_, index) => ((start + index) % distances.length) + 1)
+  const routes = new Map<string, NamedRoute>()
   const add = (
     from: (typeof all)[number],
     to: (typeof all)[number],
     { name, port, proto }: (typeof ports)[number],
   ) => {
     if (name === 'manage' && !to.manager) return
-    ways.set(keyOf(from.id, to.id, name), {
+    routes.set(keyOf(from.id, to.id, name), {
       from: from.id,
       to: to.id,
       address: to.address,
@@ -108,90 +108,90 @@ function waysOf(
     })
   }
   for (const each of ports) {
-    if (!isWhole && each.name !== 'data') continue
+    if (!isFull && each.name !== 'data') continue
     for (const distance of chosen)
       for (const [index, from] of all.entries()) {
         const to = all[(index + distance) % all.length]
         if (to !== undefined) add(from, to, each)
       }
   }
-  for (const broken of before?.broken ?? []) {
+  for (const broken of previous?.broken ?? []) {
     const [from, to] = [broken.from, broken.to].map((id) => all.find((node) => node.id === id))
     const port = ports.find(({ name }) => name === broken.port)
     if (from !== undefined && to !== undefined && port !== undefined) add(from, to, port)
   }
-  return [...ways.values()]
+  return [...routes.values()]
 }
 
 const keyOf = (from: string, to: string, port: ReachPort): string => `${from} ${to} ${port}`
 
 /** Routes that were not probed this time keep their previous result. */
-function lettersOf(
-  { nodes, isWhole }: TestWish,
-  tried: ReadonlyMap<NamedWay, Tried>,
-  before: NetworkTest | null,
+function buildMatrices(
+  { nodes, isFull }: NetworkTestOptions,
+  results: ReadonlyMap<NamedRoute, ProbeResult>,
+  previous: NetworkTest | null,
 ): Pick<NetworkTest, 'ways' | 'latencies'> {
-  const places = new Map(nodes.map(({ id }, index) => [id, index]))
-  const was = new Map(before?.nodes.map(({ id }, index) => [id, index]))
+  const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
+  const previousIndexes = new Map(previous?.nodes.map(({ id }, index) => [id, index]))
   const size = nodes.length
-  const moved = <T>(of: (at: number) => T, nothing: T): T[] =>
-    Array.from({ length: size * size }, (_, at) => {
-      const [row, column] = [Math.floor(at / size), at % size].map((place) => was.get(nodes[place]?.id ?? ''))
-      return row === undefined || column === undefined ? nothing : of(row * was.size + column)
+  const carryOver = <T>(getPrevious: (cell: number) => T, fallback: T): T[] =>
+    Array.from({ length: size * size }, (_, cell) => {
+      const [row, column] = [Math.floor(cell / size), cell % size].map((index) => previousIndexes.get(nodes[index]?.id ?? ''))
+      return row === undefined || column === undefined ? fallback : getPrevious(row * previousIndexes.size + column)
     })
-  const ways = new Map<ReachPort, string[]>()
+  const routes = new Map<ReachPort, string[]>()
   for (const port of reachPort.options) {
-    const letters = before?.ways[port]
+    const letters = previous?.ways[port]
     if (letters !== undefined)
-      ways.set(
+      routes.set(
         port,
-        moved((at) => letters.charAt(at), '-'),
+        carryOver((cell) => letters.charAt(cell), '-'),
       )
   }
   const latencies =
-    isWhole || (before?.latencies.length ?? 0) > 0 ? moved((at) => before?.latencies[at] ?? null, null) : []
-  for (const [way, { state, latencyMs }] of tried) {
-    const at = (places.get(way.from) ?? 0) * size + (places.get(way.to) ?? 0)
-    const letters = ways.get(way.name) ?? Array.from({ length: size * size }, () => '-')
-    letters[at] = state === 'open' ? 'o' : state === 'unclear' || state === 'unable' ? '?' : 'x'
-    ways.set(way.name, letters)
-    if (way.name === 'gossipTcp' && latencyMs !== null) latencies[at] = latencyMs
+    isFull || (previous?.latencies.length ?? 0) > 0 ? carryOver((cell) => previous?.latencies[cell] ?? null, null) : []
+  for (const [route, { state, latencyMs }] of results) {
+    const cell = (indexes.get(route.from) ?? 0) * size + (indexes.get(route.to) ?? 0)
+    const letters = routes.get(route.name) ?? Array.from({ length: size * size }, () => '-')
+    letters[cell] = state === 'open' ? 'o' : state === 'unclear' || state === 'unable' ? '?' : 'x'
+    routes.set(route.name, letters)
+    if (route.name === 'gossipTcp' && latencyMs !== null) latencies[cell] = latencyMs
   }
-  return { ways: Object.fromEntries([...ways].map(([port, letters]) => [port, letters.join('')])), latencies }
+  return { ways: Object.fromEntries([...routes].map(([port, letters]) => [port, letters.join('')])), latencies }
 }
 
-function brokenOf(
-  { nodes, before }: TestWish,
-  causes: ReadonlyMap<NamedWay, Cause>,
-  tried: ReadonlyMap<NamedWay, Tried>,
+function listBrokenRoutes(
+  { nodes, previous }: NetworkTestOptions,
+  causes: ReadonlyMap<NamedRoute, PacketLossCause>,
+  results: ReadonlyMap<NamedRoute, ProbeResult>,
   untested: ReadonlyMap<string, string>,
-): BrokenWay[] {
-  const known = new Map(before?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]))
-  const fresh = [...causes].flatMap(([way, cause]): BrokenWay[] => {
-    const { from, to, name: port, proto } = way
-    const same = known.get(keyOf(from, to, port))
+): BrokenRoute[] {
+  const known = new Map(previous?.broken.map((each) => [keyOf(each.from, each.to, each.port), each]))
+  const fresh = [...causes].flatMap(([route, cause]): BrokenRoute[] => {
+    const { from, to, name: port, proto } = route
+    const existing = known.get(keyOf(from, to, port))
     return [
       {
         from,
         to,
         port,
-        label: `${way.port}/${proto}`,
+        label: `${route.port}/${proto}`,
         state: 'blocked',
-        sent: tried.get(way)?.sent ?? 0,
+        sent: results.get(route)?.sent ?? 0,
         arrived: 0,
         latencyMs: null,
         holder: '',
         ...cause,
         remedies: cause.remedies.slice(0, 1),
-        tests: (same?.tests ?? 0) + 1,
-        since: same?.since ?? new Date().toISOString(),
+        tests: (existing?.tests ?? 0) + 1,
+        since: existing?.since ?? new Date().toISOString(),
       },
     ]
   })
   // A broken route stays broken while one of its nodes cannot be tested.
-  const isThere = (id: string): boolean => nodes.some((node) => node.id === id)
+  const isInSwarm = (id: string): boolean => nodes.some((node) => node.id === id)
   const unknown = [...known.values()].filter(
-    ({ from, to }) => isThere(from) && isThere(to) && (untested.has(from) || untested.has(to)),
+    ({ from, to }) => isInSwarm(from) && isInSwarm(to) && (untested.has(from) || untested.has(to)),
   )
   return [...fresh, ...unknown].toSorted((one, other) =>
     keyOf(one.from, one.to, one.port).localeCompare(keyOf(other.from, other.to, other.port)),

@@ -1,10 +1,10 @@
 // Checks whether packets arrive on many routes. In each batch, a node sends to at most one node and receives
 // from at most one, so the receiver's UDP counter shows whether the packets arrived. The counter includes
 // unrelated traffic, so inconclusive routes are retried with more packets.
-import type { Station } from './station.ts'
+import type { Prober } from './station.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-export interface Way {
+export interface NetworkRoute {
   /** `from` and `to` are node ids. */
   readonly from: string
   readonly to: string
@@ -13,7 +13,7 @@ export interface Way {
   readonly proto: 'tcp' | 'udp'
 }
 
-export interface Tried {
+export interface ProbeResult {
   /**
    * `closed`: reachable, but nothing is listening. `refused`: rejected by a firewall. `unable`: the sender has no
    * tool to send with. `unclear`: there was too much unrelated traffic.
@@ -24,38 +24,38 @@ export interface Tried {
   readonly latencyMs: number | null
 }
 
-export type Stations = ReadonlyMap<string, Station>
+export type Probers = ReadonlyMap<string, Prober>
 
 /** Time for packets to arrive and appear in the counter. */
-const settleMs = 60
+const DELIVERY_DELAY_MS = 60
 /** How long to measure background traffic before sending. */
-const quietMs = 150
-const mostPackets = 4000
+const NOISE_SAMPLE_MS = 150
+const MAX_PACKETS = 4000
 
 /**
  * Throws only the signal's reason.
  * @param times number of packets to send on a route
  * @param isRetry skips finding out who refused a connection, which is already known
  */
-export async function tryWays<Each extends Way>(
-  stations: Stations,
-  ways: readonly Each[],
-  times: (way: Each) => number,
+export async function probeRoutes<R extends NetworkRoute>(
+  probers: Probers,
+  routes: readonly R[],
+  times: (route: R) => number,
   signal: AbortSignal,
-  isRepeated = false,
-): Promise<Map<Each, Tried>> {
-  const found = await tryConnections(
-    stations,
-    ways.filter(({ proto }) => proto === 'tcp'),
-    isRepeated,
+  isRetry = false,
+): Promise<Map<R, ProbeResult>> {
+  const results = await probeTcpRoutes(
+    probers,
+    routes.filter(({ proto }) => proto === 'tcp'),
+    isRetry,
   )
-  const packets = ways.filter(({ proto }) => proto === 'udp')
-  if (packets.length === 0) return found
-  const counts = async (ids: Iterable<string>): Promise<Map<string, Counted>> =>
+  const packets = routes.filter(({ proto }) => proto === 'udp')
+  if (packets.length === 0) return results
+  const counts = async (ids: Iterable<string>): Promise<Map<string, CounterSample>> =>
     new Map(
       await Promise.all(
-        [...new Set(ids)].map(async (id): Promise<[string, Counted]> => {
-          const packetsSoFar = await stations
+        [...new Set(ids)].map(async (id): Promise<[string, CounterSample]> => {
+          const packetsSoFar = await probers
             .get(id)
             ?.count()
             .catch(() => null)
@@ -65,7 +65,7 @@ export async function tryWays<Each extends Way>(
     )
   const receivers = packets.map(({ to }) => to)
   const first = await counts(receivers)
-  await pause(quietMs, signal)
+  await pause(NOISE_SAMPLE_MS, signal)
   const second = await counts(receivers)
   /** Unrelated packets per millisecond. */
   const noise = new Map(
@@ -76,93 +76,93 @@ export async function tryWays<Each extends Way>(
   )
   let unclear = packets
   for (const round of ['first', 'again'] as const) {
-    const amount = (way: Each): number => {
-      const others = (noise.get(way.to) ?? 0) * (quietMs + settleMs)
+    const amount = (route: R): number => {
+      const noisePackets = (noise.get(route.to) ?? 0) * (NOISE_SAMPLE_MS + DELIVERY_DELAY_MS)
       return round === 'first'
-        ? times(way)
-        : Math.min(mostPackets, Math.max(4 * times(way), Math.ceil(8 * others)))
+        ? times(route)
+        : Math.min(MAX_PACKETS, Math.max(4 * times(route), Math.ceil(8 * noisePackets)))
     }
-    for (const turn of turnsOf(unclear)) {
+    for (const batch of toBatches(unclear)) {
       signal.throwIfAborted()
-      const before = await counts(turn.map(({ to }) => to))
-      const able = await Promise.all(
-        turn.map(
-          async (way) =>
-            (await stations
-              .get(way.from)
-              ?.send(way.address, way.port, amount(way))
+      const before = await counts(batch.map(({ to }) => to))
+      const wasSent = await Promise.all(
+        batch.map(
+          async (route) =>
+            (await probers
+              .get(route.from)
+              ?.send(route.address, route.port, amount(route))
               .catch(() => false)) === true,
         ),
       )
-      await pause(settleMs, signal)
-      const after = await counts(turn.map(({ to }) => to))
-      for (const [index, way] of turn.entries()) {
-        const [was, is] = [before.get(way.to), after.get(way.to)]
-        if (was === undefined || is === undefined) continue
-        const others = 2 * (noise.get(way.to) ?? 0) * (is.at - was.at)
-        const counted = is.packets - was.packets
-        const isKnown = (able[index] ?? false) && !Number.isNaN(counted)
-        const state = isKnown ? judge(amount(way), counted, others) : 'unable'
-        const sent = state === 'unable' ? 0 : amount(way)
-        found.set(way, { state, sent, arrived: state === 'open' ? sent : 0, latencyMs: null })
+      await pause(DELIVERY_DELAY_MS, signal)
+      const after = await counts(batch.map(({ to }) => to))
+      for (const [index, route] of batch.entries()) {
+        const [start, end] = [before.get(route.to), after.get(route.to)]
+        if (start === undefined || end === undefined) continue
+        const noisePackets = 2 * (noise.get(route.to) ?? 0) * (end.at - start.at)
+        const counted = end.packets - start.packets
+        const isKnown = (wasSent[index] ?? false) && !Number.isNaN(counted)
+        const state = isKnown ? classifyDelivery(amount(route), counted, noisePackets) : 'unable'
+        const sent = state === 'unable' ? 0 : amount(route)
+        results.set(route, { state, sent, arrived: state === 'open' ? sent : 0, latencyMs: null })
       }
     }
-    unclear = unclear.filter((way) => found.get(way)?.state === 'unclear')
+    unclear = unclear.filter((route) => results.get(route)?.state === 'unclear')
   }
-  return found
+  return results
 }
 
-interface Counted {
+interface CounterSample {
   /** NaN if the node has stopped responding. */
   readonly packets: number
   readonly at: number
 }
 
 /** @param noisePackets upper estimate of the unrelated packets in `counted` */
-export function judge(sent: number, counted: number, others: number): 'open' | 'lost' | 'unclear' {
+export function classifyDelivery(sent: number, counted: number, noisePackets: number): 'open' | 'lost' | 'unclear' {
   if (counted < sent / 2) return 'lost'
-  return counted - others >= sent / 2 ? 'open' : 'unclear'
+  return counted - noisePackets >= sent / 2 ? 'open' : 'unclear'
 }
 
 /** Groups routes into as few batches as needed, so that no node sends or receives twice in one batch. */
-export function turnsOf<Each extends Way>(ways: readonly Each[]): Each[][] {
-  const turns: { readonly ways: Each[]; readonly busy: Set<string> }[] = []
-  for (const way of ways) {
-    const own = [`from ${way.from}`, `to ${way.to}`]
-    let turn = turns.find(({ busy }) => !own.some((each) => busy.has(each)))
-    if (turn === undefined) turns.push((turn = { ways: [], busy: new Set() }))
-    turn.ways.push(way)
-    for (const each of own) turn.busy.add(each)
+export function toBatches<R extends NetworkRoute>(routes: readonly R[]): R[][] {
+  const batches: { readonly ways: R[]; readonly busy: Set<string> }[] = []
+  for (const route of routes) {
+    const entries = [`from ${route.from}`, `to ${route.to}`]
+    let batch = batches.find(({ busy }) => !entries.some((each) => busy.has(each)))
+    if (batch === undefined) batches.push((batch = { ways: [], busy: new Set() }))
+    batch.ways.push(route)
+    for (const each of entries) batch.busy.add(each)
   }
-  return turns.map((turn) => turn.ways)
+  return batches.map((batch) => batch.ways)
 }
 
 /** Connects in parallel. Refused connections are repeated, because only the target's counter shows who refused. */
-async function tryConnections<Each extends Way>(
-  stations: Stations,
-  ways: readonly Each[],
-  isRepeated: boolean,
-): Promise<Map<Each, Tried>> {
-  const found = new Map<Each, Tried>()
-  const tryAll = (all: readonly Each[], times = 1) =>
+async function probeTcpRoutes<R extends NetworkRoute>(
+  probers: Probers,
+  routes: readonly R[],
+  isRetry: boolean,
+): Promise<Map<R, ProbeResult>> {
+  const results = new Map<R, ProbeResult>()
+  const connectAll = (all: readonly R[], times = 1) =>
     Promise.all(
       [...Map.groupBy(all, ({ from, port }) => `${from} ${port}`).values()].map(async (group) => {
-        const answered = await connect(
-          stations,
-          group.flatMap((way) => Array.from({ length: times }, () => way)),
+        const responses = await connect(
+          probers,
+          group.flatMap((route) => Array.from({ length: times }, () => route)),
         )
-        for (const way of group) if (times === 1) found.set(way, triedOf(answered, way.address))
+        for (const route of group) if (times === 1) results.set(route, toProbeResult(responses, route.address))
       }),
     )
-  await tryAll(ways)
-  if (isRepeated) return found
+  await connectAll(routes)
+  if (isRetry) return results
   /** Connects again and returns how many connections each target's kernel refused. */
-  const refusedIn = async (all: readonly Each[]): Promise<ReadonlyMap<string, number>> => {
+  const countKernelRefusals = async (all: readonly R[]): Promise<ReadonlyMap<string, number>> => {
     const targets = [...new Set(all.map(({ to }) => to))]
     const count = () =>
       Promise.all(
         targets.map(async (id) => {
-          const counts = await stations
+          const counts = await probers
             .get(id)
             ?.count()
             .catch(() => null)
@@ -170,46 +170,46 @@ async function tryConnections<Each extends Way>(
         }),
       )
     const before = await count()
-    await tryAll(all, connections)
+    await connectAll(all, CONNECTIONS_PER_ROUTE)
     const after = await count()
     return new Map(targets.map((id, index) => [id, (after[index] ?? 0) - (before[index] ?? 0)]))
   }
-  const close = (way: Each): void => {
-    const first = found.get(way)
-    if (first !== undefined) found.set(way, { ...first, state: 'closed', arrived: 1 })
+  const markClosed = (route: R): void => {
+    const first = results.get(route)
+    if (first !== undefined) results.set(route, { ...first, state: 'closed', arrived: 1 })
   }
-  const refused = ways.filter((way) => found.get(way)?.state === 'refused')
-  for (const own of Map.groupBy(refused, ({ port }) => port).values()) {
-    const counted = await refusedIn(own)
+  const refused = routes.filter((route) => results.get(route)?.state === 'refused')
+  for (const entries of Map.groupBy(refused, ({ port }) => port).values()) {
+    const counted = await countKernelRefusals(entries)
     // Usually either all connections reach a node or none do. Allow for one unrelated connection.
-    const mixed = [...Map.groupBy(own, ({ to }) => to)].flatMap(([to, into]) => {
+    const mixed = [...Map.groupBy(entries, ({ to }) => to)].flatMap(([to, inbound]) => {
       const count = counted.get(to) ?? 0
-      if (count < connections * into.length - 1) return count > 1 ? into : []
-      for (const way of into) close(way)
+      if (count < CONNECTIONS_PER_ROUTE * inbound.length - 1) return count > 1 ? inbound : []
+      for (const route of inbound) markClosed(route)
       return []
     })
-    for (const turn of turnsOf(mixed)) {
-      const alone = await refusedIn(turn)
-      for (const way of turn) if ((alone.get(way.to) ?? 0) >= connections - 1) close(way)
+    for (const batch of toBatches(mixed)) {
+      const batchCounts = await countKernelRefusals(batch)
+      for (const route of batch) if ((batchCounts.get(route.to) ?? 0) >= CONNECTIONS_PER_ROUTE - 1) markClosed(route)
     }
   }
-  return found
+  return results
 }
 
 /** Enough to distinguish the test from unrelated connections. */
-const connections = 3
+const CONNECTIONS_PER_ROUTE = 3
 
 /** @param routes must share the source node and the port */
-async function connect(stations: Stations, ways: readonly Way[]): ReturnType<Station['connect']> {
-  const [first] = ways
+async function connect(probers: Probers, routes: readonly NetworkRoute[]): ReturnType<Prober['connect']> {
+  const [first] = routes
   if (first === undefined) return null
-  const addresses = ways.map(({ address }) => address)
-  const asked = stations.get(first.from)?.connect(first.port, addresses)
-  return (await asked?.catch(() => null)) ?? null
+  const addresses = routes.map(({ address }) => address)
+  const pending = probers.get(first.from)?.connect(first.port, addresses)
+  return (await pending?.catch(() => null)) ?? null
 }
 
-function triedOf(answered: Awaited<ReturnType<Station['connect']>>, address: string): Tried {
-  if (answered === null) return { state: 'unable', sent: 0, arrived: 0, latencyMs: null }
-  const { state = 'lost', latencyMs = null } = answered.get(address) ?? {}
+function toProbeResult(responses: Awaited<ReturnType<Prober['connect']>>, address: string): ProbeResult {
+  if (responses === null) return { state: 'unable', sent: 0, arrived: 0, latencyMs: null }
+  const { state = 'lost', latencyMs = null } = responses.get(address) ?? {}
   return { state, sent: 1, arrived: state === 'open' ? 1 : 0, latencyMs }
 }

@@ -3,37 +3,37 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
-import { fakeProbes, soundFacts } from '../../../../testing/setup/probesFixture.ts'
+import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
 import {
-  checkedDraft,
-  draftOf,
-  playground,
-  shared,
-  type Playground,
+  createCheckedDraft,
+  createDraft,
+  createSetupEnv,
+  sharedLoginMachine,
+  type SetupTestEnv,
 } from '../../../../testing/setup/programFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
-let ground: Playground
+let env: SetupTestEnv
 let machines: FakeMachines
-const start: Playground['start'] = (options) => ground.start(options)
+const start: SetupTestEnv['start'] = (options) => env.start(options)
 beforeEach(async () => {
-  ground = await playground(3)
-  ;({ machines } = ground)
+  env = await createSetupEnv(3)
+  ;({ machines } = env)
 })
 
-const sound = async (name: string) => ({
-  facts: soundFacts(name, machines.machine(name).address),
+const healthyResult = async (name: string) => ({
+  facts: healthyFacts(name, machines.machine(name).address),
   findings: [],
 })
 
 describe('checking servers', () => {
   it('checks every server, then tests connectivity with the recommended roles and addresses', async () => {
-    const probes = fakeProbes(sound)
-    const program = await start({ probes })
-    const { setups } = program
-    const id = await draftOf(program, ['m1', 'm2', 'm3'])
+    const probes = fakeProbes(healthyResult)
+    const app = await start({ probes })
+    const { setups } = app
+    const id = await createDraft(app, ['m1', 'm2', 'm3'])
     const seen: string[] = []
     const stop = new AbortController()
     setups.session(id).check(undefined)
@@ -41,9 +41,9 @@ describe('checking servers', () => {
       seen.push(...checks.map(({ state }) => state))
       if (reach.length === 24 && reach.every(({ state }) => state === 'open')) stop.abort()
     }
-    expect(probes.asked.slice(0, 3).sort()).toEqual(['m1', 'm2', 'm3'])
-    expect(probes.asked.slice(3)).toEqual(['reach'])
-    expect(probes.reached().map(({ id: each, address, manager }) => [each, address, manager])).toEqual([
+    expect(probes.calls.slice(0, 3).sort()).toEqual(['m1', 'm2', 'm3'])
+    expect(probes.calls.slice(3)).toEqual(['reach'])
+    expect(probes.lastProbed().map(({ id: each, address, manager }) => [each, address, manager])).toEqual([
       ['m1', '10.0.0.1', true],
       ['m2', '10.0.0.2', true],
       ['m3', '10.0.0.3', true],
@@ -53,19 +53,19 @@ describe('checking servers', () => {
   })
 
   it('keeps other results when one server is rechecked, and retests connectivity after a role change', async () => {
-    const probes = fakeProbes(sound)
-    const program = await start({ probes })
-    const id = await checkedDraft(program, ['m1', 'm2', 'm3'], 1)
-    probes.asked.length = 0
-    program.setups.session(id).check(['m2'])
-    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
-    expect(probes.asked).toEqual(['m2', 'reach'])
-    const { plans } = program.setups.get(id).choices
-    await program.setups.change(id, { plans: { ...plans, m2: { ...plans['m2']!, role: 'manager' } } })
-    expect(program.setups.get(id).notReady).toMatchObject({ code: 'setup.notReady', field: 'checks' })
-    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
-    expect(probes.reached().map(({ manager }) => manager)).toEqual([true, true, false])
-    expect(() => program.setups.session(id).check(['m9'])).toThrow(
+    const probes = fakeProbes(healthyResult)
+    const app = await start({ probes })
+    const id = await createCheckedDraft(app, ['m1', 'm2', 'm3'], 1)
+    probes.calls.length = 0
+    app.setups.session(id).check(['m2'])
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
+    expect(probes.calls).toEqual(['m2', 'reach'])
+    const { plans } = app.setups.get(id).choices
+    await app.setups.change(id, { plans: { ...plans, m2: { ...plans['m2']!, role: 'manager' } } })
+    expect(app.setups.get(id).notReady).toMatchObject({ code: 'setup.notReady', field: 'checks' })
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
+    expect(probes.lastProbed().map(({ manager }) => manager)).toEqual([true, true, false])
+    expect(() => app.setups.session(id).check(['m9'])).toThrow(
       expect.objectContaining({ code: 'input.invalid', field: 'machineIds.0' }),
     )
   })
@@ -74,17 +74,17 @@ describe('checking servers', () => {
     const logins: Record<string, Set<Host>> = { m1: new Set(), m2: new Set() }
     const probes = fakeProbes(async (name, host) => {
       logins[name]?.add(host)
-      const facts = soundFacts(name, machines.machine(name).address)
+      const facts = healthyFacts(name, machines.machine(name).address)
       const docker = { ...facts.docker, permitted: name === 'm1' }
       return { facts: { ...facts, docker }, findings: [] }
     })
-    const program = await start({ probes })
-    const { setups } = program
-    const id = await draftOf(program, ['m1', 'm2'])
+    const app = await start({ probes })
+    const { setups } = app
+    const id = await createDraft(app, ['m1', 'm2'])
     for (const round of [1, 2]) {
       setups.session(id).check(undefined)
       await eventually(
-        () => expect(probes.asked.filter((each) => each === 'reach')).toHaveLength(round),
+        () => expect(probes.calls.filter((each) => each === 'reach')).toHaveLength(round),
         2000,
       )
     }
@@ -94,11 +94,11 @@ describe('checking servers', () => {
   it('keeps only the finished results when stopped', async () => {
     const probes = fakeProbes(async (name) => {
       if (name === 'm2') await new Promise((resolve) => setTimeout(resolve, 200))
-      return sound(name)
+      return healthyResult(name)
     })
-    const program = await start({ probes })
-    const { setups } = program
-    const id = await draftOf(program, ['m1', 'm2'])
+    const app = await start({ probes })
+    const { setups } = app
+    const id = await createDraft(app, ['m1', 'm2'])
     setups.session(id).check(undefined)
     await eventually(() => expect(setups.get(id).checks[0]?.state).toBe('done'))
     setups.session(id).stopChecking()
@@ -107,10 +107,10 @@ describe('checking servers', () => {
   })
 
   it('discards the result for a server whose connection settings changed', async () => {
-    const program = await start()
-    const id = await checkedDraft(program, ['m1', 'm2'], 1)
-    const after = await program.setups.change(id, {
-      machines: [shared('m1'), { ...shared('m3'), id: 'm2' }],
+    const app = await start()
+    const id = await createCheckedDraft(app, ['m1', 'm2'], 1)
+    const after = await app.setups.change(id, {
+      machines: [sharedLoginMachine('m1'), { ...sharedLoginMachine('m3'), id: 'm2' }],
     })
     expect(after.checks.map(({ machineId }) => machineId)).toEqual(['m1'])
     expect(after.reach).toEqual([])
@@ -120,9 +120,9 @@ describe('checking servers', () => {
     const probes = fakeProbes(async () => {
       throw new AppError('ssh.unreachable', 'm1 does not answer.')
     })
-    const program = await start({ probes })
-    const { setups } = program
-    const id = await draftOf(program, ['m1'])
+    const app = await start({ probes })
+    const { setups } = app
+    const id = await createDraft(app, ['m1'])
     setups.session(id).check(undefined)
     await eventually(() => expect(setups.get(id).checks[0]?.state).toBe('done'))
     expect(setups.get(id).checks[0]?.findings[0]).toMatchObject({
@@ -134,12 +134,12 @@ describe('checking servers', () => {
 
   it('blocks the setup until a connectivity problem is fixed or accepted', async () => {
     let blocked = true
-    const probes = fakeProbes(sound, (from, to, port) =>
+    const probes = fakeProbes(healthyResult, (from, to, port) =>
       blocked && from === 'm1' && to === 'm2' && port === 'data' ? { state: 'blocked', arrived: 0 } : null,
     )
-    const program = await start({ probes })
-    const { setups } = program
-    const id = await draftOf(program, ['m1', 'm2'])
+    const app = await start({ probes })
+    const { setups } = app
+    const id = await createDraft(app, ['m1', 'm2'])
     setups.session(id).check(undefined)
     await eventually(() =>
       expect(setups.get(id).notReady?.message).toContain('m1: Cannot reach m2 on 4789/udp.'),

@@ -2,8 +2,8 @@
 import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import { addressIn } from '../../../core/nodeLinks/knownNodes.ts'
-import { clusterInfo } from '../../../core/state/read/info.ts'
+import { getNodeAddress } from '../../../core/nodeLinks/knownNodes.ts'
+import { readClusterInfo } from '../../../core/state/read/info.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import type { Probes } from '../probe/probes.ts'
 
@@ -18,7 +18,7 @@ export interface Member {
   readonly facts: MachineFacts
 }
 
-export interface JoinedSwarm {
+export interface ExistingSwarm {
   readonly swarmId: string
   readonly dataPathPort: number
   readonly nodeIds: readonly string[]
@@ -28,7 +28,7 @@ export interface JoinedSwarm {
 }
 
 /** Probing every pair of nodes would take too long in a large swarm. Managers are chosen first. */
-const mostMembers = 12
+const MAX_PROBED_MEMBERS = 12
 
 export const memberId = (nodeId: string): string => `node:${nodeId}`
 /** Returns null if the ID belongs to a server in the draft. */
@@ -39,23 +39,23 @@ export const memberNodeId = (id: string): string | null => (id.startsWith('node:
  * connection are skipped. Throws connection errors and `swarm.*`.
  * @param excludedNodeIds nodes that this setup added
  */
-export async function readJoinedSwarm(
+export async function readExistingSwarm(
   engine: Engine,
-  except: ReadonlySet<string>,
-  ways: {
+  excludedNodeIds: ReadonlySet<string>,
+  deps: {
     readonly memberHost: (nodeId: string, signal: AbortSignal) => Promise<Host>
     readonly probes: Pick<Probes, 'machine'>
   },
   signal: AbortSignal,
-): Promise<JoinedSwarm> {
-  const [info, nodes] = await Promise.all([clusterInfo(engine, signal), listNodes(engine, signal)])
-  const others = nodes.filter(({ id, state }) => state === 'ready' && !except.has(id))
+): Promise<ExistingSwarm> {
+  const [info, nodes] = await Promise.all([readClusterInfo(engine, signal), listNodes(engine, signal)])
+  const others = nodes.filter(({ id, state }) => state === 'ready' && !excludedNodeIds.has(id))
   const members = await Promise.all(
-    others.slice(0, mostMembers).map(async (node): Promise<Member | null> => {
+    others.slice(0, MAX_PROBED_MEMBERS).map(async (node): Promise<Member | null> => {
       const id = memberId(node.id)
       try {
-        const host = await ways.memberHost(node.id, signal)
-        const { facts } = await ways.probes.machine({ machineId: id, host, onStep: () => {} }, signal)
+        const host = await deps.memberHost(node.id, signal)
+        const { facts } = await deps.probes.machine({ machineId: id, host, onStep: () => {} }, signal)
         if (facts === null) return null
         const { hostname: name, address } = node
         return { id, name, address, manager: node.role === 'manager', host, facts }
@@ -69,7 +69,7 @@ export async function readJoinedSwarm(
     swarmId: info.swarmId,
     dataPathPort: info.dataPathPort || 4789,
     nodeIds: nodes.map(({ id }) => id),
-    addresses: others.map(addressIn).filter((address) => address !== ''),
+    addresses: others.map(getNodeAddress).filter((address) => address !== ''),
     members: members.filter((member) => member !== null),
   }
 }
@@ -78,7 +78,7 @@ export async function readJoinedSwarm(
  * Exposes an existing node's name and MTU as a check result, with its advertised address first. It has no
  * findings, because the node already works.
  */
-export const memberCheck = ({ id, address, facts }: Member): MachineCheck => ({
+export const toMemberCheck = ({ id, address, facts }: Member): MachineCheck => ({
   machineId: id,
   state: 'done',
   step: '',

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest'
 import type { MachineCheck, MachineFacts } from '../../../../shared/model/setup.ts'
 import { swarmOptions } from '../../../../shared/model/setup.ts'
 import { fakeHost } from '../../../../testing/docker/fakeHost.ts'
-import { fakeProbes, soundFacts } from '../../../../testing/setup/probesFixture.ts'
-import { SideBySide } from './sideBySide.ts'
+import { fakeProbes, healthyFacts } from '../../../../testing/setup/probesFixture.ts'
+import { CrossChecker } from './sideBySide.ts'
 
 const states: ReadonlyArray<MachineFacts['swarm']['state']> = ['inactive', 'pending', 'active']
 
@@ -11,7 +11,7 @@ it('treats a partially joined server as a member, so that probes do not bind its
   const probes = fakeProbes(async () => ({ facts: null, findings: [] }))
   const address = (index: number) => `10.0.0.${index + 1}`
   const found = states.map((state, index): MachineCheck => {
-    const facts = soundFacts(state, address(index))
+    const facts = healthyFacts(state, address(index))
     return {
       machineId: state,
       state: 'done',
@@ -21,22 +21,22 @@ it('treats a partially joined server as a member, so that probes do not bind its
       findings: [],
     }
   })
-  const sideBySide = new SideBySide({
+  const checker = new CrossChecker({
     probes,
     log: () => {},
     host: () => fakeHost({}),
-    scene: () => ({
+    context: () => ({
       machineIds: states,
       addresses: new Map(states.map((state, index) => [state, address(index)])),
       managers: new Set(),
       options: swarmOptions.parse({}),
-      begun: null,
+      partialSwarm: null,
     }),
-    joined: async () => null,
+    readExistingSwarm: async () => null,
     onChange: () => {},
   })
-  await sideBySide.begin(found)
-  expect(probes.reached().map(({ id, member }) => [id, member])).toEqual([
+  await checker.start(found)
+  expect(probes.lastProbed().map(({ id, member }) => [id, member])).toEqual([
     ['inactive', false],
     ['pending', true],
     ['active', true],
@@ -44,24 +44,24 @@ it('treats a partially joined server as a member, so that probes do not bind its
 })
 
 it('warns but does not block if no existing node is reachable', async () => {
-  const facts = soundFacts('m1', '10.0.0.1')
-  const sideBySide = new SideBySide({
+  const facts = healthyFacts('m1', '10.0.0.1')
+  const checker = new CrossChecker({
     probes: fakeProbes(async () => ({ facts: null, findings: [] })),
     log: () => {},
     host: () => fakeHost({}),
-    scene: () => ({
+    context: () => ({
       machineIds: ['m1'],
       addresses: new Map([['m1', '10.0.0.1']]),
       managers: new Set(),
       options: swarmOptions.parse({}),
-      begun: null,
+      partialSwarm: null,
     }),
-    joined: async () => ({ swarmId: 's', dataPathPort: 4789, nodeIds: ['n1'], addresses: [], members: [] }),
+    readExistingSwarm: async () => ({ swarmId: 's', dataPathPort: 4789, nodeIds: ['n1'], addresses: [], members: [] }),
     onChange: () => {},
   })
-  await sideBySide.begin([{ machineId: 'm1', state: 'done', step: '', at: null, facts, findings: [] }])
-  expect([sideBySide.isAlone, sideBySide.reach]).toEqual([true, []])
-  expect(sideBySide.findings('m1').at(-1)).toMatchObject({ about: 'reachability', severity: 'warning' })
+  await checker.start([{ machineId: 'm1', state: 'done', step: '', at: null, facts, findings: [] }])
+  expect([checker.isAlone, checker.reach]).toEqual([true, []])
+  expect(checker.findings('m1').at(-1)).toMatchObject({ about: 'reachability', severity: 'warning' })
 })
 
 it('does not retest connectivity when only the address pools change', async () => {
@@ -70,21 +70,21 @@ it('does not retest connectivity when only the address pools change', async () =
   const ids = ['m1', 'm2']
   const addresses = new Map(ids.map((id, index) => [id, `10.0.0.${index + 1}`]))
   const done = ids.map((machineId): MachineCheck => {
-    const facts = soundFacts(machineId, addresses.get(machineId) ?? '')
+    const facts = healthyFacts(machineId, addresses.get(machineId) ?? '')
     return { machineId, state: 'done', step: '', at: null, facts, findings: [] }
   })
-  const sideBySide = new SideBySide({
+  const checker = new CrossChecker({
     probes,
     log: () => {},
     host: () => fakeHost({}),
-    scene: () => ({ machineIds: ids, addresses, managers: new Set(), options, begun: null }),
-    joined: async () => null,
+    context: () => ({ machineIds: ids, addresses, managers: new Set(), options, partialSwarm: null }),
+    readExistingSwarm: async () => null,
     onChange: () => {},
   })
-  await sideBySide.begin(done)
-  const tries = probes.asked.length
+  await checker.start(done)
+  const tries = probes.calls.length
   options = swarmOptions.parse({ addressPools: ['10.200.0.0/16'] })
-  sideBySide.reconsider(done)
-  expect(sideBySide.busy).toBe(false)
-  expect(probes.asked).toHaveLength(tries)
+  checker.refresh(done)
+  expect(checker.busy).toBe(false)
+  expect(probes.calls).toHaveLength(tries)
 })

@@ -6,51 +6,51 @@ import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { Host } from '../../../core/hosts/host.ts'
 import { mtuAt } from '../probe/findings/network.ts'
 import type { Probes } from '../probe/probes.ts'
-import type { ReachMachine } from '../../nodes/index.ts'
-import type { RunScene } from '../setupDocument.ts'
-import type { JoinedSwarm, Member } from './members.ts'
+import type { ProbeServer } from '../../nodes/index.ts'
+import type { RunSpec } from '../setupDocument.ts'
+import type { ExistingSwarm, Member } from './members.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 
-export interface CheckScene {
+export interface CheckContext {
   readonly machineIds: readonly string[]
   /** Chosen or recommended address by server ID. Servers without a known address are omitted. */
   readonly addresses: ReadonlyMap<string, string>
   readonly managers: ReadonlySet<string>
-  readonly options: RunScene['options']
+  readonly options: RunSpec['options']
   /** Set if an earlier run has already added servers to a swarm. */
-  readonly begun: { readonly swarmId: string; readonly nodeIds: readonly string[] } | null
+  readonly partialSwarm: { readonly swarmId: string; readonly nodeIds: readonly string[] } | null
 }
 
-export interface SideBySideParts {
+export interface CrossCheckerDeps {
   readonly probes: Probes
   readonly log: Log
   readonly host: (machineId: string) => Host
   /** Reflects the current choices. */
-  readonly scene: () => CheckScene
+  readonly context: () => CheckContext
   /** Resolves to null if the setup creates a new swarm. */
-  readonly joined: (signal: AbortSignal) => Promise<JoinedSwarm | null>
+  readonly readExistingSwarm: (signal: AbortSignal) => Promise<ExistingSwarm | null>
   readonly onChange: () => void
 }
 
 /** Avoids retesting connectivity on every click while the user changes roles. */
-const restMs = 400
+const DEBOUNCE_MS = 400
 
-export class SideBySide {
-  readonly #parts: SideBySideParts
-  #across: ReadonlyMap<string, readonly Finding[]> = new Map()
+export class CrossChecker {
+  readonly #deps: CrossCheckerDeps
+  #findings: ReadonlyMap<string, readonly Finding[]> = new Map()
   #probes: ReadonlyMap<string, ReachProbe> = new Map()
-  #joined: JoinedSwarm | null = null
+  #existingSwarm: ExistingSwarm | null = null
   /** The serialized inputs of the current probes. Empty if there are no probes. */
-  #tried = ''
-  #underway: AbortController | null = null
+  #probeKey = ''
+  #controller: AbortController | null = null
   #isAlone = false
 
-  constructor(parts: SideBySideParts) {
-    this.#parts = parts
+  constructor(deps: CrossCheckerDeps) {
+    this.#deps = deps
   }
 
   get busy(): boolean {
-    return this.#underway !== null
+    return this.#controller !== null
   }
 
   get reach(): readonly ReachProbe[] {
@@ -63,118 +63,118 @@ export class SideBySide {
   }
 
   get members(): readonly Member[] {
-    return this.#joined?.members ?? []
+    return this.#existingSwarm?.members ?? []
   }
 
   /** The advertised addresses of the existing nodes, as last read. */
   get nodeAddresses(): readonly string[] {
-    return this.#joined?.addresses ?? []
+    return this.#existingSwarm?.addresses ?? []
   }
 
   /** These replace the server's own findings on the same topic. */
   findings(machineId: string): readonly Finding[] {
-    return this.#across.get(machineId) ?? []
+    return this.#findings.get(machineId) ?? []
   }
 
   /** Never rejects. */
-  async begin(done: readonly MachineCheck[], afterMs = 0): Promise<void> {
-    this.#underway?.abort(ended())
-    const underway = new AbortController()
-    this.#underway = underway
+  async start(checks: readonly MachineCheck[], delayMs = 0): Promise<void> {
+    this.#controller?.abort(stoppedError())
+    const controller = new AbortController()
+    this.#controller = controller
     try {
-      await pause(afterMs, underway.signal)
-      if (underway.signal.aborted) return
-      this.#joined = await this.#parts.joined(underway.signal)
-      if (!underway.signal.aborted) await this.#try(done, underway.signal)
+      await pause(delayMs, controller.signal)
+      if (controller.signal.aborted) return
+      this.#existingSwarm = await this.#deps.readExistingSwarm(controller.signal)
+      if (!controller.signal.aborted) await this.#probe(checks, controller.signal)
     } catch (error) {
-      if (!underway.signal.aborted) this.#failed(error)
+      if (!controller.signal.aborted) this.#reportFailure(error)
     } finally {
-      if (this.#underway === underway) {
-        this.#underway = null
-        this.#parts.onChange()
+      if (this.#controller === controller) {
+        this.#controller = null
+        this.#deps.onChange()
       }
     }
   }
 
   /** Probes again if roles or addresses changed. A change of address pools only reevaluates the known facts. */
-  reconsider(done: readonly MachineCheck[]): void {
-    if (this.#tried === '') return
-    if (this.#tried !== wanted(this.#parts.scene())) void this.begin(done, restMs)
-    else if (this.#underway === null) this.#compare(done)
+  refresh(checks: readonly MachineCheck[]): void {
+    if (this.#probeKey === '') return
+    if (this.#probeKey !== toProbeKey(this.#deps.context())) void this.start(checks, DEBOUNCE_MS)
+    else if (this.#controller === null) this.#compare(checks)
   }
 
   /** @param isStale selects the servers whose results are discarded */
-  end(forget?: (machineId: string) => boolean): void {
-    this.#underway?.abort(ended())
-    this.#underway = null
-    if (forget === undefined) return
-    this.#probes = new Map([...this.#probes].filter(([, { from, to }]) => !forget(from) && !forget(to)))
-    this.#across = new Map([...this.#across].filter(([id]) => !forget(id)))
-    if (this.#probes.size === 0) this.#tried = ''
+  stop(isStale?: (machineId: string) => boolean): void {
+    this.#controller?.abort(stoppedError())
+    this.#controller = null
+    if (isStale === undefined) return
+    this.#probes = new Map([...this.#probes].filter(([, { from, to }]) => !isStale(from) && !isStale(to)))
+    this.#findings = new Map([...this.#findings].filter(([id]) => !isStale(id)))
+    if (this.#probes.size === 0) this.#probeKey = ''
   }
 
-  async #try(done: readonly MachineCheck[], signal: AbortSignal): Promise<void> {
-    const { probes, scene, onChange } = this.#parts
-    const now = scene()
-    this.#tried = wanted(now)
+  async #probe(checks: readonly MachineCheck[], signal: AbortSignal): Promise<void> {
+    const { probes, context: getContext, onChange } = this.#deps
+    const current = getContext()
+    this.#probeKey = toProbeKey(current)
     this.#probes = new Map()
-    const machines = this.#machines(now, done)
+    const machines = this.#machines(current, checks)
     this.#isAlone = machines.length === 1
-    this.#compare(done)
+    this.#compare(checks)
     if (machines.length < 2) return
     const onProbe = (probe: ReachProbe): void => {
       if (signal.aborted) return
       this.#probes = new Map([...this.#probes, [`${probe.from} ${probe.to} ${probe.port}`, probe]])
       onChange()
     }
-    const dataPathPort = this.#joined?.dataPathPort ?? now.options.dataPathPort
+    const dataPathPort = this.#existingSwarm?.dataPathPort ?? current.options.dataPathPort
     await probes.reach(machines, { dataPathPort }, onProbe, signal)
   }
 
-  #compare(done: readonly MachineCheck[]): void {
-    const now = this.#parts.scene()
-    this.#across = this.#parts.probes.across(done, {
-      joins: this.#joined?.swarmId ?? now.begun?.swarmId ?? null,
-      members: new Set([...(this.#joined?.nodeIds ?? []), ...(now.begun?.nodeIds ?? [])]),
-      addressPools: now.options.addressPools,
-      subnetSize: now.options.subnetSize,
-      addresses: now.addresses,
+  #compare(checks: readonly MachineCheck[]): void {
+    const current = this.#deps.context()
+    this.#findings = this.#deps.probes.compare(checks, {
+      targetSwarmId: this.#existingSwarm?.swarmId ?? current.partialSwarm?.swarmId ?? null,
+      members: new Set([...(this.#existingSwarm?.nodeIds ?? []), ...(current.partialSwarm?.nodeIds ?? [])]),
+      addressPools: current.options.addressPools,
+      subnetSize: current.options.subnetSize,
+      addresses: current.addresses,
       memberMtus: this.members.flatMap(({ facts, address }) => mtuAt(facts, address) ?? []),
     })
-    if (this.#isAlone && this.#joined !== null) this.#add(untried)
+    if (this.#isAlone && this.#existingSwarm !== null) this.#addToAll(untestedFinding)
   }
 
-  #machines({ addresses, managers }: CheckScene, done: readonly MachineCheck[]): ReachMachine[] {
-    const own = done.flatMap(({ machineId: id, facts }): ReachMachine[] => {
+  #machines({ addresses, managers }: CheckContext, checks: readonly MachineCheck[]): ProbeServer[] {
+    const own = checks.flatMap(({ machineId: id, facts }): ProbeServer[] => {
       const address = addresses.get(id)
       if (facts === null || address === undefined) return []
       // A partially joined server has already bound the swarm ports, or is about to.
       const member = facts.swarm.state === 'active' || facts.swarm.state === 'pending'
-      const host = this.#parts.host(id)
+      const host = this.#deps.host(id)
       return [{ id, name: facts.hostname, host, facts, address, manager: managers.has(id), member }]
     })
     return own.length === 0 ? [] : [...own, ...this.members.map((each) => ({ ...each, member: true }))]
   }
 
-  #failed(error: unknown): void {
-    const said = toAppError(error, 'The connectivity test')
-    this.#parts.log('warn', 'The connectivity test could not run', { code: said.code, error: said.message })
-    this.#add({
+  #reportFailure(error: unknown): void {
+    const appError = toAppError(error, 'The connectivity test')
+    this.#deps.log('warn', 'The connectivity test could not run', { code: appError.code, error: appError.message })
+    this.#addToAll({
       about: 'reachability',
       severity: 'warning',
-      text: said.message.replace(/\.$/, ''),
-      reason: said.hint,
+      text: appError.message.replace(/\.$/, ''),
+      reason: appError.hint,
       remedies: [],
-      error: said.toData(),
+      error: appError.toData(),
     })
   }
 
-  #add(finding: Finding): void {
-    this.#across = new Map(this.#parts.scene().machineIds.map((id) => [id, [...this.findings(id), finding]]))
+  #addToAll(finding: Finding): void {
+    this.#findings = new Map(this.#deps.context().machineIds.map((id) => [id, [...this.findings(id), finding]]))
   }
 }
 
-const untried: Finding = {
+const untestedFinding: Finding = {
   about: 'reachability',
   severity: 'warning',
   text: 'Connectivity with the existing nodes was not tested',
@@ -184,7 +184,7 @@ const untried: Finding = {
   error: null,
 }
 
-const wanted = ({ addresses, managers, options }: CheckScene): string =>
+const toProbeKey = ({ addresses, managers, options }: CheckContext): string =>
   JSON.stringify([[...addresses], [...managers], options.dataPathPort])
 
-const ended = (): AppError => new AppError('cancelled', 'The check was stopped.')
+const stoppedError = (): AppError => new AppError('cancelled', 'The check was stopped.')

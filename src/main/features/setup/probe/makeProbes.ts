@@ -1,6 +1,6 @@
-import { reachAll } from '../../nodes/index.ts'
-import { acrossMachines } from './across.ts'
-import { lookAtMachine } from './machine/lookAtMachine.ts'
+import { probeServers } from '../../nodes/index.ts'
+import { compareMachines } from './across.ts'
+import { inspectMachine } from './machine/lookAtMachine.ts'
 import type { Probes } from './probes.ts'
 
 export interface ProbeDeps {
@@ -8,8 +8,8 @@ export interface ProbeDeps {
   readonly now: () => number
 }
 
-export const probes = (deps: ProbeDeps): Probes => ({
-  machine: (about, signal) => lookAtMachine(about, deps.now, signal),
-  across: acrossMachines,
-  reach: reachAll,
+export const createProbes = (deps: ProbeDeps): Probes => ({
+  machine: (options, signal) => inspectMachine(options, deps.now, signal),
+  compare: compareMachines,
+  reach: probeServers,
 })

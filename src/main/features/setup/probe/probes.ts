@@ -1,17 +1,17 @@
 // The checks that run before a setup changes anything. They leave nothing behind on the servers.
 import type { Finding, MachineCheck, MachineFacts, ReachProbe } from '../../../../shared/model/setup.ts'
 import type { Host } from '../../../core/hosts/host.ts'
-import type { ReachMachine } from '../../nodes/index.ts'
+import type { ProbeServer } from '../../nodes/index.ts'
 
-export interface MachineLook {
+export interface InspectionResult {
   /** Null if the login failed. */
   readonly facts: MachineFacts | null
   readonly findings: readonly Finding[]
 }
 
-export interface AcrossScene {
+export interface ComparisonContext {
   /** Null for a new swarm. Membership in any other swarm blocks the setup. */
-  readonly joins: string | null
+  readonly targetSwarmId: string | null
   /** Node IDs of the target swarm, if known. A worker may not know its swarm ID, but always knows its node ID. */
   readonly members?: ReadonlySet<string>
   /** The pools for a new swarm's networks. Docker's default applies if omitted or empty. */
@@ -30,21 +30,21 @@ export interface Probes {
    * firewall. Failures become findings, so it throws only if the signal aborts. `onStep` receives progress text.
    */
   machine(
-    about: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
+    options: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
     signal: AbortSignal,
-  ): Promise<MachineLook>
+  ): Promise<InspectionResult>
   /**
    * Compares servers to find duplicate engine IDs or hostnames, clock skew, address conflicts and membership in
    * another swarm. Pure and idempotent. Returns findings by server ID, each of which replaces the server's own
    * finding with the same `about`.
    */
-  across(checks: readonly MachineCheck[], scene: AcrossScene): ReadonlyMap<string, readonly Finding[]>
+  compare(checks: readonly MachineCheck[], context: ComparisonContext): ReadonlyMap<string, readonly Finding[]>
   /**
    * Tests 2377/tcp to managers, 7946/tcp, 7946/udp and the UDP data path port with a temporary listener and
    * sender. Calls `onProbe` when each probe starts and finishes. Throws only if the signal aborts.
    */
   reach(
-    machines: readonly ReachMachine[],
+    machines: readonly ProbeServer[],
     options: { readonly dataPathPort: number },
     onProbe: (probe: ReachProbe) => void,
     signal: AbortSignal,

@@ -6,39 +6,39 @@ import type { ReachProbe, Remedy } from '../../../../shared/model/setup.ts'
 import { LabProbes } from '../../../../testing/lab/labProbes.ts'
 
 const nodes = ['node1', 'node2', 'node3', 'node4', 'node5']
-const shut = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ state }) => state !== 'open')
-const ways = (all: readonly ReachProbe[]): string[] =>
-  shut(all).map(({ from, to, label, state }) => `${from} ${to} ${label} ${state}`)
+const notOpen = (all: readonly ReachProbe[]): ReachProbe[] => all.filter(({ state }) => state !== 'open')
+const describeBlocked = (all: readonly ReachProbe[]): string[] =>
+  notOpen(all).map(({ from, to, label, state }) => `${from} ${to} ${label} ${state}`)
 
 describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, on the lab', () => {
   let lab: FreshLab
-  let on: LabProbes
+  let probes: LabProbes
   beforeAll(async () => {
     lab = await freshLab({ hosts: 4, more: { node5: 'bare' } })
   })
   afterAll(() => lab.down())
-  afterEach(() => on.close())
+  afterEach(() => probes.close())
   const machines = (): ReturnType<LabProbes['machine']>[] => {
-    on = new LabProbes(lab)
-    return nodes.map((node) => on.machine(node))
+    probes = new LabProbes(lab)
+    return nodes.map((node) => probes.machine(node))
   }
-  const reachAmong = async (all: ReturnType<LabProbes['machine']>[]): Promise<ReachProbe[]> =>
-    on.reach(await Promise.all(all))
+  const probeAll = async (all: ReturnType<LabProbes['machine']>[]): Promise<ReachProbe[]> =>
+    probes.reach(await Promise.all(all))
   const runAll = async (remedies: readonly Remedy[]): Promise<void> => {
-    const once = new Map(remedies.map((remedy) => [remedy.id, remedy]))
-    for (const remedy of once.values()) await on.run(remedy)
+    const unique = new Map(remedies.map((remedy) => [remedy.id, remedy]))
+    for (const remedy of unique.values()) await probes.run(remedy)
   }
   const listening = (node: string): Promise<string> =>
     lab.exec(node, 'sh', '-c', 'ss -Hlntu | grep -E ":(2377|7946|4789) " || true')
-  const left = (node: string): Promise<string> => lab.exec(node, 'ls', '-A', '/tmp')
+  const tempFiles = (node: string): Promise<string> => lab.exec(node, 'ls', '-A', '/tmp')
 
   it('find every port open and leave nothing behind', async () => {
-    const all = await reachAmong(machines())
+    const all = await probeAll(machines())
     expect(all).toHaveLength(20 * 3 + 4)
-    expect(ways(all)).toEqual([])
+    expect(describeBlocked(all)).toEqual([])
     expect(all.every(({ arrived }) => arrived > 0)).toBe(true)
     for (const node of nodes) {
-      expect(await left(node)).toBe('')
+      expect(await tempFiles(node)).toBe('')
       expect(await listening(node)).toBe('')
     }
   })
@@ -61,23 +61,23 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
       '-j',
       'DROP',
     )
-    const all = await reachAmong(machines())
-    expect(new Set(ways(all))).toEqual(
+    const all = await probeAll(machines())
+    expect(new Set(describeBlocked(all))).toEqual(
       new Set([
         'node3 node5 4789/udp blocked',
         'node4 node1 7946/udp blocked',
         ...['node1', 'node3', 'node4', 'node5'].map((node) => `${node} node2 7946/tcp blocked`),
       ]),
     )
-    const one = shut(all).find(({ label }) => label === '4789/udp')
-    expect(one?.rule).toBe(`-A INPUT -s ${lab.address('node3')}/32 -p udp -m udp --dport 4789 -j DROP`)
-    expect(one?.reason).toMatch(/iptables.*node5/)
-    const out = shut(all).find(({ label }) => label === '7946/udp')
-    expect(out?.remedies[0]).toMatchObject({ machineId: 'node4' })
+    const inbound = notOpen(all).find(({ label }) => label === '4789/udp')
+    expect(inbound?.rule).toBe(`-A INPUT -s ${lab.address('node3')}/32 -p udp -m udp --dport 4789 -j DROP`)
+    expect(inbound?.reason).toMatch(/iptables.*node5/)
+    const outbound = notOpen(all).find(({ label }) => label === '7946/udp')
+    expect(outbound?.remedies[0]).toMatchObject({ machineId: 'node4' })
 
-    await runAll(shut(all).flatMap(({ remedies }) => remedies.slice(0, 1)))
-    await on.close()
-    expect(ways(await reachAmong(machines()))).toEqual([])
+    await runAll(notOpen(all).flatMap(({ remedies }) => remedies.slice(0, 1)))
+    await probes.close()
+    expect(describeBlocked(await probeAll(machines()))).toEqual([])
     for (const node of ['node2', 'node4', 'node5'])
       for (const chain of ['INPUT', 'OUTPUT']) await lab.exec(node, 'iptables', '-F', chain)
   })
@@ -92,15 +92,15 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
   }
 }`
     await lab.exec('node5', 'sh', '-c', `echo '${rules}' | nft -f -`)
-    const all = await reachAmong(machines())
-    expect(shut(all).every(({ to, state }) => to === 'node5' && state === 'blocked')).toBe(true)
-    expect(shut(all)).toHaveLength(4 * 3)
-    expect(shut(all)[0]?.rule).toContain('policy drop')
-    const together = shut(all)[0]?.remedies.find(({ id }) => id.endsWith(':all'))
+    const all = await probeAll(machines())
+    expect(notOpen(all).every(({ to, state }) => to === 'node5' && state === 'blocked')).toBe(true)
+    expect(notOpen(all)).toHaveLength(4 * 3)
+    expect(notOpen(all)[0]?.rule).toContain('policy drop')
+    const together = notOpen(all)[0]?.remedies.find(({ id }) => id.endsWith(':all'))
     expect(together?.label).toContain('7946/tcp, 7946/udp, 4789/udp')
-    await on.run(together)
-    await on.close()
-    expect(ways(await reachAmong(machines()))).toEqual([])
+    await probes.run(together)
+    await probes.close()
+    expect(describeBlocked(await probeAll(machines()))).toEqual([])
     await lab.exec('node5', 'nft', 'delete', 'table', 'inet', 'guard')
   })
 
@@ -111,19 +111,19 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
       '-c',
       'setsid busybox httpd -f -p 7946 -h /tmp >/dev/null 2>&1 </dev/null & sleep 0.5',
     )
-    const all = await reachAmong(machines())
-    expect(new Set(ways(all))).toEqual(
+    const all = await probeAll(machines())
+    expect(new Set(describeBlocked(all))).toEqual(
       new Set(['node1', 'node2', 'node3', 'node5'].map((node) => `${node} node4 7946/tcp blocked`)),
     )
-    expect(shut(all)[0]?.reason).toMatch(/busybox.*7946/)
+    expect(notOpen(all)[0]?.reason).toMatch(/busybox.*7946/)
     await lab.exec('node4', 'pkill', '-f', 'httpd -f -p 7946')
   })
 
   it('work without Python', async () => {
     await lab.exec('node4', 'sh', '-c', 'chmod a-x /usr/bin/python3*')
-    const all = await reachAmong(machines())
+    const all = await probeAll(machines())
     await lab.exec('node4', 'sh', '-c', 'chmod a+x /usr/bin/python3*')
-    expect(ways(all)).toEqual([])
+    expect(describeBlocked(all)).toEqual([])
   })
 
   it('use Docker’s own listeners on swarm members', async () => {
@@ -142,11 +142,11 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
       '-j',
       'DROP',
     )
-    on = new LabProbes(lab)
-    const joining = [on.machine('node1', { member: true }), on.machine('node2'), on.machine('node5')]
-    const all = await reachAmong(joining)
-    expect(ways(all)).toEqual(['node5 node1 4789/udp blocked'])
-    expect(shut(all)[0]?.remedies[0]).toMatchObject({
+    probes = new LabProbes(lab)
+    const joining = [probes.machine('node1', { member: true }), probes.machine('node2'), probes.machine('node5')]
+    const all = await probeAll(joining)
+    expect(describeBlocked(all)).toEqual(['node5 node1 4789/udp blocked'])
+    expect(notOpen(all)[0]?.remedies[0]).toMatchObject({
       machineId: 'node1',
       label: expect.stringContaining('4789/udp'),
     })
@@ -157,10 +157,10 @@ describe.skipIf(!canStartLab || noBase('bare') !== null)('connectivity probes, o
   it('report an unreachable host as unknown and test the others', async () => {
     const ready = await Promise.all(machines())
     await lab.lab('cut', 'node3')
-    const all = await on.reach(ready)
+    const all = await probes.reach(ready)
     await lab.lab('heal', 'node3')
-    expect(shut(all).every(({ from, to }) => from === 'node3' || to === 'node3')).toBe(true)
-    expect(shut(all)).toHaveLength(4 * 6 + 1)
-    expect(shut(all).every(({ state }) => state === 'unknown')).toBe(true)
+    expect(notOpen(all).every(({ from, to }) => from === 'node3' || to === 'node3')).toBe(true)
+    expect(notOpen(all)).toHaveLength(4 * 6 + 1)
+    expect(notOpen(all).every(({ state }) => state === 'unknown')).toBe(true)
   })
 })

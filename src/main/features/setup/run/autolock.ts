@@ -7,28 +7,28 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import {
   changeSwarm,
   isAutolocked,
-  leadsOrFollows,
+  isActiveManager,
   readSwarm,
   readUnlockKey,
-  untilStanding,
+  waitForMembership,
 } from '../../cluster/index.ts'
-import type { Standing } from '../../../core/docker/membership.ts'
-import { askedAnew, isLeaderless } from '../../../core/state/leaderless.ts'
-import type { SceneMachine } from '../setupDocument.ts'
-import { whoseLock } from './lockedEngine.ts'
-import { managerEngine, managerEngines, within } from './managerEngine.ts'
-import { refuseLocked } from './sameSwarm.ts'
-import type { RunContext, Work } from './work.ts'
+import type { SwarmMembership } from '../../../core/docker/membership.ts'
+import { retryIfStalled, isLeaderless } from '../../../core/state/leaderless.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { identifyLockedSwarm } from './lockedEngine.ts'
+import { managerEngine, managerEngines, runWithTimeout } from './managerEngine.ts'
+import { assertUnlocked } from './sameSwarm.ts'
+import type { RunContext, StepHandler } from './work.ts'
 
-const askMs = 30_000
+const REQUEST_TIMEOUT_MS = 30_000
 /** How long an unlocked manager has to find the leader. */
-const backMs = 25_000
+const REJOIN_TIMEOUT_MS = 25_000
 
 /** Turns autolock on (POST /swarm/update) and stores the key (GET /swarm/unlockkey). */
-export const lock: Work = {
-  limitMs: 200_000,
-  breakable: false,
-  take: async (context) => {
+export const lock: StepHandler = {
+  timeoutMs: 200_000,
+  cancelable: false,
+  run: async (context) => {
     const { tools, signal } = context
     const engine = await managerEngine(context)
     if (!isAutolocked(await readSwarm(engine, signal))) await setAutolock(engine, true, signal)
@@ -38,7 +38,7 @@ export const lock: Work = {
         hint: 'Do not restart any manager until you have the key. Try again, or run docker swarm unlock-key on a manager.',
       })
     }
-    await tools.unlockKeys.hold(key)
+    await tools.unlockKeys.save(key)
     return 'Autolock is on'
   },
 }
@@ -56,21 +56,21 @@ const setAutolock = (engine: Engine, isOn: boolean, signal: AbortSignal): Promis
  * again. This applies only to a new, unused swarm, since turning autolock back on generates a new key.
  */
 export async function withoutAutolock<T>(context: RunContext, work: () => Promise<T>): Promise<T> {
-  const { signal, scene, mayStopTasks } = context
-  if (scene.kind !== 'new' || !mayStopTasks) return work()
+  const { signal, spec, mayStopTasks } = context
+  if (spec.kind !== 'new' || !mayStopTasks) return work()
   const engine = await managerEngine(context)
   if ((await readUnlockKey(engine, signal)) === '') return work()
-  context.say('Temporarily turning autolock off')
+  context.report('Temporarily turning autolock off')
   await setAutolock(engine, false, signal)
   try {
     return await work()
   } finally {
-    const limit = AbortSignal.timeout(askMs)
+    const deadline = AbortSignal.timeout(REQUEST_TIMEOUT_MS)
     try {
-      await setAutolock(await managerEngine({ ...context, signal: limit }), true, limit)
+      await setAutolock(await managerEngine({ ...context, signal: deadline }), true, deadline)
     } catch {
       // Do not hide an error thrown by `work`.
-      context.say('Autolock is still off. Turn it on with docker swarm update --autolock=true')
+      context.report('Autolock is still off. Turn it on with docker swarm update --autolock=true')
     }
   }
 }
@@ -79,13 +79,13 @@ export async function withoutAutolock<T>(context: RunContext, work: () => Promis
  * Reads the key from any unlocked manager. Returns an empty string if autolock is off or no manager provides
  * the key. Throws `swarm.noQuorum` or a similar error during a leader election.
  */
-async function keyOf({ tools, scene, signal }: RunContext): Promise<string> {
+async function findUnlockKey({ tools, spec, signal }: RunContext): Promise<string> {
   try {
-    return await within(askMs, signal, (limit) =>
+    return await runWithTimeout(REQUEST_TIMEOUT_MS, signal, (deadline) =>
       Promise.any(
-        managerEngines({ tools, scene, signal: limit }).map(async (engine) => {
-          const asked = await engine
-          return askedAnew((each) => readUnlockKey(asked, each), limit)
+        managerEngines({ tools, spec, signal: deadline }).map(async (engine) => {
+          const manager = await engine
+          return retryIfStalled((each) => readUnlockKey(manager, each), deadline)
         }),
       ),
     )
@@ -100,19 +100,19 @@ async function keyOf({ tools, scene, signal }: RunContext): Promise<string> {
  * Waits until a server is active in the swarm again, and unlocks it if needed.
  * Throws `swarm.locked` if the key is unknown, `swarm.unlockKeyWrong` or `timeout`.
  */
-export async function backInSwarm(
+export async function waitForRejoin(
   context: RunContext,
-  { id, name, role }: SceneMachine,
-  { key, withinMs }: { readonly key: string; readonly withinMs: number },
-): Promise<Standing> {
-  const takesPart = (standing: Standing): boolean =>
-    role === 'manager' ? leadsOrFollows(standing) : standing.state === 'active'
+  { id, name, role }: MachineSpec,
+  { key, timeoutMs }: { readonly key: string; readonly timeoutMs: number },
+): Promise<SwarmMembership> {
+  const hasRejoined = (membership: SwarmMembership): boolean =>
+    role === 'manager' ? isActiveManager(membership) : membership.state === 'active'
   const engine = (signal: AbortSignal): Promise<Engine> => context.tools.host(id).engine(signal)
-  const waiting = untilStanding(takesPart, { engine, name, key, signal: context.signal, limitMs: withinMs })
+  const waiting = waitForMembership(hasRejoined, { engine, name, key, signal: context.signal, timeoutMs })
   for (;;) {
     const next = await waiting.next()
     if (next.done === true) return next.value
-    context.say(next.value.detail)
+    context.report(next.value.detail)
   }
 }
 
@@ -120,15 +120,15 @@ export async function backInSwarm(
  * Unlocks a server that has become locked since an earlier run added it.
  * Throws `swarm.locked` if it is in another swarm or the key is unavailable, or `swarm.unlockKeyWrong`.
  */
-export async function unlocked(
+export async function unlockMachine(
   context: RunContext,
-  machine: SceneMachine,
-  standing: Standing,
-): Promise<Standing> {
+  machine: MachineSpec,
+  membership: SwarmMembership,
+): Promise<SwarmMembership> {
   const { name } = machine
-  if (!context.wasBegun(machine.id) || (await whoseLock(context, machine)) === 'foreign')
-    refuseLocked(name, standing)
-  const key = await keyOf(context)
+  if (!context.wasStarted(machine.id) || (await identifyLockedSwarm(context, machine)) === 'foreign')
+    assertUnlocked(name, membership)
+  const key = await findUnlockKey(context)
   if (key === '') {
     throw new AppError(
       'swarm.locked',
@@ -139,7 +139,7 @@ export async function unlocked(
     )
   }
   try {
-    return await backInSwarm(context, machine, { key, withinMs: backMs })
+    return await waitForRejoin(context, machine, { key, timeoutMs: REJOIN_TIMEOUT_MS })
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'swarm.unlockKeyWrong') throw error
     throw new AppError(

@@ -4,36 +4,36 @@ import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
-  checkedDraft,
-  playground,
-  ran,
-  stepOf,
-  undone,
-  type Ended,
-  type FakeProgram,
+  createCheckedDraft,
+  createSetupEnv,
+  runSetup,
+  findStep,
+  undoSetup,
+  type RunResult,
+  type FakeSetupApp,
 } from '../../../../testing/setup/programFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
 const names = ['m1', 'm2', 'm3', 'm4']
-const whole = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']
+const allNodes = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']
 let machines: FakeMachines
-let program: FakeProgram
+let app: FakeSetupApp
 let id: string
 beforeEach(async () => {
-  const ground = await playground(4)
-  ;({ machines } = ground)
-  program = await ground.start()
-  id = await checkedDraft(program, names, 3)
+  const env = await createSetupEnv(4)
+  ;({ machines } = env)
+  app = await env.start()
+  id = await createCheckedDraft(app, names, 3)
 })
 
-const refuse = (name: string, message = 'disk on fire'): void => {
+const failNextJoin = (name: string, message = 'disk on fire'): void => {
   machines.machine(name).fault = { path: /^POST \/swarm\/join/, response: errorResponse(500, message) }
 }
-const run = (gone?: readonly string[]): Promise<Ended> => ran(program, id, gone)
+const run = (skipped?: readonly string[]): Promise<RunResult> => runSetup(app, id, skipped)
 /** Runs the setup and takes the server down at the first request that matches `when`. */
-async function runLosing(name: string, when: (request: string) => boolean): Promise<Ended> {
+async function runLosing(name: string, when: (request: string) => boolean): Promise<RunResult> {
   machines.onRequest = (request) => {
     if (when(request)) machines.machine(name).dead = true
   }
@@ -42,33 +42,33 @@ async function runLosing(name: string, when: (request: string) => boolean): Prom
   expect([ended.operation.state, ended.setup.state]).toEqual(['failed', 'stopped'])
   return ended
 }
-const isAsked = (name: string) => (request: string) => request === `${name} POST /swarm/join`
+const isJoinRequest = (name: string) => (request: string) => request === `${name} POST /swarm/join`
 const isNode = (name: string) => () => machines.machine(name).nodeId !== null
 
 describe('a server that fails to join', () => {
   it('does not block independent steps, and joins on the next run', async () => {
-    const said =
+    const message =
       'rpc error: code = InvalidArgument desc = A valid join token is necessary to join this cluster'
-    refuse('m3', said)
+    failNextJoin('m3', message)
     const stopped = await run()
     expect([stopped.operation.error?.code, stopped.setup.state]).toEqual(['swarm.tokenRefused', 'stopped'])
-    const states = ['Join m3', 'Join m4', 'Test the network'].map((words) => stepOf(stopped, words).state)
+    const states = ['Join m3', 'Join m4', 'Test the network'].map((title) => findStep(stopped, title).state)
     expect(states).toEqual(['failed', 'done', 'skipped'])
     expect((await run()).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(whole)
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
   })
 
   it('can be skipped, which removes it from the setup', async () => {
-    refuse('m4')
+    failNextJoin('m4')
     await run()
     const { setup } = await run(['m4'])
     expect([setup.state, setup.choices.machines.map((machine) => machine.id)]).toEqual([
       'done',
       ['m1', 'm2', 'm3'],
     ])
-    expect([machines.machine('m4').state, machines.picture('m1').nodes]).toEqual([
+    expect([machines.machine('m4').state, machines.describeSwarm('m1').nodes]).toEqual([
       'inactive',
-      whole.slice(0, 3),
+      allNodes.slice(0, 3),
     ])
   })
 
@@ -83,7 +83,7 @@ describe('a server that fails to join', () => {
   })
 
   it('leaves before rejoining after a partial join, and its stale node is removed', async () => {
-    refuse('m4')
+    failNextJoin('m4')
     await run()
     const { swarm } = machines.machine('m1')
     const node = { role: 'worker', availability: 'active', labels: {}, version: 1 } as const
@@ -92,9 +92,9 @@ describe('a server that fails to join', () => {
     swarm?.nodes.set('lost', { id: 'lost', machine: '', ...node })
     Object.assign(machines.machine('m4'), { state: 'error', nodeId: 'half', swarm })
     const done = await run()
-    expect(stepOf(done, 'Test the network').detail).toContain('Removed 1 unnamed node')
+    expect(findStep(done, 'Test the network').detail).toContain('Removed 1 unnamed node')
     expect(machines.changes).toContain('m4 POST /swarm/leave')
-    expect(machines.picture('m1').nodes).toEqual(whole)
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
   })
 })
 
@@ -106,15 +106,15 @@ describe('a server in another swarm', () => {
   })
 
   it('blocks a resumed run until it is skipped, and is never forced to leave', async () => {
-    for (const name of ['m2', 'm4']) refuse(name)
+    for (const name of ['m2', 'm4']) failNextJoin(name)
     await run()
     machines.makeForeign('m2')
     // The other swarm is currently down.
     machines.machine('m2').state = 'error'
     expect((await run()).operation.error?.code).toBe('swarm.already')
-    expect(machines.picture('m1').nodes).toEqual(['m1 manager'])
+    expect(machines.describeSwarm('m1').nodes).toEqual(['m1 manager'])
     expect((await run(['m2'])).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 manager', 'm4 worker'])
+    expect(machines.describeSwarm('m1').nodes).toEqual(['m1 manager', 'm3 manager', 'm4 worker'])
     expect(machines.changes).not.toContain('m2 POST /swarm/leave')
   })
 
@@ -124,7 +124,7 @@ describe('a server in another swarm', () => {
     }
     expect((await run()).operation.error?.code).toBe('swarm.already')
     machines.onRequest = () => {}
-    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
     expect(names.map((name) => machines.machine(name).state)).toEqual([
       'inactive',
       'inactive',
@@ -136,21 +136,21 @@ describe('a server in another swarm', () => {
 
 describe('a server that goes down', () => {
   it('does not block the others on resume, and can be skipped', async () => {
-    expect((await runLosing('m4', isAsked('m4'))).operation.error?.code).toBe('ssh.unreachable')
+    expect((await runLosing('m4', isJoinRequest('m4'))).operation.error?.code).toBe('ssh.unreachable')
     const again = await run()
-    expect(stepOf(again, 'Check all').detail).toBe('3 of 4 servers responded; m4 is not responding')
+    expect(findStep(again, 'Check all').detail).toBe('3 of 4 servers responded; m4 is not responding')
     const done = await run(['m4'])
     expect(done.setup.state).toBe('done')
-    expect(stepOf(done, 'Continue without m4').detail).toContain('docker swarm leave --force on m4')
-    expect(machines.picture('m1').nodes).toEqual(whole.slice(0, 3))
+    expect(findStep(done, 'Continue without m4').detail).toContain('docker swarm leave --force on m4')
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes.slice(0, 3))
   })
 
   it('fails the network test if it had joined, and is ignored once skipped', async () => {
     const lost = await runLosing('m4', (request) => request === 'm1 POST /networks/create')
-    expect(stepOf(lost, 'Test the network').state).toBe('failed')
+    expect(findStep(lost, 'Test the network').state).toBe('failed')
     expect((await run()).operation.error?.message).toContain('m4 does not answer')
     expect((await run(['m4'])).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(whole.slice(0, 3))
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes.slice(0, 3))
   })
 
   it('stops the run until it is back if quorum is lost', async () => {
@@ -158,7 +158,7 @@ describe('a server that goes down', () => {
     expect((await runLosing('m2', isCounted)).operation.error?.code).toBe('swarm.noQuorum')
     machines.machine('m2').dead = false
     expect((await run()).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(whole)
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
   })
 
   it('can be skipped as a manager only if the others have quorum', async () => {
@@ -168,36 +168,36 @@ describe('a server that goes down', () => {
     expect([stopped.operation.error?.code, stopped.setup.state]).toEqual(['swarm.quorumAtRisk', 'stopped'])
     machines.machine('m2').dead = false
     expect((await run(['m3'])).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm2 manager', 'm4 worker'])
+    expect(machines.describeSwarm('m1').nodes).toEqual(['m1 manager', 'm2 manager', 'm4 worker'])
   })
 })
 
 describe('undo with a server down', () => {
   const without = async (name: string): Promise<void> => {
-    const { machines: all } = program.setups.get(id).choices
-    await program.setups.change(id, { machines: all.filter((machine) => machine.id !== name) })
+    const { machines: all } = app.setups.get(id).choices
+    await app.setups.change(id, { machines: all.filter((machine) => machine.id !== name) })
     // Wait for connectivity to be retested.
-    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
   }
 
   it('removes the other servers, reports what remains and finishes on the next undo', async () => {
-    await runLosing('m4', isAsked('m4'))
-    const half = await undone(program, id)
-    expect([half.setup.state, stepOf(half, 'm4').state]).toEqual(['stopped', 'failed'])
-    expect(half.operation.error?.hint).toContain('docker swarm leave --force on m4')
+    await runLosing('m4', isJoinRequest('m4'))
+    const partial = await undoSetup(app, id)
+    expect([partial.setup.state, findStep(partial, 'm4').state]).toEqual(['stopped', 'failed'])
+    expect(partial.operation.error?.hint).toContain('docker swarm leave --force on m4')
     expect(['m1', 'm2', 'm3'].filter((name) => machines.machine(name).state !== 'inactive')).toEqual([])
     machines.machine('m4').dead = false
-    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
   })
 
   it('allows removing the first manager, after which the next manager creates a new swarm', async () => {
-    await runLosing('m4', isAsked('m4'))
+    await runLosing('m4', isJoinRequest('m4'))
     await expect(without('m2')).rejects.toMatchObject({ code: 'input.invalid', field: 'choices.machines' })
     machines.machine('m4').dead = false
     machines.machine('m1').dead = true
-    expect(stepOf(await undone(program, id), 'm1').state).toBe('failed')
+    expect(findStep(await undoSetup(app, id), 'm1').state).toBe('failed')
     await without('m1')
     expect((await run()).setup.state).toBe('done')
-    expect(machines.picture('m2').nodes).toEqual(['m2 manager', 'm3 manager', 'm4 worker'])
+    expect(machines.describeSwarm('m2').nodes).toEqual(['m2 manager', 'm3 manager', 'm4 worker'])
   })
 })

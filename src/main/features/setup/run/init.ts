@@ -1,38 +1,38 @@
 // Creates the swarm on its first manager.
-import { initSwarm, leaveSwarm, readStanding } from '../../../core/docker/membership.ts'
+import { initSwarm, leaveSwarm, readMembership } from '../../../core/docker/membership.ts'
 import { poolsOf, setupLabel } from '../plan.ts'
-import { isHalfMade, isOurs, isOursToClear, otherSwarm, refuseLocked } from './sameSwarm.ts'
-import { engineOf, machineOf, type RunContext, type Work } from './work.ts'
+import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError, assertUnlocked } from './sameSwarm.ts'
+import { engineOf, machineOf, type RunContext, type StepHandler } from './work.ts'
 
 /** The swarm is labeled with the setup ID, so it can be recognized if the /swarm/init response is lost. */
-export const init: Work = {
-  limitMs: 90_000,
-  breakable: false,
-  sendsIn: true,
-  already: async (context) => {
+export const init: StepHandler = {
+  timeoutMs: 90_000,
+  cancelable: false,
+  joinsMachine: true,
+  checkDone: async (context) => {
     const engine = await engineOf(context, machineOf(context))
-    const standing = await readStanding(engine, context.signal)
-    if (standing.state !== 'active' || !standing.manager || !isOurs(standing, context.scene)) return null
-    await remember(context, standing)
+    const membership = await readMembership(engine, context.signal)
+    if (membership.state !== 'active' || !membership.manager || !isInTargetSwarm(membership, context.spec)) return null
+    await recordFirstManager(context, membership)
     return 'The swarm already exists'
   },
-  take: async (context) => {
+  run: async (context) => {
     const machine = machineOf(context)
-    const { options, setupId } = context.scene
+    const { options, setupId } = context.spec
     const engine = await engineOf(context, machine)
-    const before = await readStanding(engine, context.signal)
+    const before = await readMembership(engine, context.signal)
     if (before.state !== 'inactive') {
-      refuseLocked(machine.name, before)
+      assertUnlocked(machine.name, before)
       const ours =
-        context.begunBefore &&
+        context.isRetry &&
         (before.state === 'active'
-          ? await isHalfMade(engine, before, context.signal)
-          : isOursToClear(before, context.scene))
-      if (!ours) throw otherSwarm(machine.name, before)
-      context.say('Cleaning up after the previous attempt')
+          ? await isPartiallyCreated(engine, before, context.signal)
+          : canForceLeave(before, context.spec))
+      if (!ours) throw otherSwarmError(machine.name, before)
+      context.report('Cleaning up after the previous attempt')
       await leaveSwarm(engine, { force: true }, context.signal)
     }
-    context.say('Creating the swarm')
+    context.report('Creating the swarm')
     // A partial undo may have left the previous swarm's key.
     context.tools.unlockKeys.forget()
     const pools = poolsOf(options)
@@ -49,22 +49,22 @@ export const init: Work = {
       },
       context.signal,
     )
-    await remember(context, await readStanding(engine, context.signal))
+    await recordFirstManager(context, await readMembership(engine, context.signal))
     return `Created the swarm with ${machine.name} as its first manager`
   },
 }
 
-async function remember(
+async function recordFirstManager(
   context: RunContext,
   { swarmId, nodeId }: { readonly swarmId: string | null; readonly nodeId: string | null },
 ): Promise<void> {
   const machine = machineOf(context)
   if (nodeId === null) return
-  const { nodeIds, managers } = context.scene
-  context.learn({
+  const { nodeIds, managers } = context.spec
+  context.updateSpec({
     swarmId,
     nodeIds: { ...nodeIds, [machine.id]: nodeId },
     managers: [...new Set([...managers, nodeId])],
   })
-  await context.tools.remember(machine, nodeId)
+  await context.tools.saveNodeLink(machine, nodeId)
 }

@@ -2,56 +2,56 @@ import { beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { errorResponse } from '../../../../testing/engine/fakeEngine.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
-  besideSwarm,
+  startWithSwarm,
   caller,
-  checkedDraft,
-  ended,
-  joinByHand,
-  playground,
-  ran,
-  stepOf,
-  undone,
-  type Playground,
+  createCheckedDraft,
+  waitForRun,
+  joinManually,
+  createSetupEnv,
+  runSetup,
+  findStep,
+  undoSetup,
+  type SetupTestEnv,
 } from '../../../../testing/setup/programFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
 
 const before = ['m1 manager', 'm2 worker']
-let ground: Playground
+let env: SetupTestEnv
 beforeEach(async () => {
-  ground = await playground(4)
+  env = await createSetupEnv(4)
 })
 
 describe('adding servers to an existing swarm', () => {
   it('tests them against existing nodes, saves their connections and restores the swarm on undo', async () => {
-    const { machines } = ground
-    const { program, connectionId } = await besideSwarm(ground, ['m2'])
-    const id = await checkedDraft(program, ['m3', 'm4'], 1, {}, connectionId)
-    const { choices, checks } = program.setups.get(id)
+    const { machines } = env
+    const { app, connectionId } = await startWithSwarm(env, ['m2'])
+    const id = await createCheckedDraft(app, ['m3', 'm4'], 1, {}, connectionId)
+    const { choices, checks } = app.setups.get(id)
     expect([choices.name, checks.map(({ facts }) => facts?.hostname)]).toEqual([
       'old',
       ['m3', 'm4', 'm1', 'm2'],
     ])
-    const done = await ran(program, id)
+    const done = await runSetup(app, id)
     expect([done.setup.state, done.setup.connectionId]).toEqual(['done', connectionId])
-    expect(stepOf(done, 'Test the network').detail).toContain('12 of 12')
-    expect(machines.picture('m1').nodes).toEqual([...before, 'm3 manager', 'm4 worker'])
-    expect(program.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual([
+    expect(findStep(done, 'Test the network').detail).toContain('12 of 12')
+    expect(machines.describeSwarm('m1').nodes).toEqual([...before, 'm3 manager', 'm4 worker'])
+    expect(app.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual([
       `${connectionId} m3`,
       `${connectionId} m4`,
     ])
-    expect((await undone(program, id)).setup.state).toBe('undone')
-    expect(machines.picture('m1')).toEqual({ nodes: before, networks: [], services: [] })
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
+    expect(machines.describeSwarm('m1')).toEqual({ nodes: before, networks: [], services: [] })
     expect(['m3', 'm4'].map((name) => machines.machine(name).state)).toEqual(['inactive', 'inactive'])
-    expect(program.clusters.all()).toHaveLength(1)
+    expect(app.clusters.all()).toHaveLength(1)
   })
 
   it('drains a node before undo removes it, and reactivates it on a rerun after a failed undo', async () => {
-    const { machines } = ground
-    const { program, connectionId } = await besideSwarm(ground)
-    const id = await checkedDraft(program, ['m3'], 0, {}, connectionId)
-    await ran(program, id)
+    const { machines } = env
+    const { app, connectionId } = await startWithSwarm(env)
+    const id = await createCheckedDraft(app, ['m3'], 0, {}, connectionId)
+    await runSetup(app, id)
     machines.onRequest = (request) => {
       if (/^m3 POST .swarm.leave|^m1 DELETE .nodes/.test(request))
         machines.machine(request.slice(0, 2)).fault = {
@@ -59,14 +59,14 @@ describe('adding servers to an existing swarm', () => {
           response: errorResponse(500, 'disk on fire'),
         }
     }
-    expect(stepOf(await undone(program, id), 'm3').state).toBe('failed')
+    expect(findStep(await undoSetup(app, id), 'm3').state).toBe('failed')
     machines.onRequest = () => {}
-    expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 worker drain'])
-    expect((await ran(program, id)).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(['m1 manager', 'm3 worker'])
+    expect(machines.describeSwarm('m1').nodes).toEqual(['m1 manager', 'm3 worker drain'])
+    expect((await runSetup(app, id)).setup.state).toBe('done')
+    expect(machines.describeSwarm('m1').nodes).toEqual(['m1 manager', 'm3 worker'])
     machines.changes.length = 0
     const nodeId = machines.machine('m3').nodeId ?? ''
-    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
     expect(machines.changes).toEqual([
       `m1 POST /nodes/${nodeId}/update`,
       'm3 POST /swarm/leave',
@@ -75,67 +75,67 @@ describe('adding servers to an existing swarm', () => {
   })
 
   it('removes a node that is down on undo and explains the remaining cleanup', async () => {
-    const { program, connectionId } = await besideSwarm(ground, ['m2'])
-    const id = await checkedDraft(program, ['m3', 'm4'], 0, {}, connectionId)
-    await ran(program, id)
-    ground.machines.machine('m4').dead = true
-    const half = await undone(program, id)
-    expect([half.setup.state, stepOf(half, 'm4').state]).toEqual(['stopped', 'failed'])
-    expect(half.operation.error?.hint).toContain('docker swarm leave --force on m4')
-    expect(ground.machines.picture('m1').nodes).toEqual(before)
+    const { app, connectionId } = await startWithSwarm(env, ['m2'])
+    const id = await createCheckedDraft(app, ['m3', 'm4'], 0, {}, connectionId)
+    await runSetup(app, id)
+    env.machines.machine('m4').dead = true
+    const partial = await undoSetup(app, id)
+    expect([partial.setup.state, findStep(partial, 'm4').state]).toEqual(['stopped', 'failed'])
+    expect(partial.operation.error?.hint).toContain('docker swarm leave --force on m4')
+    expect(env.machines.describeSwarm('m1').nodes).toEqual(before)
   })
 
   it('reports an existing node that is down', async () => {
-    const { program, connectionId } = await besideSwarm(ground, ['m2'])
-    const id = await checkedDraft(program, ['m3', 'm4'], 0, {}, connectionId)
-    ground.machines.machine('m2').dead = true
-    expect(stepOf(await ran(program, id), 'Test the network').detail).toBe(
+    const { app, connectionId } = await startWithSwarm(env, ['m2'])
+    const id = await createCheckedDraft(app, ['m3', 'm4'], 0, {}, connectionId)
+    env.machines.machine('m2').dead = true
+    expect(findStep(await runSetup(app, id), 'Test the network').detail).toBe(
       '3 of 4 nodes are ready (m2 is not); 6 of 6 ways over the overlay work',
     )
   })
 
   it('is rejected on a read-only connection', async () => {
-    const program = await ground.start()
+    const app = await env.start()
     const endpoint = { kind: 'local', socket: '/nothing' } as const
-    const { id } = await program.clusters.add({ name: 'old', readOnly: true, endpoint })
-    await expect(program.setups.create(id)).rejects.toMatchObject({ code: 'connection.readOnly' })
+    const { id } = await app.clusters.add({ name: 'old', readOnly: true, endpoint })
+    await expect(app.setups.create(id)).rejects.toMatchObject({ code: 'connection.readOnly' })
   })
 })
 
 // Two managers must never join at the same time, even if one was added outside this run.
 describe('a manager that joins a swarm', () => {
-  const waits = 'Waiting until m2 has finished joining'
+  const waitingText = 'Waiting until m2 has finished joining'
 
   it.each([
-    ['waits for a manager that someone else just added', ['m3'], 'manager' as const, [waits]],
+    ['waits for a manager that someone else just added', ['m3'], 'manager' as const, [waitingText]],
     // The run already waited for its own manager when that one joined.
     ['does not wait for workers or for managers from the same run', ['m3', 'm4'], 'worker' as const, []],
   ])('%s', async (_, names, role, expected) => {
-    const { program, connectionId } = await besideSwarm(ground)
-    const came = await joinByHand(ground, 'm2', role)
-    came.updatedAt = new Date(Date.now() - 2000).toISOString()
-    ground.machines.onRequest = () => {
-      const nodes = ground.machines.machine('m3').swarm?.nodes.values() ?? []
+    const { app, connectionId } = await startWithSwarm(env)
+    const newNode = await joinManually(env, 'm2', role)
+    newNode.updatedAt = new Date(Date.now() - 2000).toISOString()
+    env.machines.onRequest = () => {
+      const nodes = env.machines.machine('m3').swarm?.nodes.values() ?? []
       for (const node of nodes) if (node.machine === 'm3') node.updatedAt = new Date().toISOString()
     }
-    const id = await checkedDraft(program, names, names.length, {}, connectionId)
-    const { operation, setup } = await ran(program, id)
-    const said = operation.log.flatMap(({ text }) => (text.startsWith('Waiting until') ? [text] : []))
-    expect([setup.state, said]).toEqual(['done', expected])
+    const id = await createCheckedDraft(app, names, names.length, {}, connectionId)
+    const { operation, setup } = await runSetup(app, id)
+    const messages = operation.log.flatMap(({ text }) => (text.startsWith('Waiting until') ? [text] : []))
+    expect([setup.state, messages]).toEqual(['done', expected])
   })
 
   it('does not join if the user stops the run while it waits', async () => {
-    const { program, connectionId } = await besideSwarm(ground)
-    const came = await joinByHand(ground, 'm2', 'manager')
-    came.updatedAt = new Date().toISOString()
-    const id = await checkedDraft(program, ['m3'], 1, {}, connectionId)
-    const operation = await program.setups.session(id).runner.run([], caller)
+    const { app, connectionId } = await startWithSwarm(env)
+    const newNode = await joinManually(env, 'm2', 'manager')
+    newNode.updatedAt = new Date().toISOString()
+    const id = await createCheckedDraft(app, ['m3'], 1, {}, connectionId)
+    const operation = await app.setups.session(id).runner.run([], caller)
     await eventually(() =>
-      expect(stepOf({ operation: program.operations.get(operation.id) }, 'Join m3').detail).toBe(waits),
+      expect(findStep({ operation: app.operations.get(operation.id) }, 'Join m3').detail).toBe(waitingText),
     )
-    program.operations.detach(operation.id)
-    const stopped = await ended(program, operation, id)
+    app.operations.detach(operation.id)
+    const stopped = await waitForRun(app, operation, id)
     expect([stopped.operation.state, stopped.setup.state]).toEqual(['stopped', 'stopped'])
-    expect(ground.machines.picture('m1').nodes).toEqual(['m1 manager', 'm2 manager'])
+    expect(env.machines.describeSwarm('m1').nodes).toEqual(['m1 manager', 'm2 manager'])
   })
 })

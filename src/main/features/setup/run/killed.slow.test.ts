@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
-  checkedDraft,
-  playground,
-  ran,
-  undone,
-  type Death,
-  type Ended,
-  type FakeProgram,
+  createCheckedDraft,
+  createSetupEnv,
+  runSetup,
+  undoSetup,
+  type CrashPoint,
+  type RunResult,
+  type FakeSetupApp,
 } from '../../../../testing/setup/programFixture.ts'
 
 const names = ['m1', 'm2', 'm3']
@@ -19,82 +19,82 @@ interface Killed {
   readonly id: string
   readonly wasKilled: boolean
   /** Swarmdeck after a restart with the same data folder. */
-  readonly next: FakeProgram
+  readonly next: FakeSetupApp
 }
 
 /** Kills Swarmdeck while it runs `work`. */
 async function killedWhile(
-  work: (program: FakeProgram, id: string) => Promise<Ended>,
-  death: Death,
-  isMade = false,
+  work: (swarmdeck: FakeSetupApp, id: string) => Promise<RunResult>,
+  crashPoint: CrashPoint,
+  createSwarmFirst = false,
 ): Promise<Killed> {
-  const { machines, start } = await playground(names.length)
-  const program = await start()
-  const id = await checkedDraft(program, names, 2)
-  if (isMade) await ran(program, id)
-  program.doom(death)
+  const { machines, start } = await createSetupEnv(names.length)
+  const swarmdeck = await start()
+  const id = await createCheckedDraft(swarmdeck, names, 2)
+  if (createSwarmFirst) await runSetup(swarmdeck, id)
+  swarmdeck.crashAt(crashPoint)
   try {
-    await work(program, id)
+    await work(swarmdeck, id)
   } catch (error) {
     // If the very first write fails, nothing has started and the error goes straight to the caller.
-    if (!program.isDead()) throw error
+    if (!swarmdeck.isDead()) throw error
   }
-  return { machines, id, wasKilled: program.isDead(), next: await start() }
+  return { machines, id, wasKilled: swarmdeck.isDead(), next: await start() }
 }
 
 /** Tries a crash before and after each write, until `check` reports that no write was left to crash at. */
-async function everywhere(prove: (death: Death) => Promise<boolean>): Promise<void> {
+async function forEachCrashPoint(check: (crashPoint: CrashPoint) => Promise<boolean>): Promise<void> {
   for (let at = 1, killed = true; killed; at += 1) {
-    const both = (['before', 'after'] as const).map((when) => prove({ at, when }))
+    const both = (['before', 'after'] as const).map((when) => check({ at, when }))
     killed = (await Promise.all(both)).every(Boolean)
   }
 }
 
 /** Undoes the setup and checks that no server is in a swarm. @returns whether there was anything to undo */
-async function takenBack({ machines, next, id }: Killed, place: string): Promise<boolean> {
+async function expectUndone({ machines, next, id }: Killed, label: string): Promise<boolean> {
   const { state } = next.setups.get(id)
-  const isBegun = state === 'stopped' || state === 'done'
-  if (isBegun) expect([place, (await undone(next, id)).setup.state]).toEqual([place, 'undone'])
-  const inside = [...machines.machines.values()].filter((machine) => machine.state !== 'inactive')
-  expect([place, inside]).toEqual([place, []])
-  return isBegun
+  const hasStarted = state === 'stopped' || state === 'done'
+  if (hasStarted) expect([label, (await undoSetup(next, id)).setup.state]).toEqual([label, 'undone'])
+  const members = [...machines.machines.values()].filter((machine) => machine.state !== 'inactive')
+  expect([label, members]).toEqual([label, []])
+  return hasStarted
 }
 
 describe('after Swarmdeck is killed at any write', () => {
   it('a setup resumes and creates the same swarm', async () => {
-    await everywhere(async (death) => {
-      const place = `killed ${death.when} write ${death.at}`
-      const { machines, next, id, wasKilled } = await killedWhile(ran, death)
-      const left = next.setups.get(id)
-      expect(['draft', 'stopped', 'done'], place).toContain(left.state)
-      if (left.state === 'draft') {
+    await forEachCrashPoint(async (crashPoint) => {
+      const label = `killed ${crashPoint.when} write ${crashPoint.at}`
+      const { machines, next, id, wasKilled } = await killedWhile(runSetup, crashPoint)
+      const saved = next.setups.get(id)
+      expect(['draft', 'stopped', 'done'], label).toContain(saved.state)
+      if (saved.state === 'draft') {
         next.setups.session(id).check(undefined)
         await eventually(() => expect(next.setups.get(id).notReady).toBeNull())
-      } else expect([place, left.places['m3']]).toEqual([place, { name: 'm3', address: '10.0.0.3' }])
-      if (left.state !== 'done') expect([place, (await ran(next, id)).setup.state]).toEqual([place, 'done'])
-      expect([place, machines.picture('m1')]).toEqual([
-        place,
+      } else expect([label, saved.places['m3']]).toEqual([label, { name: 'm3', address: '10.0.0.3' }])
+      if (saved.state !== 'done') expect([label, (await runSetup(next, id)).setup.state]).toEqual([label, 'done'])
+      expect([label, machines.describeSwarm('m1')]).toEqual([
+        label,
         { nodes: ['m1 manager', 'm2 manager', 'm3 worker'], networks: [], services: [] },
       ])
-      expect([place, next.clusters.all().length]).toEqual([place, 1])
+      expect([label, next.clusters.all().length]).toEqual([label, 1])
       return wasKilled
     })
   }, 240_000)
 
   it('a setup can be undone completely', async () => {
-    await everywhere(async (death) => {
-      const place = `killed ${death.when} write ${death.at}`
-      const killed = await killedWhile(ran, death)
-      if (await takenBack(killed, place))
-        await eventually(() => expect([place, killed.next.clusters.all()]).toEqual([place, []]), 5000)
+    await forEachCrashPoint(async (crashPoint) => {
+      const label = `killed ${crashPoint.when} write ${crashPoint.at}`
+      const killed = await killedWhile(runSetup, crashPoint)
+      if (await expectUndone(killed, label))
+        await eventually(() => expect([label, killed.next.clusters.all()]).toEqual([label, []]), 5000)
       return killed.wasKilled
     })
   }, 240_000)
 
   it('an interrupted undo resumes', async () => {
-    await everywhere(async (death) => {
-      const killed = await killedWhile(undone, death, true)
-      await takenBack(killed, `killed ${death.when} write ${death.at}`)
+    await forEachCrashPoint(async (crashPoint) => {
+      const killed = await killedWhile(undoSetup, crashPoint, true)
+      await expectUndone(killed, `killed ${crashPoint.when} write ${crashPoint.at}`)
       return killed.wasKilled
     })
   }, 240_000)

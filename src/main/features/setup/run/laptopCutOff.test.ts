@@ -1,7 +1,7 @@
 // This computer goes offline during a run, so all servers become unreachable at once and later return.
 import { beforeAll, expect, it } from 'vitest'
 import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
-import { checkedDraft, playground, ran } from '../../../../testing/setup/programFixture.ts'
+import { createCheckedDraft, createSetupEnv, runSetup } from '../../../../testing/setup/programFixture.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -12,64 +12,64 @@ const names = ['m1', 'm2', 'm3']
  * The connection drops at write request number `at`, or from the start if it is 0. With `asked`, the request
  * never arrives. With `done`, it is applied but the response is lost.
  */
-interface Cut {
+interface Outage {
   readonly at: number
   readonly when: 'asked' | 'done'
 }
 
 it('stops and resumes to the same result, regardless of when the connection drops', async () => {
-  expect(await runCutOff({ at: 0, when: 'asked' })).toBe(true)
+  expect(await runWithOutage({ at: 0, when: 'asked' })).toBe(true)
   for (let at = 1, cut = true; cut; at += 2) {
     // Run in parallel, because each case spends most of its time waiting to reconnect.
-    const cuts = [at, at + 1].flatMap((n): Cut[] => [
+    const outages = [at, at + 1].flatMap((n): Outage[] => [
       { at: n, when: 'asked' },
       { at: n, when: 'done' },
     ])
-    cut = (await Promise.all(cuts.map(runCutOff))).every(Boolean)
+    cut = (await Promise.all(outages.map(runWithOutage))).every(Boolean)
   }
 }, 240_000)
 
 /** @returns whether the run got far enough to trigger the outage */
-async function runCutOff(cut: Cut): Promise<boolean> {
-  const place = `${cut.when} ${cut.at}`
-  const { machines, start } = await playground(names.length)
-  const program = await start()
-  const id = await checkedDraft(program, names, 2)
-  const isCut = cutLink(machines, cut)
-  const { operation, setup } = await ran(program, id)
-  if (!isCut()) return false
-  expect([place, operation.state, setup.state]).toEqual([place, 'failed', 'stopped'])
-  plugIn(machines)
-  const after = await ran(program, id)
+async function runWithOutage(cut: Outage): Promise<boolean> {
+  const label = `${cut.when} ${cut.at}`
+  const { machines, start } = await createSetupEnv(names.length)
+  const app = await start()
+  const id = await createCheckedDraft(app, names, 2)
+  const isOffline = scheduleOutage(machines, cut)
+  const { operation, setup } = await runSetup(app, id)
+  if (!isOffline()) return false
+  expect([label, operation.state, setup.state]).toEqual([label, 'failed', 'stopped'])
+  reconnect(machines)
+  const after = await runSetup(app, id)
   const unfinished = after.operation.steps.filter(({ state }) => state !== 'done')
-  expect([place, after.setup.state, unfinished]).toEqual([place, 'done', []])
-  expect([place, machines.picture('m1')]).toEqual([
-    place,
+  expect([label, after.setup.state, unfinished]).toEqual([label, 'done', []])
+  expect([label, machines.describeSwarm('m1')]).toEqual([
+    label,
     { nodes: ['m1 manager', 'm2 manager', 'm3 worker'], networks: [], services: [] },
   ])
-  expect(program.clusters.all()).toHaveLength(1)
+  expect(app.clusters.all()).toHaveLength(1)
   return true
 }
 
 /** @returns a function that reports whether the outage has started */
-function cutLink(machines: FakeMachines, { at, when }: Cut): () => boolean {
+function scheduleOutage(machines: FakeMachines, { at, when }: Outage): () => boolean {
   let changes = 0
-  const silence = (): void => machines.machines.forEach((machine) => void (machine.dead = true))
-  if (at === 0) silence()
+  const disconnectAll = (): void => machines.machines.forEach((machine) => void (machine.dead = true))
+  if (at === 0) disconnectAll()
   machines.onRequest = (request) => {
     const [name = '', method, path = ''] = request.split(' ')
     if (method === 'GET' || path.includes('/exec')) return
     changes += 1
     if (changes !== at) return
-    if (when === 'asked') return silence()
+    if (when === 'asked') return disconnectAll()
     machines.machine(name).fault = { path: /^/, response: { disconnect: true }, after: true }
     // Disconnect after this request and before the next one.
-    queueMicrotask(silence)
+    queueMicrotask(disconnectAll)
   }
   return () => changes >= at
 }
 
-function plugIn(machines: FakeMachines): void {
+function reconnect(machines: FakeMachines): void {
   machines.onRequest = () => {}
   machines.machines.forEach((machine) => void (machine.dead = false))
 }

@@ -2,44 +2,44 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { isLeaderless } from '../../../core/state/leaderless.ts'
-import { readStanding } from '../../../core/docker/membership.ts'
-import type { SceneMachine } from '../setupDocument.ts'
-import { mendHalfJoined, entriesOf } from './mendHalfJoined.ts'
+import { readMembership } from '../../../core/docker/membership.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { recoverPartialJoin, findNodeEntries } from './mendHalfJoined.ts'
 import { leave } from './leave.ts'
 import { managerEngine } from './managerEngine.ts'
 import { removeNode } from './nodeObject.ts'
-import { isOurs } from './sameSwarm.ts'
-import { engineOf, machineOf, type RunContext, type Work } from './work.ts'
+import { isInTargetSwarm } from './sameSwarm.ts'
+import { engineOf, machineOf, type RunContext, type StepHandler } from './work.ts'
 
 /** Stops the server from trying to join, and the swarm from waiting for it. */
-export const leaveOut: Work = {
-  limitMs: 200_000,
-  breakable: false,
-  take: async (context) => {
+export const skipMachine: StepHandler = {
+  timeoutMs: 200_000,
+  cancelable: false,
+  run: async (context) => {
     const machine = machineOf(context)
-    const nodeId = context.scene.nodeIds[machine.id] ?? (await nodeIdThere(context, machine))
+    const nodeId = context.spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
     // Remove a manager first. If it leaves while still a Raft member, the swarm can lose quorum.
-    if (machine.role === 'manager') await strikeOff(context, machine, nodeId)
-    const rest = await leave(context, machine).then(
+    if (machine.role === 'manager') await removeFromSwarm(context, machine, nodeId)
+    const hintSuffix = await leave(context, machine).then(
       () => '',
       (error: unknown) => {
         if (context.signal.aborted || !(error instanceof AppError)) throw error
         return `. ${error.hint}`
       },
     )
-    const { [machine.id]: _, ...nodeIds } = context.scene.nodeIds
-    context.learn({ nodeIds, managers: context.scene.managers.filter((id) => id !== nodeId) })
-    await strikeOff(context, machine, nodeId)
+    const { [machine.id]: _, ...nodeIds } = context.spec.nodeIds
+    context.updateSpec({ nodeIds, managers: context.spec.managers.filter((id) => id !== nodeId) })
+    await removeFromSwarm(context, machine, nodeId)
     context.drop(machine.id)
-    return `Continuing without ${machine.name}${rest}`
+    return `Continuing without ${machine.name}${hintSuffix}`
   },
 }
 
 /** Recovers the node ID if the join response was lost. Returns null if the server is unreachable. */
-export async function nodeIdThere(context: RunContext, machine: SceneMachine): Promise<string | null> {
+export async function readNodeId(context: RunContext, machine: MachineSpec): Promise<string | null> {
   try {
-    const standing = await readStanding(await engineOf(context, machine), context.signal)
-    return isOurs(standing, context.scene) ? standing.nodeId : null
+    const membership = await readMembership(await engineOf(context, machine), context.signal)
+    return isInTargetSwarm(membership, context.spec) ? membership.nodeId : null
   } catch (error) {
     if (error instanceof AppError && !context.signal.aborted) return null
     throw error
@@ -51,15 +51,15 @@ export async function nodeIdThere(context: RunContext, machine: SceneMachine): P
  * a new cluster. Throws `swarm.quorumAtRisk` if a manager cannot be removed.
  * @param nodeId null if unknown
  */
-async function strikeOff(context: RunContext, machine: SceneMachine, nodeId: string | null): Promise<void> {
+async function removeFromSwarm(context: RunContext, machine: MachineSpec, nodeId: string | null): Promise<void> {
   try {
     const manager = await managerEngine(context, machine.id)
     try {
-      await removeAll(context, machine, nodeId, manager)
+      await removeNodeEntries(context, machine, nodeId, manager)
     } catch (error) {
       if (!isLeaderless(error) || context.signal.aborted) throw error
-      await mendHalfJoined(context, machine, manager)
-      await removeAll(context, machine, nodeId, manager)
+      await recoverPartialJoin(context, machine, manager)
+      await removeNodeEntries(context, machine, nodeId, manager)
     }
   } catch (error) {
     if (machine.role === 'worker' || context.signal.aborted || !(error instanceof AppError)) throw error
@@ -74,14 +74,14 @@ async function strikeOff(context: RunContext, machine: SceneMachine, nodeId: str
   }
 }
 
-async function removeAll(
+async function removeNodeEntries(
   context: RunContext,
-  machine: SceneMachine,
+  machine: MachineSpec,
   nodeId: string | null,
   manager: Engine,
 ): Promise<void> {
   // In an existing swarm, another node may have used the same address.
-  const listed = context.scene.kind === 'new' ? await entriesOf(context, machine, manager) : []
+  const listed = context.spec.kind === 'new' ? await findNodeEntries(context, machine, manager) : []
   const ids = new Set([...(nodeId === null ? [] : [nodeId]), ...listed.map(({ id }) => id)])
   for (const id of ids) await removeNode(manager, id, context.signal)
 }

@@ -4,32 +4,32 @@ import { AppError } from '../../../../shared/errors.ts'
 import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 import { dockerRootDir } from '../../cluster/index.ts'
 import { parseMachine } from '../probe/machine/parseMachine.ts'
-import type { SceneMachine } from '../setupDocument.ts'
+import type { MachineSpec } from '../setupDocument.ts'
 import type { RunContext } from './work.ts'
 
 /**
  * Returns `untold` if the certificate cannot be read. A run saves the swarm ID long before it turns autolock
  * on, so a swarm that is locked before then belongs to someone else.
  */
-export async function whoseLock(
+export async function identifyLockedSwarm(
   context: RunContext,
-  machine: SceneMachine,
+  machine: MachineSpec,
 ): Promise<'ours' | 'foreign' | 'untold'> {
-  const swarmId = await swarmOnDisk(context, machine)
+  const swarmId = await readSwarmIdFromDisk(context, machine)
   if (swarmId === null) return 'untold'
-  return swarmId === context.scene.swarmId ? 'ours' : 'foreign'
+  return swarmId === context.spec.swarmId ? 'ours' : 'foreign'
 }
 
 /** Returns null if there is no shell, root access or certificate. */
-async function swarmOnDisk({ tools, signal }: RunContext, { id }: SceneMachine): Promise<string | null> {
+async function readSwarmIdFromDisk({ tools, signal }: RunContext, { id }: MachineSpec): Promise<string | null> {
   const host = tools.host(id)
   try {
     const rootDir = await dockerRootDir(await host.engine(signal), signal)
     const file = shellQuote(`${rootDir}/swarm/certificates/swarm-node.crt`)
     const shell = await host.shell(signal)
     // Match the format of the inspection script, so that its parser can be reused.
-    const said = await shell.must(`sed 's/^/certificate /' ${file}`, { signal, asRoot: true })
-    return parseMachine(said).facts.swarm.clusterId
+    const output = await shell.runOrThrow(`sed 's/^/certificate /' ${file}`, { signal, asRoot: true })
+    return parseMachine(output).facts.swarm.clusterId
   } catch (error) {
     // Rethrow a lost connection, so that the run reconnects and retries.
     if (signal.aborted || !(error instanceof AppError) || error.code === 'link.lost') throw error

@@ -4,7 +4,7 @@ import type { Engine } from '../../../core/docker/engine.ts'
 import { removeNode } from './nodeObject.ts'
 import type { RunContext } from './work.ts'
 
-export function neverJoinedOf(nodes: readonly SwarmNode[], ours: ReadonlySet<string>): readonly SwarmNode[] {
+export function findOrphanedNodes(nodes: readonly SwarmNode[], ours: ReadonlySet<string>): readonly SwarmNode[] {
   return nodes.filter(
     ({ id, hostname, engineVersion, state }) =>
       hostname === '' && engineVersion === '' && state !== 'ready' && !ours.has(id),
@@ -16,18 +16,18 @@ export function neverJoinedOf(nodes: readonly SwarmNode[], ours: ReadonlySet<str
  * may be joining a server right now.
  * @returns the real nodes, and a note about the orphaned ones (empty if there are none)
  */
-export async function forgetNeverJoined(
+export async function removeOrphanedNodes(
   context: RunContext,
   engine: Engine,
   nodes: readonly SwarmNode[],
-): Promise<{ readonly nodes: readonly SwarmNode[]; readonly said: string }> {
-  const { kind, nodeIds } = context.scene
-  const neverJoined = neverJoinedOf(nodes, new Set(Object.values(nodeIds)))
-  const named = nodes.filter((node) => !neverJoined.includes(node))
-  if (neverJoined.length === 0) return { nodes: named, said: '' }
-  const count = neverJoined.length === 1 ? '1 unnamed node' : `${neverJoined.length} unnamed nodes`
-  if (kind === 'join') return { nodes: named, said: `. The swarm lists ${count} left by an interrupted join` }
-  context.say(`Removing ${count} left by an interrupted join`)
-  for (const { id } of neverJoined) await removeNode(engine, id, context.signal)
-  return { nodes: named, said: `. Removed ${count} left by an interrupted join` }
+): Promise<{ readonly nodes: readonly SwarmNode[]; readonly note: string }> {
+  const { kind, nodeIds } = context.spec
+  const orphaned = findOrphanedNodes(nodes, new Set(Object.values(nodeIds)))
+  const named = nodes.filter((node) => !orphaned.includes(node))
+  if (orphaned.length === 0) return { nodes: named, note: '' }
+  const count = orphaned.length === 1 ? '1 unnamed node' : `${orphaned.length} unnamed nodes`
+  if (kind === 'join') return { nodes: named, note: `. The swarm lists ${count} left by an interrupted join` }
+  context.report(`Removing ${count} left by an interrupted join`)
+  for (const { id } of orphaned) await removeNode(engine, id, context.signal)
+  return { nodes: named, note: `. Removed ${count} left by an interrupted join` }
 }

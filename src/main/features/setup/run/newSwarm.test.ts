@@ -5,31 +5,31 @@ import type { FakeMachines } from '../../../../testing/engine/fakeMachines.ts'
 import { eventually } from '../../../../testing/lab/eventually.ts'
 import {
   caller,
-  checkedDraft,
-  ended,
-  playground,
-  ran,
-  stepOf,
-  undone,
-  type FakeProgram,
-  type Playground,
+  createCheckedDraft,
+  waitForRun,
+  createSetupEnv,
+  runSetup,
+  findStep,
+  undoSetup,
+  type FakeSetupApp,
+  type SetupTestEnv,
 } from '../../../../testing/setup/programFixture.ts'
 
 const names = ['m1', 'm2', 'm3', 'm4']
-const whole = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']
-let ground: Playground
+const allNodes = ['m1 manager', 'm2 manager', 'm3 manager', 'm4 worker']
+let env: SetupTestEnv
 let machines: FakeMachines
-let program: FakeProgram
+let app: FakeSetupApp
 beforeEach(async () => {
-  ground = await playground(4)
-  ;({ machines } = ground)
-  program = await ground.start()
+  env = await createSetupEnv(4)
+  ;({ machines } = env)
+  app = await env.start()
 })
 
 describe('a new swarm', () => {
   it('includes all servers, is saved with its node connections and can be fully undone', async () => {
-    const id = await checkedDraft(program, names, 3)
-    const { setup, operation } = await ran(program, id)
+    const id = await createCheckedDraft(app, names, 3)
+    const { setup, operation } = await runSetup(app, id)
     expect(operation.steps.map(({ title, state }) => `${title}: ${state}`)).toEqual([
       'Check all servers: done',
       'Create the swarm on m1: done',
@@ -39,32 +39,32 @@ describe('a new swarm', () => {
       'Test the network between all nodes: done',
     ])
     expect([operation.state, setup.state]).toEqual(['converged', 'done'])
-    expect(machines.picture('m1').nodes).toEqual(whole)
-    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
-    expect(program.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual(
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
+    expect(app.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    expect(app.links.remembered.map(([to, { hostname }]) => `${to} ${hostname}`).sort()).toEqual(
       names.map((name) => `${setup.connectionId} ${name}`),
     )
     // Undo it the way the operations list does.
     const undo = operation.undo ?? expect.fail()
-    const back = await program.operations.run(setup.connectionId ?? '', undo, caller)
-    const after = await ended(program, back, id)
-    expect([after.setup.operationId, after.setup.state]).toEqual([back.id, 'undone'])
+    const undoOperation = await app.operations.run(setup.connectionId ?? '', undo, caller)
+    const after = await waitForRun(app, undoOperation, id)
+    expect([after.setup.operationId, after.setup.state]).toEqual([undoOperation.id, 'undone'])
     expect(names.map((name) => machines.machine(name).state)).toEqual(names.map(() => 'inactive'))
-    await expect.poll(() => program.clusters.all()).toEqual([])
-    expect((await ran(program, id)).setup.state).toBe('done')
-    await undone(program, id)
-    await expect.poll(() => program.clusters.all()).toEqual([])
+    await expect.poll(() => app.clusters.all()).toEqual([])
+    expect((await runSetup(app, id)).setup.state).toBe('done')
+    await undoSetup(app, id)
+    await expect.poll(() => app.clusters.all()).toEqual([])
   })
 
   it('renames an existing connection to its first server, and restores the name on undo', async () => {
-    const id = await checkedDraft(program, names, 1)
-    const { shared, machines: chosen } = program.setups.get(id).choices
+    const id = await createCheckedDraft(app, names, 1)
+    const { shared, machines: chosen } = app.setups.get(id).choices
     const endpoint = machineEndpoint(chosen[0] ?? expect.fail(), shared)
-    const saved = await program.clusters.add({ name: 'first', readOnly: false, endpoint })
-    expect((await ran(program, id)).setup).toMatchObject({ connectionId: saved.id, state: 'done' })
-    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
-    await undone(program, id)
-    await expect.poll(() => program.clusters.all().map(({ name }) => name)).toEqual(['first'])
+    const saved = await app.clusters.add({ name: 'first', readOnly: false, endpoint })
+    expect((await runSetup(app, id)).setup).toMatchObject({ connectionId: saved.id, state: 'done' })
+    expect(app.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    await undoSetup(app, id)
+    await expect.poll(() => app.clusters.all().map(({ name }) => name)).toEqual(['first'])
   })
 
   it('is saved again if its connection was removed between runs', async () => {
@@ -72,10 +72,10 @@ describe('a new swarm', () => {
       path: /^POST \/swarm\/join/,
       response: errorResponse(500, 'disk on fire'),
     }
-    const id = await checkedDraft(program, names, 3)
-    await program.clusters.remove((await ran(program, id)).setup.connectionId ?? '')
-    expect((await ran(program, id)).setup.state).toBe('done')
-    expect(program.clusters.all().map(({ name }) => name)).toEqual(['prod'])
+    const id = await createCheckedDraft(app, names, 3)
+    await app.clusters.remove((await runSetup(app, id)).setup.connectionId ?? '')
+    expect((await runSetup(app, id)).setup.state).toBe('done')
+    expect(app.clusters.all().map(({ name }) => name)).toEqual(['prod'])
   })
 
   it('is recreated after a power loss during init, unless it is in use', async () => {
@@ -83,16 +83,16 @@ describe('a new swarm', () => {
       path: /^POST \/swarm\/init/,
       response: errorResponse(500, 'the power is gone'),
     }
-    const id = await checkedDraft(program, names, 3)
-    expect(stepOf(await ran(program, id), 'Create the swarm').state).toBe('failed')
+    const id = await createCheckedDraft(app, names, 3)
+    expect(findStep(await runSetup(app, id), 'Create the swarm').state).toBe('failed')
     // Docker applies the labels shortly after it creates the swarm.
     machines.makeForeign('m1')
     const { swarm } = machines.machine('m1')
     swarm?.services.set('shop', { id: 'shop', spec: { Name: 'shop', TaskTemplate: {} } })
-    expect((await ran(program, id)).operation.error?.code).toBe('swarm.already')
+    expect((await runSetup(app, id)).operation.error?.code).toBe('swarm.already')
     swarm?.services.clear()
-    expect((await ran(program, id)).setup.state).toBe('done')
-    expect(machines.picture('m1').nodes).toEqual(whole)
+    expect((await runSetup(app, id)).setup.state).toBe('done')
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
   })
 
   it('keeps its network settings if they are edited before the run resumes', async () => {
@@ -100,27 +100,27 @@ describe('a new swarm', () => {
       path: /^POST \/swarm\/join/,
       response: errorResponse(500, 'disk on fire'),
     }
-    const id = await checkedDraft(program, names, 3)
-    await ran(program, id)
-    const { options } = program.setups.get(id).choices
-    await program.setups.change(id, { options: { ...options, dataPathPort: 4790, subnetSize: 26 } })
-    await eventually(() => expect(program.setups.get(id).notReady).toBeNull())
-    const commands = program.setups.get(id).steps.flatMap((step) => step.commands)
+    const id = await createCheckedDraft(app, names, 3)
+    await runSetup(app, id)
+    const { options } = app.setups.get(id).choices
+    await app.setups.change(id, { options: { ...options, dataPathPort: 4790, subnetSize: 26 } })
+    await eventually(() => expect(app.setups.get(id).notReady).toBeNull())
+    const commands = app.setups.get(id).steps.flatMap((step) => step.commands)
     expect(commands[1]).toBe('docker swarm init --advertise-addr 10.0.0.1')
   })
 
   it('cannot be undone while it runs services that the setup did not create', async () => {
-    const id = await checkedDraft(program, names, 3)
-    await ran(program, id)
+    const id = await createCheckedDraft(app, names, 3)
+    await runSetup(app, id)
     const services = machines.machine('m1').swarm?.services
     services?.set('shop', { id: 'shop', spec: { Name: 'shop', TaskTemplate: {} } })
-    const refused = await undone(program, id)
+    const refused = await undoSetup(app, id)
     expect(refused.operation.error).toMatchObject({
       code: 'engine.conflict',
       message: expect.stringContaining('a service (shop)'),
     })
-    expect(machines.picture('m1').nodes).toEqual(whole)
+    expect(machines.describeSwarm('m1').nodes).toEqual(allNodes)
     services?.clear()
-    expect((await undone(program, id)).setup.state).toBe('undone')
+    expect((await undoSetup(app, id)).setup.state).toBe('undone')
   })
 })

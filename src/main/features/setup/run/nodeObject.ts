@@ -3,38 +3,38 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { changeNode, managersSettled } from '../../nodes/index.ts'
-import { patiently } from '../../../core/state/leaderless.ts'
+import { changeNode, waitForManagers } from '../../nodes/index.ts'
+import { retryDuringElection } from '../../../core/state/leaderless.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-const lookEveryMs = 200
-const patienceMs = 20_000
+const POLL_INTERVAL_MS = 200
+const RETRY_TIMEOUT_MS = 20_000
 
 /** Docker fails this request while the managers are reconnecting, for example after one restarts. */
-export const nodesPatiently = (engine: Engine, signal: AbortSignal): Promise<SwarmNode[]> =>
-  patiently(() => listNodes(engine, signal), signal, patienceMs)
+export const listNodesWithRetry = (engine: Engine, signal: AbortSignal): Promise<SwarmNode[]> =>
+  retryDuringElection(() => listNodes(engine, signal), signal, RETRY_TIMEOUT_MS)
 
 /** Polls the nodes until `select` returns a non-null value. Throws `timeout`. */
-export async function untilNodes<T>(
+export async function waitForNodes<T>(
   engine: Engine,
-  enough: (nodes: readonly SwarmNode[]) => T | null,
+  select: (nodes: readonly SwarmNode[]) => T | null,
   options: {
-    readonly withinMs: number
-    readonly waiting: (nodes: readonly SwarmNode[]) => string
+    readonly timeoutMs: number
+    readonly describeTimeout: (nodes: readonly SwarmNode[]) => string
     readonly hint: string
   },
   signal: AbortSignal,
 ): Promise<T> {
   const last = await waitUntil({
-    read: () => nodesPatiently(engine, signal).then((nodes) => ({ nodes, found: enough(nodes) })),
+    read: () => listNodesWithRetry(engine, signal).then((nodes) => ({ nodes, found: select(nodes) })),
     isDone: ({ found }) => found !== null,
-    intervalMs: lookEveryMs,
-    timeoutMs: options.withinMs,
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: options.timeoutMs,
     signal,
   })
   if (last.found !== null) return last.found
-  throw new AppError('timeout', `${options.waiting(last.nodes)} after ${options.withinMs / 1000} s.`, {
+  throw new AppError('timeout', `${options.describeTimeout(last.nodes)} after ${options.timeoutMs / 1000} s.`, {
     hint: options.hint,
   })
 }
@@ -46,7 +46,7 @@ export async function setRole(
   role: 'manager' | 'worker',
   signal: AbortSignal,
 ): Promise<void> {
-  if (role === 'worker') await managersSettled(engine, nodeId, signal)
+  if (role === 'worker') await waitForManagers(engine, nodeId, signal)
   await changeNode(engine, nodeId, ({ Spec }) => ({ ...Spec, Role: role }), signal)
 }
 
@@ -59,12 +59,12 @@ export async function demote(
   // Docker refuses to demote a node that has the manager role but never became a Raft member.
   if (manager === null) return
   await setRole(engine, nodeId, 'worker', signal)
-  await untilNodes(
+  await waitForNodes(
     engine,
     (nodes) => (nodes.find(({ id }) => id === nodeId)?.manager ? null : true),
     {
-      withinMs: 20_000,
-      waiting: () => `${hostname} was still a manager`,
+      timeoutMs: 20_000,
+      describeTimeout: () => `${hostname} was still a manager`,
       hint: 'The swarm may have lost quorum. Check the managers on the Nodes page.',
     },
     signal,
@@ -73,7 +73,7 @@ export async function demote(
 
 /** Force-removes a node, demoting it first if it is a manager. Does nothing if the node does not exist. */
 export async function removeNode(engine: Engine, nodeId: string, signal: AbortSignal): Promise<void> {
-  const node = (await nodesPatiently(engine, signal)).find(({ id }) => id === nodeId)
+  const node = (await listNodesWithRetry(engine, signal)).find(({ id }) => id === nodeId)
   if (node === undefined) return
   await demote(engine, node, signal)
   try {

@@ -2,33 +2,33 @@
 import { AppError } from '../../../../shared/errors.ts'
 import { errorMessage } from '../../../../shared/util/errorMessage.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { readStanding, type Standing } from '../../../core/docker/membership.ts'
+import { readMembership, type SwarmMembership } from '../../../core/docker/membership.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { oldAddressOf, refuseOldAddress } from '../../nodes/index.ts'
-import type { SceneMachine } from '../setupDocument.ts'
-import { unlocked } from './autolock.ts'
-import { isHalfMade, isOurs, isOursToClear, otherSwarm } from './sameSwarm.ts'
-import { aboutMachine, engineOf, type RunContext, type Work } from './work.ts'
+import { findStaleAddress, assertNoStaleAddress } from '../../nodes/index.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { unlockMachine } from './autolock.ts'
+import { isPartiallyCreated, isInTargetSwarm, canForceLeave, otherSwarmError } from './sameSwarm.ts'
+import { withMachineName, engineOf, type RunContext, type StepHandler } from './work.ts'
 
-export const preflight: Work = {
-  limitMs: 100_000,
-  breakable: true,
-  take: async (context) => {
-    if (context.scene.kind === 'join') await lookAtSwarm(context)
-    const machines = context.scene.machines.filter(({ id }) => !context.without.has(id))
-    const looks = await Promise.allSettled(machines.map((machine) => look(context, machine)))
-    const failures = looks.flatMap((each): unknown[] => (each.status === 'rejected' ? [each.reason] : []))
-    if (failures.length > 0) throw together(failures, machines.length)
-    const answers = looks.map((each) => (each.status === 'fulfilled' ? each.value : null))
-    refuseTwins(
+export const preflight: StepHandler = {
+  timeoutMs: 100_000,
+  cancelable: true,
+  run: async (context) => {
+    if (context.spec.kind === 'join') await checkExistingSwarm(context)
+    const machines = context.spec.machines.filter(({ id }) => !context.skippedIds.has(id))
+    const results = await Promise.allSettled(machines.map((machine) => checkMachine(context, machine)))
+    const failures = results.flatMap((each): unknown[] => (each.status === 'rejected' ? [each.reason] : []))
+    if (failures.length > 0) throw combineErrors(failures, machines.length)
+    const memberships = results.map((each) => (each.status === 'fulfilled' ? each.value : null))
+    assertDistinctEngines(
       machines.flatMap((machine, index) => {
-        const standing = answers[index] ?? null
-        return standing === null ? [] : [{ machine, standing }]
+        const membership = memberships[index] ?? null
+        return membership === null ? [] : [{ machine, standing: membership }]
       }),
     )
-    const silent = machines.filter((_, index) => answers[index] === null).map(({ name }) => name)
-    if (silent.length > 0) {
-      return `${machines.length - silent.length} of ${machines.length} servers responded; ${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} not responding`
+    const unreachable = machines.filter((_, index) => memberships[index] === null).map(({ name }) => name)
+    if (unreachable.length > 0) {
+      return `${machines.length - unreachable.length} of ${machines.length} servers responded; ${unreachable.join(', ')} ${unreachable.length === 1 ? 'is' : 'are'} not responding`
     }
     return machines.length === 1 ? 'The server responded' : `All ${machines.length} servers responded`
   },
@@ -38,36 +38,36 @@ export const preflight: Work = {
  * On a resumed run, returns null for an unreachable server so that it does not block the others. Its join step
  * or the network test fails later, and the user can then skip it.
  */
-async function look(context: RunContext, machine: SceneMachine): Promise<Standing | null> {
-  const { scene, wasBegun } = context
-  const isBegun = wasBegun(machine.id)
-  let standing: Standing
+async function checkMachine(context: RunContext, machine: MachineSpec): Promise<SwarmMembership | null> {
+  const { spec, wasStarted } = context
+  const isStarted = wasStarted(machine.id)
+  let membership: SwarmMembership
   let engine: Engine
   try {
     engine = await engineOf(context, machine)
-    standing = await readStanding(engine, context.signal)
+    membership = await readMembership(engine, context.signal)
   } catch (error) {
-    if (scene.machines.some(({ id }) => wasBegun(id)) && !context.signal.aborted) return null
-    throw aboutMachine(machine.name, error)
+    if (spec.machines.some(({ id }) => wasStarted(id)) && !context.signal.aborted) return null
+    throw withMachineName(machine.name, error)
   }
-  if (standing.state === 'locked') standing = await unlocked(context, machine, standing)
-  const ours = isOurs(standing, scene)
-  const halfWay =
-    standing.state === 'pending' || standing.state === 'error'
-      ? isBegun && isOursToClear(standing, scene)
-      : !ours && isBegun && scene.first === machine.id && (await isHalfMade(engine, standing, context.signal))
-  if (standing.state !== 'inactive' && !ours && !halfWay) throw otherSwarm(machine.name, standing)
-  if (ours && standing.nodeId !== null) {
-    context.learn({ nodeIds: { ...context.scene.nodeIds, [machine.id]: standing.nodeId } })
+  if (membership.state === 'locked') membership = await unlockMachine(context, machine, membership)
+  const ours = isInTargetSwarm(membership, spec)
+  const isPartial =
+    membership.state === 'pending' || membership.state === 'error'
+      ? isStarted && canForceLeave(membership, spec)
+      : !ours && isStarted && spec.first === machine.id && (await isPartiallyCreated(engine, membership, context.signal))
+  if (membership.state !== 'inactive' && !ours && !isPartial) throw otherSwarmError(machine.name, membership)
+  if (ours && membership.nodeId !== null) {
+    context.updateSpec({ nodeIds: { ...context.spec.nodeIds, [machine.id]: membership.nodeId } })
   }
-  return standing
+  return membership
 }
 
 /** Verifies that the swarm has a leader, and records its managers. */
-async function lookAtSwarm(context: RunContext): Promise<void> {
+async function checkExistingSwarm(context: RunContext): Promise<void> {
   const engine: Engine = await context.tools.connectedEngine(context.signal)
-  const standing = await readStanding(engine, context.signal)
-  if (context.scene.swarmId !== null && standing.swarmId !== context.scene.swarmId) {
+  const membership = await readMembership(engine, context.signal)
+  if (context.spec.swarmId !== null && membership.swarmId !== context.spec.swarmId) {
     throw new AppError(
       'engine.conflict',
       'The connection points to a different swarm than when this setup started.',
@@ -77,28 +77,28 @@ async function lookAtSwarm(context: RunContext): Promise<void> {
     )
   }
   const nodes = await listNodes(engine, context.signal)
-  if (context.scene.machines.some(({ role }) => role === 'manager')) {
-    const own = nodes.find(({ id }) => id === standing.nodeId)
-    const old = own === undefined ? null : oldAddressOf(own, standing.nodeAddress)
-    refuseOldAddress(old === null ? [] : [old])
+  if (context.spec.machines.some(({ role }) => role === 'manager')) {
+    const own = nodes.find(({ id }) => id === membership.nodeId)
+    const old = own === undefined ? null : findStaleAddress(own, membership.nodeAddress)
+    assertNoStaleAddress(old === null ? [] : [old])
   }
-  context.learn({
-    swarmId: standing.swarmId,
+  context.updateSpec({
+    swarmId: membership.swarmId,
     managers: nodes.filter(({ role }) => role === 'manager').map(({ id }) => id),
   })
 }
 
 /** A daemon that is listed under two addresses would try to join itself. */
-function refuseTwins(looks: ReadonlyArray<{ machine: SceneMachine; standing: Standing }>): void {
+function assertDistinctEngines(results: ReadonlyArray<{ machine: MachineSpec; membership: SwarmMembership }>): void {
   const seen = new Map<string, string>()
-  for (const { machine, standing } of looks) {
-    if (standing.engineId === '') continue
-    const key = `${standing.engineId} ${standing.name}`
-    const twin = seen.get(key)
-    if (twin !== undefined) {
+  for (const { machine, membership } of results) {
+    if (membership.engineId === '') continue
+    const key = `${membership.engineId} ${membership.name}`
+    const duplicate = seen.get(key)
+    if (duplicate !== undefined) {
       throw new AppError(
         'engine.conflict',
-        `${machine.address} and ${twin} point to the same Docker host (${standing.name}).`,
+        `${machine.address} and ${duplicate} point to the same Docker host (${membership.name}).`,
         {
           hint: 'Remove one of them from the setup.',
         },
@@ -108,13 +108,13 @@ function refuseTwins(looks: ReadonlyArray<{ machine: SceneMachine; standing: Sta
   }
 }
 
-function together(failures: readonly unknown[], machines: number): unknown {
+function combineErrors(failures: readonly unknown[], machines: number): unknown {
   const [first] = failures
   if (failures.length === 1 || !(first instanceof AppError)) return first
-  const said = failures.map(errorMessage)
+  const messages = failures.map(errorMessage)
   return new AppError(
     first.code,
-    `${failures.length} of ${machines} servers are not ready. ${said.join(' ')}`,
+    `${failures.length} of ${machines} servers are not ready. ${messages.join(' ')}`,
     {
       hint: first.hint,
       cause: first,

@@ -1,30 +1,30 @@
 // Applies a selected fix to a server before it joins, and logs the output.
 import { AppError } from '../../../../shared/errors.ts'
 import type { MachineFacts, Repair } from '../../../../shared/model/setup.ts'
-import type { Work } from './work.ts'
+import type { StepHandler } from './work.ts'
 
 /** Installing Docker on a slow server can take a long time. */
-const limitMs = 20 * 60_000
+const REPAIR_TIMEOUT_MS = 20 * 60_000
 
 /** Runs the commands in one shell, as root if possible, and stops at the first failure. */
-export const prepare = (repair: Repair, root: MachineFacts['root']): Work => ({
-  limitMs,
-  breakable: true,
-  take: async ({ tools, signal, say }) => {
+export const prepare = (repair: Repair, root: MachineFacts['root']): StepHandler => ({
+  timeoutMs: REPAIR_TIMEOUT_MS,
+  cancelable: true,
+  run: async ({ tools, signal, report }) => {
     const { machineId, label, commands } = repair
     const shell = await tools.host(machineId).shell(signal)
-    let rest = ''
+    let partialLine = ''
     let last = ''
     try {
-      await shell.must(['set -e', ...commands].join('\n'), {
+      await shell.runOrThrow(['set -e', ...commands].join('\n'), {
         signal,
         asRoot: root !== 'none',
         onOutput: (text) => {
-          const lines = `${rest}${text}`.split(/\r?\n|\r/)
-          rest = lines.pop() ?? ''
-          const said = lines.filter((line) => line.trim() !== '')
-          last = said.at(-1) ?? last
-          if (said.length > 0) say(last.slice(0, 200), said)
+          const lines = `${partialLine}${text}`.split(/\r?\n|\r/)
+          partialLine = lines.pop() ?? ''
+          const outputLines = lines.filter((line) => line.trim() !== '')
+          last = outputLines.at(-1) ?? last
+          if (outputLines.length > 0) report(last.slice(0, 200), outputLines)
         },
       })
     } catch (error) {
@@ -37,7 +37,7 @@ export const prepare = (repair: Repair, root: MachineFacts['root']): Work => ({
         cause: error,
       })
     }
-    tools.repaired(repair)
+    tools.markRepaired(repair)
     return 'Done'
   },
 })

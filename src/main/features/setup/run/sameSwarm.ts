@@ -2,57 +2,57 @@
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import type { Standing } from '../../../core/docker/membership.ts'
-import { listOf } from '../../../core/docker/fields.ts'
+import type { SwarmMembership } from '../../../core/docker/membership.ts'
+import { parseList } from '../../../core/docker/fields.ts'
 import { setupLabel } from '../plan.ts'
-import type { RunScene } from '../setupDocument.ts'
-import { nodesPatiently } from './nodeObject.ts'
+import type { RunSpec } from '../setupDocument.ts'
+import { listNodesWithRetry } from './nodeObject.ts'
 
 /** Matches managers by swarm ID or setup label, and other nodes by their node ID or known managers. */
-export function isOurs(standing: Standing, scene: RunScene): boolean {
-  if (standing.state === 'inactive') return false
-  if (standing.swarmId !== null) {
-    if (scene.swarmId !== null) return standing.swarmId === scene.swarmId
-    return scene.kind === 'new' && standing.swarmLabels[setupLabel] === scene.setupId
+export function isInTargetSwarm(membership: SwarmMembership, spec: RunSpec): boolean {
+  if (membership.state === 'inactive') return false
+  if (membership.swarmId !== null) {
+    if (spec.swarmId !== null) return membership.swarmId === spec.swarmId
+    return spec.kind === 'new' && membership.swarmLabels[setupLabel] === spec.setupId
   }
-  const known = new Set([...scene.managers, ...Object.values(scene.nodeIds)])
-  if (standing.nodeId !== null && known.has(standing.nodeId)) return true
-  return standing.managers.some(({ nodeId }) => known.has(nodeId))
+  const known = new Set([...spec.managers, ...Object.values(spec.nodeIds)])
+  if (membership.nodeId !== null && known.has(membership.nodeId)) return true
+  return membership.managers.some(({ nodeId }) => known.has(nodeId))
 }
 
 /**
  * True if the server has fully or partially joined this run's swarm. A partial join to another swarm shows in
  * its node ID or known managers. If it has neither, the join has only just started.
  */
-export function isOursToClear(standing: Standing, scene: RunScene): boolean {
-  if (isOurs(standing, scene)) return true
-  if (standing.state !== 'pending' && standing.state !== 'error') return false
+export function canForceLeave(membership: SwarmMembership, spec: RunSpec): boolean {
+  if (isInTargetSwarm(membership, spec)) return true
+  if (membership.state !== 'pending' && membership.state !== 'error') return false
   // Until a manager responds, the daemon knows only the address that it was told to join.
-  const wasSentThere = standing.managers.some(
-    ({ nodeId, address }) => nodeId === '' && scene.doors.includes(address),
+  const usesOurJoinAddress = membership.managers.some(
+    ({ nodeId, address }) => nodeId === '' && spec.doors.includes(address),
   )
-  return wasSentThere || (standing.nodeId === null && standing.managers.length === 0)
+  return usesOurJoinAddress || (membership.nodeId === null && membership.managers.length === 0)
 }
 
 /**
  * Docker creates a swarm first and applies its labels and settings shortly after. A power loss in between leaves
  * an empty, unlabeled, single-node swarm. Callers treat it as this run's if the run had started an init there.
  */
-export async function isHalfMade(
+export async function isPartiallyCreated(
   engine: Engine,
-  { manager, swarmLabels }: Standing,
+  { manager, swarmLabels }: SwarmMembership,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (!manager || Object.keys(swarmLabels).length > 0) return false
   const isEmpty = async (kind: 'services' | 'secrets' | 'configs'): Promise<boolean> => {
     const about = `the ${kind}`
     return (
-      listOf(await engineRequest(engine, { method: 'GET', path: `/${kind}`, about }, signal), about)
+      parseList(await engineRequest(engine, { method: 'GET', path: `/${kind}`, about }, signal), about)
         .length === 0
     )
   }
   const [nodes, ...empty] = await Promise.all([
-    nodesPatiently(engine, signal),
+    listNodesWithRetry(engine, signal),
     isEmpty('services'),
     isEmpty('secrets'),
     isEmpty('configs'),
@@ -60,27 +60,27 @@ export async function isHalfMade(
   return nodes.length === 1 && empty.every(Boolean)
 }
 
-export function otherSwarm(name: string, standing: Standing): AppError {
-  const managers = standing.managers.map(({ address }) => address).join(', ')
-  const which =
-    standing.swarmId !== null
-      ? ` (${standing.swarmId})`
+export function otherSwarmError(name: string, membership: SwarmMembership): AppError {
+  const managers = membership.managers.map(({ address }) => address).join(', ')
+  const suffix =
+    membership.swarmId !== null
+      ? ` (${membership.swarmId})`
       : managers === ''
         ? ''
         : `, with the managers ${managers}`
-  return new AppError('swarm.already', `${name} is already in another swarm${which}.`, {
+  return new AppError('swarm.already', `${name} is already in another swarm${suffix}.`, {
     hint: 'Remove the server from that swarm first, or remove it from this setup.',
     details: {
       machine: name,
-      swarmId: standing.swarmId,
-      managers: standing.managers.map(({ address }) => address),
+      swarmId: membership.swarmId,
+      managers: membership.managers.map(({ address }) => address),
     },
   })
 }
 
 /** Throws `swarm.locked`. A locked daemon does not report its swarm, so it is unsafe to join or remove it. */
-export function refuseLocked(name: string, standing: Standing): void {
-  if (standing.state !== 'locked') return
+export function assertUnlocked(name: string, membership: SwarmMembership): void {
+  if (membership.state !== 'locked') return
   throw new AppError('swarm.locked', `${name} is in a swarm and has been locked since Docker started.`, {
     hint: `Run docker swarm unlock on the server with that swarm's unlock key, then try again. If you no longer need that swarm, run docker swarm leave --force instead.`,
   })

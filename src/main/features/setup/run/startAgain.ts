@@ -4,31 +4,31 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import {
   dockerRootDir,
-  EngineDown,
-  lookAt,
+  OfflineJob,
+  inspectRaftNode,
   readUnlockKey,
   restart,
-  stoppable,
+  requireDockerService,
   type RaftMachine,
 } from '../../cluster/index.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { lacksOverlays, mostStarts } from '../../../core/state/overlayPart.ts'
-import { listOf, parseRecord } from '../../../core/docker/fields.ts'
-import type { SceneMachine } from '../setupDocument.ts'
-import { backInSwarm, withoutAutolock } from './autolock.ts'
+import { lacksOverlays, MAX_DOCKER_RESTARTS } from '../../../core/state/overlayPart.ts'
+import { parseList, parseRecord } from '../../../core/docker/fields.ts'
+import type { MachineSpec } from '../setupDocument.ts'
+import { waitForRejoin, withoutAutolock } from './autolock.ts'
 import { managerEngine } from './managerEngine.ts'
-import { untilNodes } from './nodeObject.ts'
+import { waitForNodes } from './nodeObject.ts'
 import type { RunContext } from './work.ts'
 
 /** Nodes were ready when they joined, but must all report in again after a leader change. */
-export const readyMs = 15_000
+export const READY_TIMEOUT_MS = 15_000
 export const notReadyHint = 'Check that these servers are running and can reach the managers, then try again.'
 
 /** Extra time that the verify step allows for all restarts together. */
-export const startAgainMs = 180_000
+export const RESTART_BUDGET_MS = 180_000
 
 /** The limit for one restart, including unlocking. */
-const ownMs = 5 * 60_000
+const RESTART_TIMEOUT_MS = 5 * 60_000
 
 const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() })
 
@@ -37,11 +37,11 @@ const container = z.object({ Labels: z.record(z.string(), z.string()).nullish() 
  * skipped, and the overlay test reports them.
  * @returns a suffix for the step's result, or an empty string if nothing was restarted
  */
-export async function overlaysEverywhere(context: RunContext): Promise<string> {
-  const { scene, tools, signal } = context
-  const inside = scene.machines.filter(({ id }) => scene.nodeIds[id] !== undefined)
+export async function repairOverlayNetworking(context: RunContext): Promise<string> {
+  const { spec, tools, signal } = context
+  const joined = spec.machines.filter(({ id }) => spec.nodeIds[id] !== undefined)
   const lacking = await Promise.all(
-    inside.map(async ({ id }) => {
+    joined.map(async ({ id }) => {
       try {
         return await lacksOverlays(await tools.host(id).engine(signal), signal)
       } catch (error) {
@@ -51,14 +51,14 @@ export async function overlaysEverywhere(context: RunContext): Promise<string> {
       }
     }),
   )
-  const started: string[] = []
-  for (const machine of inside.filter((_, index) => lacking[index])) {
-    context.say(`Restarting Docker on ${machine.name} because it cannot create overlay networks`)
-    if (await startAgain(context, machine)) started.push(machine.name)
+  const restarted: string[] = []
+  for (const machine of joined.filter((_, index) => lacking[index])) {
+    context.report(`Restarting Docker on ${machine.name} because it cannot create overlay networks`)
+    if (await restartDocker(context, machine)) restarted.push(machine.name)
   }
-  return started.length === 0
+  return restarted.length === 0
     ? ''
-    : `; restarted Docker on ${started.join(', ')} because it could not create overlay networks`
+    : `; restarted Docker on ${restarted.join(', ')} because it could not create overlay networks`
 }
 
 /**
@@ -66,10 +66,10 @@ export async function overlaysEverywhere(context: RunContext): Promise<string> {
  * Throws `docker.notRunning`, `engine.failed` if restarts do not help, or `timeout` if it does not become ready.
  * @returns false, without changing anything, if stopping Docker is unsafe or its init system is unknown
  */
-export const startAgain = (context: RunContext, machine: SceneMachine): Promise<boolean> =>
-  withoutAutolock(context, () => startUntilWhole(context, machine))
+export const restartDocker = (context: RunContext, machine: MachineSpec): Promise<boolean> =>
+  withoutAutolock(context, () => restartUntilHealthy(context, machine))
 
-async function startUntilWhole(context: RunContext, machine: SceneMachine): Promise<boolean> {
+async function restartUntilHealthy(context: RunContext, machine: MachineSpec): Promise<boolean> {
   const { signal, tools } = context
   const { id, name, role } = machine
   for (let starts = 1; ; starts += 1) {
@@ -77,20 +77,20 @@ async function startUntilWhole(context: RunContext, machine: SceneMachine): Prom
     const key = role === 'manager' ? await readUnlockKey(await managerEngine(context), signal) : ''
     let found: RaftMachine
     try {
-      found = await stoppableMachine(context, machine)
+      found = await inspectForRestart(context, machine)
     } catch (error) {
       if (signal.aborted || !(error instanceof AppError)) throw error
       return false
     }
     // Use a separate signal, so that a user stop or step timeout cannot leave Docker down or locked.
-    const own = { ...context, signal: AbortSignal.timeout(ownMs) }
-    const down = new EngineDown(name, (limit) => tools.host(id).shell(limit))
-    for await (const { detail } of restart(down, found, own.signal)) context.say(detail)
-    await backInSwarm(own, machine, { key, withinMs: readyMs + tools.electionMs })
+    const uncancelable = { ...context, signal: AbortSignal.timeout(RESTART_TIMEOUT_MS) }
+    const down = new OfflineJob(name, (deadline) => tools.host(id).shell(deadline))
+    for await (const { detail } of restart(down, found, uncancelable.signal)) context.report(detail)
+    await waitForRejoin(uncancelable, machine, { key, timeoutMs: READY_TIMEOUT_MS + tools.electionMs })
     signal.throwIfAborted()
-    await countedAgain(context, machine)
+    await waitUntilReady(context, machine)
     if (!(await lacksOverlays(await tools.host(id).engine(signal), signal))) return true
-    if (starts === mostStarts) {
+    if (starts === MAX_DOCKER_RESTARTS) {
       throw new AppError(
         'engine.failed',
         `${name} still cannot create overlay networks after ${starts} Docker restarts.`,
@@ -101,14 +101,14 @@ async function startUntilWhole(context: RunContext, machine: SceneMachine): Prom
 }
 
 /** Throws `engine.conflict` if a restart would stop standalone containers, or tasks of a swarm that is in use. */
-async function stoppableMachine(
+async function inspectForRestart(
   { tools, signal, mayStopTasks }: RunContext,
-  { id, name }: SceneMachine,
+  { id, name }: MachineSpec,
 ): Promise<RaftMachine> {
   const host = tools.host(id)
   const engine = await host.engine(signal)
   const about = 'the containers'
-  const running = listOf(
+  const running = parseList(
     await engineRequest(engine, { method: 'GET', path: '/containers/json', about }, signal),
     about,
   ).map((each) => parseRecord(container, each, 'a container'))
@@ -118,22 +118,22 @@ async function stoppableMachine(
   if (stopping > 0) {
     throw new AppError('engine.conflict', `Restarting Docker on ${name} would stop ${stopping} containers.`)
   }
-  const machine = await lookAt(await host.shell(signal), await dockerRootDir(engine, signal), signal)
-  stoppable(machine, name)
+  const machine = await inspectRaftNode(await host.shell(signal), await dockerRootDir(engine, signal), signal)
+  requireDockerService(machine, name)
   return machine
 }
 
 /** The node must be ready and reachable again before another manager is restarted. */
-async function countedAgain(context: RunContext, machine: SceneMachine): Promise<void> {
-  const nodeId = context.scene.nodeIds[machine.id]
+async function waitUntilReady(context: RunContext, machine: MachineSpec): Promise<void> {
+  const nodeId = context.spec.nodeIds[machine.id]
   const isBack = ({ id, state, manager }: SwarmNode): boolean =>
     id === nodeId && state === 'ready' && (manager === null || manager.reachability === 'reachable')
-  await untilNodes(
+  await waitForNodes(
     await managerEngine(context),
     (nodes) => (nodes.some(isBack) ? true : null),
     {
-      withinMs: readyMs + context.tools.electionMs,
-      waiting: () => `${machine.name} had not rejoined`,
+      timeoutMs: READY_TIMEOUT_MS + context.tools.electionMs,
+      describeTimeout: () => `${machine.name} had not rejoined`,
       hint: notReadyHint,
     },
     context.signal,

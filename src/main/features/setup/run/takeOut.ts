@@ -2,33 +2,33 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { labelMap, listOf, parseRecord, text } from '../../../core/docker/fields.ts'
+import { labelMap, parseList, parseRecord, text } from '../../../core/docker/fields.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import { followDrain } from '../../../core/actions/followDrain.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
-import { changeNode, removeTests, verifyLabel } from '../../nodes/index.ts'
+import { changeNode, removeTestServices, verifyLabel } from '../../nodes/index.ts'
 import { setupLabel } from '../plan.ts'
 import { leave } from './leave.ts'
-import { nodeIdThere } from './leaveOut.ts'
+import { readNodeId } from './leaveOut.ts'
 import { managerEngine } from './managerEngine.ts'
-import { demote, nodesPatiently, removeNode } from './nodeObject.ts'
-import { machineOf, type RunContext, type Work } from './work.ts'
+import { demote, listNodesWithRetry, removeNode } from './nodeObject.ts'
+import { machineOf, type RunContext, type StepHandler } from './work.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
 /** A new swarm is dissolved, so its servers just leave. In an existing swarm, nodes are also drained and removed. */
-export const takeOut: Work = {
-  limitMs: 200_000,
-  breakable: false,
-  take: async (context) => {
+export const removeMachine: StepHandler = {
+  timeoutMs: 200_000,
+  cancelable: false,
+  run: async (context) => {
     const machine = machineOf(context)
-    const { scene, signal } = context
-    if (scene.kind === 'new') return leave(context, machine)
-    const nodeId = scene.nodeIds[machine.id] ?? (await nodeIdThere(context, machine))
+    const { spec, signal } = context
+    if (spec.kind === 'new') return leave(context, machine)
+    const nodeId = spec.nodeIds[machine.id] ?? (await readNodeId(context, machine))
     const manager = await managerEngine(context)
-    const node = (await nodesPatiently(manager, signal)).find(({ id }) => id === nodeId)
+    const node = (await listNodesWithRetry(manager, signal)).find(({ id }) => id === nodeId)
     if (node !== undefined) {
-      await emptyNode(context, manager, node)
+      await drainNode(context, manager, node)
       await demote(manager, node, signal)
     }
     try {
@@ -44,12 +44,12 @@ export const takeOut: Work = {
 }
 
 /** A task that will not stop or cannot be rescheduled must not block the undo forever. */
-const emptyMs = 60_000
-const lookEveryMs = 300
+const DRAIN_TIMEOUT_MS = 60_000
+const POLL_INTERVAL_MS = 300
 
 /** A node receives tasks as soon as it joins, so they must be moved first. A node that is down has none to move. */
-async function emptyNode(
-  { say, signal }: Pick<RunContext, 'say' | 'signal'>,
+async function drainNode(
+  { report, signal }: Pick<RunContext, 'report' | 'signal'>,
   manager: Engine,
   { id, hostname, state }: SwarmNode,
 ): Promise<void> {
@@ -57,65 +57,65 @@ async function emptyNode(
   await changeNode(manager, id, ({ Spec }) => ({ ...Spec, Availability: 'drain' }), signal)
   const drain = followDrain(id)
   await waitUntil({
-    read: () => drain.look(manager, new Map(), signal),
+    read: () => drain.poll(manager, new Map(), signal),
     isDone: (progress) => progress.state !== 'running',
-    onWait: ({ detail }) => say(`${hostname}: ${detail}`),
-    intervalMs: lookEveryMs,
-    timeoutMs: emptyMs,
+    onWait: ({ detail }) => report(`${hostname}: ${detail}`),
+    intervalMs: POLL_INTERVAL_MS,
+    timeoutMs: DRAIN_TIMEOUT_MS,
     signal,
   })
 }
 
 const service = z.object({ Spec: z.object({ Name: text, Labels: labelMap }) })
-const patienceMs = 10_000
+const USAGE_CHECK_TIMEOUT_MS = 10_000
 
 /**
  * Runs before any server is removed. In an existing swarm, it cleans up after the network test. For a new swarm,
  * it throws `engine.conflict` if the swarm is now in use.
  */
-export const lookForLoss: Work = {
-  limitMs: 60_000,
-  breakable: true,
-  take: async (context) => {
-    const { scene, signal } = context
-    if (scene.kind === 'join') {
-      await removeTests(await managerEngine(context), scene.setupId, signal)
+export const checkSwarmUsage: StepHandler = {
+  timeoutMs: 60_000,
+  cancelable: true,
+  run: async (context) => {
+    const { spec, signal } = context
+    if (spec.kind === 'join') {
+      await removeTestServices(await managerEngine(context), spec.setupId, signal)
       return 'The existing nodes are not affected'
     }
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(patienceMs)])
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(USAGE_CHECK_TIMEOUT_MS)])
     let names: string[]
-    let strangers: string[]
+    let otherNodes: string[]
     try {
-      const engine = await managerEngine({ ...context, scene, signal: limit })
+      const engine = await managerEngine({ ...context, spec, signal: deadline })
       const [raw, nodes] = await Promise.all([
-        engineRequest(engine, { method: 'GET', path: '/services', about: 'the services' }, limit),
-        listNodes(engine, limit),
+        engineRequest(engine, { method: 'GET', path: '/services', about: 'the services' }, deadline),
+        listNodes(engine, deadline),
       ])
-      names = listOf(raw, 'the services')
+      names = parseList(raw, 'the services')
         .map((each) => parseRecord(service, each, 'a service').Spec)
         // Earlier releases could also create a sample service.
-        .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(scene.setupId))
+        .filter(({ Labels }) => ![Labels[verifyLabel], Labels[setupLabel]].includes(spec.setupId))
         .map(({ Name }) => Name)
-      const mine = new Set(Object.values(scene.nodeIds))
-      const hosts = new Set(scene.machines.map(({ name }) => name))
-      strangers = nodes
-        .filter(({ id, hostname }) => !mine.has(id) && !hosts.has(hostname))
+      const addedNodeIds = new Set(Object.values(spec.nodeIds))
+      const hosts = new Set(spec.machines.map(({ name }) => name))
+      otherNodes = nodes
+        .filter(({ id, hostname }) => !addedNodeIds.has(id) && !hosts.has(hostname))
         .map(({ hostname }) => hostname)
     } catch (error) {
       // If the swarm was never created or its managers are down, there is nothing to check.
       if (signal.aborted) throw error
       return 'Could not check, because no manager responded'
     }
-    if (names.length > 0) throw loss(`It runs ${listed(names, 'service')} that this setup did not create`)
-    if (strangers.length > 0) throw loss(`It has ${listed(strangers, 'node')} that this setup did not add`)
+    if (names.length > 0) throw inUseError(`It runs ${formatNames(names, 'service')} that this setup did not create`)
+    if (otherNodes.length > 0) throw inUseError(`It has ${formatNames(otherNodes, 'node')} that this setup did not add`)
     return 'The swarm is not in use'
   },
 }
 
-const listed = (names: readonly string[], what: string): string =>
-  `${names.length === 1 ? `a ${what}` : `${names.length} ${what}s`} (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''})`
+const formatNames = (names: readonly string[], noun: string): string =>
+  `${names.length === 1 ? `a ${noun}` : `${names.length} ${noun}s`} (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''})`
 
-const loss = (why: string): AppError =>
-  new AppError('engine.conflict', `The setup was not undone because the swarm is in use. ${why}.`, {
+const inUseError = (reason: string): AppError =>
+  new AppError('engine.conflict', `The setup was not undone because the swarm is in use. ${reason}.`, {
     hint: 'Remove those services or nodes first, or remove the nodes one by one on the Nodes page.',
   })

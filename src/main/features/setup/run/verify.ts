@@ -4,65 +4,65 @@ import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { listNodes } from '../../../core/state/read/nodes.ts'
 import { overlayOptions } from '../overlayOptions.ts'
-import { verifyName } from '../plan.ts'
-import type { RunScene, SceneMachine } from '../setupDocument.ts'
+import { testResourceName } from '../plan.ts'
+import type { RunSpec, MachineSpec } from '../setupDocument.ts'
 import { managerEngine } from './managerEngine.ts'
-import { forgetNeverJoined } from './neverJoined.ts'
-import { untilNodes } from './nodeObject.ts'
-import { notReadyHint, overlaysEverywhere, readyMs, startAgain, startAgainMs } from './startAgain.ts'
-import type { RunContext, Work } from './work.ts'
+import { removeOrphanedNodes } from './neverJoined.ts'
+import { waitForNodes } from './nodeObject.ts'
+import { notReadyHint, repairOverlayNetworking, READY_TIMEOUT_MS, restartDocker, RESTART_BUDGET_MS } from './startAgain.ts'
+import type { RunContext, StepHandler } from './work.ts'
 import {
-  isTooLong,
+  isMtuProblem,
   type OverlayPair,
-  tryOverlay,
-  verdictOf,
-  works,
-  type OverlayPlan,
-  type TriedOverlay,
+  probeOverlay,
+  checkOverlayResult,
+  isWorking,
+  type OverlayProbeOptions,
+  type OverlayProbeResult,
 } from '../../nodes/index.ts'
 
 /** A restarted node may miss a heartbeat, and a disconnected one has to find the managers again. */
-const blinkMs = 8000
+const NOT_READY_GRACE_MS = 8000
 
 /** Limits how many existing nodes take part in the test. */
-const mostMembers = 20
+const MAX_TESTED_MEMBERS = 20
 
-export const verify: Work = {
-  limitMs: 360_000 + startAgainMs,
-  breakable: true,
-  take: async (context) => {
-    const { scene } = context
-    const ready = await allReady(context, await managerEngine(context))
-    const startedAgain = await overlaysEverywhere(context)
+export const verify: StepHandler = {
+  timeoutMs: 360_000 + RESTART_BUDGET_MS,
+  cancelable: true,
+  run: async (context) => {
+    const { spec } = context
+    const ready = await waitForAllReady(context, await managerEngine(context))
+    const restartNote = await repairOverlayNetworking(context)
     const engine = await managerEngine(context)
-    const { nodes, said } = await forgetNeverJoined(context, engine, ready)
-    const remark = `${startedAgain}${said}`
-    const image = scene.verifyImage
-    const areReady = readyText(nodes)
-    if (image === null) return `${areReady}; the overlay network was not tested${remark}`
-    const names = placesOf(scene, nodes)
+    const { nodes, note } = await removeOrphanedNodes(context, engine, ready)
+    const remark = `${restartNote}${note}`
+    const image = spec.verifyImage
+    const readySummary = describeReadiness(nodes)
+    if (image === null) return `${readySummary}; the overlay network was not tested${remark}`
+    const names = selectTestNodes(spec, nodes)
     if (names.size < 2) {
       return nodes.length === 1
         ? `The node is ready; a single node needs no network test${remark}`
-        : `${areReady}; fewer than two accept tasks, so the overlay network was not tested${remark}`
+        : `${readySummary}; fewer than two accept tasks, so the overlay network was not tested${remark}`
     }
-    return `${areReady}; ${await soundOverlay(context, { engine, names, image })}${remark}`
+    return `${readySummary}; ${await verifyOverlay(context, { engine, names, image })}${remark}`
   },
 }
 
-async function allReady(context: RunContext, engine: Engine): Promise<readonly SwarmNode[]> {
-  context.say('Waiting for all nodes to be ready')
-  const { nodeIds, machines } = context.scene
+async function waitForAllReady(context: RunContext, engine: Engine): Promise<readonly SwarmNode[]> {
+  context.report('Waiting for all nodes to be ready')
+  const { nodeIds, machines } = context.spec
   const expected = Object.values(nodeIds)
   const notReadyIn = (nodes: readonly SwarmNode[]): string[] =>
     expected.filter((nodeId) => nodes.find(({ id }) => id === nodeId)?.state !== 'ready')
   const nameOf = (nodeId: string): string => machines.find(({ id }) => nodeIds[id] === nodeId)?.name ?? nodeId
-  return untilNodes(
+  return waitForNodes(
     engine,
     (nodes) => (notReadyIn(nodes).length === 0 ? nodes : null),
     {
-      withinMs: readyMs + context.tools.electionMs,
-      waiting: (nodes) => notReadyText(notReadyIn(nodes).map(nameOf)),
+      timeoutMs: READY_TIMEOUT_MS + context.tools.electionMs,
+      describeTimeout: (nodes) => notReadyText(notReadyIn(nodes).map(nameOf)),
       hint: notReadyHint,
     },
     context.signal,
@@ -70,96 +70,96 @@ async function allReady(context: RunContext, engine: Engine): Promise<readonly S
 }
 
 /** Existing nodes that are not ready are listed, but do not block the setup. */
-export function readyText(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
-  const away = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
-  if (away.length === 0) return `All ${nodes.length} nodes are ready`
-  const shown = away.slice(0, 3).join(', ')
-  const more = away.length > 3 ? ` and ${away.length - 3} more` : ''
-  return `${nodes.length - away.length} of ${nodes.length} nodes are ready (${shown}${more} ${away.length === 1 ? 'is' : 'are'} not)`
+export function describeReadiness(nodes: ReadonlyArray<Pick<SwarmNode, 'hostname' | 'state'>>): string {
+  const unready = nodes.filter(({ state }) => state !== 'ready').map(({ hostname }) => hostname)
+  if (unready.length === 0) return `All ${nodes.length} nodes are ready`
+  const shown = unready.slice(0, 3).join(', ')
+  const more = unready.length > 3 ? ` and ${unready.length - 3} more` : ''
+  return `${nodes.length - unready.length} of ${nodes.length} nodes are ready (${shown}${more} ${unready.length === 1 ? 'is' : 'are'} not)`
 }
 
 const notReadyText = (names: readonly string[]): string =>
   `${names.join(', ')} ${names.length === 1 ? 'was' : 'were'} not ready`
-const notReady = (names: readonly string[]): AppError =>
+const notReadyError = (names: readonly string[]): AppError =>
   new AppError('engine.failed', `${notReadyText(names)} during the overlay network test.`, {
     hint: notReadyHint,
   })
 
 /** Returns hostnames by node ID. The test is a global service, so it runs only on active, ready nodes. */
-function placesOf({ nodeIds }: RunScene, nodes: readonly SwarmNode[]): ReadonlyMap<string, string> {
+function selectTestNodes({ nodeIds }: RunSpec, nodes: readonly SwarmNode[]): ReadonlyMap<string, string> {
   const own = new Set(Object.values(nodeIds))
-  const able = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
-  const before = able.filter(({ id }) => !own.has(id)).slice(0, mostMembers)
+  const schedulable = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
+  const before = schedulable.filter(({ id }) => !own.has(id)).slice(0, MAX_TESTED_MEMBERS)
   return new Map(
-    able
+    schedulable
       .filter((node) => own.has(node.id) || before.includes(node))
       .map(({ id, hostname }) => [id, hostname]),
   )
 }
 
 /** If the first test fails, restarts Docker on isolated nodes and tests once more. */
-async function soundOverlay(
+async function verifyOverlay(
   context: RunContext,
-  plan: Pick<OverlayPlan, 'engine' | 'names' | 'image'>,
+  plan: Pick<OverlayProbeOptions, 'engine' | 'names' | 'image'>,
 ): Promise<string> {
-  const { scene, tools, signal } = context
-  const machineOf = new Map(Object.entries(scene.nodeIds).map(([machineId, nodeId]) => [nodeId, machineId]))
-  const test = (patienceMs: number): Promise<TriedOverlay> =>
-    tryOverlay(
+  const { spec, tools, signal } = context
+  const machineOf = new Map(Object.entries(spec.nodeIds).map(([machineId, nodeId]) => [nodeId, machineId]))
+  const test = (timeoutMs: number): Promise<OverlayProbeResult> =>
+    probeOverlay(
       {
         ...plan,
-        name: verifyName(scene),
-        id: scene.setupId,
-        options: overlayOptions(scene),
-        engineAt: async (nodeId) => {
+        name: testResourceName(spec),
+        id: spec.setupId,
+        options: overlayOptions(spec),
+        getNodeEngine: async (nodeId) => {
           const machineId = machineOf.get(nodeId)
           const host =
             machineId === undefined ? await tools.memberHost(nodeId, signal) : tools.host(machineId)
           return host.engine(signal)
         },
-        mayBeSilent: (nodeId) => !machineOf.has(nodeId),
-        patienceMs,
-        say: context.say,
-        stillThere: awayOf(context, plan),
+        canSkipNode: (nodeId) => !machineOf.has(nodeId),
+        timeoutMs,
+        report: context.report,
+        checkNodes: createReadinessCheck(context, plan),
       },
       signal,
     )
-  const soon = await test(tools.gossipMs / 5)
-  if (soon.pairs.every((pair) => works(pair) || isTooLong(pair))) return verdictOf(soon, plan.names)
-  const stillLonely: string[] = []
-  const started: string[] = []
-  for (const machine of lonelyOf(soon.pairs, scene)) {
+  const firstAttempt = await test(tools.gossipMs / 5)
+  if (firstAttempt.pairs.every((pair) => isWorking(pair) || isMtuProblem(pair))) return checkOverlayResult(firstAttempt, plan.names)
+  const restartHints: string[] = []
+  const restarted: string[] = []
+  for (const machine of findIsolatedMachines(firstAttempt.pairs, spec)) {
     const { name } = machine
     if (context.mayStopTasks)
-      context.say(`Restarting Docker on ${name} because it did not discover the other nodes when it joined`)
-    if (context.mayStopTasks && (await startAgain(context, machine))) started.push(name)
+      context.report(`Restarting Docker on ${name} because it did not discover the other nodes when it joined`)
+    if (context.mayStopTasks && (await restartDocker(context, machine))) restarted.push(name)
     else
-      stillLonely.push(
+      restartHints.push(
         `Restart Docker on ${name}, which may not have discovered the other nodes when it joined`,
       )
   }
-  const said = verdictOf(await test(tools.gossipMs), plan.names, stillLonely)
-  return started.length === 0
-    ? said
-    : `${said}; restarted Docker on ${started.join(', ')} because it had not discovered the other nodes`
+  const note = checkOverlayResult(await test(tools.gossipMs), plan.names, restartHints)
+  return restarted.length === 0
+    ? note
+    : `${note}; restarted Docker on ${restarted.join(', ')} because it had not discovered the other nodes`
 }
 
 /** The returned function describes nodes that are not ready, and throws if one does not recover in time. */
-function awayOf(
+function createReadinessCheck(
   { signal, tools }: RunContext,
-  { engine, names }: Pick<OverlayPlan, 'engine' | 'names'>,
+  { engine, names }: Pick<OverlayProbeOptions, 'engine' | 'names'>,
 ): () => Promise<string> {
-  let allSeen = Date.now()
+  let lastAllReadyAt = Date.now()
   return async () => {
     const nodes = await listNodes(engine, signal)
     const lost = [...names].flatMap(([id, name]) =>
       nodes.find((node) => node.id === id)?.state === 'ready' ? [] : [name],
     )
     if (lost.length === 0) {
-      allSeen = Date.now()
+      lastAllReadyAt = Date.now()
       return ''
     }
-    if (Date.now() - allSeen > blinkMs + tools.electionMs) throw notReady(lost)
+    if (Date.now() - lastAllReadyAt > NOT_READY_GRACE_MS + tools.electionMs) throw notReadyError(lost)
     return `; ${lost.join(', ')} ${lost.length === 1 ? 'is' : 'are'} not ready yet`
   }
 }
@@ -169,14 +169,14 @@ function awayOf(
  * a daemon joins before it learns of any other node: libnetwork joins the gossip cluster only once, with the
  * managers known at that time. A restart fixes it.
  */
-export function lonelyOf(
+export function findIsolatedMachines(
   pairs: readonly OverlayPair[],
-  { machines, first, nodeIds }: Pick<RunScene, 'machines' | 'first' | 'nodeIds'>,
-): SceneMachine[] {
+  { machines, first, nodeIds }: Pick<RunSpec, 'machines' | 'first' | 'nodeIds'>,
+): MachineSpec[] {
   // If every route fails, the network itself is at fault. With only two nodes, the second may still be isolated.
-  if (pairs.length > 2 && !pairs.some(works)) return []
+  if (pairs.length > 2 && !pairs.some(isWorking)) return []
   return machines.filter(({ id }) => {
     const own = pairs.filter(({ from, to }) => [from, to].includes(nodeIds[id] ?? ''))
-    return id !== first && own.length > 0 && own.every((pair) => !works(pair) && !isTooLong(pair))
+    return id !== first && own.length > 0 && own.every((pair) => !isWorking(pair) && !isMtuProblem(pair))
   })
 }

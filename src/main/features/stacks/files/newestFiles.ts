@@ -1,7 +1,7 @@
 // Fetches the newest files from a stack's repository, and merges in the edits that were made in Swarmdeck.
 import { join } from 'node:path'
 import { readFile, writeFile } from 'node:fs/promises'
-import { stable } from '../../../../shared/util/json.ts'
+import { stableStringify } from '../../../../shared/util/json.ts'
 import type { GitLocation, GitOrigin, StackFile, StackSource } from '../../../../shared/model/stack.ts'
 import { normalizeLineEndings } from '../../../core/platform/textFiles.ts'
 import type { Git, GitDeps } from '../../../core/git/cloneGit.ts'
@@ -22,7 +22,7 @@ export interface NewestFiles {
  * If both changed a line, the repository wins.
  * @param before the last deploy's files. Errors: as `withRepositoryStack`
  */
-export function newestFiles(
+export function fetchNewestFiles(
   before: GitSource,
   location: GitLocation,
   deps: GitDeps,
@@ -40,21 +40,21 @@ export function newestFiles(
     const earlierPath = (path: string): string => (path === newMain && !paths.has(oldMain) ? oldMain : path)
     const files: StackFile[] = []
     for (const theirs of fetched.files) {
-      const [ours, then] = [before, base].map((source) =>
+      const [ours, ancestor] = [before, base].map((source) =>
         source?.files.find((each) => each.path === earlierPath(theirs.path)),
       )
       // The stored .env has its secret values removed, which is not an edit.
       const isChanged =
-        ours !== undefined && then !== undefined && ours.text !== then.text && theirs.path !== '.env'
-      const isText = [ours, then, theirs].every((each) => each?.encoding === 'utf8')
+        ours !== undefined && ancestor !== undefined && ours.text !== ancestor.text && theirs.path !== '.env'
+      const isText = [ours, ancestor, theirs].every((each) => each?.encoding === 'utf8')
       files.push(
         isChanged && isText
-          ? { ...theirs, text: await merged(ours, then, theirs, join(root, '.git'), git) }
+          ? { ...theirs, text: await mergeFiles(ours, ancestor, theirs, join(root, '.git'), git) }
           : theirs,
       )
     }
     const keepsOwnList =
-      stable(before.compose) !== stable(base?.compose ?? null) &&
+      stableStringify(before.compose) !== stableStringify(base?.compose ?? null) &&
       before.compose.every((each) => paths.has(each))
     const { composeDigest } = before.git
     return {
@@ -86,7 +86,7 @@ async function readBase(
 }
 
 /** Three-way merge in which `theirs` wins conflicts. @param folder holds Git's temporary files */
-export async function merged(
+export async function mergeFiles(
   ours: Pick<StackFile, 'text'>,
   base: Pick<StackFile, 'text'>,
   theirs: Pick<StackFile, 'text'>,

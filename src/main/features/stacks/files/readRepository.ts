@@ -6,7 +6,7 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { RepositoryCommit } from '../../../../shared/model/app.ts'
 import type { GitLocation, GitOrigin, StackSource } from '../../../../shared/model/stack.ts'
 import { relativePosixPath } from '../../../core/platform/paths.ts'
-import { commitIn, refsOf, withClone, type Git, type GitDeps } from '../../../core/git/cloneGit.ts'
+import { getHeadCommit, listRefs, withClone, type Git, type GitDeps } from '../../../core/git/cloneGit.ts'
 import { resolveLinks } from '../../../core/git/gitIndex.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
@@ -29,7 +29,7 @@ export function withRepositoryStack<T>(
   const readAt = new Date().toISOString()
   return withClone({ url, ref, path }, deps, signal, async (target, root, git, index) => {
     const files = await readStackFolder(target, signal, root, index)
-    const commit = await commitIn(root, deps, signal)
+    const commit = await getHeadCommit(root, deps, signal)
     const folder = (await stat(target)).isFile() ? dirname(target) : target
     const resolved = await Promise.all(
       files.files.map((file) => resolveLinks(join(folder, file.path), index)),
@@ -67,7 +67,7 @@ export async function readEarlierCommit(
     } catch (error) {
       if (!(error instanceof AppError) || signal.aborted) throw error
       // Each server words a missing commit differently, so check whether the repository responds at all.
-      await refsOf(url, deps, signal)
+      await listRefs(url, deps, signal)
     }
   return null
 }

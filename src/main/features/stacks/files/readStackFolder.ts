@@ -4,12 +4,12 @@ import { homedir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { preciseBytes } from '../../../../shared/text/units.ts'
-import { yamlInUtf16 } from '../../../../shared/text/utf16.ts'
+import { formatPreciseBytes } from '../../../../shared/text/units.ts'
+import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { expandPath, isInsideFolder, relativePosixPath } from '../../../core/platform/paths.ts'
 import { readTextFile } from '../../../core/platform/textFiles.ts'
 import { NO_GIT_INDEX, resolveLinks, type GitIndex } from '../../../core/git/gitIndex.ts'
-import { referredFiles } from './referredFiles.ts'
+import { findReferencedFiles } from './referredFiles.ts'
 
 const composeNames = [
   'compose.yaml',
@@ -22,14 +22,14 @@ const composeNames = [
   'stack.yml',
 ]
 /** Callers can request a file by name only if it looks like a Compose file. */
-const composeLike = /\.(ya?ml)$/i
-const mostFileBytes = 5 * 1024 ** 2
-const mostBytes = 32 * 1024 ** 2
-const mostFiles = 400
-const mostChoices = 12
+const yamlExtension = /\.(ya?ml)$/i
+const MAX_FILE_BYTES = 5 * 1024 ** 2
+const MAX_TOTAL_BYTES = 32 * 1024 ** 2
+const MAX_FILES = 400
+const MAX_SUGGESTED_FILES = 12
 /** Bind-mounted files are imported only if they could become configs, which Swarm limits to 1000 KiB. */
-const mostMountBytes = 1000 * 1024
-const mostMountFiles = 50
+const MAX_MOUNT_BYTES = 1000 * 1024
+const MAX_MOUNT_FILES = 50
 
 /**
  * @param path a folder or a Compose file
@@ -42,37 +42,37 @@ export async function readStackFolder(
   root?: string,
   index = NO_GIT_INDEX,
 ): Promise<StackSource> {
-  const given = resolve(expandPath(path))
-  const kind = await stat(given).catch(() => null)
-  if (kind === null) throw refused(`${given} does not exist.`, 'Enter the full path of a folder or file.')
-  const isOneFile = kind.isFile()
-  if (isOneFile && !composeLike.test(given))
-    throw refused(`${basename(given)} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
-  const folder = await realpath(isOneFile ? dirname(given) : given)
-  const reader = new Reader(folder, root === undefined ? folder : await realpath(root), index, signal)
+  const absolutePath = resolve(expandPath(path))
+  const stats = await stat(absolutePath).catch(() => null)
+  if (stats === null) throw invalidPathError(`${absolutePath} does not exist.`, 'Enter the full path of a folder or file.')
+  const isOneFile = stats.isFile()
+  if (isOneFile && !yamlExtension.test(absolutePath))
+    throw invalidPathError(`${basename(absolutePath)} is not a Compose file.`, 'Choose a file that ends with .yml or .yaml.')
+  const folder = await realpath(isOneFile ? dirname(absolutePath) : absolutePath)
+  const reader = new StackFileReader(folder, root === undefined ? folder : await realpath(root), index, signal)
   const compose = isOneFile
-    ? [basename(given)]
-    : await composeFilesIn(folder, root === undefined ? null : await realpath(root))
-  for (const each of compose) await reader.need(each)
-  await reader.may('.env', 'compose')
-  const waiting = [...compose]
+    ? [basename(absolutePath)]
+    : await findComposeFiles(folder, root === undefined ? null : await realpath(root))
+  for (const each of compose) await reader.readRequired(each)
+  await reader.readOptional('.env', 'compose')
+  const queue = [...compose]
   const seen = new Set<string>()
-  for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     if (seen.has(next)) continue
     seen.add(next)
     const text = reader.textOf(next)
     if (text === null) continue
-    const below = next.includes('/') ? next.slice(0, next.lastIndexOf('/')) : ''
-    const { files, compose: more, mounts } = referredFiles(text)
-    for (const each of files) await reader.may(beside(below, each), 'file')
-    for (const each of mounts) await reader.may(beside(below, each), 'mount')
+    const directory = next.includes('/') ? next.slice(0, next.lastIndexOf('/')) : ''
+    const { files, compose: more, mounts } = findReferencedFiles(text)
+    for (const each of files) await reader.readOptional(joinRelative(directory, each), 'file')
+    for (const each of mounts) await reader.readOptional(joinRelative(directory, each), 'mount')
     for (const each of more) {
-      const its = beside(below, each)
-      if (composeLike.test(its)) {
-        await reader.may(its, 'compose')
+      const includedPath = joinRelative(directory, each)
+      if (yamlExtension.test(includedPath)) {
+        await reader.readOptional(includedPath, 'compose')
         // An included file may have variables of its own.
-        await reader.may(beside(its, '../.env'), 'compose')
-        waiting.push(its)
+        await reader.readOptional(joinRelative(includedPath, '../.env'), 'compose')
+        queue.push(includedPath)
       }
     }
   }
@@ -90,9 +90,9 @@ const overridesOf = (main: string): string[] =>
  * Returns the first standard file name and its override file, or else the only YAML file.
  * @param root the root of the clone, or null for a local folder
  */
-async function composeFilesIn(folder: string, root: string | null): Promise<string[]> {
+async function findComposeFiles(folder: string, root: string | null): Promise<string[]> {
   const names = await readdir(folder).catch((cause: unknown) => {
-    throw refused(
+    throw invalidPathError(
       `The folder ${folder} cannot be read.`,
       'Check its permissions, or choose another folder.',
       cause,
@@ -103,10 +103,10 @@ async function composeFilesIn(folder: string, root: string | null): Promise<stri
     const override = overridesOf(main).find((name) => names.includes(name))
     return override === undefined ? [main] : [main, override]
   }
-  const yaml = names.filter((name) => composeLike.test(name))
+  const yaml = names.filter((name) => yamlExtension.test(name))
   if (yaml.length === 1 && yaml[0] !== undefined) return [yaml[0]]
-  if (root !== null) throw await notInClone(relativePosixPath(root, folder), root)
-  throw refused(
+  if (root !== null) throw await composeFileNotFoundError(relativePosixPath(root, folder), root)
+  throw invalidPathError(
     yaml.length === 0
       ? `There is no Compose file in ${folder}.`
       : `${folder} contains ${yaml.length} YAML files: ${yaml.slice(0, 5).join(', ')}.`,
@@ -115,21 +115,21 @@ async function composeFilesIn(folder: string, root: string | null): Promise<stri
 }
 
 /** `details.choices` lists Compose files from the whole repository for the user to choose from. */
-async function notInClone(below: string, root: string): Promise<AppError> {
+async function composeFileNotFoundError(directory: string, root: string): Promise<AppError> {
   const all = await readdir(root, { recursive: true, withFileTypes: true })
   const yaml = all
-    .filter((each) => each.isFile() && composeLike.test(each.name))
+    .filter((each) => each.isFile() && yamlExtension.test(each.name))
     .map((each) => relativePosixPath(root, join(each.parentPath, each.name)))
     .filter((path) => !/(^|\/)(\.|node_modules\/)/.test(path))
     .toSorted((a, b) => a.split('/').length - b.split('/').length || a.localeCompare(b, 'en'))
-    .slice(0, mostFiles)
+    .slice(0, MAX_FILES)
   const texts = await Promise.all(yaml.map((path) => readTextFile(join(root, path))))
   const choices = yaml
     .filter((_, index) => /^["']?services["']?\s*:/m.test(texts[index] ?? ''))
-    .slice(0, mostChoices)
-  const where = below === '' ? 'at the root of the repository' : `in ${below} of the repository`
+    .slice(0, MAX_SUGGESTED_FILES)
+  const where = directory === '' ? 'at the root of the repository' : `in ${directory} of the repository`
   if (choices.length === 0)
-    return refused(
+    return invalidPathError(
       `There is no Compose file ${where} or in any other folder.`,
       'Check the branch and the path.',
     )
@@ -142,7 +142,7 @@ async function notInClone(below: string, root: string): Promise<AppError> {
 }
 
 /** Collects files and enforces the size limits. */
-class Reader {
+class StackFileReader {
   readonly #folder: string
   readonly #root: string
   readonly #index: GitIndex
@@ -166,10 +166,10 @@ class Reader {
     return file === undefined || file.encoding !== 'utf8' ? null : file.text
   }
 
-  async need(path: string): Promise<void> {
-    await this.may(path, 'compose')
+  async readRequired(path: string): Promise<void> {
+    await this.readOptional(path, 'compose')
     if (!this.#files.has(path))
-      throw refused(
+      throw invalidPathError(
         `${path} in ${this.#folder} cannot be read.`,
         'Check its permissions, or choose another file.',
       )
@@ -180,57 +180,57 @@ class Reader {
    * outside the root is an error, because the loader could not report everything that depends on it.
    * A `mount` may be a folder, and is skipped if it is large.
    */
-  async may(path: string, as: 'compose' | 'file' | 'mount'): Promise<void> {
+  async readOptional(path: string, role: 'compose' | 'file' | 'mount'): Promise<void> {
     this.#signal.throwIfAborted()
     if (this.#files.has(path)) return
     const full = await resolveLinks(join(this.#folder, path), this.#index)
     if (full === null) return
     if (!isInsideFolder(this.#root, full)) {
-      if (as !== 'compose') return
-      throw refused(
+      if (role !== 'compose') return
+      throw invalidPathError(
         `${path} points outside ${this.#root}.`,
         'Only files inside the folder are read. Copy the file there and update the path that refers to it.',
       )
     }
-    const kind = await stat(full)
-    if (kind.isDirectory()) {
-      if (as === 'mount') await this.#mounted(path, full)
+    const stats = await stat(full)
+    if (stats.isDirectory()) {
+      if (role === 'mount') await this.#readMountedFolder(path, full)
       return
     }
-    if (!kind.isFile()) return
-    if (as === 'mount' && kind.size > mostMountBytes) return
-    if (kind.size > mostFileBytes)
-      throw refused(`${path} is larger than ${preciseBytes(mostFileBytes)}.`, tooMuchHint)
+    if (!stats.isFile()) return
+    if (role === 'mount' && stats.size > MAX_MOUNT_BYTES) return
+    if (stats.size > MAX_FILE_BYTES)
+      throw invalidPathError(`${path} is larger than ${formatPreciseBytes(MAX_FILE_BYTES)}.`, tooLargeHint)
     await this.#read(path, full)
   }
 
-  async #mounted(path: string, full: string): Promise<void> {
+  async #readMountedFolder(path: string, full: string): Promise<void> {
     const all = await readdir(full, { recursive: true, withFileTypes: true }).catch(() => [])
     const found = all.filter((each) => !`${each.parentPath}${sep}`.includes(`${sep}.git${sep}`))
     const files = found.filter(
       (each) => each.isFile() && !this.#index.textLinks.has(join(each.parentPath, each.name)),
     )
-    if (files.length > mostMountFiles || found.length > 10 * mostMountFiles) return
+    if (files.length > MAX_MOUNT_FILES || found.length > 10 * MAX_MOUNT_FILES) return
     const sizes = await Promise.all(
       files.map(async (each) => (await stat(join(each.parentPath, each.name))).size),
     )
-    if (sizes.reduce((sum, size) => sum + size, 0) > mostMountBytes) return
+    if (sizes.reduce((sum, size) => sum + size, 0) > MAX_MOUNT_BYTES) return
     for (const each of files) {
       const inside = relativePosixPath(full, join(each.parentPath, each.name))
-      await this.may(path === '' ? inside : `${path.replace(/\/$/, '')}/${inside}`, 'file')
+      await this.readOptional(path === '' ? inside : `${path.replace(/\/$/, '')}/${inside}`, 'file')
     }
   }
 
   async #read(path: string, full: string): Promise<void> {
     const file = await open(full, 'r').catch((cause: unknown) => {
-      throw refused(`${path} in ${this.#folder} cannot be read.`, 'Check its permissions.', cause)
+      throw invalidPathError(`${path} in ${this.#folder} cannot be read.`, 'Check its permissions.', cause)
     })
     try {
       const bytes = await file.readFile()
       this.#bytes += bytes.length
-      if (this.#bytes > mostBytes)
-        throw refused(`The files total more than ${preciseBytes(mostBytes)}.`, tooMuchHint)
-      if (this.#files.size >= mostFiles) throw refused(`There are more than ${mostFiles} files.`, tooMuchHint)
+      if (this.#bytes > MAX_TOTAL_BYTES)
+        throw invalidPathError(`The files total more than ${formatPreciseBytes(MAX_TOTAL_BYTES)}.`, tooLargeHint)
+      if (this.#files.size >= MAX_FILES) throw invalidPathError(`There are more than ${MAX_FILES} files.`, tooLargeHint)
       this.#files.set(path, stackFileOf(path, bytes))
     } finally {
       await file.close()
@@ -240,7 +240,7 @@ class Reader {
 
 /** UTF-8 files and UTF-16 stack files become text. Anything else is encoded as base64. */
 export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
-  const utf16 = yamlInUtf16(path, bytes)
+  const utf16 = decodeUtf16Yaml(path, bytes)
   if (utf16 !== null) return { path, text: utf16, encoding: 'utf8' }
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const text = buffer.toString('utf8')
@@ -251,8 +251,8 @@ export function stackFileOf(path: string, bytes: Uint8Array): StackFile {
 }
 
 /** Keeps a leading `..`, because escapes are checked later on the resolved path. */
-function beside(below: string, path: string): string {
-  const parts = below === '' ? [] : below.split('/')
+function joinRelative(directory: string, path: string): string {
+  const parts = directory === '' ? [] : directory.split('/')
   for (const part of path.split('/')) {
     if (part === '' || part === '.') continue
     if (part === '..' && parts.length > 0 && parts.at(-1) !== '..') parts.pop()
@@ -261,6 +261,6 @@ function beside(below: string, path: string): string {
   return parts.join('/')
 }
 
-const tooMuchHint = 'Choose a folder that contains only one stack, or a single Compose file.'
-const refused = (message: string, hint: string, cause?: unknown): AppError =>
+const tooLargeHint = 'Choose a folder that contains only one stack, or a single Compose file.'
+const invalidPathError = (message: string, hint: string, cause?: unknown): AppError =>
   new AppError('input.invalid', message, { hint, field: 'path', cause })

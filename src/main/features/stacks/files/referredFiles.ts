@@ -2,7 +2,7 @@
 import { parseDocument } from 'yaml'
 import { isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
 
-export interface Referred {
+export interface ReferencedFiles {
   /** Files that loading needs or may need: env_file, configs, secrets, label files, files of `extends`. */
   readonly files: readonly string[]
   /** Compose files from `include` and `extends`, which may reference further files. */
@@ -12,35 +12,35 @@ export interface Referred {
 }
 
 /** Returns paths as written. Skips absolute paths and paths that contain variables. Never throws. */
-export function referredFiles(text: string): Referred {
+export function findReferencedFiles(text: string): ReferencedFiles {
   const files = new Set<string>()
   const compose = new Set<string>()
   const mounts = new Set<string>()
-  const top = topOf(text)
+  const root = parseComposeRoot(text)
   const add = (to: Set<string>, value: unknown): void => {
     if (typeof value !== 'string' || value === '' || value.includes('$') || value.includes('\0')) return
     if (isAbsoluteLocalPath(value) || value.startsWith('~')) return
     to.add(value)
   }
   const addPaths = (to: Set<string>, value: unknown): void => {
-    for (const each of listed(value)) add(to, isRecord(each) ? each['path'] : each)
+    for (const each of toArray(value)) add(to, isRecord(each) ? each['path'] : each)
   }
   for (const kind of ['configs', 'secrets'])
-    for (const each of values(top[kind])) if (isRecord(each)) add(files, each['file'])
-  for (const each of listed(top['include'])) {
+    for (const each of values(root[kind])) if (isRecord(each)) add(files, each['file'])
+  for (const each of toArray(root['include'])) {
     addPaths(compose, isRecord(each) ? each['path'] : each)
     if (!isRecord(each)) continue
     addPaths(files, each['env_file'])
     if (typeof each['project_directory'] === 'string') add(files, `${each['project_directory']}/.env`)
   }
-  const services = isRecord(top['services']) ? top['services'] : top
+  const services = isRecord(root['services']) ? root['services'] : root
   for (const service of values(services)) {
     if (!isRecord(service)) continue
     addPaths(files, service['env_file'])
     addPaths(files, service['label_file'])
     if (isRecord(service['extends'])) add(compose, service['extends']['file'])
     if (isRecord(service['credential_spec'])) add(files, service['credential_spec']['file'])
-    for (const mount of listed(service['volumes'])) {
+    for (const mount of toArray(service['volumes'])) {
       if (typeof mount === 'string') {
         const source = mount.split(':', 1)[0] ?? ''
         if (mount.includes(':') && source.startsWith('.')) add(mounts, source)
@@ -51,7 +51,7 @@ export function referredFiles(text: string): Referred {
 }
 
 /** Expands aliases and merge keys. Returns an empty object if the file is not a mapping. Never throws. */
-export function topOf(text: string): Record<string, unknown> {
+export function parseComposeRoot(text: string): Record<string, unknown> {
   try {
     const document = parseDocument(text, { merge: true, logLevel: 'silent', uniqueKeys: false })
     const value: unknown = document.toJS({ maxAliasCount: 1000 })
@@ -61,7 +61,7 @@ export function topOf(text: string): Record<string, unknown> {
   }
 }
 
-const listed = (value: unknown): readonly unknown[] =>
+const toArray = (value: unknown): readonly unknown[] =>
   Array.isArray(value) ? value : value === undefined || value === null ? [] : [value]
 const values = (value: unknown): readonly unknown[] => (isRecord(value) ? Object.values(value) : [])
 const isRecord = (value: unknown): value is Record<string, unknown> =>

@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { loadStack } from '../../../core/compose/loadStack.ts'
 import { isWindows } from '../../../../testing/platform/platformFixture.ts'
-import { commitIn, newestCommit, newestCommits, refsOf, withClone } from '../../../core/git/cloneGit.ts'
+import { getHeadCommit, getLatestCommit, listRecentCommits, listRefs, withClone } from '../../../core/git/cloneGit.ts'
 import { readStackFolder } from './readStackFolder.ts'
 
 /** A private temporary folder, because other test files clone at the same time. */
@@ -26,13 +26,13 @@ afterAll(() => {
   rmSync(temporary, { recursive: true, force: true })
 })
 
-const made: string[] = []
-afterEach(() => made.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
+const folders: string[] = []
+afterEach(() => folders.splice(0).forEach((each) => rmSync(each, { recursive: true, force: true })))
 const { signal } = new AbortController()
 
 function folderWith(files: Readonly<Record<string, string | Buffer>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'stack-files-'))
-  made.push(folder)
+  folders.push(folder)
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true })
     writeFileSync(join(folder, path), content)
@@ -190,18 +190,18 @@ describe('importing a Git repository', () => {
 
   it('gives a folder without Git the same commit while its files are unchanged', async () => {
     const folder = folderWith({ 'compose.yaml': 'services: {a: {image: x}}\n', 'node_modules/big.js': '' })
-    const look = () =>
+    const readClone = () =>
       withClone({ url: folder, ref: '', path: '' }, { env }, signal, async (at, root) => ({
         names: readdirSync(at),
-        ...(await commitIn(root, { env }, signal)),
+        ...(await getHeadCommit(root, { env }, signal)),
       }))
-    const first = await look()
+    const first = await readClone()
     expect(first.names.toSorted()).toEqual(['.git', 'compose.yaml'])
-    expect((await look()).commit).toBe(first.commit)
+    expect((await readClone()).commit).toBe(first.commit)
     writeFileSync(join(folder, 'compose.yaml'), 'services: {a: {image: y}}\n')
-    expect((await look()).commit).not.toBe(first.commit)
+    expect((await readClone()).commit).not.toBe(first.commit)
     expect(readdirSync(folder).toSorted()).toEqual(['compose.yaml', 'node_modules'])
-    await expect(newestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow('without Git')
+    await expect(getLatestCommit({ url: folder, ref: '' }, { env }, signal)).rejects.toThrow('without Git')
   })
 
   it('finds the head of the default branch, a branch or an annotated tag without cloning', async () => {
@@ -211,15 +211,15 @@ describe('importing a Git repository', () => {
     git(folder, 'checkout', '-qb', 'next')
     git(folder, 'commit', '-q', '--allow-empty', '-m', 'two')
     const second = git(folder, 'rev-parse', 'HEAD')
-    const of = (ref: string): Promise<string> => newestCommit({ url: folder, ref }, { env }, signal)
-    expect(await Promise.all(['', 'next', 'v1'].map(of))).toEqual([second, second, first])
-    await expect(of('gone')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
-    const history = await newestCommits({ url: folder, ref: 'next' }, { env }, signal)
+    const headOf = (ref: string): Promise<string> => getLatestCommit({ url: folder, ref }, { env }, signal)
+    expect(await Promise.all(['', 'next', 'v1'].map(headOf))).toEqual([second, second, first])
+    await expect(headOf('gone')).rejects.toMatchObject({ code: 'git.failed', field: 'ref' })
+    const history = await listRecentCommits({ url: folder, ref: 'next' }, { env }, signal)
     expect(history.map(({ commit, subject }) => [commit, subject])).toEqual([
       [second, 'two'],
       [first, 'one'],
     ])
-    expect(await refsOf(folder, { env }, signal)).toMatchObject({
+    expect(await listRefs(folder, { env }, signal)).toMatchObject({
       head: 'next',
       branches: ['main', 'next'],
       tags: ['v1'],
@@ -237,7 +237,7 @@ describe('importing a Git repository', () => {
     const address = server.address()
     const origin = `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`
     const readWith = (login: string | null): Promise<string> =>
-      newestCommit({ url: `${origin}/shop.git`, ref: 'main' }, { env, gitLogin: () => login }, signal)
+      getLatestCommit({ url: `${origin}/shop.git`, ref: 'main' }, { env, gitLogin: () => login }, signal)
     try {
       await expect(readWith(null)).rejects.toMatchObject({ code: 'git.loginNeeded', field: 'url' })
       await expect(readWith('mia:old')).rejects.toThrow('refuses the login')
@@ -259,14 +259,14 @@ describe('importing a Git repository', () => {
       return folder
     }
     const newest = (HOME: string, path = '/shop.git'): Promise<string> =>
-      newestCommit({ url: `git@git.lab:${path}`, ref: '' }, { env: { ...env, HOME } }, signal)
+      getLatestCommit({ url: `git@git.lab:${path}`, ref: '' }, { env: { ...env, HOME } }, signal)
 
     it('runs the configured SSH command in batch mode', async () => {
       const folder = repository()
-      const asked = join(folder, 'asked')
-      const ssh = home(`echo "$*" > ${asked}\nfor last; do :; done\neval "$last"`)
+      const argsFile = join(folder, 'asked')
+      const ssh = home(`echo "$*" > ${argsFile}\nfor last; do :; done\neval "$last"`)
       expect(await newest(ssh, folder)).toBe(git(folder, 'rev-parse', 'HEAD'))
-      expect(readFileSync(asked, 'utf8')).toMatch(/^-i deploy_key -o BatchMode=yes .*git@git.lab/)
+      expect(readFileSync(argsFile, 'utf8')).toMatch(/^-i deploy_key -o BatchMode=yes .*git@git.lab/)
     })
 
     it.each([
@@ -286,9 +286,9 @@ describe('importing a Git repository', () => {
         'ssh-add',
       ],
       ['remote: ERROR: No such project.\nremote:', 'No such project', 'may read the repository'],
-    ])('reports the SSH error with a hint: %s', async (said, message, hint) => {
-      const refused = newest(home(`cat >&2 <<'END'\n${said}\nEND\nexit 255`))
-      await expect(refused).rejects.toMatchObject({
+    ])('reports the SSH error with a hint: %s', async (stderr, message, hint) => {
+      const result = newest(home(`cat >&2 <<'END'\n${stderr}\nEND\nexit 255`))
+      await expect(result).rejects.toMatchObject({
         message: `git@git.lab:/shop.git could not be read: ${message}.`,
         hint: expect.stringContaining(hint),
       })
@@ -306,9 +306,9 @@ describe('importing a Git repository', () => {
       message: expect.stringMatching(/no-such-branch/),
     })
     await expect(read(repository(), '', '../..')).rejects.toMatchObject({ code: 'input.invalid' })
-    const wrong = await read('https://me:hunter2@127.0.0.1:1/x.git').catch((error: unknown) => error)
-    expect(wrong).toMatchObject({ code: 'git.failed' })
-    expect(JSON.stringify(wrong) + String(wrong)).not.toContain('hunter2')
+    const failure = await read('https://me:hunter2@127.0.0.1:1/x.git').catch((error: unknown) => error)
+    expect(failure).toMatchObject({ code: 'git.failed' })
+    expect(JSON.stringify(failure) + String(failure)).not.toContain('hunter2')
     expect(clones()).toEqual(before)
   })
 

@@ -9,7 +9,7 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { TemplateAnswers } from '../../../../shared/model/template.ts'
 import { testApp, type TestApp } from '../../../../testing/appFixture.ts'
 import { loadStack } from '../../../core/compose/loadStack.ts'
-import { portainerEntries } from './portainer.ts'
+import { parsePortainerCatalog } from './portainer.ts'
 import { startFastClock } from '../../../../testing/fastClock.ts'
 
 beforeAll(startFastClock)
@@ -34,7 +34,7 @@ afterAll(async () => {
 /** Commits the files and returns the repository's path. */
 function repository(name: string, files: Readonly<Record<string, string>>): string {
   const path = join(folder, name)
-  const git = (...words: string[]) => execFileSync('git', ['-C', path, ...words])
+  const git = (...args: string[]) => execFileSync('git', ['-C', path, ...args])
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(path, file)), { recursive: true })
     writeFileSync(join(path, file), text)
@@ -288,7 +288,7 @@ it('does not let a remote catalog reference local folders', () => {
   const entry = { type: 3, title: 'Wiki', repository: { url: '/srv/stacks', stackfile: 'a.yml' } }
   const json = JSON.stringify({ version: '3', templates: [entry] })
   const read = () => Promise.reject(new Error('It was read.'))
-  const [wiki] = portainerEntries(json, 'https://git.example.com/shelf.git', read)
+  const [wiki] = parsePortainerCatalog(json, 'https://git.example.com/shelf.git', read)
   expect(() => wiki?.template()).toThrow('a local folder')
 })
 
@@ -305,21 +305,21 @@ it('reloads a catalog after a new commit, and can remove it', async () => {
 it('offers a newer template version, keeping passwords and manual edits', async () => {
   const url = repository('moving', notes)
   await add(url)
-  const made = await make(url, 'notes', { port: 20_080 })
-  const files = made.files.map((file) => ({
+  const created = await make(url, 'notes', { port: 20_080 })
+  const files = created.files.map((file) => ({
     ...file,
     text: file.text.replace('    volumes:', '    hostname: own\n    volumes:'),
   }))
   const plan = await app.handlers.stacks.plan(
-    { connectionId, stack: 'new', source: { ...made, files }, prune: false, resolveImage: 'never' },
+    { connectionId, stack: 'new', source: { ...created, files }, prune: false, resolveImage: 'never' },
     app.context,
   )
   const action = { kind: 'stack.deploy', stack: 'new', plan: plan.id } as const
   const { id } = await app.handlers.actions.run({ connectionId, action }, app.context)
   for await (const { operations } of app.handlers.actions.watch(undefined, app.context))
     if (operations.some((each) => each.id === id && each.state !== 'running')) break
-  const ask = { connectionId, stack: 'new' }
-  expect(await app.handlers.stacks.newTemplate(ask, app.context)).toBeNull()
+  const request = { connectionId, stack: 'new' }
+  expect(await app.handlers.stacks.newTemplate(request, app.context)).toBeNull()
   repository('moving', {
     'blueprints/notes/docker-compose.yml': notes['blueprints/notes/docker-compose.yml'].replace(
       'notes:1.2',
@@ -328,19 +328,19 @@ it('offers a newer template version, keeping passwords and manual edits', async 
     'blueprints/notes/meta.json': '{"name":"Notes","version":"1.3"}',
   })
   await app.handlers.templates.refreshCatalogue({ url }, app.context)
-  expect(await app.handlers.stacks.newTemplate(ask, app.context)).toEqual({
+  expect(await app.handlers.stacks.newTemplate(request, app.context)).toEqual({
     name: 'Notes',
     from: '1.2',
     to: '1.3',
   })
-  const { source } = await app.handlers.stacks.newestFiles(ask, app.context)
+  const { source } = await app.handlers.stacks.newestFiles(request, app.context)
   expect(parse(source.files[0]?.text ?? '').services.notes).toMatchObject({
     image: 'notes:1.3',
     hostname: 'own',
   })
   expect(source.env).toEqual({})
   const next = await app.handlers.stacks.plan(
-    { ...ask, source, prune: false, resolveImage: 'never' },
+    { ...request, source, prune: false, resolveImage: 'never' },
     app.context,
   )
   expect(next.items.filter(({ verb }) => verb !== 'leave')).toMatchObject([

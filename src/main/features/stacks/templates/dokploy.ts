@@ -8,10 +8,10 @@ import {
   UNCHECKED_FIRST_VISIT,
   type TemplateField,
 } from '../../../../shared/model/template.ts'
-import { doubled } from '../../../core/compose/load/envStatement.ts'
-import { generate } from './generate.ts'
-import { lenientToml } from './lenientToml.ts'
-import { digestOf, toldBy, type Made, type Template, type Wish } from './template.ts'
+import { escapeDollars } from '../../../core/compose/load/envStatement.ts'
+import { generateValue } from './generate.ts'
+import { parseLenientToml } from './lenientToml.ts'
+import { digestOf, summarizeCompose, type RenderedTemplate, type Template, type RenderOptions } from './template.ts'
 
 export interface DokployFolder {
   readonly id: string
@@ -21,14 +21,14 @@ export interface DokployFolder {
 }
 
 const value = z.union([z.string(), z.number(), z.boolean()]).transform(String)
-const scalars = z.record(z.string(), z.unknown()).transform((given) =>
-  Object.entries(given).flatMap(([name, each]): [string, string][] => {
+const scalars = z.record(z.string(), z.unknown()).transform((input) =>
+  Object.entries(input).flatMap(([name, each]): [string, string][] => {
     const { data } = value.safeParse(each)
     return data === undefined ? [] : [[name, data]]
   }),
 )
 const assignments = z.union([
-  z.array(z.union([value.transform((line) => [assignment(line)]), scalars])).transform((each) => each.flat()),
+  z.array(z.union([value.transform((line) => [parseAssignment(line)]), scalars])).transform((each) => each.flat()),
   scalars,
 ])
 const config = z.object({
@@ -54,34 +54,34 @@ const metaFile = z.object({
 })
 
 /** Strips quotes around the value, as in an env file. */
-function assignment(line: string): [string, string] {
+function parseAssignment(line: string): [string, string] {
   const at = line.indexOf('=')
   return at === -1
     ? [line.trim(), '']
     : [line.slice(0, at).trim(), line.slice(at + 1).replace(/^(["'])(.*)\1$/s, '$2')]
 }
 
-const inFiles = (path: string): string => path.replace(/^(?:\.?\/)+/, '')
-const asksDomain = (text: string): boolean => text.includes('${domain}')
+const stripLeadingSlashes = (path: string): string => path.replace(/^(?:\.?\/)+/, '')
+const usesDomain = (text: string): boolean => text.includes('${domain}')
 
 /** Throws a descriptive Error if the template is invalid. */
-export function dokployTemplate(folder: DokployFolder, catalogue: string): Template {
+export function parseDokployTemplate(folder: DokployFolder, catalog: string): Template {
   const { id } = folder
-  const { variables, config: given } = template.parse(lenientToml(folder.toml))
-  const { domains, env, mounts } = given ?? config.parse({})
+  const { variables, config: input } = template.parse(parseLenientToml(folder.toml))
+  const { domains, env, mounts } = input ?? config.parse({})
   const meta = metaFile.parse(JSON.parse(folder.meta ?? '{}'))
-  const { place, creates } = toldBy(folder.compose, (source) => {
+  const { place, creates } = summarizeCompose(folder.compose, (source) => {
     // A relative bind mount becomes a volume, unless the template provides files for it.
     const path = /^\.{1,2}\/(?:files\/?)?(.*?)\/?$/.exec(source)?.[1]
-    const isGiven = ({ filePath = '' }) => `${inFiles(filePath)}/`.startsWith(`${path}/`)
-    return path !== undefined && !mounts.some(isGiven)
+    const isProvided = ({ filePath = '' }) => `${stripLeadingSlashes(filePath)}/`.startsWith(`${path}/`)
+    return path !== undefined && !mounts.some(isProvided)
   })
   const routes = domains.flatMap(({ serviceName, port, ...rest }) =>
     serviceName === undefined || port === undefined ? [] : [{ service: serviceName, port, ...rest }],
   )
   const [first] = routes
   // The form's main domain field sets one of these variables. Each of the others gets its own field.
-  const hosts = Object.keys(variables).filter((name) => asksDomain(variables[name] ?? ''))
+  const hosts = Object.keys(variables).filter((name) => usesDomain(variables[name] ?? ''))
   const main = hosts.find((name) => first?.host.includes(`\${${name}}`)) ?? hosts[0]
   const others = first === undefined ? [] : hosts.filter((name) => name !== main)
   const fields = [
@@ -93,15 +93,15 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
         ([name, text]) =>
           text === '' && !Object.hasOwn(variables, name) && folder.compose.includes(`\${${name}:?`),
       )
-      .map(([name]) => templateField.parse({ name, label: titled(name.toLowerCase()) })),
+      .map(([name]) => templateField.parse({ name, label: toLabel(name.toLowerCase()) })),
   ]
   return {
     entry: {
-      catalogue,
+      catalogue: catalog,
       id,
       name: meta.name ?? id,
       sentence: (meta.description ?? '').trim(),
-      category: titled(meta.tags?.[0] ?? 'other'),
+      category: toLabel(meta.tags?.[0] ?? 'other'),
       version: meta.version ?? '',
       memory: '',
       storage: '',
@@ -112,34 +112,34 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
       creates,
     },
     digest: digestOf(folder.compose, folder.toml),
-    make: ({ answers, earlier, address, freePort }: Wish): Made => {
+    render: ({ answers, previousValues, address, freePort }: RenderOptions): RenderedTemplate => {
       const { domain, port } = answers
-      const compose = withoutRandomPorts(folder.compose)
+      const compose = adaptDokployCompose(folder.compose)
       const ports = routes.map((_, index) => (port === null ? null : index === 0 ? port : freePort(port + 1)))
       const hostOf = (name: string): string => {
         if (name === main || domain === '') return host
-        return answers.values[name] || `${partOf(name)}.${domain}`
+        return answers.values[name] || `${toSubdomain(name)}.${domain}`
       }
-      const known = new Map<string, string>()
+      const resolved = new Map<string, string>()
       const resolving = new Set<string>()
       const resolve = (name: string): string => {
-        const found = known.get(name)
+        const found = resolved.get(name)
         if (found !== undefined) return found
         resolving.add(name)
         const text = variables[name] ?? ''
-        const fixed = asksDomain(text)
+        const fixed = usesDomain(text)
           ? text.replaceAll('${domain}', () => hostOf(name))
-          : (earlier[name] ?? (answers.values[name] || undefined))
+          : (previousValues[name] ?? (answers.values[name] || undefined))
         // A variable that is just `${password}` gets a new value, even if another variable is named `password`.
         const helper = /^\$\{([^}]+)\}$/.exec(text)?.[1] ?? ''
         const next =
           fixed === undefined
-            ? (generate(helper, context) ?? filled(withDefaults(text)))
-            : asksDomain(text)
-              ? filled(fixed)
+            ? (generateValue(helper, context) ?? interpolate(withDefaults(text)))
+            : usesDomain(text)
+              ? interpolate(fixed)
               : fixed
         resolving.delete(name)
-        known.set(name, next)
+        resolved.set(name, next)
         return next
       }
       const values = {
@@ -152,15 +152,15 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
        * One pass, so that a dollar sign in a typed value is never expanded.
        * @param envSoFar for a line of `.env`, where Compose also expands `$$` and the lines before it
        */
-      const filled = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
+      const interpolate = (text: string, envSoFar?: ReadonlyMap<string, string>): string => {
         const pattern = envSoFar === undefined ? /\$\{[^}]+\}/g : /\$(?:\{[^}]+\}|\w+|\$)/g
-        const next = text.replaceAll(pattern, (whole) => {
-          if (whole === '$$') return '$'
-          if (!whole.startsWith('${')) return envSoFar?.get(whole.slice(1)) ?? whole
-          const name = whole.slice(2, -1)
+        const next = text.replaceAll(pattern, (match) => {
+          if (match === '$$') return '$'
+          if (!match.startsWith('${')) return envSoFar?.get(match.slice(1)) ?? match
+          const name = match.slice(2, -1)
           // A variable wins over the helper of the same name: `${email}` is the address that was typed.
           const variable = name === 'domain' ? undefined : values.get(name)
-          return variable ?? generate(name, context) ?? envSoFar?.get(name) ?? whole
+          return variable ?? generateValue(name, context) ?? envSoFar?.get(name) ?? match
         })
         // Some templates append the container port to the domain, but `host` already includes the published port.
         const [before = '', ...after] = domain === '' ? next.split(host) : [next]
@@ -172,16 +172,16 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
           name,
           // Constants always come from the current template version, never from the last deploy.
           (text === '' ? answers.values[name] : undefined) ??
-            (text.includes('${') ? earlier[name] : undefined) ??
-            filled(withDefaults(text), environment),
+            (text.includes('${') ? previousValues[name] : undefined) ??
+            interpolate(withDefaults(text), environment),
         )
       const files: StackFile[] = mounts.flatMap(({ filePath, content }) =>
         filePath === undefined
           ? []
           : [
               {
-                path: `files/${inFiles(filled(filePath))}`,
-                text: filled(content),
+                path: `files/${stripLeadingSlashes(interpolate(filePath))}`,
+                text: interpolate(content),
                 encoding: 'utf8' as const,
               },
             ],
@@ -193,23 +193,23 @@ export function dokployTemplate(folder: DokployFolder, catalogue: string): Templ
           encoding: 'utf8',
         })
       const domainOf = (text: string): string => {
-        const named = filled(text)
+        const named = interpolate(text)
         if (named.endsWith(domain) || Object.values(answers.values).includes(named)) return named
         // The template uses a placeholder domain, such as app.yourdomain.com.
         return text === first?.host ? domain : `${named.split('.')[0]}.${domain}`
       }
-      const made = Object.fromEntries(Object.keys(variables).map((name) => [name, resolve(name)]))
+      const resolvedVariables = Object.fromEntries(Object.keys(variables).map((name) => [name, resolve(name)]))
       return {
         source: {
           files: [{ path: 'docker-compose.yml', text: compose, encoding: 'utf8' }, ...files],
           compose: ['docker-compose.yml'],
           // Store the generated values too, so that a template update reuses them.
-          env: { ...made, ...Object.fromEntries(environment) },
+          env: { ...resolvedVariables, ...Object.fromEntries(environment) },
           profiles: [],
         },
-        sites: routes.map(({ service, port: inside, path, host }, index) => ({
+        sites: routes.map(({ service, port: containerPort, path, host }, index) => ({
           service,
-          port: inside,
+          port: containerPort,
           path: path === '/' ? '' : path,
           domain: domain === '' ? '' : domainOf(host),
           published: ports[index] ?? null,
@@ -224,23 +224,23 @@ const withDefaults = (text: string): string => text.replaceAll(/\$\{\w+:?-([^${}
 
 /** Compose expands variables inside double quotes, so dollar signs are doubled. */
 const quoteForEnvFile = (text: string): string =>
-  /[\s#'"$]/.test(text) ? doubled(JSON.stringify(text)) : text
+  /[\s#'"$]/.test(text) ? escapeDollars(JSON.stringify(text)) : text
 
 /** Turns `admin_domain` into `admin`. */
-const partOf = (name: string): string =>
+const toSubdomain = (name: string): string =>
   name
     .replaceAll(/_?(?:domain|host)$/gi, '')
     .replaceAll('_', '-')
     .toLowerCase() || 'www'
-const titled = (text: string): string => {
+const toLabel = (text: string): string => {
   const words = text.replaceAll(/[_-]+/g, ' ').trim()
   return words.charAt(0).toUpperCase() + words.slice(1)
 }
 
 const domainField = (name: string): TemplateField => ({
   name,
-  label: titled(name),
-  description: `If empty, uses the subdomain ${partOf(name)} of the domain above.`,
+  label: toLabel(name),
+  description: `If empty, uses the subdomain ${toSubdomain(name)} of the domain above.`,
   of: 'domain',
   value: '',
   choices: [],
@@ -249,11 +249,11 @@ const domainField = (name: string): TemplateField => ({
 
 /** Returns a form field if the user needs to know or choose the value, and null otherwise. */
 function fieldOf(name: string, text: string): TemplateField | null {
-  const field = { name, label: titled(name), description: '', choices: [], required: true }
-  const isInner = /db|database|postgres|mysql|maria|mongo|redis|jwt|key/i.test(name)
+  const field = { name, label: toLabel(name), description: '', choices: [], required: true }
+  const isInternal = /db|database|postgres|mysql|maria|mongo|redis|jwt|key/i.test(name)
   if (text === '') return { ...field, of: 'text', value: '', required: false }
   if (text === '${email}') return { ...field, of: 'text', value: 'admin@example.com' }
-  if (isInner) return null
+  if (isInternal) return null
   if (text === '${username}') return { ...field, of: 'text', value: 'admin' }
   const isLogin = /admin|login|dashboard|superuser|initial/i.test(name)
   if (isLogin && /^\$\{password(?::\d+)?\}$/.test(text)) return { ...field, of: 'password', value: '' }
@@ -266,7 +266,7 @@ function fieldOf(name: string, text: string): TemplateField | null {
  * Removes entries such as `ports: [3000]`, which only declare a port in Dokploy but would publish a random port
  * in Swarm. Also points mounts at `./files`, and removes Dokploy's proxy network.
  */
-function withoutRandomPorts(compose: string): string {
+function adaptDokployCompose(compose: string): string {
   const document = parseDocument(compose.replaceAll('../files/', './files/'))
   const services = document.get('services')
   for (const { key, value: service } of isMap(services) ? services.items : []) {

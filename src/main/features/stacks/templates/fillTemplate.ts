@@ -2,7 +2,7 @@
 // exposed on a domain or a port.
 import { isMap, isScalar, isSeq, parseDocument, Scalar, type Document } from 'yaml'
 import { noAddress, routeLabels, type Proxy } from '../../../core/proxy/proxy.ts'
-import { routerOf } from '../../../../shared/apps/appAddress.ts'
+import { routerLabelPrefix } from '../../../../shared/apps/appAddress.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -11,7 +11,7 @@ import type { TemplateAnswers } from '../../../../shared/model/template.ts'
 import { adaptStack } from '../../../core/compose/adapt/adaptStack.ts'
 import { digestOf, type Site, type Template } from './template.ts'
 
-export interface Ground {
+export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
   /** Services of other stacks, whose ports are taken. */
   readonly services: readonly Pick<Service, 'ports'>[]
@@ -19,18 +19,18 @@ export interface Ground {
   readonly proxy: Proxy | null
 }
 
-interface FillWish {
+interface FillOptions {
   readonly stack: string
   readonly answers: TemplateAnswers
   /** Variables of the stack's last deploy, if this is a template update. */
-  readonly earlier: Readonly<Record<string, string>>
+  readonly previousValues: Readonly<Record<string, string>>
 }
 
 /** Errors: `input.invalid` for `node`, `domain` or `port`, or any error from `template.render`. */
 export async function fillTemplate(
   template: Template,
-  { stack, answers, earlier }: FillWish,
-  { nodes, services, proxy }: Ground,
+  { stack, answers, previousValues }: FillOptions,
+  { nodes, services, proxy }: TemplateTarget,
   signal: AbortSignal,
 ): Promise<StackSource> {
   const { entry } = template
@@ -57,11 +57,11 @@ export async function fillTemplate(
     return free
   }
   const anyNode = node ?? nodes.find(({ role }) => role === 'manager')
-  const made = await template.make({ answers, earlier, address: anyNode?.address ?? '', freePort }, signal)
+  const rendered = await template.render({ answers, previousValues, address: anyNode?.address ?? '', freePort }, signal)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const adapted = adaptStack(made.source, stack, {}, made.source.env, [], [answers.node], managers).source
-  const source = withSites(adapted, stack, made.sites, proxy)
-  const told = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
+  const adapted = adaptStack(rendered.source, stack, {}, rendered.source.env, [], [answers.node], managers).source
+  const source = withSites(adapted, stack, rendered.sites, proxy)
+  const storedFields = entry.fields.filter(({ of }) => of !== 'password').map(({ name }) => name)
   // A stack from a repository is updated through its commits, so it needs no template origin.
   if (source.git !== undefined) return source
   return {
@@ -74,7 +74,7 @@ export async function fillTemplate(
       digest: template.digest,
       answers: {
         ...answers,
-        values: Object.fromEntries(Object.entries(answers.values).filter(([name]) => told.includes(name))),
+        values: Object.fromEntries(Object.entries(answers.values).filter(([name]) => storedFields.includes(name))),
       },
       compose: source.files.find(({ path }) => path === source.compose[0])?.text ?? '',
       files: Object.fromEntries(source.files.map(({ path, text }) => [path, digestOf(text)])),
@@ -96,10 +96,10 @@ function withSites(
     const own = sites.filter(({ service }) => document.hasIn(['services', service]))
     if (own.length === 0) return file
     for (const site of own) {
-      const beside = own.filter(({ service }) => service === site.service)
-      const name = routerName(stack, site, beside.indexOf(site))
-      if (site.domain !== '' && proxy !== null) route(document, site, proxy, name, beside.length > 1)
-      if (site.published !== null) publish(document, site, site.published)
+      const siblings = own.filter(({ service }) => service === site.service)
+      const name = routerName(stack, site, siblings.indexOf(site))
+      if (site.domain !== '' && proxy !== null) addRoute(document, site, proxy, name, siblings.length > 1)
+      if (site.published !== null) publishPort(document, site, site.published)
     }
     return { ...file, text: document.toString({ lineWidth: 0, flowCollectionPadding: false }) }
   })
@@ -110,55 +110,55 @@ const routerName = (stack: string, { service }: Site, index: number): string =>
   `${stack}-${service}${index === 0 ? '' : `-${index + 1}`}`.toLowerCase().replaceAll(/[^a-z0-9-]+/g, '-')
 
 /** @param hasMultipleRouters if true, each router must name its Traefik service to select a port */
-function route(
+function addRoute(
   document: Document,
   { service, port, path, domain }: Site,
   proxy: Proxy,
   name: string,
-  isOneOfMany: boolean,
+  hasMultipleRouters: boolean,
 ): void {
   const address = { ...noAddress, domains: [domain], path }
   const labels = routeLabels(name, { address, login: '', port }, proxy)
-  if (isOneOfMany) {
-    labels[`${routerOf(name)}.service`] = name
-    if (proxy.plainEntryPoint !== null) labels[`${routerOf(name)}-http.service`] = name
+  if (hasMultipleRouters) {
+    labels[`${routerLabelPrefix(name)}.service`] = name
+    if (proxy.plainEntryPoint !== null) labels[`${routerLabelPrefix(name)}-http.service`] = name
   }
-  const at = ['services', service, 'deploy', 'labels']
-  const present = document.getIn(at)
+  const yamlPath = ['services', service, 'deploy', 'labels']
+  const existing = document.getIn(yamlPath)
   for (const [key, value] of Object.entries(labels)) {
     // Escape dollar signs so that Compose does not interpolate them.
     const text = value.replaceAll('$', '$$$$')
-    if (isSeq(present)) {
+    if (isSeq(existing)) {
       const isSame = (item: unknown): boolean => isScalar(item) && String(item.value).startsWith(`${key}=`)
-      present.items = present.items.filter((item) => !isSame(item))
-      present.add(document.createNode(`${key}=${text}`))
-    } else document.setIn([...at, key], text)
+      existing.items = existing.items.filter((item) => !isSame(item))
+      existing.add(document.createNode(`${key}=${text}`))
+    } else document.setIn([...yamlPath, key], text)
   }
   if (proxy.network === '') return
-  join(document, ['services', service, 'networks'], proxy.network)
+  attachNetwork(document, ['services', service, 'networks'], proxy.network)
   document.setIn(['networks', proxy.network], document.createNode({ external: true }))
 }
 
-function join(document: Document, at: readonly string[], network: string): void {
-  const present = document.getIn(at)
-  if (isMap(present)) present.set(network, null)
-  else if (isSeq(present)) {
-    if (!present.items.some((item) => isScalar(item) && item.value === network))
-      present.add(document.createNode(network))
-  } else document.setIn(at, document.createNode(['default', network]))
+function attachNetwork(document: Document, yamlPath: readonly string[], network: string): void {
+  const existing = document.getIn(yamlPath)
+  if (isMap(existing)) existing.set(network, null)
+  else if (isSeq(existing)) {
+    if (!existing.items.some((item) => isScalar(item) && item.value === network))
+      existing.add(document.createNode(network))
+  } else document.setIn(yamlPath, document.createNode(['default', network]))
 }
 
-function publish(document: Document, { service, port }: Site, published: number): void {
-  const at = ['services', service, 'ports']
-  const present = document.getIn(at)
-  if (isSeq(present)) {
+function publishPort(document: Document, { service, port }: Site, published: number): void {
+  const yamlPath = ['services', service, 'ports']
+  const existing = document.getIn(yamlPath)
+  if (isSeq(existing)) {
     const isSame = (item: unknown): boolean =>
       isScalar(item) && new RegExp(`(?:^|:)${port}(?:/tcp)?$`).test(String(item.value))
-    present.items = present.items.filter((item) => !isSame(item))
+    existing.items = existing.items.filter((item) => !isSame(item))
   }
   // Quoted: YAML 1.1 reads some such pairs as one number.
   const pair = new Scalar(`${published}:${port}`)
   pair.type = 'QUOTE_SINGLE'
-  if (isSeq(present)) present.add(pair)
-  else document.setIn(at, document.createNode([pair]))
+  if (isSeq(existing)) existing.add(pair)
+  else document.setIn(yamlPath, document.createNode([pair]))
 }

@@ -3,14 +3,14 @@ import type { Service } from '../../../../shared/model/service.ts'
 import { UNCHECKED_FIRST_VISIT, type StackFirstVisit } from '../../../../shared/model/template.ts'
 import { portAddress } from '../../../../shared/network/portAddress.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import type { KeptRevision } from '../revisionTable.ts'
+import type { StoredRevision } from '../revisionTable.ts'
 import type { Origin, Template } from './template.ts'
 
 /**
  * The template values that the stack runs with. An update that adds a login protects nothing until it has succeeded.
  * @param history newest first
  */
-export function findDeployedOrigin(history: readonly KeptRevision[]): Origin | undefined {
+export function findDeployedOrigin(history: readonly StoredRevision[]): Origin | undefined {
   const newest = history[0]?.document.source.template
   const deployed = history.find(({ revision }) => revision.outcome === 'converged')?.document.source.template
   return newest !== undefined && deployed?.id === newest.id && deployed.catalogue === newest.catalogue

@@ -2,10 +2,10 @@
 import { createHmac, randomBytes, randomInt, randomUUID } from 'node:crypto'
 import { hashSync } from 'bcryptjs'
 
-const letters = 'abcdefghijklmnopqrstuvwxyz0123456789'
-const year2030 = Date.UTC(2030, 0, 1) / 1000
+const passwordAlphabet = 'abcdefghijklmnopqrstuvwxyz0123456789'
+const JWT_EXPIRY_SECONDS = Date.UTC(2030, 0, 1) / 1000
 
-export interface Known {
+export interface GeneratorContext {
   readonly domain: string
   readonly freePort: (from: number) => number
   /** Other values of the template, for `jwt:SECRET:PAYLOAD`. */
@@ -13,16 +13,16 @@ export interface Known {
 }
 
 /** Returns null for an unknown helper. */
-export function generate(helper: string, { domain, freePort, values }: Known): string | null {
+export function generateValue(helper: string, { domain, freePort, values }: GeneratorContext): string | null {
   const [name = '', first = '', second = ''] = helper.split(':')
-  const length = (usual: number): number => Math.min(Number(first) || usual, 4096)
+  const length = (fallback: number): number => Math.min(Number(first) || fallback, 4096)
   const at = helper.slice(name.length + 1)
   const now = at === '' ? Date.now() : Date.parse(at)
   switch (name) {
     case 'domain':
       return domain
     case 'password':
-      return Array.from({ length: length(16) }, () => letters[randomInt(letters.length)]).join('')
+      return Array.from({ length: length(16) }, () => passwordAlphabet[randomInt(passwordAlphabet.length)]).join('')
     case 'base64':
       return randomBytes(length(32)).toString('base64')
     case 'hash':
@@ -46,23 +46,23 @@ export function generate(helper: string, { domain, freePort, values }: Known): s
     case 'jwt':
       return first === '' || /^\d{1,3}$/.test(first)
         ? first === ''
-          ? token(randomBytes(32).toString('hex'), '')
+          ? signJwt(randomBytes(32).toString('hex'), '')
           : randomBytes(length(32)).toString('hex')
-        : token(values.get(first) ?? first, values.get(second) ?? second)
+        : signJwt(values.get(first) ?? first, values.get(second) ?? second)
     default:
       return null
   }
 }
 
 /** @param payload a JSON object; anything else counts as empty */
-function token(secret: string, payload: string): string {
+function signJwt(secret: string, payload: string): string {
   const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
-  const usual = { iss: 'dokploy', iat: Math.floor(Date.now() / 1000), exp: year2030 }
-  const signed = `${part({ alg: 'HS256', typ: 'JWT' })}.${part({ ...usual, ...objectIn(payload) })}`
+  const fallback = { iss: 'dokploy', iat: Math.floor(Date.now() / 1000), exp: JWT_EXPIRY_SECONDS }
+  const signed = `${part({ alg: 'HS256', typ: 'JWT' })}.${part({ ...fallback, ...parseObject(payload) })}`
   return `${signed}.${createHmac('sha256', secret).update(signed).digest('base64url')}`
 }
 
-function objectIn(text: string): object {
+function parseObject(text: string): object {
   try {
     const value: unknown = JSON.parse(text)
     return typeof value === 'object' && value !== null ? value : {}

@@ -1,27 +1,27 @@
 import type { Handlers } from '../../../../shared/contract/index.ts'
-import type { Catalogues } from './catalogues.ts'
+import type { Catalogs } from './catalogues.ts'
 import { fillTemplate } from './fillTemplate.ts'
-import { loadBuiltInTemplates, type Shelf } from './shelf.ts'
+import { loadBuiltInTemplates, type TemplateLibrary } from './shelf.ts'
 
-export const templatesHandlers = (shelf: Shelf, catalogues: Catalogues): Handlers['templates'] => ({
+export const templatesHandlers = (library: TemplateLibrary, catalogs: Catalogs): Handlers['templates'] => ({
   list: async () => {
-    const added = await catalogues.all()
-    catalogues.refreshOld(added)
+    const added = await catalogs.all()
+    catalogs.refreshStale(added)
     const templates = [...(await loadBuiltInTemplates()), ...added.flatMap((each) => each.templates)]
     return {
       templates: templates.flatMap(({ entry, isHidden }) => (isHidden ? [] : [entry])),
-      catalogues: added.map((each) => each.catalogue),
+      catalogues: added.map((each) => each.catalog),
     }
   },
-  addCatalogue: (source, { signal }) => catalogues.add(source, signal),
-  refreshCatalogue: ({ url }, { signal }) => catalogues.refresh(url, signal),
-  removeCatalogue: ({ url }) => catalogues.remove(url),
-  firstVisit: ({ connectionId, stack }, { signal }) => shelf.firstVisit(connectionId, stack, signal),
-  files: async ({ connectionId, stack, answers, ...place }, { signal }) =>
+  addCatalogue: (source, { signal }) => catalogs.add(source, signal),
+  refreshCatalogue: ({ url }, { signal }) => catalogs.refresh(url, signal),
+  removeCatalogue: ({ url }) => catalogs.remove(url),
+  firstVisit: ({ connectionId, stack }, { signal }) => library.firstVisit(connectionId, stack, signal),
+  files: async ({ connectionId, stack, answers, ...reference }, { signal }) =>
     fillTemplate(
-      await shelf.find(place),
-      { stack, answers, earlier: {} },
-      await shelf.ground(connectionId, stack, answers.domain, signal),
+      await library.find(reference),
+      { stack, answers, previousValues: {} },
+      await library.readTarget(connectionId, stack, answers.domain, signal),
       signal,
     ),
 })

@@ -4,40 +4,40 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { byName } from '../../../../shared/text/byName.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
-import { gitIn, type GitDeps } from '../../../core/git/cloneGit.ts'
-import { merged } from '../files/newestFiles.ts'
-import { fillTemplate, type Ground } from './fillTemplate.ts'
+import { createGitRunner, type GitDeps } from '../../../core/git/cloneGit.ts'
+import { mergeFiles } from '../files/newestFiles.ts'
+import { fillTemplate, type TemplateTarget } from './fillTemplate.ts'
 import { digestOf, type Origin, type Template } from './template.ts'
 
 /** Also compares versions, so that an older Swarmdeck does not offer its templates as updates. */
-export const isNewer = ({ entry, digest }: Template, made: Origin): boolean =>
-  digest !== made.digest && byName(entry.version, made.version) >= 0
+export const isNewer = ({ entry, digest }: Template, created: Origin): boolean =>
+  digest !== created.digest && byName(entry.version, created.version) >= 0
 
 /**
  * Keeps passwords and variables. The Compose file is merged, and the template wins conflicts. Other edited files
  * are kept unchanged. Throws the same errors as `fillTemplate`.
  * @param before the source of the last deploy
  */
-export async function newestOfTemplate(
+export async function upgradeTemplate(
   template: Template,
   before: StackSource & Required<Pick<StackSource, 'template'>>,
   stack: string,
-  earlier: StackSource['env'],
-  ground: Ground,
+  previousValues: StackSource['env'],
+  target: TemplateTarget,
   git: GitDeps,
   signal: AbortSignal,
 ): Promise<StackSource> {
   const { answers, compose, files } = before.template
-  const made = await fillTemplate(template, { stack, answers, earlier }, ground, signal)
+  const created = await fillTemplate(template, { stack, answers, previousValues }, target, signal)
   const folder = await mkdtemp(join(tmpdir(), 'swarmdeck-template-'))
   try {
-    const newest = made.files.filter(({ path }) => before.kept?.includes(path) !== true)
+    const newest = created.files.filter(({ path }) => before.kept?.includes(path) !== true)
     const next = await Promise.all(
       newest.map(async (theirs) => {
         const ours = before.files.find(({ path }) => path === theirs.path)
         if (ours === undefined || digestOf(ours.text) === files[theirs.path]) return theirs
-        if (theirs.path !== made.compose[0]) return ours
-        const text = await merged(ours, { text: compose }, theirs, folder, gitIn(folder, git, signal))
+        if (theirs.path !== created.compose[0]) return ours
+        const text = await mergeFiles(ours, { text: compose }, theirs, folder, createGitRunner(folder, git, signal))
         return { ...theirs, text }
       }),
     )
@@ -48,8 +48,8 @@ export async function newestOfTemplate(
       ...before,
       files: [...next, ...added],
       // Unchanged variables are inherited in the main process.
-      env: Object.fromEntries(Object.entries(made.env).filter(([name, value]) => earlier[name] !== value)),
-      ...(made.template === undefined ? {} : { template: made.template }),
+      env: Object.fromEntries(Object.entries(created.env).filter(([name, value]) => previousValues[name] !== value)),
+      ...(created.template === undefined ? {} : { template: created.template }),
     }
   } finally {
     await rm(folder, { recursive: true, force: true })

@@ -2,10 +2,10 @@
 // Placement and routing are added by `fillTemplate`.
 import type { z } from 'zod'
 import { templateField, type FirstVisit, type TemplateField } from '../../../../shared/model/template.ts'
-import { generate } from './generate.ts'
-import { digestOf, toldBy, type Made, type Origin, type Template, type Wish } from './template.ts'
+import { generateValue } from './generate.ts'
+import { digestOf, summarizeCompose, type RenderedTemplate, type Origin, type Template, type RenderOptions } from './template.ts'
 
-export interface OwnTemplate {
+export interface TemplateDefinition {
   readonly id: string
   readonly name: string
   /** The version of the app. */
@@ -44,11 +44,11 @@ export interface OwnTemplate {
 
 const path = 'docker-compose.yml'
 
-export function ownTemplate(definition: OwnTemplate): Template {
+export function defineTemplate(definition: TemplateDefinition): Template {
   // Left out of the digest, so that a reworded note does not offer an update to deployed stacks.
   const { checkedAgainst: _, isHidden = false, firstVisit, openIf, ...template } = definition
   const { id, name, version, sentence, category, memory, storage = '', site, compose, files = {} } = template
-  const { place, creates, secretFiles } = toldBy(compose)
+  const { place, creates, secretFiles } = summarizeCompose(compose)
   const fields = (template.asks ?? []).map((field): TemplateField => templateField.parse(field))
   return {
     entry: {
@@ -71,21 +71,21 @@ export function ownTemplate(definition: OwnTemplate): Template {
     isHidden,
     site,
     firstVisitOf: (origin) => (openIf?.applies(origin) ? { access: 'open', note: openIf.note } : firstVisit),
-    make: ({ answers, earlier, address, freePort }: Wish): Made => {
+    render: ({ answers, previousValues, address, freePort }: RenderOptions): RenderedTemplate => {
       const { domain, port } = answers
       const host = domain || address
-      const known = { domain, freePort, values: { get: (each: string): string => valueOf(each) } }
-      const valueOf = (wanted: string): string => {
-        const asked = fields.find((each) => each.name === wanted)
-        const given = earlier[wanted] ?? (answers.values[wanted] || undefined)
+      const context = { domain, freePort, values: { get: (each: string): string => valueOf(each) } }
+      const valueOf = (variable: string): string => {
+        const formField = fields.find((each) => each.name === variable)
+        const provided = previousValues[variable] ?? (answers.values[variable] || undefined)
         return (
-          given ??
-          (asked !== undefined && asked.of !== 'password'
-            ? asked.value
-            : (generate(template.generated?.[wanted] ?? 'password:32', known) ?? ''))
+          provided ??
+          (formField !== undefined && formField.of !== 'password'
+            ? formField.value
+            : (generateValue(template.generated?.[variable] ?? 'password:32', context) ?? ''))
         )
       }
-      const reached: Readonly<Record<string, string>> = {
+      const siteVariables: Readonly<Record<string, string>> = {
         SITE_HOST: host,
         SITE_PROTOCOL: domain === '' ? 'http' : 'https',
         SITE_URL: domain === '' ? `http://${host}:${port ?? ''}` : `https://${domain}`,
@@ -104,7 +104,7 @@ export function ownTemplate(definition: OwnTemplate): Template {
           ],
           compose: [path],
           env: Object.fromEntries(
-            used.map((each) => [each, earlier[each] ?? reached[each] ?? valueOf(each)]),
+            used.map((each) => [each, previousValues[each] ?? siteVariables[each] ?? valueOf(each)]),
           ),
           profiles: [],
         },

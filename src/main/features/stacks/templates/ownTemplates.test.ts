@@ -9,7 +9,7 @@ import { loadStack } from '../../../core/compose/loadStack.ts'
 import * as earlierVariables from '../earlierVariables.ts'
 import { revisionFixture } from '../../../../testing/stacks/revisionFixture.ts'
 import { findDeployedOrigin } from './firstVisit.ts'
-import { ownTemplates } from './own/index.ts'
+import { builtInTemplates } from './own/index.ts'
 
 let app: TestApp
 let connectionId = ''
@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => app.close())
 
 const fill = (id: string, answers: Partial<TemplateAnswers> = {}): Promise<StackSource> => {
-  const entry = ownTemplates.find(({ entry: each }) => each.id === id)?.entry
+  const entry = builtInTemplates.find(({ entry: each }) => each.id === id)?.entry
   const values = (entry?.fields ?? []).map(({ name, of, value }) => [
     name,
     of === 'port' ? '20022' : value || 'me@example.com',
@@ -43,7 +43,7 @@ const fill = (id: string, answers: Partial<TemplateAnswers> = {}): Promise<Stack
 const composeOf = ({ files }: StackSource): unknown => parse(files[0]?.text ?? '')
 const servicesOf = (source: StackSource) => Object.values(loadStack(source).file?.services ?? {})
 
-it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
+it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   '%s plans without errors and uses only pinned images',
   async (_, { id }) => {
     const source = await fill(id)
@@ -99,7 +99,7 @@ it.each([
   await expect(fill('ghost', answers)).rejects.toMatchObject({ code: 'input.invalid', field })
 })
 
-it.each(ownTemplates.map(({ entry }) => [entry.name, entry] as const))(
+it.each(builtInTemplates.map(({ entry }) => [entry.name, entry] as const))(
   '%s says who can get in, and claims a login only if it asks for a password',
   async (_, { id, fields, firstVisit: declared }) => {
     const { access } = firstVisit.parse(declared)
@@ -171,7 +171,7 @@ it.each([
   ['vaultwarden', { SIGNUPS: 'true' }],
 ])('reports an open stack from an older %s template as open', async (id, values) => {
   const { template: origin } = await fill(id, { values })
-  const template = ownTemplates.find(({ entry }) => entry.id === id)
+  const template = builtInTemplates.find(({ entry }) => entry.id === id)
   expect(origin && template?.firstVisitOf?.({ ...origin, files: {} }).access).toBe('open')
 })
 
@@ -185,7 +185,7 @@ it('describes the revision that runs, not an update that was rolled back', async
 
 it('does not list a hidden template, but still fills it in for deployed stacks', async () => {
   const { templates } = await app.handlers.templates.list(undefined, app.context)
-  const unlisted = ownTemplates.filter(({ entry }) => templates.every(({ id }) => id !== entry.id))
+  const unlisted = builtInTemplates.filter(({ entry }) => templates.every(({ id }) => id !== entry.id))
   expect(unlisted.map(({ entry }) => entry.id)).toEqual(['mealie'])
   expect((await fill('mealie')).template).toMatchObject({ id: 'mealie' })
 })
@@ -208,7 +208,7 @@ it('keeps a generated password in an update, and refuses the update if the passw
   const spy = vi
     .spyOn(earlierVariables, 'withEarlierVariables')
     .mockImplementation((files, { revisions }) =>
-      withEarlierVariables(files, { revisions, variables: { kept: () => null } }),
+      withEarlierVariables(files, { revisions, variables: { get: () => null } }),
     )
   onTestFinished(() => spy.mockRestore())
   await expect(handlers.stacks.newestFiles(target, context)).rejects.toMatchObject({
@@ -218,7 +218,7 @@ it('keeps a generated password in an update, and refuses the update if the passw
 })
 
 it('warns about Umami’s default login', () => {
-  expect(ownTemplates.find(({ entry }) => entry.id === 'umami')?.entry.firstVisit).toMatchObject({
+  expect(builtInTemplates.find(({ entry }) => entry.id === 'umami')?.entry.firstVisit).toMatchObject({
     access: 'defaultLogin',
     note: expect.stringMatching(/admin.*umami.*change the password/),
   })

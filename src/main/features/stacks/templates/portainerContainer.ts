@@ -18,21 +18,21 @@ const container = z.object({
 })
 
 /** These paths exist on every node. Other bind mounts become volumes, because Swarm does not create folders. */
-const isOfSystem = (path: string): boolean =>
+const isSystemPath = (path: string): boolean =>
   /^\/(?:$|(?:dev|proc|sys|run|lib|var\/(?:run|log|lib\/docker))(?:\/|$)|etc\/(?:localtime|timezone)$)/.test(
     path,
   )
-const literal = (text: string): string => text.replaceAll('$', '$$$$')
+const escapeDollars = (text: string): string => text.replaceAll('$', '$$$$')
 
 /**
  * Returns the Compose file and a form field for each published port. Throws if the entry is invalid.
  * @param variables names of the container's environment variables
  */
-export function containerStack(
-  given: unknown,
+export function containerToCompose(
+  entry: unknown,
   variables: readonly string[],
 ): { readonly compose: string; readonly ports: readonly TemplateField[] } {
-  const { image, registry, command, hostname, network, privileged, ...lists } = container.parse(given)
+  const { image, registry, command, hostname, network, privileged, ...lists } = container.parse(entry)
   const fields = new Map<string, TemplateField>()
   const ports = (lists.ports ?? []).map((text) => {
     const [, published, target, protocol = ''] = /^(?:(\d*):)?(\d+)(\/\w+)?$/.exec(text.trim()) ?? []
@@ -50,22 +50,22 @@ export function containerStack(
         .toLowerCase()
         .match(/[a-z0-9]+/g)
         ?.join('-') ?? 'data'
-    const source = bind && isOfSystem(bind) ? bind : name
+    const source = bind && isSystemPath(bind) ? bind : name
     if (source === name) volumes[name] = {}
-    return literal(`${source}:${path}${readonly === true ? ':ro' : ''}`)
+    return escapeDollars(`${source}:${path}${readonly === true ? ':ro' : ''}`)
   })
-  const labels = (lists.labels ?? []).map(({ name, value }) => literal(`${name}=${value}`))
-  const some = <Item>(items: readonly Item[]) => (items.length === 0 ? undefined : items)
+  const labels = (lists.labels ?? []).map(({ name, value }) => escapeDollars(`${name}=${value}`))
+  const omitIfEmpty = <Item>(items: readonly Item[]) => (items.length === 0 ? undefined : items)
   const app = {
     image: registry ? `${registry}/${image}` : image,
-    command: command ? literal(command) : undefined,
+    command: command ? escapeDollars(command) : undefined,
     hostname: hostname || undefined,
     network_mode: network === 'host' ? network : undefined,
     privileged: privileged || undefined,
-    environment: some(variables.map((name) => `${name}=\${${variableOf(name)}}`)),
-    labels: some(labels),
-    ports: some(ports),
-    volumes: some(mounts),
+    environment: omitIfEmpty(variables.map((name) => `${name}=\${${toVariableName(name)}}`)),
+    labels: omitIfEmpty(labels),
+    ports: omitIfEmpty(ports),
+    volumes: omitIfEmpty(mounts),
   }
   return {
     compose: stringify({
@@ -77,4 +77,4 @@ export function containerStack(
 }
 
 /** A container's environment variable may contain dots, but a Compose variable cannot. */
-export const variableOf = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')
+export const toVariableName = (name: string): string => name.replaceAll(/\W|^(?=\d)/g, '_')

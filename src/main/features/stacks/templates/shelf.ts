@@ -5,28 +5,28 @@ import type { StackFirstVisit } from '../../../../shared/model/template.ts'
 import type { Clusters } from '../../../core/state/clusters.ts'
 import type { AllNodeLinks } from '../../../core/nodeLinks/allNodeLinks.ts'
 import type { RevisionTable } from '../revisionTable.ts'
-import type { Catalogues } from './catalogues.ts'
-import type { Ground } from './fillTemplate.ts'
+import type { Catalogs } from './catalogues.ts'
+import type { TemplateTarget } from './fillTemplate.ts'
 import { describeFirstVisit, findDeployedOrigin } from './firstVisit.ts'
 import type { Template } from './template.ts'
 
-interface Parts {
+interface TemplateLibraryDeps {
   readonly clusters: Clusters
   readonly nodeLinks: Pick<AllNodeLinks, 'hostUnlessRefused'>
-  readonly catalogues: Catalogues
+  readonly catalogs: Catalogs
   readonly revisions: Pick<RevisionTable, 'list'>
 }
 
-export interface Shelf {
+export interface TemplateLibrary {
   /** Errors: `engine.notFound`. */
-  readonly find: (place: { readonly catalogue: string; readonly id: string }) => Promise<Template>
+  readonly find: (reference: { readonly catalogue: string; readonly id: string }) => Promise<Template>
   /** @param domain if empty, skips the search for Traefik */
-  readonly ground: (
+  readonly readTarget: (
     connectionId: string,
     stack: string,
     domain: string,
     signal: AbortSignal,
-  ) => Promise<Ground>
+  ) => Promise<TemplateTarget>
   /** Null if the stack was not created from a template. */
   readonly firstVisit: (
     connectionId: string,
@@ -37,14 +37,14 @@ export interface Shelf {
 
 /** Imported on first use, because each template parses its compose file when it loads. */
 export const loadBuiltInTemplates = async (): Promise<readonly Template[]> =>
-  (await import('./own/index.ts')).ownTemplates
+  (await import('./own/index.ts')).builtInTemplates
 
-export const openShelf = ({ clusters, nodeLinks, catalogues, revisions }: Parts): Shelf => ({
+export const createTemplateLibrary = ({ clusters, nodeLinks, catalogs, revisions }: TemplateLibraryDeps): TemplateLibrary => ({
   find: async ({ catalogue, id }) => {
     const all =
       catalogue === ''
         ? await loadBuiltInTemplates()
-        : (await catalogues.all()).flatMap((each) => each.templates)
+        : (await catalogs.all()).flatMap((each) => each.templates)
     const found = all.find(({ entry }) => entry.id === id && entry.catalogue === catalogue)
     if (found === undefined)
       throw new AppError('engine.notFound', `There is no template ${id}.`, {
@@ -60,7 +60,7 @@ export const openShelf = ({ clusters, nodeLinks, catalogues, revisions }: Parts)
     const template = builtIn.find(({ entry }) => entry.id === origin.id)
     return describeFirstVisit(stack, origin, template, state)
   },
-  ground: async (connectionId, stack, domain, signal) => {
+  readTarget: async (connectionId, stack, domain, signal) => {
     const state = await clusters.get(connectionId).feed.synced(signal)
     const nodeHost = (nodeId: string, each: AbortSignal) =>
       nodeLinks.hostUnlessRefused(connectionId, nodeId, each)

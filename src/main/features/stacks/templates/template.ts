@@ -18,15 +18,15 @@ export interface Site {
   readonly published: number | null
 }
 
-export interface Made {
+export interface RenderedTemplate {
   readonly source: StackSource
   readonly sites: readonly Site[]
 }
 
-export interface Wish {
+export interface RenderOptions {
   readonly answers: TemplateAnswers
   /** Values from the stack's last deploy, which are reused instead of generated. */
-  readonly earlier: Readonly<Record<string, string>>
+  readonly previousValues: Readonly<Record<string, string>>
   /** A node's address, for links to published ports. */
   readonly address: string
   /** Returns the next unpublished port. */
@@ -47,11 +47,11 @@ export interface Template {
   /** The service and container port of its page. */
   readonly site?: Pick<Site, 'service' | 'port'> | undefined
   /** Errors: `git.*` or `input.invalid` if the template's repository cannot be read. */
-  readonly make: (wish: Wish, signal: AbortSignal) => Made | Promise<Made>
+  readonly render: (options: RenderOptions, signal: AbortSignal) => RenderedTemplate | Promise<RenderedTemplate>
 }
 
-export const digestOf = (...parts: readonly unknown[]): string =>
-  createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16)
+export const digestOf = (...values: readonly unknown[]): string =>
+  createHash('sha256').update(JSON.stringify(values)).digest('hex').slice(0, 16)
 
 const composeFile = z.object({
   services: z.record(z.string(), z.unknown()),
@@ -63,25 +63,25 @@ const mount = z.union([
   z.string().transform((text) => text.split(':')[0] ?? ''),
   z.object({ source: z.string() }).transform(({ source }) => source),
 ])
-const mountsOf = z.object({ volumes: z.array(mount.catch('')) }).catch({ volumes: [] })
+const serviceMounts = z.object({ volumes: z.array(mount.catch('')) }).catch({ volumes: [] })
 
 /**
  * Throws if the text is not a Compose file.
  * @param becomesVolume whether a bind mount with this source will be converted to a volume
  */
-export function toldBy(
+export function summarizeCompose(
   compose: string,
   becomesVolume: (source: string) => boolean = () => false,
 ): Pick<TemplateEntry, 'place' | 'creates'> & { readonly secretFiles: ReadonlyMap<string, string> } {
   const { services, volumes, secrets } = composeFile.parse(parse(compose, { merge: true }))
   const folders = Object.values(services).flatMap((service) =>
-    mountsOf.parse(service).volumes.filter(becomesVolume),
+    serviceMounts.parse(service).volumes.filter(becomesVolume),
   )
-  const kept = Object.keys(volumes ?? {}).length + new Set(folders).size
+  const volumeCount = Object.keys(volumes ?? {}).length + new Set(folders).size
   return {
     // A service that mounts the Docker socket needs a manager to use the Swarm API.
-    place: kept === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
-    creates: { services: Object.keys(services), volumes: kept, secrets: Object.keys(secrets ?? {}).length },
+    place: volumeCount === 0 ? null : compose.includes('/docker.sock') ? 'manager' : 'any',
+    creates: { services: Object.keys(services), volumes: volumeCount, secrets: Object.keys(secrets ?? {}).length },
     secretFiles: new Map(
       Object.entries(secrets ?? {}).flatMap(([name, { file }]) =>
         file === undefined ? [] : [[name, file.replace(/^\.\//, '')]],

@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
 import { engineRequest } from '../../../core/docker/engineRequest.ts'
-import { askStream } from '../../../core/docker/ask.ts'
-import { list, listOf, parseRecord, text } from '../../../core/docker/fields.ts'
+import { requestStream } from '../../../core/docker/ask.ts'
+import { list, parseList, parseRecord, text } from '../../../core/docker/fields.ts'
 
 /** Set to the test's ID on its services, containers and volumes, so that leftovers can be found after a crash. */
 export const testLabel = 'swarmdeck.share-test'
@@ -37,7 +37,7 @@ export interface TestJob {
   readonly image: string
   readonly script: string
   /** Node IDs. */
-  readonly without: readonly string[]
+  readonly excludedNodes: readonly string[]
   /** If null, the container mounts nothing and uses the host network. */
   readonly volume: {
     readonly name: string
@@ -84,12 +84,12 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
       RestartPolicy: { Condition: 'none' },
       // The node's default log driver may not support reading logs.
       LogDriver: { Name: 'json-file' },
-      Placement: { Constraints: job.without.map((id) => `node.id!=${id}`) },
+      Placement: { Constraints: job.excludedNodes.map((id) => `node.id!=${id}`) },
       ...(volume === null ? { Networks: [{ Target: 'host' }] } : {}),
     },
     Mode: { GlobalJob: {} },
   }
-  const answer = await engineRequest(
+  const response = await engineRequest(
     engine,
     {
       method: 'POST',
@@ -100,19 +100,19 @@ export async function createJob(engine: Engine, job: TestJob, signal: AbortSigna
     },
     signal,
   )
-  return parseRecord(created, answer, 'the share test').ID
+  return parseRecord(created, response, 'the share test').ID
 }
 
 /** Returns the job's newest task on each node. */
-export async function jobTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<JobTask[]> {
+export async function readJobTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<JobTask[]> {
   const about = 'the tasks of the share test'
-  const answer = await engineRequest(
+  const response = await engineRequest(
     engine,
     { method: 'GET', path: '/tasks', query: { filters: JSON.stringify({ service: [serviceId] }) }, about },
     signal,
   )
   const newest = new Map<string, z.infer<typeof taskRecord>>()
-  for (const raw of listOf(answer, about)) {
+  for (const raw of parseList(response, about)) {
     const task = parseRecord(taskRecord, raw, about)
     const other = newest.get(task.NodeID)
     if (other === undefined || other.CreatedAt < task.CreatedAt) newest.set(task.NodeID, task)
@@ -130,38 +130,38 @@ export async function jobTasks(engine: Engine, serviceId: string, signal: AbortS
 export const hasEnded = ({ state }: JobTask): boolean =>
   ['complete', 'failed', 'rejected', 'shutdown', 'orphaned', 'remove'].includes(state)
 
-const logMs = 10_000
-const mostKept = 64 * 1024
+const LOG_TIMEOUT_MS = 10_000
+const MAX_OUTPUT_BYTES = 64 * 1024
 
 /** If the node does not end the log stream in time, returns the output received so far. */
-export async function taskOutput(engine: Engine, taskId: string, signal: AbortSignal): Promise<string> {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(logMs)])
-  const pieces: Buffer[] = []
+export async function readTaskOutput(engine: Engine, taskId: string, signal: AbortSignal): Promise<string> {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(LOG_TIMEOUT_MS)])
+  const chunks: Buffer[] = []
   let size = 0
   try {
-    const stream = await askStream(
+    const stream = await requestStream(
       engine,
       {
         path: `/tasks/${taskId}/logs`,
         query: { stdout: true, stderr: true },
         about: 'the output of the share test',
       },
-      limit,
+      deadline,
     )
-    for await (const piece of stream) {
-      if (!Buffer.isBuffer(piece) || size > mostKept) continue
-      pieces.push(piece)
-      size += piece.length
+    for await (const chunk of stream) {
+      if (!Buffer.isBuffer(chunk) || size > MAX_OUTPUT_BYTES) continue
+      chunks.push(chunk)
+      size += chunk.length
     }
   } catch (error) {
     signal.throwIfAborted()
-    if (!limit.aborted && !(error instanceof AppError)) throw error
+    if (!deadline.aborted && !(error instanceof AppError)) throw error
   }
-  return unframed(Buffer.concat(pieces))
+  return demultiplex(Buffer.concat(chunks))
 }
 
 /** Each frame has an 8-byte header (stream, three zeros, length), followed by its text. */
-function unframed(bytes: Buffer): string {
+function demultiplex(bytes: Buffer): string {
   let text = ''
   for (let at = 0; at + 8 <= bytes.length;) {
     const length = bytes.readUInt32BE(at + 4)
@@ -171,7 +171,7 @@ function unframed(bytes: Buffer): string {
   return text
 }
 
-const listed = z.object({
+const serviceRecord = z.object({
   ID: z.string(),
   CreatedAt: text,
   Spec: z.object({ Labels: z.record(z.string(), z.string()).nullish() }),
@@ -180,11 +180,11 @@ const listed = z.object({
 /** Removes the jobs of one test, or all test jobs older than `olderThanMs`. */
 export async function removeJobs(
   engine: Engine,
-  which: { readonly testId: string } | { readonly olderThanMs: number },
+  filter: { readonly testId: string } | { readonly olderThanMs: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const label = 'testId' in which ? `${testLabel}=${which.testId}` : testLabel
-  const answer = await engineRequest(
+  const label = 'testId' in filter ? `${testLabel}=${filter.testId}` : testLabel
+  const response = await engineRequest(
     engine,
     {
       method: 'GET',
@@ -194,10 +194,10 @@ export async function removeJobs(
     },
     signal,
   )
-  for (const raw of listOf(answer, 'the services')) {
-    const { ID, CreatedAt } = parseRecord(listed, raw, 'a service')
-    if ('olderThanMs' in which && Date.now() - Date.parse(CreatedAt) < which.olderThanMs) continue
-    await gone(
+  for (const raw of parseList(response, 'the services')) {
+    const { ID, CreatedAt } = parseRecord(serviceRecord, raw, 'a service')
+    if ('olderThanMs' in filter && Date.now() - Date.parse(CreatedAt) < filter.olderThanMs) continue
+    await ignoreNotFound(
       engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'the share test' }, signal),
     )
   }
@@ -215,7 +215,7 @@ const volumesRecord = z.object({ Volumes: list(z.unknown()) })
  * Removes this test's containers and volumes from a node, and leftovers of other tests older than `olderThanMs`.
  * @returns how many objects of this test were found, whether or not they were removed. Zero means clean.
  */
-export async function removeRemains(
+export async function removeLeftovers(
   engine: Engine,
   testId: string,
   olderThanMs: number,
@@ -229,13 +229,13 @@ export async function removeRemains(
     { method: 'GET', path: '/containers/json', query: { ...query, all: 'true' }, about },
     signal,
   )
-  let own = 0
-  for (const raw of listOf(containers, about)) {
+  let foundCount = 0
+  for (const raw of parseList(containers, about)) {
     const { Id, Labels, Created } = parseRecord(containerRecord, raw, about)
     const isOwn = Labels?.[testLabel] === testId
     if (!isOwn && !(Date.now() - Created * 1000 > olderThanMs)) continue
-    if (isOwn) own += 1
-    await gone(
+    if (isOwn) foundCount += 1
+    await ignoreNotFound(
       engineRequest(
         engine,
         { method: 'DELETE', path: `/containers/${Id}`, query: { force: 'true', v: 'true' }, about },
@@ -249,9 +249,9 @@ export async function removeRemains(
     const isOwn = Name === testId
     const age = Date.now() - Date.parse(CreatedAt ?? '')
     if (!isOwn && !(age > olderThanMs)) continue
-    if (isOwn) own += 1
+    if (isOwn) foundCount += 1
     try {
-      await gone(
+      await ignoreNotFound(
         engineRequest(
           engine,
           { method: 'DELETE', path: `/volumes/${encodeURIComponent(Name)}`, about },
@@ -263,12 +263,12 @@ export async function removeRemains(
       if (!(error instanceof AppError)) throw error
     }
   }
-  return own
+  return foundCount
 }
 
-async function gone(removing: Promise<unknown>): Promise<void> {
+async function ignoreNotFound(removal: Promise<unknown>): Promise<void> {
   try {
-    await removing
+    await removal
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound') throw error
   }

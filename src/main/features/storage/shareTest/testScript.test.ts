@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { share } from '../../../../shared/model/share.ts'
-import { mountPoint, outcomeInWords, portOf, readPort, readShare, shareScript } from './testScript.ts'
+import { mountPoint, describeOutcome, portOf, parsePortOutput, parseShareOutput, shareScript } from './testScript.ts'
 
 const nfs = share.parse({ kind: 'nfs', server: '10.0.0.5', path: '/srv/data' })
 let folder = ''
@@ -24,7 +24,7 @@ const run = (script: string): Promise<{ code: number; output: string }> =>
 describe('the share test script', () => {
   it('writes, reads back, measures and cleans up', async () => {
     const { code, output } = await run(shareScript(nfs))
-    const result = readShare(output, code)
+    const result = parseShareOutput(output, code)
     expect(result).toMatchObject({ outcome: 'ok', said: null })
     expect(result.writeBytesPerSecond).toBeGreaterThan(0)
     expect(result.latencyMs).toBeGreaterThanOrEqual(0)
@@ -34,7 +34,7 @@ describe('the share test script', () => {
   it('only lists a read-only share', async () => {
     writeFileSync(join(folder, 'there'), '')
     const { code, output } = await run(shareScript({ ...nfs, readOnly: true }))
-    expect(readShare(output, code)).toMatchObject({ outcome: 'ok', writeBytesPerSecond: null })
+    expect(parseShareOutput(output, code)).toMatchObject({ outcome: 'ok', writeBytesPerSecond: null })
     expect(readdirSync(folder)).toEqual(['there'])
   })
 
@@ -44,46 +44,46 @@ describe('the share test script', () => {
       `mkdir -p ${mountPoint}; ${shareScript(nfs).replace('of="$f" conv', 'of=/dev/full conv')}`,
     )
     mkdirSync(folder, { recursive: true })
-    const result = readShare(output, code)
+    const result = parseShareOutput(output, code)
     expect(result.outcome).toBe('no-space')
-    expect(result.said).toMatch(/No space left/)
+    expect(result.message).toMatch(/No space left/)
   })
 
   it('detects a nearly full share from dd’s output', async () => {
     const full = shareScript(nfs).replace('of="$f" bs=1048576', 'of=/dev/full bs=1048576')
     const { code, output } = await run(full)
     expect(code).toBe(0)
-    expect(readShare(output, code)).toMatchObject({
+    expect(parseShareOutput(output, code)).toMatchObject({
       outcome: 'no-space',
       said: expect.stringContaining('No space left'),
       writeBytesPerSecond: null,
     })
     const quota = "share small dd: error writing '/x': Disk quota exceeded\nshare written"
-    expect(readShare(quota, null).outcome).toBe('no-space')
+    expect(parseShareOutput(quota, null).outcome).toBe('no-space')
   })
 
   it('detects root_squash by a refused chown', async () => {
     const withChown = async (status: number) =>
-      readShare((await run(`chown() { return ${status}; }\n${shareScript(nfs)}`)).output, 0)
+      parseShareOutput((await run(`chown() { return ${status}; }\n${shareScript(nfs)}`)).output, 0)
     expect(await withChown(1)).toMatchObject({ outcome: 'ok', rootSquash: true })
     expect((await withChown(0)).rootSquash).toBeUndefined()
   })
 
   it('parses timings from both GNU and BusyBox dd', () => {
     const busybox = 'share large 16777216 bytes (16.0MB) copied, 0.500000 seconds, 32.0MB/s\nshare written'
-    expect(readShare(busybox, null).writeBytesPerSecond).toBe(33_554_432)
+    expect(parseShareOutput(busybox, null).writeBytesPerSecond).toBe(33_554_432)
     const small = [4, 1, 3, 2, 5].map((ms) => `share small 512 bytes copied, 0.00${ms} s, 1 kB/s`).join('\n')
-    expect(readShare(small, null).latencyMs).toBe(3)
+    expect(parseShareOutput(small, null).latencyMs).toBe(3)
   })
 
   it('distinguishes timed-out, refused and open ports', async () => {
-    expect(readPort('port said nc: timed out')).toMatchObject({ kind: 'closed', outcome: 'silent' })
+    expect(parsePortOutput('port said nc: timed out')).toMatchObject({ kind: 'closed', outcome: 'silent' })
     expect(
-      readPort("port said nc: can't connect to remote host (10.0.0.5): Connection refused"),
+      parsePortOutput("port said nc: can't connect to remote host (10.0.0.5): Connection refused"),
     ).toMatchObject({ outcome: 'refused' })
-    expect(readPort("port said nc: bad address 'nas'")).toMatchObject({ outcome: 'no-such-server' })
-    expect(readPort('port open')).toEqual({ kind: 'open' })
-    expect(readPort('port unknown no nc')).toEqual({ kind: 'unknown' })
+    expect(parsePortOutput("port said nc: bad address 'nas'")).toMatchObject({ outcome: 'no-such-server' })
+    expect(parsePortOutput('port open')).toEqual({ kind: 'open' })
+    expect(parsePortOutput('port unknown no nc')).toEqual({ kind: 'unknown' })
   })
 
   it('checks the port that the mount will use', () => {
@@ -94,20 +94,20 @@ describe('the share test script', () => {
   })
 
   it('describes each outcome in a sentence', () => {
-    expect(outcomeInWords('read-only', nfs, '')).toBe(
+    expect(describeOutcome('read-only', nfs, '')).toBe(
       'Mounted and read, but the export is read-only: nothing can be written',
     )
-    expect(outcomeInWords('denied', nfs, 'it is refused')).toBe('It is refused')
-    expect(outcomeInWords('ok', nfs, '')).toBe('Mounted, written and read back as root')
+    expect(describeOutcome('denied', nfs, 'it is refused')).toBe('It is refused')
+    expect(describeOutcome('ok', nfs, '')).toBe('Mounted, written and read back as root')
   })
 
   it('explains that other users may have access if root is denied', () => {
-    const words = (said: string, status: number): string =>
-      outcomeInWords(readShare(`share said ${said}`, status).outcome, nfs, '')
-    expect(words("sh: can't create /x: Permission denied", 11)).toBe(
+    const describeFailure = (message: string, status: number): string =>
+      describeOutcome(parseShareOutput(`share said ${message}`, status).outcome, nfs, '')
+    expect(describeFailure("sh: can't create /x: Permission denied", 11)).toBe(
       'Mounted, but writing as root was denied, probably by root_squash; a service that runs as another user may still write',
     )
-    expect(words("ls: can't open '/x': Permission denied", 15)).toMatch(
+    expect(describeFailure("ls: can't open '/x': Permission denied", 15)).toMatch(
       /reading as root was denied.*may still read$/,
     )
   })

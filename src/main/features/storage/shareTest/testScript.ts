@@ -6,15 +6,15 @@ import { shellQuote } from '../../../../shared/text/shellQuote.ts'
 
 /** Where the share is mounted in the container. */
 export const mountPoint = '/swarmdeck-share'
-const connectSeconds = 5
-export const writtenBytes = 16 * 1024 * 1024
+const CONNECT_TIMEOUT_SECONDS = 5
+export const TEST_FILE_BYTES = 16 * 1024 * 1024
 
 /** The TCP port to check before mounting. Null for UDP, which cannot be checked. */
 export function portOf(share: Share): number | null {
   const options = shareOptions(share)
   if (/udp/.test(mountOption(options, 'proto') ?? '')) return null
-  const given = Number(mountOption(options, 'port') ?? '')
-  if (Number.isInteger(given) && given > 0) return given
+  const customPort = Number(mountOption(options, 'port') ?? '')
+  if (Number.isInteger(customPort) && customPort > 0) return customPort
   return share.kind === 'nfs' ? 2049 : 445
 }
 
@@ -23,26 +23,26 @@ export const portScript = (server: string, port: number): string =>
   [
     'command -v nc >/dev/null || { echo "port unknown no nc"; exit 0; }',
     // `-e sleep 0` closes the connection without sending anything.
-    `said=$(nc -w ${connectSeconds} ${shellQuote(server)} ${port} -e sleep 0 2>&1 </dev/null) && { echo "port open"; exit 0; }`,
+    `said=$(nc -w ${CONNECT_TIMEOUT_SECONDS} ${shellQuote(server)} ${port} -e sleep 0 2>&1 </dev/null) && { echo "port open"; exit 0; }`,
     'echo "port said $said"',
   ].join('\n')
 
-export type PortAnswer =
+export type PortResult =
   | { readonly kind: 'open' | 'unknown' }
-  | { readonly kind: 'closed'; readonly outcome: MountOutcome; readonly said: string }
+  | { readonly kind: 'closed'; readonly outcome: MountOutcome; readonly message: string }
 
-export function readPort(output: string): PortAnswer {
-  const said = /^port said (.*)$/m.exec(output)?.[1]?.trim()
-  if (said === undefined) return { kind: /^port open/m.test(output) ? 'open' : 'unknown' }
-  if (/timed out/i.test(said)) return { kind: 'closed', outcome: 'silent', said }
-  if (/no route|unreachable/i.test(said)) return { kind: 'closed', outcome: 'unreachable', said }
-  if (/bad address|not known|resolve/i.test(said)) return { kind: 'closed', outcome: 'no-such-server', said }
-  if (/refused/i.test(said)) return { kind: 'closed', outcome: 'refused', said }
+export function parsePortOutput(output: string): PortResult {
+  const message = /^port said (.*)$/m.exec(output)?.[1]?.trim()
+  if (message === undefined) return { kind: /^port open/m.test(output) ? 'open' : 'unknown' }
+  if (/timed out/i.test(message)) return { kind: 'closed', outcome: 'silent', message }
+  if (/no route|unreachable/i.test(message)) return { kind: 'closed', outcome: 'unreachable', message }
+  if (/bad address|not known|resolve/i.test(message)) return { kind: 'closed', outcome: 'no-such-server', message }
+  if (/refused/i.test(message)) return { kind: 'closed', outcome: 'refused', message }
   return { kind: 'unknown' }
 }
 
 /** Exit codes identify the outcome even if the script's output cannot be read. */
-const statuses = {
+const exitCodes = {
   readOnly: 10,
   denied: 11,
   noSpace: 12,
@@ -53,7 +53,7 @@ const statuses = {
 
 /** Writes a temporary file, reads it back, measures speed and removes it. A read-only share is only listed. */
 export function shareScript(share: Share): string {
-  const list = `ls ${mountPoint} >/dev/null 2>/tmp/e || { echo "share said $(cat /tmp/e)"; exit ${statuses.unreadable}; }`
+  const list = `ls ${mountPoint} >/dev/null 2>/tmp/e || { echo "share said $(cat /tmp/e)"; exit ${exitCodes.unreadable}; }`
   if (share.readOnly) return [list, 'echo "share read"'].join('\n')
   return [
     list,
@@ -64,20 +64,20 @@ export function shareScript(share: Share): string {
     'if ! said=$(echo "$w" | dd of="$f" conv=fsync 2>&1); then',
     '  echo "share said $(echo "$said" | grep -v "records [io]")"',
     '  case $said in',
-    `    *[Rr]ead-only*) exit ${statuses.readOnly} ;;`,
-    `    *[Pp]ermission*|*"not permitted"*) exit ${statuses.denied} ;;`,
-    `    *[Ss]pace*|*[Qq]uota*) exit ${statuses.noSpace} ;;`,
-    `    *) exit ${statuses.notWritable} ;;`,
+    `    *[Rr]ead-only*) exit ${exitCodes.readOnly} ;;`,
+    `    *[Pp]ermission*|*"not permitted"*) exit ${exitCodes.denied} ;;`,
+    `    *[Ss]pace*|*[Qq]uota*) exit ${exitCodes.noSpace} ;;`,
+    `    *) exit ${exitCodes.notWritable} ;;`,
     '  esac',
     'fi',
-    `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${statuses.damaged}; }`,
+    `[ "$(cat "$f")" = "$w" ] || { echo "share said another text was read back"; exit ${exitCodes.damaged}; }`,
     // Docker does the same when it copies an image's files into an empty volume.
     ...(share.kind === 'nfs' ? ['chown 1 "$f" 2>/dev/null || echo "share squashed"'] : []),
     // Not every dd reports its duration, so also record the uptime as a fallback.
     'read t0 x </proc/uptime',
     'for i in 1 2 3 4 5; do dd if=/dev/zero of="$f.1" bs=512 count=1 conv=fsync 2>&1 | sed -n "s/^/share small /p"; done',
     'read t1 x </proc/uptime; echo "share clock small $t0 $t1"',
-    `dd if=/dev/zero of="$f" bs=1048576 count=${writtenBytes / 1048576} conv=fsync 2>&1 | sed -n "s/^/share large /p"`,
+    `dd if=/dev/zero of="$f" bs=1048576 count=${TEST_FILE_BYTES / 1048576} conv=fsync 2>&1 | sed -n "s/^/share large /p"`,
     'read t2 x </proc/uptime; echo "share clock large $t1 $t2"',
     'echo "share written"',
   ].join('\n')
@@ -86,19 +86,19 @@ export function shareScript(share: Share): string {
 export interface ShareResult {
   readonly outcome: MountOutcome
   /** The operating system's error message. */
-  readonly said: string | null
+  readonly message: string | null
   readonly writeBytesPerSecond: number | null
   readonly latencyMs: number | null
   readonly rootSquash?: boolean
 }
 
 /** @param exitCode null if the task succeeded */
-export function readShare(output: string, exitCode: number | null): ShareResult {
+export function parseShareOutput(output: string, exitCode: number | null): ShareResult {
   // A nearly full share can pass the first write and fail the speed test. Only dd's output shows that.
   const full = /^share (?:small|large) (.*(?:No space left|quota exceeded).*)$/im.exec(output)?.[1]?.trim()
   if (full !== undefined)
-    return { outcome: 'no-space', said: full, writeBytesPerSecond: null, latencyMs: null }
-  const said = /^share said (.*)$/m.exec(output)?.[1]?.trim() ?? null
+    return { outcome: 'no-space', message: full, writeBytesPerSecond: null, latencyMs: null }
+  const message = /^share said (.*)$/m.exec(output)?.[1]?.trim() ?? null
   // `16777216 bytes (16.0MB) copied, 0.012 seconds` and `…, 0.0123 s, 1.3 GB/s`.
   const seconds = (which: string): number[] =>
     [...output.matchAll(new RegExp(`^share ${which} .*copied, ([0-9.]+(?:e-?[0-9]+)?) s`, 'gm'))].flatMap(
@@ -110,13 +110,13 @@ export function readShare(output: string, exitCode: number | null): ShareResult 
     return from === undefined ? undefined : Math.max(Number(to) - Number(from), 0.01)
   }
   const large = seconds('large')[0] ?? clock('large')
-  const five = clock('small')
-  const middle = small[Math.trunc(small.length / 2)] ?? (five === undefined ? undefined : five / 5)
+  const smallTotal = clock('small')
+  const median = small[Math.trunc(small.length / 2)] ?? (smallTotal === undefined ? undefined : smallTotal / 5)
   return {
     outcome: outcomeOf(exitCode ?? 0),
-    said,
-    writeBytesPerSecond: large === undefined ? null : Math.round(writtenBytes / large),
-    latencyMs: middle === undefined ? null : Math.round(middle * 10_000) / 10,
+    message,
+    writeBytesPerSecond: large === undefined ? null : Math.round(TEST_FILE_BYTES / large),
+    latencyMs: median === undefined ? null : Math.round(median * 10_000) / 10,
     ...(/^share squashed/m.test(output) ? { rootSquash: true } : {}),
   }
 }
@@ -125,15 +125,15 @@ function outcomeOf(exitCode: number): MountOutcome {
   switch (exitCode) {
     case 0:
       return 'ok'
-    case statuses.readOnly:
+    case exitCodes.readOnly:
       return 'read-only'
-    case statuses.denied:
+    case exitCodes.denied:
       return 'not-writable'
-    case statuses.unreadable:
+    case exitCodes.unreadable:
       return 'not-readable'
-    case statuses.noSpace:
+    case exitCodes.noSpace:
       return 'no-space'
-    case statuses.damaged:
+    case exitCodes.damaged:
       return 'damaged'
     default:
       return 'not-writable'
@@ -144,8 +144,8 @@ export const ROOT_SQUASH_NOTE =
   'Mounted, written and read back, but root cannot change file owners (root_squash). If the image has files at the mount point, mount the volume with nocopy'
 
 /** Returns a sentence without the final period. The test runs as root, which NFS servers usually map to nobody. */
-export function outcomeInWords(outcome: MountOutcome, share: Share, cause: string): string {
-  const where = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
+export function describeOutcome(outcome: MountOutcome, share: Share, cause: string): string {
+  const address = share.kind === 'nfs' ? `${share.server}:${share.path}` : `//${share.server}/${share.share}`
   switch (outcome) {
     case 'ok':
       return share.readOnly ? 'Mounted and read as root' : 'Mounted, written and read back as root'
@@ -160,7 +160,7 @@ export function outcomeInWords(outcome: MountOutcome, share: Share, cause: strin
         ? 'Mounted, but reading was denied: this user has no read access'
         : 'Mounted, but reading as root was denied, probably by root_squash; a service that runs as another user may still read'
     case 'no-space':
-      return `${where} is full`
+      return `${address} is full`
     case 'damaged':
       return 'The data read back differs from the data written, so the share is not reliable'
     case 'silent':

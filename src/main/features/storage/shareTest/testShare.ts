@@ -3,39 +3,39 @@
 import { randomBytes } from 'node:crypto'
 import { AppError } from '../../../../shared/errors.ts'
 import type { Share, ShareFix, ShareTest, ShareTestLine } from '../../../../shared/model/share.ts'
-import { capital } from '../../../../shared/text/words.ts'
+import { capitalize } from '../../../../shared/text/words.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import type { ActionTools } from '../../../core/actions/tools.ts'
 import type { Engine } from '../../../core/docker/engine.ts'
-import { Slots } from '../../../core/jobs/slots.ts'
+import { Semaphore } from '../../../core/jobs/slots.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
 import type { ClusterState } from '../../../core/state/clusterState.ts'
-import { mountFailure, withoutMountPasswords } from '../../../core/state/health/mountInWords.ts'
+import { parseMountFailure, withoutMountPasswords } from '../../../core/state/health/mountInWords.ts'
 import { checkShareTarget, containerRunner, describeShareFix, findShareFix } from '../shareTarget.ts'
 import {
-  removeRemains,
+  removeLeftovers,
   createJob,
   hasEnded,
-  jobTasks,
+  readJobTasks,
   removeJobs,
-  taskOutput,
+  readTaskOutput,
   type JobTask,
   type TestJob,
 } from './testJob.ts'
 import {
   mountPoint,
-  outcomeInWords,
+  describeOutcome,
   portOf,
   portScript,
-  readPort,
-  readShare,
+  parsePortOutput,
+  parseShareOutput,
   ROOT_SQUASH_NOTE,
   shareScript,
 } from './testScript.ts'
 import { pause } from '../../../../shared/util/pause.ts'
 import { waitUntil } from '../../../core/jobs/waitUntil.ts'
 
-export interface ShareTestParts {
+export interface ShareTestDeps {
   readonly engine: Engine
   readonly state: ClusterState
   readonly tools: Pick<ActionTools, 'nodeHost' | 'logins'>
@@ -53,15 +53,15 @@ export interface ShareTestInput {
  * How long a task may stay in any one state. The limit is per state, because an image pull or a slow share can
  * take a long time while still making progress.
  */
-const usual = { portMs: 90_000, mountMs: 75_000 } as const
-const everyMs = 300
-const removingMs = 30_000
+const defaultLimits = { portMs: 90_000, mountMs: 75_000 } as const
+const POLL_INTERVAL_MS = 300
+const CLEANUP_TIMEOUT_MS = 30_000
 /** Older test objects are leftovers of an interrupted test. */
-const oldMs = 10 * 60_000
+const LEFTOVER_AGE_MS = 10 * 60_000
 
 /** Yields progress, with `ended` set on the last value. If `signal` aborts, it cleans up and returns. */
 export async function* testShare(
-  { engine, state, tools, limits = usual }: ShareTestParts,
+  { engine, state, tools, limits = defaultLimits }: ShareTestDeps,
   { share, password, image, nodes: chosen, createFolder }: ShareTestInput,
   signal: AbortSignal,
 ): AsyncGenerator<ShareTest> {
@@ -69,18 +69,18 @@ export async function* testShare(
   const all = [...state.nodes.values()].sort((a, b) => a.hostname.localeCompare(b.hostname))
   const wanted = all.filter(({ id }) => chosen === undefined || chosen.includes(id))
   const eligible = wanted.filter((node) => node.state === 'ready' && node.availability === 'active')
-  const without = all.filter((node) => !eligible.includes(node)).map(({ id }) => id)
+  const excluded = all.filter((node) => !eligible.includes(node)).map(({ id }) => id)
   const lines = new Map<string, ShareTestLine>(
     wanted.map((node) => {
-      const isIn = eligible.includes(node)
-      const plain = isIn
+      const isEligible = eligible.includes(node)
+      const plain = isEligible
         ? ''
         : node.state === 'ready'
           ? `The node does not accept tasks: its availability is ${node.availability}`
           : 'The node is not ready'
       const blank = { engine: null, writeBytesPerSecond: null, latencyMs: null }
       const line = { nodeId: node.id, hostname: node.hostname, plain, ...blank }
-      return [node.id, { ...line, state: isIn ? 'waiting' : 'done', outcome: isIn ? null : 'not-tried' }]
+      return [node.id, { ...line, state: isEligible ? 'waiting' : 'done', outcome: isEligible ? null : 'not-tried' }]
     }),
   )
   const set = (nodeId: string, change: Partial<ShareTestLine>): void => {
@@ -92,22 +92,22 @@ export async function* testShare(
     outcome: NonNullable<ShareTestLine['outcome']>,
     more: { readonly cause?: string; readonly engine?: string | null } & Partial<ShareTestLine> = {},
   ): void => {
-    const { cause = '', engine: words = null, ...figures } = more
+    const { cause = '', engine: rawError = null, ...metrics } = more
     set(nodeId, {
       state: 'done',
       outcome,
-      plain: outcomeInWords(outcome, share, cause),
-      engine: words === null || words === '' ? null : withoutMountPasswords(words),
-      ...figures,
+      plain: describeOutcome(outcome, share, cause),
+      engine: rawError === null || rawError === '' ? null : withoutMountPasswords(rawError),
+      ...metrics,
     })
   }
-  const open = (): string[] =>
+  const pendingNodes = (): string[] =>
     [...lines.values()].filter((line) => line.state !== 'done').map(({ nodeId }) => nodeId)
   let detail = 'Preparing'
   let leftBehind: readonly string[] = []
   let fix: ShareFix | null = null
   const target = { options: shareOptions(share, password), image, logins: tools.logins }
-  const now = (more: Partial<ShareTest> = {}): ShareTest => ({
+  const snapshot = (more: Partial<ShareTest> = {}): ShareTest => ({
     detail,
     ended: false,
     lines: [...lines.values()],
@@ -122,80 +122,80 @@ export async function* testShare(
     image,
     script: part.script,
     volume: part.volume,
-    without: [...without, ...eligible.map(({ id }) => id).filter((id) => !open().includes(id))],
+    excludedNodes: [...excluded, ...eligible.map(({ id }) => id).filter((id) => !pendingNodes().includes(id))],
     registryAuth,
   })
   let registryAuth: string | null = null
 
   /** Calls `onEnd` for each finished task, and `onTimeout` if a node makes no progress for `limitMs`. */
   async function* runJob(
-    given: TestJob,
+    testJob: TestJob,
     limitMs: number,
     onEnd: (task: JobTask) => Promise<void>,
-    onLate: (nodeId: string, task: JobTask | undefined) => void,
+    onTimeout: (nodeId: string, task: JobTask | undefined) => void,
   ): AsyncGenerator<ShareTest> {
-    const serviceId = await createJob(engine, given, signal)
-    const missing = new Map(open().map((id) => [id, { state: '', since: Date.now() }]))
+    const serviceId = await createJob(engine, testJob, signal)
+    const unfinished = new Map(pendingNodes().map((id) => [id, { state: '', since: Date.now() }]))
     while (!signal.aborted) {
-      const tasks = new Map((await jobTasks(engine, serviceId, signal)).map((task) => [task.nodeId, task]))
-      for (const [id, { state, since }] of missing) {
+      const tasks = new Map((await readJobTasks(engine, serviceId, signal)).map((task) => [task.nodeId, task]))
+      for (const [id, { state, since }] of unfinished) {
         const task = tasks.get(id)
-        const stillSince = task === undefined || task.state === state ? since : Date.now()
+        const unchangedSince = task === undefined || task.state === state ? since : Date.now()
         if (task !== undefined && hasEnded(task)) {
-          missing.delete(id)
+          unfinished.delete(id)
           await onEnd(task)
-        } else if (Date.now() - stillSince > limitMs) {
-          missing.delete(id)
-          onLate(id, task)
+        } else if (Date.now() - unchangedSince > limitMs) {
+          unfinished.delete(id)
+          onTimeout(id, task)
         } else if (task !== undefined) {
-          missing.set(id, { state: task.state, since: stillSince })
-          set(id, { state: 'running', plain: stateInWords(task) })
+          unfinished.set(id, { state: task.state, since: unchangedSince })
+          set(id, { state: 'running', plain: describeTaskState(task) })
         }
       }
-      yield now()
-      if (missing.size === 0) return
-      await pause(everyMs, signal)
+      yield snapshot()
+      if (unfinished.size === 0) return
+      await pause(POLL_INTERVAL_MS, signal)
     }
   }
 
   let failed: AppError | null = null
-  let made = false
+  let needsCleanup = false
   try {
     if (eligible.length === 0)
       throw new AppError('input.invalid', 'The test cannot run, because none of these nodes accepts tasks.')
-    yield now()
+    yield snapshot()
     registryAuth = await tools.logins(image)
-    made = true
-    await removeJobs(engine, { olderThanMs: oldMs }, signal)
+    needsCleanup = true
+    await removeJobs(engine, { olderThanMs: LEFTOVER_AGE_MS }, signal)
     const port = portOf(share)
     if (port !== null) {
       detail = `Checking whether ${share.server} responds on port ${port}`
-      const asking = job({ suffix: 'port', script: portScript(share.server, port), volume: null })
+      const portJob = job({ suffix: 'port', script: portScript(share.server, port), volume: null })
       yield* runJob(
-        asking,
+        portJob,
         limits.portMs,
         async (task) => {
-          if (task.state !== 'complete' && isImageTrouble(task)) {
+          if (task.state !== 'complete' && isImageError(task)) {
             settle(task.nodeId, 'no-image', { engine: task.error })
             return
           }
-          const answer = readPort(await taskOutput(engine, task.id, signal))
+          const portResult = parsePortOutput(await readTaskOutput(engine, task.id, signal))
           // Skip the mount only after a timeout, because the kernel would block for minutes.
-          if (answer.kind === 'closed' && answer.outcome === 'silent')
-            settle(task.nodeId, 'silent', { engine: answer.said })
+          if (portResult.kind === 'closed' && portResult.outcome === 'silent')
+            settle(task.nodeId, 'silent', { engine: portResult.message })
         },
         (nodeId, task) => settle(nodeId, 'not-tried', { engine: task?.message ?? null }),
       )
     }
-    const [reachable] = open()
+    const [reachable] = pendingNodes()
     if (createFolder === true && reachable !== undefined && !signal.aborted) {
       detail = 'Creating the folder'
-      yield now()
+      yield snapshot()
       await checkShareTarget(await tools.nodeHost(reachable, signal), { ...target, createFolder }, signal)
     }
-    if (open().length > 0 && !signal.aborted) {
+    if (pendingNodes().length > 0 && !signal.aborted) {
       detail = 'Mounting, writing and reading'
-      const mounting = job({
+      const mountJob = job({
         suffix: 'mount',
         script: shareScript(share),
         volume: {
@@ -206,7 +206,7 @@ export async function* testShare(
         },
       })
       yield* runJob(
-        mounting,
+        mountJob,
         limits.mountMs,
         async (task) => settleMount(task),
         (nodeId, task) =>
@@ -216,23 +216,23 @@ export async function* testShare(
           }),
       )
     }
-    detail = endInWords([...lines.values()])
+    detail = summarizeResults([...lines.values()])
   } catch (error) {
     failed = toAppError(error, 'the share test')
   } finally {
     // This also runs if the consumer stops iterating early.
-    if (made) leftBehind = await clean()
+    if (needsCleanup) leftBehind = await clean()
   }
   // After the cleanup, because Swarm restarts a job's failed tasks for as long as the job exists.
   const notFound = [...lines.values()].filter(({ outcome }) => outcome === 'no-such-export')
   if (notFound[0] !== undefined && !signal.aborted) {
-    yield now({ detail: 'Checking why the path was not found' })
+    yield snapshot({ detail: 'Checking why the path was not found' })
     fix = await findFix(notFound[0].nodeId)
     if (fix !== null)
-      for (const { nodeId } of notFound) set(nodeId, { plain: capital(describeShareFix(fix)) })
+      for (const { nodeId } of notFound) set(nodeId, { plain: capitalize(describeShareFix(fix)) })
   }
   if (signal.aborted) return
-  yield now({
+  yield snapshot({
     ended: true,
     error: failed?.toData() ?? null,
     ...(failed === null ? {} : { detail: failed.message.replace(/\.$/, '') }),
@@ -252,17 +252,17 @@ export async function* testShare(
   async function settleMount(task: JobTask): Promise<void> {
     if (
       task.state === 'complete' ||
-      (task.exitCode !== null && task.exitCode > 0 && mountFailure(task.error) === null)
+      (task.exitCode !== null && task.exitCode > 0 && parseMountFailure(task.error) === null)
     ) {
-      const result = readShare(await taskOutput(engine, task.id, signal), task.exitCode)
-      const { outcome, said, writeBytesPerSecond, latencyMs, rootSquash } = result
+      const result = parseShareOutput(await readTaskOutput(engine, task.id, signal), task.exitCode)
+      const { outcome, message, writeBytesPerSecond, latencyMs, rootSquash } = result
       const note = rootSquash === true && outcome === 'ok' ? { rootSquash, plain: ROOT_SQUASH_NOTE } : {}
-      settle(task.nodeId, outcome, { engine: said, writeBytesPerSecond, latencyMs, ...note })
+      settle(task.nodeId, outcome, { engine: message, writeBytesPerSecond, latencyMs, ...note })
       return
     }
-    const failure = mountFailure(task.error)
+    const failure = parseMountFailure(task.error)
     if (failure !== null) settle(task.nodeId, failure.outcome, { cause: failure.cause, engine: task.error })
-    else if (isImageTrouble(task)) settle(task.nodeId, 'no-image', { engine: task.error })
+    else if (isImageError(task)) settle(task.nodeId, 'no-image', { engine: task.error })
     else
       settle(task.nodeId, 'failed', {
         cause: 'the test container did not run',
@@ -271,31 +271,31 @@ export async function* testShare(
   }
 
   async function clean(): Promise<readonly string[]> {
-    const late = AbortSignal.timeout(removingMs)
+    const timeout = AbortSignal.timeout(CLEANUP_TIMEOUT_MS)
     const nodes = eligible.map(({ id, hostname }) => ({ id, hostname }))
-    const left: string[] = []
+    const leftovers: string[] = []
     try {
-      await removeJobs(engine, { testId }, late)
+      await removeJobs(engine, { testId }, timeout)
     } catch (error) {
-      left.push(`The test services could not be removed: ${toAppError(error, 'removing the test').message}`)
+      leftovers.push(`The test services could not be removed: ${toAppError(error, 'removing the test').message}`)
     }
-    return [...left, ...(await removeFromNodes(tools, nodes, testId, oldMs, signal.aborted ? 4 : 1, late))]
+    return [...leftovers, ...(await removeFromNodes(tools, nodes, testId, LEFTOVER_AGE_MS, signal.aborted ? 4 : 1, timeout))]
   }
 }
 
-const isImageTrouble = ({ error }: JobTask): boolean =>
+const isImageError = ({ error }: JobTask): boolean =>
   /no such image|pull access denied|manifest|repository does not exist|not found: manifest|pulling image/i.test(
     error,
   )
 
-function stateInWords({ state, message }: JobTask): string {
+function describeTaskState({ state, message }: JobTask): string {
   if (state === 'preparing') return 'Preparing the image and volume'
   if (state === 'starting') return 'Mounting'
   if (state === 'running') return 'Writing and reading'
   return message === '' ? 'Waiting' : message.charAt(0).toUpperCase() + message.slice(1)
 }
 
-function endInWords(lines: readonly ShareTestLine[]): string {
+function summarizeResults(lines: readonly ShareTestLine[]): string {
   const tried = lines.filter(({ outcome }) => outcome !== 'not-tried')
   const good = tried.filter(({ outcome }) => outcome === 'ok').length
   if (tried.length === 0) return 'No node could be tested'
@@ -303,9 +303,9 @@ function endInWords(lines: readonly ShareTestLine[]): string {
   return good === 0 ? 'It does not work on any node' : `It works on ${good} of ${tried.length} nodes`
 }
 
-const together = 8
-const againMs = 500
-const tries = 14
+const CLEANUP_CONCURRENCY = 8
+const RETRY_DELAY_MS = 500
+const MAX_ATTEMPTS = 14
 
 /**
  * Removes a test's containers and volumes from each node, retrying while containers shut down.
@@ -317,36 +317,36 @@ async function removeFromNodes(
   nodes: ReadonlyArray<{ readonly id: string; readonly hostname: string }>,
   testId: string,
   olderThanMs: number,
-  looks: number,
+  cleanChecks: number,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const slots = new Slots(together)
-  const said = await Promise.all(
+  const slots = new Semaphore(CLEANUP_CONCURRENCY)
+  const message = await Promise.all(
     nodes.map(async ({ id, hostname }) => {
       let release = (): void => {}
       try {
-        release = await slots.take(signal)
+        release = await slots.acquire(signal)
         const host = await tools.nodeHost(id, signal)
         let clean = 0
         await waitUntil({
           read: async () => {
-            const found = await removeRemains(await host.engine(signal), testId, olderThanMs, signal)
+            const found = await removeLeftovers(await host.engine(signal), testId, olderThanMs, signal)
             clean = found === 0 ? clean + 1 : 0
           },
-          isDone: () => clean >= looks,
-          intervalMs: againMs,
-          maxAttempts: tries,
+          isDone: () => clean >= cleanChecks,
+          intervalMs: RETRY_DELAY_MS,
+          maxAttempts: MAX_ATTEMPTS,
           signal,
         })
-        if (clean >= looks) return null
+        if (clean >= cleanChecks) return null
         return `The empty volume ${testId} remains on ${hostname} because its mount is still in progress. The next test removes it`
       } catch (error) {
-        const why = signal.aborted ? 'it did not respond in time' : toAppError(error, hostname).message
-        return `The empty volume ${testId} remains on ${hostname} because the node cannot be reached: ${why.replace(/\.$/, '')}`
+        const reason = signal.aborted ? 'it did not respond in time' : toAppError(error, hostname).message
+        return `The empty volume ${testId} remains on ${hostname} because the node cannot be reached: ${reason.replace(/\.$/, '')}`
       } finally {
         release()
       }
     }),
   )
-  return said.filter((each) => each !== null)
+  return message.filter((each) => each !== null)
 }

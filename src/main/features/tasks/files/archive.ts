@@ -4,15 +4,15 @@ import { Readable } from 'node:stream'
 import { extract, type Header } from 'tar-stream'
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { inFolder } from '../../../../shared/model/containerFile.ts'
+import { joinPath } from '../../../../shared/model/containerFile.ts'
 import { toAppError } from '../../../core/docker/toAppError.ts'
-import { askStream } from '../../../core/docker/ask.ts'
+import { requestStream } from '../../../core/docker/ask.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import type { ListedFile, Listing } from './listFolder.ts'
 
 /** Bits of Go's os.FileMode. */
-const goFolder = 2 ** 31
-const goLink = 2 ** 27
+const GO_MODE_DIR = 2 ** 31
+const GO_MODE_SYMLINK = 2 ** 27
 const pathStat = z.object({
   name: z.string(),
   size: z.number(),
@@ -34,39 +34,39 @@ export async function statPath(
   path: string,
   signal: AbortSignal,
 ): Promise<PathStat> {
-  let at = path
+  let current = path
   for (let links = 0; links < 40; links += 1) {
-    const { name, size, mode, linkTarget } = await askStat(container, at, signal)
-    const isLink = mode % (goLink * 2) >= goLink
-    if (!isLink) return { path: at, kind: mode >= goFolder ? 'folder' : 'file', bytes: size }
-    if (!linkTarget || linkTarget === at)
+    const { name, size, mode, linkTarget } = await requestStat(container, current, signal)
+    const isLink = mode % (GO_MODE_SYMLINK * 2) >= GO_MODE_SYMLINK
+    if (!isLink) return { path: current, kind: mode >= GO_MODE_DIR ? 'folder' : 'file', bytes: size }
+    if (!linkTarget || linkTarget === current)
       throw new AppError('engine.notFound', `The link ${name} in ${container.name} is broken.`)
-    at = linkTarget
+    current = linkTarget
   }
   throw new AppError('engine.invalid', `${path} in ${container.name} is a symbolic link loop.`)
 }
 
-async function askStat({ engine, id, name }: TaskContainer, path: string, signal: AbortSignal) {
-  let answer: unknown
+async function requestStat({ engine, id, name }: TaskContainer, path: string, signal: AbortSignal) {
+  let response: unknown
   try {
-    answer = await engine.docker.getContainer(id).infoArchive({ path, abortSignal: signal })
+    response = await engine.docker.getContainer(id).infoArchive({ path, abortSignal: signal })
   } catch (error) {
-    throw missingPath(error, name, path)
+    throw toPathError(error, name, path)
   }
   // Drain the response so that its connection can be reused.
-  if (answer instanceof Readable) answer.resume()
-  const headers = typeof answer === 'object' && answer !== null && 'headers' in answer ? answer.headers : null
+  if (response instanceof Readable) response.resume()
+  const headers = typeof response === 'object' && response !== null && 'headers' in response ? response.headers : null
   const stat = statHeader.safeParse(headers).data?.['x-docker-container-path-stat'] ?? ''
   const text = Buffer.from(stat, 'base64').toString('utf8')
   return pathStat.parse(JSON.parse(text || 'null'))
 }
 
 /** A HEAD response has no body, so Docker's error does not name the missing path. */
-function missingPath(error: unknown, name: string, path: string): AppError {
-  const said = toAppError(error, `${path} in ${name}`)
-  return said.code === 'engine.notFound'
+function toPathError(error: unknown, name: string, path: string): AppError {
+  const appError = toAppError(error, `${path} in ${name}`)
+  return appError.code === 'engine.notFound'
     ? new AppError('engine.notFound', `${path} does not exist in ${name}.`, { cause: error })
-    : said
+    : appError
 }
 
 export const readArchive = (
@@ -74,15 +74,15 @@ export const readArchive = (
   path: string,
   signal: AbortSignal,
 ): Promise<IncomingMessage> =>
-  askStream(
+  requestStream(
     engine,
     { path: `/containers/${encodeURIComponent(id)}/archive`, query: { path }, about: `${path} in ${name}` },
     signal,
   )
 
 /** The archive contains the whole subtree, so reading is limited by size and time. */
-const mostRead = 256 * 2 ** 20
-const mostMs = 20_000
+const MAX_ARCHIVE_BYTES = 256 * 2 ** 20
+const LIST_TIMEOUT_MS = 20_000
 
 export async function listArchive(
   container: TaskContainer,
@@ -93,58 +93,58 @@ export async function listArchive(
   if (kind !== 'folder') throw new AppError('engine.invalid', `${path} in ${container.name} is not a folder.`)
   const archive = await readArchive(container, real, signal)
   const tar = extract()
-  const until = Date.now() + mostMs
+  const deadline = Date.now() + LIST_TIMEOUT_MS
   let read = 0
   archive.on('data', (chunk: Buffer) => (read += chunk.length))
   archive.on('error', (error) => tar.destroy(error))
   archive.pipe(tar)
   const files = new Map<string, ListedFile>()
   let self: ListedFile | null = null
-  let isCut = false
+  let isTruncated = false
   for await (const entry of tar) {
-    const parts = entry.header.name.split('/').filter((part) => part !== '' && part !== '.')
+    const segments = entry.header.name.split('/').filter((part) => part !== '' && part !== '.')
     // Entries are prefixed with the folder's name, except in the root folder.
-    const below = real === '/' ? parts : parts.slice(1)
-    const [name, ...deeper] = below
+    const relative = real === '/' ? segments : segments.slice(1)
+    const [name, ...deeper] = relative
     if (name === undefined) self = fileOf('.', entry.header)
     else if (deeper.length === 0) files.set(name, fileOf(name, entry.header))
     entry.resume()
-    if (read > mostRead || Date.now() > until) {
-      isCut = true
+    if (read > MAX_ARCHIVE_BYTES || Date.now() > deadline) {
+      isTruncated = true
       break
     }
   }
   archive.destroy()
   return {
-    files: await withLinks(container, path, [...files.values()], signal),
+    files: await resolveLinks(container, path, [...files.values()], signal),
     self,
-    missing: isCut
+    missing: isTruncated
       ? 'This listing is incomplete. Without a shell, Docker has to send the folder’s entire contents. Enter the path of a subfolder.'
       : null,
   }
 }
 
 /** Any further links are treated as files, because long lists of links usually point to executables. */
-const mostLinks = 200
-const together = 5
+const MAX_RESOLVED_LINKS = 200
+const LINK_CONCURRENCY = 5
 
 /** Checks which links point to a folder, because the archive does not include that. */
-async function withLinks(
+async function resolveLinks(
   container: TaskContainer,
   folder: string,
   files: readonly ListedFile[],
   signal: AbortSignal,
 ): Promise<ListedFile[]> {
-  const links = files.filter(({ kind }) => kind === 'link').slice(0, mostLinks)
-  const leading = new Map<string, boolean>()
+  const links = files.filter(({ kind }) => kind === 'link').slice(0, MAX_RESOLVED_LINKS)
+  const pointsToFolder = new Map<string, boolean>()
   const follow = async (): Promise<void> => {
     for (let link = links.pop(); link !== undefined; link = links.pop()) {
-      const stat = await statPath(container, inFolder(folder, link.name), signal).catch(() => null)
-      leading.set(link.name, stat?.kind === 'folder')
+      const stat = await statPath(container, joinPath(folder, link.name), signal).catch(() => null)
+      pointsToFolder.set(link.name, stat?.kind === 'folder')
     }
   }
-  await Promise.all(Array.from({ length: together }, follow))
-  return files.map((file) => ({ ...file, opens: leading.get(file.name) ?? file.opens }))
+  await Promise.all(Array.from({ length: LINK_CONCURRENCY }, follow))
+  return files.map((file) => ({ ...file, opens: pointsToFolder.get(file.name) ?? file.opens }))
 }
 
 const kinds: Partial<Record<Header['type'], ListedFile['kind']>> = {

@@ -1,7 +1,7 @@
 // Downloads a file from a container unchanged, or a folder as a tar archive.
 import { extract } from 'tar-stream'
 import { AppError } from '../../../../shared/errors.ts'
-import { mostBytes, nameIn } from '../../../../shared/model/containerFile.ts'
+import { MAX_TRANSFER_BYTES, baseNameOf } from '../../../../shared/model/containerFile.ts'
 import { execStream } from '../../../core/docker/execIn.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { readArchive, statPath, type PathStat } from './archive.ts'
@@ -11,7 +11,7 @@ export type Download =
   | { readonly kind: 'piece'; readonly base64: string }
 
 /** 256 KiB after base64 encoding. A multiple of three, so only the last chunk has padding. */
-const pieceBytes = 192 * 1024
+const CHUNK_BYTES = 192 * 1024
 
 /** Errors: `engine.notFound`, `input.invalid` if the download is too large. */
 export async function* download(
@@ -19,36 +19,36 @@ export async function* download(
   path: string,
   signal: AbortSignal,
 ): AsyncGenerator<Download> {
-  const name = nameIn(path) || container.name
+  const name = baseNameOf(path) || container.name
   let stat: PathStat
   try {
     stat = await statPath(container, path, signal)
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'engine.notFound' || !container.isRunning) throw error
     // The archive API cannot see in-memory files such as secrets and /proc, but a process in the container can.
-    const bytes = contentByExec(container, path, error, signal)
+    const bytes = readWithExec(container, path, error, signal)
     // Read before yielding `begin`, so that a missing file causes an error instead of an empty download.
     const first = await bytes.next()
     yield { kind: 'begin', name, bytes: null }
-    if (first.done !== true) yield* pieces(withFirst(first.value, bytes), container, path)
+    if (first.done !== true) yield* toChunks(prepend(first.value, bytes), container, path)
     return
   }
   if (stat.kind === 'file') {
-    if (stat.bytes > mostBytes) throw tooLarge(container, path)
+    if (stat.bytes > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
     yield { kind: 'begin', name, bytes: stat.bytes }
-    yield* pieces(contentOf(container, stat, signal), container, path)
+    yield* toChunks(readFromArchive(container, stat, signal), container, path)
     return
   }
   const archive = await readArchive(container, stat.path, signal)
   try {
     yield { kind: 'begin', name: `${name}.tar`, bytes: null }
-    yield* pieces(archive, container, path)
+    yield* toChunks(archive, container, path)
   } finally {
     archive.destroy()
   }
 }
 
-async function* contentOf(
+async function* readFromArchive(
   container: TaskContainer,
   { path, bytes }: PathStat,
   signal: AbortSignal,
@@ -75,7 +75,7 @@ async function* contentOf(
     })
 }
 
-async function* contentByExec(
+async function* readWithExec(
   { engine, id }: TaskContainer,
   path: string,
   missing: AppError,
@@ -96,38 +96,38 @@ async function* contentByExec(
   }
 }
 
-async function* withFirst(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* prepend(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield first
   yield* rest
 }
 
 /** Regroups the stream into fixed-size chunks to avoid sending many small messages. */
-async function* pieces(
+async function* toChunks(
   source: AsyncIterable<unknown>,
   container: TaskContainer,
   path: string,
 ): AsyncGenerator<Download> {
-  let waiting: Uint8Array[] = []
+  let buffered: Uint8Array[] = []
   let length = 0
   let total = 0
   for await (const chunk of source) {
     if (!(chunk instanceof Uint8Array)) continue
-    waiting.push(chunk)
+    buffered.push(chunk)
     length += chunk.length
     total += chunk.length
-    if (total > mostBytes) throw tooLarge(container, path)
-    if (length < pieceBytes) continue
-    const all = Buffer.concat(waiting)
-    const end = all.length - (all.length % pieceBytes)
-    for (let at = 0; at < end; at += pieceBytes)
-      yield { kind: 'piece', base64: all.toString('base64', at, at + pieceBytes) }
-    waiting = [all.subarray(end)]
+    if (total > MAX_TRANSFER_BYTES) throw tooLargeError(container, path)
+    if (length < CHUNK_BYTES) continue
+    const all = Buffer.concat(buffered)
+    const end = all.length - (all.length % CHUNK_BYTES)
+    for (let offset = 0; offset < end; offset += CHUNK_BYTES)
+      yield { kind: 'piece', base64: all.toString('base64', offset, offset + CHUNK_BYTES) }
+    buffered = [all.subarray(end)]
     length = all.length - end
   }
-  if (length > 0) yield { kind: 'piece', base64: Buffer.concat(waiting).toString('base64') }
+  if (length > 0) yield { kind: 'piece', base64: Buffer.concat(buffered).toString('base64') }
 }
 
-const tooLarge = ({ id, node }: TaskContainer, path: string): AppError =>
-  new AppError('input.invalid', `${path} is larger than ${mostBytes / 2 ** 30} GiB.`, {
+const tooLargeError = ({ id, node }: TaskContainer, path: string): AppError =>
+  new AppError('input.invalid', `${path} is larger than ${MAX_TRANSFER_BYTES / 2 ** 30} GiB.`, {
     hint: `Copy it with this command on ${node}: docker cp ${id.slice(0, 12)}:PATH .`,
   })

@@ -2,7 +2,7 @@
 // or has no shell, falls back to Docker's archive API, which transfers the whole subtree.
 import { AppError } from '../../../../shared/errors.ts'
 import type { ContainerFile } from '../../../../shared/model/containerFile.ts'
-import { execIn, type ExecResult } from '../../../core/docker/execIn.ts'
+import { execInContainer, type ExecResult } from '../../../core/docker/execIn.ts'
 import type { TaskContainer } from '../taskContainer.ts'
 import { listArchive } from './archive.ts'
 
@@ -36,9 +36,9 @@ export async function listFolder(
   path: string,
   signal: AbortSignal,
 ): Promise<Listing> {
-  const said = container.isRunning ? await askShell(container, path, signal) : null
-  if (said?.code === 41) throw notOpened(container, path, said.stderr)
-  const all = readStat(said?.stdout.toString('utf8') ?? '')
+  const output = container.isRunning ? await runListScript(container, path, signal) : null
+  if (output?.code === 41) throw toOpenError(container, path, output.stderr)
+  const all = parseStatOutput(output?.stdout.toString('utf8') ?? '')
   // Without `stat`, the script lists nothing, not even the folder itself.
   if (all.length === 0) return { ...(await listArchive(container, path, signal)), hasShell: false }
   return {
@@ -50,39 +50,39 @@ export async function listFolder(
 }
 
 /** Returns null if there is no shell, the container has just stopped, or a socket proxy blocks exec. */
-async function askShell(
+async function runListScript(
   { engine, id }: TaskContainer,
   path: string,
   signal: AbortSignal,
 ): Promise<ExecResult | null> {
   try {
-    return await execIn(engine, id, ['sh', '-c', listScript, 'sh', path], { signal, user: '0' })
+    return await execInContainer(engine, id, ['sh', '-c', listScript, 'sh', path], { signal, user: '0' })
   } catch (error) {
-    const isOnlyExec =
+    const isExecUnavailable =
       error instanceof AppError && /^(?:terminal\.noShell|engine\.(?:conflict|invalid))$/.test(error.code)
-    if (isOnlyExec) return null
+    if (isExecUnavailable) return null
     throw error
   }
 }
 
-function notOpened({ name }: TaskContainer, path: string, said: string): AppError {
-  if (/no such file|can't cd|nonexistent/i.test(said) && !/not a directory|permission/i.test(said))
+function toOpenError({ name }: TaskContainer, path: string, output: string): AppError {
+  if (/no such file|can't cd|nonexistent/i.test(output) && !/not a directory|permission/i.test(output))
     return new AppError('engine.notFound', `There is no folder ${path} in ${name}.`)
-  return new AppError('engine.invalid', `${path} in ${name} cannot be opened: ${said.trim()}`)
+  return new AppError('engine.invalid', `${path} in ${name} cannot be opened: ${output.trim()}`)
 }
 
 const kinds: Readonly<Record<number, ContainerFile['kind']>> = { 4: 'folder', 8: 'file', 10: 'link' }
 
 /** Parses the output of `listScript`. */
-export function readStat(text: string): ListedFile[] {
+export function parseStatOutput(text: string): ListedFile[] {
   const end = text.lastIndexOf('\n////\n')
-  const leading = new Set(
+  const folderLinks = new Set(
     end === -1
       ? []
       : text
           .slice(end + 6)
           .split('//')
-          .map(plain),
+          .map(stripDotSlash),
   )
   const record =
     /([\da-f]+)\|(\d+)\|(-?\d+)\|(\d+)\|(\d+)\|([^|]*)\|([^|]*)\|([^/]*(?:\/[^/]+)?)\/\/([^]*?)\/\/\n/g
@@ -99,11 +99,11 @@ export function readStat(text: string): ListedFile[] {
       user = '',
       group = '',
       path = '',
-      shown = '',
+      quotedName = '',
     ] = match
     const mode = Number.parseInt(rawMode, 16)
     const kind = kinds[mode >> 12] ?? 'other'
-    const name = plain(path)
+    const name = stripDotSlash(path)
     found.push({
       name,
       kind,
@@ -112,16 +112,16 @@ export function readStat(text: string): ListedFile[] {
       mode: mode & 0o7777,
       uid: Number(uid),
       gid: Number(gid),
-      owner: `${named(user, uid)}:${named(group, gid)}`,
-      target: kind === 'link' ? targetIn(shown) : null,
-      opens: kind === 'folder' || (kind === 'link' && leading.has(name)),
+      owner: `${nameOrId(user, uid)}:${nameOrId(group, gid)}`,
+      target: kind === 'link' ? parseLinkTarget(quotedName) : null,
+      opens: kind === 'folder' || (kind === 'link' && folderLinks.has(name)),
     })
   }
   return found
 }
 
 /** The script adds `./` so that names are not parsed as options. */
-const plain = (path: string): string => (path.startsWith('./') ? path.slice(2) : path)
-const named = (name: string, id: string): string => (name === '' || name === 'UNKNOWN' ? id : name)
+const stripDotSlash = (path: string): string => (path.startsWith('./') ? path.slice(2) : path)
+const nameOrId = (name: string, id: string): string => (name === '' || name === 'UNKNOWN' ? id : name)
 /** `stat` prints a link as `'./lib' -> 'usr/lib'`. */
-const targetIn = (shown: string): string | null => /' -> '([^]*)'$/.exec(shown)?.[1] ?? null
+const parseLinkTarget = (quotedName: string): string | null => /' -> '([^]*)'$/.exec(quotedName)?.[1] ?? null

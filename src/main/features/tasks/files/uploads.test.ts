@@ -14,36 +14,36 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { isWindows } from '../../../../testing/platform/platformFixture.ts'
-import { Intake, moveAll } from './uploads.ts'
+import { UploadBuffer, moveScript } from './uploads.ts'
 
 const read = async (source: AsyncIterable<Uint8Array>): Promise<string> => {
   let text = ''
-  for await (const piece of source) text += Buffer.from(piece).toString()
+  for await (const chunk of source) text += Buffer.from(chunk).toString()
   return text
 }
 
 test('splits the stream at file boundaries', async () => {
-  const intake = new Intake()
-  const both = (async () => [
-    await read(intake.take(3)),
-    await read(intake.take(0)),
-    await read(intake.take(5)),
+  const buffer = new UploadBuffer()
+  const contents = (async () => [
+    await read(buffer.take(3)),
+    await read(buffer.take(0)),
+    await read(buffer.take(5)),
   ])()
-  await intake.give(Buffer.from('ab'))
-  await intake.give(Buffer.from('cde'))
-  await intake.give(Buffer.from('fgh'))
-  expect(await both).toEqual(['abc', '', 'defgh'])
+  await buffer.push(Buffer.from('ab'))
+  await buffer.push(Buffer.from('cde'))
+  await buffer.push(Buffer.from('fgh'))
+  expect(await contents).toEqual(['abc', '', 'defgh'])
 })
 
 test('applies backpressure to a fast client, and rejects its writes if the upload fails', async () => {
-  const intake = new Intake()
-  let isHeld = true
-  const sent = intake.give(Buffer.alloc(3 * 2 ** 20)).finally(() => (isHeld = false))
+  const buffer = new UploadBuffer()
+  let isBlocked = true
+  const sent = buffer.push(Buffer.alloc(3 * 2 ** 20)).finally(() => (isBlocked = false))
   await Promise.resolve()
-  expect(isHeld).toBe(true)
-  intake.end(new AppError('link.lost', 'The link broke.'))
+  expect(isBlocked).toBe(true)
+  buffer.end(new AppError('link.lost', 'The link broke.'))
   await expect(sent).rejects.toMatchObject({ code: 'link.lost' })
-  await expect(intake.give(Buffer.from('x'))).rejects.toMatchObject({ code: 'link.lost' })
+  await expect(buffer.push(Buffer.from('x'))).rejects.toMatchObject({ code: 'link.lost' })
 })
 
 test.skipIf(isWindows)(
@@ -62,7 +62,7 @@ test.skipIf(isWindows)(
     files('', { '.new-1': 'note' })
     const owner = `${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`
     const pairs = ['./.new-0', './-site', './.new-1', './note.txt']
-    execFileSync('sh', ['-c', moveAll, 'sh', folder, owner, ...pairs])
+    execFileSync('sh', ['-c', moveScript, 'sh', folder, owner, ...pairs])
     expect(readdirSync(folder).sort()).toEqual(['-site', 'note.txt'])
     const text = (path: string): string => readFileSync(join(folder, '-site', path), 'utf8')
     expect([text('index.html'), text('kept.txt'), text('css/a b.css')]).toEqual(['new', 'kept', 'style'])

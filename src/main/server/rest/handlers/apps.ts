@@ -4,7 +4,7 @@ import { appName, changeApp, deployApp } from '../../../../shared/actions/apps.t
 import { acceptDataLoss } from '../../../../shared/actions/describe.ts'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { appSource, appWishes, type App } from '../../../../shared/model/app.ts'
+import { appSource, appOverrides, type App } from '../../../../shared/model/app.ts'
 import { actionFields } from '../mappings.ts'
 import {
   atField,
@@ -37,14 +37,14 @@ const runtimeFields = {
 const deployBody = z.object({
   app_name: appName,
   /** Detected if omitted: `nodejs`, `python`, … */
-  app_type: appWishes.shape.type,
+  app_type: appOverrides.shape.type,
   github_url: appSource.shape.url,
   branch: appSource.shape.ref,
   folder: appSource.shape.path,
-  port: appWishes.shape.port,
-  version: appWishes.shape.version,
-  build: appWishes.shape.build,
-  start: appWishes.shape.start,
+  port: appOverrides.shape.port,
+  version: appOverrides.shape.version,
+  build: appOverrides.shape.build,
+  start: appOverrides.shape.start,
   /** The stage of the Dockerfile that becomes the image. */
   target: fields.target,
   domain: z.string().optional(),
@@ -112,8 +112,8 @@ export async function findApp(request: RestRequest, name = request.param('app'))
   return found
 }
 
-const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, edited?: string) =>
-  withRestFields(() => buildAndDeploy(request, body, edited), {
+const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, editedDockerfile?: string) =>
+  withRestFields(() => buildAndDeploy(request, body, editedDockerfile), {
     app: 'app_name',
     type: 'app_type',
     url: 'github_url',
@@ -124,18 +124,18 @@ const deploy = (request: RestRequest, body: Readonly<Record<string, unknown>>, e
 async function buildAndDeploy(
   request: RestRequest,
   body: Readonly<Record<string, unknown>>,
-  edited?: string,
+  editedDockerfile?: string,
 ) {
   const { client, signal } = request
-  const { app_name, app_type, github_url, branch, folder, wait, commit, ...more } = parseInput(
+  const { app_name, app_type, github_url, branch, folder, wait, commit, ...options } = parseInput(
     deployBody,
     body,
   )
-  const { port, version, build, start, ...rest } = more
+  const { port, version, build, start, ...rest } = options
   const connectionId = await resolveConnection(request)
   const source = { url: github_url, ref: branch, path: folder }
-  const place = { ...source, ref: commit ?? branch }
-  const found = await client.apps.look({ ...place, type: app_type, port, version, build, start }, { signal })
+  const buildSource = { ...source, ref: commit ?? branch }
+  const found = await client.apps.look({ ...buildSource, type: app_type, port, version, build, start }, { signal })
   const input = parseInput(action, {
     kind: 'app.deploy',
     app: app_name,
@@ -144,15 +144,15 @@ async function buildAndDeploy(
     commit: found.commit,
     subject: found.subject.slice(0, 500),
     type: found.plan.type,
-    dockerfile: edited ?? found.plan.dockerfile,
+    dockerfile: editedDockerfile ?? found.plan.dockerfile,
     // A generated Dockerfile is generated again for each version.
-    keepsDockerfile: [edited, version, build, start].some((each) => each !== undefined),
+    keepsDockerfile: [editedDockerfile, version, build, start].some((each) => each !== undefined),
     port: found.plan.port,
     ...camelCaseKeys(rest),
   })
   const started = await client.actions.run({ connectionId, action: input }, { signal })
-  const operation = await waitForOperation(request, started, waitFromBody(wait, 300), (ended) => ({
-    operation: ended,
+  const operation = await waitForOperation(request, started, waitFromBody(wait, 300), (finished) => ({
+    operation: finished,
   }))
   const apps = await client.apps.list({ connectionId }, { signal })
   return data({ operation, url: apps.find(({ name }) => name === app_name)?.url ?? null })

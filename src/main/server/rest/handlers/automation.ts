@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { action, type Action } from '../../../../shared/actions/index.ts'
 import { AppError, type ErrorCode } from '../../../../shared/errors.ts'
-import { byLoad, type AutomationRule, type AutomationRun } from '../../../../shared/model/automation.ts'
+import { loadTrigger, type AutomationRule, type AutomationRun } from '../../../../shared/model/automation.ts'
 import { atField, waitFromQuery, waitQuery } from '../operation.ts'
 import { connectionQuery, parseInput, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
@@ -23,10 +23,10 @@ const trigger = z
     load: z
       .object({
         service: z.string().min(1),
-        figure: byLoad.shape.figure,
-        target: byLoad.shape.target,
-        min: byLoad.shape.min,
-        max: byLoad.shape.max,
+        figure: loadTrigger.shape.figure,
+        target: loadTrigger.shape.target,
+        min: loadTrigger.shape.min,
+        max: loadTrigger.shape.max,
       })
       .partial(),
   })
@@ -153,7 +153,7 @@ async function readTrigger(
   if (body.load !== undefined) {
     const { service: _, ...limits } = body.load
     const base = current?.kind === 'load' ? current : { kind: 'load', figure: 'cpu' }
-    return parseInput(z.object({ load: byLoad }), { load: { ...base, ...limits } }).load
+    return parseInput(z.object({ load: loadTrigger }), { load: { ...base, ...limits } }).load
   }
   const before = current?.kind === 'schedule' ? current : undefined
   const { timeZone = before?.timeZone ?? localTimeZone, catchUp = before?.catchUp ?? true } = body

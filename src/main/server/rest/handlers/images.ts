@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import type { ImagesReading, NodeSpace } from '../../../../shared/model/image.ts'
-import { planNodes, usualSpaceWish, type SpaceItem } from '../../../../shared/storage/freeSpace.ts'
+import type { ImageInventory, NodeSpace } from '../../../../shared/model/image.ts'
+import { planNodes, defaultPruneOptions, type SpaceItem } from '../../../../shared/storage/freeSpace.ts'
 import { parseDuration } from '../../../../shared/text/units.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
 import { operationQuery, runAction } from '../operation.ts'
@@ -38,7 +38,7 @@ export const prune: Handler = {
     const nodes = await resolveNodeIds(request, named)
     const keepHours = typeof unused === 'string' ? parseHours(unused) : 1
     const input = {
-      ...usualSpaceWish,
+      ...defaultPruneOptions,
       images: unused === false ? 'untagged' : 'unused',
       uncertain: unknown,
       // Swarm keeps the latest stopped tasks of a service, and their containers hold their images.
@@ -82,7 +82,7 @@ function parseHours(text: string): number {
   })
 }
 
-async function readAll(request: RestRequest): Promise<ImagesReading> {
+async function readAll(request: RestRequest): Promise<ImageInventory> {
   const { client, signal } = request
   const connectionId = await resolveConnection(request)
   return lastOf(client.images.read({ connectionId }, { signal }))

@@ -15,8 +15,8 @@ const DEFAULT_WAIT_SECONDS = 600
 const address = z
   .string()
   .transform(parseTarget)
-  .superRefine((read, context) => {
-    if (typeof read === 'string') context.addIssue({ code: 'custom', message: read })
+  .superRefine((target, context) => {
+    if (typeof target === 'string') context.addIssue({ code: 'custom', message: target })
   })
 const body = z.object({
   /** Such as `root@10.0.0.4`. The user and port default to those of the connection. */
@@ -49,9 +49,9 @@ async function addMachines(request: RestRequest): Promise<unknown> {
   let isRunning = false
   try {
     const { shared } = choices
-    const list = machines.flatMap((read, index): SetupMachine[] => {
-      if (typeof read === 'string') return []
-      const { host, user, port } = read
+    const list = machines.flatMap((target, index): SetupMachine[] => {
+      if (typeof target === 'string') return []
+      const { host, user, port } = target
       const socket = '/var/run/docker.sock'
       const endpoint = {
         kind: 'ssh',

@@ -2,13 +2,13 @@ import { metricsRange } from '../../../../shared/model/metrics.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
 import type { Handler } from '../route.ts'
-import { namedFigures } from '../../clusterMetrics.ts'
+import { readNamedMetrics } from '../../clusterMetrics.ts'
 
 export const current: Handler = {
   query: connectionQuery,
   async run(request) {
     const connectionId = await resolveConnection(request)
-    const { unreached, ...metrics } = await namedFigures(request.client, connectionId, request.signal)
+    const { unreached, ...metrics } = await readNamedMetrics(request.client, connectionId, request.signal)
     return data(metrics, { unreached })
   },
 }

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
-import { directionsOf, type NetworkState } from '../../../../shared/model/networkTest.ts'
+import { countDirections, type NetworkState } from '../../../../shared/model/networkTest.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
-import type { NodeReading } from '../../../../shared/model/volume.ts'
+import type { NodeReadStatus } from '../../../../shared/model/volume.ts'
 import { LONG_WAIT_SECONDS, OperationError, operationQuery, runAction } from '../operation.ts'
 import { connectionQuery, parseInput, parseQuery, resolveConnection, type RestRequest } from '../request.ts'
 import { data } from '../response.ts'
@@ -68,7 +68,7 @@ function formatNetworkTest({ latest, everyMinutes }: NetworkState): object {
   return {
     everyMinutes,
     at: latest.at,
-    tested: directionsOf(latest).tried,
+    tested: countDirections(latest).tried,
     broken: latest.broken.map(({ from, to, label, reason, rule, place, remedies, tests, since }) => ({
       from: names.get(from) ?? from,
       to: names.get(to) ?? to,
@@ -86,7 +86,7 @@ function formatNetworkTest({ latest, everyMinutes }: NetworkState): object {
   }
 }
 
-export const listUnreached = (nodes: readonly NodeReading[]): readonly object[] =>
+export const listUnreached = (nodes: readonly NodeReadStatus[]): readonly object[] =>
   nodes.flatMap(({ hostname, error }) =>
     error === null ? [] : [{ node: hostname, error: error.message, code: error.code, hint: error.hint }],
   )

@@ -99,8 +99,8 @@ function readValue({ text, base64, generate }: Json): unknown {
       field: 'text',
     })
   }
-  const how = typeof generate === 'number' ? { length: generate } : generate
-  return { ...(typeof how === 'object' ? how : {}), from: 'generated' }
+  const options = typeof generate === 'number' ? { length: generate } : generate
+  return { ...(typeof options === 'object' ? options : {}), from: 'generated' }
 }
 
 /** An existing version already has a value. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { AppError } from '../../../../shared/errors.ts'
-import { cutMark, type LogItem } from '../../../../shared/model/logLine.ts'
-import { draftOf, serviceBody } from '../draft.ts'
+import { truncationMarker, type LogItem } from '../../../../shared/model/logLine.ts'
+import { parseServiceBody, serviceBody } from '../draft.ts'
 import { atField, operationQuery, runAction } from '../operation.ts'
 import { connectionQuery, parseQuery, resolveConnection } from '../request.ts'
 import { data } from '../response.ts'
@@ -12,7 +12,7 @@ export const create: Handler = {
   body: serviceBody,
   status: 201,
   async run(request) {
-    const draft = draftOf(request.body)
+    const draft = parseServiceBody(request.body)
     try {
       return data(await runAction(request, { kind: 'service.create', draft }))
     } catch (error) {
@@ -51,7 +51,7 @@ export const logs: Handler = {
       { connectionId, target: { kind: 'service', id }, follow, ...range },
       { signal },
     )
-    return { kind: 'text', pieces: formatLogs(items, timestamps) }
+    return { kind: 'text', chunks: formatLogs(items, timestamps) }
   },
 }
 
@@ -67,7 +67,7 @@ async function* formatLogs(items: AsyncIterable<LogItem>, timestamps: boolean): 
   for await (const item of items) {
     if (item.kind === 'lines') {
       yield item.lines
-        .map((line) => `${timestamps ? `${line.at} ` : ''}${line.text}${line.cut ? cutMark : ''}\n`)
+        .map((line) => `${timestamps ? `${line.at} ` : ''}${line.text}${line.cut ? truncationMarker : ''}\n`)
         .join('')
     } else if (item.kind === 'note') yield `# ${item.text}\n`
     else if (item.kind === 'unreadable') yield `# ${item.text}\n# ${item.command}\n`

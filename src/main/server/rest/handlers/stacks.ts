@@ -83,22 +83,22 @@ export const deploy: Handler = {
       },
       { signal },
     )
-    const shown = (operation: Operation) => ({ ...operation, plan })
-    return data(shown(await waitForOperation(request, started, waitFromBody(input.wait, 30), shown)))
+    const withPlan = (operation: Operation) => ({ ...operation, plan })
+    return data(withPlan(await waitForOperation(request, started, waitFromBody(input.wait, 30), withPlan)))
   },
 }
 
 function toStackSource({ compose, env, files, profiles, folder }: z.output<typeof deployBody>): StackSource {
   const texts = typeof compose === 'string' ? [compose] : compose
   const paths = texts.map((_, index) => (index === 0 ? COMPOSE_PATH : `docker-compose.${index + 1}.yml`))
-  const beside = Array.isArray(files)
+  const extraFiles = Array.isArray(files)
     ? files
     : Object.entries(files).map(([path, text]) => ({ path, text, encoding: 'utf8' as const }))
-  const twice = beside.find(({ path }) => paths.includes(path))
-  if (twice !== undefined) {
+  const duplicate = extraFiles.find(({ path }) => paths.includes(path))
+  if (duplicate !== undefined) {
     throw new AppError(
       'input.invalid',
-      `${twice.path} is reserved for the stack file. Send its content in the compose field.`,
+      `${duplicate.path} is reserved for the stack file. Send its content in the compose field.`,
       {
         field: 'files',
       },
@@ -107,7 +107,7 @@ function toStackSource({ compose, env, files, profiles, folder }: z.output<typeo
   return {
     files: [
       ...texts.map((text, index) => ({ path: paths[index] ?? '', text, encoding: 'utf8' as const })),
-      ...beside,
+      ...extraFiles,
     ],
     compose: paths,
     env,

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { action } from '../../../../shared/actions/index.ts'
 import { AppError } from '../../../../shared/errors.ts'
 import { cifsShare, nfsShare, sharePassword } from '../../../../shared/model/share.ts'
-import type { VolumesReading } from '../../../../shared/model/volume.ts'
+import type { VolumeInventory } from '../../../../shared/model/volume.ts'
 import { parseShareAddress } from '../../../../shared/storage/parseShareAddress.ts'
 import { shareOptions } from '../../../../shared/storage/shareOptions.ts'
 import { lastOf } from '../../../../shared/util/streams.ts'
@@ -132,18 +132,18 @@ export const remove: Handler = {
     const name = request.param('volume')
     const { node = null, force } = parseQuery(removeOptions, request)
     const { volumes, nodes } = await readAll(request, false)
-    const on = volumes
+    const locations = volumes
       .filter((each) => each.name === name)
       .flatMap((each) => each.on)
       .filter((each) => node === null || each.nodeId === node || each.hostname === node)
-    const asked = nodes.find(({ nodeId, hostname }) => nodeId === node || hostname === node)
-    if (asked?.error) throw AppError.fromData(asked.error)
-    if (on.length === 0) {
-      const unread = nodes.filter(({ state }) => state === 'failed').map(({ hostname }) => hostname)
-      const but = unread.length === 0 ? '' : ` (unreachable nodes were not checked: ${unread.join(', ')})`
-      throw new AppError('engine.notFound', `No node has a volume named ${name}${but}.`)
+    const requestedNode = nodes.find(({ nodeId, hostname }) => nodeId === node || hostname === node)
+    if (requestedNode?.error) throw AppError.fromData(requestedNode.error)
+    if (locations.length === 0) {
+      const unreachable = nodes.filter(({ state }) => state === 'failed').map(({ hostname }) => hostname)
+      const caveat = unreachable.length === 0 ? '' : ` (unreachable nodes were not checked: ${unreachable.join(', ')})`
+      throw new AppError('engine.notFound', `No node has a volume named ${name}${caveat}.`)
     }
-    const targets = on.map(({ nodeId }) => ({ node: nodeId, name }))
+    const targets = locations.map(({ nodeId }) => ({ node: nodeId, name }))
     const operation = await runAction(
       request,
       { kind: 'volume.remove', volumes: targets, force },
@@ -154,7 +154,7 @@ export const remove: Handler = {
   },
 }
 
-async function readAll(request: RestRequest, sizes: boolean): Promise<VolumesReading> {
+async function readAll(request: RestRequest, sizes: boolean): Promise<VolumeInventory> {
   const { client, signal } = request
   const connectionId = await resolveConnection(request)
   return lastOf(client.volumes.read({ connectionId, sizes }, { signal }))

@@ -2,16 +2,16 @@
 import { Autocomplete, Radio, Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { storeIn } from '../../../../shared/apps/swarmRegistry.ts'
+import { findRegistryStore } from '../../../../shared/apps/swarmRegistry.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/cluster.ts'
-import { useFigures } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/figures.ts'
 import { registriesQuery } from '../../../api/queries.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { ConnectMissingNodes } from '../../nodes/connect/ConnectNodesButton.tsx'
 import classes from './NewApp.module.css'
 import type { Edits } from './newApp.ts'
@@ -19,50 +19,50 @@ import type { Edits } from './newApp.ts'
 export interface DeliveryPanelProps {
   readonly edits: Edits
   readonly errors: FieldErrors
-  readonly onChange: (part: Partial<Edits>) => void
+  readonly onChange: (changes: Partial<Edits>) => void
 }
 
 export function DeliveryPanel({ edits, errors, onChange }: DeliveryPanelProps) {
   const { connection, nodes, services } = useCluster()
-  const { missing } = useFigures()
+  const { missing } = useMetrics()
   const { registry = null, buildOn = '' } = edits
   const ready = nodes.filter(({ state, availability }) => state === 'ready' && availability === 'active')
-  const apart = ready.filter(({ id }) => missing.has(id))
+  const disconnected = ready.filter(({ id }) => missing.has(id))
   const logins = useQuery(registriesQuery(useClient())).data ?? []
   const servers = [...new Set(logins.map(({ server }) => server))].filter((server) => server !== '')
-  const hasOwn = storeIn(services) !== undefined
+  const hasSwarmRegistry = findRegistryStore(services) !== undefined
   const server = registry?.split('/')[0] ?? ''
   return (
     <Panel title="How the image reaches the nodes">
       <div className={classes.fields}>
         <Radio.Group
           value={registry === null ? 'ssh' : 'registry'}
-          onChange={(way) => onChange({ registry: way === 'ssh' ? null : (servers[0] ?? '') })}
+          onChange={(method) => onChange({ registry: method === 'ssh' ? null : (servers[0] ?? '') })}
           aria-label="How the image reaches the nodes"
         >
           <div className={classes.fields}>
             <Radio
               value="ssh"
-              label={hasOwn ? 'Through the swarm’s registry' : 'Copied straight to the nodes'}
+              label={hasSwarmRegistry ? 'Through the swarm’s registry' : 'Copied straight to the nodes'}
               description={
-                hasOwn
+                hasSwarmRegistry
                   ? 'Nodes that join later pull it without Swarmdeck.'
-                  : `Over SSH, to ${formatPlural(ready.length - apart.length, 'node')}. No registry is needed. Only missing layers are copied.`
+                  : `Over SSH, to ${formatPlural(ready.length - disconnected.length, 'node')}. No registry is needed. Only missing layers are copied.`
               }
             />
             <Radio
               value="registry"
-              label={hasOwn ? 'Through another registry' : 'Through a registry'}
+              label={hasSwarmRegistry ? 'Through another registry' : 'Through a registry'}
               description="Nodes that join later can pull it, too."
             />
           </div>
         </Radio.Group>
-        {registry === null && !hasOwn && apart.length > 0 && (
+        {registry === null && !hasSwarmRegistry && disconnected.length > 0 && (
           <div className={classes.checks}>
-            <StatusWord status="warn">
+            <StatusLabel status="warn">
               Swarmdeck is not connected to{' '}
-              {apart.length > 3 ? `${apart.length} nodes` : formatList(apart.map(({ hostname }) => hostname))}
-            </StatusWord>
+              {disconnected.length > 3 ? `${disconnected.length} nodes` : formatList(disconnected.map(({ hostname }) => hostname))}
+            </StatusLabel>
             <p className={classes.faint}>They do not get the image, so no task starts there.</p>
             <div>
               <ConnectMissingNodes connectionId={connection.id} size="xs" />

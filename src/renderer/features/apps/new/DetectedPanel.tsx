@@ -1,6 +1,6 @@
 // Shows the detected build settings as editable fields, next to the Dockerfile generated from them.
 import { Button, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core'
-import { secretsUsed, stagesIn, usualStage } from '../../../../shared/apps/dockerfileParts.ts'
+import { findBuildSecrets, findStages, defaultStage } from '../../../../shared/apps/dockerfileParts.ts'
 import { useId } from 'react'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import { appType, type AppPlan } from '../../../../shared/model/app.ts'
@@ -8,48 +8,48 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { useSecretsKept } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretsKept.ts'
 import { CodeEditor } from '../../stacks/editor/CodeEditor.tsx'
 import { noNames } from '../../stacks/editor/composeAssist.ts'
 import { typeNames } from '../appWords.ts'
 import classes from './NewApp.module.css'
-import type { Edits, Saving } from './newApp.ts'
-import { VariablesPart } from './VariablesPart.tsx'
+import type { Edits, SaveDockerfileOption } from './newApp.ts'
+import { VariablesEditor } from './VariablesPart.tsx'
 
 export interface DetectedPanelProps {
   readonly plan: AppPlan
-  readonly saving: Saving | null
+  readonly saving: SaveDockerfileOption | null
   /** The error from generating the Dockerfile, if any. */
-  readonly trouble: AppErrorData | null
+  readonly planError: AppErrorData | null
   readonly edits: Edits
   readonly errors: FieldErrors
-  readonly onChange: (part: Partial<Edits>) => void
+  readonly onChange: (changes: Partial<Edits>) => void
 }
 
 const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
-const nothing = (): void => {}
+const noop = (): void => {}
 
-export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }: DetectedPanelProps) {
+export function DetectedPanel({ plan, saving, planError, edits, errors, onChange }: DetectedPanelProps) {
   const leaveId = useId()
-  const isByHand = edits.dockerfile !== undefined
-  const kept = useSecretsKept()
+  const isEdited = edits.dockerfile !== undefined
+  const storageNote = useSecretStorageNote()
   const dockerfile = edits.dockerfile ?? plan.dockerfile
-  const buildSecrets = secretsUsed(dockerfile)
-  const stages = plan.type === 'dockerfile' ? stagesIn(dockerfile) : []
-  const takes = (field: AppPlan['takes'][number]): boolean => plan.takes.includes(field)
-  const wrong = (field: string): string | undefined =>
-    trouble?.field === field ? trouble.message : errors[field]
+  const buildSecrets = findBuildSecrets(dockerfile)
+  const stages = plan.type === 'dockerfile' ? findStages(dockerfile) : []
+  const supports = (field: AppPlan['takes'][number]): boolean => plan.takes.includes(field)
+  const errorFor = (field: string): string | undefined =>
+    planError?.field === field ? planError.message : errors[field]
   return (
     <Panel
       title={plan.title}
       count={`from ${plan.because}`}
       action={
         saving !== null && (
-          <DisabledReason reason={saving.why}>
+          <DisabledReason reason={saving.disabledReason}>
             <Switch
               label="Save Dockerfile to the repository"
               labelPosition="left"
-              checked={saving.why === null && edits.saveDockerfile === true}
+              checked={saving.disabledReason === null && edits.saveDockerfile === true}
               onChange={(event) => onChange({ saveDockerfile: event.currentTarget.checked })}
             />
           </DisabledReason>
@@ -74,25 +74,25 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
                   start: undefined,
                 })
               }
-              error={wrong('type')}
-              disabled={isByHand}
+              error={errorFor('type')}
+              disabled={isEdited}
               allowDeselect={false}
             />
-            {takes('version') && (
+            {supports('version') && (
               <TextInput
                 {...plain}
                 label={`${typeNames[plan.type]} version`}
                 value={edits.version ?? plan.version}
                 onChange={(event) => onChange({ version: event.currentTarget.value })}
-                error={wrong('version')}
-                disabled={isByHand}
+                error={errorFor('version')}
+                disabled={isEdited}
               />
             )}
             <NumberInput
               label="Port"
               value={edits.port ?? plan.port}
               onChange={(port) => onChange({ port })}
-              error={wrong('port')}
+              error={errorFor('port')}
               min={1}
               max={65_535}
               allowDecimal={false}
@@ -107,40 +107,40 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
                 { value: '', label: `${stages.at(-1) || 'unnamed'} (last)` },
                 ...stages.slice(0, -1).filter((name) => name !== ''),
               ]}
-              value={edits.target ?? usualStage(stages)}
+              value={edits.target ?? defaultStage(stages)}
               onChange={(target) => onChange({ target: target ?? '' })}
-              error={wrong('target')}
+              error={errorFor('target')}
               allowDeselect={false}
             />
           )}
-          {takes('build') && (
+          {supports('build') && (
             <TextInput
               {...plain}
               label="Build"
               placeholder="nothing to build"
               value={edits.build ?? plan.build}
               onChange={(event) => onChange({ build: event.currentTarget.value })}
-              error={wrong('build')}
-              disabled={isByHand}
+              error={errorFor('build')}
+              disabled={isEdited}
             />
           )}
-          {takes('start') && (
+          {supports('start') && (
             <TextInput
               {...plain}
               label="Start"
               value={edits.start ?? plan.start}
               onChange={(event) => onChange({ start: event.currentTarget.value })}
-              error={wrong('start')}
-              disabled={isByHand}
+              error={errorFor('start')}
+              disabled={isEdited}
             />
           )}
-          {trouble !== null && wrong(trouble.field ?? '') === undefined && <ErrorNotice error={trouble} />}
-          <VariablesPart plan={plan} edits={edits} errors={errors} onChange={onChange} />
+          {planError !== null && errorFor(planError.field ?? '') === undefined && <ErrorNotice error={planError} />}
+          <VariablesEditor plan={plan} edits={edits} errors={errors} onChange={onChange} />
           {buildSecrets.length > 0 && (
             <div className={classes.variables} role="group" aria-label="Build secrets">
               <h3>
                 Build secrets{' '}
-                <span className={classes.faint}>used by the Dockerfile, not stored in the image. {kept}</span>
+                <span className={classes.faint}>used by the Dockerfile, not stored in the image. {storageNote}</span>
               </h3>
               {buildSecrets.map((name) => (
                 <div key={name} className={classes.variable}>
@@ -161,7 +161,7 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
         <div className={classes.file}>
           <div className={classes.fileHead}>
             <code>Dockerfile</code>
-            {isByHand ? (
+            {isEdited ? (
               <>
                 <span>edited, so the fields are disabled</span>
                 <Button
@@ -189,8 +189,8 @@ export function DetectedPanel({ plan, saving, trouble, edits, errors, onChange }
                 onChange={(_, dockerfile) =>
                   onChange({ dockerfile: dockerfile === plan.dockerfile ? undefined : dockerfile })
                 }
-                onPlan={nothing}
-                onNextProblem={nothing}
+                onPlan={noop}
+                onNextProblem={noop}
                 problems={[]}
                 names={noNames}
                 jump={null}

@@ -3,13 +3,13 @@ import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
-import { sampleFigures } from '../../../../testing/shared/metricsSamples.ts'
+import { sampleMetrics } from '../../../../testing/shared/metricsSamples.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
+  renderCluster,
+  type FakeHandlers,
 } from '../../../../testing/renderer/testCluster.tsx'
 import { NewAppPage } from './NewAppPage.tsx'
 
@@ -43,8 +43,8 @@ const preview = {
 }
 const accepted = ({ action }: { readonly action: Operation['action'] }) =>
   sampleOperation({ action, title: 'Deploying returns' })
-const draw = (answers: Answers = {}) =>
-  drawCluster(<NewAppPage />, {
+const renderPage = (answers: FakeHandlers = {}) =>
+  renderCluster(<NewAppPage />, {
     answers: {
       'apps.look': () => found,
       'apps.refs': () => ({ head: 'main', branches: ['main', 'next'], tags: [] }),
@@ -69,7 +69,7 @@ const enterRepository = async () => {
 }
 
 it('prefills the form from the repository, reports missing values and creates a secret with the app', async () => {
-  const page = draw()
+  const page = renderPage()
   await enterRepository()
   expect(await screen.findByText('Print labels', { exact: false })).toBeVisible()
   expect(field('Name')).toHaveValue('returns')
@@ -96,11 +96,11 @@ it('prefills the form from the repository, reports missing values and creates a 
       },
     },
   ])
-  expect(page.kept()).not.toContain('s3cret')
+  expect(page.dumpCache()).not.toContain('s3cret')
 })
 
 it('keeps manual edits when switching branches', async () => {
-  const page = draw()
+  const page = renderPage()
   await enterRepository()
   const port = await screen.findByRole('textbox', { name: 'Port' })
   await userEvent.clear(port)
@@ -115,7 +115,7 @@ it('keeps manual edits when switching branches', async () => {
 
 it("asks for a private repository's credentials, then reads it", async () => {
   let isKnown = false
-  const page = draw({
+  const page = renderPage({
     'apps.look': () => {
       if (isKnown) return found
       throw new AppError('git.loginNeeded', 'The repository is private, or is not there.', { field: 'url' })
@@ -131,11 +131,11 @@ it("asks for a private repository's credentials, then reads it", async () => {
   await userEvent.type(within(login).getByLabelText('Access token'), 'token')
   await userEvent.click(within(login).getByRole('button', { name: 'Save and retry' }))
   expect(await screen.findByRole('button', { name: 'Create returns' })).toBeVisible()
-  expect(page.kept()).not.toContain('token"')
+  expect(page.dumpCache()).not.toContain('token"')
 })
 
 it('saves the Dockerfile to a branch that has none, not to a tag', async () => {
-  const page = draw({
+  const page = renderPage({
     'apps.look': () => ({ ...found, plan: { ...plan, variables: [] } }),
     'apps.refs': () => ({ head: 'main', branches: ['main'], tags: ['v1'] }),
   })
@@ -153,7 +153,7 @@ it('saves the Dockerfile to a branch that has none, not to a tag', async () => {
 it('offers the stages of a Dockerfile, and gives an app with SQLite one replica and a volume', async () => {
   const dockerfile = 'FROM x AS production\nFROM production AS dev\n'
   const data = { because: 'SQLite', paths: ['/data'] }
-  const page = draw({
+  const page = renderPage({
     'apps.look': () => ({ ...found, plan: { ...plan, type: 'dockerfile', dockerfile, data, variables: [] } }),
   })
   await enterRepository()
@@ -172,15 +172,15 @@ it('offers the stages of a Dockerfile, and gives an app with SQLite one replica 
 
 it('warns about unreachable nodes that will not run the app', async () => {
   const error = new AppError('ssh.hostKeyUnknown', 'The key of 10.0.0.2 is not known.').toData()
-  const figures = sampleFigures({ missing: [{ nodeId: 'n2', error }] })
-  draw({ 'metrics.watch': () => [figures] })
+  const metrics = sampleMetrics({ missing: [{ nodeId: 'n2', error }] })
+  renderPage({ 'metrics.watch': () => [metrics] })
   await enterRepository()
   expect(await screen.findByText(/is not connected to node2/)).toBeVisible()
   expect(screen.getByRole('button', { name: 'Connect 1 node…' })).toBeVisible()
 })
 
 it('links to the stack editor if the folder contains a Compose file', async () => {
-  draw({
+  renderPage({
     'apps.look': () => {
       throw new AppError('input.invalid', 'Several services.', { details: { compose: 'compose.yaml' } })
     },
@@ -193,7 +193,7 @@ it('links to the stack editor if the folder contains a Compose file', async () =
 })
 
 it('moves a password from the URL to the saved credentials', async () => {
-  const page = draw({
+  const page = renderPage({
     'apps.saveLogin': () => ({ server: 'https://git.lab', persistent: true }),
     'apps.logins': () => [],
   })

@@ -6,7 +6,7 @@ import { useMemo, useState } from 'react'
 import { Link, useNavigate, useSearchParams } from 'react-router'
 import type { ActionInput } from '../../../../shared/actions/index.ts'
 import type { AppPlan, AppSource } from '../../../../shared/model/app.ts'
-import { usualDomain } from '../../../../shared/apps/newAppDefaults.ts'
+import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { isTraefik } from '../../../../shared/apps/proxyService.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -14,28 +14,28 @@ import { useCluster } from '../../../api/cluster.ts'
 import { errorData } from '../../../api/followStream.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { usePreview } from '../../actions/ActionForm.tsx'
-import { unasked } from '../../actions/unasked.ts'
+import { placeholderAction } from '../../actions/unasked.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { DeliveryPanel } from './DeliveryPanel.tsx'
 import { DetectedPanel } from './DetectedPanel.tsx'
 import classes from './NewApp.module.css'
 import {
   createSecret,
-  deployOf,
-  missingIn,
-  nameOf,
-  newSecretsIn,
-  previewedOf,
-  proxyIn,
-  savingIn,
-  variablesIn,
-  wishesIn,
+  toDeployAction,
+  findFormProblem,
+  suggestAppName,
+  planNewSecrets,
+  toPreviewAction,
+  getProxySettings,
+  getSaveDockerfileOption,
+  getVariables,
+  toPlanOverrides,
   withoutDockerfile,
   withoutVariables,
   type Edits,
@@ -43,9 +43,9 @@ import {
 } from './newApp.ts'
 import { OutcomePanel } from './OutcomePanel.tsx'
 import { RepositoryPanel } from './RepositoryPanel.tsx'
-import { RunsAsPanel } from './RunsAsPanel.tsx'
-import { useRepository, type Reading } from './useRepository.ts'
-import { WhereToPanel } from './WhereToPanel.tsx'
+import { RuntimePanel } from './RunsAsPanel.tsx'
+import { useRepository, type RepositoryInspection } from './useRepository.ts'
+import { DomainPanel } from './WhereToPanel.tsx'
 
 interface Draft {
   readonly source: AppSource
@@ -64,22 +64,22 @@ export function NewAppPage() {
   const draft = drafts.get(`${connection.id} ${search.get('again') ?? ''}`) ?? empty
   const [source, setSource] = useState(draft.source)
   const [edits, setEdits] = useState(draft.edits)
-  const change = (part: Partial<Edits>) => setEdits((before) => ({ ...before, ...part }))
+  const change = (changes: Partial<Edits>) => setEdits((before) => ({ ...before, ...changes }))
   const repository = useRepository(source)
   const { found, refs } = repository
   const hasCommits = refs === undefined || refs.branches.length > 0
-  const { plan, isPlanned, trouble } = usePlan(found, edits)
-  const saving = found === null ? null : savingIn(found, refs, connection.demo)
-  const saveDockerfile = saving?.why === null && edits.saveDockerfile === true
+  const { plan, isPlanned, trouble: planError } = usePlan(found, edits)
+  const saving = found === null ? null : getSaveDockerfileOption(found, refs, connection.demo)
+  const saveDockerfile = saving?.disabledReason === null && edits.saveDockerfile === true
   // An earlier attempt already committed the Dockerfile.
   if (found?.plan.type === 'dockerfile' && edits.saveDockerfile === true) setEdits(withoutDockerfile(edits))
 
   const traefik = services.find(({ image }) => isTraefik(image))
-  const name = edits.name ?? nameOf(source)
-  const domain = edits.domain ?? usualDomain(name, services)
+  const name = edits.name ?? suggestAppName(source)
+  const domain = edits.domain ?? defaultDomain(name, services)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
-  const setUp = proxyIn(edits, managers)
-  const proxy = traefik === undefined && domain !== '' ? setUp : null
+  const proxySettings = getProxySettings(edits, managers)
+  const proxy = traefik === undefined && domain !== '' ? proxySettings : null
   const proxyKey = JSON.stringify(proxy)
   const { secretNames, makeSecrets } = useNewSecrets(name, plan, edits)
   const create = useMutation({
@@ -90,25 +90,25 @@ export function NewAppPage() {
   })
   // The service can appear before navigation finishes, which must not be reported as a name conflict.
   const isCreating = create.isPending || create.isSuccess
-  const read = useMemo(
+  const validated = useMemo(
     () =>
       found === null || plan === null
         ? null
-        : deployOf({ found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile }),
+        : toDeployAction({ found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile }),
     // `proxy` is a new object on every render, so depend on `proxyKey` instead.
     // oxlint-disable-next-line react/exhaustive-deps
     [found, plan, edits, name, domain, secretNames, proxyKey, hasCommits, saveDockerfile],
   )
-  const errors = read?.errors ?? {}
-  const action = read?.data ?? null
+  const errors = validated?.errors ?? {}
+  const action = validated?.data ?? null
   const missing =
     plan === null
       ? null
-      : trouble !== null
-        ? { text: trouble.message.replace(/\.$/, ''), variables: [] }
-        : missingIn({
+      : planError !== null
+        ? { text: planError.message.replace(/\.$/, ''), variables: [] }
+        : findFormProblem({
             dockerfile: edits.dockerfile ?? plan.dockerfile,
-            variables: variablesIn(plan, edits),
+            variables: getVariables(plan, edits),
             edits,
             errors,
             name,
@@ -116,14 +116,14 @@ export function NewAppPage() {
             isTaken: !isCreating && services.some((each) => each.name === name),
           })
 
-  const [settled] = useDebouncedValue(action, 250)
-  const { preview, isCurrent, error } = useOutcome(connection.id, settled, secretNames)
+  const [debouncedAction] = useDebouncedValue(action, 250)
+  const { preview, isCurrent, error } = useOutcome(connection.id, debouncedAction, secretNames)
   /** Not called if the user has already left the page. */
   const showApp = () => {
     drafts.set(`${connection.id} ${name}`, { source, edits })
     void navigate(address.app(connection.id, name))
   }
-  const waits = !repository.isCurrent
+  const disabledReason = !repository.isCurrent
     ? repository.isReading
       ? 'The repository is being read'
       : 'The repository has not been read yet'
@@ -131,20 +131,20 @@ export function NewAppPage() {
       ? missing.text
       : error !== null
         ? error.message
-        : !isPlanned || action === null || settled !== action || !isCurrent
+        : !isPlanned || action === null || debouncedAction !== action || !isCurrent
           ? 'Computing what will happen'
           : null
-  const refusal = create.error === null ? null : errorData(create.error)
+  const createError = create.error === null ? null : errorData(create.error)
   return (
     <DetailPage
-      head={<DetailHead crumb={{ label: 'Apps', to: address.apps(connection.id) }} title="New app" />}
+      head={<DetailHeader crumb={{ label: 'Apps', to: address.apps(connection.id) }} title="New app" />}
     >
       <div className={classes.scroll}>
         <div className={classes.columns}>
           <div className={classes.column}>
             <RepositoryPanel
               source={source}
-              onChange={(part) => setSource((before) => ({ ...before, ...part }))}
+              onChange={(changes) => setSource((before) => ({ ...before, ...changes }))}
               repository={repository}
             />
             {plan !== null && (
@@ -152,16 +152,16 @@ export function NewAppPage() {
                 <DetectedPanel
                   plan={plan}
                   saving={saving}
-                  trouble={trouble}
+                  planError={planError}
                   edits={edits}
                   errors={errors}
                   onChange={change}
                 />
                 <div className={classes.halves}>
-                  <WhereToPanel
+                  <DomainPanel
                     domain={domain}
                     traefik={traefik}
-                    proxy={setUp}
+                    proxy={proxySettings}
                     edits={edits}
                     errors={errors}
                     onChange={change}
@@ -173,7 +173,7 @@ export function NewAppPage() {
           </div>
           <div className={classes.column}>
             {plan !== null && (
-              <RunsAsPanel
+              <RuntimePanel
                 plan={plan}
                 name={name}
                 edits={edits}
@@ -182,17 +182,17 @@ export function NewAppPage() {
                 onChange={change}
               />
             )}
-            <OutcomePanel isKnown={settled !== null} preview={preview} error={error} />
+            <OutcomePanel isKnown={debouncedAction !== null} preview={preview} error={error} />
           </div>
         </div>
       </div>
       <footer className={classes.footer}>
-        {refusal !== null && <ErrorNotice title={`${name} was not created.`} error={refusal} />}
+        {createError !== null && <ErrorNotice title={`${name} was not created.`} error={createError} />}
         <div className={classes.actions}>
           <div className={classes.command}>
             {missing !== null ? (
               <p className={classes.missing} role="status">
-                <StatusWord status="warn">{missing.text}</StatusWord>
+                <StatusLabel status="warn">{missing.text}</StatusLabel>
                 {missing.variables.length > 0 && (
                   <Button
                     size="compact-xs"
@@ -210,7 +210,7 @@ export function NewAppPage() {
           <Button component={Link} to={address.apps(connection.id)} variant="default" size="md">
             Cancel
           </Button>
-          <DisabledReason reason={blocked ?? waits}>
+          <DisabledReason reason={blocked ?? disabledReason}>
             <Button
               size="md"
               loading={isCreating}
@@ -226,23 +226,23 @@ export function NewAppPage() {
 }
 
 /** Returns the detected plan with the user's overrides applied. */
-function usePlan(found: Reading | null, edits: Edits) {
+function usePlan(found: RepositoryInspection | null, edits: Edits) {
   const client = useClient()
-  const wishes = wishesIn(edits)
+  const overrides = toPlanOverrides(edits)
   const context = found?.context ?? ''
-  const isAsked = found !== null && Object.keys(wishes).length > 0
+  const hasOverrides = found !== null && Object.keys(overrides).length > 0
   const planned = useQuery({
-    queryKey: ['appPlan', context, wishes],
-    queryFn: ({ signal }) => client.apps.plan({ context, ...wishes }, { signal }),
-    enabled: isAsked,
+    queryKey: ['appPlan', context, overrides],
+    queryFn: ({ signal }) => client.apps.plan({ context, ...overrides }, { signal }),
+    enabled: hasOverrides,
     placeholderData: keepPreviousData,
     staleTime: Infinity,
     retry: false,
   })
   return {
-    plan: (isAsked ? planned.data : undefined) ?? found?.plan ?? null,
-    isPlanned: !isAsked || (planned.isSuccess && !planned.isPlaceholderData),
-    trouble: isAsked && planned.error !== null ? errorData(planned.error) : null,
+    plan: (hasOverrides ? planned.data : undefined) ?? found?.plan ?? null,
+    isPlanned: !hasOverrides || (planned.isSuccess && !planned.isPlaceholderData),
+    trouble: hasOverrides && planned.error !== null ? errorData(planned.error) : null,
   }
 }
 
@@ -253,7 +253,7 @@ function useOutcome(
   secretNames: Readonly<Record<string, string>>,
 ) {
   const actions = useMemo<readonly [ActionInput]>(
-    () => [previewedOf(action ?? unasked, Object.values(secretNames))],
+    () => [toPreviewAction(action ?? placeholderAction, Object.values(secretNames))],
     [action, secretNames],
   )
   return usePreview(connectionId, actions, action !== null)
@@ -264,16 +264,16 @@ function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
   const { connection } = useCluster()
   const client = useClient()
   const names = useQuery(objectNamesQuery(client, connection.id)).data?.secrets
-  const [made, setMade] = useState<readonly NewSecret[]>([])
+  const [created, setCreated] = useState<readonly NewSecret[]>([])
   const wanted = useMemo(
     () =>
-      newSecretsIn({
+      planNewSecrets({
         app,
-        variables: plan === null ? [] : variablesIn(plan, edits),
+        variables: plan === null ? [] : getVariables(plan, edits),
         names: names ?? [],
-        made,
+        created,
       }),
-    [app, plan, edits, names, made],
+    [app, plan, edits, names, created],
   )
   return {
     secretNames: useMemo(
@@ -282,9 +282,9 @@ function useNewSecrets(app: string, plan: AppPlan | null, edits: Edits) {
     ),
     makeSecrets: async () => {
       for (const secret of wanted) {
-        if (made.includes(secret)) continue
+        if (created.includes(secret)) continue
         await client.actions.run({ connectionId: connection.id, action: createSecret(secret) })
-        setMade((before) => [...before, secret])
+        setCreated((before) => [...before, secret])
       }
     },
   }

@@ -14,15 +14,15 @@ import { formatBytes, formatPlural } from '../../../ui/format.ts'
 import { PathInput } from '../../../ui/PathInput.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { useSecretsKept } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretsKept.ts'
 import { RepositoryLogin } from '../RepositoryLogin.tsx'
 import classes from './NewApp.module.css'
-import { loginIn, type AddressWithLogin } from './newApp.ts'
+import { extractCredentials, type UrlCredentials } from './newApp.ts'
 import type { Repository } from './useRepository.ts'
 
 export interface RepositoryPanelProps {
   readonly source: AppSource
-  readonly onChange: (part: Partial<AppSource>) => void
+  readonly onChange: (changes: Partial<AppSource>) => void
   readonly repository: Repository
 }
 
@@ -31,7 +31,7 @@ const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: cla
 export function RepositoryPanel({ source, onChange, repository }: RepositoryPanelProps) {
   const { refs, isReading, error, read } = repository
   const url = source.url.trim()
-  const login = loginIn(url)
+  const login = extractCredentials(url)
   const branches = refs?.branches ?? []
   const known = new Set([...branches, ...(refs?.tags ?? [])])
   return (
@@ -76,22 +76,22 @@ export function RepositoryPanel({ source, onChange, repository }: RepositoryPane
         />
       </div>
       {login === null ? (
-        <Standing {...{ source, repository }} />
+        <RepositoryStatus {...{ source, repository }} />
       ) : (
-        <LoginInAddress login={login} onSaved={() => onChange({ url: login.url })} />
+        <UrlCredentialsNotice login={login} onSaved={() => onChange({ url: login.url })} />
       )}
       {error?.code === 'git.loginNeeded' && <RepositoryLogin url={source.url} onSaved={read} />}
     </section>
   )
 }
 
-interface LoginInAddressProps {
-  readonly login: AddressWithLogin
+interface UrlCredentialsNoticeProps {
+  readonly login: UrlCredentials
   readonly onSaved: () => void
 }
 
-function LoginInAddress({ login, onSaved }: LoginInAddressProps) {
-  const kept = useSecretsKept()
+function UrlCredentialsNotice({ login, onSaved }: UrlCredentialsNoticeProps) {
+  const storageNote = useSecretStorageNote()
   const client = useClient()
   const cache = useQueryClient()
   const save = useMutation({
@@ -112,13 +112,13 @@ function LoginInAddress({ login, onSaved }: LoginInAddressProps) {
         </Button>
       }
     >
-      Saved credentials are used for all repositories on that server and are never sent to the swarm. {kept}
+      Saved credentials are used for all repositories on that server and are never sent to the swarm. {storageNote}
       {save.error !== null && <ErrorNotice error={errorData(save.error)} />}
     </AttentionNotice>
   )
 }
 
-function Standing({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
+function RepositoryStatus({ source, repository }: Omit<RepositoryPanelProps, 'onChange'>) {
   const connectionId = useConnectionId()
   const { found, refs, isCurrent, isReading, error, read, stop } = repository
   const isFolder = refs?.branches.length === 0

@@ -2,34 +2,34 @@
 import { ActionIcon, NumberInput, Switch, TextInput } from '@mantine/core'
 import { IconTrash } from '@tabler/icons-react'
 import { useCluster } from '../../../api/cluster.ts'
-import { usualReplicas } from '../../../../shared/apps/newAppDefaults.ts'
+import { defaultReplicas } from '../../../../shared/apps/newAppDefaults.ts'
 import type { AppPlan } from '../../../../shared/model/app.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
 import { NetworksField } from '../NetworksField.tsx'
 import classes from './NewApp.module.css'
-import { volumesIn, type Edits } from './newApp.ts'
+import { getVolumes, type Edits } from './newApp.ts'
 
-export interface RunsAsPanelProps {
+export interface RuntimePanelProps {
   readonly plan: Pick<AppPlan, 'data'>
   readonly name: string
   readonly edits: Edits
   readonly errors: FieldErrors
   /** False for a folder without Git. */
   readonly hasCommits: boolean
-  readonly onChange: (part: Partial<Edits>) => void
+  readonly onChange: (changes: Partial<Edits>) => void
 }
 
 const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
 
-export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }: RunsAsPanelProps) {
+export function RuntimePanel({ plan, name, edits, errors, hasCommits, onChange }: RuntimePanelProps) {
   const { networks, services, nodes } = useCluster()
-  const volumes = volumesIn(plan, edits, name)
-  const setVolume = (index: number, part: Partial<(typeof volumes)[number]>) =>
-    onChange({ volumes: volumes.map((each, at) => (at === index ? { ...each, ...part } : each)) })
+  const volumes = getVolumes(plan, edits, name)
+  const setVolume = (index: number, changes: Partial<(typeof volumes)[number]>) =>
+    onChange({ volumes: volumes.map((each, at) => (at === index ? { ...each, ...changes } : each)) })
   return (
     <Panel title="Runtime">
       <div className={classes.fields}>
@@ -43,7 +43,7 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
         <div className={classes.pair}>
           <NumberInput
             label="Replicas"
-            value={edits.replicas ?? usualReplicas(nodes, volumes, plan.data)}
+            value={edits.replicas ?? defaultReplicas(nodes, volumes, plan.data)}
             onChange={(replicas) => onChange({ replicas })}
             error={errors['replicas']}
             min={0}
@@ -111,7 +111,7 @@ export function RunsAsPanel({ plan, name, edits, errors, hasCommits, onChange }:
             </div>
           ))}
           {plan.data !== undefined && volumes.length === 0 && (
-            <StatusWord status="warn">Stores data in {plan.data.because}: add a volume for it</StatusWord>
+            <StatusLabel status="warn">Stores data in {plan.data.because}: add a volume for it</StatusLabel>
           )}
           {errors['volumes'] !== undefined && <p className={classes.wrong}>{errors['volumes']}</p>}
           <div className={classes.row}>

@@ -7,36 +7,36 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
 import { objectNamesQuery } from '../../../api/queries.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
-import { searched } from '../../../ui/searched.ts'
+import { searchableSelectProps } from '../../../ui/searched.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import classes from './NewApp.module.css'
-import { fileVariable, variablesIn, type Edits, type Variable, type VariableKind } from './newApp.ts'
+import { fileVariable, getVariables, type Edits, type Variable, type VariableKind } from './newApp.ts'
 
-export interface VariablesPartProps {
+export interface VariablesEditorProps {
   readonly plan: Pick<AppPlan, 'variables'>
   readonly edits: Edits
   readonly errors: FieldErrors
-  readonly onChange: (part: Partial<Edits>) => void
+  readonly onChange: (changes: Partial<Edits>) => void
 }
 
-const kindWords: Readonly<Record<VariableKind, string>> = {
+const kindLabels: Readonly<Record<VariableKind, string>> = {
   value: 'value',
   secret: 'secret',
   newSecret: 'new secret',
 }
 
-export function VariablesPart({ plan, edits, errors, onChange }: VariablesPartProps) {
+export function VariablesEditor({ plan, edits, errors, onChange }: VariablesEditorProps) {
   const { named = {}, added = [] } = edits
-  const shown = variablesIn(plan, edits)
-  const isNamed = (index: number): boolean => index < shown.length - added.length
+  const shown = getVariables(plan, edits)
+  const isDetected = (index: number): boolean => index < shown.length - added.length
   const replace = (index: number, next: Variable | null) => {
     const old = shown[index]
     if (old === undefined) return
-    if (isNamed(index)) return onChange({ named: { ...named, [old.name]: next } })
+    if (isDetected(index)) return onChange({ named: { ...named, [old.name]: next } })
     const at = index - (shown.length - added.length)
-    onChange({ added: added.flatMap((each, own) => (own !== at ? [each] : next === null ? [] : [next])) })
+    onChange({ added: added.flatMap((each, position) => (position !== at ? [each] : next === null ? [] : [next])) })
   }
-  const leftOut = Object.values(named).filter((each) => each === null).length
+  const omittedCount = Object.values(named).filter((each) => each === null).length
   return (
     <div className={classes.variables} role="group" aria-label="Environment">
       <h3>
@@ -44,8 +44,8 @@ export function VariablesPart({ plan, edits, errors, onChange }: VariablesPartPr
         {plan.variables.length > 0 && <span className={classes.faint}>detected in the repository</span>}
       </h3>
       {shown.map((variable, index) => (
-        <div key={isNamed(index) ? variable.name : index} className={classes.variable}>
-          {isNamed(index) ? (
+        <div key={isDetected(index) ? variable.name : index} className={classes.variable}>
+          {isDetected(index) ? (
             <code title={variable.name}>{variable.name}</code>
           ) : (
             <TextInput
@@ -81,9 +81,9 @@ export function VariablesPart({ plan, edits, errors, onChange }: VariablesPartPr
         >
           Add variable
         </AddButton>
-        {leftOut > 0 && (
-          <UnstyledButton className={classes.link} onClick={() => onChange({ named: keptOf(named) })}>
-            Show {leftOut} left out
+        {omittedCount > 0 && (
+          <UnstyledButton className={classes.link} onClick={() => onChange({ named: restoreOmitted(named) })}>
+            Show {omittedCount} left out
           </UnstyledButton>
         )}
       </div>
@@ -91,7 +91,7 @@ export function VariablesPart({ plan, edits, errors, onChange }: VariablesPartPr
   )
 }
 
-const keptOf = (named: Readonly<Record<string, Variable | null>>): Record<string, Variable> =>
+const restoreOmitted = (named: Readonly<Record<string, Variable | null>>): Record<string, Variable> =>
   Object.fromEntries(Object.entries(named).flatMap(([name, each]) => (each === null ? [] : [[name, each]])))
 
 interface VariableValueProps {
@@ -117,7 +117,7 @@ function VariableValue({ variable, onChange }: VariableValueProps) {
         value={value === '' ? null : value}
         onChange={(next) => onChange({ ...variable, value: next ?? '' })}
         placeholder="choose"
-        {...searched}
+        {...searchableSelectProps}
         nothingFoundMessage="No such secret"
       />
     )
@@ -144,9 +144,9 @@ function KindMenu({ variable, onChange }: VariableValueProps) {
       <Menu.Target>
         <UnstyledButton
           className={classes.kind}
-          aria-label={`${name || 'New variable'} is a ${kindWords[kind]}`}
+          aria-label={`${name || 'New variable'} is a ${kindLabels[kind]}`}
         >
-          {kind !== 'value' && kindWords[kind]}
+          {kind !== 'value' && kindLabels[kind]}
           <IconChevronDown size={11} stroke={1.8} aria-hidden />
         </UnstyledButton>
       </Menu.Target>

@@ -4,18 +4,18 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { domainName, type ProxySettings } from '../../../../shared/model/proxy.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { settingsIn } from '../../../../shared/apps/proxyService.ts'
+import { readProxySettings } from '../../../../shared/apps/proxyService.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/cluster.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { formatList } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import classes from './NewApp.module.css'
 import type { Edits } from './newApp.ts'
 
-export interface WhereToPanelProps {
+export interface DomainPanelProps {
   readonly domain: string
   /** Undefined if the swarm has no Traefik. */
   readonly traefik: Service | undefined
@@ -23,14 +23,14 @@ export interface WhereToPanelProps {
   readonly proxy: ProxySettings
   readonly edits: Edits
   readonly errors: FieldErrors
-  readonly onChange: (part: Partial<Edits>) => void
+  readonly onChange: (changes: Partial<Edits>) => void
 }
 
 const plain = { autoComplete: 'off', spellCheck: false, classNames: { input: classes.mono ?? '' } } as const
 
-export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }: WhereToPanelProps) {
+export function DomainPanel({ domain, traefik, proxy, edits, errors, onChange }: DomainPanelProps) {
   const { nodes } = useCluster()
-  const settings = traefik === undefined ? proxy : settingsIn(traefik.labels)
+  const settings = traefik === undefined ? proxy : readProxySettings(traefik.labels)
   const managers = nodes.filter(({ role }) => role === 'manager').map(({ hostname }) => hostname)
   return (
     <Panel title="Address">
@@ -69,18 +69,18 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
           <div className={classes.checks} aria-live="polite">
             <DnsLine domain={domain} entry={settings?.node ?? null} />
             {traefik === undefined ? (
-              <StatusWord status="warn">
+              <StatusLabel status="warn">
                 Traefik, the reverse proxy that routes domains to apps, will be set up first
-              </StatusWord>
+              </StatusLabel>
             ) : (
-              <StatusWord status="ok">{traefik.name} routes it</StatusWord>
+              <StatusLabel status="ok">{traefik.name} routes it</StatusLabel>
             )}
             {settings !== null && (
-              <StatusWord status={settings.staging ? 'warn' : 'ok'}>
+              <StatusLabel status={settings.staging ? 'warn' : 'ok'}>
                 {settings.staging
                   ? 'HTTPS with a staging certificate, which browsers do not trust'
                   : 'HTTPS with a certificate from Let’s Encrypt'}
-              </StatusWord>
+              </StatusLabel>
             )}
           </div>
         )}
@@ -121,36 +121,36 @@ export function WhereToPanel({ domain, traefik, proxy, edits, errors, onChange }
 export function DnsLine({ domain, entry }: { readonly domain: string; readonly entry: string | null }) {
   const { connection, nodes } = useCluster()
   const client = useClient()
-  const [settled] = useDebouncedValue(domain, 500)
-  const isDomain = settled === domain && domain !== '' && domainName.safeParse(domain).success
+  const [debouncedDomain] = useDebouncedValue(domain, 500)
+  const isDomain = debouncedDomain === domain && domain !== '' && domainName.safeParse(domain).success
   const dns = useQuery({
-    queryKey: ['dns', connection.id, settled],
-    queryFn: ({ signal }) => client.apps.dns({ connectionId: connection.id, domain: settled }, { signal }),
+    queryKey: ['dns', connection.id, debouncedDomain],
+    queryFn: ({ signal }) => client.apps.dns({ connectionId: connection.id, domain: debouncedDomain }, { signal }),
     enabled: isDomain,
     // Poll so that a newly created record shows up.
     refetchInterval: 15_000,
     retry: false,
   }).data
   if (!isDomain || dns === undefined) return null
-  const here = nodes.filter(
+  const matchingNodes = nodes.filter(
     ({ address, hostname }) => dns.addresses.includes(address) && (entry === null || hostname === entry),
   )
-  if (here.length > 0)
+  if (matchingNodes.length > 0)
     return (
-      <StatusWord status="ok">
+      <StatusLabel status="ok">
         DNS points to{' '}
-        {here.length > 3 ? `${here.length} nodes` : formatList(here.map(({ hostname }) => hostname))}
-      </StatusWord>
+        {matchingNodes.length > 3 ? `${matchingNodes.length} nodes` : formatList(matchingNodes.map(({ hostname }) => hostname))}
+      </StatusLabel>
     )
-  const to = nodes.find(({ hostname }) => entry === null || hostname === entry)
-  const record = `${domain} A ${to?.address ?? ''}`
+  const targetNode = nodes.find(({ hostname }) => entry === null || hostname === entry)
+  const record = `${domain} A ${targetNode?.address ?? ''}`
   return (
     <div>
-      <StatusWord status="warn">
+      <StatusLabel status="warn">
         {dns.addresses.length === 0
           ? 'No DNS record yet'
-          : `DNS points to ${formatList(dns.addresses)}, not directly to ${to?.hostname ?? 'this swarm'}`}
-      </StatusWord>
+          : `DNS points to ${formatList(dns.addresses)}, not directly to ${targetNode?.hostname ?? 'this swarm'}`}
+      </StatusLabel>
       <div className={classes.record}>
         <code>{record}</code>
         <CopyButton text={record} label="Copy DNS record" />

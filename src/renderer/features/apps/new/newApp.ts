@@ -1,8 +1,8 @@
 // The New app form's model: combines detected settings with the user's edits, which always take precedence.
 import type { ActionInput } from '../../../../shared/actions/index.ts'
-import { isForPages, secretsUsed } from '../../../../shared/apps/dockerfileParts.ts'
+import { isClientVariable, findBuildSecrets } from '../../../../shared/apps/dockerfileParts.ts'
 import { cleanTypedPath, isAbsoluteLocalPath } from '../../../../shared/text/localPath.ts'
-import type { AppPlan, AppSource, AppType, AppWishes, RepositoryRefs } from '../../../../shared/model/app.ts'
+import type { AppPlan, AppSource, AppType, AppOverrides, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { volumesFor } from '../../../../shared/apps/newAppDefaults.ts'
 import type { ProxySettings } from '../../../../shared/model/proxy.ts'
 import type { FieldErrors, Validated } from '../../../ui/form/validation.ts'
@@ -62,7 +62,7 @@ export interface VolumeRow {
 }
 
 /** The result of `apps.look`. */
-export interface Found {
+export interface InspectedSource {
   readonly source: AppSource
   readonly plan: AppPlan
   readonly context: string
@@ -71,14 +71,14 @@ export interface Found {
 }
 
 /** Derives an app name from the subfolder or, without one, the repository name. */
-export const nameOf = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =>
+export const suggestAppName = ({ url, path }: Pick<AppSource, 'url' | 'path'>): string =>
   ((path || url).replace(/\/+$/, '').split(/[/:]/).at(-1) ?? '')
     .replace(/\.git$/, '')
     .toLowerCase()
     .replaceAll(/[^a-z0-9]+/g, '-')
     .replaceAll(/^-|-$/g, '')
 
-export interface AddressWithLogin {
+export interface UrlCredentials {
   /** The URL with the credentials removed. */
   readonly url: string
   readonly username: string
@@ -89,7 +89,7 @@ export interface AddressWithLogin {
  * Extracts credentials from a URL, or returns null. They must not stay in the URL, because it is stored in a
  * label that anyone who can view the service can read.
  */
-export function loginIn(address: string): AddressWithLogin | null {
+export function extractCredentials(address: string): UrlCredentials | null {
   const parsed = URL.parse(address.trim())
   if (parsed === null || !/^https?:$/.test(parsed.protocol)) return null
   const { username, password } = parsed
@@ -110,14 +110,14 @@ function decoded(text: string): string {
 }
 
 /** Whether the URL looks complete enough to be read automatically. */
-export const isWhole = (url: string): boolean =>
-  loginIn(url) === null &&
+export const isCompleteUrl = (url: string): boolean =>
+  extractCredentials(url) === null &&
   (/^(?:https?|ssh|git):\/\/[^/\s]+\/[^\s]*[^/\s]$/i.test(url) ||
     /^[\w.-]+@[\w.-]+:[^\s]+$/.test(url) ||
     (isAbsoluteLocalPath(cleanTypedPath(url)) && /[\\/][^\s\\/]/.test(url)))
 
 /** Selects the edits that affect the generated Dockerfile. */
-export function wishesIn({ type, version, port, build, start }: Edits): AppWishes {
+export function toPlanOverrides({ type, version, port, build, start }: Edits): AppOverrides {
   return {
     ...(type === undefined ? {} : { type }),
     // A cleared field falls back to the detected value.
@@ -129,7 +129,7 @@ export function wishesIn({ type, version, port, build, start }: Edits): AppWishe
 }
 
 /** Returns the detected variables with edits applied, followed by the added ones. */
-export const variablesIn = ({ variables }: Pick<AppPlan, 'variables'>, edits: Edits): readonly Variable[] => [
+export const getVariables = ({ variables }: Pick<AppPlan, 'variables'>, edits: Edits): readonly Variable[] => [
   ...variables.flatMap(({ name, value }): Variable[] => {
     const changed = edits.named?.[name]
     return changed === null ? [] : [changed ?? { name, kind: 'value', value }]
@@ -138,14 +138,14 @@ export const variablesIn = ({ variables }: Pick<AppPlan, 'variables'>, edits: Ed
 ]
 
 /** Defaults to one volume for each detected data folder. */
-export const volumesIn = ({ data }: Pick<AppPlan, 'data'>, edits: Edits, app: string): readonly VolumeRow[] =>
+export const getVolumes = ({ data }: Pick<AppPlan, 'data'>, edits: Edits, app: string): readonly VolumeRow[] =>
   edits.volumes ?? volumesFor(app, data?.paths ?? [])
 
 /** Follows the `_FILE` convention that official images use for secrets. */
 export const fileVariable = (name: string): string => `${name}_FILE`
 
-export interface Wanted {
-  readonly found: Found
+export interface NewAppInput {
+  readonly found: InspectedSource
   /** The detected plan with the overrides from `edits` applied. */
   readonly plan: AppPlan
   readonly edits: Edits
@@ -160,23 +160,23 @@ export interface Wanted {
   readonly saveDockerfile: boolean
 }
 
-export interface Saving {
+export interface SaveDockerfileOption {
   /** Null if the Dockerfile can be committed. */
-  readonly why: string | null
+  readonly disabledReason: string | null
 }
 
 /** Returns null if saving does not apply: the source already has a Dockerfile or is not a Git repository. */
-export function savingIn(
-  { plan, source }: Found,
+export function getSaveDockerfileOption(
+  { plan, source }: InspectedSource,
   refs: RepositoryRefs | undefined,
   isDemo: boolean,
-): Saving | null {
+): SaveDockerfileOption | null {
   if (plan.type === 'dockerfile' || refs?.branches.length === 0) return null
-  if (isDemo) return { why: 'The demo swarm cannot change repositories' }
+  if (isDemo) return { disabledReason: 'The demo swarm cannot change repositories' }
   if (plan.inWorkspace)
-    return { why: 'This app is part of a workspace and is built from the repository root' }
+    return { disabledReason: 'This app is part of a workspace and is built from the repository root' }
   const isBranch = source.ref === '' || refs === undefined || refs.branches.includes(source.ref)
-  return { why: isBranch ? null : `${source.ref} is not a branch` }
+  return { disabledReason: isBranch ? null : `${source.ref} is not a branch` }
 }
 
 /** Drops the edits that are now part of the committed Dockerfile. */
@@ -191,11 +191,11 @@ export const withoutDockerfile = (edits: Edits): Edits => ({
   saveDockerfile: undefined,
 })
 
-export function deployOf(wanted: Wanted): Validated<ActionInput> {
-  const { found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile } = wanted
+export function toDeployAction(input: NewAppInput): Validated<ActionInput> {
+  const { found, plan, edits, name, domain, secretNames, proxy, hasCommits, saveDockerfile } = input
   const dockerfile = edits.dockerfile ?? plan.dockerfile
-  const buildSecrets = secretsUsed(dockerfile)
-  const variables = variablesIn(plan, edits).filter((each) => each.name !== '')
+  const buildSecrets = findBuildSecrets(dockerfile)
+  const variables = getVariables(plan, edits).filter((each) => each.name !== '')
   const secretOf = ({ kind, name, value }: Variable): string =>
     kind === 'secret' ? value : (secretNames[name] ?? '')
   const secrets = variables.filter(({ kind, value }) => kind !== 'value' && value !== '')
@@ -230,7 +230,7 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
             buildSecrets.map((each) => [each, edits.buildSecrets?.[each] ?? '']),
           ),
         }),
-    volumes: volumesIn(plan, edits, name),
+    volumes: getVolumes(plan, edits, name),
     networks: edits.networks ?? [],
     memoryLimit: memory === '' ? 0 : Number(memory) * 1024 * 1024,
     ...(edits.healthCheck === undefined ? {} : { healthCheck: edits.healthCheck }),
@@ -245,7 +245,7 @@ export function deployOf(wanted: Wanted): Validated<ActionInput> {
 }
 
 /** Strips values, which the preview does not need, and secrets that do not exist yet, which it would reject. */
-export const previewedOf = (action: ActionInput, newSecrets: readonly string[]): ActionInput =>
+export const toPreviewAction = (action: ActionInput, newSecrets: readonly string[]): ActionInput =>
   action.kind === 'app.deploy'
     ? {
         ...action,
@@ -256,7 +256,7 @@ export const previewedOf = (action: ActionInput, newSecrets: readonly string[]):
     : action
 
 /** Defaults to staging certificates, because Let's Encrypt rate-limits failed production requests. */
-export const proxyIn = ({ proxy }: Edits, managers: readonly string[]): ProxySettings => ({
+export const getProxySettings = ({ proxy }: Edits, managers: readonly string[]): ProxySettings => ({
   node: managers[0] ?? '',
   email: '',
   staging: true,
@@ -265,13 +265,13 @@ export const proxyIn = ({ proxy }: Edits, managers: readonly string[]): ProxySet
   ...proxy,
 })
 
-export interface Missing {
+export interface FormProblem {
   readonly text: string
   /** Variables without a value, which the user can omit with one click. */
   readonly variables: readonly string[]
 }
 
-export interface Given {
+export interface FormSnapshot {
   readonly dockerfile: string
   readonly variables: readonly Variable[]
   readonly edits: Edits
@@ -283,7 +283,7 @@ export interface Given {
 }
 
 /** Returns the first problem that prevents creating the app, or null. */
-export function missingIn({
+export function findFormProblem({
   dockerfile,
   variables,
   edits,
@@ -291,28 +291,28 @@ export function missingIn({
   name,
   isTaken,
   proxy,
-}: Given): Missing | null {
-  const one = (text: string): Missing => ({ text, variables: [] })
-  if (name === '') return one('The app has no name')
-  if (isTaken) return one(`A service named ${name} already exists`)
-  if (variables.some((each) => each.name.trim() === '')) return one('A variable has no name')
-  const variablesWithout = variables.filter(({ value }) => value === '').map((each) => each.name)
-  const [first, ...others] = variablesWithout
+}: FormSnapshot): FormProblem | null {
+  const problem = (text: string): FormProblem => ({ text, variables: [] })
+  if (name === '') return problem('The app has no name')
+  if (isTaken) return problem(`A service named ${name} already exists`)
+  if (variables.some((each) => each.name.trim() === '')) return problem('A variable has no name')
+  const emptyVariables = variables.filter(({ value }) => value === '').map((each) => each.name)
+  const [first, ...others] = emptyVariables
   if (first !== undefined) {
     const text =
       others.length === 0 ? `${first} has no value` : `${first} and ${others.length} more have no value`
-    return { text, variables: variablesWithout }
+    return { text, variables: emptyVariables }
   }
-  const sealed = variables.find(({ name: each, kind }) => kind !== 'value' && isForPages(each))
-  if (sealed !== undefined) return one(`${sealed.name} is embedded in public pages, so it cannot be a secret`)
-  const secret = secretsUsed(dockerfile).find((each) => !edits.buildSecrets?.[each])
-  if (secret !== undefined) return one(`The build secret ${secret} has no value`)
-  if (proxy?.email === '') return one('Let’s Encrypt needs an email address')
-  if (edits.registry === '') return one('The registry has no address')
+  const publicSecret = variables.find(({ name: each, kind }) => kind !== 'value' && isClientVariable(each))
+  if (publicSecret !== undefined) return problem(`${publicSecret.name} is embedded in public pages, so it cannot be a secret`)
+  const secret = findBuildSecrets(dockerfile).find((each) => !edits.buildSecrets?.[each])
+  if (secret !== undefined) return problem(`The build secret ${secret} has no value`)
+  if (proxy?.email === '') return problem('Let’s Encrypt needs an email address')
+  if (edits.registry === '') return problem('The registry has no address')
   const error = Object.entries(errors).findLast(([path]) => !path.includes('.'))
   if (error === undefined) return null
   const [field, reason] = error
-  return one(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
+  return problem(`${labels[field] ?? 'Settings'}: ${reason.replace(/\.$/, '')}`)
 }
 
 /** Form labels, keyed by action field. */
@@ -343,26 +343,26 @@ export interface NewSecret {
   readonly text: string
 }
 
-export interface Secretive {
+export interface NewSecretsInput {
   readonly app: string
   readonly variables: readonly Variable[]
   /** Names of the swarm's existing secrets. */
   readonly names: readonly string[]
   /** Secrets already created for this app. */
-  readonly made: readonly NewSecret[]
+  readonly created: readonly NewSecret[]
 }
 
 /** Returns the secrets to create for the app, each with a unique name. */
-export const newSecretsIn = ({ app, variables, names, made }: Secretive): NewSecret[] =>
+export const planNewSecrets = ({ app, variables, names, created }: NewSecretsInput): NewSecret[] =>
   variables.flatMap(({ name: variable, kind, value: text }) => {
     if (kind !== 'newSecret' || text === '') return []
-    const known = made.find((each) => each.variable === variable && each.text === text)
-    const taken = new Set([...names, ...made.map(({ name }) => name)])
-    return [known ?? { variable, text, name: freeName(`${app}_${variable.toLowerCase()}`, taken) }]
+    const known = created.find((each) => each.variable === variable && each.text === text)
+    const taken = new Set([...names, ...created.map(({ name }) => name)])
+    return [known ?? { variable, text, name: findUnusedName(`${app}_${variable.toLowerCase()}`, taken) }]
   })
 
-function freeName(wanted: string, taken: ReadonlySet<string>): string {
-  const name = wanted.replaceAll(/[^\w.-]/g, '_').slice(0, 60)
+function findUnusedName(input: string, taken: ReadonlySet<string>): string {
+  const name = input.replaceAll(/[^\w.-]/g, '_').slice(0, 60)
   const numbered = (at: number): string => (taken.has(`${name}_${at}`) ? numbered(at + 1) : `${name}_${at}`)
   return taken.has(name) ? numbered(2) : name
 }

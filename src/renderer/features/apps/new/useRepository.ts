@@ -6,15 +6,15 @@ import type { Client } from '../../../../shared/contract/index.ts'
 import type { AppSource, RepositoryRefs } from '../../../../shared/model/app.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
-import { isWhole } from './newApp.ts'
+import { isCompleteUrl } from './newApp.ts'
 
-const pauseMs = 600
+const DEBOUNCE_MS = 600
 
-export type Reading = Awaited<ReturnType<Client['apps']['look']>> & { readonly source: AppSource }
+export type RepositoryInspection = Awaited<ReturnType<Client['apps']['look']>> & { readonly source: AppSource }
 
 export interface Repository {
   /** The last result, which is kept while the next one loads. */
-  readonly found: Reading | null
+  readonly found: RepositoryInspection | null
   /** Whether `found` matches the current URL, branch and folder. */
   readonly isCurrent: boolean
   readonly isReading: boolean
@@ -27,29 +27,29 @@ export interface Repository {
 
 export function useRepository(source: AppSource): Repository {
   const client = useClient()
-  const [found, setFound] = useState<Reading | null>(null)
+  const [found, setFound] = useState<RepositoryInspection | null>(null)
   const running = useRef<AbortController | null>(null)
-  const look = useMutation({
+  const inspection = useMutation({
     mutationFn: async (wanted: AppSource) => {
-      const own = new AbortController()
-      running.current = own
-      return { ...(await client.apps.look(wanted, { signal: own.signal })), source: wanted }
+      const controller = new AbortController()
+      running.current = controller
+      return { ...(await client.apps.look(wanted, { signal: controller.signal })), source: wanted }
     },
     onSuccess: setFound,
   })
   const stop = () => {
     running.current?.abort()
-    look.reset()
+    inspection.reset()
   }
   const read = (wanted: AppSource) => {
     stop()
-    look.mutate(wanted)
+    inspection.mutate(wanted)
   }
   const readNow = useEffectEvent(read)
   const stopNow = useEffectEvent(stop)
   useEffect(() => {
-    if (!isWhole(source.url.trim())) return undefined
-    const timer = setTimeout(() => readNow(source), pauseMs)
+    if (!isCompleteUrl(source.url.trim())) return undefined
+    const timer = setTimeout(() => readNow(source), DEBOUNCE_MS)
     return () => {
       clearTimeout(timer)
       stopNow()
@@ -69,8 +69,8 @@ export function useRepository(source: AppSource): Repository {
     found,
     isCurrent:
       found !== null && (['url', 'ref', 'path'] as const).every((key) => found.source[key] === source[key]),
-    isReading: look.isPending,
-    error: look.error === null ? null : errorData(look.error),
+    isReading: inspection.isPending,
+    error: inspection.error === null ? null : errorData(inspection.error),
     read: () => read(source),
     stop,
   }

@@ -9,9 +9,9 @@ import { errorData } from '../../../api/followStream.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { ActionForm } from '../../actions/ActionForm.tsx'
-import { unasked } from '../../actions/unasked.ts'
+import { placeholderAction } from '../../actions/unasked.ts'
 import classes from '../Apps.module.css'
-import { placeIn } from '../appWords.ts'
+import { formatSource } from '../appWords.ts'
 import { RepositoryLogin } from '../RepositoryLogin.tsx'
 
 interface NewPreviewProps {
@@ -43,7 +43,7 @@ function NewPreviewDialog({
   const [chosen, setChosen] = useState<string | null>(null)
   const groups = useMemo(() => {
     const { branches = [], pullRequests = [] } = offers.data ?? {}
-    const wish = { kind: 'app.preview', app: app.name } as const
+    const action = { kind: 'app.preview', app: app.name } as const
     return [
       {
         group: 'Pull requests',
@@ -51,12 +51,12 @@ function NewPreviewDialog({
           // Branch names cannot contain spaces, so this cannot collide with one.
           value: `pull ${number}`,
           label: `#${number} ${title} (${by}${isFork ? ', from a fork' : ''})`,
-          wish: { ...wish, pullRequest: number, ...(isFork && { commit }) },
+          wish: { ...action, pullRequest: number, ...(isFork && { commit }) },
         })),
       },
       {
         group: 'Branches',
-        items: branches.map((branch) => ({ value: branch, label: branch, wish: { ...wish, branch } })),
+        items: branches.map((branch) => ({ value: branch, label: branch, wish: { ...action, branch } })),
       },
     ]
   }, [offers.data, app.name])
@@ -64,11 +64,11 @@ function NewPreviewDialog({
     () => [
       groups
         .flatMap<{ value: string; wish: ActionInput }>(({ items }) => items)
-        .find(({ value }) => value === chosen)?.wish ?? unasked,
+        .find(({ value }) => value === chosen)?.wish ?? placeholderAction,
     ],
     [groups, chosen],
   )
-  const refusal = offers.error === null || offers.isFetching ? null : errorData(offers.error)
+  const loadError = offers.error === null || offers.isFetching ? null : errorData(offers.error)
   const isEmpty = offers.data !== undefined && groups.every(({ items }) => items.length === 0)
   const retry = () => void offers.refetch()
   return (
@@ -77,12 +77,12 @@ function NewPreviewDialog({
       actions={actions}
       onClose={control.close}
       confirm="Create preview"
-      asked={actions[0] !== unasked}
-      onLookAgain={retry}
+      isReady={actions[0] !== placeholderAction}
+      onRecheck={retry}
     >
       <Select
         label="Branch or pull request"
-        description={placeIn({ ...app.source, ref: '' })}
+        description={formatSource({ ...app.source, ref: '' })}
         placeholder={
           offers.isFetching
             ? 'Reading the repository'
@@ -103,8 +103,8 @@ function NewPreviewDialog({
         data-autofocus
       />
       {offers.data?.problem && <p className={classes.faint}>{offers.data.problem}</p>}
-      {refusal !== null && <ErrorNotice error={refusal} onRetry={retry} />}
-      {refusal?.code === 'git.loginNeeded' && <RepositoryLogin url={app.source.url} onSaved={retry} />}
+      {loadError !== null && <ErrorNotice error={loadError} onRetry={retry} />}
+      {loadError?.code === 'git.loginNeeded' && <RepositoryLogin url={app.source.url} onSaved={retry} />}
     </ActionForm>
   )
 }

@@ -13,18 +13,18 @@ import { FactList } from '../../../ui/FactList.tsx'
 import type { Fact } from '../../../ui/FactStrip.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import classes from '../Apps.module.css'
 
 /** Rebuilds the latest commit with the current preview settings. */
-export const rebuildOf = ({ of: app, branch, pullRequest }: PreviewMark): ActionInput => ({
+export const toRebuildAction = ({ of: app, branch, pullRequest }: PreviewMark): ActionInput => ({
   kind: 'app.preview',
   app,
   ...(pullRequest === null ? { branch } : { pullRequest: pullRequest.number }),
 })
 
-export function PreviewOfPanel({ name, mark }: { readonly name: string; readonly mark: PreviewMark }) {
+export function PreviewDetailsPanel({ name, mark }: { readonly name: string; readonly mark: PreviewMark }) {
   const connectionId = useConnectionId()
   const client = useClient()
   const shares = useQuery({
@@ -43,7 +43,7 @@ export function PreviewOfPanel({ name, mark }: { readonly name: string; readonly
         </>
       }
       action={
-        <ActionButton size="xs" action={rebuildOf(mark)}>
+        <ActionButton size="xs" action={toRebuildAction(mark)}>
           Rebuild…
         </ActionButton>
       }
@@ -107,7 +107,7 @@ function factsOf(app: string, shares: PreviewShares): Fact[] {
           {
             label: 'Shared data',
             value: (
-              <StatusWord status="warn">{`Can change the data of ${app}: ${data.join(', ')}`}</StatusWord>
+              <StatusLabel status="warn">{`Can change the data of ${app}: ${data.join(', ')}`}</StatusLabel>
             ),
           },
         ]),

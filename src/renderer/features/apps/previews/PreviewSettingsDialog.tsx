@@ -1,12 +1,12 @@
 // Configures which previews are created automatically and what they inherit from the app.
 import { Checkbox, Input, MultiSelect, NumberInput, TagsInput, TextInput } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
-import { networkOfProxy } from '../../../../shared/apps/appAddress.ts'
-import { dataVariables, previewSettingsIn, sharedVariables } from '../../../../shared/apps/appPreviews.ts'
+import { getProxyNetwork } from '../../../../shared/apps/appAddress.ts'
+import { dataVariables, readPreviewSettings, sharedVariables } from '../../../../shared/apps/appPreviews.ts'
 import type { App } from '../../../../shared/model/app.ts'
 import type { Network } from '../../../../shared/model/network.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { pairsIn } from '../../../../shared/services/serviceSettings.ts'
+import { readSpecPairs } from '../../../../shared/services/serviceSettings.ts'
 import { recordOf } from '../../../../shared/util/json.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { objectNamesQuery, serviceInspectQuery } from '../../../api/queries.ts'
@@ -35,8 +35,8 @@ export const openPreviewSettings = (props: PreviewSettingsProps): void =>
     760,
   )
 
-function formOf({ labels }: Service) {
-  const settings = previewSettingsIn(labels)
+function toFormValues({ labels }: Service) {
+  const settings = readPreviewSettings(labels)
   const { env, most, withheld: _withheld, sharedData: _sharedData, ...rest } = settings
   const pairs: readonly KeyValue[] = Object.entries(env).map(([key, value]) => ({ key, value }))
   const typed: { readonly most: number | string } = { most }
@@ -49,7 +49,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   const { data: names } = useQuery(objectNamesQuery(client, connectionId))
   const { data: raw } = useQuery(serviceInspectQuery(client, connectionId, app.serviceId))
   const form = useFormState({
-    initial: formOf(service),
+    initial: toFormValues(service),
     validate: ({ pairs, ...settings }) =>
       validateAction({
         kind: 'app.previews',
@@ -61,11 +61,11 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
   const { values, errors } = form
 
   const env = Object.fromEntries(
-    pairsIn(recordOf(recordOf(raw)['Spec']), 'env').filter(([name]) => name !== 'PORT'),
+    readSpecPairs(recordOf(recordOf(raw)['Spec']), 'env').filter(([name]) => name !== 'PORT'),
   )
   const variables = Object.keys(env)
   const data = dataVariables(app.name, env, services)
-  const given = variables.filter((name) => values.shared.includes(name))
+  const sharedNames = variables.filter((name) => values.shared.includes(name))
 
   return (
     <DraftActionForm
@@ -94,12 +94,12 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
       <MultiSelect
         label={`Variables of ${app.name}`}
         description="Previews get only the variables that you choose. Leave out production credentials."
-        placeholder={given.length === 0 ? 'none' : ''}
+        placeholder={sharedNames.length === 0 ? 'none' : ''}
         data={variables.map((name) => ({
           value: name,
           label: data.includes(name) ? `${name} (database)` : name,
         }))}
-        value={given}
+        value={sharedNames}
         onChange={(shared) => form.set({ shared })}
         nothingFoundMessage={`${app.name} has no such variable`}
         searchable
@@ -132,7 +132,7 @@ function PreviewSettingsDialog(props: PreviewSettingsProps & { readonly control:
           onChange={(chosen) => form.set({ networks: [...chosen] })}
           networks={networks}
           services={services}
-          proxys={networkOfProxy(service.labels)}
+          proxyNetwork={getProxyNetwork(service.labels)}
         />
         <TextInput
           inputWrapperOrder={['label', 'input', 'description', 'error']}

@@ -3,7 +3,7 @@ import { ActionIcon, Button, Menu } from '@mantine/core'
 import { IconDots } from '@tabler/icons-react'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
-import { isAutomatic, originOf, previewSettingsIn, previewsOf } from '../../../../shared/apps/appPreviews.ts'
+import { isAutomatic, originOf, readPreviewSettings, previewsOf } from '../../../../shared/apps/appPreviews.ts'
 import { appsOf } from '../../../../shared/apps/appRecord.ts'
 import type { App } from '../../../../shared/model/app.ts'
 import type { PreviewMark, PreviewSettings } from '../../../../shared/model/appPreview.ts'
@@ -16,16 +16,16 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { formatList } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
-import { serviceStatus, type StatusAndWord } from '../../../ui/status.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
-import { useAct } from '../../actions/useAct.tsx'
+import { serviceStatus, type LabeledStatus } from '../../../ui/status.ts'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { useActionDialog } from '../../actions/useAct.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import shared from '../Apps.module.css'
 import { currentVersion } from '../appWords.ts'
 import { SiteLink } from '../SiteLink.tsx'
-import { useAppBuilds, useRunning } from '../useApps.ts'
+import { useAppBuilds, useRunningOperation } from '../useApps.ts'
 import { openNewPreview } from './NewPreviewDialog.tsx'
-import { PreviewOfPanel, rebuildOf } from './PreviewOfPanel.tsx'
+import { PreviewDetailsPanel, toRebuildAction } from './PreviewOfPanel.tsx'
 import classes from './Previews.module.css'
 import { openPreviewSettings } from './PreviewSettingsDialog.tsx'
 
@@ -39,10 +39,10 @@ export const PreviewsPanel = ({ app, service }: PreviewsPanelProps) =>
   app.preview === undefined ? (
     <Previews app={app} service={service} />
   ) : (
-    <PreviewOfPanel name={app.name} mark={app.preview} />
+    <PreviewDetailsPanel name={app.name} mark={app.preview} />
   )
 
-const missingWords = {
+const missingStateLabels = {
   waiting: { status: 'idle', word: 'Waiting' },
   failed: { status: 'bad', word: 'Failed' },
   removed: { status: 'idle', word: 'Removed' },
@@ -53,8 +53,8 @@ function Previews({ app, service }: PreviewsPanelProps) {
   const connectionId = connection.id
   const client = useClient()
   const blocked = useBlocked()
-  const own = previewsOf(app.name, services)
-  const previews = appsOf(own, nodes)
+  const previewServices = previewsOf(app.name, services)
+  const previews = appsOf(previewServices, nodes)
   const { data: report } = useQuery({
     queryKey: [...keys.apps(connectionId), 'previews', app.name],
     queryFn: ({ signal }) => client.previews.report({ connectionId, app: app.name }, { signal }),
@@ -63,16 +63,16 @@ function Previews({ app, service }: PreviewsPanelProps) {
   const builds = useAppBuilds()
   const wasBuilt = (name: string): boolean => builds.some((each) => each.app === name)
   // The latest operation for each name that has no preview service yet.
-  const coming = new Map(
+  const latestOperations = new Map(
     useOperations()
       .filter(
-        ({ connectionId: on, target }) =>
-          on === connectionId && !own.some(({ name }) => name === target.name),
+        ({ connectionId: operationConnectionId, target }) =>
+          operationConnectionId === connectionId && !previewServices.some(({ name }) => name === target.name),
       )
       .toSorted((a, b) => a.startedAt.localeCompare(b.startedAt))
       .map((operation) => [operation.target.name, operation]),
   )
-  const firsts = [...coming].flatMap(([name, { action, state, detail }]) =>
+  const firstDeploys = [...latestOperations].flatMap(([name, { action, state, detail }]) =>
     action.kind === 'app.deploy' &&
     action.preview?.of === app.name &&
     (state === 'running' || (state === 'failed' && wasBuilt(name)))
@@ -82,22 +82,22 @@ function Previews({ app, service }: PreviewsPanelProps) {
             origin: originOf(action.preview),
             why: detail,
             isLinked: true,
-            ...(state === 'running' ? ({ status: 'busy', word: 'Building' } as const) : missingWords.failed),
+            ...(state === 'running' ? ({ status: 'busy', word: 'Building' } as const) : missingStateLabels.failed),
           },
         ]
       : [],
   )
   const missing = (report?.missing ?? [])
-    .filter(({ name }) => ![...own, ...firsts].some((each) => each.name === name))
+    .filter(({ name }) => ![...previewServices, ...firstDeploys].some((each) => each.name === name))
     .map(({ name, branch, pullRequest, state, why }) => ({
       name,
       origin: pullRequest === null ? branch : `#${pullRequest}`,
       why,
       isLinked: wasBuilt(name),
-      ...missingWords[state],
+      ...missingStateLabels[state],
     }))
-  const others = [...firsts, ...missing]
-  const settings = previewSettingsIn(service.labels)
+  const others = [...firstDeploys, ...missing]
+  const settings = readPreviewSettings(service.labels)
   return (
     <Panel
       title="Previews"
@@ -126,22 +126,22 @@ function Previews({ app, service }: PreviewsPanelProps) {
       {previews.length + others.length > 0 && (
         <ul className={classes.list} aria-label="Previews">
           {previews.map((preview) => {
-            const its = own.find(({ id }) => id === preview.serviceId)
+            const previewService = previewServices.find(({ id }) => id === preview.serviceId)
             return (
               preview.preview &&
-              its && (
+              previewService && (
                 <PreviewRow
                   key={preview.name}
                   app={preview}
                   mark={preview.preview}
-                  state={serviceStatus(its)}
+                  state={serviceStatus(previewService)}
                 />
               )
             )
           })}
-          {others.slice(0, mostOthers).map(({ name, origin, status, word, why, isLinked }) => (
+          {others.slice(0, MAX_PENDING_ROWS).map(({ name, origin, status, word, why, isLinked }) => (
             <li key={name} className={shared.version}>
-              <StatusWord status={status}>{word}</StatusWord>
+              <StatusLabel status={status}>{word}</StatusLabel>
               <span title={origin}>
                 {isLinked ? <Link to={address.app(connectionId, name)}>{origin}</Link> : origin}
               </span>
@@ -158,43 +158,43 @@ function Previews({ app, service }: PreviewsPanelProps) {
         </p>
       ))}
       <p className={classes.note}>
-        {others.length > mostOthers && `${others.length - mostOthers} more branches have no preview. `}
-        {inWords(settings)}
+        {others.length > MAX_PENDING_ROWS && `${others.length - MAX_PENDING_ROWS} more branches have no preview. `}
+        {describeSettings(settings)}
       </p>
     </Panel>
   )
 }
 
-const mostOthers = 6
+const MAX_PENDING_ROWS = 6
 
-function inWords(settings: PreviewSettings): string {
-  const { branches, pullRequests, most } = settings
+function describeSettings(settings: PreviewSettings): string {
+  const { branches, pullRequests, most: maxPreviews } = settings
   if (!isAutomatic(settings))
     return 'A preview runs a branch or pull request as a separate app until the branch is deleted.'
-  const made = [...branches, ...(pullRequests ? ['open pull requests'] : [])]
-  return `Created automatically for ${formatList(made, 8)}, up to ${most}.`
+  const triggers = [...branches, ...(pullRequests ? ['open pull requests'] : [])]
+  return `Created automatically for ${formatList(triggers, 8)}, up to ${maxPreviews}.`
 }
 
 interface PreviewRowProps {
   readonly app: App
   readonly mark: PreviewMark
   /** The status of the preview's service. */
-  readonly state: StatusAndWord
+  readonly state: LabeledStatus
 }
 
 function PreviewRow({ app, mark, state }: PreviewRowProps) {
   const connectionId = useConnectionId()
   const blocked = useBlocked()
-  const act = useAct()
-  const isDeploying = useRunning(app.name, 'app.deploy') !== undefined
+  const act = useActionDialog()
+  const isDeploying = useRunningOperation(app.name, 'app.deploy') !== undefined
   const version = currentVersion(app)
   const origin = originOf(mark)
   const title = mark.pullRequest?.title ?? ''
   return (
     <li className={shared.version}>
-      <StatusWord status={isDeploying ? 'busy' : state.status}>
+      <StatusLabel status={isDeploying ? 'busy' : state.status}>
         {isDeploying ? 'Deploying' : state.word}
-      </StatusWord>
+      </StatusLabel>
       <span title={`${origin} ${title}`}>
         <Link to={address.app(connectionId, app.name)}>{origin}</Link> {title}
         {mark.isFork && <span className={shared.faint}> fork</span>}
@@ -216,7 +216,7 @@ function PreviewRow({ app, mark, state }: PreviewRowProps) {
             <Menu.Item component={Link} to={address.service(connectionId, app.name, 'logs')}>
               Logs
             </Menu.Item>
-            <Menu.Item disabled={blocked !== null} onClick={() => act(rebuildOf(mark))}>
+            <Menu.Item disabled={blocked !== null} onClick={() => act(toRebuildAction(mark))}>
               Rebuild…
             </Menu.Item>
             <Menu.Item

@@ -2,7 +2,7 @@
 import { Button, Tabs, TextInput } from '@mantine/core'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState, type ReactNode } from 'react'
-import { beyondStacks } from '../../../../shared/access/stackParts.ts'
+import { allStacksRequiredMessage } from '../../../../shared/access/stackParts.ts'
 import { publicAddress, type Webhook, type WebhookDelivery } from '../../../../shared/model/webhook.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useClusterSelect } from '../../../api/cluster.ts'
@@ -16,12 +16,12 @@ import { FactList } from '../../../ui/FactList.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { useRoleBlock } from '../../actions/useBlocked.ts'
 import shared from '../Apps.module.css'
 import classes from './Previews.module.css'
 
-interface WebhookPlace {
+interface WebhookTarget {
   readonly connectionId: string
   /** The repository URL. */
   readonly repository: string
@@ -29,11 +29,11 @@ interface WebhookPlace {
 
 const keyOf = (connectionId: string) => [...keys.apps(connectionId), 'webhook'] as const
 
-export function useWebhook(place: WebhookPlace) {
+export function useWebhook(target: WebhookTarget) {
   const client = useClient()
   return useQuery({
-    queryKey: [...keyOf(place.connectionId), place.repository],
-    queryFn: ({ signal }) => client.webhooks.get(place, { signal }),
+    queryKey: [...keyOf(target.connectionId), target.repository],
+    queryFn: ({ signal }) => client.webhooks.get(target, { signal }),
     refetchInterval: 3_000,
   })
 }
@@ -42,18 +42,18 @@ export function useWebhook(place: WebhookPlace) {
 export function useWebhookBlock(): string | null {
   const { data } = useQuery(appInfoQuery(useClient()))
   const role = useRoleBlock()
-  const hasAll = useClusterSelect(({ connection }) => connection.stacks === undefined)
+  const hasFullAccess = useClusterSelect(({ connection }) => connection.stacks === undefined)
   if (data?.host === 'desktop')
     return 'Requires the browser host, because the desktop app cannot receive webhooks'
-  return role ?? (hasAll ? null : beyondStacks)
+  return role ?? (hasFullAccess ? null : allStacksRequiredMessage)
 }
 
 export const urlOf = ({ address, path }: Webhook): string => `${address || window.location.origin}${path}`
 
-export const openWebhook = (place: WebhookPlace): void =>
-  openDialog('Webhook for new commits', (control) => <WebhookDialog place={place} control={control} />, 640)
+export const openWebhook = (target: WebhookTarget): void =>
+  openDialog('Webhook for new commits', (control) => <WebhookDialog target={target} control={control} />, 640)
 
-interface CopiedProps {
+interface CopyableTextProps {
   readonly text: string
   readonly label: string
   /** Displayed instead of `text`. */
@@ -61,7 +61,7 @@ interface CopiedProps {
   readonly children?: ReactNode
 }
 
-export const Copied = ({ text, label, shown = text, children }: CopiedProps) => (
+export const CopyableText = ({ text, label, shown = text, children }: CopyableTextProps) => (
   <div className={classes.copied}>
     <code>{shown}</code>
     <CopyButton text={text} label={label} />
@@ -69,19 +69,19 @@ export const Copied = ({ text, label, shown = text, children }: CopiedProps) => 
   </div>
 )
 
-const deliveryWords = {
+const deliveryLabels = {
   accepted: { status: 'ok', word: 'Accepted' },
   ignored: { status: 'idle', word: 'Ignored' },
   refused: { status: 'bad', word: 'Refused' },
 } as const
 
 export function LastDelivery({ webhook: { last } }: { readonly webhook: Webhook }) {
-  if (last === null) return <StatusWord status="idle">No delivery yet</StatusWord>
-  const { status, word } = deliveryWords[last.state]
+  if (last === null) return <StatusLabel status="idle">No delivery yet</StatusLabel>
+  const { status, word } = deliveryLabels[last.state]
   return (
     <div>
       <div className={classes.delivery}>
-        <StatusWord status={status}>{word}</StatusWord>
+        <StatusLabel status={status}>{word}</StatusLabel>
         <span className={shared.faint}>
           {last.event} from {last.server}, <RelativeTime at={last.at} suffix="ago" />
         </span>
@@ -91,7 +91,7 @@ export function LastDelivery({ webhook: { last } }: { readonly webhook: Webhook 
   )
 }
 
-const questions = {
+const confirmations = {
   renew: [
     'Renew secret',
     'The current secret stops working immediately. Enter the new one in every repository that calls this webhook.',
@@ -103,36 +103,36 @@ const questions = {
 } as const
 
 function WebhookDialog({
-  place,
+  target,
   control,
 }: {
-  readonly place: WebhookPlace
+  readonly target: WebhookTarget
   readonly control: DialogControl
 }) {
-  const { connectionId } = place
+  const { connectionId } = target
   const client = useClient()
   const cache = useQueryClient()
-  const { data: webhook, error } = useWebhook(place)
+  const { data: webhook, error } = useWebhook(target)
   const secret = useQuery({
     queryKey: [...keyOf(connectionId), 'secret'],
     queryFn: ({ signal }) => client.webhooks.secret({ connectionId }, { signal }),
     gcTime: 0,
   })
-  const [asked, setAsked] = useState<keyof typeof questions | null>(null)
+  const [confirming, setConfirming] = useState<keyof typeof confirmations | null>(null)
   const change = useMutation({
-    mutationFn: async (what: keyof typeof questions) => {
-      await client.webhooks[what]({ connectionId })
+    mutationFn: async (method: keyof typeof confirmations) => {
+      await client.webhooks[method]({ connectionId })
       await cache.invalidateQueries({ queryKey: keyOf(connectionId) })
-      setAsked(null)
+      setConfirming(null)
     },
   })
   const failure = change.error ?? error ?? secret.error
-  const refusal = failure === null ? null : errorData(failure)
+  const shownError = failure === null ? null : errorData(failure)
   if (webhook === undefined)
-    return refusal === null ? (
+    return shownError === null ? (
       <LoadingRows label="Reading the webhook" rows={3} />
     ) : (
-      <ErrorNotice error={refusal} />
+      <ErrorNotice error={shownError} />
     )
   if (!webhook.isOn)
     return (
@@ -143,21 +143,21 @@ function WebhookDialog({
         onConfirm={() => change.mutate('renew')}
         onClose={control.close}
         busy={change.isPending}
-        error={refusal}
+        error={shownError}
       />
     )
-  if (asked !== null)
+  if (confirming !== null)
     return (
       <ConfirmForm
-        key={asked}
-        intro={questions[asked][1]}
-        confirm={questions[asked][0]}
+        key={confirming}
+        intro={confirmations[confirming][1]}
+        confirm={confirmations[confirming][0]}
         note="Repositories are still checked every minute."
         destructive
-        onConfirm={() => change.mutate(asked)}
-        onClose={() => setAsked(null)}
+        onConfirm={() => change.mutate(confirming)}
+        onClose={() => setConfirming(null)}
         busy={change.isPending}
-        error={refusal}
+        error={shownError}
       />
     )
   return (
@@ -165,7 +165,7 @@ function WebhookDialog({
       <AddressField connectionId={connectionId} webhook={webhook} />
       <FactList
         facts={[
-          { label: 'Webhook URL', value: <Copied text={urlOf(webhook)} label="Copy URL" /> },
+          { label: 'Webhook URL', value: <CopyableText text={urlOf(webhook)} label="Copy URL" /> },
           { label: 'Secret', value: secret.data?.secret ? <Secret secret={secret.data.secret} /> : '…' },
           { label: 'Last delivery', value: <LastDelivery webhook={webhook} /> },
         ]}
@@ -175,7 +175,7 @@ function WebhookDialog({
           Start it with --key-file FILE to keep the secret.
         </AttentionNotice>
       )}
-      <Tabs defaultValue={webhook.last?.server ?? serverOf(place.repository)}>
+      <Tabs defaultValue={webhook.last?.server ?? guessServer(target.repository)}>
         <Tabs.List aria-label="Git server">
           {Object.keys(steps).map((server) => (
             <Tabs.Tab key={server} value={server}>
@@ -189,12 +189,12 @@ function WebhookDialog({
           </Tabs.Panel>
         ))}
       </Tabs>
-      {refusal !== null && <ErrorNotice error={refusal} />}
+      {shownError !== null && <ErrorNotice error={shownError} />}
       <div className={classes.foot}>
-        <Button variant="default" onClick={() => setAsked('renew')}>
+        <Button variant="default" onClick={() => setConfirming('renew')}>
           Renew secret…
         </Button>
-        <Button variant="default" onClick={() => setAsked('turnOff')}>
+        <Button variant="default" onClick={() => setConfirming('turnOff')}>
           Turn off…
         </Button>
         <Button className={classes.end ?? ''} onClick={control.close}>
@@ -208,7 +208,7 @@ function WebhookDialog({
 function Secret({ secret }: { readonly secret: string }) {
   const [isShown, setShown] = useState(false)
   return (
-    <Copied text={secret} label="Copy secret" shown={isShown ? secret : '•'.repeat(24)}>
+    <CopyableText text={secret} label="Copy secret" shown={isShown ? secret : '•'.repeat(24)}>
       <Button
         size="xs"
         variant="subtle"
@@ -217,7 +217,7 @@ function Secret({ secret }: { readonly secret: string }) {
       >
         {isShown ? 'Hide' : 'Show'}
       </Button>
-    </Copied>
+    </CopyableText>
   )
 }
 
@@ -236,7 +236,7 @@ function AddressField({
     mutationFn: (address: string) => client.webhooks.setAddress({ connectionId, address }),
     onSuccess: () => cache.invalidateQueries({ queryKey: keyOf(connectionId) }),
   })
-  const leave = (): void => {
+  const saveIfChanged = (): void => {
     if (publicAddress.safeParse(typed).data !== webhook.address) save.mutate(typed)
   }
   const isLocal = /^https?:\/\/(?:localhost|127\.[\d.]+|\[::1\])[:/]/.test(urlOf(webhook))
@@ -255,8 +255,8 @@ function AddressField({
         setTyped(event.currentTarget.value)
         save.reset()
       }}
-      onBlur={leave}
-      onKeyDown={(event) => event.key === 'Enter' && leave()}
+      onBlur={saveIfChanged}
+      onKeyDown={(event) => event.key === 'Enter' && saveIfChanged()}
       autoComplete="off"
       spellCheck={false}
       autoFocus
@@ -264,7 +264,7 @@ function AddressField({
   )
 }
 
-const serverOf = (url: string): WebhookDelivery['server'] =>
+const guessServer = (url: string): WebhookDelivery['server'] =>
   /gitlab/i.test(url) ? 'GitLab' : /gitea|forgejo|codeberg/i.test(url) ? 'Gitea' : 'GitHub'
 
 const steps: Readonly<Record<WebhookDelivery['server'], ReactNode>> = {

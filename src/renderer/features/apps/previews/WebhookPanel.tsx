@@ -8,11 +8,11 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import classes from '../Apps.module.css'
-import { Copied, LastDelivery, openWebhook, urlOf, useWebhook, useWebhookBlock } from './WebhookDialog.tsx'
+import { CopyableText, LastDelivery, openWebhook, urlOf, useWebhook, useWebhookBlock } from './WebhookDialog.tsx'
 
 export function WebhookPanel({ app }: { readonly app: App }) {
-  const place = { connectionId: useConnectionId(), repository: app.source.url }
-  const { data: webhook, error, refetch } = useWebhook(place)
+  const target = { connectionId: useConnectionId(), repository: app.source.url }
+  const { data: webhook, error, refetch } = useWebhook(target)
   const blocked = useWebhookBlock()
   return (
     <Panel
@@ -24,7 +24,7 @@ export function WebhookPanel({ app }: { readonly app: App }) {
             size="xs"
             variant="default"
             aria-label="Set up the webhook"
-            onClick={() => openWebhook(place)}
+            onClick={() => openWebhook(target)}
           >
             Set up…
           </Button>
@@ -36,7 +36,7 @@ export function WebhookPanel({ app }: { readonly app: App }) {
         error === null && <LoadingRows label="Reading the webhook" rows={1} />
       ) : webhook.isOn ? (
         <>
-          <Copied text={urlOf(webhook)} label="Copy webhook URL" />
+          <CopyableText text={urlOf(webhook)} label="Copy webhook URL" />
           <LastDelivery webhook={webhook} />
         </>
       ) : (

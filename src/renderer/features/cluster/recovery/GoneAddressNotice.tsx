@@ -1,9 +1,9 @@
 // Warns that the connected manager advertises an address that it no longer has, and shows how to fix it.
-import type { GoneAddress } from '../../../../shared/model/swarm.ts'
+import type { LostAddress } from '../../../../shared/model/swarm.ts'
 import { AttentionNotice } from '../../../ui/AttentionNotice.tsx'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 
-export function GoneAddressNotice({ gone: { name, old, now, commands } }: { readonly gone: GoneAddress }) {
+export function StaleAddressNotice({ stale: { name, old, now, commands } }: { readonly stale: LostAddress }) {
   return (
     <AttentionNotice
       tone="warn"

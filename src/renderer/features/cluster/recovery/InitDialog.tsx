@@ -22,12 +22,12 @@ export interface InitDialogProps {
 }
 
 export function InitDialog({ connection, control }: InitDialogProps) {
-  const { own, offered } = useAddresses(connection)
+  const { available, suggested } = useAddresses(connection)
   const [isOpen, { toggle }] = useDisclosure(false)
   const [operation, setOperation] = useState<Operation | null>(null)
   const form = useFormState({
     initial: emptyInit,
-    suggested: { advertiseAddr: offered },
+    suggested: { advertiseAddr: suggested },
     validate: readInit,
     quietIfEmpty: ['advertiseAddr'],
   })
@@ -52,7 +52,7 @@ export function InitDialog({ connection, control }: InitDialogProps) {
         label="Advertise address"
         description="Other nodes connect to this address. Enter one of this server’s IP addresses or an interface name."
         placeholder="10.0.0.11"
-        data={[...own]}
+        data={[...available]}
         // The field is focused and prefilled on open, so the dropdown would needlessly cover the form.
         openOnFocus={false}
         {...form.field('advertiseAddr')}
@@ -142,8 +142,8 @@ export const emptyInit: InitForm = {
 /** Empty fields use Docker's defaults. */
 export function readInit(form: InitForm): Validated<ActionInput> {
   const pools = form.pools.split(/[\s,]+/).filter((each) => each !== '')
-  const odd = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))
-  const wanted = {
+  const invalidPool = pools.find((each) => !/^[0-9a-f.:]+\/\d{1,3}$/i.test(each))
+  const input = {
     kind: 'swarm.init',
     advertiseAddr: form.advertiseAddr,
     listenAddr: form.listenAddr.trim() === '' ? '0.0.0.0:2377' : form.listenAddr,
@@ -154,7 +154,7 @@ export function readInit(form: InitForm): Validated<ActionInput> {
     ...(pools.length === 0 ? {} : { defaultAddrPool: pools }),
     ...(form.subnetSize === '' ? {} : { subnetSize: Number(form.subnetSize) }),
   }
-  return validateAction(wanted, {
-    defaultAddrPool: odd && `${odd} is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.`,
+  return validateAction(input, {
+    defaultAddrPool: invalidPool && `${invalidPool} is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.`,
   })
 }

@@ -1,12 +1,12 @@
 // Works even if the cluster state cannot be loaded.
 import { Button } from '@mantine/core'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { useAct } from '../../actions/useAct.tsx'
+import { useActionDialog } from '../../actions/useAct.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 
 /** @param force required for managers, including locked ones */
 export function LeaveButton({ force }: { readonly force: boolean }) {
-  const act = useAct()
+  const act = useActionDialog()
   const blocked = useBlockedWithoutSwarm()
   return (
     <DisabledReason reason={blocked}>

@@ -14,19 +14,19 @@ import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { LeaveButton } from './LeaveButton.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
 import classes from './Recovery.module.css'
-import { Situation } from './Situation.tsx'
+import { ProblemLayout } from './Situation.tsx'
 
-export function LockedPage({ connection, onLookAgain }: ProblemPageProps) {
+export function LockedPage({ connection, onRefresh }: ProblemPageProps) {
   return (
-    <Situation
+    <ProblemLayout
       connection={connection}
       status="hold"
       title={`The swarm on ${connection.name} is locked`}
-      why="Docker restarted with autolock on. Until you enter the unlock key, this manager cannot rejoin the swarm or run tasks."
-      onLookAgain={onLookAgain}
+      description="Docker restarted with autolock on. Until you enter the unlock key, this manager cannot rejoin the swarm or run tasks."
+      onRefresh={onRefresh}
     >
       <Panel title="Unlock the manager">
-        <UnlockForm connectionId={connection.id} onAccepted={onLookAgain} />
+        <UnlockForm connectionId={connection.id} onAccepted={onRefresh} />
       </Panel>
       <Panel title="If you lost the key">
         <div className={classes.form}>
@@ -40,7 +40,7 @@ export function LockedPage({ connection, onLookAgain }: ProblemPageProps) {
           </div>
         </div>
       </Panel>
-    </Situation>
+    </ProblemLayout>
   )
 }
 
@@ -54,7 +54,7 @@ interface UnlockFormProps {
 function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
   const client = useClient()
   const blocked = useBlockedWithoutSwarm()
-  const kept = useQuery({
+  const hasSavedKey = useQuery({
     queryKey: [...keys.swarm(connectionId), 'keptKey'],
     queryFn: ({ signal }) => client.swarm.hasKeptUnlockKey({ connectionId }, { signal }),
   })
@@ -78,7 +78,7 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
   const submit = form.onSubmit(() => key !== '' && blocked === null && unlock('typed'))
   return (
     <form onSubmit={submit} className={classes.form} noValidate>
-      {kept.data === true && (
+      {hasSavedKey.data === true && (
         <div className={classes.row}>
           <DisabledReason reason={blocked}>
             <Button
@@ -93,7 +93,7 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
         </div>
       )}
       <PasswordInput
-        label={kept.data === true ? 'Another unlock key' : 'Unlock key'}
+        label={hasSavedKey.data === true ? 'Another unlock key' : 'Unlock key'}
         placeholder="SWMKEY-1-…"
         {...form.text('key')}
         disabled={blocked !== null}
@@ -108,7 +108,7 @@ function UnlockForm({ connectionId, onAccepted }: UnlockFormProps) {
         <DisabledReason reason={blocked}>
           <Button
             type="submit"
-            {...(kept.data === true ? { variant: 'default' } : {})}
+            {...(hasSavedKey.data === true ? { variant: 'default' } : {})}
             disabled={key === '' || busy === 'kept'}
             loading={busy === 'typed'}
           >

@@ -2,32 +2,32 @@
 import { Button } from '@mantine/core'
 import { Link } from 'react-router'
 import type { Connection } from '../../../../shared/model/connection.ts'
-import type { ManagerOutlook } from '../../../../shared/model/swarm.ts'
+import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { address } from '../../../api/addresses.ts'
 import { useConnections } from '../../../api/cluster.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { useConnectionDialogs } from '../../connections/connectionDialogsContext.ts'
-import { managerPlace, savedFor } from './managerPlace.ts'
-import { outlookStatus } from './outlookWords.ts'
+import { suggestManagerConnection, findSavedConnection } from './managerPlace.ts'
+import { getManagerStatus } from './outlookWords.ts'
 import classes from './Recovery.module.css'
 
 export interface ManagerListProps {
   readonly connection: Connection
-  readonly managers: readonly ManagerOutlook[]
+  readonly managers: readonly ManagerDiagnosis[]
 }
 
 export function ManagerList({ connection, managers }: ManagerListProps) {
   return (
     <ul className={classes.managers} aria-label="Managers">
       {managers.map((manager) => {
-        const { status, word } = outlookStatus(manager.state)
+        const { status, word } = getManagerStatus(manager.state)
         return (
           <li key={`${manager.nodeId}${manager.address}`} className={classes.manager}>
             <span className={classes.managerName}>
               {manager.name !== '' && <b>{manager.name}</b>}
               <code>{manager.address}</code>
             </span>
-            <StatusWord status={status}>{word}</StatusWord>
+            <StatusLabel status={status}>{word}</StatusLabel>
             <span className={classes.detail}>{manager.detail}</span>
             {manager.state === 'connected' ? (
               <span />
@@ -47,20 +47,20 @@ export function ConnectTo({
   manager,
 }: {
   readonly connection: Connection
-  readonly manager: Pick<ManagerOutlook, 'name' | 'address'>
+  readonly manager: Pick<ManagerDiagnosis, 'name' | 'address'>
 }) {
   const dialogs = useConnectionDialogs()
   const { list } = useConnections()
   const others = (list ?? []).map((each) => each.connection).filter((each) => each.id !== connection.id)
-  const saved = savedFor(others, manager.address)
+  const saved = findSavedConnection(others, manager.address)
   const name = manager.name === '' ? manager.address : manager.name
-  const isSelf = savedFor([connection], manager.address) !== null
+  const isSelf = findSavedConnection([connection], manager.address) !== null
   if (connection.demo || isSelf) return <span />
   return saved === null ? (
     <Button
       size="xs"
       variant="default"
-      onClick={() => dialogs.edit(connection, managerPlace(connection, manager))}
+      onClick={() => dialogs.edit(connection, suggestManagerConnection(connection, manager))}
     >
       Connect to {name}…
     </Button>

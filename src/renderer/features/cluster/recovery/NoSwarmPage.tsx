@@ -20,20 +20,20 @@ import { RestoreDialog } from '../RestoreDialog.tsx'
 import { AvailabilitySelect } from './AvailabilitySelect.tsx'
 import { InitDialog } from './InitDialog.tsx'
 import classes from './Recovery.module.css'
-import { Situation } from './Situation.tsx'
+import { ProblemLayout } from './Situation.tsx'
 import { useAddresses } from './useAddresses.ts'
-import { useUnderWay } from './useUnderWay.ts'
+import { useRecoveryInProgress } from './useUnderWay.ts'
 
 export interface ProblemPageProps {
   readonly connection: Connection
-  readonly onLookAgain: () => void
+  readonly onRefresh: () => void
 }
 
-export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
-  const underWay = useUnderWay(connection.id)
-  const blocked = useBlockedWithoutSwarm() ?? underWay
+export function NoSwarmPage({ connection, onRefresh }: ProblemPageProps) {
+  const recoveryInProgress = useRecoveryInProgress(connection.id)
+  const blocked = useBlockedWithoutSwarm() ?? recoveryInProgress
   const setup = useStartSetup()
-  const link = useClusterSelect((picture) => picture.link)
+  const link = useClusterSelect((state) => state.link)
   const engine = link.state === 'connected' ? `Docker ${link.engineVersion}` : 'Docker'
   const create = () =>
     openDialog('Create a swarm', (control) => <InitDialog connection={connection} control={control} />)
@@ -46,27 +46,27 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
       560,
     )
   return (
-    <Situation
+    <ProblemLayout
       connection={connection}
       status="idle"
       title="This server is not in a swarm"
-      why={`${engine} is running on ${connection.name}, but services, stacks and nodes exist only in a swarm.`}
-      onLookAgain={onLookAgain}
+      description={`${engine} is running on ${connection.name}, but services, stacks and nodes exist only in a swarm.`}
+      onRefresh={onRefresh}
     >
       <Panel title="Get started" flush>
         <ul className={classes.choices}>
-          <Way
+          <Choice
             title="Create a swarm here"
-            words="This server becomes the first manager, a node that controls the swarm. You can add more servers later."
+            description="This server becomes the first manager, a node that controls the swarm. You can add more servers later."
             button={
               <DisabledReason reason={blocked}>
                 <Button onClick={create}>Create a swarm…</Button>
               </DisabledReason>
             }
           />
-          <Way
+          <Choice
             title="Join a swarm"
-            words="You need a manager’s address and a join token from that swarm’s Cluster page."
+            description="You need a manager’s address and a join token from that swarm’s Cluster page."
             button={
               <DisabledReason reason={blocked}>
                 <Button variant="default" onClick={join}>
@@ -75,18 +75,18 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
               </DisabledReason>
             }
           />
-          <Way
+          <Choice
             title="Set up several servers"
-            words="Swarmdeck checks your servers over SSH, reports any problems and joins them into one swarm."
+            description="Swarmdeck checks your servers over SSH, reports any problems and joins them into one swarm."
             button={
               <Button variant="default" loading={setup.busy} onClick={() => void setup.start()}>
                 Set up servers…
               </Button>
             }
           />
-          <Way
+          <Choice
             title="Restore a swarm"
-            words="If all managers are lost, recover the swarm from a backup of its Raft state."
+            description="If all managers are lost, recover the swarm from a backup of its Raft state."
             button={
               <DisabledReason reason={blocked}>
                 <Button variant="default" onClick={restore}>
@@ -98,22 +98,22 @@ export function NoSwarmPage({ connection, onLookAgain }: ProblemPageProps) {
         </ul>
       </Panel>
       {!connection.demo && <ProjectsPanel connection={connection} />}
-    </Situation>
+    </ProblemLayout>
   )
 }
 
-interface WayProps {
+interface ChoiceProps {
   readonly title: string
-  readonly words: string
+  readonly description: string
   readonly button: ReactNode
 }
 
-function Way({ title, words, button }: WayProps) {
+function Choice({ title, description, button }: ChoiceProps) {
   return (
     <li className={classes.choice}>
       <div className={classes.choiceText}>
         <h3>{title}</h3>
-        <p>{words}</p>
+        <p>{description}</p>
       </div>
       {button}
     </li>
@@ -126,15 +126,15 @@ export interface JoinDialogProps {
 }
 
 export function JoinDialog({ connection, control }: JoinDialogProps) {
-  const { offered } = useAddresses(connection)
+  const { suggested } = useAddresses(connection)
   const form = useFormState({
     initial: emptyJoin,
-    suggested: { advertiseAddr: offered },
+    suggested: { advertiseAddr: suggested },
     validate: readJoin,
     quietIfEmpty: ['joinToken'],
   })
   const paste = (event: ClipboardEvent) => {
-    const line = joinLineOf(event.clipboardData.getData('text'))
+    const line = parseJoinCommand(event.clipboardData.getData('text'))
     if (line === null) return
     event.preventDefault()
     form.set(line)
@@ -201,14 +201,14 @@ export const emptyJoin: JoinForm = {
 }
 
 /** Parses `docker swarm join --token TOKEN ADDRESS`. Returns null for any other text. */
-export function joinLineOf(pasted: string): { readonly joinToken: string; readonly managers: string } | null {
+export function parseJoinCommand(pasted: string): { readonly joinToken: string; readonly managers: string } | null {
   const match = /\bswarm\s+join\b.*?--token[\s=]+(\S+)\s+(\S+)/s.exec(pasted.replaceAll('\\\n', ' '))
   const [, joinToken, managers] = match ?? []
   return joinToken === undefined || managers === undefined ? null : { joinToken, managers }
 }
 
 export function readJoin(form: JoinForm): Validated<ActionInput> {
-  const wanted = {
+  const input = {
     kind: 'swarm.join',
     remoteAddrs: form.managers.split(/[\s,]+/).filter((each) => each !== ''),
     joinToken: form.joinToken,
@@ -219,5 +219,5 @@ export function readJoin(form: JoinForm): Validated<ActionInput> {
   if (form.joinToken.includes('…')) {
     return { errors: { joinToken: 'This token is masked. Paste the full token.' } }
   }
-  return validateAction(wanted)
+  return validateAction(input)
 }

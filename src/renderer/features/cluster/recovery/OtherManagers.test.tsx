@@ -4,15 +4,15 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import type { LinkState } from '../../../../shared/model/connection.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
-import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
-import { LinkBanner } from '../../frame/LinkBanner.tsx'
-import { NoPictureYet } from '../../frame/NoPictureYet.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { ConnectionBanner } from '../../frame/LinkBanner.tsx'
+import { ClusterPlaceholder } from '../../frame/NoPictureYet.tsx'
 import { useCluster } from '../../../api/cluster.ts'
 
 const at = '2026-01-01T10:00:00.000Z'
 const error = new AppError('ssh.unreachable', 'No answer from 10.20.0.11.').toData()
 const down: LinkState = { state: 'failed', since: at, lastLiveAt: at, nextTryAt: at, error }
-const cut = (attempt: number): LinkState => ({ ...down, state: 'reconnecting', lastLiveAt: at, attempt })
+const reconnecting = (attempt: number): LinkState => ({ ...down, state: 'reconnecting', lastLiveAt: at, attempt })
 const saved = connection({
   endpoint: {
     kind: 'ssh',
@@ -28,24 +28,24 @@ const answers = {
   'swarm.knownManagers': () =>
     [1, 2].map((number) => ({ nodeId: `n${number}`, name: `node${number}`, address: `10.20.0.1${number}` })),
 }
-const Early = () => <NoPictureYet picture={useCluster()} />
-const Late = () => <LinkBanner picture={useCluster()} />
+const BeforeFirstLoad = () => <ClusterPlaceholder picture={useCluster()} />
+const AfterDisconnect = () => <ConnectionBanner picture={useCluster()} />
 
 it('lists the other managers if the first connection attempt fails', async () => {
-  drawCluster(<Early />, { answers, picture: { connection: saved, link: down, synced: false, live: false } })
+  renderCluster(<BeforeFirstLoad />, { answers, snapshot: { connection: saved, link: down, synced: false, live: false } })
   await userEvent.click(await screen.findByRole('button', { name: 'Connect to node2…' }))
   expect(await screen.findByRole('textbox', { name: 'Host' })).toHaveValue('10.20.0.12')
   expect(screen.queryByRole('button', { name: 'Connect to node1…', hidden: true })).toBeNull()
 })
 
 it('offers the other managers in the banner after repeated reconnect failures', async () => {
-  const drawn = drawCluster(<Late />, {
+  const view = renderCluster(<AfterDisconnect />, {
     answers,
-    picture: { connection: saved, link: cut(1), live: false },
+    snapshot: { connection: saved, link: reconnecting(1), live: false },
   })
   await screen.findByText('The link is being restored.')
-  expect(drawn.inputsOf('swarm.knownManagers')).toEqual([])
-  drawn.setPicture({ link: cut(3) })
+  expect(view.inputsOf('swarm.knownManagers')).toEqual([])
+  view.setSnapshot({ link: reconnecting(3) })
   await userEvent.click(await screen.findByRole('button', { name: 'Other managers' }))
   expect(await screen.findByRole('button', { name: 'Connect to node2…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])

@@ -2,22 +2,22 @@
 import { Button, Popover } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
-import type { ManagerOutlook } from '../../../../shared/model/swarm.ts'
+import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { knownManagersQuery } from '../../../api/queries.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { ConnectTo } from './ManagerList.tsx'
-import { savedFor } from './managerPlace.ts'
+import { findSavedConnection } from './managerPlace.ts'
 import classes from './Recovery.module.css'
 
 interface OtherManagersProps {
   readonly connection: Connection
 }
-type KnownManager = Pick<ManagerOutlook, 'nodeId' | 'name' | 'address'>
+type KnownManager = Pick<ManagerDiagnosis, 'nodeId' | 'name' | 'address'>
 
 /** The full-page variant. Renders nothing if no other manager is known. */
 export function OtherManagers({ connection }: OtherManagersProps) {
-  const managers = useOthers(connection)
+  const managers = useOtherManagers(connection)
   if (managers.length === 0) return null
   return (
     <Panel title="Other managers of this swarm" count={managers.length} flush>
@@ -28,7 +28,7 @@ export function OtherManagers({ connection }: OtherManagersProps) {
 
 /** The compact variant, for banners. */
 export function OtherManagersButton({ connection }: OtherManagersProps) {
-  const managers = useOthers(connection)
+  const managers = useOtherManagers(connection)
   if (managers.length === 0) return null
   return (
     <Popover position="bottom-end" trapFocus>
@@ -44,13 +44,13 @@ export function OtherManagersButton({ connection }: OtherManagersProps) {
   )
 }
 
-function useOthers(connection: Connection): readonly KnownManager[] {
+function useOtherManagers(connection: Connection): readonly KnownManager[] {
   const client = useClient()
   const { data = [] } = useQuery({
     ...knownManagersQuery(client, connection.id),
     enabled: !connection.demo,
   })
-  return data.filter(({ address }) => address !== '' && savedFor([connection], address) === null)
+  return data.filter(({ address }) => address !== '' && findSavedConnection([connection], address) === null)
 }
 
 function List({ connection, managers }: OtherManagersProps & { readonly managers: readonly KnownManager[] }) {

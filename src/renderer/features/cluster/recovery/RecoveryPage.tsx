@@ -4,5 +4,5 @@ import { RecoveryView } from './RecoveryView.tsx'
 
 export function RecoveryPage() {
   const { connection } = useCluster()
-  return <RecoveryView connection={connection} onLookAgain={() => {}} isKnownLost={false} />
+  return <RecoveryView connection={connection} onRefresh={() => {}} isKnownLost={false} />
 }

@@ -4,21 +4,21 @@ import { useNavigate } from 'react-router'
 import { assertNever } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import type { Operation } from '../../../../shared/model/operation.ts'
-import type { ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
+import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
 import { address } from '../../../api/addresses.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
-import { useAct } from '../../actions/useAct.tsx'
+import { useActionDialog } from '../../actions/useAct.tsx'
 import { useBlockedWithoutSwarm } from '../../actions/useBlocked.ts'
 import { useStartSetup } from '../../setup/useStartSetup.ts'
-import { KeyedAction } from '../KeyedAction.tsx'
+import { RecoveryActionForm } from '../KeyedAction.tsx'
 import { RestoreDialog } from '../RestoreDialog.tsx'
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 import { ConnectTo } from './ManagerList.tsx'
 import classes from './Recovery.module.css'
-import { useUnderWay } from './useUnderWay.ts'
+import { useRecoveryInProgress } from './useUnderWay.ts'
 
 export interface RecoveryStepsProps {
   readonly connection: Connection
@@ -59,7 +59,7 @@ interface StepButtonProps {
 
 function StepButton({ connection, step, manager }: StepButtonProps) {
   const blocked = useBlockedWithoutSwarm()
-  const underWay = useUnderWay(connection.id)
+  const recoveryInProgress = useRecoveryInProgress(connection.id)
   const setup = useStartSetup()
   const navigate = useNavigate()
   const force = () =>
@@ -86,7 +86,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       )
     case 'restore':
       return (
-        <DisabledReason reason={blocked ?? underWay}>
+        <DisabledReason reason={blocked ?? recoveryInProgress}>
           <Button
             variant="default"
             onClick={() =>
@@ -103,7 +103,7 @@ function StepButton({ connection, step, manager }: StepButtonProps) {
       )
     case 'force':
       return (
-        <DisabledReason reason={blocked ?? underWay}>
+        <DisabledReason reason={blocked ?? recoveryInProgress}>
           <Button variant="default" color="red" onClick={force}>
             Force a new cluster…
           </Button>
@@ -134,12 +134,12 @@ const forceNew = { kind: 'swarm.forceNew' }
 
 function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
   return (
-    <KeyedAction
+    <RecoveryActionForm
       connectionId={connectionId}
       base={forceNew}
       control={control}
       confirm="Force new cluster"
-      usualAddress=""
+      defaultAddress=""
       keyNote="Needed only if autolock is on. Leave empty to use the saved key."
       onAccepted={() => {
         control.close()
@@ -153,13 +153,13 @@ function ForceNew({ connectionId, control, onAccepted }: ForceNewProps) {
 
 interface StartEngineProps {
   readonly connection: Connection
-  readonly manager: ManagerOutlook
+  readonly manager: ManagerDiagnosis
 }
 
 /** Renders nothing if there is no connection to the node. */
 function StartEngine({ connection, manager }: StartEngineProps) {
   const blocked = useBlockedWithoutSwarm()
-  const act = useAct(connection.id)
+  const act = useActionDialog(connection.id)
   const { nodeId, name, address } = manager
   const last = useSwarmOperations(connection.id).find(
     ({ action }) => action.kind === 'swarm.startEngine' && action.node === nodeId,

@@ -2,27 +2,27 @@
 import { useQuery } from '@tanstack/react-query'
 import type { AppErrorData } from '../../../../shared/errors.ts'
 import type { Connection } from '../../../../shared/model/connection.ts'
-import type { ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
+import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { recoveryQuery } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
-import { QuorumComb } from '../../../ui/QuorumComb.tsx'
+import { QuorumDiagram } from '../../../ui/QuorumComb.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import typography from '../../../ui/typography.module.css'
-import { withoutCommonPart } from '../../overview/shortNames.ts'
+import { stripCommonPrefix } from '../../overview/shortNames.ts'
 import { hostOf } from './advertise.ts'
 import { ManagerList } from './ManagerList.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
-import { isUp, quorumSentence } from './outlookWords.ts'
+import { isUp, describeQuorum } from './outlookWords.ts'
 import { RecoverySteps } from './RecoverySteps.tsx'
-import { Situation, type SituationProps } from './Situation.tsx'
+import { ProblemLayout, type ProblemLayoutProps } from './Situation.tsx'
 import classes from './Recovery.module.css'
 
 /** Managers can recover without user action, so keep polling. */
-const againMs = 4_000
+const POLL_INTERVAL_MS = 4_000
 
 export interface RecoveryViewProps extends ProblemPageProps {
   /** True if Docker has already reported that quorum is lost. */
@@ -31,15 +31,15 @@ export interface RecoveryViewProps extends ProblemPageProps {
   readonly problem?: AppErrorData
 }
 
-export function RecoveryView({ connection, onLookAgain, isKnownLost = true, problem }: RecoveryViewProps) {
+export function RecoveryView({ connection, onRefresh, isKnownLost = true, problem }: RecoveryViewProps) {
   const client = useClient()
   const { data, error, refetch } = useQuery({
     ...recoveryQuery(client, connection.id),
-    refetchInterval: againMs,
+    refetchInterval: POLL_INTERVAL_MS,
   })
   const refused = (data?.managers ?? []).filter(({ state }) => state === 'loginRefused')
-  const look = async () => {
-    onLookAgain()
+  const refresh = async () => {
+    onRefresh()
     // Retry rejected logins only on request, because servers may ban clients after repeated failures.
     await Promise.allSettled(
       refused.map(({ nodeId }) => client.nodes.testLink({ connectionId: connection.id, node: nodeId })),
@@ -47,12 +47,12 @@ export function RecoveryView({ connection, onLookAgain, isKnownLost = true, prob
     await refetch()
   }
   return (
-    <Situation
+    <ProblemLayout
       connection={connection}
       {...(problem === undefined
-        ? headOf(connection.name, data?.quorum ?? (isKnownLost ? false : null))
-        : troubleHead(connection.name))}
-      onLookAgain={look}
+        ? quorumHeader(connection.name, data?.quorum ?? (isKnownLost ? false : null))
+        : errorHeader(connection.name))}
+      onRefresh={refresh}
     >
       {problem !== undefined && <ErrorNotice error={problem} />}
       {data === undefined && error === null && <LoadingRows label="Checking each manager" rows={6} />}
@@ -60,41 +60,41 @@ export function RecoveryView({ connection, onLookAgain, isKnownLost = true, prob
         <ErrorNotice
           error={errorData(error)}
           title="The managers could not be checked."
-          onRetry={() => void look()}
+          onRetry={() => void refresh()}
         />
       )}
       {data !== undefined && <Managers connection={connection} recovery={data} />}
       {data !== undefined && <RecoverySteps connection={connection} recovery={data} />}
-    </Situation>
+    </ProblemLayout>
   )
 }
 
 /** @param quorum null while it is not known */
-function headOf(name: string, quorum: boolean | null): Pick<SituationProps, 'status' | 'title' | 'why'> {
+function quorumHeader(name: string, quorum: boolean | null): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> {
   if (quorum === null) {
     return {
       status: 'busy',
       title: `Managers of ${name}`,
-      why: 'Swarmdeck is checking each manager directly.',
+      description: 'Swarmdeck is checking each manager directly.',
     }
   }
   return quorum
     ? {
         status: 'ok',
         title: `${name} has quorum`,
-        why: 'A majority of the managers is up, so the swarm accepts changes and replaces failed tasks.',
+        description: 'A majority of the managers is up, so the swarm accepts changes and replaces failed tasks.',
       }
     : {
         status: 'bad',
         title: `${name} has lost quorum`,
-        why: 'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
+        description: 'Quorum means that a majority of the managers is up. Until it is restored, existing tasks keep running, but nothing can be changed and failed tasks are not replaced.',
       }
 }
 
-const troubleHead = (name: string): Pick<SituationProps, 'status' | 'title' | 'why'> => ({
+const errorHeader = (name: string): Pick<ProblemLayoutProps, 'status' | 'title' | 'description'> => ({
   status: 'bad',
   title: `${name} cannot be shown`,
-  why: 'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
+  description: 'Docker is responding, but did not return the cluster state. Check the managers below for problems.',
 })
 
 function Managers({
@@ -105,7 +105,7 @@ function Managers({
   readonly recovery: Recovery
 }) {
   const { managers, asOf, quorum } = recovery
-  const shortNames = withoutCommonPart(
+  const shortNames = stripCommonPrefix(
     managers.map((each) => ({
       id: keyOf(each),
       hostname: each.name === '' ? hostOf(each.address) : each.name,
@@ -123,7 +123,7 @@ function Managers({
       flush
     >
       <div className={classes.quorum}>
-        <QuorumComb
+        <QuorumDiagram
           managers={managers.map((each) => ({
             id: keyOf(each),
             name: shortNames.get(keyOf(each)) ?? '',
@@ -133,7 +133,7 @@ function Managers({
             note: isUp(each) ? 'up' : '?',
           }))}
         />
-        <p>{quorumSentence(recovery)}</p>
+        <p>{describeQuorum(recovery)}</p>
       </div>
       <ManagerList connection={connection} managers={managers} />
     </Panel>
@@ -141,4 +141,4 @@ function Managers({
 }
 
 /** Some managers have no known node ID. */
-const keyOf = ({ nodeId, address }: ManagerOutlook): string => `${nodeId} ${address}`
+const keyOf = ({ nodeId, address }: ManagerDiagnosis): string => `${nodeId} ${address}`

@@ -8,23 +8,23 @@ import type { Status } from '../../../ui/status.ts'
 import { useConnectionDialogs } from '../../connections/connectionDialogsContext.ts'
 import classes from './Recovery.module.css'
 
-export interface SituationProps {
+export interface ProblemLayoutProps {
   readonly connection: Connection
   readonly status: Status
   readonly title: string
-  readonly why: ReactNode
+  readonly description: ReactNode
   /** The button shows a spinner until this resolves. */
-  readonly onLookAgain: () => Promise<void> | void
+  readonly onRefresh: () => Promise<void> | void
   readonly children: ReactNode
 }
 
-export function Situation({ connection, status, title, why, onLookAgain, children }: SituationProps) {
+export function ProblemLayout({ connection, status, title, description, onRefresh, children }: ProblemLayoutProps) {
   const dialogs = useConnectionDialogs()
-  const [looking, setLooking] = useState(false)
-  const look = async () => {
-    setLooking(true)
-    await onLookAgain()
-    setLooking(false)
+  const [isRefreshing, setRefreshing] = useState(false)
+  const refresh = async () => {
+    setRefreshing(true)
+    await onRefresh()
+    setRefreshing(false)
   }
   return (
     <div className={classes.page}>
@@ -34,9 +34,9 @@ export function Situation({ connection, status, title, why, onLookAgain, childre
         <div className={classes.headActions}>
           <Button
             variant="default"
-            loading={looking}
+            loading={isRefreshing}
             leftSection={<IconRefresh size={15} stroke={1.6} aria-hidden />}
-            onClick={() => void look()}
+            onClick={() => void refresh()}
           >
             Check again
           </Button>
@@ -47,7 +47,7 @@ export function Situation({ connection, status, title, why, onLookAgain, childre
           )}
         </div>
       </header>
-      <p className={classes.description}>{why}</p>
+      <p className={classes.description}>{description}</p>
       {children}
     </div>
   )

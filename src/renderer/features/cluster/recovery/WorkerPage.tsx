@@ -10,20 +10,20 @@ import typography from '../../../ui/typography.module.css'
 import { LeaveButton } from './LeaveButton.tsx'
 import { ManagerList } from './ManagerList.tsx'
 import type { ProblemPageProps } from './NoSwarmPage.tsx'
-import { Situation } from './Situation.tsx'
+import { ProblemLayout } from './Situation.tsx'
 import classes from './Recovery.module.css'
 
-export function WorkerPage({ connection, onLookAgain }: ProblemPageProps) {
+export function WorkerPage({ connection, onRefresh }: ProblemPageProps) {
   const client = useClient()
   const { data, error, refetch } = useQuery(recoveryQuery(client, connection.id))
   return (
-    <Situation
+    <ProblemLayout
       connection={connection}
       status="idle"
       title={`${connection.name} is a worker, not a manager`}
-      why="It runs tasks, but only a manager can show or change the cluster. Connect to one of its managers."
-      onLookAgain={async () => {
-        onLookAgain()
+      description="It runs tasks, but only a manager can show or change the cluster. Connect to one of its managers."
+      onRefresh={async () => {
+        onRefresh()
         await refetch()
       }}
     >
@@ -44,6 +44,6 @@ export function WorkerPage({ connection, onLookAgain }: ProblemPageProps) {
           Its tasks move to other nodes. The swarm lists this node as down until you remove it.
         </span>
       </div>
-    </Situation>
+    </ProblemLayout>
   )
 }

@@ -5,10 +5,10 @@ import type { Connection } from '../../../../shared/model/connection.ts'
  * uses the host's first address. Returns an empty string if there is no candidate.
  * @param hostAddresses most likely first, or empty if unknown
  */
-export function advertiseOf({ endpoint }: Pick<Connection, 'endpoint'>, own: readonly string[]): string {
-  const reached = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
-  if (own.length > 0) return own.includes(reached) ? reached : (own[0] ?? '')
-  return isAddress(reached) && !isLoopback(reached) ? reached : ''
+export function suggestAdvertiseAddress({ endpoint }: Pick<Connection, 'endpoint'>, hostAddresses: readonly string[]): string {
+  const connectionHost = endpoint.kind === 'ssh' || endpoint.kind === 'tls' ? endpoint.host : ''
+  if (hostAddresses.length > 0) return hostAddresses.includes(connectionHost) ? connectionHost : (hostAddresses[0] ?? '')
+  return isAddress(connectionHost) && !isLoopback(connectionHost) ? connectionHost : ''
 }
 
 /** IPv4 or IPv6, in brackets or not. */

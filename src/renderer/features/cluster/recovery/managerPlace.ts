@@ -1,19 +1,19 @@
 // Derives connection settings for another manager from the current connection.
-import type { Connection, FoundPlace } from '../../../../shared/model/connection.ts'
-import type { ManagerOutlook } from '../../../../shared/model/swarm.ts'
+import type { Connection, DiscoveredEndpoint } from '../../../../shared/model/connection.ts'
+import type { ManagerDiagnosis } from '../../../../shared/model/swarm.ts'
 import { hostOf } from './advertise.ts'
 
 /** Prefills the connection form with the same login and the manager's address. */
-export function managerPlace(
+export function suggestManagerConnection(
   { name, endpoint }: Connection,
-  manager: Pick<ManagerOutlook, 'name' | 'address'>,
-): FoundPlace {
+  manager: Pick<ManagerDiagnosis, 'name' | 'address'>,
+): DiscoveredEndpoint {
   const host = hostOf(manager.address)
   const label = manager.name === '' ? `${name} ${host}` : manager.name
-  const place = { source: 'sshConfig', name: label, address: host, savedAs: null } as const
-  if (endpoint.kind === 'ssh' || endpoint.kind === 'tls') return { ...place, endpoint: { ...endpoint, host } }
+  const base = { source: 'sshConfig', name: label, address: host, savedAs: null } as const
+  if (endpoint.kind === 'ssh' || endpoint.kind === 'tls') return { ...base, endpoint: { ...endpoint, host } }
   return {
-    ...place,
+    ...base,
     endpoint: {
       kind: 'ssh',
       host,
@@ -26,7 +26,7 @@ export function managerPlace(
   }
 }
 
-export const savedFor = (connections: readonly Connection[], address: string): Connection | null =>
+export const findSavedConnection = (connections: readonly Connection[], address: string): Connection | null =>
   connections.find(
     ({ endpoint }) =>
       (endpoint.kind === 'ssh' || endpoint.kind === 'tls') && endpoint.host === hostOf(address),

@@ -1,9 +1,9 @@
 // Labels for manager states and quorum on the recovery page.
-import type { ManagerOutlook, Recovery } from '../../../../shared/model/swarm.ts'
-import type { StatusAndWord } from '../../../ui/status.ts'
+import type { ManagerDiagnosis, Recovery } from '../../../../shared/model/swarm.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
 import { formatPlural } from '../../../ui/format.ts'
 
-const words: Readonly<Record<ManagerOutlook['state'], StatusAndWord>> = {
+const labels: Readonly<Record<ManagerDiagnosis['state'], LabeledStatus>> = {
   connected: { status: 'ok', word: 'This connection' },
   running: { status: 'ok', word: 'Up' },
   locked: { status: 'hold', word: 'Locked' },
@@ -16,14 +16,14 @@ const words: Readonly<Record<ManagerOutlook['state'], StatusAndWord>> = {
   unknown: { status: 'idle', word: 'Unknown' },
 }
 
-export const outlookStatus = (state: ManagerOutlook['state']): StatusAndWord => words[state]
+export const getManagerStatus = (state: ManagerDiagnosis['state']): LabeledStatus => labels[state]
 
 /** True if the manager can count toward quorum. */
-export const isUp = ({ state }: ManagerOutlook): boolean => state === 'connected' || state === 'running'
+export const isUp = ({ state }: ManagerDiagnosis): boolean => state === 'connected' || state === 'running'
 
 /** With quorum, reports only how many managers Swarmdeck can reach, because the others may still be up. */
-export function quorumSentence({ managers, needed, up, quorum }: Recovery): string {
-  const of = `${up} of ${formatPlural(managers.length, 'manager')}`
-  if (quorum) return `The swarm has a leader. ${of} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`
-  return `${of} ${up === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed for quorum.`
+export function describeQuorum({ managers, needed, up, quorum }: Recovery): string {
+  const count = `${up} of ${formatPlural(managers.length, 'manager')}`
+  if (quorum) return `The swarm has a leader. ${count} ${up === 1 ? 'is' : 'are'} reachable from Swarmdeck.`
+  return `${count} ${up === 1 ? 'is' : 'are'} up; ${needed} ${needed === 1 ? 'is' : 'are'} needed for quorum.`
 }

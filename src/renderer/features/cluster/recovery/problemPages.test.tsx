@@ -7,15 +7,15 @@ import type { SshEndpoint } from '../../../../shared/model/connection.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
+  renderCluster,
+  type FakeHandlers,
 } from '../../../../testing/renderer/testCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { preview } from '../../../../testing/renderer/previewFixture.ts'
 import { ClusterProblem } from '../../frame/ClusterProblem.tsx'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
-const over = (host: string): SshEndpoint => ({
+const sshEndpoint = (host: string): SshEndpoint => ({
   kind: 'ssh',
   host,
   port: 22,
@@ -26,7 +26,7 @@ const over = (host: string): SshEndpoint => ({
 })
 const token = 'SWMTKN-1-3p9k5whole-x7q2secret'
 const key = 'SWMKEY-1-abcdefghijklmnopqrstuvwxyz'
-const answers: Answers = {
+const answers: FakeHandlers = {
   'actions.preview': ({ action }: { action: { kind: string } }) =>
     action.kind === 'swarm.init'
       ? preview({ title: 'Create a swarm?', confirm: 'Create swarm' })
@@ -34,17 +34,17 @@ const answers: Answers = {
   'actions.run': () => operation({ action: { kind: 'swarm.leave', force: false }, state: 'converged' }),
 }
 
-function show(code: ErrorCode, extra: Answers = {}, part: Parameters<typeof connection>[0] = {}) {
+function show(code: ErrorCode, extra: FakeHandlers = {}, overrides: Parameters<typeof connection>[0] = {}) {
   const problem = new AppError(code, 'The engine says so.').toData()
-  const saved = connection({ endpoint: over('10.20.0.11'), ...part })
-  let looked = 0
-  const drawn = drawCluster(
-    <ClusterProblem problem={problem} connection={saved} onRetry={() => (looked += 1)} />,
-    { answers: { ...answers, ...extra }, picture: { connection: saved, problem, synced: false, nodes: [] } },
+  const saved = connection({ endpoint: sshEndpoint('10.20.0.11'), ...overrides })
+  let refreshCount = 0
+  const view = renderCluster(
+    <ClusterProblem problem={problem} connection={saved} onRetry={() => (refreshCount += 1)} />,
+    { answers: { ...answers, ...extra }, snapshot: { connection: saved, problem, synced: false, nodes: [] } },
   )
-  return { ...drawn, looked: () => looked }
+  return { ...view, looked: () => refreshCount }
 }
-const ran = (drawn: ReturnType<typeof show>) => drawn.inputsOf('actions.run')
+const runInputs = (view: ReturnType<typeof show>) => view.inputsOf('actions.run')
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 const confirm = async (name: string) => {
   const button = await screen.findByRole('button', { name })
@@ -61,20 +61,20 @@ describe('a server that is not in a swarm', () => {
   })
 
   it('creates a swarm that advertises the address of the connection', async () => {
-    const drawn = show('swarm.none')
+    const view = show('swarm.none')
     await press('Create a swarm…')
     expect(await screen.findByRole('combobox', { name: /Advertise address/ })).toHaveValue('10.20.0.11')
     await screen.findByText('Something follows.')
     expect(await accessibilityFindings()).toEqual([])
     await confirm('Create swarm')
     await waitFor(() =>
-      expect(ran(drawn)).toMatchObject([{ action: { kind: 'swarm.init', advertiseAddr: '10.20.0.11' } }]),
+      expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.init', advertiseAddr: '10.20.0.11' } }]),
     )
     await waitFor(() => expect(screen.queryByRole('dialog')).toBeNull())
   })
 
   it('suggests the addresses of the host without overwriting user input', async () => {
-    show('swarm.none', { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] }, { endpoint: over('node1') })
+    show('swarm.none', { 'swarm.addresses': () => ['10.0.0.5', '192.168.7.5'] }, { endpoint: sshEndpoint('node1') })
     await press('Create a swarm…')
     const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     await waitFor(() => expect(field).toHaveValue('10.0.0.5'))
@@ -87,7 +87,7 @@ describe('a server that is not in a swarm', () => {
   })
 
   it('shows a field error for an invalid address and requests no preview', async () => {
-    const drawn = show('swarm.none', {}, { endpoint: over('node1.example.com') })
+    const view = show('swarm.none', {}, { endpoint: sshEndpoint('node1.example.com') })
     await press('Create a swarm…')
     const field = await screen.findByRole('combobox', { name: /Advertise address/ })
     expect(field).toHaveValue('')
@@ -96,33 +96,33 @@ describe('a server that is not in a swarm', () => {
     await userEvent.paste('http://x')
     expect(await screen.findByText(/An address holds no spaces or slashes/)).toBeVisible()
     expect(screen.getByRole('button', { name: 'Create swarm' })).toBeDisabled()
-    expect(drawn.inputsOf('actions.preview')).toEqual([])
+    expect(view.inputsOf('actions.preview')).toEqual([])
   })
 
   it('shows the unlock key before closing if autolock is on', async () => {
-    const drawn = show('swarm.none', { 'swarm.unlockKey': () => ({ key }) })
+    const view = show('swarm.none', { 'swarm.unlockKey': () => ({ key }) })
     await press('Create a swarm…')
     await userEvent.click(await screen.findByRole('switch', { name: /Autolock/ }))
     await confirm('Create swarm')
     expect(await screen.findByText(key)).toBeVisible()
-    expect(drawn.kept()).not.toContain(key)
+    expect(view.dumpCache()).not.toContain(key)
     expect(screen.getByRole('button', { name: 'Close' })).toBeDisabled()
   })
 
   it('joins with a pasted command without showing or caching the token', async () => {
     const user = userEvent.setup()
-    const drawn = show('swarm.none')
+    const view = show('swarm.none')
     await press('Join a swarm…')
     await user.click(await screen.findByRole('textbox', { name: /Address of a manager/ }))
     await user.paste(`docker swarm join --token ${token} 10.20.0.12:2377`)
     expect(screen.getByRole('textbox', { name: /Address of a manager/ })).toHaveValue('10.20.0.12:2377')
     expect(screen.getByLabelText(/Join token/)).toHaveAttribute('type', 'password')
     await screen.findByText('Something follows.')
-    expect(drawn.kept()).toContain('SWMTKN-1-…')
-    expect(drawn.kept()).not.toContain('x7q2secret')
+    expect(view.dumpCache()).toContain('SWMTKN-1-…')
+    expect(view.dumpCache()).not.toContain('x7q2secret')
     await confirm('Go on')
     await waitFor(() =>
-      expect(ran(drawn)).toMatchObject([
+      expect(runInputs(view)).toMatchObject([
         { action: { kind: 'swarm.join', joinToken: token, remoteAddrs: ['10.20.0.12:2377'] } },
       ]),
     )
@@ -137,8 +137,8 @@ describe('a server that is not in a swarm', () => {
   })
 
   it('disables create, join and restore during a recovery', async () => {
-    const drawn = show('swarm.none')
-    drawn.operate(operation({ action: { kind: 'swarm.forceNew' } }))
+    const view = show('swarm.none')
+    view.emitOperation(operation({ action: { kind: 'swarm.forceNew' } }))
     for (const name of ['Create a swarm…', 'Join a swarm…', 'Restore a backup…']) {
       await waitFor(() =>
         expect(screen.getByRole('button', { name })).toHaveAccessibleDescription(
@@ -187,10 +187,10 @@ describe('a worker', () => {
   })
 
   it('leaves without force', async () => {
-    const drawn = show('swarm.notManager', { 'swarm.recovery': () => recovery({ managers }) })
+    const view = show('swarm.notManager', { 'swarm.recovery': () => recovery({ managers }) })
     await press('Leave swarm…')
     await confirm('Go on')
-    await waitFor(() => expect(ran(drawn)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]))
+    await waitFor(() => expect(runInputs(view)).toMatchObject([{ action: { kind: 'swarm.leave', force: false } }]))
   })
 
   it('shows an error if its managers cannot be loaded', async () => {
@@ -203,7 +203,7 @@ describe('a worker', () => {
 
 describe('a locked manager', () => {
   it('is unlocked with the entered key, which is then cleared', async () => {
-    const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => false })
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => false })
     const field = await screen.findByLabelText('Unlock key')
     expect(field).toHaveAttribute('type', 'password')
     expect(await accessibilityFindings()).toEqual([])
@@ -211,18 +211,18 @@ describe('a locked manager', () => {
     await userEvent.paste(` ${key} `)
     await press('Unlock swarm')
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock', key } }]),
+      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock', key } }]),
     )
     await waitFor(() => expect(field).toHaveValue(''))
-    expect(drawn.kept()).not.toContain(key)
-    expect(drawn.looked()).toBe(1)
+    expect(view.dumpCache()).not.toContain(key)
+    expect(view.looked()).toBe(1)
   })
 
   it('is unlocked with the saved key without showing it', async () => {
-    const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true })
     await userEvent.click(await screen.findByRole('button', { name: 'Unlock with the saved key' }))
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock' } }]),
+      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.unlock' } }]),
     )
   })
 
@@ -239,7 +239,7 @@ describe('a locked manager', () => {
   })
 
   it('requires and sends the typed name to leave, since it may be the last manager', async () => {
-    const drawn = show('swarm.locked', {
+    const view = show('swarm.locked', {
       'swarm.hasKeptUnlockKey': () => false,
       'actions.preview': () => preview({ title: 'Go on?', confirm: 'Go on', typedName: 'prod' }),
     })
@@ -247,18 +247,18 @@ describe('a locked manager', () => {
     await userEvent.type(await screen.findByRole('textbox', { name: 'Type prod to confirm' }), 'prod')
     await confirm('Go on')
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([
+      expect(runInputs(view)).toEqual([
         { connectionId: 'c1', action: { kind: 'swarm.leave', force: true, typedName: 'prod' } },
       ]),
     )
   })
 
   it('cannot be unlocked on a read-only connection', async () => {
-    const drawn = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true }, { readOnly: true })
+    const view = show('swarm.locked', { 'swarm.hasKeptUnlockKey': () => true }, { readOnly: true })
     const button = await screen.findByRole('button', { name: 'Unlock with the saved key' })
     expect(button).toHaveAccessibleDescription('This connection is read-only')
     await userEvent.click(button)
-    expect(ran(drawn)).toEqual([])
+    expect(runInputs(view)).toEqual([])
   })
 })
 
@@ -278,16 +278,16 @@ describe('a lost quorum', () => {
   })
 
   it('is checked again on request', async () => {
-    const drawn = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
+    const view = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
     await screen.findByText(/managers is up/)
-    const before = drawn.inputsOf('swarm.recovery').length
+    const before = view.inputsOf('swarm.recovery').length
     await press('Check again')
-    await waitFor(() => expect(drawn.inputsOf('swarm.recovery').length).toBeGreaterThan(before))
-    expect(drawn.looked()).toBe(1)
+    await waitFor(() => expect(view.inputsOf('swarm.recovery').length).toBeGreaterThan(before))
+    expect(view.looked()).toBe(1)
   })
 
   it('requires the typed name to force a new cluster, then opens the recovery page', async () => {
-    const drawn = show('swarm.noQuorum', {
+    const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () =>
         preview({
@@ -304,24 +304,24 @@ describe('a lost quorum', () => {
     expect(await accessibilityFindings()).toEqual([])
     await confirm('Force new cluster')
     await waitFor(() =>
-      expect(ran(drawn)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.forceNew' } }]),
+      expect(runInputs(view)).toEqual([{ connectionId: 'c1', action: { kind: 'swarm.forceNew' } }]),
     )
-    await waitFor(() => expect(drawn.path()).toBe('/c/c1/cluster/recovery'))
+    await waitFor(() => expect(view.path()).toBe('/c/c1/cluster/recovery'))
   })
 
   it('starts Docker on a manager after confirmation and shows the result', async () => {
-    const drawn = show('swarm.noQuorum', {
+    const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery(),
       'actions.preview': () => preview({ title: 'Start the engine of node2?', confirm: 'Start engine' }),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Start Docker…' }))
     await confirm('Start engine')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2' } as const
-    await waitFor(() => expect(ran(drawn)).toEqual([{ connectionId: 'c1', action }]))
-    const said = 'The engine of node2 does not start: no space left on device.'
-    const error = { code: 'docker.notRunning', message: said, hint: 'Free some.', retryable: true } as const
-    drawn.operate(operation({ action, state: 'failed', detail: said, error }))
-    expect(await screen.findByRole('status')).toHaveTextContent(said)
+    await waitFor(() => expect(runInputs(view)).toEqual([{ connectionId: 'c1', action }]))
+    const message = 'The engine of node2 does not start: no space left on device.'
+    const error = { code: 'docker.notRunning', message, hint: 'Free some.', retryable: true } as const
+    view.emitOperation(operation({ action, state: 'failed', detail: message, error }))
+    expect(await screen.findByRole('status')).toHaveTextContent(message)
     expect(await accessibilityFindings()).toEqual([])
   })
 
@@ -333,19 +333,19 @@ describe('a lost quorum', () => {
     const [, second] = recovery().managers
     const broken = { ...second, state: 'partDown', error: null } as const
     cleanup()
-    const drawn = show('swarm.noQuorum', {
+    const view = show('swarm.noQuorum', {
       'swarm.recovery': () => recovery({ managers: [manager(), manager(broken)] }),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Restart Docker…' }))
     await confirm('Go on')
     const action = { kind: 'swarm.startEngine', node: 'n2', name: 'node2', restart: true }
-    await waitFor(() => expect(ran(drawn)).toEqual([{ connectionId: 'c1', action }]))
+    await waitFor(() => expect(runInputs(view)).toEqual([{ connectionId: 'c1', action }]))
   })
 
   it('disables other recovery actions while a new cluster is being forced', async () => {
-    const drawn = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
+    const view = show('swarm.noQuorum', { 'swarm.recovery': () => recovery() })
     await screen.findByText(/managers is up/)
-    drawn.operate(operation({ action: { kind: 'swarm.forceNew' } }))
+    view.emitOperation(operation({ action: { kind: 'swarm.forceNew' } }))
     await waitFor(() =>
       expect(screen.getByRole('button', { name: 'Force a new cluster…' })).toHaveAccessibleDescription(
         'A new cluster is being forced',
@@ -364,18 +364,18 @@ describe('a lost quorum', () => {
 })
 
 it('shows the error and offers a restore for a manager that dropped out of its swarm', async () => {
-  const drawn = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
+  const view = show('engine.failed', { 'swarm.recovery': () => recovery() }, { name: 'prod' })
   expect(screen.getByRole('heading', { level: 1, name: 'prod cannot be shown' })).toBeVisible()
   expect(screen.getByRole('alert')).toHaveTextContent('The engine says so.')
   expect(await screen.findByRole('button', { name: 'Restore a backup…' })).toBeVisible()
   expect(await accessibilityFindings()).toEqual([])
   await press('Check again')
-  expect(drawn.looked()).toBe(1)
+  expect(view.looked()).toBe(1)
 })
 
 it('shows any other error with a retry button', async () => {
-  const drawn = show('timeout', {}, { name: 'prod' })
+  const view = show('timeout', {}, { name: 'prod' })
   expect(screen.getByText('prod cannot be shown.')).toBeVisible()
   await press('Read again')
-  expect(drawn.looked()).toBe(1)
+  expect(view.looked()).toBe(1)
 })

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
-import { advertiseOf, hostOf } from './advertise.ts'
+import { suggestAdvertiseAddress, hostOf } from './advertise.ts'
 import { emptyInit, readInit } from './InitDialog.tsx'
-import { emptyJoin, joinLineOf, readJoin } from './NoSwarmPage.tsx'
-import { managerPlace, savedFor } from './managerPlace.ts'
-import { quorumSentence } from './outlookWords.ts'
+import { emptyJoin, parseJoinCommand, readJoin } from './NoSwarmPage.tsx'
+import { suggestManagerConnection, findSavedConnection } from './managerPlace.ts'
+import { describeQuorum } from './outlookWords.ts'
 import { manager, recovery } from '../../../../testing/renderer/recoveryFixtures.ts'
 
 const ssh = (host: string) => ({
@@ -19,19 +19,19 @@ const ssh = (host: string) => ({
 
 describe('creating a swarm', () => {
   it('suggests the connection host if it is a non-loopback IP address', () => {
-    expect(advertiseOf({ endpoint: ssh('10.20.0.11') }, [])).toBe('10.20.0.11')
-    expect(advertiseOf({ endpoint: ssh('fd00::11') }, [])).toBe('fd00::11')
-    expect(advertiseOf({ endpoint: ssh('node1.example.com') }, [])).toBe('')
-    expect(advertiseOf({ endpoint: ssh('127.0.0.1') }, [])).toBe('')
-    expect(advertiseOf(connection(), [])).toBe('')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('10.20.0.11') }, [])).toBe('10.20.0.11')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('fd00::11') }, [])).toBe('fd00::11')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('node1.example.com') }, [])).toBe('')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('127.0.0.1') }, [])).toBe('')
+    expect(suggestAdvertiseAddress(connection(), [])).toBe('')
   })
 
   it('suggests an address of the server if the connection uses NAT or a hostname', () => {
-    const own = ['10.20.0.11', '192.168.7.5']
-    expect(advertiseOf({ endpoint: ssh('192.168.7.5') }, own)).toBe('192.168.7.5')
-    expect(advertiseOf({ endpoint: ssh('203.0.113.9') }, own)).toBe('10.20.0.11')
-    expect(advertiseOf({ endpoint: ssh('node1.example.com') }, own)).toBe('10.20.0.11')
-    expect(advertiseOf(connection(), own)).toBe('10.20.0.11')
+    const hostAddresses = ['10.20.0.11', '192.168.7.5']
+    expect(suggestAdvertiseAddress({ endpoint: ssh('192.168.7.5') }, hostAddresses)).toBe('192.168.7.5')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('203.0.113.9') }, hostAddresses)).toBe('10.20.0.11')
+    expect(suggestAdvertiseAddress({ endpoint: ssh('node1.example.com') }, hostAddresses)).toBe('10.20.0.11')
+    expect(suggestAdvertiseAddress(connection(), hostAddresses)).toBe('10.20.0.11')
   })
 
   it('omits empty fields so that Docker uses its defaults', () => {
@@ -47,13 +47,13 @@ describe('creating a swarm', () => {
   })
 
   it('accepts pools separated by commas or spaces', () => {
-    const read = readInit({
+    const result = readInit({
       ...emptyInit,
       advertiseAddr: '10.0.0.1',
       pools: '10.10.0.0/16, 10.11.0.0/16',
       subnetSize: '26',
     })
-    expect(read).toMatchObject({
+    expect(result).toMatchObject({
       data: { defaultAddrPool: ['10.10.0.0/16', '10.11.0.0/16'], subnetSize: 26 },
     })
   })
@@ -68,9 +68,9 @@ describe('creating a swarm', () => {
       '10.0.0.0 is not a valid pool. Use CIDR notation, such as 10.0.0.0/8.',
     ],
     [{ subnetSize: '99' }, 'subnetSize', 'At most 32.'],
-  ])('rejects %o with a field error', (part, field, reason) => {
-    const read = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...part })
-    expect(read.errors?.[field]).toEqual(typeof reason === 'string' ? reason : expect.stringMatching(reason))
+  ])('rejects %o with a field error', (overrides, field, reason) => {
+    const result = readInit({ ...emptyInit, advertiseAddr: '10.0.0.1', ...overrides })
+    expect(result.errors?.[field]).toEqual(typeof reason === 'string' ? reason : expect.stringMatching(reason))
   })
 })
 
@@ -78,28 +78,28 @@ describe('joining a swarm', () => {
   const token = 'SWMTKN-1-abc123-def456'
 
   it('parses the join command that Docker prints', () => {
-    expect(joinLineOf(`    docker swarm join --token ${token} 10.0.0.1:2377\n`)).toEqual({
+    expect(parseJoinCommand(`    docker swarm join --token ${token} 10.0.0.1:2377\n`)).toEqual({
       joinToken: token,
       managers: '10.0.0.1:2377',
     })
-    expect(joinLineOf(`docker swarm join \\\n  --token ${token} \\\n  10.0.0.1:2377`)?.managers).toBe(
+    expect(parseJoinCommand(`docker swarm join \\\n  --token ${token} \\\n  10.0.0.1:2377`)?.managers).toBe(
       '10.0.0.1:2377',
     )
-    expect(joinLineOf(token)).toBeNull()
+    expect(parseJoinCommand(token)).toBeNull()
   })
 
   it('trims the token', () => {
-    const read = readJoin({ ...emptyJoin, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
-    expect(read).toMatchObject({ data: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
+    const result = readJoin({ ...emptyJoin, managers: '10.0.0.1:2377', joinToken: ` ${token} ` })
+    expect(result).toMatchObject({ data: { joinToken: token, remoteAddrs: ['10.0.0.1:2377'] } })
   })
 
   it.each([
     [{ managers: '' }, 'remoteAddrs', 'Enter the address of a manager.'],
     [{ joinToken: 'SWMTKN-1-abc1…def4' }, 'joinToken', 'This token is masked. Paste the full token.'],
     [{ joinToken: 'SWMTKN-1-abc' }, 'joinToken', 'A join token reads SWMTKN-1-… with two parts after it.'],
-  ])('rejects %o with a field error', (part, field, reason) => {
-    const read = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...part })
-    expect(read.errors?.[field]).toBe(reason)
+  ])('rejects %o with a field error', (overrides, field, reason) => {
+    const result = readJoin({ ...emptyJoin, managers: '10.0.0.1', joinToken: token, ...overrides })
+    expect(result.errors?.[field]).toBe(reason)
   })
 })
 
@@ -114,28 +114,28 @@ describe('another manager', () => {
   })
 
   it('uses the login of the current connection', () => {
-    const place = managerPlace(
+    const suggestion = suggestManagerConnection(
       connection({ endpoint: ssh('10.0.0.9') }),
       manager({ address: '10.0.0.1:2377' }),
     )
-    expect(place.endpoint).toEqual(ssh('10.0.0.1'))
+    expect(suggestion.endpoint).toEqual(ssh('10.0.0.1'))
   })
 
   it('is matched to a saved connection with the same host', () => {
     const saved = connection({ id: 'c2', endpoint: ssh('10.0.0.1') })
-    expect(savedFor([connection(), saved], '10.0.0.1:2377')).toBe(saved)
-    expect(savedFor([saved], '10.0.0.2:2377')).toBeNull()
+    expect(findSavedConnection([connection(), saved], '10.0.0.1:2377')).toBe(saved)
+    expect(findSavedConnection([saved], '10.0.0.2:2377')).toBeNull()
   })
 })
 
 it('reports only the reachable managers if the swarm has quorum', () => {
-  expect(quorumSentence(recovery({ quorum: true, up: 1 }))).toBe(
+  expect(describeQuorum(recovery({ quorum: true, up: 1 }))).toBe(
     'The swarm has a leader. 1 of 3 managers is reachable from Swarmdeck.',
   )
 })
 
 it('reports how many managers are up and how many quorum needs', () => {
-  expect(quorumSentence(recovery({ up: 1, needed: 2 }))).toBe(
+  expect(describeQuorum(recovery({ up: 1, needed: 2 }))).toBe(
     '1 of 3 managers is up; 2 are needed for quorum.',
   )
 })

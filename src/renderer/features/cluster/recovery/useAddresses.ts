@@ -3,12 +3,12 @@ import { useQuery } from '@tanstack/react-query'
 import type { Connection } from '../../../../shared/model/connection.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { keys } from '../../../api/queries.ts'
-import { advertiseOf } from './advertise.ts'
+import { suggestAdvertiseAddress } from './advertise.ts'
 
 export interface Addresses {
   /** Most likely first. Empty if unknown. */
-  readonly own: readonly string[]
-  readonly offered: string
+  readonly available: readonly string[]
+  readonly suggested: string
 }
 
 const none: readonly string[] = []
@@ -22,6 +22,6 @@ export function useAddresses(connection: Connection): Addresses {
     retry: false,
     staleTime: 60_000,
   })
-  const own = data ?? none
-  return { own, offered: advertiseOf(connection, own) }
+  const available = data ?? none
+  return { available, suggested: suggestAdvertiseAddress(connection, available) }
 }

@@ -3,7 +3,7 @@
 import { useSwarmOperations } from '../useSwarmDetails.ts'
 
 /** Returns the reason to disable other actions, or null if no recovery is running. */
-export function useUnderWay(connectionId: string): string | null {
+export function useRecoveryInProgress(connectionId: string): string | null {
   const running = useSwarmOperations(connectionId).find((each) => each.state === 'running')
   switch (running?.action.kind) {
     case 'swarm.forceNew':

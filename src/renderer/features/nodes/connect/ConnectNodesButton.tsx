@@ -1,10 +1,10 @@
 import { Button, type ButtonProps } from '@mantine/core'
 import { useState, type ReactNode } from 'react'
 import { useClusterSelect } from '../../../api/cluster.ts'
-import { useFigures } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/figures.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
-import { useProgramBlock } from '../../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 
 export interface ConnectNodesButtonProps extends Pick<ButtonProps, 'size'> {
   readonly connectionId: string
@@ -23,7 +23,7 @@ export function ConnectNodesButton({
   onClosed,
 }: ConnectNodesButtonProps) {
   const [open, setOpen] = useState(false)
-  const isAdmin = useProgramBlock() === null
+  const isAdmin = useGlobalRoleBlock() === null
   const close = () => {
     setOpen(false)
     onClosed?.()
@@ -45,8 +45,8 @@ export function ConnectMissingNodes({
   connectionId,
   size,
 }: Pick<ConnectNodesButtonProps, 'connectionId' | 'size'>) {
-  const { missing } = useFigures()
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const { missing } = useMetrics()
+  const nodes = useClusterSelect((state) => state.nodes)
   const count = nodes.filter(({ id, state }) => state === 'ready' && missing.has(id)).length
   return (
     <ConnectNodesButton connectionId={connectionId} size={size} hidden={count === 0}>

@@ -6,8 +6,8 @@ import type { NodeLink } from '../../../../shared/model/nodeLink.ts'
 import { node } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
+  renderCluster,
+  type FakeHandlers,
 } from '../../../../testing/renderer/testCluster.tsx'
 import { nodeLink } from '../../../../testing/renderer/nodeFixtures.ts'
 import { ConnectNodesDialog } from './ConnectNodesDialog.tsx'
@@ -36,9 +36,9 @@ const keyOf = (number: number) => ({
 const nodes = [1, 2, 3, 4].map((number) =>
   node({ id: `n${number}`, hostname: `node${number}`, address: `10.20.0.1${number}` }),
 )
-const draw = (links: readonly NodeLink[], answers: Answers = {}) =>
-  drawCluster(<ConnectNodesDialog connectionId="c1" onClose={() => {}} />, {
-    picture: { nodes },
+const renderDialog = (links: readonly NodeLink[], answers: FakeHandlers = {}) =>
+  renderCluster(<ConnectNodesDialog connectionId="c1" onClose={() => {}} />, {
+    snapshot: { nodes },
     answers: {
       'nodes.watchLinks': () => [links],
       'nodes.testLink': () => [],
@@ -58,7 +58,7 @@ const connect = () => userEvent.click(screen.getByRole('button', { name: /^Conne
 
 it('submits host keys and a shared login for the rejected nodes together', async () => {
   const refused = new AppError('ssh.authFailed', 'root was refused.')
-  const drawn = draw(
+  const view = renderDialog(
     [
       link(1, null),
       link(2, 'ssh.hostKeyUnknown', { details: keyOf(2) }),
@@ -79,7 +79,7 @@ it('submits host keys and a shared login for the rejected nodes together', async
   // node2 is skipped until its key is verified. The empty field is flagged, and nothing is sent.
   await connect()
   expect(await screen.findByText('Enter the login.')).toBeVisible()
-  expect(drawn.inputsOf('nodes.setLogin')).toEqual([])
+  expect(view.inputsOf('nodes.setLogin')).toEqual([])
 
   const shared = within(screen.getByRole('group', { name: 'Login for node3 and node4' }))
   await userEvent.click(shared.getByLabelText('Login'))
@@ -90,18 +90,18 @@ it('submits host keys and a shared login for the rejected nodes together', async
   await userEvent.paste(`256 ${keyOf(2).fingerprint} root@node2 (ED25519)`)
   expect(screen.getByRole('button', { name: 'Connect 3 nodes' })).toBeEnabled()
   await connect()
-  await waitFor(() => expect(drawn.inputsOf('nodes.setLogin')).toHaveLength(2))
-  expect(drawn.inputsOf('nodes.setLogin')[0]).toMatchObject({
+  await waitFor(() => expect(view.inputsOf('nodes.setLogin')).toHaveLength(2))
+  expect(view.inputsOf('nodes.setLogin')[0]).toMatchObject({
     node: 'n3',
     login: { host: '10.20.0.13', port: 22, user: 'ops', auth: { kind: 'password', password: 'secret' } },
   })
-  expect(drawn.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.20.0.12', remember: 'app' }])
-  expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }])
+  expect(view.inputsOf('connections.trustHostKey')).toMatchObject([{ host: '10.20.0.12', remember: 'app' }])
+  expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }])
   expect(await row('node4').findByText(/root was refused\./)).toBeVisible()
 })
 
 it('accepts a separate login and address for one node', async () => {
-  const drawn = draw([link(1, null), link(2, 'ssh.unreachable')])
+  const view = renderDialog([link(1, null), link(2, 'ssh.unreachable')])
   expect(await screen.findByText(/^1 of 2 nodes not connected/)).toBeVisible()
   await userEvent.click(row('node2').getByRole('combobox', { name: 'Login for node2' }))
   await userEvent.click(await screen.findByRole('option', { name: 'Separate login' }))
@@ -112,30 +112,30 @@ it('accepts a separate login and address for one node', async () => {
   await userEvent.type(row('node2').getByLabelText('Login', { exact: true }), 'ops')
   await connect()
   await waitFor(() =>
-    expect(drawn.inputsOf('nodes.setLogin')).toMatchObject([
+    expect(view.inputsOf('nodes.setLogin')).toMatchObject([
       { node: 'n2', login: { host: 'nat.example', user: 'ops' } },
     ]),
   )
 })
 
 it('tests untested nodes automatically and reports when all are connected', async () => {
-  const drawn = draw([link(1, null), { ...link(2, null), state: { state: 'untested' } }])
+  const view = renderDialog([link(1, null), { ...link(2, null), state: { state: 'untested' } }])
   await waitFor(() =>
-    expect(drawn.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }]),
+    expect(view.inputsOf('nodes.testLink')).toEqual([{ connectionId: 'c1', node: 'n2', ask: true }]),
   )
-  drawn.leave()
-  draw([link(1, null), link(2, null)])
+  view.unmount()
+  renderDialog([link(1, null), link(2, null)])
   expect(await screen.findByText('All 2 nodes connected.')).toBeVisible()
   expect(screen.queryByRole('button', { name: /^Connect/ })).toBeNull()
 })
 
 it('shows a one-time code prompt in the node’s row', async () => {
   const question = { askId: 'q', host: '10.20.0.12', title: '', prompts: [{ text: 'Code:', echo: false }] }
-  const drawn = draw([link(1, null), { ...link(2, null), state: { state: 'asking', ...question } }], {
+  const view = renderDialog([link(1, null), { ...link(2, null), state: { state: 'asking', ...question } }], {
     'nodes.answerLink': () => {},
   })
   await userEvent.type(await screen.findByLabelText('Code:'), '123456{Enter}')
-  expect(drawn.inputsOf('nodes.answerLink')).toEqual([
+  expect(view.inputsOf('nodes.answerLink')).toEqual([
     { connectionId: 'c1', node: 'n2', askId: 'q', answers: ['123456'] },
   ])
   expect(await accessibilityFindings()).toEqual([])

@@ -6,17 +6,17 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../../api/queries.ts'
 import { formatList, formatPlural } from '../../../ui/format.ts'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { HopFields } from '../../connections/HopFields.tsx'
-import { KeysToCompare } from '../../connections/KeysToCompare.tsx'
-import { secretsKept } from '../../connections/secretsKept.ts'
-import { LinkQuestion } from '../LinkQuestion.tsx'
+import { HostKeyComparison } from '../../connections/KeysToCompare.tsx'
+import { describeSecretStorage } from '../../connections/secretsKept.ts'
+import { NodeAuthPrompt } from '../LinkQuestion.tsx'
 import { isReady, type ConnectRow, type LoginChoice } from './connectRows.ts'
 import { sharedPath, useConnectNodes, type ConnectNodes } from './useConnectNodes.ts'
 import dialog from '../../connections/Dialog.module.css'
 import classes from './ConnectNodes.module.css'
 
-const loginWords: readonly { readonly value: LoginChoice; readonly label: string }[] = [
+const loginOptions: readonly { readonly value: LoginChoice; readonly label: string }[] = [
   { value: 'connection', label: 'Same as cluster' },
   { value: 'shared', label: 'Shared login' },
   { value: 'own', label: 'Separate login' },
@@ -31,10 +31,10 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
   const nodes = useConnectNodes(connectionId)
   const app = useQuery(appInfoQuery(useClient()))
   const { rows, comparison, shared, setShared, errors, busy, ready, submit } = nodes
-  const open = (rows ?? []).filter(({ link }) => !isReady(link))
-  const sharing = open.filter(({ login }) => login === 'shared')
-  const asks = open.some(({ login }) => login !== 'connection')
-  const isDone = rows !== null && open.length === 0
+  const unconnected = (rows ?? []).filter(({ link }) => !isReady(link))
+  const sharing = unconnected.filter(({ login }) => login === 'shared')
+  const needsCredentials = unconnected.some(({ login }) => login !== 'connection')
+  const isDone = rows !== null && unconnected.length === 0
   return (
     <Modal opened onClose={onClose} title="Connect nodes" size={820} withCloseButton={false}>
       <form
@@ -46,7 +46,7 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
         noValidate
       >
         <p className={dialog.intro} role="status">
-          {headline(nodes, open.length)}
+          {headline(nodes, unconnected.length)}
         </p>
         {rows === null && <LoadingRows label="Loading connections" rows={3} />}
         {rows !== null && rows.length > 0 && (
@@ -76,11 +76,11 @@ export function ConnectNodesDialog({ connectionId, onClose }: ConnectNodesDialog
               Compare each key with the one shown on the server’s console or by your provider. After that,
               Swarmdeck rejects any other key.
             </p>
-            <KeysToCompare comparison={comparison} />
+            <HostKeyComparison comparison={comparison} />
           </fieldset>
         )}
         <div className={`${dialog.foot} ${classes.foot}`}>
-          <span className={dialog.note}>{asks ? secretsKept(app.data?.secrets ?? null) : ''}</span>
+          <span className={dialog.note}>{needsCredentials ? describeSecretStorage(app.data?.secrets ?? null) : ''}</span>
           <Button variant={isDone ? 'filled' : 'default'} size="md" onClick={onClose}>
             Close
           </Button>
@@ -111,25 +111,25 @@ interface NodeRowProps {
 function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
   const { link, address, status, detail, login } = row
   const { nodeId, hostname } = link
-  const isOpen = !isReady(link)
+  const isUnconnected = !isReady(link)
   return (
     <li className={classes.node}>
       <div className={classes.name}>
         <b>{hostname}</b>
-        <span>{isOpen ? address : link.address}</span>
+        <span>{isUnconnected ? address : link.address}</span>
       </div>
       <div className={classes.state} role="status">
-        <StatusWord status={status.status}>{status.word === 'Ready' ? 'Connected' : status.word}</StatusWord>
+        <StatusLabel status={status.status}>{status.word === 'Ready' ? 'Connected' : status.word}</StatusLabel>
         {detail !== null && <p>{detail}</p>}
       </div>
-      {isOpen && (
+      {isUnconnected && (
         <Select
           aria-label={`Login for ${hostname}`}
-          data={[...loginWords]}
+          data={[...loginOptions]}
           value={login}
           allowDeselect={false}
           onChange={(value) => {
-            const choice = loginWords.find((each) => each.value === value)?.value
+            const choice = loginOptions.find((each) => each.value === value)?.value
             if (choice !== undefined) nodes.choose(nodeId, choice)
           }}
           comboboxProps={{ withinPortal: true }}
@@ -137,14 +137,14 @@ function NodeRow({ connectionId, row, nodes }: NodeRowProps) {
       )}
       {link.state.state === 'asking' && (
         <div className={classes.fields}>
-          <LinkQuestion connectionId={connectionId} link={link} />
+          <NodeAuthPrompt connectionId={connectionId} link={link} />
         </div>
       )}
-      {isOpen && login === 'own' && (
+      {isUnconnected && login === 'own' && (
         <div className={classes.fields}>
           <HopFields
-            hop={nodes.own(row)}
-            onChange={(hop) => nodes.setOwn(nodeId, hop)}
+            hop={nodes.getNodeLogin(row)}
+            onChange={(hop) => nodes.setNodeLogin(nodeId, hop)}
             errors={nodes.errors[nodeId] ?? {}}
             path="target"
             secretKnown={link.own !== null}

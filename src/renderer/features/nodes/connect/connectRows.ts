@@ -4,9 +4,9 @@ import type { Connection, SshHop } from '../../../../shared/model/connection.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { NodeLink, NodeLinkState } from '../../../../shared/model/nodeLink.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
-import type { StatusAndWord } from '../../../ui/status.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
 import { emptyForm, emptyHop, formOf, readForm, type HopForm } from '../../connections/connectionForm.ts'
-import { asksUser, hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
+import { needsUserInput, hostKeyOf, type HostKeyDetails } from '../../connections/hostKeyDetails.ts'
 import { linkStatus } from '../linkWords.ts'
 
 /** `connection`: the cluster's credentials. `shared`: entered once for several nodes. `own`: for this node only. */
@@ -15,7 +15,7 @@ export type LoginChoice = 'connection' | 'shared' | 'own'
 export interface ConnectRow {
   readonly link: NodeLink
   readonly address: string
-  readonly status: StatusAndWord
+  readonly status: LabeledStatus
   /** The current step or the error. Null once connected. */
   readonly detail: string | null
   readonly error: AppErrorData | null
@@ -25,7 +25,7 @@ export interface ConnectRow {
 }
 
 /** The node responded, but the login failed. */
-const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const authErrorCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.authFailed',
   'ssh.agentMissing',
   'ssh.keyUnreadable',
@@ -36,28 +36,28 @@ const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 export const isReady = ({ state }: NodeLink): boolean => state.state === 'ready'
-export const isUnderway = ({ state }: NodeLink): boolean =>
+export const isInProgress = ({ state }: NodeLink): boolean =>
   state.state === 'testing' || state.state === 'asking'
 
 /** @param loginError why the last submitted login was not saved */
-export function connectRow(
+export function toConnectRow(
   link: NodeLink,
   node: SwarmNode | undefined,
-  refused: AppErrorData | undefined,
+  loginError: AppErrorData | undefined,
   chosen: LoginChoice | undefined,
 ): ConnectRow {
   const { state } = link
   const address = node === undefined || node.address === '0.0.0.0' ? '' : node.address
-  const error = isReady(link) ? null : (refused ?? (state.state === 'failed' ? state.error : null))
+  const error = isReady(link) ? null : (loginError ?? (state.state === 'failed' ? state.error : null))
   const key = error?.code === 'ssh.hostKeyUnknown' ? hostKeyOf(error) : null
   return {
     link,
     address,
-    status: error === null || isUnderway(link) ? linkStatus(state) : problem(error),
+    status: error === null || isInProgress(link) ? linkStatus(state) : toErrorStatus(error),
     detail: detailOf(state, error, key),
     error,
     key,
-    login: chosen ?? suggested(error, address),
+    login: chosen ?? suggestLogin(error, address),
   }
 }
 
@@ -72,33 +72,33 @@ function detailOf(
   return error === null ? null : `${error.message} ${error.hint}`
 }
 
-function problem(error: AppErrorData): StatusAndWord {
+function toErrorStatus(error: AppErrorData): LabeledStatus {
   const { code } = error
-  if (asksUser(error)) return { status: 'warn', word: 'Input required' }
+  if (needsUserInput(error)) return { status: 'warn', word: 'Input required' }
   if (code === 'ssh.hostKeyUnknown') return { status: 'warn', word: 'Host key not confirmed' }
   if (code === 'nodeLink.none') return { status: 'warn', word: 'Login missing' }
-  if (refusals.has(code)) return { status: 'warn', word: 'Login refused' }
+  if (authErrorCodes.has(code)) return { status: 'warn', word: 'Login refused' }
   if (code.startsWith('docker.')) return { status: 'bad', word: 'Docker is not responding' }
   if (code.startsWith('ssh.hostKey')) return { status: 'bad', word: 'Host key changed' }
   return { status: 'bad', word: 'Unreachable' }
 }
 
-function suggested(error: AppErrorData | null, address: string): LoginChoice {
+function suggestLogin(error: AppErrorData | null, address: string): LoginChoice {
   if (error?.code === 'nodeLink.otherMachine') return 'own'
   if (error?.code === 'nodeLink.none') return address === '' ? 'own' : 'shared'
-  return error !== null && refusals.has(error.code) && !asksUser(error) ? 'shared' : 'connection'
+  return error !== null && authErrorCodes.has(error.code) && !needsUserInput(error) ? 'shared' : 'connection'
 }
 
 /** Keeps the cluster's user but defaults to a password, because the cluster's credentials were rejected. */
-export function firstLogin(connection: Connection | null): HopForm {
+export function defaultLogin(connection: Connection | null): HopForm {
   const { endpoint } = connection ?? {}
   return { ...emptyHop(), auth: 'password', user: endpoint?.kind === 'ssh' ? endpoint.user : '' }
 }
 
 /** Uses the node's saved SSH settings, or else the defaults with the node's address. */
-export function ownLogin({ link: { own }, address }: ConnectRow, first: HopForm): HopForm {
+export function nodeLogin({ link: { own }, address }: ConnectRow, defaults: HopForm): HopForm {
   const before = own === null ? null : formOf({ name: '', readOnly: false, endpoint: own })
-  return before?.kind === 'ssh' ? before.target : { ...first, host: address }
+  return before?.kind === 'ssh' ? before.target : { ...defaults, host: address }
 }
 
 export function readLogin(hop: HopForm): { readonly login: SshHop } | { readonly errors: FieldErrors } {

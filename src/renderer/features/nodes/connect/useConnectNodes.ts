@@ -9,15 +9,15 @@ import { keys } from '../../../api/queries.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import type { HopForm } from '../../connections/connectionForm.ts'
 import { trustKeys, useKeyComparison, type KeyComparison } from '../../connections/KeysToCompare.tsx'
-import { asksUser } from '../../connections/hostKeyDetails.ts'
-import { tellFailure } from '../../connections/tellFailure.ts'
+import { needsUserInput } from '../../connections/hostKeyDetails.ts'
+import { notifyError } from '../../connections/tellFailure.ts'
 import { useNodeLinks } from '../useNodeLinks.ts'
 import {
-  connectRow,
-  firstLogin,
+  toConnectRow,
+  defaultLogin,
   isReady,
-  isUnderway,
-  ownLogin,
+  isInProgress,
+  nodeLogin,
   readLogin,
   type ConnectRow,
   type LoginChoice,
@@ -35,8 +35,8 @@ export interface ConnectNodes {
   readonly choose: (nodeId: string, login: LoginChoice) => void
   readonly shared: HopForm
   readonly setShared: (hop: HopForm) => void
-  readonly own: (row: ConnectRow) => HopForm
-  readonly setOwn: (nodeId: string, hop: HopForm) => void
+  readonly getNodeLogin: (row: ConnectRow) => HopForm
+  readonly setNodeLogin: (nodeId: string, hop: HopForm) => void
   /** Keyed by `sharedPath` or node id. */
   readonly errors: Readonly<Record<string, FieldErrors>>
   readonly busy: boolean
@@ -48,29 +48,29 @@ export interface ConnectNodes {
 export function useConnectNodes(connectionId: string): ConnectNodes {
   const client = useClient()
   const queryClient = useQueryClient()
-  const connection = useClusterSelect((picture) => picture.connection)
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const connection = useClusterSelect((state) => state.connection)
+  const nodes = useClusterSelect((state) => state.nodes)
   const { links } = useNodeLinks(connectionId)
   const [chosen, setChosen] = useState<ReadonlyMap<string, LoginChoice>>(new Map())
-  const [shared, setShared] = useState<HopForm>(() => firstLogin(connection))
-  const [owns, setOwns] = useState<ReadonlyMap<string, HopForm>>(new Map())
-  const [refused, setRefused] = useState<ReadonlyMap<string, AppErrorData>>(new Map())
+  const [shared, setShared] = useState<HopForm>(() => defaultLogin(connection))
+  const [nodeLogins, setNodeLogins] = useState<ReadonlyMap<string, HopForm>>(new Map())
+  const [loginErrors, setLoginErrors] = useState<ReadonlyMap<string, AppErrorData>>(new Map())
   const [errors, setErrors] = useState<Readonly<Record<string, FieldErrors>>>({})
   const [busy, setBusy] = useState(false)
   // A node stays in the list after it connects, so that the user sees the result in the same row.
   const [listed, setListed] = useState<ReadonlySet<string>>(new Set())
   const all = links === null ? [] : [...links.values()]
-  const fresh = all.filter((link) => !isReady(link) && !listed.has(link.nodeId))
-  if (fresh.length > 0) setListed(new Set([...listed, ...fresh.map(({ nodeId }) => nodeId)]))
+  const unlisted = all.filter((link) => !isReady(link) && !listed.has(link.nodeId))
+  if (unlisted.length > 0) setListed(new Set([...listed, ...unlisted.map(({ nodeId }) => nodeId)]))
 
   // Test untested nodes and nodes that need input, once each. Rejected logins are never retried automatically.
-  const asked = useRef(new Set<string>())
+  const testedIds = useRef(new Set<string>())
   useEffect(() => {
     for (const { nodeId, state } of links?.values() ?? []) {
-      const isUnanswered = state.state === 'failed' && asksUser(state.error)
-      if ((state.state !== 'untested' && !isUnanswered) || asked.current.has(nodeId)) continue
-      asked.current.add(nodeId)
-      client.nodes.testLink({ connectionId, node: nodeId, ask: true }).catch(tellFailure)
+      const isUnanswered = state.state === 'failed' && needsUserInput(state.error)
+      if ((state.state !== 'untested' && !isUnanswered) || testedIds.current.has(nodeId)) continue
+      testedIds.current.add(nodeId)
+      client.nodes.testLink({ connectionId, node: nodeId, ask: true }).catch(notifyError)
     }
   }, [links, client, connectionId])
 
@@ -78,41 +78,41 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
     .filter(({ nodeId }) => listed.has(nodeId))
     .map((link) => {
       const node = nodes.find(({ id }) => id === link.nodeId)
-      return connectRow(link, node, refused.get(link.nodeId), chosen.get(link.nodeId))
+      return toConnectRow(link, node, loginErrors.get(link.nodeId), chosen.get(link.nodeId))
     })
   const comparison = useKeyComparison(
     rows.flatMap(({ key, link }) => (key === null ? [] : [{ key, of: link.hostname }])),
   )
   const trusted = new Set(comparison.trusted.map(({ key }) => key.fingerprint))
   const ready = rows.filter(
-    ({ link, key }) => !isReady(link) && !isUnderway(link) && (key === null || trusted.has(key.fingerprint)),
+    ({ link, key }) => !isReady(link) && !isInProgress(link) && (key === null || trusted.has(key.fingerprint)),
   )
-  const own = (row: ConnectRow): HopForm => owns.get(row.link.nodeId) ?? ownLogin(row, firstLogin(connection))
+  const getNodeLogin = (row: ConnectRow): HopForm => nodeLogins.get(row.link.nodeId) ?? nodeLogin(row, defaultLogin(connection))
 
   /** Flags invalid fields and returns null if there are any. */
-  const read = (): readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
-    const wrong: Record<string, FieldErrors> = {}
-    const sends = ready.flatMap((row) => {
+  const prepareRequests = (): readonly { readonly row: ConnectRow; readonly send: () => Promise<unknown> }[] | null => {
+    const fieldErrors: Record<string, FieldErrors> = {}
+    const requests = ready.flatMap((row) => {
       const node = row.link.nodeId
       if (row.login === 'connection')
         return { row, send: () => client.nodes.testLink({ connectionId, node, ask: true }) }
-      const given = readLogin(row.login === 'own' ? own(row) : { ...shared, host: row.address })
-      if ('login' in given)
-        return { row, send: () => client.nodes.setLogin({ connectionId, node, login: given.login }) }
-      wrong[row.login === 'own' ? node : sharedPath] = given.errors
+      const parsed = readLogin(row.login === 'own' ? getNodeLogin(row) : { ...shared, host: row.address })
+      if ('login' in parsed)
+        return { row, send: () => client.nodes.setLogin({ connectionId, node, login: parsed.login }) }
+      fieldErrors[row.login === 'own' ? node : sharedPath] = parsed.errors
       return []
     })
-    setErrors(wrong)
-    return Object.keys(wrong).length === 0 ? sends : null
+    setErrors(fieldErrors)
+    return Object.keys(fieldErrors).length === 0 ? requests : null
   }
   const submit = async (): Promise<void> => {
-    const sends = read()
-    if (sends === null || busy) return
+    const requests = prepareRequests()
+    if (requests === null || busy) return
     setBusy(true)
     try {
       await trustKeys(client, comparison.trusted)
-      const tried = await Promise.all(
-        sends.map(async ({ row, send }) => {
+      const results = await Promise.all(
+        requests.map(async ({ row, send }) => {
           try {
             await send()
             return [row.link.nodeId, null] as const
@@ -121,14 +121,14 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
           }
         }),
       )
-      const next = new Map(refused)
-      for (const [nodeId, error] of tried) {
+      const next = new Map(loginErrors)
+      for (const [nodeId, error] of results) {
         if (error === null) next.delete(nodeId)
         else next.set(nodeId, error)
       }
-      setRefused(next)
+      setLoginErrors(next)
     } catch (error) {
-      tellFailure(error)
+      notifyError(error)
     } finally {
       setBusy(false)
       void queryClient.invalidateQueries({ queryKey: keys.audits })
@@ -141,8 +141,8 @@ export function useConnectNodes(connectionId: string): ConnectNodes {
     choose: (nodeId, login) => setChosen(new Map(chosen).set(nodeId, login)),
     shared,
     setShared,
-    own,
-    setOwn: (nodeId, hop) => setOwns(new Map(owns).set(nodeId, hop)),
+    getNodeLogin,
+    setNodeLogin: (nodeId, hop) => setNodeLogins(new Map(nodeLogins).set(nodeId, hop)),
     errors,
     busy,
     ready,

@@ -1,7 +1,7 @@
 // Lists the services that cannot reach each other because of packet loss.
 import { Link } from 'react-router'
-import { cutOffServices } from '../../../../shared/network/cutOffServices.ts'
-import type { BrokenWay } from '../../../../shared/model/networkTest.ts'
+import { findUnreachableServices } from '../../../../shared/network/cutOffServices.ts'
+import type { BrokenRoute } from '../../../../shared/model/networkTest.ts'
 import { address } from '../../../api/addresses.ts'
 import { allTasks } from '../../../api/applyChanges.ts'
 import { useCluster } from '../../../api/cluster.ts'
@@ -10,27 +10,27 @@ import { Panel } from '../../../ui/Panel.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import classes from './NetworkTest.module.css'
 
-const shown = 8
+const MAX_ROWS = 8
 
-export function BrokenServices({
+export function AffectedServices({
   broken,
   names,
 }: {
-  readonly broken: readonly BrokenWay[]
+  readonly broken: readonly BrokenRoute[]
   readonly names: ReadonlyMap<string, string>
 }) {
   const { connection, services, tasksByService } = useCluster()
-  const cut = cutOffServices(broken, services, allTasks(tasksByService))
-  const count = new Set(cut.flatMap(({ from, to }) => [from, ...to])).size
+  const affected = findUnreachableServices(broken, services, allTasks(tasksByService))
+  const count = new Set(affected.flatMap(({ from, to }) => [from, ...to])).size
   return (
     <Panel
       title="Affected services"
       count={count === 0 ? undefined : formatPlural(count, 'service')}
-      flush={cut.length > 0}
+      flush={affected.length > 0}
     >
-      {cut.length === 0 && <p>No services on these nodes share an overlay network.</p>}
+      {affected.length === 0 && <p>No services on these nodes share an overlay network.</p>}
       <ul className={classes.list}>
-        {cut.slice(0, shown).map(({ from, to, fromNode, toNode }) => (
+        {affected.slice(0, MAX_ROWS).map(({ from, to, fromNode, toNode }) => (
           <li key={`${fromNode} ${from} ${toNode}`}>
             <StatusGlyph status="warn" size={14} />
             <span>
@@ -39,7 +39,7 @@ export function BrokenServices({
             </span>
           </li>
         ))}
-        {cut.length > shown && <li>{formatCount(cut.length - shown)} more</li>}
+        {affected.length > MAX_ROWS && <li>{formatCount(affected.length - MAX_ROWS)} more</li>}
       </ul>
     </Panel>
   )

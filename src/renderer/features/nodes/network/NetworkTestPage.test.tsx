@@ -1,13 +1,13 @@
 import { screen } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import type { BrokenWay, NetworkState, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkState, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import { sampleOperation } from '../../../../testing/shared/samples.ts'
-import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { NetworkTestPage } from './NetworkTestPage.tsx'
 
 const at = '2026-01-01T10:00:00.000Z'
-const way: BrokenWay = {
+const route: BrokenRoute = {
   from: 'n2',
   to: 'n3',
   port: 'data',
@@ -49,12 +49,12 @@ const test: NetworkTest = {
   latencies: [],
   broken: [],
 }
-const draw = (state: Partial<NetworkState>) => {
-  const whole = { everyMinutes: 10, running: false, latest: null, overlay: null, earlier: [], ...state }
-  return drawCluster(<NetworkTestPage />, {
+const renderPage = (state: Partial<NetworkState>) => {
+  const fullState = { everyMinutes: 10, running: false, latest: null, overlay: null, earlier: [], ...state }
+  return renderCluster(<NetworkTestPage />, {
     answers: {
-      'nodes.watchNetwork': () => [whole],
-      'nodes.testNetwork': () => whole,
+      'nodes.watchNetwork': () => [fullState],
+      'nodes.testNetwork': () => fullState,
       'nodes.setNetworkInterval': () => undefined,
       'actions.run': () => sampleOperation(),
     },
@@ -63,11 +63,11 @@ const draw = (state: Partial<NetworkState>) => {
 const press = (name: string | RegExp) => userEvent.click(screen.getByRole('button', { name }))
 
 it('shows the broken direction and its rule, and opens the port permanently on request', async () => {
-  const { inputsOf } = draw({ latest: { ...test, ways: { data: '-ooo-xoo-' }, broken: [way] } })
+  const { inputsOf } = renderPage({ latest: { ...test, ways: { data: '-ooo-xoo-' }, broken: [route] } })
   expect(
     await screen.findByRole('heading', { level: 2, name: /^1 of 6 directions is broken/ }),
   ).toHaveTextContent('1 of 6 directions is broken: node2 to node3 loses all overlay traffic.')
-  expect(screen.getByLabelText('Blocking rule')).toHaveTextContent(way.rule)
+  expect(screen.getByLabelText('Blocking rule')).toHaveTextContent(route.rule)
   expect(screen.getByRole('group', { name: 'Commands' })).not.toHaveTextContent('apt-get')
   await userEvent.click(screen.getByRole('checkbox', { name: /Keep it open/ }))
   expect(screen.getByRole('group', { name: 'Commands' })).toHaveTextContent('apt-get')
@@ -79,7 +79,7 @@ it('shows the broken direction and its rule, and opens the port permanently on r
 })
 
 it('shows no details panel for a healthy network until a cell is clicked', async () => {
-  const { inputsOf } = draw({ latest: test })
+  const { inputsOf } = renderPage({ latest: test })
   await screen.findByRole('heading', { name: 'All 6 directions are open.' })
   expect(screen.queryByRole('heading', { name: 'node1 to node2' })).toBeNull()
   await userEvent.click(screen.getByRole('gridcell', { name: /^node1 to node2/ }))
@@ -89,6 +89,6 @@ it('shows no details panel for a healthy network until a cell is clicked', async
 })
 
 it('shows an empty state before the first test', async () => {
-  draw({})
+  renderPage({})
   expect(await screen.findByRole('heading', { name: 'Not tested yet' })).toBeVisible()
 })

@@ -20,14 +20,14 @@ import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { useBlocked } from '../../actions/useBlocked.ts'
-import { tellFailure } from '../../connections/tellFailure.ts'
-import { BrokenServices } from './BrokenServices.tsx'
+import { notifyError } from '../../connections/tellFailure.ts'
+import { AffectedServices } from './BrokenServices.tsx'
 import { EarlierTests } from './EarlierTests.tsx'
-import { cellsOf, pairOf, ports, shownNodes, verdictOf } from './networkMatrix.ts'
+import { cellsOf, pairOf, ports, shownNodes, summarizeTest } from './networkMatrix.ts'
 import { NodesTabs } from './NodesTabs.tsx'
 import { OverlayTest } from './OverlayTest.tsx'
-import { PairAside } from './PairAside.tsx'
-import { PairGrid, Square } from './PairGrid.tsx'
+import { NodePairDetails } from './PairAside.tsx'
+import { ConnectivityGrid, Square } from './PairGrid.tsx'
 import classes from './NetworkTest.module.css'
 
 export function NetworkTestPage() {
@@ -64,17 +64,17 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
   const client = useClient()
   const connectionId = useConnectionId()
   const blocked = useBlocked()
-  const [isAsked, setAsked] = useState(false)
+  const [isRequested, setRequested] = useState(false)
   const test = () => {
-    setAsked(true)
+    setRequested(true)
     client.nodes
       .testNetwork({ connectionId })
-      .catch(tellFailure)
-      .finally(() => setAsked(false))
+      .catch(notifyError)
+      .finally(() => setRequested(false))
   }
   const choices = [...new Set([...networkIntervals, everyMinutes])].map((minutes) => ({
     value: String(minutes),
-    label: intervalWords(minutes),
+    label: formatInterval(minutes),
   }))
   return (
     <div className={classes.controls}>
@@ -91,14 +91,14 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
         allowDeselect={false}
         onChange={(value) => {
           if (value === null) return
-          client.nodes.setNetworkInterval({ connectionId, minutes: Number(value) }).catch(tellFailure)
+          client.nodes.setNetworkInterval({ connectionId, minutes: Number(value) }).catch(notifyError)
         }}
       />
       {/* The test changes nothing, so it is allowed on read-only connections. */}
       <DisabledReason reason={blocked === 'This connection is read-only' ? null : blocked}>
         <Button
           variant="default"
-          loading={isAsked || running}
+          loading={isRequested || running}
           leftSection={<IconRefresh size={15} stroke={1.6} aria-hidden />}
           onClick={test}
         >
@@ -109,7 +109,7 @@ function Controls({ state: { everyMinutes, latest, running } }: { readonly state
   )
 }
 
-function intervalWords(minutes: number): string {
+function formatInterval(minutes: number): string {
   if (minutes === 0) return 'Manually'
   return minutes === 60 ? 'Every hour' : `Every ${minutes} min`
 }
@@ -132,23 +132,23 @@ function Result({ state, test }: ResultProps) {
     () => new Map(test.nodes.map(({ id, address }) => [id, /\.\d+$/.exec(address)?.[0] ?? ''])),
     [test],
   )
-  const tried = ports.filter(({ port }) => test.ways[port] !== undefined)
+  const testedPorts = ports.filter(({ port }) => test.ways[port] !== undefined)
   const dataPort = test.broken.find(({ port }) => port === 'data')?.label.replace('/', ' ')
-  const verdict = useMemo(() => verdictOf(test), [test])
+  const summary = useMemo(() => summarizeTest(test), [test])
   return (
     <>
       <h2 className={classes.sentence}>
-        <b>{verdict.lead}</b>
-        {verdict.broken.map((way, index) => (
-          <span key={pairOf(way)}>
+        <b>{summary.lead}</b>
+        {summary.broken.map((route, index) => (
+          <span key={pairOf(route)}>
             {index > 0 && ', '}
             <StatusGlyph status="bad" size={15} />{' '}
-            <button type="button" onClick={() => setChosen(pairOf(way))}>
-              {names.get(way.from) ?? way.from} to {names.get(way.to) ?? way.to}
+            <button type="button" onClick={() => setChosen(pairOf(route))}>
+              {names.get(route.from) ?? route.from} to {names.get(route.to) ?? route.to}
             </button>
           </span>
         ))}
-        {verdict.rest}
+        {summary.rest}
       </h2>
       <div className={classes.columns} data-aside={cell !== undefined || undefined}>
         <Panel
@@ -156,7 +156,7 @@ function Result({ state, test }: ResultProps) {
           count={`${formatPlural(test.nodes.length, 'node')}, ${formatCount(test.probes)} probes in ${formatSeconds(test.tookMs / 1000)}`}
           action={<OverlayTest latest={state.overlay} />}
         >
-          <PairGrid
+          <ConnectivityGrid
             label="Connectivity"
             ids={ids}
             names={names}
@@ -166,10 +166,10 @@ function Result({ state, test }: ResultProps) {
             onSelect={(pair) => setChosen(pair === selected ? null : pair)}
           />
           <p className={classes.legend}>
-            {tried.length > 1 && (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
-            {tried.map(({ port, label, use }) => (
+            {testedPorts.length > 1 && (test.nodes.length > 12 ? 'Each cell combines:' : 'Ports in each cell:')}
+            {testedPorts.map(({ port, label, purpose }) => (
               <span key={port}>
-                <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {use}
+                <Square state="open" /> {port === 'data' ? (dataPort ?? label) : label} {purpose}
               </span>
             ))}
             {ids.length < test.nodes.length && (
@@ -178,14 +178,14 @@ function Result({ state, test }: ResultProps) {
                 priority.
               </span>
             )}
-            {tried.length === 1 && <span>“Test again” tries all ports.</span>}
+            {testedPorts.length === 1 && <span>“Test again” tries all ports.</span>}
           </p>
           <Untested test={test} />
         </Panel>
-        {cell !== undefined && <PairAside key={selected} cell={cell} test={test} names={names} />}
+        {cell !== undefined && <NodePairDetails key={selected} cell={cell} test={test} names={names} />}
       </div>
       <div className={classes.columns} data-aside={test.broken.length > 0 || undefined}>
-        {test.broken.length > 0 && <BrokenServices broken={test.broken} names={names} />}
+        {test.broken.length > 0 && <AffectedServices broken={test.broken} names={names} />}
         <EarlierTests runs={state.earlier} />
       </div>
     </>
@@ -193,16 +193,16 @@ function Result({ state, test }: ResultProps) {
 }
 
 function Untested({ test }: { readonly test: NetworkTest }) {
-  const out = test.nodes.filter(({ untested }) => untested !== '')
-  if (out.length === 0) return null
+  const skipped = test.nodes.filter(({ untested }) => untested !== '')
+  if (skipped.length === 0) return null
   return (
     <ul className={classes.untested} aria-label="Not tested">
-      {out.slice(0, 5).map(({ id, name, untested }) => (
+      {skipped.slice(0, 5).map(({ id, name, untested }) => (
         <li key={id}>
           <b>{name}</b> was not tested: {untested}
         </li>
       ))}
-      {out.length > 5 && <li>{formatCount(out.length - 5)} more were not tested.</li>}
+      {skipped.length > 5 && <li>{formatCount(skipped.length - 5)} more were not tested.</li>}
     </ul>
   )
 }

@@ -7,7 +7,7 @@ import classes from '../../../ui/PageTabs.module.css'
 
 export function NodesTabs() {
   const connectionId = useConnectionId()
-  const count = useClusterSelect((picture) => picture.nodes.length)
+  const count = useClusterSelect((state) => state.nodes.length)
   const isBroken = useClusterSelect(
     ({ health }) => health?.reasons.some(({ kind }) => kind === 'networkBroken') ?? false,
   )

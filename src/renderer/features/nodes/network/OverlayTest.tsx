@@ -8,7 +8,7 @@ import { ActionButton } from '../../actions/ActionButton.tsx'
 import classes from './NetworkTest.module.css'
 
 export function OverlayTest({ latest }: { readonly latest: Latest | null }) {
-  const isDemo = useClusterSelect((picture) => picture.connection.demo)
+  const isDemo = useClusterSelect((state) => state.connection.demo)
   return (
     <span className={classes.overlay}>
       {latest !== null && (
@@ -23,7 +23,7 @@ export function OverlayTest({ latest }: { readonly latest: Latest | null }) {
       <ActionButton
         size="xs"
         action={{ kind: 'cluster.testOverlay' }}
-        unfit={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
+        disabledReason={isDemo ? 'Not available in the demo, because its containers are simulated' : null}
       >
         Test overlay…
       </ActionButton>

@@ -2,7 +2,7 @@
 import { Button, Checkbox } from '@mantine/core'
 import { useMutation } from '@tanstack/react-query'
 import { useState } from 'react'
-import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
 import type { Remedy } from '../../../../shared/model/machineCheck.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
@@ -13,7 +13,7 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import type { Status } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { useBlocked } from '../../actions/useBlocked.ts'
@@ -29,16 +29,16 @@ const glyphs: Readonly<Record<CellState, Status>> = {
   unknown: 'idle',
 }
 
-export interface PairAsideProps {
+export interface NodePairDetailsProps {
   readonly cell: PairCell
   readonly test: NetworkTest
   readonly names: ReadonlyMap<string, string>
 }
 
-export function PairAside({ cell, test, names }: PairAsideProps) {
-  const broken = test.broken.filter((way) => pairOf(way) === pairOf(cell))
+export function NodePairDetails({ cell, test, names }: NodePairDetailsProps) {
+  const broken = test.broken.filter((route) => pairOf(route) === pairOf(cell))
   const [first] = broken
-  const port = broken.length === 1 && first !== undefined ? `, ${shownPort(first.label)}` : ''
+  const port = broken.length === 1 && first !== undefined ? `, ${formatPort(first.label)}` : ''
   return (
     <Panel
       title={
@@ -50,8 +50,8 @@ export function PairAside({ cell, test, names }: PairAsideProps) {
     >
       <div className={classes.aside}>
         {broken.length === 0 && <Ports cell={cell} test={test} />}
-        {broken.map((way) => (
-          <Broken key={way.port} way={way} names={names} />
+        {broken.map((route) => (
+          <BrokenRouteDetails key={route.port} route={route} names={names} />
         ))}
       </div>
     </Panel>
@@ -59,29 +59,29 @@ export function PairAside({ cell, test, names }: PairAsideProps) {
 }
 
 /** `4789/udp` → `UDP 4789` */
-const shownPort = (label: string): string => {
+const formatPort = (label: string): string => {
   const [port = '', proto = ''] = label.split('/')
   return `${proto.toUpperCase()} ${port}`
 }
 
-function Ports({ cell, test }: Omit<PairAsideProps, 'names'>) {
-  const place = (id: string): number => test.nodes.findIndex((node) => node.id === id)
-  const tried = portsBetween(test, place(cell.from), place(cell.to))
+function Ports({ cell, test }: Omit<NodePairDetailsProps, 'names'>) {
+  const indexOf = (id: string): number => test.nodes.findIndex((node) => node.id === id)
+  const tested = portsBetween(test, indexOf(cell.from), indexOf(cell.to))
   const reason = [cell.from, cell.to]
-    .map((id) => test.nodes[place(id)]?.untested ?? '')
+    .map((id) => test.nodes[indexOf(id)]?.untested ?? '')
     .find((each) => each !== '')
   return (
     <>
       {reason !== undefined && <p>{reason}</p>}
-      {reason === undefined && tried.length === 0 && <p>This direction has not been tested yet.</p>}
+      {reason === undefined && tested.length === 0 && <p>This direction has not been tested yet.</p>}
       <ul className={classes.ports}>
-        {tried.map(({ port, state }) => {
-          const { label = '', use = '' } = ports.find((each) => each.port === port) ?? {}
+        {tested.map(({ port, state }) => {
+          const { label = '', purpose = '' } = ports.find((each) => each.port === port) ?? {}
           return (
             <li key={port}>
-              <StatusWord status={glyphs[state]}>
-                {label} {use}
-              </StatusWord>
+              <StatusLabel status={glyphs[state]}>
+                {label} {purpose}
+              </StatusLabel>
               <span className={typography.note}>{state === 'open' ? 'open' : 'could not be tested'}</span>
             </li>
           )
@@ -91,52 +91,52 @@ function Ports({ cell, test }: Omit<PairAsideProps, 'names'>) {
   )
 }
 
-function Broken({ way, names }: { readonly way: BrokenWay; readonly names: ReadonlyMap<string, string> }) {
+function BrokenRouteDetails({ route, names }: { readonly route: BrokenRoute; readonly names: ReadonlyMap<string, string> }) {
   return (
-    <section className={classes.broken} aria-label={shownPort(way.label)}>
-      <p>{way.reason}</p>
+    <section className={classes.broken} aria-label={formatPort(route.label)}>
+      <p>{route.reason}</p>
       <p className={typography.note}>
-        Broken for <RelativeTime at={way.since} />
-        {way.tests === 1 && '. Swarmdeck will test again in a few seconds to confirm this.'}
+        Broken for <RelativeTime at={route.since} />
+        {route.tests === 1 && '. Swarmdeck will test again in a few seconds to confirm this.'}
       </p>
-      {way.rule !== '' && (
+      {route.rule !== '' && (
         <>
-          <h3>Rule on {way.place}</h3>
+          <h3>Rule on {route.place}</h3>
           <pre className={classes.rule} tabIndex={0} aria-label="Blocking rule">
-            {way.rule}
+            {route.rule}
           </pre>
         </>
       )}
-      {way.remedies.map((remedy) => (
-        <Open key={remedy.id} remedy={remedy} port={way.label} name={names.get(remedy.machineId) ?? ''} />
+      {route.remedies.map((remedy) => (
+        <OpenPortForm key={remedy.id} remedy={remedy} port={route.label} name={names.get(remedy.machineId) ?? ''} />
       ))}
     </section>
   )
 }
 
-interface OpenProps {
+interface OpenPortFormProps {
   readonly remedy: Remedy
   readonly port: string
   readonly name: string
 }
 
-function Open({ remedy, port, name }: OpenProps) {
+function OpenPortForm({ remedy, port, name }: OpenPortFormProps) {
   const client = useClient()
   const connectionId = useConnectionId()
   const blocked = useBlocked()
   const { keep } = remedy
   // Off by default if it would install a package.
-  const [isLasting, setLasting] = useState(
+  const [isPersistent, setPersistent] = useState(
     keep !== undefined && keep.length > 0 && !keep.join().includes('install'),
   )
   const run = useMutation({
     mutationFn: () =>
       client.actions.run({
         connectionId,
-        action: { kind: 'node.openPort', node: remedy.machineId, port, lasting: isLasting },
+        action: { kind: 'node.openPort', node: remedy.machineId, port, lasting: isPersistent },
       }),
   })
-  const commands = [...remedy.commands, ...(isLasting ? (keep ?? []) : [])]
+  const commands = [...remedy.commands, ...(isPersistent ? (keep ?? []) : [])]
   return (
     <>
       <h3>Fix to run on {name}</h3>
@@ -145,8 +145,8 @@ function Open({ remedy, port, name }: OpenProps) {
         <Checkbox
           label="Keep it open after a restart"
           description={`Otherwise the port closes when ${name} restarts`}
-          checked={isLasting}
-          onChange={(event) => setLasting(event.currentTarget.checked)}
+          checked={isPersistent}
+          onChange={(event) => setPersistent(event.currentTarget.checked)}
         />
       )}
       {keep?.length === 0 && (

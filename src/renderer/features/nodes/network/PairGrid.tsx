@@ -19,7 +19,7 @@ export interface PairCell {
   readonly label: string
 }
 
-export interface PairGridProps {
+export interface ConnectivityGridProps {
   readonly label: string
   readonly ids: readonly string[]
   readonly names: ReadonlyMap<string, string>
@@ -31,13 +31,13 @@ export interface PairGridProps {
   readonly onSelect: (pair: string) => void
 }
 
-const mostWide = 12
+const MAX_FULL_SIZE_NODES = 12
 
-export function PairGrid({ label, ids, names, notes, cells, selected, onSelect }: PairGridProps) {
-  const isSmall = ids.length > mostWide
+export function ConnectivityGrid({ label, ids, names, notes, cells, selected, onSelect }: ConnectivityGridProps) {
+  const isSmall = ids.length > MAX_FULL_SIZE_NODES
   const [tabbed, setTabbed] = useState<string | null>(null)
   const first = ids[1] === undefined ? null : `${ids[0]}>${ids[1]}`
-  const stop = tabbed ?? selected ?? first
+  const tabStop = tabbed ?? selected ?? first
   const bad = [...cells.values()].filter((each) => each.state === 'blocked')
   const longest = Math.max(...ids.map((id) => (names.get(id) ?? id).length), 8)
   const badFrom = new Set(bad.map((each) => each.from))
@@ -59,7 +59,7 @@ export function PairGrid({ label, ids, names, notes, cells, selected, onSelect }
     const step = arrows[event.key]
     if (step === undefined) return
     event.preventDefault()
-    const next = neighbour(ids, pair, step)
+    const next = findNeighbor(ids, pair, step)
     if (next === null) return
     setTabbed(next)
     event.currentTarget.querySelector<HTMLElement>(`[data-pair="${CSS.escape(next)}"]`)?.focus()
@@ -102,8 +102,8 @@ export function PairGrid({ label, ids, names, notes, cells, selected, onSelect }
               isBad={badFrom.has(from)}
               ids={ids}
               cells={ids.map((to) => cells.get(`${from}>${to}`) ?? null)}
-              selected={ownPair(selected, from)}
-              stop={ownPair(stop, from)}
+              selected={pairInRow(selected, from)}
+              tabStop={pairInRow(tabStop, from)}
               isSmall={isSmall}
             />
           ))}
@@ -113,7 +113,7 @@ export function PairGrid({ label, ids, names, notes, cells, selected, onSelect }
   )
 }
 
-const ownPair = (pair: string | null, from: string): string | null =>
+const pairInRow = (pair: string | null, from: string): string | null =>
   pair !== null && pair.startsWith(`${from}>`) ? pair : null
 
 const pairOf = (target: EventTarget): string | null =>
@@ -126,16 +126,16 @@ interface RowProps {
   readonly ids: readonly string[]
   readonly cells: readonly (PairCell | null)[]
   readonly selected: string | null
-  readonly stop: string | null
+  readonly tabStop: string | null
   readonly isSmall: boolean
 }
 
 /** Rows can have 100 cells, so they rerender only if a cell's appearance changes. */
-const looks = (cells: RowProps['cells']): string =>
+const renderKeyOf = (cells: RowProps['cells']): string =>
   cells.map((each) => (each === null ? '' : `${each.state}${each.squares.join()}${each.text}`)).join('|')
 
 const Row = memo(
-  function Row({ name, isBad, ids, cells, selected, stop, isSmall }: RowProps) {
+  function Row({ name, isBad, ids, cells, selected, tabStop, isSmall }: RowProps) {
     return (
       <tr>
         <th scope="row" data-bad={isBad || undefined} title={name}>
@@ -158,7 +158,7 @@ const Row = memo(
               data-state={cell.state}
               aria-label={cell.label}
               aria-selected={pair === selected}
-              tabIndex={pair === stop ? 0 : -1}
+              tabIndex={pair === tabStop ? 0 : -1}
               {...(isSmall ? { title: cell.label } : {})}
             >
               {isSmall ? (
@@ -184,9 +184,9 @@ const Row = memo(
     a.isBad === b.isBad &&
     a.isSmall === b.isSmall &&
     a.selected === b.selected &&
-    a.stop === b.stop &&
+    a.tabStop === b.tabStop &&
     a.ids.join() === b.ids.join() &&
-    looks(a.cells) === looks(b.cells),
+    renderKeyOf(a.cells) === renderKeyOf(b.cells),
 )
 
 /** A filled square means open. Every other state has its own shape. */
@@ -203,7 +203,7 @@ const arrows: Readonly<Record<string, readonly [number, number]>> = {
 }
 
 /** Skips the diagonal. Returns null at the edge. */
-function neighbour(
+function findNeighbor(
   ids: readonly string[],
   pair: string,
   [down, right]: readonly [number, number],

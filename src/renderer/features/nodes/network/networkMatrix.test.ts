@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import type { BrokenWay, NetworkTest } from '../../../../shared/model/networkTest.ts'
-import { cellsOf, runInWords, shownNodes, verdictOf } from './networkMatrix.ts'
+import type { BrokenRoute, NetworkTest } from '../../../../shared/model/networkTest.ts'
+import { cellsOf, describeRun, shownNodes, summarizeTest } from './networkMatrix.ts'
 
-const broken = (from: string, to: string): BrokenWay => ({
+const broken = (from: string, to: string): BrokenRoute => ({
   from,
   to,
   port: 'data',
@@ -19,7 +19,7 @@ const broken = (from: string, to: string): BrokenWay => ({
   tests: 2,
   since: '2026-01-01T00:00:00.000Z',
 })
-const testOf = (part: Partial<NetworkTest> = {}): NetworkTest => ({
+const testOf = (overrides: Partial<NetworkTest> = {}): NetworkTest => ({
   at: '2026-01-01T00:00:00.000Z',
   tookMs: 900,
   probes: 300,
@@ -27,12 +27,12 @@ const testOf = (part: Partial<NetworkTest> = {}): NetworkTest => ({
   ways: { gossipTcp: '-ooo-ooo-', data: '-ooo-ooo-' },
   latencies: [null, 0.42, null, null, null, null, null, null, null],
   broken: [],
-  ...part,
+  ...overrides,
 })
 
 describe('a network test', () => {
   it('shows 30 nodes of a large swarm, including those with broken routes', () => {
-    const nodes = Array.from({ length: 500 }, (_, at) => ({ ...testOf().nodes[0]!, id: `n${at}` }))
+    const nodes = Array.from({ length: 500 }, (_, index) => ({ ...testOf().nodes[0]!, id: `n${index}` }))
     const test = testOf({ nodes, broken: [broken('n400', 'n300')] })
     expect(shownNodes(test).slice(-3)).toEqual(['n27', 'n300', 'n400'])
     expect(cellsOf(test).size).toBe(30 * 29)
@@ -40,25 +40,25 @@ describe('a network test', () => {
   })
 
   it('summarizes open and broken directions', () => {
-    expect(verdictOf(testOf()).lead).toBe('All 6 directions are open.')
-    const one = verdictOf(testOf({ broken: [broken('a', 'b')] }))
+    expect(summarizeTest(testOf()).lead).toBe('All 6 directions are open.')
+    const one = summarizeTest(testOf({ broken: [broken('a', 'b')] }))
     expect([one.lead, one.broken.length, one.rest]).toEqual([
       '1 of 6 directions is broken: ',
       1,
       ' loses all overlay traffic.',
     ])
     const all = [broken('a', 'b'), broken('c', 'b'), broken('a', 'c')]
-    expect(verdictOf(testOf({ broken: all })).rest).toBe(' and 1 more lose all overlay traffic.')
-    expect(verdictOf(testOf({ ways: {} })).lead).toBe('No direction could be tested.')
+    expect(summarizeTest(testOf({ broken: all })).rest).toBe(' and 1 more lose all overlay traffic.')
+    expect(summarizeTest(testOf({ ways: {} })).lead).toBe('No direction could be tested.')
   })
 
   it('shows the tested ports and latency in each cell, and marks untested cells', () => {
     const test = testOf({ broken: [broken('a', 'c')] })
-    const out = test.nodes.map((node) => (node.id === 'b' ? { ...node, untested: 'no link' } : node))
+    const withUntested = test.nodes.map((node) => (node.id === 'b' ? { ...node, untested: 'no link' } : node))
     const cells = cellsOf(test)
     expect(cells.get('a>b')).toMatchObject({ state: 'open', squares: ['open', 'open'], text: '0.4 ms' })
     expect(cells.get('a>c')).toMatchObject({ state: 'blocked', text: '4789 udp' })
-    expect(cellsOf({ ...test, nodes: out }).get('a>b')).toMatchObject({
+    expect(cellsOf({ ...test, nodes: withUntested }).get('a>b')).toMatchObject({
       state: 'unknown',
       text: 'not tested',
     })
@@ -66,8 +66,8 @@ describe('a network test', () => {
 
   it('is summarized for the history', () => {
     const run = { since: '', until: '', tests: 4, directions: 6 }
-    expect(runInWords({ ...run, broken: [] })).toBe('All 6 directions open')
-    const way = { from: 'node5', to: 'node3', label: '4789/udp' }
-    expect(runInWords({ ...run, broken: [way] })).toBe('4789/udp from node5 to node3 dropped')
+    expect(describeRun({ ...run, broken: [] })).toBe('All 6 directions open')
+    const route = { from: 'node5', to: 'node3', label: '4789/udp' }
+    expect(describeRun({ ...run, broken: [route] })).toBe('4789/udp from node5 to node3 dropped')
   })
 })

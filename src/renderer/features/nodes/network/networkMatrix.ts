@@ -1,9 +1,9 @@
 // Converts a network test into matrix cells and a one-sentence summary.
 import type { ReachPort } from '../../../../shared/model/machineCheck.ts'
 import {
-  directionsOf,
-  wayState,
-  type BrokenWay,
+  countDirections,
+  getRouteState,
+  type BrokenRoute,
   type NetworkRun,
   type NetworkTest,
 } from '../../../../shared/model/networkTest.ts'
@@ -11,14 +11,14 @@ import { formatCount, formatList } from '../../../ui/format.ts'
 import type { CellState, PairCell } from './PairGrid.tsx'
 
 /** In the order of a cell's squares. */
-export const ports: readonly { readonly port: ReachPort; readonly label: string; readonly use: string }[] = [
-  { port: 'manage', label: '2377 tcp', use: 'manage' },
-  { port: 'gossipTcp', label: '7946 tcp', use: 'gossip' },
-  { port: 'gossipUdp', label: '7946 udp', use: 'gossip' },
-  { port: 'data', label: '4789 udp', use: 'overlay' },
+export const ports: readonly { readonly port: ReachPort; readonly label: string; readonly purpose: string }[] = [
+  { port: 'manage', label: '2377 tcp', purpose: 'manage' },
+  { port: 'gossipTcp', label: '7946 tcp', purpose: 'gossip' },
+  { port: 'gossipUdp', label: '7946 udp', purpose: 'gossip' },
+  { port: 'data', label: '4789 udp', purpose: 'overlay' },
 ]
 
-export const pairOf = ({ from, to }: Pick<BrokenWay, 'from' | 'to'>): string => `${from}>${to}`
+export const pairOf = ({ from, to }: Pick<BrokenRoute, 'from' | 'to'>): string => `${from}>${to}`
 
 export interface PortState {
   readonly port: ReachPort
@@ -28,21 +28,21 @@ export interface PortState {
 /** Omits ports that were not tested. */
 export function portsBetween(test: NetworkTest, row: number, column: number): PortState[] {
   return ports.flatMap(({ port }) => {
-    const state = wayState(test, port, row, column)
+    const state = getRouteState(test, port, row, column)
     return state === 'waiting' ? [] : [{ port, state }]
   })
 }
 
-const mostWhole = 100
-const mostOfMany = 30
+const MAX_FULL_MATRIX_NODES = 100
+const SAMPLED_NODE_COUNT = 30
 
 /** In large swarms, picks nodes with broken routes first, then untested nodes. Keeps the original order. */
 export function shownNodes({ nodes, broken }: NetworkTest): readonly string[] {
   const all = nodes.map(({ id }) => id)
-  if (all.length <= mostWhole) return all
+  if (all.length <= MAX_FULL_MATRIX_NODES) return all
   const untested = nodes.flatMap(({ id, untested: why }) => (why === '' ? [] : [id]))
   const first = new Set([...broken.flatMap(({ from, to }) => [from, to]), ...untested, ...all])
-  const chosen = new Set([...first].slice(0, mostOfMany))
+  const chosen = new Set([...first].slice(0, SAMPLED_NODE_COUNT))
   return all.filter((id) => chosen.has(id))
 }
 
@@ -55,70 +55,70 @@ export function cellsOf(test: NetworkTest): ReadonlyMap<string, PairCell> {
     shown.flatMap(([row, from]) =>
       shown.flatMap(([column, to]): [string, PairCell][] => {
         if (row === column) return []
-        const own = { from: from.id, to: to.id }
-        const tried = portsBetween(test, row, column)
-        const shut = brokenBy.get(pairOf(own)) ?? []
-        const isOut = from.untested !== '' || to.untested !== ''
-        const state = stateOf(tried, shut.length > 0, isOut)
+        const pair = { from: from.id, to: to.id }
+        const tested = portsBetween(test, row, column)
+        const blocked = brokenBy.get(pairOf(pair)) ?? []
+        const isUntested = from.untested !== '' || to.untested !== ''
+        const state = stateOf(tested, blocked.length > 0, isUntested)
         const latency = latencies[row * nodes.length + column] ?? null
-        const text = textOf(state, shut, latency)
+        const text = textOf(state, blocked, latency)
         const label = `${from.name} to ${to.name}: ${text}`
-        const squares = isOut ? [] : tried.map((each) => each.state)
-        return [[pairOf(own), { ...own, state, squares, text, label }]]
+        const squares = isUntested ? [] : tested.map((each) => each.state)
+        return [[pairOf(pair), { ...pair, state, squares, text, label }]]
       }),
     ),
   )
 }
 
-function stateOf(tried: readonly PortState[], isBroken: boolean, isOut: boolean): CellState {
+function stateOf(tested: readonly PortState[], isBroken: boolean, isUntested: boolean): CellState {
   if (isBroken) return 'blocked'
-  if (isOut) return 'unknown'
-  if (tried.length === 0) return 'waiting'
-  return tried.some(({ state }) => state === 'unknown') ? 'unknown' : 'open'
+  if (isUntested) return 'unknown'
+  if (tested.length === 0) return 'waiting'
+  return tested.some(({ state }) => state === 'unknown') ? 'unknown' : 'open'
 }
 
-function textOf(state: CellState, shut: readonly BrokenWay[], latency: number | null): string {
+function textOf(state: CellState, blocked: readonly BrokenRoute[], latency: number | null): string {
   if (state === 'blocked')
-    return shut.length === 1 ? (shut[0]?.label.replace('/', ' ') ?? '') : `${shut.length} ports blocked`
+    return blocked.length === 1 ? (blocked[0]?.label.replace('/', ' ') ?? '') : `${blocked.length} ports blocked`
   if (state !== 'open') return 'not tested'
   if (latency === null) return 'open'
   return `${latency < 10 ? latency.toFixed(1) : Math.round(latency)} ms`
 }
 
-export interface Verdict {
+export interface TestSummary {
   readonly lead: string
   /** The first few broken directions. */
-  readonly broken: readonly BrokenWay[]
+  readonly broken: readonly BrokenRoute[]
   readonly rest: string
 }
 
-const mostNamed = 2
+const MAX_NAMED_ROUTES = 2
 
 /** For example `1 of 20 directions is broken: node5 to node3 loses all overlay traffic.` */
-export function verdictOf(test: NetworkTest): Verdict {
-  const { tried, broken: count } = directionsOf(test)
-  if (tried === 0) return { lead: 'No direction could be tested.', broken: [], rest: '' }
+export function summarizeTest(test: NetworkTest): TestSummary {
+  const { tried: tested, broken: count } = countDirections(test)
+  if (tested === 0) return { lead: 'No direction could be tested.', broken: [], rest: '' }
   if (count === 0) {
-    const lead = tried === 1 ? 'The direction is open.' : `All ${formatCount(tried)} directions are open.`
+    const lead = tested === 1 ? 'The direction is open.' : `All ${formatCount(tested)} directions are open.`
     return { lead, broken: [], rest: '' }
   }
-  const shown = [...new Map(test.broken.map((way) => [pairOf(way), way])).values()].slice(0, mostNamed)
-  const left = count - shown.length
-  const lose = shown.length === 1 && left === 0 ? 'loses' : 'lose'
+  const shown = [...new Map(test.broken.map((route) => [pairOf(route), route])).values()].slice(0, MAX_NAMED_ROUTES)
+  const remaining = count - shown.length
+  const lose = shown.length === 1 && remaining === 0 ? 'loses' : 'lose'
   const isOverlay = test.broken.every(({ port }) => port === 'data')
   return {
-    lead: `${formatCount(count)} of ${formatCount(tried)} directions ${count === 1 ? 'is' : 'are'} broken: `,
+    lead: `${formatCount(count)} of ${formatCount(tested)} directions ${count === 1 ? 'is' : 'are'} broken: `,
     broken: shown,
-    rest: `${left > 0 ? ` and ${formatCount(left)} more` : ''} ${lose} ${isOverlay ? 'all overlay traffic' : 'packets'}.`,
+    rest: `${remaining > 0 ? ` and ${formatCount(remaining)} more` : ''} ${lose} ${isOverlay ? 'all overlay traffic' : 'packets'}.`,
   }
 }
 
 /** Describes a history entry, for example `4789/udp from node5 to node3 dropped`. */
-export function runInWords({ broken, directions }: NetworkRun): string {
+export function describeRun({ broken, directions }: NetworkRun): string {
   const [first] = broken
   if (first === undefined)
     return directions === 0 ? 'No node could be tested' : `All ${formatCount(directions)} directions open`
   if (broken.length === 1) return `${first.label} from ${first.from} to ${first.to} dropped`
-  const into = [...new Set(broken.map(({ to }) => to))]
-  return `${formatCount(broken.length)} routes blocked to ${formatList(into.slice(0, 3))}${into.length > 3 ? ' and others' : ''}`
+  const targets = [...new Set(broken.map(({ to }) => to))]
+  return `${formatCount(broken.length)} routes blocked to ${formatList(targets.slice(0, 3))}${targets.length > 3 ? ' and others' : ''}`
 }

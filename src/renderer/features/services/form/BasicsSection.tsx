@@ -1,8 +1,8 @@
 import { NumberInput, SegmentedControl, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { fieldsIn } from '../../../../shared/services/settings.ts'
+import { fieldsInSection } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
-import { useFormFrame } from './formFrame.ts'
+import { useFormPage } from './formFrame.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { NewerVersion } from './NewerVersion.tsx'
@@ -118,14 +118,14 @@ function ImageRows({ form, children }: SectionProps & { readonly children?: Reac
 
 /** How the process in the container is started and stopped. */
 export function CommandSection({ form }: SectionProps) {
-  const { isNew } = useFormFrame()
+  const { isNew } = useFormPage()
   const { command, args } = form.values
   const line = `${command} ${args}`.trim()
   // For a new service, the command is in BasicsSection.
   return (
     <FormSection
       title={isNew ? 'Container' : 'Command'}
-      fields={[...fieldsIn('command'), ...fieldsIn('container')]}
+      fields={[...fieldsInSection('command'), ...fieldsInSection('container')]}
       summary={isNew ? '' : line === '' ? 'image default' : <code>{line}</code>}
     >
       {!isNew && <SettingRows form={form} section="command" />}

@@ -4,7 +4,7 @@ import { useDebouncedValue } from '@mantine/hooks'
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { useNavigate } from 'react-router'
-import { roleNeeded } from '../../../../shared/access/access.ts'
+import { formatRequiredRole } from '../../../../shared/access/access.ts'
 import { commandLine } from '../../../../shared/actions/index.ts'
 import type { ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
 import { address } from '../../../api/addresses.ts'
@@ -12,23 +12,23 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/cluster.ts'
 import { errorData } from '../../../api/followStream.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import typography from '../../../ui/typography.module.css'
 import { BasicsSection, CommandSection } from './BasicsSection.tsx'
 import { FilesSection } from './FilesSection.tsx'
-import { focusFirst } from './focusFirst.ts'
-import { FormFrameContext, newService } from './formFrame.ts'
-import { emptyForm, missingInWords, toDraft, type FormValues } from './formValues.ts'
+import { focusFirstError } from './focusFirst.ts'
+import { FormPageContext, newServicePageState } from './formFrame.ts'
+import { emptyForm, describeMissingFields, toDraft, type FormValues } from './formValues.ts'
 import { LoggingSection } from './LoggingSection.tsx'
 import { MountsSection } from './MountsSection.tsx'
-import { Consequences, OutcomePanel } from './Outcome.tsx'
+import { Consequences, PreviewPanel } from './Outcome.tsx'
 import { EnvironmentSection, LabelsSection } from './PairsSection.tsx'
 import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSection.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
-import { extraSettings } from './serviceEdits.ts'
+import { getExtraSettings } from './serviceEdits.ts'
 import { useSpecNames } from './useSpecNames.ts'
 import classes from './ServiceForm.module.css'
 
@@ -41,37 +41,37 @@ export function CreateServicePage() {
     initialValues: emptyForm,
     validate: (values) => {
       const result = toDraft(values)
-      return { ...extraSettings(values, names).errors, ...('errors' in result ? result.errors : {}) }
+      return { ...getExtraSettings(values, names).errors, ...('errors' in result ? result.errors : {}) }
     },
     validateInputOnBlur: true,
   })
   const { draft, missing } = useMemo(() => {
     const result = toDraft(form.values)
-    const { changes, errors } = extraSettings(form.values, names)
+    const { changes, errors } = getExtraSettings(form.values, names)
     if ('errors' in result || Object.keys(errors).length > 0)
       return {
         draft: null,
-        missing: missingInWords({ ...errors, ...('errors' in result ? result.errors : {}) }, form.values),
+        missing: describeMissingFields({ ...errors, ...('errors' in result ? result.errors : {}) }, form.values),
       }
     return { draft: { ...result.draft, settings: [...changes] }, missing: '' }
   }, [form.values, names])
-  const [steady] = useDebouncedValue(draft, 300)
+  const [debouncedDraft] = useDebouncedValue(draft, 300)
   const preview = useQuery({
-    queryKey: ['preview', connection.id, steady],
-    enabled: steady !== null && live,
+    queryKey: ['preview', connection.id, debouncedDraft],
+    enabled: debouncedDraft !== null && live,
     placeholderData: keepPreviousData,
     queryFn: ({ signal }) => {
-      if (steady === null) throw new Error('Nothing to preview.')
+      if (debouncedDraft === null) throw new Error('Nothing to preview.')
       return client.actions.preview(
-        { connectionId: connection.id, action: { kind: 'service.create', draft: steady } },
+        { connectionId: connection.id, action: { kind: 'service.create', draft: debouncedDraft } },
         { signal },
       )
     },
   })
   const create = useMutation({
-    mutationFn: (asked: ServiceDraft) =>
-      client.actions.run({ connectionId: connection.id, action: { kind: 'service.create', draft: asked } }),
-    onSuccess: (_, asked) => void navigate(address.service(connection.id, asked.name)),
+    mutationFn: (submitted: ServiceDraft) =>
+      client.actions.run({ connectionId: connection.id, action: { kind: 'service.create', draft: submitted } }),
+    onSuccess: (_, submitted) => void navigate(address.service(connection.id, submitted.name)),
     // If someone took the name after the service list was loaded, also show the error on the field.
     onError: (error) => {
       const { field, message } = errorData(error)
@@ -80,7 +80,7 @@ export function CreateServicePage() {
   })
   const reason = connection.readOnly
     ? connection.role === 'viewer'
-      ? `${roleNeeded('operator')}.`
+      ? `${formatRequiredRole('operator')}.`
       : 'This connection is read-only.'
     : live
       ? null
@@ -91,18 +91,18 @@ export function CreateServicePage() {
       if (taken) form.setFieldError('name', `A service named ${form.values.name.trim()} already exists.`)
       else if (draft !== null && reason === null) create.mutate(draft)
     },
-    (errors) => focusFirst(form, errors),
+    (errors) => focusFirstError(form, errors),
   )
-  const wrong = Object.keys(form.errors).join(' ')
-  const frame = useMemo(() => ({ ...newService, wrong: wrong.split(' ') }), [wrong])
+  const invalidPaths = Object.keys(form.errors).join(' ')
+  const frame = useMemo(() => ({ ...newServicePageState, wrong: invalidPaths.split(' ') }), [invalidPaths])
 
   return (
     <form className={classes.page} data-fill onSubmit={submit} noValidate aria-label="New service">
-      <DetailHead crumb={{ label: 'Services', to: address.services(connection.id) }} title="New service" />
+      <DetailHeader crumb={{ label: 'Services', to: address.services(connection.id) }} title="New service" />
       <div className={classes.columns}>
         <div className={classes.panel}>
           <div className={classes.scroll}>
-            <FormFrameContext value={frame}>
+            <FormPageContext value={frame}>
               <BasicsSection form={form} />
               <EnvironmentSection form={form} />
               <PortsSection form={form} />
@@ -118,18 +118,18 @@ export function CreateServicePage() {
               <RestartSection form={form} />
               <CommandSection form={form} />
               <LoggingSection form={form} />
-            </FormFrameContext>
+            </FormPageContext>
           </div>
         </div>
         {draft === null || preview.data === undefined ? (
-          <OutcomePanel
+          <PreviewPanel
             title="Preview"
             detail={draft === null ? `The preview appears once ${missing}.` : 'Loading…'}
           />
         ) : (
-          <OutcomePanel title={preview.data.title}>
+          <PreviewPanel title={preview.data.title}>
             <Consequences list={preview.data.consequences} />
-          </OutcomePanel>
+          </PreviewPanel>
         )}
       </div>
       <footer className={classes.footer}>

@@ -2,18 +2,18 @@ import { screen } from '@testing-library/react'
 import { Navigate, Route, Routes } from 'react-router'
 import { expect, it } from 'vitest'
 import { connection, service } from '../../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { EditServicePage } from './EditServicePage.tsx'
 
 it('shows an explanation and a link to the service instead of the form on a read-only connection', async () => {
   const web = service({ name: 'shop_web' })
-  drawCluster(
+  renderCluster(
     <Routes>
       <Route path="/services/:service/edit" element={<EditServicePage />} />
       <Route path="*" element={<Navigate to="/services/shop_web/edit" />} />
     </Routes>,
     {
-      picture: { connection: connection({ readOnly: true }), services: [web] },
+      snapshot: { connection: connection({ readOnly: true }), services: [web] },
       answers: { 'services.inspect': () => ({ Spec: { Name: 'shop_web' } }) },
     },
   )

@@ -6,16 +6,16 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useRef, useState } from 'react'
 import { Link, useNavigate, useParams } from 'react-router'
 import { commandLine, type ActionInput } from '../../../../shared/actions/index.ts'
-import { at, recordOf, type Json } from '../../../../shared/util/json.ts'
+import { getPath, recordOf, type Json } from '../../../../shared/util/json.ts'
 import type { Service } from '../../../../shared/model/service.ts'
-import { unshownIn, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import { getUneditableFields, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { serviceOf, useCluster, useConnectionId } from '../../../api/cluster.ts'
 import { errorData } from '../../../api/followStream.ts'
 import { serviceInspectQuery } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { EmptyState } from '../../../ui/EmptyState.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
@@ -26,40 +26,40 @@ import { Pill } from '../../../ui/Pill.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
-import { RaiseInstead } from '../../databases/RaiseInstead.tsx'
+import { UpgradeButton } from '../../databases/RaiseInstead.tsx'
 import { usePreview, useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
-import { unasked } from '../../actions/unasked.ts'
+import { placeholderAction } from '../../actions/unasked.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { CommandSection, ImageSection } from './BasicsSection.tsx'
 import { FilesSection } from './FilesSection.tsx'
-import { finds, FormFrameContext, useFormFrame, type FormFrame } from './formFrame.ts'
-import { focusFirst } from './focusFirst.ts'
+import { matchesQuery, FormPageContext, useFormPage, type FormPageState } from './formFrame.ts'
+import { focusFirstError } from './focusFirst.ts'
 import { FormSection } from './FormSection.tsx'
-import { LeaveQuestion } from './LeaveQuestion.tsx'
+import { UnsavedChangesPrompt } from './LeaveQuestion.tsx'
 import { LoggingSection } from './LoggingSection.tsx'
 import { MountsSection } from './MountsSection.tsx'
-import { Consequences, OutcomePanel } from './Outcome.tsx'
+import { Consequences, PreviewPanel } from './Outcome.tsx'
 import { EnvironmentSection, LabelsSection } from './PairsSection.tsx'
 import { NetworksSection, PlacementSection, ResourcesSection } from './PlacementSection.tsx'
 import { HealthSection, RestartSection, RollbackSection, UpdateSection } from './PolicySections.tsx'
 import { PortsSection } from './PortsSection.tsx'
-import { SpecAfter } from './SpecAfter.tsx'
+import { SpecPreview } from './SpecAfter.tsx'
 import { StackFileChoice } from '../../actions/StackFileChoice.tsx'
 import { usePeaks } from './usePeaks.ts'
 import { useServiceEdit } from './useServiceEdit.ts'
 import { useSpecNames } from './useSpecNames.ts'
-import { NoService } from '../NoService.tsx'
+import { ServiceNotFound } from '../NoService.tsx'
 import classes from './ServiceForm.module.css'
 
 export function EditServicePage() {
   const { service: reference = '' } = useParams()
-  const picture = useCluster()
-  const service = serviceOf(picture, reference)
+  const state = useCluster()
+  const service = serviceOf(state, reference)
   if (service === null) {
-    return <NoService reference={reference} />
+    return <ServiceNotFound reference={reference} />
   }
-  const { connection } = picture
+  const { connection } = state
   if (connection.readOnly) {
     return (
       <EmptyState
@@ -75,14 +75,14 @@ export function EditServicePage() {
       </EmptyState>
     )
   }
-  return <Reading key={service.id} service={service} />
+  return <SpecLoader key={service.id} service={service} />
 }
 
-function Reading({ service }: { readonly service: Service }) {
+function SpecLoader({ service }: { readonly service: Service }) {
   const connectionId = useConnectionId()
   const query = useQuery(serviceInspectQuery(useClient(), connectionId, service.id))
   const names = useSpecNames()
-  const spec = at(query.data, 'Spec')
+  const spec = getPath(query.data, 'Spec')
   const live = useMemo(() => recordOf(spec), [spec])
   if (query.error !== null) {
     return (
@@ -118,7 +118,7 @@ function Editor({ service, live, names }: EditorProps) {
   const action = useMemo<ActionInput>(
     () =>
       changes.length === 0
-        ? unasked
+        ? placeholderAction
         : {
             kind: 'service.edit',
             service: service.name,
@@ -128,13 +128,13 @@ function Editor({ service, live, names }: EditorProps) {
           },
     [changes, service.name, withRegistryAuth, changesFile],
   )
-  const [settled] = useDebouncedValue(action, 300)
-  const isWrong = Object.keys(errors).length > 0
-  const asked = settled !== unasked && conflicts === 0
+  const [debouncedAction] = useDebouncedValue(action, 300)
+  const hasErrors = Object.keys(errors).length > 0
+  const canPreview = debouncedAction !== placeholderAction && conflicts === 0
   const { preview, error } = usePreview(
     connection.id,
-    useMemo(() => [settled], [settled]),
-    asked,
+    useMemo(() => [debouncedAction], [debouncedAction]),
+    canPreview,
   )
 
   const isLeaving = useRef(false)
@@ -142,15 +142,15 @@ function Editor({ service, live, names }: EditorProps) {
     isLeaving.current = true
     void navigate(page)
   })
-  const known = changes.length === 0 ? null : preview
-  const consent = useDataConsent(known?.dataRisks, changes.length === 0 ? null : run.error)
-  const refusal = unlessDataRisk(run.error) ?? error
+  const currentPreview = changes.length === 0 ? null : preview
+  const consent = useDataConsent(currentPreview?.dataRisks, changes.length === 0 ? null : run.error)
+  const failure = unlessDataRisk(run.error) ?? error
   const blocked = useBlocked()
   const reason =
     blocked ??
     (conflicts > 0
       ? 'Resolve the conflicting changes first'
-      : changes.length === 0 && !isWrong
+      : changes.length === 0 && !hasErrors
         ? 'No changes to save'
         : consent.isMissing
           ? 'Confirm that the service continues without its current data'
@@ -158,16 +158,16 @@ function Editor({ service, live, names }: EditorProps) {
   const submit = form.onSubmit(
     () => {
       if (reason !== null || run.busy || action.kind !== 'service.edit') return
-      run.run([consent.apply({ ...action, stackFile: changesFile && known?.stackFile !== undefined })])
+      run.run([consent.apply({ ...action, stackFile: changesFile && currentPreview?.stackFile !== undefined })])
     },
-    (errors) => focusFirst(form, errors),
+    (errors) => focusFirstError(form, errors),
   )
   useHotkeys([['mod+Enter', () => submit()]], [])
 
-  const wrong = Object.keys(form.errors).join(' ')
-  const frame = useMemo<FormFrame>(
-    () => ({ isNew: false, query: query.trim(), marks, wrong: wrong.split(' ') }),
-    [query, marks, wrong],
+  const invalidPaths = Object.keys(form.errors).join(' ')
+  const frame = useMemo<FormPageState>(
+    () => ({ isNew: false, query: query.trim(), marks, invalidPaths: invalidPaths.split(' ') }),
+    [query, marks, invalidPaths],
   )
   const { status, word } = serviceStatus(service)
   return (
@@ -178,7 +178,7 @@ function Editor({ service, live, names }: EditorProps) {
       noValidate
       aria-label={`Settings of ${service.name}`}
     >
-      <DetailHead
+      <DetailHeader
         crumb={{ label: 'Services', to: address.services(connection.id) }}
         parent={{ label: service.name, to: page }}
         title="Edit"
@@ -192,7 +192,7 @@ function Editor({ service, live, names }: EditorProps) {
         actions={
           <Button
             variant="subtle"
-            disabled={changes.length === 0 && !isWrong}
+            disabled={changes.length === 0 && !hasErrors}
             leftSection={<IconArrowBackUp size={15} stroke={1.6} aria-hidden />}
             onClick={edit.undoAll}
           >
@@ -227,12 +227,12 @@ function Editor({ service, live, names }: EditorProps) {
           </div>
           <div className={classes.scroll}>
             {view === 'json' ? (
-              <SpecAfter
+              <SpecPreview
                 before={live}
                 after={changes.reduce((spec, each) => withSetting(spec, each, names), live)}
               />
             ) : (
-              <FormFrameContext value={frame}>
+              <FormPageContext value={frame}>
                 <ImageSection form={form} image={service.image.replace(/@.*$/, '')} />
                 <CommandSection form={form} />
                 <EnvironmentSection form={form} />
@@ -249,33 +249,33 @@ function Editor({ service, live, names }: EditorProps) {
                 <RestartSection form={form} />
                 <LoggingSection form={form} />
                 <OtherSettings live={live} />
-              </FormFrameContext>
+              </FormPageContext>
             )}
           </div>
         </div>
         {changes.length === 0 ? (
-          <OutcomePanel title="No changes yet" detail="Your changes and their effects will appear here." />
-        ) : known === null ? (
-          <OutcomePanel title="Loading preview…" />
+          <PreviewPanel title="No changes yet" detail="Your changes and their effects will appear here." />
+        ) : currentPreview === null ? (
+          <PreviewPanel title="Loading preview…" />
         ) : (
-          <OutcomePanel title={known.settings?.headline} detail={known.settings?.detail} foot={known.note}>
-            <ChangedSettings fields={known.settings?.changed ?? []} />
-            <Consequences list={known.consequences} />
-            {known.stackFile && (
+          <PreviewPanel title={currentPreview.settings?.headline} detail={currentPreview.settings?.detail} footer={currentPreview.note}>
+            <ChangedSettings fields={currentPreview.settings?.changed ?? []} />
+            <Consequences list={currentPreview.consequences} />
+            {currentPreview.stackFile && (
               <div className={classes.stackFile}>
-                <StackFileChoice file={known.stackFile} isWanted={changesFile} onChange={setChangesFile} />
+                <StackFileChoice file={currentPreview.stackFile} isWanted={changesFile} onChange={setChangesFile} />
               </div>
             )}
-          </OutcomePanel>
+          </PreviewPanel>
         )}
       </div>
       <footer className={classes.footer}>
         <DataRiskNotice connectionId={connection.id} consent={consent} />
-        {refusal !== null && (
+        {failure !== null && (
           <ErrorNotice
             title={`${service.name} cannot be updated.`}
-            error={refusal}
-            action={error !== null && <RaiseInstead connectionId={connection.id} refusal={error} />}
+            error={failure}
+            action={error !== null && <UpgradeButton connectionId={connection.id} error={error} />}
           />
         )}
         <div className={classes.actions}>
@@ -305,14 +305,14 @@ function Editor({ service, live, names }: EditorProps) {
           </DisabledReason>
         </div>
       </footer>
-      <LeaveQuestion changes={changes.length} isLeaving={isLeaving} />
+      <UnsavedChangesPrompt changes={changes.length} isLeaving={isLeaving} />
     </form>
   )
 }
 
 /** Raw JSON for the settings that the form has no fields for. */
 function OtherSettings({ live }: { readonly live: Json }) {
-  const others = unshownIn(live)
+  const others = getUneditableFields(live)
   if (Object.keys(others).length === 0) return null
   return (
     <FormSection title="Other settings" fields={[]} summary="not editable here; kept unchanged">
@@ -322,9 +322,9 @@ function OtherSettings({ live }: { readonly live: Json }) {
 }
 
 function OtherJson({ text }: { readonly text: string }) {
-  const { query } = useFormFrame()
+  const { query } = useFormPage()
   return (
-    <pre className={`${classes.json ?? ''} ${classes.mono ?? ''}`} data-setting hidden={!finds(query, text)}>
+    <pre className={`${classes.json ?? ''} ${classes.mono ?? ''}`} data-setting hidden={!matchesQuery(query, text)}>
       {text}
     </pre>
   )

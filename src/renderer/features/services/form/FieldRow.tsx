@@ -2,7 +2,7 @@
 import { ActionIcon, Button } from '@mantine/core'
 import { IconArrowBackUp } from '@tabler/icons-react'
 import { useId, type ReactNode } from 'react'
-import { finds, useFormFrame, type Mark } from './formFrame.ts'
+import { matchesQuery, useFormPage, type FieldChange } from './formFrame.ts'
 import classes from './ServiceForm.module.css'
 import typography from '../../../ui/typography.module.css'
 
@@ -17,7 +17,7 @@ export interface FieldRowProps {
 }
 
 export function FieldRow({ label, path, note, children }: FieldRowProps) {
-  const { query, marks } = useFormFrame()
+  const { query, marks } = useFormPage()
   const id = useId()
   const mark = marks.get(path)
   return (
@@ -25,7 +25,7 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
       className={classes.row}
       data-setting
       data-changed={mark !== undefined || undefined}
-      hidden={!finds(query, label)}
+      hidden={!matchesQuery(query, label)}
     >
       <label htmlFor={id} className={classes.label}>
         {label}
@@ -34,7 +34,7 @@ export function FieldRow({ label, path, note, children }: FieldRowProps) {
         {children(id)}
         {note !== undefined && <span className={typography.note}>{note}</span>}
       </div>
-      {mark !== undefined && <Was label={label} mark={mark} />}
+      {mark !== undefined && <PreviousValue label={label} mark={mark} />}
     </div>
   )
 }
@@ -47,27 +47,27 @@ export interface FieldListProps {
 
 /** A list setting in which each item has its own inputs. */
 export function FieldList({ label, path, children }: FieldListProps) {
-  const { query, marks } = useFormFrame()
+  const { query, marks } = useFormPage()
   const mark = marks.get(path)
   return (
     <div
       className={classes.list}
       data-setting
       data-changed={mark !== undefined || undefined}
-      hidden={!finds(query, label)}
+      hidden={!matchesQuery(query, label)}
     >
       <div className={classes.lines}>{children}</div>
-      {mark !== undefined && <Was label={label} mark={mark} />}
+      {mark !== undefined && <PreviousValue label={label} mark={mark} />}
     </div>
   )
 }
 
-export function Was({ label, mark }: { readonly label: string; readonly mark: Mark }) {
-  const { was, undo, conflict } = mark
+export function PreviousValue({ label, mark }: { readonly label: string; readonly mark: FieldChange }) {
+  const { previous, undo, conflict } = mark
   return (
     <>
       <span className={classes.was}>
-        was <code title={was}>{was}</code>
+        was <code title={previous}>{previous}</code>
         <ActionIcon size="sm" aria-label={`Undo the change to ${label}`} onClick={undo}>
           <IconArrowBackUp size={15} stroke={1.6} aria-hidden />
         </ActionIcon>
@@ -77,10 +77,10 @@ export function Was({ label, mark }: { readonly label: string; readonly mark: Ma
           <span>
             Someone else changed this to <code>{conflict.theirs}</code> while you were editing.
           </span>
-          <Button size="xs" variant="default" onClick={conflict.take}>
+          <Button size="xs" variant="default" onClick={conflict.takeTheirs}>
             Use theirs
           </Button>
-          <Button size="xs" variant="default" onClick={conflict.keep}>
+          <Button size="xs" variant="default" onClick={conflict.keepMine}>
             Keep mine
           </Button>
         </div>

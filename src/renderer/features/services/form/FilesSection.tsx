@@ -1,7 +1,7 @@
 // Mounts secrets and configs as files in the container. Their contents are never read here.
 import { Select, TextInput } from '@mantine/core'
 import type { SpecNames } from '../../../../shared/services/serviceSettings.ts'
-import { searched } from '../../../ui/searched.ts'
+import { searchableSelectProps } from '../../../ui/searched.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
@@ -48,7 +48,7 @@ function Files({ form, field, noun, names }: FilesProps) {
             label={noun === 'secret' ? 'Secret' : 'Config'}
             placeholder={`Choose a ${noun}`}
             className={classes.wide}
-            {...searched}
+            {...searchableSelectProps}
             allowDeselect={false}
             nothingFoundMessage={`There is no such ${noun}.`}
             data={[

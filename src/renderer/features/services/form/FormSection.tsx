@@ -2,7 +2,7 @@
 import { IconChevronDown, IconChevronRight } from '@tabler/icons-react'
 import { useId, useState, type ReactNode } from 'react'
 import { formatPlural } from '../../../ui/format.ts'
-import { finds, FormFrameContext, isWithin, marksOf, useFormFrame } from './formFrame.ts'
+import { matchesQuery, FormPageContext, isWithin, getFieldChanges, useFormPage } from './formFrame.ts'
 import classes from './ServiceForm.module.css'
 
 export interface FormSectionProps {
@@ -18,17 +18,17 @@ export interface FormSectionProps {
 }
 
 export function FormSection({ title, summary, fields, action, isOpen = false, children }: FormSectionProps) {
-  const frame = useFormFrame()
-  const { isNew, query, wrong } = frame
+  const frame = useFormPage()
+  const { isNew, query, invalidPaths } = frame
   const id = useId()
   const [open, setOpen] = useState(isNew || isOpen)
-  const changes = fields.flatMap((field) => marksOf(frame, field))
-  const isNeeded =
+  const changes = fields.flatMap((field) => getFieldChanges(frame, field))
+  const needsAttention =
     changes.some(([, { conflict }]) => conflict !== null) ||
-    wrong.some((path) => fields.some((field) => isWithin(path, field)))
-  const isShown = open || query !== '' || isNeeded
+    invalidPaths.some((path) => fields.some((field) => isWithin(path, field)))
+  const isShown = open || query !== '' || needsAttention
   const Chevron = isShown ? IconChevronDown : IconChevronRight
-  const isFound = query !== '' && finds(query, title)
+  const titleMatches = query !== '' && matchesQuery(query, title)
   return (
     <section className={classes.section} aria-labelledby={id} data-finding={query !== '' || undefined}>
       <div className={classes.head}>
@@ -45,9 +45,9 @@ export function FormSection({ title, summary, fields, action, isOpen = false, ch
         {action}
       </div>
       {isShown && (
-        <div className={classes.body} data-setting={isFound || undefined}>
+        <div className={classes.body} data-setting={titleMatches || undefined}>
           {/* If the title matches the search, show the whole section. */}
-          <FormFrameContext value={isFound ? { ...frame, query: '' } : frame}>{children}</FormFrameContext>
+          <FormPageContext value={titleMatches ? { ...frame, query: '' } : frame}>{children}</FormPageContext>
         </div>
       )}
     </section>

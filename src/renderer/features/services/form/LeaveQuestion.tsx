@@ -4,22 +4,22 @@ import { useBlocker } from 'react-router'
 import { formatPlural } from '../../../ui/format.ts'
 import classes from './ServiceForm.module.css'
 
-export interface LeaveQuestionProps {
+export interface UnsavedChangesPromptProps {
   readonly changes: number
   /** True once the changes are submitted, which suppresses the prompt. */
   readonly isLeaving: { readonly current: boolean }
 }
 
-export function LeaveQuestion({ changes, isLeaving }: LeaveQuestionProps) {
+export function UnsavedChangesPrompt({ changes, isLeaving }: UnsavedChangesPromptProps) {
   const blocker = useBlocker(
     ({ currentLocation, nextLocation }) =>
       changes > 0 && !isLeaving.current && currentLocation.pathname !== nextLocation.pathname,
   )
   useEffect(() => {
     if (changes === 0) return undefined
-    const ask = (event: BeforeUnloadEvent): void => event.preventDefault()
-    window.addEventListener('beforeunload', ask)
-    return () => window.removeEventListener('beforeunload', ask)
+    const confirmUnload = (event: BeforeUnloadEvent): void => event.preventDefault()
+    window.addEventListener('beforeunload', confirmUnload)
+    return () => window.removeEventListener('beforeunload', confirmUnload)
   }, [changes])
   return (
     <Modal

@@ -3,7 +3,7 @@ import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { itemWords } from './itemWords.ts'
+import { formatListItem } from './itemWords.ts'
 import { RemoveButton } from './RemoveButton.tsx'
 import classes from './ServiceForm.module.css'
 
@@ -13,7 +13,7 @@ export function MountsSection({ form }: SectionProps) {
     <FormSection
       title="Mounts"
       fields={['mounts']}
-      summary={mounts.length === 0 ? 'none' : <code>{mounts.map(itemWords).join(', ')}</code>}
+      summary={mounts.length === 0 ? 'none' : <code>{mounts.map(formatListItem).join(', ')}</code>}
     >
       <FieldList label="Mounts" path="mounts">
         {mounts.map((mount, index) => (

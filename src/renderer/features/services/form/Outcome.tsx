@@ -4,22 +4,22 @@ import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import type { Consequence } from '../../../../shared/model/operation.ts'
 import classes from './ServiceForm.module.css'
 
-export interface OutcomePanelProps {
+export interface PreviewPanelProps {
   readonly title: ReactNode
   readonly detail?: ReactNode
-  readonly foot?: string | null
+  readonly footer?: string | null
   /** The changes and their effects. Omitted until the preview has loaded. */
   readonly children?: ReactNode
 }
 
-export const OutcomePanel = ({ title, detail, foot = null, children }: OutcomePanelProps) => (
+export const PreviewPanel = ({ title, detail, footer = null, children }: PreviewPanelProps) => (
   <aside className={classes.panel} aria-label="Preview">
     <div className={classes.verdict} aria-live="polite">
       <h2>{title}</h2>
       {detail !== undefined && <p>{detail}</p>}
     </div>
     {children !== undefined && <div className={classes.scroll}>{children}</div>}
-    {foot !== null && <p className={classes.foot}>{foot}</p>}
+    {footer !== null && <p className={classes.foot}>{footer}</p>}
   </aside>
 )
 
@@ -28,7 +28,7 @@ export function Consequences({ list }: { readonly list: readonly Consequence[] }
     <ul className={classes.consequences} aria-label="What will happen">
       {list.map((each) => (
         <li key={each.text} className={classes.consequence}>
-          <StatusGlyph status={each.tone} size={14} isStill />
+          <StatusGlyph status={each.tone} size={14} isStatic />
           <span>
             <strong>{each.text}</strong> {each.detail}
           </span>

@@ -14,9 +14,9 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { AddButton } from '../../../ui/AddButton.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
-import { envFileVariables } from './envFileVariables.ts'
-import { Was } from './FieldRow.tsx'
-import { finds, marksOf, useFormFrame } from './formFrame.ts'
+import { parseEnvFile } from './envFileVariables.ts'
+import { PreviousValue } from './FieldRow.tsx'
+import { matchesQuery, getFieldChanges, useFormPage } from './formFrame.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import type { PairValues } from './formValues.ts'
@@ -39,10 +39,10 @@ export function EnvironmentSection({ form }: SectionProps) {
       <PairRows form={form} field="env" noun="variable" placeholder="NAME" pairs={pairs} onChange={change}>
         <PasteVariables
           onPaste={(variables) => {
-            const given = new Map(variables)
-            const kept = pairs.map((pair) => ({ ...pair, value: given.get(pair.key) ?? pair.value }))
-            const others = [...given].filter(([name]) => !pairs.some(({ key }) => key === name))
-            change([...kept, ...others.map(([key, value]) => ({ key, value }))])
+            const pasted = new Map(variables)
+            const updated = pairs.map((pair) => ({ ...pair, value: pasted.get(pair.key) ?? pair.value }))
+            const others = [...pasted].filter(([name]) => !pairs.some(({ key }) => key === name))
+            change([...updated, ...others.map(([key, value]) => ({ key, value }))])
           }}
         />
       </PairRows>
@@ -57,7 +57,7 @@ function PasteVariables({
 }) {
   const [opened, setOpened] = useState(false)
   const [text, setText] = useState('')
-  const variables = envFileVariables(text)
+  const variables = parseEnvFile(text)
   return (
     <Popover opened={opened} onChange={setOpened} position="bottom-start" width={420} trapFocus>
       <Popover.Target>
@@ -134,7 +134,7 @@ export interface PairRowsProps extends SectionProps {
 }
 
 /** Masking is decided on the first render, so the input type never changes while the user is typing. */
-function KnownValue(
+function ExistingValueInput(
   props: Pick<TextInputProps, 'readOnly' | 'error' | 'autoComplete' | 'onChange'> & {
     readonly 'aria-label': string
     readonly value: string
@@ -151,13 +151,13 @@ function KnownValue(
 }
 
 /** Labels that a stack or Swarmdeck manages are read-only. Returns null for editable labels. */
-const keeperOf = (label: string): string | null => {
+const getOwnerNote = (label: string): string | null => {
   if (label.startsWith('com.docker.stack.')) return 'set by its stack'
   return label.startsWith('swarmdeck.') ? 'set by Swarmdeck' : null
 }
 
 /** Lets long names wrap after dots and underscores. */
-const brokenAtDots = (name: string) =>
+const withWordBreaks = (name: string) =>
   name.split(/(?<=[._])/).map((part, index) => (
     <Fragment key={index}>
       {index > 0 && <wbr />}
@@ -166,7 +166,7 @@ const brokenAtDots = (name: string) =>
   ))
 
 /** Further pairs are collapsed unless they have been edited. */
-const mostShown = 8
+const MAX_VISIBLE_PAIRS = 8
 
 /** Existing keys cannot be renamed. Removed pairs stay visible with an undo button. */
 export function PairRows({
@@ -178,34 +178,34 @@ export function PairRows({
   onChange,
   children,
 }: PairRowsProps) {
-  const frame = useFormFrame()
+  const frame = useFormPage()
   const { query, marks } = frame
-  const [withAll, setWithAll] = useState(false)
+  const [showAll, setShowAll] = useState(false)
   const replace = (index: number, change: Partial<PairValues>): void =>
     onChange(pairs.map((pair, at) => (at === index ? { ...pair, ...change } : pair)))
-  const isFolded = (pair: PairValues, index: number): boolean =>
-    !withAll &&
+  const isCollapsed = (pair: PairValues, index: number): boolean =>
+    !showAll &&
     query === '' &&
     pair.known === true &&
-    pairs.length > mostShown + 2 &&
-    index >= mostShown &&
+    pairs.length > MAX_VISIBLE_PAIRS + 2 &&
+    index >= MAX_VISIBLE_PAIRS &&
     !marks.has(`${field}.${pair.key}`)
-  const folded = pairs.filter(isFolded).length
-  const removed = marksOf(frame, field)
+  const collapsedCount = pairs.filter(isCollapsed).length
+  const removed = getFieldChanges(frame, field)
     .map(([path, mark]) => ({ key: path.slice(field.length + 1), mark }))
     .filter(({ key }) => key !== '' && !pairs.some((pair) => pair.key === key))
   return (
     <div role="group" aria-label={`${noun}s`}>
       {pairs.map((pair, index) => {
         const { key, value, known = false } = pair
-        if (isFolded(pair, index)) return null
+        if (isCollapsed(pair, index)) return null
         const mark = marks.get(`${field}.${key}`)
         const keyPath = `${field}.${index}.${field === 'env' ? 'name' : 'key'}`
-        const keeper = known && field !== 'env' ? keeperOf(key) : null
+        const ownerNote = known && field !== 'env' ? getOwnerNote(key) : null
         const valueProps = {
           'data-path': `${field}.${index}.value`,
           value,
-          readOnly: keeper !== null,
+          readOnly: ownerNote !== null,
           error: form.errors[`${field}.${index}.value`],
           classNames: { input: classes.mono ?? '' },
           autoComplete: 'off',
@@ -218,11 +218,11 @@ export function PairRows({
             className={classes.row}
             data-setting
             data-changed={mark !== undefined || undefined}
-            hidden={!finds(query, key, noun)}
+            hidden={!matchesQuery(query, key, noun)}
           >
             {known ? (
               <span className={classes.label} data-mono title={key}>
-                {brokenAtDots(key)}
+                {withWordBreaks(key)}
               </span>
             ) : (
               <TextInput
@@ -240,7 +240,7 @@ export function PairRows({
             )}
             <div className={classes.control}>
               {known ? (
-                <KnownValue key={key} className={classes.wide} aria-label={key} {...valueProps} />
+                <ExistingValueInput key={key} className={classes.wide} aria-label={key} {...valueProps} />
               ) : (
                 <TextInput
                   className={classes.wide}
@@ -250,7 +250,7 @@ export function PairRows({
                   {...valueProps}
                 />
               )}
-              {keeper === null ? (
+              {ownerNote === null ? (
                 <ActionIcon
                   aria-label={`Remove ${noun} ${key === '' ? index + 1 : key}`}
                   onClick={() => onChange(pairs.filter((_, at) => at !== index))}
@@ -258,26 +258,26 @@ export function PairRows({
                   <IconTrash size={16} stroke={1.6} aria-hidden />
                 </ActionIcon>
               ) : (
-                <span className={typography.note}>{keeper}</span>
+                <span className={typography.note}>{ownerNote}</span>
               )}
             </div>
-            {mark !== undefined && <Was label={key} mark={mark} />}
+            {mark !== undefined && <PreviousValue label={key} mark={mark} />}
           </div>
         )
       })}
       {removed.map(({ key, mark }) => (
         <div key={key} className={classes.row} data-setting data-changed>
           <s className={classes.label} data-mono title={key}>
-            {brokenAtDots(key)}
+            {withWordBreaks(key)}
           </s>
           <div className={classes.control}>removed</div>
-          <Was label={key} mark={mark} />
+          <PreviousValue label={key} mark={mark} />
         </div>
       ))}
       <div className={classes.more}>
-        {folded > 0 && (
-          <Button variant="subtle" size="sm" onClick={() => setWithAll(true)}>
-            Show {folded} more
+        {collapsedCount > 0 && (
+          <Button variant="subtle" size="sm" onClick={() => setShowAll(true)}>
+            Show {collapsedCount} more
           </Button>
         )}
         <AddButton onAdd={() => onChange([...pairs, { key: '', value: '' }])}>Add {noun}</AddButton>

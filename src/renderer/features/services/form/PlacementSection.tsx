@@ -16,13 +16,13 @@ export interface NetworksSectionProps extends SectionProps {
 }
 
 export function NetworksSection({ form, networks }: NetworksSectionProps) {
-  const { networks: joined } = form.values
+  const { networks: attached } = form.values
   const names = networks.filter((each) => each.scope === 'swarm' && !each.ingress).map((each) => each.name)
   return (
     <FormSection
       title="Networks"
       fields={['networks']}
-      summary={joined.length === 0 ? 'none' : <code>{joined.join(', ')}</code>}
+      summary={attached.length === 0 ? 'none' : <code>{attached.join(', ')}</code>}
     >
       <FieldRow
         label="Attached to"
@@ -38,8 +38,8 @@ export function NetworksSection({ form, networks }: NetworksSectionProps) {
             id={id}
             className={classes.wide}
             classNames={{ input: classes.pills ?? '', inputField: classes.typed ?? '' }}
-            placeholder={joined.length === 0 ? 'none' : ''}
-            data={[...new Set([...names, ...joined])].sort()}
+            placeholder={attached.length === 0 ? 'none' : ''}
+            data={[...new Set([...names, ...attached])].sort()}
             searchable
             clearable
             {...form.getInputProps('networks')}
@@ -72,7 +72,7 @@ export function PlacementSection({ form, nodes }: PlacementSectionProps) {
         field="constraints"
         noun="constraint"
         example="node.labels.disk==ssd"
-        data={constraintsOf(nodes)}
+        data={suggestConstraints(nodes)}
       />
       <Rules
         form={form}
@@ -110,7 +110,7 @@ function Rules({ form, field, noun, example, data }: RulesProps) {
           <RemoveButton
             noun={noun}
             position={index + 1}
-            labelled={false}
+            labeled={false}
             onClick={() => form.removeListItem(field, index)}
           />
         </div>
@@ -127,7 +127,7 @@ export interface ResourcesSectionProps extends SectionProps {
 
 export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
   const { limits, reservations } = form.values
-  const words = [
+  const limitLabels = [
     ...(limits.memoryBytes === '' ? [] : [`${limits.memoryBytes} of memory`]),
     ...(limits.nanoCpus === '' ? [] : [`${limits.nanoCpus} ${limits.nanoCpus === '1' ? 'core' : 'cores'}`]),
   ]
@@ -139,7 +139,7 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
     <FormSection
       title="Resources"
       fields={['limits', 'reservations']}
-      summary={`${words.length === 0 ? 'no limit' : `at most ${words.join(', ')}`}${reserved.length === 0 ? '' : `; ${reserved.join(', ')} reserved`}`}
+      summary={`${limitLabels.length === 0 ? 'no limit' : `at most ${limitLabels.join(', ')}`}${reserved.length === 0 ? '' : `; ${reserved.join(', ')} reserved`}`}
       isOpen
     >
       <SettingRows
@@ -151,7 +151,7 @@ export function ResourcesSection({ form, peaks = {} }: ResourcesSectionProps) {
   )
 }
 
-function constraintsOf(nodes: readonly SwarmNode[]): string[] {
+function suggestConstraints(nodes: readonly SwarmNode[]): string[] {
   const found = new Set(['node.role==manager', 'node.role==worker'])
   for (const node of nodes) {
     found.add(`node.hostname==${node.hostname}`)

@@ -1,22 +1,22 @@
 // The restart, update, rollback and health check sections of the service form.
 import { SegmentedControl, Switch, TextInput } from '@mantine/core'
-import { rowOf, type SingleField } from '../../../../shared/services/settings.ts'
+import { getSettingRow, type SingleField } from '../../../../shared/services/settings.ts'
 import { FieldRow } from './FieldRow.tsx'
-import { useFormFrame } from './formFrame.ts'
+import { useFormPage } from './formFrame.ts'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
 
 export function RestartSection({ form }: SectionProps) {
-  const { isNew } = useFormFrame()
+  const { isNew } = useFormPage()
   const { set, condition, delayNs } = form.values.restart
-  const what = choiceIn('restart.condition', condition)
+  const outcome = getChoiceLabel('restart.condition', condition)
   return (
     <FormSection
       title="Restart"
       fields={['restart']}
-      summary={set ? `a task that exits ${what}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
+      summary={set ? `a task that exits ${outcome}${condition === 'none' ? '' : `, after ${delayNs}`}` : ''}
       action={
         isNew && (
           <Switch
@@ -42,7 +42,7 @@ export function UpdateSection({ form }: SectionProps) {
       form={form}
       field="update"
       title="Updates"
-      unset="Default: one task at a time, old ones stop first, and a failure pauses the update."
+      defaultText="Default: one task at a time, old ones stop first, and a failure pauses the update."
     />
   )
 }
@@ -53,7 +53,7 @@ export function RollbackSection({ form }: SectionProps) {
       form={form}
       field="rollback"
       title="Rollbacks"
-      unset="Default: one task at a time, and a failure pauses the rollback."
+      defaultText="Default: one task at a time, and a failure pauses the rollback."
     />
   )
 }
@@ -61,16 +61,16 @@ export function RollbackSection({ form }: SectionProps) {
 interface PolicyProps extends SectionProps {
   readonly field: 'update' | 'rollback'
   readonly title: string
-  readonly unset: string
+  readonly defaultText: string
 }
 
-function choiceIn(field: SingleField, value: string): string {
-  const row = rowOf(field)
+function getChoiceLabel(field: SingleField, value: string): string {
+  const row = getSettingRow(field)
   return row.kind === 'choice' ? (row.choices[value] ?? value) : value
 }
 
-function PolicySection({ form, field, title, unset }: PolicyProps) {
-  const { isNew } = useFormFrame()
+function PolicySection({ form, field, title, defaultText }: PolicyProps) {
+  const { isNew } = useFormPage()
   const { set, parallelism, delayNs, order, onFailure } = form.values[field]
   const pace =
     Number(parallelism) === 0 ? 'all at once' : `${Number(parallelism) === 1 ? 'one' : parallelism} at a time`
@@ -80,7 +80,7 @@ function PolicySection({ form, field, title, unset }: PolicyProps) {
       fields={[field]}
       summary={
         set
-          ? `${pace}${/^0s?$/.test(delayNs) ? '' : `, ${delayNs} apart`}, ${order === 'start-first' ? 'start first' : 'stop first'}; on failure: ${choiceIn(`${field}.onFailure`, onFailure).toLowerCase()}`
+          ? `${pace}${/^0s?$/.test(delayNs) ? '' : `, ${delayNs} apart`}, ${order === 'start-first' ? 'start first' : 'stop first'}; on failure: ${getChoiceLabel(`${field}.onFailure`, onFailure).toLowerCase()}`
           : ''
       }
       action={
@@ -93,13 +93,13 @@ function PolicySection({ form, field, title, unset }: PolicyProps) {
         )
       }
     >
-      {set ? <SettingRows form={form} section={field} /> : <p className={classes.description}>{unset}</p>}
+      {set ? <SettingRows form={form} section={field} /> : <p className={classes.description}>{defaultText}</p>}
     </FormSection>
   )
 }
 
 export function HealthSection({ form }: SectionProps) {
-  const { isNew } = useFormFrame()
+  const { isNew } = useFormPage()
   const { kind, command, intervalNs } = form.values.healthcheck
   const asCommand = kind === 'command' || kind === 'program'
   return (

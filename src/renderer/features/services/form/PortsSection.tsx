@@ -4,7 +4,7 @@ import { AddButton } from '../../../ui/AddButton.tsx'
 import { FieldList } from './FieldRow.tsx'
 import { FormSection } from './FormSection.tsx'
 import type { SectionProps } from './formTypes.ts'
-import { itemWords } from './itemWords.ts'
+import { formatListItem } from './itemWords.ts'
 import { RemoveButton } from './RemoveButton.tsx'
 import { SettingRows } from './SettingRows.tsx'
 import classes from './ServiceForm.module.css'
@@ -15,7 +15,7 @@ export function PortsSection({ form }: SectionProps) {
     <FormSection
       title="Ports"
       fields={['ports', 'endpointMode']}
-      summary={ports.length === 0 ? 'none published' : <code>{ports.map(itemWords).join(', ')}</code>}
+      summary={ports.length === 0 ? 'none published' : <code>{ports.map(formatListItem).join(', ')}</code>}
     >
       <FieldList label="Ports" path="ports">
         {ports.map((_, index) => (

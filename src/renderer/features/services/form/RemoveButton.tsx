@@ -9,13 +9,13 @@ export interface RemoveButtonProps {
   /** 1-based. */
   readonly position: number
   /** Whether the neighboring inputs have labels above them, which affects alignment. */
-  readonly labelled?: boolean
+  readonly labeled?: boolean
 }
 
-export function RemoveButton({ noun, position, labelled = true, onClick }: RemoveButtonProps) {
+export function RemoveButton({ noun, position, labeled = true, onClick }: RemoveButtonProps) {
   return (
     <ActionIcon
-      className={labelled ? classes.remove : undefined}
+      className={labeled ? classes.remove : undefined}
       aria-label={`Remove ${noun} ${position}`}
       onClick={onClick}
     >

@@ -1,10 +1,10 @@
 // Renders single-value settings from their definitions in the settings table.
 import { NumberInput, Select, Switch, TextInput } from '@mantine/core'
 import type { ReactNode } from 'react'
-import { at, textOf } from '../../../../shared/util/json.ts'
+import { getPath, textOf } from '../../../../shared/util/json.ts'
 import {
-  fieldsIn,
-  rowOf,
+  fieldsInSection,
+  getSettingRow,
   type SettingSection,
   type SingleField,
 } from '../../../../shared/services/settings.ts'
@@ -20,8 +20,8 @@ export interface SettingRowsProps extends SectionProps {
 }
 
 export function SettingRows({ form, section, notes = {} }: SettingRowsProps) {
-  return fieldsIn(section).map((field) => (
-    <FieldRow key={field} label={rowOf(field).label} path={field} note={notes[field] ?? rowOf(field).note}>
+  return fieldsInSection(section).map((field) => (
+    <FieldRow key={field} label={getSettingRow(field).label} path={field} note={notes[field] ?? getSettingRow(field).note}>
       {(id) => <SettingInput form={form} field={field} id={id} />}
     </FieldRow>
   ))
@@ -33,9 +33,9 @@ interface InputProps extends SectionProps {
 }
 
 function SettingInput({ form, field, id }: InputProps): ReactNode {
-  const row = rowOf(field)
+  const row = getSettingRow(field)
   const { placeholder, unit } = row
-  const value = textOf(at(form.values, ...field.split('.')))
+  const value = textOf(getPath(form.values, ...field.split('.')))
   const change = (typed: string | number | boolean | null): void =>
     form.setFieldValue(field, String(typed ?? ''))
   const props = { id, ...form.getInputProps(field), value }

@@ -1,14 +1,14 @@
 // Shows the resulting spec as JSON and highlights the changed lines.
-import { at, isRecord, stable, type Json } from '../../../../shared/util/json.ts'
+import { getPath, isRecord, stableStringify, type Json } from '../../../../shared/util/json.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import classes from './ServiceForm.module.css'
 
-export interface SpecAfterProps {
+export interface SpecPreviewProps {
   readonly before: Json
   readonly after: Json
 }
 
-export function SpecAfter({ before, after }: SpecAfterProps) {
+export function SpecPreview({ before, after }: SpecPreviewProps) {
   return (
     <>
       <div className={classes.copy}>
@@ -20,7 +20,7 @@ export function SpecAfter({ before, after }: SpecAfterProps) {
         role="region"
         aria-label="Spec after the update"
       >
-        {linesOf(after, before).map(({ text, isNew }, index) => (
+        {toJsonLines(after, before).map(({ text, isNew }, index) => (
           <span key={index} data-changed={isNew || undefined}>
             {text}
             {'\n'}
@@ -37,28 +37,28 @@ interface Line {
 }
 
 /** Formats like `JSON.stringify` with an indent of 2, and flags the lines that differ from `before`. */
-export function linesOf(value: unknown, before: unknown, indent = '', start = '', end = ''): readonly Line[] {
+export function toJsonLines(value: unknown, before: unknown, indent = '', start = '', end = ''): readonly Line[] {
   const isList = Array.isArray(value)
   const items: ReadonlyArray<readonly [start: string, item: unknown, before: unknown]> = isList
-    ? value.map((item: unknown) => ['', item, like(item, before)])
+    ? value.map((item: unknown) => ['', item, findEqualItem(item, before)])
     : isRecord(value)
-      ? Object.entries(value).map(([key, item]) => [`${JSON.stringify(key)}: `, item, at(before, key)])
+      ? Object.entries(value).map(([key, item]) => [`${JSON.stringify(key)}: `, item, getPath(before, key)])
       : []
   if (items.length === 0) {
     const text = `${indent}${start}${JSON.stringify(value) ?? 'null'}${end}`
-    return [{ text, isNew: before === undefined || stable(value) !== stable(before) }]
+    return [{ text, isNew: before === undefined || stableStringify(value) !== stableStringify(before) }]
   }
   const [open, close] = isList ? ['[', ']'] : ['{', '}']
   const isNew = before === undefined
   return [
     { text: `${indent}${start}${open}`, isNew },
-    ...items.flatMap(([key, item, was], index) =>
-      linesOf(item, was, `${indent}  `, key, index === items.length - 1 ? '' : ','),
+    ...items.flatMap(([key, item, previous], index) =>
+      toJsonLines(item, previous, `${indent}  `, key, index === items.length - 1 ? '' : ','),
     ),
     { text: `${indent}${close}${end}`, isNew },
   ]
 }
 
 /** Ignores position, so reordered items are not highlighted. */
-const like = (item: unknown, before: unknown): unknown =>
-  Array.isArray(before) ? before.find((each) => stable(each) === stable(item)) : undefined
+const findEqualItem = (item: unknown, before: unknown): unknown =>
+  Array.isArray(before) ? before.find((each) => stableStringify(each) === stableStringify(item)) : undefined

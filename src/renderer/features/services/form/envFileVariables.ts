@@ -1,5 +1,5 @@
 /** Supports `export`, comments and quotes, but not interpolation. For duplicate names, the last value wins. */
-export function envFileVariables(text: string): ReadonlyArray<readonly [name: string, value: string]> {
+export function parseEnvFile(text: string): ReadonlyArray<readonly [name: string, value: string]> {
   const found = text.split(/\r?\n/).flatMap((line) => {
     const [, name, rest] = /^\s*(?:export\s+)?([^\s=#]+)\s*=\s*(.*?)\s*$/.exec(line) ?? []
     return name === undefined || rest === undefined ? [] : [[name, valueOf(rest)] as const]

@@ -1,26 +1,26 @@
 import { describe, expect, it } from 'vitest'
-import { emptyForm, missingInWords, toDraft, type FormValues } from './formValues.ts'
+import { emptyForm, describeMissingFields, toDraft, type FormValues } from './formValues.ts'
 
-const good: FormValues = { ...emptyForm, name: 'web', image: 'nginx:1.27' }
+const valid: FormValues = { ...emptyForm, name: 'web', image: 'nginx:1.27' }
 const errorsOf = (change: Partial<FormValues>) => {
-  const result = toDraft({ ...good, ...change })
+  const result = toDraft({ ...valid, ...change })
   return 'errors' in result ? result.errors : {}
 }
 
 describe('the create form', () => {
   it('needs only a name and an image', () => {
-    expect(toDraft(good)).toMatchObject({
+    expect(toDraft(valid)).toMatchObject({
       draft: { name: 'web', mode: { kind: 'replicated', replicas: 1 }, update: null },
     })
     expect(Object.keys(errorsOf({ name: '', image: '' })).sort()).toEqual(['image', 'name'])
   })
 
   it('lists the missing fields', () => {
-    const words = (change: Partial<FormValues>) => missingInWords(errorsOf(change), { ...good, ...change })
+    const describeMissing = (change: Partial<FormValues>) => describeMissingFields(errorsOf(change), { ...valid, ...change })
     const port = { published: '', target: '', protocol: 'tcp', mode: 'ingress' } as const
-    expect(words({ name: '', image: '' })).toBe('name and image are set')
-    expect(words({ ports: [port, port] })).toBe('the container port is set')
-    expect(words({ limits: { ...emptyForm.limits, nanoCpus: 'two' } })).toBe('the CPU limit is valid')
+    expect(describeMissing({ name: '', image: '' })).toBe('name and image are set')
+    expect(describeMissing({ ports: [port, port] })).toBe('the container port is set')
+    expect(describeMissing({ limits: { ...emptyForm.limits, nanoCpus: 'two' } })).toBe('the CPU limit is valid')
   })
 
   it.each([
@@ -71,7 +71,7 @@ describe('the create form', () => {
 
   it('converts values to Docker’s units', () => {
     const result = toDraft({
-      ...good,
+      ...valid,
       limits: { ...emptyForm.limits, nanoCpus: '0.5', memoryBytes: '512MiB' },
       update: { ...emptyForm.update, set: true, delayNs: '10s', maxFailureRatio: '25' },
       mounts: [{ type: 'tmpfs', source: '', target: '/tmp', readOnly: false, size: '64m' }],
@@ -86,6 +86,6 @@ describe('the create form', () => {
   })
 
   it('does not validate replicas for a global service', () => {
-    expect(toDraft({ ...good, mode: 'global', replicas: 'x', maxPerNode: '' })).toHaveProperty('draft')
+    expect(toDraft({ ...valid, mode: 'global', replicas: 'x', maxPerNode: '' })).toHaveProperty('draft')
   })
 })

@@ -1,13 +1,13 @@
 // The raw values of the service form, and their conversion to a ServiceDraft or to field errors.
-import { at, textOf, withAt } from '../../../../shared/util/json.ts'
+import { getPath, textOf, withPath } from '../../../../shared/util/json.ts'
 import { serviceDraft, type ServiceDraft } from '../../../../shared/model/serviceSpec.ts'
-import { kinds } from '../../../../shared/services/settingKinds.ts'
+import { settingKinds } from '../../../../shared/services/settingKinds.ts'
 import {
-  isSingle,
-  rowOf,
+  isSingleField,
+  getSettingRow,
   settings,
   singleFields,
-  typedOf,
+  formatSettingInput,
   type SingleField,
 } from '../../../../shared/services/settings.ts'
 import { shellWords } from '../../../../shared/text/shellWords.ts'
@@ -15,7 +15,7 @@ import { parseBytes } from '../../../../shared/text/units.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 
 /** Single-value settings as text, nested by their dotted names, such as `user` or `limits.nanoCpus`. */
-type TypedSettings = {
+type SettingTexts = {
   readonly [Field in Exclude<SingleField, `${string}.${string}`>]: string
 } & {
   readonly [Part in PartOf<SingleField>]: { readonly [Field in SingleField as NameIn<Part, Field>]: string }
@@ -55,7 +55,7 @@ interface Policy {
   readonly set: boolean
 }
 
-export type FormValues = TypedSettings & {
+export type FormValues = SettingTexts & {
   readonly name: string
   readonly image: string
   readonly mode: 'replicated' | 'global'
@@ -90,14 +90,14 @@ export type FormValues = TypedSettings & {
 }
 
 /** Adds the single-value settings as text. An unset setting is empty or shows Docker's default. */
-export const withTyped = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
+export const withSettingTexts = (values: object, valueOf: (field: SingleField) => unknown): FormValues =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- each field of the table is put at its path
   singleFields.reduce<Readonly<Record<string, unknown>>>(
-    (all, field) => withAt(all, field.split('.'), typedOf(field, valueOf(field))),
+    (all, field) => withPath(all, field.split('.'), formatSettingInput(field, valueOf(field))),
     { ...values },
   ) as FormValues
 
-export const emptyForm = withTyped(
+export const emptyForm = withSettingTexts(
   {
     name: '',
     image: '',
@@ -124,7 +124,7 @@ export const emptyForm = withTyped(
   () => null,
 )
 
-const fieldWords: Readonly<Record<string, string>> = {
+const fieldLabels: Readonly<Record<string, string>> = {
   'ports.target': 'container port',
   'ports.published': 'published port',
   'mounts.source': 'mount source',
@@ -137,26 +137,26 @@ const valueAt = (values: FormValues, path: string): unknown =>
   path
     .split('.')
     .reduce<unknown>(
-      (here, key) => (typeof here === 'object' && here !== null ? Reflect.get(here, key) : here),
+      (current, key) => (typeof current === 'object' && current !== null ? Reflect.get(current, key) : current),
       values,
     )
 
 /** Returns a clause to follow "once", such as `the container port is set` or `the CPU limit is valid`. */
-export function missingInWords(errors: FieldErrors, values: FormValues): string {
+export function describeMissingFields(errors: FieldErrors, values: FormValues): string {
   const paths = Object.keys(errors)
   const isEmpty = paths.every((path) => valueAt(values, path) === '')
-  const words = new Set(
+  const labels = new Set(
     paths.map((path) => {
       const field = path.replaceAll(/\.\d+/g, '')
       // Lowercase the label unless it starts with an acronym: `memory limit`, but `CPU limit`.
-      const label = isSingle(field)
-        ? rowOf(field).label.replace(/^.(?=[a-z])/, (first) => first.toLowerCase())
+      const label = isSingleField(field)
+        ? getSettingRow(field).label.replace(/^.(?=[a-z])/, (first) => first.toLowerCase())
         : null
-      const word = label ?? fieldWords[field] ?? field.replaceAll(/\.|(?=[A-Z])/g, ' ').toLowerCase()
+      const word = label ?? fieldLabels[field] ?? field.replaceAll(/\.|(?=[A-Z])/g, ' ').toLowerCase()
       return field === 'name' || field === 'image' ? word : `the ${word}`
     }),
   )
-  const all = [...words]
+  const all = [...labels]
   const listed =
     all.length < 3 ? all.join(' and ') : `${all.slice(0, 2).join(', ')} and ${all.length - 2} more`
   return `${listed} ${all.length === 1 ? 'is' : 'are'} ${isEmpty ? 'set' : 'valid'}`
@@ -166,9 +166,9 @@ export function toDraft(
   values: FormValues,
 ): { readonly draft: ServiceDraft } | { readonly errors: FieldErrors } {
   const errors: Record<string, string> = {}
-  const read = reader(errors)
+  const read = createFieldParser(errors)
   /** Reads all settings with this prefix. Empty fields get Docker's default, or zero. */
-  const part = (name: string): Record<string, unknown> =>
+  const readGroup = (name: string): Record<string, unknown> =>
     Object.fromEntries(
       singleFields
         .filter((field) => field.startsWith(`${name}.`))
@@ -196,17 +196,17 @@ export function toDraft(
     networks: values.networks,
     constraints: values.constraints,
     maxPerNode: values.mode === 'global' ? 0 : (read.single('maxPerNode', values) ?? 0),
-    limits: part('limits'),
-    reservations: part('reservations'),
-    restart: values.restart.set ? part('restart') : null,
-    update: values.update.set ? part('update') : null,
-    rollback: values.rollback.set ? part('rollback') : null,
+    limits: readGroup('limits'),
+    reservations: readGroup('reservations'),
+    restart: values.restart.set ? readGroup('restart') : null,
+    update: values.update.set ? readGroup('update') : null,
+    rollback: values.rollback.set ? readGroup('rollback') : null,
     healthcheck:
       kind === 'image'
         ? null
         : kind === 'none'
           ? { kind }
-          : { kind: 'command', command: values.healthcheck.command, ...part('healthcheck') },
+          : { kind: 'command', command: values.healthcheck.command, ...readGroup('healthcheck') },
     withRegistryAuth: values.withRegistryAuth,
   }
   const parsed = serviceDraft.safeParse(draft)
@@ -222,54 +222,54 @@ export function toDraft(
 
 /** The draft value for an empty field. */
 function defaultOf(field: SingleField): unknown {
-  const { kind, unset } = rowOf(field)
-  const read = kinds[kind].read(unset)
+  const { kind, unset } = getSettingRow(field)
+  const read = settingKinds[kind].read(unset)
   const value = 'value' in read ? read.value : null
   return value ?? (field.startsWith('limits.') || field.startsWith('reservations.') ? null : 0)
 }
 
-export type Reader = ReturnType<typeof reader>
+export type FieldParser = ReturnType<typeof createFieldParser>
 
 /** The parsers record validation failures in `errors`, keyed by field path. */
-export function reader(errors: Record<string, string>) {
-  const refuse = (field: string, reason: string) => {
+export function createFieldParser(errors: Record<string, string>) {
+  const addError = (field: string, reason: string) => {
     errors[field] ??= reason
     return Number.NaN
   }
   return {
     whole: (field: string, value: string | number) => {
-      if (value === '') return refuse(field, 'Enter a whole number.')
+      if (value === '') return addError(field, 'Enter a whole number.')
       const number = Number(value)
-      return Number.isInteger(number) ? number : refuse(field, 'Enter a whole number.')
+      return Number.isInteger(number) ? number : addError(field, 'Enter a whole number.')
     },
     bytes: (field: string, value: string) =>
       value.trim() === ''
         ? null
-        : (parseBytes(value) ?? refuse(field, 'Enter a size such as 512MiB or 2GiB.')),
+        : (parseBytes(value) ?? addError(field, 'Enter a size such as 512MiB or 2GiB.')),
     octal: (field: string, value: string) =>
       /^[0-7]{1,4}$/.test(value.trim())
         ? Number.parseInt(value, 8)
-        : refuse(field, 'Enter a file mode such as 0444.'),
+        : addError(field, 'Enter a file mode such as 0444.'),
     /** Returns null if the field is empty. */
     single: (field: SingleField, values: FormValues): unknown => {
-      const result = kinds[settings[field].kind].read(textOf(at(values, ...field.split('.'))))
+      const result = settingKinds[settings[field].kind].read(textOf(getPath(values, ...field.split('.'))))
       if ('value' in result) return result.value
-      refuse(field, result.problem)
+      addError(field, result.problem)
       return null
     },
     words: (field: string, value: string): readonly string[] => {
       const result = shellWords(value)
       if ('words' in result) return result.words
-      refuse(field, result.problem)
+      addError(field, result.problem)
       return []
     },
     pairs: (field: string, entries: readonly { readonly key: string; readonly value: string }[]) => {
       const seen = new Set<string>()
       for (const [index, { key }] of entries.entries()) {
-        if (key.trim() === '') refuse(`${field}.${index}.key`, 'Enter a key.')
+        if (key.trim() === '') addError(`${field}.${index}.key`, 'Enter a key.')
         else if (/[\s=]/.test(key.trim()))
-          refuse(`${field}.${index}.key`, 'A key cannot contain spaces or =.')
-        else if (seen.has(key.trim())) refuse(`${field}.${index}.key`, `${key.trim()} is listed twice.`)
+          addError(`${field}.${index}.key`, 'A key cannot contain spaces or =.')
+        else if (seen.has(key.trim())) addError(`${field}.${index}.key`, `${key.trim()} is listed twice.`)
         seen.add(key.trim())
       }
       return Object.fromEntries(entries.map(({ key, value }) => [key.trim(), value]))
@@ -277,7 +277,7 @@ export function reader(errors: Record<string, string>) {
   }
 }
 
-function mountDraft(mount: MountValues, index: number, read: Reader) {
+function mountDraft(mount: MountValues, index: number, read: FieldParser) {
   if (mount.type === 'tmpfs') {
     return {
       type: mount.type,

@@ -2,7 +2,7 @@
 import { isRecord, textOf } from '../../../../shared/util/json.ts'
 
 /** For example, `8080:80/tcp`, `/data`, `db-password` or `LOG=info`. */
-export function itemWords(item: unknown): string {
+export function formatListItem(item: unknown): string {
   if (!isRecord(item)) return String(item)
   if ('protocol' in item) {
     const { published, target, protocol } = item

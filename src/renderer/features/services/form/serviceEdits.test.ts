@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import type { Json } from '../../../../shared/util/json.ts'
-import { conflictsIn, editsOf, followedPairs, stillSeen, wasInWords } from './serviceEdits.ts'
+import { findConflicts, computeEdits, mergePairs, rebaseBaseline, formatSettingValue } from './serviceEdits.ts'
 import type { FormValues } from './formValues.ts'
-import { formOf } from './specForm.ts'
+import { toFormValues } from './specForm.ts'
 
 const names = { networks: [{ id: 'n1', name: 'back' }], secrets: [], configs: [] }
 const spec: Json = {
@@ -20,8 +20,8 @@ const spec: Json = {
   },
   Mode: { Replicated: { Replicas: 2 } },
 }
-const form = formOf(spec, names)
-const edit = (change: Partial<FormValues>) => editsOf(spec, { ...form, ...change }, names)
+const form = toFormValues(spec, names)
+const edit = (change: Partial<FormValues>) => computeEdits(spec, { ...form, ...change }, names)
 
 describe('editing an existing service', () => {
   it('produces no changes until a field is edited', () => {
@@ -46,8 +46,8 @@ describe('editing an existing service', () => {
       { labels: [...form.labels, { key: 'a', value: '' }] },
       { field: 'labels', name: 'a', from: null, to: '' },
     ],
-  ])('turns %o into one change', (typed, change) => {
-    expect(edit(typed)).toEqual({ changes: [expect.objectContaining(change)], errors: {} })
+  ])('turns %o into one change', (edited, change) => {
+    expect(edit(edited)).toEqual({ changes: [expect.objectContaining(change)], errors: {} })
   })
 
   it('produces no change for an equivalent value', () => {
@@ -68,15 +68,15 @@ describe('editing an existing service', () => {
         }).errors,
       ).sort(),
     ).toEqual(['constraints.0', 'env.2.name', 'limits.nanoCpus', 'ports.0.published'])
-    const odd = { ...spec, TaskTemplate: { Placement: { Constraints: ['disk=ssd'] } } }
-    expect(editsOf(odd, formOf(odd, names), names).errors).toEqual({})
+    const invalid = { ...spec, TaskTemplate: { Placement: { Constraints: ['disk=ssd'] } } }
+    expect(computeEdits(invalid, toFormValues(invalid, names), names).errors).toEqual({})
   })
 
   it('masks the previous value of a password', () => {
     const secret = { ...spec, TaskTemplate: { ContainerSpec: { Env: ['DB_PASSWORD=hush'] } } }
-    const before = formOf(secret, names)
-    const { changes } = editsOf(secret, { ...before, env: [] }, names)
-    expect(changes.map((each) => wasInWords(each, before))).toEqual(['••••••'])
+    const before = toFormValues(secret, names)
+    const { changes } = computeEdits(secret, { ...before, env: [] }, names)
+    expect(changes.map((each) => formatSettingValue(each, before))).toEqual(['••••••'])
   })
 })
 
@@ -85,19 +85,19 @@ describe('when someone else changes the service', () => {
 
   it('reports a conflict only for settings that both sides changed', () => {
     const { changes } = edit({ replicas: 4, image: 'web:2' })
-    const conflicts = conflictsIn(theirs, changes, names)
+    const conflicts = findConflicts(theirs, changes, names)
     expect(conflicts).toEqual([{ field: 'replicas', from: 2, to: 4 }])
-    const seen = formOf(stillSeen(theirs, changes, names), names)
-    expect([seen.replicas, seen.labels, seen.image]).toEqual([2, [], 'registry:5000/web:1'])
+    const baseline = toFormValues(rebaseBaseline(theirs, changes, names), names)
+    expect([baseline.replicas, baseline.labels, baseline.image]).toEqual([2, [], 'registry:5000/web:1'])
   })
 
   it('updates unedited pairs and keeps edited ones', () => {
     const pairs = (all: Record<string, string>, known = true) =>
       Object.entries(all).map(([key, value]) => ({ key, value, known }))
-    const typed = [...pairs({ kept: 'mine', same: '1' }), ...pairs({ new: 'x' }, false)]
-    const seen = pairs({ kept: '1', same: '1', removed: '1' })
+    const edited = [...pairs({ kept: 'mine', same: '1' }), ...pairs({ new: 'x' }, false)]
+    const baseline = pairs({ kept: '1', same: '1', removed: '1' })
     const live = pairs({ kept: '2', same: '2', removed: '2', added: '2' })
-    expect(followedPairs(typed, seen, live)).toEqual([
+    expect(mergePairs(edited, baseline, live)).toEqual([
       ...pairs({ kept: 'mine', same: '2', added: '2' }),
       ...pairs({ new: 'x' }, false),
     ])

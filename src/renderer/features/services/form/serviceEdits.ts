@@ -4,16 +4,16 @@ import { mayBeSecret } from '../../../../shared/access/mayBeSecret.ts'
 import { serviceChange, type PairField, type ServiceChange } from '../../../../shared/model/serviceChange.ts'
 import {
   isSameSetting,
-  pairsIn,
-  settingIn,
+  readSpecPairs,
+  readSetting,
   withSetting,
   type SpecNames,
 } from '../../../../shared/services/serviceSettings.ts'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
 import { imageParts } from '../../../ui/format.ts'
-import { itemWords } from './itemWords.ts'
-import { reader, toDraft, type FormValues, type PairValues } from './formValues.ts'
-import { formFields, isExtra, formOf, isTouched, textAt, type FormField } from './specForm.ts'
+import { formatListItem } from './itemWords.ts'
+import { createFieldParser, toDraft, type FormValues, type PairValues } from './formValues.ts'
+import { formFields, isExtra, toFormValues, isTouched, getFormValue, type FormField } from './specForm.ts'
 
 export interface ServiceEdits {
   readonly changes: readonly ServiceChange[]
@@ -24,35 +24,35 @@ export interface ServiceEdits {
 export const pairFields = ['env', 'labels', 'containerLabels'] as const
 
 /** Returns the list as key-value pairs. The form stores `env` with `name` instead of `key`. */
-export const pairsAt = (values: FormValues, field: PairField): readonly PairValues[] =>
+export const getPairs = (values: FormValues, field: PairField): readonly PairValues[] =>
   field === 'env' ? values.env.map(({ name, ...rest }) => ({ key: name, ...rest })) : values[field]
 
 /** @param baseline the spec that the user started from. It provides the `from` value of each change. */
-export function editsOf(seen: Json, values: FormValues, names: SpecNames): ServiceEdits {
-  const before = formOf(seen, names)
+export function computeEdits(baseline: Json, values: FormValues, names: SpecNames): ServiceEdits {
+  const before = toFormValues(baseline, names)
   const errors: Record<string, string> = {}
-  const read = reader(errors)
+  const read = createFieldParser(errors)
   const changes: ServiceChange[] = []
   const add = (path: string, change: Pick<ServiceChange, 'field'> & { name?: string; to: unknown }): void => {
-    const from = settingIn(seen, change, names)
+    const from = readSetting(baseline, change, names)
     const parsed = serviceChange.safeParse({ ...change, from })
     if (!parsed.success) {
-      const isTold = Object.keys(errors).some((each) => isOf(each)(path))
-      if (!isTold) errors[path] = parsed.error.issues[0]?.message ?? 'This value is not valid.'
+      const isReported = Object.keys(errors).some((each) => isWithin(each)(path))
+      if (!isReported) errors[path] = parsed.error.issues[0]?.message ?? 'This value is not valid.'
     }
     // Skip equivalent values, such as 1024 MiB and 1 GiB.
     else if (!isSameSetting(change, from, parsed.data.to)) changes.push(parsed.data)
   }
   const touched = formFields.filter((each) => isTouched(each, before, values))
   const draft = toDraft({ ...values, name: 'any' })
-  const refused = 'errors' in draft ? Object.entries(draft.errors) : []
-  const isOf = (path: string) => (field: string) => path === field || path.startsWith(`${field}.`)
-  for (const [path, reason] of refused) {
-    if (touched.some(({ paths }) => paths.some(isOf(path)))) errors[path] = reason
+  const draftErrors = 'errors' in draft ? Object.entries(draft.errors) : []
+  const isWithin = (path: string) => (field: string) => path === field || path.startsWith(`${field}.`)
+  for (const [path, reason] of draftErrors) {
+    if (touched.some(({ paths }) => paths.some(isWithin(path)))) errors[path] = reason
   }
   for (const field of touched) add(field.paths[0], { field: field.setting, to: field.read(read, values) })
   for (const field of pairFields) {
-    const pairs = pairsAt(values, field)
+    const pairs = getPairs(values, field)
     const keys = new Set<string>()
     for (const [index, { key, known = false }] of pairs.entries()) {
       const path = `${field}.${index}.${field === 'env' ? 'name' : 'key'}`
@@ -61,19 +61,19 @@ export function editsOf(seen: Json, values: FormValues, names: SpecNames): Servi
         errors[path] = key === '' ? 'Enter a name.' : 'A name cannot contain spaces or =.'
       keys.add(key)
     }
-    const was = new Map(pairsIn(seen, field))
+    const previous = new Map(readSpecPairs(baseline, field))
     for (const [index, { key, value }] of pairs.entries()) {
-      if (was.get(key) !== value && key !== '')
+      if (previous.get(key) !== value && key !== '')
         add(`${field}.${index}.value`, { field, name: key, to: value })
     }
-    for (const key of was.keys()) if (!keys.has(key)) add(field, { field, name: key, to: null })
+    for (const key of previous.keys()) if (!keys.has(key)) add(field, { field, name: key, to: null })
   }
   return { changes, errors }
 }
 
 /** The settings of a new service that have no field in ServiceDraft. */
-export function extraSettings(values: FormValues, names: SpecNames): ServiceEdits {
-  const { changes, errors } = editsOf({}, values, names)
+export function getExtraSettings(values: FormValues, names: SpecNames): ServiceEdits {
+  const { changes, errors } = computeEdits({}, values, names)
   const extra = formFields.filter(
     (field) => isExtra(field) && (field.setting !== 'restart.windowNs' || values.restart.set),
   )
@@ -87,55 +87,55 @@ export function extraSettings(values: FormValues, names: SpecNames): ServiceEdit
 }
 
 /** Finds the changes that would be rejected because the live value no longer matches `from`. */
-export const conflictsIn = (
+export const findConflicts = (
   live: Json,
   changes: readonly ServiceChange[],
   names: SpecNames,
 ): readonly ServiceChange[] =>
-  changes.filter((change) => !isSameSetting(change, settingIn(live, change, names), change.from))
+  changes.filter((change) => !isSameSetting(change, readSetting(live, change, names), change.from))
 
 /** Returns the live spec, with each edited setting reset to the value that the user started from. */
-export const stillSeen = (live: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
+export const rebaseBaseline = (live: Json, changes: readonly ServiceChange[], names: SpecNames): Json =>
   changes.reduce((spec, change) => {
     const before = serviceChange.safeParse({ ...change, to: change.from ?? null })
     return before.success ? withSetting(spec, before.data, names) : spec
   }, live)
 
 /** A three-way merge: edited pairs keep the user's value, and all others take the live value. */
-export function followedPairs(
-  typed: readonly PairValues[],
-  seen: readonly PairValues[],
+export function mergePairs(
+  edited: readonly PairValues[],
+  baseline: readonly PairValues[],
   live: readonly PairValues[],
 ): PairValues[] {
-  const at = (pairs: readonly PairValues[], key: string): PairValues | undefined =>
+  const findPair = (pairs: readonly PairValues[], key: string): PairValues | undefined =>
     pairs.find((each) => each.key === key)
-  const kept = live.flatMap((pair) => {
-    const was = at(seen, pair.key)
-    const mine = at(typed, pair.key)
-    if (was === undefined) return mine ?? pair
+  const merged = live.flatMap((pair) => {
+    const previous = findPair(baseline, pair.key)
+    const mine = findPair(edited, pair.key)
+    if (previous === undefined) return mine ?? pair
     if (mine === undefined) return []
-    return mine.value === was.value ? pair : mine
+    return mine.value === previous.value ? pair : mine
   })
-  const others = typed.filter((mine) => {
-    if (at(kept, mine.key) !== undefined) return false
-    return mine.known !== true || mine.value !== at(seen, mine.key)?.value
+  const others = edited.filter((mine) => {
+    if (findPair(merged, mine.key) !== undefined) return false
+    return mine.known !== true || mine.value !== findPair(baseline, mine.key)?.value
   })
-  return [...kept, ...others]
+  return [...merged, ...others]
 }
 
 export const fieldOf = (change: ServiceChange): FormField | undefined =>
   formFields.find(({ setting }) => setting === change.field)
 
 /** Formats the changed setting's value in `form` for display next to its field. */
-export function wasInWords(change: ServiceChange, form: FormValues): string {
+export function formatSettingValue(change: ServiceChange, form: FormValues): string {
   if ('name' in change) {
-    const value = pairsAt(form, change.field).find(({ key }) => key === change.name)?.value
+    const value = getPairs(form, change.field).find(({ key }) => key === change.name)?.value
     if (value === undefined) return 'not set'
     return value === '' ? 'empty' : mayBeSecret(change.name, value) ? '••••••' : value
   }
-  const value = textAt(form, fieldOf(change)?.paths[0] ?? '')
+  const value = getFormValue(form, fieldOf(change)?.paths[0] ?? '')
   if (typeof value === 'boolean') return value ? 'on' : 'off'
-  if (Array.isArray(value)) return value.map(itemWords).join(', ') || 'none'
+  if (Array.isArray(value)) return value.map(formatListItem).join(', ') || 'none'
   const text = typeof value === 'number' ? String(value) : textOf(value)
   if (text === '') return 'not set'
   return change.field === 'image' ? versionOf(text, change.to) : text
@@ -143,6 +143,6 @@ export function wasInWords(change: ServiceChange, form: FormValues): string {
 
 /** Returns just the tag if the two images differ only in their tags. */
 function versionOf(image: string, other: string): string {
-  const [was, is] = [imageParts(image), imageParts(other)]
-  return was.registry === is.registry && was.name === is.name ? was.tag || 'latest' : image
+  const [previous, next] = [imageParts(image), imageParts(other)]
+  return previous.registry === next.registry && previous.name === next.name ? previous.tag || 'latest' : image
 }

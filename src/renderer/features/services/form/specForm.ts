@@ -1,29 +1,29 @@
 // Converts between the spec of an existing service and the form values.
-import { at, listOf, numberOf, stable, textOf, type Json } from '../../../../shared/util/json.ts'
+import { getPath, listOf, numberOf, stableStringify, textOf, type Json } from '../../../../shared/util/json.ts'
 import type { PairField, SettingField } from '../../../../shared/model/serviceChange.ts'
 import {
-  filesIn,
-  logIn,
-  mountsIn,
-  networksIn,
-  pairsIn,
-  portsIn,
-  settingIn,
+  readSpecFiles,
+  readLogSetting,
+  readMounts,
+  readSpecNetworks,
+  readSpecPairs,
+  readPorts,
+  readSetting,
   type SpecNames,
 } from '../../../../shared/services/serviceSettings.ts'
 import { shellLine } from '../../../../shared/text/shellQuote.ts'
-import { kinds } from '../../../../shared/services/settingKinds.ts'
+import { settingKinds } from '../../../../shared/services/settingKinds.ts'
 import { settings, singleFields } from '../../../../shared/services/settings.ts'
-import { withTyped, type FileValues, type FormValues, type PairValues, type Reader } from './formValues.ts'
+import { withSettingTexts, type FileValues, type FormValues, type PairValues, type FieldParser } from './formValues.ts'
 
 /** An unset setting is empty or shows Docker's default. */
-export function formOf(spec: Json, names: SpecNames): FormValues {
-  const value = (field: SettingField): unknown => settingIn(spec, { field }, names)
+export function toFormValues(spec: Json, names: SpecNames): FormValues {
+  const value = (field: SettingField): unknown => readSetting(spec, { field }, names)
   const texts = (field: SettingField): string[] => listOf(value(field)).map(textOf)
   const pairs = (field: PairField): PairValues[] =>
-    pairsIn(spec, field).map(([key, each]) => ({ key, value: each, known: true }))
+    readSpecPairs(spec, field).map(([key, each]) => ({ key, value: each, known: true }))
   const replicas = value('replicas')
-  const log = logIn(spec)
+  const log = readLogSetting(spec)
   const values = {
     name: textOf(spec['Name']),
     // A new digest is resolved from the tag, as the docker CLI does.
@@ -33,13 +33,13 @@ export function formOf(spec: Json, names: SpecNames): FormValues {
     env: pairs('env').map(({ key, value: each }) => ({ name: key, value: each, known: true })),
     labels: pairs('labels'),
     containerLabels: pairs('containerLabels'),
-    ports: portsIn(spec).map((port) => ({ ...port, published: port.published ?? '' })),
-    mounts: mountsIn(spec).map(({ sizeBytes, ...mount }) => ({
+    ports: readPorts(spec).map((port) => ({ ...port, published: port.published ?? '' })),
+    mounts: readMounts(spec).map(({ sizeBytes, ...mount }) => ({
       ...mount,
-      size: sizeBytes === null ? '' : kinds.bytes.typed(sizeBytes),
+      size: sizeBytes === null ? '' : settingKinds.bytes.typed(sizeBytes),
       was: mount.target,
     })),
-    networks: networksIn(spec, names),
+    networks: readSpecNetworks(spec, names),
     constraints: texts('constraints'),
     spreadOver: texts('spreadOver'),
     restart: { set: true },
@@ -47,26 +47,26 @@ export function formOf(spec: Json, names: SpecNames): FormValues {
     rollback: { set: true },
     healthcheck: healthOf(texts('healthcheck.test')),
     withRegistryAuth: false,
-    secrets: filesIn(spec, 'secrets').map(fileValues),
-    configs: filesIn(spec, 'configs').map(fileValues),
+    secrets: readSpecFiles(spec, 'secrets').map(fileValues),
+    configs: readSpecFiles(spec, 'configs').map(fileValues),
     logDriver: log?.driver ?? '',
     logOptions: Object.entries(log?.options ?? {}).map(([key, each]) => ({ key, value: each, known: true })),
   }
-  return withTyped(values, (field) => {
+  return withSettingTexts(values, (field) => {
     // With no policy, parallelism is 1. Within a policy, a missing value means 0 (all at once).
-    const isAll = field.endsWith('.parallelism') && at(spec, settings[field].at[0]) !== undefined
-    return value(field) ?? (isAll ? 0 : null)
+    const isAllAtOnce = field.endsWith('.parallelism') && getPath(spec, settings[field].at[0]) !== undefined
+    return value(field) ?? (isAllAtOnce ? 0 : null)
   })
 }
 
-function healthOf([kind, ...words]: readonly string[]): Pick<FormValues['healthcheck'], 'kind' | 'command'> {
+function healthOf([kind, ...args]: readonly string[]): Pick<FormValues['healthcheck'], 'kind' | 'command'> {
   if (kind === undefined || kind === '') return { kind: 'image', command: '' }
   if (kind === 'NONE') return { kind: 'none', command: '' }
-  if (kind === 'CMD-SHELL') return { kind: 'command', command: words[0] ?? '' }
-  return { kind: 'program', command: shellLine(words) }
+  if (kind === 'CMD-SHELL') return { kind: 'command', command: args[0] ?? '' }
+  return { kind: 'program', command: shellLine(args) }
 }
 
-const fileValues = ({ mode, ...file }: ReturnType<typeof filesIn>[number]): FileValues => ({
+const fileValues = ({ mode, ...file }: ReturnType<typeof readSpecFiles>[number]): FileValues => ({
   ...file,
   mode: `0${mode.toString(8)}`,
 })
@@ -75,10 +75,10 @@ const fileValues = ({ mode, ...file }: ReturnType<typeof filesIn>[number]): File
 export interface FormField {
   readonly setting: Exclude<SettingField, PairField>
   readonly paths: readonly [string, ...string[]]
-  readonly read: (read: Reader, values: FormValues) => unknown
+  readonly read: (read: FieldParser, values: FormValues) => unknown
 }
 
-const list = (texts: readonly string[]): string[] => texts.map((each) => each.trim()).filter(Boolean)
+const trimList = (texts: readonly string[]): string[] => texts.map((each) => each.trim()).filter(Boolean)
 
 export const formFields: readonly FormField[] = [
   { setting: 'image', paths: ['image'], read: (_, { image }) => image.trim() },
@@ -124,8 +124,8 @@ export const formFields: readonly FormField[] = [
       })),
   })),
   { setting: 'networks', paths: ['networks'], read: (_, { networks }) => networks },
-  { setting: 'constraints', paths: ['constraints'], read: (_, { constraints }) => list(constraints) },
-  { setting: 'spreadOver', paths: ['spreadOver'], read: (_, { spreadOver }) => list(spreadOver) },
+  { setting: 'constraints', paths: ['constraints'], read: (_, { constraints }) => trimList(constraints) },
+  { setting: 'spreadOver', paths: ['spreadOver'], read: (_, { spreadOver }) => trimList(spreadOver) },
   {
     setting: 'healthcheck.test',
     paths: ['healthcheck.kind', 'healthcheck.command'],
@@ -152,6 +152,6 @@ const draftFields =
   /^(?:image|replicas|command|args|ports|mounts|networks|constraints|maxPerNode|healthcheck\..*|(?:update|rollback|reservations)\..*|limits\.(?:nanoCpus|memoryBytes)|restart\.(?:condition|delayNs|maxAttempts))$/
 export const isExtra = ({ setting }: Pick<FormField, 'setting'>): boolean => !draftFields.test(setting)
 
-export const textAt = (values: FormValues, path: string): unknown => at(values, ...path.split('.')) ?? null
+export const getFormValue = (values: FormValues, path: string): unknown => getPath(values, ...path.split('.')) ?? null
 export const isTouched = ({ paths }: FormField, before: FormValues, values: FormValues): boolean =>
-  paths.some((path) => stable(textAt(before, path)) !== stable(textAt(values, path)))
+  paths.some((path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)))

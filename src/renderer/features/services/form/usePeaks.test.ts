@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { peakOf } from './usePeaks.ts'
+import { formatPeak } from './usePeaks.ts'
 
 it('reports the peak of a single task over the recorded period', () => {
   const minute = 60_000
@@ -12,6 +12,6 @@ it('reports the peak of a single task over the recorded period', () => {
       { name: 'web.2', values: [null, 5, 4, 6] },
     ],
   }
-  expect(peakOf(history, 'memory', String)).toBe('peak 6 in 2 min')
-  expect(peakOf(history, 'cpu', String)).toBeUndefined()
+  expect(formatPeak(history, 'memory', String)).toBe('peak 6 in 2 min')
+  expect(formatPeak(history, 'cpu', String)).toBeUndefined()
 })

@@ -17,23 +17,23 @@ export function usePeaks(serviceId: string): Peaks {
   const { data } = useQuery(metricsQuery(useClient(), useConnectionId(), subject, '24h'))
   if (data === undefined) return {}
   return {
-    memory: peakOf(data, 'memory', formatBytes),
+    memory: formatPeak(data, 'memory', formatBytes),
     // 100% is one core.
-    cpu: peakOf(data, 'cpu', (percent) => formatCores(percent * 1e7)),
+    cpu: formatPeak(data, 'cpu', (percent) => formatCores(percent * 1e7)),
   }
 }
 
-export function peakOf(
+export function formatPeak(
   { times, ...series }: Pick<MetricsHistory, 'times' | 'cpu' | 'memory'>,
   measure: 'cpu' | 'memory',
-  words: (amount: number) => string,
+  format: (amount: number) => string,
 ): string | undefined {
   // The unnamed series is the total of all tasks.
   const tasks = series[measure].filter(({ name }) => name !== '')
-  const known = tasks.flatMap(({ values }) => values.flatMap((value) => value ?? []))
+  const samples = tasks.flatMap(({ values }) => values.flatMap((value) => value ?? []))
   const first = times.find((_, index) => tasks.some(({ values }) => typeof values[index] === 'number'))
-  if (known.length === 0 || first === undefined) return undefined
+  if (samples.length === 0 || first === undefined) return undefined
   const span = formatAge(new Date(first).toISOString(), times.at(-1) ?? first)
-  const peak = `peak ${words(known.reduce((most, value) => Math.max(most, value)))}`
+  const peak = `peak ${format(samples.reduce((max, value) => Math.max(max, value)))}`
   return span === 'now' ? peak : `${peak} in ${span}`
 }

@@ -1,29 +1,29 @@
 // Form state for editing a service. Edited fields keep the user's input, and the rest track the live service.
 import { useForm } from '@mantine/form'
 import { useEffect, useEffectEvent, useMemo, useState } from 'react'
-import { stable, type Json } from '../../../../shared/util/json.ts'
+import { stableStringify, type Json } from '../../../../shared/util/json.ts'
 import type { PairField, ServiceChange } from '../../../../shared/model/serviceChange.ts'
-import { settingIn, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
+import { readSetting, withSetting, type SpecNames } from '../../../../shared/services/serviceSettings.ts'
 import { serviceChange } from '../../../../shared/model/serviceChange.ts'
-import type { Mark } from './formFrame.ts'
+import type { FieldChange } from './formFrame.ts'
 import type { ServiceForm } from './formTypes.ts'
 import type { FormValues, PairValues } from './formValues.ts'
 import {
-  conflictsIn,
-  editsOf,
+  findConflicts,
+  computeEdits,
   fieldOf,
-  followedPairs,
+  mergePairs,
   pairFields,
-  pairsAt,
-  stillSeen,
-  wasInWords,
+  getPairs,
+  rebaseBaseline,
+  formatSettingValue,
   type ServiceEdits,
 } from './serviceEdits.ts'
-import { formFields, formOf, isTouched, textAt } from './specForm.ts'
+import { formFields, toFormValues, isTouched, getFormValue } from './specForm.ts'
 
 export interface ServiceEdit extends ServiceEdits {
   readonly form: ServiceForm
-  readonly marks: ReadonlyMap<string, Mark>
+  readonly marks: ReadonlyMap<string, FieldChange>
   /** The number of edited settings that someone else also changed. */
   readonly conflicts: number
   readonly undoAll: () => void
@@ -32,69 +32,69 @@ export interface ServiceEdit extends ServiceEdits {
 /** @param live the service's current spec */
 export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
   // The live spec, except that edited settings keep the value that the user started from.
-  const [seen, setSeen] = useState(live)
+  const [baseline, setBaseline] = useState(live)
   const form = useForm<FormValues>({
-    initialValues: formOf(live, names),
-    validate: (values) => editsOf(seen, values, names).errors,
+    initialValues: toFormValues(live, names),
+    validate: (values) => computeEdits(baseline, values, names).errors,
     validateInputOnBlur: true,
   })
   const { values } = form
-  const edits = useMemo(() => editsOf(seen, values, names), [seen, values, names])
+  const edits = useMemo(() => computeEdits(baseline, values, names), [baseline, values, names])
   const { changes } = edits
-  const conflicts = useMemo(() => conflictsIn(live, changes, names), [live, changes, names])
+  const conflicts = useMemo(() => findConflicts(live, changes, names), [live, changes, names])
 
-  const follow = useEffectEvent(() => {
-    const [before, now] = [formOf(seen, names), formOf(live, names)]
+  const syncWithLive = useEffectEvent(() => {
+    const [before, current] = [toFormValues(baseline, names), toFormValues(live, names)]
     const touched = formFields.filter((field) => isTouched(field, before, values))
-    form.setValues(now)
+    form.setValues(current)
     for (const path of ['withRegistryAuth', ...touched.flatMap(({ paths }) => paths)]) {
-      form.setFieldValue(path, textAt(values, path))
+      form.setFieldValue(path, getFormValue(values, path))
     }
     for (const field of pairFields) {
-      const pairs = followedPairs(pairsAt(values, field), pairsAt(before, field), pairsAt(now, field))
+      const pairs = mergePairs(getPairs(values, field), getPairs(before, field), getPairs(current, field))
       setPairs(form, field, pairs)
     }
-    setSeen(stillSeen(live, changes, names))
+    setBaseline(rebaseBaseline(live, changes, names))
   })
-  const text = stable(live)
-  useEffect(() => follow(), [text])
+  const text = stableStringify(live)
+  useEffect(() => syncWithLive(), [text])
 
   const marks = useMemo(() => {
-    const [before, now] = [formOf(seen, names), formOf(live, names)]
-    const put = (change: ServiceChange, from: FormValues): void => {
+    const [before, current] = [toFormValues(baseline, names), toFormValues(live, names)]
+    const restore = (change: ServiceChange, from: FormValues): void => {
       if ('name' in change) {
-        const was = pairsAt(from, change.field).find(({ key }) => key === change.name)
-        setPairs(form, change.field, withPair(pairsAt(values, change.field), change.name, was))
+        const previous = getPairs(from, change.field).find(({ key }) => key === change.name)
+        setPairs(form, change.field, withPair(getPairs(values, change.field), change.name, previous))
       } else {
-        for (const path of fieldOf(change)?.paths ?? []) form.setFieldValue(path, textAt(from, path))
+        for (const path of fieldOf(change)?.paths ?? []) form.setFieldValue(path, getFormValue(from, path))
       }
     }
     const accept = (change: ServiceChange): void => {
-      const theirs = serviceChange.safeParse({ ...change, to: settingIn(live, change, names) })
-      if (theirs.success) setSeen(withSetting(seen, theirs.data, names))
+      const theirs = serviceChange.safeParse({ ...change, to: readSetting(live, change, names) })
+      if (theirs.success) setBaseline(withSetting(baseline, theirs.data, names))
     }
     return new Map(
-      changes.map((change): readonly [string, Mark] => [
+      changes.map((change): readonly [string, FieldChange] => [
         pathOf(change, before, values),
         {
-          was: wasInWords(change, before),
-          undo: () => put(change, before),
+          previous: formatSettingValue(change, before),
+          undo: () => restore(change, before),
           conflict: !conflicts.includes(change)
             ? null
             : {
-                theirs: wasInWords(change, now),
-                take: () => {
-                  put(change, now)
+                theirs: formatSettingValue(change, current),
+                takeTheirs: () => {
+                  restore(change, current)
                   accept(change)
                 },
-                keep: () => accept(change),
+                keepMine: () => accept(change),
               },
         },
       ]),
     )
     // `form` changes identity on every render, but its setters always operate on the current values.
     // oxlint-disable-next-line react/exhaustive-deps
-  }, [changes, conflicts, seen, live, names, values])
+  }, [changes, conflicts, baseline, live, names, values])
 
   return {
     ...edits,
@@ -102,8 +102,8 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
     marks,
     conflicts: conflicts.length,
     undoAll: () => {
-      setSeen(live)
-      form.setValues(formOf(live, names))
+      setBaseline(live)
+      form.setValues(toFormValues(live, names))
       form.clearErrors()
     },
   }
@@ -113,7 +113,7 @@ export function useServiceEdit(live: Json, names: SpecNames): ServiceEdit {
 function pathOf(change: ServiceChange, before: FormValues, values: FormValues): string {
   if ('name' in change) return `${change.field}.${change.name}`
   const paths = fieldOf(change)?.paths ?? []
-  const differing = paths.find((path) => stable(textAt(before, path)) !== stable(textAt(values, path)))
+  const differing = paths.find((path) => stableStringify(getFormValue(before, path)) !== stableStringify(getFormValue(values, path)))
   return differing ?? paths[0] ?? change.field
 }
 
@@ -130,9 +130,9 @@ function setPairs(form: ServiceForm, field: PairField, pairs: readonly PairValue
 function withPair(
   pairs: readonly PairValues[],
   key: string,
-  was: PairValues | undefined,
+  previous: PairValues | undefined,
 ): readonly PairValues[] {
-  const isThere = pairs.some((pair) => pair.key === key)
-  if (was === undefined) return pairs.filter((pair) => pair.key !== key)
-  return isThere ? pairs.map((pair) => (pair.key === key ? was : pair)) : [...pairs, was]
+  const exists = pairs.some((pair) => pair.key === key)
+  if (previous === undefined) return pairs.filter((pair) => pair.key !== key)
+  return exists ? pairs.map((pair) => (pair.key === key ? previous : pair)) : [...pairs, previous]
 }

@@ -5,12 +5,12 @@ import { plainText } from '../../../ui/form/inputProps.ts'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import type { Validated } from '../../../ui/form/validation.ts'
 import { formatList } from '../../../ui/format.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
-import { Folded } from '../Folded.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { CollapsiblePanel } from '../Folded.tsx'
 import { planOf, withPlan } from '../plans.ts'
 import { useSetup } from '../setupContext.ts'
-import { coveredAddresses, enginePool, freePool, poolSentence } from './addressPools.ts'
-import { advancedWords, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
+import { findOverlappingAddresses, defaultPool, findFreePool, describePoolCapacity } from './addressPools.ts'
+import { summarizeAdvanced, formOf, readForm, type AdvancedForm } from './advancedFields.ts'
 import classes from '../Setup.module.css'
 
 export function AdvancedPanel() {
@@ -19,14 +19,14 @@ export function AdvancedPanel() {
   const form = useFormState({
     initial: formOf(choices),
     validate: (typed): Validated<Partial<typeof choices>> => {
-      const read = readForm(typed, choices)
-      return 'errors' in read ? { errors: { ...read.errors } } : { data: read.choices }
+      const result = readForm(typed, choices)
+      return 'errors' in result ? { errors: { ...result.errors } } : { data: result.choices }
     },
   })
   const { values, errors } = form
   // Every valid edit is saved immediately.
-  const edit = (part: Partial<AdvancedForm>) => {
-    form.set(part)
+  const edit = (patch: Partial<AdvancedForm>) => {
+    form.set(patch)
     form.submit((changed) => change(changed))
   }
   const text = (field: 'pools' | 'subnetSize' | 'dataPathPort' | 'verifyImage') => ({
@@ -35,22 +35,22 @@ export function AdvancedPanel() {
       edit({ [field]: event.currentTarget.value }),
     ...plainText,
   })
-  const said = setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
+  const optionsError = setup.notReady?.field?.startsWith('choices.options') === true ? setup.notReady.message : null
   /** These settings cannot change after the swarm is created. */
   const isFixed = setup.inside.length > 0
   const subnet = Number(values.subnetSize)
   return (
-    <Folded
+    <CollapsiblePanel
       title="Advanced"
-      summary={advancedWords(choices, kind)}
-      isHeldOpen={
+      summary={summarizeAdvanced(choices, kind)}
+      forceOpen={
         Object.keys(errors).length > 0 ||
-        said !== null ||
+        optionsError !== null ||
         setup.notReady?.field?.endsWith('.advertise') === true
       }
-      always={
+      notice={
         kind === 'new' &&
-        !isFixed && <Covered pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
+        !isFixed && <OverlapWarning pools={values.pools} subnet={subnet} onPool={(pools) => edit({ pools })} />
       }
     >
       {kind === 'new' && (
@@ -59,14 +59,14 @@ export function AdvancedPanel() {
             <TextInput
               label="Overlay address pools"
               description="Overlay networks connect services across all servers. Their subnets are allocated from these ranges."
-              placeholder={`Default: ${enginePool}`}
+              placeholder={`Default: ${defaultPool}`}
               disabled={isFixed}
               {...text('pools')}
             />
             <TextInput
               label="Subnet size"
               description={
-                poolSentence(values.pools, subnet) ??
+                describePoolCapacity(values.pools, subnet) ??
                 'The prefix length of each network. A smaller number means a larger network.'
               }
               inputMode="numeric"
@@ -82,7 +82,7 @@ export function AdvancedPanel() {
               {...text('dataPathPort')}
             />
           </Row>
-          {said !== null && <StatusWord status="bad">{said}</StatusWord>}
+          {optionsError !== null && <StatusLabel status="bad">{optionsError}</StatusLabel>}
           <Switch
             label="Autolock: lock managers when they restart"
             description={
@@ -94,7 +94,7 @@ export function AdvancedPanel() {
             disabled={isFixed}
             onChange={(event) => {
               const autolock = event.currentTarget.checked
-              change((now) => ({ options: { ...now.choices.options, autolock } }))
+              change((current) => ({ options: { ...current.choices.options, autolock } }))
             }}
           />
         </>
@@ -115,7 +115,7 @@ export function AdvancedPanel() {
           />
         )}
       </Row>
-    </Folded>
+    </CollapsiblePanel>
   )
 }
 
@@ -123,25 +123,25 @@ const Row = ({ children }: { readonly children: ReactNode }) => (
   <div className={classes.fieldsRow}>{children}</div>
 )
 
-interface CoveredProps {
+interface OverlapWarningProps {
   readonly pools: string
   readonly subnet: number
   readonly onPool: (pool: string) => void
 }
 
 /** Warns if overlay subnets would overlap server addresses, which makes those servers unreachable from services. */
-function Covered({ pools, subnet, onPool }: CoveredProps) {
+function OverlapWarning({ pools, subnet, onPool }: OverlapWarningProps) {
   const { setup, names } = useSetup()
-  const covered = coveredAddresses(setup, pools, subnet)
-  if (covered.length === 0) return null
-  const of = [...new Set(covered.map((each) => names.get(each.machineId) ?? each.address))]
-  const free = freePool(setup, subnet)
+  const overlapping = findOverlappingAddresses(setup, pools, subnet)
+  if (overlapping.length === 0) return null
+  const serverNames = [...new Set(overlapping.map((each) => names.get(each.machineId) ?? each.address))]
+  const free = findFreePool(setup, subnet)
   return (
     <div className={classes.overlapWarning}>
-      <StatusWord status="warn">
+      <StatusLabel status="warn">
         The swarm’s networks would overlap the addresses of{' '}
-        {of.length > 3 ? `${of.length} servers` : formatList(of)}.
-      </StatusWord>
+        {serverNames.length > 3 ? `${serverNames.length} servers` : formatList(serverNames)}.
+      </StatusLabel>
       {free !== null && (
         <Button size="xs" variant="default" onClick={() => onPool(free)}>
           Use {free} instead
@@ -154,14 +154,14 @@ function Covered({ pools, subnet, onPool }: CoveredProps) {
 /** Shown only for servers with more than one address. */
 function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
   const { setup, change } = useSetup()
-  const several = setup.checks.filter(
+  const multiHomed = setup.checks.filter(
     ({ machineId, facts }) => names.has(machineId) && (facts?.addresses.length ?? 0) > 1,
   )
-  if (several.length === 0) return null
+  if (multiHomed.length === 0) return null
   return (
     <fieldset className={classes.addresses}>
       <legend>Address that each server advertises to the others</legend>
-      {several.map(({ machineId, facts }) => (
+      {multiHomed.map(({ machineId, facts }) => (
         <Select
           key={machineId}
           label={names.get(machineId)}
@@ -174,7 +174,7 @@ function Addresses({ names }: { readonly names: ReadonlyMap<string, string> }) {
           error={
             setup.notReady?.field === `choices.plans.${machineId}.advertise` ? setup.notReady.message : null
           }
-          onChange={(advertise) => change((now) => withPlan(now, machineId, { advertise }))}
+          onChange={(advertise) => change((current) => withPlan(current, machineId, { advertise }))}
         />
       ))}
     </fieldset>

@@ -3,17 +3,17 @@ import userEvent from '@testing-library/user-event'
 import { describe, expect, it } from 'vitest'
 import { AppError } from '../../../../shared/errors.ts'
 import { accessibilityFindings } from '../../../../testing/renderer/testCluster.tsx'
-import { drawSetup, type DrawnSetup } from '../../../../testing/renderer/drawSetup.tsx'
+import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/drawSetup.tsx'
 import {
-  asksPassword,
-  checked,
-  choosing,
+  withPasswordRequired,
+  checkedSetup,
+  withChoices,
   draft,
   finding,
-  fresh,
-  notMet,
+  setupNeedingRepairs,
+  withUnknownHostKey,
   operation,
-  refused,
+  withFailedCheck,
   repair,
 } from '../../../../testing/renderer/setupFixtures.ts'
 
@@ -24,14 +24,14 @@ const accepting = {
   'setup.provideSecret': () => undefined,
   'connections.trustHostKey': () => undefined,
 }
-const checksOf = (page: DrawnSetup) => page.inputsOf('setup.check')
+const checksOf = (page: RenderedSetup) => page.inputsOf('setup.check')
 
 describe('the check', () => {
   it('starts automatically, once, for unchecked servers', async () => {
-    const unread = choosing(draft(), { machines: checked(3).choices.machines })
-    const page = drawSetup({ ...unread, checks: checked(1).checks }, 'check', accepting)
+    const unread = withChoices(draft(), { machines: checkedSetup(3).choices.machines })
+    const page = renderSetup({ ...unread, checks: checkedSetup(1).checks }, 'check', accepting)
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m2', 'm3'] }]))
-    page.becomes({ recommendation: { managers: ['m1'], text: '' } })
+    page.updateSetup({ recommendation: { managers: ['m1'], text: '' } })
     await heading('1 of 3 servers checked.')
     expect(checksOf(page)).toHaveLength(1)
   })
@@ -40,7 +40,7 @@ describe('the check', () => {
     const notReady = new AppError('setup.notReady', 'Another connection is named fra.', {
       field: 'choices.name',
     })
-    drawSetup({ ...fresh(), notReady: notReady.toData() }, 'check')
+    renderSetup({ ...setupNeedingRepairs(), notReady: notReady.toData() }, 'check')
     const button = await screen.findByRole('button', { name: 'Set up 3 servers' })
     expect(button).toHaveAttribute('aria-disabled', 'true')
     expect(screen.getByRole('contentinfo')).toHaveTextContent('Another connection is named fra.')
@@ -50,7 +50,7 @@ describe('the check', () => {
 
 describe('unknown host keys', () => {
   it('trusts the key and rechecks the server once the user confirms it', async () => {
-    const page = drawSetup(notMet(fresh(), 'm3'), 'check', accepting)
+    const page = renderSetup(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'check', accepting)
     await heading('2 of 3 servers checked. Verify the host key of 10.40.0.13 to continue.')
     await userEvent.click(block('10.40.0.13').getByRole('checkbox', { name: /^I verified/ }))
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m3'] }]))
@@ -60,7 +60,7 @@ describe('unknown host keys', () => {
 
   it('shows one prompt for several servers and trusts only keys that match the pasted output', async () => {
     const other = 'B3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM'
-    const page = drawSetup(notMet(notMet(fresh(), 'm3'), 'm2', other), 'check', accepting)
+    const page = renderSetup(withUnknownHostKey(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'm2', other), 'check', accepting)
     await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
     await userEvent.click(screen.getByLabelText('Or paste the full output from all servers'))
     await userEvent.paste(`256 SHA256:${other} root@fra-2 (ED25519)`)
@@ -69,7 +69,7 @@ describe('unknown host keys', () => {
   })
 
   it('does not trust the key if the pasted fingerprint differs', async () => {
-    const page = drawSetup(notMet(fresh(), 'm3'), 'check', accepting)
+    const page = renderSetup(withUnknownHostKey(setupNeedingRepairs(), 'm3'), 'check', accepting)
     await userEvent.click(await screen.findByRole('button', { name: 'How to verify' }))
     await userEvent.click(screen.getByLabelText('Or paste the output'))
     await userEvent.paste('SHA256:C3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM')
@@ -80,22 +80,22 @@ describe('unknown host keys', () => {
 
 describe('passwords', () => {
   it('submits one password for all servers that need it, then rechecks them', async () => {
-    const page = drawSetup(asksPassword(asksPassword(fresh(), 'm3'), 'm2'), 'check', accepting)
+    const page = renderSetup(withPasswordRequired(withPasswordRequired(setupNeedingRepairs(), 'm3'), 'm2'), 'check', accepting)
     const field = await screen.findByLabelText('Password for deploy@10.40.0.12')
     expect(screen.queryByLabelText('Password for deploy@10.40.0.13')).toBeNull()
     await userEvent.type(field, 'pass word{Enter}')
     await waitFor(() => expect(checksOf(page)).toEqual([{ id: 's1', machineIds: ['m2', 'm3'] }]))
-    const [first, ...others] = page.kept().choices.machines
+    const [first, ...others] = page.getSetup().choices.machines
     expect(first?.way.kind).toBe('shared')
     for (const each of others) expect(each.way).toMatchObject({ endpoint: { auth: { kind: 'password' } } })
   })
 
   it('shows an error on the field if the password is wrong', async () => {
     const auth = { kind: 'password' as const, password: null }
-    const base = checked(1)
-    const own = choosing(base, { shared: { ...base.choices.shared, auth } })
+    const base = checkedSetup(1)
+    const own = withChoices(base, { shared: { ...base.choices.shared, auth } })
     const error = new AppError('ssh.authFailed', 'It did not accept the password.', { details: { hop: 0 } })
-    const page = drawSetup(refused(own, 'm1', { error: error.toData() }), 'check', accepting)
+    const page = renderSetup(withFailedCheck(own, 'm1', { error: error.toData() }), 'check', accepting)
     const field = await screen.findByLabelText('Password for deploy@10.40.0.11')
     expect(field).toHaveAccessibleDescription(/deploy@10\.40\.0\.11 did not accept the password\./)
     await userEvent.type(field, 'other{Enter}')
@@ -111,7 +111,7 @@ it('shows the prompt for a one-time code and sends the code only to that server'
   const error = new AppError('ssh.secretNeeded', 'deploy@10.40.0.11 asks for more: “Verification code”.', {
     details: { hop: 0, isQuestion: true },
   })
-  const page = drawSetup(refused(checked(2), 'm1', { error: error.toData() }), 'check', accepting)
+  const page = renderSetup(withFailedCheck(checkedSetup(2), 'm1', { error: error.toData() }), 'check', accepting)
   const field = await screen.findByLabelText('Answer for deploy@10.40.0.11')
   expect(field).toHaveAccessibleDescription(/Verification code/)
   await userEvent.type(field, '123456{Enter}')
@@ -124,26 +124,26 @@ it('shows the prompt for a one-time code and sends the code only to that server'
 
 describe('the plan', () => {
   it('preselects fixes, saves changes and warns if a required fix is deselected', async () => {
-    const page = drawSetup(fresh(), 'check')
+    const page = renderSetup(setupNeedingRepairs(), 'check')
     await heading('All 3 servers can join.')
     const box = block('fra-1').getByRole('checkbox', { name: /^Install Docker 29\.1\.3/ })
     expect(box).toBeChecked()
     await userEvent.click(box)
-    await waitFor(() => expect(page.kept().choices.repairs).toEqual({ [repair().id]: false }))
+    await waitFor(() => expect(page.getSetup().choices.repairs).toEqual({ [repair().id]: false }))
     expect(block('fra-1').getByText(/cannot join without this fix/)).toBeVisible()
     await userEvent.click(block('fra-1').getByRole('button', { name: /^Show commands: Install Docker/ }))
     expect(block('fra-1').getByText('apt-get install -y docker.io')).toBeVisible()
   })
 
   it('updates the fault tolerance when roles change', async () => {
-    const page = drawSetup(checked(3), 'check')
+    const page = renderSetup(checkedSetup(3), 'check')
     await screen.findByText('Tolerates 1 manager failure')
     await userEvent.click(
       within(screen.getByRole('radiogroup', { name: 'Role of fra-3' })).getByText('Worker'),
     )
     expect(await screen.findByText('No fault tolerance')).toBeVisible()
     await waitFor(() =>
-      expect(Object.values(page.kept().choices.plans).map((each) => each.role)).toEqual([
+      expect(Object.values(page.getSetup().choices.plans).map((each) => each.role)).toEqual([
         'manager',
         'manager',
         'worker',
@@ -152,7 +152,7 @@ describe('the plan', () => {
   })
 
   it('ignores a blocked port only if the user accepts it', async () => {
-    const base = checked(2)
+    const base = checkedSetup(2)
     const [first, second] = base.checks
     const blocked = finding({
       about: 'reachability',
@@ -161,31 +161,31 @@ describe('the plan', () => {
     })
     const checks =
       first === undefined || second === undefined ? [] : [{ ...first, findings: [blocked] }, second]
-    const page = drawSetup({ ...base, checks }, 'check')
+    const page = renderSetup({ ...base, checks }, 'check')
     await heading('fra-1 needs your attention.')
     await userEvent.click(screen.getByRole('button', { name: 'Continue anyway' }))
     await heading('All 2 servers can join.')
-    await waitFor(() => expect(page.kept().choices.accepted).toEqual(['m1/reachability']))
+    await waitFor(() => expect(page.getSetup().choices.accepted).toEqual(['m1/reachability']))
   })
 
   it('validates advanced settings and saves them once they are valid', async () => {
-    const page = drawSetup(checked(3), 'check')
+    const page = renderSetup(checkedSetup(3), 'check')
     await userEvent.click(await screen.findByRole('button', { name: /^Advanced/ }))
     const port = screen.getByLabelText('Data path port')
     await userEvent.clear(port)
     await userEvent.type(port, '80')
     expect(screen.getByText('A data path port is between 1024 and 49151.')).toBeVisible()
-    expect(page.kept().choices.options.dataPathPort).toBe(4789)
+    expect(page.getSetup().choices.options.dataPathPort).toBe(4789)
     await userEvent.type(port, '80')
-    await waitFor(() => expect(page.kept().choices.options.dataPathPort).toBe(8080))
+    await waitFor(() => expect(page.getSetup().choices.options.dataPathPort).toBe(8080))
   })
 })
 
 describe('the run', () => {
   it('shows each step under its server and can be stopped', async () => {
-    const stopping = { 'actions.detach': () => operation(fresh()) }
-    const page = drawSetup({ ...fresh(), state: 'running', operationId: 'o1' }, 'machines', stopping)
-    page.runs(operation(fresh()))
+    const stopping = { 'actions.detach': () => operation(setupNeedingRepairs()) }
+    const page = renderSetup({ ...setupNeedingRepairs(), state: 'running', operationId: 'o1' }, 'machines', stopping)
+    page.emitOperation(operation(setupNeedingRepairs()))
     await heading('Setting up fra: 0 of 5 steps done.')
     expect(page.path()).toBe('/setup/s1/check')
     const steps = within(block('fra-1').getByRole('list', { name: 'Steps for fra-1' })).getAllByRole(
@@ -201,18 +201,18 @@ describe('the run', () => {
 
   it('shows why it stopped and offers to retry, skip the failed server or undo', async () => {
     const answers = {
-      'setup.run': () => operation(fresh()),
-      'setup.undo': () => operation(fresh()),
+      'setup.run': () => operation(setupNeedingRepairs()),
+      'setup.undo': () => operation(setupNeedingRepairs()),
       'actions.clear': () => undefined,
     }
-    const page = drawSetup(
-      { ...fresh(), state: 'stopped', operationId: 'o1', inside: ['m1'] },
+    const page = renderSetup(
+      { ...setupNeedingRepairs(), state: 'stopped', operationId: 'o1', inside: ['m1'] },
       'check',
       answers,
     )
-    const [, , third] = operation(fresh()).steps
-    page.runs(
-      operation(fresh(), {
+    const [, , third] = operation(setupNeedingRepairs()).steps
+    page.emitOperation(
+      operation(setupNeedingRepairs(), {
         state: 'failed',
         steps: third === undefined ? [] : [{ ...third, state: 'failed' }],
         error: new AppError('ssh.unreachable', 'fra-2 does not answer.').toData(),
@@ -236,19 +236,19 @@ describe('the run', () => {
 
 describe('has no accessibility violations', () => {
   it.each([
-    ['ready', () => fresh()],
+    ['ready', () => setupNeedingRepairs()],
     [
       'keys and passwords',
       () =>
-        notMet(
-          notMet(asksPassword(checked(4), 'm4'), 'm3'),
+        withUnknownHostKey(
+          withUnknownHostKey(withPasswordRequired(checkedSetup(4), 'm4'), 'm3'),
           'm2',
           'B3Vw8mR1uTzY0c7JdLk5pXnB2sHfGa9eWoI6tKxC4vM',
         ),
     ],
-    ['stopped', () => ({ ...fresh(), state: 'stopped' as const })],
+    ['stopped', () => ({ ...setupNeedingRepairs(), state: 'stopped' as const })],
   ])('%s', async (_, setup) => {
-    drawSetup(setup(), 'check', accepting)
+    renderSetup(setup(), 'check', accepting)
     await heading(/./)
     expect(await accessibilityFindings()).toEqual([])
   })

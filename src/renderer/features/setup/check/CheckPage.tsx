@@ -8,19 +8,19 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { useOperations } from '../../../api/cluster.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { Panel } from '../../../ui/Panel.tsx'
-import { checkHeadline, runHeadline, waitsFor } from '../headline.ts'
-import { mentions, placeSteps, type PlacedSteps } from '../run/placeSteps.ts'
+import { checkHeadline, runHeadline, describeRequiredInput } from '../headline.ts'
+import { mentions, groupSteps, type GroupedSteps } from '../run/placeSteps.ts'
 import { RunFooter, useRun } from '../run/RunFooter.tsx'
 import { RunLog } from '../run/RunLog.tsx'
 import { StepLines } from '../run/StepLines.tsx'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
-import { useDeed } from '../useDeed.ts'
+import { useAsyncRequest } from '../useDeed.ts'
 import { AdvancedPanel } from './AdvancedPanel.tsx'
 import { unknownKeys } from './hostKeys.ts'
-import { KeyBox } from './KeyBox.tsx'
+import { HostKeyPrompt } from './KeyBox.tsx'
 import { MachineBlock } from './MachineBlock.tsx'
-import { secretAsk } from './secretAsks.ts'
+import { findSecretPrompt } from './secretAsks.ts'
 import { StepsPanel } from './StepsPanel.tsx'
 import { SwarmPanel } from './SwarmPanel.tsx'
 import classes from '../Setup.module.css'
@@ -28,50 +28,50 @@ import classes from '../Setup.module.css'
 export function CheckPage() {
   const { setup, names } = useSetup()
   const { machines } = setup.choices
-  const known = useOperations().find(({ id }) => id === setup.operationId) ?? null
-  const isBegun = setup.state === 'running' || setup.state === 'stopped'
-  const operation = isBegun ? known : null
+  const existing = useOperations().find(({ id }) => id === setup.operationId) ?? null
+  const hasStarted = setup.state === 'running' || setup.state === 'stopped'
+  const operation = hasStarted ? existing : null
   const run = useRun()
   const check = useCheck()
   const keys = useMemo(() => unknownKeys(setup, names), [setup, names])
-  const asks = useMemo(() => machines.flatMap((each) => secretAsk(setup, each) ?? []), [setup, machines])
-  const placed = useMemo(() => placeSteps(setup, names, operation), [setup, names, operation])
+  const prompts = useMemo(() => machines.flatMap((each) => findSecretPrompt(setup, each) ?? []), [setup, machines])
+  const groupedSteps = useMemo(() => groupSteps(setup, names, operation), [setup, names, operation])
   const isRunning = setup.state === 'running'
-  const heldUp = new Set(
+  const failedIds = new Set(
     setup.state === 'stopped' && operation?.action.kind === 'swarm.addMachines'
-      ? culprits(operation, placed, names)
+      ? findFailedMachines(operation, groupedSteps, names)
       : [],
   )
-  const waits = waitsFor(names, keys, asks)
-  const read = setup.checks.filter(({ state, facts }) => state === 'done' && facts !== null).length
-  const isLooking = setup.checks.some(({ state }) => state !== 'done')
+  const requiredInput = describeRequiredInput(names, keys, prompts)
+  const checkedCount = setup.checks.filter(({ state, facts }) => state === 'done' && facts !== null).length
+  const isChecking = setup.checks.some(({ state }) => state !== 'done')
   return (
     <PageLayout
-      {...(isBegun ? runHeadline(setup, operation) : checkHeadline(setup, names, waits))}
-      problem={run.problem(operation)}
-      footer={<RunFooter run={run} operation={operation} waits={waits} />}
+      {...(hasStarted ? runHeadline(setup, operation) : checkHeadline(setup, names, requiredInput))}
+      problem={run.renderError(operation)}
+      footer={<RunFooter run={run} operation={operation} requiredInput={requiredInput} />}
     >
       {check.error !== null && <ErrorNotice error={check.error} title="The check could not be started." />}
       <div className={classes.columns}>
         <div className={classes.column}>
           <Panel
             title="Servers"
-            count={isBegun ? machines.length : `${read} of ${machines.length} checked`}
+            count={hasStarted ? machines.length : `${checkedCount} of ${machines.length} checked`}
             action={
               !isRunning && (
                 <Button
                   size="xs"
                   variant="default"
                   leftSection={
-                    isLooking ? (
+                    isChecking ? (
                       <IconPlayerStop size={13} stroke={1.8} aria-hidden />
                     ) : (
                       <IconRefresh size={13} stroke={1.8} aria-hidden />
                     )
                   }
-                  onClick={isLooking ? check.stop : check.again}
+                  onClick={isChecking ? check.stop : check.again}
                 >
-                  {isLooking ? 'Stop checking' : 'Check again'}
+                  {isChecking ? 'Stop checking' : 'Check again'}
                 </Button>
               )
             }
@@ -79,7 +79,7 @@ export function CheckPage() {
           >
             {keys.length > 1 && !isRunning && (
               <div className={classes.allKeys}>
-                <KeyBox keys={keys} />
+                <HostKeyPrompt keys={keys} />
               </div>
             )}
             <ul className={classes.machines}>
@@ -88,10 +88,10 @@ export function CheckPage() {
                   key={machine.id}
                   machine={machine}
                   keys={keys}
-                  asks={asks}
-                  steps={placed.byMachine.get(machine.id) ?? []}
-                  {...(heldUp.has(machine.id) && machines.length > 1
-                    ? { onLeaveOut: () => run.begin([machine.id]) }
+                  prompts={prompts}
+                  steps={groupedSteps.byMachine.get(machine.id) ?? []}
+                  {...(failedIds.has(machine.id) && machines.length > 1
+                    ? { onSkip: () => run.start([machine.id]) }
                     : {})}
                 />
               ))}
@@ -102,16 +102,16 @@ export function CheckPage() {
         <div className={classes.column}>
           {operation !== null && (
             <>
-              {placed.others.length > 0 && (
+              {groupedSteps.others.length > 0 && (
                 <Panel title="The swarm">
-                  <StepLines steps={placed.others} of="the swarm" />
+                  <StepLines steps={groupedSteps.others} subject="the swarm" />
                 </Panel>
               )}
               <RunLog operation={operation} />
             </>
           )}
           <SwarmPanel />
-          {!isBegun && <StepsPanel />}
+          {!hasStarted && <StepsPanel />}
         </div>
       </div>
     </PageLayout>
@@ -119,9 +119,9 @@ export function CheckPage() {
 }
 
 /** A server counts as failed if one of its steps failed or the operation's error mentions it. */
-const culprits = (
+const findFailedMachines = (
   operation: Operation | null,
-  { byMachine }: PlacedSteps,
+  { byMachine }: GroupedSteps,
   names: ReadonlyMap<string, string>,
 ): readonly string[] =>
   [...names].flatMap(([id, name]) =>
@@ -133,27 +133,27 @@ const culprits = (
 
 /** Automatically checks each unchecked server once. */
 function useCheck() {
-  const { setup, saved } = useSetup()
+  const { setup, waitForSave } = useSetup()
   const client = useClient()
-  const { run, error } = useDeed()
-  const asked = useRef(new Set<string>())
+  const { run, error } = useAsyncRequest()
+  const requested = useRef(new Set<string>())
   const { id, state, choices, checks, inside } = setup
   useEffect(() => {
     if (state === 'running') return
-    const known = new Set([...inside, ...checks.map((each) => each.machineId)])
+    const existing = new Set([...inside, ...checks.map((each) => each.machineId)])
     const unchecked = choices.machines.filter((machine) => {
       // A server must be checked again if its connection settings change.
-      const way = `${machine.id} ${JSON.stringify(machineEndpoint(machine, choices.shared))}`
-      if (known.has(machine.id) || asked.current.has(way)) return false
-      asked.current.add(way)
+      const endpointKey = `${machine.id} ${JSON.stringify(machineEndpoint(machine, choices.shared))}`
+      if (existing.has(machine.id) || requested.current.has(endpointKey)) return false
+      requested.current.add(endpointKey)
       return true
     })
     if (unchecked.length === 0) return
     void run(async () => {
-      await saved()
+      await waitForSave()
       await client.setup.check({ id, machineIds: unchecked.map((each) => each.id) })
     })
-  }, [client, run, saved, id, state, choices, checks, inside])
+  }, [client, run, waitForSave, id, state, choices, checks, inside])
   return {
     error,
     again: () => void run(() => client.setup.check({ id })),

@@ -3,10 +3,10 @@ import { Button } from '@mantine/core'
 import type { Finding } from '../../../../shared/model/setup.ts'
 import { CopyButton } from '../../../ui/CopyButton.tsx'
 import { errorReport } from '../../../ui/ErrorNotice.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
 import { useSetup } from '../setupContext.ts'
-import { Unfold } from '../Unfold.tsx'
+import { CommandDisclosure } from '../Unfold.tsx'
 import { acceptKey } from './machineState.ts'
 import classes from '../Setup.module.css'
 
@@ -28,18 +28,18 @@ export function FindingLine({
   return (
     <div>
       <div className={classes.line}>
-        <StatusWord status={isAccepted ? 'hold' : severity === 'blocking' ? 'bad' : 'warn'}>
+        <StatusLabel status={isAccepted ? 'hold' : severity === 'blocking' ? 'bad' : 'warn'}>
           {text}
-        </StatusWord>
+        </StatusLabel>
         {error !== null && <CopyButton text={errorReport(error)} label="Copy details" />}
       </div>
       <div className={classes.details}>
         {reason !== '' && <p className={classes.explanation}>{reason}</p>}
         {error !== null && error.hint !== reason && <p className={classes.explanation}>{error.hint}</p>}
         {remedies.map(({ id, label, commands, note }) => (
-          <Unfold key={id} commands={commands} note={note} of={label}>
+          <CommandDisclosure key={id} commands={commands} note={note} subject={label}>
             <span>Manual fix: {label}</span>
-          </Unfold>
+          </CommandDisclosure>
         ))}
         {about === 'reachability' && severity === 'blocking' && (
           <div className={classes.line}>

@@ -8,47 +8,47 @@ import { keys as queryKeys } from '../../../api/queries.ts'
 import { CommandLine } from '../../../ui/CommandLine.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatList, formatPlural } from '../../../ui/format.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
 import { compareFingerprint, keyFile } from '../../connections/hostKey.ts'
 import { trustKeys } from '../../connections/KeysToCompare.tsx'
 import { useSetup } from '../setupContext.ts'
-import { useDeed } from '../useDeed.ts'
+import { useAsyncRequest } from '../useDeed.ts'
 import type { UnknownKey } from './hostKeys.ts'
 import classes from '../Setup.module.css'
 
 const outcomeOf = ({ key }: UnknownKey, pasted: string) =>
   compareFingerprint(key.fingerprint, key.keyType, pasted).outcome
 
-export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
+export function HostKeyPrompt({ keys }: { readonly keys: readonly UnknownKey[] }) {
   const { setup } = useSetup()
   const client = useClient()
   const queryClient = useQueryClient()
-  const deed = useDeed()
+  const request = useAsyncRequest()
   const [isOpen, setOpen] = useState(false)
   const [pasted, setPasted] = useState('')
   const [first] = keys
   if (first === undefined) return null
   const only = keys.length === 1 ? first : null
-  const trust = (compared: readonly UnknownKey[]) =>
-    deed.run(async () => {
-      await trustKeys(client, compared)
+  const trust = (verified: readonly UnknownKey[]) =>
+    request.run(async () => {
+      await trustKeys(client, verified)
       void queryClient.invalidateQueries({ queryKey: queryKeys.audits })
-      await client.setup.check({ id: setup.id, machineIds: compared.flatMap((each) => each.machineIds) })
+      await client.setup.check({ id: setup.id, machineIds: verified.flatMap((each) => each.machineIds) })
     })
   const paste = (text: string) => {
     setPasted(text)
-    const agreeing = keys.filter((each) => outcomeOf(each, text) === 'agrees')
-    if (agreeing.length > 0) void trust(agreeing)
+    const matching = keys.filter((each) => outcomeOf(each, text) === 'agrees')
+    if (matching.length > 0) void trust(matching)
   }
   return (
     <section
       className={classes.key}
-      aria-label={only === null ? 'First connections' : `First connection to ${only.of}`}
+      aria-label={only === null ? 'First connections' : `First connection to ${only.label}`}
     >
       <p className={classes.keyHead}>
         <IconKey size={15} stroke={1.6} aria-hidden />
-        <b>First connection to {only?.of ?? formatPlural(keys.length, 'server')}</b>
+        <b>First connection to {only?.label ?? formatPlural(keys.length, 'server')}</b>
         <span className={typography.note}>
           {only === null ? 'their host keys are' : 'its host key is'} not known yet, which is normal for a new
           server
@@ -57,7 +57,7 @@ export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
       <ul className={classes.fingerprints}>
         {keys.map((each) => (
           <li key={`${each.key.host}:${each.key.port} ${each.key.fingerprint}`}>
-            {only === null && <span>{each.of}</span>}
+            {only === null && <span>{each.label}</span>}
             <code>{each.key.fingerprint}</code>
           </li>
         ))}
@@ -67,10 +67,10 @@ export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
           label={
             only === null
               ? `I verified that all ${keys.length} fingerprints match`
-              : `I verified that the fingerprint of ${only.of} matches`
+              : `I verified that the fingerprint of ${only.label} matches`
           }
-          checked={deed.busy}
-          disabled={deed.busy}
+          checked={request.busy}
+          disabled={request.busy}
           onChange={() => void trust(keys)}
         />
         <UnstyledButton className={classes.link} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
@@ -97,35 +97,35 @@ export function KeyBox({ keys }: { readonly keys: readonly UnknownKey[] }) {
             autoComplete="off"
             spellCheck={false}
           />
-          {pasted.trim() !== '' && !deed.busy && <Verdict keys={keys} pasted={pasted} />}
+          {pasted.trim() !== '' && !request.busy && <ComparisonResult keys={keys} pasted={pasted} />}
         </div>
       )}
-      {deed.error !== null && <ErrorNotice error={deed.error} title="The host key could not be saved." />}
+      {request.error !== null && <ErrorNotice error={request.error} title="The host key could not be saved." />}
     </section>
   )
 }
 
-function Verdict({ keys, pasted }: { readonly keys: readonly UnknownKey[]; readonly pasted: string }) {
+function ComparisonResult({ keys, pasted }: { readonly keys: readonly UnknownKey[]; readonly pasted: string }) {
   const [first] = keys
   if (first !== undefined && keys.length === 1) {
     const outcome = outcomeOf(first, pasted)
     if (outcome === 'differs')
       return (
-        <StatusWord status="bad" strong>
+        <StatusLabel status="bad" strong>
           The fingerprint does not match. Do not trust this key: someone may be intercepting the connection.
-        </StatusWord>
+        </StatusLabel>
       )
     return (
-      <StatusWord status="warn">
+      <StatusLabel status="warn">
         {outcome === 'otherKind'
           ? 'That fingerprint is for a different key type, so it cannot verify this key.'
           : 'The text does not contain a complete SHA256 fingerprint.'}
-      </StatusWord>
+      </StatusLabel>
     )
   }
   return (
-    <StatusWord status="warn">
-      No matching fingerprint for {formatList(keys.map((each) => each.of))}
-    </StatusWord>
+    <StatusLabel status="warn">
+      No matching fingerprint for {formatList(keys.map((each) => each.label))}
+    </StatusLabel>
   )
 }

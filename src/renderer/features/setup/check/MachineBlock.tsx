@@ -6,22 +6,22 @@ import type { OperationStep } from '../../../../shared/model/operation.ts'
 import type { Repair, SetupMachine } from '../../../../shared/model/setup.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { formatPlural } from '../../../ui/format.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
-import { tellFailure } from '../../connections/tellFailure.ts'
-import { machineLogin } from '../machineNames.ts'
+import { notifyError } from '../../connections/tellFailure.ts'
+import { formatLogin } from '../machineNames.ts'
 import { withoutMachine } from '../machines/addMachines.ts'
 import { LoginDialog } from '../machines/LoginDialog.tsx'
 import { planOf, withPlan } from '../plans.ts'
 import { StepLines } from '../run/StepLines.tsx'
 import { useSetup } from '../setupContext.ts'
-import { sizeWords, systemWords } from './factWords.ts'
+import { formatResources, formatOs } from './factWords.ts'
 import { FindingLine } from './FindingLine.tsx'
 import type { UnknownKey } from './hostKeys.ts'
-import { KeyBox } from './KeyBox.tsx'
-import { fineWords, machineState } from './machineState.ts'
+import { HostKeyPrompt } from './KeyBox.tsx'
+import { summarizePassed, machineState } from './machineState.ts'
 import { RepairLine } from './Repairs.tsx'
-import type { SecretAsk } from './secretAsks.ts'
+import type { SecretPrompt } from './secretAsks.ts'
 import { SecretForm } from './SecretForm.tsx'
 import classes from '../Setup.module.css'
 
@@ -29,41 +29,41 @@ export interface MachineBlockProps {
   readonly machine: SetupMachine
   /** The unverified host keys of all servers. */
   readonly keys: readonly UnknownKey[]
-  readonly asks: readonly SecretAsk[]
+  readonly prompts: readonly SecretPrompt[]
   /** Empty before the run starts. */
   readonly steps: readonly OperationStep[]
   /** Set only if this server caused the run to fail. */
-  readonly onLeaveOut?: () => void
+  readonly onSkip?: () => void
 }
 
-export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: MachineBlockProps) {
+export function MachineBlock({ machine, keys, prompts, steps, onSkip }: MachineBlockProps) {
   const { setup, names, change } = useSetup()
   const { id } = machine
   const state = machineState(setup, id)
   const facts = state.check?.facts ?? null
   const name = names.get(id) ?? id
-  const isInside = setup.inside.includes(id)
+  const hasJoined = setup.inside.includes(id)
   const isRunning = setup.state === 'running'
   return (
     <li className={classes.machine} aria-label={name} data-machine={id}>
       <div className={classes.identity}>
         <h3>{name}</h3>
-        <span className={classes.login}>{machineLogin(machine, setup.choices.shared)}</span>
+        <span className={classes.login}>{formatLogin(machine, setup.choices.shared)}</span>
         {facts === null ? (
-          <span>{state.isLooking ? 'Checking' : 'Not checked yet'}</span>
+          <span>{state.isChecking ? 'Checking' : 'Not checked yet'}</span>
         ) : (
           <>
-            <span>{systemWords(facts)}</span>
-            <span>{sizeWords(facts)}</span>
+            <span>{formatOs(facts)}</span>
+            <span>{formatResources(facts)}</span>
           </>
         )}
       </div>
       <div className={classes.findings}>
-        {steps.length > 0 && <StepLines steps={steps} of={name} />}
-        {steps.length === 0 && isInside && <StatusWord status="ok">In the swarm</StatusWord>}
-        {onLeaveOut !== undefined && (
+        {steps.length > 0 && <StepLines steps={steps} subject={name} />}
+        {steps.length === 0 && hasJoined && <StatusLabel status="ok">In the swarm</StatusLabel>}
+        {onSkip !== undefined && (
           <div className={classes.line}>
-            <Button size="xs" variant="default" onClick={onLeaveOut}>
+            <Button size="xs" variant="default" onClick={onSkip}>
               Skip {name}
             </Button>
             <span className={typography.note}>Continues the setup without this server.</span>
@@ -74,9 +74,9 @@ export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: Machine
             machine={machine}
             state={state}
             keys={keys}
-            asks={asks}
+            prompts={prompts}
             steps={steps}
-            isInside={isInside}
+            hasJoined={hasJoined}
           />
         )}
       </div>
@@ -88,9 +88,9 @@ export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: Machine
           { value: 'worker', label: 'Worker' },
         ]}
         value={planOf(setup, id).role}
-        disabled={isRunning || isInside}
+        disabled={isRunning || hasJoined}
         onChange={(role) =>
-          change((now) => withPlan(now, id, { role: role === 'manager' ? 'manager' : 'worker' }))
+          change((current) => withPlan(current, id, { role: role === 'manager' ? 'manager' : 'worker' }))
         }
       />
     </li>
@@ -99,61 +99,61 @@ export function MachineBlock({ machine, keys, asks, steps, onLeaveOut }: Machine
 
 interface FindingsProps extends Pick<MachineBlockProps, 'machine' | 'keys' | 'asks' | 'steps'> {
   readonly state: ReturnType<typeof machineState>
-  readonly isInside: boolean
+  readonly hasJoined: boolean
 }
 
-function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps) {
+function Findings({ machine, state, keys, prompts, steps, hasJoined }: FindingsProps) {
   const { setup, change } = useSetup()
   const client = useClient()
   const [isLoginOpen, setLoginOpen] = useState(false)
   const { id } = machine
   const key = keys.find((each) => each.machineIds.includes(id))
-  const ask = asks.find((each) => each.machineId === id)
+  const prompt = prompts.find((each) => each.machineId === id)
   const open = state.open.filter(
     ({ error }) =>
       // Hide findings that already have an inline prompt.
       !(key !== undefined && error?.code === 'ssh.hostKeyUnknown') &&
-      !(ask !== undefined && error !== null && isAsked(ask, error.code)),
+      !(prompt !== undefined && error !== null && isCoveredByPrompt(prompt, error.code)),
   )
   const hasNoLogin = state.check?.state === 'done' && state.check.facts === null && key === undefined
   // A stopped run may have applied some fixes since the last check.
-  const isLeft = (repair: Repair) =>
+  const isPending = (repair: Repair) =>
     !steps.some((each) => each.state === 'done' && each.title === repair.title)
-  const again = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(tellFailure)
-  if (state.isLooking)
+  const recheck = () => void client.setup.check({ id: setup.id, machineIds: [id] }).catch(notifyError)
+  if (state.isChecking)
     return (
       <>
-        <StatusWord status="busy">{state.check?.step || 'Checking'}</StatusWord>
+        <StatusLabel status="busy">{state.check?.step || 'Checking'}</StatusLabel>
         <span className={classes.skeleton} aria-hidden />
         <span className={classes.skeleton} aria-hidden />
       </>
     )
   return (
     <>
-      <FineLine state={state} />
+      <PassedChecks state={state} />
       {key !== undefined &&
         (keys.length === 1 ? (
-          <KeyBox keys={keys} />
+          <HostKeyPrompt keys={keys} />
         ) : (
           <p className={typography.note}>Verify the host key above to check this server.</p>
         ))}
-      {ask !== undefined && <SecretForm key={`${ask.what} ${ask.hop}`} ask={ask} asks={asks} />}
-      {state.repairs.filter(isLeft).map((each) => (
+      {prompt !== undefined && <SecretForm key={`${prompt.kind} ${prompt.hop}`} prompt={prompt} prompts={prompts} />}
+      {state.repairs.filter(isPending).map((each) => (
         <RepairLine key={each.id} repair={each} />
       ))}
       {open.map((each) => (
         <FindingLine key={each.about} machineId={id} finding={each} />
       ))}
       {steps.length === 0 &&
-        state.repairedThere.map((each) => (
-          <StatusWord key={each.about} status="idle">
+        state.fixedOnPeer.map((each) => (
+          <StatusLabel key={each.about} status="idle">
             {each.text}: will be fixed on the other server
-          </StatusWord>
+          </StatusLabel>
         ))}
-      {hasNoLogin && !isInside && (
+      {hasNoLogin && !hasJoined && (
         <div className={classes.line}>
-          {ask === undefined && (
-            <Button size="xs" variant="default" onClick={again}>
+          {prompt === undefined && (
+            <Button size="xs" variant="default" onClick={recheck}>
               Try again
             </Button>
           )}
@@ -176,26 +176,26 @@ function Findings({ machine, state, keys, asks, steps, isInside }: FindingsProps
   )
 }
 
-const isAsked = ({ what }: SecretAsk, code: string): boolean =>
-  what === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
+const isCoveredByPrompt = ({ kind }: SecretPrompt, code: string): boolean =>
+  kind === 'sudo' ? code === 'host.rootNeeded' : code.startsWith('ssh.')
 
 /** A summary that expands to the full list. */
-function FineLine({ state }: { readonly state: ReturnType<typeof machineState> }) {
+function PassedChecks({ state }: { readonly state: ReturnType<typeof machineState> }) {
   const [isOpen, setOpen] = useState(false)
-  const words = fineWords(state)
-  if (words === '') return null
+  const summary = summarizePassed(state)
+  if (summary === '') return null
   return (
     <div>
       <p className={classes.passed}>
         <IconCheck size={15} stroke={1.8} aria-hidden />
-        <span>{words}</span>
+        <span>{summary}</span>
         <UnstyledButton className={classes.link} aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-          {formatPlural(state.fine.length, 'check')} passed
+          {formatPlural(state.passed.length, 'check')} passed
         </UnstyledButton>
       </p>
       {isOpen && (
         <ul className={classes.passedList}>
-          {state.fine.map((each) => (
+          {state.passed.map((each) => (
             <li key={each.about}>{each.text}</li>
           ))}
         </ul>

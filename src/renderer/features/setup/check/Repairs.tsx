@@ -2,7 +2,7 @@
 import { Checkbox } from '@mantine/core'
 import type { Repair } from '../../../../shared/model/setup.ts'
 import { useSetup } from '../setupContext.ts'
-import { Unfold } from '../Unfold.tsx'
+import { CommandDisclosure } from '../Unfold.tsx'
 import { isChosen } from './machineState.ts'
 import classes from '../Setup.module.css'
 import typography from '../../../ui/typography.module.css'
@@ -18,14 +18,14 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
   const name = names.get(repair.machineId) ?? ''
   return (
     <div className={classes.repair}>
-      <Unfold commands={commands} note={note} of={`${label}, ${name}`}>
+      <CommandDisclosure commands={commands} note={note} subject={`${label}, ${name}`}>
         <Checkbox
           classNames={{ label: classes.repairLabel ?? '' }}
           label={
             <>
               <b>{label}</b>{' '}
               <span className={typography.note}>
-                {isOwn ? lower(finding) : 'needed by the other servers'}
+                {isOwn ? lowercaseFirstWord(finding) : 'needed by the other servers'}
               </span>
             </>
           }
@@ -35,7 +35,7 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
             change(({ choices }) => ({ repairs: { ...choices.repairs, [id]: isOn } }))
           }}
         />
-      </Unfold>
+      </CommandDisclosure>
       {needed && !chosen && (
         <p className={classes.requiredWarning}>
           {name} cannot join without this fix. Select it, or apply it yourself and check again.
@@ -46,5 +46,5 @@ export function RepairLine({ repair }: { readonly repair: Repair }) {
 }
 
 /** Lowercases only common words, so that names such as `Docker` and `MTU` keep their capitals. */
-const lower = (text: string): string =>
+const lowercaseFirstWord = (text: string): string =>
   /^(The|Its|It|No|A|An) /.test(text) ? text.charAt(0).toLowerCase() + text.slice(1) : text

@@ -6,12 +6,12 @@ import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState } from '../../../ui/form/useFormState.ts'
 import { validIf } from '../../../ui/form/validation.ts'
 import typography from '../../../ui/typography.module.css'
-import { useSecretsKept } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretsKept.ts'
 import { useSetup } from '../setupContext.ts'
-import { alike, answerOf, type SecretAsk } from './secretAsks.ts'
+import { similarPrompts, toSubmission, type SecretPrompt } from './secretAsks.ts'
 import classes from '../Setup.module.css'
 
-const labels: Readonly<Record<SecretAsk['what'], string>> = {
+const labels: Readonly<Record<SecretPrompt['kind'], string>> = {
   password: 'Password for',
   passphrase: 'Key passphrase for',
   code: 'Answer for',
@@ -19,37 +19,37 @@ const labels: Readonly<Record<SecretAsk['what'], string>> = {
 }
 
 export interface SecretFormProps {
-  readonly ask: SecretAsk
+  readonly prompt: SecretPrompt
   /** The prompts of all servers, including this one. */
-  readonly asks: readonly SecretAsk[]
+  readonly prompts: readonly SecretPrompt[]
 }
 
 /** If several servers need the same kind of secret, only the first shows a field by default. */
-export function SecretForm({ ask, asks }: SecretFormProps) {
+export function SecretForm({ prompt, prompts }: SecretFormProps) {
   const [isOwn, setOwn] = useState(false)
-  const same = alike(asks, ask)
-  if (same[0] === ask) return <Field ask={ask} others={same} />
-  if (isOwn) return <Field ask={ask} others={[ask]} />
+  const same = similarPrompts(prompts, prompt)
+  if (same[0] === prompt) return <Field prompt={prompt} others={same} />
+  if (isOwn) return <Field prompt={prompt} others={[prompt]} />
   return (
     <p className={classes.line}>
       <span className={typography.note}>Uses the credentials entered above.</span>
       <UnstyledButton className={classes.link} onClick={() => setOwn(true)}>
-        Enter different credentials for {ask.of}
+        Enter different credentials for {prompt.target}
       </UnstyledButton>
     </p>
   )
 }
 
 interface FieldProps {
-  readonly ask: SecretAsk
+  readonly prompt: SecretPrompt
   /** The prompts that can share one answer, including `prompt`. */
-  readonly others: readonly SecretAsk[]
+  readonly others: readonly SecretPrompt[]
 }
 
-function Field({ ask, others }: FieldProps) {
-  const { setup, names, change, saved } = useSetup()
+function Field({ prompt, others }: FieldProps) {
+  const { setup, names, change, waitForSave } = useSetup()
   const client = useClient()
-  const kept = useSecretsKept()
+  const storageNote = useSecretStorageNote()
   const form = useFormState({
     initial: { secret: '', isForAll: true },
     validate: (values) => validIf(values.secret !== '', values),
@@ -62,10 +62,10 @@ function Field({ ask, others }: FieldProps) {
       field.current?.focus({ preventScroll: true })
   }, [])
   const submit = form.onSubmit(async ({ secret, isForAll }) => {
-    const answered = isForAll ? others : [ask]
-    const { choices, secrets } = answerOf(setup.choices, answered, secret)
+    const answered = isForAll ? others : [prompt]
+    const { choices, secrets } = toSubmission(setup.choices, answered, secret)
     if (choices !== null) change(choices)
-    await saved()
+    await waitForSave()
     for (const each of secrets) await client.setup.provideSecret({ id: setup.id, ...each, secret })
     form.set({ secret: '' })
     await client.setup.check({ id: setup.id, machineIds: answered.map((each) => each.machineId) })
@@ -75,10 +75,10 @@ function Field({ ask, others }: FieldProps) {
       <div className={classes.secretRow}>
         <PasswordInput
           ref={field}
-          label={`${labels[ask.what]} ${ask.of}`}
-          description={ask.what === 'code' ? ask.question : kept}
+          label={`${labels[prompt.kind]} ${prompt.target}`}
+          description={prompt.kind === 'code' ? prompt.question : storageNote}
           {...form.text('secret')}
-          error={form.isValid ? null : ask.refused}
+          error={form.isValid ? null : prompt.rejection}
           autoComplete="off"
           visibilityToggleButtonProps={{ 'aria-label': 'Show password' }}
           className={classes.secretField ?? ''}
@@ -90,7 +90,7 @@ function Field({ ask, others }: FieldProps) {
       {others.length > 1 && (
         <Checkbox
           label={`Use for all ${others.length} servers that need it`}
-          description={others.map((each) => names.get(each.machineId) ?? each.of).join(', ')}
+          description={others.map((each) => names.get(each.machineId) ?? each.target).join(', ')}
           {...form.checkbox('isForAll')}
         />
       )}

@@ -4,24 +4,24 @@ import { useState } from 'react'
 import { connectionName } from '../../../../shared/model/connection.ts'
 import { useConnections } from '../../../api/cluster.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { QuorumComb } from '../../../ui/QuorumComb.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
-import { founderOf, managersOf, managersWords } from '../plans.ts'
+import { QuorumDiagram } from '../../../ui/QuorumComb.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { findFirstManager, managersOf, summarizeManagers } from '../plans.ts'
 import { useSetup } from '../setupContext.ts'
-import { useNodesJoined } from '../useNodesJoined.ts'
+import { useExistingNodes } from '../useNodesJoined.ts'
 import classes from '../Setup.module.css'
 
 export function SwarmPanel() {
   const { setup, names } = useSetup()
-  const nodes = useNodesJoined(setup)
-  const standing = nodes.filter((each) => each.manager !== null)
-  const founder = founderOf(setup)
-  const { status, title, sentence } = managersWords(setup, {
-    managers: standing.length,
-    workers: nodes.length - standing.length,
+  const nodes = useExistingNodes(setup)
+  const existingManagers = nodes.filter((each) => each.manager !== null)
+  const firstManagerId = findFirstManager(setup)
+  const { status, title, description } = summarizeManagers(setup, {
+    managers: existingManagers.length,
+    workers: nodes.length - existingManagers.length,
   })
   const managers = [
-    ...standing.map(({ id, hostname, manager }) => ({
+    ...existingManagers.map(({ id, hostname, manager }) => ({
       id,
       name: hostname,
       leader: manager?.leader === true,
@@ -29,8 +29,8 @@ export function SwarmPanel() {
     })),
     ...managersOf(setup).map((id) => ({
       id,
-      name: inCell(names.get(id) ?? id),
-      leader: id === founder,
+      name: shortenAddress(names.get(id) ?? id),
+      leader: id === firstManagerId,
       reachable: true,
       note: setup.kind === 'join' ? 'joining' : 'follower',
     })),
@@ -40,12 +40,12 @@ export function SwarmPanel() {
       <div className={classes.swarm}>
         {setup.kind === 'new' && <SwarmName />}
         <div className={classes.managers}>
-          {managers.length > 0 && <QuorumComb managers={managers} />}
+          {managers.length > 0 && <QuorumDiagram managers={managers} />}
           <div>
-            <StatusWord status={status} strong>
+            <StatusLabel status={status} strong>
               {title}
-            </StatusWord>
-            <p className={classes.explanation}>{sentence}</p>
+            </StatusLabel>
+            <p className={classes.explanation}>{description}</p>
           </div>
         </div>
       </div>
@@ -54,14 +54,14 @@ export function SwarmPanel() {
 }
 
 /** Keeps only the last octet of an IP address, which is enough to tell servers apart. */
-const inCell = (name: string): string => (/^[\d.]+$/.test(name) ? name.replace(/^.*\./, '.') : name)
+const shortenAddress = (name: string): string => (/^[\d.]+$/.test(name) ? name.replace(/^.*\./, '.') : name)
 
 /** Saves every valid edit immediately. */
 function SwarmName() {
   const { setup, change } = useSetup()
   const { list } = useConnections()
   const [typed, setTyped] = useState(setup.choices.name)
-  const problemOf = (text: string): string | null => {
+  const validateName = (text: string): string | null => {
     const parsed = connectionName.safeParse(text)
     if (!parsed.success) return parsed.error.issues[0]?.message ?? 'Give the swarm a name.'
     const isTaken = (list ?? []).some(
@@ -70,17 +70,17 @@ function SwarmName() {
     )
     return isTaken ? `Another cluster is called ${parsed.data}.` : null
   }
-  const said = setup.notReady?.field === 'choices.name' ? setup.notReady.message : null
+  const serverError = setup.notReady?.field === 'choices.name' ? setup.notReady.message : null
   return (
     <TextInput
       label="Name"
       value={typed}
-      error={problemOf(typed) ?? said}
+      error={validateName(typed) ?? serverError}
       disabled={setup.state === 'running'}
       onChange={(event) => {
         const text = event.currentTarget.value
         setTyped(text)
-        if (problemOf(text) === null) change({ name: text.trim() })
+        if (validateName(text) === null) change({ name: text.trim() })
       }}
       autoComplete="off"
       spellCheck={false}

@@ -2,10 +2,10 @@
 import type { Setup } from '../../../../shared/model/setup.ts'
 import { formatCount } from '../../../ui/format.ts'
 
-export const enginePool = '10.0.0.0/8'
+export const defaultPool = '10.0.0.0/8'
 
-export const poolsTyped = (typed: string): readonly string[] =>
-  typed.split(/[\s,;]+/).filter((each) => each !== '')
+export const splitPools = (input: string): readonly string[] =>
+  input.split(/[\s,;]+/).filter((each) => each !== '')
 
 interface Pool {
   readonly text: string
@@ -25,12 +25,12 @@ function parsePool(text: string): Pool | null {
 }
 
 /** Returns an error message, or null if the pools are valid. */
-export function poolProblem(typed: string, subnetSize: number): string | null {
+export function validatePools(input: string, subnetSize: number): string | null {
   const pools: Pool[] = []
-  for (const text of poolsTyped(typed)) {
+  for (const text of splitPools(input)) {
     const pool = parsePool(text)
     if (pool === null)
-      return `${text} is not a valid address range. Use CIDR notation, such as ${enginePool}.`
+      return `${text} is not a valid address range. Use CIDR notation, such as ${defaultPool}.`
     if (pool.bits > subnetSize) return `${text} is smaller than a single /${subnetSize} subnet.`
     const other = pools.find((each) => pool.from <= each.to && each.from <= pool.to)
     if (other !== undefined) return `${text} and ${other.text} overlap.`
@@ -39,44 +39,44 @@ export function poolProblem(typed: string, subnetSize: number): string | null {
   return null
 }
 
-const poolsMeant = (typed: string): readonly Pool[] => {
-  const texts = poolsTyped(typed)
-  return (texts.length === 0 ? [enginePool] : texts).flatMap((each) => parsePool(each) ?? [])
+const effectivePools = (input: string): readonly Pool[] => {
+  const texts = splitPools(input)
+  return (texts.length === 0 ? [defaultPool] : texts).flatMap((each) => parsePool(each) ?? [])
 }
 
 /** For example, `Room for 65,536 networks of 254 addresses each.` */
-export function poolSentence(typed: string, subnetSize: number): string | null {
-  if (poolProblem(typed, subnetSize) !== null || !(subnetSize >= 8 && subnetSize <= 29)) return null
-  const pools = poolsMeant(typed)
+export function describePoolCapacity(input: string, subnetSize: number): string | null {
+  if (validatePools(input, subnetSize) !== null || !(subnetSize >= 8 && subnetSize <= 29)) return null
+  const pools = effectivePools(input)
   const networks = pools.reduce((sum, pool) => sum + 2 ** (subnetSize - pool.bits), 0)
   const addresses = 2 ** (32 - subnetSize) - 2
   return `Room for ${formatCount(networks)} ${networks === 1 ? 'network' : 'networks'} of ${formatCount(addresses)} addresses each.`
 }
 
 /** Docker allocates subnets from the start of the pool, so only the first ones are likely to be used. */
-const cutSoon = 256
+const EARLY_SUBNET_COUNT = 256
 
 /** Each pool fits 256 networks of the default size. */
-const proposals = ['10.200.0.0/16', '172.28.0.0/16', '10.96.0.0/16', '192.168.0.0/16']
+const suggestedPools = ['10.200.0.0/16', '172.28.0.0/16', '10.96.0.0/16', '192.168.0.0/16']
 
 /** Returns a suggested pool that overlaps no server address, or null if there is none. */
-export const freePool = (setup: Setup, subnetSize: number): string | null =>
-  proposals.find((each) => coveredAddresses(setup, each, subnetSize).length === 0) ?? null
+export const findFreePool = (setup: Setup, subnetSize: number): string | null =>
+  suggestedPools.find((each) => findOverlappingAddresses(setup, each, subnetSize).length === 0) ?? null
 
 /** Finds server addresses that fall within the first subnets of a pool. */
-export function coveredAddresses(
+export function findOverlappingAddresses(
   setup: Setup,
-  typed: string,
+  input: string,
   subnetSize: number,
 ): readonly { readonly machineId: string; readonly address: string; readonly pool: string }[] {
-  const pools = poolsMeant(typed)
+  const pools = effectivePools(input)
   const size = 2 ** (32 - subnetSize)
   return setup.checks.flatMap(({ machineId, facts }) =>
     (facts?.addresses ?? []).flatMap(({ address }) => {
       const at = parsePool(`${address}/32`)?.from
       if (at === undefined) return []
       const pool = pools.find(
-        (each) => at >= each.from && at <= Math.min(each.to, each.from + cutSoon * size - 1),
+        (each) => at >= each.from && at <= Math.min(each.to, each.from + EARLY_SUBNET_COUNT * size - 1),
       )
       return pool === undefined ? [] : [{ machineId, address, pool: pool.text }]
     }),

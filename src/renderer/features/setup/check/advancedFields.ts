@@ -2,10 +2,10 @@
 import {
   setupChoices,
   swarmOptions,
-  usualVerifyImage,
+  defaultVerifyImage,
   type SetupChoices,
 } from '../../../../shared/model/setup.ts'
-import { enginePool, poolProblem, poolsTyped } from './addressPools.ts'
+import { defaultPool, validatePools, splitPools } from './addressPools.ts'
 
 export interface AdvancedForm {
   /** Separated by commas or spaces. Empty means Docker's default. */
@@ -23,19 +23,19 @@ export const formOf = ({ options, verifyImage }: SetupChoices): AdvancedForm => 
   subnetSize: String(options.subnetSize),
   dataPathPort: String(options.dataPathPort),
   verify: verifyImage !== null,
-  verifyImage: verifyImage ?? usualVerifyImage,
+  verifyImage: verifyImage ?? defaultVerifyImage,
 })
 
-type Read =
+type ParseResult =
   { readonly choices: Pick<SetupChoices, 'options' | 'verifyImage'> } | { readonly errors: AdvancedErrors }
 
 /** Options that the form does not include keep their current values. */
-export function readForm(form: AdvancedForm, kept: SetupChoices): Read {
+export function readForm(form: AdvancedForm, current: SetupChoices): ParseResult {
   const options = swarmOptions.safeParse({
-    ...kept.options,
-    addressPools: poolsTyped(form.pools),
-    subnetSize: figure(form.subnetSize),
-    dataPathPort: figure(form.dataPathPort),
+    ...current.options,
+    addressPools: splitPools(form.pools),
+    subnetSize: parseInteger(form.subnetSize),
+    dataPathPort: parseInteger(form.dataPathPort),
   })
   const image = setupChoices.shape.verifyImage.safeParse(form.verify ? form.verifyImage : null)
   const errors: Partial<Record<keyof AdvancedForm, string>> = {}
@@ -44,19 +44,19 @@ export function readForm(form: AdvancedForm, kept: SetupChoices): Read {
     if (field === 'pools' || field === 'subnetSize' || field === 'dataPathPort') errors[field] ??= message
   }
   if (!image.success) errors.verifyImage = image.error.issues[0]?.message ?? 'Enter an image.'
-  errors.pools ??= poolProblem(form.pools, Number(form.subnetSize)) ?? undefined
+  errors.pools ??= validatePools(form.pools, Number(form.subnetSize)) ?? undefined
   if (errors.pools === undefined) delete errors.pools
   if (!options.success || !image.success || Object.keys(errors).length > 0) return { errors }
   return { choices: { options: options.data, verifyImage: image.data } }
 }
 
-const figure = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
+const parseInteger = (text: string): number => (/^\d+$/.test(text.trim()) ? Number(text.trim()) : Number.NaN)
 
 /** The summary shown on the collapsed panel. */
-export function advancedWords({ options, verifyImage }: SetupChoices, kind: 'new' | 'join'): string {
+export function summarizeAdvanced({ options, verifyImage }: SetupChoices, kind: 'new' | 'join'): string {
   const test = verifyImage === null ? 'network not tested' : `network test with ${verifyImage}`
   if (kind === 'join') return test
   const { addressPools, dataPathPort, autolock } = options
-  const pools = addressPools.length === 0 ? enginePool : addressPools.join(', ')
+  const pools = addressPools.length === 0 ? defaultPool : addressPools.join(', ')
   return `Overlay addresses ${pools} · data port ${dataPathPort} · autolock ${autolock ? 'on' : 'off'} · ${test}`
 }

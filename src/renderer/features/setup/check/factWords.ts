@@ -1,7 +1,7 @@
 import type { MachineFacts } from '../../../../shared/model/setup.ts'
 import { formatBytes, formatPlural } from '../../../ui/format.ts'
 
-const systems: Readonly<Record<string, string>> = {
+const osNames: Readonly<Record<string, string>> = {
   debian: 'Debian',
   ubuntu: 'Ubuntu',
   fedora: 'Fedora',
@@ -19,14 +19,14 @@ const systems: Readonly<Record<string, string>> = {
 }
 
 /** For example, `Debian 12`. Falls back to the name that the system reports. */
-export function systemWords({ os }: MachineFacts): string {
-  const known = systems[os.id]
+export function formatOs({ os }: MachineFacts): string {
+  const known = osNames[os.id]
   if (known === undefined) return os.name === '' ? os.id : os.name
   return os.version === '' ? known : `${known} ${os.version}`
 }
 
 /** For example, `4 cores, 8 GiB, 71 GiB free`. Unknown values are omitted. */
-export const sizeWords = ({ cpus, memoryBytes, disk }: MachineFacts): string =>
+export const formatResources = ({ cpus, memoryBytes, disk }: MachineFacts): string =>
   [
     cpus === null ? '' : formatPlural(cpus, 'core'),
     memoryBytes === null ? '' : formatBytes(memoryBytes),

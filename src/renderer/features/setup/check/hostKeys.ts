@@ -21,10 +21,10 @@ export function unknownKeys(
   for (const { machineId, findings } of checks) {
     const key = unknownKeyOf(findings)
     if (key === null) continue
-    const place = `${key.host}:${key.port} ${key.fingerprint}`
-    const known = found.get(place)
-    if (known === undefined) found.set(place, { key, machineIds: [machineId] })
-    else known.machineIds.push(machineId)
+    const keyId = `${key.host}:${key.port} ${key.fingerprint}`
+    const existing = found.get(keyId)
+    if (existing === undefined) found.set(keyId, { key, machineIds: [machineId] })
+    else existing.machineIds.push(machineId)
   }
   return [...found.values()].map(({ key, machineIds }) => {
     const [first = ''] = machineIds

@@ -8,45 +8,45 @@ export const isChosen = ({ choices }: Setup, { id, chosen }: Repair): boolean =>
 export const acceptKey = (machineId: string, about: Finding['about']): string => `${machineId}/${about}`
 
 /** The repair may run on a different server than the one with the finding. */
-const repairsIt = (machineId: string, finding: Finding, repair: Repair): boolean =>
+const fixesFinding = (machineId: string, finding: Finding, repair: Repair): boolean =>
   (repair.machineId === machineId && repair.finding === finding.text) ||
   finding.remedies.some((each) => each.machineId === repair.machineId && each.label === repair.label)
 
 export interface MachineState {
   readonly check: MachineCheck | null
-  readonly isLooking: boolean
+  readonly isChecking: boolean
   /** Includes fixes that let other servers reach this one. */
   readonly repairs: readonly Repair[]
   /** Problems that the run does not fix. */
   readonly open: readonly Finding[]
   /** Connectivity problems that are fixed on the other server. */
-  readonly repairedThere: readonly Finding[]
-  readonly fine: readonly Finding[]
+  readonly fixedOnPeer: readonly Finding[]
+  readonly passed: readonly Finding[]
 }
 
 export function machineState(setup: Setup, id: string): MachineState {
   const check = setup.checks.find((each) => each.machineId === id) ?? null
   const repairs = setup.repairs.filter((each) => each.machineId === id)
   const findings = check?.findings ?? []
-  const troubled = findings.filter(({ severity }) => severity !== 'fine')
-  const isHere = (finding: Finding) => repairs.some((each) => repairsIt(id, finding, each))
-  const isThere = (finding: Finding) =>
+  const problems = findings.filter(({ severity }) => severity !== 'fine')
+  const isFixedLocally = (finding: Finding) => repairs.some((each) => fixesFinding(id, finding, each))
+  const isFixedOnPeer = (finding: Finding) =>
     setup.repairs.some(
-      (each) => each.machineId !== id && isChosen(setup, each) && repairsIt(id, finding, each),
+      (each) => each.machineId !== id && isChosen(setup, each) && fixesFinding(id, finding, each),
     )
-  const elsewhere = troubled.filter((each) => !isHere(each))
+  const remaining = problems.filter((each) => !isFixedLocally(each))
   return {
     check,
-    isLooking: check !== null && check.state !== 'done',
+    isChecking: check !== null && check.state !== 'done',
     repairs,
-    open: elsewhere.filter((each) => !isThere(each)),
-    repairedThere: elsewhere.filter(isThere),
-    fine: findings.filter(({ severity }) => severity === 'fine'),
+    open: remaining.filter((each) => !isFixedOnPeer(each)),
+    fixedOnPeer: remaining.filter(isFixedOnPeer),
+    passed: findings.filter(({ severity }) => severity === 'fine'),
   }
 }
 
 /** For example, `Logged in as anna; Docker 29.1.3 is running`. Empty until the server is checked. */
-export function fineWords({ fine }: MachineState): string {
-  const of = (about: Finding['about']) => fine.find((each) => each.about === about)?.text ?? ''
-  return [of('ssh'), of('docker')].filter((each) => each !== '').join('; ')
+export function summarizePassed({ passed }: MachineState): string {
+  const textOf = (about: Finding['about']) => passed.find((each) => each.about === about)?.text ?? ''
+  return [textOf('ssh'), textOf('docker')].filter((each) => each !== '').join('; ')
 }

@@ -1,7 +1,7 @@
 // Determines which password, passphrase or code a server needs, and how to submit it.
 import { z } from 'zod'
 import type { AppErrorData } from '../../../../shared/errors.ts'
-import { sudoHop, type SshAuth } from '../../../../shared/model/connection.ts'
+import { SUDO_HOP, type SshAuth } from '../../../../shared/model/connection.ts'
 import {
   machineEndpoint,
   type Setup,
@@ -10,15 +10,15 @@ import {
 } from '../../../../shared/model/setup.ts'
 import { hopOf } from '../../connections/hostKeyDetails.ts'
 
-export interface SecretAsk {
+export interface SecretPrompt {
   readonly machineId: string
-  readonly what: 'password' | 'passphrase' | 'code' | 'sudo'
+  readonly kind: 'password' | 'passphrase' | 'code' | 'sudo'
   /** 0 is the server, 1 and up are its jump hosts, and -1 is sudo. */
   readonly hop: number
   /** For example, `anna@10.40.0.11`. */
-  readonly of: string
+  readonly target: string
   /** The error message if the previous answer was rejected. */
-  readonly refused: string | null
+  readonly rejection: string | null
   /** The server's own prompt text. Empty for a password. */
   readonly question: string
   /** True if answering switches the server to password authentication. */
@@ -30,13 +30,13 @@ const sudo = z.object({ sudo: z.enum(['missing', 'refused']) })
 const isWrong = ({ details }: AppErrorData): boolean => details?.['wrong'] === true
 
 /** Returns null if no secret would help. */
-export function secretAsk(setup: Setup, machine: SetupMachine): SecretAsk | null {
+export function findSecretPrompt(setup: Setup, machine: SetupMachine): SecretPrompt | null {
   const errors = (setup.checks.find((each) => each.machineId === machine.id)?.findings ?? []).flatMap(
     ({ error }) => (error === null ? [] : [error]),
   )
   for (const error of errors) {
-    const ask = askOf(setup.choices, machine, error)
-    if (ask !== null) return ask
+    const prompt = promptForError(setup.choices, machine, error)
+    if (prompt !== null) return prompt
   }
   if (errors.length > 0 || !setup.secretsMissing.includes(machine.id)) return null
   const hop = Math.max(
@@ -44,46 +44,46 @@ export function secretAsk(setup: Setup, machine: SetupMachine): SecretAsk | null
     hopsOf(setup.choices, machine).findIndex(({ auth }) => auth.kind === 'password'),
   )
   return {
-    ...base(setup.choices, machine, hop),
-    what: 'password',
-    refused: null,
+    ...promptTarget(setup.choices, machine, hop),
+    kind: 'password',
+    rejection: null,
     question: '',
     changesLogin: false,
   }
 }
 
-function askOf(choices: SetupChoices, machine: SetupMachine, error: AppErrorData): SecretAsk | null {
+function promptForError(choices: SetupChoices, machine: SetupMachine, error: AppErrorData): SecretPrompt | null {
   const hop = hopOf(error)
   const auth = hopsOf(choices, machine)[hop]?.auth
-  const asked = { ...base(choices, machine, hop), refused: null, question: '', changesLogin: false }
+  const defaults = { ...promptTarget(choices, machine, hop), refused: null, question: '', changesLogin: false }
   switch (error.code) {
     case 'ssh.secretNeeded':
       return auth?.kind === 'password'
-        ? { ...asked, what: 'password' }
+        ? { ...defaults, kind: 'password' }
         : {
-            ...asked,
-            what: 'code',
+            ...defaults,
+            kind: 'code',
             question: error.message,
-            refused: isWrong(error) ? `${asked.of} did not accept the answer.` : null,
+            rejection: isWrong(error) ? `${defaults.of} did not accept the answer.` : null,
           }
     case 'ssh.passphraseNeeded':
-      return { ...asked, what: 'passphrase', refused: isWrong(error) ? 'The passphrase is incorrect.' : null }
+      return { ...defaults, kind: 'passphrase', rejection: isWrong(error) ? 'The passphrase is incorrect.' : null }
     case 'ssh.authFailed': {
       if (auth?.kind === 'password')
-        return { ...asked, what: 'password', refused: `${asked.of} did not accept the password.` }
-      const takes = accepted.safeParse(error.details).data?.accepts ?? []
+        return { ...defaults, kind: 'password', rejection: `${defaults.of} did not accept the password.` }
+      const methods = accepted.safeParse(error.details).data?.accepts ?? []
       // The key was accepted but the answer was wrong. The next attempt prompts again.
-      if (auth?.kind === 'interactive' || (auth?.kind !== 'auto' && takes.join() === 'keyboard-interactive'))
+      if (auth?.kind === 'interactive' || (auth?.kind !== 'auto' && methods.join() === 'keyboard-interactive'))
         return null
-      return takes.includes('password') || takes.includes('keyboard-interactive')
-        ? { ...asked, what: 'password', changesLogin: true }
+      return methods.includes('password') || methods.includes('keyboard-interactive')
+        ? { ...defaults, kind: 'password', changesLogin: true }
         : null
     }
     case 'host.rootNeeded': {
-      const says = sudo.safeParse(error.details).data?.sudo
-      if (says === undefined) return null
-      const refused = says === 'refused' ? 'sudo did not accept the password.' : null
-      return { ...asked, what: 'sudo', hop: sudoHop, refused }
+      const sudoState = sudo.safeParse(error.details).data?.sudo
+      if (sudoState === undefined) return null
+      const rejection = sudoState === 'refused' ? 'sudo did not accept the password.' : null
+      return { ...defaults, kind: 'sudo', hop: SUDO_HOP, rejection }
     }
     default:
       return null
@@ -101,7 +101,7 @@ function hopsOf({ shared }: SetupChoices, machine: SetupMachine): readonly Hop[]
   return endpoint.kind === 'ssh' ? [endpoint, ...endpoint.jump] : []
 }
 
-function base(choices: SetupChoices, machine: SetupMachine, hop: number) {
+function promptTarget(choices: SetupChoices, machine: SetupMachine, hop: number) {
   const target = hopsOf(choices, machine)[hop]
   return {
     machineId: machine.id,
@@ -111,26 +111,26 @@ function base(choices: SetupChoices, machine: SetupMachine, hop: number) {
 }
 
 /** Finds the prompts that can share one answer. A one-time code is valid for only one login. */
-export const alike = (asks: readonly SecretAsk[], ask: SecretAsk): readonly SecretAsk[] =>
-  ask.what === 'code' ? [ask] : asks.filter((each) => each.what === ask.what)
+export const similarPrompts = (prompts: readonly SecretPrompt[], prompt: SecretPrompt): readonly SecretPrompt[] =>
+  prompt.kind === 'code' ? [prompt] : prompts.filter((each) => each.kind === prompt.kind)
 
-export interface Answer {
+export interface SecretSubmission {
   /** Logins that switch to a password. The password is sent with them and is never returned. */
   readonly choices: Partial<SetupChoices> | null
   /** A null `machineId` means the shared login. */
   readonly secrets: readonly { readonly machineId: string | null; readonly hop: number }[]
 }
 
-export function answerOf(choices: SetupChoices, asks: readonly SecretAsk[], secret: string): Answer {
-  const ids = new Set(asks.map((each) => each.machineId))
+export function toSubmission(choices: SetupChoices, prompts: readonly SecretPrompt[], secret: string): SecretSubmission {
+  const ids = new Set(prompts.map((each) => each.machineId))
   const sharing = choices.machines.filter(({ way }) => way.kind === 'shared')
   // Change the shared password only if every server that uses it is prompting, since it may work for the others.
   const isShared = sharing.length > 1 && sharing.every(({ id }) => ids.has(id))
-  const changed = asks.filter((each) => each.changesLogin)
-  const secrets = asks.flatMap((ask) => {
-    if (ask.changesLogin) return []
-    const isOfAll = isShared && sharing.some(({ id }) => id === ask.machineId)
-    return [{ machineId: isOfAll ? null : ask.machineId, hop: ask.hop }]
+  const changed = prompts.filter((each) => each.changesLogin)
+  const secrets = prompts.flatMap((prompt) => {
+    if (prompt.changesLogin) return []
+    const usesSharedLogin = isShared && sharing.some(({ id }) => id === prompt.machineId)
+    return [{ machineId: usesSharedLogin ? null : prompt.machineId, hop: prompt.hop }]
   })
   const seen = new Set<string>()
   return {
@@ -144,12 +144,12 @@ export function answerOf(choices: SetupChoices, asks: readonly SecretAsk[], secr
 
 function withPasswords(
   choices: SetupChoices,
-  asks: readonly SecretAsk[],
+  prompts: readonly SecretPrompt[],
   isShared: boolean,
   secret: string,
 ): Partial<SetupChoices> {
   const auth: SshAuth = { kind: 'password', password: secret }
-  const byId = new Map(asks.map((each) => [each.machineId, each.hop]))
+  const byId = new Map(prompts.map((each) => [each.machineId, each.hop]))
   const { shared } = choices
   const jumpWith = <H extends { readonly auth: SshAuth }>(jump: readonly H[], hop: number): H[] =>
     jump.map((each, index) => (index + 1 === hop ? { ...each, auth } : each))

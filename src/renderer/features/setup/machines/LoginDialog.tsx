@@ -6,7 +6,7 @@ import { errorData } from '../../../api/followStream.ts'
 import { DialogForm } from '../../../ui/form/DialogForm.tsx'
 import { EndpointFields } from '../../connections/EndpointFields.tsx'
 import { formOf, readForm } from '../../connections/connectionForm.ts'
-import { useSecretsKept } from '../../connections/secretsKept.ts'
+import { useSecretStorageNote } from '../../connections/secretsKept.ts'
 import { useEndpointForm } from '../../connections/useEndpointForm.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
 import { useSetup } from '../setupContext.ts'
@@ -18,8 +18,8 @@ export interface LoginDialogProps {
 }
 
 export function LoginDialog({ machine, onClose }: LoginDialogProps) {
-  const { setup, names, change, saved } = useSetup()
-  const kept = useSecretsKept()
+  const { setup, names, change, waitForSave } = useSetup()
+  const storageNote = useSecretStorageNote()
   const { machines, shared } = setup.choices
   const endpoint = machineEndpoint(machine, shared)
   const form = useEndpointForm(formOf({ name: machineHost(machine), readOnly: false, endpoint }), (values) =>
@@ -28,17 +28,17 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
   const name = names.get(machine.id) ?? machineHost(machine)
   const save = async ({ endpoint: own }: ConnectionDraft) => {
     if (own.kind !== 'ssh') return
-    const place = machineKey({ id: machine.id, way: { kind: 'own', endpoint: own } }, shared)
-    if (machines.some((each) => each.id !== machine.id && machineKey(each, shared) === place)) {
+    const key = machineKey({ id: machine.id, way: { kind: 'own', endpoint: own } }, shared)
+    if (machines.some((each) => each.id !== machine.id && machineKey(each, shared) === key)) {
       form.setErrors({ 'target.host': 'That server is already in the list.' })
       return
     }
     // Passwords are sent with the change and are never returned.
     change(({ choices }) => withOwnLogin(choices, machine.id, own))
     // The fields of this error are those of the whole setup, so it is shown as a notice.
-    await saved().then(onClose, (error: unknown) => form.setFailure(errorData(error)))
+    await waitForSave().then(onClose, (error: unknown) => form.setFailure(errorData(error)))
   }
-  const share = () => {
+  const switchToSharedLogin = () => {
     change(({ choices }) => withSharedLogin(choices, machine.id))
     onClose()
   }
@@ -50,10 +50,10 @@ export function LoginDialog({ machine, onClose }: LoginDialogProps) {
         onCancel={onClose}
         submitLabel="Save login"
         errorTitle="The login was not saved."
-        note={form.hasSecret && kept}
+        note={form.hasSecret && storageNote}
         extraButton={
           machine.way.kind === 'own' && (
-            <Button variant="default" size="md" onClick={share}>
+            <Button variant="default" size="md" onClick={switchToSharedLogin}>
               Use the shared login
             </Button>
           )

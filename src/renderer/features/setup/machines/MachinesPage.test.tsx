@@ -2,21 +2,21 @@ import { screen, waitFor, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { beforeEach, expect, it } from 'vitest'
 import { accessibilityFindings } from '../../../../testing/renderer/testCluster.tsx'
-import { drawSetup, type DrawnSetup } from '../../../../testing/renderer/drawSetup.tsx'
-import { checked, draft } from '../../../../testing/renderer/setupFixtures.ts'
+import { renderSetup, type RenderedSetup } from '../../../../testing/renderer/drawSetup.tsx'
+import { checkedSetup, draft } from '../../../../testing/renderer/setupFixtures.ts'
 
 beforeEach(() => localStorage.clear())
 
 const answers = { 'setup.check': () => undefined }
-const hosts = (page: DrawnSetup) =>
+const hosts = (page: RenderedSetup) =>
   page
-    .kept()
+    .getSetup()
     .choices.machines.map(({ way }) =>
       way.kind === 'own' ? way.endpoint.host : way.kind === 'shared' ? way.host : way.socket,
     )
 
 it('adds the typed servers with the user that ssh would use, then opens the check page', async () => {
-  const page = drawSetup(draft(), '', {
+  const page = renderSetup(draft(), '', {
     ...answers,
     'connections.configuredUsers': () => ({ nas: 'admin' }),
   })
@@ -27,11 +27,11 @@ it('adds the typed servers with the user that ssh would use, then opens the chec
   await userEvent.click(screen.getByRole('button', { name: 'Check 3 servers' }))
   await waitFor(() => expect(page.path()).toBe('/setup/s1/check'))
   expect(hosts(page)).toEqual(['10.40.0.11', 'fra-2', 'nas'])
-  expect(page.kept().choices.machines[2]?.way).toMatchObject({ endpoint: { user: 'admin' } })
+  expect(page.getSetup().choices.machines[2]?.way).toMatchObject({ endpoint: { user: 'admin' } })
 })
 
 it('reports invalid lines, adds no servers and keeps the input', async () => {
-  const page = drawSetup(draft(), 'machines', answers)
+  const page = renderSetup(draft(), 'machines', answers)
   const field = await screen.findByRole('textbox', { name: 'Addresses' })
   await userEvent.type(field, 'fra-1{Enter}fra 2{Control>}{Enter}{/Control}')
   expect(await screen.findByRole('alert')).toHaveTextContent('Line 2 fra 2: Enter one server per line')
@@ -49,7 +49,7 @@ it('adds and removes a discovered host with its checkbox', async () => {
     jump: [],
     socket: '/s',
   }
-  const page = drawSetup(draft(), 'machines', {
+  const page = renderSetup(draft(), 'machines', {
     ...answers,
     'connections.found': () => [
       { source: 'sshConfig', name: 'ams-1', address: 'ssh ops@ams-1', endpoint, savedAs: null },
@@ -64,14 +64,14 @@ it('adds and removes a discovered host with its checkbox', async () => {
 })
 
 it('sets a custom login for one server and removes another', async () => {
-  const page = drawSetup(checked(2), 'machines', answers)
+  const page = renderSetup(checkedSetup(2), 'machines', answers)
   await userEvent.click(await screen.findByRole('button', { name: 'Login for fra-1' }))
   const dialog = within(await screen.findByRole('dialog', { name: 'Login for fra-1' }))
   await userEvent.clear(dialog.getByLabelText('Login'))
   await userEvent.type(dialog.getByLabelText('Login'), 'root')
   await userEvent.click(dialog.getByRole('button', { name: 'Save login' }))
   await waitFor(() =>
-    expect(page.kept().choices.machines[0]?.way).toMatchObject({ endpoint: { user: 'root' } }),
+    expect(page.getSetup().choices.machines[0]?.way).toMatchObject({ endpoint: { user: 'root' } }),
   )
   await userEvent.click(screen.getByRole('button', { name: 'Remove fra-2' }))
   await waitFor(() => expect(hosts(page)).toEqual(['10.40.0.11']))
@@ -79,7 +79,7 @@ it('sets a custom login for one server and removes another', async () => {
 })
 
 it('sends the shared password separately from the other settings', async () => {
-  const page = drawSetup(draft(), 'machines', { ...answers, 'setup.provideSecret': () => undefined })
+  const page = renderSetup(draft(), 'machines', { ...answers, 'setup.provideSecret': () => undefined })
   await userEvent.click(await screen.findByRole('button', { name: /^Login deploy/ }))
   await userEvent.click(screen.getByRole('combobox', { name: 'Log in with' }))
   await userEvent.click(await screen.findByRole('option', { name: 'Password' }))

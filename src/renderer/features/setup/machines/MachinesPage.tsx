@@ -8,72 +8,72 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import { Panel } from '../../../ui/Panel.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
-import { duplicates, machineHost, machineLogin } from '../machineNames.ts'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import { findDuplicates, machineHost, formatLogin } from '../machineNames.ts'
 import { parseHosts, type HostError } from '../parseHosts.ts'
 import { PageLayout } from '../SetupFrame.tsx'
 import { useSetup } from '../setupContext.ts'
-import { keepTyped, typedIn } from '../typed.ts'
-import { useDeed } from '../useDeed.ts'
+import { saveHostInput, loadHostInput } from '../typed.ts'
+import { useAsyncRequest } from '../useDeed.ts'
 import { addHosts, withoutMachine } from './addMachines.ts'
-import { FoundMachines } from './FoundMachines.tsx'
+import { DiscoveredMachines } from './FoundMachines.tsx'
 import { LoginDialog } from './LoginDialog.tsx'
 import { SharedLoginPanel } from './SharedLoginPanel.tsx'
-import { useTakeHosts } from './useTakeHosts.ts'
+import { useAddHosts } from './useTakeHosts.ts'
 import classes from '../Setup.module.css'
 
 export function MachinesPage() {
-  const { setup, saved } = useSetup()
+  const { setup, waitForSave } = useSetup()
   const navigate = useNavigate()
-  const take = useTakeHosts()
-  const next = useDeed()
-  const [typed, setTyped] = useState(() => typedIn(setup.id))
-  const [refused, setRefused] = useState<readonly HostError[]>([])
+  const saveHosts = useAddHosts()
+  const next = useAsyncRequest()
+  const [typed, setTyped] = useState(() => loadHostInput(setup.id))
+  const [lineErrors, setLineErrors] = useState<readonly HostError[]>([])
   const { machines, shared } = setup.choices
   const { hosts } = parseHosts(typed)
   const count = machines.length + addHosts(setup.choices, hosts).added.length
-  const isTwice = duplicates(machines, shared).size > 0
-  const lacks =
+  const hasDuplicates = findDuplicates(machines, shared).size > 0
+  const disabledReason =
     machines.length === 0 && typed.trim() === ''
       ? 'Enter a server to continue'
-      : isTwice
+      : hasDuplicates
         ? 'Remove the duplicate server'
         : null
-  const type = (text: string) => {
+  const updateInput = (text: string) => {
     setTyped(text)
-    setRefused([])
-    keepTyped(setup.id, text)
+    setLineErrors([])
+    saveHostInput(setup.id, text)
   }
-  const goOn = () => {
-    if (lacks !== null) return
-    const read = parseHosts(typed)
-    setRefused(read.errors)
-    if (read.errors.length > 0) return
+  const submit = () => {
+    if (disabledReason !== null) return
+    const parsed = parseHosts(typed)
+    setLineErrors(parsed.errors)
+    if (parsed.errors.length > 0) return
     void next.run(async () => {
-      if (read.hosts.length > 0) await take(read.hosts)
-      await saved()
-      type('')
+      if (parsed.hosts.length > 0) await saveHosts(parsed.hosts)
+      await waitForSave()
+      updateInput('')
       await navigate(address.setup(setup.id, 'check'))
     })
   }
   return (
     <PageLayout
       title={setup.kind === 'new' ? 'Choose servers for the new swarm' : 'Choose servers to add to the swarm'}
-      sentence="Use any Linux server that you can reach over SSH, with or without Docker. You can review all changes before they are made."
+      description="Use any Linux server that you can reach over SSH, with or without Docker. You can review all changes before they are made."
       problem={
         next.error !== null && <ErrorNotice error={next.error} title="The servers could not be added." />
       }
       footer={
         <>
           <span className={classes.footerStatus} role="status">
-            {lacks ?? 'The check makes no changes to the servers'}
+            {disabledReason ?? 'The check makes no changes to the servers'}
           </span>
-          <DisabledReason reason={lacks}>
+          <DisabledReason reason={disabledReason}>
             <Button
               size="md"
               loading={next.busy}
               rightSection={<IconArrowRight size={15} stroke={1.8} aria-hidden />}
-              onClick={goOn}
+              onClick={submit}
             >
               {count === 0 ? 'Check servers' : `Check ${formatPlural(count, 'server')}`}
             </Button>
@@ -88,7 +88,7 @@ export function MachinesPage() {
               className={classes.fields}
               onSubmit={(event: FormEvent) => {
                 event.preventDefault()
-                goOn()
+                submit()
               }}
             >
               <Textarea
@@ -97,21 +97,21 @@ export function MachinesPage() {
                 placeholder={'10.40.0.11\n10.40.0.12\ndeploy@fra-3:2222'}
                 value={typed}
                 rows={Math.min(16, Math.max(4, typed.split('\n').length + 1))}
-                onChange={(event) => type(event.currentTarget.value)}
+                onChange={(event) => updateInput(event.currentTarget.value)}
                 onKeyDown={(event: KeyboardEvent) => {
                   if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return
                   event.preventDefault()
-                  goOn()
+                  submit()
                 }}
-                error={refused.length > 0}
+                error={lineErrors.length > 0}
                 classNames={{ input: classes.textarea ?? '' }}
                 autoComplete="off"
                 spellCheck={false}
                 autoFocus
               />
-              {refused.length > 0 && (
+              {lineErrors.length > 0 && (
                 <ul className={classes.errors} role="alert">
-                  {refused.map((each) => (
+                  {lineErrors.map((each) => (
                     <li key={each.line}>
                       <b>Line {each.line}</b> <code>{each.text}</code>: {each.reason}
                     </li>
@@ -124,7 +124,7 @@ export function MachinesPage() {
           <SharedLoginPanel />
         </div>
         <div className={classes.column}>
-          <FoundMachines />
+          <DiscoveredMachines />
         </div>
       </div>
     </PageLayout>
@@ -135,24 +135,24 @@ function MachineList() {
   const { setup, names, change } = useSetup()
   const [openId, setOpenId] = useState<string | null>(null)
   const { machines, shared } = setup.choices
-  const twins = duplicates(machines, shared)
+  const duplicateIds = findDuplicates(machines, shared)
   const open = machines.find(({ id }) => id === openId)
   if (machines.length === 0) return null
   return (
     <ul className={classes.list} aria-label="Servers">
       {machines.map((machine) => {
-        const { id, way } = machine
+        const { id, way: route } = machine
         const name = names.get(id) ?? machineHost(machine)
         return (
           <li key={id}>
             <b>{name}</b>
-            <span className={classes.login}>{machineLogin(machine, shared)}</span>
-            {twins.has(id) && <StatusWord status="bad">Duplicate</StatusWord>}
+            <span className={classes.login}>{formatLogin(machine, shared)}</span>
+            {duplicateIds.has(id) && <StatusLabel status="bad">Duplicate</StatusLabel>}
             {setup.inside.includes(id) ? (
-              <StatusWord status="ok">In the swarm</StatusWord>
+              <StatusLabel status="ok">In the swarm</StatusLabel>
             ) : (
               <span className={classes.listActions}>
-                {way.kind !== 'local' && (
+                {route.kind !== 'local' && (
                   <Tooltip label="Change address or login">
                     <ActionIcon size="xs" aria-label={`Login for ${name}`} onClick={() => setOpenId(id)}>
                       <IconUserCog size={15} stroke={1.6} aria-hidden />

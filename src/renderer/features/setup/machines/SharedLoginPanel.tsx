@@ -6,23 +6,23 @@ import { useClient } from '../../../api/ApiProvider.tsx'
 import { appInfoQuery } from '../../../api/queries.ts'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import type { FieldErrors } from '../../../ui/form/validation.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
 import { HopFields } from '../../connections/HopFields.tsx'
 import { JumpFields } from '../../connections/JumpFields.tsx'
 import { fieldOf, readForm, emptyForm, formOf, type HopForm } from '../../connections/connectionForm.ts'
-import { secretsKept } from '../../connections/secretsKept.ts'
-import { useDeed } from '../useDeed.ts'
-import { Folded } from '../Folded.tsx'
+import { describeSecretStorage } from '../../connections/secretsKept.ts'
+import { useAsyncRequest } from '../useDeed.ts'
+import { CollapsiblePanel } from '../Folded.tsx'
 import { useSetup } from '../setupContext.ts'
 import classes from '../Setup.module.css'
 
 export function SharedLoginPanel() {
-  const { setup, change, saved } = useSetup()
+  const { setup, change, waitForSave } = useSetup()
   const client = useClient()
   const app = useQuery(appInfoQuery(client))
-  const keep = useDeed()
+  const saveRequest = useAsyncRequest()
   const { shared, machines } = setup.choices
   const [form, setForm] = useState<SharedLoginForm>(() => sharedForm(shared))
   const [errors, setErrors] = useState<FieldErrors>({})
@@ -33,48 +33,48 @@ export function SharedLoginPanel() {
     if (form.login.user.trim() !== shared.user)
       setForm({ ...form, login: { ...form.login, user: shared.user } })
   }
-  const [isKept, setKept] = useState(false)
+  const [isSaved, setSaved] = useState(false)
   const sharing = machines.filter((each) => each.way.kind === 'shared')
   const missing = sharing.filter((each) => setup.secretsMissing.includes(each.id)).length
   const hops = [form.login, ...form.jump]
   // Whether a key needs a passphrase is unknown until it is used, so do not claim that one is saved.
   const isKnown =
-    isKept || (sharing.length > 0 && missing === 0 && hops.some((hop) => hop.auth === 'password'))
+    isSaved || (sharing.length > 0 && missing === 0 && hops.some((hop) => hop.auth === 'password'))
   const hasSecret = hops.some((hop) => hop.auth === 'key' || hop.auth === 'password')
 
   const edit = (next: SharedLoginForm) => {
     setForm(next)
-    const read = readShared(next, shared)
-    setErrors('errors' in read ? read.errors : {})
-    if ('shared' in read && JSON.stringify(read.shared) !== JSON.stringify(shared)) change(read)
+    const result = readShared(next, shared)
+    setErrors('errors' in result ? result.errors : {})
+    if ('shared' in result && JSON.stringify(result.shared) !== JSON.stringify(shared)) change(result)
   }
   /** Called on blur and on Enter. */
-  const handIn = () => {
+  const submitSecrets = () => {
     const secrets = typedSecrets(form)
     if (secrets.length === 0 || 'errors' in readShared(form, shared)) return
-    setForm(withoutTyped(form))
-    void keep.run(async () => {
-      await saved()
+    setForm(clearSecrets(form))
+    void saveRequest.run(async () => {
+      await waitForSave()
       for (const { hop, secret } of secrets) {
         await client.setup.provideSecret({ id: setup.id, machineId: null, hop, secret })
       }
-      setKept(true)
+      setSaved(true)
     })
   }
   return (
-    <Folded
+    <CollapsiblePanel
       title="Login"
-      summary={`${shared.user}, ${waysIn[shared.auth.kind]}${through(shared)}`}
-      isHeldOpen={Object.keys(errors).length > 0}
+      summary={`${shared.user}, ${authLabels[shared.auth.kind]}${formatJumpHosts(shared)}`}
+      forceOpen={Object.keys(errors).length > 0}
     >
       <form
         className={classes.fields}
         aria-label="Shared login"
         onSubmit={(event) => {
           event.preventDefault()
-          handIn()
+          submitSecrets()
         }}
-        onBlur={handIn}
+        onBlur={submitSecrets}
         noValidate
       >
         <HopFields
@@ -94,15 +94,15 @@ export function SharedLoginPanel() {
         {hasSecret && (
           <div role="status" className={typography.note}>
             {missing > 0 ? (
-              <StatusWord status="warn">
+              <StatusLabel status="warn">
                 The password is missing for {formatPlural(missing, 'server')}
-              </StatusWord>
+              </StatusLabel>
             ) : (
-              secretsKept(app.data?.secrets ?? null)
+              describeSecretStorage(app.data?.secrets ?? null)
             )}
           </div>
         )}
-        {keep.error !== null && <ErrorNotice error={keep.error} title="The password could not be saved." />}
+        {saveRequest.error !== null && <ErrorNotice error={saveRequest.error} title="The password could not be saved." />}
         <p className={typography.note}>
           Used for every server without its own login. Installing Docker and changing firewall rules requires
           root or a user with sudo access.
@@ -111,11 +111,11 @@ export function SharedLoginPanel() {
           Save password
         </button>
       </form>
-    </Folded>
+    </CollapsiblePanel>
   )
 }
 
-const waysIn: Readonly<Record<SharedLogin['auth']['kind'], string>> = {
+const authLabels: Readonly<Record<SharedLogin['auth']['kind'], string>> = {
   auto: 'with your SSH agent or default keys',
   agent: 'with your SSH agent',
   key: 'with a key file',
@@ -123,7 +123,7 @@ const waysIn: Readonly<Record<SharedLogin['auth']['kind'], string>> = {
   interactive: 'with interactive prompts',
 }
 
-const through = ({ jump }: SharedLogin): string =>
+const formatJumpHosts = ({ jump }: SharedLogin): string =>
   jump.length === 0 ? '' : ` through ${jump.map((hop) => hop.host).join(', ')}`
 
 interface SharedLoginForm {
@@ -132,13 +132,13 @@ interface SharedLoginForm {
 }
 
 /** The endpoint form requires a host, but the shared login has none. */
-const anyHost = 'machine'
+const placeholderHost = 'machine'
 
 function sharedForm(shared: SharedLogin): SharedLoginForm {
   const { target, jump } = formOf({
     name: '',
     readOnly: false,
-    endpoint: { kind: 'ssh', host: anyHost, ...shared, socket: '/var/run/docker.sock' },
+    endpoint: { kind: 'ssh', host: placeholderHost, ...shared, socket: '/var/run/docker.sock' },
   })
   return { login: target, jump }
 }
@@ -146,15 +146,15 @@ function sharedForm(shared: SharedLogin): SharedLoginForm {
 /** Omits secrets, which are submitted separately. */
 function readShared(
   { login, jump }: SharedLoginForm,
-  kept: SharedLogin,
+  current: SharedLogin,
 ): { readonly shared: SharedLogin } | { readonly errors: FieldErrors } {
-  const bare = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
-  const read = readForm(
-    { ...emptyForm(), name: anyHost, target: { ...bare(login), host: anyHost }, jump: jump.map(bare) },
-    { kind: 'ssh', host: anyHost, ...kept, socket: '/var/run/docker.sock' },
+  const withoutSecret = (hop: HopForm): HopForm => ({ ...hop, secret: '' })
+  const result = readForm(
+    { ...emptyForm(), name: placeholderHost, target: { ...withoutSecret(login), host: placeholderHost }, jump: jump.map(withoutSecret) },
+    { kind: 'ssh', host: placeholderHost, ...current, socket: '/var/run/docker.sock' },
   )
-  if ('errors' in read) return read
-  const parsed = sharedLogin.safeParse(read.draft.endpoint)
+  if ('errors' in result) return result
+  const parsed = sharedLogin.safeParse(result.draft.endpoint)
   if (parsed.success) return { shared: parsed.data }
   const issue = parsed.error.issues[0]
   return {
@@ -168,7 +168,7 @@ const typedSecrets = ({ login, jump }: SharedLoginForm) =>
     secret !== '' && (auth === 'password' || auth === 'key') ? [{ hop, secret }] : [],
   )
 
-const withoutTyped = ({ login, jump }: SharedLoginForm): SharedLoginForm => ({
+const clearSecrets = ({ login, jump }: SharedLoginForm): SharedLoginForm => ({
   login: { ...login, secret: '' },
   jump: jump.map((hop) => ({ ...hop, secret: '' })),
 })

@@ -1,23 +1,23 @@
 import { describe, expect, it } from 'vitest'
 import type { SetupChoices } from '../../../../shared/model/setup.ts'
-import { checked, choosing, draft } from '../../../../testing/renderer/setupFixtures.ts'
+import { checkedSetup, withChoices, draft } from '../../../../testing/renderer/setupFixtures.ts'
 import { parseHosts } from '../parseHosts.ts'
 import {
   addHosts,
-  addPlaces,
+  addDiscoveredHosts,
   withConfiguredUsers,
   withoutMachine,
   withOwnLogin,
   withSharedLogin,
 } from './addMachines.ts'
 
-const { choices: none } = draft()
-const ways = (choices: SetupChoices, text: string) =>
+const { choices: emptyChoices } = draft()
+const routes = (choices: SetupChoices, text: string) =>
   addHosts(choices, parseHosts(text).hosts).added.map((each) => each.way)
 
 describe('typed servers', () => {
   it('use the shared login by default', () => {
-    expect(ways(none, 'fra-1\nfra-2:2222\ndeploy@fra-3')).toEqual([
+    expect(routes(emptyChoices, 'fra-1\nfra-2:2222\ndeploy@fra-3')).toEqual([
       { kind: 'shared', host: 'fra-1' },
       { kind: 'shared', host: 'fra-2', port: 2222 },
       { kind: 'shared', host: 'fra-3' },
@@ -25,14 +25,14 @@ describe('typed servers', () => {
   })
 
   it('set the shared user if they are added first and all specify the same user', () => {
-    const { choices, added } = addHosts(none, parseHosts('root@fra-1, root@fra-2').hosts)
+    const { choices, added } = addHosts(emptyChoices, parseHosts('root@fra-1, root@fra-2').hosts)
     expect(choices.shared.user).toBe('root')
     expect(added.map((each) => each.way.kind)).toEqual(['shared', 'shared'])
-    expect(addHosts(checked(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe('deploy')
+    expect(addHosts(checkedSetup(5).choices, parseHosts('root@ams-1').hosts).choices.shared.user).toBe('deploy')
   })
 
   it('use their own login if one is specified', () => {
-    expect(ways(checked(5).choices, 'ssh -i ~/.ssh/ams -J ops@bastion:2200 root@ams-1')).toEqual([
+    expect(routes(checkedSetup(5).choices, 'ssh -i ~/.ssh/ams -J ops@bastion:2200 root@ams-1')).toEqual([
       {
         kind: 'own',
         endpoint: {
@@ -51,7 +51,7 @@ describe('typed servers', () => {
   it('default to the user from ~/.ssh/config, as do their jump hosts', () => {
     const { hosts } = parseHosts('pi\nroot@nas\nssh -J bastion,gate root@fra-1\nfra-2')
     const users = { pi: 'pi', nas: 'admin', bastion: 'ops' }
-    const { added } = addHosts(checked(5).choices, withConfiguredUsers(hosts, users))
+    const { added } = addHosts(checkedSetup(5).choices, withConfiguredUsers(hosts, users))
     expect(added.map(({ way }) => way)).toMatchObject([
       { kind: 'own', endpoint: { host: 'pi', user: 'pi' } },
       { kind: 'own', endpoint: { host: 'nas', user: 'root' } },
@@ -70,16 +70,16 @@ describe('typed servers', () => {
   })
 
   it('are added only once, regardless of the user', () => {
-    const { added, twins } = addHosts(
-      checked(5).choices,
+    const { added, duplicates } = addHosts(
+      checkedSetup(5).choices,
       parseHosts('10.40.0.11\nroot@10.40.0.12\nFRA-9\nfra-9').hosts,
     )
     expect(added).toHaveLength(1)
-    expect(twins).toEqual(['10.40.0.11', '10.40.0.12', 'fra-9'])
+    expect(duplicates).toEqual(['10.40.0.11', '10.40.0.12', 'fra-9'])
   })
 
   it('get unique IDs', () => {
-    const { added } = addHosts(none, parseHosts('a\nb\nc').hosts)
+    const { added } = addHosts(emptyChoices, parseHosts('a\nb\nc').hosts)
     expect(new Set(added.map((each) => each.id)).size).toBe(3)
   })
 })
@@ -87,7 +87,7 @@ describe('typed servers', () => {
 describe('discovered hosts', () => {
   it('keep their connection settings, and are skipped without shell access', () => {
     const place = { name: 'x', address: 'x', savedAs: null }
-    const { added } = addPlaces(none, [
+    const { added } = addDiscoveredHosts(emptyChoices, [
       { ...place, source: 'local', endpoint: { kind: 'local', socket: '/run/docker.sock' } },
       {
         ...place,
@@ -114,19 +114,19 @@ describe('discovered hosts', () => {
 
 describe('changing a server', () => {
   it('removes it with its plan and accepted findings', () => {
-    const chosen = choosing(checked(5), {
+    const chosen = withChoices(checkedSetup(5), {
       plans: { m1: { role: 'manager', advertise: null } },
       accepted: ['m1/reachability', 'm10/reachability'],
     })
     expect(withoutMachine(chosen.choices, 'm1')).toEqual({
-      machines: checked(5).choices.machines.slice(1),
+      machines: checkedSetup(5).choices.machines.slice(1),
       plans: {},
       accepted: ['m10/reachability'],
     })
   })
 
   it('switches between a custom login and the shared login', () => {
-    const { choices } = checked(5)
+    const { choices } = checkedSetup(5)
     const own = withOwnLogin(choices, 'm2', {
       kind: 'ssh',
       host: '10.40.0.12',

@@ -1,34 +1,34 @@
 // Adds typed or discovered servers to a setup's choices, and skips duplicates.
-import type { Endpoint, FoundPlace, SshEndpoint } from '../../../../shared/model/connection.ts'
+import type { Endpoint, DiscoveredEndpoint, SshEndpoint } from '../../../../shared/model/connection.ts'
 import type { SetupChoices, SetupMachine, SharedLogin } from '../../../../shared/model/setup.ts'
 import { machineHost, machineKey } from '../machineNames.ts'
 import type { ParsedHop, ParsedHost } from '../parseHosts.ts'
 
-export interface Added {
+export interface AddResult {
   readonly choices: Pick<SetupChoices, 'machines' | 'shared'>
   readonly added: readonly SetupMachine[]
   /** Hosts that were skipped because they are already in the list. */
-  readonly twins: readonly string[]
+  readonly duplicates: readonly string[]
 }
 
 /** IDs are random, so that a new server never inherits the check results of a removed one. */
 const newId = (): string =>
   `m${Array.from(crypto.getRandomValues(new Uint8Array(5)), (each) => each.toString(16).padStart(2, '0')).join('')}`
 
-type Way = SetupMachine['way']
+type Route = SetupMachine['way']
 
-function add(choices: SetupChoices, shared: SharedLogin, ways: readonly Way[]): Added {
-  const places = new Set(choices.machines.map((each) => machineKey(each, shared)))
+function add(choices: SetupChoices, shared: SharedLogin, routes: readonly Route[]): AddResult {
+  const hosts = new Set(choices.machines.map((each) => machineKey(each, shared)))
   const added: SetupMachine[] = []
-  const twins: string[] = []
-  for (const way of ways) {
-    const machine: SetupMachine = { id: newId(), way }
-    const place = machineKey(machine, shared)
-    if (places.has(place)) twins.push(machineHost(machine))
+  const duplicates: string[] = []
+  for (const route of routes) {
+    const machine: SetupMachine = { id: newId(), way: route }
+    const key = machineKey(machine, shared)
+    if (hosts.has(key)) duplicates.push(machineHost(machine))
     else added.push(machine)
-    places.add(place)
+    hosts.add(key)
   }
-  return { choices: { machines: [...choices.machines, ...added], shared }, added, twins }
+  return { choices: { machines: [...choices.machines, ...added], shared }, added, duplicates }
 }
 
 /** Fills in missing user names from ~/.ssh/config, including those of jump hosts. */
@@ -37,18 +37,18 @@ export function withConfiguredUsers(
   users: Readonly<Record<string, string>>,
 ): readonly ParsedHost[] {
   const known = new Map(Object.entries(users))
-  const named = <Hop extends ParsedHop>(hop: Hop): Hop => ({
+  const withUser = <Hop extends ParsedHop>(hop: Hop): Hop => ({
     ...hop,
     user: hop.user ?? known.get(hop.host) ?? null,
   })
-  return hosts.map((host) => ({ ...named(host), jump: host.jump.map(named) }))
+  return hosts.map((host) => ({ ...withUser(host), jump: host.jump.map(withUser) }))
 }
 
 /**
  * A server uses the shared login unless its line specifies another. If the first servers all specify the same
  * user, that user becomes the shared one.
  */
-export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): Added {
+export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): AddResult {
   const logins = new Set(hosts.map((each) => each.user))
   const [only] = logins
   const shared =
@@ -58,11 +58,11 @@ export function addHosts(choices: SetupChoices, hosts: readonly ParsedHost[]): A
   return add(
     choices,
     shared,
-    hosts.map((host) => wayOf(host, shared)),
+    hosts.map((host) => toRoute(host, shared)),
   )
 }
 
-function wayOf(host: ParsedHost, shared: SharedLogin): Way {
+function toRoute(host: ParsedHost, shared: SharedLogin): Route {
   const isShared =
     (host.user === null || host.user === shared.user) && host.keyPath === null && host.jump.length === 0
   if (isShared) {
@@ -93,16 +93,16 @@ function wayOf(host: ParsedHost, shared: SharedLogin): Way {
 }
 
 /** Returns null if the endpoint has no shell access. */
-export function wayToPlace(endpoint: Endpoint): Way | null {
+export function routeForEndpoint(endpoint: Endpoint): Route | null {
   if (endpoint.kind === 'ssh') return { kind: 'own', endpoint }
   return endpoint.kind === 'local' ? { kind: 'local', socket: endpoint.socket } : null
 }
 
-export const addPlaces = (choices: SetupChoices, places: readonly FoundPlace[]): Added =>
+export const addDiscoveredHosts = (choices: SetupChoices, hosts: readonly DiscoveredEndpoint[]): AddResult =>
   add(
     choices,
     choices.shared,
-    places.flatMap((each) => wayToPlace(each.endpoint) ?? []),
+    hosts.flatMap((each) => routeForEndpoint(each.endpoint) ?? []),
   )
 
 type Machines = Pick<SetupChoices, 'machines' | 'plans' | 'accepted'>
@@ -118,17 +118,17 @@ export function withoutMachine({ machines, plans, accepted }: SetupChoices, id: 
 
 type Login = Pick<SetupChoices, 'machines'>
 
-const withWay = ({ machines }: SetupChoices, id: string, way: Way): Login => ({
-  machines: machines.map((each) => (each.id === id ? { id, way } : each)),
+const withRoute = ({ machines }: SetupChoices, id: string, route: Route): Login => ({
+  machines: machines.map((each) => (each.id === id ? { id, way: route } : each)),
 })
 
 export const withOwnLogin = (choices: SetupChoices, id: string, endpoint: SshEndpoint): Login =>
-  withWay(choices, id, { kind: 'own', endpoint })
+  withRoute(choices, id, { kind: 'own', endpoint })
 
 /** Keeps the server's host and port. */
 export function withSharedLogin(choices: SetupChoices, id: string): Login {
-  const way = choices.machines.find((each) => each.id === id)?.way
-  if (way?.kind !== 'own') return { machines: choices.machines }
-  const { host, port } = way.endpoint
-  return withWay(choices, id, { kind: 'shared', host, ...(port === choices.shared.port ? {} : { port }) })
+  const route = choices.machines.find((each) => each.id === id)?.way
+  if (route?.kind !== 'own') return { machines: choices.machines }
+  const { host, port } = route.endpoint
+  return withRoute(choices, id, { kind: 'shared', host, ...(port === choices.shared.port ? {} : { port }) })
 }

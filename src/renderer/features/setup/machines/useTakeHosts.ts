@@ -6,7 +6,7 @@ import { useSetup } from '../setupContext.ts'
 import { addHosts, withConfiguredUsers } from './addMachines.ts'
 
 /** The returned function rejects and adds nothing if ~/.ssh/config cannot be read. */
-export function useTakeHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
+export function useAddHosts(): (hosts: readonly ParsedHost[]) => Promise<void> {
   const { change } = useSetup()
   const client = useClient()
   return useCallback(

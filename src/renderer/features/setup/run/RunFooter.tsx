@@ -11,35 +11,35 @@ import { ConfirmDialog } from '../../../ui/ConfirmDialog.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatList, formatPlural } from '../../../ui/format.ts'
-import { tellFailure } from '../../connections/tellFailure.ts'
+import { notifyError } from '../../connections/tellFailure.ts'
 import { useSetup } from '../setupContext.ts'
-import { useDeed } from '../useDeed.ts'
+import { useAsyncRequest } from '../useDeed.ts'
 import classes from '../Setup.module.css'
 
-export interface Run {
+export interface RunControls {
   readonly busy: boolean
   /** @param without IDs of servers to skip */
-  readonly begin: (without?: readonly string[]) => void
+  readonly start: (without?: readonly string[]) => void
   /** Shows why the run failed to start or stopped. Returns null if there is no error. */
-  readonly problem: (operation: Operation | null) => ReactNode
+  readonly renderError: (operation: Operation | null) => ReactNode
 }
 
-export function useRun(): Run {
-  const { setup, saved } = useSetup()
+export function useRun(): RunControls {
+  const { setup, waitForSave } = useSetup()
   const client = useClient()
-  const deed = useDeed()
+  const request = useAsyncRequest()
   return {
-    busy: deed.busy,
-    begin: (without = []) =>
-      void deed.run(async () => {
-        await saved()
+    busy: request.busy,
+    start: (without = []) =>
+      void request.run(async () => {
+        await waitForSave()
         await client.setup.run({ id: setup.id, ...(without.length === 0 ? {} : { without: [...without] }) })
         // The new run replaces the stopped operation, so clear that one from the tray.
         if (setup.operationId !== null) await client.actions.clear({ operationIds: [setup.operationId] })
       }),
-    problem: (operation) => {
-      if (deed.error !== null)
-        return <ErrorNotice error={deed.error} title="The setup could not be started." />
+    renderError: (operation) => {
+      if (request.error !== null)
+        return <ErrorNotice error={request.error} title="The setup could not be started." />
       const error = setup.state === 'stopped' ? (operation?.error ?? null) : null
       return error === null ? null : <ErrorNotice error={error} />
     },
@@ -47,17 +47,17 @@ export function useRun(): Run {
 }
 
 export interface RunFooterProps {
-  readonly run: Run
+  readonly run: RunControls
   readonly operation: Operation | null
   /** The input that the user must provide first, if any. */
-  readonly waits: string | null
+  readonly requiredInput: string | null
 }
 
-export function RunFooter({ run, operation, waits }: RunFooterProps) {
+export function RunFooter({ run, operation, requiredInput }: RunFooterProps) {
   const { setup } = useSetup()
   const client = useClient()
-  const stop = useDeed()
-  const [asksUndo, setAsksUndo] = useState(false)
+  const stop = useAsyncRequest()
+  const [isUndoOpen, setUndoOpen] = useState(false)
   if (setup.state === 'running')
     return (
       <>
@@ -71,7 +71,7 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
             loading={stop.busy}
             leftSection={<IconPlayerStop size={15} stroke={1.8} aria-hidden />}
             onClick={() =>
-              void stop.run(() => client.actions.detach({ operationId: operation.id }).catch(tellFailure))
+              void stop.run(() => client.actions.detach({ operationId: operation.id }).catch(notifyError))
             }
           >
             Stop
@@ -80,7 +80,7 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
       </>
     )
   const isStopped = setup.state === 'stopped'
-  const reason = waits === null ? (setup.notReady?.message ?? null) : `${waits} to continue`
+  const reason = requiredInput === null ? (setup.notReady?.message ?? null) : `${requiredInput} to continue`
   const count = formatPlural(setup.choices.machines.length, 'server')
   const isUndone = operation?.action.kind === 'swarm.removeMachines'
   const hasFailed = operation?.steps.some((each) => each.state === 'failed') === true
@@ -109,16 +109,16 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
           (isStopped ? 'Completed steps are not repeated' : 'You can stop at any step and resume later')}
       </span>
       {isStopped && (
-        <Button size="md" variant="default" onClick={() => setAsksUndo(true)}>
+        <Button size="md" variant="default" onClick={() => setUndoOpen(true)}>
           {isUndone ? 'Undo the rest…' : 'Undo…'}
         </Button>
       )}
       <DisabledReason reason={reason}>
-        <Button size="md" loading={run.busy} onClick={() => run.begin()}>
+        <Button size="md" loading={run.busy} onClick={() => run.start()}>
           {label}
         </Button>
       </DisabledReason>
-      {asksUndo && <UndoDialog onClose={() => setAsksUndo(false)} />}
+      {isUndoOpen && <UndoDialog onClose={() => setUndoOpen(false)} />}
     </>
   )
 }
@@ -126,23 +126,23 @@ export function RunFooter({ run, operation, waits }: RunFooterProps) {
 function UndoDialog({ onClose }: { readonly onClose: () => void }) {
   const { setup, names } = useSetup()
   const client = useClient()
-  const deed = useDeed()
-  const isLost = setup.kind === 'new' && setup.inside.length > 0
+  const request = useAsyncRequest()
+  const deletesSwarm = setup.kind === 'new' && setup.inside.length > 0
   return (
     <ConfirmDialog
       opened
       title="Undo this setup?"
       intro="Unreachable servers are left unchanged and reported."
       consequences={undoConsequences(setup, names)}
-      typedName={isLost ? setup.choices.name : null}
+      typedName={deletesSwarm ? setup.choices.name : null}
       confirm="Undo setup"
       destructive
       note="Your settings are kept, so you can run the setup again."
-      busy={deed.busy}
-      error={deed.error}
+      busy={request.busy}
+      error={request.error}
       errorTitle="The undo could not be started."
       onConfirm={() =>
-        void deed.run(() => client.setup.undo({ id: setup.id })).then((done) => done && onClose())
+        void request.run(() => client.setup.undo({ id: setup.id })).then((done) => done && onClose())
       }
       onClose={onClose}
     />
@@ -153,19 +153,19 @@ function undoConsequences(
   { kind, inside }: Setup,
   names: ReadonlyMap<string, string>,
 ): readonly Consequence[] {
-  const of = inside.map((id) => names.get(id) ?? id)
-  const who = of.length > 3 ? formatPlural(of.length, 'server') : formatList(of)
+  const serverNames = inside.map((id) => names.get(id) ?? id)
+  const subject = serverNames.length > 3 ? formatPlural(serverNames.length, 'server') : formatList(serverNames)
   return [
-    ...(of.length === 0
+    ...(serverNames.length === 0
       ? []
       : [
           {
             tone: 'warn' as const,
-            text: `${who} ${of.length === 1 ? 'leaves' : 'leave'} the swarm.`,
+            text: `${subject} ${serverNames.length === 1 ? 'leaves' : 'leave'} the swarm.`,
             detail: kind === 'join' ? 'Their tasks are rescheduled on other nodes.' : '',
           },
         ]),
-    ...(kind === 'new' && of.length > 0
+    ...(kind === 'new' && serverNames.length > 0
       ? [
           {
             tone: 'bad' as const,

@@ -1,10 +1,10 @@
 // Lists a run's steps with their status and progress messages.
 import type { OperationStep } from '../../../../shared/model/operation.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import type { StatusAndWord } from '../../../ui/status.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
 import classes from '../Setup.module.css'
 
-const states: Readonly<Record<OperationStep['state'], StatusAndWord>> = {
+const states: Readonly<Record<OperationStep['state'], LabeledStatus>> = {
   waiting: { status: 'idle', word: 'Waiting' },
   running: { status: 'busy', word: 'Running' },
   done: { status: 'ok', word: 'Done' },
@@ -15,12 +15,12 @@ const states: Readonly<Record<OperationStep['state'], StatusAndWord>> = {
 export interface StepLinesProps {
   readonly steps: readonly OperationStep[]
   /** Names the list for screen readers. */
-  readonly of: string
+  readonly subject: string
 }
 
-export function StepLines({ steps, of }: StepLinesProps) {
+export function StepLines({ steps, subject }: StepLinesProps) {
   return (
-    <ol className={classes.stepLines} aria-label={`Steps for ${of}`}>
+    <ol className={classes.stepLines} aria-label={`Steps for ${subject}`}>
       {steps.map(({ title, state, detail }, index) => (
         <li
           key={`${title} ${index}`}

@@ -2,17 +2,17 @@
 import type { Operation, OperationStep } from '../../../../shared/model/operation.ts'
 import type { Setup } from '../../../../shared/model/setup.ts'
 
-export interface PlacedSteps {
+export interface GroupedSteps {
   readonly byMachine: ReadonlyMap<string, readonly OperationStep[]>
   /** Steps that apply to the whole swarm. */
   readonly others: readonly OperationStep[]
 }
 
-export function placeSteps(
+export function groupSteps(
   { steps, repairs }: Pick<Setup, 'steps' | 'repairs'>,
   names: ReadonlyMap<string, string>,
   operation: Pick<Operation, 'steps'> | null,
-): PlacedSteps {
+): GroupedSteps {
   const byMachine = new Map<string, OperationStep[]>()
   const others: OperationStep[] = []
   // Try longer names first, so that `fra-10` is not mistaken for `fra-1`.

@@ -2,7 +2,7 @@
 import { screen, waitFor } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { source } from '../../../../testing/renderer/stackFixtures.ts'
 import { AdaptPanel } from './AdaptPanel.tsx'
 
@@ -22,12 +22,12 @@ const adaptation = {
   ],
   place: null,
 }
-const nothing = (): void => {}
+const noop = (): void => {}
 
 it('links to the share test for a manually entered share, but not for a saved one', async () => {
   let way = 'share:1'
-  const drawn = drawCluster(
-    <AdaptPanel stack="shop" source={source('')} onApply={nothing} onShow={nothing} onClose={nothing} />,
+  const view = renderCluster(
+    <AdaptPanel stack="shop" source={source('')} onApply={noop} onShow={noop} onClose={noop} />,
     {
       answers: {
         'stacks.adapt': () => ({
@@ -51,7 +51,7 @@ it('links to the share test for a manually entered share, but not for a saved on
   )
   expect(await accessibilityFindings()).toEqual([])
   await waitFor(() =>
-    expect(drawn.inputsOf('stacks.adapt').at(-1)).toMatchObject({
+    expect(view.inputsOf('stacks.adapt').at(-1)).toMatchObject({
       choices: { 'volumes.db.driver': { way: 'nfs', text: 'nas:/db' } },
     }),
   )

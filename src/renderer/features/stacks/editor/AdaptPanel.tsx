@@ -5,7 +5,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { Link } from 'react-router'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
-import type { Adaptation, AdaptChoices, ComposePlace, StackSource } from '../../../../shared/model/stack.ts'
+import type { Adaptation, AdaptChoices, ComposeLocation, StackSource } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { address } from '../../../api/addresses.ts'
 import { useClusterSelect, useConnectionId } from '../../../api/cluster.ts'
@@ -13,25 +13,25 @@ import { errorData } from '../../../api/followStream.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { LoadingRows } from '../../../ui/LoadingRows.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
 import type { Status } from '../../../ui/status.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { BuildDialog, useBuildNodes } from '../BuildDialog.tsx'
 import { sourceKey } from '../sourceKey.ts'
 import classes from './Editor.module.css'
-import { byPlace } from './problemOrder.ts'
+import { byPosition } from './problemOrder.ts'
 import { useStacksBlock } from '../../people/useOwnStacks.ts'
 
 export interface AdaptPanelProps {
   readonly stack: string
   readonly source: StackSource
   readonly onApply: (source: StackSource) => void
-  readonly onShow: (place: ComposePlace) => void
+  readonly onShow: (place: ComposeLocation) => void
   readonly onClose: () => void
 }
 
-const effects: Readonly<Record<Adaptation['effect'], { readonly status: Status; readonly word: string }>> = {
+const effectStatuses: Readonly<Record<Adaptation['effect'], { readonly status: Status; readonly word: string }>> = {
   changed: { status: 'ok', word: 'Changed' },
   dropped: { status: 'warn', word: 'Dropped' },
   refused: { status: 'bad', word: 'Not possible' },
@@ -41,45 +41,45 @@ const effects: Readonly<Record<Adaptation['effect'], { readonly status: Status; 
 export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPanelProps) {
   const client = useClient()
   const [choices, setChoices] = useState<AdaptChoices>({})
-  const [settled] = useDebouncedValue(choices, 250)
-  const live = useClusterSelect((picture) => picture.nodes)
-  const places = useMemo(() => placesForData([...live.values()]), [live])
-  const answer = useQuery({
-    queryKey: ['adapt', sourceKey(source), stack, settled, places],
-    queryFn: ({ signal }) => client.stacks.adapt({ source, stack, choices: settled, ...places }, { signal }),
+  const [debouncedChoices] = useDebouncedValue(choices, 250)
+  const clusterNodes = useClusterSelect((state) => state.nodes)
+  const dataNodes = useMemo(() => getDataNodes([...clusterNodes.values()]), [clusterNodes])
+  const query = useQuery({
+    queryKey: ['adapt', sourceKey(source), stack, debouncedChoices, dataNodes],
+    queryFn: ({ signal }) => client.stacks.adapt({ source, stack, choices: debouncedChoices, ...dataNodes }, { signal }),
     gcTime: 0,
     staleTime: Infinity,
     retry: false,
     placeholderData: keepPreviousData,
   })
-  const choose = (id: string, part: AdaptChoices[string]) =>
-    setChoices({ ...choices, [id]: { ...choices[id], ...part } })
-  const list = (answer.data?.adaptations ?? []).toSorted(byPlace(source))
-  const on = list.filter((each) => each.on).length
+  const choose = (id: string, patch: AdaptChoices[string]) =>
+    setChoices({ ...choices, [id]: { ...choices[id], ...patch } })
+  const adaptations = (query.data?.adaptations ?? []).toSorted(byPosition(source))
+  const on = adaptations.filter((each) => each.on).length
   return (
     <aside className={classes.adapt} aria-label="Adapt to the swarm">
       <header>
         <h2>Adapt to the swarm</h2>
-        <span>{answer.data === undefined ? '' : list.length}</span>
+        <span>{query.data === undefined ? '' : adaptations.length}</span>
         <Button variant="subtle" size="xs" onClick={onClose}>
           Close
         </Button>
       </header>
       <div className={classes.adaptList}>
-        {answer.error !== null && (
-          <ErrorNotice error={errorData(answer.error)} onRetry={() => void answer.refetch()} />
+        {query.error !== null && (
+          <ErrorNotice error={errorData(query.error)} onRetry={() => void query.refetch()} />
         )}
-        {answer.isPending && <LoadingRows label="Checking the files for Swarm compatibility" />}
-        {answer.data !== undefined && list.length === 0 && (
+        {query.isPending && <LoadingRows label="Checking the files for Swarm compatibility" />}
+        {query.data !== undefined && adaptations.length === 0 && (
           <p className={classes.quiet}>Nothing to adapt. These files are compatible with Swarm.</p>
         )}
         <ul>
-          {list.map((each) => (
+          {adaptations.map((each) => (
             <li key={each.id} data-effect={each.effect}>
-              <Adapted
+              <AdaptationItem
                 adaptation={each}
                 text={choices[each.id]?.text ?? each.text}
-                onChoose={(part) => choose(each.id, part)}
+                onChoose={(patch) => choose(each.id, patch)}
                 onShow={onShow}
               />
             </li>
@@ -89,9 +89,9 @@ export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPan
       <footer>
         <Button
           size="md"
-          disabled={answer.data === undefined || answer.isFetching || settled !== choices || on === 0}
+          disabled={query.data === undefined || query.isFetching || debouncedChoices !== choices || on === 0}
           onClick={() => {
-            if (answer.data !== undefined) onApply(answer.data.source)
+            if (query.data !== undefined) onApply(query.data.source)
           }}
         >
           {on === 1 ? 'Apply 1 change' : `Apply ${on} changes`}
@@ -105,7 +105,7 @@ export function AdaptPanel({ stack, source, onApply, onShow, onClose }: AdaptPan
  * Lists workers first, because a full disk on a manager can stop the cluster. Managers come last, for services
  * that must run on one.
  */
-function placesForData(all: readonly SwarmNode[]): { nodes: string[]; managers: string[] } {
+function getDataNodes(all: readonly SwarmNode[]): { nodes: string[]; managers: string[] } {
   const nodes = all
     .filter(({ state, availability }) => state === 'ready' && availability === 'active')
     .sort((a, b) => b.role.localeCompare(a.role) || a.hostname.localeCompare(b.hostname))
@@ -113,20 +113,20 @@ function placesForData(all: readonly SwarmNode[]): { nodes: string[]; managers: 
   return { nodes: names(nodes), managers: names(nodes.filter(({ role }) => role === 'manager')) }
 }
 
-interface AdaptedProps {
+interface AdaptationItemProps {
   readonly adaptation: Adaptation
   readonly text: string | null
-  readonly onChoose: (part: AdaptChoices[string]) => void
-  readonly onShow: (place: ComposePlace) => void
+  readonly onChoose: (patch: AdaptChoices[string]) => void
+  readonly onShow: (place: ComposeLocation) => void
 }
 
-function Adapted({ adaptation, text, onChoose, onShow }: AdaptedProps) {
+function AdaptationItem({ adaptation, text, onChoose, onShow }: AdaptationItemProps) {
   const { title, reason, hint, on, switchable, ways, way, place, effect, service } = adaptation
-  const { status, word } = effects[effect]
+  const { status, word } = effectStatuses[effect]
   return (
     <>
       <div className={classes.adaptHead}>
-        <StatusWord status={status}>{word}</StatusWord>
+        <StatusLabel status={status}>{word}</StatusLabel>
         {place !== null && (
           <Button
             variant="subtle"
@@ -169,7 +169,7 @@ function Adapted({ adaptation, text, onChoose, onShow }: AdaptedProps) {
           spellCheck={false}
         />
       )}
-      {(way === 'nfs' || way === 'cifs') && <TestShare typed={text ?? ''} />}
+      {(way === 'nfs' || way === 'cifs') && <TestShareLink typed={text ?? ''} />}
       {adaptation.build !== undefined && (
         <BuildButton
           adaptation={adaptation}
@@ -182,7 +182,7 @@ function Adapted({ adaptation, text, onChoose, onShow }: AdaptedProps) {
 }
 
 /** Links to the share test on the New volume page. The draft is preserved while the user is there. */
-function TestShare({ typed }: { readonly typed: string }) {
+function TestShareLink({ typed }: { readonly typed: string }) {
   const page = address.newVolume(useConnectionId())
   if (useStacksBlock() !== null) return null
   return (
@@ -204,7 +204,7 @@ interface BuildButtonProps {
 }
 
 function BuildButton({ adaptation, image: typed, onImage }: BuildButtonProps) {
-  const connectionId = useClusterSelect((picture) => picture.connection.id)
+  const connectionId = useClusterSelect((state) => state.connection.id)
   const blocked = useBlocked('cluster')
   const nodes = useBuildNodes()
   const { build } = adaptation

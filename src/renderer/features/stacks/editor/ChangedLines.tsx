@@ -6,13 +6,13 @@ import { EditorView } from '@codemirror/view'
 import { useEffect, useRef } from 'react'
 import { codeTheme } from './codeTheme.ts'
 
-export interface ChangedLinesProps {
+export interface UnifiedDiffProps {
   readonly label: string
   readonly now: string
   readonly after: string
 }
 
-export function ChangedLines({ label, now, after }: ChangedLinesProps) {
+export function UnifiedDiff({ label, now, after }: UnifiedDiffProps) {
   const parent = useRef<HTMLDivElement>(null)
   useEffect(() => {
     if (parent.current === null) return undefined

@@ -27,13 +27,13 @@ import { composeCompletion, composeHover, type KnownNames } from './composeAssis
 import { codeTheme } from './codeTheme.ts'
 import { dockerfileLanguage, isDockerfile } from './dockerfileLanguage.ts'
 import { isYaml } from './sourceEdits.ts'
-import { indentUnder } from './yamlPath.ts'
+import { getChildIndent } from './yamlPath.ts'
 
 /** Larger files are shown as plain text, because highlighting them would slow down typing. */
-export const plainAbove = 1_000_000
-const mostMarks = 500
+export const MAX_HIGHLIGHT_CHARS = 1_000_000
+const MAX_DIAGNOSTICS = 500
 /** Overrides CodeMirror's search labels to match the rest of the interface. */
-const searchWords = {
+const searchPhrases = {
   Find: 'Find',
   Replace: 'Replace with',
   next: 'Next',
@@ -47,10 +47,10 @@ const searchWords = {
   close: 'Close',
 }
 /** Marks changes that come from the `text` prop, so that they do not trigger `onChange`. */
-const fromOutside = Annotation.define<boolean>()
+const externalChange = Annotation.define<boolean>()
 
 /** A cursor position. Pass a new object to jump to the same position again. */
-export interface Jump {
+export interface JumpTarget {
   readonly file: string
   readonly line: number
   readonly column: number
@@ -66,7 +66,7 @@ export interface CodeEditorProps {
   readonly onNextProblem: (line: number, column: number, back: boolean) => void
   readonly problems: readonly ComposeProblem[]
   readonly names: KnownNames
-  readonly jump: Jump | null
+  readonly jump: JumpTarget | null
   readonly label: string
   readonly describedBy: string
 }
@@ -79,21 +79,21 @@ export function CodeEditor(props: CodeEditorProps) {
     latest.current = props
   })
   const view = useRef<EditorView | null>(null)
-  const shown = useRef(path)
+  const openPath = useRef(path)
   const states = useRef(new Map<string, EditorState>())
   // The last text synced with the parent. When it comes back as a prop, it must not overwrite newer typing.
-  const told = useRef<string | null>(null)
+  const reportedText = useRef<string | null>(null)
 
   useEffect(() => {
     if (parent.current === null) return undefined
-    const made = new EditorView({
+    const editor = new EditorView({
       parent: parent.current,
-      state: stateOf(latest.current.path, latest.current.text, latest, told),
+      state: createEditorState(latest.current.path, latest.current.text, latest, reportedText),
     })
-    view.current = made
-    shown.current = latest.current.path
+    view.current = editor
+    openPath.current = latest.current.path
     return () => {
-      made.destroy()
+      editor.destroy()
       view.current = null
     }
   }, [])
@@ -101,25 +101,25 @@ export function CodeEditor(props: CodeEditorProps) {
   useEffect(() => {
     const editor = view.current
     if (editor === null) return
-    if (shown.current !== path) {
-      states.current.set(shown.current, editor.state)
-      shown.current = path
-      editor.setState(states.current.get(path) ?? stateOf(path, text, latest, told))
+    if (openPath.current !== path) {
+      states.current.set(openPath.current, editor.state)
+      openPath.current = path
+      editor.setState(states.current.get(path) ?? createEditorState(path, text, latest, reportedText))
     }
     // The parent replaced the text, for example after an upload. Apply it as one change so that it can be undone.
-    if (text !== told.current && !equals(editor.state.doc, text)) {
+    if (text !== reportedText.current && !equals(editor.state.doc, text)) {
       editor.dispatch({
         changes: { from: 0, to: editor.state.doc.length, insert: text },
-        annotations: fromOutside.of(true),
+        annotations: externalChange.of(true),
       })
     }
-    told.current = text
+    reportedText.current = text
   }, [path, text])
 
   useEffect(() => {
     const editor = view.current
     if (editor !== null)
-      editor.dispatch(setDiagnostics(editor.state, diagnosticsOf(editor.state.doc, path, problems)))
+      editor.dispatch(setDiagnostics(editor.state, toDiagnostics(editor.state.doc, path, problems)))
   }, [path, problems])
 
   useEffect(() => {
@@ -139,41 +139,41 @@ export function CodeEditor(props: CodeEditorProps) {
 /** Compares lengths first, because converting a large CodeMirror document to a string is expensive. */
 const equals = (doc: Text, text: string): boolean => doc.length === text.length && doc.toString() === text
 
-interface Latest {
+interface LatestPropsRef {
   readonly current: CodeEditorProps
 }
 
-function stateOf(path: string, text: string, latest: Latest, told: Told): EditorState {
-  const isPlain = text.length > plainAbove
-  return EditorState.create({ doc: text, extensions: extensionsFor(path, isPlain, latest, told) })
+function createEditorState(path: string, text: string, latest: LatestPropsRef, reportedText: ReportedTextRef): EditorState {
+  const isPlain = text.length > MAX_HIGHLIGHT_CHARS
+  return EditorState.create({ doc: text, extensions: createExtensions(path, isPlain, latest, reportedText) })
 }
 
-interface Told {
+interface ReportedTextRef {
   current: string | null
 }
 /** `onChange` is debounced for large files, because the parent reprocesses the whole text on every change. */
-const toldAtOnceUpTo = 50_000
-const tellPauseMs = 400
+const DEBOUNCE_ABOVE_CHARS = 50_000
+const CHANGE_DEBOUNCE_MS = 400
 
-function extensionsFor(path: string, isPlain: boolean, latest: Latest, told: Told): Extension {
-  let waiting: ReturnType<typeof setTimeout> | undefined
-  let untold: Text | null = null
-  const tell = (): void => {
-    clearTimeout(waiting)
-    if (untold === null) return
-    const text = untold.toString()
-    untold = null
+function createExtensions(path: string, isPlain: boolean, latest: LatestPropsRef, reportedText: ReportedTextRef): Extension {
+  let timer: ReturnType<typeof setTimeout> | undefined
+  let pendingDoc: Text | null = null
+  const flushChange = (): void => {
+    clearTimeout(timer)
+    if (pendingDoc === null) return
+    const text = pendingDoc.toString()
+    pendingDoc = null
     // Another file may be open by now.
-    if (latest.current.path === path) told.current = text
+    if (latest.current.path === path) reportedText.current = text
     latest.current.onChange(path, text)
   }
-  const later = (doc: Text): void => {
-    untold = doc
-    if (doc.length <= toldAtOnceUpTo) return tell()
-    clearTimeout(waiting)
-    waiting = setTimeout(tell, tellPauseMs)
+  const scheduleChange = (doc: Text): void => {
+    pendingDoc = doc
+    if (doc.length <= DEBOUNCE_ABOVE_CHARS) return flushChange()
+    clearTimeout(timer)
+    timer = setTimeout(flushChange, CHANGE_DEBOUNCE_MS)
   }
-  const next = (editor: EditorView, back: boolean): boolean => {
+  const goToProblem = (editor: EditorView, back: boolean): boolean => {
     const line = editor.state.doc.lineAt(editor.state.selection.main.head)
     latest.current.onNextProblem(line.number, editor.state.selection.main.head - line.from + 1, back)
     return true
@@ -189,7 +189,7 @@ function extensionsFor(path: string, isPlain: boolean, latest: Latest, told: Tol
     indentOnInput(),
     closeBrackets(),
     search({ top: true }),
-    EditorState.phrases.of(searchWords),
+    EditorState.phrases.of(searchPhrases),
     lintGutter(),
     codeTheme,
     EditorView.contentAttributes.of({
@@ -212,12 +212,12 @@ function extensionsFor(path: string, isPlain: boolean, latest: Latest, told: Tol
         key: 'Mod-s',
         preventDefault: true,
         run: () => {
-          tell()
+          flushChange()
           latest.current.onPlan()
           return true
         },
       },
-      { key: 'F8', run: (editor) => next(editor, false), shift: (editor) => next(editor, true) },
+      { key: 'F8', run: (editor) => goToProblem(editor, false), shift: (editor) => goToProblem(editor, true) },
       ...closeBracketsKeymap,
       ...completionKeymap,
       ...searchKeymap,
@@ -227,12 +227,12 @@ function extensionsFor(path: string, isPlain: boolean, latest: Latest, told: Tol
       indentWithTab,
     ]),
     EditorView.updateListener.of((update) => {
-      if (update.docChanged && !update.transactions.some((each) => each.annotation(fromOutside) === true))
-        later(update.state.doc)
+      if (update.docChanged && !update.transactions.some((each) => each.annotation(externalChange) === true))
+        scheduleChange(update.state.doc)
     }),
-    EditorView.domEventHandlers({ blur: tell }),
+    EditorView.domEventHandlers({ blur: flushChange }),
     // Leaving the page or switching files does not always fire a blur event.
-    ViewPlugin.define(() => ({ destroy: tell })),
+    ViewPlugin.define(() => ({ destroy: flushChange })),
   ]
 }
 
@@ -241,14 +241,14 @@ function newLineUnderKey(editor: EditorView): boolean {
   const { state } = editor
   const { main, ranges } = state.selection
   const line = state.doc.lineAt(main.head)
-  const indent = ranges.length > 1 || !main.empty || main.head < line.to ? null : indentUnder(line.text)
+  const indent = ranges.length > 1 || !main.empty || main.head < line.to ? null : getChildIndent(line.text)
   if (indent === null) return false
   const insert = `${state.lineBreak}${' '.repeat(indent)}`
   editor.dispatch(state.update(state.replaceSelection(insert), { scrollIntoView: true, userEvent: 'input' }))
   return true
 }
 
-const composeSupport = (latest: Latest): Extension => [
+const composeSupport = (latest: LatestPropsRef): Extension => [
   yaml(),
   keymap.of([{ key: 'Enter', run: newLineUnderKey }]),
   autocompletion({ override: [composeCompletion(() => latest.current.names)], icons: false }),
@@ -263,7 +263,7 @@ function offsetOf(doc: Text, line: number, column: number): number {
 
 const lintSeverity = { error: 'error', warning: 'warning', note: 'info' } as const
 
-function diagnosticsOf(doc: Text, path: string, problems: readonly ComposeProblem[]): readonly Diagnostic[] {
+function toDiagnostics(doc: Text, path: string, problems: readonly ComposeProblem[]): readonly Diagnostic[] {
   return problems
     .flatMap(({ place, severity, message, hint }) => {
       if (place === null || place.file !== path) return []
@@ -273,5 +273,5 @@ function diagnosticsOf(doc: Text, path: string, problems: readonly ComposeProble
       return [{ from, to, severity: lintSeverity[severity], message: text }]
     })
     .sort((a, b) => a.from - b.from)
-    .slice(0, mostMarks)
+    .slice(0, MAX_DIAGNOSTICS)
 }

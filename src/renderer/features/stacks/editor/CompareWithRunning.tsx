@@ -24,7 +24,7 @@ export interface CompareWithRunningProps {
 
 export function CompareWithRunning(props: CompareWithRunningProps) {
   const { connectionId, stack, source, starting, path } = props
-  const [shows, setShows] = useState('running')
+  const [mode, setMode] = useState('running')
   const before =
     starting.revision === null
       ? 'as generated from the running stack'
@@ -41,10 +41,10 @@ export function CompareWithRunning(props: CompareWithRunningProps) {
               starting.revision === null ? 'With original file' : `With revision ${starting.revision.number}`,
           },
         ]}
-        value={shows}
-        onChange={setShows}
+        value={mode}
+        onChange={setMode}
       />
-      {shows === 'files' ? (
+      {mode === 'files' ? (
         <SideBySide
           left={fileOf(starting.source, path)?.text ?? ''}
           right={fileOf(source, path)?.text ?? ''}
@@ -52,15 +52,15 @@ export function CompareWithRunning(props: CompareWithRunningProps) {
           rightLabel={`${path} as edited`}
         />
       ) : (
-        <Running connectionId={connectionId} stack={stack} source={source} />
+        <RunningStackDiff connectionId={connectionId} stack={stack} source={source} />
       )}
     </div>
   )
 }
 
-type RunningProps = Pick<CompareWithRunningProps, 'connectionId' | 'stack' | 'source'>
+type RunningStackDiffProps = Pick<CompareWithRunningProps, 'connectionId' | 'stack' | 'source'>
 
-function Running({ connectionId, stack, source }: RunningProps) {
+function RunningStackDiff({ connectionId, stack, source }: RunningStackDiffProps) {
   const client = useClient()
   const { data, error, refetch } = useQuery({
     queryKey: ['c', connectionId, 'writtenStack', stack, sourceKey(source)],

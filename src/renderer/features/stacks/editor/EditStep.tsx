@@ -2,87 +2,87 @@
 import { Button, Menu, TextInput } from '@mantine/core'
 import { IconArrowsDiff, IconChevronDown, IconListCheck, IconWand } from '@tabler/icons-react'
 import { useId, useState } from 'react'
-import { stackName, type ComposePlace, type StackSource } from '../../../../shared/model/stack.ts'
+import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { formatBytes } from '../../../ui/format.ts'
 import { DriftNotice } from '../DriftNotice.tsx'
 import { AdaptPanel } from './AdaptPanel.tsx'
-import { CodeEditor, plainAbove, type Jump } from './CodeEditor.tsx'
+import { CodeEditor, MAX_HIGHLIGHT_CHARS, type JumpTarget } from './CodeEditor.tsx'
 import { CompareWithRunning } from './CompareWithRunning.tsx'
 import { FilesPanel } from './FilesPanel.tsx'
-import { nextProblem, sortedProblems } from './problemOrder.ts'
+import { findNextProblem, sortProblems } from './problemOrder.ts'
 import { ProblemsPanel } from './ProblemsPanel.tsx'
 import { fileOf, withText } from './sourceEdits.ts'
-import { isTouched, type StackDraft } from './stackDraft.ts'
+import { isDirty, type StackDraft } from './stackDraft.ts'
 import type { StartingSource } from './startingSource.ts'
 import { useKnownNames } from './useKnownNames.ts'
 import { useStackCheck } from './useStackCheck.ts'
 import { ProfilesPanel, VariablesPanel } from './VariablesPanel.tsx'
 import classes from './Editor.module.css'
 import { useRoleBlock } from '../../actions/useBlocked.ts'
-import { useOwnStacks } from '../../people/useOwnStacks.ts'
+import { useStackScope } from '../../people/useOwnStacks.ts'
 
 export interface EditStepProps {
   readonly connectionId: string
   readonly stack: string | null
   readonly draft: StackDraft
   readonly starting: StartingSource | null
-  readonly jump: Jump | null
-  readonly onJump: (jump: Jump) => void
+  readonly jump: JumpTarget | null
+  readonly onJump: (jump: JumpTarget) => void
   readonly onDraft: (draft: StackDraft) => void
   readonly onDiscard: () => void
   readonly onPlan: () => void
 }
 
 export function EditStep(props: EditStepProps) {
-  const mayNot = useRoleBlock()
-  const ownStacks = useOwnStacks()
+  const roleBlock = useRoleBlock()
+  const allowedStacks = useStackScope()
   const { connectionId, stack, draft, starting, jump, onJump, onDraft, onDiscard, onPlan } = props
   const { source } = draft
-  const [chosen, setChosen] = useState(source.compose[0] ?? '')
+  const [selectedPath, setSelectedPath] = useState(source.compose[0] ?? '')
   const [seenJump, setSeenJump] = useState(jump)
   const [isComparing, setComparing] = useState(false)
   const [isAdapting, setAdapting] = useState(false)
-  const [before, setBefore] = useState<StackSource | null>(null)
-  const [nameAsked, setNameAsked] = useState(false)
+  const [sourceBeforeAdapt, setSourceBeforeAdapt] = useState<StackSource | null>(null)
+  const [isNameTouched, setNameTouched] = useState(false)
   const hintId = useId()
   const { check, isCurrent, error } = useStackCheck(source)
   const names = useKnownNames(check)
   if (jump !== seenJump) {
     setSeenJump(jump)
-    if (jump !== null) setChosen(jump.file)
+    if (jump !== null) setSelectedPath(jump.file)
     setComparing(false)
   }
-  const file = fileOf(source, chosen) ?? fileOf(source, source.compose[0] ?? '') ?? source.files[0]
+  const file = fileOf(source, selectedPath) ?? fileOf(source, source.compose[0] ?? '') ?? source.files[0]
   const path = file?.path ?? ''
-  const problems = sortedProblems(check?.problems ?? [], source)
-  const nameProblem = nameProblemOf(stack ?? draft.name, ownStacks)
-  const show = (place: ComposePlace) => onJump({ file: place.file, line: place.line, column: place.column })
+  const problems = sortProblems(check?.problems ?? [], source)
+  const nameError = validateName(stack ?? draft.name, allowedStacks)
+  const show = (place: ComposeLocation) => onJump({ file: place.file, line: place.line, column: place.column })
   const change = (next: StackSource, open?: string) => {
     onDraft({ ...draft, source: next })
-    if (open !== undefined) setChosen(open)
+    if (open !== undefined) setSelectedPath(open)
   }
   const plan = () => {
-    setNameAsked(true)
-    if (nameProblem === null) onPlan()
+    setNameTouched(true)
+    if (nameError === null) onPlan()
   }
   const goToNext = (line: number, column: number, back: boolean) => {
-    const next = nextProblem(problems, source, { file: path, line, column }, back)
+    const next = findNextProblem(problems, source, { file: path, line, column }, back)
     if (next?.place !== null && next?.place !== undefined) show(next.place)
   }
   return (
     <>
-      <DetailHead
+      <DetailHeader
         crumb={
           stack === null
             ? { label: 'Stacks', to: address.stacks(connectionId) }
             : { label: stack, to: address.stack(connectionId, stack) }
         }
         title={stack === null ? 'New stack' : 'Files'}
-        note={noteOf(draft, starting)}
+        note={describeDraft(draft, starting)}
         actions={
           <>
             {stack === null && (
@@ -92,8 +92,8 @@ export function EditStep(props: EditStepProps) {
                 placeholder="Name"
                 value={draft.name}
                 onChange={(event) => onDraft({ ...draft, name: event.currentTarget.value })}
-                onBlur={() => setNameAsked(true)}
-                error={nameAsked && nameProblem !== null ? true : null}
+                onBlur={() => setNameTouched(true)}
+                error={isNameTouched && nameError !== null ? true : null}
                 autoComplete="off"
                 spellCheck={false}
               />
@@ -116,8 +116,8 @@ export function EditStep(props: EditStepProps) {
             >
               Adapt
             </Button>
-            <DiscardMenu isNew={stack === null} isDraft={isTouched(draft)} onDiscard={onDiscard} />
-            <DisabledReason reason={mayNot ?? (nameAsked || stack !== null ? nameProblem : null)}>
+            <DiscardMenu isNew={stack === null} isDraft={isDirty(draft)} onDiscard={onDiscard} />
+            <DisabledReason reason={roleBlock ?? (isNameTouched || stack !== null ? nameError : null)}>
               <Button leftSection={<IconListCheck size={15} stroke={1.6} aria-hidden />} onClick={plan}>
                 Plan
               </Button>
@@ -133,25 +133,25 @@ export function EditStep(props: EditStepProps) {
           </Button>
         </div>
       )}
-      {before !== null && (
+      {sourceBeforeAdapt !== null && (
         <div className={classes.banner} role="status">
           <span>The files were adapted.</span>
           <Button
             size="xs"
             variant="default"
             onClick={() => {
-              change(before)
-              setBefore(null)
+              change(sourceBeforeAdapt)
+              setSourceBeforeAdapt(null)
             }}
           >
             Undo
           </Button>
-          <Button size="xs" variant="subtle" onClick={() => setBefore(null)}>
+          <Button size="xs" variant="subtle" onClick={() => setSourceBeforeAdapt(null)}>
             Keep
           </Button>
         </div>
       )}
-      {starting !== null && starting.notes.length > 0 && !isTouched(draft) && (
+      {starting !== null && starting.notes.length > 0 && !isDirty(draft) && (
         <div className={classes.banner} role="status">
           <span>Generated from the running stack. {starting.notes.join(' ')}</span>
         </div>
@@ -164,7 +164,7 @@ export function EditStep(props: EditStepProps) {
             open={path}
             problems={problems}
             missing={check?.missingFiles ?? []}
-            onOpen={setChosen}
+            onOpen={setSelectedPath}
             onChange={change}
           />
           <ProfilesPanel source={source} profiles={check?.profiles ?? []} onChange={change} />
@@ -200,7 +200,7 @@ export function EditStep(props: EditStepProps) {
             )}
           </div>
           <p className={classes.codeFoot} id={hintId}>
-            {file !== undefined && file.text.length > plainAbove && (
+            {file !== undefined && file.text.length > MAX_HIGHLIGHT_CHARS && (
               <b>
                 {formatBytes(file.text.length)}: highlighting and autocomplete are off to keep typing
                 responsive.{' '}
@@ -218,10 +218,10 @@ export function EditStep(props: EditStepProps) {
         </div>
         {isAdapting && (
           <AdaptPanel
-            stack={nameProblem === null ? (stack ?? draft.name.trim()) : 'stack'}
+            stack={nameError === null ? (stack ?? draft.name.trim()) : 'stack'}
             source={source}
             onApply={(adapted) => {
-              setBefore(source)
+              setSourceBeforeAdapt(source)
               change(adapted)
               setAdapting(false)
             }}
@@ -234,14 +234,14 @@ export function EditStep(props: EditStepProps) {
   )
 }
 
-function nameProblemOf(name: string, ownStacks: readonly string[] | null): string | null {
-  if (ownStacks?.includes(name.trim()) === false) return `Your token is limited to ${ownStacks.join(', ')}.`
+function validateName(name: string, allowedStacks: readonly string[] | null): string | null {
+  if (allowedStacks?.includes(name.trim()) === false) return `Your token is limited to ${allowedStacks.join(', ')}.`
   const parsed = stackName.safeParse(name)
   return parsed.success ? null : (parsed.error.issues[0]?.message ?? 'Enter a name.')
 }
 
-function noteOf(draft: StackDraft, starting: StartingSource | null): string {
-  const changed = isTouched(draft) ? 'changed, not deployed' : ''
+function describeDraft(draft: StackDraft, starting: StartingSource | null): string {
+  const changed = isDirty(draft) ? 'changed, not deployed' : ''
   const from =
     starting === null
       ? ''

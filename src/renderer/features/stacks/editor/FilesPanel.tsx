@@ -8,14 +8,14 @@ import { useFormState } from '../../../ui/form/useFormState.ts'
 import type { Validated } from '../../../ui/form/validation.ts'
 import { openDialog, type DialogControl } from '../../../ui/openDialog.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { tellFailure } from '../../connections/tellFailure.ts'
+import { notifyError } from '../../connections/tellFailure.ts'
 import { readFiles } from './readFiles.ts'
 import {
   isYaml,
-  movedUp,
+  moveFileUp,
   orderedFiles,
-  pathProblem,
-  renamed,
+  validatePath,
+  renameFile,
   withFiles,
   withMerged,
   withoutFile,
@@ -36,16 +36,16 @@ export function FilesPanel({ source, open, problems, missing, onOpen, onChange }
   const upload = (chosen: File[]) => {
     readFiles(chosen.map((file) => ({ path: file.name, file })))
       .then(add)
-      .catch(tellFailure)
+      .catch(notifyError)
   }
   const create = (path = '') =>
     openDialog('New file', (control) => (
       <PathForm
         control={control}
-        begin={path}
-        verb="Add file"
-        problemOf={(typed) => pathProblem(source, typed)}
-        onPath={(typed) => add([{ path: typed, text: '', encoding: 'utf8' }])}
+        initialPath={path}
+        submitLabel="Add file"
+        validatePath={(newPath) => validatePath(source, newPath)}
+        onPath={(newPath) => add([{ path: newPath, text: '', encoding: 'utf8' }])}
       />
     ))
   return (
@@ -72,12 +72,12 @@ export function FilesPanel({ source, open, problems, missing, onOpen, onChange }
               onClick={() => onOpen(file.path)}
             >
               <span>{file.path}</span>
-              <FileMark source={source} path={file.path} problems={problems} />
+              <FileBadge source={source} path={file.path} problems={problems} />
             </button>
             <FileMenu source={source} path={file.path} onChange={onChange} />
           </li>
         ))}
-        {keptFiles(source).map((path) => (
+        {getUnchangedSecretPaths(source).map((path) => (
           <li key={`kept ${path}`} className={classes.missing}>
             <StatusGlyph status="idle" size={13} label="Unchanged" />
             <span>
@@ -109,22 +109,22 @@ export function FilesPanel({ source, open, problems, missing, onOpen, onChange }
   )
 }
 
-const keptFiles = (source: StackSource): readonly string[] =>
+const getUnchangedSecretPaths = (source: StackSource): readonly string[] =>
   (source.kept ?? []).filter((path) => source.files.every((file) => file.path !== path))
 
-interface FileMarkProps {
+interface FileBadgeProps {
   readonly source: StackSource
   readonly path: string
   readonly problems: readonly ComposeProblem[]
 }
 
-function FileMark({ source, path, problems }: FileMarkProps) {
+function FileBadge({ source, path, problems }: FileBadgeProps) {
   const order = source.compose.indexOf(path)
-  const own = problems.filter((each) => each.place?.file === path)
-  const hasError = own.some((each) => each.severity === 'error')
+  const fileProblems = problems.filter((each) => each.place?.file === path)
+  const hasError = fileProblems.some((each) => each.severity === 'error')
   return (
     <span className={classes.fileMark}>
-      {(hasError || own.some((each) => each.severity === 'warning')) && (
+      {(hasError || fileProblems.some((each) => each.severity === 'warning')) && (
         <StatusGlyph
           status={hasError ? 'bad' : 'warn'}
           size={12}
@@ -149,10 +149,10 @@ function FileMenu({ source, path, onChange }: FileMenuProps) {
     openDialog(`Rename ${path}`, (control) => (
       <PathForm
         control={control}
-        begin={path}
-        verb="Rename file"
-        problemOf={(typed) => pathProblem(source, typed, path)}
-        onPath={(typed) => onChange(renamed(source, path, typed), typed)}
+        initialPath={path}
+        submitLabel="Rename file"
+        validatePath={(newPath) => validatePath(source, newPath, path)}
+        onPath={(newPath) => onChange(renameFile(source, path, newPath), newPath)}
       />
     ))
   return (
@@ -169,7 +169,7 @@ function FileMenu({ source, path, onChange }: FileMenuProps) {
             Merge as compose file
           </Menu.Item>
         )}
-        {order > 0 && <Menu.Item onClick={() => onChange(movedUp(source, path))}>Merge earlier</Menu.Item>}
+        {order > 0 && <Menu.Item onClick={() => onChange(moveFileUp(source, path))}>Merge earlier</Menu.Item>}
         {order >= 0 && source.compose.length > 1 && (
           <Menu.Item onClick={() => onChange(withMerged(source, path, false))}>Do not merge</Menu.Item>
         )}
@@ -189,17 +189,17 @@ function FileMenu({ source, path, onChange }: FileMenuProps) {
 
 interface PathFormProps {
   readonly control: DialogControl
-  readonly begin: string
-  readonly verb: string
-  readonly problemOf: (path: string) => string | null
+  readonly initialPath: string
+  readonly submitLabel: string
+  readonly validatePath: (path: string) => string | null
   readonly onPath: (path: string) => void
 }
 
-function PathForm({ control, begin, verb, problemOf, onPath }: PathFormProps) {
+function PathForm({ control, initialPath, submitLabel, validatePath, onPath }: PathFormProps) {
   const form = useFormState({
-    initial: { path: begin },
+    initial: { path: initialPath },
     validate: ({ path }): Validated<string> => {
-      const problem = problemOf(path.trim())
+      const problem = validatePath(path.trim())
       return problem === null ? { data: path.trim() } : { errors: { path: problem } }
     },
     showErrors: 'afterSubmit',
@@ -209,7 +209,7 @@ function PathForm({ control, begin, verb, problemOf, onPath }: PathFormProps) {
     control.close()
   }
   return (
-    <DialogForm form={form} onSubmit={submit} onCancel={control.close} submitLabel={verb}>
+    <DialogForm form={form} onSubmit={submit} onCancel={control.close} submitLabel={submitLabel}>
       <TextInput
         label="Path in the stack’s folder"
         placeholder="config/nginx.conf"

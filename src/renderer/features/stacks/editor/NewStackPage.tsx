@@ -11,7 +11,7 @@ import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { errorData } from '../../../api/followStream.ts'
 import { templatesQuery } from '../../../api/queries.ts'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { useFormState, type Send, type FormState } from '../../../ui/form/useFormState.ts'
@@ -22,8 +22,8 @@ import { PathInput, usePathChooser } from '../../../ui/PathInput.tsx'
 import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
 import { templateKey } from '../templates/templateForm.ts'
 import {
-  chosenOf,
-  droppedOf,
+  selectionFromFiles,
+  selectionFromDrop,
   readFiles,
   sourceOfFiles,
   type ChosenFile,
@@ -31,29 +31,29 @@ import {
 } from './readFiles.ts'
 import { emptyFile, isYaml, sourceOf } from './sourceEdits.ts'
 import classes from './Editor.module.css'
-import { useProgramBlock } from '../../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 
 export interface NewStackPageProps {
   readonly connectionId: string
   /** @param name the suggested stack name; may be empty */
-  readonly onBegin: (source: StackSource, name: string) => void
+  readonly onStart: (source: StackSource, name: string) => void
 }
 
-export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
-  const isAdmin = useProgramBlock() === null
+export function NewStackPage({ connectionId, onStart }: NewStackPageProps) {
+  const isAdmin = useGlobalRoleBlock() === null
   const [search] = useSearchParams()
   const isGitFirst = search.has('url')
   return (
     <DetailPage
-      head={<DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />}
+      head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title="New stack" />}
     >
       <div className={classes.beginnings}>
-        {isGitFirst && <FromGit onBegin={onBegin} />}
+        {isGitFirst && <FromGit onStart={onStart} />}
         <Templates connectionId={connectionId} />
         <Panel
           title="Empty"
           action={
-            <Button size="xs" onClick={() => onBegin(sourceOf(emptyFile), '')}>
+            <Button size="xs" onClick={() => onStart(sourceOf(emptyFile), '')}>
               Start with an empty file
             </Button>
           }
@@ -62,15 +62,15 @@ export function NewStackPage({ connectionId, onBegin }: NewStackPageProps) {
             Includes one example service to edit. The editor suggests keys as you type.
           </p>
         </Panel>
-        <FromFiles onBegin={onBegin} />
-        {isAdmin && <FromFolder onBegin={onBegin} />}
-        {!isGitFirst && <FromGit onBegin={onBegin} />}
+        <FromFiles onStart={onStart} />
+        {isAdmin && <FromFolder onStart={onStart} />}
+        {!isGitFirst && <FromGit onStart={onStart} />}
       </div>
     </DetailPage>
   )
 }
 
-const mostNamed = 12
+const MAX_TEMPLATES_SHOWN = 12
 
 function Templates({ connectionId }: Pick<NewStackPageProps, 'connectionId'>) {
   const { data } = useQuery(templatesQuery(useClient()))
@@ -85,7 +85,7 @@ function Templates({ connectionId }: Pick<NewStackPageProps, 'connectionId'>) {
       }
     >
       <ul className={classes.programs}>
-        {templates.slice(0, mostNamed).map((template) => (
+        {templates.slice(0, MAX_TEMPLATES_SHOWN).map((template) => (
           <li key={templateKey(template)}>
             <Link to={address.templates(connectionId, templateKey(template))}>{template.name}</Link>
           </li>
@@ -95,9 +95,9 @@ function Templates({ connectionId }: Pick<NewStackPageProps, 'connectionId'>) {
   )
 }
 
-type Begin = NewStackPageProps['onBegin']
+type StartHandler = NewStackPageProps['onStart']
 
-async function beginWith(chosen: readonly ChosenFile[]): Promise<StackSource> {
+async function readStackSource(chosen: readonly ChosenFile[]): Promise<StackSource> {
   const source = sourceOfFiles(await readFiles(chosen))
   if (source === null) {
     throw new AppError('input.invalid', 'None of the selected files is a YAML file.', {
@@ -107,24 +107,24 @@ async function beginWith(chosen: readonly ChosenFile[]): Promise<StackSource> {
   return source
 }
 
-function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
+function FromFiles({ onStart }: { readonly onStart: StartHandler }) {
   const [isOver, setOver] = useState(false)
   // In the desktop app, the next panel handles folders, because its native dialog also returns the path.
   const hasNativeChooser = usePathChooser() !== null
   const read = useMutation({
     mutationFn: async (pending: Promise<Selection>) => {
       const { files, folderName } = await pending
-      return { source: await beginWith(files), folderName }
+      return { source: await readStackSource(files), folderName }
     },
-    onSuccess: ({ source, folderName }) => onBegin(source, folderName),
+    onSuccess: ({ source, folderName }) => onStart(source, folderName),
   })
-  const take = (selection: Selection) => {
+  const readSelection = (selection: Selection) => {
     if (selection.files.length > 0) read.mutate(Promise.resolve(selection))
   }
   const drop = (event: DragEvent) => {
     event.preventDefault()
     setOver(false)
-    read.mutate(droppedOf(event.dataTransfer))
+    read.mutate(selectionFromDrop(event.dataTransfer))
   }
   return (
     <Panel title="From files on this computer">
@@ -140,14 +140,14 @@ function FromFiles({ onBegin }: { readonly onBegin: Begin }) {
       >
         <p>Drop a Compose file, or a folder with the Compose file and the files it uses.</p>
         <div className={classes.dropButtons}>
-          <FileButton multiple onChange={(files) => take(chosenOf(files))}>
+          <FileButton multiple onChange={(files) => readSelection(selectionFromFiles(files))}>
             {(props) => (
               <Button variant="default" size="xs" {...props}>
                 Choose files
               </Button>
             )}
           </FileButton>
-          {!hasNativeChooser && <ChooseFolder onChosen={take} />}
+          {!hasNativeChooser && <ChooseFolder onChosen={readSelection} />}
         </div>
       </div>
       {read.error !== null && <ErrorNotice error={errorData(read.error)} />}
@@ -169,7 +169,7 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) 
         hidden
         aria-label="Folder"
         onChange={(event) => {
-          onChosen(chosenOf(event.currentTarget.files ?? []))
+          onChosen(selectionFromFiles(event.currentTarget.files ?? []))
           event.currentTarget.value = ''
         }}
       />
@@ -180,7 +180,7 @@ function ChooseFolder({ onChosen }: { readonly onChosen: (selection: Selection) 
   )
 }
 
-function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
+function FromFolder({ onStart }: { readonly onStart: StartHandler }) {
   const client = useClient()
   const isLocal = usePathChooser() !== null
   const form = useFormState({
@@ -188,11 +188,11 @@ function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
     validate: ({ path }) => validIf(path.trim() !== '', path),
   })
   return (
-    <Beginning
+    <SourcePanel
       title={isLocal ? 'From a folder on this computer' : 'From a folder on the Swarmdeck server'}
-      verb="Read folder"
+      submitLabel="Read folder"
       form={form}
-      onSubmit={async (path) => onBegin(await client.stacks.readFolder({ path }), suggestName(path))}
+      onSubmit={async (path) => onStart(await client.stacks.readFolder({ path }), suggestName(path))}
     >
       <PathInput
         kind="folder"
@@ -200,28 +200,28 @@ function FromFolder({ onBegin }: { readonly onBegin: Begin }) {
         placeholder="/srv/stacks/shop"
         {...form.field('path')}
       />
-    </Beginning>
+    </SourcePanel>
   )
 }
 
-function FromGit({ onBegin }: { readonly onBegin: Begin }) {
+function FromGit({ onStart }: { readonly onStart: StartHandler }) {
   const client = useClient()
   const [search] = useSearchParams()
-  const given = (name: string): string => search.get(name) ?? ''
+  const getParam = (name: string): string => search.get(name) ?? ''
   return (
     <RepositoryForm
       title="From Git"
-      verb="Read repository"
-      initial={{ url: given('url'), ref: given('ref'), path: given('path') }}
+      submitLabel="Read repository"
+      initial={{ url: getParam('url'), ref: getParam('ref'), path: getParam('path') }}
       readFiles={(location) => client.stacks.readGit(location)}
-      onRead={(source, location) => onBegin(source, suggestGitName(location))}
+      onRead={(source, location) => onStart(source, suggestGitName(location))}
     />
   )
 }
 
 interface RepositoryFormProps {
   readonly title: string
-  readonly verb: string
+  readonly submitLabel: string
   readonly initial: GitLocation
   readonly readFiles: (location: GitLocation) => Promise<StackSource>
   readonly onRead: (source: StackSource, location: GitLocation) => void
@@ -229,13 +229,13 @@ interface RepositoryFormProps {
 }
 
 export function RepositoryForm(props: RepositoryFormProps) {
-  const { title, verb, initial, onRead, children } = props
+  const { title, submitLabel, initial, onRead, children } = props
   const form = useFormState({ initial, validate: (values) => validIf(values.url.trim() !== '', values) })
   const read = async (location: GitLocation) => onRead(await props.readFiles(location), location)
   return (
-    <Beginning
+    <SourcePanel
       title={title}
-      verb={verb}
+      submitLabel={submitLabel}
       form={form}
       onSubmit={read}
       onChoice={(path) => {
@@ -246,7 +246,7 @@ export function RepositoryForm(props: RepositoryFormProps) {
     >
       {children}
       <GitFields value={form.values} onChange={form.set} />
-    </Beginning>
+    </SourcePanel>
   )
 }
 
@@ -265,9 +265,9 @@ function suggestGitName({ url, path }: GitLocation): string {
   return suggestName(folders.join('/')) || suggestName(url)
 }
 
-interface BeginningProps<Values, Data> {
+interface SourcePanelProps<Values, Data> {
   readonly title: string
-  readonly verb: string
+  readonly submitLabel: string
   readonly form: FormState<Values, Data>
   readonly onSubmit: Send<Data>
   /** The credentials form, shown if the repository is private. */
@@ -277,8 +277,8 @@ interface BeginningProps<Values, Data> {
   readonly children: ReactNode
 }
 
-function Beginning<Values, Data>(props: BeginningProps<Values, Data>) {
-  const { title, verb, form, onSubmit, login, onChoice, children } = props
+function SourcePanel<Values, Data>(props: SourcePanelProps<Values, Data>) {
+  const { title, submitLabel, form, onSubmit, login, onChoice, children } = props
   const error = form.failure
   const choices = z.array(z.string()).safeParse(error?.details?.['choices']).data ?? []
   return (
@@ -297,7 +297,7 @@ function Beginning<Values, Data>(props: BeginningProps<Values, Data>) {
         )}
         <div>
           <Button type="submit" variant="default" size="sm" loading={form.isPending} disabled={!form.isValid}>
-            {verb}
+            {submitLabel}
           </Button>
         </div>
       </form>

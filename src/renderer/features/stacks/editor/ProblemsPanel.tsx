@@ -1,9 +1,9 @@
 // Lists errors, warnings and notes for a stack's files. Clicking one jumps to its location.
-import type { ComposePlace, ComposeProblem } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation, ComposeProblem } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
 import typography from '../../../ui/typography.module.css'
 import { severityStatus } from '../plan/PlanFindings.tsx'
-import { problemCounts } from './problemOrder.ts'
+import { formatProblemCounts } from './problemOrder.ts'
 import classes from './Editor.module.css'
 
 export interface ProblemsPanelProps {
@@ -11,20 +11,20 @@ export interface ProblemsPanelProps {
   readonly problems: readonly ComposeProblem[]
   /** False while the files are still being checked. */
   readonly isCurrent: boolean
-  readonly onShow: (place: ComposePlace) => void
+  readonly onShow: (place: ComposeLocation) => void
 }
 
-const mostShown = 200
-const words = { error: 'Error', warning: 'Warning', note: 'Note' } as const
+const MAX_PROBLEMS_SHOWN = 200
+const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
 
 export function ProblemsPanel({ problems, isCurrent, onShow }: ProblemsPanelProps) {
-  const shown = problems.slice(0, mostShown)
+  const shown = problems.slice(0, MAX_PROBLEMS_SHOWN)
   return (
     <section className={classes.problems} aria-label="Problems">
       <header className={classes.problemsHead}>
         <h2>Problems</h2>
         <span role="status" data-current={isCurrent || undefined}>
-          {isCurrent ? (problems.length === 0 ? 'none' : problemCounts(problems)) : 'checking'}
+          {isCurrent ? (problems.length === 0 ? 'none' : formatProblemCounts(problems)) : 'checking'}
         </span>
         {problems.length > 0 && <span className={classes.keys}>Press F8 for the next problem</span>}
       </header>
@@ -46,14 +46,14 @@ export function ProblemsPanel({ problems, isCurrent, onShow }: ProblemsPanelProp
 
 interface ProblemProps {
   readonly problem: ComposeProblem
-  readonly onShow: (place: ComposePlace) => void
+  readonly onShow: (place: ComposeLocation) => void
 }
 
 function Problem({ problem, onShow }: ProblemProps) {
   const { place, severity, message, hint } = problem
   const content = (
     <>
-      <StatusGlyph status={severityStatus[severity]} size={13} label={words[severity]} />
+      <StatusGlyph status={severityStatus[severity]} size={13} label={severityLabels[severity]} />
       <span className={classes.problemText}>
         {message} {hint !== '' && <span className={typography.muted}>{hint}</span>}
       </span>

@@ -5,7 +5,7 @@ import { MergeView } from '@codemirror/merge'
 import { EditorView, lineNumbers } from '@codemirror/view'
 import { useEffect, useRef } from 'react'
 import { codeTheme } from './codeTheme.ts'
-import { plainAbove } from './CodeEditor.tsx'
+import { MAX_HIGHLIGHT_CHARS } from './CodeEditor.tsx'
 import classes from './SideBySide.module.css'
 
 export interface SideBySideProps {
@@ -27,7 +27,7 @@ export function SideBySide({ left, right, leftLabel, rightLabel }: SideBySidePro
         EditorView.editable.of(false),
         EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
         codeTheme,
-        doc.length > plainAbove ? [] : yaml(),
+        doc.length > MAX_HIGHLIGHT_CHARS ? [] : yaml(),
       ],
     })
     const view = new MergeView({

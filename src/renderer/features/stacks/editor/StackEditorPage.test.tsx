@@ -8,19 +8,19 @@ import { AppError } from '../../../../shared/errors.ts'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
+  renderCluster,
+  type FakeHandlers,
 } from '../../../../testing/renderer/testCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { check, plan, problem, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { draftKey, dropDraft, fingerprint, keepDraft, readDraft } from './stackDraft.ts'
+import { draftKey, deleteDraft, fingerprint, saveDraft, readDraft } from './stackDraft.ts'
 import { StackEditorPage } from './StackEditorPage.tsx'
 
 beforeEach(() => {
-  for (const stack of [null, 'shop']) dropDraft(draftKey('c1', stack))
+  for (const stack of [null, 'shop']) deleteDraft(draftKey('c1', stack))
 })
 
-function Begin({ to }: { readonly to: string }) {
+function EditorRoutes({ to }: { readonly to: string }) {
   const navigate = useNavigate()
   useEffect(() => void navigate(to), [navigate, to])
   return (
@@ -32,10 +32,10 @@ function Begin({ to }: { readonly to: string }) {
   )
 }
 
-const draw = (to: string, answers: Answers = {}) =>
-  drawCluster(<Begin to={to} />, { answers: { 'stacks.check': () => check(), ...answers } })
+const renderEditor = (to: string, answers: FakeHandlers = {}) =>
+  renderCluster(<EditorRoutes to={to} />, { answers: { 'stacks.check': () => check(), ...answers } })
 
-const deployed: Answers = {
+const deployed: FakeHandlers = {
   'stacks.revisions': () => [revision()],
   'stacks.revision': () => ({
     revision: revision(),
@@ -43,29 +43,29 @@ const deployed: Answers = {
     plan: null,
   }),
 }
-const code = () => screen.findByRole('textbox', { name: 'docker-compose.yml' })
+const findEditor = () => screen.findByRole('textbox', { name: 'docker-compose.yml' })
 
 describe('a new stack', () => {
   it('starts from an empty file and requires a name before planning', async () => {
-    const drawn = draw('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
+    const view = renderEditor('/c/c1/stacks/+new', { 'stacks.plan': () => plan() })
     expect(await screen.findByRole('heading', { name: 'New stack' })).toBeVisible()
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Start with an empty file' }))
-    expect(await code()).toHaveTextContent('image: nginx')
+    expect(await findEditor()).toHaveTextContent('image: nginx')
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
     expect(screen.getByRole('textbox', { name: 'Stack name' })).toBeInvalid()
-    expect(drawn.inputsOf('stacks.plan')).toEqual([])
+    expect(view.inputsOf('stacks.plan')).toEqual([])
     await userEvent.type(screen.getByRole('textbox', { name: 'Stack name' }), 'shop')
     await userEvent.click(screen.getByRole('button', { name: 'Plan' }))
-    await waitFor(() => expect(drawn.inputsOf('stacks.plan')).toHaveLength(1))
+    await waitFor(() => expect(view.inputsOf('stacks.plan')).toHaveLength(1))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Edit files' }))
-    expect(await code()).toBeVisible()
+    expect(await findEditor()).toBeVisible()
   })
 
   it('accepts uploaded files and reports a missing YAML file', async () => {
-    draw('/c/c1/stacks/+new')
+    renderEditor('/c/c1/stacks/+new')
     await screen.findByRole('heading', { name: 'New stack' })
     const field = document.querySelector('input[type=file]')
     if (!(field instanceof HTMLInputElement)) throw new Error('There is no file field.')
@@ -80,7 +80,7 @@ describe('a new stack', () => {
   it.each(['C:\\shop', '"C:\\My Stacks\\shop\\compose.yaml"', '/srv/shop/'])(
     'is named after the folder %s',
     async (path) => {
-      draw('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
+      renderEditor('/c/c1/stacks/+new', { 'stacks.readFolder': () => source('services: {}') })
       const field = await screen.findByRole('textbox', { name: 'Folder or compose file' })
       fireEvent.change(field, { target: { value: path } })
       fireEvent.submit(field)
@@ -89,7 +89,7 @@ describe('a new stack', () => {
   )
 
   it('is named after a chosen folder, and omits its .git folder', async () => {
-    draw('/c/c1/stacks/+new')
+    renderEditor('/c/c1/stacks/+new')
     const files = ['shop/compose.yaml', 'shop/.git/HEAD'].map((webkitRelativePath) =>
       Object.assign(new File(['services: {}'], 'file'), { webkitRelativePath }),
     )
@@ -103,7 +103,7 @@ describe('a new stack', () => {
     ['shop/deploy/compose.yml', 'shop'],
     ['deploy', 'infra'],
   ])('from the repository path %s is named %s', async (path, name) => {
-    draw(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
+    renderEditor(`/c/c1/stacks/+new?url=/srv/infra.git&path=${path}`, {
       'stacks.readGit': () => source('services: {}'),
     })
     await userEvent.click(await screen.findByRole('button', { name: 'Read repository' }))
@@ -111,13 +111,13 @@ describe('a new stack', () => {
   })
 
   it('loads its files from Git and is named after the repository', async () => {
-    const drawn = draw('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
+    const view = renderEditor('/c/c1/stacks/+new', { 'stacks.readGit': () => source('services: {a: {image: b}}') })
     const form = within(await screen.findByRole('form', { name: 'From Git' }))
     await userEvent.type(form.getByRole('textbox', { name: 'Repository' }), 'https://x.example/shop.git')
     await userEvent.click(form.getByRole('button', { name: 'Read repository' }))
-    expect(await code()).toHaveTextContent('services')
+    expect(await findEditor()).toHaveTextContent('services')
     expect(screen.getByRole('textbox', { name: 'Stack name' })).toHaveValue('shop')
-    expect(drawn.inputsOf('stacks.readGit')).toEqual([
+    expect(view.inputsOf('stacks.readGit')).toEqual([
       { url: 'https://x.example/shop.git', ref: '', path: '' },
     ])
   })
@@ -125,35 +125,35 @@ describe('a new stack', () => {
 
 describe('an existing stack', () => {
   it('opens with the last deployed files', async () => {
-    draw('/c/c1/stacks/shop/edit', deployed)
-    expect(await code()).toHaveTextContent('image: nginx:3')
+    renderEditor('/c/c1/stacks/shop/edit', deployed)
+    expect(await findEditor()).toHaveTextContent('image: nginx:3')
     expect(screen.getByText('revision 3')).toBeVisible()
   })
 
   it('opens with an export and its caveats if it was deployed outside Swarmdeck', async () => {
-    draw('/c/c1/stacks/shop/edit', {
+    renderEditor('/c/c1/stacks/shop/edit', {
       'stacks.revisions': () => [],
       'stacks.export': () => ({
         source: source('services:\n  live: {}\n'),
         notes: ['Secrets hold no value.'],
       }),
     })
-    expect(await code()).toHaveTextContent('live')
+    expect(await findEditor()).toHaveTextContent('live')
     expect(screen.getByText(/Secrets hold no value/)).toBeVisible()
   })
 
   it('replaces a draft with the latest files from Git, and offers undo', async () => {
     const key = draftKey('c1', 'shop')
-    keepDraft(key, { name: 'shop', source: source('services: {a: {image: mine}}'), begun: 'x' })
+    saveDraft(key, { name: 'shop', source: source('services: {a: {image: mine}}'), begun: 'x' })
     const newest = source('services: {a: {image: theirs}}')
     const answers = {
       ...deployed,
       'stacks.plan': () => plan(),
       'stacks.newestFiles': () => ({ source: newest }),
     }
-    const drawn = draw('/c/c1/stacks/shop/edit?step=plan&files=newest', answers)
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', answers)
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
-    expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
+    expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: newest }])
     await userEvent.click(await screen.findByRole('button', { name: 'Undo' }))
     expect(readDraft(key)?.source.files[0]?.text).toContain('mine')
   })
@@ -161,7 +161,7 @@ describe('an existing stack', () => {
   it('offers another path if the newest files cannot be read, and plans the files from there', async () => {
     const git = { url: '/srv/shop', ref: 'main', path: 'old', commit: 'a'.repeat(40) }
     const moved = source('services: {a: {image: moved}}')
-    const drawn = draw('/c/c1/stacks/shop/edit?step=plan&files=newest', {
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=plan&files=newest', {
       ...deployed,
       'stacks.revisions': () => [revision({ git })],
       'stacks.plan': () => plan(),
@@ -174,19 +174,19 @@ describe('an existing stack', () => {
     await userEvent.clear(path)
     await userEvent.type(path, 'new{Enter}')
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
-    expect(drawn.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({
+    expect(view.inputsOf('stacks.newestFiles').at(-1)).toMatchObject({
       from: { url: '/srv/shop', ref: 'main', path: 'new' },
     })
-    expect(drawn.inputsOf('stacks.plan')).toMatchObject([{ source: moved }])
+    expect(view.inputsOf('stacks.plan')).toMatchObject([{ source: moved }])
   })
 
   it('drops the draft once it is deployed, even if the user left the deploy page', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
     const key = draftKey('c1', 'shop')
-    keepDraft(key, { name: 'shop', source: old, begun: 'x', operation: 'o1' })
-    const drawn = draw('/c/c1/stacks/shop/edit', deployed)
-    expect(await code()).toHaveTextContent('image: nginx:2')
-    drawn.operate(operation({ id: 'o1', state: 'converged' }))
+    saveDraft(key, { name: 'shop', source: old, begun: 'x', operation: 'o1' })
+    const view = renderEditor('/c/c1/stacks/shop/edit', deployed)
+    expect(await findEditor()).toHaveTextContent('image: nginx:2')
+    view.emitOperation(operation({ id: 'o1', state: 'converged' }))
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
     )
@@ -195,9 +195,9 @@ describe('an existing stack', () => {
 
   it('can undo discarding a draft', async () => {
     const files = source('services:\n  web:\n    image: mine:1\n')
-    keepDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: '' })
-    draw('/c/c1/stacks/shop/edit', deployed)
-    expect(await code()).toHaveTextContent('image: mine:1')
+    saveDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: '' })
+    renderEditor('/c/c1/stacks/shop/edit', deployed)
+    expect(await findEditor()).toHaveTextContent('image: mine:1')
     await userEvent.click(screen.getByRole('button', { name: 'Draft' }))
     await userEvent.click(await screen.findByRole('menuitem', { name: 'Discard changes' }))
     await waitFor(() => expect(readDraft(draftKey('c1', 'shop'))).toBeNull())
@@ -210,14 +210,14 @@ describe('an existing stack', () => {
   it('keeps the draft after a failed deploy only if it has edits', async () => {
     const old = source('services:\n  web:\n    image: nginx:2\n')
     const key = draftKey('c1', 'shop')
-    const left = { name: 'shop', source: old, operation: 'o1' }
-    keepDraft(key, { ...left, begun: 'something else' })
-    const drawn = draw('/c/c1/stacks/shop/edit', deployed)
-    drawn.operate(operation({ id: 'o1', state: 'failed' }))
-    expect(await code()).toHaveTextContent('image: nginx:2')
-    drawn.leave()
-    keepDraft(key, { ...left, begun: fingerprint(old) })
-    draw('/c/c1/stacks/shop/edit', deployed).operate(operation({ id: 'o1', state: 'failed' }))
+    const savedDraft = { name: 'shop', source: old, operation: 'o1' }
+    saveDraft(key, { ...savedDraft, begun: 'something else' })
+    const view = renderEditor('/c/c1/stacks/shop/edit', deployed)
+    view.emitOperation(operation({ id: 'o1', state: 'failed' }))
+    expect(await findEditor()).toHaveTextContent('image: nginx:2')
+    view.unmount()
+    saveDraft(key, { ...savedDraft, begun: fingerprint(old) })
+    renderEditor('/c/c1/stacks/shop/edit', deployed).emitOperation(operation({ id: 'o1', state: 'failed' }))
     await waitFor(() =>
       expect(screen.getByRole('textbox', { name: 'docker-compose.yml' })).toHaveTextContent('image: nginx:3'),
     )
@@ -225,34 +225,34 @@ describe('an existing stack', () => {
 
   it('renames a secret whose new value Docker rejected, and plans again', async () => {
     const files = source('secrets:\n  key:\n    file: ./key.txt\n')
-    keepDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: 'x', operation: 'o1' })
-    const drawn = draw('/c/c1/stacks/shop/edit?step=deploy&operation=o1', {
+    saveDraft(draftKey('c1', 'shop'), { name: 'shop', source: files, begun: 'x', operation: 'o1' })
+    const view = renderEditor('/c/c1/stacks/shop/edit?step=deploy&operation=o1', {
       ...deployed,
       'stacks.plan': () => plan(),
     })
     const newName = { kind: 'secret', key: 'key', name: 'shop_key_v2' }
     const error = { code: 'engine.conflict', message: 'Another value.', hint: '', retryable: false } as const
-    drawn.operate(operation({ id: 'o1', state: 'failed', error: { ...error, details: { newName } } }))
+    view.emitOperation(operation({ id: 'o1', state: 'failed', error: { ...error, details: { newName } } }))
     await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
     expect(await screen.findByRole('button', { name: 'Deploy shop' })).toBeVisible()
     const text = 'secrets:\n  key:\n    name: shop_key_v2\n    file: ./key.txt\n'
-    expect(drawn.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
+    expect(view.inputsOf('stacks.plan')).toEqual([expect.objectContaining({ source: source(text) })])
     expect(readDraft(draftKey('c1', 'shop'))?.source).toEqual(source(text))
   })
 
   it('lists problems and moves the cursor to the selected one', async () => {
-    draw('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ problems: [problem()] }) })
-    await code()
+    renderEditor('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ problems: [problem()] }) })
+    await findEditor()
     const problems = within(await screen.findByRole('region', { name: 'Problems' }))
     expect(await problems.findByText('1 error')).toBeVisible()
     await userEvent.click(problems.getByRole('button', { name: /There is no key imagee/ }))
-    expect(await code()).toHaveFocus()
+    expect(await findEditor()).toHaveFocus()
     expect(document.querySelector('.cm-activeLineGutter')).toHaveTextContent('3')
     expect(document.querySelector('.cm-lintRange-error')).toHaveTextContent('image:')
   })
 
   it('shows the source of each variable and sends entered values', async () => {
-    const drawn = draw('/c/c1/stacks/shop/edit', {
+    const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () =>
         check({
@@ -269,14 +269,14 @@ describe('an existing stack', () => {
     fireEvent.change(variables.getByLabelText('TAG'), { target: { value: '2.0' } })
     await userEvent.click(screen.getByRole('checkbox', { name: 'debug' }))
     await waitFor(() =>
-      expect(drawn.inputsOf('stacks.check').at(-1)).toMatchObject({
+      expect(view.inputsOf('stacks.check').at(-1)).toMatchObject({
         source: { env: { TAG: '2.0' }, profiles: ['debug'] },
       }),
     )
   })
 
   it('offers to add files that are referenced but missing', async () => {
-    draw('/c/c1/stacks/shop/edit', {
+    renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ missingFiles: [{ path: 'db.txt', neededBy: 'secrets.db' }] }),
     })
@@ -289,7 +289,7 @@ describe('an existing stack', () => {
 
   it('applies the selected Swarm adaptations and can undo them', async () => {
     const adapted: StackSource = source('services:\n  web:\n    image: adapted\n')
-    const drawn = draw('/c/c1/stacks/shop/edit', {
+    const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ fitsSwarm: false }),
       'stacks.adapt': () => ({
@@ -320,20 +320,20 @@ describe('an existing stack', () => {
     expect(await accessibilityFindings()).toEqual([])
     await userEvent.click(panel.getByRole('switch', { name: /container_name/ }))
     await waitFor(() =>
-      expect(drawn.inputsOf('stacks.adapt').at(-1)).toMatchObject({
+      expect(view.inputsOf('stacks.adapt').at(-1)).toMatchObject({
         choices: { 'services.web.container_name': { on: false } },
       }),
     )
     await waitFor(() => expect(panel.getByRole('button', { name: 'Apply 1 change' })).toBeEnabled())
     await userEvent.click(panel.getByRole('button', { name: 'Apply 1 change' }))
-    expect(await code()).toHaveTextContent('image: adapted')
+    expect(await findEditor()).toHaveTextContent('image: adapted')
     await userEvent.click(screen.getByRole('button', { name: 'Undo' }))
-    expect(await code()).toHaveTextContent('image: nginx:3')
+    expect(await findEditor()).toHaveTextContent('image: nginx:3')
   })
 
   it('builds an image under its resolved name and keeps the variable in the file', async () => {
     const image = 'reg.lab/web:${TAG:-1}'
-    draw('/c/c1/stacks/shop/edit', {
+    renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ fitsSwarm: false }),
       'stacks.adapt': () => ({
@@ -373,13 +373,13 @@ describe('an existing stack', () => {
   })
 
   it('keeps edits after the user leaves the page', async () => {
-    const drawn = draw('/c/c1/stacks/shop/edit', {
+    const view = renderEditor('/c/c1/stacks/shop/edit', {
       ...deployed,
       'stacks.check': () => check({ profiles: ['debug'] }),
     })
     await userEvent.click(await screen.findByRole('checkbox', { name: 'debug' }))
-    drawn.leave()
-    draw('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ profiles: ['debug'] }) })
+    view.unmount()
+    renderEditor('/c/c1/stacks/shop/edit', { ...deployed, 'stacks.check': () => check({ profiles: ['debug'] }) })
     expect(await screen.findByRole('checkbox', { name: 'debug' })).toBeChecked()
     expect(screen.getByText(/changed, not deployed/)).toBeVisible()
   })

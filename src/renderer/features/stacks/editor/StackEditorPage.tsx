@@ -6,13 +6,13 @@ import type { StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId, useOperations } from '../../../api/cluster.ts'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
-import { usePlaceInGit } from '../FollowBranch.tsx'
+import { useGitOrigin } from '../FollowBranch.tsx'
 import { NewStackPage, RepositoryForm } from './NewStackPage.tsx'
-import { draftKey, isDeployed, isTouched } from './stackDraft.ts'
+import { draftKey, isDeployed, isDirty } from './stackDraft.ts'
 import { StackWorkbench } from './StackWorkbench.tsx'
-import { begin, useDraft } from './useDraft.tsx'
+import { createDraft, useDraft } from './useDraft.tsx'
 import { startingSourceQuery } from './startingSource.ts'
 import classes from './Editor.module.css'
 
@@ -33,7 +33,7 @@ function NewStack({ connectionId }: { readonly connectionId: string }) {
     return (
       <NewStackPage
         connectionId={connectionId}
-        onBegin={(source, name) => setDraft(begin(source, name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')))}
+        onStart={(source, name) => setDraft(createDraft(source, name.toLowerCase().replace(/[^a-z0-9_.-]+/g, '-')))}
       />
     )
   }
@@ -61,21 +61,21 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
   const key = draftKey(connectionId, stack)
   const { draft, setDraft, discard } = useDraft(key)
   const starting = startingSourceQuery(client, connectionId, stack)
-  const answer = useQuery(starting)
-  const { data } = answer
+  const sourceQuery = useQuery(starting)
+  const { data } = sourceQuery
   const [search, setSearch] = useSearchParams()
   const operations = useOperations()
   // Once a draft is deployed, start from the latest revision, which has variables that the draft may have lost.
   // Edits that failed to deploy stay in the draft.
-  const isRetired = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
+  const isDraftDeployed = draft !== null && search.get('step') !== 'deploy' && isDeployed(draft, operations)
   useEffect(() => {
-    if (!isRetired) return
+    if (!isDraftDeployed) return
     setDraft(null)
     void queryClient.resetQueries({ queryKey: starting.queryKey })
   })
   // Memoized because a new object would trigger another check and plan.
-  const fresh = useMemo(() => (data === undefined ? null : begin(data.source, stack)), [data, stack])
-  const shown = isRetired ? null : (draft ?? fresh)
+  const initialDraft = useMemo(() => (data === undefined ? null : createDraft(data.source, stack)), [data, stack])
+  const currentDraft = isDraftDeployed ? null : (draft ?? initialDraft)
   const wantsNewest = search.get('files') === 'newest'
   const newest = useQuery({
     queryKey: ['c', connectionId, 'newestFiles', stack],
@@ -87,40 +87,40 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     retry: false,
   })
   // The latest commit replaces any local edits. The user can undo this.
-  const takeFiles = (source: StackSource) => {
-    if (draft !== null && !isRetired && isTouched(draft)) discard(address.editStack(connectionId, stack))
+  const replaceFiles = (source: StackSource) => {
+    if (draft !== null && !isDraftDeployed && isDirty(draft)) discard(address.editStack(connectionId, stack))
     setDraft({ name: stack, source, begun: '' })
     search.delete('files')
     setSearch(search, { replace: true })
   }
   useEffect(() => {
-    if (wantsNewest && newest.data !== undefined) takeFiles(newest.data.source)
+    if (wantsNewest && newest.data !== undefined) replaceFiles(newest.data.source)
     // Run once per response.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [newest.data])
-  const place = usePlaceInGit(connectionId, stack)
-  const wantsSource = search.get('files') === 'source' && place !== null
-  const reading = wantsNewest ? newest : answer
-  if (shown === null || wantsNewest || wantsSource) {
-    const offersSource = place !== null && (wantsSource || (wantsNewest && newest.error !== null))
+  const gitOrigin = useGitOrigin(connectionId, stack)
+  const wantsSource = search.get('files') === 'source' && gitOrigin !== null
+  const activeQuery = wantsNewest ? newest : sourceQuery
+  if (currentDraft === null || wantsNewest || wantsSource) {
+    const offersSource = gitOrigin !== null && (wantsSource || (wantsNewest && newest.error !== null))
     return (
       <DetailPage
-        head={<DetailHead crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
+        head={<DetailHeader crumb={{ label: 'Stacks', to: address.stacks(connectionId) }} title={stack} />}
         loading={wantsSource ? null : `Reading the ${wantsNewest ? 'latest ' : ''}files of ${stack}`}
         errorTitle={`The ${wantsNewest ? 'latest ' : ''}files of ${stack} could not be read.`}
-        error={reading.error}
-        onRetry={() => void reading.refetch()}
+        error={activeQuery.error}
+        onRetry={() => void activeQuery.refetch()}
       >
         {offersSource && (
           <div className={classes.beginnings}>
             <RepositoryForm
               title="Change the repository, branch or path"
-              verb="Show plan"
-              initial={{ url: place.url, ref: place.ref, path: place.path }}
+              submitLabel="Show plan"
+              initial={{ url: gitOrigin.url, ref: gitOrigin.ref, path: gitOrigin.path }}
               readFiles={async (from) =>
                 (await client.stacks.newestFiles({ connectionId, stack, from })).source
               }
-              onRead={takeFiles}
+              onRead={replaceFiles}
             >
               <p className={classes.quiet}>
                 The change takes effect when you deploy the plan. The stack keeps its variables, secrets and
@@ -136,8 +136,8 @@ function ExistingStack({ connectionId, stack }: ExistingStackProps) {
     <StackWorkbench
       connectionId={connectionId}
       stack={stack}
-      draft={shown}
-      starting={answer.data ?? null}
+      draft={currentDraft}
+      starting={sourceQuery.data ?? null}
       onDraft={setDraft}
       onDiscard={() => {
         discard(address.editStack(connectionId, stack))

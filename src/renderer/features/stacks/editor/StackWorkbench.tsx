@@ -4,14 +4,14 @@ import { Button } from '@mantine/core'
 import { IconCode } from '@tabler/icons-react'
 import { useState, type ReactNode } from 'react'
 import { useNavigate, useSearchParams } from 'react-router'
-import { stackName, type ComposePlace, type StackSource } from '../../../../shared/model/stack.ts'
+import { stackName, type ComposeLocation, type StackSource } from '../../../../shared/model/stack.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClusterSelect, useOperations } from '../../../api/cluster.ts'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DeployProgress } from '../plan/DeployProgress.tsx'
 import { PlanStep } from '../plan/PlanStep.tsx'
-import type { Jump } from './CodeEditor.tsx'
+import type { JumpTarget } from './CodeEditor.tsx'
 import { EditStep } from './EditStep.tsx'
 import { draftKey, moveDraft, readDraft, type StackDraft } from './stackDraft.ts'
 import type { StartingSource } from './startingSource.ts'
@@ -33,12 +33,12 @@ export function StackWorkbench(props: StackWorkbenchProps) {
   const [search, setSearch] = useSearchParams()
   const navigate = useNavigate()
   const operations = useOperations()
-  const [jump, setJump] = useState<Jump | null>(null)
+  const [jump, setJump] = useState<JumpTarget | null>(null)
   const name = stack ?? draft.name.trim()
   const step = search.get('step')
   const operationId = search.get('operation')
   const goTo = (next: Readonly<Record<string, string>>) => setSearch(next)
-  const show = (place: ComposePlace) => {
+  const show = (place: ComposeLocation) => {
     setJump({ file: place.file, line: place.line, column: place.column })
     goTo({})
   }
@@ -131,15 +131,15 @@ interface StepHeadProps {
 }
 
 function StepHead({ connectionId, stack, title, note, children }: StepHeadProps) {
-  const isThere = useClusterSelect(({ services }) => services.some((service) => service.stack === stack))
+  const stackExists = useClusterSelect(({ services }) => services.some((service) => service.stack === stack))
   return (
-    <DetailHead
+    <DetailHeader
       crumb={
-        isThere
+        stackExists
           ? { label: stack, to: address.stack(connectionId, stack) }
           : { label: 'Stacks', to: address.stacks(connectionId) }
       }
-      title={isThere ? title : `${title}: ${stack}`}
+      title={stackExists ? title : `${title}: ${stack}`}
       note={note}
       actions={children}
     />

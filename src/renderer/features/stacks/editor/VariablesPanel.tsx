@@ -14,7 +14,7 @@ export interface VariablesPanelProps {
 
 type Variable = StackCheck['variables'][number]
 
-const froms: Readonly<Record<Variable['from'], string>> = {
+const sourceLabels: Readonly<Record<Variable['from'], string>> = {
   given: 'entered here',
   revision: 'from the last deploy',
   envFile: 'from .env',
@@ -32,25 +32,25 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
       </header>
       <ul className={classes.variables}>
         {variables.map((variable) => {
-          const given = source.env[variable.name]
+          const override = source.env[variable.name]
           return (
             <li key={variable.name} data-from={variable.from}>
               <TextInput
                 label={<code>{variable.name}</code>}
                 type={mayBeSecret(variable.name) ? 'password' : 'text'}
                 placeholder={variable.value ?? (variable.from === 'missing' ? '' : '••••••')}
-                value={given ?? ''}
+                value={override ?? ''}
                 onChange={(event) => onChange(withValue(source, variable.name, event.currentTarget.value))}
                 autoComplete="off"
                 spellCheck={false}
                 rightSection={
-                  (given !== undefined || variable.from === 'revision') && (
+                  (override !== undefined || variable.from === 'revision') && (
                     <ActionIcon
                       size="xs"
                       aria-label={`Clear the value of ${variable.name}`}
                       onClick={() =>
                         onChange(
-                          given === undefined
+                          override === undefined
                             ? withoutVariable(source, variable.name)
                             : withValue(source, variable.name, null),
                         )
@@ -61,7 +61,7 @@ export function VariablesPanel({ source, variables, onChange }: VariablesPanelPr
                   )
                 }
               />
-              <small>{froms[variable.from]}</small>
+              <small>{sourceLabels[variable.from]}</small>
             </li>
           )
         })}

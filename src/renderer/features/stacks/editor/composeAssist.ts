@@ -3,8 +3,8 @@ import type { Completion, CompletionContext, CompletionResult } from '@codemirro
 import type { EditorState } from '@codemirror/state'
 import { hoverTooltip } from '@codemirror/view'
 import { keyAt, keysUnder } from '../../../../shared/compose/composeKeys.ts'
-import { liveAt, nothingLive, type LiveNames } from './liveNames.ts'
-import { keyUnder, yamlPlace, type YamlPlace } from './yamlPath.ts'
+import { getClusterCompletions, emptyLiveNames, type LiveNames } from './liveNames.ts'
+import { findKeyAt, getYamlPosition, type YamlPosition } from './yamlPath.ts'
 
 /** Names from the files, and names from the cluster for external objects. */
 export interface KnownNames {
@@ -26,12 +26,12 @@ export const noNames: KnownNames = {
   configs: [],
   variables: [],
   profiles: [],
-  live: nothingLive,
+  live: emptyLiveNames,
 }
 
-const placeIn = (state: EditorState, pos: number): YamlPlace => {
+const getPosition = (state: EditorState, pos: number): YamlPosition => {
   const line = state.doc.lineAt(pos)
-  return yamlPlace((at) => state.doc.line(at + 1).text, line.number - 1, pos - line.from)
+  return getYamlPosition((at) => state.doc.line(at + 1).text, line.number - 1, pos - line.from)
 }
 
 /** `names` is a getter, so that completions always use the current names. */
@@ -43,32 +43,32 @@ export const composeCompletion =
       const options = names().variables.map((name) => ({ label: name, type: 'variable', detail: 'variable' }))
       return options.length === 0 ? null : { from: variable.from + 2, options, validFor: /^\w*$/ }
     }
-    const place = placeIn(context.state, context.pos)
+    const position = getPosition(context.state, context.pos)
     const line = context.state.doc.lineAt(context.pos)
-    if (!context.explicit && place.typed === '' && place.at === 'key') return null
-    const options = optionsAt(place, names())
+    if (!context.explicit && position.typed === '' && position.at === 'key') return null
+    const options = getCompletions(position, names())
     if (options.length === 0) return null
-    const quote = /^["']/.test(place.typed) ? 1 : 0
-    return { from: line.from + place.from + quote, options, validFor: /^[\w./:=! -]*$/ }
+    const quote = /^["']/.test(position.typed) ? 1 : 0
+    return { from: line.from + position.from + quote, options, validFor: /^[\w./:=! -]*$/ }
   }
 
-export function optionsAt(place: YamlPlace, names: KnownNames): readonly Completion[] {
-  if (place.at === 'value' && place.key !== null) {
-    const path = [...place.path, place.key]
-    return [...namesAt(path, names), ...liveAt(path, names.live, names), ...valuesOf(path)]
+export function getCompletions(position: YamlPosition, names: KnownNames): readonly Completion[] {
+  if (position.at === 'value' && position.key !== null) {
+    const path = [...position.path, position.key]
+    return [...completeNames(path, names), ...getClusterCompletions(path, names.live, names), ...valuesOf(path)]
   }
-  const inList = place.path.at(-1) === '[]'
-  const referred = namesAt(place.path, names)
-  const asKeys = !inList && takesNamesAsKeys(place.path) ? referred.map(withColon) : inList ? referred : []
-  const values = inList ? valuesOf(place.path) : []
-  const keys = keysUnder(place.path).map((key) => ({
+  const inList = position.path.at(-1) === '[]'
+  const references = completeNames(position.path, names)
+  const asKeys = !inList && takesNamesAsKeys(position.path) ? references.map(withColon) : inList ? references : []
+  const values = inList ? valuesOf(position.path) : []
+  const keys = keysUnder(position.path).map((key) => ({
     label: key.name,
     type: 'property',
     detail: key.type,
     apply: key.shape.kind === 'scalar' || key.shape.kind === 'either' ? `${key.name}: ` : `${key.name}:`,
     info: key.ignored === '' ? key.doc : `${key.doc} ${key.ignored}`,
   }))
-  return [...asKeys, ...liveAt(place.path, names.live, names), ...values, ...keys]
+  return [...asKeys, ...getClusterCompletions(position.path, names.live, names), ...values, ...keys]
 }
 
 const withColon = (option: Completion): Completion => ({ ...option, apply: `${option.label}:` })
@@ -79,7 +79,7 @@ const valuesOf = (path: readonly string[]): readonly Completion[] =>
 const takesNamesAsKeys = (path: readonly string[]): boolean =>
   path.length === 3 && path[0] === 'services' && (path[2] === 'networks' || path[2] === 'depends_on')
 
-function namesAt(path: readonly string[], names: KnownNames): readonly Completion[] {
+function completeNames(path: readonly string[], names: KnownNames): readonly Completion[] {
   const [top, , key, fourth, fifth] = path
   const from = (labels: readonly string[], detail: string) =>
     labels.map((label) => ({ label, type: 'variable', detail, boost: 1 }))
@@ -101,7 +101,7 @@ function namesAt(path: readonly string[], names: KnownNames): readonly Completio
 /** Shows the documentation of the key under the pointer. */
 export const composeHover = hoverTooltip((view, pos) => {
   const line = view.state.doc.lineAt(pos)
-  const found = keyUnder((at) => view.state.doc.line(at + 1).text, line.number - 1, pos - line.from)
+  const found = findKeyAt((at) => view.state.doc.line(at + 1).text, line.number - 1, pos - line.from)
   if (found === null) return null
   const entry = keyAt([...found.path, found.key])
   if (entry === null) return null

@@ -27,22 +27,22 @@ const withPassword = (
   variable: string,
 ): StackSource =>
   password === '' ? source : { ...source, env: { ...source.env, [variable]: escapePassword(password) } }
-const usual = 'SHARE_PASSWORD'
+const defaultPasswordVariable = 'SHARE_PASSWORD'
 /** Uses a separate variable if another share already uses the default, because their passwords may differ. */
 const variableFor = ({ files }: StackSource, { name }: VolumeForFile): string =>
-  files.some(({ text }) => text.includes(`\${${usual}}`)) ? passwordVariable(name) : usual
+  files.some(({ text }) => text.includes(`\${${defaultPasswordVariable}}`)) ? passwordVariable(name) : defaultPasswordVariable
 
 /** Creates a draft with one service that mounts the volume. */
 export function newDraftWithVolume(volume: VolumeForFile, target: string): StackDraft {
   const text = withMount(
-    withVolume(emptyFile, volume.name, entryOf(volume, usual)),
+    withVolume(emptyFile, volume.name, entryOf(volume, defaultPasswordVariable)),
     'web',
     volume.name,
     target,
   )
   return {
     name: '',
-    source: withPassword(sourceOf(text), volume, usual),
+    source: withPassword(sourceOf(text), volume, defaultPasswordVariable),
     begun: fingerprint(sourceOf(emptyFile)),
   }
 }

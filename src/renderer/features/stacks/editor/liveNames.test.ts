@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { noNames, optionsAt } from './composeAssist.ts'
-import { declaredExternal } from './liveNames.ts'
-import { nothingLive, type LiveNames } from './liveNames.ts'
+import { noNames, getCompletions } from './composeAssist.ts'
+import { getExternalDeclaration } from './liveNames.ts'
+import { emptyLiveNames, type LiveNames } from './liveNames.ts'
 
 const node = (hostname: string, labels: Record<string, string>) => ({
   hostname,
@@ -10,7 +10,7 @@ const node = (hostname: string, labels: Record<string, string>) => ({
   architecture: 'x86_64',
 })
 const live: LiveNames = {
-  ...nothingLive,
+  ...emptyLiveNames,
   networks: ['edge'],
   secrets: ['db_password', 'shop_key'],
   volumes: ['media'],
@@ -32,7 +32,7 @@ const live: LiveNames = {
   ],
 }
 const at = (path: string, key: string | null = null) =>
-  optionsAt(
+  getCompletions(
     { path: path.split(' '), at: key === null ? 'key' : 'value', key, typed: '', from: 0 },
     { ...noNames, secrets: ['shop_key'], live },
   ).map(({ label, detail }) => `${label}${detail === undefined ? '' : ` (${detail})`}`)
@@ -62,7 +62,7 @@ describe('cluster completions', () => {
 
 describe('an external declaration', () => {
   const put = (text: string): string | null => {
-    const found = declaredExternal(text, 'secrets', 'pw')
+    const found = getExternalDeclaration(text, 'secrets', 'pw')
     return found === null ? null : text.slice(0, found.from) + found.insert + text.slice(found.from)
   }
   it.each([

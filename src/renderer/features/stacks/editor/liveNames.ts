@@ -17,7 +17,7 @@ export interface LiveNames {
   readonly shares: readonly { readonly name: string; readonly share: Share }[]
 }
 
-export const nothingLive: LiveNames = {
+export const emptyLiveNames: LiveNames = {
   networks: [],
   secrets: [],
   configs: [],
@@ -32,29 +32,29 @@ const kinds: readonly string[] = ['networks', 'secrets', 'configs', 'volumes'] s
 const isKind = (key: string | undefined): key is Kind => key !== undefined && kinds.includes(key)
 
 /** @param declared names that the files already declare, by section */
-export function liveAt(
+export function getClusterCompletions(
   path: readonly string[],
   live: LiveNames,
   declared: Readonly<Record<Kind, readonly string[]>>,
 ): readonly Completion[] {
   const [top, , key, fourth] = path
-  if (isKind(top) && key === 'name' && path.length === 3) return named(live[top], 'in the cluster')
+  if (isKind(top) && key === 'name' && path.length === 3) return toCompletions(live[top], 'in the cluster')
   if (top === 'volumes' && path.length === 2) return live.shares.map(asVolumeOptions)
   if (top !== 'services') return []
-  if (key === 'image' && path.length === 3) return named(live.images, 'runs in the cluster')
+  if (key === 'image' && path.length === 3) return toCompletions(live.images, 'runs in the cluster')
   if (isKind(key) && path.length === 4 && fourth === '[]')
-    return live[key].filter((name) => !declared[key].includes(name)).map((name) => external(key, name))
-  const place = path.slice(2).join('.')
-  if (place === 'deploy.placement.constraints.[]') return constraints(live.nodes)
-  if (place === 'deploy.placement.preferences.[].spread')
-    return named(
+    return live[key].filter((name) => !declared[key].includes(name)).map((name) => externalCompletion(key, name))
+  const subpath = path.slice(2).join('.')
+  if (subpath === 'deploy.placement.constraints.[]') return constraints(live.nodes)
+  if (subpath === 'deploy.placement.preferences.[].spread')
+    return toCompletions(
       labelNames(live.nodes).map((name) => `node.labels.${name}`),
       'node label',
     )
   return []
 }
 
-const named = (labels: readonly string[], detail: string): readonly Completion[] =>
+const toCompletions = (labels: readonly string[], detail: string): readonly Completion[] =>
   labels.map((label) => ({ label, type: 'variable', detail, boost: 1 }))
 
 const labelNames = (nodes: LiveNames['nodes']): readonly string[] =>
@@ -82,13 +82,13 @@ function constraints(nodes: LiveNames['nodes']): readonly Completion[] {
 }
 
 /** Also declares the object as external, because a stack file can reference only declared objects. */
-const external = (kind: Kind, name: string): Completion => ({
+const externalCompletion = (kind: Kind, name: string): Completion => ({
   label: name,
   type: 'variable',
   detail: 'in the cluster, declared as external',
   apply: (view, _completion, from, to) => {
     const insert = kind === 'volumes' ? `${name}:/` : name
-    const declaration = declaredExternal(view.state.doc.toString(), kind, name)
+    const declaration = getExternalDeclaration(view.state.doc.toString(), kind, name)
     view.dispatch({
       changes: [{ from, to, insert }, ...(declaration === null ? [] : [declaration])],
       selection: {
@@ -125,13 +125,13 @@ export interface Declaration {
 }
 
 /** Returns an insertion in the section's style, block or flow. Returns null if the section is not a mapping. */
-export function declaredExternal(text: string, section: string, name: string): Declaration | null {
+export function getExternalDeclaration(text: string, section: string, name: string): Declaration | null {
   const newline = text.includes('\r\n') ? '\r\n' : '\n'
-  const written = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`
+  const formatEntry = (indent: string): string => `${name}:${newline}${indent}${indent}external: true`
   const pair = pairOf(text, section)
   if (pair === null) {
     const gap = text === '' || text.endsWith('\n') ? '' : newline
-    return { from: text.length, insert: `${gap}${section}:${newline}  ${written('  ')}${newline}` }
+    return { from: text.length, insert: `${gap}${section}:${newline}  ${formatEntry('  ')}${newline}` }
   }
   const { key, value } = pair
   if (isMap(value) && value.flow === true) {
@@ -143,12 +143,12 @@ export function declaredExternal(text: string, section: string, name: string): D
   const at = isScalar(first) ? first.range?.[0] : undefined
   if (at !== undefined) {
     const indent = text.slice(text.lastIndexOf('\n', at - 1) + 1, at)
-    return { from: at, insert: `${written(indent)}${newline}${indent}` }
+    return { from: at, insert: `${formatEntry(indent)}${newline}${indent}` }
   }
   if (!isScalar(value) || (value.source ?? '') !== '') return null
   const line = /.*/.exec(text.slice(isScalar(key) ? key.range?.[1] : 0))?.[0] ?? ''
   const end = (isScalar(key) ? (key.range?.[1] ?? 0) : 0) + line.length
-  return { from: end, insert: `${newline}  ${written('  ')}` }
+  return { from: end, insert: `${newline}  ${formatEntry('  ')}` }
 }
 
 function pairOf(text: string, section: string): Pair | null {

@@ -1,29 +1,29 @@
 // Orders problems: by severity in the list, and by position for F8 navigation.
-import type { ComposePlace, ComposeProblem, StackSource } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation, ComposeProblem, StackSource } from '../../../../shared/model/stack.ts'
 
 const severityOrder = { error: 0, warning: 1, note: 2 } as const
 
 /** Sorts by severity, then by file (in merge order) and position. */
-export function sortedProblems(
+export function sortProblems(
   problems: readonly ComposeProblem[],
   source: StackSource,
 ): readonly ComposeProblem[] {
   return [...problems].sort(
-    (a, b) => severityOrder[a.severity] - severityOrder[b.severity] || byPlace(source)(a, b),
+    (a, b) => severityOrder[a.severity] - severityOrder[b.severity] || byPosition(source)(a, b),
   )
 }
 
-interface Placed {
-  readonly place: ComposePlace | null
+interface Positioned {
+  readonly place: ComposeLocation | null
 }
 
 /** Problems without a position come first, then Compose files in merge order, then other files. */
-export const byPlace = (source: StackSource) => (a: Placed, b: Placed) =>
+export const byPosition = (source: StackSource) => (a: Positioned, b: Positioned) =>
   fileRank(source, a) - fileRank(source, b) ||
   (a.place?.line ?? 0) - (b.place?.line ?? 0) ||
   (a.place?.column ?? 0) - (b.place?.column ?? 0)
 
-function fileRank(source: StackSource, { place }: Placed): number {
+function fileRank(source: StackSource, { place }: Positioned): number {
   if (place === null) return -1
   const merged = source.compose.indexOf(place.file)
   if (merged >= 0) return merged
@@ -32,13 +32,13 @@ function fileRank(source: StackSource, { place }: Placed): number {
 }
 
 /** Searches from the cursor across all files and wraps around. Returns null if no problem has a position. */
-export function nextProblem(
+export function findNextProblem(
   problems: readonly ComposeProblem[],
   source: StackSource,
   from: { readonly file: string; readonly line: number; readonly column: number },
   back: boolean,
 ): ComposeProblem | null {
-  const placed = problems.filter((each) => each.place !== null).sort(byPlace(source))
+  const positioned = problems.filter((each) => each.place !== null).sort(byPosition(source))
   const here: ComposeProblem = {
     severity: 'note',
     code: '',
@@ -47,15 +47,15 @@ export function nextProblem(
     path: '',
     place: { ...from, endLine: from.line, endColumn: from.column },
   }
-  const compare = byPlace(source)
+  const compare = byPosition(source)
   const following = back
-    ? placed.filter((each) => compare(each, here) < 0).at(-1)
-    : placed.find((each) => compare(each, here) > 0)
-  return following ?? (back ? placed.at(-1) : placed[0]) ?? null
+    ? positioned.filter((each) => compare(each, here) < 0).at(-1)
+    : positioned.find((each) => compare(each, here) > 0)
+  return following ?? (back ? positioned.at(-1) : positioned[0]) ?? null
 }
 
 /** For example, `2 errors, 1 warning`. */
-export function problemCounts(problems: readonly ComposeProblem[]): string {
+export function formatProblemCounts(problems: readonly ComposeProblem[]): string {
   const count = (severity: ComposeProblem['severity']): number =>
     problems.filter((each) => each.severity === severity).length
   return (

@@ -1,13 +1,13 @@
 // Reads selected or dropped files into a stack source.
 import { AppError } from '../../../../shared/errors.ts'
 import type { StackFile, StackSource } from '../../../../shared/model/stack.ts'
-import { yamlInUtf16 } from '../../../../shared/text/utf16.ts'
+import { decodeUtf16Yaml } from '../../../../shared/text/utf16.ts'
 import { isYaml } from './sourceEdits.ts'
 
 /** Matches the limit in the main process. */
-const largest = 5 * 2 ** 20
-const largestTogether = 8 * 2 ** 20
-const mostFiles = 500
+const MAX_FILE_BYTES = 5 * 2 ** 20
+const MAX_TOTAL_BYTES = 8 * 2 ** 20
+const MAX_FILES = 500
 
 /** `path` is relative to the selected folder, or just the name if single files were selected. */
 export interface ChosenFile {
@@ -23,17 +23,17 @@ export interface Selection {
 
 /** @throws AppError `input.invalid` if a size or count limit is exceeded */
 export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly StackFile[]> {
-  if (chosen.length > mostFiles)
+  if (chosen.length > MAX_FILES)
     throw new AppError(
       'input.invalid',
-      `You selected ${chosen.length} files. A stack can have at most ${mostFiles}.`,
+      `You selected ${chosen.length} files. A stack can have at most ${MAX_FILES}.`,
     )
-  const large = chosen.find(({ file }) => file.size > largest)
+  const large = chosen.find(({ file }) => file.size > MAX_FILE_BYTES)
   if (large !== undefined)
     throw new AppError('input.invalid', `${large.path} is larger than 5 MiB.`, {
       hint: 'Leave this file out, or select only the Compose files.',
     })
-  if (chosen.reduce((sum, { file }) => sum + file.size, 0) > largestTogether)
+  if (chosen.reduce((sum, { file }) => sum + file.size, 0) > MAX_TOTAL_BYTES)
     throw new AppError('input.invalid', 'Together these files are larger than 8 MiB.', {
       hint: 'Select only the Compose file and the files it references.',
     })
@@ -42,7 +42,7 @@ export async function readFiles(chosen: readonly ChosenFile[]): Promise<readonly
 
 function textOrBytes(path: string, buffer: ArrayBuffer): StackFile {
   const bytes = new Uint8Array(buffer)
-  const utf16 = yamlInUtf16(path, bytes)
+  const utf16 = decodeUtf16Yaml(path, bytes)
   if (utf16 !== null) return { path, text: utf16, encoding: 'utf8' }
   try {
     return {
@@ -57,7 +57,7 @@ function textOrBytes(path: string, buffer: ArrayBuffer): StackFile {
   }
 }
 
-const usualNames = [
+const standardComposeNames = [
   'compose.yaml',
   'compose.yml',
   'docker-compose.yml',
@@ -72,7 +72,7 @@ const usualNames = [
 export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
   const depth = (path: string): number => path.split('/').length
   const byDepth = [...files].sort((a, b) => depth(a.path) - depth(b.path) || a.path.localeCompare(b.path))
-  const named = usualNames
+  const named = standardComposeNames
     .flatMap((name) => byDepth.find((file) => baseName(file.path) === name) ?? [])
     .sort((a, b) => depth(a.path) - depth(b.path))[0]
   const main = named ?? byDepth.find((file) => isYaml(file.path))
@@ -90,7 +90,7 @@ export function sourceOfFiles(files: readonly StackFile[]): StackSource | null {
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 /** Reads a file input, and strips the selected folder's name from the paths. */
-export function chosenOf(list: Iterable<File>): Selection {
+export function selectionFromFiles(list: Iterable<File>): Selection {
   const all = [...list].map((file) => {
     const [folderName = '', ...names] = (file.webkitRelativePath || `/${file.name}`).split('/')
     return { file, folderName, names }
@@ -104,9 +104,9 @@ export function chosenOf(list: Iterable<File>): Selection {
 }
 
 /** Reads dropped folders recursively. */
-export async function droppedOf(data: DataTransfer): Promise<Selection> {
+export async function selectionFromDrop(data: DataTransfer): Promise<Selection> {
   const entries = [...data.items].flatMap((item) => item.webkitGetAsEntry() ?? [])
-  if (entries.length === 0) return chosenOf(data.files)
+  if (entries.length === 0) return selectionFromFiles(data.files)
   const [only] = entries
   // A single dropped folder is the stack's root, so its name is not part of the paths.
   const folder = entries.length === 1 && only?.isDirectory === true ? only : null
@@ -136,10 +136,10 @@ async function childrenOf(entry: FileSystemEntry): Promise<readonly FileSystemEn
   const reader = entry.createReader()
   const all: FileSystemEntry[] = []
   for (;;) {
-    const some = await new Promise<FileSystemEntry[]>((resolve, reject) =>
+    const batch = await new Promise<FileSystemEntry[]>((resolve, reject) =>
       reader.readEntries(resolve, reject),
     )
-    if (some.length === 0) return all
-    all.push(...some)
+    if (batch.length === 0) return all
+    all.push(...batch)
   }
 }

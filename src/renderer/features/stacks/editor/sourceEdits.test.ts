@@ -1,35 +1,35 @@
 import { describe, expect, it } from 'vitest'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import { problem, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { nextProblem, problemCounts, sortedProblems } from './problemOrder.ts'
+import { findNextProblem, formatProblemCounts, sortProblems } from './problemOrder.ts'
 import { readFiles, sourceOfFiles } from './readFiles.ts'
 import {
-  movedUp,
-  pathProblem,
-  renamed,
+  moveFileUp,
+  validatePath,
+  renameFile,
   withMerged,
   withoutFile,
   withProfile,
   withValue,
 } from './sourceEdits.ts'
-import { storable } from './stackDraft.ts'
+import { toStorableSource } from './stackDraft.ts'
 
 const file = (path: string, text = '') => ({ path, text, encoding: 'utf8' as const })
 const two: StackSource = { ...source(), files: [file('a.yml'), file('b.yml')], compose: ['a.yml', 'b.yml'] }
 
 describe('editing a source', () => {
   it('changes the merge order and always keeps one Compose file', () => {
-    expect(movedUp(two, 'b.yml').compose).toEqual(['b.yml', 'a.yml'])
+    expect(moveFileUp(two, 'b.yml').compose).toEqual(['b.yml', 'a.yml'])
     expect(withMerged(two, 'b.yml', false).compose).toEqual(['a.yml'])
     expect(withMerged({ ...two, compose: ['a.yml'] }, 'a.yml', false).compose).toEqual(['a.yml'])
     expect(withoutFile({ ...two, compose: ['a.yml'] }, 'a.yml')).toBeNull()
-    expect(renamed(two, 'a.yml', 'c.yml')).toMatchObject({ compose: ['c.yml', 'b.yml'] })
+    expect(renameFile(two, 'a.yml', 'c.yml')).toMatchObject({ compose: ['c.yml', 'b.yml'] })
   })
   it('requires unique paths inside the folder', () => {
-    expect(pathProblem(two, 'a.yml')).toBe('A file named a.yml already exists.')
-    expect(pathProblem(two, 'a.yml', 'a.yml')).toBeNull()
-    expect(pathProblem(two, '../x')).not.toBeNull()
-    expect(pathProblem(two, '/etc/x')).not.toBeNull()
+    expect(validatePath(two, 'a.yml')).toBe('A file named a.yml already exists.')
+    expect(validatePath(two, 'a.yml', 'a.yml')).toBeNull()
+    expect(validatePath(two, '../x')).not.toBeNull()
+    expect(validatePath(two, '/etc/x')).not.toBeNull()
   })
   it('sets and clears variables and profiles', () => {
     expect(withValue(withValue(two, 'A', '1'), 'A', null).env).toEqual({})
@@ -64,7 +64,7 @@ describe('selected files', () => {
 it('never writes secrets to session storage', () => {
   const compose =
     'services:\n  web:\n    image: x\n    volumes: [./password.txt:/pw]\nsecrets:\n  db:\n    file: ./db.txt\nconfigs:\n  c:\n    file: ./nginx.conf\n'
-  const kept = storable({
+  const stored = toStorableSource({
     ...source(compose),
     files: [
       file('docker-compose.yml', compose),
@@ -77,19 +77,19 @@ it('never writes secrets to session storage', () => {
     ],
     env: { TAG: '1', DB_PASSWORD: 'hush', QUEUE: 'amqp://u:hush@mq' },
   })
-  expect(kept.files.map(({ path }) => path)).toEqual(['docker-compose.yml', 'nginx.conf', '.env'])
-  expect(kept.files[2]?.text).toBe('TAG=2\nDATABASE_URL\nexport DB_PASSWORD\n')
-  expect(JSON.stringify(kept)).not.toContain('hush')
+  expect(stored.files.map(({ path }) => path)).toEqual(['docker-compose.yml', 'nginx.conf', '.env'])
+  expect(stored.files[2]?.text).toBe('TAG=2\nDATABASE_URL\nexport DB_PASSWORD\n')
+  expect(JSON.stringify(stored)).not.toContain('hush')
 })
 
 it('strips possible secrets from a stored .env, including multiline values', () => {
   const compose = 'services: {web: {image: x}}\n'
   const text = 'TAG=\nDB_PASSWORD=hush\nCERT="a\nhush\\"hush\n" # note\nB=\'1\'\n# it\'s\nC=2\n'
-  const kept = storable({
+  const stored = toStorableSource({
     ...source(compose),
     files: [file('docker-compose.yml', compose), file('.env', text)],
   })
-  expect(kept.files[1]?.text).toBe("TAG=\nDB_PASSWORD\nCERT\nB='1'\n# it's\nC=2\n")
+  expect(stored.files[1]?.text).toBe("TAG=\nDB_PASSWORD\nCERT\nB='1'\n# it's\nC=2\n")
 })
 
 describe('problems', () => {
@@ -107,12 +107,12 @@ describe('problems', () => {
     problem({ message: 'early', place: place(4) }),
   ]
   it('are sorted by severity, then position', () => {
-    expect(sortedProblems(list, two).map(({ message }) => message)).toEqual(['early', 'late', 'other', 'w'])
-    expect(problemCounts(list)).toBe('3 errors, 1 warning')
+    expect(sortProblems(list, two).map(({ message }) => message)).toEqual(['early', 'late', 'other', 'w'])
+    expect(formatProblemCounts(list)).toBe('3 errors, 1 warning')
   })
   it('are navigated from the cursor across files, wrapping around', () => {
     const from = (line: number, path = 'a.yml', back = false) =>
-      nextProblem(list, two, { file: path, line, column: 1 }, back)?.message
+      findNextProblem(list, two, { file: path, line, column: 1 }, back)?.message
     expect(from(1)).toBe('early')
     expect(from(9)).toBe('other')
     expect(from(2, 'b.yml')).toBe('w')

@@ -39,7 +39,7 @@ export function withoutFile(source: StackSource, path: string): StackSource | nu
   return { ...source, compose, files: source.files.filter((file) => file.path !== path) }
 }
 
-export function renamed(source: StackSource, from: string, to: string): StackSource {
+export function renameFile(source: StackSource, from: string, to: string): StackSource {
   return {
     ...source,
     compose: source.compose.map((path) => (path === from ? to : path)),
@@ -48,10 +48,10 @@ export function renamed(source: StackSource, from: string, to: string): StackSou
 }
 
 /** Returns an error message, or null if the path is valid. */
-export function pathProblem(source: StackSource, path: string, own: string | null = null): string | null {
+export function validatePath(source: StackSource, path: string, currentPath: string | null = null): string | null {
   if (path.trim() === '') return 'Enter a file name.'
   if (path.startsWith('/') || path.split('/').includes('..')) return 'Use a path inside the stack’s folder.'
-  if (path !== own && source.files.some((file) => file.path === path))
+  if (path !== currentPath && source.files.some((file) => file.path === path))
     return `A file named ${path} already exists.`
   return null
 }
@@ -63,7 +63,7 @@ export function withMerged(source: StackSource, path: string, merged: boolean): 
   return others.length === 0 ? source : { ...source, compose: others }
 }
 
-export function movedUp(source: StackSource, path: string): StackSource {
+export function moveFileUp(source: StackSource, path: string): StackSource {
   const index = source.compose.indexOf(path)
   if (index < 1) return source
   const compose = [...source.compose]

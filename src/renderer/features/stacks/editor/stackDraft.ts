@@ -21,7 +21,7 @@ export interface StackDraft {
   readonly operation?: string | undefined
 }
 
-const held = new Map<string, StackDraft>()
+const drafts = new Map<string, StackDraft>()
 const storageKey = (key: string): string => `swarmdeck.stackDraft.${key}`
 
 /** @param stack null for a new stack */
@@ -29,7 +29,7 @@ export const draftKey = (connectionId: string, stack: string | null): string =>
   `${connectionId}/${stack ?? '+new'}`
 
 export function readDraft(key: string): StackDraft | null {
-  const inMemory = held.get(key)
+  const inMemory = drafts.get(key)
   if (inMemory !== undefined) return inMemory
   const text = sessionStorage.getItem(storageKey(key))
   if (text === null) return null
@@ -42,44 +42,44 @@ export function readDraft(key: string): StackDraft | null {
 }
 
 /** Larger drafts stay in memory only, because writing them on every keystroke would slow down typing. */
-const storedUpTo = 1_000_000
+const MAX_STORED_CHARS = 1_000_000
 const sizeOf = (source: StackSource): number => source.files.reduce((sum, file) => sum + file.text.length, 0)
 
-export function keepDraft(key: string, draft: StackDraft): void {
-  held.set(key, draft)
+export function saveDraft(key: string, draft: StackDraft): void {
+  drafts.set(key, draft)
   sessionStorage.removeItem(storageKey(key))
-  if (sizeOf(draft.source) > storedUpTo) return
+  if (sizeOf(draft.source) > MAX_STORED_CHARS) return
   try {
-    sessionStorage.setItem(storageKey(key), JSON.stringify({ ...draft, source: storable(draft.source) }))
+    sessionStorage.setItem(storageKey(key), JSON.stringify({ ...draft, source: toStorableSource(draft.source) }))
   } catch {
     // Storage is full. The draft is still in memory.
   }
 }
 
-const restored = new Set<(key: string) => void>()
+const restoreListeners = new Set<(key: string) => void>()
 
 /** Restores a discarded draft and notifies any open editor. */
 export function restoreDraft(key: string, draft: StackDraft): void {
-  keepDraft(key, draft)
-  for (const listener of restored) listener(key)
+  saveDraft(key, draft)
+  for (const listener of restoreListeners) listener(key)
 }
 
 /** Returns a function that unsubscribes. */
 export function onRestored(listener: (key: string) => void): () => void {
-  restored.add(listener)
-  return () => void restored.delete(listener)
+  restoreListeners.add(listener)
+  return () => void restoreListeners.delete(listener)
 }
 
-export function dropDraft(key: string): void {
-  held.delete(key)
+export function deleteDraft(key: string): void {
+  drafts.delete(key)
   sessionStorage.removeItem(storageKey(key))
 }
 
 /** Moves a new stack's draft to its final key once it has a name. */
 export function moveDraft(from: string, to: string): void {
   const draft = readDraft(from)
-  if (draft !== null && from !== to) keepDraft(to, draft)
-  if (from !== to) dropDraft(from)
+  if (draft !== null && from !== to) saveDraft(to, draft)
+  if (from !== to) deleteDraft(from)
 }
 
 const fingerprints = new WeakMap<StackSource, string>()
@@ -95,7 +95,7 @@ function hashOf(source: StackSource): string {
   let hash = 5381
   const add = (text: string): void => {
     // Sample very large files to keep typing fast. The length, which is also hashed, catches most other edits.
-    const step = text.length > storedUpTo ? 97 : 1
+    const step = text.length > MAX_STORED_CHARS ? 97 : 1
     for (let index = 0; index < text.length; index += step) hash = (hash * 33 + text.charCodeAt(index)) | 0
   }
   for (const file of source.files) {
@@ -113,27 +113,27 @@ export function isDeployed(
 ): boolean {
   if (draft.operation === undefined) return false
   const state = operations.find(({ id }) => id === draft.operation)?.state
-  return state === 'converged' || (state !== 'running' && !isTouched(draft))
+  return state === 'converged' || (state !== 'running' && !isDirty(draft))
 }
 
-export const isTouched = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
+export const isDirty = (draft: StackDraft): boolean => fingerprint(draft.source) !== draft.begun
 
 /** Errs on the side of caution: a false positive only means entering a value again after a reload. */
-const isHidden = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
+const isSensitive = (name: string, value?: string): boolean => mayBeSecret(name, value) || /key/i.test(name)
 
 /**
  * Omits files that may contain secrets, so that validation reports them as missing after a reload. `.env` only
  * loses its secret values, unless a service also reads it, in which case a missing value would go unnoticed.
  */
-export function storable(source: StackSource): StackSource {
+export function toStorableSource(source: StackSource): StackSource {
   const files = source.files.flatMap((file) => storedFile(source, file) ?? [])
-  const given = Object.entries(source.env).filter(([name, value]) => !isHidden(name, value))
+  const safeVariables = Object.entries(source.env).filter(([name, value]) => !isSensitive(name, value))
   // An omitted value must not silently fall back to the value from the last deploy.
-  const lost = Object.keys(source.env).filter((name) => !given.some(([each]) => each === name))
+  const lost = Object.keys(source.env).filter((name) => !safeVariables.some(([each]) => each === name))
   return {
     ...source,
     files: files.length === 0 ? source.files.filter((file) => isCompose(source, file.path)) : files,
-    env: Object.fromEntries(given),
+    env: Object.fromEntries(safeVariables),
     ...(source.variablesOf === undefined
       ? {}
       : { withoutVariables: [...(source.withoutVariables ?? []), ...lost] }),
@@ -146,28 +146,28 @@ function storedFile(source: StackSource, file: StackFile): StackFile | null {
   if (isCompose(source, file.path)) return file
   const texts = source.files.filter((each) => isCompose(source, each.path)).map((each) => each.text)
   const name = baseName(file.path)
-  if (isHidden(file.path) || texts.some((text) => secretsPart(text).includes(name))) return null
+  if (isSensitive(file.path) || texts.some((text) => getSecretsSection(text).includes(name))) return null
   const folder = file.path.slice(0, file.path.lastIndexOf('/') + 1)
-  const isNamed = texts.some(
+  const isReferenced = texts.some(
     (text) => text.includes(name) || (folder !== '' && text.includes(folder.slice(0, -1))),
   )
-  const text = file.path.endsWith('.env') ? withoutValues(file.text) : file.text
-  if (text !== file.text) return isNamed || file.path !== '.env' ? null : { ...file, text }
-  return isNamed || file.path.endsWith('.env') ? file : null
+  const text = file.path.endsWith('.env') ? redactEnvFile(file.text) : file.text
+  if (text !== file.text) return isReferenced || file.path !== '.env' ? null : { ...file, text }
+  return isReferenced || file.path.endsWith('.env') ? file : null
 }
 
 /** Replaces `NAME=secret` with `NAME`. A multiline value is always treated as a private key. */
-const withoutValues = (text: string): string =>
+const redactEnvFile = (text: string): string =>
   text.replace(
     /^([\s#]*(?:export\s+)?([^\s=:#'"]+))[^\S\n]*[=:][^\S\n]*((["'])(?:(?!\4)[^\\]|\\[^])*\4.*|.*)$/gm,
-    (line, begin: string, name: string, value: string) =>
-      value !== '' && (value.includes('\n') || isHidden(name, value.replace(/^["']/, ''))) ? begin : line,
+    (line, prefix: string, name: string, value: string) =>
+      value !== '' && (value.includes('\n') || isSensitive(name, value.replace(/^["']/, ''))) ? prefix : line,
   )
 
 const baseName = (path: string): string => path.slice(path.lastIndexOf('/') + 1)
 
 /** Returns the text of the top-level `secrets:` block. */
-function secretsPart(text: string): string {
+function getSecretsSection(text: string): string {
   const start = /^["']?secrets["']?\s*:/m.exec(text)
   if (start === null) return ''
   const rest = text.slice(start.index)

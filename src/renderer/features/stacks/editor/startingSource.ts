@@ -30,14 +30,14 @@ export const revisionQuery = (client: Client, connectionId: string, stack: strin
 export const startingSourceQuery = (client: Client, connectionId: string, stack: string) =>
   queryOptions({
     queryKey: ['c', connectionId, 'startingSource', stack],
-    queryFn: ({ signal }) => startingSource(client, connectionId, stack, signal),
+    queryFn: ({ signal }) => loadStartingSource(client, connectionId, stack, signal),
     staleTime: 0,
     gcTime: 0,
     refetchOnWindowFocus: false,
     retry: false,
   })
 
-async function startingSource(
+async function loadStartingSource(
   client: Client,
   connectionId: string,
   stack: string,

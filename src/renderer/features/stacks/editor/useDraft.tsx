@@ -5,23 +5,23 @@ import { useEffect, useState } from 'react'
 import { useNavigate } from 'react-router'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import {
-  dropDraft,
+  deleteDraft,
   fingerprint,
-  keepDraft,
+  saveDraft,
   onRestored,
   readDraft,
   restoreDraft,
   type StackDraft,
 } from './stackDraft.ts'
 
-interface UseDraft {
+interface DraftState {
   readonly draft: StackDraft | null
   readonly setDraft: (draft: StackDraft | null) => void
   /** Deletes the draft and shows a notification with Undo. @param path the editor URL that Undo opens */
   readonly discard: (path: string) => void
 }
 
-export function useDraft(key: string): UseDraft {
+export function useDraft(key: string): DraftState {
   const [draft, setDraft] = useState(() => readDraft(key))
   const navigate = useNavigate()
   useEffect(
@@ -31,14 +31,14 @@ export function useDraft(key: string): UseDraft {
       }),
     [key],
   )
-  const tellDiscarded = (discarded: StackDraft, path: string): void => {
+  const notifyDiscarded = (discarded: StackDraft, path: string): void => {
     const id = `discarded-${key}-${fingerprint(discarded.source)}`
     const undo = () => {
       notifications.hide(id)
       const other = readDraft(key)
       restoreDraft(key, discarded)
       // Undo replaces any draft started in the meantime, so offer to restore that draft too.
-      if (other !== null) tellDiscarded(other, path)
+      if (other !== null) notifyDiscarded(other, path)
       void navigate(path)
     }
     notifications.show({
@@ -55,20 +55,20 @@ export function useDraft(key: string): UseDraft {
   return {
     draft,
     discard: (path) => {
-      if (draft !== null) tellDiscarded(draft, path)
-      dropDraft(key)
+      if (draft !== null) notifyDiscarded(draft, path)
+      deleteDraft(key)
       setDraft(null)
     },
     setDraft: (next) => {
-      if (next === null) dropDraft(key)
-      else keepDraft(key, next)
+      if (next === null) deleteDraft(key)
+      else saveDraft(key, next)
       setDraft(next)
     },
   }
 }
 
 /** @param name may be empty */
-export const begin = (source: StackSource, name: string): StackDraft => ({
+export const createDraft = (source: StackSource, name: string): StackDraft => ({
   name,
   source,
   begun: fingerprint(source),

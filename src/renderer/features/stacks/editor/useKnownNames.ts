@@ -12,9 +12,9 @@ import { useStacksBlock } from '../../people/useOwnStacks.ts'
 export function useKnownNames(check: StackCheck | null): KnownNames {
   const connectionId = useConnectionId()
   const client = useClient()
-  const networks = useClusterSelect((picture) => picture.networks)
-  const services = useClusterSelect((picture) => picture.services)
-  const nodes = useClusterSelect((picture) => picture.nodes)
+  const networks = useClusterSelect((state) => state.networks)
+  const services = useClusterSelect((state) => state.services)
+  const nodes = useClusterSelect((state) => state.nodes)
   const shares = useQuery({ ...shareProfilesQuery(client), enabled: useStacksBlock() === null }).data
   const { data: others } = useQuery(objectNamesQuery(client, connectionId))
   const { data: volumes } = useQuery(volumeNamesQuery(client, connectionId))

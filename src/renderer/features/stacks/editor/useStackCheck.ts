@@ -13,11 +13,11 @@ export interface UseStackCheck {
 }
 
 // Large sources are expensive to send, so they wait longer.
-const pauseMs = 250
-const largePauseMs = 1_500
-const largeFrom = 500_000
+const DEBOUNCE_MS = 250
+const LARGE_DEBOUNCE_MS = 1_500
+const LARGE_SOURCE_CHARS = 500_000
 
-interface Answer {
+interface CheckResult {
   readonly source: StackSource
   readonly check: StackCheck | null
   readonly error: AppErrorData | null
@@ -25,24 +25,24 @@ interface Answer {
 
 export function useStackCheck(source: StackSource): UseStackCheck {
   const client = useClient()
-  const [answer, setAnswer] = useState<Answer | null>(null)
+  const [result, setResult] = useState<CheckResult | null>(null)
   useEffect(() => {
     const stop = new AbortController()
-    const ask = async (): Promise<void> => {
+    const runCheck = async (): Promise<void> => {
       try {
         const check = await client.stacks.check({ source }, { signal: stop.signal })
-        if (!stop.signal.aborted) setAnswer({ source, check, error: null })
+        if (!stop.signal.aborted) setResult({ source, check, error: null })
       } catch (error) {
         if (!stop.signal.aborted)
-          setAnswer((last) => ({ source, check: last?.check ?? null, error: errorData(error) }))
+          setResult((last) => ({ source, check: last?.check ?? null, error: errorData(error) }))
       }
     }
     const size = source.files.reduce((sum, file) => sum + file.text.length, 0)
     const timer = setTimeout(
       () => {
-        void ask()
+        void runCheck()
       },
-      size > largeFrom ? largePauseMs : pauseMs,
+      size > LARGE_SOURCE_CHARS ? LARGE_DEBOUNCE_MS : DEBOUNCE_MS,
     )
     return () => {
       clearTimeout(timer)
@@ -50,8 +50,8 @@ export function useStackCheck(source: StackSource): UseStackCheck {
     }
   }, [client, source])
   return {
-    check: answer?.check ?? null,
-    isCurrent: answer?.source === source,
-    error: answer?.error ?? null,
+    check: result?.check ?? null,
+    isCurrent: result?.source === source,
+    error: result?.error ?? null,
   }
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { withMount, withVolume } from './volumeInFile.ts'
 
 const entry = ['driver: local', 'driver_opts:', '  type: nfs']
-const made = { driver: 'local', driver_opts: { type: 'nfs' } }
+const expected = { driver: 'local', driver_opts: { type: 'nfs' } }
 const file = `# the shop
 services:
   web:
@@ -23,7 +23,7 @@ networks:
 describe('withVolume', () => {
   it('adds the declaration and leaves other lines unchanged', () => {
     const text = withVolume(file, 'data', entry)
-    expect(parse(text)).toMatchObject({ volumes: { old: {}, data: made }, networks: { front: null } })
+    expect(parse(text)).toMatchObject({ volumes: { old: {}, data: expected }, networks: { front: null } })
     for (const line of file.split('\n')) expect(text.split('\n')).toContain(line)
   })
   it('replaces a volume with the same name', () => {
@@ -39,7 +39,7 @@ describe('withVolume', () => {
       'volumes: {}\nservices: {}\n',
       'volumes: # none yet\n',
     ])
-      expect(parse(withVolume(text, 'data', entry))['volumes']).toEqual({ data: made })
+      expect(parse(withVolume(text, 'data', entry))['volumes']).toEqual({ data: expected })
   })
   it('preserves Windows line endings', () => {
     expect(withVolume(file.replaceAll('\n', '\r\n'), 'data', entry)).not.toMatch(/[^\r]\n/)

@@ -14,7 +14,7 @@ interface Block {
 const indentOf = (line: string): number => line.length - line.trimStart().length
 const isText = (line: string): boolean => line.trim() !== '' && !line.trimStart().startsWith('#')
 
-function blockOf(
+function findBlock(
   lines: readonly string[],
   key: string,
   within: { readonly from: number; readonly to: number; readonly indent: number },
@@ -48,21 +48,21 @@ function blockOf(
 }
 
 const spaces = (count: number): string => ' '.repeat(count)
-const whole = (lines: readonly string[]) => ({ from: 0, to: lines.length, indent: 0 })
+const topLevel = (lines: readonly string[]) => ({ from: 0, to: lines.length, indent: 0 })
 /** Returns the text after the colon, without any comment. */
 const valueAt = (line: string): string =>
   line
     .replace(/^[^:]*:/, '')
     .replace(/(?:^|\s)#.*$/, '')
     .trim()
-const inserted = (lines: readonly string[], at: number, more: readonly string[]): string[] => [
+const insertLines = (lines: readonly string[], at: number, more: readonly string[]): string[] => [
   ...lines.slice(0, at),
   ...more,
   ...lines.slice(at),
 ]
 
 /** Preserves the file's line endings. */
-function edited(text: string, change: (lines: readonly string[]) => readonly string[]): string {
+function editLines(text: string, change: (lines: readonly string[]) => readonly string[]): string {
   const ending = text.includes('\r\n') ? '\r\n' : '\n'
   const lines = text.split(/\r?\n/)
   while (lines.length > 0 && lines.at(-1)?.trim() === '') lines.pop()
@@ -74,8 +74,8 @@ function edited(text: string, change: (lines: readonly string[]) => readonly str
  * @param entry the lines under the name, such as `driver: local`, nested with two spaces
  */
 export const withVolume = (text: string, name: string, entry: readonly string[]): string =>
-  edited(text, (lines) => {
-    const volumes = blockOf(lines, 'volumes', whole(lines))
+  editLines(text, (lines) => {
+    const volumes = findBlock(lines, 'volumes', topLevel(lines))
     const own = (indent: number): string[] => [
       `${spaces(indent)}${name}:`,
       ...entry.map((line) => `${spaces(indent + 2)}${line}`),
@@ -85,28 +85,28 @@ export const withVolume = (text: string, name: string, entry: readonly string[])
     const value = valueAt(lines[at] ?? '')
     if (value !== '' && /^(?:\{\s*\}|null|~)$/.test(value))
       return [...lines.slice(0, at), 'volumes:', ...own(2), ...lines.slice(at + 1)]
-    const there = blockOf(lines, name, { from: at + 1, to: end, indent: child })
-    if (there !== null) return [...lines.slice(0, there.at), ...own(child), ...lines.slice(there.end)]
-    return inserted(lines, end, own(child))
+    const existing = findBlock(lines, name, { from: at + 1, to: end, indent: child })
+    if (existing !== null) return [...lines.slice(0, existing.at), ...own(child), ...lines.slice(existing.end)]
+    return insertLines(lines, end, own(child))
   })
 
 /** Adds nothing if the file does not have the service. */
 export const withMount = (text: string, service: string, volume: string, target: string): string =>
-  edited(text, (lines) => {
-    const services = blockOf(lines, 'services', whole(lines))
+  editLines(text, (lines) => {
+    const services = findBlock(lines, 'services', topLevel(lines))
     if (services === null) return lines
-    const own = blockOf(lines, service, { from: services.at + 1, to: services.end, indent: services.child })
+    const own = findBlock(lines, service, { from: services.at + 1, to: services.end, indent: services.child })
     if (own === null || valueAt(lines[own.at] ?? '') !== '') return lines
     const mount = `${volume}:${target}`
-    const mounts = blockOf(lines, 'volumes', { from: own.at + 1, to: own.end, indent: own.child })
+    const mounts = findBlock(lines, 'volumes', { from: own.at + 1, to: own.end, indent: own.child })
     if (mounts === null)
-      return inserted(lines, own.end, [`${spaces(own.child)}volumes:`, `${spaces(own.child + 2)}- ${mount}`])
+      return insertLines(lines, own.end, [`${spaces(own.child)}volumes:`, `${spaces(own.child + 2)}- ${mount}`])
     const line = lines[mounts.at] ?? ''
     const flow = /^(.*:\s*\[)(.*)(\].*)$/.exec(line)
     if (flow !== null) {
       const [, head = '', items = '', tail = ''] = flow
-      const kept = items.trim() === '' ? '' : `${items.trimEnd()}, `
-      return [...lines.slice(0, mounts.at), `${head}${kept}"${mount}"${tail}`, ...lines.slice(mounts.at + 1)]
+      const existingItems = items.trim() === '' ? '' : `${items.trimEnd()}, `
+      return [...lines.slice(0, mounts.at), `${head}${existingItems}"${mount}"${tail}`, ...lines.slice(mounts.at + 1)]
     }
-    return valueAt(line) === '' ? inserted(lines, mounts.end, [`${spaces(mounts.child)}- ${mount}`]) : lines
+    return valueAt(line) === '' ? insertLines(lines, mounts.end, [`${spaces(mounts.child)}- ${mount}`]) : lines
   })

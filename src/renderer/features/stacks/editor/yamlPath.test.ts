@@ -1,48 +1,48 @@
 import { describe, expect, it } from 'vitest'
-import { noNames, optionsAt } from './composeAssist.ts'
-import { nothingLive } from './liveNames.ts'
-import { indentUnder, keyUnder, yamlPlace } from './yamlPath.ts'
+import { noNames, getCompletions } from './composeAssist.ts'
+import { emptyLiveNames } from './liveNames.ts'
+import { getChildIndent, findKeyAt, getYamlPosition } from './yamlPath.ts'
 
 /** `|` marks the cursor. */
-function placeOf(text: string) {
+function positionOf(text: string) {
   const lines = text.split('\n')
   const line = lines.findIndex((each) => each.includes('|'))
   const column = lines[line]?.indexOf('|') ?? 0
   const clean = lines.map((each) => each.replace('|', ''))
-  return yamlPlace((at) => clean[at] ?? '', line, column)
+  return getYamlPosition((at) => clean[at] ?? '', line, column)
 }
 const labels = (text: string, names = {}) =>
-  optionsAt(placeOf(text), { ...noNames, ...names }).map((each) => each.label)
+  getCompletions(positionOf(text), { ...noNames, ...names }).map((each) => each.label)
 
 describe('the cursor position in a half-typed file', () => {
   it('is derived from indentation', () => {
-    expect(placeOf('services:\n  web:\n    im|')).toMatchObject({
+    expect(positionOf('services:\n  web:\n    im|')).toMatchObject({
       path: ['services', 'web'],
       at: 'key',
       typed: 'im',
     })
-    expect(placeOf('services:\n  web:\n    |')).toMatchObject({ path: ['services', 'web'], typed: '' })
-    expect(placeOf('services:\n  web:\n    image: nginx\n  |')).toMatchObject({ path: ['services'] })
-    expect(placeOf('|')).toMatchObject({ path: [], at: 'key' })
+    expect(positionOf('services:\n  web:\n    |')).toMatchObject({ path: ['services', 'web'], typed: '' })
+    expect(positionOf('services:\n  web:\n    image: nginx\n  |')).toMatchObject({ path: ['services'] })
+    expect(positionOf('|')).toMatchObject({ path: [], at: 'key' })
   })
   it('recognizes values and lists', () => {
-    expect(placeOf('services:\n  web:\n    image: ng|')).toMatchObject({
+    expect(positionOf('services:\n  web:\n    image: ng|')).toMatchObject({
       path: ['services', 'web'],
       at: 'value',
       key: 'image',
       typed: 'ng',
     })
-    expect(placeOf('services:\n  web:\n    networks:\n      - fr|')).toMatchObject({
+    expect(positionOf('services:\n  web:\n    networks:\n      - fr|')).toMatchObject({
       path: ['services', 'web', 'networks', '[]'],
       typed: 'fr',
     })
-    expect(placeOf('services:\n  web:\n    networks:\n    - fr|').path).toEqual([
+    expect(positionOf('services:\n  web:\n    networks:\n    - fr|').path).toEqual([
       'services',
       'web',
       'networks',
       '[]',
     ])
-    expect(placeOf('services:\n  web:\n    ports:\n      - target: 80\n        pub|').path).toEqual([
+    expect(positionOf('services:\n  web:\n    ports:\n      - target: 80\n        pub|').path).toEqual([
       'services',
       'web',
       'ports',
@@ -50,7 +50,7 @@ describe('the cursor position in a half-typed file', () => {
     ])
   })
   it('ignores comments, blank lines and invalid lines', () => {
-    expect(placeOf('services:\n  web:\n# here\n\n    deploy:\n   {{{\n      mo|').path).toEqual([
+    expect(positionOf('services:\n  web:\n# here\n\n    deploy:\n   {{{\n      mo|').path).toEqual([
       'services',
       'web',
       'deploy',
@@ -74,7 +74,7 @@ describe('completions', () => {
     const names = {
       networks: ['front'],
       secrets: ['pw'],
-      live: { ...nothingLive, networks: ['edge_public'] },
+      live: { ...emptyLiveNames, networks: ['edge_public'] },
     }
     expect(labels('services:\n  web:\n    networks:\n      - |', names)).toContain('front')
     expect(labels('services:\n  web:\n    networks:\n      |', names)).toContain('front')
@@ -86,18 +86,18 @@ describe('completions', () => {
 
 it('finds the key under the pointer and its parents', () => {
   const lines = ['services:', '  web:', '    deploy:', '      - mode: global']
-  expect(keyUnder((at) => lines[at] ?? '', 2, 6)).toEqual({
+  expect(findKeyAt((at) => lines[at] ?? '', 2, 6)).toEqual({
     path: ['services', 'web'],
     key: 'deploy',
     from: 4,
     to: 10,
   })
-  expect(keyUnder((at) => lines[at] ?? '', 3, 15)).toBeNull()
+  expect(findKeyAt((at) => lines[at] ?? '', 3, 15)).toBeNull()
 })
 
 it('indents by two spaces after a key without a value', () => {
-  expect(['services:', '  web: # the shop', '  - name:', 'command: |'].map(indentUnder)).toEqual([2, 4, 6, 2])
-  expect(['image: nginx', '- a', '# services:', '', 'a: {}'].map(indentUnder)).toEqual([
+  expect(['services:', '  web: # the shop', '  - name:', 'command: |'].map(getChildIndent)).toEqual([2, 4, 6, 2])
+  expect(['image: nginx', '- a', '# services:', '', 'a: {}'].map(getChildIndent)).toEqual([
     null,
     null,
     null,

@@ -1,6 +1,6 @@
 // Finds the key path at a cursor position. Uses only indentation, because half-typed YAML often does not parse.
 
-export interface YamlPlace {
+export interface YamlPosition {
   /** The parent keys, such as `['services', 'web', 'ports', '[]']`. Excludes the key at the cursor. */
   readonly path: readonly string[]
   /** Whether the cursor is on a key or on the value of `key`. */
@@ -40,28 +40,28 @@ export function segmentsOf(line: string): readonly Segment[] {
     if (key === null) return found
     const after = rest.slice(key[0].length)
     const value = at + key[0].length + (after.length - after.trimStart().length)
-    found.push({ indent: at, kind: 'key', name: unquoted(key[1] ?? ''), value })
+    found.push({ indent: at, kind: 'key', name: unquote(key[1] ?? ''), value })
     return found
   }
 }
 
-const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
+const unquote = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
 
 /** Returns the indentation for the children of a line's key, or null if the key has an inline value. */
-export function indentUnder(line: string): number | null {
+export function getChildIndent(line: string): number | null {
   const last = segmentsOf(line).at(-1)
   const isOpen = last?.kind === 'key' && /^(?:[|>][-+\d]*)?\s*(?:#.*)?$/.test(line.slice(last.value))
   return isOpen ? last.indent + 2 : null
 }
 
 /** Lines and columns are zero-based. */
-export function yamlPlace(lineAt: (line: number) => string, line: number, column: number): YamlPlace {
+export function getYamlPosition(lineAt: (line: number) => string, line: number, column: number): YamlPosition {
   const text = lineAt(line)
   const before = segmentsOf(text).filter((each) => each.value <= column && each.indent < column)
   const key = before.find((each) => each.kind === 'key')
   const items = before.filter((each) => each.kind === 'item')
   const indent = before[0]?.indent ?? Math.min(column, text.length - text.trimStart().length)
-  const above = parents(lineAt, line, text.trim() === '' ? column : indent, items.length > 0)
+  const above = findParents(lineAt, line, text.trim() === '' ? column : indent, items.length > 0)
   const path = [...above, ...items.map((each) => each.name)]
   if (key !== undefined) {
     return { path, at: 'value', key: key.name, typed: text.slice(key.value, column), from: key.value }
@@ -72,7 +72,7 @@ export function yamlPlace(lineAt: (line: number) => string, line: number, column
 }
 
 /** Finds the parent keys of a line that starts at `indent`. List items may have the same indentation as their key. */
-function parents(
+function findParents(
   lineAt: (line: number) => string,
   line: number,
   indent: number,
@@ -80,23 +80,23 @@ function parents(
 ): readonly string[] {
   const path: string[] = []
   let limit = indent
-  let mayShare = isItem
-  for (let at = line - 1; at >= 0 && (limit > 0 || mayShare); at -= 1) {
+  let allowsSameIndent = isItem
+  for (let at = line - 1; at >= 0 && (limit > 0 || allowsSameIndent); at -= 1) {
     const text = lineAt(at)
     if (text.trim() === '' || text.trimStart().startsWith('#')) continue
     for (const segment of [...segmentsOf(text)].reverse()) {
       const isAbove =
-        segment.indent < limit || (mayShare && segment.kind === 'key' && segment.indent === limit)
+        segment.indent < limit || (allowsSameIndent && segment.kind === 'key' && segment.indent === limit)
       if (!isAbove) continue
       path.unshift(segment.name)
       limit = segment.indent
-      mayShare = segment.kind === 'item'
+      allowsSameIndent = segment.kind === 'item'
     }
   }
   return path
 }
 
-export function keyUnder(
+export function findKeyAt(
   lineAt: (line: number) => string,
   line: number,
   column: number,
@@ -109,6 +109,6 @@ export function keyUnder(
   const segment = segmentsOf(lineAt(line)).find((each) => each.kind === 'key')
   if (segment === undefined || column < segment.indent || column > segment.indent + segment.name.length)
     return null
-  const { path } = yamlPlace(lineAt, line, segment.indent)
+  const { path } = getYamlPosition(lineAt, line, segment.indent)
   return { path, key: segment.name, from: segment.indent, to: segment.indent + segment.name.length }
 }

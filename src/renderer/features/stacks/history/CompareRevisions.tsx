@@ -11,8 +11,8 @@ import { formatPlural } from '../../../ui/format.ts'
 import typography from '../../../ui/typography.module.css'
 import { revisionQuery } from '../editor/startingSource.ts'
 import { FieldDiff } from '../plan/FieldDiff.tsx'
-import { kindHeads, nameInFile } from '../plan/planWords.ts'
-import { ComparedPlans } from './ComparedPlans.tsx'
+import { kindHeadings, nameInFile } from '../plan/planWords.ts'
+import { PlanComparison } from './ComparedPlans.tsx'
 import classes from './History.module.css'
 
 // Lazy-loaded to keep the code editor out of the stack page's bundle.
@@ -33,7 +33,7 @@ export interface CompareRevisionsProps {
 
 export function CompareRevisions({ connectionId, stack, revisions, pair, onPair }: CompareRevisionsProps) {
   const client = useClient()
-  const [shows, setShows] = useState('services')
+  const [mode, setMode] = useState('services')
   const left = useQuery(revisionQuery(client, connectionId, stack, pair.left))
   const right = useQuery(revisionQuery(client, connectionId, stack, pair.right))
   const data = revisions.map(({ id, number }) => ({ value: id, label: `Revision ${number}` }))
@@ -65,8 +65,8 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
             { value: 'files', label: 'Files' },
             { value: 'plan', label: 'Changes made' },
           ]}
-          value={shows}
-          onChange={setShows}
+          value={mode}
+          onChange={setMode}
         />
         <Button variant="subtle" size="xs" onClick={() => onPair(null)}>
           Close
@@ -76,16 +76,16 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
         <LoadError error={error} />
       ) : left.data === undefined || right.data === undefined ? (
         <LoadingRows label="Reading both revisions" />
-      ) : shows === 'files' ? (
-        <Files
+      ) : mode === 'files' ? (
+        <FilesDiff
           left={left.data.source}
           right={right.data.source}
           names={[`revision ${left.data.revision.number}`, `revision ${right.data.revision.number}`]}
         />
-      ) : shows === 'plan' ? (
-        <ComparedPlans stack={stack} left={left.data} right={right.data} />
+      ) : mode === 'plan' ? (
+        <PlanComparison stack={stack} left={left.data} right={right.data} />
       ) : (
-        <ComparedThings
+        <ConfigurationDiff
           connectionId={connectionId}
           stack={stack}
           left={left.data.revision}
@@ -96,16 +96,16 @@ export function CompareRevisions({ connectionId, stack, revisions, pair, onPair 
   )
 }
 
-interface FilesProps {
+interface FilesDiffProps {
   readonly left: StackSource
   readonly right: StackSource
   readonly names: readonly [string, string]
 }
 
-const changes = { same: 'same', changed: 'changed', added: 'added', removed: 'removed' } as const
+const changeLabels = { same: 'same', changed: 'changed', added: 'added', removed: 'removed' } as const
 
-function Files({ left, right, names }: FilesProps) {
-  const pairs = filePairs(left, right)
+function FilesDiff({ left, right, names }: FilesDiffProps) {
+  const pairs = pairFiles(left, right)
   const [chosen, setChosen] = useState<string | null>(null)
   const shown = pairs.find((each) => each.path === chosen) ?? pairs[0]
   if (shown === undefined) return null
@@ -121,7 +121,7 @@ function Files({ left, right, names }: FilesProps) {
               aria-pressed={pair === shown}
               onClick={() => setChosen(pair.path)}
             >
-              {pair.path} · {changes[pair.change]}
+              {pair.path} · {changeLabels[pair.change]}
             </Button>
           ))}
         </div>
@@ -149,7 +149,7 @@ export interface FilePair {
 }
 
 /** Pairs all files of both revisions by path. Changed files come first; within each group, Compose files do. */
-export function filePairs(left: StackSource, right: StackSource): readonly FilePair[] {
+export function pairFiles(left: StackSource, right: StackSource): readonly FilePair[] {
   const paths = [...new Set([...right.compose, ...left.compose, ...pathsOf(right), ...pathsOf(left)])]
   const pairs = paths.map((path) => {
     const a = textOf(left, path)
@@ -169,14 +169,14 @@ const textOf = (source: StackSource, path: string): string | null =>
 
 // Shows a field diff for each service or other resource that differs between two revisions.
 
-interface ComparedThingsProps {
+interface ConfigurationDiffProps {
   readonly connectionId: string
   readonly stack: string
   readonly left: StackRevision
   readonly right: StackRevision
 }
 
-function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProps) {
+function ConfigurationDiff({ connectionId, stack, left, right }: ConfigurationDiffProps) {
   const client = useClient()
   const { data, error } = useQuery({
     queryKey: ['c', connectionId, 'comparedRevisions', stack, left.id, right.id],
@@ -194,16 +194,16 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
         be compared.
       </p>
     )
-  const ordered = kindHeads.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
-  const differ = ordered.filter((item) => item.verb !== 'leave')
+  const ordered = kindHeadings.flatMap(([kind]) => data.items.filter((item) => item.kind === kind))
+  const changedItems = ordered.filter((item) => item.verb !== 'leave')
   const same = ordered.filter((item) => item.verb === 'leave')
-  const heads = [`Revision ${left.number}`, `Revision ${right.number}`] as const
+  const headings = [`Revision ${left.number}`, `Revision ${right.number}`] as const
   return (
     <div className={classes.things}>
-      {differ.length === 0 && <p className={classes.none}>Both revisions have the same configuration.</p>}
-      {differ.map((item) => (
-        <Panel key={`${item.kind} ${item.name}`} title={item.name} count={clauseOf(item, heads)} flush>
-          <FieldDiff item={item} heads={heads} />
+      {changedItems.length === 0 && <p className={classes.none}>Both revisions have the same configuration.</p>}
+      {changedItems.map((item) => (
+        <Panel key={`${item.kind} ${item.name}`} title={item.name} count={describeDifference(item, headings)} flush>
+          <FieldDiff item={item} headings={headings} />
         </Panel>
       ))}
       {same.length > 0 && (
@@ -215,9 +215,9 @@ function ComparedThings({ connectionId, stack, left, right }: ComparedThingsProp
   )
 }
 
-function clauseOf({ verb, fields, fieldCount, kind }: PlanItem, heads: readonly [string, string]): string {
-  const what = kind === 'service' ? '' : `${kind} · `
-  if (verb === 'create') return `${what}only in ${heads[1].toLowerCase()}`
-  if (verb === 'remove') return `${what}only in ${heads[0].toLowerCase()}`
-  return `${what}${fields.length} of ${formatPlural(fieldCount, 'field')} differ`
+function describeDifference({ verb, fields, fieldCount, kind }: PlanItem, headings: readonly [string, string]): string {
+  const prefix = kind === 'service' ? '' : `${kind} · `
+  if (verb === 'create') return `${prefix}only in ${headings[1].toLowerCase()}`
+  if (verb === 'remove') return `${prefix}only in ${headings[0].toLowerCase()}`
+  return `${prefix}${fields.length} of ${formatPlural(fieldCount, 'field')} differ`
 }

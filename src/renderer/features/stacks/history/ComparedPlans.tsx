@@ -2,28 +2,28 @@
 import type { PlanItem, StackPlan, StackRevision } from '../../../../shared/model/stack.ts'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable, type SimpleColumn } from '../../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
 import { itemKey } from '../plan/PlanItems.tsx'
-import { changedFields, kindHeads, nameInFile, verbWord } from '../plan/planWords.ts'
-import { VerbGlyph } from '../plan/VerbGlyph.tsx'
+import { changedFields, kindHeadings, nameInFile, getVerbLabel } from '../plan/planWords.ts'
+import { PlanChangeIcon } from '../plan/VerbGlyph.tsx'
 import { revisionStatus } from './revisionWords.ts'
 import classes from './History.module.css'
 
-interface Deployed {
+interface DeployedRevision {
   readonly revision: StackRevision
   readonly plan: StackPlan | null
 }
-export interface ComparedPlansProps {
+export interface PlanComparisonProps {
   readonly stack: string
-  readonly left: Deployed
-  readonly right: Deployed
+  readonly left: DeployedRevision
+  readonly right: DeployedRevision
 }
 
-export function ComparedPlans({ stack, left, right }: ComparedPlansProps) {
+export function PlanComparison({ stack, left, right }: PlanComparisonProps) {
   const sides = [left, right] as const
   const items = sides.flatMap(({ plan }) => plan?.items.filter((item) => item.verb !== 'leave') ?? [])
-  const changed = kindHeads.flatMap(([kind]) => [
+  const changed = kindHeadings.flatMap(([kind]) => [
     ...new Map(items.filter((item) => item.kind === kind).map((item) => [itemKey(item), item])).values(),
   ])
   return (
@@ -49,7 +49,7 @@ export function ComparedPlans({ stack, left, right }: ComparedPlansProps) {
           ...sides.map(({ revision, plan }): SimpleColumn<PlanItem> => ({
             label: <Outcome revision={revision} />,
             render: (item) => (
-              <Did plan={plan} item={plan?.items.find((each) => itemKey(each) === itemKey(item))} />
+              <ItemChange plan={plan} item={plan?.items.find((each) => itemKey(each) === itemKey(item))} />
             ),
           })),
         ]}
@@ -64,7 +64,7 @@ function Outcome({ revision }: { readonly revision: StackRevision }) {
   return (
     <>
       <span className={classes.outcome}>
-        Revision {revision.number} <StatusWord status={status}>{word}</StatusWord>
+        Revision {revision.number} <StatusLabel status={status}>{word}</StatusLabel>
       </span>
       <span className={typography.note}>
         {revision.who}, <RelativeTime at={revision.at} suffix="ago" />
@@ -74,13 +74,13 @@ function Outcome({ revision }: { readonly revision: StackRevision }) {
   )
 }
 
-function Did({ plan, item }: { readonly plan: StackPlan | null; readonly item: PlanItem | undefined }) {
+function ItemChange({ plan, item }: { readonly plan: StackPlan | null; readonly item: PlanItem | undefined }) {
   if (plan === null) return <span className={typography.note}>plan not saved</span>
   if (item === undefined) return <span className={typography.note}>not included</span>
   const fields = item.verb === 'update' ? changedFields(item).map((field) => field.name) : []
   return (
     <span className={classes.outcome}>
-      <VerbGlyph verb={item.verb} /> {verbWord(item.verb).word}
+      <PlanChangeIcon verb={item.verb} /> {getVerbLabel(item.verb).word}
       {fields.length > 0 && <span className={typography.note}>{fields.join(', ')}</span>}
     </span>
   )

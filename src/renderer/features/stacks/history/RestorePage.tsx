@@ -7,10 +7,10 @@ import { useNavigate, useParams } from 'react-router'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useConnectionId } from '../../../api/cluster.ts'
-import { DetailHead } from '../../../ui/DetailHead.tsx'
+import { DetailHeader } from '../../../ui/DetailHead.tsx'
 import { DetailPage } from '../../../ui/DetailPage.tsx'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
-import { draftKey, isTouched, keepDraft, readDraft } from '../editor/stackDraft.ts'
+import { draftKey, isDirty, saveDraft, readDraft } from '../editor/stackDraft.ts'
 import { revisionQuery } from '../editor/startingSource.ts'
 import { PlanStep } from '../plan/PlanStep.tsx'
 
@@ -26,7 +26,7 @@ export function RestorePage() {
   if (data === undefined) {
     return (
       <DetailPage
-        head={<DetailHead crumb={crumb} title="Roll back" />}
+        head={<DetailHeader crumb={crumb} title="Roll back" />}
         loading="Reading the revision"
         error={error}
         onRetry={() => void refetch()}
@@ -35,13 +35,13 @@ export function RestorePage() {
   }
   const { revision, source, plan } = data
   const draft = readDraft(draftKey(connectionId, stack))
-  const inTheWay =
-    draft !== null && isTouched(draft)
+  const editBlockedReason =
+    draft !== null && isDirty(draft)
       ? `The editor has undeployed changes to ${stack}. Discard them first`
       : null
   const edit = () => {
     // An empty fingerprint marks the draft as changed, because the editor compares it with a different revision.
-    keepDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
+    saveDraft(draftKey(connectionId, stack), { name: stack, source, begun: '' })
     void navigate(address.editStack(connectionId, stack))
   }
   return (
@@ -50,9 +50,9 @@ export function RestorePage() {
       stack={stack}
       planned={planned}
       choices={{ prune: undefined, resolveImage: plan?.resolveImage ?? 'always' }}
-      confirm={`Roll back to revision ${revision.number}`}
+      confirmLabel={`Roll back to revision ${revision.number}`}
       renderHead={(note) => (
-        <DetailHead
+        <DetailHeader
           crumb={crumb}
           title={`Roll back to revision ${revision.number}`}
           note={
@@ -62,7 +62,7 @@ export function RestorePage() {
             </>
           }
           actions={
-            <DisabledReason reason={inTheWay}>
+            <DisabledReason reason={editBlockedReason}>
               <Button
                 variant="default"
                 leftSection={<IconCode size={15} stroke={1.6} aria-hidden />}

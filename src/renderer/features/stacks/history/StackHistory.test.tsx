@@ -2,23 +2,23 @@
 import { screen, within } from '@testing-library/react'
 import userEvent from '@testing-library/user-event'
 import { expect, it } from 'vitest'
-import { accessibilityFindings, drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { accessibilityFindings, renderCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { item, plan, revision, source } from '../../../../testing/renderer/stackFixtures.ts'
-import { filePairs } from './CompareRevisions.tsx'
+import { pairFiles } from './CompareRevisions.tsx'
 import { StackHistory } from './StackHistory.tsx'
 
-const three = [
+const sampleRevisions = [
   revision(),
   revision({ id: 'r2', number: 2, outcome: 'rolledBack', detail: 'shop_web did not start.' }),
   revision({ id: 'r1', number: 1, created: 4, updated: 0 }),
 ]
 
-const draw = (revisions = three) =>
-  drawCluster(<StackHistory connectionId="c1" stack="shop" />, {
+const renderHistory = (revisions = sampleRevisions) =>
+  renderCluster(<StackHistory connectionId="c1" stack="shop" />, {
     answers: {
       'stacks.revisions': () => revisions,
       'stacks.revision': ({ revision: id }: { readonly revision: string }) => ({
-        revision: three.find((each) => each.id === id) ?? revision(),
+        revision: sampleRevisions.find((each) => each.id === id) ?? revision(),
         source: source(`services:\n  web:\n    image: nginx:${id}\n`),
         plan: plan({ items: [item({ name: `shop_of_${id}` })] }),
       }),
@@ -30,7 +30,7 @@ const draw = (revisions = three) =>
   })
 
 it('shows the outcome of each revision and disables rollback to the current one', async () => {
-  draw()
+  renderHistory()
   const rows = within(await screen.findByRole('table', { name: 'Revisions of shop' })).getAllByRole('row')
   expect(rows).toHaveLength(4)
   expect(rows[2]).toHaveTextContent('2Rolled back1 updated shop_web did not start.')
@@ -46,7 +46,7 @@ it('shows the outcome of each revision and disables rollback to the current one'
 })
 
 it('compares two revisions by configuration, files and changes made', async () => {
-  draw()
+  renderHistory()
   await userEvent.click(await screen.findByRole('button', { name: 'Compare revision 2' }))
   const comparison = within(await screen.findByRole('region', { name: 'Comparison' }))
   expect(await comparison.findByRole('region', { name: 'shop_web' })).toHaveTextContent(
@@ -61,13 +61,13 @@ it('compares two revisions by configuration, files and changes made', async () =
     'nginx:r2',
   )
   await userEvent.click(comparison.getByRole('radio', { name: 'Changes made' }))
-  const did = within(await comparison.findByRole('table', { name: 'Changes made' }))
-  expect(did.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not included Updateimage')
-  expect(did.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
+  const changes = within(await comparison.findByRole('table', { name: 'Changes made' }))
+  expect(changes.getByRole('row', { name: /^of_r2/ })).toHaveTextContent('of_r2 not included Updateimage')
+  expect(changes.getByRole('columnheader', { name: /^Revision 2/ })).toHaveTextContent('Rolled back')
 })
 
 it('shows an empty state for a stack that was deployed outside Swarmdeck', async () => {
-  draw([])
+  renderHistory([])
   expect(await screen.findByRole('heading', { name: 'Not deployed with Swarmdeck yet' })).toBeVisible()
   expect(screen.getByRole('link', { name: 'Edit shop' })).toBeVisible()
 })
@@ -77,7 +77,7 @@ it('files that differ come first', () => {
     ...source('a'),
     files: [...source('a').files, { path: 'x', text: '', encoding: 'utf8' as const }],
   }
-  expect(filePairs(left, source('b')).map(({ path, change }) => [path, change])).toEqual([
+  expect(pairFiles(left, source('b')).map(({ path, change }) => [path, change])).toEqual([
     ['docker-compose.yml', 'changed'],
     ['x', 'removed'],
   ])

@@ -13,11 +13,11 @@ import { LoadingRows } from '../../../ui/LoadingRows.tsx'
 import { LoadError } from '../../../ui/Page.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
 import { revisionsQuery } from '../editor/startingSource.ts'
 import { CompareRevisions } from './CompareRevisions.tsx'
-import { revisionCounts, revisionStatus } from './revisionWords.ts'
+import { formatRevisionCounts, revisionStatus } from './revisionWords.ts'
 import classes from './History.module.css'
 
 export interface StackHistoryProps {
@@ -27,8 +27,8 @@ export interface StackHistoryProps {
 
 export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   const client = useClient()
-  const answer = useQuery(revisionsQuery(client, connectionId, stack))
-  const refetch = answer.refetch
+  const query = useQuery(revisionsQuery(client, connectionId, stack))
+  const refetch = query.refetch
   // Refetch when a deploy or service update starts or finishes, because either can add or change a revision.
   const deploys = useOperations()
     .filter((each) => each.connectionId === connectionId && `${each.target.name}_`.startsWith(`${stack}_`))
@@ -37,17 +37,17 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
   useEffect(() => {
     if (deploys !== '') void refetch()
   }, [deploys, refetch])
-  if (answer.error !== null) {
+  if (query.error !== null) {
     return (
       <LoadError
         errorTitle={`The history of ${stack} could not be read.`}
-        error={answer.error}
-        onRetry={() => void answer.refetch()}
+        error={query.error}
+        onRetry={() => void query.refetch()}
       />
     )
   }
-  if (answer.data === undefined) return <LoadingRows label={`Reading the history of ${stack}`} />
-  if (answer.data.length === 0) {
+  if (query.data === undefined) return <LoadingRows label={`Reading the history of ${stack}`} />
+  if (query.data.length === 0) {
     return (
       <EmptyState
         title="Not deployed with Swarmdeck yet"
@@ -62,7 +62,7 @@ export function StackHistory({ connectionId, stack }: StackHistoryProps) {
       </EmptyState>
     )
   }
-  return <Revisions connectionId={connectionId} stack={stack} revisions={answer.data} />
+  return <Revisions connectionId={connectionId} stack={stack} revisions={query.data} />
 }
 
 interface RevisionsProps extends StackHistoryProps {
@@ -86,14 +86,14 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
               label: 'Outcome',
               render: (revision) => {
                 const { status, word } = revisionStatus(revision)
-                return <StatusWord status={status}>{word}</StatusWord>
+                return <StatusLabel status={status}>{word}</StatusLabel>
               },
             },
             {
               label: 'Changes',
               render: (revision) => (
                 <>
-                  {revisionCounts(revision)}
+                  {formatRevisionCounts(revision)}
                   {revision.detail !== '' && <span className={typography.note}> {revision.detail}</span>}
                 </>
               ),
@@ -124,7 +124,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
                   >
                     Compare
                   </Button>
-                  <GoBack
+                  <RollBackButton
                     to={address.restoreStack(connectionId, stack, revision.id)}
                     number={revision.number}
                     isLive={revision === newest && revision.outcome === 'converged'}
@@ -148,7 +148,7 @@ function Revisions({ connectionId, stack, revisions }: RevisionsProps) {
   )
 }
 
-interface GoBackProps {
+interface RollBackButtonProps {
   readonly to: string
   readonly number: number
   /** True for the current revision, even if the stack has been changed manually since. */
@@ -156,7 +156,7 @@ interface GoBackProps {
 }
 
 /** Opens the rollback plan. Nothing changes until the user confirms it. */
-function GoBack({ to, number, isLive }: GoBackProps) {
+function RollBackButton({ to, number, isLive }: RollBackButtonProps) {
   return isLive ? (
     <DisabledReason reason="This is the current revision. Use Redeploy to revert manual changes">
       <Button variant="default" size="xs">

@@ -1,7 +1,7 @@
 import type { StackRevision } from '../../../../shared/model/stack.ts'
-import type { StatusAndWord } from '../../../ui/status.ts'
+import type { LabeledStatus } from '../../../ui/status.ts'
 
-const outcomes: Readonly<Record<StackRevision['outcome'], StatusAndWord>> = {
+const outcomes: Readonly<Record<StackRevision['outcome'], LabeledStatus>> = {
   running: { status: 'busy', word: 'In progress' },
   converged: { status: 'ok', word: 'Done' },
   rolledBack: { status: 'warn', word: 'Rolled back' },
@@ -9,16 +9,16 @@ const outcomes: Readonly<Record<StackRevision['outcome'], StatusAndWord>> = {
   stopped: { status: 'hold', word: 'Stopped' },
   detached: { status: 'idle', word: 'Not followed' },
 }
-export const revisionStatus = ({ outcome }: Pick<StackRevision, 'outcome'>): StatusAndWord =>
+export const revisionStatus = ({ outcome }: Pick<StackRevision, 'outcome'>): LabeledStatus =>
   outcomes[outcome]
 
 /** For example, `1 created, 3 updated`. */
-export function revisionCounts({ created, updated, removed }: StackRevision): string {
-  const parts = [
+export function formatRevisionCounts({ created, updated, removed }: StackRevision): string {
+  const counts = [
     [created, 'created'],
     [updated, 'updated'],
     [removed, 'removed'],
   ] as const
-  const said = parts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
-  return said.length === 0 ? 'nothing changed' : said.join(', ')
+  const labels = counts.filter(([count]) => count > 0).map(([count, word]) => `${count} ${word}`)
+  return labels.length === 0 ? 'nothing changed' : labels.join(', ')
 }

@@ -20,15 +20,15 @@ import { ReplicaBar } from '../../../ui/ReplicaBar.tsx'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import { serviceStatus } from '../../../ui/status.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import typography from '../../../ui/typography.module.css'
-import { tellFailure } from '../../connections/tellFailure.ts'
+import { notifyError } from '../../connections/tellFailure.ts'
 import { OperationProgress } from '../../operations/OperationProgress.tsx'
 import { operationStatus } from '../../operations/operationStatus.ts'
 import { OperationSteps } from '../../operations/OperationSteps.tsx'
 import { serviceReason } from '../../services/serviceColumns.tsx'
 import { FirstVisitNotice } from '../templates/FirstVisitNotice.tsx'
-import { NewNameButton, type FilesAtHand } from './NewNameButton.tsx'
+import { RenameInFileButton, type EditableFiles } from './NewNameButton.tsx'
 import classes from './Plan.module.css'
 
 export interface DeployProgressProps {
@@ -36,7 +36,7 @@ export interface DeployProgressProps {
   readonly stack: string
   /** Null if the operation was cleared or lost in a restart. */
   readonly operation: Operation | null
-  readonly files: FilesAtHand
+  readonly files: EditableFiles
   readonly onEdit: () => void
   readonly onPlanAgain: () => void
 }
@@ -59,12 +59,12 @@ export function DeployProgress(props: DeployProgressProps) {
     )
   }
   const { status, word } = operationStatus(operation)
-  const last = operation.log.at(-1)?.text
+  const lastLogLine = operation.log.at(-1)?.text
   return (
     <>
       <div className={classes.outcome} role="status" data-state={operation.state}>
         <StatusGlyph status={status} size={16} label={word} />
-        <span>{outcomeSentence(stack, operation)}</span>
+        <span>{describeOutcome(stack, operation)}</span>
         <OperationProgress operation={operation} />
         <span>
           {operation.detail}
@@ -82,9 +82,9 @@ export function DeployProgress(props: DeployProgressProps) {
           {operation.error !== null && <Failure error={operation.error} files={files} />}
           <OperationSteps operation={operation} />
           {operation.steps.length === 0 && <span className={typography.faint}>Starting…</span>}
-          {operation.state === 'converged' && last?.startsWith('Open http') === true && (
+          {operation.state === 'converged' && lastLogLine?.startsWith('Open http') === true && (
             <p className={classes.open}>
-              <LinkedText text={last} />
+              <LinkedText text={lastLogLine} />
             </p>
           )}
         </Panel>
@@ -112,20 +112,20 @@ export function DeployProgress(props: DeployProgressProps) {
   )
 }
 
-const refusedObject = z.object({ newName: newObjectName })
+const renameDetails = z.object({ newName: newObjectName })
 
 interface FailureProps {
   readonly error: AppErrorData
-  readonly files: FilesAtHand
+  readonly files: EditableFiles
 }
 
 /** Offers to rename a secret whose value changed. Docker hides secret values, so the plan could not detect it. */
 function Failure({ error, files }: FailureProps) {
-  const refused = refusedObject.safeParse(error.details)
+  const details = renameDetails.safeParse(error.details)
   return (
     <ErrorNotice
       error={error}
-      action={refused.success && <NewNameButton files={files} newName={refused.data.newName} />}
+      action={details.success && <RenameInFileButton files={files} newName={details.data.newName} />}
     />
   )
 }
@@ -140,7 +140,7 @@ const outcomes: Readonly<Record<Operation['state'], (stack: string) => string>> 
   detached: (stack) => `Swarmdeck stopped following the deploy of ${stack}. It continues in the cluster.`,
   stopped: (stack) => `The deploy of ${stack} was stopped. The remaining steps were skipped.`,
 }
-const outcomeSentence = (stack: string, { state }: Operation): string => outcomes[state](stack)
+const describeOutcome = (stack: string, { state }: Operation): string => outcomes[state](stack)
 
 function StopButton({ operation }: { readonly operation: Operation }) {
   const client = useClient()
@@ -149,7 +149,7 @@ function StopButton({ operation }: { readonly operation: Operation }) {
     setStopping(true)
     client.actions.detach({ operationId: operation.id }).catch((error: unknown) => {
       setStopping(false)
-      tellFailure(error)
+      notifyError(error)
     })
   }
   return (
@@ -160,19 +160,19 @@ function StopButton({ operation }: { readonly operation: Operation }) {
 }
 
 function StackServices({ connectionId, stack }: { readonly connectionId: string; readonly stack: string }) {
-  const services = useClusterSelect((picture) => picture.services)
-  const own = services.filter((service) => service.stack === stack)
+  const services = useClusterSelect((state) => state.services)
+  const stackServices = services.filter((service) => service.stack === stack)
   return (
-    <Panel title="Services" count={own.length} flush>
+    <Panel title="Services" count={stackServices.length} flush>
       <SimpleTable
         label={`Services of ${stack}`}
-        rows={own}
+        rows={stackServices}
         rowId={(service) => service.id}
         columns={[
           {
             render: (service) => {
               const { status, word } = serviceStatus(service)
-              return <StatusWord status={status}>{word}</StatusWord>
+              return <StatusLabel status={status}>{word}</StatusLabel>
             },
           },
           {

@@ -5,28 +5,28 @@ import type { PlanField, PlanItem } from '../../../../shared/model/stack.ts'
 import { formatPlural } from '../../../ui/format.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
 import typography from '../../../ui/typography.module.css'
-import { changedParts, type Piece } from './changedParts.ts'
+import { diffWords, type DiffSegment } from './changedParts.ts'
 import { changedFields } from './planWords.ts'
 import classes from './Plan.module.css'
 
 export interface FieldDiffProps {
   readonly item: PlanItem
   /** Column headings for the two sides, such as `Revision 1`. */
-  readonly heads?: readonly [string, string]
+  readonly headings?: readonly [string, string]
 }
 
-export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
-  const [withUnchanged, setWithUnchanged] = useState(false)
+export function FieldDiff({ item, headings = ['Now', 'After'] }: FieldDiffProps) {
+  const [showUnchanged, setShowUnchanged] = useState(false)
   const changed = changedFields(item)
-  const same = item.fields.filter((field) => field.now === field.after)
-  const shown = withUnchanged ? [...changed, ...same] : changed
-  if (shown.length === 0 && same.length === 0) return null
+  const unchanged = item.fields.filter((field) => field.now === field.after)
+  const shown = showUnchanged ? [...changed, ...unchanged] : changed
+  if (shown.length === 0 && unchanged.length === 0) return null
   return (
     <>
       {shown.length > 0 && (
         <div className={classes.fieldsScroll}>
           <SimpleTable
-            rows={shown.map((field) => ({ field, kind: classifyChange(field), ...piecesOf(field) }))}
+            rows={shown.map((field) => ({ field, kind: classifyChange(field), ...diffField(field) }))}
             rowId={({ field }) => field.name}
             overflow="break"
             alignTop
@@ -40,7 +40,7 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
                 width: '38%',
                 render: ({ field, kind }) => (
                   <>
-                    <span className={classes.sign} role="img" aria-label={signWords[kind]}>
+                    <span className={classes.sign} role="img" aria-label={signLabels[kind]}>
                       {signs[kind]}
                     </span>
                     {field.name}
@@ -49,7 +49,7 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
                 ),
               },
               {
-                label: heads[0],
+                label: headings[0],
                 mono: true,
                 render: ({ now }) =>
                   now === null ? (
@@ -59,7 +59,7 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
                   ),
               },
               {
-                label: heads[1],
+                label: headings[1],
                 mono: true,
                 render: ({ after }) =>
                   after === null ? (
@@ -72,10 +72,10 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
           />
         </div>
       )}
-      {same.length > 0 && (
+      {unchanged.length > 0 && (
         <div className={classes.more}>
-          <Button variant="subtle" size="xs" onClick={() => setWithUnchanged(!withUnchanged)}>
-            {withUnchanged ? 'Hide unchanged fields' : `Show ${formatPlural(same.length, 'unchanged field')}`}
+          <Button variant="subtle" size="xs" onClick={() => setShowUnchanged(!showUnchanged)}>
+            {showUnchanged ? 'Hide unchanged fields' : `Show ${formatPlural(unchanged.length, 'unchanged field')}`}
           </Button>
         </div>
       )}
@@ -84,7 +84,7 @@ export function FieldDiff({ item, heads = ['Now', 'After'] }: FieldDiffProps) {
 }
 
 const signs = { added: '+', removed: '−', changed: '~', same: '' } as const
-const signWords = { added: 'Added', removed: 'Removed', changed: 'Changed', same: 'Unchanged' } as const
+const signLabels = { added: 'Added', removed: 'Removed', changed: 'Changed', same: 'Unchanged' } as const
 
 function classifyChange({ now, after }: PlanField): keyof typeof signs {
   if (now === after) return 'same'
@@ -92,24 +92,24 @@ function classifyChange({ now, after }: PlanField): keyof typeof signs {
   return after === null ? 'removed' : 'changed'
 }
 
-interface Sides {
-  readonly now: readonly Piece[] | null
-  readonly after: readonly Piece[] | null
+interface DiffSides {
+  readonly now: readonly DiffSegment[] | null
+  readonly after: readonly DiffSegment[] | null
 }
 
-function piecesOf({ now, after }: PlanField): Sides {
+function diffField({ now, after }: PlanField): DiffSides {
   if (now === null || after === null || now === after) {
     const whole = (text: string | null) =>
       text === null ? null : [{ text: shortDigest(text), changed: now !== after }]
     return { now: whole(now), after: whole(after) }
   }
-  return changedParts(shortDigest(now), shortDigest(after))
+  return diffWords(shortDigest(now), shortDigest(after))
 }
 
 /** Seven characters are enough to distinguish digests. */
 const shortDigest = (text: string): string => text.replace(/@sha256:([0-9a-f]{7})[0-9a-f]{5,57}…?/g, '@$1')
 
-function Value({ pieces, side }: { readonly pieces: readonly Piece[]; readonly side: 'now' | 'after' }) {
+function Value({ pieces, side }: { readonly pieces: readonly DiffSegment[]; readonly side: 'now' | 'after' }) {
   return (
     <span className={classes.value} data-side={side}>
       {pieces.map((piece, index) =>

@@ -2,22 +2,22 @@
 // creates it under the new name.
 import { Button } from '@mantine/core'
 import { useMemo } from 'react'
-import { withNewName } from '../../../../shared/compose/newNameInFile.ts'
+import { renameFileObject } from '../../../../shared/compose/newNameInFile.ts'
 import type { NewObjectName, StackSource } from '../../../../shared/model/stack.ts'
 
-export interface FilesAtHand {
+export interface EditableFiles {
   readonly source: StackSource
   readonly onChange: (source: StackSource) => void
 }
 
-export interface NewNameButtonProps {
-  readonly files: FilesAtHand
+export interface RenameInFileButtonProps {
+  readonly files: EditableFiles
   readonly newName: NewObjectName
 }
 
 /** Renders nothing if the file cannot be edited safely. The accompanying hint explains the manual fix. */
-export function NewNameButton({ files: { source, onChange }, newName }: NewNameButtonProps) {
-  const renamed = useMemo(() => withNewName(source, newName), [source, newName])
+export function RenameInFileButton({ files: { source, onChange }, newName }: RenameInFileButtonProps) {
+  const renamed = useMemo(() => renameFileObject(source, newName), [source, newName])
   if (renamed === null) return null
   return (
     <Button

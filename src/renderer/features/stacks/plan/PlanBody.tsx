@@ -1,33 +1,33 @@
 // Shows a plan's items on the left, and the selected item's fields and the findings on the right.
 import { useState } from 'react'
-import type { PlanVolume, ComposePlace, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
+import type { PlanVolume, ComposeLocation, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { SimpleTable } from '../../../ui/SimpleTable.tsx'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
-import type { StatusAndWord } from '../../../ui/status.ts'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
+import type { LabeledStatus } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { FieldDiff } from './FieldDiff.tsx'
-import type { FilesAtHand } from './NewNameButton.tsx'
+import type { EditableFiles } from './NewNameButton.tsx'
 import classes from './Plan.module.css'
 import { PlanFindings } from './PlanFindings.tsx'
 import { itemKey, PlanItems } from './PlanItems.tsx'
-import { VerbGlyph } from './VerbGlyph.tsx'
-import { changedParts } from './changedParts.ts'
-import { itemClause, verbWord } from './planWords.ts'
+import { PlanChangeIcon } from './VerbGlyph.tsx'
+import { diffWords } from './changedParts.ts'
+import { describeItem, getVerbLabel } from './planWords.ts'
 
 export interface PlanBodyProps {
   readonly plan: StackPlan
-  readonly onShow?: (place: ComposePlace) => void
-  readonly files?: FilesAtHand | undefined
+  readonly onShow?: (place: ComposeLocation) => void
+  readonly files?: EditableFiles | undefined
 }
 
 export function PlanBody({ plan, onShow, files }: PlanBodyProps) {
-  const [chosenKey, setChosenKey] = useState<string | null>(null)
-  const chosen = plan.items.find((item) => itemKey(item) === chosenKey) ?? firstToShow(plan)
+  const [selectedKey, setSelectedKey] = useState<string | null>(null)
+  const selected = plan.items.find((item) => itemKey(item) === selectedKey) ?? getDefaultItem(plan)
   return (
     <div className={classes.body}>
-      <PlanItems plan={plan} chosen={chosen} onChoose={(item) => setChosenKey(itemKey(item))} />
+      <PlanItems plan={plan} selected={selected} onSelect={(item) => setSelectedKey(itemKey(item))} />
       <div className={classes.detail}>
-        {chosen !== null && <ItemPanel item={chosen} />}
+        {selected !== null && <ItemPanel item={selected} />}
         {plan.findings.length > 0 && (
           <div className={classes.rest}>
             <PlanFindings
@@ -43,7 +43,7 @@ export function PlanBody({ plan, onShow, files }: PlanBodyProps) {
 }
 
 /** Prefers changed items over unchanged ones, and services over other resources. */
-function firstToShow(plan: StackPlan): PlanItem | null {
+function getDefaultItem(plan: StackPlan): PlanItem | null {
   const { items } = plan
   const services = items.filter((item) => item.kind === 'service')
   return (
@@ -57,16 +57,16 @@ function firstToShow(plan: StackPlan): PlanItem | null {
 }
 
 function ItemPanel({ item }: { readonly item: PlanItem }) {
-  const { word, status } = verbWord(item.verb)
+  const { word, status } = getVerbLabel(item.verb)
   return (
     <section className={classes.panel} aria-label={item.name}>
       <header className={classes.panelHead}>
         <h2>{item.name}</h2>
-        <VerbGlyph verb={item.verb} />
+        <PlanChangeIcon verb={item.verb} />
         <span className={classes.verbWord} data-status={status}>
           {word}
         </span>
-        <span className={classes.clause}>{itemClause(item)}</span>
+        <span className={classes.clause}>{describeItem(item)}</span>
       </header>
       {item.note !== '' && <p className={classes.note}>{item.note}</p>}
       {item.volume === undefined ? (
@@ -80,9 +80,9 @@ function ItemPanel({ item }: { readonly item: PlanItem }) {
 
 // Compares a volume's definition in the files with the volume on each node. Identical nodes share a row.
 
-type Place = PlanVolume['nodes'][number]
+type VolumeNode = PlanVolume['nodes'][number]
 
-const words: Readonly<Record<Place['state'], StatusAndWord>> = {
+const volumeStatuses: Readonly<Record<VolumeNode['state'], LabeledStatus>> = {
   there: { status: 'ok', word: 'Exists' },
   differs: { status: 'warn', word: 'Differs' },
   absent: { status: 'idle', word: 'Not created' },
@@ -90,9 +90,9 @@ const words: Readonly<Record<Place['state'], StatusAndWord>> = {
 }
 
 function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
-  const { asked, nodes } = volume
-  const wanted = asked === null ? null : inWords(asked)
-  const groups = Map.groupBy(nodes, (node) => `${node.differs.join()} ${node.state} ${inWords(node.options)}`)
+  const { asked: declared, nodes } = volume
+  const expected = declared === null ? null : formatVolumeOptions(declared)
+  const groups = Map.groupBy(nodes, (node) => `${node.differs.join()} ${node.state} ${formatVolumeOptions(node.options)}`)
   const rows = [
     { where: 'Stack files', node: undefined },
     ...[...groups.values()].map((group) => ({
@@ -113,7 +113,7 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
           {
             label: 'State',
             render: ({ node }) =>
-              node && <StatusWord status={words[node.state].status}>{words[node.state].word}</StatusWord>,
+              node && <StatusLabel status={volumeStatuses[node.state].status}>{volumeStatuses[node.state].word}</StatusLabel>,
           },
           {
             label: 'Driver and options',
@@ -121,9 +121,9 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
             width: '100%',
             render: ({ node }) =>
               node === undefined ? (
-                (wanted ?? <span className={typography.faint}>external</span>)
+                (expected ?? <span className={typography.faint}>external</span>)
               ) : (
-                <NodeOptions node={node} wanted={wanted} />
+                <NodeOptions node={node} expected={expected} />
               ),
           },
         ]}
@@ -132,20 +132,20 @@ function VolumeOnNodes({ volume }: { readonly volume: PlanVolume }) {
   )
 }
 
-function NodeOptions({ node, wanted }: { readonly node: Place; readonly wanted: string | null }) {
-  const has = inWords(node.options)
+function NodeOptions({ node, expected }: { readonly node: VolumeNode; readonly expected: string | null }) {
+  const actual = formatVolumeOptions(node.options)
   return (
     <>
-      {has === '' ? (
+      {actual === '' ? (
         <span className={typography.faint}>—</span>
-      ) : node.state === 'differs' && wanted !== null ? (
+      ) : node.state === 'differs' && expected !== null ? (
         <span className={classes.value} data-side="now">
-          {changedParts(has, wanted).now.map((piece, index) =>
+          {diffWords(actual, expected).now.map((piece, index) =>
             piece.changed ? <mark key={index}>{piece.text}</mark> : piece.text,
           )}
         </span>
       ) : (
-        has
+        actual
       )}
       {node.differs.includes('password') && <span className={classes.drift}>password differs</span>}
     </>
@@ -153,7 +153,7 @@ function NodeOptions({ node, wanted }: { readonly node: Place; readonly wanted: 
 }
 
 /** Example: `local, device=:/export, type=nfs`. */
-const inWords = ({ driver, ...options }: Readonly<Record<string, string>>): string =>
+const formatVolumeOptions = ({ driver, ...options }: Readonly<Record<string, string>>): string =>
   [
     ...(driver === undefined ? [] : [driver]),
     ...Object.entries(options)

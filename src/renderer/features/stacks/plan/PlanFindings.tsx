@@ -1,7 +1,7 @@
 // Lists a plan's errors, warnings and notes, each with a suggested fix and its location in the files.
 import { Button } from '@mantine/core'
 import { useQueryClient } from '@tanstack/react-query'
-import type { ComposePlace, PlanFinding } from '../../../../shared/model/stack.ts'
+import type { ComposeLocation, PlanFinding } from '../../../../shared/model/stack.ts'
 import { useClusterSelect } from '../../../api/cluster.ts'
 import { Panel } from '../../../ui/Panel.tsx'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
@@ -9,14 +9,14 @@ import type { Status } from '../../../ui/status.ts'
 import typography from '../../../ui/typography.module.css'
 import { ActionButton } from '../../actions/ActionButton.tsx'
 import { openCreate } from '../../secrets/openDialogs.tsx'
-import { NewNameButton, type FilesAtHand } from './NewNameButton.tsx'
+import { RenameInFileButton, type EditableFiles } from './NewNameButton.tsx'
 import classes from './Plan.module.css'
 
 export interface PlanFindingsProps {
   readonly findings: readonly PlanFinding[]
   /** Opens the editor at the location. Omit it if the files cannot be edited. */
-  readonly onShow?: (place: ComposePlace) => void
-  readonly files?: FilesAtHand | undefined
+  readonly onShow?: (place: ComposeLocation) => void
+  readonly files?: EditableFiles | undefined
 }
 
 const severityOrder: readonly PlanFinding['severity'][] = ['error', 'warning', 'note']
@@ -25,7 +25,7 @@ export const severityStatus: Readonly<Record<PlanFinding['severity'], Status>> =
   warning: 'warn',
   note: 'idle',
 }
-const severityWords = { error: 'Error', warning: 'Warning', note: 'Note' } as const
+const severityLabels = { error: 'Error', warning: 'Warning', note: 'Note' } as const
 
 export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
   const sorted = [...findings].sort(
@@ -39,7 +39,7 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
             <StatusGlyph
               status={severityStatus[finding.severity]}
               size={14}
-              label={severityWords[finding.severity]}
+              label={severityLabels[finding.severity]}
             />
             <div className={classes.findingWords}>
               <p className={classes.findingTitle}>{finding.message}</p>
@@ -50,10 +50,10 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
                 </p>
               )}
               {finding.newName !== undefined && files !== undefined && (
-                <NewNameButton files={files} newName={finding.newName} />
+                <RenameInFileButton files={files} newName={finding.newName} />
               )}
             </div>
-            <CreateMissing finding={finding} />
+            <CreateMissingButton finding={finding} />
             {finding.newVolume !== undefined && (
               <ActionButton action={{ kind: 'volume.create', ...finding.newVolume }} size="xs">
                 Create volume…
@@ -70,7 +70,7 @@ export function PlanFindings({ findings, onShow, files }: PlanFindingsProps) {
 }
 
 /** Creates a missing external secret or config, then refreshes the plan. */
-function CreateMissing({ finding: { code, item } }: { readonly finding: PlanFinding }) {
+function CreateMissingButton({ finding: { code, item } }: { readonly finding: PlanFinding }) {
   const connectionId = useClusterSelect(({ connection }) => connection.id)
   const queryClient = useQueryClient()
   const kind = code === 'plan.secretMissing' ? 'secret' : code === 'plan.configMissing' ? 'config' : null
@@ -89,8 +89,8 @@ function CreateMissing({ finding: { code, item } }: { readonly finding: PlanFind
 }
 
 interface ShowButtonProps {
-  readonly place: ComposePlace
-  readonly onShow: (place: ComposePlace) => void
+  readonly place: ComposeLocation
+  readonly onShow: (place: ComposeLocation) => void
 }
 
 function ShowButton({ place, onShow }: ShowButtonProps) {

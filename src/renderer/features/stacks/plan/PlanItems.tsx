@@ -2,30 +2,30 @@
 import { byName } from '../../../../shared/text/byName.ts'
 import type { PlanFinding, PlanItem, StackPlan } from '../../../../shared/model/stack.ts'
 import { StatusGlyph } from '../../../ui/StatusGlyph.tsx'
-import { itemRemark, kindHeads, nameInFile, planCounts, planStays, verbWord } from './planWords.ts'
-import { VerbGlyph } from './VerbGlyph.tsx'
+import { formatItemSummary, kindHeadings, nameInFile, formatPlanCounts, formatUnchangedCount, getVerbLabel } from './planWords.ts'
+import { PlanChangeIcon } from './VerbGlyph.tsx'
 import classes from './Plan.module.css'
 
 export interface PlanItemsProps {
   readonly plan: StackPlan
-  readonly chosen: PlanItem | null
-  readonly onChoose: (item: PlanItem) => void
+  readonly selected: PlanItem | null
+  readonly onSelect: (item: PlanItem) => void
 }
 
 export const itemKey = (item: Pick<PlanItem, 'kind' | 'name'>): string => `${item.kind} ${item.name}`
 
-export function PlanItems({ plan, chosen, onChoose }: PlanItemsProps) {
-  const stays = planStays(plan)
+export function PlanItems({ plan, selected, onSelect }: PlanItemsProps) {
+  const unchangedSummary = formatUnchangedCount(plan)
   return (
     <nav className={classes.items} aria-label="Plan items">
-      <p className={classes.counts}>{planCounts(plan)}</p>
-      {stays !== '' && <p className={classes.stays}>{stays}</p>}
-      {kindHeads.map(([kind, head]) => {
+      <p className={classes.counts}>{formatPlanCounts(plan)}</p>
+      {unchangedSummary !== '' && <p className={classes.stays}>{unchangedSummary}</p>}
+      {kindHeadings.map(([kind, heading]) => {
         const items = plan.items.filter((item) => item.kind === kind).sort(byVerb)
         if (items.length === 0) return null
         return (
-          <section key={kind} aria-label={head}>
-            <h2 className={classes.kind}>{head}</h2>
+          <section key={kind} aria-label={heading}>
+            <h2 className={classes.kind}>{heading}</h2>
             <ul>
               {items.map((item) => (
                 <li key={item.name}>
@@ -33,10 +33,10 @@ export function PlanItems({ plan, chosen, onChoose }: PlanItemsProps) {
                     type="button"
                     className={classes.item}
                     data-verb={item.verb}
-                    aria-current={chosen !== null && itemKey(chosen) === itemKey(item) ? 'true' : undefined}
-                    onClick={() => onChoose(item)}
+                    aria-current={selected !== null && itemKey(selected) === itemKey(item) ? 'true' : undefined}
+                    onClick={() => onSelect(item)}
                   >
-                    <VerbGlyph verb={item.verb} label={verbWord(item.verb).word} />
+                    <PlanChangeIcon verb={item.verb} label={getVerbLabel(item.verb).word} />
                     <span className={classes.itemName}>{nameInFile(plan.stack, item.name)}</span>
                     <Remark item={item} findings={plan.findings} />
                   </button>
@@ -51,12 +51,12 @@ export function PlanItems({ plan, chosen, onChoose }: PlanItemsProps) {
 }
 
 function Remark({ item, findings }: { readonly item: PlanItem; readonly findings: readonly PlanFinding[] }) {
-  const worst = worstOf(findings.filter((each) => isAbout(each, item)))
-  const drifts = item.fields.some((field) => field.drift)
+  const worst = getWorstSeverity(findings.filter((each) => isFindingForItem(each, item)))
+  const hasDrift = item.fields.some((field) => field.drift)
   return (
     <span className={classes.remark}>
-      {itemRemark(item)}
-      {(worst !== null || drifts) && (
+      {formatItemSummary(item)}
+      {(worst !== null || hasDrift) && (
         <StatusGlyph
           status={worst === 'error' ? 'bad' : 'warn'}
           size={13}
@@ -68,11 +68,11 @@ function Remark({ item, findings }: { readonly item: PlanItem; readonly findings
 }
 
 /** Also compares the kind, because a volume, secret or config can have the same name as a service. */
-export const isAbout = (finding: PlanFinding, item: PlanItem): boolean =>
+export const isFindingForItem = (finding: PlanFinding, item: PlanItem): boolean =>
   finding.item === item.name &&
   (finding.kind === undefined ? item.kind !== 'volume' : finding.kind === item.kind)
 
-function worstOf(findings: readonly PlanFinding[]): 'error' | 'warning' | null {
+function getWorstSeverity(findings: readonly PlanFinding[]): 'error' | 'warning' | null {
   if (findings.some((each) => each.severity === 'error')) return 'error'
   return findings.some((each) => each.severity === 'warning') ? 'warning' : null
 }

@@ -8,35 +8,35 @@ import type { StackPlan, StackSource } from '../../../../shared/model/stack.ts'
 import { connection } from '../../../../testing/renderer/apiFixtures.ts'
 import {
   accessibilityFindings,
-  drawCluster,
-  type Answers,
+  renderCluster,
+  type FakeHandlers,
 } from '../../../../testing/renderer/testCluster.tsx'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
 import { field, item, plan, problem, source } from '../../../../testing/renderer/stackFixtures.ts'
 import { PlanStep } from './PlanStep.tsx'
 
-const itsFiles = { source: source() }
+const defaultInput = { source: source() }
 
-function draw(answers: Answers, picture = {}) {
-  const seen = { onShow: vi.fn(), onCancel: vi.fn(), onAccepted: vi.fn() }
-  const drawn = drawCluster(
+function renderPlan(answers: FakeHandlers, state = {}) {
+  const callbacks = { onShow: vi.fn(), onCancel: vi.fn(), onAccepted: vi.fn() }
+  const view = renderCluster(
     <PlanStep
       connectionId="c1"
       stack="shop"
-      planned={itsFiles}
+      planned={defaultInput}
       renderHead={(note) => <h1>Plan {note}</h1>}
-      {...seen}
+      {...callbacks}
     />,
-    { answers, picture },
+    { answers, snapshot: state },
   )
-  return { ...drawn, ...seen }
+  return { ...view, ...callbacks }
 }
-const planned = (part: Partial<StackPlan>): Answers => ({ 'stacks.plan': () => plan(part) })
+const stubPlan = (overrides: Partial<StackPlan>): FakeHandlers => ({ 'stacks.plan': () => plan(overrides) })
 
 describe('a plan', () => {
   it('shows a summary and highlights only the changed part of each field', async () => {
-    draw(
-      planned({
+    renderPlan(
+      stubPlan({
         items: [
           item({
             fields: [
@@ -71,27 +71,27 @@ describe('a plan', () => {
   })
 
   it('is recomputed when an option changes, and deployed as shown', async () => {
-    const drawn = draw({
+    const view = renderPlan({
       'stacks.plan': ({ prune }: { readonly prune: boolean }) =>
         plan({ id: prune ? 'pruned' : 'plain', commands: [prune ? 'docker --prune' : 'docker'] }),
       'actions.run': () => operation({ id: 'o7' }),
     })
     await userEvent.click(await screen.findByRole('checkbox', { name: 'Prune services not in the file' }))
     expect(await screen.findByText('docker --prune')).toBeVisible()
-    expect(drawn.inputsOf('stacks.plan')).toEqual([
+    expect(view.inputsOf('stacks.plan')).toEqual([
       expect.objectContaining({ prune: false }),
       expect.objectContaining({ prune: true }),
     ])
     await waitFor(() => expect(screen.getByRole('button', { name: 'Deploy shop' })).toBeEnabled())
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
-    await waitFor(() => expect(drawn.onAccepted).toHaveBeenCalledWith(expect.objectContaining({ id: 'o7' })))
-    expect(drawn.inputsOf('actions.run')).toEqual([
+    await waitFor(() => expect(view.onAccepted).toHaveBeenCalledWith(expect.objectContaining({ id: 'o7' })))
+    expect(view.inputsOf('actions.run')).toEqual([
       { connectionId: 'c1', action: { kind: 'stack.deploy', stack: 'shop', plan: 'pruned' } },
     ])
   })
 
   it('for a revision sets a default for pruning, which the user can override', async () => {
-    const drawn = drawCluster(
+    const view = renderCluster(
       <PlanStep
         connectionId="c1"
         stack="shop"
@@ -107,26 +107,26 @@ describe('a plan', () => {
         },
       },
     )
-    const removes = await screen.findByRole('checkbox', { name: 'Prune services not in the file' })
-    await waitFor(() => expect(removes).toBeChecked())
-    await userEvent.click(removes)
-    await waitFor(() => expect(removes).not.toBeChecked())
-    expect(drawn.inputsOf('stacks.planRevision')).toEqual([
+    const pruneCheckbox = await screen.findByRole('checkbox', { name: 'Prune services not in the file' })
+    await waitFor(() => expect(pruneCheckbox).toBeChecked())
+    await userEvent.click(pruneCheckbox)
+    await waitFor(() => expect(pruneCheckbox).not.toBeChecked())
+    expect(view.inputsOf('stacks.planRevision')).toEqual([
       expect.not.objectContaining({ prune: expect.anything() }),
       expect.objectContaining({ prune: false }),
     ])
   })
 
   it('keeps file contents out of the query cache', async () => {
-    const drawn = draw(planned({}))
+    const view = renderPlan(stubPlan({}))
     await screen.findByRole('region', { name: 'shop_web' })
-    expect(drawn.kept()).not.toContain('services:')
+    expect(view.dumpCache()).not.toContain('services:')
   })
 
   it('cannot be deployed if it has an error, and links to the error in the file', async () => {
     const place = { file: 'docker-compose.yml', line: 7, column: 3, endLine: 7, endColumn: 9 }
-    const drawn = draw(
-      planned({
+    const view = renderPlan(
+      stubPlan({
         blocked: true,
         findings: [
           {
@@ -145,9 +145,9 @@ describe('a plan', () => {
       /Fix the errors in the plan/,
     )
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
-    expect(drawn.inputsOf('actions.run')).toEqual([])
+    expect(view.inputsOf('actions.run')).toEqual([])
     await userEvent.click(screen.getByRole('button', { name: 'Show in file: docker-compose.yml, line 7' }))
-    expect(drawn.onShow).toHaveBeenCalledWith(place)
+    expect(view.onShow).toHaveBeenCalledWith(place)
   })
 
   it('renames a changed config or secret in the files and is then recomputed', async () => {
@@ -163,7 +163,7 @@ describe('a plan', () => {
       place: null,
       newName,
     } as const
-    function Planned() {
+    function EditablePlan() {
       const [files, setFiles] = useState(source(text))
       return (
         <PlanStep
@@ -177,11 +177,11 @@ describe('a plan', () => {
         />
       )
     }
-    const isNamed = (given: StackSource) => given.files[0]?.text.includes('name: shop_motd_v2') === true
-    drawCluster(<Planned />, {
+    const isRenamed = (given: StackSource) => given.files[0]?.text.includes('name: shop_motd_v2') === true
+    renderCluster(<EditablePlan />, {
       answers: {
         'stacks.plan': (asked: { readonly source: StackSource }) =>
-          isNamed(asked.source) ? plan() : plan({ blocked: true, findings: [finding] }),
+          isRenamed(asked.source) ? plan() : plan({ blocked: true, findings: [finding] }),
       },
     })
     await userEvent.click(await screen.findByRole('button', { name: /^Rename in file/ }))
@@ -190,7 +190,7 @@ describe('a plan', () => {
   })
 
   it('for invalid files shows each problem with its location', async () => {
-    draw({
+    renderPlan({
       'stacks.plan': () =>
         Promise.reject(
           new AppError('compose.invalid', 'The files have 1 error.', { details: { problems: [problem()] } }),
@@ -202,11 +202,11 @@ describe('a plan', () => {
   })
 
   it('shows an error on deploy if it has expired, and can be recomputed', async () => {
-    let refusals = 1
-    const drawn = draw({
+    let failuresLeft = 1
+    const view = renderPlan({
       'stacks.plan': () => plan(),
       'actions.run': () =>
-        refusals-- > 0
+        failuresLeft-- > 0
           ? Promise.reject(new AppError('stack.planGone', 'The plan is no longer held.'))
           : operation(),
     })
@@ -214,12 +214,12 @@ describe('a plan', () => {
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     expect(await screen.findByText('shop was not deployed.')).toBeVisible()
     await userEvent.click(screen.getByRole('button', { name: 'Plan again' }))
-    await waitFor(() => expect(drawn.inputsOf('stacks.plan')).toHaveLength(2))
+    await waitFor(() => expect(view.inputsOf('stacks.plan')).toHaveLength(2))
     expect(screen.queryByText('shop was not deployed.')).toBeNull()
   })
 
   it('can be viewed but not deployed on a read-only connection', async () => {
-    draw(planned({}), { connection: connection({ readOnly: true }) })
+    renderPlan(stubPlan({}), { connection: connection({ readOnly: true }) })
     await screen.findByRole('region', { name: 'shop_web' })
     expect(screen.getByRole('button', { name: 'Deploy shop' })).toHaveAccessibleDescription(
       'This connection is read-only',
@@ -231,7 +231,7 @@ describe('a plan that leaves data behind', () => {
   it('is deployed only after the checkbox is selected', async () => {
     const dataRisks = [{ service: 'shop_db', volumes: ['db'], text: 'It moves.', detail: '' }]
     const run = vi.fn(() => operation())
-    draw({ ...planned({ dataRisks }), 'actions.run': run })
+    renderPlan({ ...stubPlan({ dataRisks }), 'actions.run': run })
     const consent = await screen.findByRole('checkbox', { name: /without the current data/ })
     await userEvent.click(screen.getByRole('button', { name: 'Deploy shop' }))
     expect(run).not.toHaveBeenCalled()

@@ -9,7 +9,7 @@ import {
   type StackPlan,
   type StackSource,
   composeProblem,
-  type ComposePlace,
+  type ComposeLocation,
   type PlanFinding,
 } from '../../../../shared/model/stack.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
@@ -25,29 +25,29 @@ import { formatPlural } from '../../../ui/format.ts'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { useRunActions } from '../../actions/ActionForm.tsx'
 import { DataRiskNotice, unlessDataRisk, useDataConsent } from '../../actions/DataRiskNotice.tsx'
-import { FollowChoice, isBranch, useFollow } from '../FollowBranch.tsx'
+import { FollowBranchCheckbox, isBranch, useFollowBranch } from '../FollowBranch.tsx'
 import { sourceKey } from '../sourceKey.ts'
 import classes from './Plan.module.css'
 import { PlanBody } from './PlanBody.tsx'
 import { PlanFindings } from './PlanFindings.tsx'
-import { planSentence } from './planWords.ts'
+import { summarizePlan } from './planWords.ts'
 
 export interface PlanStepProps {
   readonly connectionId: string
   readonly stack: string
-  readonly planned: Planned
+  readonly planned: PlanInput
   /** Initial options. By default, no services are pruned and all images are resolved. */
-  readonly choices?: PlanChoices
+  readonly choices?: PlanOptions
   /** Renders the page header. `note` shows when the plan was computed. */
   readonly renderHead: (note: ReactNode) => ReactNode
   /** Opens the editor at the location. Omit it if the files cannot be edited. */
-  readonly onShow?: (place: ComposePlace) => void
+  readonly onShow?: (place: ComposeLocation) => void
   /** Called when a quick fix changes the files. The parent must pass them back as `planned`. */
   readonly onSource?: (source: StackSource) => void
   readonly onCancel: () => void
   readonly onAccepted: (operation: Operation) => void
   /** Defaults to `Deploy <stack>`. */
-  readonly confirm?: string
+  readonly confirmLabel?: string
 }
 
 const resolveChoices = [
@@ -58,11 +58,11 @@ const resolveChoices = [
 
 export function PlanStep(props: PlanStepProps) {
   const { connectionId, stack, planned, renderHead, onShow, onSource, onCancel, onAccepted } = props
-  const [choices, setChoices] = useState<PlanChoices>(
+  const [choices, setChoices] = useState<PlanOptions>(
     props.choices ?? { prune: false, resolveImage: 'always' },
   )
-  const { plan, isCurrent, error, again } = usePlan(connectionId, stack, planned, choices)
-  const follow = useFollow(connectionId, stack)
+  const { plan, isCurrent, error, refetch } = usePlan(connectionId, stack, planned, choices)
+  const follow = useFollowBranch(connectionId, stack)
   const [follows, setFollows] = useState(false)
   const git = 'source' in planned ? planned.source.git : undefined
   const mayFollow = git !== undefined && isBranch(git) && follow.rule?.on !== true
@@ -74,11 +74,11 @@ export function PlanStep(props: PlanStepProps) {
   const files =
     onSource !== undefined && 'source' in planned ? { source: planned.source, onChange: onSource } : undefined
   const consent = useDataConsent(plan?.dataRisks, run.error)
-  const refusal = unlessDataRisk(run.error)
+  const deployError = unlessDataRisk(run.error)
   const blocked = useBlocked()
   const planAgain = () => {
     run.reset()
-    again()
+    refetch()
   }
   const reason =
     blocked ??
@@ -95,7 +95,7 @@ export function PlanStep(props: PlanStepProps) {
         ),
       )}
       {error !== null ? (
-        <Refusal error={error} onRetry={planAgain} {...(onShow === undefined ? {} : { onShow })} />
+        <PlanError error={error} onRetry={planAgain} {...(onShow === undefined ? {} : { onShow })} />
       ) : plan === null ? (
         <LoadingRows label={`Comparing ${stack} with the cluster`} rows={8} />
       ) : (
@@ -103,10 +103,10 @@ export function PlanStep(props: PlanStepProps) {
       )}
       <footer className={classes.foot}>
         <DataRiskNotice connectionId={connectionId} consent={consent} />
-        {refusal !== null && (
+        {deployError !== null && (
           <ErrorNotice
             title={`${stack} was not deployed.`}
-            error={refusal}
+            error={deployError}
             action={
               <Button size="xs" variant="default" onClick={planAgain}>
                 Plan again
@@ -116,14 +116,14 @@ export function PlanStep(props: PlanStepProps) {
         )}
         {plan !== null && error === null && (
           <p className={classes.sentence} role="status" aria-label="Plan summary">
-            {planSentence(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
+            {summarizePlan(plan)} {!isCurrent && <span className={classes.busy}>Planning again…</span>}
           </p>
         )}
         <div className={classes.footRow}>
           <div className={classes.command}>
             <CommandLine commands={plan?.commands ?? []} />
           </div>
-          {mayFollow && <FollowChoice checked={follows} onChange={setFollows} />}
+          {mayFollow && <FollowBranchCheckbox checked={follows} onChange={setFollows} />}
           <Checkbox
             label="Prune services not in the file"
             checked={choices.prune ?? plan?.prune ?? false}
@@ -158,7 +158,7 @@ export function PlanStep(props: PlanStepProps) {
                 ])
               }}
             >
-              {props.confirm ?? `Deploy ${stack}`}
+              {props.confirmLabel ?? `Deploy ${stack}`}
             </Button>
           </DisabledReason>
         </div>
@@ -167,14 +167,14 @@ export function PlanStep(props: PlanStepProps) {
   )
 }
 
-interface RefusalProps {
+interface PlanErrorProps {
   readonly error: AppErrorData
   readonly onRetry: () => void
-  readonly onShow?: (place: ComposePlace) => void
+  readonly onShow?: (place: ComposeLocation) => void
 }
 
 /** Shown if planning fails. Problems in the files are listed as findings. */
-function Refusal({ error, onRetry, onShow }: RefusalProps) {
+function PlanError({ error, onRetry, onShow }: PlanErrorProps) {
   const problems = problemsOf(error)
   return (
     <div className={classes.detail} data-grow>
@@ -184,7 +184,7 @@ function Refusal({ error, onRetry, onShow }: RefusalProps) {
             ? error
             : {
                 ...error,
-                message: filesNotRight(problems),
+                message: summarizeFileErrors(problems),
                 hint: 'Fix the problems below, then plan again.',
               }
         }
@@ -198,7 +198,7 @@ function Refusal({ error, onRetry, onShow }: RefusalProps) {
   )
 }
 
-function filesNotRight(problems: readonly PlanFinding[]): string {
+function summarizeFileErrors(problems: readonly PlanFinding[]): string {
   const errors = problems.filter((each) => each.severity === 'error').length
   return `Cannot create a plan: the files have ${formatPlural(errors, 'error')}.`
 }
@@ -218,24 +218,24 @@ function problemsOf(error: AppErrorData): readonly PlanFinding[] {
   }))
 }
 
-interface PlanChoices {
+interface PlanOptions {
   /** If undefined, the planner decides and reports its choice in `plan.prune`. */
   readonly prune: boolean | undefined
   readonly resolveImage: StackPlan['resolveImage']
 }
 
-interface UsePlan {
+interface PlanState {
   /** The most recent plan. `isCurrent` indicates whether it matches the current options. */
   readonly plan: StackPlan | null
   readonly isCurrent: boolean
   readonly error: AppErrorData | null
-  readonly again: () => void
+  readonly refetch: () => void
 }
 
 /** Files or a revision ID. Keep `source` referentially stable, because a new object triggers a new plan. */
-type Planned = { readonly source: StackSource } | { readonly revision: string }
+type PlanInput = { readonly source: StackSource } | { readonly revision: string }
 
-function usePlan(connectionId: string, stack: string, planned: Planned, choices: PlanChoices): UsePlan {
+function usePlan(connectionId: string, stack: string, planned: PlanInput, choices: PlanOptions): PlanState {
   const client = useClient()
   const { prune, resolveImage } = choices
   // A volume that is created from a finding changes the plan.
@@ -249,7 +249,7 @@ function usePlan(connectionId: string, stack: string, planned: Planned, choices:
     .map(({ startedAt }) => startedAt)
     .toSorted()
     .at(-1)
-  const answer = useQuery({
+  const query = useQuery({
     queryKey: [
       'c',
       connectionId,
@@ -273,9 +273,9 @@ function usePlan(connectionId: string, stack: string, planned: Planned, choices:
     placeholderData: keepPreviousData,
   })
   return {
-    plan: answer.data ?? null,
-    isCurrent: !answer.isFetching && !answer.isPlaceholderData,
-    error: answer.error === null ? null : errorData(answer.error),
-    again: () => void answer.refetch(),
+    plan: query.data ?? null,
+    isCurrent: !query.isFetching && !query.isPlaceholderData,
+    error: query.error === null ? null : errorData(query.error),
+    refetch: () => void query.refetch(),
   }
 }

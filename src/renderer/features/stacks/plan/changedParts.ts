@@ -1,39 +1,39 @@
 // A word-level diff for highlighting the changed parts of a value.
 
-export interface Piece {
+export interface DiffSegment {
   readonly text: string
   readonly changed: boolean
 }
-export interface Pieces {
-  readonly now: readonly Piece[]
-  readonly after: readonly Piece[]
+export interface WordDiff {
+  readonly now: readonly DiffSegment[]
+  readonly after: readonly DiffSegment[]
 }
 
 /** Longer values are compared only by their common prefix and suffix. */
-const mostWords = 400
+const MAX_DIFF_WORDS = 400
 
 /** Compares whole words, so that `5.8.2` → `5.9.0` highlights the version instead of two digits. */
-export function changedParts(now: string, after: string): Pieces {
-  const a = words(now)
-  const b = words(after)
-  if (a.length > mostWords || b.length > mostWords) return byEnds(a, b)
-  const kept = longestCommon(a, b)
+export function diffWords(now: string, after: string): WordDiff {
+  const a = splitWords(now)
+  const b = splitWords(after)
+  if (a.length > MAX_DIFF_WORDS || b.length > MAX_DIFF_WORDS) return diffByPrefixAndSuffix(a, b)
+  const common = longestCommon(a, b)
   return {
-    now: pieces(a, (index) => kept.some(([left]) => left === index)),
-    after: pieces(b, (index) => kept.some(([, right]) => right === index)),
+    now: toSegments(a, (index) => common.some(([left]) => left === index)),
+    after: toSegments(b, (index) => common.some(([, right]) => right === index)),
   }
 }
 
-const words = (text: string): readonly string[] => text.match(/[\p{L}\p{N}.-]+|\s+|[^\p{L}\p{N}.\s-]/gu) ?? []
+const splitWords = (text: string): readonly string[] => text.match(/[\p{L}\p{N}.-]+|\s+|[^\p{L}\p{N}.\s-]/gu) ?? []
 
-function byEnds(a: readonly string[], b: readonly string[]): Pieces {
+function diffByPrefixAndSuffix(a: readonly string[], b: readonly string[]): WordDiff {
   const shorter = Math.min(a.length, b.length)
   let start = 0
   while (start < shorter && a[start] === b[start]) start += 1
   let end = 0
   while (end < shorter - start && a[a.length - 1 - end] === b[b.length - 1 - end]) end += 1
-  const isKept = (length: number) => (index: number) => index < start || index >= length - end
-  return { now: pieces(a, isKept(a.length)), after: pieces(b, isKept(b.length)) }
+  const isUnchanged = (length: number) => (index: number) => index < start || index >= length - end
+  return { now: toSegments(a, isUnchanged(a.length)), after: toSegments(b, isUnchanged(b.length)) }
 }
 
 /** The pairs of indices of a longest common subsequence. */
@@ -58,10 +58,10 @@ function longestCommon(a: readonly string[], b: readonly string[]): readonly (re
   return pairs
 }
 
-function pieces(parts: readonly string[], isKept: (index: number) => boolean): readonly Piece[] {
-  const found: Piece[] = []
-  for (const [index, text] of parts.entries()) {
-    const changed = !isKept(index)
+function toSegments(tokens: readonly string[], isUnchanged: (index: number) => boolean): readonly DiffSegment[] {
+  const found: DiffSegment[] = []
+  for (const [index, text] of tokens.entries()) {
+    const changed = !isUnchanged(index)
     const last = found.at(-1)
     if (last !== undefined && last.changed === changed)
       found[found.length - 1] = { text: last.text + text, changed }

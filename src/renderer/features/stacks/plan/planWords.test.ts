@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { field, item, plan } from '../../../../testing/renderer/stackFixtures.ts'
-import { changedParts } from './changedParts.ts'
-import { itemClause, itemRemark, planCounts, planSentence, planStays } from './planWords.ts'
+import { diffWords } from './changedParts.ts'
+import { describeItem, formatItemSummary, formatPlanCounts, summarizePlan, formatUnchangedCount } from './planWords.ts'
 
 describe('the plan summary', () => {
   it('lists restarts first, then created and removed objects', () => {
@@ -14,44 +14,44 @@ describe('the plan summary', () => {
       item({ name: 'shop_redis', verb: 'remove', tasks: 1, restarts: false }),
       item({ name: 'shop_api', verb: 'leave', tasks: 0, fields: [], restarts: false }),
     ]
-    expect(planSentence(plan({ items }))).toBe(
+    expect(summarizePlan(plan({ items }))).toBe(
       '3 services change, 14 tasks restart; 1 service is created, 1 task starts; 1 network is created; 1 service is removed.',
     )
-    expect(planCounts(plan({ items }))).toBe('2 created, 3 updated, 1 removed')
-    expect(planStays(plan({ items }))).toBe('1 service unchanged')
+    expect(formatPlanCounts(plan({ items }))).toBe('2 created, 3 updated, 1 removed')
+    expect(formatUnchangedCount(plan({ items }))).toBe('1 service unchanged')
   })
   it('says if nothing is removed or nothing changes', () => {
-    expect(planSentence(plan())).toBe('1 service changes, 6 tasks restart; nothing is removed.')
-    expect(planSentence(plan({ items: [item({ verb: 'leave', fields: [] })] }))).toBe(
+    expect(summarizePlan(plan())).toBe('1 service changes, 6 tasks restart; nothing is removed.')
+    expect(summarizePlan(plan({ items: [item({ verb: 'leave', fields: [] })] }))).toBe(
       'Nothing changes: the cluster already matches the files.',
     )
   })
   it('starts with the errors of a blocked plan', () => {
     const finding = { severity: 'error', code: 'x', message: 'x', hint: '', item: null, place: null } as const
     expect(
-      planSentence(
+      summarizePlan(
         plan({ blocked: true, findings: [finding], items: [item({ verb: 'leave', fields: [] })] }),
       ),
     ).toBe('1 error to fix first.')
-    expect(planSentence(plan({ blocked: true, findings: [finding, finding] }))).toBe(
+    expect(summarizePlan(plan({ blocked: true, findings: [finding, finding] }))).toBe(
       '2 errors to fix first. Then: 1 service changes, 6 tasks restart; nothing is removed.',
     )
   })
   it('counts only the fields that differ', () => {
     const changed = item({ fields: [field(), field({ name: 'hostname', now: 'a', after: 'a' })] })
-    expect(itemRemark(changed)).toBe('1 field')
-    expect(itemClause(changed)).toBe('1 of 41 fields changes; its 6 tasks restart')
-    expect(itemClause({ ...changed, restarts: false })).toBe('1 of 41 fields changes; no task restarts')
+    expect(formatItemSummary(changed)).toBe('1 field')
+    expect(describeItem(changed)).toBe('1 of 41 fields changes; its 6 tasks restart')
+    expect(describeItem({ ...changed, restarts: false })).toBe('1 of 41 fields changes; no task restarts')
     // An unchanged job still runs on every deploy.
     const again = { ...changed, fields: [], tasks: 1 }
-    expect(itemRemark(again)).toBe('1 task')
-    expect(itemClause(again)).toBe('no changes; 1 task starts again')
+    expect(formatItemSummary(again)).toBe('1 task')
+    expect(describeItem(again)).toBe('no changes; 1 task starts again')
   })
 })
 
 describe('diffWords', () => {
   const marked = (now: string, after: string) => {
-    const found = changedParts(now, after)
+    const found = diffWords(now, after)
     const show = (side: typeof found.now) =>
       side.map(({ text, changed }) => (changed ? `[${text}]` : text)).join('')
     return [show(found.now), show(found.after)]

@@ -2,7 +2,7 @@
 import { ActionIcon, Button, Tooltip } from '@mantine/core'
 import { IconRefresh, IconTrash } from '@tabler/icons-react'
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
-import type { Catalogue } from '../../../../shared/model/template.ts'
+import type { Catalog } from '../../../../shared/model/template.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { keys, templatesQuery } from '../../../api/queries.ts'
 import { DisabledReason } from '../../../ui/DisabledReason.tsx'
@@ -13,45 +13,45 @@ import { formatPlural } from '../../../ui/format.ts'
 import { GitFields } from '../../../ui/GitFields.tsx'
 import { openDialog } from '../../../ui/openDialog.tsx'
 import { RelativeTime } from '../../../ui/RelativeTime.tsx'
-import { useProgramBlock } from '../../actions/useBlocked.ts'
+import { useGlobalRoleBlock } from '../../actions/useBlocked.ts'
 import { RepositoryLogin } from '../../apps/RepositoryLogin.tsx'
-import { tellFailure } from '../../connections/tellFailure.ts'
+import { notifyError } from '../../connections/tellFailure.ts'
 import classes from './Templates.module.css'
 
 /** Returns the last two segments of the URL, such as `Dokploy/templates`. */
-export const catalogueName = (url: string): string =>
+export const getCatalogName = (url: string): string =>
   url
     .replace(/\/+$|\.git$/g, '')
     .split(/[/:]/)
     .slice(-2)
     .join('/')
 
-export const openCatalogues = (): void => openDialog('Template catalogs', () => <CataloguesDialog />, 560)
+export const openCatalogs = (): void => openDialog('Template catalogs', () => <CatalogsDialog />, 560)
 
-const nothing = { url: '', ref: '', path: '' }
+const emptyLocation = { url: '', ref: '', path: '' }
 
-function CataloguesDialog() {
+function CatalogsDialog() {
   const client = useClient()
   const cache = useQueryClient()
-  const blocked = useProgramBlock()
+  const blocked = useGlobalRoleBlock()
   const { data } = useQuery(templatesQuery(client))
   const form = useFormState({
-    initial: nothing,
+    initial: emptyLocation,
     validate: (location) => validIf(location.url.trim() !== '' && blocked === null, location),
   })
-  const add = async (location: typeof nothing) => {
+  const add = async (location: typeof emptyLocation) => {
     await client.templates.addCatalogue(location)
-    form.set(nothing)
+    form.set(emptyLocation)
     await cache.invalidateQueries({ queryKey: keys.templates })
   }
-  const catalogues = data?.catalogues ?? []
+  const catalogs = data?.catalogues ?? []
   const error = form.failure
   return (
     <div className={classes.catalogues}>
-      {catalogues.length > 0 && (
+      {catalogs.length > 0 && (
         <ul aria-label="Catalogs">
-          {catalogues.map((each) => (
-            <CatalogueLine key={each.url} catalogue={each} blocked={blocked} />
+          {catalogs.map((each) => (
+            <CatalogRow key={each.url} catalog={each} blocked={blocked} />
           ))}
         </ul>
       )}
@@ -80,33 +80,33 @@ function CataloguesDialog() {
   )
 }
 
-interface CatalogueLineProps {
-  readonly catalogue: Catalogue
+interface CatalogRowProps {
+  readonly catalog: Catalog
   readonly blocked: string | null
 }
 
-function CatalogueLine({ catalogue, blocked }: CatalogueLineProps) {
-  const { url, templates, leftOut, readAt, error } = catalogue
+function CatalogRow({ catalog, blocked }: CatalogRowProps) {
+  const { url, templates, leftOut, readAt, error } = catalog
   const client = useClient()
   const cache = useQueryClient()
-  const settle = {
-    onError: tellFailure,
+  const mutationCallbacks = {
+    onError: notifyError,
     onSettled: () => cache.invalidateQueries({ queryKey: keys.templates }),
   }
-  const refresh = useMutation({ mutationFn: () => client.templates.refreshCatalogue({ url }), ...settle })
-  const remove = useMutation({ mutationFn: () => client.templates.removeCatalogue({ url }), ...settle })
+  const refresh = useMutation({ mutationFn: () => client.templates.refreshCatalogue({ url }), ...mutationCallbacks })
+  const remove = useMutation({ mutationFn: () => client.templates.removeCatalogue({ url }), ...mutationCallbacks })
   return (
     <li>
       <div className={classes.catalogue}>
         <div>
-          <b title={url}>{catalogueName(url)}</b>
+          <b title={url}>{getCatalogName(url)}</b>
           <span>
             {formatPlural(templates, 'template')}, fetched <RelativeTime at={readAt} suffix="ago" />
           </span>
         </div>
         <Tooltip label={blocked ?? 'Check for updates'}>
           <ActionIcon
-            aria-label={`Check ${catalogueName(url)} for updates`}
+            aria-label={`Check ${getCatalogName(url)} for updates`}
             loading={refresh.isPending}
             disabled={blocked !== null}
             onClick={() => refresh.mutate()}
@@ -116,7 +116,7 @@ function CatalogueLine({ catalogue, blocked }: CatalogueLineProps) {
         </Tooltip>
         <Tooltip label={blocked ?? 'Remove the catalog. Stacks created from it are not affected.'}>
           <ActionIcon
-            aria-label={`Remove ${catalogueName(url)}`}
+            aria-label={`Remove ${getCatalogName(url)}`}
             loading={remove.isPending}
             disabled={blocked !== null}
             onClick={() => remove.mutate()}

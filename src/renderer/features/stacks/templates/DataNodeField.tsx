@@ -3,7 +3,7 @@ import { Select } from '@mantine/core'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { useCluster } from '../../../api/cluster.ts'
 import { formatBytes } from '../../../ui/format.ts'
-import { nodesFor } from './templateForm.ts'
+import { findDataNodes } from './templateForm.ts'
 import { useFreeDisk } from './useFreeDisk.ts'
 
 export interface NodeChoice {
@@ -13,10 +13,10 @@ export interface NodeChoice {
 }
 
 /** Sorted by free disk space, largest first. */
-export function useNodeChoices(place: TemplateEntry['place']): readonly NodeChoice[] {
+export function useNodeChoices(placement: TemplateEntry['place']): readonly NodeChoice[] {
   const { nodes } = useCluster()
   const freeDisk = useFreeDisk()
-  return nodesFor(place, { nodes, freeDisk }).map(({ id, hostname }) => ({
+  return findDataNodes(placement, { nodes, freeDisk }).map(({ id, hostname }) => ({
     hostname,
     free: freeDisk.get(id) ?? null,
   }))
@@ -33,20 +33,20 @@ interface DataNodeFieldProps {
 }
 
 export function DataNodeField({ label, choices, storage = '', value, onChange, error }: DataNodeFieldProps) {
-  const isRoomiest = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
-  const needed = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
-  const isFull = ({ free }: NodeChoice): boolean => free !== null && free < needed
+  const hasMostFreeSpace = choices.length > 1 && choices[0]?.hostname === value && choices[0].free !== null
+  const requiredBytes = Number(/^(\d+) GiB/.exec(storage)?.[1] ?? 0) * 2 ** 30
+  const isFull = ({ free }: NodeChoice): boolean => free !== null && free < requiredBytes
   // If no node has enough space, all nodes stay selectable.
-  const hasRoom = !choices.every(isFull)
+  const anyNodeHasSpace = !choices.every(isFull)
   return (
     <Select
       label={label}
       placeholder="Choose a node"
       inputWrapperOrder={['label', 'input', 'description', 'error']}
       description={
-        !hasRoom && choices.length > 0
-          ? `No node has ${formatBytes(needed)} free. The app may run out of space.`
-          : isRoomiest
+        !anyNodeHasSpace && choices.length > 0
+          ? `No node has ${formatBytes(requiredBytes)} free. The app may run out of space.`
+          : hasMostFreeSpace
             ? `Has the most free disk space of the ${choices.length} nodes.`
             : 'The data stays on this node.'
       }
@@ -56,7 +56,7 @@ export function DataNodeField({ label, choices, storage = '', value, onChange, e
           each.free === null
             ? each.hostname
             : `${each.hostname}, ${formatBytes(each.free)} free${isFull(each) ? ' (not enough)' : ''}`,
-        disabled: hasRoom && isFull(each),
+        disabled: anyNodeHasSpace && isFull(each),
       }))}
       value={value}
       onChange={(hostname) => onChange(hostname ?? '')}

@@ -3,7 +3,7 @@ import userEvent from '@testing-library/user-event'
 import { Route, Routes } from 'react-router'
 import { afterEach, expect, it } from 'vitest'
 import { service } from '../../../../testing/renderer/apiFixtures.ts'
-import { drawCluster } from '../../../../testing/renderer/testCluster.tsx'
+import { renderCluster } from '../../../../testing/renderer/testCluster.tsx'
 import { FirstVisitNotice } from './FirstVisitNotice.tsx'
 import { stackSource } from '../../../../shared/model/stack.ts'
 import { operation } from '../../../../testing/renderer/clusterFixtures.ts'
@@ -13,25 +13,25 @@ import { StackPage } from '../StackPage.tsx'
 afterEach(() => localStorage.clear())
 
 const url = 'https://blog.example.com'
-const draw = (serviceId: string, page = <FirstVisitNotice connectionId="c1" stack="blog" collapsible />) =>
-  drawCluster(page, {
+const renderNotice = (serviceId: string, page = <FirstVisitNotice connectionId="c1" stack="blog" collapsible />) =>
+  renderCluster(page, {
     answers: { 'templates.firstVisit': () => ({ access: 'firstVisitor', note: 'Set it up.', urls: [url] }) },
-    picture: { services: [service({ id: serviceId, stack: 'blog' })] },
+    snapshot: { services: [service({ id: serviceId, stack: 'blog' })] },
   })
 
 it('keeps the address when the note is hidden, and shows the note again for a new stack of that name', async () => {
-  draw('first')
+  renderNotice('first')
   expect(await screen.findByRole('note')).toHaveTextContent('Set it up.')
   await userEvent.click(screen.getByRole('button'))
   expect(screen.queryByRole('note')).toBeNull()
   expect(screen.getByRole('link')).toHaveAttribute('href', url)
   cleanup()
-  draw('second')
+  renderNotice('second')
   expect(await screen.findByRole('note')).toHaveAttribute('data-open')
 })
 
 it('is shown on the stack’s page', async () => {
-  draw(
+  renderNotice(
     'first',
     <Routes location="/blog">
       <Route path=":stack" element={<StackPage />} />
@@ -45,7 +45,7 @@ it('is shown after a deploy', async () => {
     files: [{ path: 'compose.yaml', text: '' }],
     compose: ['compose.yaml'],
   })
-  draw(
+  renderNotice(
     'first',
     <DeployProgress
       connectionId="c1"

@@ -6,7 +6,7 @@ import { useState, type FormEvent } from 'react'
 import { useNavigate } from 'react-router'
 import type { StackSource } from '../../../../shared/model/stack.ts'
 import type { TemplateEntry, TemplateField } from '../../../../shared/model/template.ts'
-import { isTraefik, settingsIn } from '../../../../shared/apps/proxyService.ts'
+import { isTraefik, readProxySettings } from '../../../../shared/apps/proxyService.ts'
 import { address } from '../../../api/addresses.ts'
 import { useClient } from '../../../api/ApiProvider.tsx'
 import { useCluster } from '../../../api/cluster.ts'
@@ -16,18 +16,18 @@ import { DisabledReason } from '../../../ui/DisabledReason.tsx'
 import { ErrorNotice } from '../../../ui/ErrorNotice.tsx'
 import { plainText } from '../../../ui/form/inputProps.ts'
 import { formatList } from '../../../ui/format.ts'
-import { StatusWord } from '../../../ui/StatusWord.tsx'
+import { StatusLabel } from '../../../ui/StatusWord.tsx'
 import { useBlocked } from '../../actions/useBlocked.ts'
 import { DnsLine } from '../../apps/new/WhereToPanel.tsx'
 import { openProxyDialog } from '../../apps/ProxyDialog.tsx'
-import { draftKey, isTouched } from '../editor/stackDraft.ts'
-import { begin, useDraft } from '../editor/useDraft.tsx'
+import { draftKey, isDirty } from '../editor/stackDraft.ts'
+import { createDraft, useDraft } from '../editor/useDraft.tsx'
 import { DataNodeField, useNodeChoices } from './DataNodeField.tsx'
 import { FirstVisitNote } from './FirstVisitNotice.tsx'
 import {
-  formErrors,
+  validateTemplateForm,
   isReachedByPort,
-  proposedForm,
+  createDefaultForm,
   randomPassword,
   type TemplateForm,
 } from './templateForm.ts'
@@ -42,27 +42,27 @@ export interface TemplatePaneProps {
   readonly onClose: () => void
 }
 
-export function TemplatePane({ template, form: typed, onForm, onClose }: TemplatePaneProps) {
+export function TemplatePane({ template, form: editedForm, onForm, onClose }: TemplatePaneProps) {
   const { connection, nodes, services } = useCluster()
   const freeDisk = useFreeDisk()
   const nodeChoices = useNodeChoices(template.place)
   const client = useClient()
   const navigate = useNavigate()
   const blocked = useBlocked()
-  const ground = { nodes, services, freeDisk }
-  const [proposed] = useState(() => proposedForm(template, ground))
-  const [wasAsked, setAsked] = useState(false)
+  const cluster = { nodes, services, freeDisk }
+  const [defaults] = useState(() => createDefaultForm(template, cluster))
+  const [wasSubmitted, setSubmitted] = useState(false)
   // Disk metrics may arrive after the pane opens, so keep updating the suggested node until the user edits a field.
-  const form = typed ?? { ...proposed, node: nodeChoices[0]?.hostname ?? '' }
-  const set = (part: Partial<TemplateForm>) => onForm({ ...form, ...part })
-  const errors = formErrors(template, form, ground)
+  const form = editedForm ?? { ...defaults, node: nodeChoices[0]?.hostname ?? '' }
+  const set = (patch: Partial<TemplateForm>) => onForm({ ...form, ...patch })
+  const errors = validateTemplateForm(template, form, cluster)
   // Empty fields show errors only after the user tries to submit.
-  const errorAt = (name: string, value: unknown): string | undefined =>
-    wasAsked || value !== '' ? errors[name] : undefined
+  const getFieldError = (name: string, value: unknown): string | undefined =>
+    wasSubmitted || value !== '' ? errors[name] : undefined
   const { draft, setDraft, discard } = useDraft(draftKey(connection.id, null))
   const traefik = services.find(({ image }) => isTraefik(image))
-  const isByPort = isReachedByPort(template, form)
-  const fill = useMutation<StackSource, Error, 'plan' | 'edit'>({
+  const publishesPort = isReachedByPort(template, form)
+  const generateFiles = useMutation<StackSource, Error, 'plan' | 'edit'>({
     mutationFn: () =>
       client.templates.files({
         connectionId: connection.id,
@@ -72,20 +72,20 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
         answers: {
           node: form.node,
           domain: form.domain,
-          port: isByPort ? Number(form.port) : null,
+          port: publishesPort ? Number(form.port) : null,
           values: { ...form.values },
         },
       }),
     onSuccess: (source, step) => {
       const page = address.newStack(connection.id)
-      if (draft !== null && isTouched(draft)) discard(page)
-      setDraft(begin(source, form.stack))
+      if (draft !== null && isDirty(draft)) discard(page)
+      setDraft(createDraft(source, form.stack))
       void navigate(step === 'plan' ? `${page}?step=plan` : page)
     },
   })
-  const go = (step: 'plan' | 'edit') => {
-    setAsked(true)
-    if (Object.keys(errors).length === 0) fill.mutate(step)
+  const submit = (step: 'plan' | 'edit') => {
+    setSubmitted(true)
+    if (Object.keys(errors).length === 0) generateFiles.mutate(step)
   }
   const reason =
     blocked ??
@@ -104,7 +104,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
         noValidate
         onSubmit={(event: FormEvent) => {
           event.preventDefault()
-          if (reason === null) go('plan')
+          if (reason === null) submit('plan')
         }}
       >
         <div className={classes.fields}>
@@ -114,7 +114,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
             label="Name"
             value={form.stack}
             onChange={(event) => set({ stack: event.currentTarget.value })}
-            error={errorAt('stack', form.stack)}
+            error={getFieldError('stack', form.stack)}
           />
           {template.site !== null && (
             <div>
@@ -131,17 +131,17 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
                 }
                 value={form.domain}
                 onChange={(event) => set({ domain: event.currentTarget.value.trim().toLowerCase() })}
-                error={errorAt('domain', form.domain)}
+                error={getFieldError('domain', form.domain)}
               />
               {form.domain !== '' && (
                 <div className={classes.below} aria-live="polite">
                   <DnsLine
                     domain={form.domain}
-                    entry={traefik === undefined ? null : (settingsIn(traefik.labels)?.node ?? null)}
+                    entry={traefik === undefined ? null : (readProxySettings(traefik.labels)?.node ?? null)}
                   />
                   {traefik === undefined && (
                     <div className={classes.missing}>
-                      <StatusWord status="warn">Requires Traefik, a reverse proxy</StatusWord>
+                      <StatusLabel status="warn">Requires Traefik, a reverse proxy</StatusLabel>
                       <Button
                         size="xs"
                         variant="default"
@@ -168,7 +168,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
               storage={template.storage}
               value={form.node}
               onChange={(node) => set({ node })}
-              error={errorAt('node', '')}
+              error={getFieldError('node', '')}
             />
           )}
           {template.fields.map((field) => (
@@ -176,7 +176,7 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
               key={field.name}
               field={field}
               value={form.values[field.name] ?? ''}
-              error={errorAt(field.name, form.values[field.name])}
+              error={getFieldError(field.name, form.values[field.name])}
               onChange={(value) => set({ values: { ...form.values, [field.name]: value } })}
             />
           ))}
@@ -189,31 +189,31 @@ export function TemplatePane({ template, form: typed, onForm, onClose }: Templat
               onChange={(event) => set({ isPublished: event.currentTarget.checked })}
             />
           )}
-          {isByPort && (
+          {publishesPort && (
             <NumberInput
               label="Port"
               description="The port is published on every node."
               value={form.port}
               onChange={(port) => set({ port })}
-              error={errorAt('port', form.port)}
+              error={getFieldError('port', form.port)}
               allowDecimal={false}
             />
           )}
-          <GetsCreated template={template} node={form.node} />
-          {fill.error !== null && <ErrorNotice error={errorData(fill.error)} />}
+          <ResourceSummary template={template} node={form.node} />
+          {generateFiles.error !== null && <ErrorNotice error={errorData(generateFiles.error)} />}
         </div>
         <footer className={classes.foot}>
           <DisabledReason reason={reason}>
             <Button
               variant="default"
-              loading={fill.isPending && fill.variables === 'edit'}
-              onClick={() => go('edit')}
+              loading={generateFiles.isPending && generateFiles.variables === 'edit'}
+              onClick={() => submit('edit')}
             >
               Edit as compose file
             </Button>
           </DisabledReason>
           <DisabledReason reason={reason}>
-            <Button type="submit" loading={fill.isPending && fill.variables === 'plan'}>
+            <Button type="submit" loading={generateFiles.isPending && generateFiles.variables === 'plan'}>
               Create {form.stack}
             </Button>
           </DisabledReason>
@@ -272,9 +272,9 @@ function FieldInput({ field, value, error, onChange }: FieldInputProps) {
   )
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-function GetsCreated({
+function ResourceSummary({
   template: { creates },
   node,
 }: {
@@ -288,15 +288,15 @@ function GetsCreated({
       <h3>Will be created</h3>
       <ul>
         <li>
-          {counted(services.length, 'service')}: {formatList(services)}
+          {pluralize(services.length, 'service')}: {formatList(services)}
         </li>
         {volumes > 0 && (
           <li>
-            {counted(volumes, 'volume')}
+            {pluralize(volumes, 'volume')}
             {node === '' ? '' : ` on ${node}`}
           </li>
         )}
-        {secrets > 0 && <li>{counted(secrets, 'secret')}</li>}
+        {secrets > 0 && <li>{pluralize(secrets, 'secret')}</li>}
       </ul>
     </section>
   )

@@ -10,7 +10,7 @@ import { templatesQuery } from '../../../api/queries.ts'
 import { Dash } from '../../../ui/Dash.tsx'
 import { ListPage } from '../../../ui/ListPage.tsx'
 import type { Column, Facet } from '../../../ui/table/column.ts'
-import { catalogueName, openCatalogues } from './CataloguesDialog.tsx'
+import { getCatalogName, openCatalogs } from './CataloguesDialog.tsx'
 import { templateKey, type TemplateForm } from './templateForm.ts'
 import { TemplatePane } from './TemplatePane.tsx'
 import classes from './Templates.module.css'
@@ -21,9 +21,9 @@ interface Row extends TemplateEntry {
 }
 
 const nameOf = (row: Row): string => row.name
-const byUse = { column: 'use', descending: false } as const
+const byPopularity = { column: 'use', descending: false } as const
 /** More categories than this do not fit in the toolbar and are shown as a menu. */
-const mostJoined = 8
+const MAX_CATEGORY_BUTTONS = 8
 
 export function TemplatesPage() {
   const connectionId = useConnectionId()
@@ -32,11 +32,11 @@ export function TemplatesPage() {
   // Stored per template, so that input survives switching between templates.
   const [forms, setForms] = useState<Readonly<Record<string, TemplateForm>>>({})
   const rows = useMemo(() => (data?.templates ?? []).map((each, rank): Row => ({ ...each, rank })), [data])
-  const chosenKey = search.get('template')
-  const chosen = rows.find((row) => templateKey(row) === chosenKey)
-  const isNarrow = chosen !== undefined
-  const facets = useMemo(() => facetsOf(rows, isNarrow), [rows, isNarrow])
-  const choose = (key: string | null) =>
+  const selectedKey = search.get('template')
+  const selected = rows.find((row) => templateKey(row) === selectedKey)
+  const isNarrow = selected !== undefined
+  const facets = useMemo(() => getFacets(rows, isNarrow), [rows, isNarrow])
+  const select = (key: string | null) =>
     setSearch(
       (before) => {
         if (key === null) before.delete('template')
@@ -50,7 +50,7 @@ export function TemplatesPage() {
       className={classes.page}
       data-fill
       onKeyDown={(event) => {
-        if (event.key === 'Escape' && !event.defaultPrevented) choose(null)
+        if (event.key === 'Escape' && !event.defaultPrevented) select(null)
       }}
     >
       <ListPage
@@ -60,10 +60,10 @@ export function TemplatesPage() {
         facets={facets}
         rowId={templateKey}
         rowName={nameOf}
-        defaultSort={byUse}
+        defaultSort={byPopularity}
         isTall
-        onOpen={(row) => choose(templateKey(row))}
-        current={chosenKey}
+        onOpen={(row) => select(templateKey(row))}
+        current={selectedKey}
 
         errorTitle="The templates could not be read."
         error={error}
@@ -71,18 +71,18 @@ export function TemplatesPage() {
         loading={data === undefined ? 'Reading the templates' : null}
         empty={null}
         create={
-          <Button variant="default" onClick={() => openCatalogues()}>
+          <Button variant="default" onClick={() => openCatalogs()}>
             Catalogs…
           </Button>
         }
       />
-      {chosen !== undefined && chosenKey !== null && (
+      {selected !== undefined && selectedKey !== null && (
         <TemplatePane
-          key={`${connectionId} ${chosenKey}`}
-          template={chosen}
-          form={forms[chosenKey]}
-          onForm={(form) => setForms((before) => ({ ...before, [chosenKey]: form }))}
-          onClose={() => choose(null)}
+          key={`${connectionId} ${selectedKey}`}
+          template={selected}
+          form={forms[selectedKey]}
+          onForm={(form) => setForms((before) => ({ ...before, [selectedKey]: form }))}
+          onClose={() => select(null)}
         />
       )}
     </div>
@@ -90,16 +90,16 @@ export function TemplatesPage() {
 }
 
 /** @param isNarrow true if the form is open, which leaves no space for one button per category */
-const facetsOf = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[] => {
+const getFacets = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[] => {
   const categories = [...new Set(rows.map(({ category }) => category))]
   return [
     {
       id: 'category',
       label: 'Category',
-      kind: isNarrow || categories.length > mostJoined ? 'menu' : 'joined',
+      kind: isNarrow || categories.length > MAX_CATEGORY_BUTTONS ? 'menu' : 'joined',
       of: ({ category }) => category,
       isSearched: true,
-      order: categories.length > mostJoined ? [] : categories,
+      order: categories.length > MAX_CATEGORY_BUTTONS ? [] : categories,
     },
     ...(rows.some(({ catalogue }) => catalogue !== '')
       ? [
@@ -107,7 +107,7 @@ const facetsOf = (rows: readonly Row[], isNarrow: boolean): readonly Facet<Row>[
             id: 'catalogue',
             label: 'Catalog',
             kind: 'menu' as const,
-            of: ({ catalogue }: Row) => (catalogue === '' ? 'Swarmdeck' : catalogueName(catalogue)),
+            of: ({ catalogue }: Row) => (catalogue === '' ? 'Swarmdeck' : getCatalogName(catalogue)),
           },
         ]
       : []),

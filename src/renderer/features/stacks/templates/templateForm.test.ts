@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { TemplateEntry } from '../../../../shared/model/template.ts'
 import { node, service } from '../../../../testing/renderer/apiFixtures.ts'
-import { formErrors, nodesFor, proposedForm } from './templateForm.ts'
+import { validateTemplateForm, findDataNodes, createDefaultForm } from './templateForm.ts'
 
 const git: TemplateEntry = {
   catalogue: '',
@@ -30,7 +30,7 @@ const git: TemplateEntry = {
   creates: null,
 }
 const port = (published: number) => ({ published, target: 80, protocol: 'tcp', mode: 'ingress' }) as const
-const ground = {
+const target = {
   nodes: [
     node({ id: 'a', hostname: 'node1', role: 'manager' }),
     node({ id: 'b', hostname: 'node2' }),
@@ -45,20 +45,20 @@ const ground = {
 }
 
 it('defaults to an unused name, free ports, the node with the most disk space and a random password', () => {
-  const form = proposedForm(git, ground)
+  const form = createDefaultForm(git, target)
   expect(form).toMatchObject({ stack: 'git-2', node: 'node2', port: 3002, values: { SSH: '3003' } })
   expect(form.values['pw']).toMatch(/^[A-Za-z0-9]{20}$/)
-  expect(proposedForm(git, ground).values['pw']).not.toBe(form.values['pw'])
-  expect(formErrors(git, form, ground)).toEqual({})
+  expect(createDefaultForm(git, target).values['pw']).not.toBe(form.values['pw'])
+  expect(validateTemplateForm(git, form, target)).toEqual({})
 })
 
 it('offers only managers for a template that needs the Docker API', () => {
-  expect(nodesFor('manager', ground).map(({ hostname }) => hostname)).toEqual(['node1'])
+  expect(findDataNodes('manager', target).map(({ hostname }) => hostname)).toEqual(['node1'])
 })
 
 it('reports errors by field, and does not require a port with a domain', () => {
-  const form = { ...proposedForm(git, ground), stack: 'git', port: 3000, node: '' }
+  const form = { ...createDefaultForm(git, target), stack: 'git', port: 3000, node: '' }
   const wrong = { ...form, values: { SSH: '70000', pw: '' } }
-  expect(Object.keys(formErrors(git, wrong, ground)).sort()).toEqual(['SSH', 'node', 'port', 'pw', 'stack'])
-  expect(formErrors(git, { ...form, domain: 'git.example.com' }, ground)).not.toHaveProperty('port')
+  expect(Object.keys(validateTemplateForm(git, wrong, target)).sort()).toEqual(['SSH', 'node', 'port', 'pw', 'stack'])
+  expect(validateTemplateForm(git, { ...form, domain: 'git.example.com' }, target)).not.toHaveProperty('port')
 })

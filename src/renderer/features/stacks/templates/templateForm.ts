@@ -1,6 +1,6 @@
 // Validation and defaults for the template form: an unused name, free ports, the node with the most free disk
 // space, and random passwords.
-import { usualDomain } from '../../../../shared/apps/newAppDefaults.ts'
+import { defaultDomain } from '../../../../shared/apps/newAppDefaults.ts'
 import { domainName } from '../../../../shared/model/proxy.ts'
 import type { SwarmNode } from '../../../../shared/model/node.ts'
 import type { Service } from '../../../../shared/model/service.ts'
@@ -11,7 +11,7 @@ import type { TemplateEntry } from '../../../../shared/model/template.ts'
 export const templateKey = ({ catalogue, id }: Pick<TemplateEntry, 'catalogue' | 'id'>): string =>
   catalogue === '' ? id : `${catalogue}#${id}`
 
-export interface Ground {
+export interface TemplateTarget {
   readonly nodes: readonly SwarmNode[]
   readonly services: ReadonlyArray<Pick<Service, 'ports' | 'stack' | 'image' | 'labels'>>
   /** Free bytes by node ID. Omits nodes without metrics. */
@@ -29,9 +29,9 @@ export interface TemplateForm {
 }
 
 /** Sorted by free disk space, largest first. */
-export const nodesFor = (
+export const findDataNodes = (
   place: TemplateEntry['place'],
-  { nodes, freeDisk }: Pick<Ground, 'nodes' | 'freeDisk'>,
+  { nodes, freeDisk }: Pick<TemplateTarget, 'nodes' | 'freeDisk'>,
 ): readonly SwarmNode[] =>
   place === null
     ? []
@@ -40,11 +40,11 @@ export const nodesFor = (
         .filter(({ role }) => place === 'any' || role === 'manager')
         .toSorted((a, b) => (freeDisk.get(b.id) ?? 0) - (freeDisk.get(a.id) ?? 0))
 
-const portsOf = (services: Ground['services']): Set<number | null> =>
+const portsOf = (services: TemplateTarget['services']): Set<number | null> =>
   new Set(services.flatMap(({ ports }) => ports.map(({ published }) => published)))
 
-export function proposedForm(template: TemplateEntry, ground: Ground): TemplateForm {
-  const { services } = ground
+export function createDefaultForm(template: TemplateEntry, target: TemplateTarget): TemplateForm {
+  const { services } = target
   const taken = portsOf(services)
   const free = (from: number): number => {
     let port = from
@@ -62,8 +62,8 @@ export function proposedForm(template: TemplateEntry, ground: Ground): TemplateF
   for (let next = 2; stacks.has(stack); next += 1) stack = `${base}-${next}`
   return {
     stack,
-    domain: template.site === null ? '' : usualDomain(stack, services),
-    node: nodesFor(template.place, ground)[0]?.hostname ?? '',
+    domain: template.site === null ? '' : defaultDomain(stack, services),
+    node: findDataNodes(template.place, target)[0]?.hostname ?? '',
     isPublished: false,
     port: template.site === null ? '' : free(template.site.port),
     values: Object.fromEntries(
@@ -76,10 +76,10 @@ export function proposedForm(template: TemplateEntry, ground: Ground): TemplateF
 }
 
 /** Returns error messages by field. */
-export function formErrors(
+export function validateTemplateForm(
   template: TemplateEntry,
   form: TemplateForm,
-  { services }: Pick<Ground, 'services'>,
+  { services }: Pick<TemplateTarget, 'services'>,
 ): Readonly<Record<string, string>> {
   const errors: Record<string, string> = {}
   const taken = portsOf(services)
@@ -91,8 +91,8 @@ export function formErrors(
   if (!domain.success) errors['domain'] = domain.error.issues[0]?.message ?? 'Enter a domain.'
   if (template.place !== null && form.node === '') errors['node'] = 'Choose a node.'
   // Reserves each valid port, so that later fields cannot reuse it.
-  const portProblem = (given: number | string): string | null => {
-    const port = Number(given)
+  const portProblem = (input: number | string): string | null => {
+    const port = Number(input)
     if (!(port >= 1 && port <= 65_535)) return 'Enter a port from 1 to 65535.'
     let free = port
     while (taken.has(free)) free += 1
@@ -113,7 +113,7 @@ export function formErrors(
 export const isReachedByPort = ({ site }: TemplateEntry, { domain, isPublished }: TemplateForm): boolean =>
   site !== null && (domain === '' || isPublished)
 
-const letters = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
+const passwordAlphabet = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz23456789'
 
 /** 20 characters without look-alikes, or about 116 bits. */
 export function randomPassword(): string {
@@ -121,7 +121,7 @@ export function randomPassword(): string {
   while (found.length < 20) {
     const [byte = 0] = crypto.getRandomValues(new Uint8Array(1))
     // Reject high bytes to avoid modulo bias.
-    if (byte < letters.length * 4) found.push(letters[byte % letters.length] ?? '')
+    if (byte < passwordAlphabet.length * 4) found.push(passwordAlphabet[byte % passwordAlphabet.length] ?? '')
   }
   return found.join('')
 }

@@ -1,9 +1,9 @@
 import { useMemo } from 'react'
-import { useFigures } from '../../../api/figures.ts'
+import { useMetrics } from '../../../api/figures.ts'
 
 /** Free bytes by node ID. Omits nodes without metrics. */
 export function useFreeDisk(): ReadonlyMap<string, number> {
-  const { nodes } = useFigures()
+  const { nodes } = useMetrics()
   return useMemo(
     () =>
       new Map(

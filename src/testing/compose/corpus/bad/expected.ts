@@ -2,7 +2,7 @@
 
 type Expected = readonly [place: string, code: string, sentence: string]
 
-export const expectedOfBad: Readonly<Record<string, readonly Expected[]>> = {
+export const expectedErrors: Readonly<Record<string, readonly Expected[]>> = {
   aliasCycle: [['3:6', 'compose.cycle', 'The anchor &a contains itself.']],
   at: [['5:11', 'compose.yaml', 'A value cannot start with this character.']],
   backtick: [['5:11', 'compose.yaml', 'A value cannot start with this character.']],

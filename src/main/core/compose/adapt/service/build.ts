@@ -3,71 +3,71 @@
 import type { Adaptation } from '../../../../../shared/model/stack.ts'
 import { substitute } from '../../load/template.ts'
 import type { Lookup } from '../../load/variables.ts'
-import { fromTop } from '../namedFiles.ts'
-import { filledPath, partsOf, type Scene } from '../scene.ts'
-import { dropKey, hasKey, pairOf, plainOf, setKey, textIn, valueOf, word, type Plain } from '../yamlNodes.ts'
+import { toProjectPath } from '../namedFiles.ts'
+import { expandPath, definitionsOf, type RuleContext } from '../scene.ts'
+import { dropKey, hasKey, pairOf, plainOf, setKey, textIn, valueOf, plainScalar, type PlainValue } from '../yamlNodes.ts'
 
 /** Records the build context before `build` is removed. */
-export function noteContext({ node, service, stack }: Scene): void {
+export function recordBuildContext({ node, service, stack }: RuleContext): void {
   if (!hasKey(node, 'build')) return
   const { context } = recordOf(plainOf(valueOf(node, 'build')))
-  const known = stack.contexts.get(service ?? '')
+  const known = stack.buildContexts.get(service ?? '')
   if (typeof context === 'string' || known === undefined) {
-    const path = filledPath({ stack }, typeof context === 'string' ? context : '.')
-    stack.contexts.set(service ?? '', fromTop({ stack }, path))
+    const path = expandPath({ stack }, typeof context === 'string' ? context : '.')
+    stack.buildContexts.set(service ?? '', toProjectPath({ stack }, path))
   }
 }
 
-export function build(scene: Scene): void {
-  const { node, stack, service } = scene
+export function adaptBuild(context: RuleContext): void {
+  const { node, stack, service } = context
   if (!hasKey(node, 'build')) return
   // The image may be set in another file. The last file that sets it wins.
-  const naming = partsOf(scene).findLast((part) => (textIn(part.node, 'image') ?? '') !== '')
-  const image = naming === undefined ? null : textIn(naming.node, 'image')
-  const building = partsOf(scene).filter((part) => hasKey(part.node, 'build'))
-  const given = building.map((part) => plainOf(valueOf(part.node, 'build'))).reduce(mergedBuild)
+  const imageDefinition = definitionsOf(context).findLast((definition) => (textIn(definition.node, 'image') ?? '') !== '')
+  const image = imageDefinition === undefined ? null : textIn(imageDefinition.node, 'image')
+  const buildDefinitions = definitionsOf(context).filter((definition) => hasKey(definition.node, 'build'))
+  const config = buildDefinitions.map((definition) => plainOf(valueOf(definition.node, 'build'))).reduce(mergeBuilds)
   const proposed = image ?? `${stack.stack}_${service ?? ''}:latest`.toLowerCase()
-  const named = (text: string | null): string => (text ?? '').trim() || proposed
-  const { on, text } = scene.tell({
+  const imageName = (text: string | null): string => (text ?? '').trim() || proposed
+  const { on, text } = context.propose({
     key: 'build',
     effect: 'changed',
     title: (choice) => `build becomes the image ${choice.text ?? proposed}`,
     reason: 'Swarm does not build images. Each node pulls the image from a registry.',
-    hint: `Include a registry that all nodes can reach, such as registry.example.com/shop/web:1.0. Then build and push the image.${leftOut(given)}`,
-    switchable: image !== null && typeof given === 'string',
+    hint: `Include a registry that all nodes can reach, such as registry.example.com/shop/web:1.0. Then build and push the image.${describeIgnoredKeys(config)}`,
+    switchable: image !== null && typeof config === 'string',
     text: proposed,
-    build: (choice) => buildOf(given, named(choice.text), stack.lookup),
+    build: (choice) => buildOf(config, imageName(choice.text), stack.lookup),
   })
   if (!on) return
-  for (const part of building) {
-    if (part === scene) continue
-    dropKey(part.node, 'build')
-    part.touch()
+  for (const definition of buildDefinitions) {
+    if (definition === context) continue
+    dropKey(definition.node, 'build')
+    definition.markChanged()
   }
-  const name = named(text)
+  const name = imageName(text)
   const pair = pairOf(node, 'build')
-  if (naming === undefined && pair !== undefined) {
+  if (imageDefinition === undefined && pair !== undefined) {
     // Replace the key in place, so that the image stays at the top of the service.
-    pair.key = word('image')
-    pair.value = word(name)
+    pair.key = plainScalar('image')
+    pair.value = plainScalar(name)
   } else {
     dropKey(node, 'build')
     if (name === image) return
-    setKey(naming?.node ?? node, 'image', word(name))
-    naming?.touch()
+    setKey(imageDefinition?.node ?? node, 'image', plainScalar(name))
+    imageDefinition?.markChanged()
   }
 }
 
 /** Later files override build settings and add to the arguments. */
-function mergedBuild(base: Plain, over: Plain): Plain {
-  const [before, after] = [recordOf(base), recordOf(over)]
+function mergeBuilds(base: PlainValue, override: PlainValue): PlainValue {
+  const [before, after] = [recordOf(base), recordOf(override)]
   return { ...before, ...after, args: [...argList(before['args']), ...argList(after['args'])] }
 }
 
-const recordOf = (given: Plain): Readonly<Record<string, Plain>> =>
-  typeof given === 'string' ? { context: given } : given === null || isList(given) ? {} : given
+const recordOf = (config: PlainValue): Readonly<Record<string, PlainValue>> =>
+  typeof config === 'string' ? { context: config } : config === null || isList(config) ? {} : config
 
-function argList(args: Plain = null): readonly Plain[] {
+function argList(args: PlainValue = null): readonly PlainValue[] {
   if (args === null || typeof args === 'string') return []
   if (isList(args)) return args
   return Object.entries(args).map(([key, value]) => (typeof value === 'string' ? `${key}=${value}` : key))
@@ -76,29 +76,29 @@ function argList(args: Plain = null): readonly Plain[] {
 /** The `build` keys that Swarmdeck supports. */
 const known = new Set(['context', 'dockerfile', 'dockerfile_inline', 'target', 'args'])
 
-function leftOut(given: Plain): string {
-  const others = Object.keys(recordOf(given)).filter((key) => !known.has(key) && !key.startsWith('x-'))
+function describeIgnoredKeys(config: PlainValue): string {
+  const others = Object.keys(recordOf(config)).filter((key) => !known.has(key) && !key.startsWith('x-'))
   return others.length === 0
     ? ''
     : ` Building in Swarmdeck ignores ${others.join(', ')}. If you need these options, run docker compose build on a computer that has these files, and push the image from there.`
 }
 
-function buildOf(given: Plain, image: string, lookup: Lookup): Adaptation['build'] {
-  const filled = (text: string): string => substitute(text, lookup).text
-  const record = recordOf(given)
+function buildOf(config: PlainValue, image: string, lookup: Lookup): Adaptation['build'] {
+  const expand = (text: string): string => substitute(text, lookup).text
+  const record = recordOf(config)
   const text = (key: string): string | null => {
     const value = record[key]
-    return typeof value === 'string' ? filled(value) : null
+    return typeof value === 'string' ? expand(value) : null
   }
   const inline = text('dockerfile_inline')
   return {
-    image: filled(image),
+    image: expand(image),
     context: text('context') ?? '.',
     // Use a distinct name, because the folder may also contain a Dockerfile.
     dockerfile: inline === null ? (text('dockerfile') ?? 'Dockerfile') : 'Dockerfile.inline',
     ...(inline === null ? {} : { inline }),
     target: text('target'),
-    args: argsOf(record['args'] ?? null, filled, lookup),
+    args: argsOf(record['args'] ?? null, expand, lookup),
   }
 }
 
@@ -106,13 +106,13 @@ function buildOf(given: Plain, image: string, lookup: Lookup): Adaptation['build
  * Accepts both `KEY: value` and `- KEY=value`. As in Compose, an argument without a value uses the variable of
  * the same name. If that is unset, the argument is omitted and the Dockerfile's default applies.
  */
-function argsOf(given: Plain, filled: (text: string) => string, lookup: Lookup): Record<string, string> {
-  if (given === null || typeof given === 'string') return {}
-  const pairs = isList(given)
-    ? given.filter((each) => typeof each === 'string').map((each) => filled(each).split(/=(.*)/s))
-    : Object.entries(given).map(([key, value]) => [
+function argsOf(config: PlainValue, expand: (text: string) => string, lookup: Lookup): Record<string, string> {
+  if (config === null || typeof config === 'string') return {}
+  const pairs = isList(config)
+    ? config.filter((each) => typeof each === 'string').map((each) => expand(each).split(/=(.*)/s))
+    : Object.entries(config).map(([key, value]) => [
         key,
-        typeof value === 'string' ? filled(value) : undefined,
+        typeof value === 'string' ? expand(value) : undefined,
       ])
   return Object.fromEntries(
     pairs.flatMap(([key = '', value = lookup(key)]) =>
@@ -121,4 +121,4 @@ function argsOf(given: Plain, filled: (text: string) => string, lookup: Lookup):
   )
 }
 
-const isList = (value: Plain): value is readonly Plain[] => Array.isArray(value)
+const isList = (value: PlainValue): value is readonly PlainValue[] => Array.isArray(value)

@@ -1,28 +1,28 @@
 // Removes the keys that Swarm does not support and reports the reason from keySupport.ts.
 import { dropKey, keyOf } from '../yamlNodes.ts'
 import type { YAMLMap } from 'yaml'
-import type { Fate } from '../keyFates.ts'
-import type { Scene } from '../scene.ts'
+import type { KeySupport } from '../keyFates.ts'
+import type { RuleContext } from '../scene.ts'
 
-export function dropGone(
-  scene: Scene,
-  fates: Readonly<Record<string, Fate>>,
-  node: YAMLMap = scene.node,
-  below = '',
+export function dropUnsupportedKeys(
+  context: RuleContext,
+  supportTable: Readonly<Record<string, KeySupport>>,
+  node: YAMLMap = context.node,
+  parentPath = '',
 ): void {
   for (const { key } of node.items) {
     const name = keyOf(key)
-    const fate = Object.hasOwn(fates, name) ? fates[name] : undefined
-    if (fate === undefined || typeof fate === 'string') continue
-    const { on } = scene.tell({
+    const support = Object.hasOwn(supportTable, name) ? supportTable[name] : undefined
+    if (support === undefined || typeof support === 'string') continue
+    const { on } = context.propose({
       key: name,
-      as: below === '' ? name : `${below}.${name}`,
-      effect: fate.effect,
+      idSuffix: parentPath === '' ? name : `${parentPath}.${name}`,
+      effect: support.effect,
       title:
-        fate.effect === 'refused' ? `${name} is not supported in Swarm and is removed` : `${name} is dropped`,
-      reason: fate.reason,
-      hint: fate.hint,
-      switchable: !fate.refusesFile,
+        support.effect === 'refused' ? `${name} is not supported in Swarm and is removed` : `${name} is dropped`,
+      reason: support.reason,
+      hint: support.hint,
+      switchable: !support.failsDeploy,
       at: key,
     })
     if (on) dropKey(node, name)

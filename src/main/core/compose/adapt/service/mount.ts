@@ -1,6 +1,6 @@
 // Parses a service mount in the short or long syntax.
 import { isMap } from 'yaml'
-import { filledPath, type Scene } from '../scene.ts'
+import { expandPath, type RuleContext } from '../scene.ts'
 import { textIn, textOf } from '../yamlNodes.ts'
 
 export interface Mount {
@@ -12,31 +12,31 @@ export interface Mount {
 }
 
 /** Like `parseMount`, but interpolates variables in the source. */
-export function meantMount(scene: Scene, item: unknown): Mount | null {
-  const mount = mountOf(item)
-  return mount === null ? null : { ...mount, source: filledPath(scene, mount.source) }
+export function resolveMount(context: RuleContext, item: unknown): Mount | null {
+  const mount = parseMount(item)
+  return mount === null ? null : { ...mount, source: expandPath(context, mount.source) }
 }
 
 /** Returns null if the mount has no source, or uses the long syntax and is not a bind mount. */
-export function mountOf(item: unknown): Mount | null {
+export function parseMount(item: unknown): Mount | null {
   if (isMap(item)) {
     const source = textIn(item, 'source') ?? textIn(item, 'src')
     if (textIn(item, 'type') !== 'bind' || source === null) return null
     const target = textIn(item, 'target') ?? ''
     return { source, target, options: [], readOnly: textIn(item, 'read_only') === 'true' }
   }
-  const [source = '', target, options = ''] = mountParts(textOf(item) ?? '')
+  const [source = '', target, options = ''] = splitMount(textOf(item) ?? '')
   if (target === undefined) return null
-  const words = options === '' ? [] : options.split(',')
-  return { source, target, options: words, readOnly: words.includes('ro') }
+  const flags = options === '' ? [] : options.split(',')
+  return { source, target, options: flags, readOnly: flags.includes('ro') }
 }
 
 /** Splits on colons, except inside `${A:-b}`. */
-export const mountParts = (text: string): readonly string[] => text.split(/:(?![^{]*\})/)
+export const splitMount = (text: string): readonly string[] => text.split(/:(?![^{]*\})/)
 
 /** The path in the container, without a trailing slash. */
 export function targetOf(item: unknown): string {
-  const [source = '', target] = mountParts(textOf(item) ?? '')
+  const [source = '', target] = splitMount(textOf(item) ?? '')
   const path = isMap(item) ? (textIn(item, 'target') ?? '') : (target ?? source)
   return path.replace(/(.)\/+$/, '$1')
 }

@@ -1,7 +1,7 @@
 // Adapts volumes and bind mounts. Project files exist on only one host, but tasks can run on any node.
 import { isSeq, type YAMLMap, isMap } from 'yaml'
 import { parseBytes } from '../../../../../shared/text/units.ts'
-import { filledIn, type Scene, partsOf } from '../scene.ts'
+import { expandVariables, type RuleContext, definitionsOf } from '../scene.ts'
 import {
   dropKey,
   hasKey,
@@ -12,26 +12,26 @@ import {
   textIn,
   textOf,
   valueOf,
-  word,
+  plainScalar,
   mapIn,
   plainOf,
-  within,
+  ensureMap,
 } from '../yamlNodes.ts'
-import { mountParts, targetOf, meantMount, type Mount } from './mount.ts'
+import { splitMount, targetOf, resolveMount, type Mount } from './mount.ts'
 import { addConstraint } from './placement.ts'
-import { relativeBind } from './relativeBind.ts'
+import { adaptRelativeBind } from './relativeBind.ts'
 
-export function adaptMounts(scene: Scene): void {
-  volumeDriver(scene)
-  memoryMounts(scene)
-  const mounts = seqIn(scene.node, 'volumes')
+export function adaptMounts(context: RuleContext): void {
+  adaptVolumeDriver(context)
+  adaptMemoryMounts(context)
+  const mounts = seqIn(context.node, 'volumes')
   if (mounts !== null) {
-    const kept = mounts.items.flatMap((item, index) => adaptMount(scene, item, index))
-    if (kept.length === 0 && mounts.items.length > 0) dropKey(scene.node, 'volumes')
+    const kept = mounts.items.flatMap((item, index) => adaptMount(context, item, index))
+    if (kept.length === 0 && mounts.items.length > 0) dropKey(context.node, 'volumes')
     else mounts.items = kept
   }
-  if (hasKey(scene.node, 'use_api_socket')) {
-    const { on } = scene.tell({
+  if (hasKey(context.node, 'use_api_socket')) {
+    const { on } = context.propose({
       key: 'use_api_socket',
       effect: 'changed',
       title: 'use_api_socket becomes a mount of docker.sock',
@@ -39,23 +39,23 @@ export function adaptMounts(scene: Scene): void {
       switchable: false,
     })
     if (on) {
-      dropKey(scene.node, 'use_api_socket')
-      const into = seqIn(scene.node, 'volumes') ?? list([])
-      into.items.push(word('/var/run/docker.sock:/var/run/docker.sock'))
-      setKey(scene.node, 'volumes', into)
+      dropKey(context.node, 'use_api_socket')
+      const into = seqIn(context.node, 'volumes') ?? list([])
+      into.items.push(plainScalar('/var/run/docker.sock:/var/run/docker.sock'))
+      setKey(context.node, 'volumes', into)
     }
   }
-  engineSocket(scene)
+  adaptDockerSocket(context)
 }
 
 const isRelative = (source: string): boolean =>
   source === '.' || source === '..' || /^\.{1,2}\//.test(source) || source.startsWith('~')
 
-function adaptMount(scene: Scene, item: unknown, index: number): readonly unknown[] {
+function adaptMount(context: RuleContext, item: unknown, index: number): readonly unknown[] {
   if (isMap(item) && !['bind', 'volume', 'tmpfs', 'npipe', 'cluster'].includes(textIn(item, 'type') ?? '')) {
-    const { on } = scene.tell({
+    const { on } = context.propose({
       key: 'volumes',
-      as: `volumes.${index}`,
+      idSuffix: `volumes.${index}`,
       effect: 'refused',
       title: `A mount of type ${textIn(item, 'type') ?? 'unknown'} is not supported in Swarm and is removed`,
       reason: 'Swarm supports volumes, bind mounts, tmpfs mounts and named pipes.',
@@ -65,54 +65,54 @@ function adaptMount(scene: Scene, item: unknown, index: number): readonly unknow
     })
     return on ? [] : [item]
   }
-  const inner = isMap(item) ? memorySize(scene, item, index) : false
-  if (inner) return [item]
-  const mount = meantMount(scene, item)
+  const isSizeConverted = isMap(item) ? adaptTmpfsSize(context, item, index) : false
+  if (isSizeConverted) return [item]
+  const mount = resolveMount(context, item)
   if (mount === null || !isRelative(mount.source)) {
-    if (mount?.source.startsWith('/') === true && !isEngineSocket(mount.source)) note(scene, mount, item)
+    if (mount?.source.startsWith('/') === true && !isDockerSocket(mount.source)) reportAbsoluteBind(context, mount, item)
     return [item]
   }
-  return relativeBind(scene, item, index, mount)
+  return adaptRelativeBind(context, item, index, mount)
 }
 
 /** Absolute paths are kept, but they must exist on every node that can run the task. */
-function note(scene: Scene, { source }: Mount, item: unknown): void {
-  scene.stack.problems.push({
+function reportAbsoluteBind(context: RuleContext, { source }: Mount, item: unknown): void {
+  context.stack.problems.push({
     severity: 'note',
     code: 'adapt.bindOnEveryNode',
-    message: `${scene.service ?? ''} mounts ${source}, which must exist on every node that can run the service.`,
+    message: `${context.service ?? ''} mounts ${source}, which must exist on every node that can run the service.`,
     hint: 'Create the path on those nodes, pin the service to one node, or use a volume.',
-    path: `${scene.path}.volumes`,
-    place: scene.file.place(item),
+    path: `${context.path}.volumes`,
+    place: context.file.place(item),
   })
 }
 
 /** Stack files need the size in bytes and reject `size: 64m`. */
-function memorySize(scene: Scene, item: YAMLMap, index: number): boolean {
+function adaptTmpfsSize(context: RuleContext, item: YAMLMap, index: number): boolean {
   const tmpfs = valueOf(item, 'tmpfs')
   if (!isMap(tmpfs)) return false
-  const size = filledIn(scene, textIn(tmpfs, 'size') ?? '')
+  const size = expandVariables(context, textIn(tmpfs, 'size') ?? '')
   const bytes = parseBytes(size)
   if (/^\d+$/.test(size) || bytes === null) return false
-  scene.tell({
+  context.propose({
     key: 'volumes',
-    as: `volumes.${index}.tmpfs.size`,
+    idSuffix: `volumes.${index}.tmpfs.size`,
     effect: 'changed',
     title: `The size ${size} is converted to bytes`,
     reason: 'Stack files require the tmpfs size in bytes.',
     switchable: false,
     at: valueOf(tmpfs, 'size'),
   })
-  setKey(tmpfs, 'size', word(String(bytes)))
+  setKey(tmpfs, 'size', plainScalar(String(bytes)))
   return true
 }
 
 /** `volume_driver` is a version 2 key. It applies to the service's named volumes that have no driver. */
-function volumeDriver(scene: Scene): void {
-  const { node } = scene
+function adaptVolumeDriver(context: RuleContext): void {
+  const { node } = context
   const driver = textIn(node, 'volume_driver')
   if (driver === null) return
-  scene.tell({
+  context.propose({
     key: 'volume_driver',
     effect: 'changed',
     title: `volume_driver ${driver} becomes the driver of its volumes`,
@@ -125,27 +125,27 @@ function volumeDriver(scene: Scene): void {
   for (const mount of mounts) {
     const name = typeof mount === 'string' ? (mount.split(':', 1)[0] ?? '') : ''
     if (!/^[A-Za-z0-9][\w.-]*$/.test(name) || !String(mount).includes(':')) continue
-    const volume = within(scene.stack.main, 'volumes', name)
-    if (!hasKey(volume, 'driver') && !hasKey(volume, 'external')) setKey(volume, 'driver', word(driver))
+    const volume = ensureMap(context.stack.main, 'volumes', name)
+    if (!hasKey(volume, 'driver') && !hasKey(volume, 'external')) setKey(volume, 'driver', plainScalar(driver))
   }
 }
 
-const isEngineSocket = (source: string): boolean => source.endsWith('/docker.sock')
+const isDockerSocket = (source: string): boolean => source.endsWith('/docker.sock')
 
-function engineSocket(scene: Scene): void {
-  const { node } = scene
+function adaptDockerSocket(context: RuleContext): void {
+  const { node } = context
   const items = seqIn(node, 'volumes')?.items ?? []
   const item = items.find((each) => {
-    const mount = meantMount(scene, each)
-    return mount !== null && isEngineSocket(mount.source)
+    const mount = resolveMount(context, each)
+    return mount !== null && isDockerSocket(mount.source)
   })
   if (item === undefined) return
   const deploy = plainOf(valueOf(node, 'deploy'))
   if (JSON.stringify(deploy ?? '').includes('node.')) return
-  if (isGlobal(scene)) return noteAgent(scene, item)
-  const { on } = scene.tell({
+  if (isGlobal(context)) return reportGlobalSocket(context, item)
+  const { on } = context.propose({
     key: 'deploy',
-    as: 'deploy.placement',
+    idSuffix: 'deploy.placement',
     effect: 'changed',
     title: 'The service is placed on managers because it uses the Docker socket',
     reason: 'It mounts docker.sock, and only managers can provide information about services and nodes.',
@@ -156,36 +156,36 @@ function engineSocket(scene: Scene): void {
 }
 
 /** The last file that sets the mode wins. */
-function isGlobal(scene: Scene): boolean {
-  const modes = partsOf(scene).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'mode') ?? [])
-  return filledIn(scene, modes.at(-1) ?? '').startsWith('global')
+function isGlobal(context: RuleContext): boolean {
+  const modes = definitionsOf(context).flatMap(({ node }) => textIn(mapIn(node, 'deploy'), 'mode') ?? [])
+  return expandVariables(context, modes.at(-1) ?? '').startsWith('global')
 }
 
 /** A global agent monitors Docker on every node, so it must not be restricted to managers. */
-function noteAgent(scene: Scene, item: unknown): void {
-  scene.stack.problems.push({
+function reportGlobalSocket(context: RuleContext, item: unknown): void {
+  context.stack.problems.push({
     severity: 'note',
     code: 'adapt.socketOnEveryNode',
-    message: `${scene.service ?? ''} mounts docker.sock and runs on every node (global mode). Only managers can provide information about services and nodes.`,
+    message: `${context.service ?? ''} mounts docker.sock and runs on every node (global mode). Only managers can provide information about services and nodes.`,
     hint: 'If the service needs that information, add the constraint node.role == manager under deploy.placement.',
-    path: `${scene.path}.volumes`,
-    place: scene.file.place(item),
+    path: `${context.path}.volumes`,
+    place: context.file.place(item),
   })
 }
 
 // Swarm ignores `tmpfs` and `shm_size`, so both become tmpfs mounts under `volumes`.
 
-function memoryMounts(scene: Scene): void {
-  shmSize(scene)
-  tmpfs(scene)
+function adaptMemoryMounts(context: RuleContext): void {
+  adaptShmSize(context)
+  tmpfs(context)
 }
 
-function shmSize(scene: Scene): void {
-  const { node } = scene
+function adaptShmSize(context: RuleContext): void {
+  const { node } = context
   if (!hasKey(node, 'shm_size')) return
-  const given = filledIn(scene, textIn(node, 'shm_size') ?? '')
+  const given = expandVariables(context, textIn(node, 'shm_size') ?? '')
   const bytes = parseBytes(given)
-  const { on } = scene.tell({
+  const { on } = context.propose({
     key: 'shm_size',
     effect: bytes === null ? 'dropped' : 'changed',
     title: bytes === null ? 'shm_size is dropped' : `shm_size ${given} becomes a tmpfs mount at /dev/shm`,
@@ -196,56 +196,56 @@ function shmSize(scene: Scene): void {
   if (bytes !== null) addMount(node, '/dev/shm', bytes)
 }
 
-function tmpfs(scene: Scene): void {
-  const { node } = scene
+function tmpfs(context: RuleContext): void {
+  const { node } = context
   if (!hasKey(node, 'tmpfs')) return
   const value = valueOf(node, 'tmpfs')
   const mounts = (isSeq(value) ? value.items : [value]).flatMap((item) => {
     const text = textOf(item) ?? ''
-    return text === '' ? [] : [memoryOf(scene, text)]
+    return text === '' ? [] : [parseTmpfs(context, text)]
   })
-  const lost = [...new Set(mounts.flatMap((mount) => mount.lost))]
-  const { on } = scene.tell({
+  const unsupported = [...new Set(mounts.flatMap((mount) => mount.unsupported))]
+  const { on } = context.propose({
     key: 'tmpfs',
     effect: mounts.length === 0 ? 'dropped' : 'changed',
     title:
       mounts.length === 0
         ? 'tmpfs is dropped: it has no path'
         : `tmpfs becomes a tmpfs mount at ${mounts.map(({ target }) => target).join(', ')}`,
-    reason: `Swarm ignores this key but supports tmpfs mounts under volumes.${lost.length > 0 ? ` Only the size can be set. Unsupported options are removed: ${lost.join(', ')}.` : ''}`,
+    reason: `Swarm ignores this key but supports tmpfs mounts under volumes.${unsupported.length > 0 ? ` Only the size can be set. Unsupported options are removed: ${unsupported.join(', ')}.` : ''}`,
   })
   if (!on) return
   dropKey(node, 'tmpfs')
   for (const { target, bytes } of mounts) addMount(node, target, bytes)
 }
 
-interface Memory {
+interface TmpfsMount {
   readonly target: string
   /** Null if there is no size limit. */
   readonly bytes: number | null
   /** Options that a stack file cannot express. */
-  readonly lost: readonly string[]
+  readonly unsupported: readonly string[]
 }
 
 /** Parses a value such as `/run:size=64m,mode=1777`. */
-function memoryOf(scene: Scene, text: string): Memory {
-  const [target = '', options = ''] = mountParts(text)
-  const given = filledIn(scene, options)
+function parseTmpfs(context: RuleContext, text: string): TmpfsMount {
+  const [target = '', options = ''] = splitMount(text)
+  const given = expandVariables(context, options)
     .split(',')
     .filter((option) => option !== '')
   const bytes = parseBytes(given.findLast((option) => option.startsWith('size='))?.slice(5) ?? '')
   // Swarm applies these options to every tmpfs mount anyway.
-  const held = /^(rw|nosuid|nodev|noexec|mode=0?1777)$/
-  const lost = given.filter((option) => !held.test(option) && !(bytes !== null && option.startsWith('size=')))
-  return { target, bytes, lost }
+  const defaultOptions = /^(rw|nosuid|nodev|noexec|mode=0?1777)$/
+  const unsupported = given.filter((option) => !defaultOptions.test(option) && !(bytes !== null && option.startsWith('size=')))
+  return { target, bytes, unsupported }
 }
 
 /** Docker rejects two mounts with the same target, so an existing mount wins. */
 function addMount(node: YAMLMap, target: string, bytes: number | null): void {
   const mounts = seqIn(node, 'volumes') ?? list([])
-  if (mounts.items.map(targetOf).includes(targetOf(word(target)))) return
-  const mount = mapping({ type: word('tmpfs'), target: word(target) })
-  if (bytes !== null) setKey(mount, 'tmpfs', mapping({ size: word(String(bytes)) }))
+  if (mounts.items.map(targetOf).includes(targetOf(plainScalar(target)))) return
+  const mount = mapping({ type: plainScalar('tmpfs'), target: plainScalar(target) })
+  if (bytes !== null) setKey(mount, 'tmpfs', mapping({ size: plainScalar(String(bytes)) }))
   mounts.items.push(mount)
   setKey(node, 'volumes', mounts)
 }

@@ -1,10 +1,10 @@
 import type { YAMLMap } from 'yaml'
-import { list, quoted, seqIn, setKey, within, word } from '../yamlNodes.ts'
+import { list, quoted, seqIn, setKey, ensureMap, plainScalar } from '../yamlNodes.ts'
 
 /** Adds to `deploy.placement.constraints`. */
 export function addConstraint(node: YAMLMap, constraint: string): void {
-  const placement = within(node, 'deploy', 'placement')
+  const placement = ensureMap(node, 'deploy', 'placement')
   const constraints = seqIn(placement, 'constraints') ?? list([])
-  constraints.items.push(constraint.includes('"') ? quoted(constraint) : word(constraint))
+  constraints.items.push(constraint.includes('"') ? quoted(constraint) : plainScalar(constraint))
   setKey(placement, 'constraints', constraints)
 }

@@ -1,10 +1,10 @@
 // Adapts published ports. Swarm publishes a port on every node and cannot bind it to a specific address.
 import { isMap, isScalar } from 'yaml'
-import { filledIn, type Scene } from '../scene.ts'
-import { dropKey, hasKey, pairOf, setKey, textIn, textOf, valueOf, word } from '../yamlNodes.ts'
+import { expandVariables, type RuleContext } from '../scene.ts'
+import { dropKey, hasKey, pairOf, setKey, textIn, textOf, valueOf, plainScalar } from '../yamlNodes.ts'
 
 const everywhere = { id: 'everywhere', label: 'Publish on all addresses of every node' }
-const inside = { id: 'inside', label: 'Do not publish (only other services can connect)' }
+const internalOnly = { id: 'inside', label: 'Do not publish (only other services can connect)' }
 
 /** Matches a separating colon, but not those in `${PORT:-80}` or `[::1]`. */
 const colon = /:(?![^{]*\})(?![^[]*\])/
@@ -13,19 +13,19 @@ const colon = /:(?![^{]*\})(?![^[]*\])/
 const isQuoted = (value: unknown): boolean => isScalar(value) && (value.type ?? 'PLAIN') !== 'PLAIN'
 
 /** Returns the adapted port, or an empty list if it is removed. */
-export function adaptPort(scene: Scene, item: unknown, index: number): readonly unknown[] {
+export function adaptPort(context: RuleContext, item: unknown, index: number): readonly unknown[] {
   if (isMap(item)) {
     const address = textIn(item, 'host_ip')
     if (hasKey(item, 'host_ip')) {
-      const { way } = bound(scene, item, index, address ?? '', textIn(item, 'target') ?? '', false)
+      const { way } = proposePortBinding(context, item, index, address ?? '', textIn(item, 'target') ?? '', false)
       if (way === 'inside') return []
       dropKey(item, 'host_ip')
     }
     for (const key of ['name', 'app_protocol']) {
       if (!hasKey(item, key)) continue
-      scene.tell({
+      context.propose({
         key: 'ports',
-        as: `ports.${index}.${key}`,
+        idSuffix: `ports.${index}.${key}`,
         effect: 'dropped',
         title: `${key} of port ${textIn(item, 'target') ?? ''} is dropped`,
         reason: 'Stack files do not support this key, which is only informational.',
@@ -37,34 +37,34 @@ export function adaptPort(scene: Scene, item: unknown, index: number): readonly 
     const published = valueOf(item, 'published')
     const text = textOf(published)
     if (text !== null && isQuoted(published) && /^\d+$/.test(text)) {
-      scene.tell({
+      context.propose({
         key: 'ports',
-        as: `ports.${index}.published`,
+        idSuffix: `ports.${index}.published`,
         effect: 'changed',
         title: `The published port ${text} is written as a number`,
         reason: 'Stack files require an unquoted number here.',
         switchable: false,
         at: published,
       })
-      setKey(item, 'published', word(text))
+      setKey(item, 'published', plainScalar(text))
     } else if (text !== null && /^\d+-\d+$/.test(text)) {
-      scene.tell({
+      context.propose({
         key: 'ports',
-        as: `ports.${index}.published`,
+        idSuffix: `ports.${index}.published`,
         effect: 'refused',
         title: `The range ${text} becomes its first port`,
         reason: 'Compose picks a free port from the range. A Swarm service uses the same port on all nodes.',
         switchable: false,
         at: published,
       })
-      setKey(item, 'published', word(text.split('-', 1)[0] ?? text))
+      setKey(item, 'published', plainScalar(text.split('-', 1)[0] ?? text))
     }
     return [item]
   }
-  const parts = partsOf(scene, textOf(item) ?? '')
-  if (parts.length !== 3) return [item]
-  const [address = '', published = '', target = ''] = parts
-  const { on, way } = bound(scene, item, index, address, target, true)
+  const segments = splitPort(context, textOf(item) ?? '')
+  if (segments.length !== 3) return [item]
+  const [address = '', published = '', target = ''] = segments
+  const { on, way } = proposePortBinding(context, item, index, address, target, true)
   if (!on) return [item]
   if (way === 'inside') return []
   if (isScalar(item)) item.value = published === '' ? target : `${published}:${target}`
@@ -72,25 +72,25 @@ export function adaptPort(scene: Scene, item: unknown, index: number): readonly 
 }
 
 /** Keeps variables, unless one holds both the address and the port: `${WEB:-127.0.0.1:8080}:80`. */
-function partsOf(scene: Scene, text: string): readonly string[] {
-  const [written, meant] = [text.split(colon), filledIn(scene, text).split(colon)]
-  return written.length < 3 && meant.length === 3 ? meant : written
+function splitPort(context: RuleContext, text: string): readonly string[] {
+  const [raw, expanded] = [text.split(colon), expandVariables(context, text).split(colon)]
+  return raw.length < 3 && expanded.length === 3 ? expanded : raw
 }
 
-function bound(
-  scene: Scene,
+function proposePortBinding(
+  context: RuleContext,
   item: unknown,
   index: number,
-  written: string,
+  raw: string,
   target: string,
   switchable: boolean,
 ) {
-  const address = filledIn(scene, written)
+  const address = expandVariables(context, raw)
   const isLoopback = /^(127\.|\[?::1\]?$|localhost)/.test(address)
   const isAll = ['', '0.0.0.0', '::', '[::]'].includes(address)
-  return scene.tell({
+  return context.propose({
     key: 'ports',
-    as: `ports.${index}`,
+    idSuffix: `ports.${index}`,
     effect: isAll ? 'changed' : 'asked',
     title: ({ way }) =>
       way === 'inside'
@@ -105,7 +105,7 @@ function bound(
       ? 'Services on the same network do not need a published port. For external access, use a reverse proxy.'
       : '',
     switchable,
-    ways: isAll ? [] : isLoopback ? [inside, everywhere] : [everywhere, inside],
+    ways: isAll ? [] : isLoopback ? [internalOnly, everywhere] : [everywhere, internalOnly],
     at: item,
   })
 }

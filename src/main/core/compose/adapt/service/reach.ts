@@ -1,7 +1,7 @@
 // Adapts a service's networking: network mode, links, aliases and ports.
 import { isMap, isSeq, Scalar, YAMLMap } from 'yaml'
-import { networkUseKeys } from '../keyFates.ts'
-import { filledIn, partsOf, type Scene } from '../scene.ts'
+import { serviceNetworkKeySupport } from '../keyFates.ts'
+import { expandVariables, definitionsOf, type RuleContext } from '../scene.ts'
 import {
   dropKey,
   hasKey,
@@ -17,55 +17,55 @@ import {
   textIn,
   textOf,
   valueOf,
-  within,
-  word,
-  type Plain,
+  ensureMap,
+  plainScalar,
+  type PlainValue,
 } from '../yamlNodes.ts'
-import { dropGone } from './gone.ts'
+import { dropUnsupportedKeys } from './gone.ts'
 import { adaptPort } from './ports.ts'
 
 /** Records `network_mode: service:…` before the key is removed. */
-export function noteSharer({ node, service, stack }: Scene): void {
-  const [, holder] = /^service:(.+)$/.exec(textIn(node, 'network_mode') ?? '') ?? []
-  if (holder === undefined || service === null) return
-  stack.sharers.set(holder, new Set([...(stack.sharers.get(holder) ?? []), service]))
+export function recordSharedNetwork({ node, service, stack }: RuleContext): void {
+  const [, owner] = /^service:(.+)$/.exec(textIn(node, 'network_mode') ?? '') ?? []
+  if (owner === undefined || service === null) return
+  stack.networkSharers.set(owner, new Set([...(stack.networkSharers.get(owner) ?? []), service]))
 }
 
-export function adaptReach(scene: Scene): void {
-  networkMode(scene)
-  links(scene)
-  containerName(scene)
-  const uses = mapIn(scene.node, 'networks')
+export function adaptNetworking(context: RuleContext): void {
+  adaptNetworkMode(context)
+  adaptLinks(context)
+  adaptContainerName(context)
+  const uses = mapIn(context.node, 'networks')
   for (const pair of uses?.items ?? []) {
     if (!isMap(pair.value)) continue
     for (const key of ['ipv4_address', 'ipv6_address']) {
-      const address = filledIn(scene, textIn(pair.value, key) ?? '')
-      if (address !== '') warnOfAddress(scene, address, pairOf(pair.value, key)?.key)
+      const address = expandVariables(context, textIn(pair.value, key) ?? '')
+      if (address !== '') warnIfAddressUsed(context, address, pairOf(pair.value, key)?.key)
     }
-    dropGone(scene, networkUseKeys, pair.value, `networks.${keyOf(pair.key)}`)
+    dropUnsupportedKeys(context, serviceNetworkKeySupport, pair.value, `networks.${keyOf(pair.key)}`)
   }
-  const ports = seqIn(scene.node, 'ports')
+  const ports = seqIn(context.node, 'ports')
   if (ports !== null) {
-    const kept = ports.items.flatMap((item, index) => adaptPort(scene, item, index))
-    if (kept.length === 0 && ports.items.length > 0) dropKey(scene.node, 'ports')
+    const kept = ports.items.flatMap((item, index) => adaptPort(context, item, index))
+    if (kept.length === 0 && ports.items.length > 0) dropKey(context.node, 'ports')
     else ports.items = kept
   }
 }
 
 /** Other services may still refer to the static address that is being removed. */
-function warnOfAddress({ stack, service, file, path }: Scene, address: string, at: unknown): void {
+function warnIfAddressUsed({ stack, service, file, path }: RuleContext, address: string, at: unknown): void {
   const texts = stack.compose.map((each) => stack.files.get(each)?.text ?? '')
   if (texts.join('\n').split(address).length <= 2) return
-  const places = [...stack.services].flatMap(([name, parts]) =>
+  const usages = [...stack.services].flatMap(([name, definitions]) =>
     name === service
       ? []
-      : parts.flatMap(({ node }) => placesOf(plainOf(node), address).map((place) => `${name}.${place}`)),
+      : definitions.flatMap(({ node }) => findUsages(plainOf(node), address).map((usage) => `${name}.${usage}`)),
   )
-  if (places.length === 0) return
+  if (usages.length === 0) return
   stack.problems.push({
     severity: 'warning',
     code: 'adapt.addressUsed',
-    message: `${service ?? ''} no longer has the address ${address}, which ${places.join(', ')} still ${places.length === 1 ? 'uses' : 'use'}.`,
+    message: `${service ?? ''} no longer has the address ${address}, which ${usages.join(', ')} still ${usages.length === 1 ? 'uses' : 'use'}.`,
     hint: `Replace the address with ${service ?? 'the service name'}.`,
     path: `${path}.networks`,
     place: file.place(at),
@@ -73,29 +73,29 @@ function warnOfAddress({ stack, service, file, path }: Scene, address: string, a
 }
 
 /** Returns the key paths whose values contain `text`, such as `environment.UPSTREAM`. */
-function placesOf(value: Plain, text: string): readonly string[] {
+function findUsages(value: PlainValue, text: string): readonly string[] {
   if (value === null) return []
   if (typeof value === 'string') return value.split(/[^\w.:]+|:(?=\d+$)/).includes(text) ? [''] : []
-  const entries: readonly (readonly [string, Plain])[] = Array.isArray(value)
-    ? value.map((each: Plain) => [typeof each === 'string' ? (/^(\w+)=/.exec(each)?.[1] ?? '') : '', each])
+  const entries: readonly (readonly [string, PlainValue])[] = Array.isArray(value)
+    ? value.map((each: PlainValue) => [typeof each === 'string' ? (/^(\w+)=/.exec(each)?.[1] ?? '') : '', each])
     : Object.entries(value)
   return [
     ...new Set(
       entries.flatMap(([key, each]) =>
-        placesOf(each, text).map((below) => [key, below].filter((part) => part !== '').join('.')),
+        findUsages(each, text).map((below) => [key, below].filter((part) => part !== '').join('.')),
       ),
     ),
   ]
 }
 
-function networkMode(scene: Scene): void {
-  const { node } = scene
+function adaptNetworkMode(context: RuleContext): void {
+  const { node } = context
   const pair = pairOf(node, 'network_mode') ?? pairOf(node, 'net')
   if (pair === undefined) return
   const key = keyOf(pair.key)
   const mode = textOf(pair.value) ?? ''
   if (mode === 'host' || mode === 'none') {
-    const { on, way } = scene.tell({
+    const { on, way } = context.propose({
       key,
       effect: 'asked',
       title: (choice) =>
@@ -118,11 +118,11 @@ function networkMode(scene: Scene): void {
     dropKey(node, key)
     if (way === 'overlay') return
     const name = `node_${mode}`
-    setKey(node, 'networks', list([word(name)]))
-    const known = within(scene.stack.main, 'networks')
-    if (!hasKey(known, name)) setKey(known, name, mapping({ external: word('true'), name: word(mode) }))
+    setKey(node, 'networks', list([plainScalar(name)]))
+    const existing = ensureMap(context.stack.main, 'networks')
+    if (!hasKey(existing, name)) setKey(existing, name, mapping({ external: plainScalar('true'), name: plainScalar(mode) }))
     if (mode === 'host' && hasKey(node, 'ports')) {
-      const ports = scene.tell({
+      const ports = context.propose({
         key: 'ports',
         effect: 'dropped',
         title: 'ports is removed: all ports are already open on the host network',
@@ -134,8 +134,8 @@ function networkMode(scene: Scene): void {
     return
   }
   const other = /^(service|container):(.+)$/.exec(mode)
-  if (other?.[1] === 'service' && isVpn(scene, other[2] ?? '')) return behindVpn(scene, key, other[2] ?? '')
-  const { on } = scene.tell({
+  if (other?.[1] === 'service' && isVpn(context, other[2] ?? '')) return adaptVpnClient(context, key, other[2] ?? '')
+  const { on } = context.propose({
     key,
     effect: other === null ? 'dropped' : 'refused',
     title:
@@ -155,16 +155,16 @@ function networkMode(scene: Scene): void {
 }
 
 /** Guesses whether a service is a VPN gateway for the services that share its network. */
-const isVpn = ({ stack }: Scene, name: string): boolean =>
+const isVpn = ({ stack }: RuleContext, name: string): boolean =>
   (stack.services.get(name) ?? []).some(({ node }) => {
-    const said = JSON.stringify(['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))))
-    return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(said)
+    const settings = JSON.stringify(['cap_add', 'devices', 'image'].map((each) => plainOf(valueOf(node, each))))
+    return /NET_ADMIN|\/dev\/net\/tun|vpn|gluetun|wireguard|tailscale/i.test(settings)
   })
 
 /** The service stays stopped until the user opts in, so that traffic never bypasses the VPN unnoticed. */
-function behindVpn(scene: Scene, key: string, vpn: string): void {
-  const { node, stack } = scene
-  const { on, way } = scene.tell({
+function adaptVpnClient(context: RuleContext, key: string, vpn: string): void {
+  const { node, stack } = context
+  const { on, way } = context.propose({
     key,
     effect: 'refused',
     title: (choice) =>
@@ -182,35 +182,35 @@ function behindVpn(scene: Scene, key: string, vpn: string): void {
   })
   if (!on) return
   dropKey(node, key)
-  if (way !== 'open') setKey(within(node, 'deploy'), 'replicas', word('0'))
-  const holder = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
+  if (way !== 'open') setKey(ensureMap(node, 'deploy'), 'replicas', plainScalar('0'))
+  const owner = stack.services.get(vpn)?.find((part) => hasKey(part.node, 'ports'))
   // If several services share the VPN, it is unclear which port belongs to which service.
-  if (holder === undefined || (stack.sharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
-  const ports = seqIn(holder.node, 'ports')
+  if (owner === undefined || (stack.networkSharers.get(vpn)?.size ?? 0) > 1 || hasKey(node, 'ports')) return
+  const ports = seqIn(owner.node, 'ports')
   if (ports === null) return
-  const moved = scene.tell({
+  const moved = context.propose({
     key: 'ports',
-    as: 'ports.moved',
+    idSuffix: 'ports.moved',
     effect: 'changed',
     title: `The ports of ${vpn} move to this service: ${ports.items.map((item) => textOf(item) ?? textIn(isMap(item) ? item : null, 'published') ?? '').join(', ')}`,
     reason: `${vpn} published them on behalf of this service.`,
   })
   if (!moved.on) return
-  dropKey(holder.node, 'ports')
-  holder.touch()
+  dropKey(owner.node, 'ports')
+  owner.markChanged()
   setKey(node, 'ports', ports)
 }
 
-function links(scene: Scene): void {
-  const { node } = scene
+function adaptLinks(context: RuleContext): void {
+  const { node } = context
   for (const key of ['links', 'external_links'] as const) {
-    const given = seqIn(node, key)
-    if (given === null) continue
-    const pairs = given.items.map((item) => (textOf(item) ?? '').split(':', 2))
+    const entries = seqIn(node, key)
+    if (entries === null) continue
+    const pairs = entries.items.map((item) => (textOf(item) ?? '').split(':', 2))
     const renamed =
       key === 'links' ? pairs.filter(([name, alias]) => alias !== undefined && alias !== name) : []
     const names = renamed.map(([name = '', alias = '']) => `${name} as ${alias}`)
-    const { on } = scene.tell({
+    const { on } = context.propose({
       key,
       effect: renamed.length > 0 ? 'changed' : 'dropped',
       title: renamed.length > 0 ? `links becomes network aliases: ${names.join(', ')}` : `${key} is dropped`,
@@ -226,20 +226,20 @@ function links(scene: Scene): void {
     if (!on) continue
     dropKey(node, key)
     for (const [name = '', alias = ''] of renamed) {
-      const other = scene.stack.services.get(name)?.[0]
+      const other = context.stack.services.get(name)?.[0]
       if (other !== undefined) addAlias(other, alias)
     }
   }
 }
 
 /** Keeps the name as a network alias, because variables or config files may refer to it. */
-function containerName(scene: Scene): void {
-  const { node, service } = scene
+function adaptContainerName(context: RuleContext): void {
+  const { node, service } = context
   if (!hasKey(node, 'container_name')) return
   const name = textIn(node, 'container_name') ?? ''
   const isName = name !== service && /^[A-Za-z0-9][A-Za-z0-9_.-]*$/.test(name)
-  const isReachable = isName && !partsOf(scene).some(isOnNodeNetwork)
-  const { on } = scene.tell({
+  const isReachable = isName && !definitionsOf(context).some(isOnNodeNetwork)
+  const { on } = context.propose({
     key: 'container_name',
     effect: 'changed',
     title: isReachable ? `container_name becomes the network alias ${name}` : 'container_name is dropped',
@@ -248,11 +248,11 @@ function containerName(scene: Scene): void {
   })
   if (!on) return
   dropKey(node, 'container_name')
-  if (isReachable) addAlias(scene, name)
+  if (isReachable) addAlias(context, name)
 }
 
 /** Also checks `network_mode`, because later files have not been adapted yet. */
-const isOnNodeNetwork = ({ node }: Scene): boolean =>
+const isOnNodeNetwork = ({ node }: RuleContext): boolean =>
   networksOf(node).some((name) => ['node_host', 'node_none'].includes(name)) ||
   ['host', 'none'].includes(textIn(node, 'network_mode') ?? '')
 
@@ -263,20 +263,20 @@ function networksOf(node: YAMLMap): readonly string[] {
 }
 
 /** Adds the alias on all of the merged service's networks, or on the default network if it has none. */
-function addAlias(scene: Scene, alias: string): void {
-  const parts = partsOf(scene)
-  const names = new Set(parts.flatMap(({ node }) => networksOf(node)))
+function addAlias(context: RuleContext, alias: string): void {
+  const definitions = definitionsOf(context)
+  const names = new Set(definitions.flatMap(({ node }) => networksOf(node)))
   if (names.size === 0) {
-    setKey(scene.node, 'networks', mapping({ default: new YAMLMap() }))
+    setKey(context.node, 'networks', mapping({ default: new YAMLMap() }))
     names.add('default')
   }
   for (const name of names) {
-    const having = parts.filter(({ node }) => networksOf(node).includes(name))
+    const attached = definitions.filter(({ node }) => networksOf(node).includes(name))
     // The aliases come from the last file that sets options for this network.
-    const part = having.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? having.at(-1)
+    const part = attached.findLast(({ node }) => mapIn(node, 'networks', name) !== null) ?? attached.at(-1)
     if (part === undefined) continue
     addAliasOn(part.node, name, alias)
-    part.touch()
+    part.markChanged()
   }
 }
 
@@ -285,13 +285,13 @@ function addAliasOn(node: YAMLMap, network: string, alias: string): void {
     const names = networksOf(node)
     setKey(node, 'networks', mapping(Object.fromEntries(names.map((name) => [name, new Scalar(null)]))))
   }
-  const uses = within(node, 'networks')
+  const uses = ensureMap(node, 'networks')
   uses.flow = false
-  const use = within(uses, network)
+  const use = ensureMap(uses, network)
   const aliases = seqIn(use, 'aliases') ?? list([])
-  const known = plainOf(aliases)
-  if (!Array.isArray(known) || !known.includes(alias))
-    aliases.items.push(isPlain(alias) ? word(alias) : quoted(alias))
+  const existing = plainOf(aliases)
+  if (!Array.isArray(existing) || !existing.includes(alias))
+    aliases.items.push(isPlain(alias) ? plainScalar(alias) : quoted(alias))
   setKey(use, 'aliases', aliases)
   use.flow = false
 }

@@ -3,15 +3,15 @@ import type { AdaptChoices } from '../../../../../shared/model/stack.ts'
 import { adapt, dataOf, sourceOf } from '../../../../../testing/compose/adaptedFixture.ts'
 
 type Files = Readonly<Record<string, string>>
-const mounting = (keys: string, mount: string, files: Files = {}, choices: AdaptChoices = {}) => {
+const adaptMount = (keys: string, mount: string, files: Files = {}, choices: AdaptChoices = {}) => {
   const text = `services:\n  web: { ${keys}, volumes: ["${mount}"] }\n`
   const adapted = adapt(sourceOf({ 'compose.yml': text, ...files }), choices)
-  const told = adapted.adaptations.find(({ key }) => key === 'volumes')
+  const adaptation = adapted.adaptations.find(({ key }) => key === 'volumes')
   const { volumes, configs, secrets } = dataOf(adapted).services.web
   return {
-    told,
+    told: adaptation,
     uses: { volumes, configs, secrets },
-    ways: told?.ways.map(({ id }) => id),
+    ways: adaptation?.ways.map(({ id }) => id),
     data: dataOf(adapted),
   }
 }
@@ -24,8 +24,8 @@ describe('mounted source code of a service with a build', () => {
     ['build: .', './src:/code/src'],
     ['build: "${PWD}/data"', '$PWD/data:/app'],
   ])('is removed because it would hide the files of future images: %s, %s', (build, mount) => {
-    const { told, uses } = mounting(build, mount, { 'frontend/src/a.js': 'a' })
-    expect(told).toMatchObject({
+    const { told: adaptation, uses } = adaptMount(build, mount, { 'frontend/src/a.js': 'a' })
+    expect(adaptation).toMatchObject({
       way: 'out',
       title: expect.stringMatching(/ is no longer mounted: it is in the image$/),
     })
@@ -34,7 +34,7 @@ describe('mounted source code of a service with a build', () => {
 
   it('can still be mounted by choice', () => {
     const choices = { 'services.web.volumes.0': { way: 'local' } }
-    expect(mounting('build: .', '.:/code', {}, choices).uses.volumes).toEqual(['data:/code'])
+    expect(adaptMount('build: .', '.:/code', {}, choices).uses.volumes).toEqual(['data:/code'])
   })
 
   it.each([
@@ -43,8 +43,8 @@ describe('mounted source code of a service with a build', () => {
     ['settings', './nginx.conf:/etc/nginx/nginx.conf:ro', 'configs'],
     ['writable files', './acme.json:/acme.json', 'bind'],
   ])('does not include %s in the build context', (_, mount, way) => {
-    const { told, ways } = mounting('build: .', mount, { 'nginx.conf': 'a', 'acme.json': '{}' })
-    expect(told?.way).toBe(way)
+    const { told: adaptation, ways } = adaptMount('build: .', mount, { 'nginx.conf': 'a', 'acme.json': '{}' })
+    expect(adaptation?.way).toBe(way)
     expect(ways).toContain('out')
   })
 
@@ -54,14 +54,14 @@ describe('mounted source code of a service with a build', () => {
     ['build: .', '../other:/other'],
     ['build: .', '~/.ssh:/ssh'],
   ])('does not include paths outside the build context: %s, %s', (keys, mount) => {
-    expect(mounting(keys, mount).ways).not.toContain('out')
+    expect(adaptMount(keys, mount).ways).not.toContain('out')
   })
 })
 
 describe('a private key', () => {
   /** This test parses 0400 as YAML 1.2 (decimal). Docker uses YAML 1.1 (octal). */
   const mode = 400
-  const pem = (what: string): string => `-----BEGIN ${what}-----\nx\n-----END ${what}-----\n`
+  const pem = (label: string): string => `-----BEGIN ${label}-----\nx\n-----END ${label}-----\n`
 
   it.each([
     ['a.key', 'x'],
@@ -70,17 +70,17 @@ describe('a private key', () => {
     ['a.pfx', 'x'],
     ['id_ed25519', pem('OPENSSH PRIVATE KEY')],
   ])('becomes a secret at the same path, readable only by its owner: %s', (name, text) => {
-    const { told, uses, data } = mounting('image: web', `./${name}:/run/${name}`, { [name]: text })
+    const { told: adaptation, uses, data } = adaptMount('image: web', `./${name}:/run/${name}`, { [name]: text })
     const source = name.replace('.', '_')
-    expect(told?.title).toBe(`./${name} becomes a secret`)
+    expect(adaptation?.title).toBe(`./${name} becomes a secret`)
     expect(uses).toEqual({ secrets: [{ source, target: `/run/${name}`, mode }] })
     expect(data.secrets).toEqual({ [source]: { file: `./${name}` } })
   })
 
   it('is owned by the service’s user, while certificates in the same folder become configs', () => {
     const files = { 'tls/a.pem': pem('CERTIFICATE'), 'tls/a.key': 'x' }
-    const { told, uses } = mounting('image: web, user: "${ID:-7}:8"', './tls:/tls:ro', files)
-    expect(told?.title).toBe('./tls becomes a config and a secret')
+    const { told: adaptation, uses } = adaptMount('image: web, user: "${ID:-7}:8"', './tls:/tls:ro', files)
+    expect(adaptation?.title).toBe('./tls becomes a config and a secret')
     expect(uses).toEqual({
       configs: [{ source: 'tls_a_pem', target: '/tls/a.pem' }],
       secrets: [{ source: 'tls_a_key', target: '/tls/a.key', uid: '7', gid: '8', mode }],
@@ -95,13 +95,13 @@ it.each([
   ['./app.json:/app.json', 'configs'],
 ])('keeps a file writable if the application may write to it: %s', (mount, way) => {
   const files = { 'acme.json': '{}', 'notes.txt': 'a', 'app.json': '{}' }
-  expect(mounting('image: web', mount, files).told?.way).toBe(way)
+  expect(adaptMount('image: web', mount, files).told?.way).toBe(way)
 })
 
 it.each(['${PWD}/data', '$PWD/data', '${PWD:-.}/data'])(
   'treats %s as relative to the Compose file',
   (source) => {
-    expect(mounting('image: web', `${source}:/data`).uses.volumes).toEqual(['data:/data'])
+    expect(adaptMount('image: web', `${source}:/data`).uses.volumes).toEqual(['data:/data'])
   },
 )
 

@@ -1,6 +1,6 @@
 // Moves Compose resource limits to deploy.resources.
 import { isScalar } from 'yaml'
-import type { Scene } from '../scene.ts'
+import type { RuleContext } from '../scene.ts'
 import {
   dropKey,
   hasKey,
@@ -12,58 +12,58 @@ import {
   textIn,
   textOf,
   valueOf,
-  within,
-  word,
+  ensureMap,
+  plainScalar,
 } from '../yamlNodes.ts'
 
-export function adaptResources(scene: Scene): void {
-  moved(scene, 'cpus', 'limits', 'cpus')
-  quota(scene)
-  moved(scene, 'mem_limit', 'limits', 'memory')
-  moved(scene, 'mem_reservation', 'reservations', 'memory')
-  moved(scene, 'pids_limit', 'limits', 'pids')
-  asTexts(scene)
-  devices(scene)
+export function adaptResources(context: RuleContext): void {
+  moveResource(context, 'cpus', 'limits', 'cpus')
+  adaptCpuQuota(context)
+  moveResource(context, 'mem_limit', 'limits', 'memory')
+  moveResource(context, 'mem_reservation', 'reservations', 'memory')
+  moveResource(context, 'pids_limit', 'limits', 'pids')
+  quoteResourceValues(context)
+  dropDevices(context)
 }
 
-function moved(scene: Scene, key: string, part: 'limits' | 'reservations', to: string): void {
-  const { node } = scene
+function moveResource(context: RuleContext, key: string, section: 'limits' | 'reservations', to: string): void {
+  const { node } = context
   const value = textIn(node, key)
   if (!hasKey(node, key)) return
-  const known = resource(scene, part, to)
+  const existing = getResource(context, section, to)
   // 0 and -1 mean no limit.
-  const isNone = value === null || /^(-1|0(\.0+)?)[bkmg]*$/i.test(value)
-  const { on } = scene.tell({
+  const isUnlimited = value === null || /^(-1|0(\.0+)?)[bkmg]*$/i.test(value)
+  const { on } = context.propose({
     key,
     effect: 'changed',
-    title: isNone
+    title: isUnlimited
       ? `${key} is removed: it sets no limit`
-      : known === null
-        ? `${key} ${value} becomes deploy.resources.${part}.${to}`
-        : `${key} is removed: deploy.resources.${part}.${to} is already ${known}`,
+      : existing === null
+        ? `${key} ${value} becomes deploy.resources.${section}.${to}`
+        : `${key} is removed: deploy.resources.${section}.${to} is already ${existing}`,
     reason: 'Swarm reads limits only from deploy.resources.',
     switchable: false,
   })
   if (!on) return
   dropKey(node, key)
-  if (isNone || known !== null) return
-  setKey(within(node, 'deploy', 'resources', part), to, to === 'pids' ? word(value) : quoted(value))
+  if (isUnlimited || existing !== null) return
+  setKey(ensureMap(node, 'deploy', 'resources', section), to, to === 'pids' ? plainScalar(value) : quoted(value))
 }
 
 /** `cpus` equals cpu_quota divided by cpu_period. */
-function quota(scene: Scene): void {
-  const { node } = scene
+function adaptCpuQuota(context: RuleContext): void {
+  const { node } = context
   const key = ['cpu_quota', 'cpu_period'].find((each) => hasKey(node, each))
   if (key === undefined) return
   const amount = Number(textIn(node, 'cpu_quota') ?? '')
-  const period = microseconds(textIn(node, 'cpu_period') ?? '100000')
+  const period = parseMicroseconds(textIn(node, 'cpu_period') ?? '100000')
   const cpus = amount > 0 && period > 0 ? String(Number((amount / period).toFixed(3))) : null
-  const known = resource(scene, 'limits', 'cpus')
-  scene.tell({
+  const existing = getResource(context, 'limits', 'cpus')
+  context.propose({
     key,
     effect: cpus === null ? 'dropped' : 'changed',
     title:
-      cpus === null || known !== null
+      cpus === null || existing !== null
         ? `${key} is dropped`
         : `cpu_quota becomes deploy.resources.limits.cpus ${cpus}`,
     reason: 'Swarm reads limits only from deploy.resources.',
@@ -72,30 +72,30 @@ function quota(scene: Scene): void {
   })
   dropKey(node, 'cpu_quota')
   dropKey(node, 'cpu_period')
-  if (cpus !== null && known === null)
-    setKey(within(node, 'deploy', 'resources', 'limits'), 'cpus', quoted(cpus))
+  if (cpus !== null && existing === null)
+    setKey(ensureMap(node, 'deploy', 'resources', 'limits'), 'cpus', quoted(cpus))
 }
 
-const microseconds = (text: string): number => {
+const parseMicroseconds = (text: string): number => {
   const [, amount = '', unit = ''] = /^([\d.]+)(us|ms|s)?$/.exec(text) ?? []
   return Number(amount) * ({ ms: 1000, s: 1_000_000 }[unit] ?? 1)
 }
 
-const resource = ({ node }: Scene, part: string, key: string): string | null =>
-  textIn(mapIn(node, 'deploy', 'resources', part), key)
+const getResource = ({ node }: RuleContext, section: string, key: string): string | null =>
+  textIn(mapIn(node, 'deploy', 'resources', section), key)
 
 /** YAML parses `cpus: 0.5` as a number, but stack files require a string. */
-function asTexts(scene: Scene): void {
-  for (const part of ['limits', 'reservations']) {
-    const found = mapIn(scene.node, 'deploy', 'resources', part)
+function quoteResourceValues(context: RuleContext): void {
+  for (const section of ['limits', 'reservations']) {
+    const found = mapIn(context.node, 'deploy', 'resources', section)
     if (found === null) continue
     for (const key of ['cpus', 'memory']) {
       const value = valueOf(found, key)
       if (!isScalar(value) || value.type !== 'PLAIN' || !/^[-+]?[\d._]+(e\d+)?$/i.test(textOf(value) ?? ''))
         continue
-      const { on } = scene.tell({
+      const { on } = context.propose({
         key: 'deploy',
-        as: `deploy.resources.${part}.${key}`,
+        idSuffix: `deploy.resources.${section}.${key}`,
         effect: 'changed',
         title: `${key} ${textOf(value) ?? ''} is written as a string`,
         reason: 'Stack files require a quoted string here.',
@@ -107,16 +107,16 @@ function asTexts(scene: Scene): void {
   }
 }
 
-function devices(scene: Scene): void {
-  for (const part of ['reservations', 'limits']) {
-    const found = mapIn(scene.node, 'deploy', 'resources', part)
+function dropDevices(context: RuleContext): void {
+  for (const section of ['reservations', 'limits']) {
+    const found = mapIn(context.node, 'deploy', 'resources', section)
     if (found === null || !hasKey(found, 'devices')) continue
     const isGpu = JSON.stringify(plainOf(valueOf(found, 'devices'))).includes('gpu')
-    const { on } = scene.tell({
+    const { on } = context.propose({
       key: 'deploy',
-      as: `deploy.resources.${part}.devices`,
+      idSuffix: `deploy.resources.${section}.devices`,
       effect: 'refused',
-      title: `devices in deploy.resources.${part} is not supported in Swarm and is removed`,
+      title: `devices in deploy.resources.${section} is not supported in Swarm and is removed`,
       reason: 'Swarm assigns devices as generic resources, which the nodes must advertise.',
       hint: isGpu
         ? 'List the GPUs under node-generic-resources in daemon.json on the nodes, and reserve them with generic_resources.'

@@ -1,7 +1,7 @@
 // Adapts the remaining service settings: environment, file modes, labels, logging and platform.
 import { isMap, isPair, isScalar, isSeq, type Pair, type Scalar } from 'yaml'
-import { textAt } from '../namedFiles.ts'
-import { filledIn, type Scene } from '../scene.ts'
+import { readReferencedFile } from '../namedFiles.ts'
+import { expandVariables, type RuleContext } from '../scene.ts'
 import {
   dropKey,
   hasKey,
@@ -12,75 +12,75 @@ import {
   textOf,
   textsOf,
   valueOf,
-  within,
+  ensureMap,
   mapIn,
   mapping,
   seqIn,
-  word,
+  plainScalar,
 } from '../yamlNodes.ts'
-import { build } from './build.ts'
-import { envFile } from './envFile.ts'
+import { adaptBuild } from './build.ts'
+import { adaptEnvFile } from './envFile.ts'
 import { addConstraint } from './placement.ts'
 
-export function adaptSettings(scene: Scene): void {
-  build(scene)
-  envFile(scene)
-  asTexts(scene, 'environment')
-  asTexts(scene, 'labels')
-  modes(scene)
-  adaptLabels(scene)
-  oldLogging(scene)
-  platform(scene)
+export function adaptSettings(context: RuleContext): void {
+  adaptBuild(context)
+  adaptEnvFile(context)
+  quoteBooleans(context, 'environment')
+  quoteBooleans(context, 'labels')
+  adaptFileModes(context)
+  adaptLabels(context)
+  adaptLegacyLogging(context)
+  adaptPlatform(context)
 }
 
 /** YAML parses `DEBUG: true` as a boolean, but stack files require a string. */
-function asTexts(scene: Scene, key: 'environment' | 'labels'): void {
-  const values = mapIn(scene.node, key)
+function quoteBooleans(context: RuleContext, key: 'environment' | 'labels'): void {
+  const values = mapIn(context.node, key)
   if (values === null) return
-  const odd = values.items.filter(
+  const booleans = values.items.filter(
     ({ value }) =>
       isScalar(value) && value.type === 'PLAIN' && /^(true|false|yes|no|on|off)$/i.test(textOf(value) ?? ''),
   )
-  if (odd.length === 0) return
-  scene.tell({
+  if (booleans.length === 0) return
+  context.propose({
     key,
-    as: `${key}.booleans`,
+    idSuffix: `${key}.booleans`,
     effect: 'changed',
-    title: `Booleans in ${key} are quoted: ${[...new Set(odd.map(({ value }) => textOf(value) ?? ''))].join(', ')}`,
+    title: `Booleans in ${key} are quoted: ${[...new Set(booleans.map(({ value }) => textOf(value) ?? ''))].join(', ')}`,
     reason: 'Stack files accept only strings and numbers here.',
     switchable: false,
   })
-  for (const pair of odd) pair.value = quoted(textOf(pair.value) ?? '')
+  for (const pair of booleans) pair.value = quoted(textOf(pair.value) ?? '')
 }
 
 /** Stack files reject a quoted mode such as `mode: "0440"`. */
-function modes(scene: Scene): void {
+function adaptFileModes(context: RuleContext): void {
   for (const key of ['secrets', 'configs']) {
-    for (const item of seqIn(scene.node, key)?.items ?? []) {
+    for (const item of seqIn(context.node, key)?.items ?? []) {
       const mode = isMap(item) ? valueOf(item, 'mode') : null
       if (!isMap(item) || !isScalar(mode) || mode.type === 'PLAIN') continue
       const text = textOf(mode) ?? ''
       if (!/^0?[0-7]+$/.test(text)) continue
-      scene.tell({
+      context.propose({
         key,
-        as: `${key}.${textIn(item, 'source') ?? ''}.mode`,
+        idSuffix: `${key}.${textIn(item, 'source') ?? ''}.mode`,
         effect: 'changed',
         title: `The mode ${text} is written as a number`,
         reason: 'Stack files require an unquoted number here.',
         switchable: false,
         at: mode,
       })
-      setKey(item, 'mode', word(text.startsWith('0') ? text : `0${text}`))
+      setKey(item, 'mode', plainScalar(text.startsWith('0') ? text : `0${text}`))
     }
   }
 }
 
-function oldLogging(scene: Scene): void {
-  const { node } = scene
+function adaptLegacyLogging(context: RuleContext): void {
+  const { node } = context
   if (!hasKey(node, 'log_driver') && !hasKey(node, 'log_opt')) return
   const driver = textIn(node, 'log_driver')
   const options = mapIn(node, 'log_opt')
-  scene.tell({
+  context.propose({
     key: driver === null ? 'log_opt' : 'log_driver',
     effect: 'changed',
     title: 'log_driver and log_opt become logging',
@@ -94,27 +94,27 @@ function oldLogging(scene: Scene): void {
     node,
     'logging',
     mapping({
-      ...(driver === null ? {} : { driver: word(driver) }),
+      ...(driver === null ? {} : { driver: plainScalar(driver) }),
       ...(options === null ? {} : { options }),
     }),
   )
 }
 
-function platform(scene: Scene): void {
-  const { node } = scene
+function adaptPlatform(context: RuleContext): void {
+  const { node } = context
   if (!hasKey(node, 'platform')) return
-  const given = textIn(node, 'platform') ?? ''
-  const [os = '', arch] = given.split('/', 2)
-  const machine =
+  const value = textIn(node, 'platform') ?? ''
+  const [os = '', arch] = value.split('/', 2)
+  const nodeArch =
     arch === undefined ? undefined : ({ amd64: 'x86_64', arm64: 'aarch64', '386': 'i686' }[arch] ?? arch)
-  const isKnown = /^[a-z0-9_]+$/.test(os) && (machine === undefined || /^[a-z0-9_]+$/.test(machine))
+  const isKnown = /^[a-z0-9_]+$/.test(os) && (nodeArch === undefined || /^[a-z0-9_]+$/.test(nodeArch))
   const constraints = isKnown
-    ? [`node.platform.os == ${os}`, ...(machine === undefined ? [] : [`node.platform.arch == ${machine}`])]
+    ? [`node.platform.os == ${os}`, ...(nodeArch === undefined ? [] : [`node.platform.arch == ${nodeArch}`])]
     : []
-  scene.tell({
+  context.propose({
     key: 'platform',
     effect: isKnown ? 'changed' : 'dropped',
-    title: isKnown ? `platform ${given} becomes a placement constraint` : 'platform is dropped',
+    title: isKnown ? `platform ${value} becomes a placement constraint` : 'platform is dropped',
     reason: 'In Swarm, the platform depends on the node that runs the task.',
     switchable: false,
   })
@@ -122,17 +122,17 @@ function platform(scene: Scene): void {
   for (const constraint of constraints) addConstraint(node, constraint)
 }
 
-function adaptLabels(scene: Scene): void {
-  labelFile(scene)
-  proxyLabels(scene)
-  proxyProvider(scene)
+function adaptLabels(context: RuleContext): void {
+  inlineLabelFile(context)
+  moveProxyLabels(context)
+  adaptTraefikProvider(context)
 }
 
-function labelFile(scene: Scene): void {
-  const { node, stack } = scene
+function inlineLabelFile(context: RuleContext): void {
+  const { node, stack } = context
   if (!hasKey(node, 'label_file')) return
-  const paths = textsOf(valueOf(node, 'label_file')).map((path) => filledIn(scene, path))
-  scene.tell({
+  const paths = textsOf(valueOf(node, 'label_file')).map((path) => expandVariables(context, path))
+  context.propose({
     key: 'label_file',
     effect: 'changed',
     title: 'label_file becomes labels',
@@ -141,15 +141,15 @@ function labelFile(scene: Scene): void {
   })
   dropKey(node, 'label_file')
   const found = paths.flatMap((path) => {
-    const text = textAt(scene, path)
+    const text = readReferencedFile(context, path)
     if (text === null) {
       stack.problems.push({
         severity: 'warning',
         code: 'adapt.labelFileMissing',
-        message: `The label file ${path} for ${scene.service ?? ''} was not found, so its labels are omitted.`,
+        message: `The label file ${path} for ${context.service ?? ''} was not found, so its labels are omitted.`,
         hint: 'Add it to the stack’s files and adapt again.',
-        path: scene.path,
-        place: scene.file.place(node),
+        path: context.path,
+        place: context.file.place(node),
       })
       return []
     }
@@ -159,7 +159,7 @@ function labelFile(scene: Scene): void {
   const labels = valueOf(node, 'labels')
   if (isSeq(labels)) labels.items.push(...found.map((line) => quoted(line)))
   else {
-    const into = within(node, 'labels')
+    const into = ensureMap(node, 'labels')
     for (const line of found) {
       const [key = '', value = ''] = line.split(/=(.*)/s)
       if (!hasKey(into, key.trim())) setKey(into, key.trim(), quoted(value))
@@ -168,12 +168,12 @@ function labelFile(scene: Scene): void {
 }
 
 /** In Swarm, Traefik and similar tools read service labels instead of container labels. */
-function proxyLabels(scene: Scene): void {
-  const { node } = scene
+function moveProxyLabels(context: RuleContext): void {
+  const { node } = context
   const labels = valueOf(node, 'labels')
   if (!isSeq(labels) && !isMap(labels)) return
-  if (![...labels.items].some(isProxys)) return
-  const { on } = scene.tell({
+  if (![...labels.items].some(isProxyLabel)) return
+  const { on } = context.propose({
     key: 'labels',
     effect: 'changed',
     title: 'Labels for the proxy become deploy.labels',
@@ -181,30 +181,30 @@ function proxyLabels(scene: Scene): void {
     hint: 'Switch the proxy to its Swarm provider, and set the container port (traefik.http.services.NAME.loadbalancer.server.port).',
   })
   if (!on) return
-  const deploy = within(node, 'deploy')
-  const known = valueOf(deploy, 'labels')
+  const deploy = ensureMap(node, 'deploy')
+  const existing = valueOf(deploy, 'labels')
   if (isSeq(labels)) {
-    const into = isSeq(known) ? known : list(isMap(known) ? known.items.map(lineOf) : [])
-    into.items.push(...labels.items.filter(isProxys))
+    const into = isSeq(existing) ? existing : list(isMap(existing) ? existing.items.map(lineOf) : [])
+    into.items.push(...labels.items.filter(isProxyLabel))
     setKey(deploy, 'labels', into)
-    labels.items = labels.items.filter((item) => !isProxys(item))
+    labels.items = labels.items.filter((item) => !isProxyLabel(item))
   } else {
-    const moved = labels.items.filter(isProxys)
-    if (isSeq(known)) known.items.push(...moved.map(lineOf))
-    else within(deploy, 'labels').items.push(...moved)
-    labels.items = labels.items.filter((pair) => !isProxys(pair))
+    const moved = labels.items.filter(isProxyLabel)
+    if (isSeq(existing)) existing.items.push(...moved.map(lineOf))
+    else ensureMap(deploy, 'labels').items.push(...moved)
+    labels.items = labels.items.filter((pair) => !isProxyLabel(pair))
   }
   if (labels.items.length === 0) dropKey(node, 'labels')
 }
 
 /** Traefik 3 has a separate Swarm provider. Traefik 2 uses an option of the Docker provider. */
-function proxyProvider(scene: Scene): void {
-  const { node } = scene
+function adaptTraefikProvider(context: RuleContext): void {
+  const { node } = context
   const [, tag = '3'] =
-    /(?:^|\/)traefik(?::v?(\d+))?(?:[.@-]|$)/.exec(filledIn(scene, textIn(node, 'image') ?? '')) ?? []
+    /(?:^|\/)traefik(?::v?(\d+))?(?:[.@-]|$)/.exec(expandVariables(context, textIn(node, 'image') ?? '')) ?? []
   const command = valueOf(node, 'command')
   const environment = valueOf(node, 'environment')
-  const words = [
+  const scalars = [
     ...(isSeq(command) ? command.items : [command]),
     ...(isMap(environment)
       ? environment.items.map(({ key }) => key)
@@ -212,36 +212,36 @@ function proxyProvider(scene: Scene): void {
         ? environment.items
         : []),
   ].filter((each) => isScalar(each))
-  const said = words.map((each) => textOf(each) ?? '')
-  const ofDocker = /(--providers\.|^TRAEFIK_PROVIDERS_)docker(?=[._=\s]|$)/gi
-  if (!said.some((text) => text.search(ofDocker) !== -1) || said.some((text) => /swarm/i.test(text))) return
-  const isOld = Number(tag) < 3
-  const { on } = scene.tell({
+  const texts = scalars.map((each) => textOf(each) ?? '')
+  const dockerProviderPattern = /(--providers\.|^TRAEFIK_PROVIDERS_)docker(?=[._=\s]|$)/gi
+  if (!texts.some((text) => text.search(dockerProviderPattern) !== -1) || texts.some((text) => /swarm/i.test(text))) return
+  const isBeforeV3 = Number(tag) < 3
+  const { on } = context.propose({
     key: 'command',
-    as: 'command.provider',
+    idSuffix: 'command.provider',
     effect: 'changed',
-    title: isOld
+    title: isBeforeV3
       ? 'The proxy gets --providers.docker.swarmMode=true'
       : 'The proxy’s provider changes from docker to swarm',
     reason: 'The single-host Docker provider cannot discover Swarm services.',
     at: isScalar(command) || isSeq(command) ? command : undefined,
   })
   if (!on) return
-  if (isOld) {
+  if (isBeforeV3) {
     if (isSeq(command)) command.items.push(quoted('--providers.docker.swarmMode=true'))
     else if (isScalar(command)) command.value = `${textOf(command) ?? ''} --providers.docker.swarmMode=true`
     else setKey(node, 'command', list([quoted('--providers.docker.swarmMode=true')]))
     return
   }
-  for (const each of words) {
-    each.value = (textOf(each) ?? '').replace(ofDocker, (_, begin: string) =>
-      begin.startsWith('-') ? `${begin}swarm` : `${begin}SWARM`,
+  for (const each of scalars) {
+    each.value = (textOf(each) ?? '').replace(dockerProviderPattern, (_, prefix: string) =>
+      prefix.startsWith('-') ? `${prefix}swarm` : `${prefix}SWARM`,
     )
   }
 }
 
 /** @param label a mapping entry or a list item */
-function isProxys(label: unknown): boolean {
+function isProxyLabel(label: unknown): boolean {
   const name = isPair(label) ? textOf(label.key) : textOf(label)?.split('=', 1)[0]
   return /^(traefik|caddy|com\.dnsdock|shepherd|swarmpit|prometheus)([._]|$)/.test(name ?? '')
 }

@@ -10,10 +10,10 @@ const id = 'services.setup.deploy.restart_policy'
 
 it('adds no restart policy unless the user chooses to run the service once', () => {
   const adapted = adapt(text)
-  const asked = adapted.adaptations.filter(({ effect }) => effect === 'asked')
-  expect(asked).toMatchObject([{ id, on: false, way: 'keep', ways: [{ id: 'keep' }, { id: 'once' }] }])
-  const policies = (given: typeof adapted) =>
-    stackOf(given).services.map(({ deploy }) => deploy?.restart_policy?.condition)
+  const questions = adapted.adaptations.filter(({ effect }) => effect === 'asked')
+  expect(questions).toMatchObject([{ id, on: false, way: 'keep', ways: [{ id: 'keep' }, { id: 'once' }] }])
+  const policies = (result: typeof adapted) =>
+    stackOf(result).services.map(({ deploy }) => deploy?.restart_policy?.condition)
   expect(policies(adapted)).toEqual([undefined, 'any'])
   expect(policies(adapt(text, { [id]: { way: 'once' } }))).toEqual(['on-failure', 'any'])
 })

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { adapt, dataOf, sourceOf, stackOf } from '../../../../../testing/compose/adaptedFixture.ts'
 
 /** Returns the mounts of `web` after it inherits from `db`. */
-const taken = (from: string, mounts: readonly string[], own: readonly string[] = []): unknown => {
+const inheritedMounts = (from: string, mounts: readonly string[], own: readonly string[] = []): unknown => {
   const [db, web] = [mounts, own].map((each) => JSON.stringify(each))
   const text = `services:
   db: { image: db, volumes: ${db} }
@@ -13,12 +13,12 @@ const taken = (from: string, mounts: readonly string[], own: readonly string[] =
 
 it('copies mounts whose source is a variable with a default', () => {
   const mounts = ['${A:-/srv/a}:/a', '${B:-/srv/a}:/b', '/c']
-  expect(taken('db', mounts)).toEqual(mounts)
+  expect(inheritedMounts('db', mounts)).toEqual(mounts)
 })
 
 it('makes all copied mounts read-only with :ro', () => {
   const mounts = ['${A:-/srv/a}:/a', '/srv/b:/b:rw', '/srv/c:/c:z', '/srv/d:/d:ro']
-  expect(taken('db:ro', mounts)).toEqual([
+  expect(inheritedMounts('db:ro', mounts)).toEqual([
     '${A:-/srv/a}:/a:ro',
     '/srv/b:/b:ro',
     '/srv/c:/c:z,ro',
@@ -27,7 +27,7 @@ it('makes all copied mounts read-only with :ro', () => {
 })
 
 it('keeps the service’s own mount at the same target', () => {
-  expect(taken('db', ['/srv/a:/a/', '/srv/b:/b'], ['${A:-x}:/a'])).toEqual(['${A:-x}:/a', '/srv/b:/b'])
+  expect(inheritedMounts('db', ['/srv/a:/a/', '/srv/b:/b'], ['${A:-x}:/a'])).toEqual(['${A:-x}:/a', '/srv/b:/b'])
 })
 
 it('uses the merged definitions of both services', () => {
@@ -35,11 +35,11 @@ it('uses the merged definitions of both services', () => {
   db: { image: db, volumes: ["/srv/a:/a", "/srv/b:/b"] }
   web: { image: web, volumes: ["/srv/own:/b"] }
 `
-  const over = `services:
+  const override = `services:
   db: { volumes: ["/srv/other:/a", "/srv/c:/c"] }
   web: { volumes_from: [db] }
 `
-  const adapted = adapt(sourceOf({ 'a.yml': base, 'b.yml': over }, ['a.yml', 'b.yml']))
+  const adapted = adapt(sourceOf({ 'a.yml': base, 'b.yml': override }, ['a.yml', 'b.yml']))
   const web = stackOf(adapted).services.find(({ name }) => name === 'web')
   const mounts = web?.volumes?.map(({ source, target }) => `${source ?? ''}:${target ?? ''}`)
   expect(mounts?.toSorted()).toEqual(['/srv/c:/c', '/srv/other:/a', '/srv/own:/b'])

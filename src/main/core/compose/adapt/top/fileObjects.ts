@@ -2,31 +2,31 @@
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { substitute } from '../../load/template.ts'
-import { fromTop } from '../namedFiles.ts'
-import { namesFile } from '../names.ts'
-import { foldersOf, led } from '../relativePaths.ts'
-import type { Scene } from '../scene.ts'
-import { dropKey, hasKey, setKey, textIn, word } from '../yamlNodes.ts'
+import { toProjectPath } from '../namedFiles.ts'
+import { nameFromPath } from '../names.ts'
+import { foldersOf, rebasePath } from '../relativePaths.ts'
+import type { RuleContext } from '../scene.ts'
+import { dropKey, hasKey, setKey, textIn, plainScalar } from '../yamlNodes.ts'
 
-export function adaptFileObject(scene: Scene, kind: 'secrets' | 'configs', name: string): void {
-  leadFile(scene)
-  if (hasKey(scene.node, 'content')) content(scene, kind, name)
-  if (hasKey(scene.node, 'environment')) variable(scene, kind, name)
+export function adaptFileObject(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+  rebaseFile(context)
+  if (hasKey(context.node, 'content')) content(context, kind, name)
+  if (hasKey(context.node, 'environment')) adaptEnvironmentSource(context, kind, name)
 }
 
-function leadFile(scene: Scene): void {
-  const file = textIn(scene.node, 'file')
-  const [from, to] = foldersOf(scene)
-  if (file === null || from === to || led(file, from, to) === file) return
-  setKey(scene.node, 'file', word(led(file, from, to)))
-  scene.touch()
+function rebaseFile(context: RuleContext): void {
+  const file = textIn(context.node, 'file')
+  const [from, to] = foldersOf(context)
+  if (file === null || from === to || rebasePath(file, from, to) === file) return
+  setKey(context.node, 'file', plainScalar(rebasePath(file, from, to)))
+  context.markChanged()
 }
 
-function content(scene: Scene, kind: 'secrets' | 'configs', name: string): void {
-  const { node } = scene
-  const { text, filled, open } = filledContent(scene, textIn(node, 'content') ?? '')
-  const path = freePath(scene, `${kind}/${namesFile(name)}`)
-  scene.tell({
+function content(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+  const { node } = context
+  const { text, filled, unresolved } = interpolateContent(context, textIn(node, 'content') ?? '')
+  const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
+  context.propose({
     key: 'content',
     effect: 'changed',
     title: `content becomes the file ${path}`,
@@ -35,90 +35,90 @@ function content(scene: Scene, kind: 'secrets' | 'configs', name: string): void 
       ...(filled.size === 0
         ? []
         : [`The file contains the current values of ${[...filled].join(', ')}. Update it if they change.`]),
-      ...(open.size === 0
+      ...(unresolved.size === 0
         ? []
         : [
-            `Not replaced: ${[...open].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
+            `Not replaced: ${[...unresolved].join(', ')}. The value is not set or may be a secret from the stack’s variables. Enter it in the file manually.`,
           ]),
     ].join(' '),
     switchable: false,
   })
-  addFile(scene, path, text)
+  addFile(context, path, text)
   dropKey(node, 'content')
-  setKey(node, 'file', word(`./${path}`))
+  setKey(node, 'file', plainScalar(`./${path}`))
 }
 
 /** Matches `$$`, `$A` and `${A…}`, including one nested variable. */
-const variableUse = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
+const variablePattern = /\$(?:\$|[A-Za-z_]\w*|\{(?:[^{}]|\{[^{}]*\})*\})/g
 
 /**
  * Interpolates as Compose would, because config files are not interpolated at deploy time. Unset variables and
  * stack variables that may be secret are left as written and returned in `unresolved`.
  */
-function filledContent(
-  { stack }: Scene,
+function interpolateContent(
+  { stack }: RuleContext,
   content: string,
-): { readonly text: string; readonly filled: ReadonlySet<string>; readonly open: ReadonlySet<string> } {
+): { readonly text: string; readonly filled: ReadonlySet<string>; readonly unresolved: ReadonlySet<string> } {
   const inFile = dotEnvOf(stack.source)
   const filled = new Set<string>()
-  const open = new Set<string>()
-  const text = content.replace(variableUse, (written) => {
-    const { text: value, uses, faults } = substitute(written, stack.lookup)
-    const isOpen = uses.some(({ name, fallback }) => {
+  const unresolved = new Set<string>()
+  const text = content.replace(variablePattern, (raw) => {
+    const { text: value, uses, issues } = substitute(raw, stack.lookup)
+    const isUnresolved = uses.some(({ name, fallback }) => {
       const known = stack.lookup(name)
       return known === undefined
         ? fallback === null
         : // The main process masks a hidden value as `${NAME}`.
           known === `\${${name}}` || (inFile.get(name) !== known && mayBeSecret(name, known))
     })
-    const isNested = written.includes('{', 2)
-    if (isOpen || isNested || faults.some(({ kind }) => kind !== 'foreign')) {
-      open.add(written)
-      return written
+    const isNested = raw.includes('{', 2)
+    if (isUnresolved || isNested || issues.some(({ kind }) => kind !== 'foreign')) {
+      unresolved.add(raw)
+      return raw
     }
     for (const { name } of uses) filled.add(name)
     return value
   })
-  return { text, filled, open }
+  return { text, filled, unresolved }
 }
 
-function variable(scene: Scene, kind: 'secrets' | 'configs', name: string): void {
-  const { node, stack } = scene
+function adaptEnvironmentSource(context: RuleContext, kind: 'secrets' | 'configs', name: string): void {
+  const { node, stack } = context
   const variableName = textIn(node, 'environment') ?? ''
   const value = stack.source.env[variableName] ?? dotEnvOf(stack.source).get(variableName) ?? null
-  const what = kind === 'secrets' ? 'secret' : 'config'
-  const external = { id: 'external', label: `A ${what} that already exists in the swarm` }
+  const noun = kind === 'secrets' ? 'secret' : 'config'
+  const external = { id: 'external', label: `A ${noun} that already exists in the swarm` }
   const file = { id: 'file', label: `A file with the value of ${variableName}` }
-  const path = freePath(scene, `${kind}/${namesFile(name)}`)
-  const { way } = scene.tell({
+  const path = uniquePath(context, `${kind}/${nameFromPath(name)}`)
+  const { way } = context.propose({
     key: 'environment',
     effect: 'asked',
     title: (choice) =>
       choice.way === 'file'
-        ? `The ${what} ${name} becomes the file ${path}`
-        : `The ${what} ${name} becomes external`,
-    reason: `A stack cannot read a ${what} from a variable.`,
+        ? `The ${noun} ${name} becomes the file ${path}`
+        : `The ${noun} ${name} becomes external`,
+    reason: `A stack cannot read a ${noun} from a variable.`,
     hint: (choice) =>
-      choice.way === 'file' ? '' : `Create the ${what} ${name} before the stack is deployed.`,
+      choice.way === 'file' ? '' : `Create the ${noun} ${name} before the stack is deployed.`,
     switchable: false,
     ways: value === null ? [external] : [external, file],
     way: 'external',
   })
   dropKey(node, 'environment')
   if (way === 'file' && value !== null) {
-    addFile(scene, path, value)
-    setKey(node, 'file', word(`./${path}`))
-  } else setKey(node, 'external', word('true'))
+    addFile(context, path, value)
+    setKey(node, 'file', plainScalar(`./${path}`))
+  } else setKey(node, 'external', plainScalar('true'))
 }
 
 /** Appends a number if the file exists. The path is relative to the Compose file. */
-function freePath(scene: Scene, path: string): string {
-  const isTaken = (each: string): boolean => scene.stack.files.has(fromTop(scene, each))
+function uniquePath(context: RuleContext, path: string): string {
+  const isTaken = (each: string): boolean => context.stack.files.has(toProjectPath(context, each))
   if (!isTaken(path)) return path
   for (let count = 2; ; count++) if (!isTaken(`${path}_${count}`)) return `${path}_${count}`
 }
 
-function addFile(scene: Scene, written: string, text: string): void {
-  const path = fromTop(scene, written)
-  scene.stack.files.set(path, { path, text, encoding: 'utf8' })
+function addFile(context: RuleContext, raw: string, text: string): void {
+  const path = toProjectPath(context, raw)
+  context.stack.files.set(path, { path, text, encoding: 'utf8' })
 }

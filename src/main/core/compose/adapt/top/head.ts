@@ -1,17 +1,17 @@
 // Adapts the root of a file: the project name and version 1 services.
 import { isMap, Pair, YAMLMap } from 'yaml'
-import type { Scene } from '../scene.ts'
-import { dropKey, hasKey, textIn, word } from '../yamlNodes.ts'
+import type { RuleContext } from '../scene.ts'
+import { dropKey, hasKey, textIn, plainScalar } from '../yamlNodes.ts'
 
 /** Version 1 files have no `services` key and define services at the top level. */
-export function wrapServices(scene: Scene): void {
-  const { node } = scene
+export function wrapServices(context: RuleContext): void {
+  const { node } = context
   if (hasKey(node, 'services') || hasKey(node, 'version')) return
   const services = node.items.filter(
     ({ value }) => isMap(value) && ['image', 'build'].some((key) => hasKey(value, key)),
   )
   if (services.length === 0) return
-  scene.tell({
+  context.propose({
     key: 'services',
     effect: 'changed',
     title: 'The services move under the services key',
@@ -22,18 +22,18 @@ export function wrapServices(scene: Scene): void {
   const into = new YAMLMap()
   into.items = services
   node.items = node.items.filter((pair) => !services.includes(pair))
-  node.items.push(new Pair(word('services'), into))
+  node.items.push(new Pair(plainScalar('services'), into))
 }
 
-export function adaptName(scene: Scene): void {
-  if (!hasKey(scene.node, 'name')) return
-  const name = textIn(scene.node, 'name') ?? ''
-  scene.tell({
+export function adaptName(context: RuleContext): void {
+  if (!hasKey(context.node, 'name')) return
+  const name = textIn(context.node, 'name') ?? ''
+  context.propose({
     key: 'name',
     effect: 'dropped',
-    title: `name ${name} is dropped: the stack is called ${scene.stack.stack}`,
+    title: `name ${name} is dropped: the stack is called ${context.stack.stack}`,
     reason: 'A stack gets its name when it is deployed.',
     switchable: false,
   })
-  dropKey(scene.node, 'name')
+  dropKey(context.node, 'name')
 }

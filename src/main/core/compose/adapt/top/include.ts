@@ -3,8 +3,8 @@ import { isMap, isSeq, visit } from 'yaml'
 import { mayBeSecret } from '../../../../../shared/access/mayBeSecret.ts'
 import { dotEnvOf } from '../../load/loadFiles.ts'
 import { substitute } from '../../load/template.ts'
-import { folderOf, foldersOf, joined } from '../relativePaths.ts'
-import type { Scene } from '../scene.ts'
+import { folderOf, foldersOf, joinPath } from '../relativePaths.ts'
+import type { RuleContext } from '../scene.ts'
 import { dropKey, hasKey, pairOf, textsOf, valueOf } from '../yamlNodes.ts'
 
 interface Inclusion {
@@ -18,55 +18,55 @@ interface Inclusion {
 function inclusionsOf(value: unknown, base: string): readonly Inclusion[] {
   return (isSeq(value) ? value.items : [value]).flatMap((item) => {
     const pathsAt = (key: string): readonly string[] =>
-      textsOf(isMap(item) ? valueOf(item, key) : null).map((path) => joined(base, path))
-    const paths = isMap(item) ? pathsAt('path') : textsOf(item).map((path) => joined(base, path))
+      textsOf(isMap(item) ? valueOf(item, key) : null).map((path) => joinPath(base, path))
+    const paths = isMap(item) ? pathsAt('path') : textsOf(item).map((path) => joinPath(base, path))
     const [first] = paths
     if (first === undefined) return []
     const folder = pathsAt('project_directory')[0] ?? folderOf(first)
-    const hasOwn = isMap(item) && hasKey(item, 'env_file')
+    const hasEnvFile = isMap(item) && hasKey(item, 'env_file')
     // `env_file: /dev/null` makes Compose skip all env files, including .env.
-    const own = pathsAt('env_file').filter((path) => path !== 'dev/null')
-    return [{ paths, folder, envFiles: hasOwn ? own : [joined(folder, '.env')] }]
+    const scoped = pathsAt('env_file').filter((path) => path !== 'dev/null')
+    return [{ paths, folder, envFiles: hasEnvFile ? scoped : [joinPath(folder, '.env')] }]
   })
 }
 
 /** As in Compose, later env files override earlier ones, and the including file's variables override both. */
-function variablesFor({ file, stack }: Scene, envFiles: readonly string[]): ReadonlyMap<string, string> {
+function variablesFor({ file, stack }: RuleContext, envFiles: readonly string[]): ReadonlyMap<string, string> {
   const { files, source, included } = stack
-  const own = envFiles.flatMap((path) => {
+  const scoped = envFiles.flatMap((path) => {
     const found = files.get(path)
     if (found === undefined) return []
     return [
       ...dotEnvOf({ ...source, files: [{ ...found, path: '.env' }], compose: ['.env'], readsDotEnv: true }),
     ]
   })
-  return new Map([...own, ...(included.get(file.path)?.variables ?? [])])
+  return new Map([...scoped, ...(included.get(file.path)?.variables ?? [])])
 }
 
 /** A stack has one set of variables, so an included file's values become defaults, except possible secrets. */
-export function fillIncluded(scene: Scene): void {
-  const { file, stack, node } = scene
-  const how = stack.included.get(file.path)
-  if (how === undefined) return
-  const own = new Map([...how.variables].filter(([name]) => stack.lookup(name) === undefined))
+export function inlineIncludedVariables(context: RuleContext): void {
+  const { file, stack, node } = context
+  const inclusion = stack.included.get(file.path)
+  if (inclusion === undefined) return
+  const scoped = new Map([...inclusion.variables].filter(([name]) => stack.lookup(name) === undefined))
   const filled = new Set<string>()
   const secret = new Set<string>()
   visit(file.document, {
     Scalar: (key, scalar) => {
       if (key === 'key' || typeof scalar.value !== 'string') return
-      scalar.value = scalar.value.replace(variableUse, (written: string, braced?: string, bare?: string) => {
+      scalar.value = scalar.value.replace(variablePattern, (raw: string, braced?: string, bare?: string) => {
         const name = braced ?? bare ?? ''
-        const value = own.get(name)
-        if (value === undefined) return written
+        const value = scoped.get(name)
+        if (value === undefined) return raw
         const isSecret = mayBeSecret(name, value)
         ;(isSecret ? secret : filled).add(name)
-        return isSecret ? written : withDefault(written, name, value)
+        return isSecret ? raw : withDefault(raw, name, value)
       })
     },
   })
-  const from = how.envFiles.join(', ')
+  const from = inclusion.envFiles.join(', ')
   if (filled.size > 0) {
-    scene.tell({
+    context.propose({
       key: 'variables',
       effect: 'changed',
       title: `Variables specific to ${file.path} become default values: ${[...filled].join(', ')}`,
@@ -86,20 +86,20 @@ export function fillIncluded(scene: Scene): void {
 }
 
 /** Using a default lets the loader convert the value to the type of its key: string, number or boolean. */
-function withDefault(written: string, name: string, value: string): string {
-  const isAlternative = /^\$\{\w+:?\+/.test(written)
+function withDefault(raw: string, name: string, value: string): string {
+  const isAlternative = /^\$\{\w+:?\+/.test(raw)
   if (isAlternative || /[$}]/.test(value))
-    return substitute(written, () => value).text.replaceAll('$', '$$$$')
+    return substitute(raw, () => value).text.replaceAll('$', '$$$$')
   if (value !== '') return `\${${name}:-${value}}`
   // With a colon, an empty value counts as unset.
-  return /^\$\{\w+:/.test(written) ? written : `\${${name}-}`
+  return /^\$\{\w+:/.test(raw) ? raw : `\${${name}-}`
 }
 
 /** Also matches `$$`, so that an escaped dollar sign does not start a variable. */
-const variableUse = /\$(?:\$|\{([A-Za-z_]\w*)[^{}]*\}|([A-Za-z_]\w*))/g
+const variablePattern = /\$(?:\$|\{([A-Za-z_]\w*)[^{}]*\}|([A-Za-z_]\w*))/g
 
-function noteMissing(scene: Scene, paths: readonly string[], envFiles: readonly string[]): void {
-  const { file, node, stack } = scene
+function warnMissingEnvFiles(context: RuleContext, paths: readonly string[], envFiles: readonly string[]): void {
+  const { file, node, stack } = context
   const missing = envFiles.filter((path) => !stack.files.has(path))
   if (missing.length === 0) return
   stack.problems.push({
@@ -113,13 +113,13 @@ function noteMissing(scene: Scene, paths: readonly string[], envFiles: readonly 
 }
 
 /** Adds included files to the merge list, after the including file. */
-export function adaptInclude(scene: Scene): void {
-  const { node, file, stack } = scene
+export function adaptInclude(context: RuleContext): void {
+  const { node, file, stack } = context
   if (!hasKey(node, 'include')) return
-  const inclusions = inclusionsOf(valueOf(node, 'include'), foldersOf(scene)[0])
+  const inclusions = inclusionsOf(valueOf(node, 'include'), foldersOf(context)[0])
   const paths = [...new Set(inclusions.flatMap((each) => each.paths))]
   const missing = paths.filter((path) => !stack.files.has(path))
-  scene.tell({
+  context.propose({
     key: 'include',
     effect: missing.length === 0 ? 'changed' : 'refused',
     title:
@@ -131,18 +131,18 @@ export function adaptInclude(scene: Scene): void {
     switchable: false,
   })
   const at = stack.compose.indexOf(file.path)
-  const fresh = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
+  const added = paths.filter((path) => stack.files.has(path) && !stack.compose.includes(path))
   // Insert after this file: the first file sets the base folder, and included files cannot conflict with it.
-  stack.compose.splice(at + 1, 0, ...fresh)
-  for (const { paths: its, folder, envFiles } of inclusions) {
-    noteMissing(
-      scene,
-      its,
-      envFiles.filter((path) => path !== joined(folder, '.env')),
+  stack.compose.splice(at + 1, 0, ...added)
+  for (const { paths: includedPaths, folder, envFiles } of inclusions) {
+    warnMissingEnvFiles(
+      context,
+      includedPaths,
+      envFiles.filter((path) => path !== joinPath(folder, '.env')),
     )
-    const variables = variablesFor(scene, envFiles)
-    for (const path of its)
-      if (fresh.includes(path)) stack.included.set(path, { folder, envFiles, variables })
+    const variables = variablesFor(context, envFiles)
+    for (const path of includedPaths)
+      if (added.includes(path)) stack.included.set(path, { folder, envFiles, variables })
   }
   dropKey(node, 'include')
 }

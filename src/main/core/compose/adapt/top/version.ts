@@ -1,35 +1,35 @@
 // Sets the file format version, which applies to all files of a stack.
 import { isMap, isNode, Pair } from 'yaml'
-import type { Scene } from '../scene.ts'
-import { hasKey, mapIn, pairOf, quoted, textOf, word } from '../yamlNodes.ts'
+import type { RuleContext } from '../scene.ts'
+import { hasKey, mapIn, pairOf, quoted, textOf, plainScalar } from '../yamlNodes.ts'
 
 /** A Swarm-compatible file keeps its version unless a change requires a later one. */
-export function adaptVersions(files: readonly Scene[], services: readonly Scene[], isChanged: boolean): void {
-  const needed = Math.max(8, ...services.map(minorFor))
+export function adaptVersions(files: readonly RuleContext[], services: readonly RuleContext[], isChanged: boolean): void {
+  const needed = Math.max(8, ...services.map(requiredMinorVersion))
   for (const file of files) adaptVersion(file, needed, isChanged)
 }
 
 /** The lowest 3.x version, starting at 3.8, that supports all of the service's keys. */
-function minorFor({ node }: Scene): number {
+function requiredMinorVersion({ node }: RuleContext): number {
   const uses = mapIn(node, 'networks')?.items ?? []
   if (uses.some(({ value }) => isMap(value) && hasKey(value, 'driver_opts'))) return 13
   if (hasKey(mapIn(node, 'healthcheck'), 'start_interval')) return 12
   return hasKey(node, 'cgroupns_mode') || hasKey(mapIn(node, 'deploy', 'resources', 'limits'), 'pids') ? 9 : 8
 }
 
-function adaptVersion(scene: Scene, needed: number, isChanged: boolean): void {
-  const { node } = scene
+function adaptVersion(context: RuleContext, needed: number, isChanged: boolean): void {
+  const { node } = context
   const pair = pairOf(node, 'version')
-  const given = textOf(pair?.value)
-  const minor = /^3(?:\.(\d+))?$/.exec(given ?? '')
+  const current = textOf(pair?.value)
+  const minor = /^3(?:\.(\d+))?$/.exec(current ?? '')
   if (minor !== null && (!isChanged || Number(minor[1] ?? '0') >= needed)) return
   if (pair === undefined && !isChanged) return
-  scene.tell({
+  context.propose({
     key: 'version',
     effect: 'changed',
-    title: `version ${given === null ? '' : `${given} `}becomes 3.${needed}`,
+    title: `version ${current === null ? '' : `${current} `}becomes 3.${needed}`,
     reason:
-      given === null
+      current === null
         ? 'The version tells Docker which file format to use.'
         : minor === null
           ? 'Stack files use version 3.'
@@ -42,12 +42,12 @@ function adaptVersion(scene: Scene, needed: number, isChanged: boolean): void {
     pair.value = version
     return
   }
-  const fresh = new Pair(word('version'), version)
+  const versionPair = new Pair(plainScalar('version'), version)
   const first = node.items[0]?.key
   // Keep the file's header comment above the new key.
   if (isNode(first)) {
-    fresh.key.commentBefore = first.commentBefore
+    versionPair.key.commentBefore = first.commentBefore
     first.commentBefore = undefined
   }
-  node.items.unshift(fresh)
+  node.items.unshift(versionPair)
 }

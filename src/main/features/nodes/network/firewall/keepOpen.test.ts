@@ -1,19 +1,19 @@
 import { describe, expect, it } from 'vitest'
-import { keepOpen } from './keepOpen.ts'
-import { openPort, type Opening } from './openPort.ts'
-import type { Place } from './readRules.ts'
+import { getPersistCommands } from './keepOpen.ts'
+import { getOpenPortCommands, type PortOpening } from './openPort.ts'
+import type { RuleLocation } from './readRules.ts'
 
-const opening: Opening = { proto: 'tcp', port: 2377, peers: ['10.0.0.2'], direction: 'in' }
-const openedBy = (place: Place): readonly string[] => openPort(place, opening).commands
+const opening: PortOpening = { proto: 'tcp', port: 2377, peers: ['10.0.0.2'], direction: 'in' }
+const openedBy = (place: RuleLocation): readonly string[] => getOpenPortCommands(place, opening).commands
 const byIptables = openedBy({ tool: 'iptables', table: 'filter', chain: 'INPUT' })
 const byNft = openedBy({ tool: 'nft', family: 'inet', table: 'filter', chain: 'input' })
 const system = (id: string, ...like: string[]) => ({ id, version: '', name: '', like })
 
 describe('persisting an opened port', () => {
   it('needs no commands with ufw or firewalld', () => {
-    expect(keepOpen(openedBy({ tool: 'ufw' }), system('ubuntu', 'debian'))).toBeNull()
-    const firewalld = openedBy({ tool: 'firewalld', zone: 'public', denies: false })
-    expect(keepOpen(firewalld, system('fedora'))).toBeNull()
+    expect(getPersistCommands(openedBy({ tool: 'ufw' }), system('ubuntu', 'debian'))).toBeNull()
+    const firewalld = openedBy({ tool: 'firewalld', zone: 'public', hasDenyRules: false })
+    expect(getPersistCommands(firewalld, system('fedora'))).toBeNull()
   })
 
   it.each([
@@ -28,11 +28,11 @@ describe('persisting an opened port', () => {
     ['alpine', 'rc-service iptables save && rc-update add iptables'],
     ['arch', 'iptables-save -f /etc/iptables/iptables.rules && systemctl enable iptables'],
   ])('saves iptables rules on %s', (id, command) => {
-    expect(keepOpen(byIptables, system(id))).toEqual([command])
+    expect(getPersistCommands(byIptables, system(id))).toEqual([command])
   })
 
   it('appends nft rules to the boot file after checking that it still loads', () => {
-    expect(keepOpen(byNft, system('debian'))).toEqual([
+    expect(getPersistCommands(byNft, system('debian'))).toEqual([
       'cp -p /etc/nftables.conf /etc/nftables.conf.new',
       "echo 'insert rule inet filter input ip saddr 10.0.0.2 tcp dport 2377 accept' >>/etc/nftables.conf.new",
       '(echo flush ruleset; cat /etc/nftables.conf.new) | nft -c -f - && mv /etc/nftables.conf.new /etc/nftables.conf && systemctl enable nftables',
@@ -40,8 +40,8 @@ describe('persisting an opened port', () => {
   })
 
   it('is unsupported on other systems and for iptables-legacy', () => {
-    expect(keepOpen(byIptables, system('opensuse-leap', 'suse'))).toEqual([])
+    expect(getPersistCommands(byIptables, system('opensuse-leap', 'suse'))).toEqual([])
     const legacy = openedBy({ tool: 'iptables-legacy', table: 'filter', chain: 'INPUT' })
-    expect(keepOpen(legacy, system('debian'))).toEqual([])
+    expect(getPersistCommands(legacy, system('debian'))).toEqual([])
   })
 })

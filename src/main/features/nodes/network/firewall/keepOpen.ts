@@ -1,28 +1,28 @@
 // Builds distribution-specific commands that keep an opened port open after a reboot.
 import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
-import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
+import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
 
 /**
  * Commands that save the iptables or ip6tables rules and restore them before Docker starts, taken from each
  * distribution's manual. Docker's rules are saved too, but Docker recreates them at startup.
  */
-const savedBy: Partial<Record<Family, (tool: string) => string>> = {
+const saveCommands: Partial<Record<OsFamily, (tool: string) => string>> = {
   debian: () =>
     'DEBIAN_FRONTEND=noninteractive apt-get install -y iptables-persistent && netfilter-persistent save',
-  fedora: ofSysconfig,
-  rhel: ofSysconfig,
-  amazon: ofSysconfig,
+  fedora: sysconfigSaveCommand,
+  rhel: sysconfigSaveCommand,
+  amazon: sysconfigSaveCommand,
   alpine: (tool) => `rc-service ${tool} save && rc-update add ${tool}`,
   arch: (tool) => `${tool}-save -f /etc/iptables/${tool}.rules && systemctl enable ${tool}`,
 }
 
 /** Since RHEL 9, another package provides the name `iptables-services`. */
-function ofSysconfig(tool: string): string {
+function sysconfigSaveCommand(tool: string): string {
   return `yum install -y iptables-services && ${tool}-save >/etc/sysconfig/${tool} && systemctl enable ${tool}`
 }
 
 /** The file that nftables loads at boot, and the command that enables loading it. */
-const nftFiles: Partial<Record<Family, readonly [file: string, enable: string]>> = {
+const nftFiles: Partial<Record<OsFamily, readonly [file: string, enable: string]>> = {
   debian: ['/etc/nftables.conf', 'systemctl enable nftables'],
   fedora: ['/etc/sysconfig/nftables.conf', 'systemctl enable nftables'],
   rhel: ['/etc/sysconfig/nftables.conf', 'systemctl enable nftables'],
@@ -34,25 +34,25 @@ const nftFiles: Partial<Record<Family, readonly [file: string, enable: string]>>
  * @param commands the commands that opened the port
  * @returns commands for a root shell. Empty if the system is unsupported, null if the rules already persist.
  */
-export function keepOpen(commands: readonly string[], os: MachineFacts['os']): string[] | null {
+export function getPersistCommands(commands: readonly string[], os: MachineFacts['os']): string[] | null {
   const tools = [...new Set(commands.map((command) => command.split(' ')[0] ?? ''))]
-  const passing = tools.filter((tool) => tool === 'nft' || /^ip6?tables/.test(tool))
-  if (passing.length === 0) return null
-  const family = familyOf(os)
-  const kept = passing.map((tool): readonly string[] => {
-    if (tool === 'nft') return keptByNft(commands, family)
+  const volatileTools = tools.filter((tool) => tool === 'nft' || /^ip6?tables/.test(tool))
+  if (volatileTools.length === 0) return null
+  const family = getOsFamily(os)
+  const commandsPerTool = volatileTools.map((tool): readonly string[] => {
+    if (tool === 'nft') return getNftPersistCommands(commands, family)
     // The save commands use the default iptables, which does not see legacy rules.
-    const save = tool.endsWith('-legacy') ? undefined : savedBy[family]
+    const save = tool.endsWith('-legacy') ? undefined : saveCommands[family]
     return save === undefined ? [] : [save(tool)]
   })
-  return kept.some((lines) => lines.length === 0) ? [] : [...new Set(kept.flat())]
+  return commandsPerTool.some((lines) => lines.length === 0) ? [] : [...new Set(commandsPerTool.flat())]
 }
 
 /**
  * Appends the rules only if the file itself defines their chains, because a file that fails to load would leave
  * the node without a firewall. `nft list ruleset` is no option: it prints Docker's rules in a form it cannot load.
  */
-function keptByNft(commands: readonly string[], family: Family): readonly string[] {
+function getNftPersistCommands(commands: readonly string[], family: OsFamily): readonly string[] {
   const found = nftFiles[family]
   if (found === undefined) return []
   const [file, enable] = found

@@ -1,8 +1,8 @@
 // Builds the commands that open a Swarm port to the other nodes only, for each supported firewall tool.
-import type { Place } from './readRules.ts'
+import type { RuleLocation } from './readRules.ts'
 
 /** A port to open, from the point of view of the node with the firewall. */
-export interface Opening {
+export interface PortOpening {
   readonly proto: 'tcp' | 'udp'
   readonly port: number
   /** Addresses or subnets of the other nodes. */
@@ -10,44 +10,44 @@ export interface Opening {
   readonly direction: 'in' | 'out'
 }
 
-export interface Opened {
+export interface FirewallCommands {
   /** Must be run as root. */
   readonly commands: readonly string[]
   readonly undo: readonly string[]
 }
 
-const isSix = (address: string): boolean => address.includes(':')
+const isIpv6 = (address: string): boolean => address.includes(':')
 
-export function openPort(place: Place, { proto, port, peers, direction }: Opening): Opened {
-  const both = (of: (peer: string) => readonly [command: string, undo: string]): Opened => {
-    const all = peers.map(of)
+export function getOpenPortCommands(location: RuleLocation, { proto, port, peers, direction }: PortOpening): FirewallCommands {
+  const forEachPeer = (build: (peer: string) => readonly [command: string, undo: string]): FirewallCommands => {
+    const all = peers.map(build)
     return { commands: all.map(([command]) => command), undo: all.map(([, undo]) => undo) }
   }
-  const isIn = direction === 'in'
-  switch (place.tool) {
+  const isInbound = direction === 'in'
+  switch (location.tool) {
     case 'ufw':
-      return both((peer) => {
-        const rule = isIn
+      return forEachPeer((peer) => {
+        const rule = isInbound
           ? `allow proto ${proto} from ${peer} to any port ${port}`
           : `allow out proto ${proto} to ${peer} port ${port}`
         return [`ufw prepend ${rule}`, `ufw delete ${rule}`]
       })
     case 'firewalld': {
-      const order = place.denies ? ' priority="-100"' : ''
+      const priority = location.hasDenyRules ? ' priority="-100"' : ''
       const change = (verb: string, peer: string): string => {
-        const family = isSix(peer) ? 'ipv6' : 'ipv4'
-        const rule = `'rule${order} family="${family}" source address="${peer}" port port="${port}" protocol="${proto}" accept'`
-        const words = `--zone=${place.zone} --${verb}-rich-rule=${rule}`
-        return `firewall-cmd ${words} && firewall-cmd --permanent ${words}`
+        const family = isIpv6(peer) ? 'ipv6' : 'ipv4'
+        const rule = `'rule${priority} family="${family}" source address="${peer}" port port="${port}" protocol="${proto}" accept'`
+        const args = `--zone=${location.zone} --${verb}-rich-rule=${rule}`
+        return `firewall-cmd ${args} && firewall-cmd --permanent ${args}`
       }
-      return both((peer) => [change('add', peer), change('remove', peer)])
+      return forEachPeer((peer) => [change('add', peer), change('remove', peer)])
     }
     case 'nft': {
-      const { family, table, chain } = place
-      const { commands } = both((peer) => {
-        const end = `${isSix(peer) ? 'ip6' : 'ip'} ${isIn ? 'saddr' : 'daddr'}`
+      const { family, table, chain } = location
+      const { commands } = forEachPeer((peer) => {
+        const addressMatch = `${isIpv6(peer) ? 'ip6' : 'ip'} ${isInbound ? 'saddr' : 'daddr'}`
         return [
-          `nft insert rule ${family} ${table} ${chain} ${end} ${peer} ${proto} dport ${port} accept`,
+          `nft insert rule ${family} ${table} ${chain} ${addressMatch} ${peer} ${proto} dport ${port} accept`,
           '',
         ]
       })
@@ -55,10 +55,10 @@ export function openPort(place: Place, { proto, port, peers, direction }: Openin
       return { commands, undo: [list, `nft delete rule ${family} ${table} ${chain} handle N`] }
     }
     default: {
-      const tool = place.table === 'filter' ? place.tool : `${place.tool} -t ${place.table}`
-      return both((peer) => {
-        const rule = `-p ${proto} --dport ${port} ${isIn ? '-s' : '-d'} ${peer} -j ACCEPT`
-        return [`${tool} -I ${place.chain} 1 ${rule}`, `${tool} -D ${place.chain} ${rule}`]
+      const tool = location.table === 'filter' ? location.tool : `${location.tool} -t ${location.table}`
+      return forEachPeer((peer) => {
+        const rule = `-p ${proto} --dport ${port} ${isInbound ? '-s' : '-d'} ${peer} -j ACCEPT`
+        return [`${tool} -I ${location.chain} 1 ${rule}`, `${tool} -D ${location.chain} ${rule}`]
       })
     }
   }

@@ -4,10 +4,10 @@ import type { MachineFacts } from '../../../../../shared/model/machineCheck.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
 
 /** The tool that manages a rule, and the chain or zone that contains it. */
-export type Place =
+export type RuleLocation =
   | { readonly tool: 'ufw' }
   /** Deny rules take precedence over an accept rule, unless the accept rule has a higher priority. */
-  | { readonly tool: 'firewalld'; readonly zone: string; readonly denies: boolean }
+  | { readonly tool: 'firewalld'; readonly zone: string; readonly hasDenyRules: boolean }
   | { readonly tool: 'nft'; readonly family: string; readonly table: string; readonly chain: string }
   | { readonly tool: IptablesTool; readonly table: string; readonly chain: string }
 export type IptablesTool = (typeof iptablesTools)[number]
@@ -16,17 +16,17 @@ const iptablesTools = ['iptables', 'ip6tables', 'iptables-legacy', 'ip6tables-le
 export interface DropRule {
   /** In the firewall's own syntax, without counters. */
   readonly rule: string
-  readonly place: Place
+  readonly place: RuleLocation
   /** Null if the rule has no counter. */
   readonly packets: number | null
 }
 
-export interface Rules {
+export interface FirewallRules {
   readonly os: MachineFacts['os']
   /** The 24 in the node's address 10.0.0.5/24. Null if unknown. */
-  readonly bits: number | null
+  readonly prefixLength: number | null
   /** The tool that manages the rules, if one is active. */
-  readonly keeper: Extract<Place, { tool: 'ufw' | 'firewalld' }> | null
+  readonly frontend: Extract<RuleLocation, { tool: 'ufw' | 'firewalld' }> | null
   readonly drops: readonly DropRule[]
 }
 
@@ -54,7 +54,7 @@ part end
 `
 
 /** Returns null without root access or if the node does not respond. @throws only the signal's reason */
-export async function readRules(host: Host, address: string, signal: AbortSignal): Promise<Rules | null> {
+export async function readRules(host: Host, address: string, signal: AbortSignal): Promise<FirewallRules | null> {
   try {
     const shell = await host.shell(signal)
     const { stdout } = await shell.run(script(address), { signal, asRoot: true })
@@ -66,35 +66,35 @@ export async function readRules(host: Host, address: string, signal: AbortSignal
 }
 
 /** Returns null if the script's output is incomplete. */
-export function parseRules(said: string): Rules | null {
-  const parts = new Map(
-    said.split(/^=== /m).map((part) => {
+export function parseRules(output: string): FirewallRules | null {
+  const sections = new Map(
+    output.split(/^=== /m).map((part) => {
       const end = part.indexOf('\n')
       return [part.slice(0, end).trim(), part.slice(end + 1).trim()] as const
     }),
   )
-  if (!parts.has('end')) return null
-  const of = (name: string): string => parts.get(name) ?? ''
-  const [id = '', version = '', name = '', like = ''] = of('os').split('|')
-  const [, bits] = / inet6? \S+\/(\d+)/.exec(of('own')) ?? []
-  const [zone = '', ...rich] = of('firewalld').split('\n')
-  const known = new Set(iptablesTools.flatMap((tool) => (of(tool) === '' ? [] : [tool.slice(0, -6)])))
+  if (!sections.has('end')) return null
+  const getSection = (name: string): string => sections.get(name) ?? ''
+  const [id = '', version = '', name = '', like = ''] = getSection('os').split('|')
+  const [, bits] = / inet6? \S+\/(\d+)/.exec(getSection('own')) ?? []
+  const [zone = '', ...rich] = getSection('firewalld').split('\n')
+  const coveredFamilies = new Set(iptablesTools.flatMap((tool) => (getSection(tool) === '' ? [] : [tool.slice(0, -6)])))
   return {
     os: { id, version, name, like: like.split(' ').filter((each) => each !== '') },
-    bits: bits === undefined ? null : Number(bits),
-    keeper: of('ufw').startsWith('Status: active')
+    prefixLength: bits === undefined ? null : Number(bits),
+    frontend: getSection('ufw').startsWith('Status: active')
       ? { tool: 'ufw' }
       : zone === ''
         ? null
-        : { tool: 'firewalld', zone, denies: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
+        : { tool: 'firewalld', zone, hasDenyRules: rich.some((rule) => /\b(drop|reject)\b/.test(rule)) },
     drops: [
-      ...iptablesTools.flatMap((tool) => iptablesDrops(of(tool), tool)),
+      ...iptablesTools.flatMap((tool) => parseIptablesDrops(getSection(tool), tool)),
       // Skip the tables that iptables has already listed.
-      ...nftDrops(of('nft')).filter(
+      ...parseNftDrops(getSection('nft')).filter(
         ({ place }) =>
           !(
             place.tool === 'nft' &&
-            known.has(place.family) &&
+            coveredFamilies.has(place.family) &&
             /^(filter|nat|mangle|raw|security)$/.test(place.table)
           ),
       ),
@@ -102,7 +102,7 @@ export function parseRules(said: string): Rules | null {
   }
 }
 
-function iptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
+function parseIptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
   let table = ''
   return saved.split('\n').flatMap((line): DropRule[] => {
     if (line.startsWith('*')) table = line.slice(1)
@@ -115,14 +115,14 @@ function iptablesDrops(saved: string, tool: IptablesTool): DropRule[] {
   })
 }
 
-function nftDrops(ruleset: string): DropRule[] {
+function parseNftDrops(ruleset: string): DropRule[] {
   let [family, table, chain] = ['', '', '']
   return ruleset.split('\n').flatMap((raw): DropRule[] => {
     const line = raw.replace(/ # handle \d+$/, '').trim()
-    const [, ofFamily, ofTable] = /^table (\S+) (\S+) \{/.exec(line) ?? []
-    if (ofFamily !== undefined && ofTable !== undefined) [family, table] = [ofFamily, ofTable]
-    const [, ofChain] = /^chain (\S+) \{/.exec(line) ?? []
-    if (ofChain !== undefined) chain = ofChain
+    const [, nextFamily, nextTable] = /^table (\S+) (\S+) \{/.exec(line) ?? []
+    if (nextFamily !== undefined && nextTable !== undefined) [family, table] = [nextFamily, nextTable]
+    const [, nextChain] = /^chain (\S+) \{/.exec(line) ?? []
+    if (nextChain !== undefined) chain = nextChain
     const isPolicy = /^type .*policy drop;/.test(line)
     if (!isPolicy && !/(^|\s)(drop|reject)(\s|$)/.test(line)) return []
     const [, packets] = /counter packets (\d+) bytes \d+/.exec(line) ?? []

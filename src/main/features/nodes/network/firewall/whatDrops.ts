@@ -1,8 +1,8 @@
 // Finds the firewall rule that dropped the test packets.
-import type { DropRule, Place, Rules } from './readRules.ts'
+import type { DropRule, RuleLocation, FirewallRules } from './readRules.ts'
 
 /** The test packets, from the point of view of the node with the firewall. */
-export interface Dropped {
+export interface DroppedPackets {
   readonly port: number
   /** The address of the other node. */
   readonly peer: string
@@ -10,44 +10,44 @@ export interface Dropped {
   readonly direction: 'in' | 'out'
 }
 
-export interface Drop {
+export interface DropRuleMatch {
   /** Empty if the firewall is known but the rule is not. */
   readonly rule: string
-  readonly place: Place
+  readonly place: RuleLocation
   /** The rule's counter increased during the test. */
-  readonly isSure: boolean
+  readonly isConfirmed: boolean
 }
 
 /** Compares a node's rules before and after the test. Returns null if no rule seems responsible. */
-export function whatDrops(before: Rules, after: Rules, dropped: Dropped): Drop | null {
+export function findDropRule(before: FirewallRules, after: FirewallRules, dropped: DroppedPackets): DropRuleMatch | null {
   const keyOf = ({ rule, place }: DropRule): string => `${JSON.stringify(place)} ${rule}`
-  const were = new Map(before.drops.map((each) => [keyOf(each), each.packets]))
-  const fitting = after.drops.flatMap((each) => {
-    const fit = isOnTheWay(each.place, dropped.direction) ? fitOf(each.rule, dropped) : null
+  const previousCounts = new Map(before.drops.map((each) => [keyOf(each), each.packets]))
+  const candidates = after.drops.flatMap((each) => {
+    const fit = matchesDirection(each.place, dropped.direction) ? scoreRule(each.rule, dropped) : null
     return fit === null ? [] : [{ ...each, fit }]
   })
-  const best = (rules: typeof fitting) => rules.toSorted((one, other) => other.fit - one.fit)[0]
-  const grown = best(
-    fitting.filter(
+  const best = (rules: typeof candidates) => rules.toSorted((one, other) => other.fit - one.fit)[0]
+  const increased = best(
+    candidates.filter(
       (each) =>
-        each.packets !== null && each.packets - (were.get(keyOf(each)) ?? 0) >= Math.ceil(dropped.count / 2),
+        each.packets !== null && each.packets - (previousCounts.get(keyOf(each)) ?? 0) >= Math.ceil(dropped.count / 2),
     ),
   )
-  if (grown !== undefined)
-    return { rule: grown.rule, place: placeOf(grown.place, after.keeper), isSure: true }
+  if (increased !== undefined)
+    return { rule: increased.rule, place: resolveLocation(increased.place, after.frontend), isConfirmed: true }
   // Among rules without counters, prefer one that names the port. Otherwise blame the firewall as a whole.
-  const silent = fitting.filter(({ packets }) => packets === null)
-  const named = best(silent.filter(({ fit }) => fit > 0))
+  const uncounted = candidates.filter(({ packets }) => packets === null)
+  const named = best(uncounted.filter(({ fit }) => fit > 0))
   if (named !== undefined)
-    return { rule: named.rule, place: placeOf(named.place, after.keeper), isSure: false }
-  const first = silent[0]
+    return { rule: named.rule, place: resolveLocation(named.place, after.frontend), isConfirmed: false }
+  const first = uncounted[0]
   if (first === undefined) return null
   const isPolicy = first.rule.startsWith('type ')
-  return { rule: isPolicy ? first.rule : '', place: placeOf(first.place, after.keeper), isSure: false }
+  return { rule: isPolicy ? first.rule : '', place: resolveLocation(first.place, after.frontend), isConfirmed: false }
 }
 
 /** Scores one point each for naming the port and the peer. Returns null if the rule is for other traffic. */
-function fitOf(rule: string, { port, peer, direction }: Dropped): number | null {
+function scoreRule(rule: string, { port, peer, direction }: DroppedPackets): number | null {
   const ports = [...rule.matchAll(/dports? (?:\{ )?(\d[\d:-]*(?:, ?\d[\d:-]*)*)/g)].flatMap(([, list = '']) =>
     list.split(','),
   )
@@ -56,26 +56,26 @@ function fitOf(rule: string, { port, peer, direction }: Dropped): number | null 
     return from !== undefined && to !== undefined && port >= from && port <= to
   })
   if (ports.length > 0 && !isNamed) return null
-  const end = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
-  const other = end.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
+  const addressPattern = direction === 'in' ? /(?:^|\s)(?:-s|saddr) (\S+)/ : /(?:^|\s)(?:-d|daddr) (\S+)/
+  const other = addressPattern.exec(rule)?.[1]?.replace(/\/(32|128)$/, '')
   // A subnet may contain the peer, but a different single address cannot match.
   if (other !== undefined && other !== peer && /^[\d.]+$/.test(other)) return null
   return Number(isNamed) + Number(other === peer)
 }
 
 /** Chain names are arbitrary, but they usually reveal the direction. */
-const isOnTheWay = (place: Place, direction: Dropped['direction']): boolean =>
+const matchesDirection = (place: RuleLocation, direction: DroppedPackets['direction']): boolean =>
   'chain' in place &&
   !(direction === 'in' ? /out|forward|fwd|docker/i : /^in|input|prerouting|forward|fwd|docker/i).test(
     place.chain,
   )
 
 /** Rules generated by ufw or firewalld must be changed through that tool. */
-function placeOf(place: Place, keeper: Rules['keeper']): Place {
-  if (keeper === null || !('chain' in place)) return place
-  const isKept =
-    keeper.tool === 'ufw'
+function resolveLocation(place: RuleLocation, frontend: FirewallRules['frontend']): RuleLocation {
+  if (frontend === null || !('chain' in place)) return place
+  const isManaged =
+    frontend.tool === 'ufw'
       ? /^ufw6?-/.test(place.chain) || place.chain === 'INPUT' || place.chain === 'OUTPUT'
       : place.table === 'firewalld' || /^(INPUT|OUTPUT|IN_.*|OUT_.*)$/.test(place.chain)
-  return isKept ? keeper : place
+  return isManaged ? frontend : place
 }

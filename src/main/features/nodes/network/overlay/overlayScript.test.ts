@@ -4,7 +4,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { fetchScript, readFetched } from './overlayScript.ts'
+import { fetchScript, parseFetchResults } from './overlayScript.ts'
 
 let folder: string
 beforeEach(() => {
@@ -13,7 +13,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }))
 
 /** @param lost number of large responses to drop */
-function fetched(lost: number): string | undefined {
+function runFetch(lost: number): string | undefined {
   const nc = [
     '#!/bin/sh',
     'read -r line',
@@ -25,13 +25,13 @@ function fetched(lost: number): string | undefined {
   chmodSync(join(folder, 'nc'), 0o755)
   const env = { PATH: `${folder}:/usr/bin:/bin` }
   const output = execFileSync('sh', ['-c', fetchScript(['10.0.1.3'], 2)], { env, encoding: 'utf8' })
-  return readFetched(output)[0]?.result
+  return parseFetchResults(output)[0]?.result
 }
 
 it('distinguishes a network that drops large packets from one that came up during the test', () => {
-  expect(fetched(0)).toBe('whole')
+  expect(runFetch(0)).toBe('whole')
   rmSync(join(folder, 'asked'))
-  expect(fetched(2)).toBe('whole')
+  expect(runFetch(2)).toBe('whole')
   rmSync(join(folder, 'asked'))
-  expect(fetched(99)).toBe('small')
+  expect(runFetch(99)).toBe('small')
 })

@@ -1,19 +1,19 @@
 // Scripts for the overlay test. Each container serves a page and fetches the pages of the others.
 import { z } from 'zod'
 
-export const port = 8080
+export const HTTP_PORT = 8080
 /** Larger than a typical packet, so that a wrong MTU breaks the large page but not the small one. */
-const largeBytes = 8192
+const LARGE_PAGE_BYTES = 8192
 
 /** Serves a large and a small page. Needs only the shell and httpd from BusyBox. */
 export const serveScript = [
   'mkdir -p /tmp/w',
   'i=0; while [ $i -lt 128 ]; do echo "swarmdeck-overlay-0123456789012345678901234567890123456789012345"; i=$((i+1)); done > /tmp/w/index.html',
   'echo swarmdeck > /tmp/w/small.html',
-  `exec httpd -f -p ${port} -h /tmp/w`,
+  `exec httpd -f -p ${HTTP_PORT} -h /tmp/w`,
 ].join('\n')
 
-export interface Fetched {
+export interface FetchResult {
   readonly address: string
   /** `small`: only the small page arrived. */
   readonly result: 'whole' | 'small' | 'nothing'
@@ -23,13 +23,13 @@ export interface Fetched {
  * Fetches from all addresses in parallel and prints a line for each. Retries because the overlay takes a moment
  * to learn about new containers. Uses nc because wget is unreliable in some images.
  */
-export function fetchScript(addresses: readonly string[], tries: number): string {
+export function fetchScript(addresses: readonly string[], attempts: number): string {
   return [
-    `get() { printf 'GET /%s HTTP/1.0\\r\\n\\r\\n' "$2" | nc -w 2 "$1" ${port} 2>/dev/null | wc -c; }`,
-    `large() { [ "$(get "$1" index.html)" -ge ${largeBytes} ]; }`,
+    `get() { printf 'GET /%s HTTP/1.0\\r\\n\\r\\n' "$2" | nc -w 2 "$1" ${HTTP_PORT} 2>/dev/null | wc -c; }`,
+    `large() { [ "$(get "$1" index.html)" -ge ${LARGE_PAGE_BYTES} ]; }`,
     'try() {',
     '  n=0; r=nothing',
-    `  while [ $n -lt ${tries} ]; do`,
+    `  while [ $n -lt ${attempts} ]; do`,
     '    if large "$1"; then r=whole; break; fi',
     '    sleep 0.3 2>/dev/null || sleep 1',
     '    n=$((n+1))',
@@ -43,12 +43,12 @@ export function fetchScript(addresses: readonly string[], tries: number): string
   ].join('\n')
 }
 
-const line = z.tuple([z.literal('overlay'), z.string(), z.enum(['whole', 'small', 'nothing'])])
+const lineSchema = z.tuple([z.literal('overlay'), z.string(), z.enum(['whole', 'small', 'nothing'])])
 
 /** Parses the output of `fetchScript`. Addresses whose test did not finish are missing. */
-export function readFetched(output: string): Fetched[] {
+export function parseFetchResults(output: string): FetchResult[] {
   return output.split(/\r?\n/).flatMap((each) => {
-    const parsed = line.safeParse(each.trim().split(' '))
+    const parsed = lineSchema.safeParse(each.trim().split(' '))
     return parsed.success ? [{ address: parsed.data[1], result: parsed.data[2] }] : []
   })
 }

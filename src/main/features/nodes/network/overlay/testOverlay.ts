@@ -4,16 +4,16 @@ import type { OverlayTest } from '../../../../../shared/model/networkTest.ts'
 import type { StepTools } from '../../../../core/actions/accepted.ts'
 import { consequence } from '../../../../core/actions/consequence.ts'
 import { defineAction } from '../../../../core/actions/define.ts'
-import { takeSteps, type Glimpse, type Outcome, type Step } from '../../../../core/actions/steps.ts'
-import { whileSpeaking } from '../../../../core/actions/whileSpeaking.ts'
+import { runSteps, type StepProgress, type Outcome, type Step } from '../../../../core/actions/steps.ts'
+import { streamOutput } from '../../../../core/actions/whileSpeaking.ts'
 import type { NodeTools } from '../../tools.ts'
-import { isTooLong, tryOverlay, verdictOf, works, type TriedOverlay } from './tryOverlay.ts'
+import { isMtuProblem, probeOverlay, checkOverlayResult, isWorking, type OverlayProbeResult } from './tryOverlay.ts'
 
 /** Label value that identifies the leftovers of an interrupted test. */
 const testId = 'network-test'
 
 /** The nodes on which a global service runs, by id. */
-const placesOf = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string> =>
+const getActiveNodeNames = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string> =>
   new Map(
     [...nodes.values()]
       .filter(({ state, availability }) => state === 'ready' && availability === 'active')
@@ -22,7 +22,7 @@ const placesOf = ({ nodes }: ReturnType<StepTools['state']>): Map<string, string
 
 export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
   preview: async (_, { tools, signal }) => {
-    const count = placesOf(await tools.picture(signal)).size
+    const count = getActiveNodeNames(await tools.clusterState(signal)).size
     return {
       title: 'Test the overlay network?',
       intro:
@@ -42,18 +42,18 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
     }
   },
   run: async ({ kind, image }, { tools, signal }) => {
-    const picture = await tools.picture(signal)
-    if (placesOf(picture).size < 2)
+    const state = await tools.clusterState(signal)
+    if (getActiveNodeNames(state).size < 2)
       throw new AppError('input.invalid', 'The overlay test needs at least two active nodes.')
     let result: OverlayTest | null = null
     const steps: Step[] = [
       {
         title: 'Send requests between containers',
-        async *take(around, stop): AsyncGenerator<Glimpse, Outcome> {
-          const engine = await around.engine(stop)
-          const names = placesOf(around.state())
-          const tried = yield* whileSpeaking((say) =>
-            tryOverlay(
+        async *run(stepTools, stop): AsyncGenerator<StepProgress, Outcome> {
+          const engine = await stepTools.engine(stop)
+          const names = getActiveNodeNames(stepTools.state())
+          const probed = yield* streamOutput((report) =>
+            probeOverlay(
               {
                 engine,
                 names,
@@ -61,27 +61,27 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
                 name: 'swarmdeck-network-test',
                 id: testId,
                 options: {},
-                engineAt: async (nodeId) => (await tools.nodeHost(nodeId, stop)).engine(stop),
-                mayBeSilent: () => true,
-                patienceMs: 0,
-                say,
+                getNodeEngine: async (nodeId) => (await tools.nodeHost(nodeId, stop)).engine(stop),
+                canSkipNode: () => true,
+                timeoutMs: 0,
+                report,
               },
               stop,
             ),
           )
-          result = resultOf(tried, names)
+          result = resultOf(probed, names)
           tools.network.addOverlay(result)
-          return { state: 'done', detail: verdictOf(tried, names) }
+          return { state: 'done', detail: checkOverlayResult(probed, names) }
         },
       },
     ]
-    const closing = {
+    const summaries = {
       done: () => `All ${result?.ways ?? 0} directions of the overlay work`,
       standing: () => 'The overlay test has stopped',
     }
     return {
       target: { kind: 'cluster', id: null, name: tools.connection.name },
-      follow: { kind: 'steps', run: (around, ending) => takeSteps(steps, closing, around, ending) },
+      follow: { kind: 'steps', run: (stepTools, stopSignal) => runSteps(steps, summaries, stepTools, stopSignal) },
       warnings: [],
       undo: null,
       action: { kind, image },
@@ -89,15 +89,15 @@ export const testOverlay = defineAction<'cluster.testOverlay', NodeTools>({
   },
 })
 
-const resultOf = ({ pairs }: TriedOverlay, names: ReadonlyMap<string, string>): OverlayTest => ({
+const resultOf = ({ pairs }: OverlayProbeResult, names: ReadonlyMap<string, string>): OverlayTest => ({
   at: new Date().toISOString(),
   ways: pairs.length,
   broken: pairs
-    .filter((pair) => !works(pair))
+    .filter((pair) => !isWorking(pair))
     .map((pair) => ({
       from: names.get(pair.from) ?? pair.from,
       to: names.get(pair.to) ?? pair.to,
-      reason: isTooLong(pair)
+      reason: isMtuProblem(pair)
         ? 'Small responses arrive, but large ones do not. Lower the network’s MTU.'
         : 'No response arrived.',
     })),

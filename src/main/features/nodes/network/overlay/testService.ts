@@ -3,8 +3,8 @@ import { z } from 'zod'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
 import { engineRequest } from '../../../../core/docker/engineRequest.ts'
-import { overlayRefusal } from '../../../../core/state/overlayPart.ts'
-import { list, listOf, parseRecord, text } from '../../../../core/docker/fields.ts'
+import { explainOverlayError } from '../../../../core/state/overlayPart.ts'
+import { list, parseList, parseRecord, text } from '../../../../core/docker/fields.ts'
 import { serveScript } from './overlayScript.ts'
 import { retry, waitUntil } from '../../../../core/jobs/waitUntil.ts'
 
@@ -18,8 +18,8 @@ export interface TestTask {
   readonly address: string
 }
 
-const created = z.object({ ID: z.string() })
-const network = z.object({ Id: z.string() })
+const serviceRef = z.object({ ID: z.string() })
+const networkRef = z.object({ Id: z.string() })
 const taskRecord = z.object({
   NodeID: text,
   DesiredState: text,
@@ -41,9 +41,9 @@ export interface TestService {
 }
 
 /** Uses DNS round robin, so that the test does not depend on IPVS. */
-export async function createTest(
+export async function createTestService(
   engine: Engine,
-  what: {
+  spec: {
     readonly name: string
     readonly image: string
     readonly setupId: string
@@ -52,9 +52,9 @@ export async function createTest(
   },
   signal: AbortSignal,
 ): Promise<TestService> {
-  const { name, image, setupId, options } = what
+  const { name, image, setupId, options } = spec
   const labels = { [verifyLabel]: setupId }
-  const networkId = network.parse(
+  const networkId = networkRef.parse(
     await engineRequest(
       engine,
       {
@@ -65,7 +65,7 @@ export async function createTest(
       },
       signal,
     ).catch(async (error: unknown) => {
-      throw await overlayRefusal(engine, error, signal)
+      throw await explainOverlayError(engine, error, signal)
     }),
   ).Id
   const service = await engineRequest(
@@ -94,41 +94,41 @@ export async function createTest(
     },
     signal,
   )
-  return { networkId, serviceId: created.parse(service).ID }
+  return { networkId, serviceId: serviceRef.parse(service).ID }
 }
 
 /**
  * Polls until a test task is running on each of the nodes.
  * Errors: `image.unresolved` if a node cannot pull the image, `engine.failed` if a task fails to start, `timeout`.
  */
-export async function runningTasks(
+export async function waitForTestTasks(
   engine: Engine,
   test: TestService,
   nodes: ReadonlyMap<string, string>,
   image: string,
   options: {
-    readonly withinMs: number
+    readonly timeoutMs: number
     readonly onCount: (running: number) => void
     /** Throws if a node has gone down, because its task would never start. */
-    readonly stillThere: () => Promise<void>
+    readonly checkNodes: () => Promise<void>
     /** Returns the node's own pull error, or null if the node is unreachable or can pull the image. */
-    readonly whyNoImage: (nodeId: string) => Promise<string | null>
+    readonly explainPullFailure: (nodeId: string) => Promise<string | null>
   },
   signal: AbortSignal,
 ): Promise<TestTask[]> {
   const readRunning = async (attempt: number): Promise<TestTask[]> => {
     const tasks = await readTasks(engine, test.serviceId, signal)
-    const running = [...nodes.keys()].flatMap((nodeId) => taskOn(tasks, nodeId, test.networkId) ?? [])
+    const running = [...nodes.keys()].flatMap((nodeId) => findRunningTask(tasks, nodeId, test.networkId) ?? [])
     if (running.length === nodes.size) return running
     options.onCount(running.length)
-    if (attempt % 4 === 0) await options.stillThere()
+    if (attempt % 4 === 0) await options.checkNodes()
     for (const [nodeId, name] of nodes) {
-      const failed = givenUp(tasks.filter((task) => task.NodeID === nodeId))
+      const failed = findRepeatedFailure(tasks.filter((task) => task.NodeID === nodeId))
       if (failed !== null)
-        throw notRunning(
+        throw createStartError(
           name,
           image,
-          isMissingImage(failed) ? await options.whyNoImage(nodeId) : null,
+          isMissingImage(failed) ? await options.explainPullFailure(nodeId) : null,
           failed,
         )
     }
@@ -138,13 +138,13 @@ export async function runningTasks(
     read: readRunning,
     isDone: (running) => running.length === nodes.size,
     intervalMs: 250,
-    timeoutMs: options.withinMs,
+    timeoutMs: options.timeoutMs,
     timeoutError: (running) => {
       const waiting = [...nodes].filter(([nodeId]) => !running.some((task) => task.nodeId === nodeId))
       const names = waiting.map(([, name]) => name).join(', ')
       return new AppError(
         'timeout',
-        `The test container did not start on ${names} within ${options.withinMs / 1000} s.`,
+        `The test container did not start on ${names} within ${options.timeoutMs / 1000} s.`,
         {
           hint: `Check that the nodes can pull ${image}, or turn off the network test under Advanced.`,
         },
@@ -157,15 +157,15 @@ export async function runningTasks(
 async function readTasks(engine: Engine, serviceId: string, signal: AbortSignal): Promise<TaskRecord[]> {
   const filters = JSON.stringify({ service: [serviceId] })
   const about = 'the tasks of the overlay test'
-  const answer = await engineRequest(
+  const response = await engineRequest(
     engine,
     { method: 'GET', path: '/tasks', query: { filters }, about },
     signal,
   )
-  return listOf(answer, about).map((each) => parseRecord(taskRecord, each, about))
+  return parseList(response, about).map((each) => parseRecord(taskRecord, each, about))
 }
 
-function taskOn(tasks: readonly TaskRecord[], nodeId: string, networkId: string): TestTask | null {
+function findRunningTask(tasks: readonly TaskRecord[], nodeId: string, networkId: string): TestTask | null {
   const task = tasks.find((each) => each.NodeID === nodeId && each.Status.State === 'running')
   const attached = task?.NetworksAttachments.find(({ Network }) => Network?.ID === networkId)
   const address = attached?.Addresses[0]?.split('/')[0]
@@ -175,29 +175,29 @@ function taskOn(tasks: readonly TaskRecord[], nodeId: string, networkId: string)
 }
 
 /** Returns the last error once at least two tasks have failed and none is running. */
-function givenUp(tasks: readonly TaskRecord[]): string | null {
+function findRepeatedFailure(tasks: readonly TaskRecord[]): string | null {
   const failed = tasks.filter(({ Status }) => Status.State === 'rejected' || Status.State === 'failed')
   if (failed.length < 2 || tasks.some(({ Status }) => Status.State === 'running')) return null
   return failed.at(-1)?.Status.Err ?? ''
 }
 
-const isMissingImage = (words: string): boolean =>
-  /no such image|pull access denied|manifest|not found|pulling/i.test(words)
+const isMissingImage = (message: string): boolean =>
+  /no such image|pull access denied|manifest|not found|pulling/i.test(message)
 
-function notRunning(name: string, image: string, why: string | null, words: string): AppError {
-  if (isMissingImage(words)) {
-    return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${why ?? words}.`, {
+function createStartError(name: string, image: string, reason: string | null, message: string): AppError {
+  if (isMissingImage(message)) {
+    return new AppError('image.unresolved', `${name} cannot pull the image ${image}: ${reason ?? message}.`, {
       hint: 'Fix this on the node, or choose another image with sh, nc and httpd under Advanced. Then try again.',
     })
   }
-  return new AppError('engine.failed', `The test container failed to start on ${name}: ${words}.`)
+  return new AppError('engine.failed', `The test container failed to start on ${name}: ${message}.`)
 }
 
 /**
  * Removes all test services and networks of this setup, including those of interrupted runs. Removing a network
  * fails until its last container is gone, so it is retried for a few seconds.
  */
-export async function removeTests(engine: Engine, setupId: string, signal: AbortSignal): Promise<void> {
+export async function removeTestServices(engine: Engine, setupId: string, signal: AbortSignal): Promise<void> {
   const filters = JSON.stringify({ label: [`${verifyLabel}=${setupId}`] })
   const services = await engineRequest(
     engine,
@@ -205,9 +205,9 @@ export async function removeTests(engine: Engine, setupId: string, signal: Abort
     signal,
   )
   await Promise.all(
-    listOf(services, 'the services').map(async (each) => {
-      const { ID } = parseRecord(created, each, 'a service')
-      await gone(
+    parseList(services, 'the services').map(async (each) => {
+      const { ID } = parseRecord(serviceRef, each, 'a service')
+      await ignoreNotFound(
         engineRequest(engine, { method: 'DELETE', path: `/services/${ID}`, about: 'service' }, signal),
       )
     }),
@@ -218,27 +218,27 @@ export async function removeTests(engine: Engine, setupId: string, signal: Abort
     signal,
   )
   await Promise.all(
-    listOf(networks, 'the networks').map((each) => {
-      const { Id } = parseRecord(network, each, 'a network')
+    parseList(networks, 'the networks').map((each) => {
+      const { Id } = parseRecord(networkRef, each, 'a network')
       return removeNetwork(engine, Id, signal)
     }),
   )
 }
 
-const removeTries = 50
+const MAX_REMOVE_ATTEMPTS = 50
 
 async function removeNetwork(engine: Engine, id: string, signal: AbortSignal): Promise<void> {
   const request = { method: 'DELETE', path: `/networks/${id}`, about: 'network' } as const
-  await retry(() => gone(engineRequest(engine, request, signal)), {
+  await retry(() => ignoreNotFound(engineRequest(engine, request, signal)), {
     isRetryable: () => true,
     intervalMs: 250,
-    maxAttempts: removeTries,
+    maxAttempts: MAX_REMOVE_ATTEMPTS,
     signal,
     attemptAfterAbort: true,
   })
 }
 
-async function gone(removing: Promise<unknown>): Promise<void> {
+async function ignoreNotFound(removing: Promise<unknown>): Promise<void> {
   try {
     await removing
   } catch (error) {

@@ -2,20 +2,20 @@
 // routes are retried until the Docker daemons have had time to discover each other.
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Engine } from '../../../../core/docker/engine.ts'
-import { execIn } from '../../../../core/docker/execIn.ts'
+import { execInContainer } from '../../../../core/docker/execIn.ts'
 import { waitUntil } from '../../../../core/jobs/waitUntil.ts'
-import { fetchScript, readFetched, type Fetched } from './overlayScript.ts'
-import { createTest, removeTests, runningTasks, type TestTask } from './testService.ts'
-import { whyNoImage } from './whyNoImage.ts'
+import { fetchScript, parseFetchResults, type FetchResult } from './overlayScript.ts'
+import { createTestService, removeTestServices, waitForTestTasks, type TestTask } from './testService.ts'
+import { explainPullFailure } from './whyNoImage.ts'
 
 /** Each attempt takes about half a second. */
-const tries = 12
-const betweenMs = 1000
+const ATTEMPTS_PER_ROUND = 12
+const ROUND_INTERVAL_MS = 1000
 /** Includes pulling the image. */
-const startingMs = 120_000
-const removeMs = 20_000
+const START_TIMEOUT_MS = 120_000
+const CLEANUP_TIMEOUT_MS = 20_000
 
-export interface OverlayPlan {
+export interface OverlayProbeOptions {
   /** Must be a manager. */
   readonly engine: Engine
   /** Names of the nodes that take part, by id. */
@@ -26,149 +26,149 @@ export interface OverlayPlan {
   readonly id: string
   /** Driver options for the network. */
   readonly options: Readonly<Record<string, string>>
-  readonly engineAt: (nodeId: string) => Promise<Engine>
+  readonly getNodeEngine: (nodeId: string) => Promise<Engine>
   /** Whether to skip the routes from this node if Swarmdeck cannot connect to it. */
-  readonly mayBeSilent: (nodeId: string) => boolean
+  readonly canSkipNode: (nodeId: string) => boolean
   /** How long to retry a failing route. */
-  readonly patienceMs: number
-  readonly say: (text: string) => void
+  readonly timeoutMs: number
+  readonly report: (text: string) => void
   /** Called periodically while containers start. Throws to stop waiting. @returns a suffix for the progress text */
-  readonly stillThere?: () => Promise<string>
+  readonly checkNodes?: () => Promise<string>
 }
 
 /** The result between two nodes, given by id. `untried` means that the fetch did not finish. */
 export interface OverlayPair {
   readonly from: string
   readonly to: string
-  readonly result: Fetched['result'] | 'untried'
+  readonly result: FetchResult['result'] | 'untried'
 }
 
 /** `skippedNodes` holds the names of the nodes that Swarmdeck could not connect to. */
-export interface TriedOverlay {
+export interface OverlayProbeResult {
   readonly pairs: readonly OverlayPair[]
-  readonly silent: readonly string[]
+  readonly skippedNodes: readonly string[]
 }
 
 /** Runs the whole test, including cleanup. Errors: `image.unresolved`, `engine.failed`, `timeout`. */
-export async function tryOverlay(plan: OverlayPlan, signal: AbortSignal): Promise<TriedOverlay> {
-  const { engine, id, say } = plan
-  await removeTests(engine, id, signal)
-  const tried = await fetchAll(plan, signal).catch(async (error: unknown) => {
+export async function probeOverlay(plan: OverlayProbeOptions, signal: AbortSignal): Promise<OverlayProbeResult> {
+  const { engine, id, report } = plan
+  await removeTestServices(engine, id, signal)
+  const result = await fetchAll(plan, signal).catch(async (error: unknown) => {
     // A cleanup failure must not hide the original error. The next run finds the leftovers by their label.
-    await removeTests(engine, id, AbortSignal.timeout(removeMs)).catch(() => {})
+    await removeTestServices(engine, id, AbortSignal.timeout(CLEANUP_TIMEOUT_MS)).catch(() => {})
     throw error
   })
-  say('Removing the test containers')
-  await removeTests(engine, id, signal)
-  return tried
+  report('Removing the test containers')
+  await removeTestServices(engine, id, signal)
+  return result
 }
 
-async function fetchAll(plan: OverlayPlan, signal: AbortSignal): Promise<TriedOverlay> {
-  const { engine, names, image, name, id, options, say } = plan
-  say('Starting a container on every node')
-  const test = await createTest(engine, { name, image, setupId: id, options }, signal)
+async function fetchAll(plan: OverlayProbeOptions, signal: AbortSignal): Promise<OverlayProbeResult> {
+  const { engine, names, image, name, id, options, report } = plan
+  report('Starting a container on every node')
+  const test = await createTestService(engine, { name, image, setupId: id, options }, signal)
   let remark = ''
-  const tasks = await runningTasks(
+  const tasks = await waitForTestTasks(
     engine,
     test,
     names,
     image,
     {
-      withinMs: startingMs,
-      onCount: (running) => say(`${running} of ${names.size} containers running${remark}`),
-      stillThere: async () => {
-        remark = (await plan.stillThere?.()) ?? ''
+      timeoutMs: START_TIMEOUT_MS,
+      onCount: (running) => report(`${running} of ${names.size} containers running${remark}`),
+      checkNodes: async () => {
+        remark = (await plan.checkNodes?.()) ?? ''
       },
-      whyNoImage: async (nodeId) => {
-        const own = await plan.engineAt(nodeId).catch(() => null)
-        return own === null ? null : whyNoImage(own, image, signal)
+      explainPullFailure: async (nodeId) => {
+        const source = await plan.getNodeEngine(nodeId).catch(() => null)
+        return source === null ? null : explainPullFailure(source, image, signal)
       },
     },
     signal,
   )
-  say('Sending requests between all containers')
-  const found = await Promise.all(tasks.map((task) => waysFrom(plan, task, tasks, signal)))
-  const silent = tasks.flatMap(({ nodeId }, at) => (found[at] === null ? [names.get(nodeId) ?? nodeId] : []))
-  return { pairs: found.flatMap((pairs) => pairs ?? []), silent }
+  report('Sending requests between all containers')
+  const found = await Promise.all(tasks.map((task) => probeFromTask(plan, task, tasks, signal)))
+  const skippedNodes = tasks.flatMap(({ nodeId }, index) => (found[index] === null ? [names.get(nodeId) ?? nodeId] : []))
+  return { pairs: found.flatMap((pairs) => pairs ?? []), skippedNodes }
 }
 
 /** Does not retry MTU problems, which waiting cannot fix. Returns null if the node was skipped. */
-async function waysFrom(
-  { names, engineAt, mayBeSilent, patienceMs, say }: OverlayPlan,
-  own: TestTask,
+async function probeFromTask(
+  { names, getNodeEngine, canSkipNode, timeoutMs, report }: OverlayProbeOptions,
+  source: TestTask,
   tasks: readonly TestTask[],
   signal: AbortSignal,
 ): Promise<readonly OverlayPair[] | null> {
-  const others = tasks.filter((task) => task !== own)
-  const found = new Map<string, Fetched['result']>()
-  const unheard = (): TestTask[] =>
+  const others = tasks.filter((task) => task !== source)
+  const found = new Map<string, FetchResult['result']>()
+  const getUnreached = (): TestTask[] =>
     others.filter(({ address }) => (found.get(address) ?? 'nothing') === 'nothing')
   const nameOf = ({ nodeId }: TestTask): string => names.get(nodeId) ?? nodeId
   const probe = async (): Promise<TestTask[] | null> => {
     const script = fetchScript(
-      unheard().map(({ address }) => address),
-      tries,
+      getUnreached().map(({ address }) => address),
+      ATTEMPTS_PER_ROUND,
     )
     try {
-      const { stdout } = await execIn(await engineAt(own.nodeId), own.containerId, ['sh', '-c', script], {
+      const { stdout } = await execInContainer(await getNodeEngine(source.nodeId), source.containerId, ['sh', '-c', script], {
         signal,
       })
-      for (const { address, result } of readFetched(stdout.toString())) found.set(address, result)
+      for (const { address, result } of parseFetchResults(stdout.toString())) found.set(address, result)
     } catch (error) {
-      if (signal.aborted || !mayBeSilent(own.nodeId)) throw error
+      if (signal.aborted || !canSkipNode(source.nodeId)) throw error
       return null
     }
-    return unheard()
+    return getUnreached()
   }
   const unreachable = await waitUntil({
     read: probe,
     isDone: (missing) => missing === null || missing.length === 0,
     onWait: () =>
-      say(
-        `${nameOf(own)} cannot reach ${unheard().map(nameOf).join(', ')} yet; Docker retries peer discovery once a minute`,
+      report(
+        `${nameOf(source)} cannot reach ${getUnreached().map(nameOf).join(', ')} yet; Docker retries peer discovery once a minute`,
       ),
-    intervalMs: betweenMs,
-    timeoutMs: patienceMs,
+    intervalMs: ROUND_INTERVAL_MS,
+    timeoutMs,
     signal,
   })
   if (unreachable === null) return null
   return others.map(({ nodeId, address }) => ({
-    from: own.nodeId,
+    from: source.nodeId,
     to: nodeId,
     result: found.get(address) ?? 'untried',
   }))
 }
 
-export const works = ({ result }: OverlayPair): boolean => result === 'whole'
+export const isWorking = ({ result }: OverlayPair): boolean => result === 'whole'
 
 /** Only large responses are lost. Neither waiting nor restarting Docker helps. */
-export const isTooLong = ({ result }: OverlayPair): boolean => result === 'small'
+export const isMtuProblem = ({ result }: OverlayPair): boolean => result === 'small'
 
 /**
  * Returns a one-sentence summary, or throws `engine.failed` if any route is broken.
  * @param advice sentences to put at the start of the hint, without final periods
  */
-export function verdictOf(
-  { pairs, silent }: TriedOverlay,
+export function checkOverlayResult(
+  { pairs, skippedNodes }: OverlayProbeResult,
   names: ReadonlyMap<string, string>,
   advice: readonly string[] = [],
 ): string {
-  const bad = pairs.filter((pair) => !works(pair))
-  if (bad.length === 0) {
-    const unasked =
-      silent.length === 0
+  const failed = pairs.filter((pair) => !isWorking(pair))
+  if (failed.length === 0) {
+    const skippedNote =
+      skippedNodes.length === 0
         ? ''
-        : `. Routes from ${silent.join(', ')} were not tested because Swarmdeck could not connect`
-    return `${pairs.length} of ${pairs.length} overlay routes work${unasked}`
+        : `. Routes from ${skippedNodes.join(', ')} were not tested because Swarmdeck could not connect`
+    return `${pairs.length} of ${pairs.length} overlay routes work${skippedNote}`
   }
   const nameOf = (id: string): string => names.get(id) ?? id
-  const shown = bad.slice(0, 3).map(({ from, to }) => `${nameOf(from)} to ${nameOf(to)}`)
-  const more = bad.length > shown.length ? ` and ${bad.length - shown.length} more` : ''
+  const shown = failed.slice(0, 3).map(({ from, to }) => `${nameOf(from)} to ${nameOf(to)}`)
+  const more = failed.length > shown.length ? ` and ${failed.length - shown.length} more` : ''
   throw new AppError(
     'engine.failed',
-    `${bad.length} of ${pairs.length} overlay routes do not work: ${shown.join(', ')}${more}.`,
+    `${failed.length} of ${pairs.length} overlay routes do not work: ${shown.join(', ')}${more}.`,
     {
-      hint: bad.every(isTooLong)
+      hint: failed.every(isMtuProblem)
         ? 'Lower the overlay network’s MTU, or fix the MTU of the network between these nodes.'
         : `${advice.map((each) => `${each}. `).join('')}Open the data path port (UDP) and port 7946 (TCP and UDP) between these nodes, then try again.`,
     },

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { pullFailureInWords } from './whyNoImage.ts'
+import { describePullFailure } from './whyNoImage.ts'
 
 it.each([
   [
@@ -11,4 +11,4 @@ it.each([
     'it cannot reach the registry at 44.1.2.3:443',
   ],
   ['pull access denied for nope.', 'pull access denied for nope'],
-])('%s', (said, words) => expect(pullFailureInWords(said)).toBe(words))
+])('%s', (message, expected) => expect(describePullFailure(message)).toBe(expected))

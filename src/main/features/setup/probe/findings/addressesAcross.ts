@@ -1,17 +1,17 @@
 // Detects addresses that conflict with another server or with the swarm's address pool.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import type { AcrossScene } from '../probes.ts'
-import { blocking, warning, type Patient } from './finding.ts'
-import { dockersOwnPackages } from './dockerPackages.ts'
+import type { ComparisonContext } from '../probes.ts'
+import { blocking, warning, type RemedyTarget } from './finding.ts'
+import { upgradeDockerRemedy } from './dockerPackages.ts'
 import { addressFinding } from './network.ts'
-import { versionBelow } from './version.ts'
+import { isVersionBelow } from './version.ts'
 
-interface Named extends Patient {
+interface NamedMachine extends RemedyTarget {
   readonly name: string
   readonly facts: MachineFacts
 }
 
-export function usableAddresses(peer: Named, peers: readonly Named[]): MachineFacts['addresses'] {
+export function uniqueAddresses(peer: NamedMachine, peers: readonly NamedMachine[]): MachineFacts['addresses'] {
   const taken = new Set(
     peers
       .filter((each) => each !== peer)
@@ -21,42 +21,42 @@ export function usableAddresses(peer: Named, peers: readonly Named[]): MachineFa
 }
 
 /** Swarm allocates subnets in order, so ingress and the first user networks take the start of the pool. */
-const soonTaken = 16
+const EARLY_SUBNET_COUNT = 16
 
 /** The first Docker version that supports overlay networks over IPv6 (moby#46790). */
-const overlayOverIpv6 = '25.0'
+const minIpv6OverlayVersion = '25.0'
 
-export function addressAcross(peer: Named, peers: readonly Named[], scene: AcrossScene): Finding {
+export function compareAddresses(peer: NamedMachine, peers: readonly NamedMachine[], context: ComparisonContext): Finding {
   const own = addressFinding(peer.facts)
   const [first] = peer.facts.addresses
   if (!first) return own
-  const usable = usableAddresses(peer, peers)
+  const usable = uniqueAddresses(peer, peers)
   const [best] = usable
-  const twins = peers.filter(
+  const duplicates = peers.filter(
     (each) => each !== peer && each.facts.addresses.some(({ address }) => address === first.address),
   )
   if (!best)
     return blocking(
       'address',
-      `The address ${first.address} is also used by ${twins.map((each) => each.name).join(' and ')}`,
+      `The address ${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}`,
       'Each node needs a unique address. Change it on one of the servers.',
     )
-  const advertised = scene.addresses?.get(peer.machineId) ?? best.address
+  const advertised = context.addresses?.get(peer.machineId) ?? best.address
   const { version } = peer.facts.docker
-  if (advertised.includes(':') && version !== null && versionBelow(version, overlayOverIpv6))
+  if (advertised.includes(':') && version !== null && isVersionBelow(version, minIpv6OverlayVersion))
     return blocking(
       'address',
       `The server would advertise ${advertised}, but Docker ${version} does not support overlay networks over IPv6`,
-      `Upgrade to Docker ${overlayOverIpv6} or later, or use an IPv4 network that all servers share.`,
-      [dockersOwnPackages(peer)],
+      `Upgrade to Docker ${minIpv6OverlayVersion} or later, or use an IPv4 network that all servers share.`,
+      [upgradeDockerRemedy(peer)],
     )
   if (best.address !== first.address)
     return warning(
       'address',
-      `${first.address} is also used by ${twins.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
+      `${first.address} is also used by ${duplicates.map((each) => each.name).join(' and ')}; ${best.address} on ${best.interface} is unique`,
       'The other nodes need a unique address to reach this server. Advertise the unique one.',
     )
-  const pool = scene.joins === null ? poolAround(best.address, scene) : null
+  const pool = context.targetSwarmId === null ? findOverlappingRange(best.address, context) : null
   if (pool !== null)
     return warning(
       'address',
@@ -67,22 +67,22 @@ export function addressAcross(peer: Named, peers: readonly Named[], scene: Acros
 }
 
 /** Returns the first subnets of a pool as a CIDR range if they contain the address, and otherwise null. */
-function poolAround(address: string, scene: AcrossScene): string | null {
-  const value = numberOf(address)
+function findOverlappingRange(address: string, context: ComparisonContext): string | null {
+  const value = ipv4ToNumber(address)
   if (value === null) return null
-  const { addressPools = [], subnetSize = 24 } = scene
+  const { addressPools = [], subnetSize = 24 } = context
   for (const pool of addressPools.length === 0 ? ['10.0.0.0/8'] : addressPools) {
     const [network = '', bits = ''] = pool.split('/')
-    const start = numberOf(network)
+    const start = ipv4ToNumber(network)
     if (start === null) continue
-    const size = Math.min(2 ** (32 - Number(bits)), soonTaken * 2 ** (32 - subnetSize))
+    const size = Math.min(2 ** (32 - Number(bits)), EARLY_SUBNET_COUNT * 2 ** (32 - subnetSize))
     if (value >= start && value < start + size) return `${network}/${32 - Math.log2(size)}`
   }
   return null
 }
 
-function numberOf(address: string): number | null {
-  const parts = address.split('.').map(Number)
-  if (parts.length !== 4 || parts.some((part) => !(part >= 0 && part <= 255))) return null
-  return parts.reduce((sum, part) => sum * 256 + part, 0)
+function ipv4ToNumber(address: string): number | null {
+  const octets = address.split('.').map(Number)
+  if (octets.length !== 4 || octets.some((part) => !(part >= 0 && part <= 255))) return null
+  return octets.reduce((sum, part) => sum * 256 + part, 0)
 }

@@ -1,27 +1,27 @@
 // Compares a server's clock with this computer's, or with the time that most servers agree on.
 import type { Finding, MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
-import { asRoot, blocking, fine, warning, type Patient } from './finding.ts'
+import { rootRemedy, blocking, passed, warning, type RemedyTarget } from './finding.ts'
 
 /** A larger skew puts logs and events out of order. */
-export const clockWarningMs = 1000
+export const CLOCK_WARNING_MS = 1000
 /**
  * A larger skew suggests that the clock is not synchronized. Swarm backdates certificates by one hour, so a
  * server that is an hour behind cannot join.
  */
-export const clockBlockingMs = 30_000
+export const CLOCK_BLOCKING_MS = 30_000
 
-export interface Reference {
+export interface ReferenceClock {
   /** The reference time minus this computer's time. */
   readonly offsetMs: number
-  readonly of: 'here' | 'others'
+  readonly source: 'here' | 'others'
 }
 
-const ours: Reference = { offsetMs: 0, of: 'here' }
+const localClock: ReferenceClock = { offsetMs: 0, source: 'here' }
 
 export function clockFinding(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'clockOffsetMs'>,
-  reference: Reference = ours,
+  reference: ReferenceClock = localClock,
 ): Finding {
   const { clockOffsetMs } = facts
   if (clockOffsetMs === null)
@@ -30,19 +30,19 @@ export function clockFinding(
       'The clock could not be read',
       'Certificates, logs and events depend on the correct time.',
     )
-  const off = clockOffsetMs - reference.offsetMs
-  const others = reference.of === 'others'
-  if (Math.abs(off) <= clockWarningMs)
-    return fine(
+  const skewMs = clockOffsetMs - reference.offsetMs
+  const others = reference.source === 'others'
+  if (Math.abs(skewMs) <= CLOCK_WARNING_MS)
+    return passed(
       'clock',
-      reference.of === 'here'
-        ? `The clock is accurate to ${span(off)}`
-        : `The clock is within ${span(off)} of the other servers, but this computer’s clock differs`,
+      reference.source === 'here'
+        ? `The clock is accurate to ${formatSkew(skewMs)}`
+        : `The clock is within ${formatSkew(skewMs)} of the other servers, but this computer’s clock differs`,
     )
-  const way = off > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
-  const text = `The clock is ${span(off)} ${way}`
-  const remedies = [setClock(patient, off)]
-  if (Math.abs(off) <= clockBlockingMs)
+  const direction = skewMs > 0 ? (others ? 'ahead of the others' : 'ahead') : others ? 'behind the others' : 'behind'
+  const text = `The clock is ${formatSkew(skewMs)} ${direction}`
+  const remedies = [setClockRemedy(target, skewMs)]
+  if (Math.abs(skewMs) <= CLOCK_BLOCKING_MS)
     return warning('clock', text, 'Logs and events from different nodes will appear out of order.', remedies)
   return blocking(
     'clock',
@@ -53,13 +53,13 @@ export function clockFinding(
 }
 
 /** Adjusts by a relative amount, so the command stays correct if it runs later. Accurate to half a second. */
-function setClock(patient: Patient, offMs: number): Remedy {
-  const seconds = Math.round(Math.abs(offMs) / 1000)
-  return asRoot(patient, {
+function setClockRemedy(target: RemedyTarget, skewMs: number): Remedy {
+  const seconds = Math.round(Math.abs(skewMs) / 1000)
+  return rootRemedy(target, {
     id: 'clock.set',
-    label: `Set the clock ${span(seconds * 1000)} ${offMs > 0 ? 'back' : 'forward'}`,
+    label: `Set the clock ${formatSkew(seconds * 1000)} ${skewMs > 0 ? 'back' : 'forward'}`,
     commands: [
-      `date -s "@$(($(date +%s) ${offMs > 0 ? '-' : '+'} ${seconds}))"`,
+      `date -s "@$(($(date +%s) ${skewMs > 0 ? '-' : '+'} ${seconds}))"`,
       'timedatectl set-ntp true || true',
     ],
     note: 'Also turns on systemd time synchronization. Without systemd, install chrony. Timers on the server may fire early or late once.',
@@ -67,7 +67,7 @@ function setClock(patient: Patient, offMs: number): Remedy {
 }
 
 /** Formats the absolute value: `380 ms`, `1.4 s`, `95 s`, `12 min`, `3 h`. */
-export function span(ms: number): string {
+export function formatSkew(ms: number): string {
   const size = Math.abs(Math.round(ms))
   if (size < 1000) return `${size} ms`
   const seconds = size / 1000

@@ -1,31 +1,31 @@
 // Checks that Docker is installed, running, recent enough, accessible and able to join a swarm.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { engineIsApart } from '../machine/engineAnswer.ts'
-import { asRoot, blocking, byHand, fine, patientOf, warning, type Seen } from './finding.ts'
-import { dockersOwnPackages, installDocker } from './dockerPackages.ts'
+import { detectIsolatedEngine } from '../machine/engineAnswer.ts'
+import { rootRemedy, blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
+import { upgradeDockerRemedy, installDockerRemedy } from './dockerPackages.ts'
 import { liveRestoreFinding } from './liveRestore.ts'
 import { dockerService } from './service.ts'
-import { versionBelow } from './version.ts'
+import { isVersionBelow } from './version.ts'
 
-export const versionText = ({ docker: { version, apiVersion } }: Pick<MachineFacts, 'docker'>): string =>
+export const formatDockerVersion = ({ docker: { version, apiVersion } }: Pick<MachineFacts, 'docker'>): string =>
   `Docker ${version ?? ''}${apiVersion === null ? '' : `, API ${apiVersion}`}`
 
 /** Swarmdeck needs API 1.41, which this version introduced. */
-const oldest = '20.10'
+const minDockerVersion = '20.10'
 
-export function dockerFindings(seen: Seen): Finding[] {
-  const there = dockerFinding(seen)
-  const { docker } = seen.reading.facts
-  if (!docker.installed || seen.reading.podman) return [there]
-  const version = versionFinding(seen)
-  const known = docker.version === null ? [] : [version]
-  if (!docker.running) return [there, ...known]
-  return [there, ...known, accessFinding(seen), liveRestoreFinding(seen), ...firewallBackendFindings(seen)]
+export function dockerFindings(inspection: Inspection): Finding[] {
+  const installation = dockerFinding(inspection)
+  const { docker } = inspection.reading.facts
+  if (!docker.installed || inspection.reading.podman) return [installation]
+  const version = versionFinding(inspection)
+  const versionFindings = docker.version === null ? [] : [version]
+  if (!docker.running) return [installation, ...versionFindings]
+  return [installation, ...versionFindings, accessFinding(inspection), liveRestoreFinding(inspection), ...firewallBackendFindings(inspection)]
 }
 
 /** Not blocking: Docker allows nftables in a swarm if `iptables` is off or `swarm-nftables` is on, and its API reports neither. */
-function firewallBackendFindings(seen: Seen): Finding[] {
-  const { engine } = seen
+function firewallBackendFindings(inspection: Inspection): Finding[] {
+  const { engine } = inspection
   if (engine.kind === 'fails' || engine.info.FirewallBackend?.Driver.startsWith('nftables') !== true)
     return []
   return [
@@ -34,7 +34,7 @@ function firewallBackendFindings(seen: Seen): Finding[] {
       'Docker uses the nftables firewall backend',
       'By default, Docker refuses to create or join a swarm with this backend.',
       [
-        byHand(patientOf(seen), {
+        manualRemedy(toRemedyTarget(inspection), {
           id: 'firewallBackend.iptables',
           label: 'Switch Docker to iptables',
           commands: ['grep -r firewall-backend /etc/docker/daemon.json /etc/systemd/system/docker.service.d'],
@@ -45,25 +45,25 @@ function firewallBackendFindings(seen: Seen): Finding[] {
   ]
 }
 
-function dockerFinding(seen: Seen): Finding {
-  const { reading, engine } = seen
+function dockerFinding(inspection: Inspection): Finding {
+  const { reading, engine } = inspection
   const { docker } = reading.facts
-  const patient = patientOf(seen)
+  const target = toRemedyTarget(inspection)
   if (reading.podman)
     return blocking(
       'docker',
       'Podman is installed instead of Docker',
       'Podman does not support Swarm. The server needs Docker Engine.',
-      docker.running ? [] : [installDocker(patient, reading.facts)],
+      docker.running ? [] : [installDockerRemedy(target, reading.facts)],
     )
   if (!docker.installed)
     return blocking(
       'docker',
-      reading.engineLost
+      reading.isDaemonMissing
         ? 'The Docker CLI is installed, but Docker Engine is not'
         : 'Docker is not installed',
       'Every swarm node needs Docker Engine.',
-      [installDocker(patient, reading.facts)],
+      [installDockerRemedy(target, reading.facts)],
     )
   if (!docker.running)
     return blocking(
@@ -71,7 +71,7 @@ function dockerFinding(seen: Seen): Finding {
       'Docker is installed but not running',
       'Docker must be running to join a swarm.',
       [
-        asRoot(patient, {
+        rootRemedy(target, {
           id: 'docker.start',
           label: 'Start Docker',
           commands: [...dockerService(reading.facts, reading.snap).start],
@@ -79,27 +79,27 @@ function dockerFinding(seen: Seen): Finding {
         }),
       ],
     )
-  const apart = engineIsApart(engine)
-  if (apart !== null)
+  const isolation = detectIsolatedEngine(engine)
+  if (isolation !== null)
     return blocking(
       'docker',
-      apart === 'rootless' ? 'Docker is running in rootless mode' : 'The server runs Docker Desktop',
+      isolation === 'rootless' ? 'Docker is running in rootless mode' : 'The server runs Docker Desktop',
       'It uses an isolated network, so other nodes cannot reach it and overlay networks do not work.',
     )
   if (engine.kind === 'fails' && docker.permitted && engine.error.code !== 'docker.tooOld')
     return blocking('docker', engine.error.message.replace(/\.$/, ''), engine.error.hint, [], engine.error)
-  return fine('docker', docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`)
+  return passed('docker', docker.version === null ? 'Docker is running' : `Docker ${docker.version} is running`)
 }
 
-function versionFinding(seen: Seen): Finding {
-  const { engine, reading } = seen
+function versionFinding(inspection: Inspection): Finding {
+  const { engine, reading } = inspection
   const { version } = reading.facts.docker
-  if (version !== null && versionBelow(version, oldest))
+  if (version !== null && isVersionBelow(version, minDockerVersion))
     return blocking(
       'dockerVersion',
-      `Docker ${version} is older than ${oldest}`,
+      `Docker ${version} is older than ${minDockerVersion}`,
       'Swarmdeck requires Docker Engine 20.10 (API 1.41) or later.',
-      [dockersOwnPackages(patientOf(seen))],
+      [upgradeDockerRemedy(toRemedyTarget(inspection))],
       engine.kind === 'fails' && engine.error.code === 'docker.tooOld' ? engine.error : null,
     )
   if (engine.kind === 'fails' && engine.error.code === 'docker.tooNew')
@@ -110,15 +110,15 @@ function versionFinding(seen: Seen): Finding {
       [],
       engine.error,
     )
-  return fine('dockerVersion', versionText(reading.facts))
+  return passed('dockerVersion', formatDockerVersion(reading.facts))
 }
 
-function accessFinding(seen: Seen): Finding {
-  const { reading, engine } = seen
+function accessFinding(inspection: Inspection): Finding {
+  const { reading, engine } = inspection
   const { facts } = reading
   const { login } = facts
-  if (facts.docker.permitted) return fine('dockerAccess', `${login} has access to Docker`)
-  const [joins, leaves] =
+  if (facts.docker.permitted) return passed('dockerAccess', `${login} has access to Docker`)
+  const [addCommand, removeCommand] =
     facts.os.id === 'alpine'
       ? [`addgroup ${login} docker`, `delgroup ${login} docker`]
       : [`usermod -aG docker ${login}`, `gpasswd -d ${login} docker`]
@@ -129,13 +129,13 @@ function accessFinding(seen: Seen): Finding {
       ? 'Only root can use the Docker socket, unless the docker group existed when Docker started. The snap package does not create that group.'
       : 'Only root and members of the docker group can use the Docker socket.',
     [
-      asRoot(patientOf(seen), {
+      rootRemedy(toRemedyTarget(inspection), {
         id: 'docker.group',
         label: `Add ${login} to the docker group`,
         commands: reading.snap
-          ? ['groupadd -f --system docker', joins, 'snap disable docker', 'snap enable docker']
-          : [joins],
-        note: `${reading.snap ? 'Docker and its containers restart. ' : ''}Members of this group effectively have root access. It takes effect at the next login. To undo this, run: ${leaves}.`,
+          ? ['groupadd -f --system docker', addCommand, 'snap disable docker', 'snap enable docker']
+          : [addCommand],
+        note: `${reading.snap ? 'Docker and its containers restart. ' : ''}Members of this group effectively have root access. It takes effect at the next login. To undo this, run: ${removeCommand}.`,
       }),
     ],
     engine.kind === 'fails' ? engine.error : null,

@@ -1,10 +1,10 @@
 // Installs Docker from the distribution's packages if they are recent enough, and otherwise with Docker's
 // install script. Only the Debian commands have been tested. The others follow each distribution's docs.
 import type { MachineFacts, Remedy } from '../../../../../shared/model/setup.ts'
-import { familyOf, type Family } from '../../../../core/hosts/osFamily.ts'
-import { asRoot, byHand, type Patient } from './finding.ts'
+import { getOsFamily, type OsFamily } from '../../../../core/hosts/osFamily.ts'
+import { rootRemedy, manualRemedy, type RemedyTarget } from './finding.ts'
 import { dockerService } from './service.ts'
-import { versionBelow } from './version.ts'
+import { isVersionBelow } from './version.ts'
 
 const script = 'curl -fsSL https://get.docker.com | sh'
 
@@ -27,7 +27,7 @@ const debian = [
   'apt-get -o DPkg::Lock::Timeout=300 install -y --reinstall docker.io',
 ]
 
-const packages: Readonly<Record<Family, readonly string[]>> = {
+const packages: Readonly<Record<OsFamily, readonly string[]>> = {
   debian,
   fedora: [script],
   rhel: [script],
@@ -41,35 +41,35 @@ const packages: Readonly<Record<Family, readonly string[]>> = {
 }
 
 /** The first releases that package Docker Engine 20.10 or later. */
-const firstRecent: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
+const minOsVersions: Readonly<Record<string, string>> = { debian: '11', ubuntu: '18.04', alpine: '3.13' }
 
 /** Installs the package, starts and enables the service, and adds a non-root user to the docker group. */
-export function installDocker(patient: Patient, facts: MachineFacts): Remedy {
+export function installDockerRemedy(target: RemedyTarget, facts: MachineFacts): Remedy {
   const { os, login, root } = facts
-  const family = familyOf(os)
-  const first = firstRecent[os.id]
-  const isOld = first !== undefined && os.version !== '' && versionBelow(os.version, first)
-  const joins = family === 'alpine' ? `addgroup ${login} docker` : `usermod -aG docker ${login}`
+  const family = getOsFamily(os)
+  const first = minOsVersions[os.id]
+  const isOld = first !== undefined && os.version !== '' && isVersionBelow(os.version, first)
+  const addToGroup = family === 'alpine' ? `addgroup ${login} docker` : `usermod -aG docker ${login}`
   const remedy = {
     id: 'docker.install',
     label: 'Install Docker',
     commands: [
       ...(isOld ? [script] : packages[family]),
-      ...(root === 'root' ? [] : [joins]),
+      ...(root === 'root' ? [] : [addToGroup]),
       ...dockerService(facts).start,
     ],
   }
   const name = os.name === '' ? 'this system' : os.name
   if (family === 'other' || isOld)
-    return byHand(patient, { ...remedy, note: `Docker’s install script may not work on ${name}.` })
+    return manualRemedy(target, { ...remedy, note: `Docker’s install script may not work on ${name}.` })
   const from = packages[family].includes(script)
     ? 'Docker’s official repository'
     : `the package repository of ${name}`
-  return asRoot(patient, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
+  return rootRemedy(target, { ...remedy, note: `Installs from ${from}. To undo this, remove the package.` })
 }
 
-export const dockersOwnPackages = (patient: Patient): Remedy =>
-  byHand(patient, {
+export const upgradeDockerRemedy = (target: RemedyTarget): Remedy =>
+  manualRemedy(target, {
     id: 'docker.own',
     label: 'Upgrade Docker',
     commands: [script],

@@ -1,20 +1,20 @@
 // Builders for findings and their remedies.
 import type { AppError } from '../../../../../shared/errors.ts'
 import type { Finding, Remedy } from '../../../../../shared/model/setup.ts'
-import type { EngineAnswer } from '../machine/engineAnswer.ts'
-import type { Reading } from '../machine/reading.ts'
+import type { EngineStatus } from '../machine/engineAnswer.ts'
+import type { MachineReading } from '../machine/reading.ts'
 
-export interface Seen {
+export interface Inspection {
   readonly machineId: string
   /** For example, `root@10.20.0.12`. */
   readonly address: string
-  readonly reading: Reading
-  readonly engine: EngineAnswer
+  readonly reading: MachineReading
+  readonly engine: EngineStatus
 }
 
-export type About = Finding['about']
+export type FindingTopic = Finding['about']
 
-export const fine = (about: About, text: string): Finding => ({
+export const passed = (about: FindingTopic, text: string): Finding => ({
   about,
   severity: 'fine',
   text,
@@ -25,14 +25,14 @@ export const fine = (about: About, text: string): Finding => ({
 
 /** `text` is a clause without a final period. `reason` is a sentence that explains why it matters. */
 export const warning = (
-  about: About,
+  about: FindingTopic,
   text: string,
   reason: string,
   remedies: readonly Remedy[] = [],
 ): Finding => ({ about, severity: 'warning', text, reason, remedies: [...remedies], error: null })
 
 export const blocking = (
-  about: About,
+  about: FindingTopic,
   text: string,
   reason: string,
   remedies: readonly Remedy[] = [],
@@ -47,32 +47,32 @@ export const blocking = (
 })
 
 /** The server on which a remedy's commands run. */
-export interface Patient {
+export interface RemedyTarget {
   readonly machineId: string
   readonly root: 'root' | 'sudo' | 'none'
 }
 
 /** Without root access, the commands are only shown as a suggestion. */
-export const asRoot = (
-  patient: Patient,
+export const rootRemedy = (
+  target: RemedyTarget,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note' | 'destructive'>,
 ): Remedy => ({
   ...remedy,
-  machineId: patient.machineId,
-  runnable: patient.root !== 'none',
+  machineId: target.machineId,
+  runnable: target.root !== 'none',
 })
 
 /** A remedy that needs human judgment. Swarmdeck shows its commands but never runs them. */
-export const byHand = (
-  patient: Patient,
+export const manualRemedy = (
+  target: RemedyTarget,
   remedy: Pick<Remedy, 'id' | 'label' | 'commands' | 'note'>,
 ): Remedy => ({
   ...remedy,
-  machineId: patient.machineId,
+  machineId: target.machineId,
   runnable: false,
 })
 
-export const patientOf = (seen: Seen): Patient => ({
-  machineId: seen.machineId,
-  root: seen.reading.facts.root,
+export const toRemedyTarget = (inspection: Inspection): RemedyTarget => ({
+  machineId: inspection.machineId,
+  root: inspection.reading.facts.root,
 })

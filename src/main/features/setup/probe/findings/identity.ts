@@ -1,30 +1,30 @@
 // Detects cloned servers and servers that are listed twice.
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { asRoot, blocking, fine, type Patient } from './finding.ts'
+import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 import { dockerService } from './service.ts'
 
-interface Known extends Patient {
+interface NamedMachine extends RemedyTarget {
   readonly name: string
   readonly facts: MachineFacts
 }
 
 /** Returns no finding if the engine ID is unknown. */
-export function identityFinding(peer: Known, others: readonly Known[]): Finding[] {
+export function identityFinding(peer: NamedMachine, others: readonly NamedMachine[]): Finding[] {
   const { engineId } = peer.facts.docker
   if (engineId === null) return []
-  const twins = others.filter((each) => each.facts.docker.engineId === engineId)
-  const [twin] = twins
-  if (!twin) return [fine('identity', 'The Docker engine ID is unique')]
-  if (sameMachine(peer.facts, twin.facts))
+  const duplicates = others.filter((each) => each.facts.docker.engineId === engineId)
+  const [duplicate] = duplicates
+  if (!duplicate) return [passed('identity', 'The Docker engine ID is unique')]
+  if (isSameMachine(peer.facts, duplicate.facts))
     return [
       blocking(
         'identity',
-        `This server is in the list twice, also as ${twin.facts.addresses[0]?.address ?? twin.name}`,
+        `This server is in the list twice, also as ${duplicate.facts.addresses[0]?.address ?? duplicate.name}`,
         'A server can join only once. Remove one of the two entries.',
       ),
     ]
   // Clones often share a hostname too, so use the address to tell them apart.
-  const names = twins
+  const names = duplicates
     .map((each) => (each.name === peer.name ? (each.facts.addresses[0]?.address ?? each.name) : each.name))
     .join(' and ')
   return [
@@ -32,13 +32,13 @@ export function identityFinding(peer: Known, others: readonly Known[]): Finding[
       'identity',
       `The Docker engine ID is the same as on ${names}`,
       'These servers are clones. Tools that identify Docker hosts by engine ID will confuse them.',
-      [newIdentity(peer)],
+      [newEngineIdRemedy(peer)],
     ),
   ]
 }
 
 /** An identical hostname and addresses mean one server that was entered under two names or routes. */
-function sameMachine(one: MachineFacts, other: MachineFacts): boolean {
+function isSameMachine(one: MachineFacts, other: MachineFacts): boolean {
   const addresses = (facts: MachineFacts): string =>
     facts.addresses
       .map((each) => each.address)
@@ -51,9 +51,9 @@ function sameMachine(one: MachineFacts, other: MachineFacts): boolean {
  * Since Docker 23, the ID is stored in `engine-id` in the data root. Earlier versions derive it from key.json,
  * which newer versions still read.
  */
-function newIdentity(peer: Known) {
+function newEngineIdRemedy(peer: NamedMachine) {
   const service = dockerService(peer.facts)
-  return asRoot(peer, {
+  return rootRemedy(peer, {
     id: 'identity.new',
     label: 'Generate a new Docker engine ID',
     commands: [

@@ -1,8 +1,8 @@
 // Findings about the SSH login, host key, operating system and root access.
 import { AppError, type ErrorCode } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { sudoAsks } from '../../../../core/hosts/sudoPassword.ts'
-import { blocking, byHand, fine, patientOf, warning, type Seen } from './finding.ts'
+import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
+import { blocking, manualRemedy, passed, toRemedyTarget, warning, type Inspection } from './finding.ts'
 
 const hostKeyCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.hostKeyUnknown',
@@ -10,7 +10,7 @@ const hostKeyCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'ssh.hostKeyRevoked',
 ])
 
-export function loginFailed(error: AppError): Finding {
+export function loginFailureFinding(error: AppError): Finding {
   switch (error.code) {
     case 'ssh.hostKeyUnknown':
       return blocking(
@@ -31,29 +31,29 @@ export function loginFailed(error: AppError): Finding {
     default:
       return hostKeyCodes.has(error.code)
         ? blocking('hostKey', 'The host key is revoked', 'This key must no longer be trusted.', [], error)
-        : blocking('ssh', plain(error.message), error.hint, [], error)
+        : blocking('ssh', stripPeriod(error.message), error.hint, [], error)
   }
 }
 
-export function loginFindings(seen: Seen): Finding[] {
-  const { facts } = seen.reading
+export function loginFindings(inspection: Inspection): Finding[] {
+  const { facts } = inspection.reading
   // Only SSH connections have a host key.
-  const key = seen.address.includes('@') ? [fine('hostKey', 'The host key is known')] : []
-  return [fine('ssh', `Logged in as ${facts.login}`), ...key]
+  const key = inspection.address.includes('@') ? [passed('hostKey', 'The host key is known')] : []
+  return [passed('ssh', `Logged in as ${facts.login}`), ...key]
 }
 
 /** The `uname -m` values that Docker Engine supports. */
 const architectures = /^(x86_64|amd64|aarch64|arm64|armv[67]l?|s390x|ppc64le|riscv64|loongarch64|i[3-6]86)$/
 
-export const systemText = ({
+export const formatSystem = ({
   os,
   architecture,
   kernel,
 }: Pick<MachineFacts, 'os' | 'architecture' | 'kernel'>): string =>
   `${os.name === '' ? 'Linux' : os.name}, ${architecture}, kernel ${kernel}`
 
-export function systemFinding(seen: Seen): Finding {
-  const { facts, system } = seen.reading
+export function systemFinding(inspection: Inspection): Finding {
+  const { facts, system } = inspection.reading
   if (system !== 'Linux') {
     return blocking(
       'system',
@@ -67,24 +67,24 @@ export function systemFinding(seen: Seen): Finding {
       `The architecture is ${facts.architecture}`,
       'Docker Engine is not available for this architecture.',
     )
-  return fine('system', systemText(facts))
+  return passed('system', formatSystem(facts))
 }
 
-export function rootFinding(seen: Seen): Finding {
-  const { facts, sudoSays } = seen.reading
-  if (facts.root === 'root') return fine('root', 'The user has root access')
-  const asks = sudoAsks(sudoSays)
+export function rootFinding(inspection: Inspection): Finding {
+  const { facts, sudoError } = inspection.reading
+  if (facts.root === 'root') return passed('root', 'The user has root access')
+  const passwordState = classifySudoError(sudoError)
   if (facts.root === 'sudo')
-    return fine('root', `${facts.login} can use sudo ${asks === null ? 'without a' : 'with a'} password`)
-  const isMissing = /not installed/.test(sudoSays)
-  const why = isMissing ? 'sudo is not installed' : asks === null ? 'sudo denied access' : askingWords[asks]
-  const text = `${facts.login} cannot become root: ${why}`
+    return passed('root', `${facts.login} can use sudo ${passwordState === null ? 'without a' : 'with a'} password`)
+  const isMissing = /not installed/.test(sudoError)
+  const cause = isMissing ? 'sudo is not installed' : passwordState === null ? 'sudo denied access' : sudoPasswordMessages[passwordState]
+  const text = `${facts.login} cannot become root: ${cause}`
   const reason =
     'Without root access, Swarmdeck can detect problems but cannot fix them or read firewall rules.'
   const found = warning('root', text, reason, [
-    byHand(patientOf(seen), {
+    manualRemedy(toRemedyTarget(inspection), {
       id: 'root.sudo',
-      label: `Let ${facts.login} use sudo${asks === null ? '' : ' without a password'}`,
+      label: `Let ${facts.login} use sudo${passwordState === null ? '' : ' without a password'}`,
       commands: [
         `echo '${facts.login} ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/swarmdeck`,
         'chmod 440 /etc/sudoers.d/swarmdeck',
@@ -92,15 +92,15 @@ export function rootFinding(seen: Seen): Finding {
       note: `Run this as root on the server${isMissing ? ' after installing sudo' : ''}. To undo it, run: rm /etc/sudoers.d/swarmdeck.`,
     }),
   ])
-  if (asks === null) return found
+  if (passwordState === null) return found
   // This error makes the page prompt for the sudo password.
-  const error = new AppError('host.rootNeeded', `${text}.`, { hint: reason, details: { sudo: asks } })
+  const error = new AppError('host.rootNeeded', `${text}.`, { hint: reason, details: { sudo: passwordState } })
   return { ...found, error: error.toData() }
 }
 
-const askingWords = {
+const sudoPasswordMessages = {
   missing: 'sudo requires a password',
   refused: 'sudo rejected the password',
 } as const
 
-const plain = (message: string): string => message.replace(/\.$/, '')
+const stripPeriod = (message: string): string => message.replace(/\.$/, '')

@@ -1,13 +1,13 @@
 // Findings about a server's hostname, addresses and MTU. Used by the per-server and cross-server checks.
 import { ingressCommands } from '../../../../../shared/network/ingressCommands.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { asRoot, blocking, byHand, fine, warning, type Patient } from './finding.ts'
+import { rootRemedy, blocking, manualRemedy, passed, warning, type RemedyTarget } from './finding.ts'
 
-const overhead = 50
-const usualMtu = 1500
+const VXLAN_OVERHEAD_BYTES = 50
+const DEFAULT_MTU_BYTES = 1500
 
 export function hostnameFinding(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'hostname' | 'tools' | 'addresses'>,
 ): Finding {
   const { hostname } = facts
@@ -16,24 +16,24 @@ export function hostnameFinding(
       'hostname',
       hostname === '' ? 'The server has no hostname' : `The hostname is ${hostname}`,
       'Each node needs a distinct hostname to identify it.',
-      [renameRemedy(patient, facts, 'node')],
+      [renameRemedy(target, facts, 'node')],
     )
-  return fine('hostname', `The hostname is ${hostname}`)
+  return passed('hostname', `The hostname is ${hostname}`)
 }
 
 /** Appends the last part of the server's address to make the hostname unique. */
 export function renameRemedy(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'tools' | 'addresses'>,
-  stem: string,
+  prefix: string,
 ) {
-  const last = facts.addresses[0]?.address.split(/[.:]/).at(-1) ?? patient.machineId
-  const name = `${stem.split('.')[0] ?? 'node'}-${last}`.replaceAll(/[^A-Za-z0-9-]/g, '-')
-  const lasting = facts.tools.includes('systemd') && facts.tools.includes('hostnamectl')
-  return asRoot(patient, {
+  const last = facts.addresses[0]?.address.split(/[.:]/).at(-1) ?? target.machineId
+  const name = `${prefix.split('.')[0] ?? 'node'}-${last}`.replaceAll(/[^A-Za-z0-9-]/g, '-')
+  const hasHostnamectl = facts.tools.includes('systemd') && facts.tools.includes('hostnamectl')
+  return rootRemedy(target, {
     id: 'hostname.set',
     label: `Set the hostname to ${name}`,
-    commands: lasting
+    commands: hasHostnamectl
       ? [`hostnamectl set-hostname ${name}`]
       : [`hostname ${name}`, `echo ${name} > /etc/hostname`],
     note: 'Update anything that uses the old name, such as /etc/hosts or monitoring.',
@@ -49,7 +49,7 @@ export function addressFinding(facts: Pick<MachineFacts, 'addresses'>): Finding 
       'Nodes connect to each other directly, but only loopback and container addresses were found.',
     )
   const also = others.length === 0 ? '' : `; also ${others.map((each) => each.address).join(', ')}`
-  return fine('address', `${first.address} on ${first.interface}${also}`)
+  return passed('address', `${first.address} on ${first.interface}${also}`)
 }
 
 /**
@@ -63,35 +63,35 @@ export const mtuAt = (
 
 /** @param smallest the smallest MTU among all servers, if known */
 export function mtuFinding(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'addresses'>,
   smallest: number | null = null,
   advertised?: string,
 ): Finding {
   const own = mtuAt(facts, advertised)
-  if (own === undefined) return fine('mtu', 'No address, so no MTU')
-  const least = Math.min(own, smallest ?? own)
+  if (own === undefined) return passed('mtu', 'No address, so no MTU')
+  const minMtu = Math.min(own, smallest ?? own)
   const differs = smallest !== null && smallest !== own
-  if (least >= usualMtu)
-    return fine(
+  if (minMtu >= DEFAULT_MTU_BYTES)
+    return passed(
       'mtu',
-      differs ? `MTU ${own}; the smallest among the servers is ${least}, which is enough` : `MTU ${own}`,
+      differs ? `MTU ${own}; the smallest among the servers is ${minMtu}, which is enough` : `MTU ${own}`,
     )
   return warning(
     'mtu',
-    own === least
-      ? `MTU ${own}, which leaves ${least - overhead} for overlay networks`
-      : `MTU ${own}, but another server has ${least}, which leaves ${least - overhead} for overlay networks`,
-    `Docker assumes an MTU of 1500, and overlay networks use ${overhead} bytes of it. Large packets are silently dropped unless you create networks with MTU ${least}.`,
+    own === minMtu
+      ? `MTU ${own}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} for overlay networks`
+      : `MTU ${own}, but another server has ${minMtu}, which leaves ${minMtu - VXLAN_OVERHEAD_BYTES} for overlay networks`,
+    `Docker assumes an MTU of 1500, and overlay networks use ${VXLAN_OVERHEAD_BYTES} bytes of it. Large packets are silently dropped unless you create networks with MTU ${minMtu}.`,
     [
-      byHand(patient, {
+      manualRemedy(target, {
         id: 'mtu.networks',
-        label: `Create overlay networks with MTU ${least}`,
+        label: `Create overlay networks with MTU ${minMtu}`,
         commands: [
-          `docker network create --driver overlay --opt com.docker.network.driver.mtu=${least} NAME`,
-          ...ingressCommands(least),
+          `docker network create --driver overlay --opt com.docker.network.driver.mtu=${minMtu} NAME`,
+          ...ingressCommands(minMtu),
         ],
-        note: `After the setup, run this on a manager for each overlay network. Recreate ingress, the network that routes published ports, while no service publishes a port. The option takes the servers’ MTU; containers get ${least - overhead}.`,
+        note: `After the setup, run this on a manager for each overlay network. Recreate ingress, the network that routes published ports, while no service publishes a port. The option takes the servers’ MTU; containers get ${minMtu - VXLAN_OVERHEAD_BYTES}.`,
       }),
     ],
   )

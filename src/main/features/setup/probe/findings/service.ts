@@ -2,7 +2,7 @@
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 
-export interface ServiceWays {
+export interface ServiceCommands {
   readonly start: readonly string[]
   readonly stop: readonly string[]
   /** Reloads /etc/docker/daemon.json without stopping containers. */
@@ -10,18 +10,18 @@ export interface ServiceWays {
 }
 
 /** Some init systems return before Docker is ready. */
-const untilItAnswers = `timeout 30 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'`
-const hangUp = 'kill -HUP "$(pidof dockerd | cut -d" " -f1)"'
+const waitForDocker = `timeout 30 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'`
+const sendSighup = 'kill -HUP "$(pidof dockerd | cut -d" " -f1)"'
 
-export type Init = 'systemd' | 'openrc' | 'other'
+export type InitSystem = 'systemd' | 'openrc' | 'other'
 
-export const initOf = ({ tools }: Pick<MachineFacts, 'tools'>): Init =>
+export const detectInitSystem = ({ tools }: Pick<MachineFacts, 'tools'>): InitSystem =>
   tools.includes('systemd') ? 'systemd' : tools.includes('openrc') ? 'openrc' : 'other'
 
 /** Falls back to `service`, which almost every init system supports. */
-export function dockerService(facts: Pick<MachineFacts, 'tools'>, snap = false): ServiceWays {
-  if (snap) return { start: ['snap start --enable docker'], stop: ['snap stop docker'], reload: [hangUp] }
-  const init = initOf(facts)
+export function dockerService(facts: Pick<MachineFacts, 'tools'>, snap = false): ServiceCommands {
+  if (snap) return { start: ['snap start --enable docker'], stop: ['snap stop docker'], reload: [sendSighup] }
+  const init = detectInitSystem(facts)
   switch (init) {
     case 'systemd':
       return {
@@ -31,19 +31,19 @@ export function dockerService(facts: Pick<MachineFacts, 'tools'>, snap = false):
       }
     case 'openrc':
       return {
-        start: ['rc-update add docker default', 'rc-service docker start', untilItAnswers],
+        start: ['rc-update add docker default', 'rc-service docker start', waitForDocker],
         stop: ['rc-service docker stop'],
-        reload: [hangUp],
+        reload: [sendSighup],
       }
     case 'other':
       return {
         start: [
           ...(facts.tools.includes('apt-get') ? ['update-rc.d docker defaults'] : []),
           'service docker status >/dev/null 2>&1 || service docker start',
-          untilItAnswers,
+          waitForDocker,
         ],
         stop: ['service docker stop'],
-        reload: [hangUp],
+        reload: [sendSighup],
       }
     default:
       return assertNever(init)

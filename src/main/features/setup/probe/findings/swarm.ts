@@ -1,75 +1,75 @@
 // Checks whether a server is already in a swarm. Used by the per-server and cross-server checks.
 import { assertNever } from '../../../../../shared/errors.ts'
 import type { Finding, MachineFacts } from '../../../../../shared/model/setup.ts'
-import { asRoot, blocking, fine, type Patient } from './finding.ts'
+import { rootRemedy, blocking, passed, type RemedyTarget } from './finding.ts'
 
-export interface SwarmScene {
+export interface SwarmContext {
   /** Null if the setup creates a new swarm. */
-  readonly joins: string | null
+  readonly targetSwarmId: string | null
   /** Node IDs of the target swarm. A worker may not know its swarm ID, but always knows its node ID. */
   readonly members?: ReadonlySet<string>
 }
 
-const itSays = ' Docker reports: '
+const dockerErrorPrefix = ' Docker reports: '
 /** Recovers Docker's error message from an earlier finding. */
-export const troubleIn = (finding: Finding | undefined): string => finding?.reason.split(itSays)[1] ?? ''
+export const extractSwarmError = (finding: Finding | undefined): string => finding?.reason.split(dockerErrorPrefix)[1] ?? ''
 
 export function swarmFinding(
-  patient: Patient,
+  target: RemedyTarget,
   facts: Pick<MachineFacts, 'swarm' | 'docker'>,
-  scene: SwarmScene,
-  trouble = '',
+  context: SwarmContext,
+  swarmError = '',
 ): Finding {
   const { swarm, docker } = facts
-  const { joins, members } = scene
-  const here =
-    (joins !== null && swarm.clusterId === joins) ||
+  const { targetSwarmId, members } = context
+  const isInTargetSwarm =
+    (targetSwarmId !== null && swarm.clusterId === targetSwarmId) ||
     (swarm.nodeId !== null && members?.has(swarm.nodeId) === true)
-  const which = swarm.clusterId === null ? 'a swarm' : `swarm ${swarm.clusterId.slice(0, 12)}`
+  const swarmLabel = swarm.clusterId === null ? 'a swarm' : `swarm ${swarm.clusterId.slice(0, 12)}`
   const role = swarm.manager ? 'manager' : 'worker'
-  const leave = [leaveRemedy(patient, facts, which)]
-  const said = trouble === '' ? '' : `${itSays}${trouble}`
+  const leave = [leaveRemedy(target, facts, swarmLabel)]
+  const errorSuffix = swarmError === '' ? '' : `${dockerErrorPrefix}${swarmError}`
   switch (swarm.state) {
     case 'inactive':
-      return fine('swarm', 'Not in a swarm')
+      return passed('swarm', 'Not in a swarm')
     case 'active':
-      if (here) return fine('swarm', `Already a ${role} of this swarm`)
+      if (isInTargetSwarm) return passed('swarm', `Already a ${role} of this swarm`)
       return blocking(
         'swarm',
-        `Already a ${role} of ${joins === null || swarm.clusterId === null ? which : `another swarm, ${swarm.clusterId.slice(0, 12)}`}`,
+        `Already a ${role} of ${targetSwarmId === null || swarm.clusterId === null ? swarmLabel : `another swarm, ${swarm.clusterId.slice(0, 12)}`}`,
         'A server can belong to only one swarm.',
         leave,
       )
     case 'locked':
       return blocking(
         'swarm',
-        `A manager of ${here ? 'this swarm' : which}, which is locked`,
+        `A manager of ${isInTargetSwarm ? 'this swarm' : swarmLabel}, which is locked`,
         'Docker has been waiting for the unlock key since it started. Unlock it on the server, or leave that swarm.',
         leave,
       )
     case 'error':
       return blocking(
         'swarm',
-        `In ${which}, but in an error state`,
-        `The server cannot participate in its swarm.${said}`,
+        `In ${swarmLabel}, but in an error state`,
+        `The server cannot participate in its swarm.${errorSuffix}`,
         leave,
       )
     case 'pending':
       return blocking(
         'swarm',
-        `Still joining ${which}`,
-        `Docker is trying to join but has not succeeded yet.${said}`,
+        `Still joining ${swarmLabel}`,
+        `Docker is trying to join but has not succeeded yet.${errorSuffix}`,
         leave,
       )
     case 'unknown':
-      if (swarm.nodeId !== null && !here)
+      if (swarm.nodeId !== null && !isInTargetSwarm)
         return blocking(
           'swarm',
-          `Already a ${role} of ${which}, according to its node certificate`,
+          `Already a ${role} of ${swarmLabel}, according to its node certificate`,
           'A server can belong to only one swarm.',
           leave,
         )
-      return fine(
+      return passed(
         'swarm',
         docker.running
           ? 'Swarm membership is unknown because Docker is not responding to this user'
@@ -81,15 +81,15 @@ export function swarmFinding(
 }
 
 const leaveRemedy = (
-  patient: Patient,
+  target: RemedyTarget,
   { swarm, docker }: Pick<MachineFacts, 'swarm' | 'docker'>,
-  which: string,
+  swarmLabel: string,
 ) => {
-  const remedy = asRoot(patient, {
+  const remedy = rootRemedy(target, {
     id: 'swarm.leave',
     label: 'Leave that swarm',
     commands: ['docker swarm leave --force'],
-    note: `Tasks from ${which} stop on this server${swarm.manager ? '. If it is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
+    note: `Tasks from ${swarmLabel} stop on this server${swarm.manager ? '. If it is the only manager, that swarm is lost with its services, secrets and configs' : ''}. This cannot be undone; the server can only rejoin as a new node.`,
     destructive: true,
   })
   // This needs only Docker access, not root.

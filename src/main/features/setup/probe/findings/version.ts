@@ -1,9 +1,9 @@
-const numbers = (version: string): number[] =>
+const parseVersion = (version: string): number[] =>
   version.split('.').map((part) => Number.parseInt(part, 10) || 0)
 
 /** Returns a negative number if `one` is older. */
 export function compareVersions(one: string, other: string): number {
-  const [left, right] = [numbers(one), numbers(other)]
+  const [left, right] = [parseVersion(one), parseVersion(other)]
   for (let i = 0; i < Math.max(left.length, right.length); i += 1) {
     const difference = (left[i] ?? 0) - (right[i] ?? 0)
     if (difference !== 0) return difference
@@ -11,10 +11,10 @@ export function compareVersions(one: string, other: string): number {
   return 0
 }
 
-export const versionBelow = (version: string, least: string): boolean => compareVersions(version, least) < 0
+export const isVersionBelow = (version: string, minimum: string): boolean => compareVersions(version, minimum) < 0
 
 /** Numbers releases consecutively. Everything before 20.10 counts as 21, and 20.10 counts as 22. */
-export const majorOf = (version: string): number => {
-  const [major = 0] = numbers(version)
+export const releaseIndex = (version: string): number => {
+  const [major = 0] = parseVersion(version)
   return major >= 23 ? major : major >= 20 ? 22 : 21
 }

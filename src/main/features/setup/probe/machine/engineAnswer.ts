@@ -4,10 +4,10 @@ import type { AppError } from '../../../../../shared/errors.ts'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
 import type { Host } from '../../../../core/hosts/host.ts'
-import { askJson } from '../../../../core/docker/ask.ts'
-import type { Reading } from './reading.ts'
+import { requestJson } from '../../../../core/docker/ask.ts'
+import type { MachineReading } from './reading.ts'
 
-export type EngineAnswer =
+export type EngineStatus =
   | { readonly kind: 'answers'; readonly info: EngineInfo; readonly version: EngineVersion }
   | { readonly kind: 'fails'; readonly error: AppError }
 
@@ -42,12 +42,12 @@ const engineVersion = z.object({
 type EngineVersion = z.infer<typeof engineVersion>
 
 /** Throws only if the signal aborts. */
-export async function askEngine(host: Host, signal: AbortSignal): Promise<EngineAnswer> {
+export async function queryEngine(host: Host, signal: AbortSignal): Promise<EngineStatus> {
   try {
     const engine = await host.engine(signal)
     const [info, version] = await Promise.all([
-      askJson(engine, { path: '/info', about: 'Docker' }, signal),
-      askJson(engine, { path: '/version', about: 'Docker' }, signal),
+      requestJson(engine, { path: '/info', about: 'Docker' }, signal),
+      requestJson(engine, { path: '/version', about: 'Docker' }, signal),
     ])
     return { kind: 'answers', info: engineInfo.parse(info), version: engineVersion.parse(version) }
   } catch (error) {
@@ -57,14 +57,14 @@ export async function askEngine(host: Host, signal: AbortSignal): Promise<Engine
 }
 
 /** Values from the Docker API override those read from disk. */
-export function withEngine(reading: Reading, answer: EngineAnswer): Reading {
+export function withEngine(reading: MachineReading, status: EngineStatus): MachineReading {
   const { facts } = reading
-  if (answer.kind === 'fails') {
+  if (status.kind === 'fails') {
     const { docker } = facts
-    const permitted = docker.permitted && answer.error.code !== 'docker.permission'
+    const permitted = docker.permitted && status.error.code !== 'docker.permission'
     return { ...reading, facts: { ...facts, docker: { ...docker, permitted } } }
   }
-  const { info, version } = answer
+  const { info, version } = status
   return {
     ...reading,
     podman: version.Components?.some((each) => /podman/i.test(each.Name)) ?? false,
@@ -86,26 +86,26 @@ export function withEngine(reading: Reading, answer: EngineAnswer): Reading {
 }
 
 /** Rootless Docker and Docker Desktop use an isolated network that other servers cannot reach. */
-export function engineIsApart(answer: EngineAnswer): 'rootless' | 'desktop' | null {
-  if (answer.kind === 'fails') return null
-  if (answer.info.SecurityOptions?.includes('name=rootless') === true) return 'rootless'
-  return answer.info.OperatingSystem === 'Docker Desktop' ? 'desktop' : null
+export function detectIsolatedEngine(status: EngineStatus): 'rootless' | 'desktop' | null {
+  if (status.kind === 'fails') return null
+  if (status.info.SecurityOptions?.includes('name=rootless') === true) return 'rootless'
+  return status.info.OperatingSystem === 'Docker Desktop' ? 'desktop' : null
 }
 
 /** Empty if Docker reports no error. */
-export const swarmTrouble = (answer: EngineAnswer): string =>
-  answer.kind === 'answers' ? (answer.info.Swarm?.Error.trim() ?? '') : ''
+export const getSwarmError = (status: EngineStatus): string =>
+  status.kind === 'answers' ? (status.info.Swarm?.Error.trim() ?? '') : ''
 
 /** Only managers report the swarm ID. For workers, keep the ID from the node certificate. */
-function swarmOf(info: EngineInfo, read: MachineFacts['swarm']): MachineFacts['swarm'] {
+function swarmOf(info: EngineInfo, fromDisk: MachineFacts['swarm']): MachineFacts['swarm'] {
   const { Swarm: swarm } = info
   const state = swarm?.LocalNodeState ?? 'inactive'
   if (state === 'inactive') return { state, nodeId: null, clusterId: null, manager: false }
   return {
     state,
-    nodeId: orNull(swarm?.NodeID ?? '') ?? read.nodeId,
-    clusterId: orNull(swarm?.Cluster?.ID ?? '') ?? read.clusterId,
-    manager: swarm?.ControlAvailable === true || (state !== 'active' && read.manager),
+    nodeId: orNull(swarm?.NodeID ?? '') ?? fromDisk.nodeId,
+    clusterId: orNull(swarm?.Cluster?.ID ?? '') ?? fromDisk.clusterId,
+    manager: swarm?.ControlAvailable === true || (state !== 'active' && fromDisk.manager),
   }
 }
 

@@ -2,93 +2,93 @@
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import type { Host, Shell } from '../../../../core/hosts/host.ts'
-import { sudoAsks } from '../../../../core/hosts/sudoPassword.ts'
+import { classifySudoError } from '../../../../core/hosts/sudoPassword.ts'
 import { toAppError } from '../../../../core/docker/toAppError.ts'
 import { diskFinding, firewallFinding, kernelFinding, memoryFinding } from '../findings/capacity.ts'
 import { clockFinding } from '../findings/clock.ts'
 import { dockerFindings } from '../findings/docker.ts'
-import { blocking, patientOf, type Seen } from '../findings/finding.ts'
-import { loginFailed, loginFindings, rootFinding, systemFinding } from '../findings/login.ts'
+import { blocking, toRemedyTarget, type Inspection } from '../findings/finding.ts'
+import { loginFailureFinding, loginFindings, rootFinding, systemFinding } from '../findings/login.ts'
 import { addressFinding, hostnameFinding, mtuFinding } from '../findings/network.ts'
 import { swarmFinding } from '../findings/swarm.ts'
-import type { MachineLook } from '../probes.ts'
-import { askEngine, swarmTrouble, withEngine } from './engineAnswer.ts'
+import type { InspectionResult } from '../probes.ts'
+import { queryEngine, getSwarmError, withEngine } from './engineAnswer.ts'
 import { parseMachine } from './parseMachine.ts'
-import type { Reading } from './reading.ts'
+import type { MachineReading } from './reading.ts'
 
-const patience = 25_000
+const INSPECT_TIMEOUT_MS = 25_000
 
 /** Throws only if the signal aborts. */
-export async function lookAtMachine(
-  about: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
+export async function inspectMachine(
+  options: { readonly machineId: string; readonly host: Host; readonly onStep: (step: string) => void },
   now: () => number,
   signal: AbortSignal,
-): Promise<MachineLook> {
-  const { machineId, host, onStep } = about
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(patience)])
+): Promise<InspectionResult> {
+  const { machineId, host, onStep } = options
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(INSPECT_TIMEOUT_MS)])
   try {
     onStep('Logging in')
-    const shell = await host.shell(limit)
+    const shell = await host.shell(deadline)
     onStep('Checking the system, Docker and the clock')
-    const [read, engine] = await Promise.all([readMachine(shell, now, limit), askEngine(host, limit)])
+    const [read, engine] = await Promise.all([readMachine(shell, now, deadline), queryEngine(host, deadline)])
     const reading = withEngine(read, engine)
-    const seen: Seen = { machineId, address: host.address, reading, engine }
-    return { facts: reading.facts, findings: findingsOf(seen) }
+    const inspection: Inspection = { machineId, address: host.address, reading, engine }
+    return { facts: reading.facts, findings: findingsOf(inspection) }
   } catch (error) {
     signal.throwIfAborted()
-    if (limit.aborted) return { facts: null, findings: [tooSlow(host)] }
-    return { facts: null, findings: [loginFailed(toAppError(error, `Checking ${host.address}`))] }
+    if (deadline.aborted) return { facts: null, findings: [timeoutFinding(host)] }
+    return { facts: null, findings: [loginFailureFinding(toAppError(error, `Checking ${host.address}`))] }
   }
 }
 
 /** Runs the script again as root if sudo needs a password and it is known. Throws shell errors. */
-export async function readMachine(shell: Shell, now: () => number, signal: AbortSignal): Promise<Reading> {
-  const asked = now()
-  let heard: number | null = null
-  const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (heard ??= now()) })
+export async function readMachine(shell: Shell, now: () => number, signal: AbortSignal): Promise<MachineReading> {
+  const sentAt = now()
+  let receivedAt: number | null = null
+  const { stdout } = await shell.run(machineScript, { signal, onOutput: () => (receivedAt ??= now()) })
   const read = parseMachine(stdout)
   // The script prints the time first. Assume that it was sampled halfway through the round trip.
-  const clockOffsetMs = read.time === null ? null : Math.round(read.time - (asked + (heard ?? now())) / 2)
-  const own = { ...read, facts: { ...read.facts, clockOffsetMs } }
-  if (own.facts.root !== 'none' || sudoAsks(own.sudoSays) === null) return own
+  const clockOffsetMs = read.time === null ? null : Math.round(read.time - (sentAt + (receivedAt ?? now())) / 2)
+  const userReading = { ...read, facts: { ...read.facts, clockOffsetMs } }
+  if (userReading.facts.root !== 'none' || classifySudoError(userReading.sudoError) === null) return userReading
   try {
     // Read the root-only facts, but keep the user's identity and permissions from the first run.
     const asRoot = await shell.run(machineScript, { signal, asRoot: true })
     const login = stdout.split('\n').filter((line) => /^(login|groups|sudo|socket) /.test(line))
-    const whole = parseMachine(['root sudo', ...login, asRoot.stdout].join('\n'))
-    return { ...whole, facts: { ...whole.facts, clockOffsetMs } }
+    const merged = parseMachine(['root sudo', ...login, asRoot.stdout].join('\n'))
+    return { ...merged, facts: { ...merged.facts, clockOffsetMs } }
   } catch (error) {
     if (!(error instanceof AppError) || error.code !== 'host.rootNeeded') throw error
-    const refusal = error.details?.['said']
-    return typeof refusal === 'string' ? { ...own, sudoSays: refusal } : own
+    const sudoOutput = error.details?.['said']
+    return typeof sudoOutput === 'string' ? { ...userReading, sudoError: sudoOutput } : userReading
   }
 }
 
-export function findingsOf(seen: Seen): Finding[] {
-  const { reading, engine } = seen
+export function findingsOf(inspection: Inspection): Finding[] {
+  const { reading, engine } = inspection
   const { facts } = reading
-  const system = systemFinding(seen)
-  if (system.severity === 'blocking') return [...loginFindings(seen), system]
-  const patient = patientOf(seen)
+  const system = systemFinding(inspection)
+  if (system.severity === 'blocking') return [...loginFindings(inspection), system]
+  const target = toRemedyTarget(inspection)
   return [
-    ...loginFindings(seen),
+    ...loginFindings(inspection),
     system,
-    rootFinding(seen),
-    ...dockerFindings(seen),
-    swarmFinding(patient, facts, { joins: null }, swarmTrouble(engine)),
-    hostnameFinding(patient, facts),
-    clockFinding(patient, facts),
+    rootFinding(inspection),
+    ...dockerFindings(inspection),
+    swarmFinding(target, facts, { targetSwarmId: null }, getSwarmError(engine)),
+    hostnameFinding(target, facts),
+    clockFinding(target, facts),
     addressFinding(facts),
-    mtuFinding(patient, facts),
-    diskFinding(seen),
-    memoryFinding(seen),
-    kernelFinding(seen),
-    firewallFinding(seen),
+    mtuFinding(target, facts),
+    diskFinding(inspection),
+    memoryFinding(inspection),
+    kernelFinding(inspection),
+    firewallFinding(inspection),
   ]
 }
 
-const tooSlow = (host: Host): Finding => {
-  const error = new AppError('timeout', `${host.address} did not respond within ${patience / 1000} s.`)
+const timeoutFinding = (host: Host): Finding => {
+  const error = new AppError('timeout', `${host.address} did not respond within ${INSPECT_TIMEOUT_MS / 1000} s.`)
   return blocking('ssh', error.message.replace(/\.$/, ''), error.hint, [], error)
 }
 

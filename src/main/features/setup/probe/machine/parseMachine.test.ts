@@ -6,9 +6,9 @@ import { describe, expect, it } from 'vitest'
 import { machineFacts } from '../../../../../shared/model/setup.ts'
 import { machineScript } from './lookAtMachine.ts'
 import { parseMachine } from './parseMachine.ts'
-import type { Reading } from './reading.ts'
+import type { MachineReading } from './reading.ts'
 
-const read = (name: string): Reading =>
+const read = (name: string): MachineReading =>
   parseMachine(
     readFileSync(join(import.meta.dirname, '../../../../../testing/data/machines', `${name}.txt`), 'utf8'),
   )
@@ -51,10 +51,10 @@ describe('parseMachine', () => {
   })
 
   it('distinguishes docker group membership from root access', () => {
-    const { facts, sudoSays } = read('debian12WithoutRoot')
+    const { facts, sudoError } = read('debian12WithoutRoot')
     expect(facts).toMatchObject({ login: 'ops', root: 'none', firewall: 'unknown' })
     expect(facts.docker.permitted).toBe(true)
-    expect(sudoSays).toBe('sudo is not installed')
+    expect(sudoError).toBe('sudo is not installed')
   })
 
   it('lists the default route address first and omits container, VM and temporary addresses', () => {
@@ -103,18 +103,18 @@ describe('parseMachine', () => {
   })
 })
 
-const shells: ReadonlyArray<{ name: string; path: string; words: readonly string[] }> = [
-  { name: 'dash', path: '/bin/dash', words: [] },
-  { name: 'bash', path: '/bin/bash', words: [] },
-  { name: 'busybox’s ash', path: '/bin/busybox', words: ['sh'] },
+const shells: ReadonlyArray<{ name: string; path: string; args: readonly string[] }> = [
+  { name: 'dash', path: '/bin/dash', args: [] },
+  { name: 'bash', path: '/bin/bash', args: [] },
+  { name: 'busybox’s ash', path: '/bin/busybox', args: ['sh'] },
 ]
 
 describe.skipIf(process.platform !== 'linux')('the inspection script', () => {
-  it.each(shells.filter(({ path }) => existsSync(path)))('runs in $name', ({ path, words }) => {
-    const said = execFileSync(path, [...words, '-c', machineScript], { encoding: 'utf8' })
-    const { facts, system } = parseMachine(said)
+  it.each(shells.filter(({ path }) => existsSync(path)))('runs in $name', ({ path, args }) => {
+    const output = execFileSync(path, [...args, '-c', machineScript], { encoding: 'utf8' })
+    const { facts, system } = parseMachine(output)
     expect(system).toBe('Linux')
-    expect(said.trim().endsWith('end .')).toBe(true)
+    expect(output.trim().endsWith('end .')).toBe(true)
     expect(facts.tools).toContain('tar')
     expect(facts.memoryBytes).toBeGreaterThan(0)
     expect(facts.disk?.totalBytes).toBeGreaterThan(0)

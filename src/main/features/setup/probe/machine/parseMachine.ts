@@ -1,12 +1,12 @@
 // Parses the output of `machineScript`. Missing, truncated or malformed values become unknown, never an error.
 import { X509Certificate } from 'node:crypto'
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
-import { Lines } from '../../../../core/hosts/scriptLines.ts'
-import { addressesOf } from '../../../../core/hosts/machineAddresses.ts'
-import type { Reading } from './reading.ts'
+import { ScriptLines } from '../../../../core/hosts/scriptLines.ts'
+import { parseAddresses } from '../../../../core/hosts/machineAddresses.ts'
+import type { MachineReading } from './reading.ts'
 
-export function parseMachine(said: string): Reading {
-  const lines = new Lines(said)
+export function parseMachine(output: string): MachineReading {
+  const lines = new ScriptLines(output)
   const podman = /podman/i.test(lines.first('docker'))
   const running = lines.first('engine') === 'running' || lines.first('engine') === 'listening'
   const snap =
@@ -27,7 +27,7 @@ export function parseMachine(said: string): Reading {
       os: osOf(lines.all('os')),
       kernel: lines.first('kernel'),
       architecture: lines.first('architecture'),
-      cpus: wholeOf(lines.first('cpus')),
+      cpus: parseInteger(lines.first('cpus')),
       memoryBytes: kibibytes(/(\d+) kB/.exec(lines.first('memory'))?.[1]),
       disk: diskOf(lines.first('disk')),
       docker: {
@@ -44,15 +44,15 @@ export function parseMachine(said: string): Reading {
       // Leftover swarm state becomes active again once Docker is installed.
       swarm: { state: installed || member.nodeId !== null ? 'unknown' : 'inactive', ...member },
       clockOffsetMs: null,
-      addresses: addressesOf(lines),
+      addresses: parseAddresses(lines),
       modules: modulesOf(lines.all('module')),
       firewall: firewallOf(lines),
       tools: lines.all('tool'),
     },
     system: lines.first('system'),
-    sudoSays: lines.first('sudo'),
+    sudoError: lines.first('sudo'),
     podman,
-    engineLost: command && !installed,
+    isDaemonMissing: command && !installed,
     snap,
     liveRestoreInFile,
     time: timeOf(lines.first('time')),
@@ -84,24 +84,24 @@ function diskOf(line: string): MachineFacts['disk'] {
 }
 
 function modulesOf(lines: readonly string[]): MachineFacts['modules'] {
-  const said = new Map(lines.map((line) => [line.split(' ')[0], line.split(' ')[1] ?? ''] as const))
-  const of = (name: string): 'yes' | 'no' | 'unknown' =>
-    oneOf(said.get(name) ?? '', ['yes', 'no'] as const) ?? 'unknown'
-  return { overlay: of('overlay'), vxlan: of('vxlan'), ipvs: of('ipvs'), nfs: of('nfs') }
+  const output = new Map(lines.map((line) => [line.split(' ')[0], line.split(' ')[1] ?? ''] as const))
+  const get = (name: string): 'yes' | 'no' | 'unknown' =>
+    oneOf(output.get(name) ?? '', ['yes', 'no'] as const) ?? 'unknown'
+  return { overlay: get('overlay'), vxlan: get('vxlan'), ipvs: get('ipvs'), nfs: get('nfs') }
 }
 
 /** Tables managed by iptables, firewalld or Docker. Their rules are detected separately. */
-const otherKeepers = /^table (ip6? (filter|nat|mangle|raw|security)|inet firewalld|ip6? docker-bridges)\b/
+const managedTables = /^table (ip6? (filter|nat|mangle|raw|security)|inet firewalld|ip6? docker-bridges)\b/
 
-function firewallOf(lines: Lines): MachineFacts['firewall'] {
+function firewallOf(lines: ScriptLines): MachineFacts['firewall'] {
   const filters = lines.all('filter')
   if (filters.includes('ufw')) return 'ufw'
   if (filters.includes('firewalld')) return 'firewalld'
   if (!filters.includes('readable')) return 'unknown'
-  let own = false
+  let isCustomTable = false
   for (const line of lines.all('nftables')) {
-    if (line.startsWith('table')) own = !otherKeepers.test(line)
-    else if (own) return 'nft'
+    if (line.startsWith('table')) isCustomTable = !managedTables.test(line)
+    else if (isCustomTable) return 'nft'
   }
   return lines.has('iptables') ? 'iptables' : 'none'
 }
@@ -112,8 +112,8 @@ function memberOf(lines: readonly string[]): Omit<MachineFacts['swarm'], 'state'
   if (lines.length === 0) return none
   try {
     const { subject } = new X509Certificate(lines.join('\n'))
-    const of = (key: string): string | null => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1] ?? null
-    return { nodeId: of('CN'), clusterId: of('O'), manager: of('OU') === 'swarm-manager' }
+    const get = (key: string): string | null => new RegExp(`^${key}=(.+)$`, 'm').exec(subject)?.[1] ?? null
+    return { nodeId: get('CN'), clusterId: get('O'), manager: get('OU') === 'swarm-manager' }
   } catch {
     return none
   }
@@ -128,8 +128,8 @@ function timeOf(text: string): number | null {
 /** `Docker version 20.10.24+dfsg1, build 5d6db84` → `20.10.24` */
 const versionOf = (text: string): string | null => /\bversion v?(\d+(?:\.\d+)+)/i.exec(text)?.[1] ?? null
 
-const wholeOf = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null)
+const parseInteger = (text: string): number | null => (/^\d+$/.test(text) ? Number(text) : null)
 const kibibytes = (text: string | undefined): number | null =>
   text === undefined ? null : Math.max(0, Number(text)) * 1024
-const oneOf = <T extends string>(text: string, words: readonly T[]): T | null =>
-  words.find((word) => word === text) ?? null
+const oneOf = <T extends string>(text: string, allowed: readonly T[]): T | null =>
+  allowed.find((word) => word === text) ?? null

@@ -4,36 +4,36 @@ import { expect, it } from 'vitest'
 import { AppError } from '../../../../../shared/errors.ts'
 import type { Finding } from '../../../../../shared/model/setup.ts'
 import { fakeHost } from '../../../../../testing/docker/fakeHost.ts'
-import { seenOn } from '../../../../../testing/setup/seenFixture.ts'
+import { loadInspection } from '../../../../../testing/setup/seenFixture.ts'
 import { findingsOf, readMachine } from './lookAtMachine.ts'
-import type { Reading } from './reading.ts'
+import type { MachineReading } from './reading.ts'
 
 const { signal } = new AbortController()
-const said = readFileSync(
+const sampleOutput = readFileSync(
   join(import.meta.dirname, '../../../../../testing/data/machines/rocky9.txt'),
   'utf8',
 )
 
 /** @param asRoot the script's output when run as root, or the error that sudo fails with */
-async function read(asRoot: string | AppError): Promise<Reading> {
+async function read(asRoot: string | AppError): Promise<MachineReading> {
   const host = fakeHost({
     run: (_, isRoot) => {
-      if (!isRoot) return { stdout: said }
+      if (!isRoot) return { stdout: sampleOutput }
       if (asRoot instanceof AppError) throw asRoot
       return { stdout: asRoot }
     },
   })
   return readMachine(await host.shell(signal), Date.now, signal)
 }
-const findings = (reading: Reading): Finding[] => findingsOf({ ...seenOn('rocky9'), reading })
-const root = (reading: Reading) => findings(reading).find(({ about }) => about === 'root')
+const findings = (reading: MachineReading): Finding[] => findingsOf({ ...loadInspection('rocky9'), reading })
+const root = (reading: MachineReading) => findings(reading).find(({ about }) => about === 'root')
 
 it('reads as root with the sudo password, keeps the user name and makes fixes runnable', async () => {
-  const toRoot = said
+  const rootOutput = sampleOutput
     .replace(/^login .*$/m, 'login root')
     .replace(/^root .*$/m, 'root root')
     .replace(/^filter .*$/m, 'filter readable')
-  const reading = await read(toRoot)
+  const reading = await read(rootOutput)
   expect(reading.facts).toMatchObject({ login: 'cloud', root: 'sudo', firewall: 'none' })
   expect(root(reading)).toMatchObject({ severity: 'fine', text: 'cloud can use sudo with a password' })
   const docker = findings(reading).find(({ about }) => about === 'docker')
@@ -41,16 +41,16 @@ it('reads as root with the sudo password, keeps the user name and makes fixes ru
 })
 
 it('reports a missing or wrong sudo password', async () => {
-  const refusal = (words: string) => new AppError('host.rootNeeded', 'No.', { details: { said: words } })
-  expect(root(await read(refusal('sudo: a password is required')))).toMatchObject({
+  const sudoError = (output: string) => new AppError('host.rootNeeded', 'No.', { details: { said: output } })
+  expect(root(await read(sudoError('sudo: a password is required')))).toMatchObject({
     text: 'cloud cannot become root: sudo requires a password',
     error: { code: 'host.rootNeeded', details: { sudo: 'missing' } },
   })
-  expect(root(await read(refusal('Sorry, try again.')))).toMatchObject({
+  expect(root(await read(sudoError('Sorry, try again.')))).toMatchObject({
     text: 'cloud cannot become root: sudo rejected the password',
     error: { details: { sudo: 'refused' } },
   })
-  expect(root(await read(refusal('cloud is not in the sudoers file.')))).toMatchObject({
+  expect(root(await read(sudoError('cloud is not in the sudoers file.')))).toMatchObject({
     text: 'cloud cannot become root: sudo denied access',
     error: null,
   })

@@ -1,17 +1,17 @@
 // The parsed output of the inspection script: the public facts, plus details that only the findings need.
 import type { MachineFacts } from '../../../../../shared/model/setup.ts'
 
-export interface Reading {
+export interface MachineReading {
   /** `docker` and `swarm` come from files and processes. Values from the Docker API override them. */
   readonly facts: MachineFacts
   /** For example, `Linux` or `Darwin`. Empty if the script did not run. */
   readonly system: string
   /** Empty unless sudo failed. */
-  readonly sudoSays: string
+  readonly sudoError: string
   /** The `docker` command is Podman's compatibility wrapper. */
   readonly podman: boolean
   /** The Docker CLI is installed, but dockerd is not. */
-  readonly engineLost: boolean
+  readonly isDaemonMissing: boolean
   /** Docker was installed as a snap, so its service has a different name. */
   readonly snap: boolean
   /** True if daemon.json enables `live-restore`. A dockerd flag can also enable it. */

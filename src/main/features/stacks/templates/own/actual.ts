@@ -1,7 +1,7 @@
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const actual = ownTemplate({
+export const actual = defineTemplate({
   id: 'actual',
   name: 'Actual Budget',
   version: pinnedVersion('actualbudget/actual-server'),

@@ -1,7 +1,7 @@
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const adguardHome = ownTemplate({
+export const adguardHome = defineTemplate({
   id: 'adguard-home',
   name: 'AdGuard Home',
   version: pinnedVersion('adguard/adguardhome'),

@@ -1,7 +1,7 @@
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const audiobookshelf = ownTemplate({
+export const audiobookshelf = defineTemplate({
   id: 'audiobookshelf',
   name: 'Audiobookshelf',
   version: pinnedVersion('ghcr.io/advplyr/audiobookshelf'),

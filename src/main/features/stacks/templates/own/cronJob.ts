@@ -1,8 +1,8 @@
 // The container runs its own cron daemon, so the swarm needs no scheduler.
 import { pinnedImage } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const cronJob = ownTemplate({
+export const cronJob = defineTemplate({
   id: 'cron-job',
   name: 'Cron job',
   version: '1',

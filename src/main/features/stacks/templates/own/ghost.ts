@@ -1,8 +1,8 @@
 // Ghost supports only MySQL, and reads the database password only from an environment variable.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const ghost = ownTemplate({
+export const ghost = defineTemplate({
   id: 'ghost',
   name: 'Ghost',
   version: pinnedVersion('ghost'),

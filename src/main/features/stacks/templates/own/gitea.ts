@@ -1,8 +1,8 @@
 // Gitea with PostgreSQL. Serves Git over HTTPS, and over SSH on a separate port.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const gitea = ownTemplate({
+export const gitea = defineTemplate({
   id: 'gitea',
   name: 'Gitea',
   version: pinnedVersion('gitea/gitea'),

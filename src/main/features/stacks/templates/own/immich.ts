@@ -1,8 +1,8 @@
 // Immich's search needs its own PostgreSQL image.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const immich = ownTemplate({
+export const immich = defineTemplate({
   id: 'immich',
   name: 'Immich',
   version: pinnedVersion('ghcr.io/immich-app/immich-server'),

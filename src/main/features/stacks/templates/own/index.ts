@@ -28,7 +28,7 @@ import { wikiJs } from './wikiJs.ts'
 import { wordpress } from './wordpress.ts'
 import type { Template } from '../template.ts'
 
-export const ownTemplates: readonly Template[] = [
+export const builtInTemplates: readonly Template[] = [
   nextcloud,
   vaultwarden,
   immich,

@@ -1,8 +1,8 @@
 // Users add media to the `media` volume, or replace it with a network share.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const jellyfin = ownTemplate({
+export const jellyfin = defineTemplate({
   id: 'jellyfin',
   name: 'Jellyfin',
   version: pinnedVersion('jellyfin/jellyfin'),

@@ -1,8 +1,8 @@
 // Matomo with MariaDB. The environment variables prefill the installer's database fields.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const matomo = ownTemplate({
+export const matomo = defineTemplate({
   id: 'matomo',
   name: 'Matomo',
   version: pinnedVersion('matomo'),

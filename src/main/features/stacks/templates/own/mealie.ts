@@ -1,8 +1,8 @@
 // Mealie, with its data in SQLite.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const mealie = ownTemplate({
+export const mealie = defineTemplate({
   id: 'mealie',
   name: 'Mealie',
   version: pinnedVersion('ghcr.io/mealie-recipes/mealie'),

@@ -1,8 +1,8 @@
 // The database password is part of Miniflux's connection URL, so it is a variable instead of a secret.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const miniflux = ownTemplate({
+export const miniflux = defineTemplate({
   id: 'miniflux',
   name: 'Miniflux',
   version: pinnedVersion('miniflux/miniflux'),

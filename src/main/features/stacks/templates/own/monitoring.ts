@@ -1,8 +1,8 @@
 // Prometheus and Grafana, with an exporter on every node.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const monitoring = ownTemplate({
+export const monitoring = defineTemplate({
   id: 'monitoring',
   name: 'Prometheus and Grafana',
   version: pinnedVersion('prom/prometheus'),

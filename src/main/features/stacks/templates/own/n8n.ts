@@ -1,8 +1,8 @@
 // n8n's encryption key protects all saved credentials, so it is a Swarm secret.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const n8n = ownTemplate({
+export const n8n = defineTemplate({
   id: 'n8n',
   name: 'n8n',
   version: pinnedVersion('n8nio/n8n'),

@@ -1,8 +1,8 @@
 // Users add music to the `music` volume, or replace it with a network share.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const navidrome = ownTemplate({
+export const navidrome = defineTemplate({
   id: 'navidrome',
   name: 'Navidrome',
   version: pinnedVersion('deluan/navidrome'),

@@ -1,8 +1,8 @@
 // Nextcloud with PostgreSQL, Redis for file locking, and a cron service for background jobs.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const nextcloud = ownTemplate({
+export const nextcloud = defineTemplate({
   id: 'nextcloud',
   name: 'Nextcloud',
   version: pinnedVersion('nextcloud'),

@@ -1,7 +1,7 @@
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const ntfy = ownTemplate({
+export const ntfy = defineTemplate({
   id: 'ntfy',
   name: 'ntfy',
   version: pinnedVersion('binwiederhier/ntfy'),

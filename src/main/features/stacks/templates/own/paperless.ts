@@ -1,8 +1,8 @@
 // Paperless-ngx, with PostgreSQL and Valkey.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const paperless = ownTemplate({
+export const paperless = defineTemplate({
   id: 'paperless',
   name: 'Paperless-ngx',
   version: pinnedVersion('ghcr.io/paperless-ngx/paperless-ngx'),

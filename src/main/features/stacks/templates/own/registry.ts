@@ -1,8 +1,8 @@
 // A private, password-protected image registry. It needs a domain because Docker requires HTTPS.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const registry = ownTemplate({
+export const registry = defineTemplate({
   id: 'registry',
   name: 'Registry',
   version: pinnedVersion('registry'),

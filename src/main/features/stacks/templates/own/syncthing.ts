@@ -1,8 +1,8 @@
 // Syncthing devices connect to each other on port 22000.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const syncthing = ownTemplate({
+export const syncthing = defineTemplate({
   id: 'syncthing',
   name: 'Syncthing',
   version: pinnedVersion('syncthing/syncthing'),

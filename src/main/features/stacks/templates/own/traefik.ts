@@ -1,9 +1,9 @@
 // Traefik as a reverse proxy with Let's Encrypt certificates. Other stacks join its network and set labels.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
 import { READ_TIMEOUT_ARGS } from '../../../../../shared/apps/proxyService.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const traefik = ownTemplate({
+export const traefik = defineTemplate({
   id: 'traefik',
   name: 'Traefik with Let’s Encrypt',
   version: pinnedVersion('traefik'),

@@ -1,8 +1,8 @@
 // Umami, with PostgreSQL. It reads its passwords from variables only.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const umami = ownTemplate({
+export const umami = defineTemplate({
   id: 'umami',
   name: 'Umami',
   version: pinnedVersion('ghcr.io/umami-software/umami'),

@@ -1,7 +1,7 @@
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const uptimeKuma = ownTemplate({
+export const uptimeKuma = defineTemplate({
   id: 'uptime-kuma',
   name: 'Uptime Kuma',
   version: pinnedVersion('louislam/uptime-kuma'),

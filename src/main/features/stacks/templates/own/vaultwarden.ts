@@ -1,8 +1,8 @@
 // Vaultwarden needs a domain because its web vault works only over HTTPS.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const vaultwarden = ownTemplate({
+export const vaultwarden = defineTemplate({
   id: 'vaultwarden',
   name: 'Vaultwarden',
   version: pinnedVersion('vaultwarden/server'),

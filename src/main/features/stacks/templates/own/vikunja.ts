@@ -1,8 +1,8 @@
 // Vikunja, with PostgreSQL.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const vikunja = ownTemplate({
+export const vikunja = defineTemplate({
   id: 'vikunja',
   name: 'Vikunja',
   version: pinnedVersion('vikunja/vikunja'),

@@ -1,8 +1,8 @@
 // A starter stack: a web server, and a database on an internal network with its password in a secret.
 import { pinnedImage } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const webDatabase = ownTemplate({
+export const webDatabase = defineTemplate({
   id: 'web-database',
   name: 'Web and database',
   version: '1',

@@ -1,8 +1,8 @@
 // Wiki.js, with PostgreSQL.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const wikiJs = ownTemplate({
+export const wikiJs = defineTemplate({
   id: 'wiki-js',
   name: 'Wiki.js',
   version: pinnedVersion('ghcr.io/requarks/wiki'),

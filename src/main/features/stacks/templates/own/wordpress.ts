@@ -1,8 +1,8 @@
 // WordPress, with MariaDB.
 import { pinnedImage, pinnedVersion } from '../../../../../shared/imageTags.ts'
-import { ownTemplate } from '../ownTemplate.ts'
+import { defineTemplate } from '../ownTemplate.ts'
 
-export const wordpress = ownTemplate({
+export const wordpress = defineTemplate({
   id: 'wordpress',
   name: 'WordPress',
   version: pinnedVersion('wordpress'),
